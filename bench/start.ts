@@ -1,0 +1,59 @@
+/** `node bench/start.ts [--baseline DIR] [--runs COUNT]`: the start of `skiff/testing` from the built package in DIR. */
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { parseArgs } from 'node:util';
+import { median, printTable } from './table.ts';
+
+const { values } = parseArgs({ options: { baseline: { type: 'string' }, runs: { type: 'string', default: '5' } } });
+const runs = Number(values.runs);
+if (!Number.isInteger(runs) || runs < 1) throw new Error('usage: node bench/start.ts [--baseline DIR] [--runs COUNT]');
+
+/** Prints a line per step: its name, CPU time of all threads, and wall time. Plain JavaScript, as a user's test is. */
+const program = `
+  const now = () => { const { user, system } = process.cpuUsage(); return [(user + system) / 1000, performance.now()]; };
+  const lines = [];
+  const since = (from, name) => lines.push([name, ...now().map((time, i) => time - from[i])].join());
+  const timed = async (name, step) => { const from = now(); const result = await step(); since(from, name); return result; };
+  const begin = now();
+  const { startCluster, deployments, pods } = await timed('import', () => import(process.argv[1]));
+  const first = await timed('first startCluster', startCluster);
+  since(begin, 'both');
+  const labels = { app: 'web' };
+  const template = { metadata: { labels }, spec: { containers: [{ name: 'web', image: 'web:1' }] } };
+  const spec = { replicas: 3, selector: { matchLabels: labels }, template };
+  await first.client.resource(deployments).create('default', { metadata: { name: 'web' }, spec });
+  while ((await first.client.resource(pods).list('default')).items.length < 3) await new Promise((go) => setTimeout(go, 2));
+  since(begin, 'until a Deployment has pods');
+  await timed('first stop', () => first.stop());
+  for (let i = 0; i < 3; i++) await (await timed('further startCluster', startCluster)).stop();
+  console.log(lines.join('\\n'));`;
+
+const own = join(import.meta.dirname, '..');
+const builds = [
+  ...(values.baseline ? [{ name: 'baseline', dir: resolve(values.baseline), clears: true }] : []),
+  { name: 'first run', dir: own, clears: true },
+  { name: 'later runs', dir: own, clears: false },
+].map((build) => ({ ...build, samples: [] as string[][] }));
+
+for (let run = 0; run < runs; run++) {
+  const TMPDIR = mkdtempSync(join(tmpdir(), 'skiff-bench-start-'));
+  for (const { dir, clears, samples } of builds) {
+    if (clears) rmSync(join(TMPDIR, `skiff-code-${process.getuid?.()}`), { recursive: true, force: true });
+    const args = ['--input-type=module', '--eval', program, join(dir, 'dist/testing.mjs')];
+    const output = execFileSync(process.execPath, args, { env: { ...process.env, TMPDIR }, encoding: 'utf8' });
+    for (const line of output.trim().split('\n')) samples.push(line.split(','));
+  }
+  rmSync(TMPDIR, { recursive: true });
+}
+
+const cell = (samples: readonly string[][], step: string) =>
+  [1, 2]
+    .map((i) => Math.round(median(samples.filter(([name]) => name === step).map((one) => Number(one[i])))))
+    .join(' / ');
+const steps = new Set(builds[0]?.samples.map(([name = '']) => name));
+printTable([
+  ['median ms, CPU / wall', ...builds.map(({ name }) => name)],
+  ...[...steps].map((step) => [step, ...builds.map(({ samples }) => cell(samples, step))]),
+]);
