@@ -22,9 +22,14 @@ interface ModelRecord {
   readonly since: number;
 }
 
-/** Takes about 2 ms, and leaves most of the model unresolved. */
+const hashes = new WeakMap<Model, string>();
+
+/** Takes about 2 ms once, and leaves most of the model unresolved. */
 export function modelHash(model: Model): string {
-  return createHash('sha256').update(skiffVersion).update(JSON.stringify(model.groups)).digest('hex');
+  const hash =
+    hashes.get(model) ?? createHash('sha256').update(skiffVersion).update(JSON.stringify(model.groups)).digest('hex');
+  hashes.set(model, hash);
+  return hash;
 }
 
 /**
