@@ -43,11 +43,12 @@ test('written siblings share their values, and their bytes read the same after t
   for (let i = 0; i < MIN_DEDUPLICATED; i++) await put(store, `other${i}`);
   const size = 32 * 1024;
   const written: { entry: Entry; json: Buffer; object: KubeObject }[] = [];
-  for (let i = 0; i < MAX_RECENT_BYTES / size + 10; i++) {
+  for (let i = 0; i < MAX_RECENT_BYTES / size + 16; i++) {
     const entry = await write(store, thing(`app${i % 2}-${i}`, String(i % 2).repeat(size)));
     written.push({ entry, json: entry.json, object: entry.object });
   }
-  const [first, second, third] = written.map(({ entry }) => entry);
+  // A family is recognized at its second member.
+  const [, , first, second, third] = written.map(({ entry }) => entry);
   expect(envOf(third)).toBe(envOf(first));
   expect(envOf(second)).not.toEqual(envOf(first));
   const packed = written.filter(({ entry, json }) => entry.json !== json);
@@ -62,10 +63,20 @@ test('written siblings share their values, and their bytes read the same after t
   }
 });
 
+test('objects without siblings are left alone in a resource of moderate size', async () => {
+  const store = new MemoryStore();
+  await load(store);
+  for (let i = 0; i < MIN_DEDUPLICATED; i++) await put(store, `other${i}`);
+  const envs = new Set<object>();
+  for (const name of ['a-1', 'b-1', 'c-1']) envs.add(envOf(await write(store, thing(name, 'same'))));
+  expect(envs.size).toBe(3);
+});
+
 test("a sibling does not inherit what another object's client sent as empty", async () => {
   const store = new MemoryStore();
   await load(store);
   for (let i = 0; i < MIN_DEDUPLICATED; i++) await put(store, `other${i}`);
+  await write(store, thing('app-0', 'a'));
   const first = thing('app-1', 'a');
   noteGivenEmpty(first.spec.env, 'list', []);
   await write(store, first);
@@ -77,7 +88,9 @@ test("a sibling does not inherit what another object's client sent as empty", as
 test.each([false, true])('a load in pages misses no write between them (compaction: %s)', async (compacts) => {
   const store = new MemoryStore();
   const names = Array.from({ length: LOAD_PAGE + 10 }, (_, i) => `app-${10_000 + i}`);
-  for (const name of names) await put(store, name);
+  const { value } = Entry.forWrite('', thing('NAME', 'x'.repeat(200)));
+  const named = (name: string) => Buffer.from(value.toString().replaceAll('NAME', name));
+  for (const name of names) await store.txn([{ type: 'put', key: prefix + name, value: named(name) }]);
   class Busy extends StoreView {
     override async range(start: string, end: string, options?: RangeOptions) {
       if (start !== prefix) {

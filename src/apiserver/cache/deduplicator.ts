@@ -8,6 +8,9 @@ import { Entry } from './entry.ts';
 
 /** A resource with fewer objects has little to gain, and is left alone. */
 export const MIN_DEDUPLICATED = 500;
+/** Objects without siblings share less and cost about a tenth more CPU per write, which pays only in a larger one. */
+const MIN_FOR_UNRELATED = 10_000;
+const MAX_FAMILIES = 8192;
 /** The latest writes keep their JSON, because most are read or replaced soon. */
 export const MAX_RECENT_BYTES = 4 * 1024 * 1024;
 const MAX_SIBLINGS = 2048;
@@ -17,6 +20,7 @@ const STAGES = 6;
 
 interface Collection {
   readonly prefix: string;
+  readonly size: number;
   get(key: string): Entry | undefined;
 }
 
@@ -29,15 +33,18 @@ interface Written {
 /** Controllers name their objects OWNER-SUFFIX. A wrong guess costs only memory. */
 const familyOf = (key: string): string => key.slice(0, Math.max(key.lastIndexOf('-'), key.lastIndexOf('/')));
 
-/** Makes the entries of large resources, so that similar objects share their parsed values and their JSON. */
+/** Makes the watch cache's entries, so that similar objects of a large resource share their parsed values and their JSON. */
 export class Deduplicator {
   readonly #templates = new Templates();
   readonly #recent = new SizedQueue<Written>();
   /** The last object written at each stage, per family and per resource. */
   readonly #siblings = new LruMap<string, KubeObject>(MAX_SIBLINGS, undefined, MAX_SIBLING_BYTES);
+  /** Per family: the key of its only known member, or true. */
+  readonly #members = new LruMap<string, string | true>(MAX_FAMILIES);
 
   /** Like `Entry.fromStore`, for the value that replaces `previous` in the collection. */
   entryOf(collection: Collection, kv: KeyValue, previous?: Entry): Entry {
+    if (!this.#isWorthwhile(collection, kv.key)) return Entry.fromStore(kv);
     const { decoded } = kv;
     if (!(decoded instanceof Entry)) {
       const entry = Entry.fromStore(kv);
@@ -55,6 +62,15 @@ export class Deduplicator {
     // A store in memory leaves its entries unserialized.
     if (decoded.size > 0) this.#packLater({ collection, entry: decoded, bytes });
     return decoded;
+  }
+
+  #isWorthwhile({ size }: Collection, key: string): boolean {
+    if (size < MIN_DEDUPLICATED) return false;
+    if (size >= MIN_FOR_UNRELATED) return true;
+    const family = familyOf(key);
+    const known = this.#members.get(family);
+    if (known !== true && known !== key) this.#members.set(family, known === undefined ? key : true);
+    return known !== undefined && known !== key;
   }
 
   #packLater(written: Written): void {

@@ -3,8 +3,8 @@ import { type Change, type KeyValue, prefixEnd, type RangeResult } from '../../s
 import { SortedMap } from '../../utils/collections/sorted-map.ts';
 import { reportWrite } from '../../utils/memory/heap-tuner.ts';
 import { reportGarbage } from '../../utils/memory/memory-reclaimer.ts';
-import { Deduplicator, MIN_DEDUPLICATED } from './deduplicator.ts';
-import { Entry } from './entry.ts';
+import { Deduplicator } from './deduplicator.ts';
+import type { Entry } from './entry.ts';
 import { CacheEvent } from './event.ts';
 import { EventRing } from './event-ring.ts';
 import { LabelIndex, type LabelValue } from './label-index.ts';
@@ -59,11 +59,7 @@ export class WatchCache {
 
   /** Adds an object of the revision at which the cache is loaded, before any change is applied. */
   load(kv: KeyValue): void {
-    this.#entries.set(kv.key, this.#entryOf(kv));
-  }
-
-  #entryOf(kv: KeyValue, previous?: Entry): Entry {
-    return this.size < MIN_DEDUPLICATED ? Entry.fromStore(kv) : this.#deduplicator.entryOf(this, kv, previous);
+    this.#entries.set(kv.key, this.#deduplicator.entryOf(this, kv));
   }
 
   /** The revision at which the cache was loaded. Changes up to it are ignored. */
@@ -143,7 +139,7 @@ export class WatchCache {
     const previous = this.#entries.get(change.key);
     let current: Entry | undefined;
     if (change.current) {
-      current = this.#entryOf(change.current, previous);
+      current = this.#deduplicator.entryOf(this, change.current, previous);
       this.#entries.set(change.key, current);
     } else {
       if (!previous) return;
