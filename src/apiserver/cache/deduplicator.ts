@@ -2,9 +2,9 @@ import type { KubeObject } from '../../api/machinery/resource.ts';
 import type { KeyValue } from '../../store/store.ts';
 import { LruMap } from '../../utils/collections/lru-map.ts';
 import { SizedQueue } from '../../utils/collections/sized-queue.ts';
-import { MAX_SPANNED_BYTES } from './dedup/json-spans.ts';
-import { Templates } from './dedup/templates.ts';
+import { MAX_SPANNED_BYTES } from './delta/json-spans.ts';
 import { Entry } from './entry.ts';
+import { Templates } from './templates.ts';
 
 /** A resource with fewer objects has little to gain, and is left alone. */
 export const MIN_DEDUPLICATED = 500;

@@ -7,12 +7,12 @@ import type { KeyValue, PutOperation } from '../../store/store.ts';
 import { Slab } from '../../utils/collections/slab.ts';
 import type { Stored } from '../interfaces/core.ts';
 import { canonicalMetadata } from '../metadata/object-meta.ts';
-import { expand } from './dedup/delta.ts';
-import type { Template } from './dedup/template.ts';
-import type { Packed } from './dedup/templates.ts';
+import { expand } from './delta/delta.ts';
 import { metadataEnd, metadataStart, resourceVersionOffset } from './json-bytes.ts';
 import { parseStored, parseWritten } from './parse-stored.ts';
 import { changedSections, objectJson } from './stored-text.ts';
+import type { Template } from './template.ts';
+import type { Packed } from './templates.ts';
 
 const VERSION = '"resourceVersion":"';
 /** Holds serialized values until the store has them. */

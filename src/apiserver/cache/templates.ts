@@ -1,5 +1,5 @@
-import { LruMap } from '../../../utils/collections/lru-map.ts';
-import { type Difference, diff } from './delta.ts';
+import { LruMap } from '../../utils/collections/lru-map.ts';
+import { type Difference, diff } from './delta/delta.ts';
 import { Template } from './template.ts';
 
 const MAX_FAMILIES = 4096;

@@ -1,12 +1,12 @@
-import type { KubeObject } from '../../../api/machinery/resource.ts';
-import { fieldsOfText, shareFields, sourceOf } from '../../../schema/json/fields-v1.ts';
-import { deepFreeze } from '../../../schema/json/freeze.ts';
-import { getOwn, isJsonObject, type JsonObject, parseExactJson } from '../../../schema/json/json.ts';
-import { jsonParse } from '../../../utils/json-parse.ts';
-import { compactManagedFields, parseStored } from '../parse-stored.ts';
-import { type Base, expand } from './delta.ts';
-import { JsonSpans, MAX_SPANNED_BYTES } from './json-spans.ts';
-import { plainString } from './short-strings.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
+import { fieldsOfText, shareFields, sourceOf } from '../../schema/json/fields-v1.ts';
+import { deepFreeze } from '../../schema/json/freeze.ts';
+import { getOwn, isJsonObject, type JsonObject, parseExactJson } from '../../schema/json/json.ts';
+import { jsonParse } from '../../utils/json-parse.ts';
+import { type Base, expand } from './delta/delta.ts';
+import { JsonSpans, MAX_SPANNED_BYTES } from './delta/json-spans.ts';
+import { plainString } from './delta/short-strings.ts';
+import { compactManagedFields, parseStored } from './parse-stored.ts';
 
 const scratch = Buffer.allocUnsafeSlow(MAX_SPANNED_BYTES);
 

@@ -1,10 +1,10 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import '../../../../test/support/seed.ts';
-import { sourceOf } from '../../../schema/json/fields-v1.ts';
-import { isJsonContainer, isJsonObject } from '../../../schema/json/json.ts';
-import { parseStored } from '../parse-stored.ts';
-import { diff, expand } from './delta.ts';
+import '../../../test/support/seed.ts';
+import { sourceOf } from '../../schema/json/fields-v1.ts';
+import { isJsonContainer, isJsonObject } from '../../schema/json/json.ts';
+import { diff, expand } from './delta/delta.ts';
+import { parseStored } from './parse-stored.ts';
 import { Template } from './template.ts';
 
 const stored = (spec: string, metadata = '"name":"a"') => Buffer.from(`{"metadata":{${metadata}},"spec":${spec}}`);
