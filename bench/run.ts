@@ -30,6 +30,7 @@ const [first = '--', ...rest] = args;
 if (first.startsWith('--')) run('api/main.ts', args);
 if (first === 'node') run('node/main.ts', rest);
 if (first === 'large') run('large/main.ts', rest);
+if (first === 'kubelets') run('large/kubelets.ts', rest);
 if (first === 'queues') run('queues/main.ts', rest);
 if (first === 'history') run('node/history.ts', rest);
 if (programs.includes(first)) run(`${first}.ts`, rest);

@@ -25,6 +25,7 @@ import { SimulatorProcess } from '../simulator-process.ts';
 import { megabytes, printTable } from '../table.ts';
 import { admitBystander, BYSTANDER, describeLatencies, startBystander } from './bystander.ts';
 import { droppedEvents, settledEvents, WarningProbes } from './events.ts';
+import { HaPlane } from './ha-plane.ts';
 import { disturbedNodes, survivingPods, untilControllersWork } from './restart.ts';
 import { NAMESPACE, REPLICAS, rollOut } from './workload.ts';
 
@@ -34,6 +35,7 @@ const { values } = parseArgs({
     nodes: { type: 'string', default: '5000' },
     deployments: { type: 'string', default: '1500' },
     settle: { type: 'string', default: '60' },
+    etcd: { type: 'string' },
     peer: { type: 'string' },
     profile: { type: 'string' },
     keep: { type: 'string' },
@@ -42,11 +44,13 @@ const { values } = parseArgs({
     'restart-only': { type: 'string' },
   },
 });
-const { peer, profile, keep, 'restart-only': kept } = values;
+const { etcd, peer, profile, keep, 'restart-only': kept } = values;
 for (const flag of ['nodes', 'deployments', 'settle'] as const)
   if (!/^\d+$/.test(values[flag])) throw new Error(`--${flag} must be a whole number`);
 if (keep && existsSync(keep)) throw new Error(`--keep: ${keep} exists; remove it or name another directory`);
 if (kept && (peer || !values.restart)) throw new Error('--restart-only excludes --peer and --no-restart');
+if (etcd && (kept || keep || profile || values.stalls))
+  throw new Error('--etcd excludes --restart-only, --keep, --profile and --stalls');
 if (peer) console.log(`Beside ${peerVersions(peer)}`);
 
 /** Long enough to load the store, or to write a profile. */
@@ -173,6 +177,33 @@ async function measureSkiff(): Promise<Figures> {
   return figures;
 }
 
+async function measureOnEtcd(program: string): Promise<Figures> {
+  const figures = new Figures();
+  const plane = await HaPlane.start(program, BYSTANDER);
+  const client = connect(adminOf(plane.url), 'bench');
+  const simulator = new SimulatorProcess(plane.url, Number(values.nodes));
+  try {
+    await simulator.untilSchedulable(client);
+    const before = plane.pids.map(cpuSeconds);
+    await measureRollout(plane, client, simulator, figures);
+    figures.add('Events dropped', droppedEvents(plane.servers.map(({ log }) => log).join('')));
+    figures.bytes('Store file', plane.storeBytes);
+    for (const [i, pid] of plane.pids.entries()) {
+      const name = i < plane.servers.length ? `Server ${i + 1}` : `etcd ${i + 1 - plane.servers.length}`;
+      const cpu = cpuSeconds(pid) - (before[i] ?? 0);
+      figures.add(`${name}, with Events`, `${cpu.toFixed(1)} s of CPU, ${megabytes(anonymousBytes(pid))}`);
+    }
+  } catch (error) {
+    for (const { log } of plane.servers) console.error(log.slice(-2000));
+    throw error;
+  } finally {
+    await client.close();
+    await simulator.stop();
+    await plane.stop();
+  }
+  return figures;
+}
+
 async function measurePeer(binaries: string): Promise<Figures> {
   const figures = new Figures();
   const plane = await Kubernetes.start(binaries, { users: BYSTANDER, flags: unthrottled });
@@ -190,7 +221,7 @@ async function measurePeer(binaries: string): Promise<Figures> {
   return figures;
 }
 
-const own = await measureSkiff();
+const own = await (etcd ? measureOnEtcd(etcd) : measureSkiff());
 const other = peer ? await measurePeer(peer) : undefined;
 printTable([
   ['', 'Skiff', ...(other ? ['Kubernetes', 'Ratio'] : [])],
