@@ -2,17 +2,21 @@ import type { Device, DeviceSelector } from '../../api/resource/v1.gen.ts';
 import { beginDeviceMatch, type DeviceMatch } from '../../cel/device-value.ts';
 import { compileDeviceSelector } from '../../cel/devices.ts';
 import { CelError } from '../../cel/values/values.ts';
+import { getOrCreate } from '../../utils/collections/get-or-create.ts';
 import { LruMap } from '../../utils/collections/lru-map.ts';
 import type { PoolDevice } from './pools.ts';
+
+type Results = LruMap<string, boolean | CelError>;
 
 /** Aborts the allocation attempt: no other choice of devices could fix it. */
 export class AllocationError extends Error {}
 
-/** A selector's result for a device is valid until the device's ResourceSlice changes. */
-const answers = new WeakMap<Device, LruMap<string, boolean | CelError>>();
+/** By device, driver and expression. Equal devices of different drivers may be one object, which the watch cache shares. */
+const answers = new WeakMap<Device, LruMap<string, Results>>();
+const MAX_CACHED_DRIVERS = 8;
 const MAX_CACHED_RESULTS = 32;
 /** Evaluations that ran out of time, by expression. Few, because each may hold large lists. */
-const paused = new LruMap<string, { readonly device: Device; readonly match: DeviceMatch }>(8);
+const paused = new LruMap<string, { readonly results: Results; readonly match: DeviceMatch }>(8);
 
 /** Runs the evaluation of a selector whose result is not cached. Throws AllocationError if it runs out of time. */
 export type Evaluate = (evaluation: DeviceMatch) => boolean | CelError;
@@ -47,7 +51,8 @@ export function selects(
 }
 
 function ask(expression: string, { pool, spec }: PoolDevice, which: string, evaluate: Evaluate): boolean | CelError {
-  const known = answers.get(spec) ?? new LruMap(MAX_CACHED_RESULTS);
+  const byDriver = getOrCreate(answers, spec, () => new LruMap<string, Results>(MAX_CACHED_DRIVERS));
+  const known = getOrCreate(byDriver, pool.driver, (): Results => new LruMap(MAX_CACHED_RESULTS));
   const before = known.get(expression);
   if (before !== undefined) return before;
   const begin = (): DeviceMatch => {
@@ -58,13 +63,12 @@ function ask(expression: string, { pool, spec }: PoolDevice, which: string, eval
   };
   const answer = evaluate((ms) => {
     const begun = paused.get(expression);
-    const match = begun?.device === spec ? begun.match : begin();
+    const match = begun?.results === known ? begun.match : begin();
     const result = match(ms);
-    if (result === undefined) paused.set(expression, { device: spec, match });
+    if (result === undefined) paused.set(expression, { results: known, match });
     else if (match === begun?.match) paused.delete(expression);
     return result;
   });
   known.set(expression, answer);
-  answers.set(spec, known);
   return answer;
 }
