@@ -1,13 +1,25 @@
 import type { KubeObject } from '../../api/machinery/resource.ts';
 import { jsonGrowth, jsonSize } from '../../schema/json/json-size.ts';
 
-/** Throws to refuse a write. `resource` is "pods", "nodes/status" and so on; `old` is absent for a create. */
+/** Throws to refuse a write. `resource` is "pods", "deployments.apps/scale" and so on; `old` is absent for a create. */
 export type GrowthCheck = (resource: string, object: KubeObject, old: KubeObject | undefined) => void;
 
 /** A scale-down, a cordon or a new condition adds a field and its managedFields entry. */
 const SMALL_UPDATE_BYTES = 1024;
 /** The first status of a pod that already exists. */
 const SMALL_STATUS_BYTES = 8 * 1024;
+/** The 1,000 addresses that an Endpoints or EndpointSlice can have. */
+const ENDPOINTS_BYTES = 512 * 1024;
+
+/** The resources that a running cluster must still create or grow, with the most that one write may add. */
+const essentialBytes = new Map([
+  ['leases.coordination.k8s.io', SMALL_STATUS_BYTES],
+  // Kubelets renew their certificates with these.
+  ['certificatesigningrequests.certificates.k8s.io', SMALL_STATUS_BYTES],
+  // Otherwise pods that restart with their node would not return to their Services.
+  ['endpoints', ENDPOINTS_BYTES],
+  ['endpointslices.discovery.k8s.io', ENDPOINTS_BYTES],
+]);
 
 export const growthOf = (object: KubeObject, old: KubeObject | undefined): number =>
   old ? jsonGrowth(old, object) : jsonSize(object);
@@ -15,6 +27,25 @@ export const growthOf = (object: KubeObject, old: KubeObject | undefined): numbe
 /** Whether a write is accepted while memory is short, because the cluster needs it to keep running or to shrink. */
 export function isEssential(resource: string, object: KubeObject, old: KubeObject | undefined): boolean {
   if (resource === 'nodes/status') return true;
-  if (!old) return resource === 'leases' && growthOf(object, old) <= SMALL_STATUS_BYTES;
-  return growthOf(object, old) <= (resource.endsWith('/status') ? SMALL_STATUS_BYTES : SMALL_UPDATE_BYTES);
+  const ofUpdate = resource.endsWith('/status') ? SMALL_STATUS_BYTES : SMALL_UPDATE_BYTES;
+  return growthOf(object, old) <= (essentialBytes.get(resource) ?? (old ? ofUpdate : 0));
+}
+
+/** Per resource. An object takes several times the memory of its JSON. */
+const RESERVE_SHARE = 1 / 256;
+
+/** Bounds the essential creates while memory is short, so that a controller that leaks Leases cannot crash the server. */
+export class CreateReserve {
+  readonly #used = new Map<string, number>();
+
+  take(resource: string, object: KubeObject, limitBytes: number): boolean {
+    const used = (this.#used.get(resource) ?? 0) + jsonSize(object);
+    if (used > limitBytes * RESERVE_SHARE) return false;
+    this.#used.set(resource, used);
+    return true;
+  }
+
+  refill(): void {
+    this.#used.clear();
+  }
 }

@@ -222,7 +222,15 @@ export class Registry {
     }
     const converted = write.versions ? await toStorage(object) : object;
     const before = old?.object;
-    this.checkGrowth?.(storage.data.resource + (target.subresource && `/${target.subresource}`), converted, before);
+    try {
+      const resource = groupResourceName(groupResourceOf(storage));
+      this.checkGrowth?.(resource + (target.subresource && `/${target.subresource}`), converted, before);
+    } catch (error) {
+      // Components create their objects at each start, and rely on AlreadyExists.
+      const there = await this.reader.get(storage, namespace ?? '', name);
+      if (there?.revision !== old?.revision) return { conflict: there };
+      throw error;
+    }
     const ttlSeconds = storage.strategy.ttlSeconds?.(object);
     for (let race = 0; race < MAX_RACES; race++) {
       const saved = formed(storage, before ? withSharedParts(converted, before) : converted, before);
