@@ -24,6 +24,7 @@ import { checkDeleteCollection, checkListNamespace, checkNamespace, checkObject 
 import type { UserInfo } from '../component-base/authentication/user.ts';
 import { deepFreeze } from '../schema/json/freeze.ts';
 import { timeSlices } from '../utils/async/time-slices.ts';
+import { asError } from '../utils/errors/is-error.ts';
 import type { ApiCore, RequestContext, Stored, Target, WatchEventType } from './interfaces/core.ts';
 import { isStream } from './registry/targets.ts';
 
@@ -151,7 +152,7 @@ class InProcessResource<T extends KubeObject> implements ResourceClient<T> {
       const target = this.#collection(namespace, checkListNamespace);
       await this.#core.watch(context, target, watchParameters(options), sink);
     };
-    open().catch((error: unknown) => end(error instanceof Error ? error : new Error(String(error))));
+    open().catch((error: unknown) => end(asError(error)));
     return {
       stop: () => {
         stopped.abort();

@@ -1,5 +1,6 @@
 import { Command, CommanderError, Help } from 'commander';
 import { Handled, namingFlag, UsageError } from '../component-base/cli/usage-error.ts';
+import { isError } from '../utils/errors/is-error.ts';
 import { messageOf } from '../utils/errors/message-of.ts';
 import { showRequestedHelp, usageMessage } from './conventions.ts';
 import { addClusterSelection } from './flags/cluster.ts';
@@ -66,7 +67,7 @@ export async function runProgram(createProgram: () => Command, argv: readonly st
     }
     const message = messageOf(error);
     console.error(`skiff: ${message}`);
-    if (process.env.SKIFF_DEBUG && error instanceof Error) console.error(error.stack);
+    if (process.env.SKIFF_DEBUG && isError(error)) console.error(error.stack);
     process.exitCode = error instanceof UsageError ? 2 : 1;
   } finally {
     clearInterval(keepAlive);

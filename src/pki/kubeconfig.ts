@@ -13,6 +13,7 @@ import {
 import { MAX_KUBECONFIG_BYTES } from '../client/http/kubeconfig.ts';
 import { parseYamlFile } from '../schema/yaml/file.ts';
 import { ConfigurationError } from '../utils/errors/configuration-error.ts';
+import { isErrno } from '../utils/errors/errno.ts';
 import { messageOf } from '../utils/errors/message-of.ts';
 import { replaceFile } from '../utils/fs/replace-file.ts';
 import { fileProblem, hasInvalidBytes, INVALID_BYTES, readBounded } from '../utils/fs/text-file.ts';
@@ -173,8 +174,7 @@ export function updateKubeconfigFile(path: string, change: (text: string) => str
     target = realpathSync(path);
     text = readBounded(target, MAX_KUBECONFIG_BYTES);
   } catch (error) {
-    if (!(error instanceof Error && 'code' in error && error.code === 'ENOENT'))
-      throw new ConfigurationError(fileProblem(path, error));
+    if (!isErrno(error, 'ENOENT')) throw new ConfigurationError(fileProblem(path, error));
   }
   let changed: string;
   try {

@@ -4,6 +4,7 @@ import { isNamespaceTerminating, isNotFound } from '../api/machinery/errors.ts';
 import type { Client } from '../client/client.ts';
 import { formatTime } from '../schema/scalars/time.ts';
 import type { Clock } from '../utils/async/clock.ts';
+import { isError } from '../utils/errors/is-error.ts';
 import { messageOf } from '../utils/errors/message-of.ts';
 import type { Logger } from '../utils/log.ts';
 import type { Cache } from './cache/cache.ts';
@@ -58,7 +59,7 @@ export class FailureHandler {
     const { item, profile, began } = attempt;
     const { name, namespace } = item.pod.metadata;
     // Expected in a terminating namespace, where the pod is about to be deleted.
-    const level = error instanceof Error && isNamespaceTerminating(error.cause) ? 'debug' : 'warn';
+    const level = isError(error) && isNamespaceTerminating(error.cause) ? 'debug' : 'warn';
     this.#options.log[level]({ err: error, pod: `${namespace}/${name}` }, 'a pod could not be scheduled, retrying');
     profile.metrics?.attempt('error', performance.now() - began);
     this.#options.queue.addAfterError(this.#current(item));

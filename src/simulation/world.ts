@@ -1,6 +1,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { pino } from 'pino';
 import { turns } from '../utils/async/turns.ts';
+import { isError, isErrorOf } from '../utils/errors/is-error.ts';
 import { messageOf } from '../utils/errors/message-of.ts';
 import type { Logger } from '../utils/log.ts';
 import { seedUids } from '../utils/uid.ts';
@@ -21,7 +22,7 @@ const isInside = () => actors.getStore() !== undefined;
 /** Simulations share the event loop and the hooks for randomness, so they run one after the other. */
 let previous: Promise<unknown> = Promise.resolve();
 
-export const stackOf = (error: unknown): string => (error instanceof Error && error.stack) || messageOf(error);
+export const stackOf = (error: unknown): string => (isError(error) && error.stack) || messageOf(error);
 
 /** One run: its time, randomness, trace and outcome. */
 export class World {
@@ -124,8 +125,8 @@ export class World {
 
   #onLog([fields, text]: readonly unknown[]): void {
     const error = typeof fields === 'object' && fields !== null && 'err' in fields ? fields.err : undefined;
-    if (error instanceof TypeError || error instanceof ReferenceError) this.#crashed(error);
-    const withMessages = (_: string, value: unknown) => (value instanceof Error ? value.message : value);
+    if (isErrorOf(error, TypeError, ReferenceError)) this.#crashed(error);
+    const withMessages = (_: string, value: unknown) => (isError(value) ? value.message : value);
     this.trace?.(`log ${text ?? ''} ${JSON.stringify(fields, withMessages)}`);
   }
 }

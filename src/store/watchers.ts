@@ -1,3 +1,4 @@
+import { asError } from '../utils/errors/is-error.ts';
 import type { Logger } from '../utils/log.ts';
 import { inRange } from './keys.ts';
 import { type Change, CompactedError, prefixEnd, type WatchHandle, type WatchSink } from './store.ts';
@@ -73,7 +74,7 @@ export class Watchers {
       const { changes, upTo } = this.#log.changesAfter(watcher.seen, watcher.start, watcher.end);
       this.#hand(watcher, changes, upTo);
     } catch (error) {
-      this.#end(watcher, error instanceof Error ? error : new Error(String(error)));
+      this.#end(watcher, asError(error));
       return;
     }
     if (watcher.seen < this.#log.revision) setImmediate(() => this.#catchUp(watcher));
@@ -92,7 +93,7 @@ export class Watchers {
       else watcher.sink.progress?.(revision);
     } catch (error) {
       this.#logger.error({ err: error, start: watcher.start }, 'Store watcher failed; ending its watch');
-      this.#end(watcher, error instanceof Error ? error : new Error(String(error)));
+      this.#end(watcher, asError(error));
     }
   }
 

@@ -5,6 +5,7 @@
  *     term  = ("*" | "?" | value ["-" value]) ["/" step]
  */
 import { parseInt64 } from '../../schema/errors/go-number.ts';
+import { isError } from '../../utils/errors/is-error.ts';
 
 export interface FieldRange {
   readonly min: number;
@@ -61,6 +62,6 @@ function parseValue(text: string, names: readonly string[] = []): number {
   try {
     return parseInt64(text, 'Atoi');
   } catch (error) {
-    throw error instanceof Error ? new Error(`failed to parse int from ${text}: ${error.message}`) : error;
+    throw isError(error) ? new Error(`failed to parse int from ${text}: ${error.message}`) : error;
   }
 }

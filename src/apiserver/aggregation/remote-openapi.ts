@@ -1,5 +1,6 @@
 /** Fetches the OpenAPI documents of an extension API server. */
 
+import { isErrorOf } from '../../utils/errors/is-error.ts';
 import { jsonDocument } from '../openapi/documents.ts';
 import { openApi3Of } from '../openapi/from-v2.ts';
 import { encodeGnostic } from '../openapi/gnostic.ts';
@@ -85,7 +86,7 @@ export class RemoteOpenApi {
 const orNothing = <T>(read: () => Promise<T>): Promise<T | undefined> =>
   read().catch((error: unknown) => {
     // RangeError: nested too deeply.
-    if (!(error instanceof TypeError || error instanceof RangeError)) throw error;
+    if (!isErrorOf(error, TypeError, RangeError)) throw error;
     return undefined;
   });
 

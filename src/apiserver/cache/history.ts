@@ -1,5 +1,6 @@
 import { errors } from '../../api/machinery/errors.ts';
 import { type Change, CompactedError, type Store, type WatchHandle } from '../../store/store.ts';
+import { asError } from '../../utils/errors/is-error.ts';
 import { Entry } from './entry.ts';
 import { CacheEvent } from './event.ts';
 import type { WatchCache } from './watch-cache.ts';
@@ -104,7 +105,7 @@ export class History {
 
   #toApiError(error: unknown): Error {
     if (error instanceof CompactedError) return this.#tooOld(error.compactedRevision);
-    return error instanceof Error ? error : new Error(String(error));
+    return asError(error);
   }
 
   #tooOld = (oldest: number): Error => errors.expired(`too old resource version: ${this.#after} (${oldest})`);

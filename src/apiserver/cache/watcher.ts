@@ -1,4 +1,5 @@
 import { Backlog, type BacklogBudget, type BacklogItem } from '../../utils/collections/backlog.ts';
+import { asError } from '../../utils/errors/is-error.ts';
 import type { CoreWatchSink, Stored, WatchEventType } from '../interfaces/core.ts';
 import type { Entry } from './entry.ts';
 import type { CacheEvent } from './event.ts';
@@ -182,7 +183,7 @@ export class Watcher {
       this.#options.sink.event(type, stored, previous);
     } catch (error) {
       this.#options.onFault(error);
-      this.#finish(error instanceof Error ? error : new Error(String(error)));
+      this.#finish(asError(error));
     }
   }
 

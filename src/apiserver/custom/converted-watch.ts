@@ -1,4 +1,5 @@
 import { untypedForm } from '../../schema/decode/stored-form.ts';
+import { asError } from '../../utils/errors/is-error.ts';
 import { Entry } from '../cache/entry.ts';
 import type { Versions } from '../conversion/versions.ts';
 import type { CoreWatch, CoreWatchSink, Stored, WatchEventType } from '../interfaces/core.ts';
@@ -91,7 +92,7 @@ export class ConvertedSink implements CoreWatchSink {
       if (this.#ending) this.#finish(this.#ending.error);
     } catch (error) {
       this.#watch?.stop();
-      this.#finish(error instanceof Error ? error : new Error(String(error)));
+      this.#finish(asError(error));
     } finally {
       this.#running = false;
     }

@@ -11,6 +11,7 @@ import type {
 } from '../../store/store.ts';
 import { StoreView } from '../../store/store-view.ts';
 import { Pacer } from '../../utils/async/turns.ts';
+import { asError } from '../../utils/errors/is-error.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
 import type { Logger } from '../../utils/log.ts';
 import type { Decrypted, Provider } from './provider.ts';
@@ -81,7 +82,7 @@ export class EncryptedStore extends StoreView {
       if (stopped) return;
       stopped = true;
       handle?.stop();
-      sink.ended?.(error instanceof Error ? error : new Error(String(error)));
+      sink.ended?.(asError(error));
     };
     const wait = (next: Promise<void>) => {
       const step = next.catch(fail).finally(() => {

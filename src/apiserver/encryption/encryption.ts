@@ -4,6 +4,7 @@ import type { WatchedFile } from '../../component-base/config-file/watch.ts';
 import { parseDuration } from '../../schema/scalars/duration.ts';
 import type { Clock } from '../../utils/async/clock.ts';
 import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import type { Logger } from '../../utils/log.ts';
 import type { Registry } from '../../utils/metrics.ts';
 import { KeyResources } from '../resources/key-resources.ts';
@@ -63,7 +64,7 @@ export class Encryption {
     try {
       rules = rulesOf(object, options);
     } catch (error) {
-      throw new ConfigurationError(`${FLAG}: ${options.path}: ${error instanceof Error ? error.message : error}`);
+      throw new ConfigurationError(`${FLAG}: ${options.path}: ${messageOf(error)}`);
     }
     const encryption = new Encryption(options, rules);
     await Promise.all(rules.plugins.map((plugin) => plugin.start()));

@@ -1,3 +1,5 @@
+import { messageOf } from '../../utils/errors/message-of.ts';
+
 export interface Decrypted {
   readonly value: Buffer;
   /** The value needs rewriting: it was not written with the current provider and key. */
@@ -47,7 +49,7 @@ export function providerChain(prefix: string, providers: readonly Provider[], no
       if (!provider || !hasPrefix(data, provider.prefix)) continue;
       // Errors of the identity provider are not reported, since another provider may match.
       const failed = (error: unknown): readonly string[] =>
-        provider.prefix === '' ? problems : [...problems, error instanceof Error ? error.message : String(error)];
+        provider.prefix === '' ? problems : [...problems, messageOf(error)];
       const found = (opened: Decrypted): Decrypted => (i === 0 ? opened : { value: opened.value, stale: true });
       try {
         const opened = provider.decrypt(data.subarray(provider.prefix.length), key);

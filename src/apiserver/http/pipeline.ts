@@ -4,6 +4,7 @@ import type { UserInfo } from '../../component-base/authentication/user.ts';
 import { groups } from '../../component-base/authentication/users.ts';
 import { parseDuration } from '../../schema/scalars/duration.ts';
 import { StoreUnavailableError } from '../../store/store.ts';
+import { isError } from '../../utils/errors/is-error.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
 import type { Logger } from '../../utils/log.ts';
 import type { Aggregator } from '../aggregation/aggregator.ts';
@@ -290,7 +291,7 @@ function belowGroup(discovery: Discovery, path: string): boolean {
 const isFailure = (error: unknown): boolean =>
   !(error instanceof ClientGoneError || error instanceof AuthorizationError || error instanceof StoreUnavailableError);
 
-const nameOf = (error: unknown): string => (error instanceof Error ? error.name : typeof error);
+const nameOf = (error: unknown): string => (isError(error) ? error.name : typeof error);
 
 const isLong = (request: Request | undefined): boolean => request?.info.verb === 'watch';
 

@@ -7,6 +7,7 @@ import { repeatedOption } from '../../component-base/cli/values.ts';
 import { defaultDataDir } from '../../data-dir/paths.ts';
 import { realClock } from '../../utils/async/clock.ts';
 import { isErrno } from '../../utils/errors/errno.ts';
+import { isError } from '../../utils/errors/is-error.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
 import { addDriverFlags } from '../flags/driver.ts';
 import { addEtcdFlags } from '../flags/etcd.ts';
@@ -93,7 +94,7 @@ async function run(
       signal: interrupted.signal,
     });
   } catch (error) {
-    if (error instanceof Error && error.name === 'AbortError') throw new Error('interrupted; nothing was changed');
+    if (isError(error) && error.name === 'AbortError') throw new Error('interrupted; nothing was changed');
     throw isErrno(error, 'EACCES') ? new Error(`${messageOf(error)}: try again with sudo`) : error;
   }
 }

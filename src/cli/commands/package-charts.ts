@@ -16,6 +16,7 @@ import {
   updateRepositories,
 } from '../../packages/repositories.ts';
 import { matchCharts } from '../../packages/search.ts';
+import { isError } from '../../utils/errors/is-error.ts';
 
 export interface OutputFlags {
   readonly output: string;
@@ -37,7 +38,7 @@ export async function withHelm<T>(work: (helm: Helm) => Promise<T>): Promise<T> 
     return await work(await Helm.find({ env: process.env, signal: interrupted.signal, warn }));
   } catch (error) {
     // It may quote a chart.
-    if (error instanceof Error) error.message = printable(error.message);
+    if (isError(error)) error.message = printable(error.message);
     throw error;
   } finally {
     for (const signal of signals) process.off(signal, interrupt);

@@ -3,6 +3,7 @@ import { ApiError, errors } from '../../api/machinery/errors.ts';
 import type { Status } from '../../api/meta/v1.gen.ts';
 import { parseExactJson } from '../../schema/json/json.ts';
 import type { Clock } from '../../utils/async/clock.ts';
+import { isError } from '../../utils/errors/is-error.ts';
 import { NoResponseError } from '../no-response-error.ts';
 import type { ClientConfig } from './config.ts';
 import { ConnectionLostError, type ConnectionPool } from './connection-pool.ts';
@@ -194,11 +195,11 @@ export function isStatus(value: unknown): value is Status {
 
 /** The server did not process the request, so even a write can be retried. */
 function isRefused(error: unknown): boolean {
-  return error instanceof Error && error.message.includes('NGHTTP2_REFUSED_STREAM');
+  return isError(error) && error.message.includes('NGHTTP2_REFUSED_STREAM');
 }
 
 function isReset(error: unknown): boolean {
-  if (!(error instanceof Error)) return false;
+  if (!isError(error)) return false;
   const code = 'code' in error ? error.code : undefined;
   return (
     error instanceof ConnectionLostError ||

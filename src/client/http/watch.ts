@@ -2,6 +2,7 @@ import http2 from 'node:http2';
 import { ApiError } from '../../api/machinery/errors.ts';
 import type { KubeObject } from '../../api/machinery/resource.ts';
 import { isJsonObject, parseExactJson } from '../../schema/json/json.ts';
+import { asError } from '../../utils/errors/is-error.ts';
 import type { WatchHandler, WatchSession } from '../client.ts';
 import { LineSplitter } from './lines.ts';
 import { isStatus, type Transport } from './transport.ts';
@@ -55,7 +56,7 @@ export function runWatch<T extends KubeObject>(
       try {
         splitter.push(chunk, line);
       } catch (error) {
-        end(error instanceof Error ? error : new Error(String(error)));
+        end(asError(error));
         stream.close(http2.constants.NGHTTP2_CANCEL);
       }
     });
@@ -69,7 +70,7 @@ export function runWatch<T extends KubeObject>(
     const { accept, userAgent } = request;
     await transport.open({ method: 'GET', path: request.path(), accept, userAgent, signal: abort.signal }, listen);
   };
-  run().catch((error: unknown) => end(error instanceof Error ? error : new Error(String(error))));
+  run().catch((error: unknown) => end(asError(error)));
 
   return {
     stop() {

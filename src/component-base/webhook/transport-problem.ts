@@ -3,6 +3,7 @@ import { getServers } from 'node:dns';
 import type { RequestOptions } from 'node:https';
 import { isIP } from 'node:net';
 import type { PeerCertificate } from 'node:tls';
+import { isError } from '../../utils/errors/is-error.ts';
 import { joinHostPort } from '../../utils/net/ip.ts';
 
 interface TransportError extends Error {
@@ -52,7 +53,7 @@ export function plainHttp(error: unknown): string | undefined {
 }
 
 export function transportProblem(error: unknown, { host, port, servername }: RequestOptions): string {
-  if (!(error instanceof Error)) return String(error);
+  if (!isError(error)) return String(error);
   const { code = '', message, cert, address } = error as TransportError;
   const to = `${address ?? host ?? ''}:${port ?? ''}`;
   const refused = connecting[code];

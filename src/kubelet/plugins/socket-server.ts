@@ -3,6 +3,7 @@ import { chmod, mkdir, rm } from 'node:fs/promises';
 import { createServer, type Socket } from 'node:net';
 import { dirname } from 'node:path';
 import { Server, ServerCredentials, type ServerUnaryCall, type sendUnaryData, status } from '@grpc/grpc-js';
+import { isError } from '../../utils/errors/is-error.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
 import { socketAddress } from './socket-address.ts';
 
@@ -60,4 +61,4 @@ export function unary<Request>(answer: (request: Request) => object | Promise<ob
 }
 
 const codeOf = (error: unknown): status =>
-  error instanceof Error && 'code' in error && typeof error.code === 'number' ? error.code : status.UNKNOWN;
+  isError(error) && 'code' in error && typeof error.code === 'number' ? error.code : status.UNKNOWN;

@@ -1,6 +1,7 @@
 import type { HTTPGetAction, LifecycleHandler, Pod } from '../../api/core/v1.gen.ts';
 import type { AnyContainer } from '../../api/helpers/pod-containers.ts';
 import type { Clock } from '../../utils/async/clock.ts';
+import { isError } from '../../utils/errors/is-error.ts';
 import { podDescription } from '../container/pod.ts';
 import type { CriClient } from '../cri/client.ts';
 import { httpGet, NOT_TLS } from '../probes/handlers.ts';
@@ -39,7 +40,7 @@ export async function runHook(handler: LifecycleHandler, context: HookContext): 
         `${where} - error: command '${command.join(' ')}' exited with ${exitCode}: ${tail(stderr)}, message: ${JSON.stringify(output)}`,
       );
     } catch (error) {
-      if (error instanceof Error && error.message.startsWith(where)) throw error;
+      if (isError(error) && error.message.startsWith(where)) throw error;
       throw new Error(`${where} - error: ${rpcMessage(error)}, message: ""`);
     }
   }

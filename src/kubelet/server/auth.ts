@@ -102,7 +102,7 @@ export class ServerAuth {
       this.#tokens.set(key, user, TOKEN_TTL);
       return user;
     } catch (error) {
-      throw new HttpError(500, `Internal Error: ${error instanceof Error ? error.message : error}`);
+      throw new HttpError(500, `Internal Error: ${messageOf(error)}`);
     } finally {
       this.#reviewsInFlight--;
     }

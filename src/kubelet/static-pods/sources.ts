@@ -2,6 +2,7 @@ import { type FSWatcher, type Stats, statSync, watch } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { readBody } from '../../utils/async/read-body.ts';
+import { isError } from '../../utils/errors/is-error.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
 import { decodeText, MAX_FILE_BYTES, readBounded } from '../../utils/fs/text-file.ts';
 import { milliseconds } from '../config/setting.ts';
@@ -91,7 +92,7 @@ async function download(url: string, headers: [string, string][]): Promise<strin
   const response = await fetch(url, { headers, signal: AbortSignal.timeout(FETCH_TIMEOUT_MS) }).catch(
     (error: unknown) => {
       // fetch's own messages may quote the URL or a header.
-      const why = error instanceof Error ? (error.cause ? messageOf(error.cause) : error.name) : 'failed';
+      const why = isError(error) ? (error.cause ? messageOf(error.cause) : error.name) : 'failed';
       throw new Error(`staticPodURL: ${why}`);
     },
   );

@@ -11,6 +11,7 @@ import { claimNameOf, ephemeralClaimProblem } from '../../api/helpers/persistent
 import { allContainers } from '../../api/helpers/pod-containers.ts';
 import type { Client } from '../../client/client.ts';
 import { quote } from '../../schema/messages/quote.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import { hasRun } from '../container/history.ts';
 import { UnresolvedVolumeError } from './util/errors.ts';
 
@@ -30,7 +31,7 @@ export async function boundVolume(
     .resource(persistentvolumeclaims)
     .get(namespace, claimName)
     .catch((error: unknown) => {
-      throw fail(`failed to fetch PVC from API server: ${error instanceof Error ? error.message : error}`);
+      throw fail(`failed to fetch PVC from API server: ${messageOf(error)}`);
     });
   function fail(why: string): UnresolvedVolumeError {
     return new UnresolvedVolumeError(volume.name, `error processing PVC ${namespace}/${claimName}: ${why}`);
@@ -44,9 +45,7 @@ export async function boundVolume(
     .resource(persistentvolumes)
     .get('', bound)
     .catch((error: unknown) => {
-      throw fail(
-        `failed to fetch PV ${quote(bound)} from API server: ${error instanceof Error ? error.message : error}`,
-      );
+      throw fail(`failed to fetch PV ${quote(bound)} from API server: ${messageOf(error)}`);
     });
   if (persistent.spec.claimRef?.uid !== claim.metadata.uid) {
     throw fail(

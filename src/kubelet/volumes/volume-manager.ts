@@ -6,6 +6,7 @@ import { isNotFound } from '../../api/machinery/errors.ts';
 import type { Client } from '../../client/client.ts';
 import { deepEqual } from '../../schema/json/equal.ts';
 import type { Clock, Timer } from '../../utils/async/clock.ts';
+import { isError } from '../../utils/errors/is-error.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
 import type { Logger } from '../../utils/log.ts';
 import { podDescription, podUid } from '../container/pod.ts';
@@ -324,7 +325,7 @@ class NodeVolumes implements VolumeManager {
 function isSourceDeleted(error: unknown): boolean {
   if (error instanceof AggregateError) return error.errors.every(isSourceDeleted);
   if (error instanceof MissingObjectError || isNotFound(error)) return true;
-  return error instanceof Error && isSourceDeleted(error.cause);
+  return isError(error) && isSourceDeleted(error.cause);
 }
 
 /** Whether a refresh must set up this volume again. */

@@ -4,6 +4,7 @@ import { ConfigError } from '../../component-base/config-file/read.ts';
 import { isJsonObject } from '../../schema/json/json.ts';
 import { quote } from '../../schema/messages/quote.ts';
 import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
+import { isError } from '../../utils/errors/is-error.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
 import type { PluginFactory } from '../framework/types.ts';
 import { guard } from './guard.ts';
@@ -43,7 +44,7 @@ export function loadPluginModule(name: string, module: string, args: unknown, di
 }
 
 function hintFor(error: unknown, module: string): string | undefined {
-  const hint = error instanceof Error && 'code' in error ? hints[String(error.code)] : undefined;
+  const hint = isError(error) && 'code' in error ? hints[String(error.code)] : undefined;
   if (hint) return hint;
   if (/\.m?ts$/.test(module) && !process.features.typescript) return 'TypeScript needs Node 22.18 or later';
   const isCommonJs = /Unexpected token 'export'|outside a module/.test(messageOf(error));

@@ -1,3 +1,4 @@
+import { asError } from '../../utils/errors/is-error.ts';
 import { CompactedError, StoreUnavailableError } from '../store.ts';
 import { type EtcdClient, retryBackoff } from './client.ts';
 import type { MemberConnection } from './member.ts';
@@ -59,7 +60,7 @@ export class EtcdWatch {
         this.#receive(response);
       } catch (error) {
         this.stop();
-        this.#sink.ended(error instanceof Error ? error : new Error(String(error)));
+        this.#sink.ended(asError(error));
       }
     });
     const startRevision = this.#seen + 1;

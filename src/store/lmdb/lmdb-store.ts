@@ -1,5 +1,6 @@
 import type { Clock } from '../../utils/async/clock.ts';
 import { Slab } from '../../utils/collections/slab.ts';
+import { asError } from '../../utils/errors/is-error.ts';
 import type { Logger } from '../../utils/log.ts';
 import { compareKeys, inRange } from '../keys.ts';
 import { checkOperations, tooLong } from '../operations.ts';
@@ -407,7 +408,7 @@ export class LmdbStore implements Store {
       const { index, log, expiry } = batch;
       await this.#tables.commit({ index, log, expiry, logRemovals, times, state });
     } catch (error) {
-      this.#undo(batch, error instanceof Error ? error : new Error(String(error)));
+      this.#undo(batch, asError(error));
       return undefined;
     }
     this.#durable = state;

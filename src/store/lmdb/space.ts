@@ -1,4 +1,5 @@
 import { type StatsFs, statfsSync } from 'node:fs';
+import { isError } from '../../utils/errors/is-error.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
 import { StoreUnavailableError } from '../store.ts';
 
@@ -37,7 +38,7 @@ export function requireSpace(path: string, bytes = 0): void {
  * or as an I/O error after a partial page write.
  */
 export async function commitFailureReason(error: unknown, path: string): Promise<string> {
-  const cause = error instanceof Error && 'commitError' in error ? error.commitError : error;
+  const cause = isError(error) && 'commitError' in error ? error.commitError : error;
   try {
     await cause;
     return String(error);

@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
+import { isErrno } from '../errors/errno.ts';
 
 export interface WorkerLimits {
   readonly heapMb: number;
@@ -53,7 +54,7 @@ export class WorkerQueue<Job, Result> {
       const [result] = await once(worker, 'message', { signal });
       return result;
     } catch (cause) {
-      const outOfMemory = cause instanceof Error && 'code' in cause && cause.code === 'ERR_WORKER_OUT_OF_MEMORY';
+      const outOfMemory = isErrno(cause, 'ERR_WORKER_OUT_OF_MEMORY');
       if (!outOfMemory && !signal.aborted) throw cause;
       throw new WorkerLimitError(`takes more than ${outOfMemory ? `${heapMb} MB` : `${timeoutMs / 1000} s`}`, {
         cause,

@@ -1,6 +1,8 @@
+import { isError } from './is-error.ts';
+
 /** Whether a system call failed with one of these codes ("ENOENT"). */
 export const isErrno = (error: unknown, ...codes: readonly string[]): boolean =>
-  error instanceof Error && 'code' in error && codes.includes(String(error.code));
+  isError(error) && 'code' in error && codes.includes(String(error.code));
 
 /** For `.catch()`: turns these codes into `undefined` and rethrows anything else. */
 export const ignoreErrno =

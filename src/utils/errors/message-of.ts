@@ -1,1 +1,3 @@
-export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
+import { isError } from './is-error.ts';
+
+export const messageOf = (error: unknown): string => (isError(error) ? error.message : String(error));

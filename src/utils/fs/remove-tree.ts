@@ -1,6 +1,7 @@
 import { realpath, rmdir, unlink } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { ignoreErrno, isErrno } from '../errors/errno.ts';
+import { isError } from '../errors/is-error.ts';
 import { childNames, childPath, type PinnedFile, withPinned } from './pinned-file.ts';
 
 const PARALLEL_UNLINKS = 64;
@@ -54,7 +55,7 @@ async function removeEntry(dir: PinnedFile, name: Buffer, shown: string, mountPo
     });
   } catch (error) {
     if (isErrno(error, 'ENOENT', 'ENOTDIR')) return;
-    if (error instanceof Error) error.message = error.message.replace(/'\/proc\/self\/fd\/.*'$/s, () => `'${shown}'`);
+    if (isError(error)) error.message = error.message.replace(/'\/proc\/self\/fd\/.*'$/s, () => `'${shown}'`);
     throw error;
   }
 }

@@ -1,5 +1,6 @@
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { ConfigurationError } from '../errors/configuration-error.ts';
+import { isError } from '../errors/is-error.ts';
 import { messageOf } from '../errors/message-of.ts';
 
 /** Larger files are refused. */
@@ -61,7 +62,7 @@ export function readBounded(path: string, maxBytes = MAX_FILE_BYTES): string {
 /** Cause and remedy of a failed read, starting with the path. */
 export function fileProblem(path: string, error: unknown): string {
   if (error instanceof ConfigurationError) return error.message;
-  const code = error instanceof Error && 'code' in error ? error.code : undefined;
+  const code = isError(error) && 'code' in error ? error.code : undefined;
   if (code === 'ENOENT') return `${path} does not exist: create it or correct the path`;
   if (code === 'EACCES') return `${path} is not readable by this user: change its owner or mode`;
   if (code === 'EISDIR') return `${path} is a directory`;

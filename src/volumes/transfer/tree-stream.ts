@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { pipeline } from 'node:stream/promises';
+import { isError } from '../../utils/errors/is-error.ts';
 import { systemEnv } from '../../utils/process/run.ts';
 import { spawnProgram } from '../../utils/process/spawn-piped.ts';
 import { runStorageTool } from '../../utils/process/storage-tool.ts';
@@ -52,7 +53,7 @@ export async function unpackTree(dir: string, chunks: AsyncIterable<Buffer>): Pr
   try {
     await pipeline(chunks, child.stdin);
   } catch (error) {
-    const isBrokenPipe = error instanceof Error && 'syscall' in error && error.syscall === 'write';
+    const isBrokenPipe = isError(error) && 'syscall' in error && error.syscall === 'write';
     await closed;
     throw isBrokenPipe ? failure() : error;
   }
