@@ -39,6 +39,7 @@ interface Subject {
 /**
  * Limits core/v1 Events as Kubernetes components do: repetitions raise the count of one Event, many different messages
  * with one reason are combined, and each component gets a burst of 25 writes per object, then one every five minutes.
+ * The first Warning with each reason is exempt, so that one repeating problem does not hide another.
  */
 export class EventCorrelator {
   readonly #clock: Clock;
@@ -65,7 +66,7 @@ export class EventCorrelator {
     events.set(key, record);
     for (const oldest of events.keys().take(Math.max(0, events.size - MAX_EVENTS_PER_SUBJECT))) events.delete(oldest);
 
-    if (!budget.tryAccept()) return undefined;
+    if (!budget.tryAccept() && !(event.type === 'Warning' && isNewReason(events, reason))) return undefined;
     const known = record.isWritten;
     record.isWritten = true;
     const metadata = { ...event.metadata, name: record.name };
@@ -101,6 +102,10 @@ function isFlooded(events: Subject['events'], reason: string | undefined, now: n
   const combined = events.get(digest([reason]));
   return recent.length >= MAX_DISTINCT_MESSAGES || (combined !== undefined && recent.includes(combined));
 }
+
+/** False once records are evicted, since an evicted reason would be new again and again. */
+const isNewReason = (events: Subject['events'], reason: string | undefined): boolean =>
+  events.size < MAX_EVENTS_PER_SUBJECT && !events.values().some((one) => one.isWritten && one.reason === reason);
 
 /** Messages can be long, and are not kept. */
 const digest = (parts: readonly (string | undefined)[]): string => hash('sha1', JSON.stringify(parts), 'base64');

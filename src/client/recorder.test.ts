@@ -1,8 +1,11 @@
 import { expect, test } from 'vitest';
 import { memoryServer } from '../../test/support/memory-server.ts';
 import { events, type ObjectReference } from '../api/core/v1.gen.ts';
+import { errors } from '../api/machinery/errors.ts';
 import { FakeClock, settle } from '../utils/async/clock.ts';
 import { silent } from '../utils/log.ts';
+import type { Client } from './client.ts';
+import { NoResponseError } from './no-response-error.ts';
 import { createEventRecorder } from './recorder.ts';
 
 const about: ObjectReference = { apiVersion: 'v1', kind: 'Pod', namespace: 'ns', name: 'p', uid: 'u' };
@@ -138,4 +141,48 @@ test('with batching, a long queue does not wait for the interval, and stop flush
   recorder.event(about, 'Normal', 'Killing', 'Stopping container c');
   await recorder.stop();
   expect(await all()).toHaveLength(201);
+});
+
+test('a warning with a new reason is written although the object has used its burst', async () => {
+  const { recorder, all } = await setUp();
+  for (let i = 0; i < 30; i++) recorder.event(about, 'Warning', 'BackOff', 'Back-off restarting');
+  for (let i = 0; i < 2; i++) recorder.event(about, 'Warning', 'FailedMount', 'No such Secret');
+  expect((await all()).map(({ reason, count }) => `${reason} ${count}`).sort()).toEqual([
+    'BackOff 25',
+    'FailedMount 1',
+  ]);
+});
+
+test('stop writes every queued warning', async () => {
+  const { recorder, all } = await setUp(100);
+  for (let i = 0; i < 1000; i++) recorder.event({ ...about, name: `p${i}` }, 'Warning', 'Failed', 'Failed');
+  await recorder.stop();
+  expect(await all()).toHaveLength(1000);
+});
+
+test.each([
+  { error: new NoResponseError('connection refused'), failures: 30 },
+  { error: errors.serviceUnavailable('etcd has no leader'), failures: 3 },
+  { error: errors.tooManyRequests('too many requests', 1), failures: 3 },
+])('a warning is written after $failures failures with "$error.message"', async ({ error, failures }) => {
+  const { clock, client, all } = await setUp();
+  let left = failures;
+  const flaky: Client = {
+    resource(type) {
+      const resource = client.resource(type);
+      const create = resource.create.bind(resource);
+      resource.create = (...args) => (left-- > 0 ? Promise.reject(error) : create(...args));
+      return resource;
+    },
+    as: () => flaky,
+    raw: (path) => client.raw(path),
+    close: () => client.close(),
+  };
+  createEventRecorder({ client: flaky, component: 'c', clock, log: silent }).event(about, 'Warning', 'Failed', 'm');
+  expect(await all()).toEqual([]);
+  for (let i = 0; i < failures; i++) {
+    await clock.advance(10_000);
+    await all();
+  }
+  expect(await all()).toMatchObject([{ reason: 'Failed' }]);
 });

@@ -4,16 +4,20 @@ import { ApiError, isNamespaceTerminating, isNotFound } from '../api/machinery/e
 import type { Draft, KubeObject } from '../api/machinery/resource.ts';
 import { formatMicroTime, formatTime } from '../schema/scalars/time.ts';
 import type { Clock } from '../utils/async/clock.ts';
+import { settleInSlices } from '../utils/async/time-slices.ts';
 import { SizedQueue } from '../utils/collections/sized-queue.ts';
 import type { Logger } from '../utils/log.ts';
 import type { Client } from './client.ts';
 import { type CorrelatedEvent, EventCorrelator } from './event-correlator.ts';
 import { EventSeries, truncateNote } from './event-series.ts';
+import { NoResponseError } from './no-response-error.ts';
+import { WarningQueue } from './warning-queue.ts';
 
 /** Records Events about objects, which `kubectl describe` shows. */
 export interface EventRecorder {
   /**
-   * Never blocks and never fails: an event that cannot be written is logged and dropped. `reason` is one UpperCamelCase word.
+   * Never blocks and never fails. Under overload, Normal events are dropped and Warnings are not. An event that the server
+   * rejects is logged. `reason` is one UpperCamelCase word.
    * Pass an ObjectReference to say which part of an object is meant (fieldPath). With `details` it is an event of
    * events.k8s.io/v1, as the scheduler's are: it has an eventTime, and repetitions are counted in its series.
    */
@@ -52,23 +56,23 @@ export interface EventRecorderOptions {
 }
 
 /**
- * A longer queue is written one event at a time, so that it does not compete with real work; in a rollout of thousands of
- * pods, events lag by seconds.
+ * A longer queue of Normal events is written one at a time, so that it does not compete with real work; in a rollout of
+ * thousands of pods, they lag by seconds.
  */
 const MAX_BATCH = 64;
-/** Per event type. */
-const MAX_QUEUE_LENGTH = 20_000;
-/** Total message size per event type. */
-const MAX_QUEUE_BYTES = 8 * 1024 * 1024;
+/** Enough to keep up with the failed writes and scheduling attempts that cause warnings. */
+const MAX_WARNING_BATCH = 256;
+const MAX_NORMAL_EVENTS = 20_000;
+const MAX_NORMAL_MESSAGE_BYTES = 8 * 1024 * 1024;
 
 type Queued = CorrelatedEvent & { readonly bytes: number };
 
-/** How many of the newest events of each type are flushed at shutdown. */
+/** How many of the newest Normal events are flushed at shutdown. */
 const WRITTEN_AT_STOP = 500;
 const MAX_ATTEMPTS = 12;
 const RETRY_MS = 10_000;
 
-/** An EventRecorder that owns its queue. `stop` flushes the newest events, if the server is reachable. */
+/** An EventRecorder that owns its queue. `stop` flushes the Warnings and the newest Normal events, if the server is reachable. */
 export interface EventBroadcaster extends EventRecorder {
   stop(): Promise<void>;
 }
@@ -85,21 +89,26 @@ export function createEventRecorder(options: EventRecorderOptions): EventBroadca
   const { clock, log, random = Math.random, betweenBatches } = options;
   const resource = options.client.resource(events);
   const correlator = new EventCorrelator(clock);
-  const series = new EventSeries(clock, enqueue);
+  const series = new EventSeries(clock, (event) => {
+    if (event.type === 'Warning' || !dropsNormalEvent()) enqueue(event);
+  });
   const machine = options.host ?? hostname();
   // All controllers share the recorder, so warnings must not queue behind thousands of Normal events.
-  const warnings = new SizedQueue<Queued>();
+  const warnings = new WarningQueue();
   const others = new SizedQueue<Queued>();
   const abort = new AbortController();
   let writing: Promise<void> | undefined;
   /** Since the queue was last empty. */
   let dropped = 0;
+  /** A write failed after `stop`, so the rest would fail too. */
+  let hasGivenUp = false;
   // Names are "object.<hex nanoseconds>"; the clock has milliseconds, the rest is a counter with a random start.
   let serial = Math.floor(random() * 1_000_000);
 
   const recorder = (component: string): EventRecorder => ({
     as: recorder,
     event(object, type, reason, message, details) {
+      if (type === 'Normal' && dropsNormalEvent()) return;
       const about = referenceTo(object);
       const now = clock.now();
       serial = (serial + 1) % 1_000_000;
@@ -139,37 +148,35 @@ export function createEventRecorder(options: EventRecorderOptions): EventBroadca
     },
   });
 
+  /** Logs once per overflow, because a log line costs more than the event. */
+  function dropsNormalEvent(): boolean {
+    if (others.length < MAX_NORMAL_EVENTS && others.bytes < MAX_NORMAL_MESSAGE_BYTES) return false;
+    if (dropped++ === 0) log.warn('too many queued events, dropping Normal events');
+    return true;
+  }
+
   function enqueue(event: Draft<Event>): void {
     if (abort.signal.aborted) return;
-    const queue = event.type === 'Warning' ? warnings : others;
-    if (queue.length >= MAX_QUEUE_LENGTH || queue.bytes >= MAX_QUEUE_BYTES) {
-      // Logged once per overflow, because a log line costs more than the event.
-      const { involvedObject: about, reason, message } = event;
-      if (dropped++ === 0) log.error({ about, reason, message }, 'too many queued events, event dropped');
-      return;
-    }
     const correlated = (event.eventTime ? series : correlator).correlate(event);
     if (!correlated) return;
-    queue.push({ ...correlated, bytes: event.message?.length ?? 0 });
+    if (event.type === 'Warning') warnings.push(correlated);
+    else others.push({ ...correlated, bytes: event.message?.length ?? 0 });
     writing ??= Promise.resolve().then(drain);
   }
 
   async function drain(): Promise<void> {
-    const next = () => warnings.shift() ?? others.shift();
-    for (let first = next(); first; first = next()) {
-      if (!betweenBatches || warnings.length + others.length >= MAX_BATCH) {
-        await write(first);
-        continue;
-      }
-      const batch = [first];
-      for (let queued = next(); queued; queued = next()) batch.push(queued);
+    while (warnings.length + others.length > 0 && !hasGivenUp) {
+      const batch = warnings.take(MAX_WARNING_BATCH);
+      const takesAll = betweenBatches && warnings.length === 0 && batch.length + others.length <= MAX_BATCH;
+      if (takesAll) for (let queued = others.shift(); queued; queued = others.shift()) batch.push(queued);
+      const single = batch.length === 0 && others.shift();
+      if (single) await write(single);
       // An event must exist before its count is updated.
-      const byName = Map.groupBy(batch, ({ event }) => event.metadata?.name);
-      await Promise.all(byName.values().map(writeInOrder));
-      await betweenBatches(abort.signal);
+      else await settleInSlices([...Map.groupBy(batch, ({ event }) => event.metadata?.name).values()], writeInOrder);
+      if (takesAll && warnings.length < MAX_BATCH) await betweenBatches(abort.signal);
     }
     writing = undefined;
-    if (dropped > 1) log.error({ dropped }, 'dropped events because the queue was full');
+    if (dropped > 0) log.warn({ dropped }, 'dropped Normal events because the queue was full');
     dropped = 0;
   }
 
@@ -183,16 +190,21 @@ export function createEventRecorder(options: EventRecorderOptions): EventBroadca
         await writeOnce(correlated);
         return;
       } catch (error) {
-        if (error instanceof ApiError) {
+        const { type, reason, involvedObject: about, message } = correlated.event;
+        const isWarning = type === 'Warning';
+        const isShortOfMemory = error instanceof ApiError && error.code === 507;
+        if (error instanceof ApiError && !(isWarning && isTransient(error))) {
           // Expected when the namespace is terminating or deleted. A server that is short of memory logs that itself.
-          log[error.status.code === 507 || isNamespaceTerminating(error) || isNotFound(error) ? 'debug' : 'warn'](
-            { err: error, reason: correlated.event.reason },
-            'server rejected event',
-          );
+          const level = isShortOfMemory || isNamespaceTerminating(error) || isNotFound(error) ? 'debug' : 'warn';
+          log[level]({ err: error, reason }, 'server rejected event');
           return;
         }
-        if (attempt >= MAX_ATTEMPTS || abort.signal.aborted) {
-          log.error({ err: error, reason: correlated.event.reason }, 'unable to write event');
+        // A warning outlasts any outage. Another error may be specific to this event, which must not block the rest.
+        const isOutage = isShortOfMemory || error instanceof NoResponseError;
+        const maxAttempts = isWarning && isOutage ? Number.POSITIVE_INFINITY : MAX_ATTEMPTS;
+        if (attempt >= maxAttempts || abort.signal.aborted) {
+          hasGivenUp = abort.signal.aborted;
+          log.error({ err: error, reason, about, message }, 'unable to write event');
           return;
         }
         await clock.sleep(attempt === 1 ? RETRY_MS * random() : RETRY_MS, abort.signal);
@@ -220,11 +232,17 @@ export function createEventRecorder(options: EventRecorderOptions): EventBroadca
     ...recorder(options.component),
     async stop() {
       abort.abort();
-      for (const queue of [warnings, others]) while (queue.length > WRITTEN_AT_STOP) queue.shift();
+      while (others.length > WRITTEN_AT_STOP) others.shift();
       await writing;
+      if (warnings.length > 0)
+        log.error({ warnings: warnings.length }, 'stopped before all Warning events were written');
     },
   };
 }
+
+/** The server is overloaded or its store unavailable. EventRateLimit's 429 is a policy, and has no Retry-After. */
+const isTransient = ({ code, status }: ApiError): boolean =>
+  code >= 500 || (code === 429 && Boolean(status.details?.retryAfterSeconds));
 
 export function referenceTo(object: KubeObject | ObjectReference): ObjectReference {
   if (!('metadata' in object)) return object;

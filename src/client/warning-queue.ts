@@ -1,0 +1,83 @@
+import type { CorrelatedEvent } from './event-correlator.ts';
+import { truncateNote } from './event-series.ts';
+
+const MAX_BYTES = 64 * 1024 * 1024;
+/** Approximate memory of a queued event without its message. */
+const EVENT_OVERHEAD_BYTES = 800;
+/** Further kinds of warnings share one summary. */
+const MAX_SUMMARIES = 1024;
+
+/** Warnings that did not fit the queue: the first one, and how many it stands for. */
+interface Summary {
+  readonly event: CorrelatedEvent['event'];
+  count: number;
+}
+
+const bytesOf = ({ event }: CorrelatedEvent): number => EVENT_OVERHEAD_BYTES + (event.message?.length ?? 0);
+
+/**
+ * Warning Events that wait to be written, in bounded memory. None is discarded: a newer version of an Event replaces the
+ * queued one, and when the queue is full, warnings are counted in one Event per namespace, component and reason.
+ */
+export class WarningQueue {
+  readonly #maxBytes: number;
+  /** By the Event's namespace and name, oldest first. */
+  readonly #events = new Map<string, CorrelatedEvent>();
+  readonly #summaries = new Map<string, Summary>();
+  #bytes = 0;
+
+  constructor(maxBytes = MAX_BYTES) {
+    this.#maxBytes = maxBytes;
+  }
+
+  get length(): number {
+    return this.#events.size + this.#summaries.size;
+  }
+
+  push(next: CorrelatedEvent): void {
+    const { metadata } = next.event;
+    const key = `${metadata?.namespace}/${metadata?.name}`;
+    const queued = this.#events.get(key);
+    const growth = bytesOf(next) - (queued ? bytesOf(queued) : 0);
+    if (this.#bytes + growth > this.#maxBytes) {
+      this.#summarize(next.event);
+      return;
+    }
+    this.#bytes += growth;
+    this.#events.set(key, queued ? { event: next.event, known: queued.known } : next);
+  }
+
+  /** Removes up to `limit` events, each with a different name. Summaries come last, so that they count as much as possible. */
+  take(limit: number): CorrelatedEvent[] {
+    const taken: CorrelatedEvent[] = [];
+    for (const [key, queued] of this.#events.entries().take(limit)) {
+      this.#events.delete(key);
+      this.#bytes -= bytesOf(queued);
+      taken.push(queued);
+    }
+    if (taken.length > 0) return taken;
+    for (const [key, summary] of this.#summaries.entries().take(limit)) {
+      this.#summaries.delete(key);
+      taken.push(eventOf(summary));
+    }
+    return taken;
+  }
+
+  #summarize(event: CorrelatedEvent['event']): void {
+    const own = `${event.metadata?.namespace} ${event.reportingComponent} ${event.reason}`;
+    const key = this.#summaries.has(own) || this.#summaries.size < MAX_SUMMARIES ? own : '';
+    const summary = this.#summaries.get(key);
+    if (summary) summary.count++;
+    // A copy, because a slice of a string would keep the whole message alive.
+    else
+      this.#summaries.set(key, { event: { ...event, message: copyOf(truncateNote(event.message ?? '')) }, count: 1 });
+  }
+}
+
+const copyOf = (text: string): string => Buffer.from(text).toString();
+
+/** `known`, because the first warning may be a repetition. An Event that does not exist is created. */
+function eventOf({ event, count }: Summary): CorrelatedEvent {
+  const prefix = count > 1 ? `(combined from ${count} warnings about this and other objects): ` : '';
+  return { event: { ...event, message: truncateNote(prefix + event.message) }, known: true };
+}
