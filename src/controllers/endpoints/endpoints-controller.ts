@@ -23,7 +23,6 @@ import { SliceTracker } from '../endpointslice/slice-tracker.ts';
 import { TRIGGER_TIME, TriggerTimes } from '../endpointslice/trigger-time.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';
-import { endpointsSyncInterval } from '../shared/sync-intervals.ts';
 import { type PodPorts, packSubsets, truncate } from './subsets.ts';
 
 const WORKERS = 5;
@@ -61,7 +60,7 @@ class EndpointsController {
     this.services = context.informers.informer(services);
     this.pods = context.informers.informer(pods);
     this.endpoints = context.informers.informer(endpoints);
-    this.#membership = new ServiceMembership(this.services);
+    this.#membership = new ServiceMembership(this.services, context.clock);
   }
 
   observe(queue: WorkQueue): (() => void)[] {
@@ -108,7 +107,7 @@ class EndpointsController {
     }
     if (service.spec.type === 'ExternalName' || service.spec.selector === undefined) return;
     const selected = podsOf(this.pods, service);
-    queue.pause(key, endpointsSyncInterval(selected.length));
+    queue.pause(key, this.#membership.syncInterval(selected.length));
     const triggerTime = this.#triggers.next(key, service, selected);
     const all = packSubsets(podPortsOf(selected, service));
     const truncated = truncate(all);

@@ -8,7 +8,6 @@ import { keyOf, splitKey } from '../../client/store.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';
-import { endpointsSyncInterval } from '../shared/sync-intervals.ts';
 import { type AddressType, endpointGroups, isEndpoint } from './endpoint.ts';
 import { distributionHints, withHints } from './hints.ts';
 import { podsOf, ServiceMembership } from './membership.ts';
@@ -65,7 +64,7 @@ class EndpointSliceController {
       const key = serviceOf(slice);
       return key === undefined ? [] : [key];
     });
-    this.#membership = new ServiceMembership(this.services);
+    this.#membership = new ServiceMembership(this.services, context.clock);
     this.#topology = new TopologyAwareHints(() => this.nodes.store.list());
   }
 
@@ -142,7 +141,7 @@ class EndpointSliceController {
       return;
     }
     const selected = podsOf(this.pods, service);
-    queue.pause(key, endpointsSyncInterval(selected.length));
+    queue.pause(key, this.#membership.syncInterval(selected.length));
     try {
       await this.#sync(key, service, selected);
       this.#metrics?.synced('success');

@@ -5,15 +5,21 @@ import type { Informer, ResourceEventHandler } from '../../client/informer.ts';
 import { indexBySelector } from '../../client/selector-index.ts';
 import { keyOf } from '../../client/store.ts';
 import { deepEqual } from '../../schema/json/equal.ts';
+import type { Clock } from '../../utils/async/clock.ts';
 import { memoized } from '../../utils/collections/lookup.ts';
 import { podsSelected } from '../shared/pods-by-label.ts';
+import { RecentCount } from '../shared/recent-count.ts';
+import { endpointsSyncInterval, loadSyncInterval } from '../shared/sync-intervals.ts';
+import { isEndpoint } from './endpoint.ts';
 
 /** An index from a pod to the Services that select it. */
 export class ServiceMembership {
   readonly #services: Informer<Service>;
+  readonly #changes: RecentCount;
   readonly selecting: (pod: Pod) => Service[];
 
-  constructor(services: Informer<Service>) {
+  constructor(services: Informer<Service>, clock: Clock) {
+    this.#changes = new RecentCount(clock);
     this.#services = services;
     this.selecting = indexBySelector(services, ({ spec }) => spec.selector);
   }
@@ -22,18 +28,33 @@ export class ServiceMembership {
     return this.selecting(pod).map(keyOf);
   }
 
+  /** The minimum time until the next reconcile of a Service with this many pods, in milliseconds. */
+  syncInterval(pods: number): number {
+    return Math.max(endpointsSyncInterval(pods), loadSyncInterval(pods, this.#changes.value));
+  }
+
   /** Calls `changed` with the key of each Service whose endpoints a pod event may affect. */
   observer(changed: (key: string) => void): ResourceEventHandler<Pod> {
-    const notify = (pod: Pod) => this.servicesOf(pod).forEach(changed);
+    const notify = (pod: Pod) => {
+      for (const key of this.servicesOf(pod)) {
+        this.#changes.add();
+        changed(key);
+      }
+    };
+    const notifyIfEndpoint = (pod: Pod) => {
+      if (isEndpoint(pod)) notify(pod);
+    };
     return {
-      onAdd: notify,
+      onAdd: notifyIfEndpoint,
       onUpdate: (before, pod) => {
+        if (!isEndpoint(before) && !isEndpoint(pod)) return;
         if (this.#services.store.countIn(pod.metadata.namespace ?? '') === 0) return;
         const relabelled = !deepEqual(before.metadata.labels, pod.metadata.labels);
         if (!relabelled && !endpointChanged(before, pod)) return;
         notify(pod);
         if (relabelled) notify(before);
       },
+      // Always, because the last state of a deleted pod may have ended since its endpoint was written.
       onDelete: notify,
     };
   }

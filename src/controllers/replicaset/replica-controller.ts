@@ -12,11 +12,13 @@ import type { WorkQueue } from '../../client/work-queue.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { EXPECTATION_TIMEOUT_MS, Expectations } from '../shared/expectations.ts';
 import { ExpectedPods } from '../shared/expected-pods.ts';
-import { observePods, reconcileInterval } from '../shared/observe-pods.ts';
+import { observePods } from '../shared/observe-pods.ts';
 import { PodControl, podFromTemplate } from '../shared/pod-control.ts';
 import { hasSameTallyKey, orphanTallyOf, podTallyOf, tallyByController } from '../shared/pod-tally.ts';
 import { podsToDelete } from '../shared/ranking.ts';
+import { RecentCount } from '../shared/recent-count.ts';
 import { startReconciler } from '../shared/start.ts';
+import { loadSyncInterval, statusSyncInterval } from '../shared/sync-intervals.ts';
 import { creatablePods } from '../shared/unready-limit.ts';
 import { writeStatus } from '../shared/write-status.ts';
 import { ReplicaSetMetrics } from './metrics.ts';
@@ -82,15 +84,17 @@ class ReplicaController<T extends KubeObject> {
 
   observe(queue: WorkQueue): (() => void)[] {
     const selectorOf = (set: T) => this.#kind.replicas(set).spec.selector;
+    const changes = new RecentCount(this.#context.clock);
+    const statusDelay = (set: T) => {
+      const count = countControlledBy(this.pods, set);
+      return Math.max(statusSyncInterval(count), loadSyncInterval(count, changes.value));
+    };
     return [
       this.sets.addHandler({
         onAdd: (set) => queue.add(keyOf(set)),
         // Delay status-only updates, which are mostly this controller's own.
         onUpdate: (before, set) =>
-          queue.addAfter(
-            keyOf(set),
-            before.metadata.generation === set.metadata.generation ? reconcileInterval(this.pods, set) : 0,
-          ),
+          queue.addAfter(keyOf(set), before.metadata.generation === set.metadata.generation ? statusDelay(set) : 0),
         onDelete: (set) => {
           this.#expectations.forget(keyOf(set));
           queue.add(keyOf(set));
@@ -103,11 +107,22 @@ class ReplicaController<T extends KubeObject> {
         expectations: this.#expectations,
         selectorOf,
         isIrrelevantUpdate: hasSameTallyKey,
+        progressDelay: (set) => {
+          changes.add();
+          return this.#isFullyReady(set) ? 0 : statusDelay(set);
+        },
         isSettled: (set) =>
           countControlledBy(this.pods, set) === this.#kind.replicas(set).spec.replicas &&
           podTallyOf(this.pods, set).every(({ one }) => isPodReady(one)),
       }),
     ];
+  }
+
+  /** Ignores pods that have ended or are terminating. */
+  #isFullyReady(set: T): boolean {
+    const active = podTallyOf(this.pods, set).filter(({ one }) => isPodActive(one));
+    const count = active.reduce((sum, pods) => sum + pods.count, 0);
+    return count === this.#kind.replicas(set).spec.replicas && active.every(({ one }) => isPodReady(one));
   }
 
   async reconcile(key: string, queue: WorkQueue): Promise<void> {

@@ -136,3 +136,29 @@ test('does not repeat creates or deletes while informers lag', async () => {
   expect(told.filter((reason) => reason === 'SuccessfulCreate')).toHaveLength(8);
   expect(told.filter((reason) => reason === 'SuccessfulDelete')).toHaveLength(6);
 });
+
+test('in a busy cluster, partial readiness is batched, but not a replacement or full readiness', async () => {
+  await cluster.create(replicasets, web(4));
+  const [first = '', second = ''] = (await cluster.list(pods)).map(({ metadata }) => metadata.name);
+  const labels = { app: 'other' };
+  const template = { metadata: { labels }, spec: { containers: [{ name: 'c', image: 'i' }] } };
+  await cluster.create(replicasets, {
+    ...web(70, { selector: { matchLabels: labels }, template }),
+    metadata: { name: 'other' },
+  });
+  const others = (await cluster.list(pods)).filter(({ metadata }) => metadata.labels?.app === 'other');
+  await cluster.ready(...others.map(({ metadata }) => metadata.name));
+
+  await cluster.ready(first);
+  expect((await status()).readyReplicas ?? 0).toBe(0);
+  await cluster.advance(40);
+  expect((await status()).readyReplicas).toBe(1);
+
+  await cluster.finish('Failed', second);
+  expect(await cluster.list(pods)).toHaveLength(75);
+  const active = (await cluster.list(pods)).filter(
+    ({ metadata, status }) => metadata.labels?.app === 'web' && status.phase !== 'Failed',
+  );
+  await cluster.ready(...active.map(({ metadata }) => metadata.name));
+  expect((await status()).readyReplicas).toBe(4);
+});

@@ -1,4 +1,5 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
+import { isPodActive } from '../../api/helpers/pod-status.ts';
 import { labelSelector } from '../../api/machinery/labels.ts';
 import { controllerOf } from '../../api/machinery/owner-references.ts';
 import type { KubeObject } from '../../api/machinery/resource.ts';
@@ -25,6 +26,8 @@ export interface ObservePodsOptions<O extends KubeObject> {
   readonly isIrrelevantUpdate?: (before: Pod, pod: Pod) => boolean;
   /** Whether the owner's pods are all in the desired state, so that batching events gains nothing. Default: never. */
   readonly isSettled?: (owner: O) => boolean;
+  /** Called for each update of an active pod. Returns the delay of its owner's reconcile. Default: `reconcileInterval`. */
+  readonly progressDelay?: (owner: O) => number;
 }
 
 /**
@@ -32,7 +35,7 @@ export interface ObservePodsOptions<O extends KubeObject> {
  * that removes the handler.
  */
 export function observePods<O extends KubeObject>(options: ObservePodsOptions<O>): () => void {
-  const { pods, owners, queue, expectations, selectorOf, isIrrelevantUpdate, isSettled } = options;
+  const { pods, owners, queue, expectations, selectorOf, isIrrelevantUpdate, isSettled, progressDelay } = options;
 
   const ownerOf = (pod: Pod) => resolveControllerRef(owners, pod.metadata.namespace ?? '', controllerOf(pod));
 
@@ -43,7 +46,8 @@ export function observePods<O extends KubeObject>(options: ObservePodsOptions<O>
     }
   };
 
-  const wake = (owner: O) => queue.addAfter(keyOf(owner), isSettled?.(owner) ? 0 : reconcileInterval(pods, owner));
+  const wake = (owner: O, delay = reconcileInterval(pods, owner)) =>
+    queue.addAfter(keyOf(owner), isSettled?.(owner) ? 0 : delay);
 
   /** Queue the owner without delay once its expectations are fulfilled. */
   const observed = (owner: O, note: (key: string) => void) => {
@@ -77,7 +81,9 @@ export function observePods<O extends KubeObject>(options: ObservePodsOptions<O>
       if (pod.metadata.deletionTimestamp) return onPodGone(pod);
       if (controllerOf(pod)) {
         const owner = ownerOf(pod);
-        if (owner) wake(owner);
+        // A pod that has ended or was relabelled may need a replacement.
+        const isProgress = isPodActive(pod) && deepEqual(before.metadata.labels, pod.metadata.labels);
+        if (owner) wake(owner, isProgress ? progressDelay?.(owner) : undefined);
       } else if (changedHands || !deepEqual(before.metadata.labels, pod.metadata.labels)) {
         wakeAdopters(pod);
       }

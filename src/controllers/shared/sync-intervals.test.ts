@@ -7,7 +7,7 @@ import { startDisruptionController } from '../disruption/disruption-controller.t
 import { startEndpointsController } from '../endpoints/endpoints-controller.ts';
 import { startEndpointSliceController } from '../endpointslice/endpointslice-controller.ts';
 import { startResourceQuotaController } from '../resourcequota/resource-quota-controller.ts';
-import { endpointsSyncInterval } from './sync-intervals.ts';
+import { endpointsSyncInterval, loadSyncInterval } from './sync-intervals.ts';
 
 let cluster: TestCluster;
 beforeEach(async () => {
@@ -64,4 +64,14 @@ test('with many pods, an isolated change syncs at once and later ones are batche
   }
   await cluster.advance(endpointsSyncInterval(300));
   expect(await counts()).toEqual([290, 290, 290, 290]);
+});
+
+test.each([
+  { pods: 49, recentChanges: 49, ms: 0 },
+  { pods: 100, recentChanges: 300, ms: 0 },
+  { pods: 100, recentChanges: 500, ms: 400 },
+  { pods: 3, recentChanges: 5000, ms: 30 },
+  { pods: 500, recentChanges: 5000, ms: 1000 },
+])('an object with $pods pods waits $ms ms after $recentChanges recent changes', ({ pods, recentChanges, ms }) => {
+  expect(loadSyncInterval(pods, recentChanges)).toBe(ms);
 });
