@@ -1,4 +1,5 @@
 import type { Change } from '../store.ts';
+import type { BaseChanges } from './log-encoder.ts';
 import type { ExpiryKey, IndexRecord, State } from './records.ts';
 
 /** Transactions that commit together, in arrival order. */
@@ -7,6 +8,7 @@ export class Batch {
   readonly index = new Map<string, IndexRecord | undefined>();
   readonly log: (readonly [position: number, record: Buffer])[] = [];
   readonly expiry: (readonly [key: ExpiryKey, target: string | undefined])[] = [];
+  readonly bases: BaseChanges = new Map();
   readonly changes: Change[] = [];
   /** Callers waiting for the commit: writes, and results that depend on them. */
   readonly #waiting: { done(): void; failed(error: Error): void }[] = [];

@@ -23,5 +23,10 @@ export function writeChecksum(key: Buffer, row: Buffer): Buffer {
 export const hasValidChecksum = (key: Buffer, row: Buffer): boolean =>
   row.length >= CHECKSUM_BYTES && row.readUInt32LE(row.length - CHECKSUM_BYTES) === checksum(key, row);
 
+/** For a key at `start` that is directly followed by its row, as in a leaf page. */
+export const hasValidChecksumAt = (page: Buffer, start: number, end: number): boolean =>
+  page.readUInt32LE(end - CHECKSUM_BYTES) ===
+  crc32(new Uint8Array(page.buffer, page.byteOffset + start, end - start - CHECKSUM_BYTES));
+
 export const missingValue = (file: string, key: string): StoreDamagedError =>
   new StoreDamagedError(file, `the value of ${JSON.stringify(key)} is missing`);

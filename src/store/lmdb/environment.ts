@@ -5,6 +5,7 @@ import { StoreDamagedError } from './checksum.ts';
 import { type ExpiryKey, expiryKey, FORMAT, type KeyEncoder, numberKey, type TABLE_NAMES, textKey } from './records.ts';
 import { requireSpace } from './space.ts';
 import { type ReadTransaction, Table } from './table.ts';
+import { Values } from './values.ts';
 
 export const dataFile = (directory: string): string => join(directory, 'data.mdb');
 export const lockFile = (directory: string): string => join(directory, 'lock.mdb');
@@ -15,12 +16,14 @@ type Mode = 'read' | 'write' | 'build';
 export interface Environment {
   readonly root: Root;
   readonly file: string;
+  /** As of opening. */
   readonly format: number;
   readonly meta: Table<string>;
   readonly index: Table<string>;
   readonly log: Table<number>;
   readonly expiry: Table<ExpiryKey>;
   readonly times: Table<number>;
+  readonly values: Values;
 }
 
 /** Maps the store file. An existing file must have passed verify.ts. `file` is its name once it has been moved into place. */
@@ -33,14 +36,16 @@ export function openEnvironment(directory: string, mode: Mode, file = dataFile(d
     return table;
   };
   try {
-    const meta = raw('meta', textKey);
-    const format = meta.get('format')?.readUInt32LE(0) ?? FORMAT;
+    const rawMeta = raw('meta', textKey);
+    const format = rawMeta.get('format')?.readUInt32LE(0) ?? FORMAT;
     const checksums = format > 1;
+    const meta = new Table<string>(rawMeta, textKey, file, checksums);
     return {
       root,
       file,
       format,
-      meta: new Table<string>(meta, textKey, file, checksums),
+      meta,
+      values: new Values(file, meta),
       index: new Table<string>(raw('index', textKey), textKey, file, checksums),
       log: new Table<number>(raw('log', numberKey), numberKey, file, checksums),
       expiry: new Table<ExpiryKey>(raw('expiry', expiryKey), expiryKey, file, checksums),

@@ -1,6 +1,6 @@
 import type { Clock, Timer } from '../../utils/async/clock.ts';
 import type { StateDraft } from './batch.ts';
-import { bytesInFile, positionOf, revisionOf } from './records.ts';
+import { deletionBytes, positionOf, revisionOf } from './records.ts';
 import type { Tables } from './tables.ts';
 
 /** Time and size limits of one compaction slice, so that reads and writes are not blocked. */
@@ -123,7 +123,7 @@ export class History {
       }
       if (change.type === 'delete') {
         removals.push(position);
-        state.historyBytes -= bytesInFile(Buffer.byteLength(change.key), 0);
+        state.historyBytes -= deletionBytes(change.key);
       }
       last = position;
       state.compacted = Math.max(state.compacted, revisionOf(position));

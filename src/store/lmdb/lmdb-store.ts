@@ -1,5 +1,4 @@
 import type { Clock } from '../../utils/async/clock.ts';
-import { Slab } from '../../utils/collections/slab.ts';
 import { asError } from '../../utils/errors/is-error.ts';
 import type { Logger } from '../../utils/log.ts';
 import { compareKeys, inRange } from '../keys.ts';
@@ -25,16 +24,9 @@ import { keyValue, LoggedChange, Turn } from './changes.ts';
 import { missingValue } from './checksum.ts';
 import { Expiry } from './expiry.ts';
 import { History } from './history.ts';
+import { LogEncoder } from './log-encoder.ts';
 import { type BeforeMigration, openFile } from './open.ts';
-import {
-  bytesInFile,
-  encodeLog,
-  type IndexRecord,
-  type LogRecord,
-  positionOf,
-  revisionOf,
-  type State,
-} from './records.ts';
+import { bytesInFile, type IndexRecord, type LogRecord, positionOf, revisionOf, type State } from './records.ts';
 import { MIN_GAIN_BYTES } from './shrink.ts';
 import { Tables } from './tables.ts';
 
@@ -78,8 +70,7 @@ export class LmdbStore implements Store {
   readonly #watchers: Watchers;
   readonly #history: History;
   readonly #expiry: Expiry;
-  /** Holds encoded records until they are committed. */
-  readonly #memory = new Slab();
+  readonly #encoder: LogEncoder;
   #durable: State;
   /** The state including pending writes. */
   #next: StateDraft;
@@ -129,6 +120,8 @@ export class LmdbStore implements Store {
       onDue: () => this.#expireHistory(),
     });
     this.#expiry = new Expiry(tables, options.clock, (operations) => this.txn(operations));
+    this.#encoder = new LogEncoder(tables.format);
+    this.#encoder.compressWhenLarge(() => this.#durable.liveBytes, options.clock, options.log);
     // After a restart clients list anew, so the history of a large deletion need not keep the file large.
     if (state.historyBytes > Math.max(MIN_GAIN_BYTES, 4 * state.liveBytes)) this.#next.compacted = state.revision;
     if (this.#history.due(this.#next, state.revision)) this.#schedule();
@@ -249,6 +242,7 @@ export class LmdbStore implements Store {
     this.#closed = true;
     this.#expiry.close();
     this.#history.close();
+    this.#encoder.close();
     while (this.#start || this.#running) {
       if (this.#start) this.#run();
       await this.#idle;
@@ -314,10 +308,10 @@ export class LmdbStore implements Store {
         previousBytes: previous?.bytes ?? 0,
         value,
       };
-      const encoded = encodeLog(change, this.#memory);
-      const bytes = bytesInFile(Buffer.byteLength(key), value.length);
+      const encoded = this.#encoder.encode(position, change, batch.bases);
+      const bytes = bytesInFile(encoded);
       batch.log.push([position, encoded]);
-      batch.bytes += encoded.length;
+      batch.bytes += Math.max(encoded.length, value.length);
       state.liveBytes -= change.previousBytes;
       state.historyBytes += change.previousBytes;
       if (previous?.expires) batch.expiry.push([[previous.expires, previous.position], undefined]);
@@ -405,8 +399,10 @@ export class LmdbStore implements Store {
       const logRemovals = this.#history.slice(this.#next, this.#durable.revision);
       times = this.#history.sample(this.#next.revision);
       state = { ...this.#next };
+      const bases = this.#tables.baseWrites(batch.bases, logRemovals);
+      for (const [id, uses] of bases) if (uses === 0) this.#encoder.baseRemoved(id);
       const { index, log, expiry } = batch;
-      await this.#tables.commit({ index, log, expiry, logRemovals, times, state });
+      await this.#tables.commit({ index, log, expiry, bases, logRemovals, times, state });
     } catch (error) {
       this.#undo(batch, asError(error));
       return undefined;
@@ -426,6 +422,7 @@ export class LmdbStore implements Store {
     this.#committing = undefined;
     this.#next = { ...this.#durable };
     this.#history.failed();
+    this.#encoder.commitFailed();
     batch.fail(error);
     next?.fail(error);
   }

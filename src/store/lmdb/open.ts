@@ -8,11 +8,11 @@ import { createFile, migrateFile } from './build.ts';
 import { StoreDamagedError } from './checksum.ts';
 import { dataFile, lockFile } from './environment.ts';
 import { acquire, type OwnedFile } from './ownership.ts';
-import { FORMAT } from './records.ts';
+import { UNCOMPRESSED_FORMAT } from './records.ts';
 import { snapshotOf } from './snapshot.ts';
 import { verifyFileIfIdle } from './verify.ts';
 
-/** Runs before a file of an older format is replaced. If it throws, the file stays as it is. */
+/** Runs before a format 1 file is replaced. If it throws, the file stays as it is. */
 export type BeforeMigration = (snapshot: Snapshot) => Promise<void>;
 
 /** Creates, verifies, locks and migrates the store file in `path`, as far as each is needed. */
@@ -27,7 +27,7 @@ export async function openFile(path: string, beforeMigration?: BeforeMigration):
   else if (existsSync(lockFile(directory))) throw new StoreDamagedError(file, 'it is missing');
   else await createFile(directory);
   const owned = await acquire(directory, 'write');
-  const isCurrent = owned.env.format === FORMAT;
+  const isCurrent = owned.env.format >= UNCOMPRESSED_FORMAT;
   if (isCurrent && !needsCopy) return owned;
   try {
     if (!isCurrent) await beforeMigration?.(snapshotOf(owned.env, owned.read, async () => {}));

@@ -38,17 +38,57 @@ interface Meta {
   readonly transaction: number;
 }
 
-/** Both buffers are only valid during the call. */
-type Visitor = (key: Buffer, value: Buffer) => void;
+/** A row as offsets, because a Buffer for each would cost more than its check. Valid only during the visit. */
+export class Row {
+  /** The leaf, which has the key. */
+  page: Buffer = Buffer.alloc(0);
+  keyStart = 0;
+  keyEnd = 0;
+  /** The leaf, where the value follows the key, or overflow pages. */
+  data = this.page;
+  start = 0;
+  end = 0;
+
+  get key(): Buffer {
+    return this.page.subarray(this.keyStart, this.keyEnd);
+  }
+
+  get value(): Buffer {
+    return this.data.subarray(this.start, this.end);
+  }
+}
+
+type Visitor = (row: Row) => void;
+
+/** A key: the offset of its node in a page. */
+interface Bound {
+  readonly page: Buffer;
+  readonly node: number;
+}
 
 interface Walk {
   readonly visit: Visitor;
-  readonly compare: (a: Buffer, b: Buffer) => number;
+  /** Compares the keys of two nodes. */
+  readonly compare: (a: Buffer, nodeA: number, b: Buffer, nodeB: number) => number;
   readonly leafFlags: number;
 }
 
 const int64 = (b: Buffer, at: number): number => b.readInt32LE(at + 4) * 2 ** 32 + b.readUInt32LE(at);
-const compareIntegers = (a: Buffer, b: Buffer): number => int64(a, 0) - int64(b, 0);
+const uint16 = (b: Buffer, at: number): number => (b[at] ?? 0) | ((b[at + 1] ?? 0) << 8);
+const nodeAt = (page: Buffer, i: number): number => PAGE_HEADER + uint16(page, PAGE_HEADER + 2 * i);
+const keyBytes = (page: Buffer, node: number): number => uint16(page, node + 6);
+
+const compareIntegers: Walk['compare'] = (a, nodeA, b, nodeB) =>
+  int64(a, nodeA + NODE_HEADER) - int64(b, nodeB + NODE_HEADER);
+
+const compareBytes: Walk['compare'] = (a, nodeA, b, nodeB) => {
+  const [lengthA, lengthB] = [keyBytes(a, nodeA), keyBytes(b, nodeB)];
+  for (let i = NODE_HEADER, end = i + Math.min(lengthA, lengthB); i < end; i++) {
+    const difference = (a[nodeA + i] ?? 0) - (b[nodeB + i] ?? 0);
+    if (difference !== 0) return difference;
+  }
+  return lengthA - lengthB;
+};
 
 const decodeTree = (b: Buffer, at: number): Tree => ({
   flags: b.readUInt16LE(at + 4),
@@ -56,6 +96,15 @@ const decodeTree = (b: Buffer, at: number): Tree => ({
   entries: int64(b, at + 32),
   root: int64(b, at + 40),
 });
+
+/** Whether the keys ascend within [low, high). `first` is 1 for a branch page, whose first key is implicit. */
+function isSorted(page: Buffer, first: number, count: number, { compare }: Walk, low?: Bound, high?: Bound): boolean {
+  if (first === count) return true;
+  if (low && compare(low.page, low.node, page, nodeAt(page, first)) >= (first === 0 ? 1 : 0)) return false;
+  for (let i = first + 1; i < count; i++)
+    if (compare(page, nodeAt(page, i - 1), page, nodeAt(page, i)) >= 0) return false;
+  return !high || compare(page, nodeAt(page, count - 1), high.page, high.node) < 0;
+}
 
 /** Every method throws StoreDamagedError at the first inconsistency. Each tree can be walked once. */
 export class PageReader {
@@ -65,6 +114,7 @@ export class PageReader {
   readonly #used: Uint8Array;
   /** One reusable buffer for each tree level; level 0 holds overflow pages. */
   readonly #buffers: Buffer[] = [];
+  readonly #row = new Row();
 
   constructor(file: string, fd: number) {
     this.#file = file;
@@ -87,21 +137,21 @@ export class PageReader {
 
   tables(): Map<string, Tree> {
     const tables = new Map<string, Tree>();
-    const visit: Visitor = (key, value) => {
+    const visit: Visitor = ({ key, value }) => {
       if (value.length !== TREE_BYTES || key.at(-1) !== 0) this.#fail('its list of tables is corrupt');
       tables.set(key.toString('latin1', 0, key.length - 1), decodeTree(value, 0));
     };
-    this.#walk(this.#meta.catalog, 0, { visit, compare: Buffer.compare, leafFlags: nodeFlags.table });
+    this.#walk(this.#meta.catalog, 0, { visit, compare: compareBytes, leafFlags: nodeFlags.table });
     return tables;
   }
 
   rows(table: Tree, visit: Visitor): void {
-    this.#walk(table, 0, { visit, compare: Buffer.compare, leafFlags: 0 });
+    this.#walk(table, 0, { visit, compare: compareBytes, leafFlags: 0 });
   }
 
   /** Call after all tables were walked: a page that is both free and in use would be overwritten by a later commit. */
   checkFreeList(): void {
-    const visit: Visitor = (key, list) => {
+    const visit: Visitor = ({ key, value: list }) => {
       const count = key.length === 8 && list.length >= 8 ? int64(list, 0) : -1;
       if (count < 0 || (count + 1) * 8 > list.length) this.#fail('its list of free pages is corrupt');
       // An entry is 0 (unused), a page, or the negated length of a run that starts at the next entry.
@@ -129,57 +179,63 @@ export class PageReader {
   }
 
   /** Returns the number of rows below the page. Their keys must lie in [low, high). */
-  #walkPage(number: number, level: number, walk: Walk, low?: Buffer, high?: Buffer): number {
+  #walkPage(number: number, level: number, walk: Walk, low?: Bound, high?: Bound): number {
     const isLeaf = level === 1;
     const page = this.#readPages(number, 1, level, isLeaf ? pageFlags.leaf : pageFlags.branch);
-    const nodes = this.#nodes(number, page, isLeaf);
+    const count = this.#countNodes(number, page, isLeaf);
+    if (!isSorted(page, isLeaf ? 0 : 1, count, walk, low, high)) this.#fail(`page ${number} has keys out of order`);
+    if (isLeaf) {
+      for (let i = 0; i < count; i++) this.#visit(number, page, nodeAt(page, i), walk);
+      return count;
+    }
     let rows = 0;
-    let previous = low;
-    for (const [i, { at, key, data }] of nodes.entries()) {
-      // The first key of a branch page is implicit.
-      if (isLeaf || i > 0) {
-        const ascending = !previous || walk.compare(previous, key) < (i === 0 ? 1 : 0);
-        if (!ascending || (high && walk.compare(key, high) >= 0)) this.#fail(`page ${number} has keys out of order`);
-        previous = key;
-      }
-      if (!isLeaf) {
-        rows += this.#walkPage(page.readUIntLE(at, 6), level - 1, walk, previous, nodes[i + 1]?.key ?? high);
-        continue;
-      }
-      const flags = page.readUInt16LE(at + 4);
-      if ((flags & ~nodeFlags.overflow) !== walk.leafFlags) this.#corrupt(number);
-      walk.visit(key, flags & nodeFlags.overflow ? this.#overflow(data, page.readUInt32LE(at)) : data);
-      rows++;
+    for (let i = 0, from = low; i < count; i++) {
+      const to = i + 1 < count ? { page, node: nodeAt(page, i + 1) } : high;
+      rows += this.#walkPage(page.readUIntLE(nodeAt(page, i), 6), level - 1, walk, from, to);
+      from = to;
     }
     return rows;
   }
 
-  #nodes(number: number, page: Buffer, isLeaf: boolean): { at: number; key: Buffer; data: Buffer }[] {
-    const pointersEnd = PAGE_HEADER + page.readUInt16LE(20);
+  /** Also checks that the nodes lie within the page and fill it. */
+  #countNodes(number: number, page: Buffer, isLeaf: boolean): number {
+    const pointerBytes = page.readUInt16LE(20);
     const nodesStart = PAGE_HEADER + page.readUInt16LE(22);
-    if (pointersEnd === PAGE_HEADER || pointersEnd % 2 !== 0 || pointersEnd > nodesStart) this.#corrupt(number);
-    const nodes = [];
+    const hasPointers = pointerBytes > 0 && pointerBytes % 2 === 0;
+    if (!hasPointers || PAGE_HEADER + pointerBytes > nodesStart || nodesStart > page.length) this.#corrupt(number);
     let filled = 0;
-    for (let pointer = PAGE_HEADER; pointer < pointersEnd; pointer += 2) {
-      const at = PAGE_HEADER + page.readUInt16LE(pointer);
-      const keyEnd = at + NODE_HEADER + page.readUInt16LE(at + 6);
-      let end = keyEnd;
-      if (isLeaf) end += page.readUInt16LE(at + 4) & nodeFlags.overflow ? OVERFLOW_REFERENCE : page.readUInt32LE(at);
+    for (let i = 0; i < pointerBytes / 2; i++) {
+      const at = nodeAt(page, i);
+      let end = at + NODE_HEADER + keyBytes(page, at);
+      if (isLeaf) end += uint16(page, at + 4) & nodeFlags.overflow ? OVERFLOW_REFERENCE : page.readUInt32LE(at);
       if (at < nodesStart || end > page.length) this.#corrupt(number);
       filled += end - at + (end % 2);
-      nodes.push({ at, key: page.subarray(at + NODE_HEADER, keyEnd), data: page.subarray(keyEnd, end) });
     }
     if (nodesStart + filled !== page.length) this.#corrupt(number);
-    return nodes;
+    return pointerBytes / 2;
   }
 
-  #overflow(reference: Buffer, bytes: number): Buffer {
-    const number = int64(reference, 0);
-    const count = int64(reference, 16);
-    if (!this.#isCommitted(int64(reference, 8))) this.#corrupt(number);
+  #visit(number: number, page: Buffer, node: number, walk: Walk): void {
+    const flags = uint16(page, node + 4);
+    if ((flags & ~nodeFlags.overflow) !== walk.leafFlags) this.#corrupt(number);
+    const bytes = page.readUInt32LE(node);
+    const row = this.#row;
+    row.page = page;
+    row.keyStart = node + NODE_HEADER;
+    row.keyEnd = row.keyStart + keyBytes(page, node);
+    row.data = flags & nodeFlags.overflow ? this.#overflow(page, row.keyEnd, bytes) : page;
+    row.start = row.data === page ? row.keyEnd : PAGE_HEADER;
+    row.end = row.start + bytes;
+    walk.visit(row);
+  }
+
+  #overflow(leaf: Buffer, reference: number, bytes: number): Buffer {
+    const number = int64(leaf, reference);
+    const count = int64(leaf, reference + 16);
+    if (!this.#isCommitted(int64(leaf, reference + 8))) this.#corrupt(number);
     const pages = this.#readPages(number, count, 0, pageFlags.overflow);
     if (pages.readUInt32LE(20) !== count || PAGE_HEADER + bytes > pages.length) this.#corrupt(number);
-    return pages.subarray(PAGE_HEADER, PAGE_HEADER + bytes);
+    return pages;
   }
 
   #readPages(number: number, count: number, level: number, flags: number): Buffer {
@@ -190,7 +246,10 @@ export class PageReader {
       buffer = Buffer.allocUnsafeSlow(count * pageSize);
       this.#buffers[level] = buffer;
     }
-    const pages = this.#read(buffer.subarray(0, count * pageSize), number * pageSize);
+    const pages = this.#read(
+      buffer.length === count * pageSize ? buffer : buffer.subarray(0, count * pageSize),
+      number * pageSize,
+    );
     if (int64(pages, 0) !== number || pages.readUInt16LE(18) !== flags || !this.#isCommitted(int64(pages, 8))) {
       this.#corrupt(number);
     }

@@ -10,6 +10,8 @@ import { CHECKSUM_BYTES } from './checksum.ts';
  *   expiry  [time, position]   -> key that expires then, unless it has been rewritten
  *   times   time               -> a revision that had been written by then
  *   meta    "format", "state"  -> State
+ *           "base/ID"          -> bytes that log records are deltas of (delta.ts)
+ *           "uses/ID"          -> the number of those records
  *
  * A value is written once, to the log; an update moves the index and leaves the old value to compaction. A position
  * is revision * MAX_OPERATIONS + place in the transaction. Every row ends with a checksum (checksum.ts).
@@ -59,14 +61,23 @@ export const revisionOf = (position: number): number => Math.floor(position / MA
 const INDEX_BYTES = 36;
 const LOG_HEADER = 32;
 const PAGE = 4096;
+const BASE_ID_BYTES = 8;
+const recordTypes = { put: 1, delete: 2, delta: 3 } as const;
 /** Format 1 had no checksums. Every version refuses a format it does not know. */
-export const FORMAT = 2;
+export const FORMAT = 3;
+/** The same without deltas and bases. It is still written, so that earlier releases can open the file. */
+export const UNCOMPRESSED_FORMAT = 2;
 
-export function encodeFormat(): Buffer {
+export function encodeFormat(format: number): Buffer {
   const b = Buffer.alloc(4);
-  b.writeUInt32LE(FORMAT, 0);
+  b.writeUInt32LE(format, 0);
   return b;
 }
+
+export const baseKey = (id: number): string => `base/${id}`;
+export const usesKey = (id: number): string => `uses/${id}`;
+export const encodeUses = (uses: number): Buffer => Buffer.from(String(uses));
+export const decodeUses = (b: Buffer | undefined): number => Number(b?.toString() ?? 0);
 
 export function encodeState(state: State): Buffer {
   const b = Buffer.allocUnsafe(40);
@@ -98,10 +109,14 @@ export function decodeState(b: Buffer | undefined): State {
 }
 
 /** LMDB stores a row larger than half a page on overflow pages. */
-export const bytesInFile = (keyBytes: number, valueBytes: number): number => {
-  const bytes = LOG_HEADER + keyBytes + valueBytes + 16;
+function pagedBytes(recordBytes: number): number {
+  const bytes = recordBytes + 16;
   return bytes <= PAGE / 2 ? bytes : Math.ceil((bytes + 16) / PAGE) * PAGE;
-};
+}
+
+/** For a result of `encodeLog`. */
+export const bytesInFile = (row: Buffer): number => pagedBytes(row.length - CHECKSUM_BYTES);
+export const deletionBytes = (key: string): number => pagedBytes(LOG_HEADER + Buffer.byteLength(key));
 
 export function encodeIndex(record: IndexRecord): Buffer {
   const b = Buffer.allocUnsafe(INDEX_BYTES);
@@ -123,24 +138,27 @@ export function decodeIndex(b: Buffer): IndexRecord {
   };
 }
 
-/** Leaves room for the checksum at the end. */
-export function encodeLog(record: LogRecord, memory: Slab): Buffer {
+/** With a delta, that is stored instead of the value. Leaves room for the checksum at the end. */
+export function encodeLog(record: LogRecord, memory: Slab, delta?: { base: number; bytes: Buffer }): Buffer {
   const keyBytes = Buffer.byteLength(record.key);
-  const b = memory.take(LOG_HEADER + keyBytes + record.value.length + CHECKSUM_BYTES);
-  b.writeUInt16LE(record.type === 'put' ? 1 : 2, 0);
+  const body = delta?.bytes ?? record.value;
+  const bodyStart = LOG_HEADER + keyBytes + (delta ? BASE_ID_BYTES : 0);
+  const b = memory.take(bodyStart + body.length + CHECKSUM_BYTES);
+  b.writeUInt16LE(delta ? recordTypes.delta : recordTypes[record.type], 0);
   b.writeUInt16LE(keyBytes, 2);
   b.writeUInt32LE(record.previousBytes, 4);
   b.writeDoubleLE(record.createRevision, 8);
   b.writeDoubleLE(record.version, 16);
   b.writeDoubleLE(record.previousPosition, 24);
   b.write(record.key, LOG_HEADER, 'utf8');
-  b.set(record.value, LOG_HEADER + keyBytes);
+  if (delta) b.writeDoubleLE(delta.base, LOG_HEADER + keyBytes);
+  b.set(body, bodyStart);
   return b;
 }
 
 export function decodeHeader(b: Buffer): LogHeader {
   return {
-    type: b.readUInt16LE(0) === 1 ? 'put' : 'delete',
+    type: b.readUInt16LE(0) === recordTypes.delete ? 'delete' : 'put',
     key: b.toString('utf8', LOG_HEADER, LOG_HEADER + b.readUInt16LE(2)),
     previousBytes: b.readUInt32LE(4),
     createRevision: b.readDoubleLE(8),
@@ -149,13 +167,13 @@ export function decodeHeader(b: Buffer): LogHeader {
   };
 }
 
-/** Copies the value out of a buffer that the next read overwrites. */
-export function decodeValue(b: Buffer): Buffer {
-  const start = LOG_HEADER + b.readUInt16LE(2);
-  const value = Buffer.allocUnsafe(b.length - start);
-  b.copy(value, 0, start, b.length);
-  return value;
-}
+export const valueStart = (b: Buffer): number => LOG_HEADER + b.readUInt16LE(2);
+export const deltaStart = (b: Buffer): number => valueStart(b) + BASE_ID_BYTES;
+export const isDelta = (b: Buffer, at = 0): boolean => b[at] === recordTypes.delta;
+
+/** The ID of the base of the log record at `at`, or 0 if it has its whole value. */
+export const baseOf = (b: Buffer, at = 0): number =>
+  isDelta(b, at) ? b.readDoubleLE(at + LOG_HEADER + b.readUInt16LE(at + 2)) : 0;
 
 export interface KeyEncoder<K> {
   writeKey(key: K, target: Buffer, at: number): number;

@@ -7,7 +7,6 @@ import { fsyncPath } from '../../utils/fs/fsync.ts';
 import type { Logger } from '../../utils/log.ts';
 import { dataFile, type Environment, lockFile, openEnvironment } from './environment.ts';
 import { excludeReaders } from './ownership.ts';
-import { decodeState, encodeState } from './records.ts';
 import { commitSize, requireSpace } from './space.ts';
 import type { ReadOptions, Table } from './table.ts';
 import { bytesOf, Writer, type Writes } from './writer.ts';
@@ -93,7 +92,10 @@ export class Shrinker {
     try {
       const { env, headroom } = this.#target.writer();
       const before = headroom.usedBytes();
-      const needed = [env.index, env.log, env.expiry, env.times].reduce((sum, table) => sum + table.bytes(), 0);
+      const needed = [env.meta, env.index, env.log, env.expiry, env.times].reduce(
+        (sum, table) => sum + table.bytes(),
+        0,
+      );
       if (before - needed < Math.max(MIN_GAIN_BYTES, needed)) return undefined;
       requireSpace(this.#target.directory, 1.25 * needed + SPARE_BYTES);
       await this.#shrink();
@@ -117,7 +119,7 @@ export class Shrinker {
       // Once before the work, because a backup can take long.
       this.#requireUnshared(temporary)[Symbol.dispose]();
       env = openEnvironment(temporary, 'write', dataFile(directory));
-      const copy = new Writer(env, directory, dataFile(temporary));
+      const copy = new Writer(env, directory, dataFile(temporary), this.#target.writer().format);
       next = copy;
       await this.#copy(copy);
       for (let round = 0; round < MAX_CATCH_UP_ROUNDS && this.#pending().length > 1; round++) await this.#catchUp(copy);
@@ -155,7 +157,6 @@ export class Shrinker {
     const from = this.#target.writer().env;
     using read = this.#target.pin();
     this.#backlog = { writes: [], bytes: 0 };
-    const state = encodeState(decodeState(from.meta.get('state', read)));
     const copyTable = async <K>(source: Table<K>, destination: Table<K>, start: K) => {
       const rows = source.range({ start, transaction: read.transaction });
       for await (const slice of batches(rows, { ...SLICE, sizeOf: ({ value }) => value.length })) {
@@ -175,7 +176,7 @@ export class Shrinker {
     await copyTable(from.log, to.env.log, 0);
     await copyTable(from.expiry, to.env.expiry, [0, 0]);
     await copyTable(from.times, to.env.times, 0);
-    await to.commit(commitSize(1, 0, 0), () => to.env.meta.put('state', state));
+    await copyTable(from.meta, to.env.meta, '\0');
   }
 
   async #catchUp(to: Writer): Promise<void> {

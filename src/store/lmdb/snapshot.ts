@@ -4,7 +4,7 @@ import { prefixEnd } from '../store.ts';
 import { missingValue, StoreDamagedError } from './checksum.ts';
 import { dataFile, type Environment } from './environment.ts';
 import { acquire, type OwnedFile } from './ownership.ts';
-import { decodeIndex, decodeState, decodeValue } from './records.ts';
+import { decodeIndex, decodeState } from './records.ts';
 import type { ReadOptions } from './table.ts';
 import { verifyFile, verifyFileIfIdle } from './verify.ts';
 
@@ -17,7 +17,7 @@ export function snapshotOf(env: Environment, read: ReadOptions, close: () => Pro
       for (const { key, value } of env.index.range({ start: prefix, end: prefixEnd(prefix), transaction })) {
         const record = env.log.get(decodeIndex(value).position, read);
         if (!record) throw missingValue(env.file, key);
-        yield { key, value: decodeValue(record) };
+        yield { key, value: env.values.of(record, read) };
       }
     },
     close,

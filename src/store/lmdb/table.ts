@@ -48,7 +48,7 @@ export class Table<K> {
   /** Valid until the next read. */
   get(key: K, read: ReadOptions): Buffer | undefined {
     const row = this.getUnverified(key, read);
-    return row && this.#verified(key, row);
+    return row && this.verified(key, row);
   }
 
   /** For reading a few bytes of a large row. Valid until the next read; lmdb returns large rows as a view of the file. */
@@ -58,7 +58,7 @@ export class Table<K> {
   }
 
   *range(scan: Scan<K>): Iterable<{ key: K; value: Buffer }> {
-    for (const { key, value } of this.#raw.getRange(scan)) yield { key, value: this.#verified(key, value) };
+    for (const { key, value } of this.#raw.getRange(scan)) yield { key, value: this.verified(key, value) };
   }
 
   keys(scan: Scan<K>): Iterable<K> {
@@ -97,7 +97,8 @@ export class Table<K> {
     return keyBuffer.subarray(0, this.#keys.writeKey(key, keyBuffer, 0));
   }
 
-  #verified(key: K, row: Buffer): Buffer {
+  /** The row without its checksum. Throws StoreDamagedError. */
+  verified(key: K, row: Buffer): Buffer {
     if (!this.#checksums) return row;
     if (!hasValidChecksum(this.#encode(key), row)) {
       throw new StoreDamagedError(this.#file, `checksum mismatch in row ${JSON.stringify(key)}`);

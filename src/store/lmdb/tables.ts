@@ -2,24 +2,29 @@ import type { Clock } from '../../utils/async/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 import { tooLong } from '../operations.ts';
 import type { Snapshot } from '../snapshot.ts';
+import { StoreDamagedError } from './checksum.ts';
 import type { Environment } from './environment.ts';
+import { type BaseChanges, countUse } from './log-encoder.ts';
 import { MappedPages } from './mapped-pages.ts';
 import type { OwnedFile } from './ownership.ts';
 import {
+  baseOf,
   decodeHeader,
   decodeIndex,
   decodeState,
-  decodeValue,
+  decodeUses,
   type ExpiryKey,
   type IndexRecord,
+  isDelta,
   type LogHeader,
   type LogRecord,
   type State,
+  usesKey,
 } from './records.ts';
 import { Shrinker, type ShrinkTarget } from './shrink.ts';
 import { snapshotOf } from './snapshot.ts';
 import type { ReadOptions, Scan } from './table.ts';
-import { bytesOf, Writer, type Writes } from './writer.ts';
+import { type BaseWrite, bytesOf, Writer, type Writes } from './writer.ts';
 
 /** A killed backup leaves its snapshot in LMDB's reader table, where it keeps freed pages from being reused. */
 const COMMITS_PER_READER_CHECK = 32;
@@ -61,6 +66,10 @@ export class Tables {
 
   get file(): string {
     return this.#env.file;
+  }
+
+  get format(): number {
+    return this.#writer.format;
   }
 
   /** The state as of the last commit. */
@@ -160,12 +169,35 @@ export class Tables {
   change(position: number, read: ReadOptions = this.#read): LogRecord | undefined {
     if (this.#closed) return undefined;
     const b = this.#env.log.get(position, read);
-    return b && { ...decodeHeader(b), value: decodeValue(b) };
+    return b && { ...decodeHeader(b), value: this.#env.values.of(b, read) };
   }
 
   value(position: number, read: ReadOptions = this.#read): Buffer | undefined {
     const b = this.#env.log.get(position, read);
-    return b && decodeValue(b);
+    return b && this.#env.values.of(b, read);
+  }
+
+  /** The bases that the next commit changes. Adds the removal of the records at `removals` to `changes`. */
+  baseWrites(changes: BaseChanges, removals: readonly number[]): BaseWrite[] {
+    for (const position of removals) {
+      const id = this.#baseOf(position);
+      if (id !== 0) countUse(changes, id, -1);
+    }
+    return Array.from(changes, ([id, { uses, bytes }]) => {
+      return [id, decodeUses(this.#env.meta.get(usesKey(id), this.#read)) + uses, bytes];
+    });
+  }
+
+  #baseOf(position: number): number {
+    const row = this.#env.log.getUnverified(position, this.#read);
+    if (!row || !isDelta(row)) return 0;
+    try {
+      return baseOf(this.#env.log.verified(position, row));
+    } catch (error) {
+      // Damaged history must not block every commit. Its base is then kept.
+      if (error instanceof StoreDamagedError) return 0;
+      throw error;
+    }
   }
 
   /** Every change after a position, without its value. */

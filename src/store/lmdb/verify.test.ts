@@ -160,13 +160,13 @@ test('format 1 is migrated once, with revisions, history and expiry times', asyn
   await store.close();
 });
 
-test('older versions see format 2, and a newer format is refused', async () => {
+test('older versions see format 3, and a newer format is refused', async () => {
   install(healthy);
   const env = open({ path, overlappingSync: false });
   const meta = env.openDB<Buffer, Buffer>({ name: 'meta', encoding: 'binary', keyEncoding: 'binary' });
   const key = Buffer.from('format');
-  expect(meta.get(key)?.readUInt32LE(0)).toBe(2);
-  await meta.put(key, writeChecksum(key, Buffer.from([3, 0, 0, 0, 0, 0, 0, 0])));
+  expect(meta.get(key)?.readUInt32LE(0)).toBe(3);
+  await meta.put(key, writeChecksum(key, Buffer.from([4, 0, 0, 0, 0, 0, 0, 0])));
   await env.close();
-  await expect(openStore()).rejects.toThrow('has format 3');
+  await expect(openStore()).rejects.toThrow('has format 4');
 });

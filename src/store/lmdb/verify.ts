@@ -1,11 +1,13 @@
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
-import { hasValidChecksum, StoreDamagedError } from './checksum.ts';
-import { PageReader, type Tree } from './pages.ts';
-import { decodeHeader, FORMAT, TABLE_NAMES } from './records.ts';
+import { CHECKSUM_BYTES, hasValidChecksum, hasValidChecksumAt, StoreDamagedError } from './checksum.ts';
+import { PageReader, type Row, type Tree } from './pages.ts';
+import { baseKey, baseOf, decodeHeader, decodeUses, FORMAT, TABLE_NAMES, usesKey } from './records.ts';
 
 /** Covers both header pages at the largest page size. */
 const HEADER_BYTES = 2 ** 17;
+/** Enough for every row but the bases. */
+const META_ROW_BYTES = 64;
 
 /**
  * - `full`: every page in use, every checksum and the free list; needed before writing.
@@ -58,32 +60,55 @@ function verify(file: string, fd: number, depth: Depth): void {
     if (!tree) throw new StoreDamagedError(file, `the table "${name}" is missing`);
     return tree;
   };
-  const checksums = verifyMeta(file, pages, table('meta')) > 1 && depth === 'full';
+  const meta = readMeta(file, pages, table('meta'));
+  const checksums = meta !== undefined && depth === 'full';
+  const uses = new Map<number, number>();
   for (const name of TABLE_NAMES) {
     if (name === 'meta') continue;
-    pages.rows(table(name), (key, row) => {
-      if (!checksums || hasValidChecksum(key, row)) return;
-      const where =
-        name === 'log' ? `a record of ${JSON.stringify(decodeHeader(row).key.slice(0, 200))}` : `the table "${name}"`;
-      throw new StoreDamagedError(file, `checksum mismatch in ${where}`);
+    pages.rows(table(name), (row) => {
+      if (!checksums) return;
+      if (!isIntact(row)) {
+        const where =
+          name === 'log'
+            ? `a record of ${JSON.stringify(decodeHeader(row.value).key.slice(0, 200))}`
+            : `the table "${name}"`;
+        throw new StoreDamagedError(file, `checksum mismatch in ${where}`);
+      }
+      const base = name === 'log' ? baseOf(row.data, row.start) : 0;
+      if (base !== 0) uses.set(base, (uses.get(base) ?? 0) + 1);
     });
+  }
+  for (const [id, count] of uses) {
+    // With too low a count, compaction would remove a base that is still needed.
+    if (!meta?.has(baseKey(id)) || decodeUses(meta.get(usesKey(id))) < count)
+      throw new StoreDamagedError(file, `the compression base of ${count} records is missing or miscounted`);
   }
   if (depth === 'full') pages.checkFreeList();
 }
 
-/** Returns the file's format. */
-function verifyMeta(file: string, pages: PageReader, meta: Tree): number {
+const isIntact = (row: Row): boolean =>
+  row.data === row.page
+    ? row.end - row.start >= CHECKSUM_BYTES && hasValidChecksumAt(row.page, row.keyStart, row.end)
+    : hasValidChecksum(row.key, row.value);
+
+/** Returns the start of each verified row, or undefined for format 1, which has no checksums. */
+function readMeta(file: string, pages: PageReader, meta: Tree): Map<string, Buffer> | undefined {
   const rows = new Map<string, Buffer>();
-  pages.rows(meta, (key, row) => rows.set(key.toString(), Buffer.from(row)));
-  const format = rows.get('format');
-  if (format?.length === 4 && format.readUInt32LE(0) === 1 && rows.has('state')) return 1;
-  if (!format || [...rows].some(([key, row]) => !hasValidChecksum(Buffer.from(key), row))) {
-    throw new StoreDamagedError(file, 'checksum mismatch in the table "meta"');
-  }
-  if (format.readUInt32LE(0) !== FORMAT) {
+  let isFormat1 = false;
+  let isDamaged = false;
+  pages.rows(meta, (row) => {
+    const [key, { value }] = [row.key.toString(), row];
+    isFormat1 ||= key === 'format' && value.length === 4 && value.readUInt32LE(0) === 1;
+    isDamaged ||= !isIntact(row);
+    rows.set(key, Buffer.from(value.subarray(0, -CHECKSUM_BYTES).subarray(0, META_ROW_BYTES)));
+  });
+  if (isFormat1 && rows.has('state')) return undefined;
+  const format = isDamaged ? undefined : rows.get('format')?.readUInt32LE(0);
+  if (format === undefined) throw new StoreDamagedError(file, 'checksum mismatch in the table "meta"');
+  if (format > FORMAT) {
     throw new ConfigurationError(
-      `${file} has format ${format.readUInt32LE(0)} and this version of Skiff reads formats up to ${FORMAT}: upgrade Skiff`,
+      `${file} has format ${format} and this version of Skiff reads formats up to ${FORMAT}: upgrade Skiff`,
     );
   }
-  return FORMAT;
+  return rows;
 }

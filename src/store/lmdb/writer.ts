@@ -1,19 +1,49 @@
 import type { Environment } from './environment.ts';
 import { Headroom } from './headroom.ts';
-import { type ExpiryKey, encodeFormat, encodeIndex, encodeState, type IndexRecord, type State } from './records.ts';
+import {
+  baseKey,
+  type ExpiryKey,
+  encodeFormat,
+  encodeIndex,
+  encodeState,
+  encodeUses,
+  FORMAT,
+  type IndexRecord,
+  type State,
+  usesKey,
+} from './records.ts';
 import { cannotWrite, commitFailureReason, commitSize, requireSpace } from './space.ts';
+
+/** A base with its new number of records. At 0 it is removed. `bytes` is set if it is new. */
+export type BaseWrite = readonly [id: number, uses: number, bytes: Buffer | undefined];
+
+export function writeBase({ meta }: Environment, [id, uses, bytes]: BaseWrite): void {
+  if (uses === 0) {
+    meta.remove(baseKey(id));
+    meta.remove(usesKey(id));
+    return;
+  }
+  if (bytes) {
+    meta.put('format', encodeFormat(FORMAT));
+    meta.put(baseKey(id), bytes);
+  }
+  meta.put(usesKey(id), encodeUses(uses));
+}
 
 /** The writes of one commit. They succeed or fail together. */
 export interface Writes {
   readonly index: ReadonlyMap<string, IndexRecord | undefined>;
   readonly log: readonly (readonly [position: number, record: Buffer])[];
   readonly logRemovals: readonly number[];
+  readonly bases: readonly BaseWrite[];
   readonly expiry: readonly (readonly [key: ExpiryKey, target: string | undefined])[];
   readonly times: readonly (readonly [time: number, revision: number | undefined])[];
   readonly state: State;
 }
 
-export const bytesOf = ({ log }: Writes): number => log.reduce((sum, [, record]) => sum + record.length, 0);
+export const bytesOf = ({ log, bases }: Writes): number =>
+  log.reduce((sum, [, record]) => sum + record.length, 0) +
+  bases.reduce((sum, [, , bytes]) => sum + (bytes?.length ?? 0), 0);
 
 /**
  * Commits to one file, on another thread. A commit is atomic, and resolves when the data and meta pages are durable (LMDB
@@ -23,19 +53,27 @@ export class Writer {
   readonly env: Environment;
   readonly headroom: Headroom;
   readonly #directory: string;
+  #format: number;
 
   /** `location` is where the file is now, if it is yet to be moved into `directory`. */
-  constructor(env: Environment, directory: string, location = env.file) {
+  constructor(env: Environment, directory: string, location = env.file, format = env.format) {
+    this.#format = format;
     this.env = env;
     this.headroom = new Headroom(env, location);
     this.#directory = directory;
+  }
+
+  /** The commit of a file's first base raises it. */
+  get format(): number {
+    return this.#format;
   }
 
   /** One commit of all the writes, in order. */
   apply(all: readonly Writes[]): Promise<void> {
     let [changes, removals, bytes] = [0, 0, 0];
     for (const writes of all) {
-      changes += writes.log.length;
+      if (writes.bases.length > 0) this.#format = FORMAT;
+      changes += writes.log.length + writes.bases.length;
       removals += writes.logRemovals.length;
       bytes += bytesOf(writes);
     }
@@ -51,7 +89,7 @@ export class Writer {
     try {
       const committed = this.env.root.batch(write);
       // Joins the same transaction. Without this extra write, lmdb would start only after this event loop iteration.
-      this.env.meta.put('format', encodeFormat());
+      this.env.meta.put('format', encodeFormat(this.#format));
       await committed;
     } catch (error) {
       throw cannotWrite(this.#directory, await commitFailureReason(error, this.#directory));
@@ -66,6 +104,7 @@ export class Writer {
     }
     for (const [position, record] of writes.log) log.putRow(position, record);
     for (const position of writes.logRemovals) log.remove(position);
+    for (const base of writes.bases) writeBase(this.env, base);
     for (const [key, target] of writes.expiry) {
       if (target === undefined) expiry.remove(key);
       else expiry.put(key, Buffer.from(target));
