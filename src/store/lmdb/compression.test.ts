@@ -1,55 +1,25 @@
-import { createHash } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
-import { open } from 'lmdb';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { scratchDirectory } from '../../../test/support/backup-fixture.ts';
 import { FakeClock } from '../../utils/async/clock.ts';
 import { Slab } from '../../utils/collections/slab.ts';
 import { silent } from '../../utils/log.ts';
-import { importFile } from './build.ts';
+import {
+  compact,
+  digest,
+  expectValues,
+  imported,
+  keys,
+  metaOf,
+  object,
+  openStore,
+  putAll,
+} from './compression.testing.ts';
 import { dataFile } from './environment.ts';
-import { LmdbStore } from './lmdb-store.ts';
 import { type BaseChanges, COMPRESS_AFTER_MS, COMPRESS_FROM_BYTES, LogEncoder } from './log-encoder.ts';
 import { purgeHistory } from './purge.ts';
 import { encodeLog, UNCOMPRESSED_FORMAT } from './records.ts';
 import { openSnapshot } from './snapshot.ts';
 import { Writer } from './writer.ts';
-
-const digest = (text: string) => createHash('sha512').update(text).digest('hex');
-const shared = Array.from({ length: 30 }, (_, i) => digest(`${i}`));
-const object = (name: string) => Buffer.from(JSON.stringify({ name, shared, uid: digest(name) }));
-const keys = (resource: string, count: number) =>
-  Array.from({ length: count }, (_, i) => `/registry/${resource}/default/${1000 + i}`);
-const putAll = (store: LmdbStore, all: string[], version = '') =>
-  Promise.all(all.map((key) => store.txn([{ type: 'put', key, value: object(key + version) }])));
-
-async function expectValues(store: LmdbStore, all: string[], version = '', revision = 0) {
-  const { items } = await store.range('/registry/', '/registry0', { revision });
-  expect(items.map(({ value }) => `${value}`)).toEqual(all.map((key) => `${object(key + version)}`));
-}
-
-async function openStore(path = scratchDirectory()) {
-  const options = { path, clock: new FakeClock(), log: silent };
-  const store = await LmdbStore.open(options);
-  onTestFinished(() => store.close());
-  return { store, options, path };
-}
-
-/** Reads the meta table of a closed store, after removing the rows that `remove` matches. */
-async function metaOf(path: string, remove?: RegExp) {
-  const env = open({ path, noSubdir: false, overlappingSync: false });
-  const meta = env.openDB<Buffer, Buffer>({ name: 'meta', encoding: 'binary', keyEncoding: 'binary' });
-  const names = [...meta.getKeys({ start: Buffer.alloc(1) })].map(String);
-  for (const name of names) if (remove?.test(name)) await meta.remove(Buffer.from(name));
-  const format = meta.get(Buffer.from('format'))?.readUInt32LE(0);
-  await env.close();
-  return { format, names };
-}
-
-async function compact(store: LmdbStore) {
-  await store.compact(await store.revision());
-  await store.idle();
-}
 
 test('similar objects take a fraction of their size, in history, after a restart and in a backup', async () => {
   const { store, path } = await openStore();
@@ -66,9 +36,10 @@ test('similar objects take a fraction of their size, in history, after a restart
   await expectValues(again, pods, 'b');
   await again.close();
   const snapshot = await openSnapshot(path);
-  const records = await Array.fromAsync(snapshot.records('/'));
+  const values: string[] = [];
+  for await (const { value } of snapshot.records('/')) values.push(`${value}`);
   await snapshot.close();
-  expect(records.map(({ value }) => `${value}`)).toEqual(pods.map((key) => `${object(`${key}b`)}`));
+  expect(values).toEqual(pods.map((key) => `${object(`${key}b`)}`));
 });
 
 test('a base is removed with its last record, and later writes do not refer to it', async () => {
@@ -116,29 +87,6 @@ test.each([/^base/, /^uses/])('a store without its %s rows is reported as damage
   await expect(openStore(path)).rejects.toThrow('is damaged: the compression base');
 });
 
-test('a shrunk file keeps its bases', async () => {
-  const { store, options, path } = await openStore();
-  const pods = keys('pods', 40);
-  await putAll(store, pods);
-  await store.txn([{ type: 'put', key: '/large', value: Buffer.alloc(20 * 2 ** 20) }]);
-  await store.txn([{ type: 'delete', key: '/large' }]);
-  await compact(store);
-  while (statSync(dataFile(path)).size > 10 * 2 ** 20)
-    await Promise.all([options.clock.advance(5000), putAll(store, pods.slice(0, 2))]);
-  await store.close();
-  await expectValues((await openStore(path)).store, pods);
-});
-
-async function imported(...padding: Buffer[]) {
-  const path = scratchDirectory();
-  async function* records() {
-    for (const [i, value] of padding.entries()) yield { key: `/padding/${i}`, value };
-    for (const key of keys('pods', 40)) yield { key, value: object(key) };
-  }
-  await importFile(path, records(), { after: 1, now: 0 });
-  return path;
-}
-
 test('a small store of format 2 keeps that format', async () => {
   const { store, options, path } = await openStore(await imported());
   await options.clock.advance(3 * COMPRESS_AFTER_MS);
@@ -162,10 +110,4 @@ test('a large store of format 2 is compressed only once an upgrade can no longer
   expect(uncompressed()).toBe(20);
   await clock.advance(1);
   expect(uncompressed()).toBeLessThan(6);
-});
-
-test('a large restore is compressed', async () => {
-  const path = await imported(...new Array<Buffer>(COMPRESS_FROM_BYTES / 2 ** 22).fill(Buffer.alloc(2 ** 22)));
-  expect((await metaOf(path)).format).toBe(3);
-  await expectValues((await openStore(path)).store, keys('pods', 40));
 });

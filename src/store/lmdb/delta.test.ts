@@ -36,6 +36,15 @@ test('the largest value is encoded if it resembles the base, and refused if not'
   expect(encoder.encode(noise(MAX_VALUE_BYTES))).toBeUndefined();
 });
 
+test('bytes that are equal only as doubles are not copied', () => {
+  const base = Buffer.alloc(1000);
+  const encoder = new DeltaEncoder(base);
+  for (let at = 500; at < 508; at++) {
+    const value = Buffer.alloc(1000).fill(0x80, at, at + 1);
+    expect(applyDelta(base, encoder.encode(value) ?? base, 0)).toEqual(value);
+  }
+});
+
 test('a truncated delta or a short base gives no value', () => {
   const base = noise(1000);
   const delta = new DeltaEncoder(base).encode(Buffer.concat([noise(9), base, noise(9)])) ?? Buffer.alloc(0);

@@ -26,16 +26,28 @@ const hash = (view: DataView, at: number): number =>
     Math.imul(view.getInt32(at + 8, true), 0xc2b2ae3d)) >>>
   (32 - HASH_BITS);
 
-/** The number of equal bytes, at most `limit`. */
+/** Compares MIN_COPY bytes. */
+const startsAlike = (a: DataView, atA: number, b: DataView, atB: number): boolean =>
+  a.getInt32(atA, true) === b.getInt32(atB, true) &&
+  a.getInt32(atA + 4, true) === b.getInt32(atB + 4, true) &&
+  a.getInt32(atA + 8, true) === b.getInt32(atB + 8, true);
+
+/** The number of equal bytes, from MIN_COPY to `limit`. */
 function commonLength(a: DataView, atA: number, b: DataView, atB: number, limit: number): number {
-  let length = 0;
+  let length = MIN_COPY;
+  // Eight bytes at once. Equal doubles have equal bits, except for 0 and -0; the next loop passes zeros and NaNs.
+  for (; length + 8 <= limit; length += 8) {
+    const word = a.getFloat64(atA + length, true);
+    if (word !== b.getFloat64(atB + length, true) || word === 0) break;
+  }
   while (length + 4 <= limit && a.getInt32(atA + length, true) === b.getInt32(atB + length, true)) length += 4;
   while (length < limit && a.getUint8(atA + length) === b.getUint8(atB + length)) length++;
   return length;
 }
 
 function writeVarint(n: number, start: number): number {
-  let [rest, at] = [n, start];
+  let rest = n;
+  let at = start;
   for (; rest > 127; rest >>>= 7) output[at++] = rest | 128;
   output[at] = rest;
   return at + 1;
@@ -53,6 +65,7 @@ export class DeltaEncoder {
   /** By hash of MIN_COPY bytes: their first offset in the base. */
   readonly #offsets = new Uint16Array(2 ** HASH_BITS);
 
+  /** `base` has at least MIN_COPY bytes. */
   constructor(base: Buffer) {
     this.#base = viewOf(base);
     for (let at = base.length - MIN_COPY; at >= 0; at--) this.#offsets[hash(this.#base, at)] = at;
@@ -63,8 +76,10 @@ export class DeltaEncoder {
    * MAX_VALUE_BYTES.
    */
   encode(value: Buffer): Buffer | undefined {
-    const [base, view, offsets] = [this.#base, viewOf(value), this.#offsets];
-    const [baseLength, end] = [base.byteLength, value.length];
+    const base = this.#base;
+    const baseLength = base.byteLength;
+    const view = viewOf(value);
+    const end = value.length;
     const budget = end - (end >> 2);
     let written = output.writeUInt32LE(end, 0);
     let literal = 0;
@@ -72,15 +87,12 @@ export class DeltaEncoder {
     for (let at = 0; at + MIN_COPY <= end; ) {
       // UIDs, times and hashes have fixed lengths, so the last copy usually continues behind them.
       let from = at + shift;
-      let length = commonLength(view, at, base, from, Math.min(end - at, baseLength - from));
-      if (length < MIN_COPY) {
-        from = offsets[hash(view, at)] ?? 0;
-        length = commonLength(view, at, base, from, Math.min(end - at, baseLength - from));
-      }
-      if (length < MIN_COPY) {
+      if (from + MIN_COPY > baseLength || !startsAlike(view, at, base, from)) from = this.#offsets[hash(view, at)] ?? 0;
+      if (!startsAlike(view, at, base, from)) {
         at += 1 + ((at - literal) >> SKIP_SHIFT);
         continue;
       }
+      let length = commonLength(view, at, base, from, Math.min(end - at, baseLength - from));
       for (; at > literal && from > 0 && view.getUint8(at - 1) === base.getUint8(from - 1); length++) {
         at--;
         from--;
