@@ -1,16 +1,8 @@
 import { statSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import {
-  compact,
-  expectValues,
-  imported,
-  keys,
-  metaOf,
-  openStore,
-  putAll,
-} from '../../src/store/lmdb/compression.testing.ts';
 import { dataFile } from '../../src/store/lmdb/environment.ts';
 import { COMPRESS_FROM_BYTES } from '../../src/store/lmdb/log-encoder.ts';
+import { compact, expectValues, imported, keys, metaOf, openStore, putAll } from '../support/compressed-store.ts';
 
 test('a shrunk file keeps its bases', async () => {
   const { store, options, path } = await openStore();

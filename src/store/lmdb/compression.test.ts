@@ -1,8 +1,5 @@
 import { readFileSync, statSync } from 'node:fs';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { FakeClock } from '../../utils/async/clock.ts';
-import { Slab } from '../../utils/collections/slab.ts';
-import { silent } from '../../utils/log.ts';
 import {
   compact,
   digest,
@@ -13,7 +10,10 @@ import {
   object,
   openStore,
   putAll,
-} from './compression.testing.ts';
+} from '../../../test/support/compressed-store.ts';
+import { FakeClock } from '../../utils/async/clock.ts';
+import { Slab } from '../../utils/collections/slab.ts';
+import { silent } from '../../utils/log.ts';
 import { dataFile } from './environment.ts';
 import { type BaseChanges, COMPRESS_AFTER_MS, COMPRESS_FROM_BYTES, LogEncoder } from './log-encoder.ts';
 import { purgeHistory } from './purge.ts';

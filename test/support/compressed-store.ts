@@ -1,11 +1,11 @@
 import { createHash } from 'node:crypto';
 import { open } from 'lmdb';
 import { expect, onTestFinished } from 'vitest';
-import { scratchDirectory } from '../../../test/support/backup-fixture.ts';
-import { FakeClock } from '../../utils/async/clock.ts';
-import { silent } from '../../utils/log.ts';
-import { importFile } from './build.ts';
-import { LmdbStore } from './lmdb-store.ts';
+import { importFile } from '../../src/store/lmdb/build.ts';
+import { LmdbStore } from '../../src/store/lmdb/lmdb-store.ts';
+import { FakeClock } from '../../src/utils/async/clock.ts';
+import { silent } from '../../src/utils/log.ts';
+import { scratchDirectory } from './backup-fixture.ts';
 
 export const digest = (text: string) => createHash('sha512').update(text).digest('hex');
 const shared = Array.from({ length: 30 }, (_, i) => digest(`${i}`));
