@@ -79,6 +79,20 @@ test('a purge leaves no bytes of deleted Secrets, and keeps the bases of other o
   await expectValues((await openStore(path)).store, [...pods, ...secrets.slice(-1)]);
 });
 
+test('no plaintext stays in a base once a resource is rewritten with encryption', async () => {
+  const { store, options, path } = await openStore();
+  const maps = keys('configmaps', 100);
+  await putAll(store, maps);
+  // Each value of a KMS provider repeats its encrypted key, which a delta would save.
+  const envelope = Array.from({ length: 4 }, (_, i) => digest(`key${i}`)).join('');
+  const sealed = (key: string) => Buffer.from(`k8s:enc:kms:v2:plugin:${digest(`1${key}`).repeat(4)}${envelope}`);
+  await Promise.all(maps.map((key) => store.txn([{ type: 'put', key, value: sealed(key) }])));
+  await store.close();
+  await purgeHistory(options);
+  const file = readFileSync(dataFile(path));
+  expect(maps.filter((key) => file.includes(digest(key)))).toEqual([]);
+});
+
 test.each([/^base/, /^uses/])('a store without its %s rows is reported as damaged', async (rows) => {
   const { store, path } = await openStore();
   await putAll(store, keys('pods', 40));

@@ -13,6 +13,8 @@ const LAST_INTERVAL_BYTES = 2 ** 21;
 const RESOURCE = /^\/registry\/(?:services\/|[^/.]*\.[^/]*\/)?[^/]+\//;
 /** A base outlives the objects that it was sampled from. Skiff's own keys, which hold credentials, are outside /registry/. */
 const NEVER_SAMPLED = '/registry/secrets/';
+/** Only JSON is compressed: an encrypted value would keep a base with earlier plaintext in the file. */
+const JSON_START = '{'.charCodeAt(0);
 
 export interface Delta {
   /** The ID of the base: the position of the first record that used it. */
@@ -48,7 +50,7 @@ export class Compressor {
 
   /** Undefined for a value that is stored as it is. */
   compress(key: string, value: Buffer, position: number): Delta | undefined {
-    if (value.length < MIN_VALUE_BYTES || value.length > MAX_VALUE_BYTES) return undefined;
+    if (value.length < MIN_VALUE_BYTES || value.length > MAX_VALUE_BYTES || value[0] !== JSON_START) return undefined;
     const resource = this.#resourceOf(key);
     if (!resource) return undefined;
     const { base } = resource;
