@@ -375,7 +375,7 @@ describe.concurrent('writes are rejected', () => {
       { admissionChecksStrategy: {} },
       'spec.admissionChecksStrategy: Invalid value: not supported by Skiff',
     ],
-    [clusterqueues, { admissionScope: {} }, 'not supported by Skiff; quota is shared between ClusterQueues'],
+    [clusterqueues, { admissionScope: {} }, 'admissionMode: Required'],
     [clusterqueues, { resourceGroups: resources({ nominalQuota: -1 }) }, 'nominalQuota'],
     [clusterqueues, { resourceGroups: resources({ nominalQuota: '1 GB' }) }, 'nominalQuota'],
     [clusterqueues, { resourceGroups: resources({ name: 'memory' }) }, 'only the coveredResources'],
@@ -384,12 +384,12 @@ describe.concurrent('writes are rejected', () => {
     [clusterqueues, { cohortName: 'c', resourceGroups: resources({ lendingLimit: '1001m' }) }, 'must not exceed'],
     [clusterqueues, { preemption: { borrowWithinCohort: { policy: 'LowerPriority' } } }, 'needs reclaimWithinCohort'],
     [cohorts, { resourceGroups: resources({ lendingLimit: 1 }) }, 'need a cohortName or parentName'],
-    [localqueues, { clusterQueue: 'a', fairSharing: { weight: 2 } }, 'not supported by Skiff'],
+    [localqueues, { clusterQueue: 'a', fairSharing: { weight: -2 } }, 'weight'],
     [resourceflavors, { nodeLabels: { 'a b': 'c' } }, 'must be label names'],
-    [resourceflavors, { topologyName: 'racks' }, 'not supported by Skiff'],
+    [resourceflavors, { topologyName: 'Racks' }, 'topologyName'],
     [resourceflavors, { tolerations: [{ value: 'a' }] }, 'Equal needs a key'],
     [workloads, workload({ maximumExecutionTimeSeconds: 1 }), 'set activeDeadlineSeconds'],
-    [workloads, workload({}, { minCount: 1 }), 'admitted whole'],
+    [workloads, workload({}, { minCount: 0 }), 'minCount'],
     [workloads, workload({}, { template: { spec: podSpec(cpu('-1')) } }), 'requests.cpu'],
   ] as const)('case %#', async ([type, spec, message], { expect }) => {
     const object = { metadata: { name: 'bad' }, spec };
@@ -411,8 +411,8 @@ describe.concurrent('writes are rejected', () => {
       'only while the Job is suspended',
     );
     await expect(
-      team.editJob('waits', { metadata: { annotations: { 'kueue.x-k8s.io/job-min-parallelism': '1' } } }),
-    ).rejects.toThrow('kueue.x-k8s.io/job-min-parallelism is not supported by Skiff');
+      team.editJob('waits', { metadata: { annotations: { 'kueue.x-k8s.io/job-completions-equal-parallelism': 'true' } } }),
+    ).rejects.toThrow('kueue.x-k8s.io/job-completions-equal-parallelism is not supported by Skiff');
     await expect(edit({ spec: { schedulingGates: null } })).rejects.toThrow('is removed when the pod is admitted');
     await expect(edit({ metadata: { labels: { [QUEUE_LABEL]: 'other' } } })).rejects.toThrow('cannot change');
     const resize = {
@@ -433,13 +433,13 @@ describe.concurrent('writes are rejected', () => {
     const labels = { app: 'db' };
     await expect(
       team.client.resource(statefulsets).create(team.name, {
-        metadata: { name: 'db', labels: { [QUEUE_LABEL]: 'queue' } },
+        metadata: { generateName: 'db', labels: { [QUEUE_LABEL]: 'queue' } },
         spec: {
           selector: { matchLabels: labels },
           template: { metadata: { labels }, spec: podSpec({}, { restartPolicy: 'Always' }) },
         },
       }),
-    ).rejects.toThrow('on its pod template');
+    ).rejects.toThrow('needs a name');
     await team.editJob('waits', { metadata: { labels: { [QUEUE_LABEL]: null } }, spec: { suspend: false } });
     await expect.poll(team.running, soon).toEqual(['runs', 'waits']);
     await expect.poll(() => team.workload('waits'), soon).toBeUndefined();

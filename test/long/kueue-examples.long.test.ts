@@ -97,9 +97,6 @@ describe.skipIf(reason !== undefined)("Kueue's documentation, unchanged", () => 
 
   test.each([
     ['admin/minimal-cq.yaml', 'spec.admissionChecksStrategy: Invalid value: not supported by Skiff'],
-    ['admin/concurrent-admission-setup.yaml', 'spec.concurrentAdmissionPolicy: Invalid value: not supported by Skiff'],
-    ['jobs/sample-job-partial-admission.yaml', 'job-min-parallelism is not supported by Skiff'],
-    ['jobs/sample-scalable-job.yaml', 'elastic-job is not supported by Skiff'],
   ])('%s, which needs another feature, is rejected', async (file, message) => {
     await expect(kubectl(`create -f ${file}`)).rejects.toThrow(message);
   });

@@ -81,7 +81,7 @@ export class Simulation {
       } else {
         if (!this.running.has(key) || this.stopping.has(key)) throw new Error(`${key} was preempted, but does not run`);
         this.stopping.add(key);
-        this.preemptions.push(decision);
+        if (decision.type === 'preempt') this.preemptions.push(decision);
       }
     }
     return decisions;

@@ -1,6 +1,6 @@
 import type { Addon } from '../../component-base/addon.ts';
 import { roleInstallRules } from '../../component-base/role-install-rules.ts';
-import { ADDON, GROUP, KUEUE_ONLY_CRD, POLICIES, RESOURCES, USER_ROLES } from './api/names.ts';
+import { ADDON, GROUP, KUEUE_ONLY_CRD, OWN_GROUP, POLICIES, RESOURCES, USER_ROLES } from './api/names.ts';
 import { cli } from './cli.ts';
 
 const read = ['list', 'watch'];
@@ -27,8 +27,18 @@ export const queues: Addon = {
           verbs: ['update'],
         },
         { apiGroups: ['batch'], resources: ['jobs'], verbs: [...read, 'get', 'update'] },
+        { apiGroups: [OWN_GROUP], resources: ['queueconfigurations'], verbs: read },
+        { apiGroups: ['jobset.x-k8s.io'], resources: ['jobsets'], verbs: [...read, 'get', 'update'] },
+        { apiGroups: ['apps'], resources: ['statefulsets'], verbs: read },
+        {
+          apiGroups: ['resource.k8s.io'],
+          resources: ['deviceclasses', 'resourceclaims', 'resourceclaimtemplates', 'resourceslices'],
+          verbs: read,
+        },
+        { ...crds, verbs: read },
+        { ...crds, resourceNames: [`queueconfigurations.${OWN_GROUP}`], verbs: ['get', ...apply] },
         { apiGroups: [''], resources: ['pods'], verbs: [...read, 'update', 'delete'] },
-        { apiGroups: [''], resources: ['namespaces', 'limitranges'], verbs: read },
+        { apiGroups: [''], resources: ['namespaces', 'limitranges', 'nodes'], verbs: read },
         { apiGroups: [''], resources: ['events'], verbs: apply },
         { apiGroups: ['node.k8s.io'], resources: ['runtimeclasses'], verbs: read },
         { apiGroups: ['scheduling.k8s.io'], resources: ['priorityclasses'], verbs: read },

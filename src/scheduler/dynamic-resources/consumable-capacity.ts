@@ -1,12 +1,6 @@
-import type { CapacityRequestPolicy, CapacityRequirements, Device, DeviceCapacity } from '../../api/resource/v1.gen.ts';
-import {
-  addQuantities,
-  compareQuantities,
-  newQuantity,
-  parseQuantity,
-  type Quantity,
-  quantityValue,
-} from '../../schema/scalars/quantity.ts';
+import { capacityConsumed } from '../../api/helpers/device-capacity.ts';
+import type { CapacityRequestPolicy, CapacityRequirements, Device } from '../../api/resource/v1.gen.ts';
+import { addQuantities, compareQuantities, parseQuantity, type Quantity } from '../../schema/scalars/quantity.ts';
 import { type Amounts, noAmounts } from './allocated-devices.ts';
 
 /**
@@ -24,7 +18,7 @@ export function consumedCapacity(
   if (Object.keys(wanted?.requests ?? {}).some((name) => !Object.hasOwn(capacity, name))) return undefined;
   const consumed = new Map<string, Quantity>();
   for (const [name, own] of Object.entries(capacity)) {
-    const amount = amountFor(own, wanted?.requests?.[name]);
+    const amount = capacityConsumed(own, wanted?.requests?.[name]);
     if (own.requestPolicy && !isAllowed(amount, own.requestPolicy)) return undefined;
     let total = amount;
     for (const amounts of used) total = addQuantities(total, amounts.get(name) ?? nothing);
@@ -35,20 +29,6 @@ export function consumedCapacity(
 }
 
 const nothing = parseQuantity('0');
-
-/** Without a request, the policy's default applies, or else the whole capacity. */
-function amountFor({ value, requestPolicy }: DeviceCapacity, wanted: string | undefined): Quantity {
-  if (wanted === undefined) return parseQuantity(requestPolicy?.default ?? value);
-  const { validRange, validValues } = requestPolicy ?? {};
-  if (validValues) return parseQuantity(validValues.find((valid) => compareQuantities(wanted, valid) <= 0) ?? wanted);
-  if (!validRange) return parseQuantity(wanted);
-  const { min, step } = validRange;
-  if (compareQuantities(wanted, min) < 0) return parseQuantity(min);
-  if (step === undefined) return parseQuantity(wanted);
-  const size = quantityValue(step);
-  const steps = (quantityValue(wanted) - quantityValue(min) + size - 1n) / size;
-  return newQuantity(quantityValue(min) + steps * size, 'BinarySI');
-}
 
 function isAllowed(amount: Quantity, { default: usual, validRange, validValues }: CapacityRequestPolicy): boolean {
   if (usual !== undefined && compareQuantities(amount, usual) === 0) return true;

@@ -1,5 +1,5 @@
+import { crdInformer, onAnyChange } from '../../../component-base/optional-informer.ts';
 import type { SourceDefinition } from '../model/source.ts';
-import { crdInformer, onAnyChange } from './api/optional-informer.ts';
 import { allTypes, crdName, GROUP, gatewayclasses, gateways, referencegrants } from './api/resources.ts';
 
 const watch = ['list', 'watch'];

@@ -5,7 +5,7 @@ import { runController } from '../../../client/controller.ts';
 import { WorkQueue } from '../../../client/work-queue.ts';
 import type { AddonContext } from '../../../component-base/addon.ts';
 import type { Running } from '../../../component-base/component.ts';
-import { OptionalInformer, onAnyChange } from './api/optional-informer.ts';
+import { OptionalInformer, onAnyChange } from '../../../component-base/optional-informer.ts';
 import { CLASS_NAME, CONTROLLER_NAME, gatewayclasses, MANAGED_BY, MANAGED_BY_LABEL } from './api/resources.ts';
 
 /** Creates the GatewayClass whenever its CRD exists and it does not. */

@@ -1,9 +1,9 @@
 import { namespaces } from '../../../api/core/v1.gen.ts';
 import type { KubeObject, ResourceType } from '../../../api/machinery/resource.ts';
 import { ObjectGuard } from '../../../client/object-guard.ts';
+import { crdInformer, OptionalInformer, onAnyChange } from '../../../component-base/optional-informer.ts';
 import { deepEqual } from '../../../schema/json/equal.ts';
 import type { RouteSource, SourceContext } from '../model/source.ts';
-import { crdInformer, OptionalInformer, onAnyChange } from './api/optional-informer.ts';
 import * as api from './api/resources.ts';
 import { StatusWriter } from './status/writer.ts';
 import { RouteCache } from './translate/route-cache.ts';

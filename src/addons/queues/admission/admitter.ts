@@ -1,5 +1,5 @@
 import { getOrCreate } from '../../../utils/collections/get-or-create.ts';
-import { type Examine, History, Pass, type Tree } from './pass.ts';
+import { History, Pass, type PassOptions, type Tree } from './pass.ts';
 import { Queue } from './queue.ts';
 import { buildForest, type TreeNode } from './tree.ts';
 import type { Config, Decision, Entry } from './types.ts';
@@ -55,7 +55,7 @@ export class Admitter {
     const before = this.#queueOf.get(entry.key);
     if (before && before !== queue) this.delete(entry.key);
     if (!queue) return;
-
+    if (!('usage' in entry)) this.history.migratingTo.delete(entry.key);
     this.#queueOf.set(entry.key, queue);
     if (queue.set(entry)) this.treeOf(queue).dueAt = 0;
   }
@@ -63,6 +63,7 @@ export class Admitter {
   delete(key: string): void {
     this.history.blockedSince.delete(key);
     this.history.chainLength.delete(key);
+    this.history.migratingTo.delete(key);
     const queue = this.#queueOf.get(key);
     if (!queue) return;
     this.#queueOf.delete(key);
@@ -70,9 +71,22 @@ export class Admitter {
     this.treeOf(queue).dueAt = 0;
   }
 
-  decide(now: number, examine: Examine = (_, search) => search()): Decision[] {
-    return [...this.#trees.values()].flatMap((tree) =>
-      tree.dueAt <= now ? new Pass(tree, this.history, now, examine).run() : [],
-    );
+  /** Call when nodes may have more room. */
+  retry(): void {
+    for (const tree of this.#trees.values()) tree.dueAt = 0;
+  }
+
+  decide(now: number, options: PassOptions = {}): Decision[] {
+    const decisions: Decision[] = [];
+    for (const tree of [...this.#trees.values()].filter(({ dueAt }) => dueAt <= now)) {
+      const own = new Pass(tree, this.history, now, options).run();
+      for (const decision of own) decisions.push(decision);
+      if (!options.admitOne || !own.some(({ type }) => type === 'admit')) continue;
+      // The other trees go first next time.
+      this.#trees.delete(tree.root);
+      this.#trees.set(tree.root, tree);
+      break;
+    }
+    return decisions;
   }
 }

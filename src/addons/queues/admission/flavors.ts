@@ -58,6 +58,7 @@ export function menuOf(podSets: readonly PodSetRequest[], queue: QueueConfig, la
 }
 
 export interface Selection<V> {
+  readonly menu: Menu;
   readonly options: readonly Option[];
   readonly charges: Charges;
   /** How many levels of the tree would borrow for it, counted from its queue. */
@@ -70,19 +71,20 @@ export interface Selection<V> {
  * undefined if they cannot fit.
  */
 export function selectFlavors<V>(
-  { choices, problems }: Menu,
+  menu: Menu,
   node: TreeNode,
   policy: FlavorPolicy,
-  victimsFor: (charges: Charges) => readonly V[] | undefined,
+  victimsFor: (charges: Charges, options: readonly Option[]) => readonly V[] | undefined,
 ): Selection<V> | undefined {
-  if (problems.length > 0) return undefined;
-  let selection: Selection<V> = { options: [], charges: new Map(), borrowing: 0, victims: [] };
-  for (const options of choices) {
+  if (menu.problems.length > 0) return undefined;
+  let selection: Selection<V> = { menu, options: [], charges: new Map(), borrowing: 0, victims: [] };
+  for (const options of menu.choices) {
     let best: { readonly selection: Selection<V>; readonly cost: number } | undefined;
     for (const option of options) {
       if (selection.options.some((other) => disagree(option, other))) continue;
       const charges = node.charges(option.usage, selection.charges);
-      const victims = victimsFor(charges);
+      const chosen = [...selection.options, option];
+      const victims = victimsFor(charges, chosen);
       if (!victims) continue;
       const borrowing = borrowingLevels(charges);
       const borrows = option.usage.some(({ flavor, resource }) => {
@@ -92,8 +94,7 @@ export function selectFlavors<V>(
       const preempts = victims.length > selection.victims.length;
       const [borrowingCost, preemptionCost] = policy.preference === 'PreemptionOverBorrowing' ? [2, 1] : [1, 2];
       const cost = (borrows ? borrowingCost : 0) + (preempts ? preemptionCost : 0);
-      if (!best || cost < best.cost)
-        best = { cost, selection: { options: [...selection.options, option], charges, borrowing, victims } };
+      if (!best || cost < best.cost) best = { cost, selection: { menu, options: chosen, charges, borrowing, victims } };
       const goOn =
         (borrows && policy.whenCanBorrow === 'TryNextFlavor') ||
         (preempts && policy.whenCanPreempt !== 'MayStopSearch');

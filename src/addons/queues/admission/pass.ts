@@ -1,13 +1,22 @@
 import { Heap } from '../../../utils/collections/heap.ts';
 import { book, type Charges, fits, isHeld, someCharge } from './account.ts';
-import { type Selection, selectFlavors } from './flavors.ts';
+import { type Menu, type Selection, selectFlavors } from './flavors.ts';
+import { Migrations } from './migration.ts';
+import { largestPart, reduced, slackOf } from './partial.ts';
 import { findVictims, type Victim } from './preemption.ts';
-import type { Queue, Shape } from './queue.ts';
+import type { Claim, Queue, Shape } from './queue.ts';
 import type { TreeNode } from './tree.ts';
-import { compareEntries, type Decision, type Waiting } from './types.ts';
+import { compareEntries, type Decision, type Placer, type Waiting } from './types.ts';
 
 /** Runs the search for one workload's flavors and victims, so that a crash in it can be traced to that workload. */
 export type Examine = <T>(key: string, search: () => T) => T;
+
+export interface PassOptions {
+  readonly examine?: Examine;
+  readonly placer?: Placer;
+  /** Stop after the first admission. */
+  readonly admitOne?: boolean;
+}
 
 /** Queues that share quota. */
 export interface Tree {
@@ -23,6 +32,8 @@ export class History {
   readonly blockedSince = new Map<string, number>();
   /** The length of the chain of preemptions that led to its last eviction. */
   readonly chainLength = new Map<string, number>();
+  /** The flavor for which a stopping workload was evicted. */
+  readonly migratingTo = new Map<string, string>();
 }
 
 /**
@@ -64,14 +75,15 @@ export class Pass {
   readonly #tree: Tree;
   readonly #history: History;
   readonly #now: number;
-  readonly #examine: Examine;
+  readonly #options: PassOptions;
   readonly #lines = new Map<TreeNode, Line>();
   readonly #holds: Charges[] = [];
   readonly #decisions: Decision[] = [];
   #step = 0;
+  #isDone = false;
 
-  constructor(tree: Tree, history: History, now: number, examine: Examine) {
-    this.#examine = examine;
+  constructor(tree: Tree, history: History, now: number, options: PassOptions) {
+    this.#options = options;
     this.#tree = tree;
     this.#history = history;
     this.#now = now;
@@ -80,27 +92,43 @@ export class Pass {
   run(): Decision[] {
     const tree = this.#tree;
     tree.dueAt = Number.POSITIVE_INFINITY;
-    for (const queue of tree.queues) {
-      for (const claim of [...queue.claims.values()]) {
-        if (fits(claim.charges, 'actual')) this.#decisions.push(queue.admit(claim, this.#now));
-      }
-    }
+    const migrations = new Migrations(tree.queues, this.#history.migratingTo);
+    for (const queue of tree.queues) for (const claim of [...queue.claims.values()]) this.#admit(claim);
     for (const queue of tree.queues) this.#open(queue);
-    for (let next = this.#winner(tree.root); next; next = this.#winner(tree.root)) {
+    for (let next = this.#winner(tree.root); next && !this.#isDone; next = this.#winner(tree.root)) {
       // Others may have taken the quota since. If the proposal still stands, it wins again.
       if (next.step === this.#step) this.#commit(next);
       if (this.#step - this.#holds.length >= MAX_STEPS) break;
       this.#propose(next.line);
     }
+    // Waiting workloads go first, and have another turn if this pass changed anything.
+    if (tree.dueAt > this.#now) {
+      const moves = migrations.start();
+      this.#decisions.push(...moves);
+      if (moves.length > 0) tree.dueAt = this.#now;
+    }
+    migrations.end();
     for (const charges of this.#holds) book(charges, -1, 'held');
     return this.#decisions;
+  }
+
+  /** Admits a claim if its quota, and its room on the nodes, are free already. */
+  #admit(claim: Claim): void {
+    if (this.#isDone || !fits(claim.charges, 'actual')) return;
+    const { placer, admitOne = false } = this.#options;
+    const podSets = placer ? placer.reserve(claim.entry.key, claim.podSets) : claim.podSets;
+    if (podSets) {
+      this.#decisions.push(claim.queue.admit({ ...claim, podSets }, this.#now));
+      this.#isDone = admitOne;
+      if (admitOne) this.#tree.dueAt = this.#now;
+    } else if (placer?.refusal(claim.podSets, [])) claim.queue.evict(claim);
   }
 
   #open(queue: Queue): void {
     queue.blocked = undefined;
     if (queue.inactive || queue.shapes.size === 0) return;
     const shapes: Line['shapes'] = new Heap(
-      (a, b) => compareEntries(a.entry, b.entry) < 0,
+      (a, b) => queue.compare(a.entry, b.entry) < 0,
       ({ shape }) => shape.id,
     );
     const line = { queue, shapes, failures: 0 };
@@ -115,13 +143,10 @@ export class Pass {
     for (let first = line.shapes.peek(); first; first = line.shapes.peek()) {
       const { shape, entry } = first;
       const mayPreempt = line.failures < MAX_PREEMPTION_ATTEMPTS && this.#chainLength(entry) < MAX_CHAIN_LENGTH;
-      const search = () =>
-        selectFlavors(shape.menu, queue.node, queue.config.flavorPolicy, (charges) => {
-          if (fits(charges, 'planned')) return isHeld(charges) ? undefined : [];
-          return mayPreempt ? findVictims({ entry, queue, queues: this.#tree.queues }, charges) : undefined;
-        });
+      const search = () => this.#search(queue, shape, entry, mayPreempt);
+      const { examine } = this.#options;
       // Later shapes get only a quota check, without preemption, and there may be thousands of them.
-      const selection = line.failures < MAX_PREEMPTION_ATTEMPTS ? this.#examine(entry.key, search) : search();
+      const selection = examine && line.failures < MAX_PREEMPTION_ATTEMPTS ? examine(entry.key, search) : search();
       const turn = selection ? { selection } : this.#whenBlocked(queue, shape, entry);
       if (turn) {
         line.proposal = { line, shape, entry, step: this.#step, ...turn };
@@ -131,6 +156,28 @@ export class Pass {
     }
   }
 
+  #search(queue: Queue, shape: Shape, entry: Waiting, mayPreempt: boolean): Selection<Victim> | undefined {
+    const victimsFor = (charges: Charges) => {
+      if (fits(charges, 'planned')) return isHeld(charges) ? undefined : [];
+      return mayPreempt ? findVictims({ entry, queue, queues: this.#tree.queues }, charges) : undefined;
+    };
+    const select = (menu: Menu) =>
+      selectFlavors(menu, queue.node, queue.config.flavorPolicy, (charges, options) => {
+        const victims = victimsFor(charges);
+        const refusal =
+          victims &&
+          this.#options.placer?.refusal(
+            options,
+            victims.map(({ holder }) => holder.entry.key),
+          );
+        if (!refusal) return victims;
+        shape.refusal = refusal;
+        return undefined;
+      });
+    shape.refusal = undefined;
+    return select(shape.menu) ?? largestPart(shape.menu.podSets, (part) => select(queue.menuOf(part)));
+  }
+
   /** Starts the clock of a queue's first blocked workload, and proposes a hold once that has run out. */
   #whenBlocked(
     queue: Queue,
@@ -138,8 +185,12 @@ export class Pass {
     { key }: Waiting,
   ): Pick<Proposal, 'selection' | 'starvingSince'> | undefined {
     if (queue.blocked && queue.blocked.key !== key) return undefined;
+    // Held quota would not make room on the nodes.
+    if (shape.refusal) return undefined;
+    const slack = slackOf(shape.menu.podSets);
+    const smallest = slack > 0 ? queue.menuOf(reduced(shape.menu.podSets, slack)) : shape.menu;
     // Do not hold quota for a workload that needs quota which the lending queues are using.
-    const selection = selectFlavors<Victim>(shape.menu, queue.node, queue.config.flavorPolicy, (charges) =>
+    const selection = selectFlavors<Victim>(smallest, queue.node, queue.config.flavorPolicy, (charges) =>
       someCharge(charges, (account, amount) => amount > account.attainable()) ? undefined : [],
     );
     if (!selection) return undefined;
@@ -174,7 +225,7 @@ export class Pass {
 
   #commit({ line, shape, entry, selection, starvingSince }: Proposal): void {
     const { queue } = line;
-    const { charges, options, victims } = selection;
+    const { charges, victims } = selection;
     this.#step++;
     if (starvingSince !== undefined) {
       book(charges, 1, 'held');
@@ -189,12 +240,18 @@ export class Pass {
     }
     // Run another pass: failed shapes may fit into the leftover quota, or find victims now that shares have changed.
     this.#tree.dueAt = this.#now;
-    const claim = queue.claim(entry, shape.menu, options, charges);
-    if (fits(charges, 'actual')) this.#decisions.push(queue.admit(claim, this.#now));
+    this.#admit(queue.claim(entry, selection));
     this.#history.blockedSince.delete(entry.key);
     if (queue.blocked?.key === entry.key) queue.blocked = undefined;
     advance(line, shape);
+    if (queue.config.usageOrder) reorder(line);
   }
+}
+
+function reorder({ shapes }: Line): void {
+  const all = [...shapes.values()];
+  for (const { shape } of all) shapes.remove(shape.id);
+  for (const one of all) shapes.push(one);
 }
 
 function advance({ shapes }: Line, shape: Shape): void {

@@ -88,8 +88,10 @@ class Search {
       sides ??= this.#sides();
       const side = sides[own.node.path.findIndex(({ parent }) => parent === top.parent)];
       if (!side) return [];
-      const entitled = side.withinQuota || sides[0]?.withinQuota;
-      const lent = entitled ? relieved.filter((shortage) => ![...side.borrowing].some(sameSlot(shortage))) : [];
+      const isOwn = (shortage: Account) => ![...side.borrowing].some(sameSlot(shortage));
+      // Only what is short counts. Two owners that each borrow the other's resource would evict each other in turn.
+      const entitled = sides[0]?.withinQuota || shortages.every((one) => isOwn(one) || relieved.includes(one));
+      const lent = entitled ? relieved.filter(isOwn) : [];
       return [{ queue, top, side, relieved, lent, share: top.share(), ownShare: queue.node.share() }];
     });
     rivals.sort((a, b) => b.share - a.share || b.ownShare - a.ownShare);

@@ -1,9 +1,9 @@
 import { getOrCreate } from '../../../utils/collections/get-or-create.ts';
 import { Heap } from '../../../utils/collections/heap.ts';
 import { book, type Charges, plan } from './account.ts';
-import { assignmentsOf, type Menu, menuOf, type Option } from './flavors.ts';
+import { assignmentsOf, type Menu, menuOf, type Selection } from './flavors.ts';
 import { MAX_DEPTH, type TreeNode } from './tree.ts';
-import type { Waiting } from './types.ts';
+import type { Assignment, PodSetRequest, Waiting } from './types.ts';
 import { type Cause, type Config, compareEntries, type Decision, type Entry, type QueueConfig } from './types.ts';
 
 /** Waiting workloads that differ only in age. If the oldest cannot be admitted, none can. */
@@ -11,6 +11,8 @@ export interface Shape {
   readonly id: string;
   readonly menu: Menu;
   readonly entries: Heap<Waiting>;
+  /** Set if it had quota in the last pass, but the nodes had no room. */
+  refusal?: string;
 }
 
 /** A workload that counts against the quota. */
@@ -23,12 +25,12 @@ export interface Holder {
   readonly state: 'claiming' | 'admitted' | 'evicted';
 }
 
-interface Claim extends Holder {
+export interface Claim extends Holder {
   readonly entry: Waiting;
-  readonly admission: Decision;
+  readonly podSets: readonly Assignment[];
 }
 
-const shapeId = ({ priority, podSets }: Waiting): string => JSON.stringify([priority, podSets]);
+const shapeId = ({ priority, podSets, localQueue }: Waiting): string => JSON.stringify([priority, podSets, localQueue]);
 
 /** The workloads of a ClusterQueue. Keeps the accounts in step with them. */
 export class Queue {
@@ -39,10 +41,14 @@ export class Queue {
   readonly holders = new Map<string, Holder>();
   /** A subset of `holders`. */
   readonly claims = new Map<string, Claim>();
+  /** The admitted `holders` that have better flavors. */
+  readonly movable = new Map<string, Holder>();
   /** The first workload that did not fit in the last pass, and whether quota was held for it. */
   blocked: { readonly key: string; readonly holding: boolean } | undefined;
   readonly #shapeOf = new Map<string, Shape>();
   readonly #nodeLabels: Config['nodeLabels'];
+  /** The cost of current usage by LocalQueue; undefined when out of date. */
+  #costs: Map<string | undefined, number> | undefined;
 
   constructor(config: QueueConfig, node: TreeNode, nodeLabels: Config['nodeLabels']) {
     this.config = config;
@@ -60,9 +66,16 @@ export class Queue {
     return this.holders.get(key)?.entry ?? this.#shapeOf.get(key)?.entries.get(key);
   }
 
-  menuFor(key: string): Menu | undefined {
-    return this.#shapeOf.get(key)?.menu;
+  shapeOf(key: string): Shape | undefined {
+    return this.#shapeOf.get(key);
   }
+
+  menuOf(podSets: readonly PodSetRequest[]): Menu {
+    return menuOf(podSets, this.config, this.#nodeLabels);
+  }
+
+  /** The order of waiting workloads. With a `usageOrder`, it changes with every admission. */
+  readonly compare = (a: Waiting, b: Waiting): number => this.#usageOf(a) - this.#usageOf(b) || compareEntries(a, b);
 
   /** The pending workloads without a claim, unordered. */
   waiting(): Waiting[] {
@@ -74,7 +87,7 @@ export class Queue {
     let first: Waiting | undefined;
     for (const { entries } of this.shapes.values()) {
       const entry = entries.peek();
-      if (entry && (!first || compareEntries(entry, first) < 0)) first = entry;
+      if (entry && (!first || this.compare(entry, first) < 0)) first = entry;
     }
     return first;
   }
@@ -94,7 +107,7 @@ export class Queue {
     this.delete(entry.key);
     const shape = getOrCreate(this.shapes, id, () => ({
       id,
-      menu: menuOf(entry.podSets, this.config, this.#nodeLabels),
+      menu: this.menuOf(entry.podSets),
       entries: new Heap<Waiting>(
         (a, b) => compareEntries(a, b) < 0,
         ({ key }) => key,
@@ -112,27 +125,25 @@ export class Queue {
     if (shape?.entries.size === 0) this.shapes.delete(shape.id);
     this.#shapeOf.delete(key);
     const holder = this.holders.get(key);
-    if (holder) bookHolder(holder, -1);
+    if (!holder) return;
+    bookHolder(holder, -1);
+    this.#costs = undefined;
+    this.movable.delete(key);
     this.holders.delete(key);
     this.claims.delete(key);
   }
 
-  claim(entry: Waiting, menu: Menu, options: readonly Option[], charges: Charges): Claim {
-    const admission = {
-      type: 'admit',
-      key: entry.key,
-      queue: entry.queue,
-      podSets: assignmentsOf(menu, options),
-    } as const;
-    const claim = { entry, queue: this, charges, admittedAt: Number.MAX_VALUE, state: 'claiming', admission } as const;
+  claim(entry: Waiting, { menu, options, charges }: Selection<unknown>): Claim {
+    const podSets = assignmentsOf(menu, options);
+    const claim = { entry, queue: this, charges, admittedAt: Number.MAX_VALUE, state: 'claiming', podSets } as const;
     this.#hold(claim);
     this.claims.set(entry.key, claim);
     return claim;
   }
 
-  admit({ entry, charges, admission }: Claim, now: number): Decision {
+  admit({ entry, charges, podSets }: Claim, now: number): Decision {
     this.#hold({ entry, queue: this, charges, admittedAt: now, state: 'admitted' });
-    return admission;
+    return { type: 'admit', key: entry.key, queue: entry.queue, podSets };
   }
 
   /** A claim has no pods yet, so it returns to pending. Returns whether there are pods to stop. */
@@ -151,6 +162,25 @@ export class Queue {
     this.delete(holder.entry.key);
     this.holders.set(holder.entry.key, holder);
     bookHolder(holder, 1);
+    this.#costs = undefined;
+    const { entry, state } = holder;
+    if (state === 'admitted' && 'usage' in entry && entry.betterFlavors?.length) this.movable.set(entry.key, holder);
+  }
+
+  #usageOf({ localQueue }: Waiting): number {
+    const order = this.config.usageOrder;
+    if (!order) return 0;
+    if (!this.#costs) {
+      this.#costs = new Map();
+      for (const { entry, charges } of this.holders.values()) {
+        let cost = this.#costs.get(entry.localQueue) ?? 0;
+        for (const [{ resource }, amount] of charges) cost += order.costOf(resource, amount);
+        this.#costs.set(entry.localQueue, cost);
+      }
+    }
+    const { weight = 1, past = 0 } = order.localQueues.get(localQueue ?? '') ?? {};
+    if (weight === 0) return Number.MAX_VALUE;
+    return (past + order.currentFraction * (this.#costs.get(localQueue) ?? 0)) / weight;
   }
 }
 

@@ -62,6 +62,10 @@ export class TreeNode {
     return dominant === 0 ? 0 : Math.fround(dominant / this.config.weight);
   }
 
+  shareInThousandths(): number {
+    return Math.min(Math.round(this.share() * 1000), Number.MAX_SAFE_INTEGER);
+  }
+
   /** Sets the quotas of the subtree, from the leaves up. */
   setQuotas(): void {
     for (const child of this.children) child.setQuotas();

@@ -1,3 +1,5 @@
+import type { PodSpec } from '../../../api/core/v1.gen.ts';
+
 /** By resource name. CPU is in millicores, the rest in bytes or counts. */
 export type Amounts = Readonly<Record<string, number>>;
 
@@ -50,6 +52,14 @@ export interface Cause {
   readonly message: string;
 }
 
+export interface UsageOrder {
+  /** By "namespace/name". `past` is the cost of its decayed usage. */
+  readonly localQueues: ReadonlyMap<string, { readonly weight: number; readonly past: number }>;
+  /** The fraction of current usage that is added to `past`, so that a burst of admissions alternates. */
+  readonly currentFraction: number;
+  readonly costOf: (resource: string, amount: number) => number;
+}
+
 export interface QueueConfig extends NodeConfig {
   readonly groups: readonly ResourceGroup[];
   /** StrictFIFO: nothing overtakes the first workload. */
@@ -58,6 +68,8 @@ export interface QueueConfig extends NodeConfig {
   readonly flavorPolicy: FlavorPolicy;
   /** How long the first blocked workload may be overtaken before free quota is held for it. */
   readonly holdAfterMs: number;
+  /** Set if LocalQueues that have used less go first. */
+  readonly usageOrder?: UsageOrder;
   /** Why the queue admits nothing. */
   readonly inactive?: Cause;
 }
@@ -76,6 +88,19 @@ export interface PodSetRequest {
   readonly amounts: Amounts;
   /** The flavors that its pods cannot run on, with the reason. */
   readonly excluded: Readonly<Record<string, string>>;
+  /** It may be admitted with as few pods as this. */
+  readonly minCount?: number;
+  /** Set if its queue has a flavor with a topology. The core passes it on to the `Placer`. */
+  readonly needs?: NodeNeeds;
+}
+
+/** What each pod of a pod set needs of a node. */
+export interface NodeNeeds {
+  readonly requests: Amounts;
+  readonly constraints: Pick<PodSpec, 'nodeSelector' | 'affinity' | 'tolerations'>;
+  /** The topology level in one domain of which all pods must, or should, run. */
+  readonly required?: string;
+  readonly preferred?: string;
 }
 
 interface Queued {
@@ -84,6 +109,8 @@ interface Queued {
   readonly priority: number;
   /** Milliseconds since the epoch. Preemption does not change it. */
   readonly queuedAt: number;
+  /** "namespace/name". Set if its queue has a `usageOrder`. */
+  readonly localQueue?: string;
 }
 
 export interface Waiting extends Queued {
@@ -95,6 +122,8 @@ export interface Running extends Queued {
   readonly admittedAt: number;
   /** It has been evicted, and keeps its quota until its pods have stopped. */
   readonly evicted: boolean;
+  /** Flavors that it moves to when they have room, the best first. */
+  readonly betterFlavors?: readonly string[];
 }
 
 /** What admission needs to know of a Workload that has not finished. */
@@ -107,10 +136,21 @@ export const compareEntries = (a: Queued, b: Queued): number =>
 export interface Assignment {
   readonly podSet: PodSetRequest;
   readonly usage: readonly Usage[];
+  /** The node labels of the topology domain for its pods, from the top level down. */
+  readonly domain?: readonly (readonly [label: string, value: string])[];
+}
+
+/** Knows the free capacity of nodes, for flavors with a topology. */
+export interface Placer {
+  /** Why the pods would not fit once `victims` and all evicted workloads have stopped. */
+  refusal(podSets: readonly Assignment[], victims: readonly string[]): string | undefined;
+  /** Takes capacity that is free now, and returns the pod sets with their domains. */
+  reserve(key: string, podSets: readonly Assignment[]): readonly Assignment[] | undefined;
 }
 
 export type PreemptionReason = 'InClusterQueue' | 'InCohortReclamation' | 'InCohortFairSharing';
 
 export type Decision =
   | { readonly type: 'admit'; readonly key: string; readonly queue: string; readonly podSets: readonly Assignment[] }
+  | { readonly type: 'migrate'; readonly key: string; readonly flavor: string }
   | { readonly type: 'preempt'; readonly key: string; readonly by: string; readonly reason: PreemptionReason };

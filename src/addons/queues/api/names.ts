@@ -2,7 +2,7 @@ export const GROUP = 'kueue.x-k8s.io';
 export const ADDON = 'queues';
 export const FIELD_MANAGER = 'skiff-queues';
 
-/** On a Job, pod or Deployment: its LocalQueue. */
+/** On a Job, JobSet, pod, Deployment or StatefulSet: its LocalQueue. */
 export const QUEUE_LABEL = `${GROUP}/queue-name`;
 /** On a Job or pod: its WorkloadPriorityClass. */
 export const PRIORITY_LABEL = `${GROUP}/priority-class`;
@@ -19,18 +19,32 @@ export const ROLE_ANNOTATION = `${GROUP}/role-hash`;
 export const WORKLOAD_ANNOTATION = `${GROUP}/workload`;
 /** On a Workload: the UID of its Job or pod. */
 export const JOB_UID_LABEL = `${GROUP}/job-uid`;
+/** On a Job: the fewest pods that it may start with. */
+export const MIN_PARALLELISM_ANNOTATION = `${GROUP}/job-min-parallelism`;
+/** "true" on a Job: raising its parallelism does not stop it. */
+export const ELASTIC_ANNOTATION = `${GROUP}/elastic-job`;
+/** On a pod or pod template: the level of a Topology, or "true" for none. */
+export const TOPOLOGY_ANNOTATIONS = {
+  required: `${GROUP}/podset-required-topology`,
+  preferred: `${GROUP}/podset-preferred-topology`,
+  unconstrained: `${GROUP}/podset-unconstrained-topology`,
+};
 
-const OWN = 'queues.skiff.dev';
-/** On a Workload that the add-on made: "job/NAME", "pod/NAME" or "group/NAME". */
-export const SOURCE_ANNOTATION = `${OWN}/source`;
+export const OWN_GROUP = 'queues.skiff.dev';
+/** On a Workload that the add-on made: the kind and name of its source, such as "job/NAME". */
+export const SOURCE_ANNOTATION = `${OWN_GROUP}/source`;
 /** On such a Workload: its place in line, since creationTimestamp has only seconds. Microseconds since the epoch. */
-export const QUEUED_AT_ANNOTATION = `${OWN}/queued-at`;
+export const QUEUED_AT_ANNOTATION = `${OWN_GROUP}/queued-at`;
 /** On a Job that the add-on resumed: the node selector and tolerations that its flavors added, as JSON. */
-export const ADDED_ANNOTATION = `${OWN}/added`;
+export const ADDED_ANNOTATION = `${OWN_GROUP}/added`;
+/** On a Job that runs with fewer pods than it asked for: its own parallelism. */
+export const PARALLELISM_ANNOTATION = `${OWN_GROUP}/parallelism`;
+/** On the pods of a StatefulSet or elastic Job: "statefulset/NAME" or "job/NAME". */
+export const SCALED_BY_ANNOTATION = `${OWN_GROUP}/scaled-by`;
 /** On a pod that has been ungated: the UID of its Workload. */
-export const ADMITTED_BY_ANNOTATION = `${OWN}/admitted-by`;
+export const ADMITTED_BY_ANNOTATION = `${OWN_GROUP}/admitted-by`;
 /** On a ClusterQueue: seconds until quota is held for a blocked workload, or "never". */
-export const HOLD_AFTER_ANNOTATION = `${OWN}/hold-after-seconds`;
+export const HOLD_AFTER_ANNOTATION = `${OWN_GROUP}/hold-after-seconds`;
 
 export const MAX_POD_SETS = 18;
 
@@ -41,6 +55,7 @@ export const RESOURCES = [
   'localqueues',
   'workloadpriorityclasses',
   'workloads',
+  'topologies',
 ] as const;
 
 /** A CRD that Kueue has and the add-on lacks. It reveals a Kueue that was installed over the add-on's CRDs. */
@@ -51,6 +66,16 @@ const policy = (name: string) => `skiff-queues-${name}`;
 export const POLICIES = {
   suspendJobs: policy('suspend-jobs'),
   gatePods: policy('gate-pods'),
+  keepAdmitted: policy('keep-admitted'),
+  suspendJobSets: policy('suspend-jobsets'),
+  labelStatefulSets: policy('label-statefulsets'),
+  unlabelTemplates: policy('unlabel-templates'),
+  defaultForJobSets: policy('default-for-jobsets'),
+  checkJobSets: policy('check-jobsets'),
+  bindJobSets: policy('bind-jobsets'),
+  checkConfiguration: policy('check-configuration'),
+  warnProvisioning: policy('warn-provisioning'),
+  warnKinds: policy('warn-kinds'),
   labelDeployments: policy('label-deployments'),
   defaultForJobs: policy('default-for-jobs'),
   defaultForPods: policy('default-for-pods'),

@@ -1,14 +1,28 @@
 import { conditionsSchema, defineCrd, labelSelectorSchema, schema } from '../../../component-base/crd-schema.ts';
-import { clusterqueues, cohorts, localqueues, resourceflavors, workloadpriorityclasses } from './resources.ts';
-import { byName, int32, NO_ADMISSION_CHECKS, NO_TOPOLOGY, objectName, oneOf, quantity } from './schemas.ts';
+import {
+  clusterqueues,
+  cohorts,
+  localqueues,
+  resourceflavors,
+  topologies,
+  workloadpriorityclasses,
+} from './resources.ts';
+import {
+  byName,
+  int32,
+  LABEL_KEY,
+  LABEL_NAME,
+  NO_ADMISSION_CHECKS,
+  objectName,
+  oneOf,
+  quantity,
+  resourceName,
+} from './schemas.ts';
 
 const { string, integer, list, map, object, rules, unsupported } = schema;
 
 const EFFECTS = ['NoSchedule', 'PreferNoSchedule', 'NoExecute'];
-const LABEL_NAME = '[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?';
-const LABEL_KEY = `([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?${LABEL_NAME}`;
 const labelValue = string('', { maxLength: 63, pattern: `^(${LABEL_NAME})?$` });
-const resourceName = (description = '') => string(description, { maxLength: 317, pattern: `^${LABEL_KEY}$` });
 
 const taint = object(
   '',
@@ -54,8 +68,31 @@ const flavorCrd = defineCrd(resourceflavors, {
       },
       nodeTaints: list('Only pods that tolerate these get the flavor.', taint, { maxItems: 8 }),
       tolerations: list('Added to admitted pods.', toleration, { maxItems: 8 }),
-      topologyName: unsupported('string', NO_TOPOLOGY),
+      topologyName: objectName('A Topology. Workloads then also wait until the nodes have room for all their pods.'),
     }),
+  },
+});
+
+const topologyCrd = defineCrd(topologies, {
+  description: 'The node labels that divide nodes into domains, such as blocks and racks.',
+  required: ['spec'],
+  properties: {
+    spec: object(
+      '',
+      {
+        levels: list(
+          'From the largest domains to the smallest.',
+          object('', { nodeLabel: resourceName() }, { required: ['nodeLabel'] }),
+          {
+            minItems: 1,
+            maxItems: 16,
+            'x-kubernetes-list-type': 'map',
+            'x-kubernetes-list-map-keys': ['nodeLabel'],
+          },
+        ),
+      },
+      { required: ['levels'] },
+    ),
   },
 });
 
@@ -170,7 +207,36 @@ const flavorFungibility = object(
   ]),
 );
 
-const BETWEEN_QUEUES = 'quota is shared between ClusterQueues, so give each team one';
+const admissionScope = object(
+  '',
+  {
+    admissionMode: schema.enum('UsageBasedAdmissionFairSharing: LocalQueues that have used less go first.', [
+      'UsageBasedAdmissionFairSharing',
+      'NoAdmissionFairSharing',
+    ]),
+  },
+  { required: ['admissionMode'] },
+);
+
+const concurrentAdmissionPolicy = object(
+  'Restarts running workloads in an earlier flavor when that has room.',
+  {
+    migration: object(
+      '',
+      {
+        mode: schema.enum('', ['TryPreferredFlavors']),
+        constraints: object('', { lastAcceptableFlavorName: objectName('The last flavor that is worth a restart.') }),
+      },
+      { required: ['mode'] },
+    ),
+  },
+  { required: ['migration'] },
+);
+
+const pastUsage = object('Average usage, in which older usage counts less.', {
+  consumedResources: map('', quantity()),
+  lastUpdate: string('', { format: 'date-time' }),
+});
 
 const clusterQueueCrd = defineCrd(clusterqueues, {
   description: 'The quota of a team, and the rules for admitting its workloads.',
@@ -195,8 +261,8 @@ const clusterQueueCrd = defineCrd(clusterqueues, {
       flavorFungibility,
       stopPolicy,
       admissionChecksStrategy: unsupported('object', NO_ADMISSION_CHECKS),
-      admissionScope: unsupported('object', BETWEEN_QUEUES),
-      concurrentAdmissionPolicy: unsupported('object', 'a workload stays in its flavor, so remove it'),
+      admissionScope,
+      concurrentAdmissionPolicy,
     }),
     status: object('', { ...queueStatus, fairSharing: shareStatus }),
   },
@@ -214,11 +280,13 @@ const localQueueCrd = defineCrd(localqueues, {
       {
         clusterQueue: { ...objectName('The ClusterQueue.'), ...rules(['self == oldSelf', 'field is immutable']) },
         stopPolicy,
-        fairSharing: unsupported('object', BETWEEN_QUEUES),
+        fairSharing: object('Used if its ClusterQueue has an admissionScope.', {
+          weight: { ...quantity('Its usage is divided by this.'), default: 1 },
+        }),
       },
       { required: ['clusterQueue'] },
     ),
-    status: object('', queueStatus),
+    status: object('', { ...queueStatus, fairSharing: object('', { admissionFairSharingStatus: pastUsage }) }),
   },
 });
 
@@ -230,4 +298,4 @@ const priorityClassCrd = defineCrd(workloadpriorityclasses, {
   properties: { value: int32('Higher goes first.'), description: string('For people.', { maxLength: 2048 }) },
 });
 
-export const queueCrds = [flavorCrd, cohortCrd, clusterQueueCrd, localQueueCrd, priorityClassCrd];
+export const queueCrds = [flavorCrd, topologyCrd, cohortCrd, clusterQueueCrd, localQueueCrd, priorityClassCrd];

@@ -13,7 +13,12 @@ export interface ResourceFlavor extends KubeObject {
     readonly nodeLabels?: Readonly<Record<string, string>>;
     readonly nodeTaints?: readonly Taint[];
     readonly tolerations?: readonly Toleration[];
+    readonly topologyName?: string;
   };
+}
+
+export interface Topology extends KubeObject {
+  readonly spec: { readonly levels: readonly { readonly nodeLabel: string }[] };
 }
 
 export interface QuotaSpec {
@@ -65,13 +70,25 @@ export interface ClusterQueue extends KubeObject {
     readonly preemption?: PreemptionPolicy;
     readonly flavorFungibility?: FlavorPolicy;
     readonly stopPolicy?: StopPolicy;
+    readonly admissionScope?: { readonly admissionMode: 'UsageBasedAdmissionFairSharing' | 'NoAdmissionFairSharing' };
+    readonly concurrentAdmissionPolicy?: {
+      readonly migration: {
+        readonly mode: 'TryPreferredFlavors';
+        readonly constraints?: { readonly lastAcceptableFlavorName?: string };
+      };
+    };
   };
   readonly status?: QueueStatus & ShareStatus;
 }
 
+export interface PastUsage {
+  readonly consumedResources: Readonly<Record<string, Quantity>>;
+  readonly lastUpdate: string;
+}
+
 export interface LocalQueue extends KubeObject {
-  readonly spec: { readonly clusterQueue: string; readonly stopPolicy?: StopPolicy };
-  readonly status?: QueueStatus;
+  readonly spec: Pick<QuotaSpec, 'fairSharing'> & { readonly clusterQueue: string; readonly stopPolicy?: StopPolicy };
+  readonly status?: QueueStatus & { readonly fairSharing?: { readonly admissionFairSharingStatus?: PastUsage } };
 }
 
 export interface WorkloadPriorityClass extends KubeObject {
@@ -83,6 +100,28 @@ export interface PodSet {
   readonly name: string;
   readonly count: number;
   readonly template: { readonly spec: PodSpec };
+  readonly minCount?: number;
+  readonly topologyRequest?: {
+    readonly required?: string;
+    readonly preferred?: string;
+    readonly unconstrained?: boolean;
+  };
+}
+
+/** Kueue's format for pod counts by domain. The add-on writes one domain, and the scheduler picks nodes in it. */
+export interface TopologyAssignment {
+  readonly levels: readonly string[];
+  readonly slices: readonly {
+    readonly domainCount: number;
+    readonly valuesPerLevel: readonly { readonly universal: string }[];
+    readonly podCounts: { readonly universal: number };
+  }[];
+}
+
+/** Set after `waitForPodsReady` has evicted a workload. */
+export interface RequeueState {
+  readonly count?: number;
+  readonly requeueAt?: string;
 }
 
 export interface PodSetAssignment {
@@ -92,6 +131,7 @@ export interface PodSetAssignment {
   /** By resource. */
   readonly flavors?: Readonly<Record<string, string>>;
   readonly resourceUsage?: Readonly<Record<string, Quantity>>;
+  readonly topologyAssignment?: TopologyAssignment;
 }
 
 export interface WorkloadSpec {
@@ -110,6 +150,7 @@ export interface Admission {
 export interface WorkloadStatus {
   readonly conditions?: readonly Condition[];
   readonly admission?: Admission;
+  readonly requeueState?: RequeueState;
   /** Pods that need no quota any more, by pod set. */
   readonly reclaimablePods?: readonly { readonly name: string; readonly count: number }[];
 }
@@ -126,6 +167,7 @@ const define = <T extends KubeObject>(
 ): ResourceType<T> => ({ group: GROUP, version: 'v1beta2', resource, kind, namespaced });
 
 export const resourceflavors = define<ResourceFlavor>('ResourceFlavor', 'resourceflavors');
+export const topologies = define<Topology>('Topology', 'topologies');
 export const cohorts = define<Cohort>('Cohort', 'cohorts');
 export const clusterqueues = define<ClusterQueue>('ClusterQueue', 'clusterqueues');
 export const localqueues = define<LocalQueue>('LocalQueue', 'localqueues', true);

@@ -18,6 +18,12 @@ export const objectName = (description: string): JsonObject =>
     pattern: '^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$',
   });
 
+export const LABEL_NAME = '[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?';
+export const LABEL_KEY = `([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?${LABEL_NAME}`;
+/** The name of a resource or label. */
+export const resourceName = (description = ''): JsonObject =>
+  schema.string(description, { maxLength: 317, pattern: `^${LABEL_KEY}$` });
+
 export const int32 = (description: string, more: JsonObject = {}): JsonObject =>
   schema.integer(description, { format: 'int32', minimum: -(2 ** 31), maximum: 2 ** 31 - 1, ...more });
 
@@ -33,5 +39,4 @@ export const oneOf = (description: string, fallback: string, ...others: readonly
 });
 
 export const NO_ADMISSION_CHECKS = 'there are no admission checks, so remove it';
-export const NO_TOPOLOGY = 'use pod affinity or topology spread constraints';
 export const NO_MULTIKUEUE = 'use the federation add-on for several clusters';

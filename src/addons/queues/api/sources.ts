@@ -6,13 +6,20 @@ import {
   MANAGED_LABEL,
   QUEUE_LABEL,
   ROLE_ANNOTATION,
+  SCALED_BY_ANNOTATION,
   SOURCE_ANNOTATION,
+  TOPOLOGY_ANNOTATIONS,
 } from './names.ts';
-import type { Workload } from './resources.ts';
+import type { PodSet, Workload } from './resources.ts';
 
-// A source is what the add-on makes a Workload for: a Job, a single pod or a pod group.
+// A source is what the add-on makes a Workload for: a Job, JobSet, StatefulSet, single pod or pod group.
 
-export const sourceKey = (namespace: string | undefined, kind: 'job' | 'pod' | 'group', name: string): string =>
+export type SourceKind = 'job' | 'jobset' | 'statefulset' | 'pod' | 'group';
+
+/** The name of a Job's pod set. */
+export const MAIN_POD_SET = 'main';
+
+export const sourceKey = (namespace: string | undefined, kind: SourceKind, name: string): string =>
   `${namespace}/${kind}/${name}`;
 
 export function parseSourceKey(key: string): { namespace: string; kind: string; name: string } {
@@ -32,8 +39,19 @@ export function podSource(pod: Pod): string | undefined {
   const { namespace, name, labels, annotations } = pod.metadata;
   if (labels?.[MANAGED_LABEL] !== 'true' || labels[QUEUE_LABEL] === undefined) return undefined;
   if (!isGated(pod) && annotations?.[ROLE_ANNOTATION] === undefined) return undefined;
+  const scaler = annotations?.[SCALED_BY_ANNOTATION];
+  if (scaler && /^(job|statefulset)\/[^/]+$/.test(scaler)) return `${namespace}/${scaler}`;
   const group = labels[GROUP_LABEL];
   return group ? sourceKey(namespace, 'group', group) : sourceKey(namespace, 'pod', name);
+}
+
+/** What the annotations of a pod or pod template add to its pod set. */
+export function topologyRequestOf(annotations: Readonly<Record<string, string>> = {}): Pick<PodSet, 'topologyRequest'> {
+  const required = annotations[TOPOLOGY_ANNOTATIONS.required];
+  const preferred = annotations[TOPOLOGY_ANNOTATIONS.preferred];
+  if (required) return { topologyRequest: { required } };
+  if (preferred) return { topologyRequest: { preferred } };
+  return annotations[TOPOLOGY_ANNOTATIONS.unconstrained] === 'true' ? { topologyRequest: { unconstrained: true } } : {};
 }
 
 export const groupSize = ({ metadata }: Pod): number => Number(metadata.annotations?.[GROUP_SIZE_ANNOTATION]) || 1;

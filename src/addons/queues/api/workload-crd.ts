@@ -2,7 +2,7 @@ import { conditionsSchema, defineCrd, schema } from '../../../component-base/crd
 import type { JsonObject } from '../../../schema/json/json.ts';
 import { GROUP, MAX_POD_SETS } from './names.ts';
 import { workloads } from './resources.ts';
-import { byName, int32, NO_ADMISSION_CHECKS, NO_MULTIKUEUE, NO_TOPOLOGY, objectName, quantity } from './schemas.ts';
+import { byName, int32, NO_ADMISSION_CHECKS, NO_MULTIKUEUE, objectName, quantity, resourceName } from './schemas.ts';
 
 const { string, list, map, object, rules, unsupported } = schema;
 
@@ -29,14 +29,54 @@ const podSpec = partly(
 
 const podSetName = string('', { default: 'main', maxLength: 63, pattern: '^[a-z0-9]([-a-z0-9]*[a-z0-9])?$' });
 
+const WHOLE_POD_SETS = 'a pod set is placed as a whole, so remove it';
+
+const topologyRequest = object(
+  'Only flavors with a Topology are used.',
+  {
+    required: resourceName('All pods run in one domain of this level.'),
+    preferred: resourceName('The same, or else in one domain of a higher level, or else anywhere.'),
+    unconstrained: schema.boolean('The pods may run in any domains.'),
+    podIndexLabel: unsupported('string', WHOLE_POD_SETS),
+    subGroupIndexLabel: unsupported('string', WHOLE_POD_SETS),
+    subGroupCount: unsupported('integer', WHOLE_POD_SETS),
+    podSetGroupName: unsupported('string', WHOLE_POD_SETS),
+    podSetSliceRequiredTopology: unsupported('string', WHOLE_POD_SETS),
+    podSetSliceSize: unsupported('integer', WHOLE_POD_SETS),
+    podsetSliceRequiredTopologyConstraints: unsupported('objects', WHOLE_POD_SETS),
+  },
+  { maxProperties: 1 },
+);
+
+const topologyAssignment = object(
+  'The domain that the pods run in.',
+  {
+    levels: list('', string(), { maxItems: 16 }),
+    slices: list(
+      '',
+      object(
+        '',
+        {
+          domainCount: int32(''),
+          valuesPerLevel: list('', object('', { universal: string() }, { required: ['universal'] }), { maxItems: 16 }),
+          podCounts: object('', { universal: int32('') }),
+        },
+        { required: ['valuesPerLevel'] },
+      ),
+      { maxItems: 1 },
+    ),
+  },
+  { required: ['levels', 'slices'] },
+);
+
 const podSet = object(
   'Pods that are alike.',
   {
     name: podSetName,
     count: int32('', { default: 1, minimum: 0 }),
     template: partly('A pod template.', { spec: podSpec }, { required: ['spec'] }),
-    minCount: unsupported('integer', 'workloads are admitted whole, so lower the count'),
-    topologyRequest: unsupported('object', NO_TOPOLOGY),
+    minCount: int32('It may be admitted with as few pods as this.', { minimum: 1 }),
+    topologyRequest,
   },
   { required: ['template'] },
 );
@@ -71,8 +111,8 @@ const assignment = object('', {
   count: int32('The pods that resourceUsage is for.', { minimum: 0 }),
   flavors: map('The flavor of each resource.', string()),
   resourceUsage: amounts,
-  topologyAssignment: unsupported('object', NO_TOPOLOGY),
-  delayedTopologyRequest: unsupported('string', NO_TOPOLOGY),
+  topologyAssignment,
+  delayedTopologyRequest: unsupported('string', NO_ADMISSION_CHECKS),
 });
 
 const NOT_RECORDED = 'it is not recorded, so leave it out';
@@ -95,7 +135,10 @@ const status = object('', {
   preemptionGates: unsupported('objects', NO_MULTIKUEUE),
   unhealthyNodes: unsupported('objects', NOT_RECORDED),
   accumulatedPastExecutionTimeSeconds: unsupported('integer', NOT_RECORDED),
-  requeueState: unsupported('object', NOT_RECORDED),
+  requeueState: object('Set when its pods were not ready in time.', {
+    count: int32('How often that happened.', { minimum: 0 }),
+    requeueAt: string('When it is queued again.', { format: 'date-time' }),
+  }),
   resourceRequests: unsupported('objects', NOT_RECORDED),
   schedulingStats: unsupported('object', NOT_RECORDED),
 });

@@ -1,11 +1,14 @@
 import { findCondition, setCondition } from '../../../api/machinery/conditions.ts';
 import type { Cause } from '../admission/types.ts';
-import type { Admission, Workload } from './resources.ts';
+import type { Admission, PodSetAssignment, RequeueState, Workload } from './resources.ts';
 
-type ConditionType = 'QuotaReserved' | 'Admitted' | 'Evicted' | 'Preempted' | 'Finished';
+type ConditionType = 'QuotaReserved' | 'Admitted' | 'Evicted' | 'Preempted' | 'Finished' | 'PodsReady';
 
 /** The reason of a false QuotaReserved condition while free quota is held for the workload. */
 export const HOLDING_REASON = 'HoldingQuota';
+
+/** The reason of a false PodsReady condition if the pods have been ready before. */
+export const RECOVERY_REASON = 'WaitForRecovery';
 
 export const conditionOf = ({ status }: Workload, type: ConditionType) => findCondition(status?.conditions, type);
 
@@ -27,6 +30,12 @@ export const activeAdmission = (workload: Workload): Admission | undefined =>
 export const reclaimableIn = ({ status }: Workload, podSet: string): number =>
   status?.reclaimablePods?.find(({ name }) => name === podSet)?.count ?? 0;
 
+/** The node labels of the topology domain that a pod set was given. */
+export function domainOf({ topologyAssignment }: PodSetAssignment): Record<string, string> {
+  const values = topologyAssignment?.slices[0]?.valuesPerLevel ?? [];
+  return Object.fromEntries(topologyAssignment?.levels.map((label, i) => [label, values[i]?.universal ?? '']) ?? []);
+}
+
 type Change = readonly [type: ConditionType, status: 'True' | 'False', cause: Cause];
 
 function withConditions(workload: Workload, now: number, ...changes: readonly Change[]): Workload {
@@ -39,7 +48,9 @@ function withConditions(workload: Workload, now: number, ...changes: readonly Ch
   return { ...workload, status: { ...workload.status, conditions } };
 }
 
-export function admitted(workload: Workload, admission: Admission, now: number): Workload {
+const NOT_READY = 'Not all pods are ready or have succeeded';
+
+export function admitted(workload: Workload, admission: Admission, now: number, awaitPods = false): Workload {
   const message = `Admitted by ClusterQueue ${admission.clusterQueue}`;
   const past = (['Evicted', 'Preempted'] as const).flatMap((type): Change[] => {
     const old = conditionOf(workload, type);
@@ -47,8 +58,10 @@ export function admitted(workload: Workload, admission: Admission, now: number):
       ? [[type, 'False', { reason: 'QuotaReserved', message: `Previously: ${old.message}` }]]
       : [];
   });
+  if (awaitPods) past.push(['PodsReady', 'False', { reason: 'WaitForStart', message: NOT_READY }]);
+  const conditions = workload.status?.conditions?.filter(({ type }) => type !== 'PodsReady');
   return withConditions(
-    { ...workload, status: { ...workload.status, admission } },
+    { ...workload, status: { ...workload.status, conditions, admission } },
     now,
     ['QuotaReserved', 'True', { reason: 'QuotaReserved', message }],
     ['Admitted', 'True', { reason: 'Admitted', message }],
@@ -59,12 +72,32 @@ export function admitted(workload: Workload, admission: Admission, now: number):
 export interface Eviction extends Cause {
   /** The reason of the Preempted condition. */
   readonly preemption?: string;
+  readonly requeueState?: RequeueState;
 }
 
 export function evicted(workload: Workload, eviction: Eviction, now: number): Workload {
-  const { preemption, message } = eviction;
+  const { preemption, message, requeueState } = eviction;
   const details: Change[] = preemption ? [['Preempted', 'True', { reason: preemption, message }]] : [];
-  return withConditions(workload, now, ['Evicted', 'True', eviction], ...details);
+  const next = requeueState ? { ...workload, status: { ...workload.status, requeueState } } : workload;
+  return withConditions(next, now, ['Evicted', 'True', eviction], ...details);
+}
+
+/** The same object if its PodsReady condition says so already. */
+export function withPodsReady(workload: Workload, isReady: boolean, now: number): Workload {
+  const old = conditionOf(workload, 'PodsReady');
+  if (old && (old.status === 'True') === isReady) return workload;
+  if (!isReady)
+    return withConditions(workload, now, [
+      'PodsReady',
+      'False',
+      { reason: old ? RECOVERY_REASON : 'WaitForStart', message: NOT_READY },
+    ]);
+  const reason = old?.reason === RECOVERY_REASON ? 'Recovered' : 'Started';
+  return withConditions(workload, now, [
+    'PodsReady',
+    'True',
+    { reason, message: 'All pods are ready or have succeeded' },
+  ]);
 }
 
 /** Gives up the quota of an evicted workload whose pods have stopped. */

@@ -7,8 +7,9 @@ import type { Workload } from '../api/resources.ts';
 import { conditionOf, isHolding } from '../api/workload-status.ts';
 import { formatAmount, formatShare } from '../model/amounts.ts';
 import { configOf } from '../model/config.ts';
-import { entryOf, type Setup } from '../model/entries.ts';
-import { whyWaiting } from '../model/waiting.ts';
+import { entryOf } from '../model/entries.ts';
+import type { Setup } from '../model/setup.ts';
+import { BLOCKED, NO_ROOM_REASON, whyWaiting } from '../model/waiting.ts';
 
 export interface Explanation {
   readonly lines: readonly string[];
@@ -27,7 +28,7 @@ export function describeWorkload(
   now: number,
 ): Explanation {
   const textOnly = (...lines: string[]) => ({ lines, tables: [] });
-  const entry = entryOf(workload, setup);
+  const entry = entryOf(workload, setup, now);
   const eviction = conditionOf(workload, 'Evicted');
   if (!entry) return textOnly(`${title} has finished: ${conditionOf(workload, 'Finished')?.reason}.`);
   if ('reason' in entry) return textOnly(`${title} is not in line: ${entry.message}.`);
@@ -40,13 +41,11 @@ export function describeWorkload(
     return textOnly(`${title} is admitted by ClusterQueue ${entry.queue}, with ${describeUsage(entry.usage)}.`);
   }
 
-  const admitter = new Admitter(
-    configOf(setup.clusterqueues.list(), setup.cohorts.list(), setup.resourceflavors.list()),
-  );
+  const admitter = new Admitter(configOf(setup));
   const names = new Map<string, string>();
   for (const one of all) {
     const key = keyOf(one);
-    const other = entryOf(one, setup);
+    const other = entryOf(one, setup, now);
     if (!other || 'reason' in other) continue;
     admitter.set(other);
     const source = one.metadata.annotations?.[SOURCE_ANNOTATION] ?? `workload/${one.metadata.name}`;
@@ -59,11 +58,11 @@ export function describeWorkload(
   const { queues } = admitter.treeOf(own);
   const inOwn = own
     .waiting()
-    .filter((other) => compareEntries(other, entry) < 0)
-    .sort(compareEntries);
+    .filter((other) => own.compare(other, entry) < 0)
+    .sort(own.compare);
   const ahead = [
     ...queues.flatMap((queue) => (queue === own ? [] : rivalIn(queue, own))),
-    ...inOwn.map((other) => ({ other, why: other.priority > entry.priority ? 'higher priority' : 'older' })),
+    ...inOwn.map((other) => ({ other, why: whyAhead(other, entry) })),
   ];
   const stopping = queues.flatMap(({ holders }) => [...holders.values()].filter(({ state }) => state === 'evicted'));
   const nameCells = ({ key, queue }: { key: string; queue: string }) => [
@@ -92,13 +91,22 @@ export function describeWorkload(
       shareRow,
     ),
   ];
+  const stored = conditionOf(workload, 'QuotaReserved');
+  const why = [NO_ROOM_REASON, BLOCKED.reason].includes(stored?.reason ?? '')
+    ? stored
+    : whyWaiting(admitter, entry.key, true);
   const lines = [
     `${title} is number ${inOwn.length + 1} of ${own.waitingCount} in ClusterQueue ${entry.queue}, with priority ${entry.priority}.`,
-    `It waits because: ${whyWaiting(admitter, entry.key, true)?.message}.`,
+    `It waits because: ${why?.message}.`,
     ...(eviction?.status === 'True' ? [`It ran before: ${eviction.message}.`] : []),
     ...(ahead.length === 0 ? ['Nothing is ahead of it.'] : []),
   ];
   return { lines, tables: tables.filter(({ rows }) => rows.length > 1) };
+}
+
+function whyAhead(other: Waiting, own: Waiting): string {
+  if (compareEntries(other, own) > 0) return 'its LocalQueue has used less';
+  return other.priority > own.priority ? 'higher priority' : 'older';
 }
 
 function table<T>(title: string, header: readonly string[], items: readonly T[], row: (item: T) => string[]) {

@@ -1,27 +1,18 @@
 import { mutatingadmissionpolicies } from '../../../api/admissionregistration/v1.gen.ts';
 import { customresourcedefinitions } from '../../../api/apiextensions/v1.gen.ts';
 import { jobs } from '../../../api/batch/v1.gen.ts';
-import { limitranges, namespaces, type Pod, pods } from '../../../api/core/v1.gen.ts';
+import { type Pod, pods } from '../../../api/core/v1.gen.ts';
 import { isPodActive } from '../../../api/helpers/pod-status.ts';
-import { unlessNotFound } from '../../../api/machinery/errors.ts';
+import { isNotFound, isReason, unlessNotFound } from '../../../api/machinery/errors.ts';
 import type { KubeObject, ResourceType } from '../../../api/machinery/resource.ts';
-import { runtimeclasses } from '../../../api/node/v1.gen.ts';
 import { priorityclasses } from '../../../api/scheduling/v1.gen.ts';
 import type { Client } from '../../../client/client.ts';
 import { Indexer } from '../../../client/store.ts';
 import { OWNER_LABEL } from '../../../component-base/install-crds.ts';
-import { ADDON, GROUP_LABEL, POLICIES, PRIORITY_LABEL, QUEUE_LABEL } from '../api/names.ts';
-import {
-  clusterqueues,
-  cohorts,
-  localqueues,
-  resourceflavors,
-  type Workload,
-  workloadpriorityclasses,
-  workloads,
-} from '../api/resources.ts';
+import { ADDED_ANNOTATION, ADDON, GROUP_LABEL, POLICIES, PRIORITY_LABEL, QUEUE_LABEL } from '../api/names.ts';
+import { type Workload, workloadpriorityclasses, workloads } from '../api/resources.ts';
 import { groupProblem, groupSize, isGated, podSource, sourceKey, workloadSource } from '../api/sources.ts';
-import type { Setup } from '../model/entries.ts';
+import { type Setup, setupFrom } from '../model/setup.ts';
 import { describeWorkload, type Explanation } from './describe-workload.ts';
 
 export interface Subject {
@@ -30,6 +21,7 @@ export interface Subject {
   readonly name: string;
 }
 
+const OPTIONAL = /^(deviceclasses|resourceclaim.*|resourceslices|topologies|queueconfigurations)$/;
 const DISABLED = 'The add-on is disabled, so nothing is admitted. Run "skiff addon enable queues".';
 
 /** Why something waits for quota. Undefined for a pod that is not at the add-on's gate. */
@@ -61,11 +53,13 @@ export async function explainQueued(client: Client, now: number, subject: Subjec
     object
       ? source && workloadSource(one) === source
       : one.metadata.namespace === namespace && one.metadata.name === name;
-  const workload = all?.items.find(isIt);
+  // A StatefulSet or an elastic Job may have several.
+  const own = all?.items.filter(isIt) ?? [];
+  const workload = own.find(({ status }) => !status?.admission) ?? own[0];
   let explanation: Explanation;
   if (all && workload) explanation = describeWorkload(title, workload, all.items, await readSetup(client), now);
   else if (!object) throw new Error(`${title} does not exist`);
-  else if (job && !job.spec.suspend)
+  else if (job && !job.spec.suspend && job.metadata.annotations?.[ADDED_ANNOTATION] === undefined)
     return { lines: [`${title} uses no quota: it was started while the add-on was disabled.`], tables: [] };
   else {
     const why =
@@ -105,18 +99,22 @@ async function whyNoPriority(
 }
 
 async function readSetup(client: Client): Promise<Setup> {
-  async function read<T extends KubeObject>(type: ResourceType<T>): Promise<Indexer<T>> {
+  const reads: Promise<void>[] = [];
+  const setup = setupFrom(<T extends KubeObject>(type: ResourceType<T>) => {
     const store = new Indexer<T>();
-    for (const object of (await client.resource(type).list('')).items) store.set(object);
+    const read = async () => {
+      // A server of an earlier release lacks some of the CRDs, and a user may not be allowed to list devices.
+      const list = await client
+        .resource(type)
+        .list('')
+        .catch((error: unknown) => {
+          if (!isNotFound(error) && !(isReason(error, 'Forbidden') && OPTIONAL.test(type.resource))) throw error;
+        });
+      for (const object of list?.items ?? []) store.set(object);
+    };
+    reads.push(read());
     return store;
-  }
-  return {
-    resourceflavors: await read(resourceflavors),
-    cohorts: await read(cohorts),
-    clusterqueues: await read(clusterqueues),
-    localqueues: await read(localqueues),
-    namespaces: await read(namespaces),
-    limitranges: await read(limitranges),
-    runtimeclasses: await read(runtimeclasses),
-  };
+  });
+  await Promise.all(reads);
+  return setup;
 }

@@ -1,6 +1,5 @@
 import { unlessNotFound } from '../../../api/machinery/errors.ts';
 import { controllerOf } from '../../../api/machinery/owner-references.ts';
-import type { KubeObject } from '../../../api/machinery/resource.ts';
 import { type ControllerOptions, runController } from '../../../client/controller.ts';
 import { ObjectGuard } from '../../../client/object-guard.ts';
 import { ExponentialLimiter } from '../../../client/rate-limiter.ts';
@@ -13,11 +12,15 @@ import type { Examine } from '../admission/pass.ts';
 import type { Cause, Decision, PreemptionReason } from '../admission/types.ts';
 import { SOURCE_ANNOTATION } from '../api/names.ts';
 import { type Workload, workloads } from '../api/resources.ts';
-import { conditionOf, isHolding, isStopping, pending, released } from '../api/workload-status.ts';
+import { conditionOf, isFinished, isHolding, isStopping, pending, released } from '../api/workload-status.ts';
 import { configOf } from '../model/config.ts';
-import { admissionOf, entryOf, type Setup, whyEvict } from '../model/entries.ts';
-import { whyWaiting } from '../model/waiting.ts';
-import { type Context, watch } from './context.ts';
+import { admissionOf, entryOf, whyEvict } from '../model/entries.ts';
+import { NodeRoom } from '../model/node-room.ts';
+import { awaitsPods, isOutOfRetries, readyDeadline, requeueTime } from '../model/pods-ready.ts';
+import { type Setup, settingsOf } from '../model/setup.ts';
+import { BLOCKED, whyWaiting } from '../model/waiting.ts';
+import { watchInputs } from './admission-inputs.ts';
+import type { Context } from './context.ts';
 import { Intents } from './intents.ts';
 
 const DECIDE = 'decide';
@@ -25,6 +28,8 @@ const DECIDE = 'decide';
 const WRITERS = 64;
 /** A slower pass is followed by a pause of twice its length, so that the server stays responsive. */
 const QUICK_PASS_MS = 5;
+/** Longer delays overflow a timer. */
+const MAX_DELAY_MS = 3_600_000;
 
 const QUARANTINED: Cause = {
   reason: 'Inadmissible',
@@ -47,27 +52,33 @@ export class AdmissionController {
   readonly #setup: Setup;
   readonly #passes: WorkQueue;
   readonly #writes: WorkQueue;
+  /** Workloads with a timeout or a backoff. */
+  readonly #timers: WorkQueue;
+  /** Admitted workloads whose pods are not all ready. */
+  readonly #unready = new Set<string>();
   readonly #intents = new Intents();
   readonly #guard = new ObjectGuard('queues-admission', () => this.#onConfiguration());
   #admitter: Admitter;
   #reconfigure = true;
+  #hasTopologies = false;
 
   constructor(context: Context) {
     const { informers, clock, log, manager } = context;
     this.#context = context;
-    this.#setup = {
-      resourceflavors: informers.resourceflavors.store,
-      cohorts: informers.cohorts.store,
-      clusterqueues: informers.clusterqueues.store,
-      localqueues: informers.localqueues.store,
-      namespaces: informers.namespaces.store,
-      limitranges: informers.limitranges.store,
-      runtimeclasses: informers.runtimeclasses.store,
-    };
+    this.#setup = context.setup;
+    this.#timers = new WorkQueue({ name: 'queues-timeouts', clock });
     this.#passes = new WorkQueue({ name: 'queues-admission', clock });
     this.#writes = new WorkQueue({ name: 'queues-workloads', clock, rateLimiter: new ExponentialLimiter(5, 10_000) });
-    this.#admitter = new Admitter(configOf([], [], []));
-    this.#watch();
+    this.#admitter = new Admitter({ cohorts: [], queues: [], nodeLabels: new Map() });
+    watchInputs(context, {
+      onConfiguration: () => this.#onConfiguration(),
+      onWorkload: (key) => this.#observe(key),
+      onRoom: () => {
+        if (!this.#hasTopologies) return;
+        this.#admitter.retry();
+        this.#passes.add(DECIDE);
+      },
+    });
     // Holds outlast a restart.
     for (const workload of informers.workloads.store.list().filter(isHolding))
       this.#admitter.history.blockedSince.set(keyOf(workload), 0);
@@ -75,6 +86,7 @@ export class AdmissionController {
       manager.add(options.queue.name, runController({ ...options, name: options.queue.name, log }));
     const objectOf = (key: string) => ({ type: workloads, key });
     run({ queue: this.#writes, workers: WRITERS, reconcile: (key) => this.#write(key), objectOf });
+    run({ queue: this.#timers, workers: 1, reconcile: async (key) => this.#observe(key), objectOf });
     run({ queue: this.#passes, workers: 1, reconcile: () => this.#decide() });
     this.#passes.add(DECIDE);
   }
@@ -92,23 +104,8 @@ export class AdmissionController {
     return outdated;
   }
 
-  #watch(): void {
-    const context = this.#context;
-    const { informers } = context;
-    const reconfigure = () => this.#onConfiguration();
-    const edited = ({ metadata: a }: KubeObject, { metadata: b }: KubeObject) =>
-      a.generation !== b.generation || !deepEqual(a.annotations, b.annotations);
-    watch(context, informers.resourceflavors, reconfigure, edited);
-    watch(context, informers.cohorts, reconfigure, edited);
-    watch(context, informers.clusterqueues, reconfigure, edited);
-    watch(context, informers.runtimeclasses, reconfigure);
-    const observeAll = (namespace = '') => {
-      for (const workload of informers.workloads.store.list(namespace)) this.#observe(keyOf(workload));
-    };
-    watch(context, informers.namespaces, ({ metadata }) => observeAll(metadata.name));
-    watch(context, informers.limitranges, ({ metadata }) => observeAll(metadata.namespace));
-    watch(context, informers.localqueues, ({ metadata }) => observeAll(metadata.namespace), edited);
-    watch(context, informers.workloads, (workload) => this.#observe(keyOf(workload)));
+  get #isBlocked(): boolean {
+    return this.#unready.size > 0 && settingsOf(this.#setup).waitForPodsReady?.blockAdmission === true;
   }
 
   readonly #examine: Examine = (key, work) => this.#guard.run(workloads, key, work);
@@ -122,10 +119,11 @@ export class AdmissionController {
    * An admitted workload is never quarantined: that would free its quota, and its pod templates are not read anyway.
    */
   #entryOf(workload: Workload): ReturnType<typeof entryOf> {
-    if (workload.status?.admission) return entryOf(workload, this.#setup);
+    const now = this.#context.clock.now();
+    if (workload.status?.admission) return entryOf(workload, this.#setup, now);
     const key = keyOf(workload);
     if (this.#guard.skips(workloads, key)) return QUARANTINED;
-    return this.#guard.run(workloads, key, () => entryOf(workload, this.#setup));
+    return this.#guard.run(workloads, key, () => entryOf(workload, this.#setup, now));
   }
 
   #stored(key: string): Workload | undefined {
@@ -139,7 +137,7 @@ export class AdmissionController {
     this.#passes.add(DECIDE);
     const now = this.#context.clock.now();
     let workload = stored && this.#intents.apply(stored, now);
-    const eviction = workload && whyEvict(workload, this.#setup);
+    const eviction = workload && whyEvict(workload, this.#setup, now);
     if (stored && eviction) {
       this.#intents.add(stored, { eviction });
       workload = this.#intents.apply(stored, now);
@@ -149,7 +147,21 @@ export class AdmissionController {
     else this.#admitter.delete(key);
     if (entry && !('usage' in entry)) this.unreported.add(key);
     else this.unreported.delete(key);
-    if (workload !== stored || (workload && mayRelease(workload))) this.#writes.add(key);
+    if (workload && awaitsPods(workload)) this.#unready.add(key);
+    else this.#unready.delete(key);
+    if (!workload) return;
+    if (workload !== stored || mayRelease(workload) || this.#retryStep(workload)) this.#writes.add(key);
+    const dueAt = workload.status?.admission
+      ? readyDeadline(workload, settingsOf(this.#setup).waitForPodsReady)
+      : requeueTime(workload);
+    if (dueAt > now && Number.isFinite(dueAt)) this.#timers.addAfter(key, Math.min(dueAt - now, MAX_DELAY_MS));
+  }
+
+  /** A workload that is out of retries is deactivated, and then starts counting anew. */
+  #retryStep(workload: Workload): 'deactivate' | 'reset' | undefined {
+    if (!workload.status?.requeueState || workload.status.admission || isFinished(workload)) return undefined;
+    if (workload.spec.active === false) return 'reset';
+    return isOutOfRetries(workload, settingsOf(this.#setup).waitForPodsReady) ? 'deactivate' : undefined;
   }
 
   async #decide(): Promise<void> {
@@ -158,27 +170,57 @@ export class AdmissionController {
     const { clock, informers } = this.#context;
     const started = clock.now();
     if (this.#reconfigure) {
-      const { clusterqueues, cohorts, resourceflavors } = this.#setup;
-      const config = configOf(clusterqueues.list(), cohorts.list(), resourceflavors.list());
-      this.#admitter = new Admitter(config, this.#admitter.history);
+      this.#admitter = new Admitter(configOf(this.#setup), this.#admitter.history);
+      this.#hasTopologies = this.#setup.topologies.list().length > 0;
       for (const workload of informers.workloads.store.list()) this.#observe(keyOf(workload));
       this.#reconfigure = false;
     }
-    for (const decision of this.#admitter.decide(started, this.#examine)) this.#carryOut(decision);
+    // A change of the workload that is not ready causes the next pass.
+    if (this.#isBlocked) return this.onChange();
+    const isDue = this.#admitter.dueAt <= started;
+    const decisions = this.#admitter.decide(started, {
+      examine: this.#examine,
+      placer: this.#hasTopologies ? this.#nodeRoom(started) : undefined,
+      admitOne: settingsOf(this.#setup).waitForPodsReady?.blockAdmission,
+    });
+    for (const decision of decisions) this.#carryOut(decision);
     const now = clock.now();
+    if (isDue)
+      this.#context.metrics.attempted(
+        decisions.some(({ type }) => type === 'admit'),
+        (now - started) / 1000,
+      );
     if (now - started > QUICK_PASS_MS) this.#passes.pause(DECIDE, Math.min(2 * (now - started), 1000));
     const { dueAt } = this.#admitter;
-    // Longer delays overflow a timer.
-    if (Number.isFinite(dueAt)) this.#passes.addAfter(DECIDE, Math.min(dueAt - now, 3_600_000));
+    if (Number.isFinite(dueAt)) this.#passes.addAfter(DECIDE, Math.min(dueAt - now, MAX_DELAY_MS));
     this.onChange();
+  }
+
+  #nodeRoom(now: number): NodeRoom {
+    const { nodes, pods, workloads: all } = this.#context.informers;
+    const view = () => ({
+      nodes: nodes.store.list(),
+      pods: pods.store.list(),
+      workloads: all.store
+        .list()
+        .map((one) => this.#intents.apply(one, now))
+        .filter(({ status }) => status?.admission),
+    });
+    return new NodeRoom(this.#setup, view, (key) => this.#admitter.queueOf(key)?.holders.get(key)?.state === 'evicted');
   }
 
   #carryOut(decision: Decision): void {
     const stored = this.#stored(decision.key);
     if (!stored) return;
-    if (decision.type === 'admit')
-      this.#intents.add(stored, { admission: admissionOf(decision.queue, decision.podSets) });
-    else {
+    if (decision.type === 'admit') {
+      const awaitPods = settingsOf(this.#setup).waitForPodsReady !== undefined && hasController(stored);
+      this.#intents.add(stored, { admission: admissionOf(decision.queue, decision.podSets), awaitPods });
+      if (awaitPods) this.#unready.add(decision.key);
+    } else if (decision.type === 'migrate') {
+      const message = `Restarted in flavor ${decision.flavor}, which its ClusterQueue prefers`;
+      this.#intents.add(stored, { eviction: { reason: 'FlavorMigration', message } });
+    } else {
+      this.#context.metrics.preempted(this.#admitter.queueOf(decision.by)?.config.name ?? '', decision.reason);
       const message = `Preempted for Workload ${decision.by}, ${PREEMPTED_FOR[decision.reason]}`;
       this.#intents.add(stored, { eviction: { reason: 'Preempted', preemption: decision.reason, message } });
     }
@@ -190,7 +232,8 @@ export class AdmissionController {
     if (workload.status?.admission) return undefined;
     const key = keyOf(workload);
     const entry = this.#admitter.queueOf(key) ? undefined : this.#entryOf(workload);
-    const cause = entry && 'reason' in entry ? entry : whyWaiting(this.#admitter, key);
+    const waits = entry && 'reason' in entry ? entry : whyWaiting(this.#admitter, key);
+    const cause = !entry && waits?.reason === 'Pending' && this.#isBlocked ? BLOCKED : waits;
     const { reason, message } = conditionOf(workload, 'QuotaReserved') ?? {};
     return deepEqual(cause, { reason, message }) ? undefined : cause;
   }
@@ -202,7 +245,17 @@ export class AdmissionController {
     if (!stored) return;
     const now = clock.now();
     const { admission, eviction } = this.#intents.get(key) ?? {};
+    const retryStep = admission ? undefined : this.#retryStep(stored);
+    if (retryStep === 'deactivate') {
+      await client
+        .resource(workloads)
+        .update({ ...stored, spec: { ...stored.spec, active: false } })
+        .catch(unlessNotFound);
+      const message = 'Its pods were never ready within the backoffLimitCount; set spec.active to true to try again';
+      return recorder.event(stored, 'Warning', 'RequeuingLimitExceeded', message);
+    }
     let next = this.#intents.apply(stored, now);
+    if (retryStep === 'reset') next = { ...next, status: { ...next.status, requeueState: undefined } };
     if (!admission && mayRelease(next)) next = released(next, now);
     const cause = next === stored ? this.#newCause(stored) : undefined;
     if (cause) next = pending(stored, cause, now);
@@ -212,6 +265,8 @@ export class AdmissionController {
   }
 }
 
+const hasController = (workload: Workload): boolean =>
+  controllerOf(workload) !== undefined || Boolean(workload.metadata.annotations?.[SOURCE_ANNOTATION]);
+
 /** An evicted Workload without a controller has no pods to wait for. */
-const mayRelease = (workload: Workload): boolean =>
-  isStopping(workload) && !controllerOf(workload) && !workload.metadata.annotations?.[SOURCE_ANNOTATION];
+const mayRelease = (workload: Workload): boolean => isStopping(workload) && !hasController(workload);

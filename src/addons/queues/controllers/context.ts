@@ -1,20 +1,26 @@
+import { statefulsets } from '../../../api/apps/v1.gen.ts';
 import { jobs } from '../../../api/batch/v1.gen.ts';
-import { limitranges, namespaces, pods } from '../../../api/core/v1.gen.ts';
+import { limitranges, namespaces, nodes, pods } from '../../../api/core/v1.gen.ts';
 import type { KubeObject } from '../../../api/machinery/resource.ts';
 import { runtimeclasses } from '../../../api/node/v1.gen.ts';
+import { deviceclasses, resourceclaims, resourceclaimtemplates, resourceslices } from '../../../api/resource/v1.gen.ts';
 import { priorityclasses } from '../../../api/scheduling/v1.gen.ts';
 import type { Informer, InformerFactory } from '../../../client/informer.ts';
 import type { EventRecorder } from '../../../client/recorder.ts';
 import type { AddonContext } from '../../../component-base/addon.ts';
 import type { ComponentManager } from '../../../component-base/component.ts';
+import { queueconfigurations } from '../api/configuration.ts';
 import {
   clusterqueues,
   cohorts,
   localqueues,
   resourceflavors,
+  topologies,
   workloadpriorityclasses,
   workloads,
 } from '../api/resources.ts';
+import type { Setup } from '../model/setup.ts';
+import type { QueueMetrics } from './metrics.ts';
 
 export const openInformers = (factory: InformerFactory) => ({
   resourceflavors: factory.informer(resourceflavors),
@@ -27,6 +33,14 @@ export const openInformers = (factory: InformerFactory) => ({
   limitranges: factory.informer(limitranges),
   runtimeclasses: factory.informer(runtimeclasses),
   priorityclasses: factory.informer(priorityclasses),
+  topologies: factory.informer(topologies),
+  queueconfigurations: factory.informer(queueconfigurations),
+  deviceclasses: factory.informer(deviceclasses),
+  resourceclaims: factory.informer(resourceclaims),
+  resourceclaimtemplates: factory.informer(resourceclaimtemplates),
+  resourceslices: factory.informer(resourceslices),
+  nodes: factory.informer(nodes),
+  statefulsets: factory.informer(statefulsets),
   jobs: factory.informer(jobs),
   pods: factory.informer(pods),
 });
@@ -34,6 +48,8 @@ export const openInformers = (factory: InformerFactory) => ({
 export interface Context extends Omit<AddonContext, 'informers'> {
   /** Synced. */
   readonly informers: ReturnType<typeof openInformers>;
+  readonly setup: Setup;
+  readonly metrics: QueueMetrics;
   readonly recorder: EventRecorder;
   /** Stops what the controllers start. */
   readonly manager: ComponentManager;

@@ -4,6 +4,8 @@ import { activeAdmission, admitted, type Eviction, evicted, isFinished } from '.
 
 interface Intent {
   readonly admission?: Admission;
+  /** With the admission: its controller will report when its pods are ready. */
+  readonly awaitPods?: boolean;
   readonly eviction?: Eviction;
 }
 
@@ -41,8 +43,8 @@ export class Intents {
 
   /** The Workload as it will be; the same object if nothing is outstanding. */
   apply(stored: Workload, now: number): Workload {
-    const { admission, eviction } = this.#intents.get(keyOf(stored)) ?? {};
-    const workload = admission ? admitted(stored, admission, now) : stored;
+    const { admission, awaitPods, eviction } = this.#intents.get(keyOf(stored)) ?? {};
+    const workload = admission ? admitted(stored, admission, now, awaitPods) : stored;
     return eviction ? evicted(workload, eviction, now) : workload;
   }
 }

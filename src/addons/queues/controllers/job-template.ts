@@ -1,43 +1,62 @@
 import type { Job } from '../../../api/batch/v1.gen.ts';
+import type { PodTemplateSpec } from '../../../api/core/v1.gen.ts';
 import { stableStringify } from '../../../api/helpers/template-hash.ts';
+import type { KubeObject } from '../../../api/machinery/resource.ts';
 import { isJsonContainer, isJsonObject } from '../../../schema/json/json.ts';
 import { jsonParse } from '../../../utils/json-parse.ts';
-import { ADDED_ANNOTATION, WORKLOAD_ANNOTATION } from '../api/names.ts';
+import { ADDED_ANNOTATION, PARALLELISM_ANNOTATION, WORKLOAD_ANNOTATION } from '../api/names.ts';
 import { type Placement, withPlacement } from './owned-workloads.ts';
 
-export const wasResumed = ({ metadata }: Job): boolean => metadata.annotations?.[ADDED_ANNOTATION] !== undefined;
+export const wasResumed = ({ metadata }: KubeObject): boolean => metadata.annotations?.[ADDED_ANNOTATION] !== undefined;
 
-/** A Job that runs on its flavors' nodes. `withoutAdmission` undoes the changes to its template. */
-export function resumed(job: Job, workload: string, placement: Placement): Job {
+/**
+ * A Job that runs on its flavors' nodes, with a lower parallelism if it was admitted in part. `withoutAdmission` undoes
+ * the changes.
+ */
+export function resumed(job: Job, workload: string, placement: Placement, parallelism?: number): Job {
   const { metadata, spec } = withoutAdmission(job);
-  const { template } = spec;
+  const annotations = {
+    ...metadata.annotations,
+    [ADDED_ANNOTATION]: JSON.stringify(placement),
+    ...(parallelism !== undefined && { [PARALLELISM_ANNOTATION]: String(spec.parallelism) }),
+  };
+  const template = admittedTemplate(spec.template, workload, placement);
   return {
     ...job,
-    metadata: { ...metadata, annotations: { ...metadata.annotations, [ADDED_ANNOTATION]: JSON.stringify(placement) } },
-    spec: {
-      ...spec,
-      suspend: false,
-      template: {
-        metadata: {
-          ...template.metadata,
-          annotations: { ...template.metadata?.annotations, [WORKLOAD_ANNOTATION]: workload },
-        },
-        spec: withPlacement(template.spec, placement),
-      },
-    },
+    metadata: { ...metadata, annotations },
+    spec: { ...spec, suspend: false, parallelism: parallelism ?? spec.parallelism, template },
   };
 }
 
 export function withoutAdmission(job: Job): Job {
-  const { [ADDED_ANNOTATION]: record, ...annotations } = job.metadata.annotations ?? {};
+  const {
+    [ADDED_ANNOTATION]: record,
+    [PARALLELISM_ANNOTATION]: own = '',
+    ...annotations
+  } = job.metadata.annotations ?? {};
   if (record === undefined) return job;
-  const added = parseAdded(record);
-  const { metadata, spec } = job.spec.template;
+  const parallelism = /^[0-9]{1,9}$/.test(own) ? Number(own) : job.spec.parallelism;
+  const template = ownTemplate(job.spec.template, parseRecord(record));
+  return { ...job, metadata: { ...job.metadata, annotations }, spec: { ...job.spec, parallelism, template } };
+}
+
+export const admittedTemplate = (
+  { metadata, spec }: PodTemplateSpec,
+  workload: string,
+  placement: Placement,
+): PodTemplateSpec => ({
+  metadata: { ...metadata, annotations: { ...metadata?.annotations, [WORKLOAD_ANNOTATION]: workload } },
+  spec: withPlacement(spec, placement),
+});
+
+/** Undoes `admittedTemplate`, given the recorded placement. */
+export function ownTemplate({ metadata, spec }: PodTemplateSpec, record: unknown): PodTemplateSpec {
+  const added = addedIn(record);
   const { [WORKLOAD_ANNOTATION]: _, ...podAnnotations } = metadata?.annotations ?? {};
   const labels = Object.entries(spec.nodeSelector ?? {}).filter(([key, value]) => added.nodeSelector[key] !== value);
   const addedTolerations = new Set(added.tolerations.map(stableStringify));
   const tolerations = spec.tolerations?.filter((own) => !addedTolerations.has(stableStringify(own)));
-  const template = {
+  return {
     metadata: { ...metadata, annotations: podAnnotations },
     spec: {
       ...spec,
@@ -45,21 +64,21 @@ export function withoutAdmission(job: Job): Job {
       tolerations: tolerations?.length ? tolerations : undefined,
     },
   };
-  return { ...job, metadata: { ...job.metadata, annotations }, spec: { ...job.spec, template } };
 }
 
 /** A toleration has no nested values, and deep ones would overflow the stack. */
 const isFlat = (value: unknown) => isJsonObject(value) && !Object.values(value).some(isJsonContainer);
 
 /** Users can edit the annotation. What cannot be read counts as the Job's own. */
-function parseAdded(text: string): {
-  nodeSelector: Readonly<Record<string, unknown>>;
-  tolerations: readonly unknown[];
-} {
-  let value: unknown;
+export function parseRecord(text: string): unknown {
   try {
-    value = jsonParse(text);
-  } catch {}
+    return jsonParse(text);
+  } catch {
+    return undefined;
+  }
+}
+
+function addedIn(value: unknown): { nodeSelector: Readonly<Record<string, unknown>>; tolerations: readonly unknown[] } {
   const { nodeSelector, tolerations } = isJsonObject(value) ? value : {};
   return {
     nodeSelector: isJsonObject(nodeSelector) ? nodeSelector : {},

@@ -10,7 +10,8 @@ import { timeToMs } from '../../../schema/scalars/time.ts';
 import { GROUP, JOB_UID_LABEL, PRIORITY_LABEL, QUEUED_AT_ANNOTATION, SOURCE_ANNOTATION } from '../api/names.ts';
 import { type PodSetAssignment, type Workload, type WorkloadSpec, workloads } from '../api/resources.ts';
 import { parseSourceKey, workloadSource } from '../api/sources.ts';
-import { type Eviction, evicted } from '../api/workload-status.ts';
+import { domainOf, type Eviction, evicted, withPodsReady } from '../api/workload-status.ts';
+import { settingsOf } from '../model/setup.ts';
 import type { Context } from './context.ts';
 
 const BY_SOURCE = 'source';
@@ -63,18 +64,19 @@ export class OwnedWorkloads {
     return this.#context.informers.workloads.store.byIndex(BY_SOURCE, source);
   }
 
-  /** The name is a function of the source, so a repeated create cannot make a second Workload. */
-  async create(source: string, spec: WorkloadSpec, owner: KubeObject | undefined): Promise<void> {
+  /** The name is a function of the source and of `seed`, which tells several of one source apart. So a repeated create cannot make a second Workload. */
+  async create(source: string, spec: WorkloadSpec, owner: KubeObject | undefined, seed?: string): Promise<void> {
     const { namespace, kind, name } = parseSourceKey(source);
     this.#lastQueuedAt = Math.max(this.#lastQueuedAt + 1, Math.floor(this.#context.clock.now() * 1000));
     const annotations = { [SOURCE_ANNOTATION]: `${kind}/${name}`, [QUEUED_AT_ANNOTATION]: String(this.#lastQueuedAt) };
-    const metadata = owner
-      ? {
-          name: `${kind}-${name.slice(0, 200).replace(/[-.]+$/, '')}-${shortHash(owner.metadata.uid, 5)}`,
-          labels: { [JOB_UID_LABEL]: owner.metadata.uid },
-          ownerReferences: [{ ...newControllerRef(owner), blockOwnerDeletion: false }],
-        }
-      : { name };
+    const unique = owner?.metadata.uid ?? seed;
+    const metadata = {
+      name: unique ? `${kind}-${name.slice(0, 200).replace(/[-.]+$/, '')}-${shortHash(unique, 5)}` : name,
+      ...(owner && {
+        labels: { [JOB_UID_LABEL]: owner.metadata.uid },
+        ownerReferences: [{ ...newControllerRef(owner), blockOwnerDeletion: false }],
+      }),
+    };
     await this.#api.create(namespace, { metadata: { ...metadata, annotations }, spec }).catch((error: unknown) => {
       if (!isAlreadyExists(error) && !isNamespaceTerminating(error)) throw error;
     });
@@ -92,6 +94,12 @@ export class OwnedWorkloads {
 
   async updateStatus(workload: Workload): Promise<undefined> {
     await this.#api.updateStatus(workload).catch(unlessNotFound);
+  }
+
+  /** With its PodsReady condition brought up to date, if waitForPodsReady is configured. */
+  withReadiness(workload: Workload, isReady: boolean): Workload {
+    const { setup, clock } = this.#context;
+    return settingsOf(setup).waitForPodsReady ? withPodsReady(workload, isReady, clock.now()) : workload;
   }
 
   evict(workload: Workload, eviction: Eviction): Promise<undefined> {
@@ -119,10 +127,10 @@ export class OwnedWorkloads {
   }
 
   /** What the assigned flavors add to a pod. Undefined if one of them has been deleted. */
-  placementOf(spec: PodSpec, { flavors = {} }: PodSetAssignment): Placement | undefined {
-    const labels: [string, string][] = [];
+  placementOf(spec: PodSpec, assignment: PodSetAssignment): Placement | undefined {
+    const labels = Object.entries(domainOf(assignment));
     const tolerations: Toleration[] = [];
-    for (const name of new Set(Object.values(flavors))) {
+    for (const name of new Set(Object.values(assignment.flavors ?? {}))) {
       const flavor = this.#context.informers.resourceflavors.store.get('', name);
       if (!flavor) return undefined;
       labels.push(...Object.entries(flavor.spec?.nodeLabels ?? {}));

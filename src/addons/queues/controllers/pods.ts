@@ -1,75 +1,34 @@
-import { type Pod, pods } from '../../../api/core/v1.gen.ts';
-import { podTotals } from '../../../api/helpers/pod-resources.ts';
-import { isPodActive, isPodTerminal } from '../../../api/helpers/pod-status.ts';
-import { stableStringify } from '../../../api/helpers/template-hash.ts';
-import { unlessNotFound } from '../../../api/machinery/errors.ts';
-import { AssumeCache } from '../../../client/assume-cache.ts';
+import type { Pod } from '../../../api/core/v1.gen.ts';
+import { isPodActive, isPodReady, isPodTerminal } from '../../../api/helpers/pod-status.ts';
 import { deepEqual } from '../../../schema/json/equal.ts';
-import {
-  ADMITTED_BY_ANNOTATION,
-  GATE,
-  JOB_UID_LABEL,
-  MAX_POD_SETS,
-  QUEUE_LABEL,
-  RETRIABLE_ANNOTATION,
-  ROLE_ANNOTATION,
-} from '../api/names.ts';
-import type { Admission, PodSet, Workload } from '../api/resources.ts';
-import { groupProblem, groupSize, isGated, parseSourceKey, podSource } from '../api/sources.ts';
+import { JOB_UID_LABEL, MAX_POD_SETS, QUEUE_LABEL, RETRIABLE_ANNOTATION } from '../api/names.ts';
+import type { Admission, Workload } from '../api/resources.ts';
+import { groupProblem, groupSize, isGated, parseSourceKey } from '../api/sources.ts';
 import { activeAdmission, conditionOf, finished, isFinished, reclaimableIn, released } from '../api/workload-status.ts';
-import { isTooLarge } from '../model/requests.ts';
+import { requeueTime } from '../model/pods-ready.ts';
 import type { Context } from './context.ts';
-import { FLAVOR_DELETED, type OwnedWorkloads, shortHash, stoppedAt, withPlacement } from './owned-workloads.ts';
-
-const BY_SOURCE = 'queue-source';
-const WRITES_AT_ONCE = 100;
+import { admittedBy, type GatedPods, podSetLike, roleOf, ungated } from './gated-pods.ts';
+import { FLAVOR_DELETED, type OwnedWorkloads, stoppedAt } from './owned-workloads.ts';
 
 const hasSucceeded = ({ status }: Pod) => status.phase === 'Succeeded';
-const byAge = ({ metadata: a }: Pod, { metadata: b }: Pod) =>
-  a.creationTimestamp + a.name < b.creationTimestamp + b.name ? -1 : 1;
-
-/** Pods with the same needs form a pod set. Ungating changes those fields, so it records the result. */
-function roleOf(pod: Pod): string {
-  if (!isGated(pod)) return pod.metadata.annotations?.[ROLE_ANNOTATION] ?? '';
-  const { nodeSelector, affinity, tolerations } = pod.spec;
-  // Its Workload will say that it is too large.
-  const requests = isTooLarge(pod.spec) ? 'too large' : podTotals(pod.spec, 'requests');
-  return shortHash(stableStringify([requests, nodeSelector, affinity?.nodeAffinity, tolerations]), 8);
-}
 
 /** Reconciles a pod group. A single pod is a group of one that cannot be replaced. */
 export class PodReconciler {
-  /** Sources whose admitted Workload was seen being deleted. */
-  readonly deleted = new Set<string>();
   readonly #context: Context;
   readonly #owned: OwnedWorkloads;
-  readonly #pods: AssumeCache<Pod>;
+  readonly #pods: GatedPods;
 
-  constructor(context: Context, owned: OwnedWorkloads) {
+  constructor(context: Context, owned: OwnedWorkloads, pods: GatedPods) {
     this.#context = context;
     this.#owned = owned;
-    const informer = context.informers.pods;
-    informer.addIndex(BY_SOURCE, (pod) => {
-      const source = podSource(pod);
-      return source ? [source] : [];
-    });
-    this.#pods = new AssumeCache(informer);
-  }
-
-  stop(): void {
-    this.#pods.stop();
-  }
-
-  /** Oldest first. */
-  membersOf(key: string): Pod[] {
-    return this.#pods.byIndex(BY_SOURCE, key).sort(byAge);
+    this.#pods = pods;
   }
 
   /** Returns when to requeue, if no event will trigger it. */
   async reconcile(key: string): Promise<number | undefined> {
     const owned = this.#owned;
     const now = this.#context.clock.now();
-    const members = this.membersOf(key);
+    const members = this.#pods.membersOf(key);
     const single = parseSourceKey(key).kind === 'pod' ? members[0] : undefined;
     const stale = owned
       .of(key)
@@ -77,12 +36,16 @@ export class PodReconciler {
     if (stale) return owned.delete(stale);
     const [workload] = owned.of(key);
     const [first] = members;
-    if (!first) return void this.deleted.delete(key);
+    if (!first) return void this.#pods.deleted.delete(key);
     const waiting = members.filter((pod) => isGated(pod) && isPodActive(pod));
     const started = members.filter((pod) => !isGated(pod));
 
     if (workload && isFinished(workload))
-      return this.#warn(waiting, 'GroupFinished', 'The pod group has finished; delete its pods to use its name again');
+      return this.#pods.warn(
+        waiting,
+        'GroupFinished',
+        'The pod group has finished; delete its pods to use its name again',
+      );
     const succeeded = members.filter(hasSucceeded).length;
     const reclaimed = (workload?.status?.reclaimablePods ?? []).reduce((sum, { count }) => sum + count, 0);
     // A pod that claims a smaller group must not free the quota of those that still run.
@@ -101,14 +64,14 @@ export class PodReconciler {
     if (workload && admission) return this.#run(workload, admission, waiting, started);
     const at = stoppedAt(started);
     if (at === Number.POSITIVE_INFINITY) {
-      if (workload || this.deleted.has(key)) return this.#stop(started, workload);
-      // The Workload may have been lost with its CRD, which must not delete pods.
-      const message = 'Its Workload is missing, so it runs without quota until it ends or is deleted';
-      return this.#warn(started.filter(isPodActive), 'WorkloadMissing', message);
+      if (!workload && !this.#pods.deleted.has(key)) return this.#pods.warnUncounted(started);
+      return this.#pods.evict(started, workload && conditionOf(workload, 'Evicted')?.message);
     }
-    this.deleted.delete(key);
+    this.#pods.deleted.delete(key);
     if (at > now) return at;
     if (workload?.status?.admission) return owned.updateStatus(released(workload, now));
+    // Its backoff would be lost if the Workload went while the replacements are being created.
+    if (workload && requeueTime(workload) > now) return requeueTime(workload);
     return this.#enqueue(key, workload, waiting, groupSize(first) - succeeded, single);
   }
 
@@ -122,21 +85,24 @@ export class PodReconciler {
   ): Promise<undefined> {
     const [first] = waiting;
     const problem = groupProblem(waiting);
-    if (problem) this.#warn(waiting, 'InvalidPodGroup', problem);
+    if (problem) this.#pods.warn(waiting, 'InvalidPodGroup', problem);
     if (!first || problem || waiting.length < size)
       return workload && workload.spec.active !== false ? this.#owned.delete(workload) : undefined;
-    const podSets = [...Map.groupBy(waiting.slice(0, size), roleOf)].flatMap(([name, [one, ...others]]): PodSet[] => {
-      const count = 1 + others.length + (workload ? reclaimableIn(workload, name) : 0);
-      return one ? [{ name, count, template: { spec: one.spec } }] : [];
+    const podSets = [...Map.groupBy(waiting.slice(0, size), roleOf)].flatMap(([name, [one, ...others]]) => {
+      return one ? [podSetLike(one, 1 + others.length + (workload ? reclaimableIn(workload, name) : 0))] : [];
     });
     if (podSets.length > MAX_POD_SETS)
-      return this.#warn(waiting, 'InvalidPodGroup', `A group may have at most ${MAX_POD_SETS} different kinds of pods`);
+      return this.#pods.warn(
+        waiting,
+        'InvalidPodGroup',
+        `A group may have at most ${MAX_POD_SETS} different kinds of pods`,
+      );
     const priority = this.#owned.priorityOf(key, first, first.spec);
     const spec = { queueName: first.metadata.labels?.[QUEUE_LABEL], podSets, ...priority };
     const { namespace, name } = parseSourceKey(key);
     if (workload) await this.#owned.updateSpec(workload, spec);
     else if (!owner && this.#context.informers.workloads.store.get(namespace, name))
-      this.#warn(waiting, 'InvalidPodGroup', `Another Workload is named ${name}; rename the group`);
+      this.#pods.warn(waiting, 'InvalidPodGroup', `Another Workload is named ${name}; rename the group`);
     else if (priority) await this.#owned.create(key, spec, owner);
     return undefined;
   }
@@ -150,7 +116,8 @@ export class PodReconciler {
   ): Promise<number | undefined> {
     const now = this.#context.clock.now();
     const [waitingBy, startedBy] = [Map.groupBy(waiting, roleOf), Map.groupBy(started, roleOf)];
-    const ungated: Pod[] = [];
+    const starting: Pod[] = [];
+    let isReady = true;
     const reclaimablePods = (workload.status?.reclaimablePods ?? []).map((one) => ({ ...one }));
     for (const assignment of podSetAssignments) {
       const { name, count: granted = 0 } = assignment;
@@ -161,62 +128,32 @@ export class PodReconciler {
       const known = reclaimablePods.find((one) => one.name === name);
       if (known) known.count = Math.max(known.count, done);
       else if (done > 0) reclaimablePods.push({ name, count: done });
-      const room =
-        Math.min(granted, count - Math.max(done, known?.count ?? 0)) -
-        own.filter((pod) => stoppedAt([pod]) > now).length;
+      const needed = Math.min(granted, count - Math.max(done, known?.count ?? 0));
+      const room = needed - own.filter((pod) => stoppedAt([pod]) > now).length;
+      isReady &&= own.filter((pod) => isPodActive(pod) && isPodReady(pod)).length >= needed;
       for (const pod of waitingBy.get(name)?.splice(0, Math.max(0, room)) ?? []) {
         const placement = this.#owned.placementOf(pod.spec, assignment);
         if (!placement) return this.#owned.evict(workload, FLAVOR_DELETED);
-        const schedulingGates = pod.spec.schedulingGates?.filter((gate) => gate.name !== GATE);
-        const annotations = {
-          ...pod.metadata.annotations,
-          [ROLE_ANNOTATION]: name,
-          [ADMITTED_BY_ANNOTATION]: workload.metadata.uid,
-        };
-        const spec = { ...withPlacement(pod.spec, placement), schedulingGates };
-        ungated.push({ ...pod, metadata: { ...pod.metadata, annotations }, spec });
+        starting.push(ungated(pod, workload, placement));
       }
     }
     // A group starts whole or not at all.
     const isFirstStart = !workload.status?.reclaimablePods && !started.some((pod) => wasAdmittedBy(pod, workload));
-    if (isFirstStart && ungated.length < podSetAssignments.reduce((sum, { count = 0 }) => sum + count, 0))
+    if (isFirstStart && starting.length < podSetAssignments.reduce((sum, { count = 0 }) => sum + count, 0))
       return this.#owned.evict(workload, {
         reason: 'PodsChanged',
         message: 'A pod was changed or deleted before it started',
       });
-    await this.#each(ungated, async (pod) => this.#pods.assume(await this.#context.client.resource(pods).update(pod)));
+    await this.#pods.update(starting);
+    let next = this.#owned.withReadiness(workload, isReady);
     if (!deepEqual(reclaimablePods, workload.status?.reclaimablePods ?? []))
-      await this.#owned.updateStatus({ ...workload, status: { ...workload.status, reclaimablePods } });
+      next = { ...next, status: { ...next.status, reclaimablePods } };
+    if (next !== workload) await this.#owned.updateStatus(next);
     const surplus = [...waitingBy.values()].flat();
-    this.#warn(surplus, 'ExcessPod', 'The pod group has no quota for this pod unless one like it fails');
+    this.#pods.warn(surplus, 'ExcessPod', 'The pod group has no quota for this pod unless one like it fails');
     const ends = started.map((pod) => stoppedAt([pod])).filter((at) => at > now && Number.isFinite(at));
     return surplus.length > 0 && ends.length > 0 ? ends.reduce((a, b) => Math.min(a, b)) : undefined;
   }
-
-  /** Deletes the running pods, since a pod cannot be suspended. */
-  async #stop(started: readonly Pod[], workload: Workload | undefined): Promise<undefined> {
-    const { client, recorder } = this.#context;
-    const why = (workload && conditionOf(workload, 'Evicted')?.message) ?? 'Its Workload has been deleted';
-    await this.#each(started.filter(isPodActive), async (pod) => {
-      const { namespace = '', name, uid } = pod.metadata;
-      await client.resource(pods).delete(namespace, name, { preconditions: { uid } });
-      recorder.event(pod, 'Normal', 'Stopped', why);
-    });
-  }
-
-  /** Waits for all, so that no write of a failed reconcile is still under way in the next. */
-  async #each(all: readonly Pod[], write: (pod: Pod) => Promise<void>): Promise<void> {
-    for (let start = 0; start < all.length; start += WRITES_AT_ONCE) {
-      const batch = all.slice(start, start + WRITES_AT_ONCE);
-      const results = await Promise.allSettled(batch.map((pod) => write(pod).catch(unlessNotFound)));
-      for (const result of results) if (result.status === 'rejected') throw result.reason;
-    }
-  }
-
-  #warn(affected: readonly Pod[], reason: string, message: string): undefined {
-    for (const pod of affected) this.#context.recorder.event(pod, 'Warning', reason, message);
-  }
 }
 
-const wasAdmittedBy = ({ metadata }: Pod, workload: Workload): boolean =>
-  metadata.annotations?.[ADMITTED_BY_ANNOTATION] === workload.metadata.uid;
+const wasAdmittedBy = (pod: Pod, workload: Workload): boolean => admittedBy(pod) === workload.metadata.uid;

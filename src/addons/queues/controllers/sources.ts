@@ -1,36 +1,62 @@
 import { isReason } from '../../../api/machinery/errors.ts';
 import { controllerOf } from '../../../api/machinery/owner-references.ts';
+import type { KubeObject, ResourceType } from '../../../api/machinery/resource.ts';
 import { runController } from '../../../client/controller.ts';
 import { ExponentialLimiter } from '../../../client/rate-limiter.ts';
 import { keyOf } from '../../../client/store.ts';
 import { WorkQueue } from '../../../client/work-queue.ts';
-import { QUEUE_LABEL, WORKLOAD_ANNOTATION } from '../api/names.ts';
+import type { AddonContext } from '../../../component-base/addon.ts';
+import { OptionalInformer, onAnyChange } from '../../../component-base/optional-informer.ts';
+import { getOrCreate } from '../../../utils/collections/get-or-create.ts';
+import { type JobSet, jobsets } from '../api/jobset.ts';
+import { JOB_UID_LABEL, QUEUE_LABEL, SCALED_BY_ANNOTATION, WORKLOAD_ANNOTATION } from '../api/names.ts';
 import type { Workload } from '../api/resources.ts';
-import { parseSourceKey, podSource, sourceKey, workloadSource } from '../api/sources.ts';
+import { parseSourceKey, podSource, type SourceKind, sourceKey, workloadSource } from '../api/sources.ts';
+import { batchJobKind } from './batch-job-kind.ts';
 import { type Context, watch } from './context.ts';
+import { isElastic, reconcileElasticJob } from './elastic-jobs.ts';
+import { GatedPods } from './gated-pods.ts';
 import { JobReconciler } from './jobs.ts';
+import { jobSetKind } from './jobset-kind.ts';
 import { OwnedWorkloads } from './owned-workloads.ts';
 import { PodReconciler } from './pods.ts';
+import { ScaledGroupReconciler } from './scaled-groups.ts';
 
-/** Keeps a Workload for each queued Job, pod and pod group, and starts and stops them as their Workloads say. */
-export function startSourceControllers(context: Context): void {
+/** Keeps a Workload for each queued source, and starts and stops them as their Workloads say. */
+export function startSourceControllers(context: Context, addon: AddonContext): void {
   const { informers, clock, log, manager, recorder } = context;
   const queue = new WorkQueue({ name: 'queues-sources', clock, rateLimiter: new ExponentialLimiter(5, 60_000) });
   const owned = new OwnedWorkloads(context);
-  const jobs = new JobReconciler(context, owned);
-  const pods = manager.add('pods', new PodReconciler(context, owned));
+  const gated = manager.add('pods', new GatedPods(context));
+  const jobs = new JobReconciler(context, owned, batchJobKind);
+  const jobSets = new JobReconciler(context, owned, jobSetKind);
+  const pods = new PodReconciler(context, owned, gated);
+  const groups = new ScaledGroupReconciler(context, owned, gated);
   const enqueue = (key: string | undefined) => key !== undefined && queue.add(key);
 
   const onDelete = (workload: Workload) => {
     const key = workloadSource(workload);
-    if (key && workload.status?.admission && parseSourceKey(key).kind !== 'job') pods.deleted.add(key);
+    if (key && workload.status?.admission && gated.membersOf(key).length > 0)
+      getOrCreate(gated.deleted, key, () => new Set()).add(workload.metadata.uid);
   };
   manager.defer('deleted-workloads', informers.workloads.addHandler({ onDelete }));
   watch(context, informers.workloads, (workload) => enqueue(workloadSource(workload)));
-  watch(context, informers.jobs, ({ metadata }) => {
-    const key = sourceKey(metadata.namespace, 'job', metadata.name);
-    if (metadata.labels?.[QUEUE_LABEL] !== undefined || owned.of(key).length > 0) queue.add(key);
-  });
+  const onOwner =
+    (kind: SourceKind) =>
+    ({ metadata }: KubeObject) => {
+      const key = sourceKey(metadata.namespace, kind, metadata.name);
+      if (metadata.labels?.[QUEUE_LABEL] !== undefined || owned.of(key).length > 0) queue.add(key);
+    };
+  const enqueueAll = () => {
+    for (const workload of informers.workloads.store.list()) enqueue(workloadSource(workload));
+  };
+  watch(context, informers.jobs, onOwner('job'));
+  watch(context, informers.statefulsets, onOwner('statefulset'));
+  const sets = manager.add(
+    'jobsets',
+    new OptionalInformer<JobSet>(addon, jobsets, onAnyChange(onOwner('jobset')), enqueueAll),
+  );
+  watch(context, informers.queueconfigurations, enqueueAll);
   watch(context, informers.pods, (pod) => {
     enqueue(podSource(pod));
     const { namespace = '', annotations } = pod.metadata;
@@ -45,22 +71,46 @@ export function startSourceControllers(context: Context): void {
   watch(context, informers.workloadpriorityclasses, retryWithoutPriority);
   watch(context, informers.priorityclasses, retryWithoutPriority);
 
-  function sourceOf(key: string) {
+  function sourceOf(key: string): { type: ResourceType; object: KubeObject | undefined } {
     const { namespace, kind, name } = parseSourceKey(key);
-    return kind === 'job' ? informers.jobs.store.get(namespace, name) : pods.membersOf(key)[0];
+    if (kind === 'job') return { type: informers.jobs.type, object: informers.jobs.store.get(namespace, name) };
+    if (kind === 'jobset') return { type: jobsets, object: sets.get(namespace, name) };
+    return { type: informers.pods.type, object: gated.membersOf(key)[0] };
   }
 
   function objectOf(key: string) {
-    const object = sourceOf(key);
-    return object && { type: (object.kind === 'Job' ? informers.jobs : informers.pods).type, key: keyOf(object) };
+    const { type, object } = sourceOf(key);
+    return object && { type, key: keyOf(object) };
+  }
+
+  async function reconcileSource(key: string): Promise<number | undefined> {
+    const { namespace, kind, name } = parseSourceKey(key);
+    if (kind === 'jobset') {
+      // Before the first list, every JobSet would look deleted.
+      await sets.settled;
+      return jobSets.reconcile(key, sets.get(namespace, name));
+    }
+    if (kind === 'statefulset') {
+      const { spec, metadata } = informers.statefulsets.store.get(namespace, name) ?? {};
+      const isGroup = spec?.template.metadata?.annotations?.[SCALED_BY_ANNOTATION] && !metadata?.deletionTimestamp;
+      return groups.reconcile(key, isGroup ? (spec.replicas ?? 1) : 0);
+    }
+    if (kind !== 'job') return pods.reconcile(key);
+    const job = informers.jobs.store.get(namespace, name);
+    const workloads = owned.of(key);
+    // What an earlier Job of this name has left is cleared first. An elastic one's Workloads have no owner.
+    const ofPlainJob = workloads.filter(({ metadata }) => metadata.labels?.[JOB_UID_LABEL]).length;
+    if (job && isElastic(job))
+      return ofPlainJob > 0 ? jobs.reconcile(key, undefined) : reconcileElasticJob(context, owned, groups, key, job);
+    if (ofPlainJob < workloads.length) return groups.reconcile(key, 0);
+    return jobs.reconcile(key, job);
   }
 
   async function reconcile(key: string): Promise<void> {
     owned.withoutPriority.delete(key);
-    const { kind } = parseSourceKey(key);
-    const retryAt = await (kind === 'job' ? jobs : pods).reconcile(key).catch((error: unknown) => {
+    const retryAt = await reconcileSource(key).catch((error: unknown) => {
       // A webhook or a ResourceQuota can refuse a write for good, and the owner would not know why nothing starts.
-      const object = sourceOf(key);
+      const { object } = sourceOf(key);
       if (object && isReason(error, 'Forbidden', 'Invalid', 'BadRequest'))
         recorder.event(object, 'Warning', 'QueueingFailed', error.message);
       throw error;

@@ -1,22 +1,28 @@
 import { createEventRecorder } from '../../../client/recorder.ts';
-import type { AddonContext } from '../../../component-base/addon.ts';
+import type { AddonContext, ServerServices } from '../../../component-base/addon.ts';
 import { ComponentManager, type Running } from '../../../component-base/component.ts';
+import { crdInformer } from '../../../component-base/optional-informer.ts';
 import { FIELD_MANAGER } from '../api/names.ts';
 import { install } from '../install/install.ts';
+import { setupFrom } from '../model/setup.ts';
 import { AdmissionController } from './admission.ts';
 import { openInformers } from './context.ts';
+import { QueueMetrics } from './metrics.ts';
 import { startSourceControllers } from './sources.ts';
 import { startStatusController } from './status.ts';
 
-export function startQueues({ client, clock, log, informers: factory }: AddonContext): Promise<Running> {
+export function startQueues(addon: AddonContext & Pick<ServerServices, 'metrics'>): Promise<Running> {
+  const { client, clock, log, informers: factory } = addon;
   return ComponentManager.run(async (manager) => {
     await install(client, clock);
     const informers = openInformers(factory);
-    await Promise.all(Object.values(informers).map(({ hasSynced }) => hasSynced));
+    await Promise.all([...Object.values(informers), crdInformer(addon)].map(({ hasSynced }) => hasSynced));
     const recorder = manager.add('recorder', createEventRecorder({ client, component: FIELD_MANAGER, clock, log }));
-    const context = { client, clock, log, informers, recorder, manager };
+    const setup = setupFrom((type) => factory.informer(type).store);
+    const metrics = manager.add('metrics', new QueueMetrics(addon.metrics));
+    const context = { client, clock, log, informers, setup, metrics, recorder, manager };
     startStatusController(context, new AdmissionController(context));
-    startSourceControllers(context);
+    startSourceControllers(context, addon);
     return manager;
   });
 }

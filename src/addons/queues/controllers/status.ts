@@ -11,6 +11,8 @@ import { clusterqueues, cohorts, type FlavorUsage, localqueues, type QueueStatus
 import { isFinished } from '../api/workload-status.ts';
 import { formatAmount } from '../model/amounts.ts';
 import { usageOf } from '../model/entries.ts';
+import { samplingMs, UsageAverage } from '../model/past-usage.ts';
+import { settingsOf } from '../model/setup.ts';
 import type { AdmissionController } from './admission.ts';
 import type { Context } from './context.ts';
 
@@ -31,6 +33,8 @@ export function startStatusController(context: Context, admission: AdmissionCont
   admission.onChange = () => queue.add(REPORT);
   /** The workloads whose reasons change without an event of their own. */
   let heads = new Set<string>();
+  /** By the UID of a LocalQueue. */
+  const averages = new Map<string, UsageAverage>();
 
   function reportReasons(admitter: Admitter): void {
     const { unreported } = admission;
@@ -56,12 +60,17 @@ export function startStatusController(context: Context, admission: AdmissionCont
     if (!admitter) return;
     queue.pause(REPORT, INTERVAL_MS);
     reportReasons(admitter);
-    await Promise.all(statusWrites(context, admitter));
+    await Promise.all(statusWrites(context, admitter, averages));
+    if (averages.size > 0) queue.addAfter(REPORT, Math.min(samplingMs(settingsOf(context.setup)), 3_600_000));
   }
   manager.add(queue.name, runController({ name: queue.name, queue, workers: 1, reconcile, log }));
 }
 
-function* statusWrites({ informers, client, clock }: Context, admitter: Admitter): Generator<Promise<unknown>> {
+function* statusWrites(
+  { informers, client, clock, setup, metrics }: Context,
+  admitter: Admitter,
+  averages: Map<string, UsageAverage>,
+): Generator<Promise<unknown>> {
   const write = async <T extends KubeObject & { readonly status?: object }>(
     type: ResourceType<T>,
     object: T,
@@ -85,6 +94,9 @@ function* statusWrites({ informers, client, clock }: Context, admitter: Admitter
     );
 
   const pendingIn = new Map<string, number>();
+  metrics.follow(admitter, pendingIn);
+  const earlier = new Map(averages);
+  averages.clear();
   for (const local of informers.localqueues.store.list()) {
     const { clusterQueue: name, stopPolicy = 'None' } = local.spec;
     const all = informers.workloads.store.byIndex(BY_QUEUE, `${local.metadata.namespace}/${local.metadata.name}`);
@@ -98,7 +110,12 @@ function* statusWrites({ informers, client, clock }: Context, admitter: Admitter
     else if (queue.inactive)
       inactive = { reason: 'ClusterQueueIsInactive', message: `ClusterQueue ${name} is inactive` };
     const usage = queue ? flavorUsage(queue.node, running.flat()) : [];
+    const { uid } = local.metadata;
+    const average = queue?.config.usageOrder && (earlier.get(uid) ?? new UsageAverage(local, clock.now()));
+    if (average) averages.set(uid, average);
+    const past = average?.observe(local, running.flat(), clock.now(), settingsOf(setup));
     yield write(localqueues, local, {
+      ...(past && { fairSharing: { admissionFairSharingStatus: past } }),
       conditions: active(local, inactive),
       pendingWorkloads,
       ...counts(running.length, usage),
@@ -128,7 +145,7 @@ const counts = (admitted: number, usage: readonly FlavorUsage[]) => ({
 });
 
 const shareOf = (node: TreeNode) => ({
-  fairSharing: { weightedShare: Math.min(Math.round(node.share() * 1000), Number.MAX_SAFE_INTEGER) },
+  fairSharing: { weightedShare: node.shareInThousandths() },
 });
 
 /** The usage of a ClusterQueue, or of the given part of it. */

@@ -2,9 +2,22 @@
 // a user must not be able to push any expression over the CEL cost limit.
 import { jobs } from '../../../api/batch/v1.gen.ts';
 import { pods } from '../../../api/core/v1.gen.ts';
+import { jobsets } from '../api/jobset.ts';
 import { GROUP, POLICIES, QUEUE_LABEL, WORKLOAD_ANNOTATION } from '../api/names.ts';
 import { localqueues } from '../api/resources.ts';
-import { annotation, belongsToJob, byController, byDefault, isOfQueuedJob, label, rule } from './expressions.ts';
+import {
+  allJobsQueued,
+  annotation,
+  belongsToJob,
+  byController,
+  byDefault,
+  byJobSetController,
+  isOfJobSet,
+  isOfQueuedJob,
+  isOfQueuedJobSet,
+  label,
+  rule,
+} from './expressions.ts';
 
 const BOUND = 'this namespace has a default LocalQueue';
 const isQueued = `${label(QUEUE_LABEL)}.hasValue()`;
@@ -12,14 +25,27 @@ const isQueued = `${label(QUEUE_LABEL)}.hasValue()`;
 const mayLeave = `authorizer.group('${GROUP}').resource('${localqueues.resource}').namespace(request.namespace).check('delete').allowed()`;
 const forbid = (allowed: string, message: string) => ({ expression: allowed, message, reason: 'Forbidden' });
 
+const keepsLabel = (kind: string, exempt: string) =>
+  forbid(
+    `${isQueued} || (oldObject == null ? ${exempt} : !${label(QUEUE_LABEL, 'oldObject')}.hasValue() || ${mayLeave})`,
+    `${BOUND}, so a ${kind} must keep the label ${QUEUE_LABEL}`,
+  );
+
 const bindJobs = {
   matchConstraints: { resourceRules: [rule(jobs, ['CREATE', 'UPDATE'])] },
   validations: [
+    keepsLabel(jobs.kind, isOfQueuedJobSet),
     forbid(
-      `${isQueued} || (oldObject != null && (!${label(QUEUE_LABEL, 'oldObject')}.hasValue() || ${mayLeave}))`,
-      `${BOUND}, so a Job must keep the label ${QUEUE_LABEL}`,
+      `oldObject == null || ${label(QUEUE_LABEL, 'oldObject')}.hasValue() || !${isOfJobSet('oldObject')} ||
+        (object.spec == oldObject.spec && ${isOfJobSet()}) || ${byJobSetController} || ${mayLeave}`,
+      `${BOUND}, so a Job of a JobSet can neither be changed nor leave it; change the JobSet`,
     ),
   ],
+};
+
+const bindJobSets = {
+  matchConstraints: { resourceRules: [rule(jobsets, ['CREATE', 'UPDATE'])] },
+  validations: [keepsLabel(jobsets.kind, allJobsQueued)],
 };
 
 const same = (field: (of: 'object' | 'oldObject') => string) => `${field('object')} == ${field('oldObject')}`;
@@ -46,4 +72,8 @@ const bindPods = {
   ],
 };
 
-export const defaultQueuePolicies = [byDefault(POLICIES.bindJobs, bindJobs), byDefault(POLICIES.bindPods, bindPods)];
+export const defaultQueuePolicies = [
+  byDefault(POLICIES.bindJobs, bindJobs),
+  byDefault(POLICIES.bindJobSets, bindJobSets),
+  byDefault(POLICIES.bindPods, bindPods),
+];

@@ -1,7 +1,8 @@
 import { jobs } from '../../../api/batch/v1.gen.ts';
 import { apiVersionOf, type ResourceType } from '../../../api/machinery/resource.ts';
 import { loopbackUser } from '../../../component-base/authentication/user.ts';
-import { MANAGED_LABEL, QUEUE_LABEL, WORKLOAD_ANNOTATION } from '../api/names.ts';
+import { jobsets } from '../api/jobset.ts';
+import { ADDON, MANAGED_LABEL, QUEUE_LABEL, WORKLOAD_ANNOTATION } from '../api/names.ts';
 import { localqueues } from '../api/resources.ts';
 
 // CEL and match rules that the mutating and the validating policies share.
@@ -28,6 +29,34 @@ export const isOfQueuedJob = `(oldObject == null ? ${annotation(WORKLOAD_ANNOTAT
 
 export const notOfQueuedJob = { name: 'is-not-of-a-queued-job', expression: `!${isOfQueuedJob}` };
 
+export const notByAddon = {
+  name: 'is-not-the-add-on',
+  expression: `request.userInfo.username != 'system:skiff:addon:${ADDON}'`,
+};
+
+/** Users with the role edit may not write the status of a JobSet. */
+export const byJobSetController = `authorizer.group('${jobsets.group}').resource('${jobsets.resource}').subresource('status')
+  .namespace(request.namespace).check('update').allowed()`;
+
+export const isOfJobSet = (of: Subject = 'object'): string => `${of}.metadata.?ownerReferences.orValue([])
+  .exists(o, o.kind == '${jobsets.kind}' && o.apiVersion.startsWith('${jobsets.group}/') && o.?controller.orValue(false))`;
+
+/**
+ * Checked at Job creation. The Jobs of a queued JobSet are created suspended, or from an admitted template. Those of
+ * another JobSet are queued by themselves, unless it was created suspended before the default queue existed.
+ */
+export const isOfQueuedJobSet = `(${isOfJobSet()} && (object.spec.?suspend.orValue(false) ||
+  object.spec.template.?metadata.?annotations[?'${WORKLOAD_ANNOTATION}'].hasValue()) && ${byJobSetController})`;
+
+const jobsWithLabel = (quantifier: 'all' | 'exists') =>
+  `object.spec.?replicatedJobs.orValue([]).${quantifier}(j, j.template.?metadata.?labels[?'${QUEUE_LABEL}'].hasValue())`;
+/** Of a JobSet: its Jobs have queue labels of their own. */
+export const allJobsQueued = jobsWithLabel('all');
+export const someJobsQueued = jobsWithLabel('exists');
+
+/** A JobSet has no default for the field. */
+export const isSuspended = (of: Subject = 'object'): string => `${of}.spec.?suspend.orValue(false)`;
+
 /** Applies in namespaces that have a LocalQueue named "default". */
 export const byDefault = (name: string, policy: object) => ({
   name,
@@ -48,7 +77,7 @@ export const rule = ({ group, resource }: ResourceType, operations: readonly str
 });
 
 /** Objects with the queue label, before or after the request; or those without it. */
-export const byQueueLabel = (resourceRule: object, operator: 'Exists' | 'DoesNotExist' = 'Exists') => ({
-  resourceRules: [resourceRule],
+export const byQueueLabel = (rules: object | readonly object[], operator: 'Exists' | 'DoesNotExist' = 'Exists') => ({
+  resourceRules: [rules].flat(),
   objectSelector: { matchExpressions: [{ key: QUEUE_LABEL, operator }] },
 });

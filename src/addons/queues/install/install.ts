@@ -11,11 +11,13 @@ import { clusterroles } from '../../../api/rbac/v1.gen.ts';
 import type { Client } from '../../../client/client.ts';
 import { installCrds, OWNER_LABEL } from '../../../component-base/install-crds.ts';
 import type { Clock } from '../../../utils/async/clock.ts';
+import { configurationCrd } from '../api/configuration.ts';
 import { ADDON, FIELD_MANAGER, GROUP, KUEUE_ONLY_CRD, RESOURCES, USER_ROLES } from '../api/names.ts';
 import { queueCrds } from '../api/queue-crds.ts';
 import { workloadCrd } from '../api/workload-crd.ts';
 import { mutatingPolicies } from './mutating-policies.ts';
 import { validatingPolicies } from './validating-policies.ts';
+import { warningPolicies } from './warning-policies.ts';
 
 /** Policies before their bindings. */
 const policyObjects: readonly (readonly [type: ResourceType, name: string, spec: object])[] = [
@@ -23,7 +25,7 @@ const policyObjects: readonly (readonly [type: ResourceType, name: string, spec:
     [mutatingadmissionpolicies, name, policy] as const,
     [mutatingadmissionpolicybindings, name, { policyName: name, ...binding }] as const,
   ]),
-  ...validatingPolicies.flatMap(({ name, policy, binding }) => [
+  ...[...validatingPolicies, ...warningPolicies].flatMap(({ name, policy, binding }) => [
     [validatingadmissionpolicies, name, policy] as const,
     [validatingadmissionpolicybindings, name, { policyName: name, validationActions: ['Deny'], ...binding }] as const,
   ]),
@@ -44,7 +46,7 @@ export async function refuseBesideKueue(client: Client): Promise<void> {
 /** Creates or upgrades the CRDs, admission policies and user roles. */
 export async function install(client: Client, clock: Clock): Promise<void> {
   await refuseBesideKueue(client);
-  await installCrds(client, clock, { addon: ADDON, crds: [...queueCrds, workloadCrd] });
+  await installCrds(client, clock, { addon: ADDON, crds: [...queueCrds, workloadCrd, configurationCrd] });
   const apply = (type: ResourceType, name: string, body: object) =>
     client.resource(type).patch('', name, { type: 'apply', body }, { fieldManager: FIELD_MANAGER, force: true });
   for (const [type, name, spec] of policyObjects) await apply(type, name, { metadata: { name }, spec });

@@ -1,26 +1,42 @@
 import { statefulsets } from '../../../api/apps/v1.gen.ts';
 import { jobs } from '../../../api/batch/v1.gen.ts';
 import { pods } from '../../../api/core/v1.gen.ts';
+import { CONFIGURATION_NAME, queueconfigurations } from '../api/configuration.ts';
+import { jobsets } from '../api/jobset.ts';
 import {
   ADDED_ANNOTATION,
-  ADDON,
   ADMITTED_BY_ANNOTATION,
+  ELASTIC_ANNOTATION,
   GATE,
   GROUP,
   GROUP_LABEL,
   GROUP_SIZE_ANNOTATION,
   HOLD_AFTER_ANNOTATION,
   MANAGED_LABEL,
+  MAX_POD_SETS,
+  MIN_PARALLELISM_ANNOTATION,
+  PARALLELISM_ANNOTATION,
   POLICIES,
   PRIORITY_LABEL,
   QUEUE_LABEL,
   RETRIABLE_ANNOTATION,
   ROLE_ANNOTATION,
+  SCALED_BY_ANNOTATION,
+  TOPOLOGY_ANNOTATIONS,
   WORKLOAD_ANNOTATION,
 } from '../api/names.ts';
 import { clusterqueues, cohorts, workloads } from '../api/resources.ts';
 import { defaultQueuePolicies } from './default-queue-policies.ts';
-import { annotation, byQueueLabel, label, notOfQueuedJob, rule } from './expressions.ts';
+import {
+  annotation,
+  byQueueLabel,
+  isSuspended,
+  label,
+  notByAddon,
+  notOfQueuedJob,
+  rule,
+  someJobsQueued,
+} from './expressions.ts';
 
 const WRITES = ['CREATE', 'UPDATE'];
 const NAME = '^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$';
@@ -29,10 +45,6 @@ const check = (expression: string, message: string) => ({ expression, message })
 const onUpdate = (expression: string, message: string) => check(`oldObject == null || ${expression}`, message);
 const sameLabel = (key: string) => `${label(key)} == ${label(key, 'oldObject')}`;
 const sameAnnotation = (key: string) => `${annotation(key)} == ${annotation(key, 'oldObject')}`;
-const notByAddon = {
-  name: 'is-not-the-add-on',
-  expression: `request.userInfo.username != 'system:skiff:addon:${ADDON}'`,
-};
 /** What was written while the add-on was off must stay editable, or its finalizers could not be removed. */
 const unlessOld = (same: string, expression: string) => `(oldObject != null && ${same}) || (${expression})`;
 const isName = (key: string) =>
@@ -58,26 +70,92 @@ function onlyKeys(supported: readonly string[], ...paths: string[]) {
   };
 }
 
-const jobKeys = onlyKeys([QUEUE_LABEL, PRIORITY_LABEL, WORKLOAD_ANNOTATION], 'metadata', 'spec.template.?metadata');
+const TOPOLOGY_KEYS = Object.values(TOPOLOGY_ANNOTATIONS);
+const oneTopology = (metadata: string) =>
+  `${JSON.stringify(TOPOLOGY_KEYS)}.filter(k, ${metadata}.?annotations[?k].hasValue()).size() <= 1`;
+const ONE_TOPOLOGY = `a pod may have only one of the annotations ${TOPOLOGY_KEYS.join(', ')}`;
+const topologyOnTemplate = check(
+  `oldObject != null || !${JSON.stringify(TOPOLOGY_KEYS)}.exists(k, object.metadata.?annotations[?k].hasValue())`,
+  'a topology annotation belongs on the pod template',
+);
+
+/** For kinds that wait with `spec.suspend`. */
+const suspensionChecks = (kind: string) => [
+  isName(QUEUE_LABEL),
+  topologyOnTemplate,
+  onUpdate(
+    `${isSuspended('oldObject')} || ${sameLabel(QUEUE_LABEL)}`,
+    `the label ${QUEUE_LABEL} can change only while the ${kind} is suspended`,
+  ),
+  onUpdate(
+    `${isSuspended()} || !${isSuspended('oldObject')} || !${label(QUEUE_LABEL)}.hasValue()`,
+    `a queued ${kind} is resumed when it is admitted; remove the label ${QUEUE_LABEL} to run it outside the queue`,
+  ),
+  // Without the annotation, the Job would look as if started while the add-on was off, and release its quota.
+  onUpdate(
+    `${isSuspended('oldObject')} || ${sameAnnotation(ADDED_ANNOTATION)}`,
+    `the annotation ${ADDED_ANNOTATION} can change only while the ${kind} is suspended`,
+  ),
+];
+
+const jobKeys = onlyKeys(
+  [QUEUE_LABEL, PRIORITY_LABEL, WORKLOAD_ANNOTATION, MIN_PARALLELISM_ANNOTATION, ELASTIC_ANNOTATION, ...TOPOLOGY_KEYS],
+  'metadata',
+  'spec.template.?metadata',
+);
+const minParallelism = annotation(MIN_PARALLELISM_ANNOTATION);
 const checkJobs = {
   matchConstraints: byQueueLabel(rule(jobs, WRITES)),
   matchConditions: [notByAddon],
   variables: jobKeys.variables,
   validations: [
     jobKeys.validation,
-    isName(QUEUE_LABEL),
-    onUpdate(
-      `oldObject.spec.suspend || ${sameLabel(QUEUE_LABEL)}`,
-      `the label ${QUEUE_LABEL} can change only while the Job is suspended`,
+    ...suspensionChecks(jobs.kind),
+    check(`oldObject != null || ${oneTopology('object.spec.template.?metadata')}`, ONE_TOPOLOGY),
+    check(
+      unlessOld(
+        sameAnnotation(MIN_PARALLELISM_ANNOTATION),
+        `!${minParallelism}.hasValue() || (${minParallelism}.value().matches('^[1-9][0-9]{0,8}$') &&
+          int(${minParallelism}.value()) <= object.spec.parallelism && ${annotation(ELASTIC_ANNOTATION)}.orValue('') != 'true')`,
+      ),
+      `the annotation ${MIN_PARALLELISM_ANNOTATION} must be a number from 1 to spec.parallelism, on a Job that is not elastic`,
     ),
     onUpdate(
-      `object.spec.suspend || !oldObject.spec.suspend || !${label(QUEUE_LABEL)}.hasValue()`,
-      `a queued Job is resumed when it is admitted; remove the label ${QUEUE_LABEL} to run it outside the queue`,
+      `!${annotation(PARALLELISM_ANNOTATION, 'oldObject')}.hasValue() || object.spec.parallelism == oldObject.spec.parallelism`,
+      'the parallelism of a Job that was admitted in part cannot change; create a new Job',
     ),
-    // Without the annotation, the Job would look as if started while the add-on was off, and release its quota.
-    onUpdate(
-      `oldObject.spec.suspend || ${sameAnnotation(ADDED_ANNOTATION)}`,
-      `the annotation ${ADDED_ANNOTATION} can change only while the Job is suspended`,
+    check(
+      `oldObject == null ? ${annotation(ELASTIC_ANNOTATION)}.orValue('true') in ['true', 'false'] : ${sameAnnotation(ELASTIC_ANNOTATION)}`,
+      `the annotation ${ELASTIC_ANNOTATION} must be "true" or "false", and cannot change`,
+    ),
+  ],
+};
+
+const jobSetKeys = onlyKeys([QUEUE_LABEL, PRIORITY_LABEL], 'metadata');
+const everyPodTemplate = (test: (metadata: string) => string) =>
+  `oldObject != null || object.spec.?replicatedJobs.orValue([]).all(j, ${test('j.template.spec.template.?metadata')})`;
+const checkJobSets = {
+  matchConstraints: byQueueLabel(rule(jobsets, WRITES)),
+  matchConditions: [notByAddon],
+  variables: jobSetKeys.variables,
+  validations: [
+    jobSetKeys.validation,
+    ...suspensionChecks(jobsets.kind),
+    check(
+      unlessOld(sameLabel(QUEUE_LABEL), `!${label(QUEUE_LABEL)}.hasValue() || !${someJobsQueued}`),
+      `a JobSet is queued as a whole, so remove the label ${QUEUE_LABEL} from its Job templates`,
+    ),
+    check(
+      `oldObject != null || (size(object.spec.?replicatedJobs.orValue([])) in [${Array.from({ length: MAX_POD_SETS }, (_, i) => i + 1)}])`,
+      `a queued JobSet needs from 1 to ${MAX_POD_SETS} replicatedJobs`,
+    ),
+    check(everyPodTemplate(oneTopology), ONE_TOPOLOGY),
+    check(
+      everyPodTemplate(
+        (metadata) =>
+          `${metadata}.?annotations.orValue({}).all(k, !k.startsWith('${GROUP}/') || k in ${JSON.stringify([WORKLOAD_ANNOTATION, ...TOPOLOGY_KEYS])})`,
+      ),
+      `of Kueue's annotations on pod templates, Skiff supports only ${TOPOLOGY_KEYS.join(', ')}`,
     ),
   ],
 };
@@ -92,6 +170,7 @@ const podKeys = onlyKeys(
     GROUP_SIZE_ANNOTATION,
     RETRIABLE_ANNOTATION,
     ROLE_ANNOTATION,
+    ...TOPOLOGY_KEYS,
   ],
   'metadata',
 );
@@ -103,6 +182,7 @@ const checkPods = {
     podKeys.validation,
     isName(QUEUE_LABEL),
     isName(GROUP_LABEL),
+    check(`oldObject != null || ${oneTopology('object.metadata')}`, ONE_TOPOLOGY),
     check(
       unlessOld(
         sameAnnotation(GROUP_SIZE_ANNOTATION),
@@ -112,7 +192,7 @@ const checkPods = {
       `a pod group needs both the label ${GROUP_LABEL} and the annotation ${GROUP_SIZE_ANNOTATION}, from 1 to 999999`,
     ),
     onUpdate(
-      [QUEUE_LABEL, GROUP_LABEL, MANAGED_LABEL].map(sameLabel).join(' && '),
+      [...[QUEUE_LABEL, GROUP_LABEL, MANAGED_LABEL].map(sameLabel), sameAnnotation(SCALED_BY_ANNOTATION)].join(' && '),
       'the queue and group of a pod cannot change; create a new pod',
     ),
     onUpdate(
@@ -130,13 +210,31 @@ const checkPods = {
   ],
 };
 
+const statefulSetKeys = onlyKeys(
+  [QUEUE_LABEL, PRIORITY_LABEL, GROUP_LABEL, GROUP_SIZE_ANNOTATION, RETRIABLE_ANNOTATION, ...TOPOLOGY_KEYS],
+  'spec.template.?metadata',
+);
 const checkStatefulSets = {
   matchConstraints: byQueueLabel(rule(statefulsets, WRITES)),
+  variables: statefulSetKeys.variables,
   validations: [
+    statefulSetKeys.validation,
+    isName(QUEUE_LABEL),
     check(
-      `!${label(QUEUE_LABEL)}.hasValue() || object.spec.template.?metadata.?labels[?'${QUEUE_LABEL}'].hasValue() ||
-        (oldObject != null && ${sameLabel(QUEUE_LABEL)})`,
-      `Skiff does not queue a StatefulSet as a whole; put the label ${QUEUE_LABEL} on its pod template`,
+      `object.spec.template.?metadata.?annotations[?'${SCALED_BY_ANNOTATION}'].orValue('') != 'statefulset/'`,
+      'a queued StatefulSet needs a name, not a generateName',
+    ),
+  ],
+};
+
+const checkConfiguration = {
+  matchConstraints: { resourceRules: [rule(queueconfigurations, WRITES)] },
+  variables: [{ name: 'mappings', expression: 'object.?spec.?resources.?deviceClassMappings.orValue([])' }],
+  validations: [
+    check(`object.metadata.name == '${CONFIGURATION_NAME}'`, `the name must be ${CONFIGURATION_NAME}`),
+    check(
+      'variables.mappings.all(m, m.deviceClassNames.all(c, variables.mappings.exists_one(n, c in n.deviceClassNames)))',
+      'a DeviceClass may be in only one of the deviceClassMappings',
     ),
   ],
 };
@@ -166,6 +264,16 @@ const checkQueues = {
       'lendingLimit must not exceed nominalQuota',
     ),
     check(
+      `!object.?spec.?concurrentAdmissionPolicy.hasValue() ||
+        (size(variables.groups) == 1 && object.spec.queueingStrategy == 'BestEffortFIFO')`,
+      'concurrentAdmissionPolicy needs BestEffortFIFO and exactly one resource group',
+    ),
+    check(
+      `object.?spec.?concurrentAdmissionPolicy.?migration.?constraints.?lastAcceptableFlavorName
+        .optMap(name, variables.groups.exists(g, g.flavors.exists(f, f.name == name))).orValue(true)`,
+      'lastAcceptableFlavorName must be a flavor of this ClusterQueue',
+    ),
+    check(
       `${annotation(HOLD_AFTER_ANNOTATION)}.orValue('0').matches('^([0-9]{1,9}|never)$')`,
       `the annotation ${HOLD_AFTER_ANNOTATION} must be a number of seconds or "never"`,
     ),
@@ -186,6 +294,8 @@ const checkWorkloads = {
 export const validatingPolicies: readonly { name: string; policy: object; binding?: object }[] = [
   ...defaultQueuePolicies,
   { name: POLICIES.checkJobs, policy: checkJobs },
+  { name: POLICIES.checkJobSets, policy: checkJobSets },
+  { name: POLICIES.checkConfiguration, policy: checkConfiguration },
   { name: POLICIES.checkPods, policy: checkPods },
   { name: POLICIES.checkStatefulSets, policy: checkStatefulSets },
   { name: POLICIES.checkQueues, policy: checkQueues },

@@ -1,43 +1,48 @@
-import type { LimitRange, Namespace } from '../../../api/core/v1.gen.ts';
 import { labelSelector } from '../../../api/machinery/labels.ts';
-import type { KubeObject } from '../../../api/machinery/resource.ts';
-import type { RuntimeClass } from '../../../api/node/v1.gen.ts';
-import { keyOf, type Lister } from '../../../client/store.ts';
+import { keyOf } from '../../../client/store.ts';
 import { timeToMs } from '../../../schema/scalars/time.ts';
 import { messageOf } from '../../../utils/errors/message-of.ts';
-import type { Assignment, Cause, Entry, PodSetRequest, Usage } from '../admission/types.ts';
+import type { Assignment, Cause, Entry, Usage } from '../admission/types.ts';
 import { QUEUED_AT_ANNOTATION } from '../api/names.ts';
-import type { Admission, ClusterQueue, Cohort, LocalQueue, ResourceFlavor, Workload } from '../api/resources.ts';
-import { activeAdmission, conditionOf, isFinished, isStopping, reclaimableIn } from '../api/workload-status.ts';
+import type { Admission, ClusterQueue, TopologyAssignment, Workload } from '../api/resources.ts';
+import {
+  activeAdmission,
+  conditionOf,
+  type Eviction,
+  isFinished,
+  isStopping,
+  reclaimableIn,
+} from '../api/workload-status.ts';
 import { amountOf, formatAmount } from './amounts.ts';
-import { flavorMismatch, requestsOf } from './requests.ts';
-
-type Objects<T extends KubeObject> = Pick<Lister<T>, 'get' | 'list'>;
-
-/** Everything besides Workloads that admission depends on. */
-export interface Setup {
-  readonly resourceflavors: Objects<ResourceFlavor>;
-  readonly cohorts: Objects<Cohort>;
-  readonly clusterqueues: Objects<ClusterQueue>;
-  readonly localqueues: Objects<LocalQueue>;
-  readonly namespaces: Objects<Namespace>;
-  readonly limitranges: Objects<LimitRange>;
-  readonly runtimeclasses: Objects<RuntimeClass>;
-}
+import { UncountableDevices } from './devices.ts';
+import { ordersByUsage } from './past-usage.ts';
+import { betterFlavorsOf, NoTopology, podSetsOf } from './pod-sets.ts';
+import { isOutOfRetries, readyDeadline, requeuedAt, requeueTime, timeoutEviction } from './pods-ready.ts';
+import { type Setup, settingsOf } from './setup.ts';
 
 const inadmissible = (message: string): Cause => ({ reason: 'Inadmissible', message });
 
 /** A Workload for the admitter, or why it cannot even wait in line. Undefined once it has finished. */
-export function entryOf(workload: Workload, setup: Setup): Entry | Cause | undefined {
+export function entryOf(workload: Workload, setup: Setup, now: number): Entry | Cause | undefined {
   if (isFinished(workload)) return undefined;
   const { metadata, spec, status } = workload;
   const { namespace = '' } = metadata;
-  const queuedAt = Number(metadata.annotations?.[QUEUED_AT_ANNOTATION]) / 1000 || timeToMs(metadata.creationTimestamp);
-  const queued = { key: keyOf(workload), priority: spec.priority ?? 0, queuedAt };
+  const { waitForPodsReady } = settingsOf(setup);
+  const queuedAt =
+    requeuedAt(workload, waitForPodsReady) ??
+    (Number(metadata.annotations?.[QUEUED_AT_ANNOTATION]) / 1000 || timeToMs(metadata.creationTimestamp));
+  const queuedIn = (queue: ClusterQueue | undefined) => ({
+    key: keyOf(workload),
+    priority: spec.priority ?? 0,
+    queuedAt,
+    localQueue: ordersByUsage(queue) ? `${namespace}/${spec.queueName}` : undefined,
+  });
   if (status?.admission) {
     const since = conditionOf(workload, 'QuotaReserved')?.lastTransitionTime;
+    const queue = setup.clusterqueues.get('', status.admission.clusterQueue);
     return {
-      ...queued,
+      ...queuedIn(queue),
+      betterFlavors: queue?.spec?.concurrentAdmissionPolicy && betterFlavorsOf(workload, queue, setup),
       queue: status.admission.clusterQueue,
       usage: usageOf(workload, status.admission),
       admittedAt: (since && Date.parse(since)) || queuedAt,
@@ -46,6 +51,12 @@ export function entryOf(workload: Workload, setup: Setup): Entry | Cause | undef
   }
   if (metadata.deletionTimestamp) return inadmissible('it is being deleted');
   if (spec.active === false) return inadmissible('spec.active of its Workload is false');
+  if (isOutOfRetries(workload, waitForPodsReady)) return inadmissible('it has reached the backoffLimitCount');
+  if (requeueTime(workload) > now)
+    return {
+      reason: 'Pending',
+      message: `its pods were not ready in time, so it waits until ${status?.requeueState?.requeueAt}`,
+    };
   if (!spec.queueName) return inadmissible('spec.queueName is not set');
   const local = setup.localqueues.get(namespace, spec.queueName);
   if (!local) return inadmissible(`LocalQueue ${spec.queueName} does not exist in namespace ${namespace}`);
@@ -56,19 +67,25 @@ export function entryOf(workload: Workload, setup: Setup): Entry | Cause | undef
   try {
     if (!labelSelector(queue.spec?.namespaceSelector).matches(setup.namespaces.get('', namespace)?.metadata.labels))
       return inadmissible(`the namespaceSelector of ClusterQueue ${name} does not match namespace ${namespace}`);
-    return { ...queued, queue: name, podSets: podSetsOf(workload, queue, setup) };
+    return { ...queuedIn(queue), queue: name, podSets: podSetsOf(workload, queue, setup) };
   } catch (error) {
+    if (error instanceof UncountableDevices || error instanceof NoTopology) return inadmissible(error.message);
     // The schemas check neither selectors nor all of a pod template.
     return inadmissible(`its pod template or the namespaceSelector of its queue is invalid: ${messageOf(error)}`);
   }
 }
 
 /** Why an admitted workload must stop although nothing preempts it. */
-export function whyEvict(workload: Workload, setup: Setup): Cause | undefined {
+export function whyEvict(workload: Workload, setup: Setup, now: number): Eviction | undefined {
   const admission = activeAdmission(workload);
   if (!admission) return undefined;
   const { active, queueName = '' } = workload.spec;
   if (active === false) return { reason: 'Deactivated', message: 'spec.active of its Workload is false' };
+  const { waitForPodsReady } = settingsOf(setup);
+  if (waitForPodsReady && readyDeadline(workload, waitForPodsReady) <= now)
+    return timeoutEviction(workload, waitForPodsReady, now);
+  const replaced = replacedClaim(workload, setup);
+  if (replaced) return { reason: 'DevicesChanged', message: `${replaced} has been replaced since it was admitted` };
   const drained = (kind: string, name: string) => ({
     reason: `${kind}Stopped`,
     message: `${kind} ${name} is being drained`,
@@ -79,21 +96,39 @@ export function whyEvict(workload: Workload, setup: Setup): Cause | undefined {
   return local?.spec.stopPolicy === 'HoldAndDrain' ? drained('LocalQueue', queueName) : undefined;
 }
 
-function podSetsOf(workload: Workload, queue: ClusterQueue, setup: Setup): PodSetRequest[] {
-  const flavors = (queue.spec?.resourceGroups ?? [])
-    .flatMap((group) => group.flavors)
-    .flatMap(({ name }) => setup.resourceflavors.get('', name) ?? []);
-  const limitRanges = setup.limitranges.list(workload.metadata.namespace);
-  return workload.spec.podSets.map(({ name, count: all, template: { spec } }) => {
-    const count = Math.max(0, all - reclaimableIn(workload, name));
-    const mismatches = flavors.flatMap((flavor) => {
-      const why = flavorMismatch(spec, flavor);
-      return why ? [[flavor.metadata.name, why]] : [];
+/** Claims and their templates are immutable, but a new one of the same name could ask for more devices. */
+function replacedClaim(workload: Workload, setup: Setup): string | undefined {
+  const { namespace = '' } = workload.metadata;
+  for (const { template } of workload.spec.podSets) {
+    for (const { resourceClaimName, resourceClaimTemplateName = '' } of template.spec.resourceClaims ?? []) {
+      const object = resourceClaimName
+        ? setup.resourceclaims.get(namespace, resourceClaimName)
+        : setup.resourceclaimtemplates.get(namespace, resourceClaimTemplateName);
+      const since = conditionOf(workload, 'QuotaReserved')?.lastTransitionTime;
+      if (object && since && object.metadata.creationTimestamp > since && needsMore(workload, setup))
+        return `${object.kind} ${object.metadata.name}`;
+    }
+  }
+  return undefined;
+}
+
+function needsMore(workload: Workload, setup: Setup): boolean {
+  const admission = workload.status?.admission;
+  const queue = admission && setup.clusterqueues.get('', admission.clusterQueue);
+  if (!admission || !queue) return false;
+  try {
+    return podSetsOf(workload, queue, setup).some(({ name, count, amounts }) => {
+      const { count: granted = count, resourceUsage = {} } =
+        admission.podSetAssignments.find((one) => one.name === name) ?? {};
+      // Less 1, because both sides are rounded up.
+      return Object.entries(amounts).some(
+        ([resource, amount]) =>
+          ((amount - 1) / count) * granted >= amountOf(resource, resourceUsage[resource] ?? 0) && granted > 0,
+      );
     });
-    const runtimeClass = setup.runtimeclasses.get('', spec.runtimeClassName ?? '');
-    const amounts = requestsOf(spec, count, limitRanges, runtimeClass);
-    return { name, count, amounts, excluded: Object.fromEntries(mismatches) };
-  });
+  } catch {
+    return true;
+  }
 }
 
 /** What was granted, less the part of the pods that have become reclaimable since. */
@@ -112,10 +147,18 @@ export function usageOf(workload: Workload, { podSetAssignments }: Admission): U
 
 export const admissionOf = (clusterQueue: string, podSets: readonly Assignment[]): Admission => ({
   clusterQueue,
-  podSetAssignments: podSets.map(({ podSet: { name, count }, usage }) => ({
+  podSetAssignments: podSets.map(({ podSet: { name, count }, usage, domain }) => ({
     name,
     count,
     flavors: Object.fromEntries(usage.map(({ resource, flavor }) => [resource, flavor])),
     resourceUsage: Object.fromEntries(usage.map(({ resource, amount }) => [resource, formatAmount(resource, amount)])),
+    ...(domain?.length && { topologyAssignment: topologyAssignmentOf(domain, count) }),
   })),
+});
+
+const topologyAssignmentOf = (domain: NonNullable<Assignment['domain']>, count: number): TopologyAssignment => ({
+  levels: domain.map(([label]) => label),
+  slices: [
+    { domainCount: 1, valuesPerLevel: domain.map(([, universal]) => ({ universal })), podCounts: { universal: count } },
+  ],
 });

@@ -4,6 +4,7 @@ import type { RuntimeClass } from '../../../api/node/v1.gen.ts';
 import type { ResourceFlavor } from '../api/resources.ts';
 import { amountOf, formatAmount } from './amounts.ts';
 import { flavorMismatch, requestsOf } from './requests.ts';
+import { chargedAmounts } from './transformations.ts';
 
 const container = (cpu: string | number, more = {}) => ({ name: 'c', resources: { requests: { cpu } }, ...more });
 
@@ -14,9 +15,9 @@ test.each<[string, object, number]>([
   ['a pod-level request', { containers: [container('1')], resources: { requests: { cpu: '2' } } }, 2000],
   ['a pod-level limit alone', { containers: [{ name: 'c' }], resources: { limits: { cpu: '2' } } }, 2000],
   ['a pod-level limit above a request', { containers: [container('1')], resources: { limits: { cpu: '2' } } }, 1000],
-])('sums the requests of two pods with %s and overhead', (_, spec, milliCpu) => {
+])('sums the requests of a pod with %s and overhead', (_, spec, milliCpu) => {
   const runtimeClass = { overhead: { podFixed: { cpu: '50m', memory: '0' } } } as unknown as RuntimeClass;
-  expect(requestsOf(spec as PodSpec, 2, [], runtimeClass)).toEqual({ cpu: 2 * (milliCpu + 50) });
+  expect(requestsOf(spec as PodSpec, [], runtimeClass)).toEqual({ cpu: milliCpu + 50 });
 });
 
 test.each([
@@ -46,6 +47,8 @@ test('a template with too many containers and resource names is refused before t
   const spec = (length: number) => ({
     containers: Array.from({ length }, (_, i) => ({ name: `c${i}`, resources: { requests: { [`a/r${i}`]: '1' } } })),
   });
-  expect(requestsOf(spec(100), 2_000_000_000, [], undefined)).toMatchObject({ 'a/r99': 2_000_000_000 });
-  expect(() => requestsOf(spec(101), 1, [], undefined)).toThrow('exceed 10000');
+  expect(chargedAmounts(requestsOf(spec(100), [], undefined), 2_000_000_000, {})).toMatchObject({
+    'a/r99': 2_000_000_000,
+  });
+  expect(() => requestsOf(spec(101), [], undefined)).toThrow('exceed 10000');
 });

@@ -21,10 +21,9 @@ export function isTooLarge({ containers, initContainers = [] }: PodSpec): boolea
   return all.length * Math.max(1, names.size) > MAX_CONTAINERS_TIMES_RESOURCES;
 }
 
-/** What `count` pods of a template will request once the API server has applied its defaults. Leaves out zeros. */
+/** What a pod of a template will request once the API server has applied its defaults. Leaves out zeros. */
 export function requestsOf(
   spec: PodSpec,
-  count: number,
   limitRanges: readonly LimitRange[],
   runtimeClass: RuntimeClass | undefined,
 ): Amounts {
@@ -50,7 +49,7 @@ export function requestsOf(
   const whole = asText({ ...limits, ...(limits && containerTotals(defaulted, 'requests')), ...requests });
   return Object.fromEntries(
     Object.entries(podTotals({ ...defaulted, resources: { requests: whole } }, 'requests'))
-      .map(([resource, quantity]) => [resource, count * amountOf(resource, quantity)] as const)
+      .map(([resource, quantity]) => [resource, amountOf(resource, quantity)] as const)
       .filter(([, amount]) => amount > 0),
   );
 }

@@ -1,5 +1,6 @@
 import type { Admitter } from '../admission/admitter.ts';
 import type { Option } from '../admission/flavors.ts';
+import { reduced, slackOf } from '../admission/partial.ts';
 import type { Queue } from '../admission/queue.ts';
 import type { Cause } from '../admission/types.ts';
 import { HOLDING_REASON } from '../api/workload-status.ts';
@@ -7,6 +8,13 @@ import { formatAmount } from './amounts.ts';
 
 const MAX_DETAILS = 8;
 const STOPPING = 'evicted workloads are still stopping';
+
+/** Reasons that only the controller can know, so `skiff explain` takes them from the condition. */
+export const NO_ROOM_REASON = 'NoRoomOnNodes';
+export const BLOCKED: Cause = {
+  reason: 'WaitingForPodsReady',
+  message: 'blockAdmission is set, and the pods of an admitted workload are not ready yet',
+};
 
 const join = (details: readonly string[]): string => [...new Set(details)].slice(0, MAX_DETAILS).join('; ');
 
@@ -17,8 +25,10 @@ export function whyWaiting(admitter: Admitter, key: string, live = false): Cause
   const { name, strict } = queue.config;
   const pending = (message: string) => ({ reason: 'Pending', message });
   if (queue.claims.has(key)) return pending(STOPPING);
-  const menu = queue.menuFor(key);
-  if (!menu) return undefined;
+  const shape = queue.shapeOf(key);
+  if (!shape) return undefined;
+  const slack = slackOf(shape.menu.podSets);
+  const menu = slack > 0 ? queue.menuOf(reduced(shape.menu.podSets, slack)) : shape.menu;
   if (queue.inactive)
     return { reason: 'Inadmissible', message: `ClusterQueue ${name} is inactive: ${queue.inactive.message}` };
   const unmet = (test: (option: Option) => string[]) =>
@@ -28,6 +38,7 @@ export function whyWaiting(admitter: Admitter, key: string, live = false): Cause
     });
   const never = [...menu.problems, ...unmet((option) => excesses(queue, option))];
   if (never.length > 0) return { reason: 'Inadmissible', message: join(never) };
+  if (shape.refusal) return { reason: NO_ROOM_REASON, message: shape.refusal };
   const lacking = join(unmet((option) => shortages(queue, option, live)));
   if (queue.blocked?.key === key && queue.blocked.holding)
     return { reason: HOLDING_REASON, message: join([lacking, 'freed quota is held for it'].filter(Boolean)) };

@@ -1,10 +1,9 @@
-import { customresourcedefinitions } from '../../../../api/apiextensions/v1.gen.ts';
-import { isNotFound } from '../../../../api/machinery/errors.ts';
-import type { KubeObject, ResourceType } from '../../../../api/machinery/resource.ts';
-import type { Client } from '../../../../client/client.ts';
-import { Informer, type ResourceEventHandler } from '../../../../client/informer.ts';
-import type { AddonContext } from '../../../../component-base/addon.ts';
-import { crdName } from './resources.ts';
+import { customresourcedefinitions } from '../api/apiextensions/v1.gen.ts';
+import { isNotFound } from '../api/machinery/errors.ts';
+import { groupResourceName, type KubeObject, type ResourceType } from '../api/machinery/resource.ts';
+import type { Client } from '../client/client.ts';
+import { Informer, type ResourceEventHandler } from '../client/informer.ts';
+import type { AddonContext } from './addon.ts';
 
 /** Metadata only: the schemas of Gateway API take a megabyte. */
 export const crdInformer = ({ informers }: AddonContext): Informer<KubeObject> =>
@@ -17,7 +16,7 @@ export const onAnyChange = <T>(notify: (object: T) => void): ResourceEventHandle
 });
 
 async function isServed(client: Client, type: ResourceType): Promise<boolean> {
-  const fieldSelector = `metadata.name=${crdName(type)}`;
+  const fieldSelector = `metadata.name=${groupResourceName(type)}`;
   const { items } = await client.resource(customresourcedefinitions).list('', { fieldSelector });
   return items.some(({ spec }) => spec.versions.some(({ name, served }) => served && name === type.version));
 }
@@ -32,7 +31,7 @@ export class OptionalInformer<T extends KubeObject> {
   constructor(context: AddonContext, type: ResourceType<T>, handler: ResourceEventHandler<T>, onInstalled: () => void) {
     const crds = crdInformer(context);
     const follow = ({ metadata }: KubeObject) => {
-      if (metadata.name !== crdName(type)) return;
+      if (metadata.name !== groupResourceName(type)) return;
       const exists = crds.store.get('', metadata.name) !== undefined;
       if (exists === this.installed) return;
       if (exists) this.#start(context, type, handler);
@@ -49,6 +48,10 @@ export class OptionalInformer<T extends KubeObject> {
   /** Resolves after the first list, or once the CRD is known not to serve this version. */
   get settled(): Promise<unknown> {
     return this.#settled;
+  }
+
+  get(namespace: string, name: string): T | undefined {
+    return this.#informer?.store.get(namespace, name);
   }
 
   list(namespace?: string): T[] {

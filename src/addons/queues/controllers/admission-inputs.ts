@@ -1,0 +1,76 @@
+import type { Node, Pod } from '../../../api/core/v1.gen.ts';
+import { isPodTerminal } from '../../../api/helpers/pod-status.ts';
+import { isConditionTrue } from '../../../api/machinery/conditions.ts';
+import { controllerOf } from '../../../api/machinery/owner-references.ts';
+import type { KubeObject } from '../../../api/machinery/resource.ts';
+import { keyOf } from '../../../client/store.ts';
+import { deepEqual } from '../../../schema/json/equal.ts';
+import type { LocalQueue, Workload } from '../api/resources.ts';
+import { ordersByUsage } from '../model/past-usage.ts';
+import { settingsOf } from '../model/setup.ts';
+import { type Context, watch } from './context.ts';
+
+interface Listeners {
+  onConfiguration(): void;
+  /** The Workload, or something that its entry depends on, has changed. */
+  onWorkload(key: string): void;
+  /** Nodes may have more room. */
+  onRoom(): void;
+}
+
+const edited = ({ metadata: a }: KubeObject, { metadata: b }: KubeObject) =>
+  a.generation !== b.generation || !deepEqual(a.annotations, b.annotations);
+
+const hasClaims = ({ spec }: Workload) => spec.podSets.some(({ template }) => template.spec.resourceClaims?.length);
+
+const roomOf = ({ metadata, spec, status }: Node) => [
+  metadata.labels,
+  spec,
+  status.allocatable,
+  isConditionTrue(status.conditions, 'Ready'),
+];
+
+/** Tells the admission controller about changes to what it decides on. */
+export function watchInputs(context: Context, { onConfiguration, onWorkload, onRoom }: Listeners): void {
+  const { informers, setup, manager, metrics, clock } = context;
+  watch(context, informers.resourceflavors, onConfiguration, edited);
+  watch(context, informers.topologies, onConfiguration, edited);
+  watch(context, informers.cohorts, onConfiguration, edited);
+  watch(context, informers.clusterqueues, onConfiguration, edited);
+  watch(context, informers.queueconfigurations, onConfiguration, edited);
+  watch(context, informers.runtimeclasses, onConfiguration);
+  watch(context, informers.deviceclasses, onConfiguration);
+  watch(context, informers.resourceslices, () => {
+    if (settingsOf(setup).resources?.deviceClassMappings?.some(({ sources }) => sources?.length)) onConfiguration();
+  });
+
+  const observeAll = (namespace = '', matters: (workload: Workload) => boolean = () => true) => {
+    for (const workload of informers.workloads.store.list(namespace))
+      if (matters(workload)) onWorkload(keyOf(workload));
+  };
+  watch(context, informers.namespaces, ({ metadata }) => observeAll(metadata.name));
+  watch(context, informers.limitranges, ({ metadata }) => observeAll(metadata.namespace));
+  watch(context, informers.localqueues, ({ metadata }) => observeAll(metadata.namespace), edited);
+  const onUsage = ({ spec }: LocalQueue) =>
+    ordersByUsage(setup.clusterqueues.get('', spec.clusterQueue)) && onConfiguration();
+  watch(
+    context,
+    informers.localqueues,
+    onUsage,
+    (a, b) => edited(a, b) || !deepEqual(a.status?.fairSharing, b.status?.fairSharing),
+  );
+  // A claim is generated for each pod of a template, and no Workload names those.
+  const onClaim = (claim: KubeObject) =>
+    controllerOf(claim)?.kind !== 'Pod' && observeAll(claim.metadata.namespace, hasClaims);
+  watch(context, informers.resourceclaimtemplates, onClaim, (a, b) => a.metadata.uid !== b.metadata.uid);
+  watch(context, informers.resourceclaims, onClaim, (a, b) => a.metadata.uid !== b.metadata.uid);
+  watch(context, informers.workloads, (workload) => onWorkload(keyOf(workload)));
+  const count = (before: Workload, after: Workload) => metrics.changed(before, after, clock.now());
+  manager.defer('workload-metrics', informers.workloads.addHandler({ onUpdate: count }));
+
+  watch(context, informers.nodes, onRoom, (a, b) => !deepEqual(roomOf(a), roomOf(b)));
+  const onUpdate = (before: Pod, after: Pod) => {
+    if (isPodTerminal(before) !== isPodTerminal(after) || before.spec.nodeName !== after.spec.nodeName) onRoom();
+  };
+  manager.defer('node-room', informers.pods.addHandler({ onUpdate, onDelete: onRoom }));
+}

@@ -1,0 +1,52 @@
+import { type Job, jobs } from '../../../api/batch/v1.gen.ts';
+import { findCondition, isConditionTrue } from '../../../api/machinery/conditions.ts';
+import { labelSelector } from '../../../api/machinery/labels.ts';
+import { controllerOf } from '../../../api/machinery/owner-references.ts';
+import { MIN_PARALLELISM_ANNOTATION } from '../api/names.ts';
+import { MAIN_POD_SET } from '../api/sources.ts';
+import type { JobKind } from './job-kind.ts';
+import { resumed, withoutAdmission } from './job-template.ts';
+
+export const podsNeeded = ({ spec: { parallelism = 1, completions }, status }: Job): number =>
+  completions === undefined ? parallelism : Math.max(0, Math.min(parallelism, completions - (status.succeeded ?? 0)));
+
+export const batchJobKind: JobKind<Job> = {
+  type: jobs,
+  outcome({ status: { conditions } }) {
+    const type = ['Complete', 'Failed'].find((one) => isConditionTrue(conditions, one));
+    if (!type) return undefined;
+    return {
+      reason: type === 'Complete' ? 'Succeeded' : 'Failed',
+      message: findCondition(conditions, type)?.message ?? '',
+    };
+  },
+  podSets(job) {
+    const needed = podsNeeded(job);
+    const minCount = Number(job.metadata.annotations?.[MIN_PARALLELISM_ANNOTATION]);
+    const inUse = Math.max(needed, job.status.active ?? 0);
+    const { template } = withoutAdmission(job).spec;
+    return [
+      { name: MAIN_POD_SET, needed, inUse, template, ...(Number.isInteger(minCount) && minCount > 0 && { minCount }) },
+    ];
+  },
+  isIdle: ({ spec, status }) =>
+    spec.suspend === true && !status.active && (isConditionTrue(status.conditions, 'Suspended') || !status.startTime),
+  isReady(job) {
+    const { ready = 0, succeeded = 0, uncountedTerminatedPods } = job.status;
+    const { parallelism = 1, completions = parallelism } = job.spec;
+    return ready + succeeded + (uncountedTerminatedPods?.succeeded?.length ?? 0) >= Math.min(parallelism, completions);
+  },
+  resumed(job, workload, grants) {
+    const grant = grants.get(MAIN_POD_SET);
+    if (!grant) return job;
+    return resumed(
+      job,
+      workload,
+      grant.placement,
+      grant.count < podsNeeded(withoutAdmission(job)) ? grant.count : undefined,
+    );
+  },
+  withoutAdmission,
+  podSelector: ({ spec }) => labelSelector(spec.selector).toString(),
+  owns: (job, pod) => controllerOf(pod)?.uid === job.metadata.uid,
+};

@@ -1,0 +1,58 @@
+import { type Job, jobs } from '../../../api/batch/v1.gen.ts';
+import { unlessNotFound } from '../../../api/machinery/errors.ts';
+import {
+  ADDED_ANNOTATION,
+  ELASTIC_ANNOTATION,
+  PRIORITY_LABEL,
+  QUEUE_LABEL,
+  SCALED_BY_ANNOTATION,
+} from '../api/names.ts';
+import { isStopping } from '../api/workload-status.ts';
+import { batchJobKind, podsNeeded } from './batch-job-kind.ts';
+import type { Context } from './context.ts';
+import { isQueued } from './jobs.ts';
+import type { OwnedWorkloads } from './owned-workloads.ts';
+import type { ScaledGroupReconciler } from './scaled-groups.ts';
+
+export const isElastic = (job: Job): boolean =>
+  job.metadata.annotations?.[ELASTIC_ANNOTATION] === 'true' && isQueued(job);
+
+/** A Job whose pods are gated, and form a group. */
+function withGatedPods(job: Job): Job {
+  const { name, labels = {}, annotations } = job.metadata;
+  const { metadata, spec } = job.spec.template;
+  const inherited = Object.entries(labels).filter(([key]) => key === QUEUE_LABEL || key === PRIORITY_LABEL);
+  const template = {
+    metadata: {
+      ...metadata,
+      labels: { ...metadata?.labels, ...Object.fromEntries(inherited) },
+      annotations: { ...metadata?.annotations, [SCALED_BY_ANNOTATION]: `job/${name}` },
+    },
+    spec,
+  };
+  return {
+    ...job,
+    metadata: { ...job.metadata, annotations: { ...annotations, [ADDED_ANNOTATION]: '{}' } },
+    spec: { ...job.spec, suspend: false, template },
+  };
+}
+
+/** An eviction suspends the Job, because deleted pods would count against its backoffLimit. */
+export async function reconcileElasticJob(
+  { client, recorder }: Context,
+  owned: OwnedWorkloads,
+  groups: ScaledGroupReconciler,
+  key: string,
+  job: Job,
+): Promise<number | undefined> {
+  const update = (next: Job) => client.resource(jobs).update(next).catch(unlessNotFound);
+  const hasEnded = batchJobKind.outcome(job) !== undefined || job.metadata.deletionTimestamp !== undefined;
+  if (hasEnded) return groups.reconcile(key, 0);
+  if (batchJobKind.isIdle(job) && !owned.of(key).some(isStopping)) return void (await update(withGatedPods(job)));
+  let isSuspended = job.spec.suspend;
+  return groups.reconcile(key, podsNeeded(job), async (why = 'Its Workload has been deleted') => {
+    if (isSuspended) return;
+    isSuspended = true;
+    if (await update({ ...job, spec: { ...job.spec, suspend: true } })) recorder.event(job, 'Normal', 'Stopped', why);
+  });
+}

@@ -1,0 +1,112 @@
+import { type Pod, pods } from '../../../api/core/v1.gen.ts';
+import { podTotals } from '../../../api/helpers/pod-resources.ts';
+import { isPodActive } from '../../../api/helpers/pod-status.ts';
+import { stableStringify } from '../../../api/helpers/template-hash.ts';
+import { unlessNotFound } from '../../../api/machinery/errors.ts';
+import { AssumeCache } from '../../../client/assume-cache.ts';
+import { ADMITTED_BY_ANNOTATION, GATE, ROLE_ANNOTATION } from '../api/names.ts';
+import type { PodSet, Workload } from '../api/resources.ts';
+import { isGated, podSource, topologyRequestOf } from '../api/sources.ts';
+import { isTooLarge } from '../model/requests.ts';
+import type { Context } from './context.ts';
+import { type Placement, shortHash, withPlacement } from './owned-workloads.ts';
+
+const BY_SOURCE = 'queue-source';
+const WRITES_AT_ONCE = 100;
+
+const byAge = ({ metadata: a }: Pod, { metadata: b }: Pod) =>
+  a.creationTimestamp + a.name < b.creationTimestamp + b.name ? -1 : 1;
+
+/** Pods with the same needs form a pod set. Ungating changes those fields, so it records the result. */
+export function roleOf(pod: Pod): string {
+  if (!isGated(pod)) return pod.metadata.annotations?.[ROLE_ANNOTATION] ?? '';
+  const { nodeSelector, affinity, tolerations, resourceClaims } = pod.spec;
+  // Its Workload will say that it is too large.
+  const requests = isTooLarge(pod.spec) ? 'too large' : podTotals(pod.spec, 'requests');
+  // Stored Workloads are named by hashes of the first four, so the others count only if they are set.
+  const more = [resourceClaims, topologyRequestOf(pod.metadata.annotations).topologyRequest].filter(Boolean);
+  return shortHash(stableStringify([requests, nodeSelector, affinity?.nodeAffinity, tolerations, ...more]), 8);
+}
+
+export const podSetLike = (pod: Pod, count: number): PodSet => ({
+  name: roleOf(pod),
+  count,
+  template: { spec: pod.spec },
+  ...topologyRequestOf(pod.metadata.annotations),
+});
+
+export const admittedBy = ({ metadata }: Pod): string | undefined => metadata.annotations?.[ADMITTED_BY_ANNOTATION];
+
+export function ungated(pod: Pod, workload: Workload, placement: Placement): Pod {
+  const schedulingGates = pod.spec.schedulingGates?.filter((gate) => gate.name !== GATE);
+  const annotations = {
+    ...pod.metadata.annotations,
+    [ROLE_ANNOTATION]: roleOf(pod),
+    [ADMITTED_BY_ANNOTATION]: workload.metadata.uid,
+  };
+  return {
+    ...pod,
+    metadata: { ...pod.metadata, annotations },
+    spec: { ...withPlacement(pod.spec, placement), schedulingGates },
+  };
+}
+
+/** The pods that wait, or have waited, at the add-on's scheduling gate. */
+export class GatedPods {
+  /** By source: the UIDs of admitted Workloads that were seen being deleted. */
+  readonly deleted = new Map<string, Set<string>>();
+  readonly #context: Context;
+  readonly #pods: AssumeCache<Pod>;
+
+  constructor(context: Context) {
+    this.#context = context;
+    const informer = context.informers.pods;
+    informer.addIndex(BY_SOURCE, (pod) => {
+      const source = podSource(pod);
+      return source ? [source] : [];
+    });
+    this.#pods = new AssumeCache(informer);
+  }
+
+  stop(): void {
+    this.#pods.stop();
+  }
+
+  /** Oldest first. */
+  membersOf(key: string): Pod[] {
+    return this.#pods.byIndex(BY_SOURCE, key).sort(byAge);
+  }
+
+  update(all: readonly Pod[]): Promise<void> {
+    return this.#each(all, async (pod) => this.#pods.assume(await this.#context.client.resource(pods).update(pod)));
+  }
+
+  /** Deletes the running pods, since a pod cannot be suspended. */
+  async evict(all: readonly Pod[], why = 'Its Workload has been deleted'): Promise<undefined> {
+    const { client, recorder } = this.#context;
+    await this.#each(all.filter(isPodActive), async (pod) => {
+      const { namespace = '', name, uid } = pod.metadata;
+      await client.resource(pods).delete(namespace, name, { preconditions: { uid } });
+      recorder.event(pod, 'Normal', 'Stopped', why);
+    });
+  }
+
+  warn(affected: readonly Pod[], reason: string, message: string): undefined {
+    for (const pod of affected) this.#context.recorder.event(pod, 'Warning', reason, message);
+  }
+
+  /** The Workload may have been lost with its CRD, which must not delete pods. */
+  warnUncounted(affected: readonly Pod[]): undefined {
+    const message = 'Its Workload is missing, so it runs without quota until it ends or is deleted';
+    return this.warn(affected.filter(isPodActive), 'WorkloadMissing', message);
+  }
+
+  /** Waits for all, so that no write of a failed reconcile is still under way in the next. */
+  async #each(all: readonly Pod[], write: (pod: Pod) => Promise<void>): Promise<void> {
+    for (let start = 0; start < all.length; start += WRITES_AT_ONCE) {
+      const batch = all.slice(start, start + WRITES_AT_ONCE);
+      const results = await Promise.allSettled(batch.map((pod) => write(pod).catch(unlessNotFound)));
+      for (const result of results) if (result.status === 'rejected') throw result.reason;
+    }
+  }
+}

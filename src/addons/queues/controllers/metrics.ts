@@ -1,0 +1,137 @@
+import { timeToMs } from '../../../schema/scalars/time.ts';
+import { memoized } from '../../../utils/collections/lookup.ts';
+import { defaultBounds, exponential, type Family, type Labels, labelText, Registry } from '../../../utils/metrics.ts';
+import type { Admitter } from '../admission/admitter.ts';
+import type { Queue } from '../admission/queue.ts';
+import type { Workload } from '../api/resources.ts';
+import { conditionOf, isFinished, isStopping } from '../api/workload-status.ts';
+import { unitsOf } from '../model/amounts.ts';
+
+// Names and labels are those of https://kueue.sigs.k8s.io/docs/reference/metrics/
+
+const WAIT_BOUNDS = [1, ...exponential(2.5, 2, 13)];
+
+/** A registry cannot drop a family, and a server may lead more than once. */
+const slotIn = memoized((registry: Registry) => {
+  const slot: { family?: Family } = {};
+  registry.add({ render: (lines) => slot.family?.render(lines) });
+  return slot;
+});
+
+const labelsOf = (labels: Labels) => labelText({ ...labels, replica_role: 'leader' });
+
+/** Exported only while this server leads, so that sums over servers count nothing twice. */
+export class QueueMetrics implements Family {
+  readonly #slot: { family?: Family };
+  readonly #events = new Registry();
+  #admitter: Admitter | undefined;
+  #pending: ReadonlyMap<string, number> = new Map();
+
+  constructor(registry: Registry | undefined) {
+    this.#slot = registry ? slotIn(registry) : {};
+    this.#slot.family = this;
+  }
+
+  stop(): void {
+    if (this.#slot.family === this) this.#slot.family = undefined;
+  }
+
+  /** `pending`: by ClusterQueue, including workloads that are not in line. */
+  follow(admitter: Admitter, pending: ReadonlyMap<string, number>): void {
+    [this.#admitter, this.#pending] = [admitter, pending];
+  }
+
+  attempted(hasAdmitted: boolean, seconds: number): void {
+    const labels = labelsOf({ result: hasAdmitted ? 'success' : 'inadmissible' });
+    this.#events.counter('kueue_admission_attempts_total', 'Passes over the queues.').add(labels);
+    this.#events
+      .histogram('kueue_admission_attempt_duration_seconds', 'Duration of a pass.', defaultBounds)
+      .observe(labels, seconds);
+  }
+
+  preempted(by: string, reason: string): void {
+    this.#events
+      .counter('kueue_preempted_workloads_total', 'Preempted workloads.')
+      .add(labelsOf({ preempting_cluster_queue: by, reason }));
+  }
+
+  /** Counts stored transitions, whichever controller wrote them. */
+  changed(before: Workload, after: Workload, now: number): void {
+    const admission = after.status?.admission;
+    if (!admission) return;
+    const events = this.#events;
+    const queue = { cluster_queue: admission.clusterQueue, priority_class: after.spec.priorityClassRef?.name ?? '' };
+    if (!before.status?.admission) {
+      const labels = labelsOf(queue);
+      const requeued = conditionOf(before, 'Evicted') && conditionOf(before, 'QuotaReserved')?.lastTransitionTime;
+      const waited = Math.max(0, now - timeToMs(requeued || after.metadata.creationTimestamp)) / 1000;
+      events.counter('kueue_admitted_workloads_total', 'Admitted workloads.').add(labels);
+      events.counter('kueue_quota_reserved_workloads_total', 'Workloads that got quota.').add(labels);
+      for (const name of ['kueue_admission_wait_time_seconds', 'kueue_quota_reserved_wait_time_seconds'])
+        events.histogram(name, 'Time from creation or requeueing to admission.', WAIT_BOUNDS).observe(labels, waited);
+    }
+    if (isStopping(after) && !isStopping(before)) {
+      const reason = conditionOf(after, 'Evicted')?.reason ?? '';
+      const cause = reason === 'PodsReadyTimeout' ? conditionOf(after, 'PodsReady')?.reason : undefined;
+      events
+        .counter('kueue_evicted_workloads_total', 'Evicted workloads.')
+        .add(labelsOf({ ...queue, reason, underlying_cause: cause ?? '' }));
+    }
+    if (isFinished(after) && !isFinished(before))
+      events.counter('kueue_finished_workloads_total', 'Admitted workloads that finished.').add(labelsOf(queue));
+  }
+
+  render(lines: string[]): void {
+    this.#events.render(lines);
+    const gauges = new Registry();
+    const set: SetGauge = (name, help, labels, value) => gauges.gauge(name, help).set(labelsOf(labels), value);
+    for (const [name, queue] of this.#admitter?.queues ?? []) describeQueue(set, queue, this.#pending.get(name) ?? 0);
+    for (const [cohort, node] of this.#admitter?.cohorts ?? [])
+      set(
+        'kueue_cohort_weighted_share',
+        'Weighted dominant share, in thousandths.',
+        { cohort },
+        node.shareInThousandths(),
+      );
+    gauges.render(lines);
+  }
+}
+
+type SetGauge = (name: string, help: string, labels: Labels, value: number) => void;
+
+function describeQueue(set: SetGauge, queue: Queue, pending: number): void {
+  const { config, node, holders, claims, inactive } = queue;
+  const own = { cluster_queue: config.name };
+  const inCohort = { cohort: config.parent ?? '', ...own };
+  // Kueue calls a workload inadmissible once it has been tried. Here all are tried at once, unless a StrictFIFO head blocks them.
+  const untried = config.strict && !inactive ? Math.max(0, queue.waitingCount - 1) : claims.size;
+  const active = Math.min(pending, untried);
+  for (const [status, count] of Object.entries({ active, inadmissible: pending - active }))
+    set('kueue_pending_workloads', 'Workloads that wait for quota.', { ...own, status }, count);
+  for (const name of ['kueue_admitted_active_workloads', 'kueue_reserving_active_workloads'])
+    set(name, 'Workloads that have quota and have not finished.', own, holders.size - claims.size);
+  for (const status of ['pending', 'active', 'terminating'])
+    set(
+      'kueue_cluster_queue_status',
+      '1 for the status of the queue.',
+      { ...own, status },
+      Number(status === (inactive ? 'pending' : 'active')),
+    );
+  set(
+    'kueue_cluster_queue_weighted_share',
+    'Weighted dominant share, in thousandths.',
+    inCohort,
+    node.shareInThousandths(),
+  );
+  for (const { flavor, resource, nominal, borrowingLimit, lendingLimit } of config.quotas) {
+    const used = node.account(flavor, resource).used.actual;
+    for (const [name, help, amount] of [
+      ['kueue_cluster_queue_resource_usage', 'Quota in use.', used],
+      ['kueue_cluster_queue_resource_reservation', 'Quota in use.', used],
+      ['kueue_cluster_queue_nominal_quota', 'The nominalQuota.', nominal],
+      ['kueue_cluster_queue_borrowing_limit', 'The borrowingLimit, if set.', borrowingLimit],
+      ['kueue_cluster_queue_lending_limit', 'The lendingLimit, if set.', lendingLimit],
+    ] as const)
+      if (amount !== undefined) set(name, help, { ...inCohort, flavor, resource }, unitsOf(resource, amount));
+  }
+}

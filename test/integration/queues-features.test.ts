@@ -1,0 +1,183 @@
+import { afterAll, beforeAll, describe, test } from 'vitest';
+import { queueconfigurations } from '../../src/addons/queues/api/configuration.ts';
+import { jobsets } from '../../src/addons/queues/api/jobset.ts';
+import * as names from '../../src/addons/queues/api/names.ts';
+import { cohorts, localqueues, resourceflavors, topologies } from '../../src/addons/queues/api/resources.ts';
+import { customresourcedefinitions } from '../../src/api/apiextensions/v1.gen.ts';
+import { resourceclaimtemplates } from '../../src/api/resource/v1.gen.ts';
+import { defineCrd, schema } from '../../src/component-base/crd-schema.ts';
+import { waitUntilEstablished } from '../../src/component-base/install-crds.ts';
+import { deployments, jobs, realClock, startCluster, statefulsets, type TestCluster } from '../../src/testing/index.ts';
+import { podSpec, quotaOf, Team } from '../support/queues.ts';
+
+const soon = { timeout: 20_000, interval: 20 };
+const cpu = (amount: number) => ({ cpu: String(amount) });
+const queued = { [names.QUEUE_LABEL]: 'queue' };
+
+let cluster: TestCluster;
+beforeAll(async () => {
+  cluster = await startCluster({
+    addons: ['queues'],
+    capacity: { cpu: '1000', pods: '500', 'example.com/fpga': '3' },
+    labels: { rack: 'a' },
+    simulation: { podStages: [{ run: '1h' }] },
+  });
+  const waitForPodsReady = { timeout: '1h' };
+  await cluster.client.resource(queueconfigurations).create('', { metadata: { name: 'default' }, spec: { waitForPodsReady } });
+});
+afterAll(() => cluster.stop());
+
+const newTeam = async (...setup: Parameters<Team['setUp']>) =>
+  new Team(cluster.client, await cluster.createNamespace()).setUp(...setup);
+const submitWith = (team: Team, name: string, annotations: Record<string, string>, spec: object) =>
+  team.client.resource(jobs).create(team.name, {
+    metadata: { name, labels: queued, annotations },
+    spec: { template: { spec: podSpec(cpu(1)) }, ...spec },
+  });
+const app = {
+  selector: { matchLabels: { app: 'a' } },
+  template: { metadata: { labels: { app: 'a' } }, spec: podSpec(cpu(1), { restartPolicy: 'Always' }) },
+};
+const why = async (team: Team, name: string) => (await team.condition(name, 'QuotaReserved'))?.message;
+
+describe.concurrent('queues', () => {
+  test('reclaim their own GPU while they borrow CPUs', async ({ expect }) => {
+    await cluster.client.resource(cohorts).create('', { metadata: { name: 'lab' }, spec: { resourceGroups: quotaOf(cpu(100)) } });
+    const spec = { cohortName: 'lab', preemption: { reclaimWithinCohort: 'Any' } } as const;
+    const [owner, guest] = [await newTeam({ cpu: '0', 'a.io/gpu': '1' }, spec), await newTeam({ cpu: '0', 'a.io/gpu': '0' }, spec)];
+    for (const team of [guest, owner]) {
+      const containers = [{ name: 'a', image: 'a', resources: { limits: { cpu: '1', 'a.io/gpu': '1' } } }];
+      await team.submit('job', {}, { podSpec: { containers } });
+      await expect.poll(() => team.condition('job', 'Admitted'), soon).toMatchObject({ status: 'True' });
+    }
+    expect(await guest.condition('job', 'Preempted')).toMatchObject({ reason: 'InCohortReclamation' });
+  });
+
+  test('count the devices of ResourceClaimTemplates', async ({ expect }) => {
+    const team = await newTeam({ cpu: '9', 'deviceclass.resource.kubernetes.io/gpu': '3' });
+    const requests = [{ name: 'a', exactly: { deviceClassName: 'gpu', count: 2 } }];
+    await team.client.resource(resourceclaimtemplates).create(team.name, { metadata: { name: 'two' }, spec: { spec: { devices: { requests } } } });
+    const options = { podSpec: { resourceClaims: [{ name: 'a', resourceClaimTemplateName: 'two' }] } };
+    await team.submit('first', cpu(1), options);
+    await expect.poll(() => why(team, 'first'), soon).toContain('Admitted');
+    await team.submit('second', cpu(1), options);
+    await expect.poll(() => why(team, 'second'), soon).toContain('insufficient deviceclass.resource.kubernetes.io/gpu');
+  });
+
+  test('admit a StatefulSet whole, and keep its pods while more wait', async ({ expect }) => {
+    const team = await newTeam(cpu(3));
+    const api = team.client.resource(statefulsets);
+    const scale = (replicas: number) => api.patch(team.name, 'db', { type: 'merge', body: { spec: { replicas } } });
+    await api.create(team.name, { metadata: { name: 'db', labels: queued }, spec: { ...app, replicas: 4 } });
+    await expect.poll(async () => (await team.workloads())[0]?.spec.podSets[0]?.count, soon).toBe(4);
+    expect(await team.running()).toEqual([]);
+    await scale(2);
+    await expect.poll(team.running, soon).toEqual(['db-0', 'db-1']);
+    const uids = (await team.pods()).map(({ metadata }) => metadata.uid);
+    await scale(3);
+    await expect.poll(team.running, soon).toHaveLength(3);
+    expect((await team.pods()).slice(0, 2).map(({ metadata }) => metadata.uid)).toEqual(uids);
+    await scale(0);
+    await expect.poll(() => team.workloads(), soon).toEqual([]);
+  });
+
+  test('let an elastic Job run on while its new pods wait, and suspend it when it is evicted', async ({ expect }) => {
+    const team = await newTeam(cpu(2));
+    await submitWith(team, 'job', { [names.ELASTIC_ANNOTATION]: 'true' }, { parallelism: 1, completions: 9, backoffLimit: 0 });
+    await expect.poll(team.running, soon).toHaveLength(1);
+    expect((await team.editJob('job', { spec: { parallelism: 3 } })).spec.suspend).toBe(false);
+    await expect.poll(() => team.queueStatus(), soon).toMatchObject({ admittedWorkloads: 1, pendingWorkloads: 1 });
+    expect(await team.running()).toHaveLength(1);
+    await team.editQueue({ spec: { stopPolicy: 'HoldAndDrain' } });
+    await expect.poll(team.running, soon).toEqual([]);
+    await team.editQueue({ spec: { stopPolicy: 'None', resourceGroups: quotaOf(cpu(3)) } });
+    await expect.poll(team.running, soon).toHaveLength(3);
+  });
+
+  test('admit a Job in part, and leave it alone when its manifest is applied again', async ({ expect }) => {
+    const team = await newTeam(cpu(3));
+    await submitWith(team, 'job', { [names.MIN_PARALLELISM_ANNOTATION]: '2' }, { parallelism: 5 });
+    await expect.poll(team.running, soon).toHaveLength(3);
+    await expect.poll(() => team.condition('job', 'PodsReady'), soon).toMatchObject({ status: 'True' });
+    await team.submit('waits', cpu(1));
+    const apply = (name: string, spec: object) =>
+      team.client.resource(jobs).patch(team.name, name, { type: 'merge', body: { spec } }, { fieldManager: 'helm' });
+    expect((await apply('job', { parallelism: 5, suspend: true })).spec).toMatchObject({ parallelism: 3, suspend: false });
+    expect((await apply('waits', { suspend: false })).spec.suspend).toBe(true);
+  });
+
+  test('remove the label from the pod template of a Deployment that loses it', async ({ expect }) => {
+    const team = await newTeam(cpu(0));
+    const api = team.client.resource(deployments);
+    await api.create(team.name, { metadata: { name: 'web', labels: queued }, spec: app });
+    const { spec } = await api.patch(team.name, 'web', { type: 'merge', body: { metadata: { labels: null } } });
+    expect(spec.template.metadata?.labels).toEqual({ app: 'a' });
+  });
+
+  test('suspend a JobSet until all its Jobs fit', async ({ expect }) => {
+    const crd = defineCrd(jobsets, { description: '', properties: { spec: { type: 'object', ...schema.any() } } });
+    await cluster.client.resource(customresourcedefinitions).create('', crd);
+    await waitUntilEstablished(cluster.client, crd.metadata.name, realClock);
+    const team = await newTeam(cpu(4));
+    const api = team.client.resource(jobsets);
+    const job = (name: string, replicas: number) => ({ name, replicas, template: { spec: { parallelism: 2, template: { spec: podSpec(cpu(1)) } } } });
+    await api.create(team.name, { metadata: { name: 'set', labels: queued }, spec: { replicatedJobs: [job('a', 2), job('b', 1)] } });
+    const isSuspended = async () => (await api.get(team.name, 'set')).spec.suspend;
+    await expect.poll(() => why(team, 'set'), soon).toBeDefined();
+    expect(await isSuspended()).toBe(true);
+    await team.editQueue({ spec: { resourceGroups: quotaOf(cpu(6)) } });
+    await expect.poll(isSuspended, soon).toBe(false);
+    await team.editQueue({ spec: { stopPolicy: 'HoldAndDrain' } });
+    await expect.poll(() => team.condition('set', 'Admitted'), soon).toMatchObject({ status: 'False' });
+    expect(await isSuspended()).toBe(true);
+  });
+
+  test('with a topology wait for room in one domain', async ({ expect }) => {
+    await cluster.client.resource(topologies).create('', { metadata: { name: 'racks' }, spec: { levels: [{ nodeLabel: 'rack' }] } });
+    await cluster.client.resource(resourceflavors).create('', { metadata: { name: 'racks' }, spec: { topologyName: 'racks' } });
+    const team = await newTeam({}, { resourceGroups: quotaOf({ 'example.com/fpga': '9' }, ['racks']) });
+    const containers = [{ name: 'a', image: 'a', resources: { limits: { 'example.com/fpga': '1' } } }];
+    const template = { metadata: { annotations: { [names.TOPOLOGY_ANNOTATIONS.required]: 'rack' } }, spec: podSpec({}, { containers }) };
+    await submitWith(team, 'a', {}, { parallelism: 2, template });
+    await expect.poll(team.running, soon).toEqual(['a', 'a']);
+    expect((await team.pods())[0]?.spec.nodeSelector).toEqual({ rack: 'a' });
+    await submitWith(team, 'b', {}, { parallelism: 2, template });
+    await expect.poll(() => why(team, 'b'), soon).toContain('no single rack');
+    await team.deleteJob('a');
+    await expect.poll(team.running, soon).toEqual(['b', 'b']);
+  });
+
+  test('move a Job to an earlier flavor', async ({ expect }) => {
+    await cluster.client.resource(resourceflavors).create('', { metadata: { name: 'late' } });
+    const concurrentAdmissionPolicy = { migration: { mode: 'TryPreferredFlavors' } } as const;
+    const team = await newTeam({}, { resourceGroups: quotaOf(cpu(1), ['default', 'late']), concurrentAdmissionPolicy });
+    const flavor = async (name: string) => (await team.workload(name))?.status?.admission?.podSetAssignments[0]?.flavors?.cpu;
+    for (const [name, expected] of Object.entries({ a: 'default', b: 'late' })) {
+      await team.submit(name, cpu(1));
+      await expect.poll(() => flavor(name), soon).toBe(expected);
+    }
+    await team.deleteJob('a');
+    await expect.poll(() => flavor('b'), soon).toBe('default');
+  });
+
+  test('with an admissionScope let the LocalQueue that has used less go first', async ({ expect }) => {
+    const team = await newTeam(cpu(2), { stopPolicy: 'Hold', admissionScope: { admissionMode: 'UsageBasedAdmissionFairSharing' } });
+    await team.client.resource(localqueues).create(team.name, { metadata: { name: 'other' }, spec: { clusterQueue: team.name } });
+    for (const name of ['a', 'b']) await team.submit(name, cpu(1));
+    await team.submit('c', cpu(1), { labels: { [names.QUEUE_LABEL]: 'other' } });
+    await expect.poll(() => team.workloads(), soon).toHaveLength(3);
+    await team.editQueue({ spec: { stopPolicy: 'None' } });
+    await expect.poll(team.running, soon).toEqual(['a', 'c']);
+  });
+});
+
+test('waitForPodsReady evicts a Job whose pods do not start, and deactivates it at the limit', async ({ expect }) => {
+  const team = await newTeam(cpu(1));
+  await team.submit('stuck', cpu(1), { podSpec: { nodeSelector: { missing: 'label' } } });
+  await expect.poll(() => team.condition('stuck', 'PodsReady'), soon).toMatchObject({ status: 'False' });
+  const waitForPodsReady = { timeout: '1s', requeuingStrategy: { backoffLimitCount: 0 } };
+  await team.client.resource(queueconfigurations).patch('', 'default', { type: 'merge', body: { spec: { waitForPodsReady } } });
+  await expect.poll(async () => (await team.workload('stuck'))?.spec.active, soon).toBe(false);
+  expect(await team.condition('stuck', 'Evicted')).toMatchObject({ reason: 'PodsReadyTimeout' });
+  expect((await team.workload('stuck'))?.status?.admission).toBeUndefined();
+});
