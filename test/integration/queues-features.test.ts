@@ -23,7 +23,9 @@ beforeAll(async () => {
     simulation: { podStages: [{ run: '1h' }] },
   });
   const waitForPodsReady = { timeout: '1h' };
-  await cluster.client.resource(queueconfigurations).create('', { metadata: { name: 'default' }, spec: { waitForPodsReady } });
+  await cluster.client
+    .resource(queueconfigurations)
+    .create('', { metadata: { name: 'default' }, spec: { waitForPodsReady } });
 });
 afterAll(() => cluster.stop());
 
@@ -42,9 +44,14 @@ const why = async (team: Team, name: string) => (await team.condition(name, 'Quo
 
 describe.concurrent('queues', () => {
   test('reclaim their own GPU while they borrow CPUs', async ({ expect }) => {
-    await cluster.client.resource(cohorts).create('', { metadata: { name: 'lab' }, spec: { resourceGroups: quotaOf(cpu(100)) } });
+    await cluster.client
+      .resource(cohorts)
+      .create('', { metadata: { name: 'lab' }, spec: { resourceGroups: quotaOf(cpu(100)) } });
     const spec = { cohortName: 'lab', preemption: { reclaimWithinCohort: 'Any' } } as const;
-    const [owner, guest] = [await newTeam({ cpu: '0', 'a.io/gpu': '1' }, spec), await newTeam({ cpu: '0', 'a.io/gpu': '0' }, spec)];
+    const [owner, guest] = [
+      await newTeam({ cpu: '0', 'a.io/gpu': '1' }, spec),
+      await newTeam({ cpu: '0', 'a.io/gpu': '0' }, spec),
+    ];
     for (const team of [guest, owner]) {
       const containers = [{ name: 'a', image: 'a', resources: { limits: { cpu: '1', 'a.io/gpu': '1' } } }];
       await team.submit('job', {}, { podSpec: { containers } });
@@ -56,7 +63,9 @@ describe.concurrent('queues', () => {
   test('count the devices of ResourceClaimTemplates', async ({ expect }) => {
     const team = await newTeam({ cpu: '9', 'deviceclass.resource.kubernetes.io/gpu': '3' });
     const requests = [{ name: 'a', exactly: { deviceClassName: 'gpu', count: 2 } }];
-    await team.client.resource(resourceclaimtemplates).create(team.name, { metadata: { name: 'two' }, spec: { spec: { devices: { requests } } } });
+    await team.client
+      .resource(resourceclaimtemplates)
+      .create(team.name, { metadata: { name: 'two' }, spec: { spec: { devices: { requests } } } });
     const options = { podSpec: { resourceClaims: [{ name: 'a', resourceClaimTemplateName: 'two' }] } };
     await team.submit('first', cpu(1), options);
     await expect.poll(() => why(team, 'first'), soon).toContain('Admitted');
@@ -83,7 +92,12 @@ describe.concurrent('queues', () => {
 
   test('let an elastic Job run on while its new pods wait, and suspend it when it is evicted', async ({ expect }) => {
     const team = await newTeam(cpu(2));
-    await submitWith(team, 'job', { [names.ELASTIC_ANNOTATION]: 'true' }, { parallelism: 1, completions: 9, backoffLimit: 0 });
+    await submitWith(
+      team,
+      'job',
+      { [names.ELASTIC_ANNOTATION]: 'true' },
+      { parallelism: 1, completions: 9, backoffLimit: 0 },
+    );
     await expect.poll(team.running, soon).toHaveLength(1);
     expect((await team.editJob('job', { spec: { parallelism: 3 } })).spec.suspend).toBe(false);
     await expect.poll(() => team.queueStatus(), soon).toMatchObject({ admittedWorkloads: 1, pendingWorkloads: 1 });
@@ -102,7 +116,10 @@ describe.concurrent('queues', () => {
     await team.submit('waits', cpu(1));
     const apply = (name: string, spec: object) =>
       team.client.resource(jobs).patch(team.name, name, { type: 'merge', body: { spec } }, { fieldManager: 'helm' });
-    expect((await apply('job', { parallelism: 5, suspend: true })).spec).toMatchObject({ parallelism: 3, suspend: false });
+    expect((await apply('job', { parallelism: 5, suspend: true })).spec).toMatchObject({
+      parallelism: 3,
+      suspend: false,
+    });
     expect((await apply('waits', { suspend: false })).spec.suspend).toBe(true);
   });
 
@@ -120,8 +137,15 @@ describe.concurrent('queues', () => {
     await waitUntilEstablished(cluster.client, crd.metadata.name, realClock);
     const team = await newTeam(cpu(4));
     const api = team.client.resource(jobsets);
-    const job = (name: string, replicas: number) => ({ name, replicas, template: { spec: { parallelism: 2, template: { spec: podSpec(cpu(1)) } } } });
-    await api.create(team.name, { metadata: { name: 'set', labels: queued }, spec: { replicatedJobs: [job('a', 2), job('b', 1)] } });
+    const job = (name: string, replicas: number) => ({
+      name,
+      replicas,
+      template: { spec: { parallelism: 2, template: { spec: podSpec(cpu(1)) } } },
+    });
+    await api.create(team.name, {
+      metadata: { name: 'set', labels: queued },
+      spec: { replicatedJobs: [job('a', 2), job('b', 1)] },
+    });
     const isSuspended = async () => (await api.get(team.name, 'set')).spec.suspend;
     await expect.poll(() => why(team, 'set'), soon).toBeDefined();
     expect(await isSuspended()).toBe(true);
@@ -133,11 +157,18 @@ describe.concurrent('queues', () => {
   });
 
   test('with a topology wait for room in one domain', async ({ expect }) => {
-    await cluster.client.resource(topologies).create('', { metadata: { name: 'racks' }, spec: { levels: [{ nodeLabel: 'rack' }] } });
-    await cluster.client.resource(resourceflavors).create('', { metadata: { name: 'racks' }, spec: { topologyName: 'racks' } });
+    await cluster.client
+      .resource(topologies)
+      .create('', { metadata: { name: 'racks' }, spec: { levels: [{ nodeLabel: 'rack' }] } });
+    await cluster.client
+      .resource(resourceflavors)
+      .create('', { metadata: { name: 'racks' }, spec: { topologyName: 'racks' } });
     const team = await newTeam({}, { resourceGroups: quotaOf({ 'example.com/fpga': '9' }, ['racks']) });
     const containers = [{ name: 'a', image: 'a', resources: { limits: { 'example.com/fpga': '1' } } }];
-    const template = { metadata: { annotations: { [names.TOPOLOGY_ANNOTATIONS.required]: 'rack' } }, spec: podSpec({}, { containers }) };
+    const template = {
+      metadata: { annotations: { [names.TOPOLOGY_ANNOTATIONS.required]: 'rack' } },
+      spec: podSpec({}, { containers }),
+    };
     await submitWith(team, 'a', {}, { parallelism: 2, template });
     await expect.poll(team.running, soon).toEqual(['a', 'a']);
     expect((await team.pods())[0]?.spec.nodeSelector).toEqual({ rack: 'a' });
@@ -151,7 +182,8 @@ describe.concurrent('queues', () => {
     await cluster.client.resource(resourceflavors).create('', { metadata: { name: 'late' } });
     const concurrentAdmissionPolicy = { migration: { mode: 'TryPreferredFlavors' } } as const;
     const team = await newTeam({}, { resourceGroups: quotaOf(cpu(1), ['default', 'late']), concurrentAdmissionPolicy });
-    const flavor = async (name: string) => (await team.workload(name))?.status?.admission?.podSetAssignments[0]?.flavors?.cpu;
+    const flavor = async (name: string) =>
+      (await team.workload(name))?.status?.admission?.podSetAssignments[0]?.flavors?.cpu;
     for (const [name, expected] of Object.entries({ a: 'default', b: 'late' })) {
       await team.submit(name, cpu(1));
       await expect.poll(() => flavor(name), soon).toBe(expected);
@@ -161,8 +193,13 @@ describe.concurrent('queues', () => {
   });
 
   test('with an admissionScope let the LocalQueue that has used less go first', async ({ expect }) => {
-    const team = await newTeam(cpu(2), { stopPolicy: 'Hold', admissionScope: { admissionMode: 'UsageBasedAdmissionFairSharing' } });
-    await team.client.resource(localqueues).create(team.name, { metadata: { name: 'other' }, spec: { clusterQueue: team.name } });
+    const team = await newTeam(cpu(2), {
+      stopPolicy: 'Hold',
+      admissionScope: { admissionMode: 'UsageBasedAdmissionFairSharing' },
+    });
+    await team.client
+      .resource(localqueues)
+      .create(team.name, { metadata: { name: 'other' }, spec: { clusterQueue: team.name } });
     for (const name of ['a', 'b']) await team.submit(name, cpu(1));
     await team.submit('c', cpu(1), { labels: { [names.QUEUE_LABEL]: 'other' } });
     await expect.poll(() => team.workloads(), soon).toHaveLength(3);
@@ -176,7 +213,9 @@ test('waitForPodsReady evicts a Job whose pods do not start, and deactivates it 
   await team.submit('stuck', cpu(1), { podSpec: { nodeSelector: { missing: 'label' } } });
   await expect.poll(() => team.condition('stuck', 'PodsReady'), soon).toMatchObject({ status: 'False' });
   const waitForPodsReady = { timeout: '1s', requeuingStrategy: { backoffLimitCount: 0 } };
-  await team.client.resource(queueconfigurations).patch('', 'default', { type: 'merge', body: { spec: { waitForPodsReady } } });
+  await team.client
+    .resource(queueconfigurations)
+    .patch('', 'default', { type: 'merge', body: { spec: { waitForPodsReady } } });
   await expect.poll(async () => (await team.workload('stuck'))?.spec.active, soon).toBe(false);
   expect(await team.condition('stuck', 'Evicted')).toMatchObject({ reason: 'PodsReadyTimeout' });
   expect((await team.workload('stuck'))?.status?.admission).toBeUndefined();

@@ -411,7 +411,9 @@ describe.concurrent('writes are rejected', () => {
       'only while the Job is suspended',
     );
     await expect(
-      team.editJob('waits', { metadata: { annotations: { 'kueue.x-k8s.io/job-completions-equal-parallelism': 'true' } } }),
+      team.editJob('waits', {
+        metadata: { annotations: { 'kueue.x-k8s.io/job-completions-equal-parallelism': 'true' } },
+      }),
     ).rejects.toThrow('kueue.x-k8s.io/job-completions-equal-parallelism is not supported by Skiff');
     await expect(edit({ spec: { schedulingGates: null } })).rejects.toThrow('is removed when the pod is admitted');
     await expect(edit({ metadata: { labels: { [QUEUE_LABEL]: 'other' } } })).rejects.toThrow('cannot change');

@@ -95,9 +95,10 @@ describe.skipIf(reason !== undefined)("Kueue's documentation, unchanged", () => 
     }
   });
 
-  test.each([
-    ['admin/minimal-cq.yaml', 'spec.admissionChecksStrategy: Invalid value: not supported by Skiff'],
-  ])('%s, which needs another feature, is rejected', async (file, message) => {
-    await expect(kubectl(`create -f ${file}`)).rejects.toThrow(message);
-  });
+  test.each([['admin/minimal-cq.yaml', 'spec.admissionChecksStrategy: Invalid value: not supported by Skiff']])(
+    '%s, which needs another feature, is rejected',
+    async (file, message) => {
+      await expect(kubectl(`create -f ${file}`)).rejects.toThrow(message);
+    },
+  );
 });

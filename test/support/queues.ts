@@ -33,6 +33,7 @@ export interface JobOptions {
   /** How long each pod runs; default: an hour. */
   readonly seconds?: number;
   readonly labels?: Record<string, string>;
+  readonly annotations?: Record<string, string>;
   readonly spec?: object;
   readonly podSpec?: object;
 }
@@ -73,9 +74,9 @@ export class Team {
   }
 
   submit(name: string, requests: Requests, options: JobOptions = {}) {
-    const { pods: count = 1, seconds, labels, spec } = options;
+    const { pods: count = 1, seconds, labels, annotations, spec } = options;
     return this.client.resource(jobs).create(this.name, {
-      metadata: { name, labels: { [QUEUE_LABEL]: 'queue', ...labels } },
+      metadata: { name, labels: { [QUEUE_LABEL]: 'queue', ...labels }, annotations },
       spec: {
         parallelism: count,
         completions: count,

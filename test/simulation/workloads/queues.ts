@@ -1,5 +1,10 @@
 import { queues as addon } from '../../../src/addons/queues/addon.ts';
-import { PRIORITY_LABEL } from '../../../src/addons/queues/api/names.ts';
+import { queueconfigurations } from '../../../src/addons/queues/api/configuration.ts';
+import {
+  ELASTIC_ANNOTATION,
+  MIN_PARALLELISM_ANNOTATION,
+  PRIORITY_LABEL,
+} from '../../../src/addons/queues/api/names.ts';
 import { type Workload, workloadpriorityclasses, workloads } from '../../../src/addons/queues/api/resources.ts';
 import { isFinished } from '../../../src/addons/queues/api/workload-status.ts';
 import { startQueues } from '../../../src/addons/queues/controllers/start.ts';
@@ -35,6 +40,8 @@ export const queues: StartFeature = async (cluster) => {
   const { client, state, world } = cluster;
   await world.time.sleep(3000);
   await client.resource(workloadpriorityclasses).create('', { metadata: { name: 'high' }, value: 1 });
+  const waitForPodsReady = { timeout: '30s', requeuingStrategy: { backoffBaseSeconds: 1, backoffMaxSeconds: 5 } };
+  await client.resource(queueconfigurations).create('', { metadata: { name: 'default' }, spec: { waitForPodsReady } });
   const preemption = { reclaimWithinCohort: 'Any', withinClusterQueue: 'LowerPriority' } as const;
   const teams: Team[] = [];
   for (const name of ['red', 'blue']) {
@@ -63,9 +70,15 @@ export const queues: StartFeature = async (cluster) => {
   const submit: StepGenerator = (random) => {
     const [team, name, count] = [random.pick(teams), random.pick(names), random.int(1, 3)];
     const labels = random.chance(0.4) ? { [PRIORITY_LABEL]: 'high' } : undefined;
-    const options = { pods: count, seconds: random.pick([2, 20]), labels };
-    return step(`queue Job ${team.name}/${name} with ${count} pods${labels ? ' and high priority' : ''}`, () =>
-      team.submit(name, { cpu: '1' }, options),
+    const annotations = random.pick<Record<string, string>>([
+      {},
+      { [MIN_PARALLELISM_ANNOTATION]: '1' },
+      { [ELASTIC_ANNOTATION]: 'true' },
+    ]);
+    const options = { pods: count, seconds: random.pick([2, 20]), labels, annotations };
+    return step(
+      `queue Job ${team.name}/${name} with ${count} pods${labels ? ' and high priority' : ''} ${Object.keys(annotations)}`,
+      () => team.submit(name, { cpu: '1' }, options),
     );
   };
   const createPod: StepGenerator = (random) => {
