@@ -39,7 +39,7 @@ export const QUEUED_AT_ANNOTATION = `${OWN_GROUP}/queued-at`;
 export const ADDED_ANNOTATION = `${OWN_GROUP}/added`;
 /** On a Job that runs with fewer pods than it asked for: its own parallelism. */
 export const PARALLELISM_ANNOTATION = `${OWN_GROUP}/parallelism`;
-/** On the pods of a StatefulSet or elastic Job: "statefulset/NAME" or "job/NAME". */
+/** On the pods of a StatefulSet or elastic Job: "statefulset/NAME" or "elasticjob/NAME". */
 export const SCALED_BY_ANNOTATION = `${OWN_GROUP}/scaled-by`;
 /** On a pod that has been ungated: the UID of its Workload. */
 export const ADMITTED_BY_ANNOTATION = `${OWN_GROUP}/admitted-by`;

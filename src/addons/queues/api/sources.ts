@@ -1,5 +1,7 @@
+import type { KubeObject } from '../../../api/machinery/resource.ts';
 import type { Pod } from '../../../api/core/v1.gen.ts';
 import {
+  ELASTIC_ANNOTATION,
   GATE,
   GROUP_LABEL,
   GROUP_SIZE_ANNOTATION,
@@ -14,13 +16,16 @@ import type { PodSet, Workload } from './resources.ts';
 
 // A source is what the add-on makes a Workload for: a Job, JobSet, StatefulSet, single pod or pod group.
 
-export type SourceKind = 'job' | 'jobset' | 'statefulset' | 'pod' | 'group';
+export type SourceKind = 'job' | 'elasticjob' | 'jobset' | 'statefulset' | 'pod' | 'group';
 
 /** The name of a Job's pod set. */
 export const MAIN_POD_SET = 'main';
 
 export const sourceKey = (namespace: string | undefined, kind: SourceKind, name: string): string =>
   `${namespace}/${kind}/${name}`;
+
+export const jobSource = ({ metadata: { namespace, name, annotations } }: KubeObject): string =>
+  sourceKey(namespace, annotations?.[ELASTIC_ANNOTATION] === 'true' ? 'elasticjob' : 'job', name);
 
 export function parseSourceKey(key: string): { namespace: string; kind: string; name: string } {
   const [namespace = '', kind = '', name = ''] = key.split('/');
@@ -40,7 +45,7 @@ export function podSource(pod: Pod): string | undefined {
   if (labels?.[MANAGED_LABEL] !== 'true' || labels[QUEUE_LABEL] === undefined) return undefined;
   if (!isGated(pod) && annotations?.[ROLE_ANNOTATION] === undefined) return undefined;
   const scaler = annotations?.[SCALED_BY_ANNOTATION];
-  if (scaler && /^(job|statefulset)\/[^/]+$/.test(scaler)) return `${namespace}/${scaler}`;
+  if (scaler && /^(elasticjob|statefulset)\/[^/]+$/.test(scaler)) return `${namespace}/${scaler}`;
   const group = labels[GROUP_LABEL];
   return group ? sourceKey(namespace, 'group', group) : sourceKey(namespace, 'pod', name);
 }

@@ -11,7 +11,7 @@ import { Indexer } from '../../../client/store.ts';
 import { OWNER_LABEL } from '../../../component-base/install-crds.ts';
 import { ADDED_ANNOTATION, ADDON, GROUP_LABEL, POLICIES, PRIORITY_LABEL, QUEUE_LABEL } from '../api/names.ts';
 import { type Workload, workloadpriorityclasses, workloads } from '../api/resources.ts';
-import { groupProblem, groupSize, isGated, podSource, sourceKey, workloadSource } from '../api/sources.ts';
+import { groupProblem, groupSize, isGated, jobSource, podSource, workloadSource } from '../api/sources.ts';
 import { type Setup, setupFrom } from '../model/setup.ts';
 import { describeWorkload, type Explanation } from './describe-workload.ts';
 
@@ -47,7 +47,7 @@ export async function explainQueued(client: Client, now: number, subject: Subjec
     .get('', POLICIES.suspendJobs)
     .catch(unlessNotFound);
   const all = await client.resource(workloads).list('').catch(unlessNotFound);
-  const source = job ? sourceKey(namespace, 'job', name) : pod && podSource(pod);
+  const source = job ? jobSource(job) : pod && podSource(pod);
   const object = job ?? pod;
   const isIt = (one: Workload) =>
     object

@@ -2,7 +2,6 @@ import { type Job, jobs } from '../../../api/batch/v1.gen.ts';
 import { unlessNotFound } from '../../../api/machinery/errors.ts';
 import {
   ADDED_ANNOTATION,
-  ELASTIC_ANNOTATION,
   PRIORITY_LABEL,
   QUEUE_LABEL,
   SCALED_BY_ANNOTATION,
@@ -14,9 +13,6 @@ import { isQueued } from './jobs.ts';
 import type { OwnedWorkloads } from './owned-workloads.ts';
 import type { ScaledGroupReconciler } from './scaled-groups.ts';
 
-export const isElastic = (job: Job): boolean =>
-  job.metadata.annotations?.[ELASTIC_ANNOTATION] === 'true' && isQueued(job);
-
 /** A Job whose pods are gated, and form a group. */
 function withGatedPods(job: Job): Job {
   const { name, labels = {}, annotations } = job.metadata;
@@ -26,7 +22,7 @@ function withGatedPods(job: Job): Job {
     metadata: {
       ...metadata,
       labels: { ...metadata?.labels, ...Object.fromEntries(inherited) },
-      annotations: { ...metadata?.annotations, [SCALED_BY_ANNOTATION]: `job/${name}` },
+      annotations: { ...metadata?.annotations, [SCALED_BY_ANNOTATION]: `elasticjob/${name}` },
     },
     spec,
   };
@@ -43,11 +39,10 @@ export async function reconcileElasticJob(
   owned: OwnedWorkloads,
   groups: ScaledGroupReconciler,
   key: string,
-  job: Job,
+  job: Job | undefined,
 ): Promise<number | undefined> {
   const update = (next: Job) => client.resource(jobs).update(next).catch(unlessNotFound);
-  const hasEnded = batchJobKind.outcome(job) !== undefined || job.metadata.deletionTimestamp !== undefined;
-  if (hasEnded) return groups.reconcile(key, 0);
+  if (!job || !isQueued(job) || batchJobKind.outcome(job) || job.metadata.deletionTimestamp) return groups.reconcile(key, 0);
   if (batchJobKind.isIdle(job) && !owned.of(key).some(isStopping)) return void (await update(withGatedPods(job)));
   let isSuspended = job.spec.suspend;
   return groups.reconcile(key, podsNeeded(job), async (why = 'Its Workload has been deleted') => {

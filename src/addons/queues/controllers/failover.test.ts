@@ -1,6 +1,9 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { Team } from '../../../../test/support/queues.ts';
 import { jobs } from '../../../api/batch/v1.gen.ts';
+import { clusterrolebindings } from '../../../api/rbac/v1.gen.ts';
+import { createHttpClient } from '../../../client/http/http-client.ts';
+import { parseKubeconfig } from '../../../client/http/kubeconfig.ts';
 import { InformerFactory } from '../../../client/informer.ts';
 import { startCluster } from '../../../testing/index.ts';
 import { silent } from '../../../utils/log.ts';
@@ -10,19 +13,29 @@ import { startQueues } from './start.ts';
 const soon = { timeout: 30_000, interval: 20 };
 
 test('a new leader admits nothing twice, also while the old one still runs, and only a leader exports metrics', async () => {
-  const cluster = await startCluster({
+  const cluster = await startCluster({ https: true,
     capacity: { cpu: '99', pods: '99' },
     simulation: { podStages: [{ run: '1h' }] },
   });
   onTestFinished(() => cluster.stop());
   const { client, clock } = cluster;
+  // The admission policies let only this user resume a Job.
+  const user = 'system:skiff:addon:queues';
+  await client.resource(clusterrolebindings).create('', {
+    metadata: { name: 'leaders' },
+    subjects: [{ kind: 'User', name: user }],
+    roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: 'cluster-admin' },
+  });
+  const config = parseKubeconfig(cluster.https?.kubeconfig ?? '', { directory: '/' });
   async function lead() {
+    const client = createHttpClient({ config, impersonate: user, userAgent: 'test', clock });
     const [informers, metrics] = [new InformerFactory(client, { clock, log: silent }), new Registry()];
     informers.start();
     const running = await startQueues({ client, clock, log: silent, informers, metrics });
     const stop = async () => {
       await running.stop();
       informers.stop();
+      await client.close();
     };
     return { stop, scrape: () => metricsText(metrics) };
   }

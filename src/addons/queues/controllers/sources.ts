@@ -9,12 +9,12 @@ import type { AddonContext } from '../../../component-base/addon.ts';
 import { OptionalInformer, onAnyChange } from '../../../component-base/optional-informer.ts';
 import { getOrCreate } from '../../../utils/collections/get-or-create.ts';
 import { type JobSet, jobsets } from '../api/jobset.ts';
-import { JOB_UID_LABEL, QUEUE_LABEL, SCALED_BY_ANNOTATION, WORKLOAD_ANNOTATION } from '../api/names.ts';
+import { QUEUE_LABEL, SCALED_BY_ANNOTATION, WORKLOAD_ANNOTATION } from '../api/names.ts';
 import type { Workload } from '../api/resources.ts';
-import { parseSourceKey, podSource, type SourceKind, sourceKey, workloadSource } from '../api/sources.ts';
+import { jobSource, parseSourceKey, podSource, type SourceKind, sourceKey, workloadSource } from '../api/sources.ts';
 import { batchJobKind } from './batch-job-kind.ts';
 import { type Context, watch } from './context.ts';
-import { isElastic, reconcileElasticJob } from './elastic-jobs.ts';
+import { reconcileElasticJob } from './elastic-jobs.ts';
 import { GatedPods } from './gated-pods.ts';
 import { JobReconciler } from './jobs.ts';
 import { jobSetKind } from './jobset-kind.ts';
@@ -50,7 +50,14 @@ export function startSourceControllers(context: Context, addon: AddonContext): v
   const enqueueAll = () => {
     for (const workload of informers.workloads.store.list()) enqueue(workloadSource(workload));
   };
-  watch(context, informers.jobs, onOwner('job'));
+  watch(context, informers.jobs, (job) => {
+    const own = jobSource(job);
+    // A Job of the other kind may have been replaced.
+    for (const kind of ['job', 'elasticjob'] as const) {
+      const key = sourceKey(job.metadata.namespace, kind, job.metadata.name);
+      if ((key === own && job.metadata.labels?.[QUEUE_LABEL] !== undefined) || owned.of(key).length > 0) queue.add(key);
+    }
+  });
   watch(context, informers.statefulsets, onOwner('statefulset'));
   const sets = manager.add(
     'jobsets',
@@ -73,7 +80,7 @@ export function startSourceControllers(context: Context, addon: AddonContext): v
 
   function sourceOf(key: string): { type: ResourceType; object: KubeObject | undefined } {
     const { namespace, kind, name } = parseSourceKey(key);
-    if (kind === 'job') return { type: informers.jobs.type, object: informers.jobs.store.get(namespace, name) };
+    if (kind === 'job' || kind === 'elasticjob') return { type: informers.jobs.type, object: informers.jobs.store.get(namespace, name) };
     if (kind === 'jobset') return { type: jobsets, object: sets.get(namespace, name) };
     return { type: informers.pods.type, object: gated.membersOf(key)[0] };
   }
@@ -95,15 +102,10 @@ export function startSourceControllers(context: Context, addon: AddonContext): v
       const isGroup = spec?.template.metadata?.annotations?.[SCALED_BY_ANNOTATION] && !metadata?.deletionTimestamp;
       return groups.reconcile(key, isGroup ? (spec.replicas ?? 1) : 0);
     }
-    if (kind !== 'job') return pods.reconcile(key);
-    const job = informers.jobs.store.get(namespace, name);
-    const workloads = owned.of(key);
-    // What an earlier Job of this name has left is cleared first. An elastic one's Workloads have no owner.
-    const ofPlainJob = workloads.filter(({ metadata }) => metadata.labels?.[JOB_UID_LABEL]).length;
-    if (job && isElastic(job))
-      return ofPlainJob > 0 ? jobs.reconcile(key, undefined) : reconcileElasticJob(context, owned, groups, key, job);
-    if (ofPlainJob < workloads.length) return groups.reconcile(key, 0);
-    return jobs.reconcile(key, job);
+    if (kind !== 'job' && kind !== 'elasticjob') return pods.reconcile(key);
+    const named = informers.jobs.store.get(namespace, name);
+    const job = named && jobSource(named) === key ? named : undefined;
+    return kind === 'job' ? jobs.reconcile(key, job) : reconcileElasticJob(context, owned, groups, key, job);
   }
 
   async function reconcile(key: string): Promise<void> {

@@ -116,7 +116,7 @@ const checkJobs = {
       unlessOld(
         sameAnnotation(MIN_PARALLELISM_ANNOTATION),
         `!${minParallelism}.hasValue() || (${minParallelism}.value().matches('^[1-9][0-9]{0,8}$') &&
-          int(${minParallelism}.value()) <= object.spec.parallelism && ${annotation(ELASTIC_ANNOTATION)}.orValue('') != 'true')`,
+          int(string(${minParallelism}.orValue('1'))) <= object.spec.parallelism && ${annotation(ELASTIC_ANNOTATION)}.orValue('') != 'true')`,
       ),
       `the annotation ${MIN_PARALLELISM_ANNOTATION} must be a number from 1 to spec.parallelism, on a Job that is not elastic`,
     ),
