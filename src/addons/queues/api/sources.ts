@@ -1,5 +1,5 @@
-import type { KubeObject } from '../../../api/machinery/resource.ts';
 import type { Pod } from '../../../api/core/v1.gen.ts';
+import type { KubeObject } from '../../../api/machinery/resource.ts';
 import {
   ELASTIC_ANNOTATION,
   GATE,

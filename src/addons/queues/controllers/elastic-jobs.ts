@@ -1,11 +1,6 @@
 import { type Job, jobs } from '../../../api/batch/v1.gen.ts';
 import { unlessNotFound } from '../../../api/machinery/errors.ts';
-import {
-  ADDED_ANNOTATION,
-  PRIORITY_LABEL,
-  QUEUE_LABEL,
-  SCALED_BY_ANNOTATION,
-} from '../api/names.ts';
+import { ADDED_ANNOTATION, PRIORITY_LABEL, QUEUE_LABEL, SCALED_BY_ANNOTATION } from '../api/names.ts';
 import { isStopping } from '../api/workload-status.ts';
 import { batchJobKind, podsNeeded } from './batch-job-kind.ts';
 import type { Context } from './context.ts';
@@ -42,7 +37,8 @@ export async function reconcileElasticJob(
   job: Job | undefined,
 ): Promise<number | undefined> {
   const update = (next: Job) => client.resource(jobs).update(next).catch(unlessNotFound);
-  if (!job || !isQueued(job) || batchJobKind.outcome(job) || job.metadata.deletionTimestamp) return groups.reconcile(key, 0);
+  if (!job || !isQueued(job) || batchJobKind.outcome(job) || job.metadata.deletionTimestamp)
+    return groups.reconcile(key, 0);
   if (batchJobKind.isIdle(job) && !owned.of(key).some(isStopping)) return void (await update(withGatedPods(job)));
   let isSuspended = job.spec.suspend;
   return groups.reconcile(key, podsNeeded(job), async (why = 'Its Workload has been deleted') => {

@@ -80,7 +80,8 @@ export function startSourceControllers(context: Context, addon: AddonContext): v
 
   function sourceOf(key: string): { type: ResourceType; object: KubeObject | undefined } {
     const { namespace, kind, name } = parseSourceKey(key);
-    if (kind === 'job' || kind === 'elasticjob') return { type: informers.jobs.type, object: informers.jobs.store.get(namespace, name) };
+    if (kind === 'job' || kind === 'elasticjob')
+      return { type: informers.jobs.type, object: informers.jobs.store.get(namespace, name) };
     if (kind === 'jobset') return { type: jobsets, object: sets.get(namespace, name) };
     return { type: informers.pods.type, object: gated.membersOf(key)[0] };
   }

@@ -1,19 +1,20 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { Team } from '../../../../test/support/queues.ts';
-import { jobs } from '../../../api/batch/v1.gen.ts';
-import { clusterrolebindings } from '../../../api/rbac/v1.gen.ts';
-import { createHttpClient } from '../../../client/http/http-client.ts';
-import { parseKubeconfig } from '../../../client/http/kubeconfig.ts';
-import { InformerFactory } from '../../../client/informer.ts';
-import { startCluster } from '../../../testing/index.ts';
-import { silent } from '../../../utils/log.ts';
-import { metricsText, Registry } from '../../../utils/metrics.ts';
-import { startQueues } from './start.ts';
+import { startQueues } from '../../src/addons/queues/controllers/start.ts';
+import { jobs } from '../../src/api/batch/v1.gen.ts';
+import { clusterrolebindings } from '../../src/api/rbac/v1.gen.ts';
+import { createHttpClient } from '../../src/client/http/http-client.ts';
+import { parseKubeconfig } from '../../src/client/http/kubeconfig.ts';
+import { InformerFactory } from '../../src/client/informer.ts';
+import { startCluster } from '../../src/testing/index.ts';
+import { silent } from '../../src/utils/log.ts';
+import { metricsText, Registry } from '../../src/utils/metrics.ts';
+import { Team } from '../support/queues.ts';
 
 const soon = { timeout: 30_000, interval: 20 };
 
 test('a new leader admits nothing twice, also while the old one still runs, and only a leader exports metrics', async () => {
-  const cluster = await startCluster({ https: true,
+  const cluster = await startCluster({
+    https: true,
     capacity: { cpu: '99', pods: '99' },
     simulation: { podStages: [{ run: '1h' }] },
   });
