@@ -53,6 +53,7 @@ test('written siblings share their values, and their bytes read the same after t
   expect(envOf(second)).not.toEqual(envOf(first));
   const packed = written.filter(({ entry, json }) => entry.json !== json);
   expect(packed.length).toBeGreaterThanOrEqual(8);
+  expect(written.filter(({ entry }) => entry.isPacked).length).toBe(packed.length);
   for (const { entry, json, object } of packed) {
     expect([entry.json.toString(), entry.size]).toEqual([json.toString(), json.length]);
     expect(JSON.parse(entry.metadataJson.toString())).toEqual(object.metadata);

@@ -176,6 +176,11 @@ export class Entry implements Stored {
     this.#json = undefined;
   }
 
+  /** Whether reading `json` allocates and fills a buffer. */
+  get isPacked(): boolean {
+    return this.#template !== undefined;
+  }
+
   #expand(template: Template): Buffer {
     let json = this.#expanded?.deref();
     if (!json) {

@@ -420,7 +420,9 @@ async function respondList(
   if (options) return streamResponse(exchange, 200, headers, documentParts(tableDocument(found, options), rep));
   if (rep.mediaType === 'application/vnd.kubernetes.protobuf')
     return streamResponse(exchange, 200, headers, await protobufListParts(found, rep));
-  if (rep !== plainJson) return streamResponse(exchange, 200, headers, documentParts(listDocument(found, rep), rep));
+  // Expanding all packed items at once would block the event loop, and hold their JSON until the response is sent.
+  if (rep !== plainJson || found.items.some((item) => item instanceof Entry && item.isPacked))
+    return streamResponse(exchange, 200, headers, documentParts(listDocument(found, rep), rep));
   const body = listBody(found);
   if (acceptsGzip(exchange)) return streamResponse(exchange, 200, headers, body);
   exchange.respond(200, headers, body);
