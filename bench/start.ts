@@ -1,4 +1,7 @@
-/** `node bench/start.ts [--baseline DIR] [--runs COUNT]`: the start of `skiff/testing` from the built package in DIR. */
+/**
+ * `node bench/start.ts [--baseline DIR] [--runs COUNT]`: the start of `skiff/testing`, beside the built package in DIR.
+ * The first `startCluster` loads most of the code, so compare "both". A first run has no code cache, and saves it in "first stop".
+ */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -5,10 +5,15 @@ import { basename } from 'node:path';
 import { type BuildOptions, build, type Plugin } from 'esbuild';
 import { buildDashboard } from './build-dashboard.ts';
 import { commitOf } from './commit.ts';
+import { deferredImports } from './deferred-imports.ts';
 import { thirdPartyNotices } from './licenses.ts';
 import { nodeVersionGuard } from './node-version-guard.ts';
+import { convertToScripts } from './script-chunks.ts';
 
 const require = createRequire(import.meta.url);
+
+/** A namespace import keeps every export, and these three of node:http load undici. Skiff uses the package ws. */
+const omitted = new Set(['default', 'WebSocket', 'CloseEvent', 'MessageEvent']);
 
 /**
  * Importing a Node built-in module evaluates all of its exports, including lazily loaded ones: an HTTP client (30 ms),
@@ -21,7 +26,7 @@ const lazyBuiltins: Plugin = {
       kind === 'import-statement' && isBuiltin(path) ? { path, namespace: 'lazy-builtins' } : undefined,
     );
     onLoad({ filter: /.*/, namespace: 'lazy-builtins' }, ({ path }) => {
-      const names = Object.keys(require(path)).filter((name) => /^[A-Za-z]\w*$/.test(name) && name !== 'default');
+      const names = Object.keys(require(path)).filter((name) => /^[A-Za-z]\w*$/.test(name) && !omitted.has(name));
       // The PURE annotation lets the bundler drop unused exports.
       const exported = names.map(
         (name, i) => `const x${i} = /* @__PURE__ */ get(${JSON.stringify(name)}); export { x${i} as ${name} };`,
@@ -115,16 +120,8 @@ const launcher = await build({
   target: 'node12.22',
   banner: { js: nodeVersionGuard('console.error(message); process.exit(1);') },
 });
-const { metafile } = await build({
+const library = {
   ...modules,
-  entryPoints: {
-    client: 'src/client/public/index.ts',
-    scheduler: 'src/scheduler/index.ts',
-    testing: 'src/testing/index.ts',
-    'manifests-worker': 'src/manifests/manifests-worker.ts',
-    'ownership-worker': 'src/apiserver/registry/ownership-worker.ts',
-    'yaml-worker': 'src/apiserver/http/encoding/yaml-worker.ts',
-  },
   outdir: 'dist',
   outExtension: { '.js': '.mjs' },
   chunkNames: 'chunk-[hash]',
@@ -134,16 +131,50 @@ const { metafile } = await build({
     js: `${nodeVersionGuard('throw new Error(message);')}
 import { createRequire as __createRequire } from 'node:module'; const require = __createRequire(import.meta.url);`,
   },
+} satisfies BuildOptions;
+const entryPoints = {
+  client: 'src/client/public/index.ts',
+  scheduler: 'src/scheduler/index.ts',
+  testing: 'src/testing/index.ts',
+};
+const { metafile } = await build({
+  ...library,
+  entryPoints,
+  plugins: [...modules.plugins, deferredImports],
 });
-const made = new Set(Object.keys(metafile.outputs).map((file) => basename(file)));
+const scripts = convertToScripts(
+  metafile,
+  Object.keys(entryPoints).map((name) => `dist/${name}.mjs`),
+);
+await build({
+  ...modules,
+  entryPoints: ['src/testing/bundle/loader.ts'],
+  outfile: 'dist/testing-loader.mjs',
+  define: { SCRIPT_CHUNKS: JSON.stringify(scripts) },
+});
+const workers = await build({
+  ...library,
+  entryPoints: {
+    'manifests-worker': 'src/manifests/manifests-worker.ts',
+    'ownership-worker': 'src/apiserver/registry/ownership-worker.ts',
+    'yaml-worker': 'src/apiserver/http/encoding/yaml-worker.ts',
+  },
+});
+const made = new Set(
+  [...Object.keys({ ...metafile.outputs, ...workers.metafile.outputs, ...scripts })].map((file) => basename(file)),
+);
 for (const file of readdirSync('dist'))
-  if (/^chunk-.*\.mjs(\.map)?$/.test(file) && !made.has(file)) rmSync(`dist/${file}`);
+  if (/^chunk-.*\.m?js(\.map)?$/.test(file) && !made.has(file)) rmSync(`dist/${file}`);
 chmodSync('dist/skiff.mjs', 0o755);
 cpSync('src/driver/image', 'dist/node-image', { recursive: true });
 
 const dashboard = await buildDashboard('dist/dashboard');
 
-const inputs = [...programs.map((one) => one.metafile), launcher.metafile, metafile, dashboard].flatMap((bundle) =>
-  Object.keys(bundle.inputs),
-);
+const inputs = [
+  ...programs.map((one) => one.metafile),
+  launcher.metafile,
+  metafile,
+  workers.metafile,
+  dashboard,
+].flatMap((bundle) => Object.keys(bundle.inputs));
 writeFileSync('dist/THIRD-PARTY-NOTICES.txt', thirdPartyNotices(inputs));

@@ -1,12 +1,8 @@
-import { lstatSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { Script } from 'node:vm';
 import { crc32 } from 'node:zlib';
-import { makeDirectorySync } from '../utils/fs/make-directory.ts';
-
-const CHECKSUM_BYTES = 4;
-/** Each build and Node version adds files of a few megabytes. */
-const MAX_FILES = 32;
+import { isPrivate, readCodeCache, writeCodeCache } from '../utils/code-cache-files.ts';
 
 export interface CachedScript {
   readonly script: Script;
@@ -28,55 +24,8 @@ export function compileCached(filename: string, directory: string, use: string):
   const file = join(directory, `${use}-${key.toString(16)}`);
   // V8 checks only the source's length, and would run a corrupt cache.
   const checksum = (code: Buffer) => crc32(code, key);
-  const cachedData = read(file, checksum);
+  const cachedData = readCodeCache(file, checksum);
   const script = new Script(source, { filename, cachedData });
   const isCached = cachedData && !script.cachedDataRejected;
-  return { script, save: isCached ? undefined : () => write(file, script.createCachedData(), checksum) };
-}
-
-/** Write access to the cache allows running code as this user. */
-function isPrivate(directory: string): boolean {
-  try {
-    makeDirectorySync(directory, 0o700);
-    const found = lstatSync(directory);
-    return found.isDirectory() && found.uid === process.getuid?.() && (found.mode & 0o077) === 0;
-  } catch {
-    return false;
-  }
-}
-
-function read(file: string, checksum: (code: Buffer) => number): Buffer | undefined {
-  try {
-    const bytes = readFileSync(file);
-    const code = bytes.subarray(0, -CHECKSUM_BYTES);
-    return bytes.readUInt32LE(code.length) === checksum(code) ? code : undefined;
-  } catch {
-    return undefined;
-  }
-}
-
-function write(file: string, code: Buffer, checksum: (code: Buffer) => number): void {
-  const bytes = Buffer.concat([code], code.length + CHECKSUM_BYTES);
-  bytes.writeUInt32LE(checksum(code), code.length);
-  const temporary = `${file}.${process.pid}`;
-  try {
-    try {
-      writeFileSync(temporary, bytes, { mode: 0o600, flag: 'wx' });
-      renameSync(temporary, file);
-      removeOldest(dirname(file));
-    } finally {
-      rmSync(temporary, { force: true });
-    }
-  } catch {
-    // The next start compiles again.
-  }
-}
-
-function removeOldest(directory: string): void {
-  const files = readdirSync(directory)
-    .filter((name) => /^[a-z-]+-[0-9a-f]{1,8}$/.test(name))
-    .map((name) => join(directory, name))
-    .map((file) => ({ file, written: statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? 0 }))
-    .sort((a, b) => b.written - a.written);
-  for (const { file } of files.slice(MAX_FILES)) rmSync(file, { force: true });
+  return { script, save: isCached ? undefined : () => writeCodeCache(file, script.createCachedData(), checksum) };
 }

@@ -1,8 +1,8 @@
 #!/usr/bin/env node
 // The built command: runs one of the bundles beside it, with the code cache of an earlier run.
 import { createRequire } from 'node:module';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { codeCacheDirectory } from '../utils/code-cache-files.ts';
 import { beforeTuning } from '../utils/memory/heap-tuner.ts';
 import { compileCached } from './code-cache.ts';
 
@@ -19,7 +19,7 @@ const composeCommand = words[0] === 'compose' ? (words.includes('up') ? 'compose
 const bundle = words[0] === 'envtest' ? 'server' : (['server', 'agent'].find((name) => name === words[0]) ?? 'program');
 const { script, save } = compileCached(
   join(import.meta.dirname, `${bundle}.js`),
-  join(tmpdir(), `skiff-code-${process.getuid?.()}`),
+  codeCacheDirectory(),
   asksForHelp ? 'command' : (component ?? composeCommand ?? 'command'),
 );
 // scripts/build.ts wraps the bundle in this function.

@@ -1,6 +1,8 @@
-import { readdirSync, readFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 
 const dist = join(import.meta.dirname, '../../dist');
 
@@ -19,4 +21,19 @@ test("only the skiff command's bundle has the commands of add-ons", () => {
 
 test('no bundle has the example add-on', () => {
   expect(bundlesWith(/src\/addons\/example\//)).toEqual([]);
+});
+
+test("skiff/testing loads no undici, shares skiff/client's classes, and caches its code in TMPDIR", () => {
+  const TMPDIR = mkdtempSync(join(tmpdir(), 'skiff-bundles-'));
+  onTestFinished(() => rmSync(TMPDIR, { recursive: true }));
+  const program = `
+    import { pods, startCluster } from './testing.mjs';
+    import { ApiError } from './client.mjs';
+    const cluster = await startCluster({ https: true });
+    const error = await cluster.client.resource(pods).get('default', 'missing').catch((error) => error);
+    await cluster.stop();
+    console.log(error instanceof ApiError, process.moduleLoadList.some((name) => name.includes('undici')));`;
+  const options = { cwd: dist, env: { ...process.env, TMPDIR }, encoding: 'utf8' } as const;
+  expect(execFileSync(process.execPath, ['--input-type=module', '--eval', program], options)).toBe('true false\n');
+  expect(readdirSync(join(TMPDIR, `skiff-code-${process.getuid?.()}`))).toEqual([expect.stringMatching(/^testing-/)]);
 });
