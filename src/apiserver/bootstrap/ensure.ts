@@ -12,22 +12,19 @@ import { removeRetiredRbac } from './retired.ts';
 
 /**
  * Creates and reconciles the default objects. Permissions, subjects and labels are added but never removed, and objects
- * whose autoupdate annotation is "false" are skipped. Writes only on a difference. `hasRbac` means that `seedRbac` has just run.
+ * whose autoupdate annotation is "false" are skipped. Writes only on a difference. `isSeeded` means that `seedDefaults` has just run.
  * https://kubernetes.io/docs/reference/access-authn-authz/rbac/#auto-reconciliation
  */
-export async function ensureBootstrap(client: BootstrapClient, gates?: FeatureGates, hasRbac = false): Promise<void> {
+export async function ensureBootstrap(client: BootstrapClient, gates?: FeatureGates, isSeeded = false): Promise<void> {
   const all = bootstrapObjects(gates);
   await ensure(client, all.namespaces, () => undefined);
+  if (isSeeded) return;
   await Promise.all([
-    ...(hasRbac
-      ? []
-      : [
-          ensure(client, all.clusterRoles, (live, wanted) => repairRole(live, wanted)),
-          ensure(client, all.roles, (live, wanted) => repairRole(live, wanted)),
-          ensure(client, all.clusterRoleBindings, (live, wanted) => repairBinding(live, wanted)),
-          ensure(client, installerBindings, (live, wanted) => repairBinding(live, wanted)),
-          ensure(client, all.roleBindings, (live, wanted) => repairBinding(live, wanted)),
-        ]),
+    ensure(client, all.clusterRoles, (live, wanted) => repairRole(live, wanted)),
+    ensure(client, all.roles, (live, wanted) => repairRole(live, wanted)),
+    ensure(client, all.clusterRoleBindings, (live, wanted) => repairBinding(live, wanted)),
+    ensure(client, installerBindings, (live, wanted) => repairBinding(live, wanted)),
+    ensure(client, all.roleBindings, (live, wanted) => repairBinding(live, wanted)),
     ensure(client, all.priorityClasses, () => undefined),
     ensureFlowControl(client),
     ensure(client, all.apiServices, (live, wanted) =>

@@ -12,7 +12,7 @@ import { authorizationOfModes } from '../../apiserver/authorization/flags.ts';
 import { ensureDefaultServiceCidr } from '../../apiserver/bootstrap/default-service-cidr.ts';
 import { ensureBootstrap } from '../../apiserver/bootstrap/ensure.ts';
 import { syncFlowControl } from '../../apiserver/bootstrap/flow-control.ts';
-import { seedRbac } from '../../apiserver/bootstrap/seed.ts';
+import { seedDefaults } from '../../apiserver/bootstrap/seed.ts';
 import type { ObjectReader } from '../../apiserver/cache/object-reader.ts';
 import { componentStatuses } from '../../apiserver/component-statuses.ts';
 import { CrdController } from '../../apiserver/custom/crd-controller.ts';
@@ -110,7 +110,8 @@ export async function createControlPlane(options: ControlPlaneOptions): Promise<
   const store = registry ? new MeteredStore(current, resources, registry) : current;
   const authorization = options.authorization ?? authorizationOfModes(options.authorizationMode ?? 'Node,RBAC');
   const usesRbac = authorization.config.authorizers?.some(({ type }) => type === 'RBAC');
-  const hasRbac = !options.shared && (await seedRbac({ store, resources, gates: features.gates, now: clock.now() }));
+  const isSeeded =
+    !options.shared && (await seedDefaults({ store, resources, gates: features.gates, now: clock.now() }));
   const security = createSecurity({
     clock,
     cacheLag: options.cacheLag,
@@ -183,7 +184,7 @@ export async function createControlPlane(options: ControlPlaneOptions): Promise<
     security.start(core),
     definitions.ready,
     aggregator.ready,
-    ensureBootstrap(client('kube-apiserver'), features.gates, hasRbac).then(() => {
+    ensureBootstrap(client('kube-apiserver'), features.gates, isSeeded).then(() => {
       if (!trust) return undefined;
       const kept = syncAuthenticationConfig(client('kube-apiserver'), trust, { clock, log, shared: options.shared });
       keepsTrust = kept;
