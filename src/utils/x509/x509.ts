@@ -49,6 +49,8 @@ export interface CertificateOptions {
   readonly usages: readonly KeyUsage[];
   readonly extendedUsages?: readonly ExtendedKeyUsage[];
   readonly names?: Partial<SubjectAltNames>;
+  /** Name constraints of a CA: these domains with their subdomains, and these addresses. Give at least one of each. */
+  readonly permitted?: Pick<SubjectAltNames, 'dns' | 'ips'>;
 }
 
 const oids = {
@@ -58,6 +60,8 @@ const oids = {
   keyUsage: '2.5.29.15',
   subjectAltName: '2.5.29.17',
   basicConstraints: '2.5.29.19',
+  crlNumber: '2.5.29.20',
+  nameConstraints: '2.5.29.30',
   authorityKeyId: '2.5.29.35',
   extendedKeyUsage: '2.5.29.37',
   mgf1: '1.2.840.113549.1.1.8',
@@ -147,6 +151,15 @@ function encodeAltNames(names: Partial<SubjectAltNames>): Buffer {
   );
 }
 
+function encodeNameConstraints({ dns, ips }: Pick<SubjectAltNames, 'dns' | 'ips'>): Buffer {
+  const withMask = (address: Buffer) => Buffer.concat([address, Buffer.alloc(address.length, 0xff)]);
+  const names = [
+    ...dns.map((name) => der.encode(0x82, Buffer.from(name))),
+    ...ips.map((address) => der.encode(0x87, withMask(encodeIp(address)))),
+  ];
+  return der.sequence(der.encode(0xa0, ...names.map((name) => der.sequence(name))));
+}
+
 function decodeAltNames(bytes: Buffer): SubjectAltNames {
   const names = { dns: [] as string[], ips: [] as string[], emails: [] as string[], uris: [] as string[] };
   for (const name of der.children(der.decode(bytes))) {
@@ -222,6 +235,7 @@ export function createCertificate(options: CertificateOptions): string {
     extension(oids.basicConstraints, der.sequence(...(isCa ? [der.boolean(true)] : [])), true),
     ...(isCa ? [extension(oids.subjectKeyId, der.octetString(keyId))] : []),
     extension(oids.authorityKeyId, der.sequence(der.encode(0x80, issuer?.keyId ?? keyId))),
+    ...(options.permitted ? [extension(oids.nameConstraints, encodeNameConstraints(options.permitted), true)] : []),
     // subjectAltName is critical if the subject is empty.
     ...(hasNames(names) ? [extension(oids.subjectAltName, encodeAltNames(names), name.length === 2)] : []),
   ];
@@ -261,6 +275,18 @@ export function loadCa(pair: KeyPair): CertificateAuthority {
     key: createPrivateKey(pair.key),
     notAfter: decodeTime(end),
   };
+}
+
+/** A CRL that revokes nothing and lasts as long as the CA, as PEM. */
+export function createEmptyRevocationList(ca: CertificateAuthority, thisUpdate: number): string {
+  const one = der.integer(Buffer.from([1]));
+  const extensions = der.sequence(
+    extension(oids.authorityKeyId, der.sequence(der.encode(0x80, ca.keyId))),
+    extension(oids.crlNumber, one),
+  );
+  const validity = [der.time(thisUpdate), der.time(ca.notAfter)];
+  const content = der.sequence(one, signatureAlgorithm(ca.key), ca.subject, ...validity, der.encode(0xa0, extensions));
+  return pem('X509 CRL', signed(content, ca.key));
 }
 
 function decodeTime(element: der.Element): number {
