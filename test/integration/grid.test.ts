@@ -100,7 +100,8 @@ describe('a batch', () => {
     const volunteer = await invite();
     for (const [host, reason] of [
       [{}, 'there is no program for linux/amd64'],
-      [{ platform: 'windows_x86_64' }, "there is no program for the host's platform"],
+      [{ platform: 'windows_x86_64' }, 'there is no program for windows/amd64'],
+      [{ platform: 'sparc-sun-solaris' }, "there is no program for the host's platform"],
       [{ platform: 'aarch64-unknown-linux-gnu', memory: 2 ** 32 }, 'needs 4096Mi of memory and the host has 3687Mi'],
     ] as const) {
       Object.assign(volunteer.host, host);

@@ -1,20 +1,35 @@
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { readdirSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import type { NetworkNamespace } from '../e2e/network-namespace.ts';
 import { eventually } from '../e2e/skiff-cluster.ts';
 import { writeFiles } from '../support/grid-fixture.ts';
-import { unpackDebianPackage } from './containerd-packages.ts';
+import { cachedDebianPackages } from './containerd-packages.ts';
 
 /** Unpacks Debian 12's BOINC 7.20 and the libraries that curl and Chromium do not bring. Returns the root folder. */
-export function unpackBoinc(dir: string): string {
-  for (const name of ['libboinc7', 'libxss1', 'boinc-client']) unpackDebianPackage(name, 'bookworm', dir);
-  return join(dir, 'root');
+export const unpackBoinc = (): string =>
+  dirname(cachedDebianPackages('boinc-7', ['libboinc7', 'libxss1', 'boinc-client'], 'bookworm'));
+
+/** Debian 13's BOINC 8, with the newer C and C++ libraries that it needs. */
+export const unpackBoinc8 = (): string =>
+  dirname(
+    cachedDebianPackages('boinc-8', ['libboinc7t64', 'libxss1', 'boinc-client', 'libc6', 'libstdc++6'], 'trixie'),
+  );
+
+/** Starts a program through its root's own dynamic linker, if that has one. */
+function commandIn(root: string, program: string): string[] {
+  const folders = readdirSync(join(root, 'usr/lib')).map((name) => join(root, 'usr/lib', name));
+  const libraries = folders.filter((folder) => folder.endsWith('-linux-gnu')).join(':');
+  const linker = readdirSync(libraries).find((name) => name.startsWith('ld-linux'));
+  const start = linker
+    ? [join(libraries, linker), '--library-path', libraries]
+    : ['env', `LD_LIBRARY_PATH=${libraries}`];
+  return [...start, join(root, 'usr/bin', program)];
 }
 
 /** The first two keep the client from contacting its makers and a search engine. */
-const CONFIG = `<cc_config><options>
+const config = (altPlatform: string) => `<cc_config><options>
 <no_info_fetch>1</no_info_fetch>
 <dont_contact_ref_site>1</dont_contact_ref_site>
 <allow_multiple_clients>1</allow_multiple_clients>
@@ -22,6 +37,7 @@ const CONFIG = `<cc_config><options>
 <no_gpus>1</no_gpus>
 <no_priority_change>1</no_priority_change>
 <ncpus>1</ncpus>
+${altPlatform && `<alt_platform>${altPlatform}</alt_platform>`}
 </options></cc_config>
 `;
 
@@ -44,13 +60,21 @@ export class BoincClient {
   readonly #port = String(nextPort++);
   readonly #child: ChildProcess;
 
-  /** `path` goes before the PATH of its tasks. */
-  constructor(namespace: NetworkNamespace, root: string, dir: string, { ca = '', path = '' } = {}) {
+  /** `path` goes before the PATH of its tasks. The folder `systemStore` replaces /etc/ssl/certs for this client alone. */
+  constructor(
+    namespace: NetworkNamespace,
+    root: string,
+    dir: string,
+    { ca = '', path = '', systemStore = '', altPlatform = '' } = {},
+  ) {
     this.#namespace = namespace;
     this.#root = root;
-    const libraries = readdirSync(join(root, 'usr/lib')).map((name) => join(root, 'usr/lib', name));
-    this.#env = { PATH: [path, '/usr/bin:/bin'].filter(Boolean).join(':'), LD_LIBRARY_PATH: libraries.join(':') };
-    const files = { 'cc_config.xml': CONFIG, 'global_prefs_override.xml': PREFERENCES, 'gui_rpc_auth.cfg': 'test' };
+    this.#env = { PATH: [path, '/usr/bin:/bin'].filter(Boolean).join(':') };
+    const files = {
+      'cc_config.xml': config(altPlatform),
+      'global_prefs_override.xml': PREFERENCES,
+      'gui_rpc_auth.cfg': 'test',
+    };
     writeFiles(dir, { ...files, ...(ca && { 'ca-bundle.crt': ca }) });
     // Shorter than its backoffs of minutes after a failed request.
     const retries = ['sched', 'pers'].flatMap((kind) => [
@@ -60,7 +84,9 @@ export class BoincClient {
       '5',
     ]);
     const args = ['--dir', dir, '--gui_rpc_port', this.#port, ...retries];
-    this.#child = namespace.spawn(join(root, 'usr/bin/boinc'), args, this.#env);
+    const withStore = ['unshare', '--mount', 'sh', '-c', 'mount --bind "$0" /etc/ssl/certs && exec "$@"', systemStore];
+    const [command = '', ...rest] = [...(systemStore ? withStore : []), ...commandIn(root, 'boinc'), ...args];
+    this.#child = namespace.spawn(command, rest, this.#env);
     for (const stream of [this.#child.stdout, this.#child.stderr]) {
       stream?.on('data', (chunk) => {
         this.log += chunk;
@@ -70,9 +96,10 @@ export class BoincClient {
 
   /** Runs boinccmd, once the client listens. */
   command(...args: string[]): Promise<string> {
-    const all = ['--host', `127.0.0.1:${this.#port}`, '--passwd', 'test', ...args];
+    const [command = '', ...start] = commandIn(this.#root, 'boinccmd');
+    const all = [...start, '--host', `127.0.0.1:${this.#port}`, '--passwd', 'test', ...args];
     return eventually(async () => {
-      const { code, stdout, stderr } = await this.#namespace.run(join(this.#root, 'usr/bin/boinccmd'), all, {
+      const { code, stdout, stderr } = await this.#namespace.run(command, all, {
         env: this.#env,
       });
       if (code !== 0) throw new Error(`boinccmd ${args[0]}: ${stdout}${stderr}\n${this.log}`);

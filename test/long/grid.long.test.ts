@@ -89,7 +89,7 @@ describe.skipIf(reason !== undefined)('the grid add-on of the installed package'
 
   beforeAll(async () => {
     cluster = await SkiffCluster.create('grid');
-    boinc = unpackBoinc(at('boinc'));
+    boinc = unpackBoinc();
     cluster.command = await installTarball(await packTarball(cluster.home), at('project'));
     cluster.env.PATH = pathWithNode;
     execFileSync(join(example, 'make-inputs.sh'), [at('ranges')]);

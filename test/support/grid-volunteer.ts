@@ -15,7 +15,7 @@ export interface RpcOptions {
   /** Seconds of work to ask for. */
   readonly seconds?: number;
   /** Tasks to report, with the stderr of those that failed. */
-  readonly reports?: readonly { readonly name: string; readonly error?: string }[];
+  readonly reports?: readonly { readonly name: string; readonly error?: string; readonly stderr?: string }[];
 }
 
 const agent = new Agent({ keepAlive: true });
@@ -60,9 +60,9 @@ export class Volunteer {
   requestXml({ seconds = 0, reports = [] }: RpcOptions): string {
     const { platform, cpus, memory, disk } = this.host;
     const results = reports.map(
-      ({ name, error }) => `<result>
+      ({ name, error, stderr = error }) => `<result>
   <name>${name}</name><exit_status>${error ? 1 : 0}</exit_status><state>${error ? 3 : 5}</state>
-  <stderr_out><core_client_version>7.20.5</core_client_version><![CDATA[\n<stderr_txt>\n${error ?? ''}\n</stderr_txt>\n]]></stderr_out>
+  <stderr_out><core_client_version>7.20.5</core_client_version><![CDATA[\n<stderr_txt>\n${stderr ?? ''}\n</stderr_txt>\n]]></stderr_out>
 </result>\n`,
     );
     const others = [...this.held].map((name) => `<other_result><name>${name}</name></other_result>\n`);

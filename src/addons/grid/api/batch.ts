@@ -2,11 +2,19 @@ import type { KubeObject, ResourceType } from '../../../api/machinery/resource.t
 import type { Condition } from '../../../api/meta/v1.gen.ts';
 import { GROUP } from './names.ts';
 
+/** The logical names under which a program that uses BOINC's library opens its files. */
+export interface BoincFiles {
+  readonly input: string;
+  readonly output: string;
+}
+
 /** crd.ts describes the fields and their defaults. */
 export interface BatchSpec {
   readonly platforms: readonly string[];
   readonly inputs: number;
   readonly args: readonly string[];
+  readonly boinc?: BoincFiles;
+  readonly executables?: readonly string[];
   readonly cpus: number;
   readonly memory: string;
   readonly disk: string;
@@ -45,6 +53,16 @@ export interface TaskError {
   readonly message: string;
 }
 
+export interface TaskProgress {
+  readonly input: string;
+  readonly account: string;
+  /** From the program's progress file. */
+  readonly percent?: number;
+  /** The BOINC client's estimate. */
+  readonly remainingSeconds?: number;
+  readonly message?: string;
+}
+
 export interface BatchStatus {
   readonly phase: BatchPhase;
   readonly progress?: string;
@@ -56,6 +74,7 @@ export interface BatchStatus {
   /** Number of running tasks. */
   readonly running?: number;
   readonly accounts?: readonly AccountScore[];
+  readonly tasks?: readonly TaskProgress[];
   readonly recentErrors?: readonly TaskError[];
   readonly conditions?: readonly Condition[];
 }

@@ -1,7 +1,8 @@
 import { conditionsSchema, defineCrd, schema } from '../../../component-base/crd-schema.ts';
 import type { JsonObject } from '../../../schema/json/json.ts';
 import { batches, MAX_INPUTS, QUANTITY_PATTERN } from './batch.ts';
-import { platforms } from './platforms.ts';
+import { MAX_SHARED_FILES, PLAIN_NAME_PATTERN, RESERVED_NAME_PATTERN } from './endpoints.ts';
+import { ANY_PLATFORM, hasShell, platforms } from './platforms.ts';
 
 const { string, integer, list, object, rules } = schema;
 const MAX_SECONDS = 90 * 86_400;
@@ -18,6 +19,12 @@ const tolerance = (description: string, more: JsonObject = {}) => ({
   ...more,
 });
 
+const fileName = (description: string, more: JsonObject = {}) =>
+  string(description, { pattern: PLAIN_NAME_PATTERN, maxLength: 100, ...more });
+
+/** Printable ASCII that survives the client's command line, and its state file, which it writes without escaping. */
+const BOINC_ARGUMENT = String.raw`^[ !#-%\x27-;=?-~]*[ !#-%\x27-;=?-\[\]-~]$`;
+
 const fixedFields = {
   platforms: list(
     'The platforms that have a program.',
@@ -33,6 +40,11 @@ const fixedFields = {
     default: [],
     maxItems: 64,
   }),
+  boinc: object("Present if the programs use BOINC's library. They then open files by these logical names.", {
+    input: fileName('', { default: 'in' }),
+    output: fileName('', { default: 'out' }),
+  }),
+  executables: list('The shared files that are executable.', fileName(''), { maxItems: MAX_SHARED_FILES }),
   cpus: count('CPUs that a task uses.', 1, 1, 128),
   memory: bytes('Memory that a task needs.', '128Mi'),
   disk: bytes('Scratch space that a task needs.', '100Mi'),
@@ -45,6 +57,8 @@ const fixedFields = {
   maxFailures: count('An input fails after this many errors, timeouts and disagreeing outputs.', 5, 1, 100),
   pods: count('How many worker pods may take tasks. The submitter creates them.', 0, 0, 1000),
 };
+
+const isFree = (name: string) => `!${name}.contains('..') && !${name}.matches(r'(?i)${RESERVED_NAME_PATTERN}')`;
 
 const spec = object(
   'The work. Only `cancelled` can change.',
@@ -64,6 +78,31 @@ const spec = object(
   {
     required: ['platforms', 'inputs'],
     ...rules(
+      [
+        'has(self.boinc) == has(oldSelf.boinc) && has(self.executables) == has(oldSelf.executables)',
+        'boinc and executables are immutable; submit a new batch',
+      ],
+      [
+        `has(self.boinc) || self.platforms.all(p, p in ${JSON.stringify(platforms.filter(hasShell))})`,
+        "Windows and Android run only programs that use BOINC's library or BOINC's wrapper; submit those with --boinc",
+      ],
+      [
+        `!has(self.boinc) || !('${ANY_PLATFORM}' in self.platforms)`,
+        "a script does not use BOINC's library; submit it without --boinc",
+      ],
+      ['!has(self.boinc) || self.pods == 0', "worker pods cannot run programs that use BOINC's library; omit --pods"],
+      [
+        `!has(self.boinc) || self.args.all(a, a.matches(r'${BOINC_ARGUMENT}'))`,
+        'with --boinc, an argument must be printable ASCII without "<>& or a final backslash, and not empty; pass it in a --file',
+      ],
+      [
+        '!has(self.boinc) || self.boinc.input.lowerAscii() != self.boinc.output.lowerAscii()',
+        '--input-name and --output-name must differ',
+      ],
+      [
+        `!has(self.boinc) || ${isFree('self.boinc.input')} && ${isFree('self.boinc.output')}`,
+        '--input-name and --output-name must not contain "..", or be boinc_*, init_data.xml or stderr.txt',
+      ],
       ['self.estimatedSeconds < self.deadlineSeconds', 'the estimated run time must be shorter than the deadline'],
       [
         'self.quorum > 1 || self.relativeTolerance == 0.0 && self.absoluteTolerance == 0.0',
@@ -95,6 +134,16 @@ const status = object('Progress.', {
       invalid: integer('Results that a quorum contradicted.'),
       errors: integer(),
       timeouts: integer(),
+    }),
+  ),
+  tasks: list(
+    'The oldest running tasks whose hosts have reported progress.',
+    object('', {
+      input: string(),
+      account: string(),
+      percent: integer("From the program's progress file."),
+      remainingSeconds: integer("The BOINC client's estimate."),
+      message: string(),
     }),
   ),
   recentErrors: list(

@@ -17,6 +17,16 @@ export interface Invitation {
   readonly accountKey: string;
   /** PEM; absent with a certificate of the administrator's. */
   readonly certificateAuthority?: string;
+  /** Absent with a certificate of the administrator's. */
+  readonly systemTrust?: SystemTrust;
+}
+
+/** PEM texts for an operating system's trust store. */
+export interface SystemTrust {
+  /** The grid's CA, with name constraints that limit it to the grid's host. */
+  readonly certificate: string;
+  /** Empty. Windows refuses a certificate whose revocation it cannot check. */
+  readonly revocationList: string;
 }
 
 export const accounts: ResourceType<Account> = {
@@ -27,7 +37,7 @@ export const accounts: ResourceType<Account> = {
   namespaced: false,
 };
 
-export const fileRoles = ['program', 'shared', 'input'] as const;
+export const fileRoles = ['program', 'app', 'shared', 'input'] as const;
 export type FileRole = (typeof fileRoles)[number];
 
 /** A piece of a file. Files are sent one after the other, and the pieces of each in order. */
@@ -40,7 +50,7 @@ export interface FilePart {
   readonly data: string;
 }
 
-/** POST batches/NAME/files. A program's name is its platform. Inputs come last, in ascending order. */
+/** POST batches/NAME/files. A program is named PLATFORM, and an app file PLATFORM/NAME. Inputs come last, sorted. */
 export interface FileUpload {
   readonly parts: readonly (FilePart & { readonly role: FileRole })[];
 }
@@ -57,6 +67,11 @@ export interface ResultPage {
   readonly next?: ResultCursor;
 }
 
+/** GET batches/NAME/files?input=0&offset=0, once the batch has ended. It leaves out the inputs that have a result. */
+export interface RetryPage extends FileUpload {
+  readonly next?: ResultCursor;
+}
+
 /** POST batches/NAME/workers. */
 export interface WorkerAccess {
   readonly url: string;
@@ -69,14 +84,23 @@ export const PAGE = { bytes: 2 ** 20, parts: 1000 };
 export const MAX_FILE_BYTES = 4 * 2 ** 30;
 export const MAX_SHARED_FILES = 64;
 const MAX_NAME_BYTES = 255;
+export const PLAIN_NAME_PATTERN = '^\\w[\\w.+-]{0,99}$';
+/** The client's own files in the folder of a program that uses BOINC's library. */
+export const RESERVED_NAME_PATTERN = '^(boinc_.*|init_data[.]xml|stderr[.]txt)$';
+
+export function splitAppFileName(name: string): { readonly platform: string; readonly logicalName: string } {
+  const at = name.lastIndexOf('/');
+  return { platform: name.slice(0, Math.max(at, 0)), logicalName: name.slice(at + 1) };
+}
 
 /** Why a file cannot have this name, if it cannot. */
 export function fileNameProblem(role: FileRole, name: string): string | undefined {
   if (new TextEncoder().encode(name).length > MAX_NAME_BYTES) return `the name is longer than ${MAX_NAME_BYTES} bytes`;
-  if (role === 'shared') {
-    if (name === 'input') return 'the name "input" is reserved for the input of the task';
-    const isPlain = /^\w[\w.+-]{0,99}$/.test(name) && !name.includes('..');
-    return isPlain ? undefined : 'a shared file needs a name of up to 100 letters, digits and "_.+-", without ".."';
+  if (role === 'shared' && name === 'input') return 'the name "input" is reserved for the input of the task';
+  if (role === 'shared' || role === 'app') {
+    const base = role === 'app' ? splitAppFileName(name).logicalName : name;
+    const isPlain = new RegExp(PLAIN_NAME_PATTERN).test(base) && !base.includes('..');
+    return isPlain ? undefined : 'the file needs a name of up to 100 letters, digits and "_.+-", without ".."';
   }
   if (/[\p{Cc}\p{Cs}\\\ufffd]/u.test(name)) return 'the name has a control character, a backslash or invalid UTF-8';
   return name.split('/').some((part) => ['', '.', '..'].includes(part)) ? 'the name is not a relative path' : undefined;

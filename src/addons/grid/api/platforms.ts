@@ -1,4 +1,4 @@
-/** BOINC's names for each platform. Windows is absent because the task wrapper is a shell script. */
+/** BOINC's names for each platform. */
 const boincNames = {
   'linux/amd64': ['x86_64-pc-linux-gnu', 'x86_64-alpine-linux-musl'],
   'linux/arm64': ['aarch64-unknown-linux-gnu', 'aarch64-alpine-linux-musl'],
@@ -9,12 +9,22 @@ const boincNames = {
   'darwin/amd64': ['x86_64-apple-darwin'],
   'darwin/arm64': ['arm64-apple-darwin'],
   'freebsd/amd64': ['x86_64-pc-freebsd'],
+  'windows/amd64': ['windows_x86_64'],
+  'windows/arm64': ['windows_arm64'],
+  'windows/386': ['windows_intelx86'],
+  'android/arm64': ['aarch64-android-linux-gnu'],
+  'android/arm': ['arm-android-linux-gnu'],
+  'android/amd64': ['x86_64-android-linux-gnu'],
+  'android/386': ['x86-android-linux-gnu'],
 };
 
-/** A script, which runs on every platform. */
+/** A script, which runs on every platform that has a shell. */
 export const ANY_PLATFORM = 'any';
 
 export const platforms: readonly string[] = [ANY_PLATFORM, ...Object.keys(boincNames)];
+
+/** Whether hosts have /bin/sh for the wrapper. The others run only programs that use BOINC's library. */
+export const hasShell = (platform: string): boolean => !/^(windows|android)\//.test(platform);
 
 const byBoincName = new Map(
   Object.entries(boincNames).flatMap(([platform, names]) => names.map((name) => [name, platform] as const)),

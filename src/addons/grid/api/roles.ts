@@ -16,7 +16,7 @@ export const userRoles = [
     rules: [
       { apiGroups, resources: ['batches'], verbs: [...read, 'create', 'update', 'patch', 'delete'] },
       { apiGroups, resources: ['batches/files', 'batches/workers'], verbs: ['create'] },
-      { apiGroups, resources: ['batches/results'], verbs: ['get'] },
+      { apiGroups, resources: ['batches/files', 'batches/results'], verbs: ['get'] },
     ],
   },
   {

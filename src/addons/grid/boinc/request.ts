@@ -7,24 +7,23 @@ const MAX_ENTRIES = 2048;
 const MAX_PLATFORMS = 16;
 const MAX_CPUS = 256;
 const MAX_NAME = 128;
-const MAX_MESSAGE = 300;
 /** The client's RESULT_FILES_UPLOADED. */
 const UPLOADED = '5';
 
 export interface Report {
   readonly name: string;
-  /** Undefined if the task succeeded. */
-  readonly error: string | undefined;
+  /** As the client sees it. The task may still have no output. */
+  readonly succeeded: boolean;
+  readonly status: string;
+  readonly stderr: string;
 }
 
-/** Makes a volunteer's text safe to store and to print on a terminal. Keeps its end. */
-export function printable(text: string): string {
-  const plain = text.replace(/[^!-~]+/g, ' ').trim();
-  return plain.length > MAX_MESSAGE ? `...${plain.slice(3 - MAX_MESSAGE)}` : plain;
+/** An application version that the client keeps. `app` is a batch's UID. */
+export interface AppVersion {
+  readonly app: string;
+  readonly platform: string;
+  readonly version: number;
 }
-
-/** The client wraps its own message and the program's stderr in tags inside CDATA. */
-const errorText = (stderr: string) => printable(stderr.replace(/<\/?(message|stderr_txt)>/g, ' '));
 
 const amount = (text: string) => (Number(text) > 0 ? Math.min(Number(text), Number.MAX_SAFE_INTEGER) : 0);
 
@@ -43,6 +42,16 @@ export class SchedulerRequest {
   /** The names of the tasks that the client holds and does not report yet. */
   readonly held = new Set<string>();
   readonly stickyFiles: string[] = [];
+  readonly appVersions: AppVersion[] = [];
+  /** The client's estimate of the seconds left, by task name. */
+  readonly remaining = new Map<string, number>();
+  /** The latest progress that a wrapper sent in a trickle message, by task name. */
+  readonly fractions = new Map<string, { readonly time: number; readonly text: string }>();
+  /** The client resends trickle messages until they are acknowledged. */
+  hasTrickles = false;
+  #appVersion = { app: '', platform: '', version: 0 };
+  /** Of the estimate or trickle message that is being read. */
+  #subject = { name: '', time: 0 };
   #cpus = 0;
   #memory = 0;
   #memoryShare = 1;
@@ -101,6 +110,32 @@ export class SchedulerRequest {
       case 'scheduler_request/file_info/name':
         if (this.stickyFiles.length < MAX_ENTRIES) this.stickyFiles.push(text.slice(0, MAX_NAME));
         break;
+      case 'scheduler_request/app_versions/app_version/app_name':
+        this.#appVersion.app = text.slice(0, MAX_NAME);
+        break;
+      case 'scheduler_request/app_versions/app_version/platform':
+        this.#appVersion.platform = text.slice(0, MAX_NAME);
+        break;
+      case 'scheduler_request/app_versions/app_version/version_num':
+        this.#appVersion.version = amount(text);
+        break;
+      case 'scheduler_request/app_versions/app_version':
+        if (this.appVersions.length < MAX_ENTRIES) this.appVersions.push({ ...this.#appVersion });
+        break;
+      case 'scheduler_request/in_progress_results/ip_result/name':
+      case 'scheduler_request/msg_from_host/result_name':
+        this.#subject.name = text.slice(0, MAX_NAME);
+        break;
+      case 'scheduler_request/in_progress_results/ip_result/time_remaining':
+        if (this.remaining.size < MAX_ENTRIES) this.remaining.set(this.#subject.name, amount(text));
+        break;
+      case 'scheduler_request/msg_from_host/time':
+        this.#subject.time = amount(text);
+        this.hasTrickles = true;
+        break;
+      case 'scheduler_request/msg_from_host/fraction_done':
+        this.#addFraction(text);
+        break;
       case 'scheduler_request/result/name':
         this.#report.name = text.slice(0, MAX_NAME);
         break;
@@ -118,11 +153,17 @@ export class SchedulerRequest {
     }
   }
 
+  #addFraction(text: string): void {
+    const { name, time } = this.#subject;
+    if (this.fractions.size < MAX_ENTRIES && time >= (this.fractions.get(name)?.time ?? 0))
+      this.fractions.set(name, { time, text: text.slice(0, MAX_NAME) });
+  }
+
   #addReport(): void {
     const { name, state, status, stderr } = this.#report;
     this.#report = { name: '', state: '', status: '', stderr: '' };
     if (this.reports.length === MAX_ENTRIES) return;
     const succeeded = state === UPLOADED && status === '0';
-    this.reports.push({ name, error: succeeded ? undefined : errorText(stderr) || printable(`exit status ${status}`) });
+    this.reports.push({ name, succeeded, status, stderr });
   }
 }

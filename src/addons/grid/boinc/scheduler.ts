@@ -1,13 +1,14 @@
 import { randomInt } from 'node:crypto';
-import { platformOfBoinc } from '../api/platforms.ts';
-import { hostLimit, matchHost } from '../core/match.ts';
+import { hasShell, platformOfBoinc } from '../api/platforms.ts';
+import { hostLimit, matchHost, parallelTasks } from '../core/match.ts';
 import type { BatchRun } from '../project/batch-run.ts';
-import type { Project } from '../project/project.ts';
+import type { Caller, Project } from '../project/project.ts';
 import type { AccountRecord } from '../storage/accounts.ts';
 import type { SchedulerRequest } from './request.ts';
 import type { CodeSigner } from './signing.ts';
+import { describeFailure } from './task-errors.ts';
 import { findTask, parseName, taskName } from './task-files.ts';
-import { type Dispatch, workXml } from './work-xml.ts';
+import { type Dispatch, retirementXml, workXml } from './work-xml.ts';
 import { element, fields, type Xml } from './xml.ts';
 
 export const PROJECT_NAME = 'Skiff grid';
@@ -33,11 +34,7 @@ export async function schedule(
 ): Promise<Xml> {
   const caller = { account: account.name };
   project.lastSeen.set(account.name, project.clock.now());
-  for (const { name, error } of request.reports) {
-    const found = findTask(project, caller, name);
-    if (error === undefined) await found?.run.complete(found.task);
-    else found?.run.ledger.fail(found.task, 'error', error);
-  }
+  await takeReports(project, caller, request);
   // Hosts are not stored. The ID only tells the tasks of an account's hosts apart.
   const hostId = request.hostId || randomInt(1, 2 ** 31);
   const isRevoked = project.accounts.get(account.name)?.keyHash !== account.keyHash;
@@ -59,14 +56,37 @@ export async function schedule(
       request_delay: 1,
       next_rpc_delay: isWaiting ? POLL.waiting : POLL.other,
       dont_use_dcf: true,
+      send_full_workload: true,
+      message_ack: request.hasTrickles,
     }),
     !request.hasCodeSigningKey && element('code_sign_key', `\n${signer.publicKey}`),
     ...(dispatches.length === 0 ? problems.slice(0, 5).map((text) => message(text, 'low')) : []),
     ...named('result_ack', reported),
     ...named('result_abort', unwanted),
     ...request.stickyFiles.map((name) => !parseName(project, caller, name) && element('delete_file_info', name)),
+    ...retirementXml(request.appVersions.filter(({ app }) => !project.runs.get(app)?.active)),
     ...workXml(dispatches, `${url}${project.accountToken(account)}`, signer),
   ]);
+}
+
+async function takeReports(project: Project, caller: Caller, request: SchedulerRequest): Promise<void> {
+  for (const report of request.reports) {
+    const found = findTask(project, caller, report.name);
+    if (!found) continue;
+    const { run, task } = found;
+    const succeeded = report.succeeded && task.output !== undefined;
+    if (run.spec.boinc) run.slowStart.record(task, succeeded);
+    if (succeeded) await run.complete(task);
+    else run.ledger.fail(task, 'error', describeFailure(report, run.spec));
+  }
+  for (const [name, seconds] of request.remaining) {
+    const found = findTask(project, caller, name);
+    found?.run.progress.setRemaining(found.task, seconds);
+  }
+  for (const [name, { text }] of request.fractions) {
+    const found = findTask(project, caller, name);
+    found?.run.progress.setFraction(found.task, text);
+  }
 }
 
 function assignWork(project: Project, account: AccountRecord, request: SchedulerRequest, hostId: number) {
@@ -91,12 +111,19 @@ function assignWork(project: Project, account: AccountRecord, request: Scheduler
     }
     const platform = request.boincPlatforms.find((name) => platformOfBoinc(name) === match.platform) ?? '';
     const { program } = match;
+    const own = held.get(run) ?? [];
     // These were in a reply that never arrived.
-    const lost = held.get(run)?.filter((task) => !request.held.has(taskName(run, task))) ?? [];
+    const lost = own.filter((task) => !request.held.has(taskName(run, task)));
     for (const task of lost.slice(0, MAX_TASKS_PER_REPLY - dispatches.length))
       dispatches.push({ run, task, platform, program });
     const share = 1 / hostLimit(run.needs, host);
+    // Without a wrapper nothing is queued, because queued tasks would fail during the backoff and lengthen it.
+    let allowed = hasShell(program)
+      ? room
+      : Math.min(run.slowStart.limit(account.name, hostId, own, project.clock.now()), parallelTasks(run.needs, host)) -
+        own.length;
     while (
+      allowed-- > 0 &&
       (wantedSeconds > 0 || idleCpus > 0) &&
       load + share / 2 < 1 &&
       room > 0 &&

@@ -1,13 +1,18 @@
 // The names under which hosts know tasks and files. They hold only a batch's UID and numbers.
 import { hash } from 'node:crypto';
 import { getOrCreate } from '../../../utils/collections/get-or-create.ts';
+import { splitAppFileName } from '../api/endpoints.ts';
+import { hasShell } from '../api/platforms.ts';
 import type { Task } from '../core/quorum.ts';
 import type { StoredFile } from '../project/batch-files.ts';
 import type { BatchRun } from '../project/batch-run.ts';
 import type { Caller, Project } from '../project/project.ts';
-import { wrapperScript } from './wrapper.ts';
+import { outputTooLarge } from './task-errors.ts';
+import { GUARDED_PROGRAM, guardScript, wrapperScript } from './wrapper.ts';
 
-const NAME = /^([0-9a-f-]{36})_([a-z]+)_([0-9a-f]{1,32})(?:_(\d{1,4}))?$/;
+const NAME = /^([0-9a-f-]{36})_([a-z]+)_([0-9a-f]{1,32})(?:_(\d{1,4}))?(?:\.[a-z]{3})?$/;
+/** Windows decides by these how to run a file. */
+const WINDOWS_SUFFIX = /\.(exe|bat|cmd)$/;
 
 export const unitName = ({ uid }: BatchRun, unit: number): string => `${uid}_unit_${unit}`;
 
@@ -17,6 +22,7 @@ export const taskName = ({ uid }: BatchRun, { unit, attempt }: Task): string => 
 export interface Wrapper {
   readonly name: string;
   readonly bytes: Buffer;
+  readonly size: number;
   readonly md5: string;
 }
 
@@ -25,28 +31,62 @@ const wrappers = new WeakMap<BatchRun, Wrapper>();
 /** Named by its content, because clients keep files across upgrades of Skiff. */
 export const wrapperOf = (run: BatchRun): Wrapper =>
   getOrCreate(wrappers, run, () => {
-    const bytes = Buffer.from(wrapperScript(run.spec.args));
+    const { args, boinc, executables } = run.spec;
+    const limit = { bytes: run.maxOutputBytes, message: outputTooLarge(run.spec) };
+    const bytes = Buffer.from(boinc ? guardScript(boinc.output, limit) : wrapperScript(args, { executables, limit }));
     const md5 = hash('md5', bytes);
-    return { name: `${run.uid}_wrapper_${md5}`, bytes, md5 };
+    return { name: `${run.uid}_wrapper_${md5}`, bytes, size: bytes.length, md5 };
   });
 
-export interface TaskFile {
+export interface HostFile {
   readonly name: string;
-  /** Where the wrapper expects it. */
+  /** Where the task expects it; "" for the main program. */
   readonly path: string;
-  readonly file: StoredFile;
+  readonly file: StoredFile | Wrapper;
+  readonly executable: boolean;
   /** All of the batch's tasks use it. */
   readonly common: boolean;
 }
 
-/** What a host downloads for a task, besides the wrapper. `program` is one of the batch's platforms. */
-export function filesOf({ uid, spec, files }: BatchRun, unit: number, program: string): TaskFile[] {
-  const one = (kind: string, index: number, path: string, file: StoredFile | undefined) =>
-    file ? [{ name: `${uid}_${kind}_${index}`, path, file, common: kind !== 'input' }] : [];
+function programFile({ uid, spec, files }: BatchRun, program: string, path: string): HostFile[] {
+  const file = files.programs.get(program);
+  const name = `${uid}_program_${spec.platforms.indexOf(program)}${program.startsWith('windows/') ? '.exe' : ''}`;
+  return file ? [{ name, path, file, executable: true, common: true }] : [];
+}
+
+/** The main program and the app files, which are signed. `program` is one of the batch's platforms. */
+export function applicationFiles(run: BatchRun, program: string): HostFile[] {
+  const signed = (name: string, path: string, file: HostFile['file']) => [
+    { name, path, file, executable: true, common: true },
+  ];
   return [
-    ...one('program', spec.platforms.indexOf(program), 'program', files.programs.get(program)),
-    ...files.shared.flatMap((file, index) => one('shared', index, `work/${file.name}`, file)),
-    ...one('input', unit, 'work/input', files.inputs[unit]),
+    ...(hasShell(program) ? signed(wrapperOf(run).name, '', wrapperOf(run)) : programFile(run, program, '')),
+    ...run.files.app.flatMap((file, index) => {
+      const { platform, logicalName } = splitAppFileName(file.name);
+      const suffix = WINDOWS_SUFFIX.exec(logicalName.toLowerCase())?.[0] ?? '';
+      return platform === program ? signed(`${run.uid}_app_${index}${suffix}`, logicalName, file) : [];
+    }),
+  ];
+}
+
+/** What is copied into a task's folder, besides the application's files. */
+export function filesOf(run: BatchRun, unit: number, program: string): HostFile[] {
+  const { uid, files } = run;
+  const { boinc, executables = [] } = run.spec;
+  const input = files.inputs[unit];
+  const inputPath = boinc?.input ?? 'work/input';
+  return [
+    ...(hasShell(program) ? programFile(run, program, boinc ? GUARDED_PROGRAM : 'program') : []),
+    ...files.shared.map((file, index) => ({
+      name: `${uid}_shared_${index}`,
+      path: boinc ? file.name : `work/${file.name}`,
+      file,
+      executable: executables.includes(file.name),
+      common: true,
+    })),
+    ...(input
+      ? [{ name: `${uid}_input_${unit}`, path: inputPath, file: input, executable: false, common: false }]
+      : []),
   ];
 }
 
@@ -83,7 +123,7 @@ export function findFile({ run, kind, index }: Named, { account }: Caller): Stor
   if (!ledger.participants.get(account)?.running.size) return undefined;
   if (kind === 'wrapper') return wrapperOf(run);
   if (kind === 'program') return files.programs.get(spec.platforms[index] ?? '');
-  if (kind === 'shared') return files.shared[index];
+  if (kind === 'shared' || kind === 'app') return files[kind][index];
   const isOwn = ledger.tasksOf(index).some((task) => task.account === account && task.state === 'running');
   return kind === 'input' && isOwn ? files.inputs[index] : undefined;
 }

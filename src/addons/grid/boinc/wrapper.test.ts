@@ -50,10 +50,21 @@ describe.concurrent.for(shells)('under %s', (shell) => {
     expect(read('boinc_finish_called')).toBe('0\n');
   });
 
-  test('reports a failure with its exit code and stderr', async ({ onTestFinished }) => {
+  test('reports a failure with its exit code and stderr, but exits with 0', async ({ onTestFinished }) => {
     const { read, ended } = start(shell, 'echo "no ]]>" >&2; exit 3', [], onTestFinished);
-    expect(await ended).toEqual({ code: 3, stderr: 'no ]] >\n' });
-    expect(read('boinc_finish_called')).toBeUndefined();
+    expect(await ended).toEqual({ code: 0, stderr: 'no ]] >\n<message>process exited with code 3</message>\n' });
+    expect([read('boinc_finish_called'), read('output')]).toEqual(['0\n', undefined]);
+  });
+
+  test('passes progress and checkpoints on to the client', async ({ onTestFinished }) => {
+    const program = 'printf "0.1\\r\\n0,25\\r\\n" >"$SKIFF_PROGRESS_FILE"; : >"$SKIFF_CHECKPOINT_FILE"; sleep 30';
+    const { read, request, ended } = start(shell, program, [], onTestFinished);
+    const status = () => read('boinc_mmap_file')?.slice(5 * 1024, 6 * 1024) ?? '';
+    await waitFor(() => status().startsWith('\x01'));
+    expect(status()).toContain('<fraction_done>0.25<');
+    request('<quit/>');
+    await ended;
+    expect([read('checkpoint'), read('boinc_finish_called')]).toEqual(['', undefined]);
   });
 
   test.skipIf(process.platform !== 'linux')(

@@ -2,6 +2,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { isAlreadyExists } from '../../../api/machinery/errors.ts';
 import type { CommandHost } from '../../../component-base/addon-cli.ts';
 import { type Account, accounts, type Invitation } from '../api/endpoints.ts';
+import { NAMESPACE, TLS_SECRET } from '../api/names.ts';
 import { type GridFlags, onGrid } from './connect.ts';
 
 interface InviteFlags extends GridFlags {
@@ -32,18 +33,41 @@ function writeCertificate(file: string, certificate: string | undefined): void {
   else writeFileSync(file, certificate);
 }
 
-function instructions(name: string, invitation: Invitation, caFile: string | undefined): string {
-  const { url, loopbackUrl, password, accountKey, certificateAuthority } = invitation;
-  const trust = `
-Before that, the volunteer appends ${caFile ?? 'this certificate'} to ca-bundle.crt in the client's data directory.
-If that file is missing or a symlink, it first becomes a copy of the system's bundle.${caFile ? '' : `\n\n${certificateAuthority?.trim()}`}
+function trustSteps({ certificateAuthority, systemTrust }: Invitation, caFile: string | undefined): string {
+  if (!certificateAuthority) return '';
+  const bundle = `
+Before that, the client must trust the grid's certificate.
+
+Linux and FreeBSD: append ${caFile ?? 'this certificate'} to ca-bundle.crt in the client's data directory.
+If that file is missing or a symlink, first make it a copy of the system's bundle.${caFile ? '' : `\n\n${certificateAuthority.trim()}`}
 `;
+  if (!systemTrust) return bundle;
+  return `${bundle}
+Windows and macOS use the system's trust store. Save this certificate as grid.crt; it is valid only for this grid's host.
+
+${systemTrust.certificate}
+macOS:
+
+  sudo security add-trusted-cert -d -r trustRoot -p ssl -k /Library/Keychains/System.keychain grid.crt
+
+Windows: also save this revocation list as grid.crl, and run both commands as an administrator.
+
+${systemTrust.revocationList}
+  certutil -addstore Root grid.crt
+  certutil -addstore Root grid.crl
+
+Android trusts only public CAs. For it, put a public certificate in the Secret ${NAMESPACE}/${TLS_SECRET}.
+`;
+}
+
+function instructions(name: string, invitation: Invitation, caFile: string | undefined): string {
+  const { url, loopbackUrl, password, accountKey } = invitation;
   return `The credentials of ${name} are shown only now. The volunteer attaches with:
 
   boinccmd --project_attach ${url} ${accountKey}
 
 or adds the project ${url} in BOINC Manager, with the user name ${name} and the password ${password}.
-${certificateAuthority ? trust : ''}
+${trustSteps(invitation, caFile)}
 A client on the server's own machine can use ${loopbackUrl} without a certificate.`;
 }
 

@@ -37,7 +37,8 @@ export function results(host: CommandHost, name: string, dir: string, flags: Res
       throw new Error(
         `${unfinished} inputs are unfinished${cancelled ? ': the batch was cancelled' : '; --wait waits for them'}`,
       );
-    if (failures.length > 0) throw new Error(`${failures.length} inputs failed`);
+    if (failures.length > 0)
+      throw new Error(`${failures.length} inputs failed; "skiff grid retry ${name}" runs them again`);
   });
 }
 

@@ -2,6 +2,38 @@ import type { Command } from 'commander';
 import type { CommandHost } from '../../../component-base/addon-cli.ts';
 import { namespaceOption, outputOption, repeatedOption } from '../../../component-base/cli/values.ts';
 
+const programOption = () =>
+  repeatedOption('--program <[platform=]file>', 'Script or executable, one for each platform (repeatable)');
+
+/** A retry takes its defaults from the earlier batch. */
+function addSettings(command: Command, showDefaults: boolean): Command {
+  const text = (description: string, value: string) =>
+    showDefaults ? `${description} (default: ${value})` : description;
+  return command
+    .addOption(repeatedOption('--file <file>', 'File that every task gets in its working directory (repeatable)'))
+    .option('--quorum <n>', text('Number of accounts that must return the same output', '2'))
+    .option('--relative-tolerance <x>', text('Numbers in outputs agree if they differ by this share', 'exact'))
+    .option('--absolute-tolerance <x>', text('Numbers in outputs agree if they differ by this much', 'exact'))
+    .option('--deadline <duration>', text('Time after which an unfinished task is reissued', '24h'))
+    .option('--estimate <duration>', text('Typical run time of a task', '1m, or a quarter of the deadline'))
+    .option('--cpus <n>', text('CPUs that a task uses', '1'))
+    .option('--memory <quantity>', text('Memory that a task needs', '128Mi'))
+    .option('--disk <quantity>', text('Scratch space that a task needs', '100Mi'))
+    .option('--max-output <quantity>', text('Size limit of one output', '1Mi'))
+    .option('--max-failures <n>', text('Errors, timeouts and disagreements after which an input fails', '5'))
+    .option('--pods <n>', text('Number of low-priority pods that also work on the batch', '0'))
+    .option('--image <image>', 'Image of those pods; it needs sh, curl and what the program needs')
+    .option('--boinc', "The programs use BOINC's library, or are BOINC's wrapper; needed for Windows and Android")
+    .addOption(
+      repeatedOption(
+        '--app-file <[platform=]file>',
+        "With --boinc: signed file, such as what BOINC's wrapper runs (repeatable)",
+      ),
+    )
+    .option('--input-name <name>', text('With --boinc: logical name of the input', 'in'))
+    .option('--output-name <name>', text('With --boinc: logical name of the output', 'out'));
+}
+
 export function defineGrid(grid: Command, host: CommandHost): void {
   const withBatchFlags = (command: Command): Command =>
     host.addClusterFlags(command).addOption(namespaceOption('Namespace of the batch'));
@@ -20,32 +52,26 @@ export function defineGrid(grid: Command, host: CommandHost): void {
     .description('Lock an account out, and discard its unconfirmed results')
     .argument('<account>', 'Name of the account')
     .action(async (name, flags) => (await import('./accounts.ts')).revoke(host, name, flags));
-  withBatchFlags(grid.command('submit'))
+  const submit = withBatchFlags(grid.command('submit'))
     .description('Run a program once for each file in a folder: the file is its stdin, and its stdout the result')
     .usage('[options] <batch> [-- args...]')
     .argument('<batch>', 'Name of the batch')
     .argument('[args...]', 'Arguments of the program')
-    .addOption(
-      repeatedOption(
-        '--program <[platform=]file>',
-        'Script or executable, one for each platform (repeatable)',
-      ).makeOptionMandatory(),
-    )
+    .addOption(programOption().makeOptionMandatory())
     .requiredOption('--inputs <dir>', 'Folder of input files')
-    .addOption(repeatedOption('--file <file>', 'File that every task gets in its working directory (repeatable)'))
-    .option('--quorum <n>', 'Number of accounts that must return the same output (default: 2)')
-    .option('--relative-tolerance <x>', 'Numbers in outputs agree if they differ by this share (default: exact)')
-    .option('--absolute-tolerance <x>', 'Numbers in outputs agree if they differ by this much (default: exact)')
-    .option('--deadline <duration>', 'Time after which an unfinished task is reissued (default: 24h)')
-    .option('--estimate <duration>', 'Typical run time of a task (default: 1m, or a quarter of the deadline)')
-    .option('--cpus <n>', 'CPUs that a task uses (default: 1)')
-    .option('--memory <quantity>', 'Memory that a task needs (default: 128Mi)')
-    .option('--disk <quantity>', 'Scratch space that a task needs (default: 100Mi)')
-    .option('--max-output <quantity>', 'Size limit of one output (default: 1Mi)')
-    .option('--max-failures <n>', 'Errors, timeouts and disagreements after which an input fails (default: 5)')
-    .option('--pods <n>', 'Number of low-priority pods that also work on the batch (default: 0)')
-    .option('--image <image>', 'Image of those pods; it needs sh, curl and what the program needs')
     .action(async (name, args, flags) => (await import('./submit.ts')).submit(host, name, args, flags));
+  addSettings(submit, true);
+  const retry = withBatchFlags(grid.command('retry'))
+    .description(
+      "Submit an ended batch's inputs that have no result as a new batch; flags replace its files and settings",
+    )
+    .usage('[options] <batch> [-- args...]')
+    .argument('<batch>', 'Name of the failed or cancelled batch')
+    .argument('[args...]', 'New arguments of the program')
+    .option('--new-name <name>', 'Name of the new batch (default: BATCH-retry)')
+    .addOption(programOption())
+    .action(async (name, args, flags) => (await import('./retry.ts')).retry(host, name, args, flags));
+  addSettings(retry, false);
   withBatchFlags(grid.command('status'))
     .description('Show the batches and accounts, or one batch in detail')
     .argument('[batch]', 'Name of the batch')

@@ -1,6 +1,6 @@
 // Texts about batches that the command line and the dashboard share.
-import { formatDuration } from '../../../schema/scalars/duration.ts';
-import type { Batch, BatchSpec } from '../api/batch.ts';
+import { formatDuration, humanDuration } from '../../../schema/scalars/duration.ts';
+import type { Batch, BatchSpec, TaskProgress } from '../api/batch.ts';
 
 function describeValidation({ quorum, relativeTolerance, absoluteTolerance }: BatchSpec): string {
   if (quorum === 1) return 'none: one result for each input';
@@ -16,6 +16,15 @@ export function describeProgress({ spec, status }: Batch): string {
   const counts = Object.entries({ failed, disputed, 'tasks running': running }).filter(([, count]) => count > 0);
   return [`${validated} of ${spec.inputs} validated`, ...counts.map(([what, count]) => `${count} ${what}`)].join(', ');
 }
+
+export const TASK_COLUMNS = ['Input', 'Account', 'Done', 'Remaining'];
+
+export const taskRow = ({ input, account, percent, remainingSeconds, message }: TaskProgress): string[] => [
+  input,
+  account,
+  message ?? (percent === undefined ? '-' : `${percent}%`),
+  remainingSeconds === undefined ? '-' : humanDuration(remainingSeconds * 1000),
+];
 
 export function batchFacts(batch: Batch): (readonly [name: string, value: string])[] {
   const { spec, status } = batch;

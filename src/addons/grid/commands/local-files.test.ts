@@ -22,8 +22,9 @@ test('detects the platform of a program, unless it is given', () => {
 });
 
 test.each([
-  ['MZ\0', '', 'Windows programs are not supported'],
-  ['#!/bin/sh\n', 'windows/amd64=', 'the platform windows/amd64 is not supported'],
+  ['MZ\0', '', 'cannot tell its platform'],
+  ['#!/bin/sh\n', 'windows/amd64=', 'windows/amd64 runs no scripts'],
+  ['#!/bin/sh\n', 'solaris/amd64=', 'the platform solaris/amd64 is not supported'],
   ['#!/bin/sh\r\n', '', 'Windows line endings'],
   ['\ufeff#!/bin/sh\n', '', 'byte order mark'],
   ['print(1)\n', '', 'cannot tell its platform'],

@@ -5,13 +5,16 @@ import { messageOf } from '../../../utils/errors/message-of.ts';
 import { MAX_INPUTS } from '../api/batch.ts';
 import { type FileRole, fileNameProblem, MAX_FILE_BYTES, MAX_SHARED_FILES } from '../api/endpoints.ts';
 import { ANY_PLATFORM, platforms } from '../api/platforms.ts';
-import { detectPlatform, HEADER_BYTES } from './program.ts';
+import { detectPlatform, HEADER_BYTES, runsOn } from './program.ts';
+
+const PLATFORM_OPERAND = /^(any|[a-z]+\/\w+)=(.+)$/;
 
 export interface LocalFile {
   readonly role: FileRole;
   readonly name: string;
   readonly path: string;
   readonly size: number;
+  readonly executable: boolean;
 }
 
 function localFile(role: FileRole, name: string, path: string): LocalFile {
@@ -22,7 +25,7 @@ function localFile(role: FileRole, name: string, path: string): LocalFile {
   if (!stats) throw fail('no such file');
   if (!stats.isFile()) throw fail('not a regular file');
   if (stats.size > MAX_FILE_BYTES) throw fail('larger than 4 GiB; split it');
-  return { role, name, path, size: stats.size };
+  return { role, name, path, size: stats.size, executable: (stats.mode & 0o100) !== 0 };
 }
 
 function readHeader(path: string): Buffer {
@@ -37,7 +40,7 @@ function readHeader(path: string): Buffer {
 
 /** `operand` is FILE or PLATFORM=FILE. */
 function findProgram(operand: string): LocalFile {
-  const [, given, path = operand] = /^(any|[a-z]+\/\w+)=(.+)$/.exec(operand) ?? [];
+  const [, given, path = operand] = PLATFORM_OPERAND.exec(operand) ?? [];
   const file = localFile('program', 'program', path);
   try {
     const detected = detectPlatform(readHeader(path));
@@ -45,7 +48,8 @@ function findProgram(operand: string): LocalFile {
     if (!name) throw new Error('cannot tell its platform; start a script with "#!", or write PLATFORM=FILE');
     if (!platforms.includes(name))
       throw new Error(`the platform ${name} is not supported; use ${platforms.join(', ')}`);
-    if (detected && detected !== ANY_PLATFORM && detected !== name) throw new Error(`it is a program for ${detected}`);
+    if (detected && !runsOn(detected, name))
+      throw new Error(detected === ANY_PLATFORM ? `${name} runs no scripts` : `it is a program for ${detected}`);
     return { ...file, name };
   } catch (error) {
     throw new Error(`--program ${operand}: ${messageOf(error)}`);
@@ -61,6 +65,16 @@ export function findPrograms(operands: readonly string[]): LocalFile[] {
   const programs = operands.map(findProgram);
   requireDistinct(programs, 'programs for the platform');
   return programs;
+}
+
+/** Each operand is PLATFORM=FILE, or FILE for all of `all`. */
+export function findAppFiles(operands: readonly string[], all: readonly string[]): LocalFile[] {
+  const files = operands.flatMap((operand) => {
+    const [, given, path = operand] = PLATFORM_OPERAND.exec(operand) ?? [];
+    return (given ? [given] : all).map((platform) => localFile('app', `${platform}/${basename(path)}`, path));
+  });
+  requireDistinct(files, 'app files named');
+  return files;
 }
 
 export function findShared(paths: readonly string[]): LocalFile[] {

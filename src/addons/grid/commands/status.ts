@@ -7,7 +7,7 @@ import { realClock } from '../../../utils/async/clock.ts';
 import { type AccountScore, type Batch, batches } from '../api/batch.ts';
 import { type Account, accounts } from '../api/endpoints.ts';
 import { type GridFlags, onGrid } from './connect.ts';
-import { batchFacts } from './describe.ts';
+import { batchFacts, TASK_COLUMNS, taskRow } from './describe.ts';
 
 interface StatusFlags extends GridFlags {
   readonly allNamespaces?: boolean;
@@ -22,11 +22,12 @@ const scoreRow = ({ name, running, credit, invalid, errors, timeouts }: AccountS
 const since = (time: string | null | undefined) => (time ? humanDuration(realClock.now() - Date.parse(time)) : '-');
 
 function detail(batch: Batch): string[] {
-  const { accounts = [], recentErrors = [] } = batch.status ?? {};
+  const { accounts = [], tasks = [], recentErrors = [] } = batch.status ?? {};
   const errorRows = recentErrors.map(({ input, account, message }) => [input, account, message]);
   return [
     table(batchFacts(batch).map(([name, value]) => [`${name}:`, value])),
     ...(accounts.length > 0 ? [table([SCORE_COLUMNS, ...accounts.map(scoreRow)])] : []),
+    ...(tasks.length > 0 ? [table([TASK_COLUMNS.map((name) => name.toUpperCase()), ...tasks.map(taskRow)])] : []),
     ...(errorRows.length > 0 ? [table([['INPUT', 'ACCOUNT', 'RECENT ERROR'], ...errorRows])] : []),
   ];
 }

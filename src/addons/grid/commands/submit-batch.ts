@@ -1,7 +1,7 @@
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { isAlreadyExists } from '../../../api/machinery/errors.ts';
 import type { Client } from '../../../client/client.ts';
-import { type Batch, type BatchSpec, batches } from '../api/batch.ts';
+import { type Batch, type BatchSpec, type BoincFiles, batches } from '../api/batch.ts';
 import { type FileUpload, PAGE } from '../api/endpoints.ts';
 import type { LocalFile } from './local-files.ts';
 import { createWorkers } from './worker-pods.ts';
@@ -9,9 +9,11 @@ import { createWorkers } from './worker-pods.ts';
 export interface Submission {
   readonly namespace: string;
   readonly name: string;
-  /** Programs, shared files and inputs, in this order. */
+  /** Inputs come last. */
   readonly files: readonly LocalFile[];
-  readonly spec: Partial<Omit<BatchSpec, 'platforms' | 'inputs'>>;
+  readonly spec: Partial<Omit<BatchSpec, 'platforms' | 'inputs' | 'executables' | 'boinc'>> & {
+    readonly boinc?: Partial<BoincFiles>;
+  };
   /** The image of the worker pods. */
   readonly image?: string;
   readonly signal?: AbortSignal;
@@ -52,7 +54,13 @@ export async function submitBatch(client: Client, submission: Submission): Promi
   const { namespace, name, files, image, signal, onProgress } = submission;
   const api = client.resource(batches);
   const named = (role: LocalFile['role']) => files.filter((file) => file.role === role).map((file) => file.name);
-  const spec = { ...submission.spec, platforms: named('program'), inputs: named('input').length };
+  const executables = files.filter((file) => file.role === 'shared' && file.executable).map((file) => file.name);
+  const spec = {
+    ...submission.spec,
+    platforms: named('program'),
+    inputs: named('input').length,
+    ...(executables.length > 0 && { executables }),
+  };
   const batch = await api.create(namespace, { metadata: { name }, spec }).catch((error: unknown) => {
     if (!isAlreadyExists(error)) throw error;
     throw new Error(

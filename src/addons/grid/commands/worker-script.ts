@@ -32,8 +32,11 @@ while :; do
     *) blocking=0; pause; continue ;;
   esac
   (cd slot && exec $limit sh wrapper) 2>errors &
-  wait $!
+  wrapper=$!
+  while sleep 15; do [ ! -s slot/fraction ] || call "progress/$task" -T slot/fraction; done >/dev/null 2>&1 &
+  wait $wrapper
   status=$?
+  kill $!
   echo "$task: exit status $status"
   if [ "$status" -eq 0 ]; then call "output/$task" -T slot/output --retry 10 --retry-connrefused || pause
   else { echo "process exited with code $status"; tail -c 250 errors; } >report; call "error/$task" -T report || pause; fi

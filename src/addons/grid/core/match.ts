@@ -1,4 +1,4 @@
-import { ANY_PLATFORM } from '../api/platforms.ts';
+import { ANY_PLATFORM, hasShell } from '../api/platforms.ts';
 
 /** What a host says about itself. Sizes are bytes. */
 export interface Host {
@@ -23,7 +23,7 @@ const mebibytes = (bytes: number) => `${Math.ceil(bytes / 2 ** 20)}Mi`;
 
 export function matchHost(needs: Needs, host: Host): Match {
   const native = host.platforms.find((platform) => needs.platforms.includes(platform));
-  const platform = native ?? (needs.platforms.includes(ANY_PLATFORM) ? host.platforms[0] : undefined);
+  const platform = native ?? (needs.platforms.includes(ANY_PLATFORM) ? host.platforms.find(hasShell) : undefined);
   if (!platform) return { problem: `there is no program for ${host.platforms[0] ?? "the host's platform"}` };
   if (host.cpus < needs.cpus) return { problem: `a task needs ${needs.cpus} CPUs and the host has ${host.cpus}` };
   for (const kind of ['memory', 'disk'] as const) {
@@ -33,9 +33,11 @@ export function matchHost(needs: Needs, host: Host): Match {
   return { platform, program: native ?? ANY_PLATFORM };
 }
 
+export const parallelTasks = (needs: Needs, host: Host): number =>
+  Math.floor(Math.min(host.cpus / needs.cpus, host.memory / needs.memory));
+
 /** How many tasks a host may hold: no more than it can finish in half the deadline. */
 export function hostLimit(needs: Needs, host: Host): number {
-  const parallel = Math.floor(Math.min(host.cpus / needs.cpus, host.memory / needs.memory));
   const rounds = Math.floor(needs.deadlineSeconds / 2 / needs.estimatedSeconds);
-  return parallel * Math.min(Math.max(rounds, 1), MAX_QUEUE_PER_CPU);
+  return parallelTasks(needs, host) * Math.min(Math.max(rounds, 1), MAX_QUEUE_PER_CPU);
 }

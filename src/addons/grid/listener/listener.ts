@@ -8,17 +8,17 @@ import { errors } from '../../../api/machinery/errors.ts';
 import { ConnectionCount } from '../../../component-base/http/connection-count.ts';
 import { messageOf } from '../../../utils/errors/message-of.ts';
 import { joinHostPort, rangesContain } from '../../../utils/net/ip.ts';
-import { createCertificate, generateKey, type KeyPair, loadCa, privateKeyPem } from '../../../utils/x509/x509.ts';
 import { NAMESPACE, SETTINGS_CONFIG_MAP } from '../api/names.ts';
 import type { Addresses } from '../project/endpoints.ts';
 import type { Keys } from '../storage/keys.ts';
+import { issueServing, issueSystemTrust, RENEW_MS } from './certificates.ts';
 import { hostOf, type Settings } from './settings.ts';
 
-const DAY_MS = 86_400_000;
-const RENEW_MS = 30 * DAY_MS;
 const IDLE_MS = 60_000;
 const LIMITS = { maxHeaderSize: 8192, headersTimeout: 20_000, requestTimeout: 6 * 3_600_000 };
 const CONNECTIONS = { connections: 4096, connectionsPerAddress: 512 };
+
+const isAddress = (name: string) => isIP(name) !== 0;
 
 /** A server on one address, and its connections. */
 class Port {
@@ -72,7 +72,9 @@ export class Listener implements Addresses {
   #settings: Settings | undefined;
   #address = '';
   #custom: { readonly host: string; readonly context: SecureContext } | undefined;
-  #issued = { names: '', at: 0 };
+  /** A certificate for each DNS name, since one name outside a CA's constraints invalidates a whole certificate. */
+  #byName = new Map<string, SecureContext>();
+  #issued: { readonly names: readonly string[]; readonly at: number } = { names: [], at: 0 };
 
   constructor(keys: Keys, handle: RequestListener) {
     this.#keys = keys;
@@ -81,7 +83,10 @@ export class Listener implements Addresses {
         ...LIMITS,
         handshakeTimeout: 10_000,
         SNICallback: (name, use) =>
-          use(null, name.toLowerCase() === this.#custom?.host ? this.#custom.context : undefined),
+          use(
+            null,
+            name.toLowerCase() === this.#custom?.host ? this.#custom.context : this.#byName.get(name.toLowerCase()),
+          ),
       },
       handle,
     );
@@ -94,9 +99,12 @@ export class Listener implements Addresses {
     const { bindAddress, url, certificate } = settings;
     const address = ['', '0.0.0.0', '::'].includes(bindAddress) ? advertised : bindAddress;
     const names = [...new Set([address, 'localhost', '127.0.0.1', hostname(), url ? hostOf(url) : address])];
-    if (names.join() !== this.#issued.names || Math.abs(now - this.#issued.at) > RENEW_MS) {
-      this.#tls.setSecureContext(this.#issue(names, now));
-      this.#issued = { names: names.join(), at: now };
+    if (names.join() !== this.#issued.names.join() || Math.abs(now - this.#issued.at) > RENEW_MS) {
+      const issue = (some: readonly string[]) => issueServing(this.#keys, some, now);
+      this.#tls.setSecureContext(issue(names.filter(isAddress)));
+      const dnsNames = names.filter((name) => !isAddress(name));
+      this.#byName = new Map(dnsNames.map((name) => [name.toLowerCase(), createSecureContext(issue([name]))]));
+      this.#issued = { names, at: now };
     }
     this.#custom = url && certificate ? { host: hostOf(url), context: createSecureContext(certificate) } : undefined;
     await this.#secure.listen(bindAddress, settings.port, 'port');
@@ -106,11 +114,13 @@ export class Listener implements Addresses {
   }
 
   forVolunteers(): ReturnType<Addresses['forVolunteers']> {
-    return {
-      url: this.#current().url ?? this.#ownUrl,
-      loopbackUrl: `http://127.0.0.1:${this.#loopback.number}/`,
-      certificateAuthority: this.#custom ? undefined : this.#keys.caCertificate,
-    };
+    const url = this.#current().url ?? this.#ownUrl;
+    const urls = { url, loopbackUrl: `http://127.0.0.1:${this.#loopback.number}/` };
+    if (this.#custom) return urls;
+    const { names, at } = this.#issued;
+    const served = isAddress(hostOf(url)) ? names.filter(isAddress) : [hostOf(url)];
+    const systemTrust = issueSystemTrust(this.#keys, served, at);
+    return { ...urls, certificateAuthority: this.#keys.caCertificate, systemTrust };
   }
 
   forPods(): ReturnType<Addresses['forPods']> {
@@ -133,22 +143,5 @@ export class Listener implements Addresses {
   #current(): Settings {
     if (this.problem || !this.#settings) throw errors.serviceUnavailable(this.problem ?? 'the grid is starting');
     return this.#settings;
-  }
-
-  #issue(names: readonly string[], now: number): KeyPair {
-    const ca = loadCa({ cert: this.#keys.caCertificate, key: this.#keys.caKey });
-    const { publicKey, privateKey } = generateKey();
-    const cert = createCertificate({
-      subject: { commonName: 'skiff-grid', organizations: [] },
-      publicKey,
-      issuer: ca,
-      signingKey: ca.key,
-      notBefore: now - DAY_MS,
-      notAfter: now + 3 * RENEW_MS,
-      usages: ['digital signature'],
-      extendedUsages: ['server auth'],
-      names: { dns: names.filter((name) => !isIP(name)), ips: names.filter((name) => isIP(name)) },
-    });
-    return { cert, key: privateKeyPem(privateKey) };
   }
 }

@@ -11,7 +11,7 @@ import type { AccountRecord } from '../storage/accounts.ts';
 import { bodyOf, type Exchange, HttpError, send, sendXml } from './exchange.ts';
 import { RateLimits } from './rate-limits.ts';
 import { download, upload } from './transfers.ts';
-import { nextTask, returnError, returnOutput } from './workers.ts';
+import { nextTask, returnError, returnOutput, takeProgress } from './workers.ts';
 
 const MAX_REQUEST_BYTES = 2 ** 21;
 /** The account key is a request's first element. */
@@ -85,6 +85,7 @@ export function createRouter(project: Project, log: Logger): RequestListener {
     if (method === 'POST' && action === 'next' && caller.batch) return nextTask(project, caller, name, exchange);
     if (method === 'PUT' && action === 'output' && caller.batch) return returnOutput(project, caller, name, exchange);
     if (method === 'PUT' && action === 'error' && caller.batch) return returnError(project, caller, name, exchange);
+    if (method === 'PUT' && action === 'progress' && caller.batch) return takeProgress(project, caller, name, exchange);
     throw new HttpError(404, 'no such path');
   }
 

@@ -1,4 +1,5 @@
 import { pipeline } from 'node:stream/promises';
+import { outputTooLarge } from '../boinc/task-errors.ts';
 import { type Assignment, findFile, findTask, parseName } from '../boinc/task-files.ts';
 import { readUpload, uploadReply } from '../boinc/upload.ts';
 import type { Caller, Project } from '../project/project.ts';
@@ -15,7 +16,7 @@ export async function download(project: Project, caller: Caller, name: string, e
   const named = parseName(project, caller, name);
   const file = named && findFile(named, caller);
   if (!named || !file) throw new HttpError(404, 'no running task of this account needs such a file');
-  const total = 'bytes' in file ? file.bytes.length : file.size;
+  const total = file.size;
   // Clients resume with this one form of range.
   const start = Number(/^bytes=(\d{1,15})-$/.exec(request.headers.range ?? '')?.[1] ?? 0);
   if (start > 0 && start >= total) throw new HttpError(416, `the file has ${total} bytes`);
@@ -41,8 +42,7 @@ export async function storeOutput(
   size: number,
   body: AsyncIterable<Buffer>,
 ): Promise<void> {
-  if (size > run.maxOutputBytes)
-    throw new HttpError(413, `the output is larger than maxOutput (${run.spec.maxOutput})`);
+  if (size > run.maxOutputBytes) throw new HttpError(413, outputTooLarge(run.spec));
   if (!(await project.hasRoomFor(size))) throw new HttpError(507, "the server's disk is nearly full");
   const refusal = await run.storeOutput(task, size, body);
   if (refusal === 'busy') throw new HttpError(503, 'another upload of this output is in progress');

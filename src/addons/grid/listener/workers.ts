@@ -1,6 +1,6 @@
 // The protocol of worker pods: plain text that a shell script can use with curl (../commands/worker-script.ts).
 import { platformOfMachine } from '../api/platforms.ts';
-import { printable } from '../boinc/request.ts';
+import { printable } from '../boinc/task-errors.ts';
 import { filesOf, findTask, taskName, wrapperOf } from '../boinc/task-files.ts';
 import { matchHost } from '../core/match.ts';
 import type { BatchRun } from '../project/batch-run.ts';
@@ -8,7 +8,7 @@ import { type Caller, type Project, podAccount } from '../project/project.ts';
 import { bodyOf, type Exchange, HttpError, send } from './exchange.ts';
 import { MAX_UPLOAD_BYTES, storeOutput, unknownTask } from './transfers.ts';
 
-const MAX_ERROR_BYTES = 4096;
+const MAX_TEXT_BYTES = 4096;
 
 /** Whether an idle pod could take a waiting unit. If that pod does not ask for it, it is probably Pending. */
 function awaitsOtherPod({ ledger, spec }: BatchRun, { account }: Caller): boolean {
@@ -55,12 +55,25 @@ export async function returnOutput(project: Project, caller: Caller, name: strin
   send(exchange, 200, '');
 }
 
+async function textOf(exchange: Exchange): Promise<string> {
+  const chunks: Buffer[] = [];
+  for await (const chunk of bodyOf(exchange, MAX_TEXT_BYTES)) chunks.push(chunk);
+  return Buffer.concat(chunks).toString();
+}
+
 export async function returnError(project: Project, caller: Caller, name: string, exchange: Exchange): Promise<void> {
-  let text = '';
-  for await (const chunk of bodyOf(exchange, MAX_ERROR_BYTES)) text += chunk.toString('latin1');
+  const text = await textOf(exchange);
   const assignment = findTask(project, caller, name);
   if (!assignment) throw unknownTask();
   assignment.run.ledger.fail(assignment.task, 'error', printable(text));
   await assignment.run.flush();
+  send(exchange, 200, '');
+}
+
+export async function takeProgress(project: Project, caller: Caller, name: string, exchange: Exchange): Promise<void> {
+  const text = await textOf(exchange);
+  const assignment = findTask(project, caller, name);
+  if (!assignment) throw unknownTask();
+  assignment.run.progress.setFraction(assignment.task, text);
   send(exchange, 200, '');
 }

@@ -2,7 +2,16 @@ import { createHash, type Hash } from 'node:crypto';
 import { errors } from '../../../api/machinery/errors.ts';
 import { isJsonObject } from '../../../schema/json/json.ts';
 import type { BatchSpec } from '../api/batch.ts';
-import { type FileRole, fileNameProblem, fileRoles, MAX_FILE_BYTES, MAX_SHARED_FILES, PAGE } from '../api/endpoints.ts';
+import {
+  type FileRole,
+  fileNameProblem,
+  fileRoles,
+  MAX_FILE_BYTES,
+  MAX_SHARED_FILES,
+  PAGE,
+  RESERVED_NAME_PATTERN,
+  splitAppFileName,
+} from '../api/endpoints.ts';
 import type { FileEvent } from '../core/events.ts';
 import type { Extent } from '../core/quorum.ts';
 import type { DataFile } from '../storage/data-file.ts';
@@ -51,6 +60,8 @@ export function decodeParts(body: unknown): Part[] {
 export class BatchFiles {
   /** By platform. */
   readonly programs = new Map<string, StoredFile>();
+  /** Named PLATFORM/NAME. */
+  readonly app: StoredFile[] = [];
   readonly shared: StoredFile[] = [];
   readonly inputs: StoredFile[] = [];
   readonly #spec: BatchSpec;
@@ -69,7 +80,7 @@ export class BatchFiles {
   apply([, role, name, offset, size, md5]: FileEvent): void {
     const file = { name, offset, size, md5 };
     if (role === 'program') this.programs.set(name, file);
-    else (role === 'shared' ? this.shared : this.inputs).push(file);
+    else this[role === 'input' ? 'inputs' : role].push(file);
   }
 
   /** Returns the event of a file that this part completes. Calls must not overlap. */
@@ -101,11 +112,31 @@ export class BatchFiles {
       if (!this.#spec.platforms.includes(name)) return 'it is not in spec.platforms';
       return this.programs.has(name) ? 'it was uploaded already' : undefined;
     }
-    if (role === 'shared') {
-      if (this.shared.length === MAX_SHARED_FILES) return `a batch has at most ${MAX_SHARED_FILES} shared files`;
-      if (this.shared.some((file) => file.name === name)) return 'it was uploaded already';
-    } else if (this.programs.size < this.#spec.platforms.length) return 'upload the programs first';
-    else if (name <= (this.inputs.at(-1)?.name ?? '')) return 'upload the inputs in ascending order, each once';
-    return fileNameProblem(role, name);
+    if (role === 'input') {
+      if (this.programs.size < this.#spec.platforms.length) return 'upload the programs first';
+      if (name <= (this.inputs.at(-1)?.name ?? '')) return 'upload the inputs in ascending order, each once';
+      return fileNameProblem(role, name);
+    }
+    if (this[role].length === MAX_SHARED_FILES) return `a batch has at most ${MAX_SHARED_FILES} ${role} files`;
+    if (this[role].some((file) => file.name === name)) return 'it was uploaded already';
+    return fileNameProblem(role, name) ?? this.#boincProblem(role, name);
+  }
+
+  /** A BOINC program's files share one folder with the client's, on file systems that may ignore case. */
+  #boincProblem(role: 'app' | 'shared', name: string): string | undefined {
+    const { boinc, platforms } = this.#spec;
+    if (!boinc) return role === 'app' ? 'app files need --boinc' : undefined;
+    const { platform, logicalName } = splitAppFileName(name);
+    if (role === 'app' && !platforms.includes(platform)) return 'its platform has no program; add a --program for it';
+    if (new RegExp(RESERVED_NAME_PATTERN, 'i').test(logicalName)) return 'the BOINC client uses that name; rename it';
+    const neighbours = this.app
+      .map((file) => splitAppFileName(file.name))
+      .filter((other) => role === 'shared' || other.platform === platform);
+    const taken = [boinc.input, boinc.output, ...this.shared.map((file) => file.name)];
+    return [...taken, ...neighbours.map((other) => other.logicalName)].some(
+      (other) => other.toLowerCase() === logicalName.toLowerCase(),
+    )
+      ? 'the input, the output or another file has that name; rename it'
+      : undefined;
   }
 }

@@ -10,10 +10,12 @@ import type { BatchEvent } from '../core/events.ts';
 import { Ledger } from '../core/ledger.ts';
 import type { Needs } from '../core/match.ts';
 import type { Extent, Task } from '../core/quorum.ts';
+import { SlowStart } from '../core/slow-start.ts';
 import { compareWithin } from '../core/tolerance.ts';
 import { DataFile } from '../storage/data-file.ts';
 import { Journal } from '../storage/journal.ts';
 import { BatchFiles, type Part } from './batch-files.ts';
+import { Progress } from './progress.ts';
 
 export const batchPaths = (dir: string, uid: string) => ({
   journal: join(dir, `batch-${uid}.journal`),
@@ -34,6 +36,8 @@ export class BatchRun {
   readonly data: DataFile;
   readonly ledger: Ledger;
   readonly dispatcher: Dispatcher;
+  readonly slowStart: SlowStart;
+  readonly progress = new Progress();
   cancelled: boolean;
   /** Why the last host that asked got no task. */
   mismatch = '';
@@ -77,6 +81,7 @@ export class BatchRun {
     const rules = { quorum, maxFailures, units, deadlineMs: deadlineSeconds * 1000 };
     this.ledger = new Ledger(rules, (event) => this.#journal?.append(event));
     this.dispatcher = new Dispatcher(this.ledger);
+    this.slowStart = new SlowStart(rules.deadlineMs);
   }
 
   get active(): boolean {
@@ -87,7 +92,7 @@ export class BatchRun {
   get needs(): Needs {
     const { spec, files } = this;
     const largest = (all: Iterable<Extent>) => [...all].reduce((most, { size }) => Math.max(most, size), 0);
-    const shared = () => files.shared.reduce((sum, { size }) => sum + size, 0);
+    const shared = () => [...files.shared, ...files.app].reduce((sum, { size }) => sum + size, 0);
     this.#needs ??= {
       ...spec,
       memory: quantityNumber(spec.memory),

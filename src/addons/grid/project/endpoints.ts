@@ -11,6 +11,7 @@ import { decodeParts } from './batch-files.ts';
 import type { BatchRun } from './batch-run.ts';
 import { type Project, ProjectFullError } from './project.ts';
 import { resultPage } from './results.ts';
+import { retryPage } from './retry-files.ts';
 
 const MAX_ACCOUNTS = 10_000;
 /** Clients lowercase the name before they hash it with the password. */
@@ -84,13 +85,20 @@ export function batchEndpoints(project: Project, addresses: Addresses, client: C
     await run.addFiles(parts);
     return {};
   };
-  const results = async (request: EndpointRequest) => {
+  const cursorOf = (request: EndpointRequest) => {
     const index = (parameter: string) => {
       const text = request.query.get(parameter) ?? '0';
       if (!/^\d{1,12}$/.test(text)) throw errors.badRequest(`${parameter} must be a whole number`);
       return Number(text);
     };
-    return resultPage(await find(request), { input: index('input'), offset: index('offset') });
+    return { input: index('input'), offset: index('offset') };
+  };
+  const results = async (request: EndpointRequest) => resultPage(await find(request), cursorOf(request));
+  const retryFiles = async (request: EndpointRequest) => {
+    const run = await find(request);
+    if (!run.files.complete) throw errors.badRequest('the upload of the batch is incomplete; submit it again');
+    if (run.active) throw errors.badRequest('the batch is running; wait for its end, or run "skiff grid cancel"');
+    return retryPage(run, cursorOf(request));
   };
   const workers = async ({ namespace, name }: EndpointRequest): Promise<WorkerAccess> => {
     const { metadata, spec } = await client.resource(batches).get(namespace, name);
@@ -99,6 +107,7 @@ export function batchEndpoints(project: Project, addresses: Addresses, client: C
   };
   return [
     { type: batches, subresource: 'files', verb: 'create', handle: upload },
+    { type: batches, subresource: 'files', verb: 'get', handle: retryFiles },
     { type: batches, subresource: 'results', verb: 'get', handle: results },
     { type: batches, subresource: 'workers', verb: 'create', handle: workers },
   ];

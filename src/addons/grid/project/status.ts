@@ -17,13 +17,16 @@ function messageFor(run: BatchRun, phase: BatchPhase): string | undefined {
   const { ledger, spec, files, mismatch } = run;
   if (phase === 'Uploading')
     return `${files.inputs.length} of ${spec.inputs} inputs are uploaded; if "skiff grid submit" has ended, delete the batch and submit it again`;
-  if (phase === 'Failed') return `${ledger.failed} of ${spec.inputs} inputs failed; "skiff grid results" lists them`;
-  if (phase !== 'Running' || ledger.running.size > 0) return undefined;
+  if (phase === 'Failed')
+    return `${ledger.failed} of ${spec.inputs} inputs failed; "skiff grid results" lists them, and "skiff grid retry" runs them again`;
+  if (phase !== 'Running') return undefined;
+  const error = ledger.validated === 0 && ledger.recentErrors.at(-1);
   const waiting =
     ledger.units.length < spec.inputs
       ? 'waiting for a host to ask for work'
       : `waiting for another account to take the remaining inputs (the quorum is ${spec.quorum})`;
-  return mismatch ? `${waiting}; ${mismatch}` : waiting;
+  const reasons = [...(ledger.running.size > 0 ? [] : [waiting, mismatch]), error && `last error: ${error.message}`];
+  return reasons.filter(Boolean).join('; ') || undefined;
 }
 
 export function statusOf(run: BatchRun): BatchStatus {
@@ -35,6 +38,8 @@ export function statusOf(run: BatchRun): BatchStatus {
       return { name, credit, invalid, errors, timeouts, running: active ? running.size : 0 };
     })
     .sort((a, b) => tasksOf(b) - tasksOf(a) || a.name.localeCompare(b.name));
+  const inputName = (unit: number) => files.inputs[unit]?.name ?? '';
+  const tasks = active ? run.progress.list(ledger.running, inputName) : [];
   return {
     phase,
     progress: `${ledger.validated}/${run.spec.inputs}`,
@@ -44,8 +49,9 @@ export function statusOf(run: BatchRun): BatchStatus {
     disputed: ledger.disputed.size,
     running: active ? ledger.running.size : 0,
     accounts: accounts.slice(0, MAX_ACCOUNTS),
+    ...(tasks.length > 0 && { tasks }),
     recentErrors: ledger.recentErrors.map(({ unit, ...error }) => ({
-      input: files.inputs[unit]?.name ?? '',
+      input: inputName(unit),
       ...error,
     })),
   };

@@ -18,7 +18,7 @@ import { useAsync } from '../../../dashboard/ui/data/use-async.ts';
 import { type Objects, useObjects } from '../../../dashboard/ui/data/use-watch.ts';
 import { type AccountScore, type Batch, type BatchPhase, batches } from '../api/batch.ts';
 import { type Account, accounts } from '../api/endpoints.ts';
-import { batchFacts, describeProgress } from '../commands/describe.ts';
+import { batchFacts, describeProgress, TASK_COLUMNS, taskRow } from '../commands/describe.ts';
 
 const MAX_ACCOUNTS = 200;
 const REFRESH_MS = 3000;
@@ -105,7 +105,7 @@ function Batches({ items, loaded, failure }: Objects<Batch>) {
 }
 
 function Details({ batch }: { readonly batch: Batch }) {
-  const { accounts = [], recentErrors = [] } = batch.status ?? {};
+  const { accounts = [], tasks = [], recentErrors = [] } = batch.status ?? {};
   const errors = recentErrors.map(({ input, account, message }) => [input, account, message]);
   return (
     <Card title={`Batch ${batch.metadata.name}`} actions={<a href={withParams({ batch: '' })}>Close</a>} flush>
@@ -115,6 +115,7 @@ function Details({ batch }: { readonly batch: Batch }) {
       {accounts.length > 0 && (
         <SimpleTable label="Work by account" columns={SCORE_COLUMNS} rows={accounts.map(scoreCells)} />
       )}
+      {tasks.length > 0 && <SimpleTable label="Running tasks" columns={TASK_COLUMNS} rows={tasks.map(taskRow)} />}
       {errors.length > 0 && <SimpleTable label="Errors" columns={['Input', 'Account', 'Recent error']} rows={errors} />}
     </Card>
   );

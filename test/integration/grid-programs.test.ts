@@ -1,0 +1,81 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, afterEach, expect, test, vi } from 'vitest';
+import { batches } from '../../src/addons/grid/api/batch.ts';
+import { createProgram } from '../../src/cli/program.ts';
+import { createHttpClient } from '../../src/client/http/http-client.ts';
+import { loadKubeconfig } from '../../src/client/http/kubeconfig.ts';
+import { startCluster } from '../../src/testing/index.ts';
+import { realClock } from '../../src/utils/async/clock.ts';
+import { gridUser, writeFiles } from '../support/grid-fixture.ts';
+
+const dir = mkdtempSync(join(tmpdir(), 'skiff-grid-test-'));
+const at = (name: string) => join(dir, name);
+const cluster = await startCluster({ addons: ['grid'], https: true });
+const exe = Buffer.from(`${'MZ'.padEnd(60, '\0')}\x40\0\0\0PE\0\0\x64\x86`, 'latin1');
+writeFiles(dir, {
+  'admin.kubeconfig': cluster.https?.kubeconfig ?? '',
+  'a.exe': exe,
+  'run.sh': '#!/bin/sh\n',
+  out: '',
+});
+writeFiles(at('inputs'), { a: 'a', b: 'b'.repeat(1_500_000), c: '', d: 'd' });
+const config = loadKubeconfig(at('admin.kubeconfig'));
+const client = createHttpClient({ config, userAgent: 'test', clock: realClock });
+const user = gridUser(client, dir);
+const log = vi.spyOn(console, 'log').mockImplementation(() => {});
+const grid = (command: string, ...args: string[]) =>
+  createProgram().parseAsync(['grid', command, '--data-dir', dir, ...args], { from: 'user' });
+const submit = (name: string, program: string, ...flags: string[]) =>
+  grid('submit', name, '--program', at(program), '--inputs', at('inputs'), '--quorum=1', ...flags);
+
+afterEach(() => client.resource(batches).deleteCollection('default'));
+afterAll(async () => {
+  log.mockRestore();
+  await client.close();
+  await cluster.stop();
+  rmSync(dir, { recursive: true });
+});
+
+test('a task without an output fails with its stderr, and a retry runs only such inputs', async () => {
+  await submit('some', 'run.sh', '--max-failures=1', '--', 'kept');
+  const ada = await user.invite('ada');
+  const tasks = await ada.rpc({ seconds: 3600 });
+  await expect(grid('retry', 'some')).rejects.toThrow('the batch is running');
+  for (const task of tasks.filter(({ name }) => /_[03]_0$/.test(name))) await ada.upload(task, 'fine');
+  const stderr = 'b&#195;&#182;se\n<message>process exited with code 3</message>';
+  await ada.rpc({ reports: tasks.map(({ name }) => ({ name, stderr })) });
+  const message = 'process exited with code 3: böse';
+  expect((await user.results('some')).failures).toEqual(['b', 'c'].map((name) => ({ name, message })));
+  await grid('retry', 'some', '--memory=1Gi');
+  const { spec } = await client.resource(batches).get('default', 'some-retry');
+  expect(spec).toMatchObject({ inputs: 2, args: ['kept'], quorum: 1, memory: '1Gi' });
+  await ada.work((input) => String(input.length));
+  expect((await user.results('some-retry')).files).toEqual({ b: '1500000', c: '0' });
+});
+
+test('a Windows host gets no script, and at first two tasks of a signed program', async () => {
+  await submit('script', 'run.sh');
+  await submit('native', 'a.exe', '--boinc', '--app-file', at('a.exe'), '--', 'a b');
+  const host = await user.invite('windows');
+  host.host.platform = 'windows_x86_64';
+  expect(await host.rpc({ seconds: 3600 })).toHaveLength(2);
+  expect(host.lastReply).toMatch(/_program_0\.exe<\/file_name>\n<main_program\/>/);
+  expect(host.lastReply).toMatch(/_app_0\.exe<\/file_name>\n<open_name>a\.exe<\/open_name>\n<\/file_ref>/);
+  expect(host.lastReply.match(/<file_signature>/g)).toHaveLength(2);
+  expect(host.lastReply).toContain('<command_line>&#34;a b&#34;<');
+  expect(await host.rpc({ seconds: 3600 })).toEqual([]);
+});
+
+test.each([
+  ['a.exe', [], 'submit those with --boinc'],
+  ['run.sh', ['--boinc'], 'submit it without --boinc'],
+  ['run.sh', ['--input-name=x'], 'need --boinc'],
+  ['a.exe', ['--boinc', '--', 'a<b'], 'must be printable ASCII'],
+  ['a.exe', ['--boinc', '--output-name=IN'], 'must differ'],
+  ['a.exe', ['--boinc', '--output-name=stderr.txt'], 'must not contain'],
+  ['a.exe', ['--boinc', '--file', at('out')], 'has that name'],
+])('refuses %s with unusable flags (%#)', (program, flags, message) =>
+  expect(submit('bad', program, ...flags)).rejects.toThrow(message),
+);
