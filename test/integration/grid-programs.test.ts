@@ -30,7 +30,11 @@ const grid = (command: string, ...args: string[]) =>
 const submit = (name: string, program: string, ...flags: string[]) =>
   grid('submit', name, '--program', at(program), '--inputs', at('inputs'), '--quorum=1', ...flags);
 
-afterEach(() => client.resource(batches).deleteCollection('default'));
+const listeners = process.listeners('SIGINT');
+afterEach(async () => {
+  for (const added of process.listeners('SIGINT')) if (!listeners.includes(added)) process.off('SIGINT', added);
+  await client.resource(batches).deleteCollection('default');
+});
 afterAll(async () => {
   log.mockRestore();
   await client.close();

@@ -46,10 +46,14 @@ describe.skipIf(reason !== undefined)('BOINC 7.20 and 8 clients', { timeout: 300
 
   beforeAll(async () => {
     dir = mkdtempSync(join(tmpdir(), 'skiff-grid-hosts-'));
-    const usr = cachedDebianPackages('boinc-dev', ['libboinc-app-dev'], 'bookworm');
-    const libraries = readdirSync(join(usr, 'lib')).map((name) => `-L${join(usr, 'lib', name)}`);
+    const usr = cachedDebianPackages('boinc-api', ['libboinc-app-dev', 'libboinc-app7', 'libboinc7'], 'bookworm');
+    // Debian's static libboinc_api is empty.
+    const libraries = readdirSync(join(usr, 'lib')).flatMap((name) => [
+      `-L${usr}/lib/${name}`,
+      `-Wl,-rpath,${usr}/lib/${name}`,
+    ]);
     const source = join(import.meta.dirname, 'boinc-upper.cpp');
-    const link = ['-static', ...libraries, '-lboinc_api', '-lboinc', '-pthread'];
+    const link = ['-Wl,--no-as-needed', ...libraries, '-lboinc_api', '-lboinc', '-pthread'];
     execFileSync('g++', [source, `-I${usr}/include/boinc`, ...link, '-o', at('upper')], { stdio: 'pipe' });
     namespace = await NetworkNamespace.create('skiff-grid-hosts');
     server = namespace.spawn(SKIFF, ['server', '--data-dir', at('data')]);
