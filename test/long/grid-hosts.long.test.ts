@@ -36,8 +36,13 @@ describe.skipIf(reason !== undefined)('BOINC 7.20 and 8 clients', { timeout: 300
   const status = async (name: string): Promise<BatchStatus | undefined> =>
     JSON.parse(await run('kubectl', '--kubeconfig', at('data/admin.kubeconfig'), 'get', 'batch', name, '-o', 'json'))
       .status;
+  /** An idle client would ask only after a minute. */
+  const update = () =>
+    Promise.all(clients.map((client) => client.command('--project', `https://${namespace.address}:6480/`, 'update')));
   const submit = (name: string, inputs: Record<string, string>, ...flags: string[]) =>
-    grid('submit', name, '--inputs', writeFiles(at(`${name}-inputs`), inputs), '--max-failures', '1', ...flags);
+    grid('submit', name, '--inputs', writeFiles(at(`${name}-inputs`), inputs), '--max-failures', '1', ...flags).then(
+      update,
+    );
   const results = (name: string) => grid('results', name, at(name)).then(() => readFiles(at(name)));
   const restart = async () => {
     await Promise.all(clients.map((client) => client.stop()));
@@ -91,7 +96,7 @@ describe.skipIf(reason !== undefined)('BOINC 7.20 and 8 clients', { timeout: 300
     expect(await results('direct')).toEqual({ a: "[it's][a b]TWO" });
     expect(clients.map(({ log }) => /client version (\d+)/.exec(log)?.[1])).toEqual(['7', '8']);
     // The clients delete the programs of ended batches.
-    for (const client of clients) await client.command('--project_update', `https://${namespace.address}:6480/`);
+    await update();
     const kept = (name: string) => Object.keys(readFiles(at(`${name}/projects`)));
     await poll(() => [...kept('seven'), ...kept('eight')]).toEqual([]);
   });
@@ -119,6 +124,7 @@ cat >"$SKIFF_CHECKPOINT_FILE"; echo 0.42 >"$SKIFF_PROGRESS_FILE"; sleep 600
     await poll(() => status('copy')).toMatchObject({ phase: 'Failed' });
     await expect(results('copy')).rejects.toThrow('large: the output is larger than maxOutput (4); raise --max-output');
     await grid('retry', 'copy', '--max-output=5');
+    await update();
     await poll(() => status('copy-retry')).toMatchObject({ phase: 'Succeeded' });
     expect(await results('copy-retry')).toEqual({ large: 'xxxxx' });
   });
