@@ -49,7 +49,7 @@ export interface CertificateOptions {
   readonly usages: readonly KeyUsage[];
   readonly extendedUsages?: readonly ExtendedKeyUsage[];
   readonly names?: Partial<SubjectAltNames>;
-  /** Name constraints of a CA: these domains with their subdomains, and these addresses. Give at least one of each. */
+  /** Name constraints of a CA: these hosts without their subdomains, and these addresses. Give at least one of each. */
   readonly permitted?: Pick<SubjectAltNames, 'dns' | 'ips'>;
 }
 
@@ -153,11 +153,11 @@ function encodeAltNames(names: Partial<SubjectAltNames>): Buffer {
 
 function encodeNameConstraints({ dns, ips }: Pick<SubjectAltNames, 'dns' | 'ips'>): Buffer {
   const withMask = (address: Buffer) => Buffer.concat([address, Buffer.alloc(address.length, 0xff)]);
-  const names = [
-    ...dns.map((name) => der.encode(0x82, Buffer.from(name))),
-    ...ips.map((address) => der.encode(0x87, withMask(encodeIp(address)))),
-  ];
-  return der.sequence(der.encode(0xa0, ...names.map((name) => der.sequence(name))));
+  const domain = (name: string) => der.sequence(der.encode(0x82, Buffer.from(name)));
+  const addresses = ips.map((address) => der.sequence(der.encode(0x87, withMask(encodeIp(address)))));
+  // A permitted domain includes its subdomains. With a leading dot, a name matches only those.
+  const subdomains = dns.map((name) => domain(`.${name}`));
+  return der.sequence(der.encode(0xa0, ...dns.map(domain), ...addresses), der.encode(0xa1, ...subdomains));
 }
 
 function decodeAltNames(bytes: Buffer): SubjectAltNames {

@@ -14,6 +14,7 @@ const keys = await loadKeys(dir, Date.now());
 test.each([
   ['grid.example.org', 'grid.example.org', true],
   ['grid.example.org', 'bank.example.org', false],
+  ['example.org', 'mail.example.org', false],
   ['grid.example.org', '192.0.2.1', false],
   ['192.0.2.1', '192.0.2.1', true],
   ['192.0.2.1', '192.0.2.2', false],
