@@ -2,8 +2,11 @@ import { afterAll, beforeAll, describe, test } from 'vitest';
 import { queueconfigurations } from '../../src/addons/queues/api/configuration.ts';
 import { jobsets } from '../../src/addons/queues/api/jobset.ts';
 import * as names from '../../src/addons/queues/api/names.ts';
-import { cohorts, localqueues, resourceflavors, topologies } from '../../src/addons/queues/api/resources.ts';
+import { cohorts, localqueues, resourceflavors, topologies, workloads } from '../../src/addons/queues/api/resources.ts';
+import { BLOCKED } from '../../src/addons/queues/model/waiting.ts';
 import { customresourcedefinitions } from '../../src/api/apiextensions/v1.gen.ts';
+import { pods } from '../../src/api/core/v1.gen.ts';
+import { newControllerRef } from '../../src/api/machinery/owner-references.ts';
 import { resourceclaimtemplates } from '../../src/api/resource/v1.gen.ts';
 import { defineCrd, schema } from '../../src/component-base/crd-schema.ts';
 import { waitUntilEstablished } from '../../src/component-base/install-crds.ts';
@@ -42,6 +45,23 @@ const app = {
 };
 const why = async (team: Team, name: string) => (await team.condition(name, 'QuotaReserved'))?.message;
 
+// First, because later tests leave workloads that never become ready.
+test('blockAdmission admits nothing while a workload is not ready', async ({ expect }) => {
+  const configure = (blockAdmission: boolean) =>
+    cluster.client
+      .resource(queueconfigurations)
+      .patch('', 'default', { type: 'merge', body: { spec: { waitForPodsReady: { blockAdmission } } } });
+  const team = await newTeam(cpu(2));
+  await team.submit('stuck', cpu(1), { podSpec: { nodeSelector: { missing: 'label' } } });
+  await expect.poll(() => team.condition('stuck', 'PodsReady'), soon).toMatchObject({ status: 'False' });
+  await configure(true);
+  await team.submit('next', cpu(1));
+  await expect.poll(() => why(team, 'next'), soon).toBe(BLOCKED.message);
+  await team.deleteJob('stuck');
+  await expect.poll(team.running, soon).toEqual(['next']);
+  await configure(false);
+});
+
 describe.concurrent('queues', () => {
   test('reclaim their own GPU while they borrow CPUs', async ({ expect }) => {
     await cluster.client
@@ -71,6 +91,54 @@ describe.concurrent('queues', () => {
     await expect.poll(() => why(team, 'first'), soon).toContain('Admitted');
     await team.submit('second', cpu(1), options);
     await expect.poll(() => why(team, 'second'), soon).toContain('insufficient deviceclass.resource.kubernetes.io/gpu');
+  });
+
+  test('evict a workload whose ResourceClaimTemplate is replaced by a larger one', async ({ expect }) => {
+    const team = await newTeam({ cpu: '9', 'deviceclass.resource.kubernetes.io/gpu': '1' });
+    const api = team.client.resource(resourceclaimtemplates);
+    const spec = (count: number) => ({
+      spec: { devices: { requests: [{ name: 'a', exactly: { deviceClassName: 'gpu', count } }] } },
+    });
+    const owner = await team.createPod('owner', cpu(1));
+    await api.create(team.name, { metadata: { name: 'gpus' }, spec: spec(1) });
+    await team.submit('job', cpu(1), {
+      podSpec: { resourceClaims: [{ name: 'a', resourceClaimTemplateName: 'gpus' }] },
+    });
+    await expect.poll(() => why(team, 'job'), soon).toContain('Admitted');
+    await api.delete(team.name, 'gpus');
+    // Generated claims have such an owner too.
+    await api.create(team.name, {
+      metadata: { name: 'gpus', ownerReferences: [newControllerRef(owner)] },
+      spec: spec(8),
+    });
+    await expect.poll(() => team.condition('job', 'Evicted'), soon).toMatchObject({ reason: 'DevicesChanged' });
+  });
+
+  test('gate the pods of an elastic Job whose template names a Workload', async ({ expect }) => {
+    const team = await newTeam(cpu(0));
+    const template = { metadata: { annotations: { [names.WORKLOAD_ANNOTATION]: 'any' } }, spec: podSpec(cpu(1)) };
+    await submitWith(team, 'job', { [names.ELASTIC_ANNOTATION]: 'true' }, { template });
+    await expect.poll(() => team.pods(), soon).toHaveLength(1);
+    expect((await team.pods())[0]?.spec.schedulingGates).toEqual([{ name: names.GATE }]);
+  });
+
+  test('evict a pod that only claims to be of an elastic Job', async ({ expect }) => {
+    const team = await newTeam(cpu(1));
+    await submitWith(team, 'job', { [names.ELASTIC_ANNOTATION]: 'true' }, { parallelism: 0 });
+    const annotations = { [names.SCALED_BY_ANNOTATION]: 'elasticjob/job' };
+    await team.client
+      .resource(pods)
+      .create(team.name, { metadata: { name: 'guest', labels: queued, annotations }, spec: podSpec(cpu(1)) });
+    await expect.poll(team.running, soon).toEqual(['guest']);
+    for (const { metadata } of await team.workloads())
+      await team.client.resource(workloads).delete(team.name, metadata.name);
+    await expect.poll(team.running, soon).toEqual([]);
+  });
+
+  test('admit a Job that needs fewer pods than its minimum parallelism', async ({ expect }) => {
+    const team = await newTeam(cpu(2));
+    await submitWith(team, 'job', { [names.MIN_PARALLELISM_ANNOTATION]: '3' }, { parallelism: 5, completions: 2 });
+    await expect.poll(team.running, soon).toHaveLength(2);
   });
 
   test('admit a StatefulSet whole, and keep its pods while more wait', async ({ expect }) => {

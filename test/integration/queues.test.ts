@@ -469,6 +469,30 @@ describe.concurrent('a user with the role edit', () => {
   }
   const without = (map: 'labels' | 'annotations', key: string) => ({ metadata: { [map]: { [key]: null } } });
 
+  test('cannot take a Job out of its JobSet', async ({ expect, onTestFinished }) => {
+    const { admin, bob } = await tenant(onTestFinished);
+    const owner = { apiVersion: 'jobset.x-k8s.io/v1alpha2', kind: 'JobSet', name: 'set', uid: 'set', controller: true };
+    const api = admin.client.resource(jobs);
+    const { metadata } = await api.create(admin.name, {
+      metadata: { name: 'child', ownerReferences: [owner] },
+      spec: { suspend: true, template: { spec: podSpec(cpu(9)) } },
+    });
+    expect(metadata.labels?.[QUEUE_LABEL]).toBeUndefined();
+    const owners = (...ownerReferences: object[]) => ({ metadata: { ownerReferences } });
+    // A second owner or a finalizer would keep it when the JobSet is deleted.
+    const other = { apiVersion: 'v1', kind: 'ConfigMap', name: 'other', uid: 'other' };
+    for (const body of [
+      { spec: { suspend: false } },
+      owners(),
+      owners(owner, other),
+      { metadata: { finalizers: ['a.io/b'] } },
+    ])
+      await expect(bob.editJob('child', body)).rejects.toThrow('a Job of a JobSet');
+    // As the garbage collector does for --cascade=orphan.
+    await expect(admin.editJob('child', owners())).rejects.toThrow('a Job of a JobSet');
+    await bob.editJob('child', { metadata: { labels: { note: 'allowed' } } });
+  });
+
   test('cannot take a Job or its pods out of a default queue', async ({ expect, onTestFinished }) => {
     const { admin, bob, editPod } = await tenant(onTestFinished);
     await bob.submit('runs', cpu(1));

@@ -1,7 +1,6 @@
 import type { Node, Pod } from '../../../api/core/v1.gen.ts';
 import { isPodTerminal } from '../../../api/helpers/pod-status.ts';
 import { isConditionTrue } from '../../../api/machinery/conditions.ts';
-import { controllerOf } from '../../../api/machinery/owner-references.ts';
 import type { KubeObject } from '../../../api/machinery/resource.ts';
 import { keyOf } from '../../../client/store.ts';
 import { deepEqual } from '../../../schema/json/equal.ts';
@@ -21,7 +20,15 @@ interface Listeners {
 const edited = ({ metadata: a }: KubeObject, { metadata: b }: KubeObject) =>
   a.generation !== b.generation || !deepEqual(a.annotations, b.annotations);
 
-const hasClaims = ({ spec }: Workload) => spec.podSets.some(({ template }) => template.spec.resourceClaims?.length);
+const BY_CLAIM = 'claim';
+
+/** The keys of the ResourceClaims and ResourceClaimTemplates that it names. */
+const claimsOf = ({ metadata, spec }: Workload) =>
+  spec.podSets
+    .flatMap(({ template }) => template.spec.resourceClaims ?? [])
+    // The schema of a Workload does not check the entries.
+    .filter(Boolean)
+    .map((claim) => `${metadata.namespace}/${claim.resourceClaimName || claim.resourceClaimTemplateName}`);
 
 const roomOf = ({ metadata, spec, status }: Node) => [
   metadata.labels,
@@ -44,9 +51,8 @@ export function watchInputs(context: Context, { onConfiguration, onWorkload, onR
     if (settingsOf(setup).resources?.deviceClassMappings?.some(({ sources }) => sources?.length)) onConfiguration();
   });
 
-  const observeAll = (namespace = '', matters: (workload: Workload) => boolean = () => true) => {
-    for (const workload of informers.workloads.store.list(namespace))
-      if (matters(workload)) onWorkload(keyOf(workload));
+  const observeAll = (namespace = '') => {
+    for (const workload of informers.workloads.store.list(namespace)) onWorkload(keyOf(workload));
   };
   watch(context, informers.namespaces, ({ metadata }) => observeAll(metadata.name));
   watch(context, informers.limitranges, ({ metadata }) => observeAll(metadata.namespace));
@@ -59,9 +65,10 @@ export function watchInputs(context: Context, { onConfiguration, onWorkload, onR
     onUsage,
     (a, b) => edited(a, b) || !deepEqual(a.status?.fairSharing, b.status?.fairSharing),
   );
-  // A claim is generated for each pod of a template, and no Workload names those.
-  const onClaim = (claim: KubeObject) =>
-    controllerOf(claim)?.kind !== 'Pod' && observeAll(claim.metadata.namespace, hasClaims);
+  informers.workloads.addIndex(BY_CLAIM, claimsOf);
+  const onClaim = (claim: KubeObject) => {
+    for (const workload of informers.workloads.store.byIndex(BY_CLAIM, keyOf(claim))) onWorkload(keyOf(workload));
+  };
   watch(context, informers.resourceclaimtemplates, onClaim, (a, b) => a.metadata.uid !== b.metadata.uid);
   watch(context, informers.resourceclaims, onClaim, (a, b) => a.metadata.uid !== b.metadata.uid);
   watch(context, informers.workloads, (workload) => onWorkload(keyOf(workload)));

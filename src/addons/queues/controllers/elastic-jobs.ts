@@ -1,6 +1,12 @@
 import { type Job, jobs } from '../../../api/batch/v1.gen.ts';
 import { unlessNotFound } from '../../../api/machinery/errors.ts';
-import { ADDED_ANNOTATION, PRIORITY_LABEL, QUEUE_LABEL, SCALED_BY_ANNOTATION } from '../api/names.ts';
+import {
+  ADDED_ANNOTATION,
+  PRIORITY_LABEL,
+  QUEUE_LABEL,
+  SCALED_BY_ANNOTATION,
+  WORKLOAD_ANNOTATION,
+} from '../api/names.ts';
 import { isStopping } from '../api/workload-status.ts';
 import { batchJobKind, podsNeeded } from './batch-job-kind.ts';
 import type { Context } from './context.ts';
@@ -13,11 +19,13 @@ function withGatedPods(job: Job): Job {
   const { name, labels = {}, annotations } = job.metadata;
   const { metadata, spec } = job.spec.template;
   const inherited = Object.entries(labels).filter(([key]) => key === QUEUE_LABEL || key === PRIORITY_LABEL);
+  // A Job's pod with this annotation is not gated.
+  const { [WORKLOAD_ANNOTATION]: _, ...podAnnotations } = metadata?.annotations ?? {};
   const template = {
     metadata: {
       ...metadata,
       labels: { ...metadata?.labels, ...Object.fromEntries(inherited) },
-      annotations: { ...metadata?.annotations, [SCALED_BY_ANNOTATION]: `elasticjob/${name}` },
+      annotations: { ...podAnnotations, [SCALED_BY_ANNOTATION]: `elasticjob/${name}` },
     },
     spec,
   };
@@ -39,7 +47,12 @@ export async function reconcileElasticJob(
   const update = (next: Job) => client.resource(jobs).update(next).catch(unlessNotFound);
   if (!job || !isQueued(job) || batchJobKind.outcome(job) || job.metadata.deletionTimestamp)
     return groups.reconcile(key, 0);
-  if (batchJobKind.isIdle(job) && !owned.of(key).some(isStopping)) return void (await update(withGatedPods(job)));
+  if (batchJobKind.isIdle(job)) {
+    // Any pod can join the group. Evicted ones that the suspension has not stopped are deleted.
+    const retryAt = await groups.reconcile(key, podsNeeded(job));
+    if (!owned.of(key).some(isStopping)) await update(withGatedPods(job));
+    return retryAt;
+  }
   let isSuspended = job.spec.suspend;
   return groups.reconcile(key, podsNeeded(job), async (why = 'Its Workload has been deleted') => {
     if (isSuspended) return;

@@ -31,13 +31,23 @@ const keepsLabel = (kind: string, exempt: string) =>
     `${BOUND}, so a ${kind} must keep the label ${QUEUE_LABEL}`,
   );
 
+const same = (field: (of: 'object' | 'oldObject') => string) => `${field('object')} == ${field('oldObject')}`;
+const sameOwners = same((of) => `${of}.metadata.?ownerReferences`);
+/** A further owner or a finalizer would keep the Job's pods running after the JobSet and its Workload have gone. */
+const staysWithJobSet = [
+  same((of) => `${of}.spec`),
+  sameOwners,
+  `(${same((of) => `${of}.metadata.?finalizers`)} || !has(object.metadata.finalizers) || ${byController})`,
+].join(' && ');
+const hasFinished = `oldObject.?status.?conditions.orValue([]).exists(c, c.type in ['Complete', 'Failed'] && c.status == 'True')`;
+
 const bindJobs = {
   matchConstraints: { resourceRules: [rule(jobs, ['CREATE', 'UPDATE'])] },
   validations: [
     keepsLabel(jobs.kind, isOfQueuedJobSet),
     forbid(
       `oldObject == null || ${label(QUEUE_LABEL, 'oldObject')}.hasValue() || !${isOfJobSet('oldObject')} ||
-        (object.spec == oldObject.spec && ${isOfJobSet()}) || ${byJobSetController} || ${mayLeave}`,
+        ${hasFinished} || (${staysWithJobSet}) || (!(${byController}) && (${byJobSetController} || ${mayLeave}))`,
       `${BOUND}, so a Job of a JobSet can neither be changed nor leave it; change the JobSet`,
     ),
   ],
@@ -48,11 +58,10 @@ const bindJobSets = {
   validations: [keepsLabel(jobsets.kind, allJobsQueued)],
 };
 
-const same = (field: (of: 'object' | 'oldObject') => string) => `${field('object')} == ${field('oldObject')}`;
 const staysWithJob = [
   same((of) => annotation(WORKLOAD_ANNOTATION, of)),
   same((of) => label('batch.kubernetes.io/controller-uid', of)),
-  same((of) => `${of}.metadata.?ownerReferences`),
+  sameOwners,
   "request.?subResource.orValue('') != 'resize'",
 ].join(' && ');
 

@@ -105,7 +105,8 @@ function replacedClaim(workload: Workload, setup: Setup): string | undefined {
         ? setup.resourceclaims.get(namespace, resourceClaimName)
         : setup.resourceclaimtemplates.get(namespace, resourceClaimTemplateName);
       const since = conditionOf(workload, 'QuotaReserved')?.lastTransitionTime;
-      if (object && since && object.metadata.creationTimestamp > since && needsMore(workload, setup))
+      // Both times are in whole seconds.
+      if (object && since && object.metadata.creationTimestamp >= since && needsMore(workload, setup))
         return `${object.kind} ${object.metadata.name}`;
     }
   }
