@@ -5,6 +5,7 @@ import { timeSlices } from '../utils/async/time-slices.ts';
 import type { Logger } from '../utils/log.ts';
 import { Backoff } from './backoff.ts';
 import type { Client, ListOptions, ResourceClient } from './client.ts';
+import { ListPager } from './list-pager.ts';
 import { type IndexedPart, Indexer, type IndexFunction, keyOf, type Lister, splitKey } from './store.ts';
 import type { Tally } from './tally.ts';
 import { GuardedWork, templateOf, type WorkRecord } from './work-guard.ts';
@@ -65,6 +66,10 @@ export class Informer<T extends KubeObject> {
   readonly #onSyncError: InformerDependencies['onSyncError'];
   readonly #random: () => number;
   /** Copy-on-write: handlers may be added or removed during a dispatch. */
+  readonly #pager = new ListPager<T>(
+    (options) => this.#resource.list(this.#options.namespace ?? '', { ...this.#selection(), ...options }),
+    ({ metadata }) => this.#indexer.get(metadata.namespace ?? '', metadata.name),
+  );
   #listeners: readonly Listener<T>[] = [];
   readonly #abort = new AbortController();
   /** Ends the current watch or backoff. */
@@ -221,11 +226,7 @@ export class Informer<T extends KubeObject> {
   }
 
   async #list(resourceVersion: string): Promise<void> {
-    const namespace = this.#options.namespace ?? '';
-    const answer = await this.#resource.list(namespace, {
-      ...this.#selection(),
-      ...(resourceVersion && { resourceVersion }),
-    });
+    const answer = await this.#pager.list(resourceVersion);
     if (this.#abort.signal.aborted) return;
     const before = new Set(this.#indexer.list());
     for (const object of answer.items) {

@@ -2,3 +2,6 @@
 export class NoResponseError extends Error {
   override name = 'NoAnswerError';
 }
+
+/** The cause of a NoResponseError when the client stopped reading. */
+export class ResponseTooLargeError extends Error {}

@@ -1,10 +1,11 @@
+import { constants } from 'node:buffer';
 import http2 from 'node:http2';
 import { ApiError, errors } from '../../api/machinery/errors.ts';
 import type { Status } from '../../api/meta/v1.gen.ts';
 import { parseExactJson } from '../../schema/json/json.ts';
 import type { Clock } from '../../utils/async/clock.ts';
 import { isError } from '../../utils/errors/is-error.ts';
-import { NoResponseError } from '../no-response-error.ts';
+import { NoResponseError, ResponseTooLargeError } from '../no-response-error.ts';
 import type { ClientConfig } from './config.ts';
 import { ConnectionLostError, type ConnectionPool } from './connection-pool.ts';
 
@@ -24,8 +25,8 @@ export interface RequestOptions {
 
 /** Longer than the server's own 60 s request timeout. */
 const REQUEST_MS = 75_000;
-/** Large enough for any list of a large cluster. */
-const MAX_RESPONSE_BYTES = 1 << 30;
+/** A response is parsed from one string, which V8 limits to about 512 MiB. */
+const MAX_RESPONSE_BYTES = constants.MAX_STRING_LENGTH;
 /** Maximum retries after Retry-After or, for GET only, a broken connection. */
 const RETRIES = 10;
 
@@ -138,7 +139,7 @@ function read(stream: http2.ClientHttp2Stream, maxBytes = MAX_RESPONSE_BYTES): P
     stream.on('data', (chunk: Buffer) => {
       chunks.push(chunk);
       length += chunk.length;
-      if (length > maxBytes) stream.destroy(new Error(`the response exceeds ${maxBytes} bytes`));
+      if (length > maxBytes) stream.destroy(new ResponseTooLargeError(`the response exceeds ${maxBytes} bytes`));
     });
     stream.once('end', () => {
       // A reset stream also emits 'end'.
