@@ -1,4 +1,5 @@
 import { defineConfig } from 'vitest/config';
+import { slowSuites } from './vitest.long.config.ts';
 
 export default defineConfig({
   // The examples import the package by name.
@@ -15,7 +16,7 @@ export default defineConfig({
       'examples/**/*.test.ts',
       'test/{attacks,conformance,differential,durability,etcd-faults,growth,integration,network-policy,node-stress,scheduler-faults,simulation}/**/*.test.ts',
     ],
-    exclude: ['**/*.reference.test.ts', '**/node_modules/**'],
+    exclude: ['**/*.reference.test.ts', '**/node_modules/**', ...slowSuites],
     setupFiles: ['test/support/seed.ts'],
     pool: 'threads',
     // Vitest would leave one core free, which of two is half.

@@ -76,7 +76,7 @@ const script = {
   banner: { js: '(function (require, __url) { "use strict"; const module = {};' },
   footer: { js: 'return module.exports; })' },
 } satisfies BuildOptions;
-/** Most servers never load these. Each is a file in dist/node_modules, so that an install need not fetch its package. */
+/** Shared by the three bundles. Each is a file in dist/node_modules, so that an install need not fetch its package. */
 const onDemand = ['@grpc/grpc-js', 'protobufjs', 'ws', 'dns-packet', 'tar-stream', 're2js', 'age-encryption'];
 const programs = await Promise.all([
   build({
@@ -85,11 +85,16 @@ const programs = await Promise.all([
     // The launcher runs the commands that import these from the other two bundles.
     external: [
       ...common.external,
-      'age-encryption',
+      ...onDemand,
       ...['cluster/server', 'cluster/agent', 'envtest'].map((f) => `./src/${f}/run.ts`),
     ],
   }),
-  build({ ...script, entryPoints: { agent: 'src/cli/agent-program.ts' }, plugins: [withoutAddonCli] }),
+  build({
+    ...script,
+    entryPoints: { agent: 'src/cli/agent-program.ts' },
+    plugins: [withoutAddonCli],
+    external: [...common.external, ...onDemand],
+  }),
   build({
     ...script,
     entryPoints: { server: 'src/cli/server-program.ts' },

@@ -12,7 +12,7 @@ const reason = await whyNoNamespaces();
 if (reason) console.log(`NetworkPolicy enforcement tests are skipped: ${reason}`);
 
 /** `POLICY_ROUNDS=300 SEED=7` runs the all-pairs test for longer. */
-const ROUNDS = Number(process.env.POLICY_ROUNDS ?? 6);
+const ROUNDS = Number(process.env.POLICY_ROUNDS ?? 12);
 const SEED = testSeed();
 /** A probe that is repeated until it matches need not wait long. */
 const RETRY_MS = 300;
