@@ -8,7 +8,7 @@ const dist = join(import.meta.dirname, '../../dist');
 const read = (file: string) => readFileSync(join(dist, file), 'utf8');
 
 test('the build ships a notice for every package in its source maps', () => {
-  const sources = readdirSync(dist)
+  const sources = readdirSync(dist, { recursive: true, encoding: 'utf8' })
     .filter((file) => file.endsWith('.map'))
     .flatMap((file): string[] => JSON.parse(read(file)).sources)
     // The source map of @js-sdsl/ordered-map points to its build directory, which is not a package.
