@@ -135,8 +135,10 @@ describe.skipIf(reason !== undefined)(
         const oldest = `PATH='${dirname(oldestNode)}':$PATH; cd`;
         expect(await onHost(`${oldest}; "$0" --version`)).toContain('Node v22.12.0');
         await onHost(`${oldest}; "$0" up --data-dir data`);
-        const executables = componentProcesses(cluster.dataDir).map(({ pid }) => readlinkSync(`/proc/${pid}/exe`));
-        expect(executables).toEqual(Array(2).fill(realpathSync(oldestNode)));
+        // Between fork and exec, a component's child has the component's command line.
+        const executables = () =>
+          componentProcesses(cluster.dataDir).map(({ pid }) => readlinkSync(`/proc/${pid}/exe`));
+        await expect.poll(executables).toEqual(Array(2).fill(realpathSync(oldestNode)));
         await eventually(async () => expect(await page()).toBe('started\nstarted\nstarted\n'));
       });
 
