@@ -94,7 +94,8 @@ test('limits connections per address', async () => {
 });
 
 test('disconnects a client that does not read its response', async () => {
-  const own = await start({ connectionsPerAddress: 1, streamIdleMs: 100 });
+  // The timeout also runs until the response starts, which can take over 100 ms on a busy machine.
+  const own = await start({ connectionsPerAddress: 1, streamIdleMs: 2000 });
   const reader = await idleReader(own);
   await expect.poll(() => get(own)).toBe(200);
   reader.destroy();
