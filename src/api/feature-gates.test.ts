@@ -1,7 +1,27 @@
 import { expect, test } from 'vitest';
-import { readFeatureGates } from './feature-gates.ts';
+import { gateHistory, stages } from './feature-gate-history.ts';
+import { defaultGates, readFeatureGates } from './feature-gates.ts';
 
-const on = (...pairs: readonly string[]) => [...readFeatureGates(pairs).gates];
+/** The gates that the settings turn on. */
+const on = (...pairs: readonly string[]) =>
+  [...readFeatureGates(pairs).gates].filter((gate) => !defaultGates().has(gate));
+
+test('every history is a list of known stages in ascending versions', () => {
+  const change = `\\d\\d:(${Object.keys(stages).join('|')}|removed)`;
+  const form = new RegExp(`^${change}( ${change})*$`);
+  const invalid = Object.entries(gateHistory).filter(
+    ([, history]) => !form.test(history) || history !== history.split(' ').sort().join(' '),
+  );
+  expect(invalid).toEqual([]);
+});
+
+test('the version decides which gates exist, their defaults and their locks', () => {
+  expect(() => readFeatureGates(['GenericWorkload=true'], 34)).toThrow('unrecognized feature gate: GenericWorkload');
+  expect(readFeatureGates(['ImageVolume=false'], 34).unsupported).toEqual([]);
+  expect(() => readFeatureGates(['ImageVolume=false'], 36)).toThrow('feature is locked to true');
+  expect(readFeatureGates(['MemoryManager=true'], 34).unsupported).toEqual([]);
+  expect(() => readFeatureGates(['MemoryManager=true'], 36)).toThrow('unrecognized feature gate');
+});
 
 test('gates are off by default, and the last setting wins', () => {
   expect(on()).toEqual([]);

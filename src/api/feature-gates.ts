@@ -1,92 +1,48 @@
-/**
- * The feature gates of v1.36.
- * https://kubernetes.io/docs/reference/command-line-tools-reference/feature-gates/
- */
+/** The feature gates that are on in a cluster. */
 import { parseBool } from '../schema/errors/go-type-names.ts';
 import { quote } from '../schema/messages/quote.ts';
+import { baselineMinor, existsIn, type Lifetime, type Minor, supportedMinors } from '../utils/kubernetes-version.ts';
+import { gateHistory, type Stage, stageOf, stages } from './feature-gate-history.ts';
 
-/** The gates that Skiff implements. */
+/** The gates that Skiff implements, both on and off. */
 const supported = ['GenericWorkload', 'GangScheduling', 'MaxUnavailableStatefulSet', 'StorageVersionMigrator'] as const;
 
 export type FeatureGate = (typeof supported)[number];
 
-/** The gates that are on. */
+/** The gates that are on, by default or by a setting. */
 export type FeatureGates = ReadonlySet<FeatureGate>;
 
-export const noGates: FeatureGates = new Set();
-export const allGates: FeatureGates = new Set(supported);
+/** What decides a cluster's behaviour. */
+export interface VersionAndGates {
+  readonly minor: Minor;
+  readonly gates: FeatureGates;
+}
+
+/** Limits a role rule or a controller to some versions, or to clusters in which a gate is on. */
+export interface Availability extends Lifetime {
+  readonly gate?: FeatureGate;
+}
+
+export const isAvailable = (availability: Availability, { minor, gates }: VersionAndGates): boolean =>
+  existsIn(minor, availability) && (availability.gate === undefined || gates.has(availability.gate));
+
+/** Kubernetes removes a gate some versions after locking it on. Its feature then stays. */
+function isOnByDefault(gate: string, minor: Minor): boolean {
+  const last = supportedMinors.findLast((one) => one <= minor && stageOf(gate, one));
+  const stage = last && stageOf(gate, last);
+  return stage !== undefined && stages[stage] && (last === minor || stage === 'locked');
+}
+
+export const defaultGates = (minor = baselineMinor): FeatureGates =>
+  new Set(supported.filter((gate) => isOnByDefault(gate, minor)));
+
+/** The gates that can be set in a version. */
+export const gatesOf = (minor: Minor): FeatureGates => new Set(supported.filter((gate) => stageOf(gate, minor)));
+
+export const allGates: FeatureGates = gatesOf(baselineMinor);
 
 /** Each gate requires the one that it maps to. */
 const dependencies: Partial<Record<FeatureGate, FeatureGate>> = { GangScheduling: 'GenericWorkload' };
-
-const alpha = words(`
-  APIServingWithRoutine AllowUnsafeMalformedObjectDeletion CBORServingAndStorage CPUManagerPolicyAlphaOptions
-  CRIListStreaming CSIVolumeHealth ClientsAllowCBOR ClientsPreferCBOR
-  CloudControllerManagerWatchBasedRoutesReconciliation CloudControllerManagerWebhook ContainerStopSignals
-  ControllerManagerReleaseLeaderElectionLockOnExit CrossNamespaceVolumeDataSource DRAListTypeAttributes
-  DRANodeAllocatableResources DRAResourcePoolStatus DRAWorkloadResourceClaims EventedPLEG GangScheduling
-  GenericWorkload HPAScaleToZero ImageVolumeWithDigest InPlacePodVerticalScalingExclusiveCPUs
-  InPlacePodVerticalScalingExclusiveMemory KubeletInUserNamespace LoggingAlphaOptions
-  ManifestBasedAdmissionControlConfig MemoryQoS MutablePVNodeAffinity NativeHistograms
-  PersistentVolumeClaimUnusedSinceTime PodAndContainerStatsFromCRI PodLevelResourceManagers PodLogsQuerySplitStreams
-  PodsAPI QOSReserved ReduceDefaultCrashLoopBackOffDecay RuntimeClassInImageCriApi ShardedListAndWatch
-  StorageCapacityScoring StorageVersionAPI TaintTolerationComparisonOperators TopologyAwareWorkloadScheduling
-  TopologyManagerPolicyAlphaOptions UserNamespacesHostNetworkSupport VolumeLimitScaling WindowsCPUAndMemoryAffinity
-  WorkloadAwarePreemption WorkloadWithJob`);
-
-const betaOff = words(`
-  ClusterTrustBundle ClusterTrustBundleProjection ConcurrentWatchObjectDecode CoordinatedLeaderElection
-  DRADeviceTaintRules LocalStorageCapacityIsolationFSQuotaMonitoring MaxUnavailableStatefulSet PodCertificateRequest
-  SELinuxMount SchedulerAsyncAPICalls StorageVersionMigrator`);
-
-const betaOn = words(`
-  APIResponseCompression APIServerIdentity AllowParsingUserUIDFromCertAuth AtomicFIFO
-  AuthorizePodWebsocketUpgradeCreatePermission CPUManagerPolicyBetaOptions CRDObservedGenerationTracking
-  ClearingNominatedNodeNameAfterBinding ClientsAllowCARotation ClientsAllowTLSCacheGC ComponentFlagz ComponentStatusz
-  ConstrainedImpersonation ContainerCheckpoint ContainerRestartRules ContextualLogging DRAConsumableCapacity
-  DRADeviceBindingConditions DRADeviceTaints DRAExtendedResource DRAPartitionableDevices DRAResourceClaimDeviceStatus
-  DRAResourceClaimGranularStatusAuthorization DRASchedulerFilterTimeout DeclarativeValidationBeta
-  DeploymentReplicaSetTerminatingReplicas DetectCacheInconsistency EnvFiles ExtendWebSocketsToKubelet
-  GracefulNodeShutdown GracefulNodeShutdownBasedOnPodPriority HPAConfigurableTolerance HostnameOverride
-  InOrderInformersBatchProcess InPlacePodLevelResourcesVerticalScaling InPlacePodVerticalScalingInitContainers
-  KubeletCrashLoopBackOffMax KubeletEnsureSecretPulledImages KubeletSeparateDiskGC
-  KubeletServiceAccountTokenForCredentialProviders ListFromCacheSnapshot LoggingBetaOptions
-  MatchLabelKeysInPodTopologySpread MatchLabelKeysInPodTopologySpreadSelectorMerge MutablePodResourcesForSuspendedJobs
-  MutableSchedulingDirectivesForSuspendedJobs NodeDeclaredFeatures NominatedNodeNameForExpectation OpenAPIEnums
-  OpportunisticBatching PLEGOnDemandRelist PodDeletionCost PodLevelResources PodReadyToStartContainersCondition
-  PodTopologyLabelsAdmission PortForwardWebsockets PreventStaticPodAPIReferences RelaxedServiceNameValidation
-  ReloadKubeletClientCAFile ReloadKubeletServerCertificateFile RemoteRequestHeaderUID ResourceHealthStatus
-  ResourceHealthStatusMessage RestartAllContainersOnContainerExits RotateKubeletServerCertificate
-  SchedulerAsyncPreemption SchedulerPopFromBackoffQ ServiceAccountNodeAudienceRestriction SizeBasedListCostEstimate
-  StaleControllerConsistencyDaemonSet StaleControllerConsistencyJob StaleControllerConsistencyReplicaSet
-  StaleControllerConsistencyStatefulSet StatefulSetSemanticRevisionComparison StorageVersionHash StrictIPCIDRValidation
-  StructuredAuthenticationConfigurationEgressSelector StructuredAuthenticationConfigurationJWKSMetrics
-  TokenRequestServiceAccountUIDValidation TopologyManagerPolicyBetaOptions TranslateStreamCloseWebsocketRequests
-  UnauthenticatedHTTP2DOSMitigation UnknownVersionInteroperabilityProxy UnlockWhileProcessingFIFO
-  WatchCacheInitializationPostStartHook WatchList WatchListClient WindowsGracefulNodeShutdown`);
-
-/** GA gates, which scripts may still set. */
-const general = words(`
-  APIServerTracing AnonymousAuthConfigurableEndpoints AnyVolumeDataSource AuthorizeNodeWithSelectors
-  AuthorizeWithSelectors BtreeWatchCache CPUManagerPolicyOptions CRDValidationRatcheting CSIMigrationPortworx
-  ConsistentListFromCache DRAAdminAccess DRAPrioritizedList DisableAllocatorDualWrite DynamicResourceAllocation
-  ExecProbeTimeout ExternalServiceAccountTokenSigner HonorPVReclaimPolicy ImageMaximumGCAge ImageVolume
-  InPlacePodVerticalScaling JobBackoffLimitPerIndex JobManagedBy JobPodReplacementPolicy JobSuccessPolicy
-  KubeletCgroupDriverFromCRI KubeletFineGrainedAuthz KubeletPSI KubeletPodResourcesDynamicResources
-  KubeletPodResourcesGet KubeletTracing MatchLabelKeysInPodAffinity MultiCIDRServiceAllocator
-  MutableCSINodeAllocatableCount MutatingAdmissionPolicy NFTablesProxyMode NodeInclusionPolicyInPodTopologySpread
-  NodeLogQuery NodeSwap OrderedNamespaceDeletion PodLifecycleSleepAction PodLifecycleSleepActionAllowZero
-  PodObservedGenerationTracking PreferSameTrafficDistribution ProcMountType RecoverVolumeExpansionFailure
-  RecursiveReadOnlyMounts RelaxedDNSSearchValidation RelaxedEnvironmentVariableValidation
-  ResilientWatchCacheInitialization SELinuxChangePolicy SELinuxMountReadWriteOncePod SchedulerQueueingHints
-  SeparateTaintEvictionController ServiceAccountTokenNodeBinding ServiceTrafficDistribution SidecarContainers
-  StreamingCollectionEncodingToJSON StreamingCollectionEncodingToProtobuf StructuredAuthenticationConfiguration
-  SupplementalGroupsPolicy SystemdWatchdog TopologyAwareHints TopologyManagerPolicyOptions
-  UserNamespacesPodSecurityStandards UserNamespacesSupport VolumeAttributesClass WinDSR WinOverlay`);
-
-const isOff = new Set([...alpha, ...betaOff]);
-const isLocked = new Set(general);
-const known = new Set([...isOff, ...betaOn, ...general]);
 
 export interface FeatureGateSettings {
   readonly gates: FeatureGates;
@@ -98,7 +54,7 @@ export interface FeatureGateSettings {
  * Parses --feature-gates entries such as "GenericWorkload=true". Later entries override earlier ones. Throws with
  * Kubernetes' message for settings that its components reject.
  */
-export function readFeatureGates(pairs: readonly string[]): FeatureGateSettings {
+export function readFeatureGates(pairs: readonly string[], minor = baselineMinor): FeatureGateSettings {
   const asked = new Map<string, boolean>();
   for (const pair of pairs) {
     const [name = '', value] = pair.split(/=(.*)/s);
@@ -110,22 +66,28 @@ export function readFeatureGates(pairs: readonly string[]): FeatureGateSettings 
     // "kube" is the default component prefix.
     asked.set(name.trim().replace(/^kube:/, ''), on);
   }
-  const takeAll = (name: string, gates: readonly string[]) => {
+  const takeAll = (name: string, ...among: readonly Stage[]) => {
     const on = asked.get(name);
     asked.delete(name);
-    for (const gate of gates) if (on !== undefined && !asked.has(gate)) asked.set(gate, on);
+    if (on === undefined) return;
+    for (const gate of Object.keys(gateHistory)) {
+      if (!asked.has(gate) && among.some((stage) => stage === stageOf(gate, minor))) asked.set(gate, on);
+    }
   };
-  takeAll('AllAlpha', alpha);
-  takeAll('AllBeta', [...betaOff, ...betaOn]);
-  const gates = new Set<FeatureGate>();
+  takeAll('AllAlpha', 'alpha');
+  takeAll('AllBeta', 'beta-off', 'beta');
+  const gates = new Set(defaultGates(minor));
   const unsupported: string[] = [];
   for (const [name, on] of asked) {
-    if (!known.has(name)) throw new Error(`unrecognized feature gate: ${name}`);
-    if (isLocked.has(name) && !on)
-      throw new Error(`cannot set feature gate ${name} to false, feature is locked to true`);
+    const stage = stageOf(name, minor);
+    if (!stage) throw new Error(`unrecognized feature gate: ${name}`);
+    const isDefault = on === stages[stage];
+    if (stage.startsWith('locked') && !isDefault)
+      throw new Error(`cannot set feature gate ${name} to ${on}, feature is locked to ${!on}`);
     const gate = supported.find((one) => one === name);
     if (gate && on) gates.add(gate);
-    if (!gate && on === isOff.has(name)) unsupported.push(`${name}=${on}`);
+    else if (gate) gates.delete(gate);
+    else if (!isDefault) unsupported.push(`${name}=${on}`);
   }
   for (const gate of gates) {
     const needed = dependencies[gate];
@@ -134,8 +96,4 @@ export function readFeatureGates(pairs: readonly string[]): FeatureGateSettings 
     }
   }
   return { gates, unsupported };
-}
-
-function words(text: string): readonly string[] {
-  return text.trim().split(/\s+/);
 }

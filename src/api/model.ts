@@ -1,5 +1,13 @@
-import { resolveModel } from '../schema/resolve.ts';
+import { type Model, resolveModel } from '../schema/resolve.ts';
+import { getOrCreate } from '../utils/collections/get-or-create.ts';
+import { baselineMinor, type Minor } from '../utils/kubernetes-version.ts';
 import { groupVersions } from './groups.ts';
 
-/** The built-in kinds. Types are resolved lazily, to keep startup fast. */
-export const model = resolveModel(groupVersions);
+const models = new Map<Minor, Model>();
+
+/** The built-in kinds of a Kubernetes version. Types are resolved lazily, to keep startup fast. */
+export const modelOf = (minor: Minor = baselineMinor): Model =>
+  getOrCreate(models, minor, () => resolveModel(groupVersions, minor));
+
+/** For types that are the same in every version, and for code that has no cluster. */
+export const model = modelOf();

@@ -1,5 +1,4 @@
 import type { FeatureGates } from '../api/feature-gates.ts';
-import type { Model } from '../schema/resolve.ts';
 import type { Store } from '../store/store.ts';
 import type { Clock } from '../utils/async/clock.ts';
 import type { Logger } from '../utils/log.ts';
@@ -19,13 +18,12 @@ import type { Resources } from './resources/resource-table.ts';
 export interface CoreOptions {
   readonly store: Store;
   readonly resources: Resources;
-  readonly model?: Model;
   /** The function form gets a reader of the core's cache, for plugins that read other objects. */
   readonly admission: readonly AdmissionPlugin[] | ((objects: ObjectReader) => readonly AdmissionPlugin[]);
   readonly authorizer: Authorizer;
   readonly clock: Clock;
   readonly log: Logger;
-  /** Default: no optional features. */
+  /** Default: the default gates of the resources' version. */
   readonly gates?: FeatureGates;
   /** Registry for admission metrics, if any. */
   readonly metrics?: Registry;

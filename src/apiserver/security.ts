@@ -46,7 +46,7 @@ export function createSecurity(options: SecurityOptions): Security {
   const readers = createReaders(() => loopback.objects, options.cacheLag ?? clock);
   const authentication = setUpAuthentication(options, readers, loopback);
   const rbac = new RbacAuthorizer();
-  const node = new NodeAuthorizer();
+  const node = new NodeAuthorizer(options.features);
   const modes = options.authorization ?? authorizationOfModes('Node,RBAC');
   const authorization = createAuthorization(modes, { node, rbac, clock, random, log, registry });
   const authorizer = authorization.chain;

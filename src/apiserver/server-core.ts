@@ -1,7 +1,6 @@
-import { noGates } from '../api/feature-gates.ts';
+import { defaultGates } from '../api/feature-gates.ts';
 import { errors } from '../api/machinery/errors.ts';
 import { groupResourceName, type KubeObject, type Mutable } from '../api/machinery/resource.ts';
-import { model as builtinModel } from '../api/model.ts';
 import type { Model } from '../schema/resolve.ts';
 import type { Clock } from '../utils/async/clock.ts';
 import { turns } from '../utils/async/turns.ts';
@@ -106,7 +105,7 @@ export class Core implements ApiCore {
     const { store, clock, log, resources } = options;
     const random = options.random ?? Math.random;
     this.resources = resources;
-    this.#model = options.model ?? builtinModel;
+    this.#model = resources.model;
     this.#clock = clock;
     this.#authorizer = options.authorizer;
     this.#virtual = options.virtual ?? {};
@@ -124,7 +123,8 @@ export class Core implements ApiCore {
       hooks: { ...builtinHooks(options, this.#caches, random), ...options.hooks },
       refusal: (context, target, asked) =>
         denialReason(options.authorizer, { ...attributesOf(context, target, asked.verb, none), ...asked }),
-      gates: options.gates ?? noGates,
+      minor: resources.model.minor,
+      gates: options.gates ?? defaultGates(resources.model.minor),
       namespaceLabels: (name) => this.objects.get('', 'v1', 'namespaces', '', name)?.metadata.labels ?? {},
     });
   }

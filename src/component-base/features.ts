@@ -1,10 +1,18 @@
-import { type FeatureGate, type FeatureGates, noGates, readFeatureGates } from '../api/feature-gates.ts';
+import {
+  defaultGates,
+  type FeatureGate,
+  type FeatureGates,
+  readFeatureGates,
+  type VersionAndGates,
+} from '../api/feature-gates.ts';
 import { groupVersions } from '../api/groups.ts';
 import { apiVersionOf } from '../api/machinery/resource.ts';
+import { modelOf } from '../api/model.ts';
 import { isUnservedVersion } from '../api/unserved-kinds.ts';
 import { parseBool } from '../schema/errors/go-type-names.ts';
 import { ConfigurationError } from '../utils/errors/configuration-error.ts';
 import { messageOf } from '../utils/errors/message-of.ts';
+import { baselineMinor, existsIn, type Minor } from '../utils/kubernetes-version.ts';
 import type { Logger } from '../utils/log.ts';
 
 /** The kube-apiserver flags that enable features and API versions. */
@@ -15,9 +23,8 @@ export interface FeatureFlags {
   readonly runtimeConfig?: readonly string[];
 }
 
-/** A server's enabled feature gates and API versions. */
-export interface Features {
-  readonly gates: FeatureGates;
+/** A server's Kubernetes version, and its enabled feature gates and API versions. */
+export interface Features extends VersionAndGates {
   /** Whether a built-in resource is served. */
   serves(group: string, version: string, resource: string): boolean;
 }
@@ -31,16 +38,22 @@ const gated: Readonly<Record<string, FeatureGate>> = {
 /** Stable versions are always served, because Skiff's own components need them. */
 const isStable = (version: string): boolean => /^v\d+$/.test(version);
 
-export const defaultFeatures: Features = { gates: noGates, serves: (_group, version) => isStable(version) };
+const exists = (minor: Minor, group: string, version: string, resource: string): boolean =>
+  modelOf(minor).groups.some(
+    (gv) => gv.group === group && gv.version === version && gv.resources.some((one) => one.resource === resource),
+  );
 
-/** Serves the stable versions and those whose feature gate is on. */
-export const featuresOf = (gates: FeatureGates): Features => ({
-  gates,
-  serves: (group, version) => {
+/** Turns on `enabled` beside the version's default gates. Serves the stable versions and those of the gates in `enabled`. */
+export const featuresOf = (enabled: FeatureGates, minor = baselineMinor): Features => ({
+  minor,
+  gates: new Set([...defaultGates(minor), ...enabled]),
+  serves: (group, version, resource) => {
     const gate = gated[apiVersionOf({ group, version })];
-    return gate ? gates.has(gate) : isStable(version);
+    return (gate ? enabled.has(gate) : isStable(version)) && exists(minor, group, version, resource);
   },
 });
+
+export const defaultFeatures: Features = featuresOf(new Set());
 
 /** Later entries override earlier ones. */
 const classes: readonly (readonly [name: string, versions: RegExp])[] = [
@@ -51,16 +64,21 @@ const classes: readonly (readonly [name: string, versions: RegExp])[] = [
 ];
 
 /**
- * Parses the flags like kube-apiserver v1.36, and throws a ConfigurationError with its message for invalid ones.
+ * Parses the flags like kube-apiserver, and throws a ConfigurationError with its message for invalid ones.
  * `unsupported` lists valid entries that Skiff ignores in whole or in part, for a warning.
  */
-export function readFeatureFlags(flags: FeatureFlags): Features & { readonly unsupported: readonly string[] } {
+export function readFeatureFlags(
+  flags: FeatureFlags,
+  minor = baselineMinor,
+): Features & { readonly unsupported: readonly string[] } {
   try {
-    const { gates, unsupported } = readFeatureGates(flags.featureGates ?? []);
-    const versions = readRuntimeConfig(flags.runtimeConfig ?? []);
+    const { gates, unsupported } = readFeatureGates(flags.featureGates ?? [], minor);
+    const versions = readRuntimeConfig(flags.runtimeConfig ?? [], minor);
     return {
+      minor,
       gates,
       serves(group, version, resource) {
+        if (!exists(minor, group, version, resource)) return false;
         const gate = gated[apiVersionOf({ group, version })];
         return isStable(version) || ((!gate || gates.has(gate)) && versions.wants(group, version, resource));
       },
@@ -75,7 +93,7 @@ export function warnOfUnsupportedGates(unsupported: readonly string[], log: Logg
   if (unsupported.length > 0) log.warn(`Skiff ignores or only partly supports: ${unsupported.join(', ')}`);
 }
 
-function readRuntimeConfig(pairs: readonly string[]) {
+function readRuntimeConfig(pairs: readonly string[], minor: Minor) {
   const asked = new Map<string, boolean>();
   for (const pair of pairs) {
     const [key = '', value = ''] = pair.split(/=(.*)/s);
@@ -99,7 +117,7 @@ function readRuntimeConfig(pairs: readonly string[]) {
     if (version === '' || more.length > 1) throw new Error(`runtime-config invalid key ${key}`);
     const name = apiVersionOf({ group, version });
     if (!groupVersions.some((gv) => gv.group === group && !gv.addOn)) unknown.push(`${group}/${version}`);
-    else if (groupVersions.some((gv) => gv.group === group && gv.version === version)) {
+    else if (groupVersions.some((gv) => gv.group === group && gv.version === version && existsIn(minor, gv))) {
       if (!on && isStable(version)) unsupported.push(`${key}=false`);
     } else if (!isUnservedVersion(name)) throw new Error(`group version ${name} that has not been registered`);
     else if (on) unsupported.push(`${key}=true`);

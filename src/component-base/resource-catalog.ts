@@ -1,7 +1,7 @@
 import { type CustomResourceDefinition, customresourcedefinitions } from '../api/apiextensions/v1.gen.ts';
 import { isConditionTrue } from '../api/machinery/conditions.ts';
 import type { ResourceType } from '../api/machinery/resource.ts';
-import { model } from '../api/model.ts';
+import { modelOf } from '../api/model.ts';
 import type { Informer, InformerFactory } from '../client/informer.ts';
 import { defaultFeatures, type Features } from './features.ts';
 
@@ -91,9 +91,9 @@ export class ResourceCatalog {
 const keyOf = (type: { readonly group: string; readonly kind: string }): string => `${type.group}/${type.kind}`;
 
 /** The model lists the preferred version first. Events are stored under the core group. */
-function builtIn({ serves }: Features): ReadonlyMap<string, CatalogEntry> {
+function builtIn({ minor, serves }: Features): ReadonlyMap<string, CatalogEntry> {
   const all = new Map<string, CatalogEntry>();
-  for (const { group, version, resources, addOn } of model.groups) {
+  for (const { group, version, resources, addOn } of modelOf(minor).groups) {
     if (addOn) continue;
     for (const { resource, kind, namespaced, verbs } of resources) {
       if (!serves(group, version, resource)) continue;

@@ -1,3 +1,4 @@
+import { type Availability, isAvailable } from '../api/feature-gates.ts';
 import type { ResourceType } from '../api/machinery/resource.ts';
 import { podgroups } from '../api/scheduling/v1alpha2.gen.ts';
 import { storageversionmigrations } from '../api/storagemigration/v1beta1.gen.ts';
@@ -64,8 +65,10 @@ export interface ControllerDescriptor {
   /** The name in kube-controller-manager's --controllers. */
   readonly name: string;
   readonly start: (context: ControllerContext) => ControllerHandle;
-  /** Runs only where this resource is served, which takes a feature gate and --runtime-config. */
+  /** Runs only where this resource is served. */
   readonly needs?: Pick<ResourceType, 'group' | 'version' | 'resource'>;
+  /** Runs only in these versions, or with this gate. */
+  readonly when?: Availability;
 }
 
 /** Every controller, in the order in which they are started. */
@@ -136,9 +139,10 @@ export function startControllers(
   context: ControllerContext,
   list: readonly ControllerDescriptor[] = controllers,
 ): ControllerHandle {
-  const { serves } = context.features ?? defaultFeatures;
+  const features = context.features ?? defaultFeatures;
   const handles = list
-    .filter(({ needs }) => !needs || serves(needs.group, needs.version, needs.resource))
+    .filter(({ needs }) => !needs || features.serves(needs.group, needs.version, needs.resource))
+    .filter(({ when }) => !when || isAvailable(when, features))
     .map(({ start }) => start(context));
   return {
     async stop() {

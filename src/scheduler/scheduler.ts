@@ -1,7 +1,7 @@
 import { isFederationTemplate } from '../api/contracts/federation-template.ts';
 import type { Pod } from '../api/core/v1.gen.ts';
 import { pods } from '../api/core/v1.gen.ts';
-import { type FeatureGates, noGates } from '../api/feature-gates.ts';
+import { defaultGates, type FeatureGates } from '../api/feature-gates.ts';
 import type { Client } from '../client/client.ts';
 import type { InformerFactory } from '../client/informer.ts';
 import type { EventRecorder } from '../client/recorder.ts';
@@ -39,7 +39,7 @@ export interface SchedulerOptions {
   /** In [0, 1). */
   readonly random?: () => number;
   readonly configuration?: SchedulerConfiguration;
-  /** The enabled optional feature gates; none by default. */
+  /** The feature gates that are on. Default: those of the baseline version. */
   readonly gates?: FeatureGates;
   /** If given, pods are kept off nodes that do not answer, as far as other nodes fit. */
   readonly liveness?: NodeLiveness;
@@ -80,7 +80,7 @@ class Scheduler implements RunningScheduler {
 
   constructor(options: SchedulerOptions) {
     const { client, informers, clock, log, random = Math.random, configuration = defaultConfiguration } = options;
-    const { gates = noGates } = options;
+    const { gates = defaultGates() } = options;
     this.#metrics = options.metrics && new SchedulerMetrics(options.metrics, () => this.#queue.pending());
     this.#guarded = GuardedWork.create((key) => {
       const { namespace, name } = splitKey(key);

@@ -7,6 +7,7 @@
  * - `GroupVersionData` is the source form: a compact table with one line per field and types named by strings.
  * - `Schema` is the resolved form that code walks, built by `resolve.ts`.
  */
+import type { Lifetime, Minor } from '../utils/kubernetes-version.ts';
 
 /** JSON's scalar types, and Kubernetes types with a custom JSON form. */
 export type ScalarType =
@@ -42,7 +43,7 @@ export type ListType = 'atomic' | 'set' | 'map';
 export type PatchStrategy = 'merge' | 'replace' | 'retainKeys' | 'merge,retainKeys';
 
 /** One field of a type, as written in src/api. */
-export interface FieldData {
+export interface FieldData extends Lifetime {
   /** Protobuf tag (field number). */
   readonly tag: number;
   /** Exactly one of type, list and map is set. A type is a scalar, "Name" in this package, or "core/v1.Name". */
@@ -64,6 +65,8 @@ export interface FieldData {
   readonly inline?: true;
   readonly default?: string | number | boolean | Readonly<Record<string, never>>;
   readonly enum?: readonly string[];
+  /** The first minor of each `enum` value that not all versions have. */
+  readonly enumSince?: Readonly<Record<string, Minor>>;
   readonly listType?: ListType;
   /** Keys of a `listType: 'map'` list. */
   readonly keys?: readonly string[];
@@ -74,9 +77,14 @@ export interface FieldData {
   readonly patch?: PatchStrategy;
   readonly mergeKey?: string;
   readonly doc?: string;
+  readonly before?: Before<FieldData>;
 }
 
-export interface TypeData {
+/** Attributes that differ in versions below a minor, such as `[[36, { required: true }]]`. Ascending; the first match applies. */
+export type Before<T> = readonly (readonly [minor: Minor, attributes: Partial<T>])[];
+
+/** Only kinds need a lifetime, and those of resources have their resource's. Other types are reached through fields. */
+export interface TypeData extends Lifetime {
   /** Fields by JSON name, in the order in which Kubernetes writes them. */
   readonly fields: Readonly<Record<string, FieldData>>;
   /** Server-side apply treats a value of this type as one leaf. */
@@ -88,7 +96,7 @@ export interface TypeData {
 
 export type Verb = 'create' | 'delete' | 'deletecollection' | 'get' | 'list' | 'patch' | 'update' | 'watch';
 
-export interface SubresourceData {
+export interface SubresourceData extends Lifetime {
   readonly kind: string;
   /** Set if the kind is not in the parent's group-version: ["autoscaling", "v1"]. */
   readonly of?: readonly [group: string, version: string];
@@ -98,7 +106,7 @@ export interface SubresourceData {
 /** A column of the server-side table. Priority 0 is always shown. */
 export type ColumnData = readonly [name: string, type: string, format: string, priority: number, description?: string];
 
-export interface ResourceData {
+export interface ResourceData extends Lifetime {
   /** Plural name in paths. */
   readonly resource: string;
   readonly singular: string;
@@ -111,10 +119,11 @@ export interface ResourceData {
   readonly categories?: readonly string[];
   readonly subresources?: Readonly<Record<string, SubresourceData>>;
   readonly columns?: readonly ColumnData[];
+  readonly before?: Before<ResourceData>;
 }
 
 /** A package of types, which is a group-version if it has resources. */
-export interface GroupVersionData {
+export interface GroupVersionData extends Lifetime {
   readonly group: string;
   readonly version: string;
   /** Name of the protobuf package, "k8s.io.api.core.v1". */
@@ -160,6 +169,8 @@ export interface ObjectSchema {
   /** Keep fields that the schema does not name (x-kubernetes-preserve-unknown-fields). */
   readonly preserveUnknown?: true;
   readonly unions?: TypeData['unions'];
+  /** The Kubernetes version of the type's model. Absent for custom resources. */
+  readonly minor?: Minor;
 }
 export interface Field {
   readonly name: string;

@@ -1,3 +1,5 @@
+import { baselineMinor, type Minor } from '../utils/kubernetes-version.ts';
+import { groupsAt } from './at-version.ts';
 import type {
   Field,
   FieldData,
@@ -11,8 +13,9 @@ import type {
   TypeData,
 } from './model.ts';
 
-/** The types of some group-versions, with references resolved lazily. */
+/** The types of some group-versions in one Kubernetes version, with references resolved lazily. */
 export interface Model {
+  readonly minor: Minor;
   readonly groups: readonly GroupVersionData[];
   /** By "core/v1.PodSpec". Throws for a name that is not in the model. */
   type(name: string): ObjectSchema;
@@ -53,18 +56,20 @@ const isScalarType = (name: string): name is ScalarType => scalarTypes.has(name)
 export const fileOf = (gv: GroupVersionData): string =>
   `${gv.package.split('.').at(-2)?.replace('_', '') ?? ''}/${gv.version}`;
 
-export function resolveModel(groups: readonly GroupVersionData[]): Model {
-  return new ResolvedModel(groups);
+export function resolveModel(groups: readonly GroupVersionData[], minor = baselineMinor): Model {
+  return new ResolvedModel(groupsAt(minor, groups), minor);
 }
 
 class ResolvedModel implements Model {
+  readonly minor: Minor;
   readonly groups: readonly GroupVersionData[];
   readonly #files = new Map<string, GroupVersionData>();
   readonly #byGroupVersion = new Map<string, string>();
   readonly #types = new Map<string, TypeNode>();
   readonly #scalars = new Map<string, ScalarSchema>();
 
-  constructor(groups: readonly GroupVersionData[]) {
+  constructor(groups: readonly GroupVersionData[], minor: Minor) {
+    this.minor = minor;
     this.groups = groups;
     for (const gv of groups) {
       const file = fileOf(gv);
@@ -185,6 +190,10 @@ class TypeNode implements ObjectSchema {
     this.kind = kind;
     this.atomic = data.atomic === true;
     if (data.unions) this.unions = data.unions;
+  }
+
+  get minor(): Minor {
+    return this.#model.minor;
   }
 
   get fields(): ReadonlyMap<string, Field> {

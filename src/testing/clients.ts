@@ -2,7 +2,7 @@ import { serviceaccounts } from '../api/core/v1.gen.ts';
 import { errors, unlessNotFound } from '../api/machinery/errors.ts';
 import { Discovery } from '../apiserver/http/discovery.ts';
 import { authorize } from '../apiserver/http/request/authorize.ts';
-import { version } from '../apiserver/http/version.ts';
+import { versionInfo } from '../apiserver/http/version.ts';
 import { createInProcessClient } from '../apiserver/in-process-client.ts';
 import type { Client } from '../client/client.ts';
 import type { ControlPlane } from '../cluster/server/control-plane.ts';
@@ -45,7 +45,7 @@ async function getPath(plane: ControlPlane, user: UserInfo, url: string): Promis
   const nonResource = { group: '', version: '', resource: '', subresource: '', namespace: '', name: '' };
   await authorize(plane.authorizer, { ...nonResource, user, verb: 'get', path });
   if (isHealth) return 'ok';
-  if (!isDiscovery) return { ...version };
+  if (!isDiscovery) return versionInfo(plane.core.resources.model.minor);
   const document = new Discovery(plane.core.resources, () => '', plane.aggregator).document(path);
   if (!document) throw errors.notFoundPath();
   return jsonParse(document.toString());

@@ -3,6 +3,7 @@ import { channel } from 'node:diagnostics_channel';
 import { setAddon } from '../addon-manager/commands.ts';
 import { addons as catalog } from '../addons/catalog.ts';
 import { type Node, namespaces, nodes as nodeType, serviceaccounts } from '../api/core/v1.gen.ts';
+import { gatesOf } from '../api/feature-gates.ts';
 import { isNotFound } from '../api/machinery/errors.ts';
 import type { Client } from '../client/client.ts';
 import { startComponents } from '../cluster/server/components.ts';
@@ -10,12 +11,13 @@ import { createControlPlane } from '../cluster/server/control-plane.ts';
 import type { Addon } from '../component-base/addon.ts';
 import { loopbackUser } from '../component-base/authentication/user.ts';
 import { ComponentManager } from '../component-base/component.ts';
-import { featuresOf } from '../component-base/features.ts';
+import { type Features, featuresOf } from '../component-base/features.ts';
 import { createPodSets } from '../kubelet/simulated/pod-sets.ts';
 import { startSimulatedNodes } from '../kubelet/simulated/simulated-nodes.ts';
 import { MemoryStore } from '../store/memory.ts';
 import { FakeClock, realClock, settle } from '../utils/async/clock.ts';
 import { turns } from '../utils/async/turns.ts';
+import { baselineMinor, minorVersion, parseMinor } from '../utils/kubernetes-version.ts';
 import { silent } from '../utils/log.ts';
 import { startLargeGarbagePacer } from '../utils/memory/memory-reclaimer.ts';
 import { processMemory } from '../utils/memory/process-memory.ts';
@@ -41,7 +43,7 @@ async function startUnder(options: TestClusterOptions, manager: ComponentManager
     : {};
   const metricsServer = addonNamed('metrics-server');
   const addons = (options.addons ?? []).filter((name) => name !== metricsServer.name).map(addonNamed);
-  const features = featuresOf(new Set(options.featureGates));
+  const features = featuresFor(options);
   const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   const store = new MemoryStore({ clock, log });
   manager.defer('store', () => store.close());
@@ -152,6 +154,16 @@ async function startUnder(options: TestClusterOptions, manager: ComponentManager
       stopped.publish(undefined);
     },
   };
+}
+
+function featuresFor({ kubernetesVersion, featureGates = [] }: TestClusterOptions): Features {
+  const minor = kubernetesVersion === undefined ? baselineMinor : parseMinor(kubernetesVersion, 'kubernetesVersion');
+  const known = gatesOf(minor);
+  const unknown = featureGates.find((gate) => !known.has(gate));
+  if (unknown === undefined) return featuresOf(new Set(featureGates), minor);
+  throw new Error(
+    `featureGates: "${unknown}" cannot be enabled in Kubernetes ${minorVersion(minor)}; choose from ${[...known].join(', ')}`,
+  );
 }
 
 const untilServiceAccount = (client: Client, namespace: string): Promise<void> =>

@@ -7,6 +7,8 @@ import type { Logger } from '../utils/log.ts';
 import type { waitFor } from './wait-for.ts';
 
 export interface TestClusterOptions extends Pick<NodeGroup, 'capacity' | 'labels'> {
+  /** The Kubernetes version, "1.34" to "1.38"; default "1.36". See docs/reference/kubernetes-versions.md. */
+  readonly kubernetesVersion?: string;
   /** How many simulated nodes; default 1. */
   readonly nodes?: number;
   /**

@@ -1,4 +1,5 @@
 import packageJson from '../../package.json' with { type: 'json' };
+import { baselineMinor, gitVersion } from './kubernetes-version.ts';
 
 /** Defined by the build. */
 declare const SKIFF_COMMIT: string | undefined;
@@ -11,6 +12,5 @@ export const skiffCommit: string = typeof SKIFF_COMMIT === 'string' ? SKIFF_COMM
 /** Version and commit in SemVer's form, such as "0.2.0+1a2b3c4d". */
 export const skiffBuild = `${skiffVersion}+${skiffCommit}`;
 
-/** The Kubernetes release whose API and behaviour Skiff has. Every reported version derives from it. */
-export const kubernetesMinor = 36;
-export const kubernetesVersion = `v1.${kubernetesMinor}.0`;
+export const kubernetesMinor = baselineMinor;
+export const kubernetesVersion = gitVersion(baselineMinor);

@@ -1,11 +1,24 @@
 import { expect, test } from 'vitest';
 import { fileOf } from '../../schema/resolve.ts';
+import { supportedMinors } from '../../utils/kubernetes-version.ts';
 import { groupVersions } from '../groups.ts';
-import { model } from '../model.ts';
+import { modelOf } from '../model.ts';
 import { loadDocs, parseDocs } from './docs.ts';
 import { texts } from './texts.ts';
 
 const files = new Map(groupVersions.map((gv) => [fileOf(gv), gv]));
+
+/** The fields that a type has in any version. */
+const fieldsOf = (file: string, type: string) =>
+  new Set(
+    supportedMinors
+      .map(modelOf)
+      .flatMap((model) =>
+        model.groups.some((gv) => fileOf(gv) === file && gv.types[type])
+          ? [...model.type(`${file}.${type}`).fields.keys()]
+          : [],
+      ),
+  );
 
 test('every kind has a description, and every field of every type', async () => {
   const docs = await loadDocs();
@@ -15,8 +28,7 @@ test('every kind has a description, and every field of every type', async () => 
     for (const type of Object.keys(gv.types)) {
       const name = `${file}.${type}`;
       if (!docs.type(name)) missing.push(name);
-      for (const field of model.type(name).fields.keys())
-        if (!docs.field(name, field)) missing.push(`${name}.${field}`);
+      for (const field of fieldsOf(file, type)) if (!docs.field(name, field)) missing.push(`${name}.${field}`);
     }
   }
   expect(missing).toEqual([]);
@@ -29,7 +41,7 @@ test('every description belongs to an existing type or field', () => {
     for (const [type, { fields, like }] of parseDocs(text)) {
       if (!types[type]) stray.push(`${file}.${type}`);
       if (like !== undefined && !types[like]) stray.push(`${file}.${type} < ${like}`);
-      const known = types[type] ? model.type(`${file}.${type}`).fields : new Map();
+      const known = fieldsOf(file, type);
       for (const field of fields.keys()) if (!known.has(field)) stray.push(`${file}.${type}.${field}`);
     }
   }

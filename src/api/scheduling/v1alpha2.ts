@@ -9,6 +9,7 @@ const columns: readonly ColumnData[] = [
 export const schedulingV1alpha2: GroupVersionData = {
   group: 'scheduling.k8s.io',
   version: 'v1alpha2',
+  since: 36,
   package: 'k8s.io.api.scheduling.v1alpha2',
   resources: [
     {

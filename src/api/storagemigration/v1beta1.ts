@@ -4,6 +4,7 @@ import type { GroupVersionData } from '../../schema/model.ts';
 export const storagemigrationV1beta1: GroupVersionData = {
   group: 'storagemigration.k8s.io',
   version: 'v1beta1',
+  since: 35,
   package: 'k8s.io.api.storagemigration.v1beta1',
   resources: [
     {

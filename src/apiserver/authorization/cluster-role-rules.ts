@@ -1,3 +1,4 @@
+import { type Availability, isAvailable, type VersionAndGates } from '../../api/feature-gates.ts';
 import type { PolicyRule } from '../../api/rbac/v1.gen.ts';
 
 /*
@@ -27,14 +28,20 @@ const all = 'create delete deletecollection get list patch update watch';
 const record = 'create patch update';
 export const events = on(record, 'core events.k8s.io', 'events');
 
-/** Added to system:kube-scheduler by the GenericWorkload feature gate. */
-export const podGroupRules = [
-  on(read, 'scheduling.k8s.io', 'podgroups'),
-  on('patch update', 'scheduling.k8s.io', 'podgroups/status'),
-];
+/** A rule of a default role, which may be limited to some clusters. */
+export interface DefaultRule extends PolicyRule {
+  readonly availability?: Availability;
+}
+
+const when = (availability: Availability, ...rules: readonly PolicyRule[]): DefaultRule[] =>
+  rules.map((rule) => ({ ...rule, availability }));
+
+/** The rules that a cluster has. */
+export const rulesIn = (cluster: VersionAndGates, rules: readonly DefaultRule[] = []): PolicyRule[] =>
+  rules.flatMap(({ availability, ...rule }) => (!availability || isAvailable(availability, cluster) ? [rule] : []));
 
 /** Rules of the roles "system:controller:NAME", each bound to the service account kube-system/NAME. */
-export const controllerRules: Readonly<Record<string, readonly PolicyRule[]>> = {
+export const controllerRules: Readonly<Record<string, readonly DefaultRule[]>> = {
   'attachdetach-controller': [
     on('list watch', 'core', 'persistentvolumeclaims persistentvolumes'),
     on(read, 'core', 'nodes'),
@@ -268,7 +275,7 @@ export const controllerRules: Readonly<Record<string, readonly PolicyRule[]>> = 
   ],
 };
 
-export const clusterRoleRules: Readonly<Record<string, readonly PolicyRule[]>> = {
+export const clusterRoleRules: Readonly<Record<string, readonly DefaultRule[]>> = {
   'cluster-admin': [on('*', '*', '*'), paths('*', '*')],
   'system:aggregate-to-admin': [
     on('create', 'authorization.k8s.io', 'localsubjectaccessreviews'),
@@ -406,6 +413,11 @@ export const clusterRoleRules: Readonly<Record<string, readonly PolicyRule[]>> =
     on(read, 'resource.k8s.io', 'resourceslices'),
     on('create delete', 'resource.k8s.io', 'resourceclaims'),
     on('patch update', 'resource.k8s.io', 'resourceclaims/binding'),
+    ...when(
+      { gate: 'GenericWorkload' },
+      on(read, 'scheduling.k8s.io', 'podgroups'),
+      on('patch update', 'scheduling.k8s.io', 'podgroups/status'),
+    ),
   ],
   'system:kubelet-api-admin': [
     on(read, 'core', 'nodes'),

@@ -1,8 +1,10 @@
+import type { VersionAndGates } from '../../api/feature-gates.ts';
 import type { UserInfo } from '../../component-base/authentication/user.ts';
 import { groups } from '../../component-base/authentication/users.ts';
+import { defaultFeatures } from '../../component-base/features.ts';
 import { quote } from '../../schema/messages/quote.ts';
 import type { Authorizer, AuthorizerAttributes, AuthorizerDecision } from '../interfaces/authorizer.ts';
-import { clusterRoleRules } from './cluster-role-rules.ts';
+import { clusterRoleRules, rulesIn } from './cluster-role-rules.ts';
 import { nodeAccess } from './node-access.ts';
 import { NodeGraph } from './node-graph.ts';
 import { RoleIndex } from './role-index.ts';
@@ -18,7 +20,6 @@ export function nodeNameOf(user: UserInfo): string | undefined {
 const allowed: AuthorizerDecision = { allowed: true, reason: '' };
 const noOpinion: AuthorizerDecision = { allowed: false, reason: '' };
 const refuse = (reason: string): AuthorizerDecision => ({ allowed: false, reason });
-const nodeRules = new RoleIndex(clusterRoleRules['system:node']);
 
 /**
  * Limits a kubelet to what its pods need: reading the Secrets, ConfigMaps, claims, volumes and service accounts that
@@ -28,6 +29,11 @@ const nodeRules = new RoleIndex(clusterRoleRules['system:node']);
  */
 export class NodeAuthorizer implements Authorizer, RuleResolver {
   readonly graph = new NodeGraph();
+  readonly #rules: RoleIndex;
+
+  constructor(cluster: VersionAndGates = defaultFeatures) {
+    this.#rules = new RoleIndex(rulesIn(cluster, clusterRoleRules['system:node']));
+  }
 
   authorize(attributes: AuthorizerAttributes): AuthorizerDecision {
     const { user, group, resource } = attributes;
@@ -36,7 +42,7 @@ export class NodeAuthorizer implements Authorizer, RuleResolver {
     if (node === undefined) return refuse(`unknown node for user ${quote(user.name)}`);
     if (enforcesNetworkPolicy(attributes)) return allowed;
     const requirement = nodeAccess.get(group ? `${resource}.${group}` : resource);
-    if (!requirement) return byRules(attributes);
+    if (!requirement) return byRules(this.#rules, attributes);
     const reason = requirement({ node, attributes, graph: this.graph });
     return reason === undefined ? allowed : refuse(reason);
   }
@@ -56,7 +62,7 @@ function enforcesNetworkPolicy({ verb, group, resource, subresource }: Authorize
   return group === '' && subresource === 'network' && (resource === 'pods' || resource === 'namespaces');
 }
 
-function byRules(attributes: AuthorizerAttributes): AuthorizerDecision {
+function byRules(nodeRules: RoleIndex, attributes: AuthorizerAttributes): AuthorizerDecision {
   const { resource, subresource } = attributes;
   const combined = subresource ? `${resource}/${subresource}` : resource;
   return nodeRules.find(attributes, combined, subresource && `*/${subresource}`) ? allowed : noOpinion;

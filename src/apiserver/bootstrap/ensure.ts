@@ -1,4 +1,4 @@
-import type { FeatureGates } from '../../api/feature-gates.ts';
+import type { VersionAndGates } from '../../api/feature-gates.ts';
 import { isAlreadyExists, isConflict, isNotFound } from '../../api/machinery/errors.ts';
 import type { Draft, KubeObject } from '../../api/machinery/resource.ts';
 import type { ObjectMeta } from '../../api/meta/v1.gen.ts';
@@ -15,8 +15,12 @@ import { removeRetiredRbac } from './retired.ts';
  * whose autoupdate annotation is "false" are skipped. Writes only on a difference. `isSeeded` means that `seedDefaults` has just run.
  * https://kubernetes.io/docs/reference/access-authn-authz/rbac/#auto-reconciliation
  */
-export async function ensureBootstrap(client: BootstrapClient, gates?: FeatureGates, isSeeded = false): Promise<void> {
-  const all = bootstrapObjects(gates);
+export async function ensureBootstrap(
+  client: BootstrapClient,
+  cluster?: VersionAndGates,
+  isSeeded = false,
+): Promise<void> {
+  const all = bootstrapObjects(cluster);
   await ensure(client, all.namespaces, () => undefined);
   if (isSeeded) return;
   await Promise.all([

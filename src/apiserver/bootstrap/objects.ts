@@ -1,6 +1,6 @@
 import { type APIService, apiservices } from '../../api/apiregistration/v1.gen.ts';
 import { type Namespace, namespaces } from '../../api/core/v1.gen.ts';
-import { type FeatureGates, noGates } from '../../api/feature-gates.ts';
+import type { VersionAndGates } from '../../api/feature-gates.ts';
 import {
   type FlowSchema,
   type FlowSchemaSpec,
@@ -24,13 +24,15 @@ import {
 } from '../../api/rbac/v1.gen.ts';
 import { type PriorityClass, priorityclasses } from '../../api/scheduling/v1.gen.ts';
 import { KUBELET_CLIENT_USER } from '../../component-base/authentication/users.ts';
+import { defaultFeatures } from '../../component-base/features.ts';
 import {
   clusterRoleRules,
   controllerRules,
+  type DefaultRule,
   events,
   on,
-  podGroupRules,
   read,
+  rulesIn,
 } from '../authorization/cluster-role-rules.ts';
 import { KUBELET_CLIENT_ROLE } from '../authorization/kubelet-client.ts';
 
@@ -59,27 +61,33 @@ function clusterRole(
 }
 
 /** view, edit and admin are aggregated roles; each includes the previous one. */
-function userFacingRoles(): Draft<ClusterRole>[] {
+function userFacingRoles(cluster: VersionAndGates): Draft<ClusterRole>[] {
   const sum = (name: string, rules: readonly PolicyRule[], includedIn?: string): Draft<ClusterRole> => ({
     ...clusterRole(name, rules, includedIn ? { [aggregateTo(includedIn)]: 'true' } : {}),
     aggregationRule: { clusterRoleSelectors: [{ matchLabels: { [aggregateTo(name)]: 'true' } }] },
   });
-  const part = (name: string) => clusterRoleRules[`system:aggregate-to-${name}`] ?? [];
+  const part = (name: string) => rulesIn(cluster, clusterRoleRules[`system:aggregate-to-${name}`]);
   const view = part('view');
   const edit = [...part('edit'), ...view];
   return [sum('admin', [...edit, ...part('admin')]), sum('edit', edit, 'admin'), sum('view', view, 'edit')];
 }
 
-function allClusterRoles(gates: FeatureGates): Draft<ClusterRole>[] {
-  const plain = Object.entries(clusterRoleRules).map(([name, rules]) => {
-    const part = /^system:aggregate-to-(.*)$/.exec(name)?.[1];
-    const gated = name === 'system:kube-scheduler' && gates.has('GenericWorkload') ? podGroupRules : [];
-    return clusterRole(name, [...rules, ...gated], part ? { [aggregateTo(part)]: 'true' } : {});
+/** A role does not exist in a cluster that has none of its rules. */
+const rolesIn = (cluster: VersionAndGates, roles: Readonly<Record<string, readonly DefaultRule[]>>) =>
+  Object.entries(roles).flatMap(([name, all]) => {
+    const rules = rulesIn(cluster, all);
+    return rules.length === 0 && all.length > 0 ? [] : [{ name, rules }];
   });
-  const controllers = Object.entries(controllerRules).map(([name, rules]) =>
+
+function allClusterRoles(cluster: VersionAndGates): Draft<ClusterRole>[] {
+  const plain = rolesIn(cluster, clusterRoleRules).map(({ name, rules }) => {
+    const part = /^system:aggregate-to-(.*)$/.exec(name)?.[1];
+    return clusterRole(name, rules, part ? { [aggregateTo(part)]: 'true' } : {});
+  });
+  const controllers = rolesIn(cluster, controllerRules).map(({ name, rules }) =>
     clusterRole(`system:controller:${name}`, rules),
   );
-  return [...userFacingRoles(), ...plain, ...controllers];
+  return [...userFacingRoles(cluster), ...plain, ...controllers];
 }
 
 const clusterSubjects: Readonly<Record<string, readonly Subject[]>> = {
@@ -98,15 +106,16 @@ const clusterSubjects: Readonly<Record<string, readonly Subject[]>> = {
   'system:volume-scheduler': [user('system:kube-scheduler')],
 };
 
-function allClusterRoleBindings(): Draft<ClusterRoleBinding>[] {
+function allClusterRoleBindings(cluster: VersionAndGates): Draft<ClusterRoleBinding>[] {
+  const roles = new Set(rolesIn(cluster, clusterRoleRules).map(({ name }) => name));
   const bind = (name: string, subjects: readonly Subject[]): Draft<ClusterRoleBinding> => ({
     metadata: rbacMeta(name),
     ...(subjects.length && { subjects }),
     roleRef: { apiGroup: rbacGroup, kind: 'ClusterRole', name },
   });
   return [
-    ...Object.entries(clusterSubjects).map(([name, subjects]) => bind(name, subjects)),
-    ...Object.keys(controllerRules).map((name) => bind(`system:controller:${name}`, [account(name)])),
+    ...Object.entries(clusterSubjects).flatMap(([name, subjects]) => (roles.has(name) ? [bind(name, subjects)] : [])),
+    ...rolesIn(cluster, controllerRules).map(({ name }) => bind(`system:controller:${name}`, [account(name)])),
   ];
 }
 
@@ -337,11 +346,11 @@ function of<T extends KubeObject>(type: ResourceType<T>, objects: readonly Draft
 }
 
 /** All default objects in creation order, namespaces first. */
-export function bootstrapObjects(gates = noGates) {
+export function bootstrapObjects(cluster: VersionAndGates = defaultFeatures) {
   return {
     namespaces: of(namespaces, allNamespaces),
-    clusterRoles: of(clusterroles, allClusterRoles(gates)),
-    clusterRoleBindings: of(clusterrolebindings, allClusterRoleBindings()),
+    clusterRoles: of(clusterroles, allClusterRoles(cluster)),
+    clusterRoleBindings: of(clusterrolebindings, allClusterRoleBindings(cluster)),
     roles: of(
       roles,
       namespacedRoles.map(([namespace, name, rules]): Draft<Role> => ({ metadata: rbacMeta(name, namespace), rules })),

@@ -1,4 +1,4 @@
-import type { FeatureGates } from '../../api/feature-gates.ts';
+import type { VersionAndGates } from '../../api/feature-gates.ts';
 import { apiVersionOf, type KubeObject, type Mutable, type ResourceType } from '../../api/machinery/resource.ts';
 import { clusterroles } from '../../api/rbac/v1.gen.ts';
 import { loopbackUser } from '../../component-base/authentication/user.ts';
@@ -22,7 +22,7 @@ import { bootstrapObjects, installerBindings } from './objects.ts';
 export interface SeedOptions {
   readonly store: Store;
   readonly resources: Resources;
-  readonly gates: FeatureGates;
+  readonly features: VersionAndGates;
   readonly now: number;
 }
 
@@ -34,17 +34,18 @@ interface Templates {
 
 const MANAGER = 'kube-apiserver';
 
-let latest: { readonly gates: string; readonly templates: readonly Templates[] } | undefined;
+let latest: { readonly key: string; readonly templates: readonly Templates[] } | undefined;
 
 /**
  * Writes the default objects other than namespaces to a store that has no ClusterRoles, and returns whether it did. They are
  * most of a new cluster's writes, and constant, so bootstrap-seed.test.ts checks once that the registry would store the same.
  */
-export async function seedDefaults({ store, resources, gates, now }: SeedOptions): Promise<boolean> {
+export async function seedDefaults({ store, resources, features, now }: SeedOptions): Promise<boolean> {
   const { prefix } = servedAs(resources, clusterroles);
   if ((await store.range(prefix, `${prefix}~`, { limit: 1, countOnly: true })).count > 0) return false;
-  const key = [...gates].sort().join();
-  const known = latest?.gates === key ? latest : { gates: key, templates: await makeTemplates(resources, gates) };
+  const { minor, gates } = features;
+  const key = [minor, ...[...gates].sort()].join();
+  const known = latest?.key === key ? latest : { key, templates: await makeTemplates(resources, features) };
   latest = known;
   const time = formatTime(now);
   const writes = known.templates.flatMap(({ type, objects }) => {
@@ -57,6 +58,7 @@ export async function seedDefaults({ store, resources, gates, now }: SeedOptions
       warn: () => {},
       namespaceLabels: () => ({}),
       now,
+      minor,
       gates,
     };
     return objects.map((template) => {
@@ -80,8 +82,8 @@ function servedAs(resources: Resources, { group, version, resource }: ResourceTy
   return served;
 }
 
-async function makeTemplates(resources: Resources, gates: FeatureGates): Promise<Templates[]> {
-  const { namespaces: _, ...kinds } = bootstrapObjects(gates);
+async function makeTemplates(resources: Resources, features: VersionAndGates): Promise<Templates[]> {
+  const { namespaces: _, ...kinds } = bootstrapObjects(features);
   const templates: Templates[] = [];
   for (const { type, objects: drafts } of [...Object.values(kinds), installerBindings]) {
     const served = servedAs(resources, type);

@@ -5,7 +5,7 @@ import type * as events from '../../api/events/v1.gen.ts';
 import { MAX_ANNOTATION_BYTES } from '../../api/machinery/annotations.ts';
 import { errors } from '../../api/machinery/errors.ts';
 import { groupResourceName, type KubeObject, type Mutable, parseApiVersion } from '../../api/machinery/resource.ts';
-import { model } from '../../api/model.ts';
+import { model, modelOf } from '../../api/model.ts';
 import { goJson } from '../../schema/errors/go-text.ts';
 import { inKeyOrder, type JsonObject } from '../../schema/json/json.ts';
 import type { ObjectSchema } from '../../schema/model.ts';
@@ -68,7 +68,7 @@ export function versionsKnown(
   if (schema.proto === undefined) return undefined;
   return (apiVersion) => {
     const gv = parseApiVersion(apiVersion);
-    return gv?.group === group && model.kind(group, gv.version, kind) !== undefined;
+    return gv?.group === group && modelOf(schema.minor).kind(group, gv.version, kind) !== undefined;
   };
 }
 

@@ -318,11 +318,12 @@ const writes: Readonly<Record<'create' | 'update' | 'patch' | 'delete' | 'delete
 };
 
 const reading = (
-  { limits }: ResourceServices,
+  { limits, core }: ResourceServices,
   { resource, subresource }: Target,
   kind: 'CreateOptions' | 'UpdateOptions',
   options: WriteParameters,
 ): ObjectReading => ({
+  model: core.resources.model,
   limit: limits.bodyBytes,
   kind: resource.data.subresources?.[subresource]?.kind ?? resource.data.kind,
   protobuf: !isCustom(resource),

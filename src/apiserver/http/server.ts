@@ -28,7 +28,7 @@ import { type PathHandler, PathRouter } from './request/path-router.ts';
 import { respondJson } from './request/response.ts';
 import { ShutdownGate } from './shutdown-gate.ts';
 import { createHttp1Server } from './transport/http1.ts';
-import { version } from './version.ts';
+import { versionInfo } from './version.ts';
 import { WatchFrames } from './watch.ts';
 
 export interface HttpServerOptions {
@@ -94,7 +94,7 @@ export function createHttpServer(options: HttpServerOptions): HttpServer {
   discovery.install(paths);
   installOpenApi(paths, core.resources, options.clock ?? realClock, options.aggregator);
   installHealth(paths, options.health ?? [], log, health);
-  const versionJson = Buffer.from(JSON.stringify(version));
+  const versionJson = Buffer.from(JSON.stringify(versionInfo(core.resources.model.minor)));
   paths.add('/version', ({ exchange }) => {
     checkRouteAccepts(exchange.headers.accept, false, ['application/json']);
     return respondJson(exchange, 200, versionJson, withPretty(plainJson));

@@ -1,14 +1,15 @@
-import { kubernetesMinor, kubernetesVersion, skiffCommit, skiffVersion } from '../../utils/version.ts';
+import { gitVersion, type Minor } from '../../utils/kubernetes-version.ts';
+import { skiffCommit, skiffVersion } from '../../utils/version.ts';
 
 /** The response to GET /version (k8s.io/apimachinery version.Info). */
-export const version = {
+export const versionInfo = (minor: Minor) => ({
   major: '1',
-  minor: String(kubernetesMinor),
+  minor: String(minor),
   emulationMajor: '1',
-  emulationMinor: String(kubernetesMinor),
+  emulationMinor: String(minor),
   minCompatibilityMajor: '1',
-  minCompatibilityMinor: String(kubernetesMinor - 1),
-  gitVersion: kubernetesVersion,
+  minCompatibilityMinor: String(minor - 1),
+  gitVersion: gitVersion(minor),
   gitCommit: skiffCommit,
   gitTreeState: '',
   buildDate: '1970-01-01T00:00:00Z',
@@ -16,4 +17,4 @@ export const version = {
   // No field of its own for Skiff's version: the Java client refuses unknown ones.
   compiler: `node ${process.version} (skiff ${skiffVersion})`,
   platform: `linux/${process.arch === 'x64' ? 'amd64' : process.arch}`,
-};
+});

@@ -3,6 +3,7 @@ import type { ApiError } from '../../api/machinery/errors.ts';
 import type { KubeObject, Mutable } from '../../api/machinery/resource.ts';
 import type { UserInfo } from '../../component-base/authentication/user.ts';
 import type { ObjectSchema, ResourceData } from '../../schema/model.ts';
+import type { Model } from '../../schema/resolve.ts';
 import type { AuditAnnotations, RequestObserver } from './audit-annotations.ts';
 import type { Strategy } from './strategy.ts';
 import type { VersionSchema } from './version-schema.ts';
@@ -69,6 +70,8 @@ export interface ServedResource {
 }
 
 export interface ResourceTable {
+  /** The built-in types of the cluster's Kubernetes version, which is `model.minor`. */
+  readonly model: Model;
   /** Undefined if the resource is not served. */
   find(group: string, version: string, resource: string): ServedResource | undefined;
   all(): Iterable<ServedResource>;

@@ -1,4 +1,4 @@
-import type { FeatureGates } from '../../api/feature-gates.ts';
+import type { VersionAndGates } from '../../api/feature-gates.ts';
 import type { KubeObject, Mutable } from '../../api/machinery/resource.ts';
 import type { UserInfo } from '../../component-base/authentication/user.ts';
 import type { FieldError } from '../../schema/errors/field-error.ts';
@@ -74,7 +74,7 @@ export interface TableRowCondition {
 
 export type ExtraAuthorization = Pick<AuthorizerAttributes, 'verb' | 'subresource' | 'namespace' | 'name'>;
 
-export interface StrategyContext {
+export interface StrategyContext extends VersionAndGates {
   /** The group in the request, which may differ from the storage group. */
   readonly group: string;
   readonly user: UserInfo;
@@ -88,7 +88,6 @@ export interface StrategyContext {
   readonly namespaceLabels: (namespace: string) => Readonly<Record<string, string>>;
   /** Milliseconds since the epoch. */
   readonly now: number;
-  readonly gates: FeatureGates;
   /** During validation: the errors already found in the metadata. */
   readonly metadataProblems?: readonly FieldError[];
 }

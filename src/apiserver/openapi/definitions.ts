@@ -1,8 +1,7 @@
 import type { Docs } from '../../api/docs/docs.ts';
 import { groupVersions } from '../../api/groups.ts';
-import { model } from '../../api/model.ts';
 import type { Field, FieldData, ObjectSchema, ScalarType, Schema } from '../../schema/model.ts';
-import { fileOf } from '../../schema/resolve.ts';
+import { fileOf, type Model } from '../../schema/resolve.ts';
 import { atOnce, type Steps } from '../../utils/async/turns.ts';
 import type { ServedResource } from '../interfaces/core.ts';
 import { customDefinition, customName, selectable } from './custom.ts';
@@ -77,13 +76,15 @@ export function definitionName(schema: ObjectSchema): string {
  */
 export class Definitions {
   readonly version: 2 | 3;
+  readonly model: Model;
   readonly #root: string;
   readonly #v3: boolean;
   readonly #done = new Map<string, Json>();
   readonly #kinds: (name: string) => readonly GroupVersionKind[];
   readonly #docs: Docs;
 
-  constructor(version: 2 | 3, docs: Docs, kinds: (name: string) => readonly GroupVersionKind[]) {
+  constructor(version: 2 | 3, model: Model, docs: Docs, kinds: (name: string) => readonly GroupVersionKind[]) {
+    this.model = model;
     this.#docs = docs;
     this.version = version;
     this.#v3 = version === 3;
@@ -117,7 +118,7 @@ export class Definitions {
   /** Converts the schema of a custom kind, which may be large, ahead of its use. */
   *prepare(resource: ServedResource): Steps<void> {
     if (!resource.custom || this.#done.has(customName(resource))) return;
-    this.reference(model.type('meta/v1.ObjectMeta'));
+    this.reference(this.model.type('meta/v1.ObjectMeta'));
     this.#done.set(customName(resource), yield* customDefinition(this.version, resource));
   }
 
@@ -127,7 +128,7 @@ export class Definitions {
     const kind = data.listKind ?? `${data.kind}List`;
     const name = customName({ ...resource, data: { ...data, kind } });
     const items = this.custom(resource);
-    const meta = this.reference(model.type('meta/v1.ListMeta'));
+    const meta = this.reference(this.model.type('meta/v1.ListMeta'));
     return this.named(name, {
       type: 'object',
       required: ['items'],

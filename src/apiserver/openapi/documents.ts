@@ -2,7 +2,8 @@ import { createHash } from 'node:crypto';
 import { type Docs, loadDocs } from '../../api/docs/docs.ts';
 import { groupVersions } from '../../api/groups.ts';
 import { model } from '../../api/model.ts';
-import { kubernetesMinor } from '../../utils/version.ts';
+import type { Model } from '../../schema/resolve.ts';
+import { minorVersion } from '../../utils/kubernetes-version.ts';
 import type { ResourceTable, ServedResource } from '../interfaces/core.ts';
 import { Definitions, definitionName } from './definitions.ts';
 import { encodeGnostic } from './gnostic.ts';
@@ -13,7 +14,13 @@ import { Paths } from './paths.ts';
 import { type AddPaths, everyVersion, plainPaths } from './plain-paths.ts';
 import { inSlices } from './slices.ts';
 
-type Build = (docs: Docs, kinds: Kinds, resources: readonly ServedResource[]) => Generator<void, Buffer>;
+/** The built-in types and their descriptions. */
+interface Types {
+  readonly model: Model;
+  readonly docs: Docs;
+}
+
+type Build = (types: Types, kinds: Kinds, resources: readonly ServedResource[]) => Generator<void, Buffer>;
 type Encode = (document: Json) => Generator<void, Buffer>;
 
 export interface Document {
@@ -34,7 +41,7 @@ export interface OtherDocuments {
   openApiDocument(path: string): Json | undefined;
 }
 
-const info = { title: 'Kubernetes', version: `1.${kubernetesMinor}` };
+const infoOf = ({ minor }: Model) => ({ title: 'Kubernetes', version: minorVersion(minor) });
 const securityDefinitions = {
   BearerToken: { type: 'apiKey', description: 'Bearer Token authentication', name: 'authorization', in: 'header' },
 };
@@ -117,14 +124,14 @@ export class OpenApiDocuments {
 
   #v2(key: string, encode: Encode): Promise<Document> {
     const others = this.#others?.openApiParts() ?? [];
-    return this.#once(key, (docs, kinds, resources) => build2(docs, kinds, resources, others, encode));
+    return this.#once(key, (types, kinds, resources) => build2(types, kinds, resources, others, encode));
   }
 
   #document3(path: string, encode: Encode): Promise<Document> {
     const of = this.#byPath.get(path) ?? [];
     const key = `v3 ${path}${encode === encodeJson ? '' : ' protobuf'}`;
-    const made = this.#once(key, (docs, kinds) =>
-      typeof of === 'function' ? buildPlain(docs, of, kinds, encode) : build3(docs, kinds, of, encode),
+    const made = this.#once(key, (types, kinds) =>
+      typeof of === 'function' ? buildPlain(types, of, kinds, encode) : build3(types, kinds, of, encode),
     );
     const hash = customHash(of);
     return hash === undefined ? made : made.then(({ bytes }) => ({ bytes, hash }));
@@ -170,7 +177,9 @@ export class OpenApiDocuments {
       const resources = [...this.#resources.all()];
       found = this.#last.then(async () => {
         this.#docs ??= loadDocs();
-        return document(await inSlices(build(await this.#docs, kinds, resources)));
+        return document(
+          await inSlices(build({ model: this.#resources.model, docs: await this.#docs }, kinds, resources)),
+        );
       });
       const last = found
         .catch(() => made.delete(key))
@@ -186,13 +195,13 @@ export class OpenApiDocuments {
 }
 
 function* build2(
-  docs: Docs,
+  { model, docs }: Types,
   kinds: Kinds,
   resources: readonly ServedResource[],
   others: readonly SwaggerPart[],
   encode: Encode,
 ): Generator<void, Buffer> {
-  const definitions = new Definitions(2, docs, (name) => kinds.get(name) ?? everywhere(name, everyVersion));
+  const definitions = new Definitions(2, model, docs, (name) => kinds.get(name) ?? everywhere(name, everyVersion));
   const paths = new Paths(2, definitions);
   const groups = new Set<string>();
   const versions = new Set<string>();
@@ -210,7 +219,7 @@ function* build2(
   const own = { paths: paths.all(), definitions: definitions.all(), parameters: paths.shared() };
   return yield* encode({
     swagger: '2.0',
-    info,
+    info: infoOf(model),
     ...(others.length > 0 ? merged(own, others) : own),
     securityDefinitions,
     security,
@@ -219,14 +228,19 @@ function* build2(
 
 /** The v3 document of a group-version. */
 function* build3(
-  docs: Docs,
+  { model, docs }: Types,
   kinds: Kinds,
   resources: readonly ServedResource[],
   encode: Encode,
 ): Generator<void, Buffer> {
   const [first] = resources;
   const own = first ? { [first.group]: [first.version] } : {};
-  const definitions = new Definitions(3, docs, (name) => kinds.get(name) ?? everywhere(name, { '': ['v1'], ...own }));
+  const definitions = new Definitions(
+    3,
+    model,
+    docs,
+    (name) => kinds.get(name) ?? everywhere(name, { '': ['v1'], ...own }),
+  );
   const paths = new Paths(3, definitions);
   if (first && !first.custom) paths.addGroupVersion(first.group, first.version);
   for (const resource of resources) {
@@ -239,12 +253,12 @@ function* build3(
 
 /** The v3 document of a group or a path in `plainPaths`. */
 function* buildPlain(
-  docs: Docs,
+  { model, docs }: Types,
   add: (paths: Paths, definitions: Definitions) => void,
   kinds: Kinds,
   encode: Encode,
 ): Generator<void, Buffer> {
-  const definitions = new Definitions(3, docs, (name) => kinds.get(name) ?? []);
+  const definitions = new Definitions(3, model, docs, (name) => kinds.get(name) ?? []);
   const paths = new Paths(3, definitions);
   add(paths, definitions);
   return yield* encode(document3(definitions, paths));
@@ -253,7 +267,7 @@ function* buildPlain(
 function document3(definitions: Definitions, paths: Paths): Json {
   const schemas = definitions.all();
   const components = { ...(Object.keys(schemas).length > 0 && { schemas }), securitySchemes: securityDefinitions };
-  return { openapi: '3.0.0', info, paths: paths.all(), components };
+  return { openapi: '3.0.0', info: infoOf(definitions.model), paths: paths.all(), components };
 }
 
 /** Encodes JSON, yielding after each second-level member. */
@@ -309,7 +323,7 @@ type Kinds = ReadonlyMap<string, readonly GroupVersionKind[]>;
 function kindsByDefinition(resources: ResourceTable): Kinds {
   const kinds = new Map<string, readonly GroupVersionKind[]>();
   const add = (group: string, version: string, kind: string) => {
-    const schema = model.kind(group, version, kind);
+    const schema = resources.model.kind(group, version, kind);
     if (schema) kinds.set(definitionName(schema), [gvk(group, version, kind)]);
   };
   for (const resource of resources.all()) {

@@ -1,4 +1,3 @@
-import { model } from '../../api/model.ts';
 import type { SubresourceData, Verb } from '../../schema/model.ts';
 import type { ServedResource } from '../interfaces/core.ts';
 import { returnsDeleted } from '../resources/returns-deleted.ts';
@@ -127,7 +126,7 @@ export class Paths {
       collection.push(['post', { verb: 'create', kind, answer: own, parameters: writeParameters, body: own }]);
     if (has('deletecollection')) {
       const body = this.#deleteOptions();
-      const answer = this.#definitions.reference(model.type('meta/v1.Status'));
+      const answer = this.#definitions.reference(this.#definitions.model.type('meta/v1.Status'));
       // For custom resources, Kubernetes lists only the selection parameters.
       const how = custom ? { parameters: listParameters } : { parameters: collectionParameters, body };
       collection.push(['delete', { verb: 'deletecollection', kind, answer, ...how }]);
@@ -146,7 +145,7 @@ export class Paths {
     this.#put(resource, `${base}/{name}`, named, item);
     if (has('watch') && !custom) {
       // The deprecated /watch/ paths.
-      const answer = this.#definitions.reference(model.type('meta/v1.WatchEvent'));
+      const answer = this.#definitions.reference(this.#definitions.model.type('meta/v1.WatchEvent'));
       const watch = (verb: 'watch' | 'watchlist', allNamespaces = false): [string, Operation][] => [
         ['get', { verb, kind, answer, parameters: listParameters, allNamespaces }],
       ];
@@ -182,7 +181,7 @@ export class Paths {
   /** Adds group discovery, such as "/apis/apps/". */
   addGroup(group: string): void {
     const words = groupWords(group);
-    const answer = this.#definitions.reference(model.type('meta/v1.APIGroup'));
+    const answer = this.#definitions.reference(this.#definitions.model.type('meta/v1.APIGroup'));
     const id = `get${words.map(title).join('')}APIGroup`;
     this.addPlain(`/apis/${group}/`, camel(words), id, 'the versions of this API group', answer);
   }
@@ -190,7 +189,7 @@ export class Paths {
   addGroupVersion(group: string, version: string): void {
     const words = groupWords(group);
     const path = group === '' ? `/api/${version}/` : `/apis/${group}/${version}/`;
-    const answer = this.#definitions.reference(model.type('meta/v1.APIResourceList'));
+    const answer = this.#definitions.reference(this.#definitions.model.type('meta/v1.APIResourceList'));
     const id = `get${words.map(title).join('')}${title(version)}APIResources`;
     this.addPlain(path, `${camel(words)}_${version}`, id, 'the resources of this API version', answer);
   }
@@ -220,7 +219,9 @@ export class Paths {
       return;
     }
     const itself = sub.kind === data.kind;
-    const schema = itself ? !resource.custom && resource.schema : model.kind(group, version, sub.kind);
+    const schema = itself
+      ? !resource.custom && resource.schema
+      : this.#definitions.model.kind(group, version, sub.kind);
     const other = schema ? this.#definitions.reference(schema) : { type: 'object' };
     const own = itself && resource.custom ? this.#definitions.custom(resource) : other;
     const item = sub.verbs.map((verb): [string, Operation] => [
@@ -237,11 +238,13 @@ export class Paths {
       case 'update':
         return { verb, kind, answer: own, parameters: writeParameters, body: own };
       case 'patch': {
-        const body = this.#definitions.reference(model.type('meta/v1.Patch'));
+        const body = this.#definitions.reference(this.#definitions.model.type('meta/v1.Patch'));
         return { verb, kind, answer: own, parameters: patchParameters, body };
       }
       case 'delete': {
-        const answer = returnsDeleted(resource) ? own : this.#definitions.reference(model.type('meta/v1.Status'));
+        const answer = returnsDeleted(resource)
+          ? own
+          : this.#definitions.reference(this.#definitions.model.type('meta/v1.Status'));
         return { verb, kind, answer, parameters: deleteParameters, body: this.#deleteOptions() };
       }
       default:
@@ -250,13 +253,13 @@ export class Paths {
   }
 
   #deleteOptions(): Json {
-    return this.#definitions.reference(model.type('meta/v1.DeleteOptions'));
+    return this.#definitions.reference(this.#definitions.model.type('meta/v1.DeleteOptions'));
   }
 
   #list(resource: ServedResource): Json {
     const { group, version, data, custom } = resource;
     const kind = data.listKind ?? `${data.kind}List`;
-    const known = !custom && model.kind(group, version, kind);
+    const known = !custom && this.#definitions.model.kind(group, version, kind);
     if (known) return this.#definitions.reference(known);
     return this.#definitions.customList(resource);
   }

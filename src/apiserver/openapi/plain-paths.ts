@@ -1,4 +1,3 @@
-import { model } from '../../api/model.ts';
 import type { Definitions } from './definitions.ts';
 import type { Json } from './json.ts';
 import type { Paths } from './paths.ts';
@@ -26,7 +25,7 @@ export const plainPaths: Readonly<Record<string, AddPaths>> = {
       'core',
       'getCoreAPIVersions',
       'the versions of the core API group',
-      definitions.reference(model.type('meta/v1.APIVersions')),
+      definitions.reference(definitions.model.type('meta/v1.APIVersions')),
     ),
   apis: (paths, definitions) =>
     paths.addPlain(
@@ -34,7 +33,7 @@ export const plainPaths: Readonly<Record<string, AddPaths>> = {
       'apis',
       'getAPIVersions',
       'the API groups and their versions',
-      definitions.reference(model.type('meta/v1.APIGroupList')),
+      definitions.reference(definitions.model.type('meta/v1.APIGroupList')),
     ),
   'openid/v1/jwks': (paths) =>
     paths.addPlain(

@@ -4,7 +4,7 @@
  */
 import { errors } from '../../api/machinery/errors.ts';
 import { apiVersionOf, type KubeObject, type Mutable, parseApiVersion } from '../../api/machinery/resource.ts';
-import { model } from '../../api/model.ts';
+import { modelOf } from '../../api/model.ts';
 import { CelList, CelMap, CelStruct, type Value } from '../../cel/values/values.ts';
 import { configurationProblems } from '../../schema/decode/configuration-problems.ts';
 import { DecodeError } from '../../schema/decode/decode.ts';
@@ -152,7 +152,7 @@ function checkKind(expected: ExpectedKind, value: unknown): void {
   const kind = value.kind || expected.kind;
   if (kind === expected.kind && apiVersion === apiVersionOf(expected)) return;
   const { group, version } = parseApiVersion(String(apiVersion)) ?? { group: '', version: '' };
-  if (!model.kind(group, version, String(kind))) {
+  if (!modelOf(expected.schema.minor).kind(group, version, String(kind))) {
     throw errors.internal(
       `no kind ${quote(String(kind))} is registered for version ${quote(String(apiVersion))} ${SCHEME}`,
     );

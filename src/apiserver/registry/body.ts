@@ -2,7 +2,7 @@ import { errors } from '../../api/machinery/errors.ts';
 import { keepReset } from '../../api/machinery/managed-fields.ts';
 import { apiVersionOf, type KubeObject, type Mutable, parseApiVersion } from '../../api/machinery/resource.ts';
 import { parseErrorMessage, typeMetaError, unrecognized } from '../../api/machinery/unrecognized.ts';
-import { model } from '../../api/model.ts';
+import { modelOf } from '../../api/model.ts';
 import { isUnservedKind } from '../../api/unserved-kinds.ts';
 import { DecodeError, decodeKind } from '../../schema/decode/decode.ts';
 import { mayHaveDuplicates, strictProblems, withSortedNames } from '../../schema/decode/strict.ts';
@@ -240,7 +240,8 @@ export function kindMismatch(
   if (kind === expected.kind && named === wanted) return undefined;
   const gv = parseApiVersion(named) ?? { group: '', version: named };
   const own = schemes[expected.group];
-  const known = model.kind(gv.group, gv.version, kind) !== undefined || isUnservedKind(named, kind);
+  const known =
+    modelOf(expected.schema.minor).kind(gv.group, gv.version, kind) !== undefined || isUnservedKind(named, kind);
   if (!known || (own !== undefined && gv.group !== expected.group)) {
     const scheme = own ?? 'pkg/api/legacyscheme/scheme.go:30';
     const why = `no kind ${quote(kind)} is registered for version ${quote(named)} in scheme ${quote(scheme)}`;

@@ -1,4 +1,5 @@
 /** Field ownership as a job of plain data, so that a worker thread can compute it. */
+
 import { type JsonSchema, structuralOf } from '../../api/crd/structural.ts';
 import {
   ApplyConflict,
@@ -8,11 +9,12 @@ import {
   trackUpdate,
 } from '../../api/machinery/managed-fields.ts';
 import type { ManagedFieldsEntry } from '../../api/meta/v1.gen.ts';
-import { model } from '../../api/model.ts';
+import { model, modelOf } from '../../api/model.ts';
 import { fieldsText } from '../../schema/json/fields-v1.ts';
 import { isJsonObject, type JsonObject, parseExactJson } from '../../schema/json/json.ts';
 import { FieldSet } from '../../schema/managed-fields/field-set.ts';
 import { jsonParse } from '../../utils/json-parse.ts';
+import type { Minor } from '../../utils/kubernetes-version.ts';
 import { inVersion, versionsKnown } from '../conversion/conversion.ts';
 import { toModel } from '../custom/schema/model.ts';
 
@@ -21,6 +23,7 @@ export interface OwnershipJob {
   readonly group: string;
   readonly kind: string;
   readonly type: string;
+  readonly minor: Minor | undefined;
   /** For a custom resource: its schema, or `null`. */
   readonly customSchema: string | undefined;
   readonly by: Pick<FieldManager, 'manager' | 'apiVersion' | 'subresource' | 'now'>;
@@ -46,8 +49,8 @@ export function asObject(value: unknown): JsonObject {
   return value;
 }
 
-function schemaOf({ type, customSchema }: OwnershipJob) {
-  if (customSchema === undefined) return model.type(type);
+function schemaOf({ type, minor, customSchema }: OwnershipJob) {
+  if (customSchema === undefined) return modelOf(minor).type(type);
   const root: JsonSchema | null = jsonParse(customSchema);
   return toModel(root ? structuralOf(root) : undefined, type, model.type('meta/v1.ObjectMeta'));
 }

@@ -115,6 +115,7 @@ async function inWorker(
       group,
       kind,
       type: schema.name,
+      minor: schema.minor,
       customSchema: shape && JSON.stringify(root && !preserves ? root.schema : null),
       by: { manager, apiVersion, subresource, now },
       ignore: ignore?.empty ? undefined : ignore?.text,

@@ -7,6 +7,7 @@ import { tooLong } from '../../store/operations.ts';
 import { type Store, type TxnResult, ValueTooLargeError } from '../../store/store.ts';
 import type { Clock } from '../../utils/async/clock.ts';
 import { Pacer, turns } from '../../utils/async/turns.ts';
+import type { Minor } from '../../utils/kubernetes-version.ts';
 import type { AdmissionChain } from '../admission/chain.ts';
 import { Entry, EntryPut } from '../cache/entry.ts';
 import type { Reader } from '../cache/reader.ts';
@@ -39,6 +40,7 @@ export interface RegistryOptions {
   /** Runs an additional authorization check. Returns the denial message, or undefined if it is allowed. */
   readonly refusal: (context: RequestContext, target: Target, asked: ExtraAuthorization) => Promise<string | undefined>;
   readonly namespaceLabels: StrategyContext['namespaceLabels'];
+  readonly minor: Minor;
   readonly gates: FeatureGates;
 }
 
@@ -66,6 +68,7 @@ export class Registry {
   readonly #hooks: Readonly<Record<string, RegistryHooks>>;
   readonly #refusal: RegistryOptions['refusal'];
   readonly #namespaceLabels: StrategyContext['namespaceLabels'];
+  readonly #minor: Minor;
   readonly #gates: FeatureGates;
 
   constructor(options: RegistryOptions) {
@@ -77,6 +80,7 @@ export class Registry {
     this.#hooks = options.hooks;
     this.#refusal = options.refusal;
     this.#namespaceLabels = options.namespaceLabels;
+    this.#minor = options.minor;
     this.#gates = options.gates;
   }
 
@@ -161,6 +165,7 @@ export class Registry {
       warn: (text) => context.warn(text),
       namespaceLabels: this.#namespaceLabels,
       now: this.clock.now(),
+      minor: this.#minor,
       gates: this.#gates,
     };
   }

@@ -33,10 +33,15 @@ const keyOf = ({ group, version, data }: ServedResource): string =>
 
 /** The served resources. Custom ones are added and removed at run time. */
 export class Resources implements ResourceTable {
+  readonly model: Model;
   readonly #all = new Map<string, ServedResource>();
   /** By plural name, which few versions and groups share. Every request looks it up. */
   readonly #byName = new Map<string, readonly ServedResource[]>();
   #generation = 1;
+
+  constructor(model: Model) {
+    this.model = model;
+  }
 
   find(group: string, version: string, resource: string): ServedResource | undefined {
     const named = this.#byName.get(resource);
@@ -83,7 +88,7 @@ export class Resources implements ResourceTable {
 
 /** All served built-in resources except those of add-ons. One without a strategy gets the generic behaviour. */
 export function buildResourceTable(model: Model, strategies: Strategies, { serves } = defaultFeatures): Resources {
-  const table = new Resources();
+  const table = new Resources(model);
   for (const gv of model.groups) {
     if (gv.addOn) continue;
     for (const data of gv.resources) {

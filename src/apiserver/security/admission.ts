@@ -1,4 +1,3 @@
-import { model } from '../../api/model.ts';
 import { WebhookClient } from '../../component-base/webhook/client.ts';
 import type { AdmissionReaders } from '../admission/readers.ts';
 import { buildPlugins } from '../admission-plugins/build.ts';
@@ -51,7 +50,7 @@ export function setUpAdmission(options: SecurityOptions, parts: AdmissionParts):
 
   function plugins(objects: ObjectReader): readonly AdmissionPlugin[] {
     const policyOptions = (): PolicyOptions => ({
-      model,
+      model: objects.resources.model,
       objects,
       resources: objects.resources,
       authorizer,

@@ -1,6 +1,6 @@
 /** Test helpers that run the strategies of built-in kinds without a server. */
 
-import { noGates } from '../../api/feature-gates.ts';
+import { defaultGates } from '../../api/feature-gates.ts';
 import { apiVersionOf, type KubeObject, type Mutable } from '../../api/machinery/resource.ts';
 import { model } from '../../api/model.ts';
 import { loopbackUser } from '../../component-base/authentication/user.ts';
@@ -22,7 +22,8 @@ export const context: StrategyContext = {
   warn: () => {},
   namespaceLabels: () => ({}),
   now,
-  gates: noGates,
+  minor: model.minor,
+  gates: defaultGates(),
 };
 
 export interface StrategyResult {

@@ -1,4 +1,4 @@
-import { model } from '../../api/model.ts';
+import { modelOf } from '../../api/model.ts';
 import type { AdmissionSettings } from '../../apiserver/admission-plugins/flags.ts';
 import { Aggregator } from '../../apiserver/aggregation/aggregator.ts';
 import { syncAuthenticationConfig } from '../../apiserver/aggregation/authentication-config.ts';
@@ -52,7 +52,7 @@ export interface ControlPlaneOptions {
   readonly log: Logger;
   /** PEM private key that signs service account tokens. */
   readonly serviceAccountKey: string;
-  /** Features and API versions to enable beyond the defaults. */
+  /** The Kubernetes version, feature gates and API versions. Default: those of the baseline version. */
   readonly features?: Features;
   readonly authentication?: AuthenticationSettings;
   /** Default: see SecurityOptions. */
@@ -103,6 +103,7 @@ export async function createControlPlane(options: ControlPlaneOptions): Promise<
   const { clock, log, registry } = options;
   const random = options.random ?? Math.random;
   const features = options.features ?? defaultFeatures;
+  const model = modelOf(features.minor);
   const resources = buildResourceTable(model, strategies, features);
   const { encryption } = options;
   const readable = encryption ? new EncryptedStore(options.store, encryption.byKey(resources), log) : options.store;
@@ -110,8 +111,7 @@ export async function createControlPlane(options: ControlPlaneOptions): Promise<
   const store = registry ? new MeteredStore(current, resources, registry) : current;
   const authorization = options.authorization ?? authorizationOfModes(options.authorizationMode ?? 'Node,RBAC');
   const usesRbac = authorization.config.authorizers?.some(({ type }) => type === 'RBAC');
-  const isSeeded =
-    !options.shared && (await seedDefaults({ store, resources, gates: features.gates, now: clock.now() }));
+  const isSeeded = !options.shared && (await seedDefaults({ store, resources, features, now: clock.now() }));
   const security = createSecurity({
     clock,
     cacheLag: options.cacheLag,
@@ -184,7 +184,7 @@ export async function createControlPlane(options: ControlPlaneOptions): Promise<
     security.start(core),
     definitions.ready,
     aggregator.ready,
-    ensureBootstrap(client('kube-apiserver'), features.gates, isSeeded).then(() => {
+    ensureBootstrap(client('kube-apiserver'), features, isSeeded).then(() => {
       if (!trust) return undefined;
       const kept = syncAuthenticationConfig(client('kube-apiserver'), trust, { clock, log, shared: options.shared });
       keepsTrust = kept;

@@ -1,5 +1,5 @@
 import type { CachedObjects } from '../../apiserver/cache/object-reader.ts';
-import { version } from '../../apiserver/http/version.ts';
+import { versionInfo } from '../../apiserver/http/version.ts';
 import type { WorkQueueMetrics } from '../../client/work-queue.ts';
 import { processMetrics } from '../../component-base/process-metrics.ts';
 import { type Family, type Histogram, header, labelText, type Registry, sample, Values } from '../../utils/metrics.ts';
@@ -81,7 +81,7 @@ export class QueueMetrics implements WorkQueueMetrics, Family {
 const labelOf = (queue: string): string => `name="${queue}"`;
 
 export interface ServerState {
-  readonly objects: Pick<CachedObjects, 'counts'>;
+  readonly objects: Pick<CachedObjects, 'counts' | 'resources'>;
   readonly storeBytes?: () => number;
 }
 
@@ -90,7 +90,7 @@ export function registerServerMetrics(registry: Registry, state: ServerState): v
   registry.add({
     render(lines) {
       storageMetrics(lines, state);
-      buildInfo(lines);
+      buildInfo(lines, versionInfo(state.objects.resources.model.minor));
       processMetrics.render(lines);
       registered(lines);
     },
@@ -142,7 +142,7 @@ function storageMetrics(lines: string[], { objects, storeBytes }: ServerState): 
   }
 }
 
-function buildInfo(lines: string[]): void {
+function buildInfo(lines: string[], version: ReturnType<typeof versionInfo>): void {
   header(lines, 'kubernetes_build_info', 'gauge', '[BETA] Always 1; its labels say which version this is.');
   const labels = labelText({
     build_date: version.buildDate,

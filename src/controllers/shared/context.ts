@@ -29,7 +29,7 @@ export interface ControllerContext {
    * delete them explicitly, owners first. Foreground deletion is not delayed. Default 0.
    */
   readonly garbageGraceMs?: number;
-  /** The API server's feature gates and optional API versions. Default: none. */
+  /** The cluster's Kubernetes version, feature gates and API versions. Default: `defaultFeatures`. */
   readonly features?: Features;
   /** Aggregated APIs, if any. */
   readonly extensions?: ExtensionResources;

@@ -12,6 +12,7 @@ import { jsonSyntaxError } from '../../../schema/json/json-syntax.ts';
 import { MAX_REPORTED } from '../../../schema/messages/message-limits.ts';
 import { quote } from '../../../schema/messages/quote.ts';
 import { ProtobufError } from '../../../schema/protobuf/protobuf.ts';
+import type { Model } from '../../../schema/resolve.ts';
 import { YamlError } from '../../../schema/yaml/parse.ts';
 import { Pacer, paced, turns } from '../../../utils/async/turns.ts';
 import type { Body, DeleteParameters, PatchBody, PatchType } from '../../interfaces/core.ts';
@@ -56,6 +57,8 @@ export interface ObjectReading {
   /** The expected kind, for messages. */
   readonly kind: string;
   readonly protobuf: boolean;
+  /** Decodes protobuf, which skips the fields that this version lacks. */
+  readonly model: Model;
   /** Throws for invalid options, which take precedence over errors in the body. */
   readonly checkOptions: () => void;
   /** Whether the body replaces an object that is above the limits on values. */
@@ -74,8 +77,8 @@ export async function readObject(exchange: Exchange, reading: ObjectReading): Pr
   }
   try {
     if (bytes.length <= ALWAYS_WITHIN_LIMITS && mediaType !== 'application/yaml')
-      return await valueBody(bytes, mediaType, reading.kind, false);
-    return await parseLimited(bytes, (limited) => valueBody(bytes, mediaType, reading.kind, limited), reading.isExempt);
+      return await valueBody(bytes, mediaType, reading, false);
+    return await parseLimited(bytes, (limited) => valueBody(bytes, mediaType, reading, limited), reading.isExempt);
   } catch (error) {
     reading.checkOptions();
     throw error;
@@ -94,7 +97,8 @@ export async function readReplacement(exchange: Exchange, reading: ObjectReading
   }
 }
 
-async function valueBody(bytes: Buffer, mediaType: MediaType, kind: string, limited: boolean): Promise<Body> {
+async function valueBody(bytes: Buffer, mediaType: MediaType, reading: ObjectReading, limited: boolean): Promise<Body> {
+  const { kind } = reading;
   let object: unknown;
   let repeated: readonly string[] = [];
   try {
@@ -102,7 +106,7 @@ async function valueBody(bytes: Buffer, mediaType: MediaType, kind: string, limi
       const read = await readYamlStrictly(decodeYamlBody(bytes), limited);
       object = read.value;
       repeated = read.repeated;
-    } else object = decodeProtobuf(bytes, limited);
+    } else object = decodeProtobuf(bytes, limited, reading.model);
   } catch (error) {
     if (!(error instanceof YamlError || error instanceof ProtobufError)) throw error;
     throw unrecognized(kind, error.message.replace(/^error converting YAML to JSON: /, ''), bytes);

@@ -1,7 +1,7 @@
 import { errors } from '../../../api/machinery/errors.ts';
 import { apiVersionOf, parseApiVersion } from '../../../api/machinery/resource.ts';
 import type { Status } from '../../../api/meta/v1.gen.ts';
-import { model } from '../../../api/model.ts';
+import { model, modelOf } from '../../../api/model.ts';
 import type { ObjectSchema } from '../../../schema/model.ts';
 import {
   decodeProtoMessage,
@@ -13,6 +13,7 @@ import {
   writeProtoMessage,
 } from '../../../schema/protobuf/protobuf.ts';
 import type { ProtoWriter } from '../../../schema/protobuf/protobuf-wire.ts';
+import type { Model } from '../../../schema/resolve.ts';
 import { Pacer } from '../../../utils/async/turns.ts';
 import { Entry } from '../../cache/entry.ts';
 import { storedForm } from '../../conversion/versions.ts';
@@ -45,14 +46,14 @@ function message(resource: ServedResource, stored: Stored): Buffer {
 
 function schemaOf(resource: ServedResource, { apiVersion, kind }: Kind): ObjectSchema {
   if (kind === resource.data.kind && apiVersion === apiVersionOf(resource)) return resource.schema;
-  const schema = schemaOfKind(apiVersion, kind);
+  const schema = schemaOfKind(modelOf(resource.schema.minor), apiVersion, kind);
   if (!schema?.proto) throw errors.notAcceptable(mediaTypes);
   return schema;
 }
 
-function schemaOfKind(apiVersion: string, kind: string): ObjectSchema | undefined {
+function schemaOfKind(types: Model, apiVersion: string, kind: string): ObjectSchema | undefined {
   const gv = parseApiVersion(apiVersion);
-  return gv && model.kind(gv.group, gv.version, kind);
+  return gv && types.kind(gv.group, gv.version, kind);
 }
 
 function metadataMessage(resource: ServedResource, stored: Stored): Buffer {
@@ -211,9 +212,9 @@ function field(tag: number, length: number): Buffer {
 }
 
 /** Decodes a protobuf body to JSON, by the kind in its envelope. Throws ProtobufError. */
-export function decodeProtobuf(bytes: Buffer, limited = true): object {
+export function decodeProtobuf(bytes: Buffer, limited = true, types = model): object {
   const { apiVersion, kind, raw } = openProto(bytes);
-  const schema = schemaOfKind(apiVersion, kind);
+  const schema = schemaOfKind(types, apiVersion, kind);
   if (!schema) throw errors.badRequest(`no kind "${kind}" is registered for version "${apiVersion}"`);
   return Object.assign(decodeProtoMessage(schema, raw, limited), { kind, apiVersion });
 }
