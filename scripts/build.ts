@@ -6,7 +6,9 @@ import { type BuildOptions, build, type Plugin } from 'esbuild';
 import { buildDashboard } from './build-dashboard.ts';
 import { commitOf } from './commit.ts';
 import { deferredImports } from './deferred-imports.ts';
+import { lazyModules, lazyPackages } from './lazy-modules.ts';
 import { thirdPartyNotices } from './licenses.ts';
+import { mergeChunks } from './merge-chunks.ts';
 import { nodeVersionGuard } from './node-version-guard.ts';
 import { convertToScripts } from './script-chunks.ts';
 
@@ -103,7 +105,9 @@ const programs = await Promise.all([
   }),
   build({
     ...common,
-    entryPoints: Object.fromEntries(onDemand.map((name) => [`${name}/index`, require.resolve(name)])),
+    entryPoints: Object.fromEntries(
+      [...onDemand, ...lazyPackages].map((name) => [`${name}/index`, require.resolve(name)]),
+    ),
     outdir: 'dist/node_modules',
     format: 'cjs',
     minifyWhitespace: true,
@@ -131,6 +135,7 @@ const library = {
   outExtension: { '.js': '.mjs' },
   chunkNames: 'chunk-[hash]',
   splitting: true,
+  plugins: [lazyModules, ...modules.plugins],
   // Packages in CommonJS call require().
   banner: {
     js: `${nodeVersionGuard('throw new Error(message);')}
@@ -142,10 +147,12 @@ const entryPoints = {
   scheduler: 'src/scheduler/index.ts',
   testing: 'src/testing/index.ts',
 };
+const plugins = [...library.plugins, deferredImports];
+const graph = await build({ ...library, entryPoints, plugins, write: false, sourcemap: false });
 const { metafile } = await build({
   ...library,
   entryPoints,
-  plugins: [...modules.plugins, deferredImports],
+  plugins: [...plugins, mergeChunks(graph.metafile, Object.values(entryPoints))],
 });
 const scripts = convertToScripts(
   metafile,

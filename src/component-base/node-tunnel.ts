@@ -1,4 +1,4 @@
-import { Agent, type RequestOptions } from 'node:https';
+import { Agent, type AgentOptions, type RequestOptions } from 'node:https';
 import type { Duplex } from 'node:stream';
 import type { ObjectReference } from '../api/core/v1.gen.ts';
 
@@ -25,20 +25,28 @@ export interface Destination {
 /** Returns the tunnel of the node that runs `pod`, provided that the pod has `address`. */
 export type FindPodTunnel = (pod: ObjectReference | undefined, address: string) => NodeTunnel | undefined;
 
+let agentClass: typeof Agent | undefined;
+
 type Options = RequestOptions & Pick<Destination, 'tunnel'>;
 
-/** An HTTPS agent that honours the `tunnel` of a Destination spread into the request options. TLS runs end to end. */
-export class TunnelAgent extends Agent {
-  override createConnection(options: Options): Duplex | null | undefined {
-    const socket = options.tunnel?.open(options.host ?? '', Number(options.port));
-    const withSocket: Options & { socket?: Duplex } = socket ? { ...options, socket } : options;
-    return super.createConnection(withSocket);
-  }
+/**
+ * An HTTPS agent that honours the `tunnel` of a Destination spread into the request options. TLS runs end to end.
+ * The class is local so that importing this file does not load node:https, which a test cluster rarely needs.
+ */
+export function tunnelAgent(options?: AgentOptions): Agent {
+  agentClass ??= class extends Agent {
+    override createConnection(options: Options): Duplex | null | undefined {
+      const socket = options.tunnel?.open(options.host ?? '', Number(options.port));
+      const withSocket: Options & { socket?: Duplex } = socket ? { ...options, socket } : options;
+      return super.createConnection(withSocket);
+    }
 
-  /** A pool per tunnel: nodes behind different NATs may have the same address, and a replaced tunnel may be dead. */
-  override getName(options: Options = {}): string {
-    return `${super.getName(options)}:${options.tunnel?.id ?? ''}`;
-  }
+    /** A pool per tunnel: nodes behind different NATs may have the same address, and a replaced tunnel may be dead. */
+    override getName(options: Options = {}): string {
+      return `${super.getName(options)}:${options.tunnel?.id ?? ''}`;
+    }
+  };
+  return new agentClass(options);
 }
 
 /** Whether agents answer this server, which is known long before their Nodes stop being Ready. */

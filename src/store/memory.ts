@@ -1,7 +1,8 @@
 import { type Clock, realClock, type Timer } from '../utils/async/clock.ts';
 import { SizedQueue } from '../utils/collections/sized-queue.ts';
 import { SortedMap } from '../utils/collections/sorted-map.ts';
-import { type Logger, silent } from '../utils/log.ts';
+import type { Logger } from '../utils/log.ts';
+import { silent } from '../utils/silent-log.ts';
 import { compareKeys } from './keys.ts';
 import { checkOperations } from './operations.ts';
 import {

@@ -8,7 +8,7 @@ import { afterEach, expect, test } from 'vitest';
 import { WebSocket, WebSocketServer } from 'ws';
 import { listenOnLoopback, TestRelay } from '../../test/support/test-relay.ts';
 import { testServerCertificate } from '../../test/support/x509-testing.ts';
-import { TunnelAgent } from '../component-base/node-tunnel.ts';
+import { tunnelAgent } from '../component-base/node-tunnel.ts';
 import { FakeClock } from '../utils/async/clock.ts';
 import { silent } from '../utils/log.ts';
 import { startTunnelAgent } from './agent.ts';
@@ -145,7 +145,7 @@ test('keep-alive connections are reused only within their tunnel', async () => {
   const { ca, ...pair } = testServerCertificate({ ips: ['127.0.0.1'] });
   const webhook = createHttpsServer(pair, (_, response) => response.end('allowed'));
   const port = await listenOnLoopback(webhook);
-  const agent = new TunnelAgent({ keepAlive: true });
+  const agent = tunnelAgent({ keepAlive: true });
   cleanups.push(
     () => agent.destroy(),
     () => webhook.close(),

@@ -2,6 +2,7 @@ import { writeSync } from 'node:fs';
 import { type Logger, pino } from 'pino';
 import { jsonParse } from './json-parse.ts';
 
+export { silent } from './silent-log.ts';
 export type { Logger };
 
 let descriptors: readonly number[] = [2];
@@ -36,6 +37,3 @@ export function createLogger(options: { level?: string; name?: string } = {}): L
 /** A logger for a command, which passes on the message of each warning and error. */
 export const warningsTo = (report: (message: string) => void): Logger =>
   pino({ level: 'warn' }, { write: (line) => report(String(jsonParse(line).msg)) });
-
-/** A logger that writes nothing, for tests. */
-export const silent: Logger = pino({ level: 'silent' });

@@ -3,7 +3,7 @@ import { type Agent, request } from 'node:https';
 import type { ConnectionOptions } from 'node:tls';
 import type { APIService } from '../../api/apiregistration/v1.gen.ts';
 import type { UserInfo } from '../../component-base/authentication/user.ts';
-import { type Destination, TunnelAgent } from '../../component-base/node-tunnel.ts';
+import { type Destination, tunnelAgent } from '../../component-base/node-tunnel.ts';
 import type { ResolveService } from '../../component-base/webhook/client.ts';
 import { plainHttp, transportProblem } from '../../component-base/webhook/transport-problem.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
@@ -49,7 +49,7 @@ export class RemoteServer {
   readonly #resolve: ResolveService;
   readonly #tls: Pick<ConnectionOptions, 'allowPartialTrustChain' | 'ca' | 'rejectUnauthorized' | 'servername'>;
   readonly #client: KeyPair | undefined;
-  readonly #agent = new TunnelAgent({ keepAlive: true, maxFreeSockets: MAX_FREE_SOCKETS, scheduling: 'lifo' });
+  readonly #agent = tunnelAgent({ keepAlive: true, maxFreeSockets: MAX_FREE_SOCKETS, scheduling: 'lifo' });
 
   /** `client` is the front-proxy client certificate. It is read for each connection because it is rotated. */
   constructor(service: APIService, resolve: ResolveService, client: KeyPair | undefined) {
@@ -77,7 +77,7 @@ export class RemoteServer {
         const sent = request({ ...where, method, path, headers, agent, signal }, resolve);
         sent.on('error', (error: NodeJS.ErrnoException) => {
           const stale = sent.reusedSocket && (error.code === 'ECONNRESET' || error.code === 'EPIPE');
-          if (stale) once(new TunnelAgent()).then(resolve, reject);
+          if (stale) once(tunnelAgent()).then(resolve, reject);
           else reject(new RemoteError(plainHttp(error) ?? transportProblem(error, where)));
         });
         sent.end(body);
@@ -98,7 +98,7 @@ export class RemoteServer {
         method,
         path,
         headers: headersFor(options, where),
-        agent: new TunnelAgent(),
+        agent: tunnelAgent(),
         signal,
       });
       const timer = setTimeout(() => sent.destroy(new Error('i/o timeout')), CONNECT_MS);

@@ -1,17 +1,18 @@
 import type { IncomingMessage } from 'node:http';
-import { request } from 'node:https';
+import { type Agent, request } from 'node:https';
 import type { KubeletAddress } from '../../component-base/node-connector.ts';
-import { TunnelAgent } from '../../component-base/node-tunnel.ts';
+import { tunnelAgent } from '../../component-base/node-tunnel.ts';
 import { readBody } from '../../utils/async/read-body.ts';
 
 const TIMEOUT_MS = 5_000;
 /** A node with 500 pods sends about half a megabyte. */
 const MAX_BYTES = 32 * 1024 * 1024;
 
-const agent = new TunnelAgent({ keepAlive: true, timeout: 30_000 });
+let agent: Agent | undefined;
 
 /** Returns the body of a GET to a kubelet. */
 export async function scrapeKubelet({ tls, ...destination }: KubeletAddress, path: string): Promise<string> {
+  agent ??= tunnelAgent({ keepAlive: true, timeout: 30_000 });
   const signal = AbortSignal.timeout(TIMEOUT_MS);
   const response = await new Promise<IncomingMessage>((resolve, reject) => {
     request({ ...destination, ...tls, path, agent, signal }, resolve)

@@ -1,7 +1,7 @@
 import { type IncomingMessage, request as plainRequest } from 'node:http';
 import { type RequestOptions, request } from 'node:https';
 import { readBody } from '../../utils/async/read-body.ts';
-import { TunnelAgent } from '../node-tunnel.ts';
+import { tunnelAgent } from '../node-tunnel.ts';
 import { type HttpResponse, WebhookCallError } from './response.ts';
 
 /** Retries once if a keep-alive connection was already closed, since the server has not read the request. */
@@ -10,7 +10,7 @@ export async function postRequest(options: RequestOptions, body: Buffer, maxByte
     return await post(options, body, maxBytes);
   } catch (error) {
     if (!(error instanceof StaleConnection)) throw error;
-    return await post({ ...options, agent: options.protocol === 'http:' ? false : new TunnelAgent() }, body, maxBytes);
+    return await post({ ...options, agent: options.protocol === 'http:' ? false : tunnelAgent() }, body, maxBytes);
   }
 }
 

@@ -2,7 +2,7 @@ import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import type { Readable } from 'node:stream';
 import { ApiError, errors } from '../../../api/machinery/errors.ts';
-import { TunnelAgent } from '../../../component-base/node-tunnel.ts';
+import { tunnelAgent } from '../../../component-base/node-tunnel.ts';
 import { readPrefix } from '../../../utils/async/read-body.ts';
 import { readBody } from '../encoding/bodies.ts';
 import { type Exchange, hopByHop, type ResponseHeaders, type ResponseStream } from '../transport/exchange.ts';
@@ -30,7 +30,7 @@ export async function sendUpstream(
   const options = { host, port, tunnel, method, path, headers, signal: exchange.signal };
   return new Promise((resolve, reject) => {
     const request = tls
-      ? httpsRequest({ ...options, ...tls, agent: new TunnelAgent() })
+      ? httpsRequest({ ...options, ...tls, agent: tunnelAgent() })
       : httpRequest({
           ...options,
           ...(tunnel ? { createConnection: () => tunnel.open(host, port) } : { agent: false }),
