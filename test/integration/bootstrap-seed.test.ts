@@ -1,10 +1,15 @@
 import { generateKeyPairSync } from 'node:crypto';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { allGates, type FeatureGate } from '../../src/api/feature-gates.ts';
+import { flowschemas } from '../../src/api/flowcontrol/v1.gen.ts';
+import { InformerFactory } from '../../src/client/informer.ts';
+import { createEventRecorder } from '../../src/client/recorder.ts';
 import { createControlPlane } from '../../src/cluster/server/control-plane.ts';
 import { featuresOf } from '../../src/component-base/features.ts';
+import { startFlowSchemaStatusController } from '../../src/controllers/flowschemastatus/flow-schema-status-controller.ts';
 import { MemoryStore } from '../../src/store/memory.ts';
 import { FakeClock } from '../../src/utils/async/clock.ts';
+import { baselineMinor, supportedMinors } from '../../src/utils/kubernetes-version.ts';
 import { silent as log } from '../../src/utils/log.ts';
 
 /** The stored text of all objects by key. A shared store gets them through the registry. */
@@ -12,6 +17,7 @@ async function stored(
   shared: boolean,
   elapsedMs = 0,
   gates: readonly FeatureGate[] = [],
+  minor = baselineMinor,
 ): Promise<Map<string, string>> {
   const clock = new FakeClock();
   await clock.advance(elapsedMs);
@@ -20,13 +26,25 @@ async function stored(
   const plane = await createControlPlane({
     store,
     shared,
-    features: featuresOf(new Set(gates)),
+    features: featuresOf(new Set(gates), minor),
     clock,
     log,
     serviceAccountKey: privateKey.export({ type: 'pkcs8', format: 'pem' }).toString(),
     serviceClusterIpRange: '10.96.0.0/16',
     serviceNodePorts: [30000, 32767],
   });
+  const client = plane.client('kube-controller-manager');
+  const informers = new InformerFactory(client, { clock, log });
+  const recorder = createEventRecorder({ client, clock, log, component: 'test' });
+  // Seeded FlowSchemas must have their status without it.
+  const controller = shared ? startFlowSchemaStatusController({ client, informers, clock, log, recorder }) : undefined;
+  informers.start();
+  await vi.waitUntil(
+    async () => (await client.resource(flowschemas).list('')).items.every(({ status }) => status.conditions),
+    30_000,
+  );
+  await controller?.stop();
+  informers.stop();
   const { items } = await store.range('/registry/', '/registry0', {});
   await plane.close();
   await store.close();
@@ -46,6 +64,13 @@ test.each([
   expect(created.size).toBeGreaterThan(180);
   expect(withoutUids(await stored(false, elapsedMs, gates))).toEqual(withoutUids(created));
 });
+
+test.each(supportedMinors.filter((minor) => minor !== baselineMinor))(
+  'they are also in Kubernetes 1.%i',
+  async (minor) => {
+    expect(withoutUids(await stored(false, 0, [], minor))).toEqual(withoutUids(await stored(true, 0, [], minor)));
+  },
+);
 
 test('clusters in one process share no UID', async () => {
   const texts = [...(await stored(false)).values(), ...(await stored(false)).values()];

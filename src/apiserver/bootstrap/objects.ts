@@ -120,16 +120,13 @@ function allClusterRoleBindings(cluster: VersionAndGates): Draft<ClusterRoleBind
 }
 
 /** Bindings that Kubernetes leaves to its installer. */
-export const installerBindings: BootstrapObjects<ClusterRoleBinding> = {
-  type: clusterrolebindings,
-  objects: [
-    {
-      metadata: rbacMeta('skiff:apiserver-kubelet-client'),
-      subjects: [user(KUBELET_CLIENT_USER)],
-      roleRef: { apiGroup: rbacGroup, kind: 'ClusterRole', name: KUBELET_CLIENT_ROLE },
-    },
-  ],
-};
+export const installerBindings = of(clusterrolebindings, [
+  {
+    metadata: rbacMeta('skiff:apiserver-kubelet-client'),
+    subjects: [user(KUBELET_CLIENT_USER)],
+    roleRef: { apiGroup: rbacGroup, kind: 'ClusterRole', name: KUBELET_CLIENT_ROLE },
+  },
+]);
 
 const leases = (resource: string) => on('create get list update watch', 'coordination.k8s.io', resource);
 

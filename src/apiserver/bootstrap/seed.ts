@@ -1,10 +1,10 @@
 import type { VersionAndGates } from '../../api/feature-gates.ts';
-import { apiVersionOf, type KubeObject, type Mutable, type ResourceType } from '../../api/machinery/resource.ts';
+import { type FlowSchema, flowschemas } from '../../api/flowcontrol/v1.gen.ts';
+import type { KubeObject, Mutable, ResourceType } from '../../api/machinery/resource.ts';
 import { clusterroles } from '../../api/rbac/v1.gen.ts';
 import { loopbackUser } from '../../component-base/authentication/user.ts';
 import { storedForm } from '../../schema/decode/stored-form.ts';
 import { deepFreeze } from '../../schema/json/freeze.ts';
-import type { JsonObject } from '../../schema/json/json.ts';
 import { formatTime } from '../../schema/scalars/time.ts';
 import type { Store } from '../../store/store.ts';
 import { newUid } from '../../utils/uid.ts';
@@ -13,11 +13,10 @@ import type { StrategyContext } from '../interfaces/strategy.ts';
 import { canonicalMetadata } from '../metadata/object-meta.ts';
 import { decodeAs, kindOf } from '../registry/body.ts';
 import { defaultPrepareForCreate } from '../registry/defaults.ts';
-import { trackOwners } from '../registry/ownership.ts';
-import { resetFields } from '../registry/reset-fields.ts';
 import { keyOf } from '../registry/write.ts';
 import type { Resources } from '../resources/resource-table.ts';
-import { bootstrapObjects, installerBindings } from './objects.ts';
+import { type BootstrapObjects, bootstrapObjects, installerBindings } from './objects.ts';
+import { creatorOf, flowSchemaStatus } from './seed-fields.ts';
 
 export interface SeedOptions {
   readonly store: Store;
@@ -32,20 +31,19 @@ interface Templates {
   readonly objects: readonly Mutable<KubeObject>[];
 }
 
-const MANAGER = 'kube-apiserver';
-
 let latest: { readonly key: string; readonly templates: readonly Templates[] } | undefined;
 
 /**
  * Writes the default objects other than namespaces to a store that has no ClusterRoles, and returns whether it did. They are
- * most of a new cluster's writes, and constant, so bootstrap-seed.test.ts checks once that the registry would store the same.
+ * most of a new cluster's writes, and constant, so bootstrap-seed.test.ts checks once that the registry and the
+ * FlowSchema controller would store the same.
  */
 export async function seedDefaults({ store, resources, features, now }: SeedOptions): Promise<boolean> {
   const { prefix } = servedAs(resources, clusterroles);
   if ((await store.range(prefix, `${prefix}~`, { limit: 1, countOnly: true })).count > 0) return false;
   const { minor, gates } = features;
   const key = [minor, ...[...gates].sort()].join();
-  const known = latest?.key === key ? latest : { key, templates: await makeTemplates(resources, features) };
+  const known = latest?.key === key ? latest : { key, templates: makeTemplates(resources, features) };
   latest = known;
   const time = formatTime(now);
   const writes = known.templates.flatMap(({ type, objects }) => {
@@ -69,7 +67,8 @@ export async function seedDefaults({ store, resources, features, now }: SeedOpti
       if (served.strategy.prepareForCreate) served.strategy.prepareForCreate(object, context);
       else defaultPrepareForCreate(served, object);
       object.metadata = canonicalMetadata(object.metadata);
-      const entry = Entry.forWrite(keyOf(served, namespace, name), storedForm(served.schema, object, template));
+      const whole = isFlowSchema(object) ? withStatus(object, time) : object;
+      const entry = Entry.forWrite(keyOf(served, namespace, name), storedForm(served.schema, whole, template));
       return store.txn([new EntryPut(entry, 0)]);
     });
   });
@@ -82,42 +81,31 @@ function servedAs(resources: Resources, { group, version, resource }: ResourceTy
   return served;
 }
 
-async function makeTemplates(resources: Resources, features: VersionAndGates): Promise<Templates[]> {
+function makeTemplates(resources: Resources, features: VersionAndGates): Templates[] {
   const { namespaces: _, ...kinds } = bootstrapObjects(features);
-  const templates: Templates[] = [];
-  for (const { type, objects: drafts } of [...Object.values(kinds), installerBindings]) {
+  return [...Object.values(kinds), installerBindings].map(({ type, objects: drafts }: BootstrapObjects) => {
     const served = servedAs(resources, type);
-    const expected = kindOf(served);
-    const apiVersion = apiVersionOf(type);
-    const writer = { manager: MANAGER, subresource: '', apiVersion, now: 0, ignore: resetFields(served, '') };
-    const objects: Mutable<KubeObject>[] = [];
-    for (const draft of drafts) {
-      const { object } = decodeAs(expected, draft, type.resource);
-      const entries =
+    const objects = drafts.map((draft) => {
+      // RBAC objects are most of them, and decoding would only copy them. Safe cast: they have a kind and a name.
+      const object =
         type.group === clusterroles.group
-          ? [rbacOwner(object)]
-          : await trackOwners(expected, undefined, object, writer, 0);
-      object.metadata.managedFields = entries?.map((entry) => ({ ...entry }));
-      objects.push(deepFreeze(storedForm(served.schema, object)));
-    }
-    templates.push({ type, objects });
-  }
-  return templates;
+          ? (draft as Mutable<KubeObject>)
+          : decodeAs(kindOf(served), draft, type.resource).object;
+      const metadata = { ...object.metadata, managedFields: [{ ...creatorOf(object), time: formatTime(0) }] };
+      return deepFreeze(storedForm(served.schema, { ...object, metadata }));
+    });
+    return { type, objects };
+  });
 }
 
-/** What `trackOwners` returns for an RBAC object, at a fraction of the cost. */
-function rbacOwner({ apiVersion, kind: _, metadata: { labels, annotations }, ...rest }: KubeObject) {
-  const fieldsV1 = fieldsOf({ metadata: { labels, annotations }, ...rest });
-  return { manager: MANAGER, operation: 'Update', apiVersion, time: formatTime(0), fieldsType: 'FieldsV1', fieldsV1 };
-}
+const isFlowSchema = (object: KubeObject): object is Mutable<FlowSchema> => object.kind === flowschemas.kind;
 
-/** The FieldsV1 of an RBAC object, in which lists and `roleRef` are atomic. */
-function fieldsOf(object: object): JsonObject {
-  const fields: JsonObject = {};
-  for (const [name, value] of Object.entries(object).sort(([a], [b]) => (a < b ? -1 : 1))) {
-    if (value === undefined || value === null) continue;
-    if (typeof value !== 'object' || Array.isArray(value) || name === 'roleRef') fields[`f:${name}`] = {};
-    else fields[`f:${name}`] = name === 'metadata' ? fieldsOf(value) : { '.': {}, ...fieldsOf(value) };
-  }
-  return fields;
+function withStatus(schema: Mutable<FlowSchema>, time: string): Mutable<FlowSchema> {
+  const { status, owner } = flowSchemaStatus(
+    schema.apiVersion,
+    schema.spec.priorityLevelConfiguration?.name ?? '',
+    time,
+  );
+  const managedFields = [owner, ...(schema.metadata.managedFields ?? [])];
+  return { ...schema, metadata: { ...schema.metadata, managedFields }, status };
 }

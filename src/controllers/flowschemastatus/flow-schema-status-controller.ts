@@ -1,11 +1,10 @@
 import { type FlowSchema, flowschemas, prioritylevelconfigurations } from '../../api/flowcontrol/v1.gen.ts';
+import { danglingCondition, FLOW_SCHEMA_STATUS_MANAGER } from '../../api/helpers/flow-schema-status.ts';
 import { hasCondition } from '../../api/machinery/conditions.ts';
-import { quote } from '../../schema/messages/quote.ts';
 import { formatTime } from '../../schema/scalars/time.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';
 
-const FIELD_MANAGER = 'api-priority-and-fairness-config-consumer-v1';
 /** Priority levels that exist even if they are not stored. */
 const mandatory: ReadonlySet<string> = new Set(['exempt', 'catch-all']);
 
@@ -42,7 +41,7 @@ export function startFlowSchemaStatusController(context: ControllerContext): Con
       if (!schema) return;
       const level = levelOf(schema);
       const found = mandatory.has(level) || levels.store.get('', level) !== undefined;
-      const wanted = condition(level, found);
+      const wanted = danglingCondition(level, found);
       if (hasCondition(schema.status?.conditions, wanted)) return;
       const conditions = [{ ...wanted, lastTransitionTime: formatTime(clock.now()) }];
       const { apiVersion, kind } = schema;
@@ -52,17 +51,10 @@ export function startFlowSchemaStatusController(context: ControllerContext): Con
           '',
           name,
           { type: 'apply', body: { apiVersion, kind, metadata: { name }, status: { conditions } } },
-          { subresource: 'status', fieldManager: FIELD_MANAGER, force: true },
+          { subresource: 'status', fieldManager: FLOW_SCHEMA_STATUS_MANAGER, force: true },
         );
     },
   });
 }
 
 const levelOf = ({ spec }: FlowSchema): string => spec?.priorityLevelConfiguration?.name ?? '';
-
-function condition(level: string, found: boolean) {
-  const object = `This FlowSchema references the PriorityLevelConfiguration object named ${quote(level)}`;
-  return found
-    ? { type: 'Dangling', status: 'False', reason: 'Found', message: `${object} and it exists` }
-    : { type: 'Dangling', status: 'True', reason: 'NotFound', message: `${object} but there is no such object` };
-}
