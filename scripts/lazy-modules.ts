@@ -6,7 +6,7 @@ const root = join(import.meta.dirname, '..');
 
 /** Each is a file in dist/node_modules. */
 export const lazyPackages = ['yaml', 'js-yaml'];
-const lazyBuiltins = ['child_process', 'dns', 'http', 'http2', 'https', 'net', 'tls', 'worker_threads', 'zlib'];
+const lazyBuiltins = ['child_process', 'dns', 'http', 'http2', 'https', 'net', 'tls', 'v8', 'worker_threads', 'zlib'];
 
 /** An entry point that users may bundle imports this module, and then needs no file in dist/node_modules. */
 export const BUNDLED_PACKAGES = 'lazy-modules:bundled';

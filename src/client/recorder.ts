@@ -7,8 +7,10 @@ import type { Clock } from '../utils/async/clock.ts';
 import { settleInSlices } from '../utils/async/time-slices.ts';
 import { SizedQueue } from '../utils/collections/sized-queue.ts';
 import type { Logger } from '../utils/log.ts';
+import { lowestLimitBytes } from '../utils/memory/memory-limits.ts';
 import type { Client } from './client.ts';
 import { type CorrelatedEvent, EventCorrelator } from './event-correlator.ts';
+import { eventLimits } from './event-limits.ts';
 import { EventSeries, truncateNote } from './event-series.ts';
 import { NoResponseError } from './no-response-error.ts';
 import { WarningQueue } from './warning-queue.ts';
@@ -62,8 +64,6 @@ export interface EventRecorderOptions {
 const MAX_BATCH = 64;
 /** Enough to keep up with the failed writes and scheduling attempts that cause warnings. */
 const MAX_WARNING_BATCH = 256;
-const MAX_NORMAL_EVENTS = 20_000;
-const MAX_NORMAL_MESSAGE_BYTES = 8 * 1024 * 1024;
 
 type Queued = CorrelatedEvent & { readonly bytes: number };
 
@@ -93,8 +93,9 @@ export function createEventRecorder(options: EventRecorderOptions): EventBroadca
     if (event.type === 'Warning' || !dropsNormalEvent()) enqueue(event);
   });
   const machine = options.host ?? hostname();
+  const limits = eventLimits(lowestLimitBytes());
   // All controllers share the recorder, so warnings must not queue behind thousands of Normal events.
-  const warnings = new WarningQueue();
+  const warnings = new WarningQueue(limits.warningBytes);
   const others = new SizedQueue<Queued>();
   const abort = new AbortController();
   let writing: Promise<void> | undefined;
@@ -150,7 +151,7 @@ export function createEventRecorder(options: EventRecorderOptions): EventBroadca
 
   /** Logs once per overflow, because a log line costs more than the event. */
   function dropsNormalEvent(): boolean {
-    if (others.length < MAX_NORMAL_EVENTS && others.bytes < MAX_NORMAL_MESSAGE_BYTES) return false;
+    if (others.length < limits.normalEvents && others.bytes < limits.normalMessageBytes) return false;
     if (dropped++ === 0) log.warn('too many queued events, dropping Normal events');
     return true;
   }

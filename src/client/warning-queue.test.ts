@@ -7,7 +7,7 @@ const warning = (name: string, reason: string, count = 1) => ({
 });
 
 test('a newer version replaces the queued event, which is still created', () => {
-  const queue = new WarningQueue();
+  const queue = new WarningQueue(1_000_000);
   for (const next of [warning('a', 'Failed'), warning('b', 'Failed'), warning('a', 'Failed', 2)]) queue.push(next);
   expect(queue.take(1)).toEqual([{ ...warning('a', 'Failed', 2), known: false }]);
   expect(queue.take(9)).toEqual([warning('b', 'Failed')]);

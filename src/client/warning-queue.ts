@@ -1,7 +1,6 @@
 import type { CorrelatedEvent } from './event-correlator.ts';
 import { truncateNote } from './event-series.ts';
 
-const MAX_BYTES = 64 * 1024 * 1024;
 /** Approximate memory of a queued event without its message. */
 const EVENT_OVERHEAD_BYTES = 800;
 /** Further kinds of warnings share one summary. */
@@ -26,7 +25,7 @@ export class WarningQueue {
   readonly #summaries = new Map<string, Summary>();
   #bytes = 0;
 
-  constructor(maxBytes = MAX_BYTES) {
+  constructor(maxBytes: number) {
     this.#maxBytes = maxBytes;
   }
 

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { coreFixture } from '../../../test/support/core-fixture.ts';
 import { leases } from '../../api/coordination/v1.gen.ts';
 import { configmaps } from '../../api/core/v1.gen.ts';
-import { CreateReserve, isEssential } from './growth.ts';
+import { GrowthReserve, isEssential } from './growth.ts';
 
 const sized = (bytes: number) => ({
   apiVersion: 'v1',
@@ -46,9 +46,40 @@ test('while growth is refused, an object that exists gets AlreadyExists, and a L
 });
 
 test('one resource cannot exceed its reserve, or use up that of another', () => {
-  const reserve = new CreateReserve();
-  const take = (resource: string) => reserve.take(resource, sized(4000), 256 * 10_000);
-  expect(['a', 'a', 'a', 'b'].map(take)).toEqual([true, true, false, true]);
+  const reserve = new GrowthReserve();
+  const take = (resource: string) => reserve.take(resource, sized(4000), undefined, 256 * 10_000);
+  expect(['endpoints', 'endpoints', 'endpoints', 'leases.coordination.k8s.io'].map(take)).toEqual([
+    true,
+    true,
+    false,
+    true,
+  ]);
   reserve.refill();
-  expect(take('a')).toBe(true);
+  expect(take('endpoints')).toBe(true);
+});
+
+/** Each resource may grow by 1,000 bytes, and small updates together by 2,000. */
+const LIMIT = 256_000;
+
+test('small updates are limited per resource and in total, and shrinking returns bytes', () => {
+  const reserve = new GrowthReserve();
+  const update = (resource: string, bytes: number) => reserve.take(resource, sized(1000 + bytes), sized(1000), LIMIT);
+  expect([600, 600, -300, 600].map((bytes) => update('a', bytes))).toEqual([true, false, true, true]);
+  expect([update('b', 900), update('c', 900), update('c', 0)]).toEqual([true, false, true]);
+  expect([update('nodes/status', 900), update('nodes/status', 900)]).toEqual([true, false]);
+  // Shrinking what was stored before the pressure began gives no credit.
+  expect([update('c', -900), update('c', 900)]).toEqual([true, false]);
+});
+
+test('a deletion starts and finishes when the reserve is used up', () => {
+  const reserve = new GrowthReserve();
+  const deleting = (bytes: number) => ({
+    ...sized(0),
+    metadata: { ...sized(bytes).metadata, deletionTimestamp: 'now' },
+  });
+  for (const resource of ['pods', 'pods/status'])
+    expect(reserve.take(resource, sized(1000), sized(0), LIMIT)).toBe(true);
+  expect(reserve.take('pods', deleting(0), sized(0), LIMIT)).toBe(true);
+  expect(reserve.take('pods/status', deleting(900), deleting(0), LIMIT)).toBe(true);
+  expect(reserve.take('pods', deleting(900), deleting(0), LIMIT)).toBe(false);
 });

@@ -33,19 +33,34 @@ export function isEssential(resource: string, object: KubeObject, old: KubeObjec
 
 /** Per resource. An object takes several times the memory of its JSON. */
 const RESERVE_SHARE = 1 / 256;
+/** For the small updates of all resources together, since CRDs can add any number of resources. */
+const UPDATES_SHARE = 1 / 128;
 
-/** Bounds the essential creates while memory is short, so that a controller that leaks Leases cannot crash the server. */
-export class CreateReserve {
+/** Bounds what essential writes add while memory is short, so that leaked Leases or many small updates cannot crash the server. */
+export class GrowthReserve {
   readonly #used = new Map<string, number>();
+  #usedByUpdates = 0;
 
-  take(resource: string, object: KubeObject, limitBytes: number): boolean {
-    const used = (this.#used.get(resource) ?? 0) + jsonSize(object);
-    if (used > limitBytes * RESERVE_SHARE) return false;
-    this.#used.set(resource, used);
+  /** Whether the write fits. One that shrinks an object returns its bytes, so a status may change back and forth. */
+  take(resource: string, object: KubeObject, old: KubeObject | undefined, limitBytes: number): boolean {
+    const isDeleting = object.metadata.deletionTimestamp !== undefined;
+    if (isDeleting && old?.metadata.deletionTimestamp === undefined) return true;
+    // Other writes must not use up what a deletion needs to finish, or what keeps nodes and Services working.
+    const endsDeletion = isDeleting && (resource === 'pods/status' || resource === 'namespaces/status');
+    const isProtected = endsDeletion || resource === 'nodes/status' || essentialBytes.has(resource);
+    const key = endsDeletion ? `deleting ${resource}` : resource;
+    const before = this.#used.get(key) ?? 0;
+    const growth = Math.max(growthOf(object, old), -before);
+    const usedByUpdates = this.#usedByUpdates + (isProtected ? 0 : growth);
+    if (growth > 0 && (before + growth > limitBytes * RESERVE_SHARE || usedByUpdates > limitBytes * UPDATES_SHARE))
+      return false;
+    this.#used.set(key, before + growth);
+    this.#usedByUpdates = usedByUpdates;
     return true;
   }
 
   refill(): void {
     this.#used.clear();
+    this.#usedByUpdates = 0;
   }
 }

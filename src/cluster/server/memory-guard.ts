@@ -1,5 +1,5 @@
 import { ApiError } from '../../api/machinery/errors.ts';
-import { CreateReserve, type GrowthCheck, growthOf, isEssential } from '../../apiserver/registry/growth.ts';
+import { type GrowthCheck, GrowthReserve, growthOf, isEssential } from '../../apiserver/registry/growth.ts';
 import { describeMemory, memoryMetrics, memoryRemedy } from '../../component-base/memory-report.ts';
 import { memoryUse } from '../../utils/memory/memory-limits.ts';
 import { MemoryPressure, pressureLevels } from '../../utils/memory/memory-pressure.ts';
@@ -11,7 +11,7 @@ import type { Runtime } from './runtime.ts';
 export function startMemoryGuard(core: { limitGrowth(check: GrowthCheck): void }, runtime: Runtime): MemoryPressure {
   const { clock, log, registry } = runtime;
   const memory = processMemory(log);
-  const reserve = new CreateReserve();
+  const reserve = new GrowthReserve();
   const pressure = new MemoryPressure({
     clock,
     read: memoryUse,
@@ -42,7 +42,7 @@ export function startMemoryGuard(core: { limitGrowth(check: GrowthCheck): void }
   });
   core.limitGrowth((resource, object, old) => {
     if (pressure.level !== 'critical') return pressure.grew(Math.max(growthOf(object, old), 0));
-    if (isEssential(resource, object, old) && (old || reserve.take(resource, object, pressure.use.limitBytes))) return;
+    if (isEssential(resource, object, old) && reserve.take(resource, object, old, pressure.use.limitBytes)) return;
     refused.add('');
     const message = `not enough memory to store more: ${describeMemory(pressure.use)}. ${memoryRemedy(pressure.use)}`;
     throw new ApiError({

@@ -47,13 +47,18 @@ function anonymousBytes(): number | undefined {
   }
 }
 
+const heapLimit = (): number =>
+  oldSpaceLimit(getHeapStatistics().heap_size_limit, [process.env.NODE_OPTIONS, ...process.execArgv].join(' '));
+
+/** The lower of this process's limits, for sizing its buffers. */
+export const lowestLimitBytes = (): number => Math.min(heapLimit(), availableBytes());
+
 /** This process's memory against each of its limits, garbage included. */
 export function memoryUse(): readonly MemoryUse[] {
   const heap = getHeapStatistics();
-  const options = [process.env.NODE_OPTIONS, ...process.execArgv].join(' ');
   const usedBytes = anonymousBytes() ?? heap.total_physical_size + heap.external_memory;
   return [
-    { kind: 'heap', usedBytes: heap.used_heap_size, limitBytes: oldSpaceLimit(heap.heap_size_limit, options) },
+    { kind: 'heap', usedBytes: heap.used_heap_size, limitBytes: heapLimit() },
     { kind: 'process', usedBytes, limitBytes: availableBytes() },
   ];
 }
