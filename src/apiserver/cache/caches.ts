@@ -102,7 +102,7 @@ export class WatchCaches {
   forget(prefix: string): void {
     const cache = this.#caches.get(prefix);
     this.#caches.delete(prefix);
-    if (cache) for (const watcher of [...cache.watchers()]) watcher.end();
+    cache?.drop();
   }
 
   async close(): Promise<void> {
@@ -141,7 +141,7 @@ export class WatchCaches {
     const caches = [...this.#caches.values()];
     this.#caches.clear();
     this.#loading.clear();
-    for (const cache of caches) for (const watcher of [...cache.watchers()]) watcher.end(error);
+    for (const cache of caches) cache.drop(error);
   }
 
   #take(changes: readonly Change[]): void {

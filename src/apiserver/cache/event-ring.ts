@@ -11,11 +11,15 @@ export const MAX_TOTAL_RING_BYTES = 32 * 1024 * 1024;
 /** A resource's recent events, for watches from a recent revision. Older events come from the store. */
 export class EventRing {
   readonly #events = new SizedQueue<CacheEvent>();
-  /** Every event after this revision is in the ring. */
   #floor: number;
 
   constructor(floor: number) {
     this.#floor = floor;
+  }
+
+  /** Every event after this revision is in the ring. */
+  get floor(): number {
+    return this.#floor;
   }
 
   get bytes(): number {

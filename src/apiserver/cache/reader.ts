@@ -1,9 +1,11 @@
 import { ApiError, errors } from '../../api/machinery/errors.ts';
 import { apiVersionOf, type KubeObject } from '../../api/machinery/resource.ts';
-import { CompactedError, type Store } from '../../store/store.ts';
+import { inRange } from '../../store/keys.ts';
+import { CompactedError, prefixEnd, type Store } from '../../store/store.ts';
 import type { Clock, Timer } from '../../utils/async/clock.ts';
 import { Pacer } from '../../utils/async/turns.ts';
 import { BacklogBudget } from '../../utils/collections/backlog.ts';
+import { getOrCreate } from '../../utils/collections/get-or-create.ts';
 import type { Logger } from '../../utils/log.ts';
 import type {
   CoreWatch,
@@ -64,6 +66,7 @@ export class Reader {
   readonly #random: () => number;
   readonly #bookmarked = new Set<Bookmarked>();
   readonly #watchBudget = new BacklogBudget(MAX_QUEUED_BYTES);
+  readonly #histories = new WeakMap<WatchCache, History>();
   #bookmarkTimer: Timer | undefined;
 
   constructor(options: ReaderOptions) {
@@ -135,7 +138,7 @@ export class Reader {
     const exact = revision !== undefined && revision > 0 && (match === 'Exact' || (!match && limit > 0));
     const [start, end] = cache.bounds(selection.namespace ?? namespace);
     if (exact) return this.#at(cache, start, end, selection, revision, limit);
-    if (selection.labels.length > 0) await cache.indexLabels(start, end, selection.labels);
+    if (selection.indexable.length > 0) await cache.index(start, end, selection.indexable);
     // The cache may have been reloaded while it was indexed.
     const current = await this.#caches.of(resource);
     return fromCache(current, start, end, selection, limit, this.#revisionOf(current));
@@ -228,7 +231,7 @@ export class Reader {
     const initial = parameters.sendInitialEvents ?? (revision === undefined || revision === 0);
     if (revision === undefined) await this.#caches.fresh();
     else if (initial && revision > 0) await this.#caches.atLeast(revision);
-    if (initial && !selection.all) await readLargeObjects(await this.#caches.of(resource), namespace, selection);
+    if (initial && !selection.all) await prepareSelection(await this.#caches.of(resource), namespace, selection);
     const cache = await this.#caches.of(resource);
     // The rest runs in one event loop turn, so that no event is lost or duplicated.
     const now = this.#revisionOf(cache);
@@ -250,17 +253,17 @@ export class Reader {
       },
       onFault: (error) => this.#log.error({ err: error, resource: resource.data.resource }, 'Watch handler failed'),
     });
-    let history: History | undefined;
-    const reached = () => (history?.over === false ? watcher.revision : this.#revisionOf(cache));
+    const history = recent ? undefined : getOrCreate(this.#histories, cache, () => new History(this.#store, cache));
+    const reached = () => (history?.has(watcher) ? watcher.revision : this.#revisionOf(cache));
+    cleanups.push(() => {
+      history?.remove(watcher);
+      cache.remove(watcher);
+    });
+    history?.add(watcher);
     if (recent) {
-      cleanups.push(() => cache.remove(watcher));
       cache.add(watcher);
-      const state = initial ? cache.range(start, end).filter((entry) => selection.matches(entry)) : [];
+      const state = initial ? candidates(cache, selection, start, end).filter((entry) => selection.matches(entry)) : [];
       watcher.begin(state, recent);
-    } else {
-      const past = new History({ store: this.#store, cache, watcher, start, end });
-      cleanups.push(() => past.stop());
-      history = past;
     }
     if (parameters.allowWatchBookmarks && !watcher.ended) {
       // The initial-events-end bookmark is also sent for implicit initial events.
@@ -350,8 +353,7 @@ async function fromCache(
     const remaining = last ? cache.count(start, end) - entries.length : 0;
     return { entries, revision, next: last && remaining > 0 ? `${last.key}\0` : undefined, remaining };
   }
-  const range =
-    selection.name === undefined ? cache.candidates(start, end, selection.labels) : one(cache, selection, start, end);
+  const range = candidates(cache, selection, start, end);
   if (selection.all) return { entries: range, revision, next: undefined, remaining: 0 };
   const entries: Entry[] = [];
   const pace = new Pacer();
@@ -360,8 +362,7 @@ async function fromCache(
   const lastIsFollowed = last !== undefined && cache.count(last.key, end) > 1;
   for (const [i, entry] of range.entries()) {
     // Matching may need to parse the object, so yield regularly. `range` is unaffected by later writes.
-    if ((i % OBJECTS_PER_CHECK === OBJECTS_PER_CHECK - 1 || entry.size >= SLOW_TO_PARSE) && pace.over)
-      await pace.rest();
+    if (isTimeToCheck(i, entry) && pace.over) await pace.rest();
     if (!selection.matches(entry)) continue;
     entries.push(entry);
     if (limit > 0 && entries.length === limit && (i + 1 < range.length || lastIsFollowed)) {
@@ -374,21 +375,27 @@ async function fromCache(
 /** Size in bytes from which parsing an object is slow. */
 const SLOW_TO_PARSE = 16 * 1024;
 
-/** Caches the labels and fields of large objects, so that a watch can then select its initial objects in one turn. */
-async function readLargeObjects(cache: WatchCache, namespace: string, selection: Selection): Promise<void> {
+const isTimeToCheck = (i: number, entry: Entry): boolean =>
+  i % OBJECTS_PER_CHECK === OBJECTS_PER_CHECK - 1 || entry.size >= SLOW_TO_PARSE;
+
+/** Builds indexes and caches labels and fields, so that a watch can then select its initial objects in one turn. */
+async function prepareSelection(cache: WatchCache, namespace: string, selection: Selection): Promise<void> {
+  const [start, end] = cache.bounds(selection.namespace ?? namespace);
+  if (selection.indexable.length > 0) await cache.index(start, end, selection.indexable);
   const pace = new Pacer();
-  for (const entry of cache.range(...cache.bounds(selection.namespace ?? namespace))) {
-    if (entry.size < SLOW_TO_PARSE) continue;
-    if (pace.over) await pace.rest();
+  for (const [i, entry] of candidates(cache, selection, start, end).entries()) {
+    if (isTimeToCheck(i, entry) && pace.over) await pace.rest();
     selection.matches(entry);
   }
 }
 
-/** Looks up the object that a selector names. Across namespaces this needs a scan. */
-function one(cache: Snapshot, selection: Selection, start: string, end: string): readonly Entry[] {
-  if (cache.namespaced && start === cache.prefix) return cache.range(start, end);
-  const entry = cache.get(start + (selection.name ?? ''));
-  return entry ? [entry] : [];
+/** A superset of the selected entries. A name across namespaces needs a scan. */
+function candidates(cache: Snapshot, selection: Selection, start: string, end: string): readonly Entry[] {
+  if (selection.name === undefined) return cache.candidates(start, end, selection.indexable);
+  const prefix = cache.namespaced ? start.slice(0, start.indexOf('/', cache.prefix.length) + 1) : cache.prefix;
+  if (cache.namespaced && end === prefixEnd(cache.prefix)) return cache.range(start, end);
+  const entry = cache.get(prefix + selection.name);
+  return entry && inRange(entry.key, start, end) ? [entry] : [];
 }
 
 function bookmark(resource: ServedResource, revision: number, initialEnd: boolean): Stored {

@@ -5,7 +5,7 @@ import { groupResourceName, type KubeObject } from '../../api/machinery/resource
 import { quote } from '../../schema/messages/quote.ts';
 import type { ListParameters, ServedResource, Stored } from '../interfaces/core.ts';
 import type { Entry } from './entry.ts';
-import type { LabelValue } from './label-index.ts';
+import type { ExactValue } from './selector-index.ts';
 
 const NAME = 'metadata.name';
 const NAMESPACE = 'metadata.namespace';
@@ -19,8 +19,8 @@ export interface Selection {
   /** The name and namespace, if the selectors require exact values. */
   readonly name: string | undefined;
   readonly namespace: string | undefined;
-  /** Labels with an equality requirement, for index lookups. */
-  readonly labels: readonly LabelValue[];
+  /** The equality requirements that an index can answer. */
+  readonly indexable: readonly ExactValue[];
   matches(entry: Selectable): boolean;
 }
 
@@ -31,7 +31,7 @@ const everything: Selection = {
   exact: undefined,
   name: undefined,
   namespace: undefined,
-  labels: [],
+  indexable: [],
   matches: () => true,
 };
 
@@ -53,16 +53,17 @@ export function compileSelection(
   const select = resource.strategy.selectableFields;
   const own = fields.requirements.find(({ field, operator }) => operator === '=' && field !== NAMESPACE);
   const exact = onlyName !== undefined ? { field: NAME, value: onlyName } : own;
+  const ofLabels = labels.requirements.flatMap(({ key: label }) => {
+    const value = labels.exact(label);
+    return value === undefined ? [] : [{ label, value }];
+  });
   const others = fields.requirements.length > 0;
   return {
     all: false,
     exact: exact && { field: exact.field, value: exact.value },
     name: onlyName,
     namespace: onlyNamespace || undefined,
-    labels: labels.requirements.flatMap(({ key: label }) => {
-      const value = labels.exact(label);
-      return value === undefined ? [] : [{ label, value }];
-    }),
+    indexable: onlyName !== undefined ? [] : own ? [{ field: own.field, value: own.value }, ...ofLabels] : ofLabels,
     matches: (entry) =>
       (onlyName === undefined || entry.key.endsWith(`/${onlyName}`)) &&
       labels.matches(labels.everything ? undefined : entry.labels) &&

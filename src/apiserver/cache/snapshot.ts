@@ -32,7 +32,7 @@ export function snapshotAt(cache: WatchCache, revision: number): Snapshot | unde
         (count, key) => count + (past.get(key) ? 1 : 0) - (cache.get(key) ? 1 : 0),
         cache.count(start, end),
       ),
-    // The label index reflects only the current state.
+    // The index reflects only the current state.
     candidates: (start, end) => range(start, end),
   };
 }

@@ -7,12 +7,12 @@ import { Deduplicator } from './deduplicator.ts';
 import type { Entry } from './entry.ts';
 import { CacheEvent } from './event.ts';
 import { EventRing } from './event-ring.ts';
-import { LabelIndex, type LabelValue } from './label-index.ts';
+import { type ExactValue, SelectorIndex } from './selector-index.ts';
 import type { Watcher } from './watcher.ts';
 
 /** Below this many objects, a scan is faster than indexing. */
 const MIN_INDEXED = 200;
-/** Indexing reads the labels of all objects, so a list must cover this share of them to start it. */
+/** Indexing reads all objects, so a request must cover this share of them to start it. */
 const MIN_INDEXED_SHARE = 1 / 8;
 const MAX_NEW_INDEXES = 3;
 
@@ -32,11 +32,16 @@ export class WatchCache {
   readonly #deduplicator: Deduplicator;
   readonly #entries = new SortedMap<Entry>();
   #listed: { readonly start: string; readonly end: string; readonly entries: WeakRef<readonly Entry[]> } | undefined;
-  readonly #labels = new LabelIndex();
+  readonly #index = new SelectorIndex({
+    entries: () => this.range(this.prefix, this.end),
+    get: (key) => this.get(key),
+    field: (entry, field) => this.field(entry, field),
+  });
   readonly ring: EventRing;
   readonly #loadedAt: number;
   /** Number of changes applied since loading. */
   changes = 0;
+  #dropped: { readonly error: Error | undefined } | undefined;
   readonly #all = new Set<Watcher>();
   readonly #byNamespace: Buckets = new Map();
   readonly #byField = new Map<string, Buckets>();
@@ -101,19 +106,16 @@ export class WatchCache {
     return entries;
   }
 
-  /** Indexes the labels, if a range is large enough to gain from it. */
-  async indexLabels(start: string, end: string, labels: readonly LabelValue[]): Promise<void> {
+  /** Indexes the labels and fields, if a range is large enough to gain from it. */
+  async index(start: string, end: string, wanted: readonly ExactValue[]): Promise<void> {
     if (this.count(start, end) < Math.max(MIN_INDEXED, this.size * MIN_INDEXED_SHARE)) return;
-    const entries = () => this.range(this.prefix, this.end);
-    for (const { label } of labels.slice(0, MAX_NEW_INDEXES)) {
-      await this.#labels.build(label, entries, (key) => this.get(key));
-    }
+    for (const exact of wanted.slice(0, MAX_NEW_INDEXES)) await this.#index.build(exact);
   }
 
-  /** A superset of the entries in the range that have these labels. */
-  candidates(start: string, end: string, labels: readonly LabelValue[]): readonly Entry[] {
+  /** A superset of the entries in the range that have these values. */
+  candidates(start: string, end: string, wanted: readonly ExactValue[]): readonly Entry[] {
     // Sorting more keys than this costs more than a scan.
-    const keys = labels.length > 0 ? this.#labels.find(labels, this.count(start, end) / 8) : undefined;
+    const keys = wanted.length > 0 ? this.#index.find(wanted, this.count(start, end) / 8) : undefined;
     if (!keys) return this.range(start, end);
     return keys.filter((key) => inRange(key, start, end)).flatMap((key) => this.get(key) ?? []);
   }
@@ -145,7 +147,7 @@ export class WatchCache {
       if (!previous) return;
       this.#entries.delete(change.key);
     }
-    this.#labels.update(change.key, previous, current);
+    this.#index.update(change.key, previous, current);
     const event = new CacheEvent(change.key, change.revision, current, previous);
     reportGarbage(event.bytes);
     reportWrite((current ?? previous)?.size ?? 0, previous !== undefined);
@@ -160,8 +162,8 @@ export class WatchCache {
       if (interested) for (const watcher of interested) watcher.deliver(event);
     }
     for (const [field, buckets] of this.#byField) {
-      const now = event.current && this.#field(event.current, field);
-      const before = event.previous && this.#field(event.previous, field);
+      const now = event.current && this.field(event.current, field);
+      const before = event.previous && this.field(event.previous, field);
       const interested = now === undefined ? undefined : buckets.get(now);
       if (interested) for (const watcher of interested) watcher.deliver(event);
       const left = before === undefined || before === now ? undefined : buckets.get(before);
@@ -169,13 +171,21 @@ export class WatchCache {
     }
   }
 
-  #field(entry: Entry, field: string): string {
+  /** The value that a field selector compares. */
+  field(entry: Entry, field: string): string {
     if (field === 'metadata.name') return entry.key.slice(entry.key.lastIndexOf('/') + 1);
     return this.#select(entry)[field] ?? '';
   }
 
   add(watcher: Watcher): void {
-    this.#bucket(watcher, true)?.add(watcher);
+    if (this.#dropped) watcher.end(this.#dropped.error);
+    else this.#bucket(watcher, true)?.add(watcher);
+  }
+
+  /** Ends its watches, and those that catch up with it later, because it gets no more changes. */
+  drop(error?: Error): void {
+    this.#dropped = { error };
+    for (const watcher of [...this.watchers()]) watcher.end(error);
   }
 
   remove(watcher: Watcher): void {

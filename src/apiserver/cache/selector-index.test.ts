@@ -23,7 +23,7 @@ test('the index agrees with a scan after writes and evictions', async () => {
   let narrowed = 0;
   for (const [label, value, namespace, writes] of fc.sample(round, { seed: testSeed(22), numRuns: 100 })) {
     const [start, end] = cache.bounds(namespace);
-    const building = cache.indexLabels(start, end, [{ label, value }]);
+    const building = cache.index(start, end, [{ label, value }]);
     for (const one of writes) apply(one);
     await building;
     const candidates = cache.candidates(start, end, [{ label, value }]);
