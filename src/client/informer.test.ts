@@ -117,16 +117,45 @@ test('relists after 410 Gone and delivers missed updates, deletions and recreati
   informer.stop();
 });
 
-test('relists from the last resourceVersion with backoff after a connection error', async () => {
+const probe = { resourceVersion: '10', resourceVersionMatch: 'NotOlderThan', limit: 1 };
+
+test('resumes the watch after a connection error, once the server has the resourceVersion', async () => {
   const { script, clock, informer } = await start();
   script.handler?.end(new Error('gone'));
   script.listError = new Error('refused');
   await clock.advance(800);
-  expect(script.lists[1]).toEqual({ resourceVersion: '10' });
+  expect(script.lists[1]).toEqual(probe);
   await clock.advance(1599);
   expect(script.lists).toHaveLength(2);
   await clock.advance(1);
   expect(script.lists).toHaveLength(3);
+  [script.listError, script.version] = [undefined, 50];
+  await clock.advance(2000);
+  expect(script.lists.slice(1)).toEqual([probe, probe, probe]);
+  expect(script.watches.map(({ resourceVersion }) => resourceVersion)).toEqual(['10', '10']);
+  informer.stop();
+});
+
+test('relists if the resumed watch fails before it delivers anything', async () => {
+  const { script, clock, informer } = await start();
+  script.handler?.end(new Error('gone'));
+  await clock.advance(800);
+  script.handler?.end(new Error('gone'));
+  await clock.advance(1600);
+  expect(script.lists.slice(1)).toEqual([probe, { resourceVersion: '10' }]);
+  informer.stop();
+});
+
+test('relists the latest state if the server returns with an older store', async () => {
+  const { script, clock, informer, told } = await start((s) => s.items.push(map('a', 9)));
+  script.handler?.end(new Error('gone'));
+  script.listError = errors.timeout('Too large resource version: 10, current: 5', 1);
+  await clock.advance(800);
+  [script.listError, script.items, script.version] = [undefined, [], 5];
+  await clock.advance(1600);
+  expect(script.lists.slice(1)).toEqual([probe, {}]);
+  expect(told.at(-1)).toBe('delete a');
+  expect(script.watches.at(-1)?.resourceVersion).toBe('5');
   informer.stop();
 });
 

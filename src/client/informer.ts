@@ -51,8 +51,8 @@ interface Listener<T> {
 }
 
 /**
- * Keeps a local cache of a resource by listing and then watching. A watch that ends is resumed. After a failure or a
- * 410 Gone the informer relists, and handlers get the difference as ordinary events.
+ * Keeps a local cache of a resource by listing and then watching. A watch that ends or breaks is resumed. After a 410
+ * Gone or a second failure the informer relists, and handlers get the difference as ordinary events.
  */
 export class Informer<T extends KubeObject> {
   readonly type: ResourceType<T>;
@@ -65,11 +65,11 @@ export class Informer<T extends KubeObject> {
   readonly #log: Logger;
   readonly #onSyncError: InformerDependencies['onSyncError'];
   readonly #random: () => number;
-  /** Copy-on-write: handlers may be added or removed during a dispatch. */
   readonly #pager = new ListPager<T>(
     (options) => this.#resource.list(this.#options.namespace ?? '', { ...this.#selection(), ...options }),
     ({ metadata }) => this.#indexer.get(metadata.namespace ?? '', metadata.name),
   );
+  /** Copy-on-write: handlers may be added or removed during a dispatch. */
   #listeners: readonly Listener<T>[] = [];
   readonly #abort = new AbortController();
   /** Ends the current watch or backoff. */
@@ -176,11 +176,16 @@ export class Informer<T extends KubeObject> {
     let listFrom = '0';
     let relist = true;
     let failedRelists = 0;
+    /** The resourceVersion at which the last watch failed. */
+    let failedAt: string | undefined;
+    let mustProbe = false;
+    let isWatching = false;
     while (!this.#abort.signal.aborted) {
       this.#interrupt = new AbortController();
       const { signal } = this.#interrupt;
       const waiting = this.#awaitingRelist.length;
       if (waiting > 0) [relist, listFrom] = [true, ''];
+      isWatching = false;
       const release = () => {
         failedRelists = 0;
         for (const resolve of this.#awaitingRelist.splice(0, waiting)) resolve();
@@ -190,8 +195,9 @@ export class Informer<T extends KubeObject> {
           await this.#list(listFrom);
           release();
           if (signal.aborted) continue;
-          relist = false;
-        }
+          [relist, failedAt] = [false, undefined];
+        } else if (mustProbe) await this.#probe();
+        [mustProbe, isWatching] = [false, true];
         const started = this.#clock.now();
         const events = await this.#watch(signal);
         // Avoids a hot loop when the server closes every watch immediately.
@@ -205,7 +211,9 @@ export class Informer<T extends KubeObject> {
           relist = true;
           listFrom = '';
         } else if (!isReason(error, 'TooManyRequests') || !this.#synced) {
-          relist = true;
+          // A relist after every lost connection would have all nodes list everything when a server restarts.
+          if (isWatching) [relist, failedAt] = [failedAt === this.#resourceVersion, this.#resourceVersion];
+          mustProbe = true;
           listFrom = this.#resourceVersion || '0';
         }
         if (!this.#synced) this.#onSyncError?.(error, this.type.resource);
@@ -223,6 +231,16 @@ export class Informer<T extends KubeObject> {
       ...(metadataOnly && { metadataOnly }),
       ...(projection && { projection }),
     };
+  }
+
+  /** Fails with Timeout if the store has gone back in time, where a watch would wait silently. */
+  async #probe(): Promise<void> {
+    await this.#resource.list(this.#options.namespace ?? '', {
+      ...this.#selection(),
+      resourceVersion: this.#resourceVersion,
+      resourceVersionMatch: 'NotOlderThan',
+      limit: 1,
+    });
   }
 
   async #list(resourceVersion: string): Promise<void> {
