@@ -209,6 +209,7 @@ export class Entry implements Stored {
   /** Size for memory budgets: the length of the JSON, estimated until it is serialized. */
   get bytes(): number {
     if (this.#size > 0) return this.#size;
+    if (this.#value) return this.#value.length;
     this.#estimatedBytes ??= this.#origin?.bytes ?? jsonSize(this.#held);
     return this.#estimatedBytes;
   }

@@ -5,8 +5,9 @@ import type { ClientConfig } from './config.ts';
 
 /** Watches hold their streams open, so a connection counts as full well before the usual limit of 250 streams. */
 const MAX_STREAMS = 200;
-/** The default window of 64 kB would have every large list wait for round trips. */
+/** With the default windows of 64 kB, a large list or a busy watch would wait for a round trip after every few objects. */
 const WINDOW_BYTES = 16 << 20;
+const STREAM_WINDOW_BYTES = 4 << 20;
 /** Node counts unsent request bodies, and fails new streams above this. Its default of 10 is four large objects. */
 const MAX_SESSION_MEGABYTES = 1024;
 
@@ -29,6 +30,7 @@ export class Connection {
     const session = http2.connect(url, {
       createConnection: () => this.#socket,
       maxSessionMemory: MAX_SESSION_MEGABYTES,
+      settings: { initialWindowSize: STREAM_WINDOW_BYTES },
     });
     this.#session = session;
     session.once('goaway', () => this.drain());
