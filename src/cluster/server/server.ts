@@ -15,6 +15,7 @@ import { explicitFlags, overriddenFlags } from '../../membership/join/routing-fl
 import { issueLocalConfig } from '../../pki/local-access.ts';
 import { startCrashGuard } from '../../supervisor/crash-guard/crash-guard.ts';
 import { realClock } from '../../utils/async/clock.ts';
+import { overloadDetector } from '../../utils/async/event-loop-load.ts';
 import type { Logger } from '../../utils/log.ts';
 import { Registry } from '../../utils/metrics.ts';
 import { localAddresses } from '../../utils/net/local-addresses.ts';
@@ -155,6 +156,7 @@ function componentConfig(
     instance: randomUUID(),
     nodeName: flags.nodeName,
     controllers: {
+      isOverloaded: overloadDetector(),
       clusterCIDR: flags.clusterCidr,
       loadBalancerAddresses,
       reservedPorts: reservedPorts(networkSettings, shared),

@@ -60,7 +60,7 @@ class EndpointsController {
     this.services = context.informers.informer(services);
     this.pods = context.informers.informer(pods);
     this.endpoints = context.informers.informer(endpoints);
-    this.#membership = new ServiceMembership(this.services, context.clock);
+    this.#membership = new ServiceMembership(this.services, context.isOverloaded);
   }
 
   observe(queue: WorkQueue): (() => void)[] {
@@ -70,7 +70,7 @@ class EndpointsController {
         onUpdate: (_, service) => queue.add(keyOf(service)),
         onDelete: (service) => queue.add(keyOf(service)),
       }),
-      this.pods.addHandler(this.#membership.observer((key) => queue.add(key))),
+      this.pods.addHandler(this.#membership.observer(queue)),
       this.endpoints.addHandler({
         // The Service may have been deleted while the controller was down.
         onAdd: (object, initial) => {
@@ -107,7 +107,7 @@ class EndpointsController {
     }
     if (service.spec.type === 'ExternalName' || service.spec.selector === undefined) return;
     const selected = podsOf(this.pods, service);
-    queue.pause(key, this.#membership.syncInterval(selected.length));
+    queue.pause(key, this.#membership.beginSync(service, selected));
     const triggerTime = this.#triggers.next(key, service, selected);
     const all = packSubsets(podPortsOf(selected, service));
     const truncated = truncate(all);

@@ -64,7 +64,7 @@ class EndpointSliceController {
       const key = serviceOf(slice);
       return key === undefined ? [] : [key];
     });
-    this.#membership = new ServiceMembership(this.services, context.clock);
+    this.#membership = new ServiceMembership(this.services, context.isOverloaded);
     this.#topology = new TopologyAwareHints(() => this.nodes.store.list());
   }
 
@@ -89,7 +89,7 @@ class EndpointSliceController {
         onUpdate: (_, service) => queue.add(keyOf(service)),
         onDelete: (service) => queue.add(keyOf(service)),
       }),
-      this.pods.addHandler(this.#membership.observer(add)),
+      this.pods.addHandler(this.#membership.observer(queue)),
       this.nodes.addHandler({
         // A pod may be seen before its node, whose zone its endpoint carries.
         onAdd: (node) => {
@@ -141,7 +141,7 @@ class EndpointSliceController {
       return;
     }
     const selected = podsOf(this.pods, service);
-    queue.pause(key, this.#membership.syncInterval(selected.length));
+    queue.pause(key, this.#membership.beginSync(service, selected));
     try {
       await this.#sync(key, service, selected);
       this.#metrics?.synced('success');

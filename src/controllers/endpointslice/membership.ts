@@ -4,22 +4,23 @@ import type { Labels } from '../../api/machinery/labels.ts';
 import type { Informer, ResourceEventHandler } from '../../client/informer.ts';
 import { indexBySelector } from '../../client/selector-index.ts';
 import { keyOf } from '../../client/store.ts';
+import type { WorkQueue } from '../../client/work-queue.ts';
 import { deepEqual } from '../../schema/json/equal.ts';
-import type { Clock } from '../../utils/async/clock.ts';
 import { memoized } from '../../utils/collections/lookup.ts';
 import { podsSelected } from '../shared/pods-by-label.ts';
-import { RecentCount } from '../shared/recent-count.ts';
-import { endpointsSyncInterval, loadSyncInterval } from '../shared/sync-intervals.ts';
+import { endpointsSyncInterval, newEndpointDelay, overloadSyncInterval } from '../shared/sync-intervals.ts';
 import { isEndpoint } from './endpoint.ts';
 
 /** An index from a pod to the Services that select it. */
 export class ServiceMembership {
   readonly #services: Informer<Service>;
-  readonly #changes: RecentCount;
+  readonly #isOverloaded: () => boolean;
+  /** The number of ready pods at each Service's last reconcile. */
+  readonly #ready = new WeakMap<Service, number>();
   readonly selecting: (pod: Pod) => Service[];
 
-  constructor(services: Informer<Service>, clock: Clock) {
-    this.#changes = new RecentCount(clock);
+  constructor(services: Informer<Service>, isOverloaded = () => false) {
+    this.#isOverloaded = isOverloaded;
     this.#services = services;
     this.selecting = indexBySelector(services, ({ spec }) => spec.selector);
   }
@@ -28,37 +29,43 @@ export class ServiceMembership {
     return this.selecting(pod).map(keyOf);
   }
 
-  /** The minimum time until the next reconcile of a Service with this many pods, in milliseconds. */
-  syncInterval(pods: number): number {
-    return Math.max(endpointsSyncInterval(pods), loadSyncInterval(pods, this.#changes.value));
+  /** Call when a reconcile starts. Returns the minimum time until the next one, in milliseconds. */
+  beginSync(service: Service, selected: readonly Pod[]): number {
+    this.#ready.set(service, selected.filter(isServing).length);
+    const { length } = selected;
+    return Math.max(endpointsSyncInterval(length), this.#isOverloaded() ? overloadSyncInterval(length) : 0);
   }
 
-  /** Calls `changed` with the key of each Service whose endpoints a pod event may affect. */
-  observer(changed: (key: string) => void): ResourceEventHandler<Pod> {
-    const notify = (pod: Pod) => {
-      for (const key of this.servicesOf(pod)) {
-        this.#changes.add();
-        changed(key);
-      }
-    };
-    const notifyIfEndpoint = (pod: Pod) => {
-      if (isEndpoint(pod)) notify(pod);
+  /** Queues each Service whose endpoints a pod event may affect. */
+  observer(queue: Pick<WorkQueue, 'addAfter'>): ResourceEventHandler<Pod> {
+    const notify = (pod: Pod, gains: boolean) => {
+      const mayWait = gains && this.#isOverloaded();
+      for (const service of this.selecting(pod))
+        queue.addAfter(keyOf(service), mayWait ? newEndpointDelay(this.#ready.get(service) ?? 0) : 0);
     };
     return {
-      onAdd: notifyIfEndpoint,
+      onAdd: (pod) => {
+        if (isEndpoint(pod)) notify(pod, true);
+      },
       onUpdate: (before, pod) => {
         if (!isEndpoint(before) && !isEndpoint(pod)) return;
         if (this.#services.store.countIn(pod.metadata.namespace ?? '') === 0) return;
         const relabelled = !deepEqual(before.metadata.labels, pod.metadata.labels);
         if (!relabelled && !endpointChanged(before, pod)) return;
-        notify(pod);
-        if (relabelled) notify(before);
+        notify(pod, !relabelled && isGain(before, pod));
+        if (relabelled) notify(before, false);
       },
       // Always, because the last state of a deleted pod may have ended since its endpoint was written.
-      onDelete: notify,
+      onDelete: (pod) => notify(pod, false),
     };
   }
 }
+
+const isServing = (pod: Pod): boolean => isEndpoint(pod) && isPodReady(pod) && !pod.metadata.deletionTimestamp;
+
+/** The pod got its address or became ready. Until that is published, no traffic goes to a wrong place. */
+const isGain = (before: Pod, pod: Pod): boolean =>
+  !isEndpoint(before) || (!isPodReady(before) && isServing(pod) && deepEqual(before.status.podIPs, pod.status.podIPs));
 
 /** Frozen, so that the compiled selector is cached. */
 const selectorOf = memoized((matchLabels: Labels) => Object.freeze({ matchLabels }));

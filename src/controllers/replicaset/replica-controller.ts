@@ -16,9 +16,8 @@ import { observePods } from '../shared/observe-pods.ts';
 import { PodControl, podFromTemplate } from '../shared/pod-control.ts';
 import { hasSameTallyKey, orphanTallyOf, podTallyOf, tallyByController } from '../shared/pod-tally.ts';
 import { podsToDelete } from '../shared/ranking.ts';
-import { RecentCount } from '../shared/recent-count.ts';
 import { startReconciler } from '../shared/start.ts';
-import { loadSyncInterval, statusSyncInterval } from '../shared/sync-intervals.ts';
+import { overloadSyncInterval, statusSyncInterval } from '../shared/sync-intervals.ts';
 import { creatablePods } from '../shared/unready-limit.ts';
 import { writeStatus } from '../shared/write-status.ts';
 import { ReplicaSetMetrics } from './metrics.ts';
@@ -84,10 +83,9 @@ class ReplicaController<T extends KubeObject> {
 
   observe(queue: WorkQueue): (() => void)[] {
     const selectorOf = (set: T) => this.#kind.replicas(set).spec.selector;
-    const changes = new RecentCount(this.#context.clock);
     const statusDelay = (set: T) => {
       const count = countControlledBy(this.pods, set);
-      return Math.max(statusSyncInterval(count), loadSyncInterval(count, changes.value));
+      return Math.max(statusSyncInterval(count), this.#context.isOverloaded?.() ? overloadSyncInterval(count) : 0);
     };
     return [
       this.sets.addHandler({
@@ -107,10 +105,7 @@ class ReplicaController<T extends KubeObject> {
         expectations: this.#expectations,
         selectorOf,
         isIrrelevantUpdate: hasSameTallyKey,
-        progressDelay: (set) => {
-          changes.add();
-          return this.#isFullyReady(set) ? 0 : statusDelay(set);
-        },
+        progressDelay: (set) => (this.#isFullyReady(set) ? 0 : statusDelay(set)),
         isSettled: (set) =>
           countControlledBy(this.pods, set) === this.#kind.replicas(set).spec.replicas &&
           podTallyOf(this.pods, set).every(({ one }) => isPodReady(one)),

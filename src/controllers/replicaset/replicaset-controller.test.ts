@@ -6,8 +6,10 @@ import type { Draft } from '../../api/machinery/resource.ts';
 import { startReplicaSetController } from './replicaset-controller.ts';
 
 let cluster: TestCluster;
+let isOverloaded = false;
 beforeEach(async () => {
-  cluster = await testCluster(startReplicaSetController);
+  isOverloaded = false;
+  cluster = await testCluster((context) => startReplicaSetController({ ...context, isOverloaded: () => isOverloaded }));
 });
 afterEach(() => cluster.stop());
 
@@ -137,17 +139,10 @@ test('does not repeat creates or deletes while informers lag', async () => {
   expect(told.filter((reason) => reason === 'SuccessfulDelete')).toHaveLength(6);
 });
 
-test('in a busy cluster, partial readiness is batched, but not a replacement or full readiness', async () => {
+test('on an overloaded server, partial readiness is batched, but not a replacement or full readiness', async () => {
   await cluster.create(replicasets, web(4));
   const [first = '', second = ''] = (await cluster.list(pods)).map(({ metadata }) => metadata.name);
-  const labels = { app: 'other' };
-  const template = { metadata: { labels }, spec: { containers: [{ name: 'c', image: 'i' }] } };
-  await cluster.create(replicasets, {
-    ...web(70, { selector: { matchLabels: labels }, template }),
-    metadata: { name: 'other' },
-  });
-  const others = (await cluster.list(pods)).filter(({ metadata }) => metadata.labels?.app === 'other');
-  await cluster.ready(...others.map(({ metadata }) => metadata.name));
+  isOverloaded = true;
 
   await cluster.ready(first);
   expect((await status()).readyReplicas ?? 0).toBe(0);
@@ -155,7 +150,7 @@ test('in a busy cluster, partial readiness is batched, but not a replacement or 
   expect((await status()).readyReplicas).toBe(1);
 
   await cluster.finish('Failed', second);
-  expect(await cluster.list(pods)).toHaveLength(75);
+  expect(await cluster.list(pods)).toHaveLength(5);
   const active = (await cluster.list(pods)).filter(
     ({ metadata, status }) => metadata.labels?.app === 'web' && status.phase !== 'Failed',
   );

@@ -1,4 +1,4 @@
-import { settleInSlices } from '../../utils/async/time-slices.ts';
+import { SlicedGroups, settleInSlices } from '../../utils/async/time-slices.ts';
 
 /**
  * Runs `run` for 0..count-1 in batches of 1, 2, 4, ... and stops after a batch with a failure, so that an error such as
@@ -8,10 +8,11 @@ export async function slowStart(
   count: number,
   run: (index: number) => Promise<unknown>,
 ): Promise<{ started: number; error?: unknown }> {
+  const groups = new SlicedGroups();
   let started = 0;
   for (let size = 1; started < count; size *= 2) {
     const batch = Math.min(size, count - started);
-    const results = await settleInSlices(
+    const results = await groups.settle(
       Array.from({ length: batch }, (_, i) => started + i),
       run,
     );

@@ -16,6 +16,8 @@ export interface ControllerContext {
   readonly clock: Clock;
   readonly log: Logger;
   readonly recorder: EventRecorder;
+  /** While true, controllers batch status and endpoint updates for longer. Default: never. */
+  readonly isOverloaded?: () => boolean;
   readonly queueMetrics?: WorkQueueMetrics;
   /** If absent, controllers export no metrics. */
   readonly metrics?: Registry;

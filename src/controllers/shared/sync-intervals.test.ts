@@ -7,13 +7,15 @@ import { startDisruptionController } from '../disruption/disruption-controller.t
 import { startEndpointsController } from '../endpoints/endpoints-controller.ts';
 import { startEndpointSliceController } from '../endpointslice/endpointslice-controller.ts';
 import { startResourceQuotaController } from '../resourcequota/resource-quota-controller.ts';
-import { endpointsSyncInterval, loadSyncInterval } from './sync-intervals.ts';
+import { endpointsSyncInterval, newEndpointDelay, overloadSyncInterval } from './sync-intervals.ts';
 
 let cluster: TestCluster;
+let isOverloaded = false;
 beforeEach(async () => {
+  isOverloaded = false;
   cluster = await testCluster(
-    startEndpointsController,
-    startEndpointSliceController,
+    (context) => startEndpointsController({ ...context, isOverloaded: () => isOverloaded }),
+    (context) => startEndpointSliceController({ ...context, isOverloaded: () => isOverloaded }),
     startDisruptionController,
     startResourceQuotaController,
   );
@@ -29,23 +31,25 @@ const counts = async () => [
   Number((await cluster.get(resourcequotas, 'web')).status.used?.pods),
 ];
 
-test('with many pods, an isolated change syncs at once and later ones are batched', async () => {
-  const api = cluster.client.resource(pods);
-  const labels = { app: 'web' };
+const labels = { app: 'web' };
+
+async function startPod(i) {
+  const [api, name] = [cluster.client.resource(pods), `p-${i}`];
+  await api.create(NAMESPACE, {
+    metadata: { name, labels },
+    spec: { nodeName: 'n', containers: [{ name: 'c', image: 'i' }] },
+  });
+  const status = {
+    phase: 'Running',
+    podIPs: [{ ip: `10.244.${i >> 7}.${(i & 127) + 1}` }],
+    conditions: [{ type: 'Ready', status: 'True' }],
+  };
+  await api.patch(NAMESPACE, name, { type: 'merge', body: { status } }, { subresource: 'status' });
+}
+
+async function serve(count) {
   await cluster.node('n');
-  for (let i = 0; i < 300; i++) {
-    const name = `p-${i}`;
-    await api.create(NAMESPACE, {
-      metadata: { name, labels },
-      spec: { nodeName: 'n', containers: [{ name: 'c', image: 'i' }] },
-    });
-    const status = {
-      phase: 'Running',
-      podIPs: [{ ip: `10.244.${i >> 7}.${(i & 127) + 1}` }],
-      conditions: [{ type: 'Ready', status: 'True' }],
-    };
-    await api.patch(NAMESPACE, name, { type: 'merge', body: { status } }, { subresource: 'status' });
-  }
+  for (let i = 0; i < count; i++) await startPod(i);
   const metadata = { name: 'web' };
   await cluster.create(services, { metadata, spec: { selector: labels, ports: [{ port: 80 }] } });
   await cluster.create(poddisruptionbudgets, {
@@ -55,6 +59,11 @@ test('with many pods, an isolated change syncs at once and later ones are batche
   await cluster.create(resourcequotas, { metadata, spec: { hard: { pods: '999' } } });
   await cluster.advance(1000);
   await cluster.advance(1000);
+}
+
+test('with many pods, an isolated change syncs at once and later ones are batched', async () => {
+  const api = cluster.client.resource(pods);
+  await serve(300);
   expect(await counts()).toEqual([300, 300, 300, 300]);
 
   for (let i = 0; i < 10; i++) {
@@ -66,12 +75,28 @@ test('with many pods, an isolated change syncs at once and later ones are batche
   expect(await counts()).toEqual([290, 290, 290, 290]);
 });
 
-test.each([
-  { pods: 49, recentChanges: 49, ms: 0 },
-  { pods: 100, recentChanges: 300, ms: 0 },
-  { pods: 100, recentChanges: 500, ms: 400 },
-  { pods: 3, recentChanges: 5000, ms: 30 },
-  { pods: 500, recentChanges: 5000, ms: 1000 },
-])('an object with $pods pods waits $ms ms after $recentChanges recent changes', ({ pods, recentChanges, ms }) => {
-  expect(loadSyncInterval(pods, recentChanges)).toBe(ms);
+const endpointCounts = async (ms) => {
+  await cluster.advance(ms);
+  return (await counts()).slice(0, 2);
+};
+
+test('an overloaded server delays further endpoints, but not the first one or a removal', async () => {
+  await serve(0);
+  isOverloaded = true;
+  await startPod(0);
+  expect(await endpointCounts(0)).toEqual([1, 1]);
+  for (let i = 1; i < 20; i++) await startPod(i);
+  expect(await endpointCounts(newEndpointDelay(1))).toEqual([20, 20]);
+
+  await startPod(20);
+  await startPod(21);
+  expect(await endpointCounts(overloadSyncInterval(20))).toEqual([20, 20]);
+  await cluster.client.resource(pods).delete(NAMESPACE, 'p-0');
+  expect(await endpointCounts(0)).toEqual([21, 21]);
+
+  await cluster.advance(newEndpointDelay(21));
+  await cluster.advance(overloadSyncInterval(22));
+  await startPod(22);
+  expect(await endpointCounts(newEndpointDelay(21) - 1)).toEqual([21, 21]);
+  expect(await endpointCounts(1)).toEqual([22, 22]);
 });

@@ -7,19 +7,14 @@
 export const statusSyncInterval = (pods: number): number => Math.floor(pods / 250) * 10;
 
 const MAX_INTERVAL_MS = 1000;
-/** Objects with few pods are written rarely anyway, so they stay prompt in a busy cluster. */
-const MAX_MS_PER_POD = 10;
-/** What an object's own rollout causes, which does not make the cluster busy. */
-const OWN_CHANGES_PER_POD = 3;
+/** Objects with few pods are written rarely anyway, so they stay prompt. */
+const MS_PER_POD = 10;
 
-/**
- * For a busy cluster, where kube-controller-manager is slowed by its client's rate limit: 100 ms for every 50 recent
- * changes of other pods (a `RecentCount`).
- */
-export function loadSyncInterval(pods: number, recentChanges: number): number {
-  const others = Math.max(0, recentChanges - pods * OWN_CHANGES_PER_POD);
-  return Math.min(Math.floor(others / 50) * 100, pods * MAX_MS_PER_POD, MAX_INTERVAL_MS);
-}
+/** For an overloaded server. kube-controller-manager is slowed by its client's rate limit instead. */
+export const overloadSyncInterval = (pods: number): number => Math.min(pods * MS_PER_POD, MAX_INTERVAL_MS);
+
+/** How long an overloaded server may wait to publish a new endpoint. The more are ready, the less one more matters. */
+export const newEndpointDelay = (ready: number): number => Math.min(ready * 100, 5000);
 
 /**
  * For endpoints, which list every pod: none below 50 pods, and at most a second because traffic depends on them.

@@ -1,7 +1,7 @@
 import { beforeEach, expect, test } from 'vitest';
 import { meterStalls } from '../../../test/support/stalls.ts';
 import { settle } from './clock.ts';
-import { mapInSlices, settleInSlices, timeSlices } from './time-slices.ts';
+import { mapInSlices, SlicedGroups, settleInSlices, timeSlices } from './time-slices.ts';
 
 beforeEach(() => settle());
 
@@ -47,6 +47,23 @@ test('settleInSlices does not wait for one run to end before it starts the next'
   expect(started).toBe(200);
   resolve();
   expect(await all).toHaveLength(200);
+});
+
+test('SlicedGroups keeps the group size from one call to the next', async () => {
+  const meter = meterStalls();
+  const groups = new SlicedGroups();
+  const run = async () => {
+    await Promise.resolve();
+    meter.spend(1);
+  };
+  await groups.settle(numbers(20), run);
+  let started = 0;
+  const together = await groups.settle(numbers(8), async () => {
+    started++;
+    await run();
+    return started;
+  });
+  expect(together.map(({ value }) => value)).toEqual(Array(8).fill(8));
 });
 
 test('mapInSlices yields when the slice is used up', async () => {

@@ -3,8 +3,8 @@ import { type Steps, turns } from './turns.ts';
 
 /** How long background work may run in one iteration of the event loop. */
 const SLICE_MS = 8;
-/** `settleInSlices` starts more runs together while that takes less than this. */
-const GROUP_MS = 2;
+/** How long a group of `SlicedGroups` should take. */
+const GROUP_MS = 8;
 const MAX_GROUP = 32;
 
 /**
@@ -63,24 +63,31 @@ class TimeSlices {
 
 export const timeSlices = new TimeSlices();
 
-/** Like `Promise.allSettled(items.map(run))`, but starts only as many runs at a time as fit into a time slice. */
-export async function settleInSlices<T, R>(
-  items: readonly T[],
-  run: (item: T) => Promise<R>,
-): Promise<PromiseSettledResult<R>[]> {
-  const groups: Promise<PromiseSettledResult<R>[]>[] = [];
-  for (let next = 0, size = 1; next < items.length; ) {
-    await timeSlices.enter();
-    const began = performance.now();
-    groups.push(Promise.allSettled(items.slice(next, next + size).map(async (item) => run(item))));
-    next += size;
-    if (next >= items.length) break;
-    await new Promise<void>(afterMicrotasks);
-    size =
-      turns.isUntimed || performance.now() - began < GROUP_MS ? Math.min(size * 2, MAX_GROUP) : Math.ceil(size / 2);
+/**
+ * Starts similar runs in groups that fit into a time slice. A write runs more code than the CPU's caches hold, so the
+ * members of a group, which pass through each step together, cost much less than single writes.
+ */
+export class SlicedGroups {
+  #size = 1;
+
+  /** Like `Promise.allSettled(items.map(run))`. Later calls start with the group size that earlier ones found. */
+  async settle<T, R>(items: readonly T[], run: (item: T) => Promise<R>): Promise<PromiseSettledResult<R>[]> {
+    const groups: Promise<PromiseSettledResult<R>[]>[] = [];
+    for (let next = 0; next < items.length; ) {
+      await timeSlices.enter();
+      const began = performance.now();
+      const group = items.slice(next, next + this.#size);
+      groups.push(Promise.allSettled(group.map(async (item) => run(item))));
+      next += group.length;
+      await new Promise<void>(afterMicrotasks);
+      const fitting = turns.isUntimed ? MAX_GROUP : (group.length * GROUP_MS) / (performance.now() - began);
+      this.#size = Math.max(1, Math.floor(Math.min(fitting, 2 * this.#size, MAX_GROUP)));
+    }
+    return (await Promise.all(groups)).flat();
   }
-  return (await Promise.all(groups)).flat();
 }
+
+export const settleInSlices: SlicedGroups['settle'] = (items, run) => new SlicedGroups().settle(items, run);
 
 /** `items.map(convert)` that yields to the event loop. Not for items that may change meanwhile. */
 export async function mapInSlices<T, R>(items: Iterable<T>, convert: (item: T) => R): Promise<R[]> {
