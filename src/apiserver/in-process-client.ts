@@ -155,7 +155,8 @@ class InProcessResource<T extends KubeObject> implements ResourceClient<T> {
     open().catch((error: unknown) => end(asError(error)));
     return {
       stop: () => {
-        stopped.abort();
+        // Without a reason, Node makes a DOMException and its stack trace.
+        stopped.abort('stopped');
         end();
       },
     };

@@ -95,5 +95,6 @@ test('an undecodable object does not hide the others', async () => {
 
 test('the model hash changes only with the model', () => {
   expect(modelHash(model)).toBe(modelHash({ ...model }));
-  expect(modelHash({ ...model, groups: model.groups.slice(1) })).not.toBe(modelHash(model));
+  expect(modelHash({ ...model, tables: model.tables.slice(1) })).not.toBe(modelHash(model));
+  expect(modelHash({ ...model, minor: 35 })).not.toBe(modelHash(model));
 });

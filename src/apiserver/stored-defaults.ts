@@ -27,7 +27,11 @@ const hashes = new WeakMap<Model, string>();
 /** Takes about 2 ms once, and leaves most of the model unresolved. */
 export function modelHash(model: Model): string {
   const hash =
-    hashes.get(model) ?? createHash('sha256').update(skiffVersion).update(JSON.stringify(model.groups)).digest('hex');
+    hashes.get(model) ??
+    createHash('sha256')
+      .update(skiffVersion)
+      .update(JSON.stringify([model.minor, model.tables]))
+      .digest('hex');
   hashes.set(model, hash);
   return hash;
 }

@@ -159,8 +159,9 @@ export class Informer<T extends KubeObject> {
 
   stop(): void {
     if (this.#abort.signal.aborted) return;
-    this.#abort.abort();
-    this.#interrupt.abort();
+    // Without a reason, Node makes a DOMException and its stack trace.
+    this.#abort.abort('stopped');
+    this.#interrupt.abort('stopped');
     for (const resolve of this.#awaitingRelist.splice(0)) resolve();
     this.#rejectSynced(new Error(`the informer for ${this.type.resource} was stopped`));
   }

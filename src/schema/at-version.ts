@@ -7,13 +7,25 @@ export const groupsAt = (minor: Minor, groups: readonly GroupVersionData[]): rea
 
 function groupAt(minor: Minor, gv: GroupVersionData): GroupVersionData {
   const resources = gv.resources.filter((one) => existsIn(minor, one)).map((one) => resourceAt(minor, one));
+  let types: GroupVersionData['types'] | undefined;
+  return {
+    ...gv,
+    resources,
+    // On first use, because a process needs few groups to start.
+    get types() {
+      types ??= typesAt(minor, gv, resources);
+      return types;
+    },
+  };
+}
+
+function typesAt(minor: Minor, gv: GroupVersionData, resources: readonly ResourceData[]): GroupVersionData['types'] {
   const absent = new Set(
     gv.resources.flatMap(({ kind }) => (resources.some((one) => one.kind === kind) ? [] : [kind, `${kind}List`])),
   );
-  const types = mapRecord(gv.types, (type, name) =>
+  return mapRecord(gv.types, (type, name) =>
     absent.has(name) || !existsIn(minor, type) ? undefined : typeAt(minor, type),
   );
-  return { ...gv, types, resources };
 }
 
 function resourceAt(minor: Minor, resource: ResourceData): ResourceData {

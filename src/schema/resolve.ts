@@ -17,6 +17,8 @@ import type {
 export interface Model {
   readonly minor: Minor;
   readonly groups: readonly GroupVersionData[];
+  /** The same groups in every Kubernetes version. */
+  readonly tables: readonly GroupVersionData[];
   /** By "core/v1.PodSpec". Throws for a name that is not in the model. */
   type(name: string): ObjectSchema;
   /**
@@ -57,21 +59,23 @@ export const fileOf = (gv: GroupVersionData): string =>
   `${gv.package.split('.').at(-2)?.replace('_', '') ?? ''}/${gv.version}`;
 
 export function resolveModel(groups: readonly GroupVersionData[], minor = baselineMinor): Model {
-  return new ResolvedModel(groupsAt(minor, groups), minor);
+  return new ResolvedModel(groups, minor);
 }
 
 class ResolvedModel implements Model {
   readonly minor: Minor;
   readonly groups: readonly GroupVersionData[];
+  readonly tables: readonly GroupVersionData[];
   readonly #files = new Map<string, GroupVersionData>();
   readonly #byGroupVersion = new Map<string, string>();
   readonly #types = new Map<string, TypeNode>();
   readonly #scalars = new Map<string, ScalarSchema>();
 
-  constructor(groups: readonly GroupVersionData[], minor: Minor) {
+  constructor(tables: readonly GroupVersionData[], minor: Minor) {
     this.minor = minor;
-    this.groups = groups;
-    for (const gv of groups) {
+    this.tables = tables;
+    this.groups = groupsAt(minor, tables);
+    for (const gv of this.groups) {
       const file = fileOf(gv);
       this.#files.set(file, gv);
       this.#byGroupVersion.set(`${gv.group}/${gv.version}`, file);

@@ -7,7 +7,7 @@ import { deepEqual } from '../../schema/json/equal.ts';
 import { uncovered } from '../authorization/coverage.ts';
 import type { BootstrapClient } from './client.ts';
 import { ensureFlowControl } from './flow-control.ts';
-import { type BootstrapObjects, bootstrapObjects, installerBindings } from './objects.ts';
+import { type BootstrapObjects, bootstrapObjects, defaultNamespaces, installerBindings } from './objects.ts';
 import { removeRetiredRbac } from './retired.ts';
 
 /**
@@ -20,9 +20,9 @@ export async function ensureBootstrap(
   cluster?: VersionAndGates,
   isSeeded = false,
 ): Promise<void> {
-  const all = bootstrapObjects(cluster);
-  await ensure(client, all.namespaces, () => undefined);
+  await ensure(client, defaultNamespaces, () => undefined);
   if (isSeeded) return;
+  const all = bootstrapObjects(cluster);
   await Promise.all([
     ensure(client, all.clusterRoles, (live, wanted) => repairRole(live, wanted)),
     ensure(client, all.roles, (live, wanted) => repairRole(live, wanted)),

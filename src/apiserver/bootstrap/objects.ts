@@ -326,8 +326,9 @@ const allApiServices = (): Draft<APIService>[] =>
     spec: { ...(name && { group: name }), version, groupPriorityMinimum, versionPriority },
   }));
 
-const allNamespaces = ['default', 'kube-system', 'kube-public', 'kube-node-lease'].map(
-  (name): Draft<Namespace> => ({ metadata: { name } }),
+export const defaultNamespaces = of<Namespace>(
+  namespaces,
+  ['default', 'kube-system', 'kube-public', 'kube-node-lease'].map((name) => ({ metadata: { name } })),
 );
 
 /** All objects of one kind. */
@@ -345,7 +346,7 @@ function of<T extends KubeObject>(type: ResourceType<T>, objects: readonly Draft
 /** All default objects in creation order, namespaces first. */
 export function bootstrapObjects(cluster: VersionAndGates = defaultFeatures) {
   return {
-    namespaces: of(namespaces, allNamespaces),
+    namespaces: defaultNamespaces,
     clusterRoles: of(clusterroles, allClusterRoles(cluster)),
     clusterRoleBindings: of(clusterrolebindings, allClusterRoleBindings(cluster)),
     roles: of(

@@ -59,19 +59,21 @@ export class Resources implements ResourceTable {
 
   /** Adds or replaces a resource. */
   add(resource: ServedResource): void {
+    const name = resource.data.resource;
+    const named = this.#byName.get(name) ?? [];
+    const old = this.#all.get(keyOf(resource));
     this.#all.set(keyOf(resource), resource);
-    this.#index(resource.data.resource);
+    this.#index(name, old ? named.map((one) => (one === old ? resource : one)) : [...named, resource]);
   }
 
   remove(group: string, version: string, resource: string): void {
     const served = this.find(group, version, resource);
     if (!served) return;
     this.#all.delete(keyOf(served));
-    this.#index(resource);
+    this.#index(resource, this.#byName.get(resource)?.filter((one) => one !== served) ?? []);
   }
 
-  #index(name: string): void {
-    const named = [...this.#all.values()].filter(({ data }) => data.resource === name);
+  #index(name: string, named: readonly ServedResource[]): void {
     if (named.length > 0) this.#byName.set(name, named);
     else this.#byName.delete(name);
     this.#generation++;

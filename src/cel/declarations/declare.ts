@@ -35,7 +35,20 @@ export function declare(
   overloads: Readonly<Record<string, Computation | undefined>>,
   all?: Computation,
 ): FunctionDeclaration {
-  const made = Object.entries(overloads).map(([key, own]): Overload => {
+  let made: readonly Overload[] | undefined;
+  return {
+    name,
+    // On first use, because many processes never evaluate CEL.
+    get overloads() {
+      made ??= readOverloads(overloads);
+      return made;
+    },
+    ...(all && { implementation: guarded(all) }),
+  };
+}
+
+function readOverloads(overloads: Readonly<Record<string, Computation | undefined>>): Overload[] {
+  return Object.entries(overloads).map(([key, own]): Overload => {
     const match = /^(\S+) (?:(.+)\.)?\((.*)\) (.+)$/.exec(key);
     if (!match) throw new Error(`not a signature: ${key}`);
     const [, id = '', receiver, params = '', result = ''] = match;
@@ -44,7 +57,6 @@ export function declare(
     const types = member ? [readType(receiver), ...args] : args;
     return { id, member, args: types, result: readType(result), ...(own && { implementation: guarded(own) }) };
   });
-  return { name, overloads: made, ...(all && { implementation: guarded(all) }) };
 }
 
 // Safe cast: arguments are checked against the declared types, or by the operator itself.

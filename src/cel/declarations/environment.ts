@@ -44,7 +44,7 @@ export interface EnvironmentOptions {
 
 /** Immutable; `extend` gives a new one. */
 export class Environment {
-  readonly #functions: ReadonlyMap<string, FunctionDeclaration>;
+  readonly #functions: () => ReadonlyMap<string, FunctionDeclaration>;
   readonly #variables: ReadonlyMap<string, CelType>;
   readonly #objects: ReadonlyMap<string, ObjectType>;
   readonly #types: ReadonlyMap<string, CelType>;
@@ -52,13 +52,12 @@ export class Environment {
   readonly macros: MacroNames;
 
   constructor(options: EnvironmentOptions = {}, base?: Environment) {
-    const functions = new Map(base ? base.#functions : []);
-    for (const added of options.functions ?? []) {
-      const known = functions.get(added.name);
-      const overloads = [...(known?.overloads ?? []), ...added.overloads];
-      functions.set(added.name, { ...known, ...added, overloads });
-    }
-    this.#functions = functions;
+    let functions: ReadonlyMap<string, FunctionDeclaration> | undefined;
+    // On first use, because environments are module constants and many processes never evaluate CEL.
+    this.#functions = () => {
+      functions ??= withFunctions(base ? base.#functions() : new Map(), options.functions ?? []);
+      return functions;
+    };
     this.#variables = new Map([...(base ? base.#variables : []), ...Object.entries(options.variables ?? {})]);
     const objects = (options.objects ?? []).map((object) => [object.name, object] as const);
     this.#objects = new Map([...(base ? base.#objects : []), ...objects]);
@@ -85,6 +84,15 @@ export class Environment {
   }
 
   function(name: string): FunctionDeclaration | undefined {
-    return this.#functions.get(name);
+    return this.#functions().get(name);
   }
+}
+
+function withFunctions(base: ReadonlyMap<string, FunctionDeclaration>, more: readonly FunctionDeclaration[]) {
+  const functions = new Map(base);
+  for (const added of more) {
+    const known = functions.get(added.name);
+    functions.set(added.name, { ...known, ...added, overloads: [...(known?.overloads ?? []), ...added.overloads] });
+  }
+  return functions;
 }
