@@ -1,5 +1,5 @@
 /**
- * `node bench/start.ts [--baseline DIR] [--runs COUNT]`: the start of `skiff/testing`, beside the built package in DIR.
+ * `node bench/start.ts [--baseline DIR] [--runs COUNT] [--kubectl FILE]`: the start of `skiff/testing`, beside the built package in DIR.
  * The first `startCluster` loads most of the code, so compare "both". A first run has no code cache, and saves it in "first stop".
  */
 import { execFileSync } from 'node:child_process';
@@ -9,17 +9,21 @@ import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { median, printTable } from './table.ts';
 
-const { values } = parseArgs({ options: { baseline: { type: 'string' }, runs: { type: 'string', default: '5' } } });
+const { values } = parseArgs({
+  options: { baseline: { type: 'string' }, kubectl: { type: 'string' }, runs: { type: 'string', default: '5' } },
+});
 const runs = Number(values.runs);
-if (!Number.isInteger(runs) || runs < 1) throw new Error('usage: node bench/start.ts [--baseline DIR] [--runs COUNT]');
+if (!Number.isInteger(runs) || runs < 1)
+  throw new Error('usage: node bench/start.ts [--baseline DIR] [--runs COUNT] [--kubectl FILE]');
 
 /** Prints a line per step: its name, CPU time of all threads, and wall time. Plain JavaScript, as a user's test is. */
-const program = `
+const prelude = `
   const now = () => { const { user, system } = process.cpuUsage(); return [(user + system) / 1000, performance.now()]; };
   const lines = [];
   const since = (from, name) => lines.push([name, ...now().map((time, i) => time - from[i])].join());
   const timed = async (name, step) => { const from = now(); const result = await step(); since(from, name); return result; };
-  const begin = now();
+  const begin = now();`;
+const inProcess = `${prelude}
   const { startCluster, deployments, pods } = await timed('import', () => import(process.argv[1]));
   const first = await timed('first startCluster', startCluster);
   since(begin, 'both');
@@ -32,6 +36,16 @@ const program = `
   await timed('first stop', () => first.stop());
   for (let i = 0; i < 3; i++) await (await timed('further startCluster', startCluster)).stop();
   console.log(lines.join('\\n'));`;
+/** The CPU time of kubectl itself is not counted. */
+const withKubectl = `${prelude}
+  const cluster = await (await import(process.argv[1])).startCluster({ https: true });
+  const KUBECONFIG = process.env.TMPDIR + '/kubeconfig';
+  (await import('node:fs')).writeFileSync(KUBECONFIG, cluster.https.kubeconfig);
+  const execFile = (await import('node:util')).promisify((await import('node:child_process')).execFile);
+  await execFile(process.argv[2], ['get', 'nodes'], { env: { ...process.env, KUBECONFIG, HOME: process.env.TMPDIR } });
+  since(begin, 'until kubectl has listed nodes');
+  await cluster.stop();
+  console.log(lines.join('\\n'));`;
 
 const own = join(import.meta.dirname, '..');
 const builds = [
@@ -40,15 +54,17 @@ const builds = [
   { name: 'later runs', dir: own, clears: false },
 ].map((build) => ({ ...build, samples: [] as string[][] }));
 
-for (let run = 0; run < runs; run++) {
-  const TMPDIR = mkdtempSync(join(tmpdir(), 'skiff-bench-start-'));
-  for (const { dir, clears, samples } of builds) {
-    if (clears) rmSync(join(TMPDIR, `skiff-code-${process.getuid?.()}`), { recursive: true, force: true });
-    const args = ['--input-type=module', '--eval', program, join(dir, 'dist/testing.mjs')];
-    const output = execFileSync(process.execPath, args, { env: { ...process.env, TMPDIR }, encoding: 'utf8' });
-    for (const line of output.trim().split('\n')) samples.push(line.split(','));
+for (const program of values.kubectl ? [inProcess, withKubectl] : [inProcess]) {
+  for (let run = 0; run < runs; run++) {
+    const TMPDIR = mkdtempSync(join(tmpdir(), 'skiff-bench-start-'));
+    for (const { dir, clears, samples } of builds) {
+      if (clears) rmSync(join(TMPDIR, `skiff-code-${process.getuid?.()}`), { recursive: true, force: true });
+      const args = ['--input-type=module', '--eval', program, join(dir, 'dist/testing.mjs'), values.kubectl ?? ''];
+      const output = execFileSync(process.execPath, args, { env: { ...process.env, TMPDIR }, encoding: 'utf8' });
+      for (const line of output.trim().split('\n')) samples.push(line.split(','));
+    }
+    rmSync(TMPDIR, { recursive: true });
   }
-  rmSync(TMPDIR, { recursive: true });
 }
 
 const cell = (samples: readonly string[][], step: string) =>

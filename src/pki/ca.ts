@@ -1,4 +1,4 @@
-import { createPrivateKey, createPublicKey, X509Certificate } from 'node:crypto';
+import { createPrivateKey, createPublicKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { existsSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { ConfigurationError } from '../utils/errors/configuration-error.ts';
@@ -188,17 +188,20 @@ export function createCa(dir: string, file: string, commonName: string, now: num
   if (existsSync(paths.cert)) return;
   if (!existsSync(paths.key)) replaceFile(paths.key, privateKeyPem(generateKey().privateKey));
   const privateKey = parsePrivateKey(paths.key, read(paths.key));
-  const publicKey = createPublicKey(privateKey);
-  const cert = createCertificate({
+  replaceFile(paths.cert, caCertificate(privateKey, commonName, now));
+}
+
+/** A self-signed CA certificate, as PEM. */
+export function caCertificate(privateKey: KeyObject, commonName: string, now: number): string {
+  return createCertificate({
     subject: { commonName, organizations: [] },
-    publicKey,
+    publicKey: createPublicKey(privateKey),
     signingKey: privateKey,
     ...validity(now, CA_LIFETIME_MS),
     isCa: true,
     usages: caUsages,
     names: { dns: [commonName.replace(/@.*/, '')] },
   });
-  replaceFile(paths.cert, cert);
 }
 
 /** The CA `next`, as an intermediate CA of `by`. */

@@ -9,7 +9,14 @@ import { makeDirectorySync } from '../utils/fs/make-directory.ts';
 import { replaceFile } from '../utils/fs/replace-file.ts';
 import type { Logger } from '../utils/log.ts';
 import { RELEASE_TIME } from '../utils/wall-clock.ts';
-import { createCertificate, generateKey, type KeyPair, privateKeyPem, type Subject } from '../utils/x509/x509.ts';
+import {
+  type CertificateAuthority,
+  createCertificate,
+  generateKey,
+  type KeyPair,
+  privateKeyPem,
+  type Subject,
+} from '../utils/x509/x509.ts';
 import type { ExtendedKeyUsage } from '../utils/x509/x509-usages.ts';
 import { createCa, loadSigner, type Signer } from './ca.ts';
 import { pkiReader, readPair, writePair } from './key-pairs.ts';
@@ -98,13 +105,9 @@ export function ensureCertificates(
     caBundle: issuer.bundle,
     frontProxyCa: frontProxy.pair,
     frontProxyBundle: frontProxy.bundle,
-    serving: leaf('apiserver', {
-      subject: { commonName: API_SERVER_COMMON_NAME, organizations: [] },
-      usage: 'server auth',
-      ...apiServerNames(names),
-    }),
+    serving: leaf('apiserver', servingLeaf(names)),
     frontProxyClient: leaf('front-proxy-client', client('front-proxy-client'), frontProxy),
-    admin: leaf('admin', client('kubernetes-admin', 'system:masters')),
+    admin: leaf('admin', ADMIN_LEAF),
     controllerManager: leaf('controller-manager', client('system:kube-controller-manager')),
     scheduler: leaf('scheduler', client('system:kube-scheduler')),
     proxy: leaf('kube-proxy', client('system:kube-proxy')),
@@ -143,6 +146,17 @@ interface Leaf {
   readonly ips?: readonly string[];
 }
 
+export const ADMIN_LEAF: Leaf = {
+  subject: { commonName: 'kubernetes-admin', organizations: ['system:masters'] },
+  usage: 'client auth',
+};
+
+export const servingLeaf = (names: CertificateNames): Leaf => ({
+  subject: { commonName: API_SERVER_COMMON_NAME, organizations: [] },
+  usage: 'server auth',
+  ...apiServerNames(names),
+});
+
 function ensureLeaf(
   { dir, now, log }: { readonly dir: string; readonly now: number; readonly log?: Logger },
   file: string,
@@ -151,7 +165,10 @@ function ensureLeaf(
 ): KeyPair {
   const existing = readLeaf(dir, file, log);
   if (existing && isCurrent(existing, wanted, signer, now)) return withChain(existing, signer);
-  const authority = signer.authority();
+  return withChain(writePair(dir, file, issueLeaf(wanted, signer.authority(), now)), signer);
+}
+
+export function issueLeaf(wanted: Leaf, authority: CertificateAuthority, now: number): KeyPair {
   const { publicKey, privateKey } = generateKey();
   const { notBefore, notAfter } = validity(now, leafLifetime);
   const cert = createCertificate({
@@ -165,7 +182,7 @@ function ensureLeaf(
     extendedUsages: [wanted.usage],
     names: { dns: unique(wanted.dns ?? []), ips: unique(wanted.ips ?? []) },
   });
-  return withChain(writePair(dir, file, { cert, key: privateKeyPem(privateKey) }), signer);
+  return { cert, key: privateKeyPem(privateKey) };
 }
 
 /** Appends the cross-signed CA, for peers that do not trust the newest CA yet. */

@@ -25,7 +25,7 @@ export function localEndpoint({
 
 /** A short-lived client certificate, which is stored nowhere. */
 export function issueLocalConfig(
-  { ca, caBundle }: ClusterCertificates,
+  { ca, caBundle }: Pick<ClusterCertificates, 'ca' | 'caBundle'>,
   listener: Listener,
   user: string,
   lifetimeMs: number,
