@@ -9,6 +9,7 @@ import type { AddonCli } from './addon-cli.ts';
 import type { AddonEndpoint } from './addon-endpoint.ts';
 import type { Running } from './component.ts';
 import type { ServeGroup } from './computed-groups.ts';
+import type { MemberPodsSlot } from './member-pods.ts';
 
 /**
  * Describes an add-on; src/addons/example is a small one. Every process loads this, so the functions import their
@@ -128,6 +129,8 @@ export interface ServerServices {
   readonly advertiseAddress?: () => string;
   /** Serves the endpoints on this server's API port until the returned function is called. */
   readonly serveEndpoints: (endpoints: readonly AddonEndpoint[]) => () => void;
+  /** Where the federation add-on offers its members' pods to logs, exec and autoscalers. */
+  readonly memberPods?: MemberPodsSlot;
   readonly metrics?: Registry;
   /** Short-lived credentials with which a program on this machine reaches the server. Absent without HTTPS. */
   readonly issueClientConfig?: (user: string, lifetimeMs: number) => ClientConfig;

@@ -14,7 +14,7 @@ import {
   type TestCluster,
 } from '../../src/testing/index.ts';
 import { silent } from '../../src/utils/log.ts';
-import { find, startMember, type TestMember } from '../support/federation.ts';
+import { createPolicy, find, selectorFor, startMember, type TestMember } from '../support/federation.ts';
 
 let hub: TestCluster;
 let a: TestMember;
@@ -74,6 +74,20 @@ async function resolve({ client }: TestCluster, name: string) {
     .answer(`${name}.default.svc.clusterset.local`.split('.'), TYPE.A)
     ?.answers.map(({ data }) => 'address' in data && data.address);
 }
+
+test('a policy for a ServiceImport limits the members that get it', async () => {
+  await exportService(a, 'limited', '10.1.0.9');
+  const importers = () =>
+    Promise.all([a, b].map(async (member) => Boolean(await find(member, serviceimports, 'default', 'limited'))));
+  await expect.poll(importers).toEqual([true, true]);
+  await createPolicy(hub.client, 'default', {
+    resourceSelectors: [{ ...selectorFor(serviceimports), name: 'limited' }],
+    placement: { clusterAffinity: { clusterNames: ['b'] } },
+  });
+  await expect.poll(importers).toEqual([false, true]);
+  await a.client.resource(serviceexports).delete('default', 'limited');
+  await expect.poll(importers).toEqual([false, false]);
+});
 
 test('imports a Service from both clusters under one address, until nobody exports it', async () => {
   expect(await resolve(b, 'web')).toBeUndefined();

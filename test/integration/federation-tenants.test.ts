@@ -412,3 +412,15 @@ test('a policy of an earlier release gets the kinds that all its possible author
   expect(await kinds('private')).toEqual(['/ConfigMap', '/ResourceQuota']);
   expect((await find(old, overridepolicies, 'private', 'override'))?.status?.authorizedKinds).toEqual(['*']);
 });
+
+test("a namespace's admin cannot take over a member's own objects", async () => {
+  const ns = await tenant();
+  const refusal = "Overwrite takes over the members' own objects";
+  await expect(createPolicy(alice, ns, { conflictResolution: 'Overwrite' })).rejects.toThrow(refusal);
+  await createPolicy(hub.client, ns, {
+    conflictResolution: 'Overwrite',
+    resourceSelectors: [{ ...selectorFor(deployments), name: 'web' }],
+  });
+  const widen = merge({ spec: { resourceSelectors: [selectorFor(deployments)] } });
+  await expect(alice.resource(propagationpolicies).patch(ns, 'policy', widen)).rejects.toThrow(refusal);
+});

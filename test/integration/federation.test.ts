@@ -332,7 +332,9 @@ describe.concurrent('guards', () => {
     await hub.client.resource(configmaps).create('default', { metadata: { name: 'shared' }, data: { owner: 'hub' } });
     await expect
       .poll(() => problemOf(configmaps, 'default', 'shared'))
-      .toBe('a: the member has its own ConfigMap shared; delete or rename one of the two');
+      .toBe(
+        'a: the member has its own ConfigMap shared; delete or rename one of the two, or see "skiff federation adopt"',
+      );
     await expect.poll(() => find(b, configmaps, 'default', 'shared')).toBeDefined();
     const { labels, annotations } = (await b.client.resource(configmaps).get('default', 'shared')).metadata;
     await b.client.resource(configmaps).create('default', { metadata: { name: 'cloned', labels, annotations } });
@@ -411,9 +413,9 @@ describe.concurrent('guards', () => {
       { failover: { application: {} } },
       'spec.failover: Invalid value: not supported by Skiff; cluster failover is always on',
     ],
-    [{ dependentOverrides: ['a'] }, 'not supported by Skiff'],
-    [{ conflictResolution: 'Overwrite' }, 'Unsupported value: "Overwrite"'],
-    [{ placement: { clusterAffinity: { fieldSelector: {} } } }, 'use labelSelector'],
+    [{ schedulerName: 'mine' }, 'the hub has one scheduler'],
+    [{ suspension: { dispatching: true, dispatchingOnClusters: {} } }, 'not both'],
+    [{ placement: { clusterAffinities: [{ affinityName: 'a', overflowAffinities: [] }] } }, 'divided by capacity'],
     [{ placement: { spreadConstraints: [{ minGroups: 3, maxGroups: 2 }] } }, 'minGroups must not exceed maxGroups'],
   ] as const)('rejects %j', async ([spec, message], { expect }) => {
     await expect(createPolicy(hub.client, 'kube-public', spec as object)).rejects.toThrow(message);

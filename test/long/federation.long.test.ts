@@ -9,8 +9,11 @@ import { Kubernetes } from '../../bench/kubernetes.ts';
 import { PROGRAM, stopProcess, TOKEN, untilReady, writeTokenFile } from '../../bench/server.ts';
 import { setAddon } from '../../src/addon-manager/commands.ts';
 import { HUB_LABEL } from '../../src/addons/federation/api/names.ts';
+import { adoptCopies } from '../../src/addons/federation/commands/adopt.ts';
 import { joinFederation } from '../../src/addons/federation/commands/join.ts';
 import { leaveFederation } from '../../src/addons/federation/commands/leave.ts';
+import { FederatedPods } from '../../src/addons/federation/pods/member-pods.ts';
+import { pods } from '../../src/api/core/v1.gen.ts';
 import { createHttpClient } from '../../src/client/http/http-client.ts';
 import { clusterPaths } from '../../src/data-dir/paths.ts';
 import { connect } from '../../src/pki/connect.ts';
@@ -93,6 +96,34 @@ test.skipIf(!binaries)('kube-apiserver is a member', async () => {
 
   await member.client.resource(deployments).patch(ns, 'web', { type: 'merge', body: { spec: { replicas: 7 } } });
   await poll(async () => (await find(member, deployments, ns, 'web'))?.spec.replicas).toBe(2);
+
+  const containers = [{ name: 'main', image: 'example.test/app:1', env: [{ name: 'OLD', value: '1' }] }];
+  await member.client.resource(deployments).create(ns, workload('legacy', 1, { containers }));
+  const legacyPods = async () =>
+    (await member.client.resource(pods).list(ns, { labelSelector: 'app=legacy' })).items.map(
+      ({ metadata }) => metadata.name,
+    );
+  await poll(legacyPods).toHaveLength(1);
+  const before = await legacyPods();
+  expect(await adoptCopies(hub.client, { namespace: ns, objects: ['deployment/legacy'], report() {} })).toEqual([]);
+  await poll(async () => (await find(hub, deployments, ns, 'legacy'))?.status).toMatchObject({
+    observedGeneration: 1,
+    updatedReplicas: 1,
+  });
+  expect(await legacyPods()).toEqual(before);
+  const source = new FederatedPods({ client: hub.client, clock: realClock });
+  const seen = await source.list(ns, 'app=legacy', () => {}).finally(() => source.stop());
+  expect(seen.map(({ metadata }) => metadata.name)).toEqual([`${before}.upstream`]);
+  await hub.client
+    .resource(deployments)
+    .patch(ns, 'legacy', {
+      type: 'json',
+      operations: [{ op: 'remove', path: '/spec/template/spec/containers/0/env' }],
+    });
+  await poll(
+    async () => (await find(member, deployments, ns, 'legacy'))?.spec.template.spec?.containers[0]?.env ?? [],
+  ).toEqual([]);
+
   await hub.client.resource(services).delete(ns, 'web');
   await poll(() => find(member, services, ns, 'web')).toBeUndefined();
   await leaveFederation(hub.client, { name: 'upstream' });

@@ -65,9 +65,10 @@ export const federation: Addon = {
       kubeSystem: [
         { apiGroups: [GROUP], resources: ['templatedeletions'], verbs: ['get', ...apply, 'delete'] },
         { apiGroups: [''], resources: ['configmaps'], resourceNames: [KINDS_CONFIG_MAP], verbs: ['get', ...apply] },
-        { apiGroups: [''], resources: ['secrets'], verbs: ['patch'] },
+        { apiGroups: [''], resources: ['secrets'], verbs: ['get', 'patch'] },
       ],
     },
+    startOnServer: async (context) => (await import('./pods/member-pods.ts')).serveMemberPods(context),
     startOnLeader: async (context) => (await import('./hub/hub.ts')).startHub(context),
     async cleanUp({ client }) {
       await (await import('./templates/admission-policy.ts')).removeAdmissionPolicies(client);

@@ -19,7 +19,11 @@ export interface ResourceSelector {
 
 /** What propagation and override policies have in common. */
 export interface FederationPolicy extends KubeObject {
-  readonly spec: { readonly resourceSelectors?: readonly ResourceSelector[]; readonly propagateDeps?: boolean };
+  readonly spec: {
+    readonly resourceSelectors?: readonly ResourceSelector[];
+    readonly propagateDeps?: boolean;
+    readonly conflictResolution?: string;
+  };
   /** Set on namespaced policies, and only by admission. Absent in a policy of an earlier release. */
   readonly status?: { readonly authorizedKinds?: readonly string[] };
 }

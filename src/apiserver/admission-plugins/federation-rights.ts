@@ -94,6 +94,7 @@ export function federationRights(authorizer: Authorizer, resources: () => Resour
       const isMigration = !old.status && context.user.name === FEDERATION_USER;
       if (isMigration || deepEqual(old.status, policy.status)) return;
     }
+    await checkOverwrite(request, rights, policy);
     policy.status = { authorizedKinds: await authorizedKinds(request, rights, policy) };
   }
 
@@ -141,6 +142,16 @@ async function checkTakeover(request: AdmissionRequest, rights: Rights, old: Fed
         `${rights.denial(verb, kind)} in this namespace, which this policy affects; ask its author, or create a policy of your own`,
       );
   }
+}
+
+/** The hub cannot tell who may write a member's own objects, so only the federation's administrators may take them. */
+async function checkOverwrite(request: AdmissionRequest, rights: Rights, { spec }: FederationPolicy): Promise<void> {
+  const kind = `${FEDERATION_POLICY_GROUP}/ClusterPropagationPolicy`;
+  if (spec.conflictResolution === 'Overwrite' && (await rights.missing(['create'], kind)))
+    throw admissionForbidden(
+      request,
+      `spec.conflictResolution: Overwrite takes over the members' own objects, and ${rights.denial('create', kind)}; remove the field, or ask an administrator to run "skiff federation adopt"`,
+    );
 }
 
 async function authorizedKinds(request: AdmissionRequest, rights: Rights, policy: FederationPolicy): Promise<string[]> {

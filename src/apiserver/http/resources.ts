@@ -1,6 +1,7 @@
 import { ApiError, errors } from '../../api/machinery/errors.ts';
 import type { Status } from '../../api/meta/v1.gen.ts';
 import type { Limits } from '../../component-base/http/limits.ts';
+import type { MemberPodsSlot } from '../../component-base/member-pods.ts';
 import { quote } from '../../schema/messages/quote.ts';
 import { Entry } from '../cache/entry.ts';
 import { checkSelection } from '../cache/field-labels.ts';
@@ -44,6 +45,7 @@ import {
 } from './encoding/negotiate.ts';
 import { encodeObject, encodeStatus, protobufListParts } from './encoding/protobuf.ts';
 import { includeObject, objectTable, tableDocument } from './encoding/table.ts';
+import { getWithMembers, listWithMembers, memberPodsFor } from './member-pods.ts';
 import { deleteOptionsOfQuery, getOptions, listOptions, patchOptions, watchOptions, writeOptions } from './options.ts';
 import { authorize } from './request/authorize.ts';
 import type { Request } from './request/request.ts';
@@ -57,6 +59,7 @@ import { serveWatch, type WatchServices } from './watch.ts';
 export interface ResourceServices extends WatchServices {
   readonly authorizer: Authorizer;
   readonly limits: Limits;
+  readonly memberPods?: MemberPodsSlot;
 }
 
 function route(resource: ServedResource | undefined, request: Request): Route | ApiError {
@@ -216,7 +219,9 @@ async function get(services: ResourceServices, request: Request, at: Target): Pr
       () => [representation(request, at.resource), getOptions(request.query).resourceVersion] as const,
     );
   }
-  const stored = await services.core.get(request, at, { resourceVersion });
+  const members = memberPodsFor(services.memberPods, request);
+  const own = services.core.get(request, at, { resourceVersion });
+  const stored = await (members ? getWithMembers(members, at, own) : own);
   return respondStored(services, request, at, 200, stored, rep);
 }
 
@@ -227,7 +232,8 @@ async function list(services: ResourceServices, request: Request, at: Target): P
     () => [representation(request, at.resource), listOptions(request.query)] as const,
   );
   const found = await services.core.list(request, at, options);
-  return respondList(services, request, found, rep);
+  const members = memberPodsFor(services.memberPods, request);
+  return respondList(services, request, members ? await listWithMembers(members, request, found) : found, rep);
 }
 
 async function watch(services: ResourceServices, request: Request, at: Target): Promise<void> {

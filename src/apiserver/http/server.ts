@@ -5,6 +5,7 @@ import { Connection, type HeaderTest } from '../../component-base/http/connectio
 import { ConnectionCount } from '../../component-base/http/connection-count.ts';
 import { defaultLimits, type Limits } from '../../component-base/http/limits.ts';
 import { contextChooser, type ServerTls, secureOptions } from '../../component-base/http/tls-options.ts';
+import type { MemberPodsSlot } from '../../component-base/member-pods.ts';
 import { type Clock, realClock } from '../../utils/async/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 import { type Family, Registry } from '../../utils/metrics.ts';
@@ -46,6 +47,7 @@ export interface HttpServerOptions {
   readonly handlers?: Readonly<Record<string, PathHandler>>;
   /** Logs, exec and proxies. */
   readonly connector?: Connector;
+  readonly memberPods?: MemberPodsSlot;
   /** Add-on endpoints. The set changes as add-ons start and stop. */
   readonly endpoints?: ReadonlySet<AddonEndpoint>;
   /** Proxies to extension API servers. */
@@ -132,6 +134,7 @@ export function createHttpServer(options: HttpServerOptions): HttpServer {
     discovery,
     connector: options.connector,
     endpoints: options.endpoints,
+    memberPods: options.memberPods,
     aggregator: options.aggregator,
     fairness: options.fairness,
     auditor: options.auditor,

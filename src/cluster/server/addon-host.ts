@@ -55,6 +55,7 @@ export function addonHost(
     disabledNetworkComponents: disabled.filter(isNetworkComponent),
     metrics: server.registry,
     scrapeKubelet: kubelets && (async (node, path) => scrapeKubelet(await kubelets.kubeletFor(node), path)),
+    memberPods: plane.memberPods,
     serveGroup: (group, source) => groups[group](source),
     serveEndpoints(endpoints) {
       for (const endpoint of endpoints) plane.endpoints.add(endpoint);

@@ -145,6 +145,7 @@ function createListener(
     limits,
     connector,
     endpoints,
+    memberPods: plane.memberPods,
     health: health.checks(storage.store, storage.encryption),
     registry,
     auditor,

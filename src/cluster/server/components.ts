@@ -161,6 +161,7 @@ function controllerManager(context: Context): Running {
     queueMetrics: registry && new QueueMetrics(registry),
     metrics: registry,
     extensions: extensionResources(plane.aggregator),
+    memberPods: plane.memberPods,
     // Other servers must have seen a namespace's deletion before it is emptied.
     ...(!context.shared && { namespaceGraceMs: 0 }),
     ...context.controllers,

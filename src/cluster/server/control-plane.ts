@@ -36,6 +36,7 @@ import type { Client } from '../../client/client.ts';
 import type { AddonEndpoint } from '../../component-base/addon-endpoint.ts';
 import { loopbackUser } from '../../component-base/authentication/user.ts';
 import { defaultFeatures, type Features } from '../../component-base/features.ts';
+import type { MemberPodsSlot } from '../../component-base/member-pods.ts';
 import type { FindPodTunnel } from '../../component-base/node-tunnel.ts';
 import { WebhookClient } from '../../component-base/webhook/client.ts';
 import type { Store } from '../../store/store.ts';
@@ -91,6 +92,7 @@ export interface ControlPlane {
   readonly fairness: Fairness | undefined;
   /** Endpoints of the running add-ons, served only over HTTP. */
   readonly endpoints: Set<AddonEndpoint>;
+  readonly memberPods: MemberPodsSlot;
   /** A client in this process; `userAgent` names the component. */
   client(userAgent: string): Client;
   /** A client with the RBAC permissions of `user`. Where RBAC is off, no role could grant any, so it is unrestricted. */
@@ -201,6 +203,7 @@ export async function createControlPlane(options: ControlPlaneOptions): Promise<
     definitions,
     fairness: fair?.fairness,
     endpoints: new Set(),
+    memberPods: {},
     authenticate: registry ? meterAuthenticate(security.authenticate, registry) : security.authenticate,
     // The core authorizes resource requests again, and counts the allowed ones.
     authorizer: registry

@@ -6,6 +6,7 @@ import { pods, replicationcontrollers } from '../../api/core/v1.gen.ts';
 import { errors } from '../../api/machinery/errors.ts';
 import { parseLabelSelector } from '../../api/machinery/labels.ts';
 import type { Draft } from '../../api/machinery/resource.ts';
+import type { MemberPods, MemberWorkload } from '../../component-base/member-pods.ts';
 import { formatTime } from '../../schema/scalars/time.ts';
 import { startDeploymentController } from '../deployment/deployment-controller.ts';
 import { startReplicaSetController } from '../replicaset/replicaset-controller.ts';
@@ -46,11 +47,40 @@ const extensions: ExtensionResources = {
   },
 };
 
+/** How the Deployment runs in the members of a federation; undefined if it is no template. */
+let federated: Pick<MemberWorkload, 'podsPerReplica' | 'incomplete'> | undefined;
+
+/** Each member has pods like the cluster's own, at the CPU usage `memberUse`. */
+let memberUse: number;
+const members: MemberPods = {
+  find: async () => undefined,
+  list: async () => [],
+  async workload() {
+    if (!federated) return undefined;
+    const own = await cluster.list(pods);
+    const all = ['east', 'west']
+      .slice(0, federated.podsPerReplica)
+      .flatMap((member) =>
+        own.map((pod) => ({ ...pod, metadata: { ...pod.metadata, name: `${pod.metadata.name}.${member}` } })),
+      );
+    const containers = [{ name: 'c', usage: { cpu: `${memberUse}m` } }];
+    const items = all.map(({ metadata }) => ({
+      metadata,
+      timestamp: formatTime(cluster.clock.now()),
+      window: '15s',
+      containers,
+    }));
+    return { ...federated, pods: all, metrics: async () => ({ items }) };
+  },
+};
+
 beforeEach(async () => {
+  federated = undefined;
   use = undefined;
   answers = {};
   asked = [];
-  const autoscaler = (context: ControllerContext) => startHorizontalPodAutoscalerController({ ...context, extensions });
+  const autoscaler = (context: ControllerContext) =>
+    startHorizontalPodAutoscalerController({ ...context, extensions, memberPods: { current: members } });
   cluster = await testCluster(autoscaler, startDeploymentController, startReplicaSetController);
 });
 afterEach(() => cluster.stop());
@@ -326,3 +356,21 @@ test.each([
   await pass();
   expect(await replicas()).toBe(wanted);
 });
+
+test.each([1, 2])(
+  "scales a federation template by its members' metrics, with %d pods per replica",
+  async (podsPerReplica) => {
+    await deployment(2);
+    await settled();
+    await autoscaler({ behavior: { scaleDown: { stabilizationWindowSeconds: 0 } } });
+    [federated, memberUse] = [{ podsPerReplica, incomplete: false }, 100];
+    await pass();
+    expect(await replicas()).toBe(4);
+    [federated, memberUse] = [{ podsPerReplica, incomplete: true }, 10];
+    await pass(30);
+    expect(await replicas()).toBe(4);
+    federated = { podsPerReplica, incomplete: false };
+    await pass();
+    expect(await replicas()).toBe(1);
+  },
+);

@@ -173,7 +173,7 @@ class HorizontalPodAutoscalerController {
       desired = min;
       why = 'Current number of replicas below Spec.MinReplicas';
     } else {
-      const proposal = await this.#measure(key, autoscaler, found.scale, draft, setStatus);
+      const proposal = await this.#measure(key, autoscaler, found, draft, setStatus);
       const recommendation = { current, desired: proposal.replicas, min, max, now: clock.now() };
       if (recommendation.desired > current) why = `${proposal.name} above target`;
       if (recommendation.desired < current) why = 'All metrics below target';
@@ -224,13 +224,33 @@ class HorizontalPodAutoscalerController {
   async #measure(
     key: string,
     autoscaler: HorizontalPodAutoscaler,
-    scale: Scale,
+    { type, scale }: Found,
     draft: StatusDraft,
     setStatus: SetCondition,
   ): Promise<MetricProposal> {
     try {
       const target = this.#targetOf(key, autoscaler, scale, setStatus);
-      return await this.#compare(autoscaler, target, draft, setStatus);
+      const members = await this.#context.memberPods?.current
+        ?.workload(type, target.namespace, autoscaler.spec.scaleTargetRef.name, target.selector.toString())
+        .catch((error: unknown) => {
+          setStatus('ScalingActive', false, { reason: 'FailedGetMemberPods', message: messageOf(error) });
+          throw error;
+        });
+      if (!members) return await this.#compare(autoscaler, target, this.#client, draft, setStatus);
+      // The target is a federation template. Metrics propose a number of pods, of which a replica may have several.
+      const { pods, podsPerReplica, incomplete } = members;
+      const { specReplicas, statusReplicas } = target;
+      const federated = {
+        ...target,
+        pods,
+        specReplicas: specReplicas * podsPerReplica,
+        statusReplicas: statusReplicas * podsPerReplica,
+      };
+      const client = new MetricsClient(this.#context, this.#catalog, members);
+      const proposal = await this.#compare(autoscaler, federated, client, draft, setStatus);
+      const replicas = Math.ceil(proposal.replicas / podsPerReplica);
+      // The pods of a member that does not answer may be busy.
+      return { ...proposal, replicas: incomplete ? Math.max(replicas, specReplicas) : replicas };
     } catch (error) {
       this.#recorder.event(autoscaler, 'Warning', 'FailedComputeMetricsReplicas', messageOf(error));
       throw error;
@@ -240,12 +260,13 @@ class HorizontalPodAutoscalerController {
   async #compare(
     autoscaler: HorizontalPodAutoscaler,
     target: Target,
+    client: MetricsClient,
     draft: StatusDraft,
     setStatus: SetCondition,
   ): Promise<MetricProposal> {
     const { clock } = this.#context;
     const { metrics = [] } = autoscaler.spec;
-    const situation = { target, tolerances: tolerancesOf(autoscaler), client: this.#client, now: clock.now() };
+    const situation = { target, tolerances: tolerancesOf(autoscaler), client, now: clock.now() };
     const statuses: MetricStatus[] = [];
     const errors: MetricError[] = [];
     let most: MetricProposal | undefined;

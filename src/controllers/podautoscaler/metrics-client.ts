@@ -3,6 +3,7 @@ import { isNotFound } from '../../api/machinery/errors.ts';
 import type { Selector } from '../../api/machinery/labels.ts';
 import { groupResourceName, parseApiVersion } from '../../api/machinery/resource.ts';
 import { type PodMetrics, pods as podMetrics } from '../../api/metrics/v1beta1.gen.ts';
+import type { MemberWorkload } from '../../component-base/member-pods.ts';
 import type { ResourceCatalog } from '../../component-base/resource-catalog.ts';
 import { parseDuration } from '../../schema/scalars/duration.ts';
 import { quantityMilliValue } from '../../schema/scalars/quantity.ts';
@@ -34,8 +35,11 @@ export class MetricsClient {
   readonly #client: ControllerContext['client'];
   readonly #extensions: ControllerContext['extensions'];
   readonly #catalog: ResourceCatalog;
+  readonly #members: MemberWorkload | undefined;
 
-  constructor({ client, extensions }: ControllerContext, catalog: ResourceCatalog) {
+  /** With `members`, per-pod metrics come from the members of a federation. */
+  constructor({ client, extensions }: ControllerContext, catalog: ResourceCatalog, members?: MemberWorkload) {
+    this.#members = members;
     this.#client = client;
     this.#extensions = extensions;
     this.#catalog = catalog;
@@ -64,7 +68,9 @@ export class MetricsClient {
 
   async pods(metric: string, namespace: string, selector: Selector, metricSelector: Selector): Promise<Samples> {
     const path = `namespaces/${namespace}/pods/*/${encodeURIComponent(metric)}`;
-    const items = await from('custom', this.#custom(path, { selector, metricSelector }));
+    const query = { labelSelector: selector, metricLabelSelector: metricSelector };
+    const inMembers = this.#members?.metrics(withQuery(`/apis/${CUSTOM}/v1beta2/${path}`, query)).then(valuesOf);
+    const items = await from('custom', inMembers ?? this.#custom(path, { selector, metricSelector }));
     return new Map(
       items.map(({ describedObject, value, timestamp, windowSeconds, window }) => [
         describedObject?.name ?? '',
@@ -109,8 +115,9 @@ export class MetricsClient {
 
   async #podMetrics(namespace: string, labelSelector: string): Promise<readonly PodMetrics[]> {
     const { group, version, resource } = podMetrics;
+    const path = `/apis/${group}/${version}/namespaces/${namespace}/${resource}?${new URLSearchParams({ labelSelector })}`;
+    if (this.#members) return itemsOf(await this.#members.metrics(path), isPodMetrics);
     if (this.#extensions?.versions(group).includes(version)) {
-      const path = `/apis/${group}/${version}/namespaces/${namespace}/${resource}?${new URLSearchParams({ labelSelector })}`;
       return itemsOf(await this.#extensions.ask(SERVICE_ACCOUNT, 'GET', path), isPodMetrics);
     }
     try {

@@ -3,6 +3,7 @@ import type { InformerFactory } from '../../client/informer.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
 import type { WorkQueueMetrics } from '../../client/work-queue.ts';
 import type { Features } from '../../component-base/features.ts';
+import type { MemberPodsSlot } from '../../component-base/member-pods.ts';
 import type { Clock } from '../../utils/async/clock.ts';
 import type { Logger } from '../../utils/log.ts';
 import type { Registry } from '../../utils/metrics.ts';
@@ -35,6 +36,8 @@ export interface ControllerContext {
   readonly features?: Features;
   /** Aggregated APIs, if any. */
   readonly extensions?: ExtensionResources;
+  /** On a federation hub: the pods of templates. */
+  readonly memberPods?: MemberPodsSlot;
   /** The range from which nodes get their pod CIDRs. Default 10.244.0.0/16. */
   readonly clusterCIDR?: string;
   /** Addresses for LoadBalancer Services. Default: the nodes' own. */

@@ -1,6 +1,7 @@
 import { statefulsets } from '../../../src/api/apps/v1.gen.ts';
 import { placements } from '../../../src/api/contracts/federation/placement.ts';
 import type { KubeObject } from '../../../src/api/machinery/resource.ts';
+import { deepEqual } from '../../../src/schema/json/equal.ts';
 import type { SimulatedCluster } from '../../../src/simulation/cluster.ts';
 import { isOfType } from '../../../src/simulation/cluster-state.ts';
 import { nameOf } from '../../../src/simulation/trace.ts';
@@ -9,6 +10,11 @@ import { beginsDeletion, isOrphaning, NO_DATA_LOSS } from './data.ts';
 
 /** The namespace of the federated workloads. */
 export const FLEET = 'fleet';
+/** A StatefulSet that a member has created, and the hub adopts. */
+export const ADOPTED = 'legacy';
+const PAUSED = 'a paused copy does not change';
+/** For the writes of a leader that has yet to notice that it was replaced. */
+const PAUSE_DELAY_MS = 20_000;
 const PINNED = 'federated volumes and Jobs stay where they are';
 
 /** "data-db-0" belongs to "db". Other claims stand for themselves. */
@@ -27,7 +33,9 @@ export function federationInvariants(hub: SimulatedCluster, members: readonly Si
   /** Templates that may have copies in several members. */
   const free = new Set(['mobile']);
   /** Templates whose copies a restored hub has no record of. It cannot find them in a member that has left. */
-  const forgotten = new Set<string>();
+  const forgotten = new Set([ADOPTED]);
+  /** By "MEMBER/KIND/NAME": since when its Placement has been paused there. */
+  const pausedAt = new Map<string, number>();
   let hasMemberLeft = false;
   const permit = (name: string, count: number) => deletable.set(name, (deletable.get(name) ?? 0) + count);
   const replicas = new Map<string, number>();
@@ -45,6 +53,13 @@ export function federationInvariants(hub: SimulatedCluster, members: readonly Si
       const { object, actor } = write;
       const { name, namespace } = object.metadata;
       if (object.kind === 'ClusterProfile' && !write.after) hasMemberLeft = true;
+      if (isOfType(placements, object))
+        for (const member of members) {
+          const key = `${member.name}/${object.spec.template.kind}/${object.spec.template.name}`;
+          if (write.after && object.spec.paused?.includes(member.name))
+            getOrCreate(pausedAt, key, () => world.time.now());
+          else pausedAt.delete(key);
+        }
       if (namespace !== FLEET || actor !== 'user') return;
       observeReplicas(object);
       // A StatefulSet that is created again returns to its orphaned pods.
@@ -57,6 +72,7 @@ export function federationInvariants(hub: SimulatedCluster, members: readonly Si
       permit(name, Number.POSITIVE_INFINITY);
     },
     onRestore() {
+      pausedAt.clear();
       for (const set of hub.state.list(statefulsets, FLEET)) observeReplicas(set);
       for (const name of deleted) free.add(name);
       const placed = hub.state.list(placements, FLEET).filter(({ spec }) => spec.assignments?.length);
@@ -76,6 +92,22 @@ export function federationInvariants(hub: SimulatedCluster, members: readonly Si
           if ((deletable.get(ownerOf(name)) ?? 0) < 1) lost();
           permit(ownerOf(name), -1);
         }
+        const since = pausedAt.get(`${member.name}/${object.kind}/${name}`) ?? Number.POSITIVE_INFINITY;
+        if (
+          write.actor === 'hub' &&
+          write.after &&
+          !write.after.metadata.deletionTimestamp &&
+          world.time.now() - since > PAUSE_DELAY_MS
+        )
+          world.fail(PAUSED, `the hub wrote ${nameOf(object)} in ${member.name}`);
+        if (
+          name === ADOPTED &&
+          write.before &&
+          isOfType(statefulsets, write.before) &&
+          isOfType(statefulsets, object) &&
+          !deepEqual(write.before.spec.template, object.spec.template)
+        )
+          world.fail(PINNED, `the adoption of ${nameOf(object)} restarted its pods`);
         if (!isWorkload(object) || free.has(name)) return;
         if (beginsDeletion(write) && !cascaded.has(name) && !(deleted.has(name) && isOrphaning(write.after))) lost();
         if (write.before || (hasMemberLeft && forgotten.has(name))) return;

@@ -1,18 +1,21 @@
 import { setAddon } from '../../../src/addon-manager/commands.ts';
 import { federation as addon } from '../../../src/addons/federation/addon.ts';
-import { HUB_NAMESPACE, MOVE_VOLUMES_ANNOTATION } from '../../../src/addons/federation/api/names.ts';
+import { HUB_NAMESPACE, MOVE_VOLUMES_ANNOTATION, OPEN_LABEL } from '../../../src/addons/federation/api/names.ts';
 import { templatedeletions } from '../../../src/addons/federation/api/template-deletion.ts';
 import { joinFederation } from '../../../src/addons/federation/commands/join.ts';
 import { leaveFederation } from '../../../src/addons/federation/commands/leave.ts';
+import { setPaused } from '../../../src/addons/federation/commands/pause.ts';
 import { taintMember } from '../../../src/addons/federation/commands/taint.ts';
 import { startHub } from '../../../src/addons/federation/hub/hub.ts';
 import { detachPlacements } from '../../../src/addons/federation/hub/placements.ts';
 import { removeAdmissionPolicies } from '../../../src/addons/federation/templates/admission-policy.ts';
 import { deployments, statefulsets } from '../../../src/api/apps/v1.gen.ts';
-import { jobs } from '../../../src/api/batch/v1.gen.ts';
+import { horizontalpodautoscalers } from '../../../src/api/autoscaling/v2.gen.ts';
+import { cronjobs, jobs } from '../../../src/api/batch/v1.gen.ts';
 import { clusterprofiles } from '../../../src/api/contracts/federation/cluster-profile.ts';
 import { propagationpolicies } from '../../../src/api/contracts/federation/policies.ts';
 import { namespaces, persistentvolumeclaims, pods } from '../../../src/api/core/v1.gen.ts';
+import { newControllerRef } from '../../../src/api/machinery/owner-references.ts';
 import type { ResourceType } from '../../../src/api/machinery/resource.ts';
 import { NoResponseError } from '../../../src/client/no-response-error.ts';
 import type { Addon } from '../../../src/component-base/addon.ts';
@@ -33,7 +36,7 @@ import {
   scaleStep,
   step,
 } from '../feature.ts';
-import { FLEET, federationInvariants } from '../invariants/federation.ts';
+import { ADOPTED, FLEET, federationInvariants } from '../invariants/federation.ts';
 
 /** A member, and the network between it and the hub. */
 export class Site {
@@ -101,17 +104,18 @@ export async function federation(hub: SimulatedCluster, sites: readonly Site[], 
       clock,
       connect: () => cluster.client.as('join'),
     });
-  const applyPolicy = (name: string, rules: object = {}) => {
+  const applyPolicy = (name: string, rules: object = {}, more: object = {}) => {
     const labelSelector = {
       matchExpressions: [{ key: 'mobile', operator: name === 'mobile' ? 'Exists' : 'DoesNotExist' }],
     };
     const spec = {
-      resourceSelectors: [statefulsets, deployments, jobs].map(({ group, kind }) => ({
+      resourceSelectors: [statefulsets, deployments, jobs, cronjobs].map(({ group, kind }) => ({
         apiVersion: `${group}/v1`,
         kind,
         labelSelector,
       })),
       ...(name === 'urgent' && { priority: 9, preemption: 'Always' }),
+      ...more,
       placement: {
         clusterAffinity: { labelSelector: { matchLabels: { tier: 'a' } } },
         clusterTolerations: [{ key: 'cluster.karmada.io/unreachable', operator: 'Exists', tolerationSeconds: 0 }],
@@ -144,6 +148,29 @@ export async function federation(hub: SimulatedCluster, sites: readonly Site[], 
       const volumes = [{ name: 'files', persistentVolumeClaim: { claimName: 'files' } }];
       return apply(client, deployments, FLEET, { metadata, spec: workload(name, 1, { volumes }) });
     });
+  const adopt = ({ cluster }: Site) =>
+    step(`create StatefulSet ${ADOPTED} in ${cluster.name}, and adopt it`, async () => {
+      await apply(cluster.client, namespaces, '', { metadata: { name: FLEET, labels: { [OPEN_LABEL]: 'true' } } });
+      await apply(cluster.client, statefulsets, FLEET, database(ADOPTED));
+      const resourceSelectors = [{ apiVersion: 'apps/v1', kind: 'StatefulSet', name: ADOPTED }];
+      const spec = {
+        resourceSelectors,
+        priority: 10,
+        conflictResolution: 'Overwrite',
+        placement: { replicaScheduling: {} },
+      };
+      await apply(client, propagationpolicies, FLEET, { metadata: { name: ADOPTED }, spec });
+      await apply(client, statefulsets, FLEET, database(ADOPTED));
+    });
+  const runCronJob = () =>
+    step('create Job manual from CronJob report', async () => {
+      const spec = { template: podTemplate('report', 'v1', { restartPolicy: 'Never' }) };
+      const schedule = { schedule: '0 0 1 1 *', suspend: true, jobTemplate: { spec } };
+      await apply(client, cronjobs, FLEET, { metadata: { name: 'report' }, spec: schedule });
+      await clock.sleep(1000);
+      const ownerReferences = [newControllerRef(await client.resource(cronjobs).get(FLEET, 'report'))];
+      await client.resource(jobs).create(FLEET, { metadata: { name: 'manual', ownerReferences }, spec });
+    });
   const names = ['db', choices.pick(['mobile', 'app', 'task', 'task'])];
   const onSite =
     (make: (site: Site, name: string, random: Random) => ReturnType<StepGenerator>): StepGenerator =>
@@ -154,7 +181,7 @@ export async function federation(hub: SimulatedCluster, sites: readonly Site[], 
   const enable = () => setAddon(client, addon.name, 'enabled', clock);
   let wasDisabled = false;
   return {
-    first: names.map((name) => () => create(name)),
+    first: [...names.map((name) => () => create(name)), onSite(adopt)],
     actions: [
       (random) => create(random.pick(Object.keys(types))),
       (random) => scaleStep(client, statefulsets, random.pick(['db', 'db', 'mobile']), random.int(0, 3), FLEET),
@@ -169,7 +196,29 @@ export async function federation(hub: SimulatedCluster, sites: readonly Site[], 
             client.resource(propagationpolicies).delete(FLEET, name),
           );
         const rules = random.chance(0.7) ? { clusterAffinity: { clusterNames: [member] } } : undefined;
-        return step(`apply PropagationPolicy ${name} for ${rules ? member : 'tier a'}`, () => applyPolicy(name, rules));
+        const more = random.pick([
+          {},
+          {},
+          { suspension: { dispatchingOnClusters: { clusterNames: [member] } } },
+          { activationPreference: 'Lazy' },
+        ]);
+        return step(`apply PropagationPolicy ${name} for ${rules ? member : 'tier a'} ${JSON.stringify(more)}`, () =>
+          applyPolicy(name, rules, more),
+        );
+      }),
+      onSite(({ cluster }, member, random) => {
+        const choice = random.pick(['pause', 'pause', 'resume', 'autoscale', 'run']);
+        if (choice === 'run') return runCronJob();
+        if (choice !== 'autoscale')
+          return step(`${choice} member ${member}`, () => command(setPaused(client, member, choice === 'pause')));
+        const spec = {
+          scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'app' },
+          minReplicas: 2,
+          maxReplicas: 2,
+        };
+        return step(`autoscale app in ${member}`, () =>
+          apply(cluster.client, horizontalpodautoscalers, FLEET, { metadata: { name: 'app' }, spec }),
+        );
       }),
       onSite((_, member, random) => {
         const tier = random.pick(['a', 'b', 'b']);

@@ -44,6 +44,7 @@ export function parseTemplateKey(key: string): TemplateRef {
 export const ADMISSION_POLICIES = {
   namespaced: 'skiff-federation-templates',
   cluster: 'skiff-federation-cluster-templates',
+  manualJobs: 'skiff-federation-manual-jobs',
   replaced: 'skiff-federation-replaced-templates',
 } as const;
 /** On a copy: the UID of its template. */
@@ -53,7 +54,16 @@ export const TEMPLATE_GENERATION_ANNOTATION = `${GROUP}/template-generation`;
 /** On a Placement: it stays until the deletion of its template has been recorded. */
 export const PLACEMENT_FINALIZER = `${GROUP}/record-deletion`;
 
+/** On a member's object that the hub has taken over, until the hub is the only manager of the template's fields. */
+export const ADOPTING_ANNOTATION = `${GROUP}/adopting`;
+/** On a copy: its template had `suspend: true` at the last apply. */
+export const SUSPENDED_ANNOTATION = `${GROUP}/template-suspended`;
+/** On a ClusterProfile: the value of the field `provider` in a fieldSelector. */
+export const PROVIDER_LABEL = `${GROUP}/provider`;
+
 const copyAnnotations = [
+  ADOPTING_ANNOTATION,
+  SUSPENDED_ANNOTATION,
   TEMPLATE_ANNOTATION,
   TEMPLATE_UID_ANNOTATION,
   TEMPLATE_GENERATION_ANNOTATION,

@@ -5,7 +5,7 @@ import {
   propagationpolicies,
 } from '../../../api/contracts/federation/policies.ts';
 import { defineCrd, labelSelectorSchema, schema as s } from '../../../component-base/crd-schema.ts';
-import { MOVE_VOLUMES_ANNOTATION } from './names.ts';
+import { MOVE_VOLUMES_ANNOTATION, PROVIDER_LABEL } from './names.ts';
 
 /** Bounds every list, which also keeps the rules within the API server's CEL cost limit. */
 const bounded = { maxItems: 256 };
@@ -16,7 +16,24 @@ const affinityFields = {
   clusterNames: strings('Only these clusters.'),
   exclude: strings('Not these clusters.'),
   labelSelector: labelSelectorSchema,
-  fieldSelector: s.unsupported('object', 'label the ClusterProfiles and use labelSelector'),
+  fieldSelector: s.object(
+    `region and zone are the labels topology.kubernetes.io/*, and provider is ${PROVIDER_LABEL}.`,
+    {
+      matchExpressions: s.list(
+        'Requirements that must all hold.',
+        s.object(
+          '',
+          {
+            key: s.enum('', ['provider', 'region', 'zone']),
+            operator: s.enum('', ['In', 'NotIn']),
+            values: strings(''),
+          },
+          { required: ['key', 'operator', 'values'] },
+        ),
+        { maxItems: 8 },
+      ),
+    },
+  ),
 };
 const affinity = s.object('Selects member clusters. All given fields must match.', affinityFields);
 
@@ -100,13 +117,32 @@ const replicaScheduling = s.object(
   ]),
 );
 
+const namedAffinity = (more = {}) =>
+  s.object('', { affinityName: s.string(), ...affinityFields, ...more }, { required: ['affinityName'] });
+
+const groupTerm = (description: string) =>
+  s.object(
+    description,
+    {
+      groupByLabelKey: s.string('Templates with the same value of this label form a group.', {
+        minLength: 1,
+        maxLength: 317,
+      }),
+    },
+    { required: ['groupByLabelKey'] },
+  );
+
 const placement = s.object(
   'Which clusters get the objects.',
   {
     clusterAffinity: affinity,
     clusterAffinities: s.list(
       'Alternatives in order of preference. The first with an available cluster is used.',
-      s.object('', { affinityName: s.string(), ...affinityFields }, { required: ['affinityName'] }),
+      namedAffinity({
+        overflowAffinities: s.list('Further clusters, in order, for the replicas that do not fit.', namedAffinity(), {
+          maxItems: 8,
+        }),
+      }),
       { maxItems: 16 },
     ),
     clusterTolerations: s.list('Taints that do not repel the objects.', toleration, bounded),
@@ -114,11 +150,32 @@ const placement = s.object(
       maxItems: 8,
     }),
     replicaScheduling,
-    workloadAffinity: s.unsupported('object', 'select workloads that belong together with one policy'),
+    workloadAffinity: s.object('Places templates of one namespace together or apart. Placed replicas stay.', {
+      affinity: groupTerm('Only clusters that have others of the group, once there are any.'),
+      antiAffinity: groupTerm('Only clusters that have no other of the group.'),
+    }),
+  },
+  s.rules(
+    [
+      '!has(self.clusterAffinity) || !has(self.clusterAffinities)',
+      'set clusterAffinity or clusterAffinities, not both',
+    ],
+    [
+      "!has(self.clusterAffinities) || self.clusterAffinities.all(a, !has(a.overflowAffinities)) || self.?replicaScheduling.?weightPreference.?dynamicWeight.hasValue() || (self.?replicaScheduling.?replicaDivisionPreference.orValue('') == 'Aggregated' && self.replicaScheduling.?replicaSchedulingType.orValue('') != 'Duplicated')",
+      'overflowAffinities need replicas that are divided by capacity; set dynamicWeight or Aggregated in replicaScheduling',
+    ],
+  ),
+);
+
+const suspension = s.object(
+  'Pauses propagation: copies are not created, updated or moved. Deleting a template still deletes them.',
+  {
+    dispatching: s.boolean('Pauses it for every cluster.'),
+    dispatchingOnClusters: s.object('Pauses it for some clusters.', { clusterNames: strings('') }),
   },
   s.rules([
-    '!has(self.clusterAffinity) || !has(self.clusterAffinities)',
-    'set clusterAffinity or clusterAffinities, not both',
+    '!self.?dispatching.orValue(false) || !has(self.dispatchingOnClusters)',
+    'set dispatching or dispatchingOnClusters, not both',
   ]),
 );
 
@@ -143,17 +200,31 @@ const propagation = {
         priority: s.integer('Decides among policies that select the same object.', { format: 'int32' }),
         preemption: s.enum('Always: take objects from policies with a lower priority.', ['Always', 'Never']),
         preserveResourcesOnDeletion: s.boolean('Copies stay when their template is deleted.'),
-        conflictResolution: s.enum("Objects in a member that are not the hub's are never overwritten.", ['Abort']),
-        schedulerName: s.enum('', ['default-scheduler']),
+        conflictResolution: s.enum(
+          "Overwrite: adopt a member's own object of the same name. Only administrators may set it. Default: Abort.",
+          ['Abort', 'Overwrite'],
+        ),
+        schedulerName: s.string(
+          'Only default-scheduler.',
+          s.rules([
+            "self == 'default-scheduler'",
+            'not supported by Skiff; the hub has one scheduler, so remove the field',
+          ]),
+        ),
         failover: s.unsupported(
           'object',
-          `cluster failover is always on; see clusterTolerations and the annotation ${MOVE_VOLUMES_ANNOTATION}`,
+          `cluster failover is always on, and application failover and state preservation do not exist; see clusterTolerations and the annotation ${MOVE_VOLUMES_ANNOTATION}`,
         ),
         association: s.unsupported('boolean', 'use propagateDeps'),
-        dependentOverrides: s.unsupported('strings', 'create the OverridePolicy first'),
-        activationPreference: s.unsupported('string', 'policy changes always apply at once'),
-        suspension: s.unsupported('object', 'remove the field'),
-        schedulePriority: s.unsupported('object', 'remove the field'),
+        dependentOverrides: strings('Override policies that must exist before a copy is written.'),
+        activationPreference: s.enum('Lazy: a change of this policy applies to a template when that next changes.', [
+          'Lazy',
+        ]),
+        suspension,
+        schedulePriority: s.unsupported(
+          'object',
+          'the hub places templates at once and has no queue to order; set priorityClassName in the pod template',
+        ),
       },
       { required: ['resourceSelectors'] },
     ),

@@ -1,28 +1,41 @@
+import { clusterprofiles } from '../../../api/contracts/federation/cluster-profile.ts';
 import { type Assignment, type Claim, placements } from '../../../api/contracts/federation/placement.ts';
-import { clusterpropagationpolicies, propagationpolicies } from '../../../api/contracts/federation/policies.ts';
-import { isFederationTemplate, runnableKinds, TEMPLATE_LABEL } from '../../../api/contracts/federation-template.ts';
+import {
+  clusteroverridepolicies,
+  clusterpropagationpolicies,
+  overridepolicies,
+  propagationpolicies,
+} from '../../../api/contracts/federation/policies.ts';
+import { isFederationTemplate, runnableKinds } from '../../../api/contracts/federation-template.ts';
 import { namespaces } from '../../../api/core/v1.gen.ts';
 import { isNotFound, isWriteRace, unlessNotFound } from '../../../api/machinery/errors.ts';
 import { apiVersionOf, type KubeObject } from '../../../api/machinery/resource.ts';
 import type { Client } from '../../../client/client.ts';
 import { retryOnConflict } from '../../../client/retry.ts';
+import { deepEqual } from '../../../schema/json/equal.ts';
+import type { JsonObject } from '../../../schema/json/json.ts';
 import { messageOf } from '../../../utils/errors/message-of.ts';
+import { clusterId } from '../api/cluster-id.ts';
 import {
   HUB_LABEL,
+  HUB_NAMESPACE,
   keyOfRef,
   kindKey,
-  PRESERVE_ANNOTATION,
-  TEMPLATE_ANNOTATION,
-  TEMPLATE_GENERATION_ANNOTATION,
+  parseTemplateKey,
   TEMPLATE_UID_ANNOTATION,
 } from '../api/names.ts';
 import { placementName } from '../api/placement-name.ts';
-import { strategyOf } from '../scheduling/divide.ts';
-import { objectAt } from '../templates/json-path.ts';
+import { sharedEntries } from '../hub/namespace-metadata.ts';
+import { foreignNamespaceProblem } from '../members/namespaces.ts';
+import { dataProblem, takeOver, takeoverProblem } from '../members/takeover.ts';
+import { isSelected } from '../scheduling/eligibility.ts';
 import { portable } from '../templates/portable.ts';
-import { claimOf } from '../templates/select.ts';
-import { replicasOf, runsOnce } from '../templates/workload.ts';
+import { claimOf, isRestriction } from '../templates/select.ts';
+import { dependenciesOf, podTemplateOf, replicasOf, runsOnce } from '../templates/workload.ts';
+import { adoptionClaim, differences, isAdoptionClaim, templateFrom, totalReplicas } from './adoption-template.ts';
 import { type CopySelection, describeCopy, type FoundCopy, withUnmanagedCopies } from './copies.ts';
+
+type Found = FoundCopy & { readonly object: KubeObject };
 
 export interface AdoptOptions extends CopySelection {
   /** Called with an output line for each adopted copy. */
@@ -31,9 +44,9 @@ export interface AdoptOptions extends CopySelection {
 
 const MAX_CONFLICTS = 10;
 
-/** Makes the hub manage copies again, creating their templates where needed. Returns what was not adopted, and why. */
+/** Makes the hub manage copies and members' own objects, creating their templates where needed. Returns what was not adopted, and why. */
 export function adoptCopies(hub: Client, options: AdoptOptions): Promise<readonly string[]> {
-  return withUnmanagedCopies(hub, options, async ({ copies, problems }) => {
+  return withUnmanagedCopies(hub, { ...options, includeOwn: true }, async ({ copies, problems }) => {
     const kept = copies.filter(({ state }) => state === 'Kept');
     const failures = (options.objects?.length ? kept : []).map(
       (copy) =>
@@ -45,8 +58,9 @@ export function adoptCopies(hub: Client, options: AdoptOptions): Promise<readonl
     );
     for (const group of groups.values()) {
       try {
-        await adopt(hub, group);
+        const notes = await adopt(hub, group, groups);
         for (const copy of group) options.report(`Adopted ${describeCopy(copy)}.`);
+        for (const note of notes) options.report(note);
       } catch (error) {
         failures.push(`cannot adopt ${group.map(describeCopy).join(', ')}: ${messageOf(error)}`);
       }
@@ -56,16 +70,22 @@ export function adoptCopies(hub: Client, options: AdoptOptions): Promise<readonl
   });
 }
 
-/** `copies` have the same key. */
-async function adopt(hub: Client, copies: readonly FoundCopy[]): Promise<void> {
+/** `copies` have the same key, and `batch` has the keys that are adopted with them. Returns notes for the user. */
+async function adopt(
+  hub: Client,
+  copies: readonly FoundCopy[],
+  batch: ReadonlyMap<string, unknown>,
+): Promise<readonly string[]> {
   // Adoption resolves a conflict only for a Job or Pod, where the template's UID is the only obstacle.
   if (copies.some((copy) => copy.state === 'Conflict' && !runsOnce(kindKey(copy))))
     throw new Error('it cannot be updated to its template; change the template, or prune the copy');
-  const objects = await Promise.all(copies.map((one) => one.client.resource(one.type).get(one.namespace, one.name)));
-  const [[first], [source]] = [copies, objects];
-  if (!first || !source) return;
-  const { type, group, kind, namespace, name } = first;
-  const assignments = copies.map(({ member }, i) => ({ cluster: member, replicas: replicasOf(objects[i]) ?? 1 }));
+  const found = await Promise.all(
+    copies.map(async (one) => ({ ...one, object: await one.client.resource(one.type).get(one.namespace, one.name) })),
+  );
+  const [first] = found;
+  if (!first) return [];
+  const { type, kind, namespace, name, object: source } = first;
+  const assignments = found.map(({ member, object }) => ({ cluster: member, replicas: replicasOf(object) ?? 1 }));
   const policies = [
     ...(namespace ? (await hub.resource(propagationpolicies).list(namespace)).items : []),
     ...(await hub.resource(clusterpropagationpolicies).list('')).items,
@@ -73,90 +93,150 @@ async function adopt(hub: Client, copies: readonly FoundCopy[]): Promise<void> {
   const existing = await hub.resource(type).get(namespace, name).catch(unlessNotFound);
   if (existing && runnableKinds.has(kindKey(type)) && !isFederationTemplate(existing))
     throw new Error(`the hub runs its own ${kind} of this name; delete that one, or prune the copy`);
-  const claim = (await claimOf(policies, kindKey(type), existing ?? source)) ?? adoptionClaim(source, assignments);
-  const template = existing ?? (await createTemplate(hub, first, source, claim, assignments));
-  const templateUid = template.metadata.uid;
+  const selected = await claimOf(policies, kindKey(type), existing ?? source);
+  const claim = selected ?? adoptionClaim(source, assignments);
+  const hubId = await clusterId(hub);
+  const own = found.filter((one) => one.own);
+  for (const one of own) await checkOwnObject(hub, hubId, one, existing, selected);
+
+  const draft = templateFrom(kindKey(type), source, totalReplicas(claim, assignments));
+  const create = (dryRun: boolean) =>
+    hub
+      .resource(type)
+      .create(namespace, { ...draft, apiVersion: apiVersionOf(type), kind }, { dryRun })
+      .catch((error: unknown) => {
+        throw isNotFound(error) ? new Error(`the hub has no kind ${kind}; install its CRD on the hub`) : error;
+      });
+  if (!existing) await ensureNamespace(hub, first).then(() => create(true));
+  const notes = existing ? [] : await keepDifferences(hub, first, draft, found, totalReplicas(claim, assignments));
+  // Before the template exists, or the hub could place a workload with volumes somewhere else.
+  for (const { client, type, object } of own)
+    await takeOver(client.resource(type), object, hubId, existing?.metadata.uid);
+  const template = existing ?? (await create(false));
   for (const { client, type, uid } of copies) {
-    const metadata = { uid, annotations: { [TEMPLATE_UID_ANNOTATION]: templateUid } };
+    const metadata = { uid, annotations: { [TEMPLATE_UID_ANNOTATION]: template.metadata.uid } };
     await client.resource(type).patch(namespace, name, { type: 'merge', body: { metadata } });
   }
+  await assign(hub, first, template, claim, assignments);
+  const references =
+    own.length > 0
+      ? dependenciesOf(kindKey(type), source)
+          .filter((key) => !batch.has(key))
+          .map(parseTemplateKey)
+      : [];
+  const operands = references
+    .filter((one) => one.kind !== 'ServiceAccount' || one.name !== 'default')
+    .map((one) => `${one.kind.toLowerCase()}/${one.name}`);
+  return operands.length > 0
+    ? [...notes, `It uses ${operands.join(' ')}. Adopt those that the hub lacks before it runs in another member.`]
+    : notes;
+}
 
+/** Throws unless the member's object can be adopted as it is. */
+async function checkOwnObject(
+  hub: Client,
+  hubId: string,
+  one: Found,
+  existing: KubeObject | undefined,
+  selected: Claim | undefined,
+): Promise<void> {
+  const { client, member, namespace, object } = one;
+  const kind = kindKey(one);
+  const problem = takeoverProblem(kind, object, hubId) ?? (existing && dataProblem(kind, object, existing));
+  if (problem) throw new Error(problem);
+  const labels = namespace ? ((await client.resource(namespaces).get('', namespace)).metadata.labels ?? {}) : undefined;
+  const closed =
+    labels &&
+    labels[HUB_LABEL] !== hubId &&
+    foreignNamespaceProblem(namespace, labels, kind, { level: 'baseline', version: 'latest' });
+  if (closed) throw new Error(closed);
+  const podsOf = (workload: KubeObject) => podTemplateOf(kind, portable(kind, workload));
+  if (existing && !deepEqual(podsOf(existing), podsOf(object)))
+    throw new Error(
+      'the template on the hub has other pods, so they would restart; make the two equal, or set conflictResolution: Overwrite in its policy',
+    );
+  const profile = await hub.resource(clusterprofiles).get(HUB_NAMESPACE, member);
+  if (selected && !isSelected({ name: member, labels: profile.metadata.labels ?? {}, taints: [] }, selected.rules))
+    throw new Error(
+      `${selected.policy.replace('/', ' ')} would move it out of ${member}; add that member to the policy`,
+    );
+  const location = placementName(one);
+  const stored =
+    existing && !selected
+      ? await hub.resource(placements).get(location.namespace, location.name).catch(unlessNotFound)
+      : undefined;
+  if (stored?.spec.claim && !stored.spec.assignments?.some(({ cluster }) => cluster === member))
+    throw new Error(`its template is not placed in ${member}; select it with a policy that includes that member`);
+}
+
+/** A new namespace gets the member's labels. Without them, the hub would remove those that a lost hub had propagated. */
+async function ensureNamespace(hub: Client, { client, namespace: name }: FoundCopy): Promise<void> {
+  if (!name || (await hub.resource(namespaces).get('', name).catch(unlessNotFound))) return;
+  const { labels } = (await client.resource(namespaces).get('', name)).metadata;
+  await hub.resource(namespaces).create('', { metadata: { name, labels: sharedEntries(labels) } });
+}
+
+/** The template is made from one member's object. An override policy keeps the others as they are. */
+async function keepDifferences(
+  hub: Client,
+  first: FoundCopy,
+  draft: JsonObject,
+  found: readonly Found[],
+  replicas: number,
+): Promise<readonly string[]> {
+  const { type, kind, namespace, name } = first;
+  const overrideRules = found.flatMap(({ member, object }) => {
+    const plaintext = differences(draft, templateFrom(kindKey(type), object, replicas));
+    return plaintext.length > 0 ? [{ targetCluster: { clusterNames: [member] }, overriders: { plaintext } }] : [];
+  });
+  if (overrideRules.length === 0) return [];
+  const policyType = namespace && !isRestriction(kindKey(type)) ? overridepolicies : clusteroverridepolicies;
+  const metadata = {
+    name: `adopted-${placementName(policyType.namespaced ? first : { ...first, namespace: '', name: `${namespace}-${name}` }).name}`,
+  };
+  const resourceSelectors = [{ apiVersion: apiVersionOf(type), kind, name, ...(namespace && { namespace }) }];
+  const body = { metadata, spec: { resourceSelectors, overrideRules } };
+  await hub
+    .resource(policyType)
+    .patch(
+      policyType.namespaced ? namespace : '',
+      metadata.name,
+      { type: 'apply', body },
+      { fieldManager: 'skiff-federation-adopt', force: true },
+    );
+  return [`The members' objects differ; ${policyType.kind} ${metadata.name} keeps the differences.`];
+}
+
+/** Adds the members to the template's Placement. */
+async function assign(
+  hub: Client,
+  { group, kind, namespace, name }: FoundCopy,
+  template: KubeObject,
+  claim: Claim,
+  assignments: readonly Assignment[],
+): Promise<void> {
   const ref = { group, kind, namespace, name };
   const location = placementName(ref);
   const api = hub.resource(placements);
-  const assign = async () => {
+  const write = async () => {
     const old = await api.get(location.namespace, location.name).catch(unlessNotFound);
     const known = old?.spec.assignments ?? [];
     const added = assignments.filter(({ cluster }) => !known.some((one) => one.cluster === cluster));
-    if (added.length === 0) return;
+    if (added.length === 0 && old?.spec.claim) return;
+    const all = [...known, ...added];
+    const previous = old?.spec.claim;
     const spec = {
       ...old?.spec,
       template: ref,
-      templateUid,
-      claim: old?.spec.claim ?? claim,
-      assignments: [...known, ...added],
+      templateUid: template.metadata.uid,
+      // The rules of an earlier adoption would move the object out of the added members.
+      claim: isAdoptionClaim(previous ?? claim)
+        ? { ...(previous ?? claim), rules: adoptionClaim(template, all).rules }
+        : (previous ?? claim),
+      assignments: all,
       formerClusters: old?.spec.formerClusters?.filter(({ cluster }) => !added.some((one) => one.cluster === cluster)),
     };
     await (old ? api.update({ ...old, spec }) : api.create(location.namespace, { metadata: location, spec }));
   };
-  await retryOnConflict(assign, { attempts: MAX_CONFLICTS, retryIf: isWriteRace });
-}
-
-/** For a template that no policy selects: placement rules that keep its current clusters and replica counts. */
-function adoptionClaim(source: KubeObject, assignments: readonly Assignment[]): Claim {
-  const staticWeightList = assignments.map(({ cluster, replicas }) => ({
-    targetCluster: { clusterNames: [cluster] },
-    weight: replicas,
-  }));
-  const isDivided = new Set(assignments.map(({ replicas }) => replicas)).size > 1;
-  return {
-    policy: `Adoption/${source.kind.toLowerCase()}-${source.metadata.name}`,
-    rules: {
-      clusterAffinity: { clusterNames: assignments.map(({ cluster }) => cluster) },
-      ...(isDivided && { replicaScheduling: { weightPreference: { staticWeightList } } }),
-    },
-    propagateDeps: true,
-    preserve: source.metadata.annotations?.[PRESERVE_ANNOTATION] === 'true',
-    moveVolumes: false,
-  };
-}
-
-async function createTemplate(
-  hub: Client,
-  { type, namespace, name }: FoundCopy,
-  source: KubeObject,
-  claim: Claim,
-  assignments: readonly Assignment[],
-): Promise<KubeObject> {
-  const kind = kindKey(type);
-  const manifest = portable(kind, source);
-  const strings = (field: string, ...omitted: readonly string[]) =>
-    Object.fromEntries(
-      Object.entries(objectAt(manifest, 'metadata', field) ?? {})
-        .filter(([key]) => !omitted.includes(key))
-        .map(([key, value]) => [key, String(value)]),
-    );
-  const metadata = {
-    name,
-    labels: { ...strings('labels', HUB_LABEL), ...(runnableKinds.has(kind) && { [TEMPLATE_LABEL]: 'true' }) },
-    annotations: strings(
-      'annotations',
-      TEMPLATE_ANNOTATION,
-      TEMPLATE_GENERATION_ANNOTATION,
-      TEMPLATE_UID_ANNOTATION,
-      PRESERVE_ANNOTATION,
-    ),
-  };
-  const counts = assignments.map((one) => one.replicas);
-  const replicas = strategyOf(claim.rules) === 'duplicated' ? Math.max(...counts) : counts.reduce((a, b) => a + b);
-  const scaled = replicasOf(source) !== undefined && { spec: { ...objectAt(manifest, 'spec'), replicas } };
-  if (namespace && !(await hub.resource(namespaces).get('', namespace).catch(unlessNotFound)))
-    await hub.resource(namespaces).create('', { metadata: { name: namespace } });
-  const draft = { ...manifest, ...scaled, apiVersion: apiVersionOf(type), kind: type.kind, metadata };
-  return hub
-    .resource(type)
-    .create(namespace, draft)
-    .catch((error: unknown) => {
-      throw isNotFound(error) ? new Error(`the hub has no kind ${type.kind}; install its CRD on the hub`) : error;
-    });
+  await retryOnConflict(write, { attempts: MAX_CONFLICTS, retryIf: isWriteRace });
 }

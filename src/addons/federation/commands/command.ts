@@ -67,9 +67,19 @@ async function status(host: CommandHost, flags: HubFlags & { readonly output: st
   const { members, problems } = result;
   if (members.length === 0)
     return console.log('This cluster has no members. Add one with "skiff federation join CONTEXT".');
-  const rows = members.map(({ name, state, version, nodes, cpu, memory, objects, labels, taints }) => {
+  const rows = members.map(({ name, state, paused, version, nodes, cpu, memory, objects, labels, taints }) => {
     const labelTexts = Object.entries(labels).map(([key, value]) => `${key}=${value}`);
-    return [name, state, version, nodes, cpu, memory, String(objects), labelTexts.join(','), taints.join(',')];
+    return [
+      name,
+      paused ? `${state},Paused` : state,
+      version,
+      nodes,
+      cpu,
+      memory,
+      String(objects),
+      labelTexts.join(','),
+      taints.join(','),
+    ];
   });
   console.log(table([['NAME', 'STATE', 'VERSION', 'NODES', 'CPU', 'MEMORY', 'OBJECTS', 'LABELS', 'TAINTS'], ...rows]));
   const notes = [...members.map(({ name, message }) => ({ template: name, message })), ...problems].filter(
@@ -115,6 +125,18 @@ export function defineFederation(federation: Command, host: CommandHost): void {
       await onHub(host, flags, (hub) => taintMember(hub, name, changes, realClock.now()));
       console.log(`Updated the taints of ${name}.`);
     });
+  for (const [verb, description] of [
+    ['pause', 'Stop creating, updating and moving copies in a member'],
+    ['resume', 'Resume propagation to a paused member'],
+  ] as const)
+    withHubFlags(host, federation.command(verb))
+      .description(description)
+      .argument('<member>', 'Name of the member')
+      .action(async (name: string, flags: HubFlags) => {
+        const { setPaused } = await import('./pause.ts');
+        await onHub(host, flags, (hub) => setPaused(hub, name, verb === 'pause'));
+        console.log(`Propagation to ${name} is ${verb}d.`);
+      });
   addCopyCommands(federation, host);
 }
 

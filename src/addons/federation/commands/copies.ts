@@ -15,7 +15,7 @@ import { isDerived } from '../services/imports.ts';
 import { containerKinds } from '../templates/data-kinds.ts';
 import { matchesOperand } from './explain.ts';
 import { connectionProblem, memberClient } from './member-client.ts';
-import { labelledObjects } from './member-objects.ts';
+import { labelledObjects, namedObjects } from './member-objects.ts';
 
 const CONNECT_TIMEOUT_MS = 3_000;
 
@@ -38,6 +38,8 @@ export interface FoundCopy extends UnmanagedCopy {
   readonly client: Client;
   readonly type: ResourceType;
   readonly uid: string;
+  /** The member's own object, which is no copy yet. */
+  readonly own?: boolean;
 }
 
 export interface CopySelection {
@@ -46,6 +48,8 @@ export interface CopySelection {
   /** Default: "default" with `objects`, otherwise all. */
   readonly namespace?: string;
   readonly member?: string;
+  /** A "KIND/NAME" also matches the members' own objects. */
+  readonly includeOwn?: boolean;
   readonly clock?: Clock;
 }
 
@@ -94,7 +98,17 @@ export async function withUnmanagedCopies<T>(
     const problem = await connectionProblem(client, clock, CONNECT_TIMEOUT_MS);
     if (problem) throw new Error(problem);
     const found = await labelledObjects(client, `${HUB_LABEL}=${hubId}`, (text) => problems.push(`${member}: ${text}`));
-    return found.filter(({ type }) => !containerKinds.has(kindKey(type))).map((one) => ({ ...one, member, client }));
+    const named = selection.includeOwn
+      ? await namedObjects(client, selection.namespace ?? 'default', objects, (text) =>
+          problems.push(`${member}: ${text}`),
+        )
+      : [];
+    const own = named
+      .filter(({ type, object }) => !copyOf(type, object, hubId).owned)
+      .map((one) => ({ ...one, own: true }));
+    return [...found.map((one) => ({ ...one, own: false })), ...own]
+      .filter(({ type }) => !containerKinds.has(kindKey(type)))
+      .map((one) => ({ ...one, member, client }));
   };
   try {
     const lists = names.map((member) =>
@@ -111,10 +125,14 @@ export async function withUnmanagedCopies<T>(
     const deleting = new Set(
       deletions.flatMap(({ spec }) => spec.pending.map((member) => `${member}/${keyOfRef(spec.template)}`)),
     );
-    const copies = all.flatMap(({ type, object, member, client }): FoundCopy[] => {
+    const copies = all.flatMap(({ type, object, member, client, own }): FoundCopy[] => {
       const { namespace = '', name, uid } = object.metadata;
       const key = templateKey(type, namespace, name);
       const copy = copyOf(type, object, hubId);
+      if (own)
+        return [
+          { member, group: type.group, kind: type.kind, namespace, name, state: 'Unknown', client, type, uid, own },
+        ];
       if (!copy.owned || copy.deleting || isDerived(key, hubId) || deleting.has(`${member}/${key}`)) return [];
       const state = stateOf(member, copy, byKey.get(key));
       return state ? [{ member, group: type.group, kind: type.kind, namespace, name, state, client, type, uid }] : [];
@@ -126,7 +144,7 @@ export async function withUnmanagedCopies<T>(
     for (const operand of objects) {
       const kinds = new Set(inScope.filter((copy) => matchesOperand(operand, copy)).map(kindKey));
       if (kinds.size > 1) throw new Error(`${operand} matches ${[...kinds].join(' and ')}; name it as KIND.GROUP/NAME`);
-      const missing = `there is no unmanaged copy ${operand} in the namespace ${namespace}; see "skiff federation copies"`;
+      const missing = `there is no unmanaged copy ${operand} in the namespace ${namespace}${selection.includeOwn ? ', and no member has its own KIND/NAME of that name' : ''}; see "skiff federation copies"`;
       if (kinds.size === 0) throw new Error([missing, ...problems].join('\n'));
     }
     const isNamed = (copy: FoundCopy) => objects.length === 0 || objects.some((one) => matchesOperand(one, copy));
@@ -139,6 +157,6 @@ export async function withUnmanagedCopies<T>(
 /** Asks every member for the copies that no Placement accounts for. */
 export const unmanagedCopies = (hub: Client, selection: CopySelection = {}): Promise<Inventory<UnmanagedCopy>> =>
   withUnmanagedCopies(hub, selection, ({ copies, problems }) => ({
-    copies: copies.map(({ client: _, type: __, uid: ___, ...copy }) => copy),
+    copies: copies.map(({ client: _, type: __, uid: ___, own: ____, ...copy }) => copy),
     problems,
   }));

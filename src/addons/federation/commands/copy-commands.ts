@@ -45,7 +45,7 @@ const withScopeFlags = (host: CommandHost, command: Command): Command =>
 
 const withSelection = (host: CommandHost, command: Command): Command =>
   withScopeFlags(host, command)
-    .argument('[objects...]', 'Copies as [KIND/]NAME')
+    .argument('[objects...]', 'Objects as [KIND/]NAME')
     .option('--all', 'Every copy that "skiff federation copies" lists');
 
 /** Adds the commands for copies that the hub does not manage. */
@@ -61,7 +61,7 @@ export function addCopyCommands(federation: Command, host: CommandHost): void {
       failOn(result.problems);
     });
   withSelection(host, federation.command('adopt'))
-    .description('Manage copies again, and create their templates on the hub if they are missing')
+    .description("Manage the members' own objects, or copies again, without restarting them; creates missing templates")
     .action(async (objects: string[], flags: SelectionFlags) => {
       const options = selectionOf(objects, flags);
       const { adoptCopies } = await import('./adopt.ts');

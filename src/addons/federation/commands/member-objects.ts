@@ -1,10 +1,11 @@
-import { isNotFound, isReason } from '../../../api/machinery/errors.ts';
+import { isNotFound, isReason, unlessNotFound } from '../../../api/machinery/errors.ts';
 import { type KubeObject, parseApiVersion, type ResourceType } from '../../../api/machinery/resource.ts';
 import type { Client } from '../../../client/client.ts';
 import { messageOf } from '../../../utils/errors/message-of.ts';
 import { kindKey } from '../api/names.ts';
 import { objectsAt, valueAt } from '../templates/json-path.ts';
 import { isLocalKind } from '../templates/select.ts';
+import { matchesOperand } from './explain.ts';
 
 const PAGE_SIZE = 500;
 
@@ -52,5 +53,27 @@ export async function labelledObjects(client: Client, labelSelector: string, onP
       }
     });
   await Promise.all(lists);
+  return found;
+}
+
+/** A member's objects that operands of the form "KIND/NAME" name. */
+export async function namedObjects(
+  client: Client,
+  namespace: string,
+  operands: readonly string[],
+  onProblem: (problem: string) => void,
+) {
+  const found: { readonly type: ResourceType; readonly object: KubeObject }[] = [];
+  const typed = operands.filter((operand) => operand.indexOf('/') > 0);
+  const kinds = typed.length > 0 ? await memberKinds(client, onProblem) : [];
+  for (const type of kinds.filter((one) => !isLocalKind(kindKey(one))))
+    for (const name of new Set(typed.map((operand) => operand.slice(operand.indexOf('/') + 1)))) {
+      if (!typed.some((operand) => matchesOperand(operand, { ...type, namespace, name }))) continue;
+      const object = await client
+        .resource(type)
+        .get(type.namespaced ? namespace : '', name)
+        .catch(unlessNotFound);
+      if (object) found.push({ type, object });
+    }
   return found;
 }

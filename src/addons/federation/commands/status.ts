@@ -1,7 +1,9 @@
+import { mutatingadmissionpolicies } from '../../../api/admissionregistration/v1.gen.ts';
 import {
   type ClusterProfile,
   capacityProperty,
   clusterprofiles,
+  isPaused,
   MANAGER,
   MANAGER_LABEL,
   READY,
@@ -9,14 +11,15 @@ import {
 } from '../../../api/contracts/federation/cluster-profile.ts';
 import { type Placement, placements } from '../../../api/contracts/federation/placement.ts';
 import { findCondition } from '../../../api/machinery/conditions.ts';
-import { unlessNotFound } from '../../../api/machinery/errors.ts';
+import { isNotFound, unlessNotFound } from '../../../api/machinery/errors.ts';
 import type { Client } from '../../../client/client.ts';
-import { HUB_NAMESPACE } from '../api/names.ts';
+import { ADMISSION_POLICIES, HUB_NAMESPACE } from '../api/names.ts';
 
 export interface MemberStatus {
   readonly name: string;
-  /** Ready, NotReady, Unreachable, or Unknown before the first probe. */
+  /** Ready, NotReady, Unreachable, or Unknown before the first probe and while the add-on is disabled. */
   readonly state: string;
+  readonly paused: boolean;
   readonly message: string;
   readonly version: string;
   readonly nodes: string;
@@ -58,6 +61,7 @@ export function describeMembers(
     return {
       name: metadata.name,
       state: ready?.status === 'True' ? 'Ready' : (ready?.reason ?? 'Unknown'),
+      paused: isPaused(profile),
       message: ready?.message ?? '',
       version: status?.version?.kubernetes ?? '',
       nodes: property('nodes'),
@@ -81,5 +85,13 @@ export async function federationStatus(hub: Client): Promise<FederationStatus> {
         message,
       })),
   );
-  return { members: describeMembers(profiles?.items ?? [], all), problems };
+  const members = describeMembers(profiles?.items ?? [], all);
+  // Disabling the add-on removes its admission policies. A user who may not read them gets no hint.
+  const isDisabled = await hub
+    .resource(mutatingadmissionpolicies)
+    .get('', ADMISSION_POLICIES.cluster)
+    .then(() => false, isNotFound);
+  const message =
+    'the federation add-on is disabled, so it is not probed or updated; run "skiff addon enable federation"';
+  return { members: isDisabled ? members.map((one) => ({ ...one, state: 'Unknown', message })) : members, problems };
 }

@@ -4,6 +4,7 @@ import {
   capacityProperty,
   clusterprofiles,
   HEALTHY,
+  isPaused,
   MEMBER_SELECTOR,
   READY,
   TAINTS_ANNOTATION,
@@ -24,11 +25,13 @@ import type { Wanted } from '../members/applier.ts';
 import { SECRET_TYPE, secretName } from '../members/credentials.ts';
 import type { HubContext } from '../members/member.ts';
 import { Member, type Probe } from '../members/member.ts';
+import type { MetadataOf } from '../members/namespaces.ts';
 import { type Cluster, NOT_READY, UNREACHABLE } from '../scheduling/eligibility.ts';
 import { Outages } from './outages.ts';
 
 export interface FleetListener {
   wanted(key: string, cluster: string): Wanted;
+  namespaceMetadata(namespace: string, cluster: string): ReturnType<MetadataOf>;
   plannedKeys(cluster: string): Iterable<string>;
   /** Starts additional per-member components, which are stopped with the member. */
   attach(member: Member): Running;
@@ -130,6 +133,7 @@ export class Fleet implements Running {
       clock,
       log,
       wanted: (key) => this.#listener.wanted(key, name),
+      namespaceMetadata: (namespace) => this.#listener.namespaceMetadata(namespace, name),
       plannedKeys: () => this.#listener.plannedKeys(name),
       onProgress: (key) => this.#listener.onProgress(key, member),
       onProbe: (probe) => this.#onProbe(member, probe),
@@ -170,6 +174,7 @@ export class Fleet implements Running {
           id: annotations?.[CLUSTER_ID_ANNOTATION],
           labels,
           taints: readTaints(profile).taints,
+          ...(isPaused(profile) && { paused: true }),
           ...(outage && { outage: { key: outage.key, since: outage.since } }),
         };
       });

@@ -9,14 +9,18 @@ import { keyOf } from '../../../client/store.ts';
 import { WorkQueue } from '../../../client/work-queue.ts';
 import { ComponentManager, type Running } from '../../../component-base/component.ts';
 import { deepEqual } from '../../../schema/json/equal.ts';
+import { getOrCreate } from '../../../utils/collections/get-or-create.ts';
 import { clusterId } from '../api/cluster-id.ts';
 import { kindKey, parseTemplateKey } from '../api/names.ts';
+import { serviceimports } from '../api/services.ts';
 import type { HubContext } from '../members/member.ts';
+import type { NamespaceMetadata } from '../members/namespace-labels.ts';
 import { ServicesController } from '../services/controller.ts';
-import { isLocalKind, selectorsByKind } from '../templates/select.ts';
+import { claimOf, isLocalKind, selectorsByKind } from '../templates/select.ts';
 import { Deletions } from './deletions.ts';
 import { Fleet } from './fleet.ts';
 import { install } from './install.ts';
+import { namespaceMetadata } from './namespace-metadata.ts';
 import { Placements } from './placements.ts';
 import { Planner } from './planner.ts';
 import { Policies, selectorProblem } from './policies.ts';
@@ -53,6 +57,9 @@ async function start(context: HubContext, manager: ComponentManager): Promise<vo
   const replanNamespace = (namespace: string | undefined) =>
     replan(templates.keys().filter((key) => !namespace || parseTemplateKey(key).namespace === namespace));
 
+  /** By version of the hub's namespace, and member. Replaced when policies or members change. */
+  let namespaceCache = new WeakMap<KubeObject, Map<string, Promise<NamespaceMetadata>>>();
+
   const services: ServicesController = manager.add(
     'services',
     new ServicesController({
@@ -60,6 +67,11 @@ async function start(context: HubContext, manager: ComponentManager): Promise<vo
       log,
       hubId,
       clusters: () => fleet.clusters,
+      async importRules(namespace, name, labels) {
+        const metadata = { namespace, name, labels, uid: '', resourceVersion: '', creationTimestamp: '' };
+        const object = { apiVersion: '', kind: serviceimports.kind, metadata };
+        return (await claimOf(policies.propagation(namespace), kindKey(serviceimports), object))?.rules;
+      },
       useKinds: (kinds) => templates.use(kinds),
     }),
   );
@@ -69,11 +81,20 @@ async function start(context: HubContext, manager: ComponentManager): Promise<vo
       const wanted = services.wanted(key, cluster) ?? planner.wanted(key, cluster);
       return wanted !== 'unknown' && 'action' in wanted && outdated.size > 0 ? 'unknown' : wanted;
     },
+    namespaceMetadata(name, member) {
+      const namespace = hubNamespaces.store.get('', name);
+      const cluster = fleet.clusters.find((one) => one.name === member);
+      if (!namespace || !cluster) return undefined;
+      const byMember = namespaceCache.get(namespace) ?? new Map<string, Promise<NamespaceMetadata>>();
+      namespaceCache.set(namespace, byMember);
+      return getOrCreate(byMember, member, () => namespaceMetadata(namespace, policies.override(''), cluster));
+    },
     plannedKeys: (cluster) => [...planner.keys(), ...services.keys(cluster)],
     // The longer a member's queue, the more of its reports are batched into one status update.
     onProgress: (key, { applier }) =>
       services.onProgress(key) || queue.addAfter(key, Math.min(50 + 10 * applier.queue.length, 10_000)),
     onClustersChanged() {
+      namespaceCache = new WeakMap();
       replan(storedKeys());
       services.resync();
     },
@@ -125,8 +146,10 @@ async function start(context: HubContext, manager: ComponentManager): Promise<vo
       }
   }
   const stopWatching = await policies.watch((policy, deleted) => {
+    namespaceCache = new WeakMap();
     replan([KINDS]);
     replanNamespace(policy.metadata.namespace);
+    services.resync();
     if (!deleted) reportSelectors(policy);
   });
   for (const stop of stopWatching) manager.defer('policies', stop);
@@ -153,6 +176,8 @@ async function start(context: HubContext, manager: ComponentManager): Promise<vo
     try {
       if (key !== KINDS) return await planner.reconcile(key);
       const selected = [...new Set(policies.propagation(undefined).flatMap((one) => [...selectorsByKind(one).keys()]))];
+      // Jobs can be made from a CronJob by hand.
+      if (selected.includes('batch/CronJob')) selected.push('batch/Job');
       await templates.use(selected.filter((kind) => !isLocalKind(kind) && templates.typeOf(kind)));
     } finally {
       if (seen === outdated.get(key) && outdated.delete(key) && outdated.size === 0)

@@ -24,6 +24,10 @@ export interface PlanInput extends History {
   readonly siblingsIn: readonly string[];
   /** The clusters in which a PersistentVolumeClaim may hold data. */
   dataIn(claimKey: string): readonly string[];
+  /** Why `workloadAffinity` keeps the template out of a cluster. */
+  groupMismatch(cluster: string): string | undefined;
+  /** The members' own objects of the same name, which `conflictResolution: Overwrite` adopts. */
+  readonly adoptable: readonly Assignment[];
   free(cluster: string, pod: Pod | undefined): number;
   ready(cluster: string): number;
   readonly now: number;
@@ -63,7 +67,8 @@ export function plan(input: PlanInput): Plan {
     !pinned &&
     input.siblingsIn.length > 0 &&
     Boolean(rules.spreadConstraints?.length || rules.clusterAffinities);
-  const before = pinned ? heldAssignments(input) : (previous?.assignments ?? []);
+  const held = pinned ? heldAssignments(input) : (previous?.assignments ?? []);
+  const before = pinned && held.length === 0 && input.adoptable.length > 0 ? input.adoptable : held;
   const shares = Object.fromEntries(
     before.filter(({ replicas, draining }) => replicas > 0 || !draining).map((one) => [one.cluster, one.replicas]),
   );
@@ -71,8 +76,11 @@ export function plan(input: PlanInput): Plan {
   const doubts = pinned && !runsOnce(kind) && input.unlisted.length > 0 && isUnconfirmed(input);
   const mayHaveRun = runsOnce(kind) && isRestored(input);
   const references = dependenciesOf(kind, template);
-  const candidates =
+  const withData =
     pinned && before.length === 0 ? clustersWithData(references, input.dataIn, rules, clusters) : clusters;
+  const isHeld = (name: string) =>
+    before.some(({ cluster }) => cluster === name) || Object.hasOwn(previous?.home ?? {}, name);
+  const candidates = withData.filter(({ name }) => isHeld(name) || !input.groupMismatch(name));
   const isSingle = runsOnce(kind) || kind === 'batch/CronJob';
   const decision =
     claim && !follows && !waits
@@ -81,7 +89,10 @@ export function plan(input: PlanInput): Plan {
           replicas: replicasOf(template) ?? (isSingle && strategyOf(rules) !== 'duplicated' ? 1 : undefined),
           pinned,
           runsOnce: runsOnce(kind),
-          seeds: { selection: siblingGroup(claim, ref.namespace), remainder: key },
+          seeds: {
+            selection: siblingGroup(claim, ref.namespace),
+            remainder: pinned ? applicationOf(input, references) : key,
+          },
           clusters: candidates,
           free: (cluster) => input.free(cluster, podOf(kind, template)),
           previous:
@@ -105,7 +116,8 @@ export function plan(input: PlanInput): Plan {
   const own = recordedAssignments(input, drained, before, pinned);
   const reasons = new Map(decision?.reasons);
   for (const cluster of clusters)
-    if (decision && !candidates.includes(cluster)) reasons.set(cluster.name, 'its claims have their data elsewhere');
+    if (decision && !candidates.includes(cluster))
+      reasons.set(cluster.name, input.groupMismatch(cluster.name) ?? 'its claims have their data elsewhere');
   const followers: Assignment[] = [];
   for (const { name: cluster } of clusters) {
     if (own.some((assignment) => assignment.cluster === cluster)) continue;
@@ -156,6 +168,13 @@ export function plan(input: PlanInput): Plan {
     waits: waits || doubts,
     hold: doubts ? waiting : mayHaveRun ? MAY_HAVE_RUN : undefined,
   };
+}
+
+/** Equal for the Jobs and volumes of one application, which then break ties between clusters in the same way. */
+function applicationOf({ key, template: { metadata } }: PlanInput, references: readonly string[]): string {
+  const instance = metadata.labels?.['app.kubernetes.io/instance'];
+  if (instance) return `${metadata.namespace}/${instance}`;
+  return references.find((one) => volumeKinds.has(kindKey(parseTemplateKey(one)))) ?? key;
 }
 
 /** Whether the assignment's cluster is a member, and not another cluster under its name. */

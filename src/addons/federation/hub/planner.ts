@@ -10,15 +10,20 @@ import { kindKey, parseTemplateKey } from '../api/names.ts';
 import type { Wanted } from '../members/applier.ts';
 import { PROBE_TIMEOUT_MS } from '../members/member.ts';
 import { strategyOf } from '../scheduling/divide.ts';
+import { isSelected } from '../scheduling/eligibility.ts';
 import { valueAt } from '../templates/json-path.ts';
 import { type Rendered, renderer } from '../templates/render.ts';
-import { claimOf, isClusterWide, isLocal, overridesOf } from '../templates/select.ts';
+import { isClusterWide, isLocal, overridesOf } from '../templates/select.ts';
 import { aggregateStatus } from '../templates/status.ts';
-import { isWorkload, replicasOf, runsOnce } from '../templates/workload.ts';
+import { hasVolumes, isWorkload, replicasOf, runsOnce } from '../templates/workload.ts';
+import { contentHash } from './activation.ts';
+import { currentClaim } from './claims.ts';
 import type { Deletions } from './deletions.ts';
 import { Demand } from './demand.ts';
 import { handoverProblem, markAsTemplate } from './handover.ts';
-import { trustedReadiness, unlistedMembers } from './observations.ts';
+import { Inherited } from './inherited.ts';
+import { cronJobKeyOf } from './manual-jobs.ts';
+import { adoptableObjects, trustedReadiness, unlistedMembers } from './observations.ts';
 import { OverrideAdmission } from './override-admission.ts';
 import { finalizePlacement } from './placement-finalizer.ts';
 import { PlacementWriter, type PlacementWriterOptions } from './placement-writer.ts';
@@ -29,6 +34,7 @@ import { Removals } from './removals.ts';
 import { targetFor } from './report.ts';
 import type { TemplateStatus } from './template-status.ts';
 import type { Templates } from './templates.ts';
+import { groupsOf, WorkloadGroups } from './workload-groups.ts';
 
 export interface PlannerOptions extends AddonContext, PlacementWriterOptions {
   readonly hubId: string;
@@ -41,6 +47,8 @@ export interface PlannerOptions extends AddonContext, PlacementWriterOptions {
 
 /** How often a workload that waits for the members' copies is planned again. */
 const UNLISTED_RECHECK_MS = 200;
+/** How often a Job that waits for its CronJob's Placement is planned again. */
+const CRON_JOB_RECHECK_MS = 2_000;
 /** For this long after a start, a new template may be a manifest that is applied again after a restore. */
 const REAPPLY_WINDOW_MS = 300_000;
 
@@ -49,8 +57,8 @@ export class Planner {
   readonly #options: PlannerOptions;
   readonly #namespaces: Informer<Namespace>;
   readonly #demand = new Demand();
-  /** The part of the demand that comes from workloads whose copies outlive them. */
-  readonly #preserving = new Demand();
+  readonly #inherited = new Inherited();
+  readonly #groups = new WorkloadGroups();
   readonly #targets = new Map<string, ReadonlyMap<string, Rendered>>();
   readonly #writer: PlacementWriter;
   readonly #removals: Removals;
@@ -74,8 +82,11 @@ export class Planner {
 
   /** Restores which objects the stored workloads need, so that none is removed before its workload has been planned. */
   restore(): void {
-    for (const [key, { spec }] of this.#options.placements.entries())
+    for (const [key, { spec }] of this.#options.placements.entries()) {
       this.#demand.set(key, spec.dependencies ?? [], clustersOf(spec));
+      this.#inherited.set(key, spec);
+      this.#groups.set(key, spec, [], this.#startedAt);
+    }
   }
 
   keys(): Iterable<string> {
@@ -86,6 +97,7 @@ export class Planner {
     const { deletions, fleet } = this.#options;
     const wanted = deletions.pending(key, cluster) ?? this.#targets.get(key)?.get(cluster);
     if (wanted) return wanted;
+    if (this.#options.placements.get(key)?.spec.paused?.includes(cluster)) return 'unknown';
     const removal = this.#removals.pending(key, cluster);
     // A returning member answers before its nodes are Ready, and is about to get its share back.
     const isRecovering = fleet.clusters.some(({ name, outage }) => name === cluster && outage);
@@ -116,7 +128,7 @@ export class Planner {
   async #finalize(key: string, type: ResourceType | undefined): Promise<boolean> {
     // A member can confirm the deletion before the Placement is gone, and must not get the copy back.
     this.#targets.delete(key);
-    const result = await finalizePlacement(this.#options, key, type, this.#preserving.clustersOf(key).length > 0);
+    const result = await finalizePlacement(this.#options, key, type, this.#inherited.preserves(key));
     if (result.outcome === 'waiting') return false;
     if (result.outcome === 'reset') {
       const {
@@ -159,7 +171,7 @@ export class Planner {
   }
 
   async #plan(key: string, type: ResourceType, object: KubeObject): Promise<void> {
-    const { policies, placements, client } = this.#options;
+    const { placements, client, requeue } = this.#options;
     const kind = kindKey(type);
     if (isLocal(kind, object)) return;
     const stored = placements.get(key);
@@ -167,24 +179,23 @@ export class Planner {
     // A bound claim has data on the hub, so the hub's controllers must go on looking after it.
     const runsOnHub =
       runnableKinds.has(kind) && !isFederationTemplate(object) && !valueAt(object, 'spec', 'volumeName');
-    const selected = await claimOf(
-      policies.propagation(object.metadata.namespace ?? ''),
-      kind,
-      object,
-      previous?.claim?.policy ?? this.#resetPolicies.get(key),
-    );
+    const holder = previous?.claim?.policy ?? this.#resetPolicies.get(key);
+    const { claim: selected, problem: deferred } = await currentClaim(this.#options, kind, object, previous, holder);
+    if (deferred && cronJobKeyOf(kind, object)) requeue(key, CRON_JOB_RECHECK_MS);
     // Without a policy, a template keeps its last rules until it loses its label or its Placement.
     const claim = selected ?? (runsOnHub ? undefined : previous?.claim);
     const isWanted = claim !== undefined || this.#demand.clustersOf(key).length > 0;
-    if (!isWanted && !previous) return this.#forget(key);
-    if (!isWanted || !runsOnHub) return this.#place(key, type, object, claim);
+    const isDeferred = deferred !== undefined && !isWanted && !previous?.assignments?.length;
+    if (!isWanted && !previous && !isDeferred) return this.#forget(key);
+    if (!isDeferred && (!isWanted || !runsOnHub)) return this.#place(key, type, object, claim);
 
-    const problem = await handoverProblem(client, kind, object, claim?.moveVolumes ?? false);
+    const problem = isDeferred ? deferred : await handoverProblem(client, kind, object, claim?.moveVolumes ?? false);
     const spec = {
       template: parseTemplateKey(key),
       assignments: [],
       ...previous,
       templateUid: object.metadata.uid,
+      ...(isDeferred && { templateHash: contentHash(kind, object) }),
       ...(!problem && { runningOnHub: true }),
     };
     await this.#writer.store(key, type, object, stored, { spec, reasons: new Map(), problem }, new Map());
@@ -194,7 +205,7 @@ export class Planner {
   #forget(key: string): void {
     this.#options.status.forget(key);
     this.#admission.forget(key);
-    this.#preserving.set(key, [], []);
+    this.#share(key, undefined);
     this.#removals.set(key, undefined);
     this.#resets.delete(key);
     this.#resetPolicies.delete(key);
@@ -209,10 +220,14 @@ export class Planner {
     const strategy = strategyOf(claim?.rules ?? {});
     if (strategy === 'capacity' || strategy === 'aggregated') await this.#trackUsage();
 
+    const adoptable = await this.#adoptable(key, type, template, claim);
+
     const stored = placements.get(key);
     const previous = this.#previous(key, template);
     const group = claim && siblingGroup(claim, namespace);
-    const { decided, unlisted } = this.#decide(key, kind, template, claim, group);
+    const { decided, unlisted } = this.#decide(key, kind, template, claim, group, adoptable);
+    // Before any await, so that templates which are planned concurrently see this decision.
+    this.#share(key, decided.spec);
     const { assignments, formerClusters = [], dependencies = [] } = decided.spec;
     if (!claim && assignments.length + formerClusters.length + this.#demand.clustersOf(key).length === 0) {
       await placements.delete(key);
@@ -247,7 +262,6 @@ export class Planner {
       [...dependencies, ...(group && isWorkload(kind, template) ? [group] : [])],
       clustersOf(decided.spec),
     );
-    for (const changed of this.#preserving.set(key, claim?.preserve ? dependencies : [], [''])) requeue(changed);
     if (decided.waits && unlisted.some(({ reachable }) => reachable)) requeue(key, UNLISTED_RECHECK_MS);
     else if (decided.waits && this.#reapplyWindowLeft() > 0) requeue(key, this.#reapplyWindowLeft());
     if (decided.recheckAt) requeue(key, decided.recheckAt - clock.now());
@@ -257,12 +271,46 @@ export class Planner {
     if (status && !(await this.#options.status.write(key, type, template, status, !runningOnHub))) requeue(key, 20);
   }
 
+  /** Passes a decision on to the template's dependencies and its `workloadAffinity` groups. */
+  #share(key: string, spec: Placement['spec'] | undefined): void {
+    const { fleet, clock, requeue } = this.#options;
+    for (const changed of [
+      ...this.#inherited.set(key, spec),
+      ...this.#groups.set(key, spec, fleet.clusters, clock.now()),
+    ])
+      requeue(changed);
+  }
+
+  /** A workload that cannot move must be placed where the objects that it adopts already run. */
+  #adoptable(key: string, type: ResourceType, template: KubeObject, claim: Claim | undefined) {
+    const { fleet, clock } = this.#options;
+    const kind = kindKey(type);
+    const asks =
+      claim?.overwrite &&
+      (runsOnce(kind) || hasVolumes(kind, template)) &&
+      !this.#previous(key, template)?.assignments?.length;
+    const selected = asks ? fleet.clusters.filter((one) => isSelected(one, claim.rules)) : [];
+    return adoptableObjects(
+      selected.flatMap(({ name }) => fleet.members.get(name) ?? []),
+      type,
+      key,
+      clock,
+    );
+  }
+
   #reapplyWindowLeft(): number {
     return this.#startedAt + REAPPLY_WINDOW_MS - this.#options.clock.now();
   }
 
   /** Chooses the clusters. `unlisted` are the members whose copies are not known yet. */
-  #decide(key: string, kind: string, template: KubeObject, claim: Claim | undefined, group: string | undefined) {
+  #decide(
+    key: string,
+    kind: string,
+    template: KubeObject,
+    claim: Claim | undefined,
+    group: string | undefined,
+    adoptable: Awaited<ReturnType<typeof adoptableObjects>>,
+  ) {
     const { fleet, placements, deletions, clock, requeue } = this.#options;
     const previous = this.#previous(key, template);
     const isWithdrawn = !claim && !placements.get(key) && previous !== undefined;
@@ -271,8 +319,14 @@ export class Planner {
       : (this.#withdrawals.get(key) ?? new Map<string, 'Withdraw'>());
     this.#withdrawals.delete(key);
     const predatesStart = Date.parse(template.metadata.creationTimestamp) <= this.#startedAt;
-    const unlisted = unlistedMembers(fleet.members.values(), kind, predatesStart || this.#reapplyWindowLeft() > 0);
-    const decided = plan({
+    const unlisted = [
+      ...new Set([
+        ...unlistedMembers(fleet.members.values(), kind, predatesStart || this.#reapplyWindowLeft() > 0),
+        ...adoptable.unknown,
+      ]),
+    ];
+    const groups = groupsOf(claim?.rules ?? {}, template);
+    const planned = plan({
       key,
       kind,
       template,
@@ -287,6 +341,8 @@ export class Planner {
       isRemoved: (cluster) => this.#removals.isDone(key, cluster),
       neededIn: this.#demand.clustersOf(key),
       siblingsIn: group ? this.#demand.clustersOf(group) : [],
+      groupMismatch: (cluster) => this.#groups.mismatch(key, groups, cluster),
+      adoptable: adoptable.unknown.length > 0 ? [] : adoptable.found,
       dataIn: (claimKey) => this.#dataIn(claimKey),
       free: (cluster, pod) => (pod ? (fleet.members.get(cluster)?.capacity.free(pod) ?? 0) : 1),
       ready(cluster) {
@@ -296,23 +352,49 @@ export class Planner {
       },
       now: clock.now(),
     });
+    const placed = [...planned.spec.assignments, ...(planned.spec.formerClusters ?? [])];
+    const paused = fleet.clusters
+      .filter(
+        ({ name, paused }) =>
+          placed.some(({ cluster }) => cluster === name) && (paused || this.#inherited.pauses(key, claim, name)),
+      )
+      .map(({ name }) => name);
+    // Recorded for every claim, since its policy may become lazy, or be preempted by a lazy one.
+    const templateHash = claim || previous?.templateHash ? contentHash(kind, template) : undefined;
+    const spec = {
+      ...planned.spec,
+      paused: paused.length > 0 ? paused : undefined,
+      groups: groups.length > 0 ? groups : undefined,
+      templateHash,
+    };
+    const decided: Plan = { ...planned, spec };
     return { decided, unlisted };
   }
 
   /** The manifest for each assigned cluster, with overrides applied. */
   async #render(key: string, type: ResourceType, template: KubeObject, claim: Claim | undefined, decided: Plan) {
-    const { fleet, policies, hubId } = this.#options;
+    const { fleet, policies, templates, hubId } = this.#options;
     const kind = kindKey(type);
     const namespace = template.metadata.namespace ?? '';
+    const overrides = policies.override(namespace);
+    const missing = claim?.dependentOverrides?.find(
+      (name) => !overrides.some(({ metadata }) => metadata.name === name),
+    );
+    const hold = decided.hold ?? (missing && `the override policy ${missing} in dependentOverrides does not exist`);
+    const cronJob = templates.get(cronJobKeyOf(kind, template) ?? '')?.object;
     const render = renderer({
       hubId,
       key,
       kind,
       template,
       namespaceLabels: this.#namespaces.store.get('', namespace)?.metadata.labels,
-      overrides: await overridesOf(policies.override(namespace), kind, template, claim),
+      overrides: await overridesOf(overrides, kind, template, claim),
+      cronJob: cronJob && {
+        template: cronJob,
+        overrides: await overridesOf(overrides, 'batch/CronJob', cronJob, claim),
+      },
       refusal: (manifest, hash) => this.#admission.refusal(key, type, manifest, hash),
-      preserve: claim?.preserve || this.#preserving.clustersOf(key).length > 0,
+      preserve: claim?.preserve || this.#inherited.preserves(key),
     });
     const hasReplicas = replicasOf(template) !== undefined;
     const targets = new Map<string, Rendered>();
@@ -321,15 +403,11 @@ export class Planner {
       const cluster = memberOf(assignment, fleet.clusters);
       if (!cluster) continue;
       const isMissing = Boolean(fleet.members.get(name)?.copies.state(kind).type) && !this.#copy(key, name);
-      targets.set(
-        name,
-        targetFor(
-          await render(cluster, hasReplicas ? replicas + draining : undefined),
-          assignment,
-          isMissing,
-          decided.hold,
-        ),
-      );
+      const rendered = await render(cluster, hasReplicas ? replicas + draining : undefined);
+      const target = targetFor(rendered, assignment, isMissing, hold);
+      const paused = decided.spec.paused?.includes(name);
+      const overwrite = this.#inherited.overwrites(key, claim, name);
+      targets.set(name, 'manifest' in target && (paused || overwrite) ? { ...target, paused, overwrite } : target);
     }
     return targets;
   }
@@ -368,7 +446,8 @@ export class Planner {
     const old = this.#targets.get(key);
     if (targets) this.#targets.set(key, targets);
     else this.#targets.delete(key);
-    const identity = (target: Rendered | undefined) => target && ('hash' in target ? target.hash : target.problem);
+    const identity = (target: Rendered | undefined) =>
+      target && ('hash' in target ? `${target.hash} ${target.paused} ${target.overwrite}` : target.problem);
     for (const { name, applier } of fleet.members.values()) {
       const target = targets?.get(name);
       if (identity(target) !== identity(old?.get(name)) || (!target && this.wanted(key, name) !== 'unknown'))

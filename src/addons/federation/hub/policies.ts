@@ -15,6 +15,8 @@ import { labelSelector } from '../../../api/machinery/labels.ts';
 import type { AddonContext } from '../../../component-base/addon.ts';
 import type { CatalogEntry } from '../../../component-base/resource-catalog.ts';
 import { messageOf } from '../../../utils/errors/message-of.ts';
+import { kindKey } from '../api/names.ts';
+import { serviceimports } from '../api/services.ts';
 import { isLocalKind } from '../templates/select.ts';
 
 /** Why a selector of a policy can never match. The schema cannot check these. */
@@ -25,7 +27,9 @@ export function selectorProblem(
   type: CatalogEntry | undefined,
 ): string | undefined {
   const { namespace } = policy.metadata;
-  if (isLocalKind(kind)) return `${selector.kind} objects describe the hub and are not propagated`;
+  // A policy for a ServiceImport limits the members that import it.
+  if (isLocalKind(kind) && kind !== kindKey(serviceimports))
+    return `${selector.kind} objects describe the hub and are not propagated`;
   if (!type)
     return `the hub has no kind ${selector.kind} in ${selector.apiVersion}; check the spelling, or install its CRD on the hub`;
   if (namespace && !type.namespaced) return `${selector.kind} is cluster-scoped; use a Cluster${policy.kind}`;

@@ -9,6 +9,8 @@ import type { Plan } from './plan.ts';
 
 export interface CopyReport extends Report {
   readonly applied: boolean;
+  readonly paused?: boolean;
+  readonly autoscaled?: boolean;
   readonly problem: string | undefined;
 }
 
@@ -49,7 +51,15 @@ export function reportOf(
     current: applied && (observed === undefined ? replicas === undefined : observed >= (copy?.generation ?? 0)),
     applied: applied || (target.finished && !copy),
     status,
-    problem: applied || member?.reachable ? problem : 'the cluster is unreachable',
+    paused: target.paused,
+    autoscaled: member?.autoscalers.scales(key),
+    problem: applied
+      ? undefined
+      : target.paused
+        ? 'propagation is paused'
+        : member?.reachable
+          ? problem
+          : 'the cluster is unreachable',
   };
 }
 
@@ -64,20 +74,24 @@ export function placementStatus(
   const byCluster = new Map(reports.map((report) => [report.cluster, report]));
   const clusters = [...plan.reasons].map(([cluster, reason]): ClusterStatus => {
     const report = byCluster.get(cluster);
+    const notes = [
+      plan.spec.paused?.includes(cluster) && 'propagation is paused',
+      report?.autoscaled && 'an autoscaler in the member sets the replicas',
+    ];
     return {
       cluster,
-      reason,
+      reason: [reason, ...notes].filter(Boolean).join('; '),
       readyReplicas: report && hasReplicas ? readyReplicas(kind, report.status) : undefined,
       problem: report?.problem,
     };
   });
   const pending = reports.filter(({ applied }) => !applied);
-  const failed = pending.find(({ problem }) => problem);
+  const failed = pending.find(({ problem, paused }) => problem && !paused) ?? pending.find(({ problem }) => problem);
   const scheduled = plan.problem
     ? { status: 'False', reason: 'Unschedulable', message: plan.problem }
     : { status: 'True', reason: 'Scheduled', message: '' };
   const applied = failed
-    ? { status: 'False', reason: 'Failed', message: `${failed.cluster}: ${failed.problem}` }
+    ? { status: 'False', reason: failed.paused ? 'Paused' : 'Failed', message: `${failed.cluster}: ${failed.problem}` }
     : {
         status: pending.length === 0 && reports.length > 0 ? 'True' : 'False',
         reason: pending.length === 0 && reports.length > 0 ? 'Applied' : 'Pending',

@@ -1,5 +1,5 @@
 import { isConflict, isReason, unlessNotFound } from '../../../api/machinery/errors.ts';
-import type { ResourceType } from '../../../api/machinery/resource.ts';
+import type { KubeObject, ResourceType } from '../../../api/machinery/resource.ts';
 import type { Client } from '../../../client/client.ts';
 import { runController } from '../../../client/controller.ts';
 import { WorkQueue } from '../../../client/work-queue.ts';
@@ -20,10 +20,13 @@ import type { Cascade } from '../api/template-deletion.ts';
 import { objectAt, valueAt } from '../templates/json-path.ts';
 import type { Rendered, Target } from '../templates/render.ts';
 import { runsOnce } from '../templates/workload.ts';
+import type { Autoscalers } from './autoscalers.ts';
 import { mustRetainClaims, retainingClaims } from './claim-retention.ts';
 import { type Copies, type Copy, copyOf } from './copies.ts';
+import { suspendRecord, withAutoscaledReplicas, withQueueFields } from './member-fields.ts';
 import type { MemberNamespaces } from './namespaces.ts';
 import { type Removal, removalStep } from './removal.ts';
+import { dataProblem, finishTakeover, takeOver, takeoverProblem } from './takeover.ts';
 
 /** "unknown": the hub has yet to decide, or knows nothing of the key. A copy is then left alone. */
 export type Wanted = Rendered | Removal | 'unknown';
@@ -34,6 +37,7 @@ export interface ApplierOptions {
   readonly client: Client;
   readonly copies: Copies;
   readonly namespaces: MemberNamespaces;
+  readonly autoscalers: Autoscalers;
   readonly clock: Clock;
   readonly log: Logger;
   wanted(key: string): Wanted;
@@ -58,6 +62,7 @@ interface Applied {
   readonly content: string;
   readonly at: number;
   readonly retainsClaims: boolean;
+  readonly autoscaled: boolean;
 }
 
 /** Makes one member's copies match their targets. Each member has its own queue, so a slow one delays no other. */
@@ -108,7 +113,7 @@ export class Applier implements Running {
     try {
       if (type && 'action' in wanted) await this.#remove(key, type, wanted);
       else if (absent && 'action' in wanted) wanted.done?.();
-      else if (type && 'manifest' in wanted) {
+      else if (type && 'manifest' in wanted && !wanted.paused) {
         this.#applying.add(key);
         await this.#apply(key, type, wanted).finally(() => this.#applying.delete(key));
       }
@@ -130,7 +135,12 @@ export class Applier implements Running {
     let copy = copies.get(key);
     const last = this.#applied.get(key);
     if (namespace && target.podSecurity) await namespaces.prepare(namespace, kindKey(type), target.podSecurity);
-    if (last?.hash === target.hash && (!last.retainsClaims || mustRetainClaims(target, copy))) {
+    const autoscaled = this.#options.autoscalers.scales(key);
+    if (
+      last?.hash === target.hash &&
+      last.autoscaled === autoscaled &&
+      (!last.retainsClaims || mustRetainClaims(target, copy))
+    ) {
       if (last.content === copy?.content) return;
       const lag = last.at + CACHE_LAG_MS - clock.now();
       if (!copy && lag > 0) return this.queue.addAfter(key, lag);
@@ -141,20 +151,43 @@ export class Applier implements Running {
     if (copy && target.recreate && copy.templateUid !== templateUid) return this.#delete(key, type, copy, 'Background');
     if (!copy && target.finished) return;
 
+    const apply = (body: object, dryRun = false) =>
+      api.patch(namespace, name, { type: 'apply', body }, { fieldManager: FIELD_MANAGER, force: true, dryRun });
     const write = async () => {
       if (copy && runsOnce(kindKey(type)) && copy.templateUid !== templateUid)
         throw new Error(`the member has another ${type.kind} of this name; see "skiff federation copies"`);
-      const manifest =
-        kindKey(type) === '/Namespace' ? await namespaces.tighten(name, target.manifest) : target.manifest;
-      const body = bodyOf({ ...target, manifest }, copy);
-      return api.patch(namespace, name, { type: 'apply', body }, { fieldManager: FIELD_MANAGER, force: true });
+      let manifest = kindKey(type) === '/Namespace' ? await namespaces.tighten(name, target.manifest) : target.manifest;
+      if (copy && (autoscaled || copy.queued)) {
+        // The cache may lag behind the member's controller, whose change would then be reverted.
+        const live = await api.get(namespace, name);
+        if (autoscaled) manifest = withAutoscaledReplicas(manifest, live);
+        if (copy.queued) manifest = withQueueFields(manifest, live);
+        manifest = {
+          ...manifest,
+          metadata: { ...objectAt(manifest, 'metadata'), resourceVersion: live.metadata.resourceVersion },
+        };
+      }
+      return finishTakeover(api, await apply(bodyOf({ ...target, manifest }, copy, suspendRecord(target.manifest))));
+    };
+    const adopt = async (object: KubeObject) => {
+      const own = `the member has its own ${type.kind} ${name}`;
+      if (!target.overwrite)
+        throw new Error(`${own}; delete or rename one of the two, or see "skiff federation adopt"`);
+      const problem =
+        takeoverProblem(kindKey(type), object, hubId) ?? dataProblem(kindKey(type), object, target.manifest);
+      if (problem) throw new Error(`${own}, which is not adopted: ${problem}`);
+      // An object that cannot be updated must stay the member's, or deleting the template would delete it.
+      await apply(bodyOf(target, copyOf(type, object, hubId)), true);
+      return copyOf(type, await takeOver(api, object, hubId, String(templateUid)), hubId);
     };
     const result = await write().catch(async (error: unknown) => {
+      if (copy && isConflict(error)) return write();
       if (copy && copy.templateUid !== templateUid && isReason(error, 'Invalid'))
         throw new Error(`${error.message}; to replace the older copy, delete it with "skiff federation prune"`);
       if (copy || !isConflict(error)) throw error;
-      copy = copyOf(type, await api.get(namespace, name), hubId);
-      if (!copy.owned) throw new Error(`the member has its own ${type.kind} ${name}; delete or rename one of the two`);
+      const object = await api.get(namespace, name);
+      copy = copyOf(type, object, hubId);
+      if (!copy.owned) copy = await adopt(object);
       return write();
     });
     if (target.status)
@@ -165,6 +198,7 @@ export class Applier implements Running {
       content,
       at: clock.now(),
       retainsClaims: mustRetainClaims(target, copy),
+      autoscaled,
     });
     this.#options.onProgress(key);
     if (!copies.get(key)) this.queue.addAfter(key, CACHE_LAG_MS);
@@ -212,10 +246,11 @@ export class Applier implements Running {
 }
 
 /** The preconditions make sure that an object which is not the hub's is never overwritten, whatever the cache says. */
-function bodyOf(target: Target, copy: Copy | undefined): object {
+function bodyOf(target: Target, copy: Copy | undefined, annotations: object = {}): object {
   const { manifest } = target;
   const metadata = {
     ...objectAt(manifest, 'metadata'),
+    annotations: { ...objectAt(manifest, 'metadata', 'annotations'), ...annotations },
     ...(copy ? { uid: copy.uid } : { resourceVersion: CREATE_ONLY }),
   };
   const retains = copy?.replicas !== undefined && valueAt(metadata, 'labels', RETAIN_REPLICAS_LABEL) === 'true';

@@ -18,6 +18,7 @@ import {
 import { objectAt, valueAt } from '../templates/json-path.ts';
 import { portableAnnotations } from '../templates/portable.ts';
 import { hasVolumes, replicasOf } from '../templates/workload.ts';
+import { isQueued } from './member-fields.ts';
 import { reducedInformer } from './reduced-informer.ts';
 
 /** What the hub remembers of an object in a member. */
@@ -39,6 +40,8 @@ export interface Copy {
   readonly templateUid: string | undefined;
   /** Set for a StatefulSet; otherwise 0. */
   readonly templateGeneration: number;
+  /** A queue in the member suspends and resumes it. */
+  readonly queued: boolean;
   readonly deleting: boolean;
 }
 
@@ -65,6 +68,7 @@ export function copyOf(type: ResourceType, object: KubeObject, hubId: string): C
     preserve: annotations[PRESERVE_ANNOTATION] === 'true',
     templateUid: annotations[TEMPLATE_UID_ANNOTATION],
     templateGeneration: Number(annotations[TEMPLATE_GENERATION_ANNOTATION] ?? 0),
+    queued: isQueued(object),
     deleting: metadata.deletionTimestamp !== undefined,
   };
 }

@@ -9,10 +9,11 @@ import { within } from '../../../utils/async/hedge.ts';
 import { messageOf } from '../../../utils/errors/message-of.ts';
 import { valueAt } from '../templates/json-path.ts';
 import { Applier, type Wanted } from './applier.ts';
+import { Autoscalers } from './autoscalers.ts';
 import { Capacity } from './capacity.ts';
 import { Copies } from './copies.ts';
 import { endpointOf, isDueForRotation, issueToken, revokeOtherTokens, tokenOf } from './credentials.ts';
-import { MemberNamespaces } from './namespaces.ts';
+import { MemberNamespaces, type MetadataOf } from './namespaces.ts';
 
 const PROBE_INTERVAL_MS = 2_000;
 export const PROBE_TIMEOUT_MS = 3_000;
@@ -34,6 +35,7 @@ export interface MemberOptions extends Pick<HubContext, 'clock' | 'log' | 'conne
   readonly hubId: string;
   readonly hub: Client;
   readonly secret: Secret;
+  readonly namespaceMetadata: MetadataOf;
   wanted(key: string): Wanted;
   /** The keys that have a target. */
   plannedKeys(): Iterable<string>;
@@ -48,6 +50,7 @@ export class Member implements Running {
   readonly copies: Copies;
   readonly capacity: Capacity;
   readonly namespaces: MemberNamespaces;
+  readonly autoscalers: Autoscalers;
   readonly applier: Applier;
   /** Resolves after the first health probe. */
   readonly probed: Promise<void>;
@@ -69,7 +72,7 @@ export class Member implements Running {
     const client = connect({ config, userAgent: 'skiff-federation', clock });
     this.client = client;
     this.capacity = new Capacity(client, { clock, log });
-    const namespaces = new MemberNamespaces(client, hubId, { clock, log });
+    const namespaces = new MemberNamespaces(client, hubId, options.namespaceMetadata, { clock, log });
     this.namespaces = namespaces;
     const onChange = (key: string) => {
       if (!this.copies.get(key)) this.applier.forget(key);
@@ -77,6 +80,11 @@ export class Member implements Running {
       onProgress(key);
     };
     this.copies = new Copies({ client, hubId, clock, log, onChange, onKindChange: (kind) => this.resync(`${kind}/`) });
+    this.autoscalers = new Autoscalers(client, { clock, log }, (key) => {
+      if (!this.copies.get(key)) return;
+      this.applier.queue.add(key);
+      onProgress(key);
+    });
     const isReachable = () => this.#reachable;
     this.applier = new Applier({
       name,
@@ -84,6 +92,7 @@ export class Member implements Running {
       client,
       copies: this.copies,
       namespaces,
+      autoscalers: this.autoscalers,
       clock,
       log,
       wanted,
@@ -95,6 +104,7 @@ export class Member implements Running {
     });
     namespaces.informer.start();
     this.capacity.nodes.start();
+    this.autoscalers.informer.start();
     this.probed = this.#probe();
     this.#loop = this.#keepProbing();
   }
@@ -124,6 +134,7 @@ export class Member implements Running {
     this.#reachable = false;
     this.copies.stop();
     this.capacity.stop();
+    this.autoscalers.informer.stop();
     this.namespaces.informer.stop();
     // Closing first ends the requests that hang on an unreachable member.
     await this.client.close();
@@ -154,7 +165,10 @@ export class Member implements Running {
         throw new Error(`no answer within ${PROBE_TIMEOUT_MS / 1000} s`);
       if (!this.#reachable && !this.#stopped.signal.aborted) {
         this.version = String(valueAt(await this.client.raw('/version'), 'gitVersion'));
-        await Promise.all([this.copies.refresh(), within(clock, PROBE_TIMEOUT_MS, this.capacity.nodes.hasSynced)]);
+        await Promise.all([
+          this.copies.refresh(),
+          within(clock, PROBE_TIMEOUT_MS, Promise.all([this.capacity.nodes.hasSynced, this.autoscalers.listed])),
+        ]);
       }
     } catch (error) {
       problem = isReason(error, 'Unauthorized')

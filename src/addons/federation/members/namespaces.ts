@@ -9,15 +9,20 @@ import type { JsonObject } from '../../../schema/json/json.ts';
 import { KeyedLock } from '../../../utils/async/keyed-lock.ts';
 import { FIELD_MANAGER, HUB_LABEL, OPEN_LABEL } from '../api/names.ts';
 import { objectAt } from '../templates/json-path.ts';
-import { minimumsOf, podSecurityLabels, tightened, withMinimums } from './pod-security.ts';
+import {
+  type NamespaceMetadata,
+  type NamespaceSummary,
+  namespaceChanges,
+  namespaceSummary,
+  wantedLabels,
+} from './namespace-labels.ts';
+import { minimumsOf, withMinimums } from './pod-security.ts';
 import { reducedInformer } from './reduced-informer.ts';
 
 const ENFORCE = `${labelPrefix}enforce`;
 
-const summaryOf = (namespace: Namespace) => ({
-  labels: namespace.metadata.labels ?? {},
-  minimums: minimumsOf(namespace),
-});
+/** The labels and annotations for a member's namespace; undefined if the hub does not have that namespace. */
+export type MetadataOf = (namespace: string) => Promise<NamespaceMetadata> | undefined;
 
 /**
  * Why the hub may not write objects of `kind` to a namespace that it did not create. Pods can use every Secret and
@@ -43,34 +48,36 @@ export function foreignNamespaceProblem(
 export class MemberNamespaces {
   readonly #api: ResourceClient<Namespace>;
   readonly #hubId: string;
+  readonly #metadataOf: MetadataOf;
   readonly #lock = new KeyedLock();
   readonly informer;
 
-  constructor(client: Client, hubId: string, dependencies: InformerDependencies) {
+  constructor(client: Client, hubId: string, metadataOf: MetadataOf, dependencies: InformerDependencies) {
+    this.#metadataOf = metadataOf;
     this.#api = client.resource(namespaces);
     this.#hubId = hubId;
-    this.informer = reducedInformer(this.#api, {}, dependencies, summaryOf);
+    this.informer = reducedInformer(this.#api, {}, dependencies, namespaceSummary);
   }
 
   /** Throws if the hub may not write objects of `kind` there. */
   async prepare(name: string, kind: string, podSecurity: LevelVersion): Promise<void> {
-    const wanted = { [HUB_LABEL]: this.#hubId, ...podSecurityLabels('enforce', podSecurity) };
-    const isSettled = ({ labels, minimums }: ReturnType<typeof summaryOf>) => {
-      if (labels[HUB_LABEL] === this.#hubId)
-        return Object.entries(tightened(wanted, minimums).labels).every(([key, value]) => labels[key] === value);
-      const problem = foreignNamespaceProblem(name, labels, kind, podSecurity);
+    const wanted = await this.#metadataOf(name);
+    const changesTo = (summary: NamespaceSummary) => {
+      if (summary.labels[HUB_LABEL] === this.#hubId) return namespaceChanges(summary, wanted, podSecurity);
+      const problem = foreignNamespaceProblem(name, summary.labels, kind, podSecurity);
       if (problem) throw new Error(problem);
-      return true;
+      return undefined;
     };
     const cached = () => this.informer.store.get('', name)?.data;
     const known = cached();
-    if (known && isSettled(known)) return;
+    if (known && !changesTo(known)) return;
     await this.#lock.run(name, async () => {
-      const namespace = await (cached() ? this.#api.get('', name) : this.#create(name, wanted));
-      const summary = summaryOf(namespace);
-      if (isSettled(summary)) return;
+      const labels = { ...wantedLabels(wanted?.labels ?? {}, podSecurity), [HUB_LABEL]: this.#hubId };
+      const namespace = await (cached() ? this.#api.get('', name) : this.#create(name, labels));
+      const changes = changesTo(namespaceSummary(namespace));
+      if (!changes) return;
       // The resourceVersion precondition avoids overwriting a level that is set concurrently.
-      const metadata = { resourceVersion: namespace.metadata.resourceVersion, ...tightened(wanted, summary.minimums) };
+      const metadata = { resourceVersion: namespace.metadata.resourceVersion, ...changes };
       await this.#api.patch('', name, { type: 'merge', body: { metadata } }, { fieldManager: FIELD_MANAGER });
     });
   }

@@ -27,6 +27,8 @@ export interface Slot {
   readonly open: boolean;
   /** It is needed to satisfy a spread constraint. */
   readonly required: boolean;
+  /** Its position in `overflowAffinities`, from 1. A tier gets what does not fit in the lower ones. */
+  readonly tier?: number;
   /** How many more replicas fit. Called only when some must be added. */
   free(): number;
 }
@@ -46,11 +48,11 @@ export function divide(replicas: number, slots: readonly Slot[], strategy: Strat
   let shares = slots.map(({ current, open }, i) =>
     ideal ? Math.min(ideal[i] ?? 0, open ? replicas : current) : current,
   );
-  const missing = replicas - shares.reduce((a, b) => a + b, 0);
-  if (missing < 0) shares = apportion(replicas, shares);
+  const missing = replicas - sum(shares);
+  if (missing < 0) shares = shrink(replicas, shares, slots);
   if (missing > 0) {
     const takers = slots.some(({ open }) => open) ? slots.filter(({ open }) => open) : slots;
-    const extra = place(missing, takers, strategy);
+    const extra = placeByTier(missing, takers, strategy);
     shares = slots.map((slot, i) => (shares[i] ?? 0) + (extra[takers.indexOf(slot)] ?? 0));
   }
   for (const [i, { required }] of slots.entries()) {
@@ -60,6 +62,39 @@ export function divide(replicas: number, slots: readonly Slot[], strategy: Strat
     if ((spare[donor] ?? 0) > 0) shares = shares.with(donor, (shares[donor] ?? 0) - 1).with(i, 1);
   }
   return shares;
+}
+
+const sum = (counts: readonly number[]) => counts.reduce((a, b) => a + b, 0);
+
+/** The slots of each tier, lowest first. */
+const byTier = (slots: readonly Slot[]) =>
+  [...Map.groupBy(slots, ({ tier = 0 }) => tier)].sort(([a], [b]) => a - b).map(([, group]) => group);
+
+/** Takes replicas from the highest tier first. */
+function shrink(replicas: number, shares: readonly number[], slots: readonly Slot[]): number[] {
+  const kept = new Map<Slot, number | undefined>();
+  let left = replicas;
+  for (const tier of byTier(slots)) {
+    const current = tier.map((slot) => shares[slots.indexOf(slot)] ?? 0);
+    const counts = apportion(Math.min(left, sum(current)), current);
+    left -= sum(counts);
+    for (const [i, slot] of tier.entries()) kept.set(slot, counts[i]);
+  }
+  return slots.map((slot) => kept.get(slot) ?? 0);
+}
+
+/** Replicas that fit nowhere wait in the last tier, where an autoscaler may add nodes. */
+function placeByTier(count: number, slots: readonly Slot[], strategy: Strategy): number[] {
+  const placed = new Map<Slot, number | undefined>();
+  const tiers = byTier(slots);
+  let left = count;
+  for (const tier of tiers) {
+    const taken = tier === tiers.at(-1) ? left : Math.min(left, sum(tier.map((slot) => slot.free())));
+    const counts = place(taken, tier, strategy);
+    left -= taken;
+    for (const [i, slot] of tier.entries()) placed.set(slot, counts[i]);
+  }
+  return slots.map((slot) => placed.get(slot) ?? 0);
 }
 
 function place(count: number, slots: readonly Slot[], strategy: Strategy): number[] {

@@ -2,6 +2,7 @@ import type { ClusterAffinity, PlacementRules } from '../../../api/contracts/fed
 import type { Taint, Toleration } from '../../../api/core/v1.gen.ts';
 import { tolerates } from '../../../api/helpers/tolerations.ts';
 import { type Labels, labelSelector } from '../../../api/machinery/labels.ts';
+import { PROVIDER_LABEL } from '../api/names.ts';
 
 /** Karmada's taint keys, so that its tolerations work unchanged. */
 export const UNREACHABLE = 'cluster.karmada.io/unreachable';
@@ -13,6 +14,8 @@ export interface Cluster {
   readonly id?: string;
   readonly labels: Labels;
   readonly taints: readonly Taint[];
+  /** Propagation to it is paused, which does not change its share. */
+  readonly paused?: boolean;
   /** `since` is when the toleration began, in milliseconds; Infinity while the hub reaches no member at all. */
   readonly outage?: { readonly key: typeof UNREACHABLE | typeof NOT_READY; readonly since: number };
 }
@@ -32,9 +35,19 @@ export function affinityMismatch(
 ): string | undefined {
   if (affinity?.exclude?.includes(name)) return 'excluded by name';
   if (affinity?.clusterNames?.length && !affinity.clusterNames.includes(name)) return 'not in clusterNames';
+  for (const { key, operator, values } of affinity?.fieldSelector?.matchExpressions ?? []) {
+    const label = key === 'provider' ? PROVIDER_LABEL : `topology.kubernetes.io/${key}`;
+    if (values.some((value) => value === labels[label]) !== (operator === 'In'))
+      return `the label ${label} is ${operator === 'In' ? 'not ' : ''}in (${values})`;
+  }
   const selector = affinity?.labelSelector && labelSelector(affinity.labelSelector);
   return selector && !selector.matches(labels) ? `labels do not match ${selector}` : undefined;
 }
+
+/** An entry of `clusterAffinities`, followed by the affinities that it overflows to. */
+export const tiersOf = (
+  group: NonNullable<PlacementRules['clusterAffinities']>[number],
+): readonly ClusterAffinity[] => [group, ...(group.overflowAffinities ?? [])];
 
 /** Whether the affinities select a cluster, whatever its taints and health. */
 export const isSelected = (cluster: Cluster, rules: PlacementRules): boolean =>
@@ -42,7 +55,8 @@ export const isSelected = (cluster: Cluster, rules: PlacementRules): boolean =>
 
 /** `failedOver`: the workload has left this cluster already, and a restarted toleration must not bring it back. */
 export function standingOf(cluster: Cluster, rules: PlacementRules, now: number, failedOver: boolean): Standing {
-  const mismatches = (rules.clusterAffinities ?? [rules.clusterAffinity]).map((one) => affinityMismatch(one, cluster));
+  const affinities = rules.clusterAffinities?.flatMap(tiersOf) ?? [rules.clusterAffinity];
+  const mismatches = affinities.map((one) => affinityMismatch(one, cluster));
   const [mismatch] = mismatches;
   if (mismatch && mismatches.every(Boolean)) return { state: 'excluded', reason: mismatch };
 

@@ -183,3 +183,28 @@ test('replicas drain as their replacements become Ready, and scaling down does n
   expect(withDraining({ b: 4 }, moving, observed(4))).toEqual([{ cluster: 'b', replicas: 4 }]);
   expect(withDraining({ a: 2 }, [{ cluster: 'a', replicas: 4 }], observed(0))).toEqual([{ cluster: 'a', replicas: 2 }]);
 });
+
+test('a fieldSelector reads the topology and provider labels', () => {
+  const matchExpressions = [
+    { key: 'provider', operator: 'In', values: ['aws'] },
+    { key: 'region', operator: 'NotIn', values: ['us'] },
+  ] as const;
+  const at = (name: string, region: string) =>
+    cluster(name, { labels: { 'federation.skiff.dev/provider': 'aws', 'topology.kubernetes.io/region': region } });
+  expect(
+    run({ clusterAffinity: { fieldSelector: { matchExpressions } } }, 1, [at('a', 'us'), at('b', 'eu'), c]).shares,
+  ).toEqual({ b: 1 });
+});
+
+test('overflowAffinities take the replicas that do not fit, and lose them first', () => {
+  const overflowAffinities = [{ affinityName: 'cloud', clusterNames: ['b'] }];
+  const rules = {
+    ...byCapacity,
+    clusterAffinities: [{ affinityName: 'own', clusterNames: ['a'], overflowAffinities }],
+  };
+  expect(run(rules, 8, [a, b, c]).shares).toEqual({ a: 8 });
+  const peak = run(rules, 14, [a, b, c]);
+  expect(peak.shares).toEqual({ a: 10, b: 4 });
+  expect(run(rules, 11, [a, b, c], peak).shares).toEqual({ a: 10, b: 1 });
+  expect(run(rules, 3, [a, b, c], peak).shares).toEqual({ a: 3 });
+});

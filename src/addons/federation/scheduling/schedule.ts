@@ -3,7 +3,7 @@ import type { Shares } from '../../../api/contracts/federation/placement.ts';
 import type { PlacementRules } from '../../../api/contracts/federation/policies.ts';
 import { deepEqual } from '../../../schema/json/equal.ts';
 import { divide, type Strategy, strategyOf, weightOf } from './divide.ts';
-import { affinityMismatch, type Cluster, type Standing, standingOf } from './eligibility.ts';
+import { affinityMismatch, type Cluster, type Standing, standingOf, tiersOf } from './eligibility.ts';
 import { scaleInPlace } from './pinned.ts';
 import { spread } from './spread.ts';
 
@@ -179,8 +179,12 @@ function assign(
 ): Outcome {
   const { rules, replicas, seeds } = request;
   const reasons = new Map<string, string>();
-  const group = rules.clusterAffinities?.find((affinity) => candidates.some((one) => !affinityMismatch(affinity, one)));
-  const preferred = candidates.filter((cluster) => !affinityMismatch(group, cluster));
+  const group = rules.clusterAffinities?.find((affinity) =>
+    tiersOf(affinity).some((tier) => candidates.some((one) => !affinityMismatch(tier, one))),
+  );
+  const tierOf = (cluster: Cluster) =>
+    group ? tiersOf(group).findIndex((tier) => !affinityMismatch(tier, cluster)) : 0;
+  const preferred = candidates.filter((cluster) => tierOf(cluster) >= 0);
   for (const { name } of candidates) reasons.set(name, `not in the preferred affinity ${group?.affinityName}`);
   for (const { name } of preferred) reasons.set(name, 'not chosen by spreadConstraints');
 
@@ -188,7 +192,13 @@ function assign(
   const isIncumbent = ({ name }: Cluster) => Number(shareOf(baseline, name) !== undefined);
   const ranked = preferred
     .map((cluster) => ({ cluster, weight: weightOf(rules, cluster), draw: draw(seeds.selection, cluster) }))
-    .sort((a, b) => isIncumbent(b.cluster) - isIncumbent(a.cluster) || b.weight - a.weight || a.draw - b.draw)
+    .sort(
+      (a, b) =>
+        isIncumbent(b.cluster) - isIncumbent(a.cluster) ||
+        tierOf(a.cluster) - tierOf(b.cluster) ||
+        b.weight - a.weight ||
+        a.draw - b.draw,
+    )
     .map(({ cluster }) => cluster);
   const { selected, required, problem } = spread(ranked, rules.spreadConstraints);
   if (selected.length === 0)
@@ -200,6 +210,7 @@ function assign(
     weight: weightOf(rules, cluster),
     open: standings.get(cluster)?.state === 'open',
     required: required.includes(cluster),
+    tier: tierOf(cluster),
     free: () => request.free(cluster.name),
   }));
   const counts =
@@ -212,7 +223,13 @@ function assign(
     capacity: () => 'in proportion to its free capacity when the replicas were placed',
     aggregated: () => 'replicas fill the fewest clusters that have room',
   };
-  for (const [i, { name }] of order.entries()) reasons.set(name, texts[strategy](slots[i]?.weight ?? 0));
+  for (const [i, { name }] of order.entries())
+    reasons.set(
+      name,
+      slots[i]?.tier
+        ? `takes the replicas that do not fit in ${group?.affinityName}`
+        : texts[strategy](slots[i]?.weight ?? 0),
+    );
   // A copy scaled to zero keeps a paused workload in place.
   const entries = order
     .map((cluster, i) => ({ cluster, count: counts[i] ?? 0 }))

@@ -1,6 +1,8 @@
+import type { PlacementRules } from '../../../api/contracts/federation/policies.ts';
 import { pods, services } from '../../../api/core/v1.gen.ts';
 import { endpointslices } from '../../../api/discovery/v1.gen.ts';
 import { setCondition } from '../../../api/machinery/conditions.ts';
+import type { Labels } from '../../../api/machinery/labels.ts';
 import type { Condition } from '../../../api/meta/v1.gen.ts';
 import { runController } from '../../../client/controller.ts';
 import { keyOf, splitKey } from '../../../client/store.ts';
@@ -14,7 +16,7 @@ import { serviceimports } from '../api/services.ts';
 import type { Wanted } from '../members/applier.ts';
 import { accessName } from '../members/credentials.ts';
 import type { Member } from '../members/member.ts';
-import type { Cluster } from '../scheduling/eligibility.ts';
+import { type Cluster, isSelected } from '../scheduling/eligibility.ts';
 import type { Target } from '../templates/render.ts';
 import { MemberExports, type Verdict } from './exports.ts';
 import { DERIVED_NAME, derivedPrefix, importTargets, isDerived } from './imports.ts';
@@ -33,6 +35,8 @@ import {
 export interface ServicesOptions extends Pick<AddonContext, 'clock' | 'log'> {
   readonly hubId: string;
   clusters(): readonly Cluster[];
+  /** The rules of the policy that selects a ServiceImport, which limit the members that get it. */
+  importRules(namespace: string, name: string, labels: Labels | undefined): Promise<PlacementRules | undefined>;
   /** Makes the members watch their copies of these kinds. */
   useKinds(kinds: readonly string[]): Promise<void>;
 }
@@ -161,15 +165,20 @@ export class ServicesController implements Running {
     for (const { exports, result } of found)
       if (!result || !('cluster' in result)) exports.report(key, result ? [result] : []);
     if (merged) await this.#options.useKinds([services, endpointslices, serviceimports].map(kindKey));
-    this.#publish(planId(key), merged ? this.#import(key, merged) : { source: key, targets: new Map() });
+    const { namespace, name } = splitKey(key);
+    const rules =
+      merged && (await this.#options.importRules(namespace, name, merged.oldest.request.spec?.exportedLabels));
+    this.#publish(planId(key), merged ? this.#import(key, merged, rules) : { source: key, targets: new Map() });
     this.#queue.addAfter(PROBES, 100);
   }
 
-  #import(key: string, merged: Merged): Plan {
+  #import(key: string, merged: Merged, rules: PlacementRules | undefined): Plan {
     const { hubId, clock } = this.#options;
     const { namespace } = splitKey(key);
-    const importers = [...this.#participants.values()].filter(({ member }) =>
-      member.namespaces.informer.store.get('', namespace),
+    const importers = [...this.#participants.values()].filter(
+      ({ member }) =>
+        member.namespaces.informer.store.get('', namespace) &&
+        (!rules || this.#options.clusters().some((one) => one.name === member.name && isSelected(one, rules))),
     );
     const networks = merged.exports.map(({ cluster }) => this.#network(cluster));
     // Of two exporters with overlapping ranges, a third cluster can only route to one.

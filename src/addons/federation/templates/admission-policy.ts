@@ -2,6 +2,7 @@ import {
   mutatingadmissionpolicies,
   mutatingadmissionpolicybindings,
 } from '../../../api/admissionregistration/v1.gen.ts';
+import { cronjobs, jobs } from '../../../api/batch/v1.gen.ts';
 import { clusterpropagationpolicies, propagationpolicies } from '../../../api/contracts/federation/policies.ts';
 import { TEMPLATE_LABEL } from '../../../api/contracts/federation-template.ts';
 import { unlessNotFound } from '../../../api/machinery/errors.ts';
@@ -51,6 +52,13 @@ const replacesTemplate = {
   object.metadata.?uid.orValue('') == '' && !object.metadata.?labels[?'${TEMPLATE_LABEL}'].hasValue()`,
 };
 
+/** `kubectl create job --from` makes the CronJob the Job's controller. The parameters are the CronJob templates. */
+const isOfTemplate = {
+  name: 'is-of-template',
+  expression: `(oldObject == null || oldObject.metadata.?labels[?'${TEMPLATE_LABEL}'].hasValue()) &&
+  object.metadata.?ownerReferences.orValue([]).exists(o, o.?controller.orValue(false) && o.uid == params.metadata.uid)`,
+};
+
 const mutation = {
   patchType: 'ApplyConfiguration',
   applyConfiguration: { expression: `Object{metadata: Object.metadata{labels: {'${TEMPLATE_LABEL}': 'true'}}}` },
@@ -58,28 +66,35 @@ const mutation = {
 
 /** Labels the objects of `types` as templates when they are created under a propagation policy. */
 export async function installAdmissionPolicies(client: Client, types: readonly ResourceType[]): Promise<void> {
-  const resourceRules = types.map(({ group, resource }) => ({
+  const ruleFor = ({ group, resource }: ResourceType) => ({
     apiGroups: [group],
     apiVersions: ['*'],
     resources: [resource],
     operations: ['CREATE', 'UPDATE'],
-  }));
+  });
   const options = { fieldManager: FIELD_MANAGER, force: true };
-  for (const { name, params } of [
+  for (const { name, params, conditions = matchConditions, matched = types, selector = {} } of [
     { name: ADMISSION_POLICIES.namespaced, params: propagationpolicies },
     { name: ADMISSION_POLICIES.cluster, params: clusterpropagationpolicies },
-    { name: ADMISSION_POLICIES.replaced },
+    { name: ADMISSION_POLICIES.replaced, conditions: [replacesTemplate] },
+    {
+      name: ADMISSION_POLICIES.manualJobs,
+      params: cronjobs,
+      conditions: [isOfTemplate],
+      matched: [jobs],
+      selector: { matchLabels: { [TEMPLATE_LABEL]: 'true' } },
+    },
   ]) {
     const policy = {
       paramKind: params && { apiVersion: apiVersionOf(params), kind: params.kind },
-      matchConstraints: { resourceRules },
-      matchConditions: params ? matchConditions : [replacesTemplate],
+      matchConstraints: { resourceRules: matched.map(ruleFor) },
+      matchConditions: conditions,
       mutations: [mutation],
       // The controller labels whatever admission missed, so a failure here need not block the hub's own workloads.
       failurePolicy: 'Ignore',
       reinvocationPolicy: 'IfNeeded',
     };
-    const binding = { policyName: name, paramRef: params && { selector: {}, parameterNotFoundAction: 'Allow' } };
+    const binding = { policyName: name, paramRef: params && { selector, parameterNotFoundAction: 'Allow' } };
     const apply = (spec: object) => ({ type: 'apply', body: { metadata: { name }, spec } }) as const;
     await client.resource(mutatingadmissionpolicies).patch('', name, apply(policy), options);
     await client.resource(mutatingadmissionpolicybindings).patch('', name, apply(binding), options);

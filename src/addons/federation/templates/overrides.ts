@@ -4,9 +4,11 @@ import type {
   MapOverrider,
   Overriders,
 } from '../../../api/contracts/federation/policies.ts';
+import type { KubeObject } from '../../../api/machinery/resource.ts';
 import { cloneJson, isJsonObject, type JsonObject, setOwn } from '../../../schema/json/json.ts';
 import { applyJsonPatch } from '../../../schema/patch/json-patch.ts';
 import { objectAt, objectsAt } from './json-path.ts';
+import { portable } from './portable.ts';
 import { podTemplateOf } from './workload.ts';
 
 /** Cost limit per rule. A step is reading or writing one value, or four characters. */
@@ -48,6 +50,15 @@ export function override(kind: string, original: JsonObject, overriders: Overrid
     ...(op !== 'remove' && { value: value ?? null }),
   }));
   return patch.length > 0 ? asObject(applyJsonPatch(manifest, patch)) : manifest;
+}
+
+/** A Job after a rule that was written for its CronJob. */
+export function overrideAsCronJob(cronJob: KubeObject, job: JsonObject, overriders: Overriders): JsonObject {
+  const base = portable('batch/CronJob', cronJob);
+  const { name, namespace, ...metadata } = objectAt(job, 'metadata') ?? {};
+  const wrapped = { ...base, spec: { ...objectAt(base, 'spec'), jobTemplate: { metadata, spec: job.spec } } };
+  const result = objectAt(override('batch/CronJob', wrapped, overriders), 'spec', 'jobTemplate');
+  return { ...job, metadata: { ...objectAt(result, 'metadata'), name, namespace }, spec: result?.spec };
 }
 
 function asObject(value: unknown): JsonObject {

@@ -19,7 +19,7 @@ import {
 } from '../api/names.ts';
 import { affinityMismatch, type Cluster } from '../scheduling/eligibility.ts';
 import { objectAt, valueAt } from './json-path.ts';
-import { override } from './overrides.ts';
+import { override, overrideAsCronJob } from './overrides.ts';
 import { portable } from './portable.ts';
 import { isLocalSecret, isRbacKind } from './select.ts';
 import { isFinished, podTemplateOf, runsOnce } from './workload.ts';
@@ -39,6 +39,10 @@ export interface Target {
   readonly recreate?: boolean;
   /** See `Assignment`. */
   readonly scaledFrom?: number;
+  /** The copy is neither created nor updated. */
+  readonly paused?: boolean;
+  /** A member's own object of the same name is adopted. */
+  readonly overwrite?: boolean;
 }
 
 export type Rendered = Target | { readonly problem: string };
@@ -50,6 +54,8 @@ export interface RenderOptions {
   readonly template: KubeObject;
   readonly namespaceLabels: Labels | undefined;
   readonly overrides: readonly OverridePolicy[];
+  /** For a Job that was made from a CronJob template. That one's overrides apply first. */
+  readonly cronJob?: { readonly template: KubeObject; readonly overrides: readonly OverridePolicy[] };
   readonly preserve: boolean;
   /** Why the hub's admission would refuse a copy. */
   refusal(manifest: JsonObject, hash: string): Promise<string | undefined>;
@@ -66,7 +72,10 @@ const MAX_OVERRIDE_VALUES = 2_000_000;
 /** The API server's limit for a request. */
 const MAX_COPY_BYTES = 3 * 1024 * 1024;
 
-type Rule = NonNullable<OverridePolicy['spec']['overrideRules']>[number] & { readonly policy: OverridePolicy };
+type Rule = NonNullable<OverridePolicy['spec']['overrideRules']>[number] & {
+  readonly policy: OverridePolicy;
+  readonly cronJob?: KubeObject;
+};
 
 const sourceOf = ({ kind, metadata }: OverridePolicy) => `${kind} ${metadata.name}`;
 
@@ -92,7 +101,7 @@ export function renderer(
   async function render(matching: readonly Rule[], replicas: number | undefined): Promise<Rendered> {
     let manifest = replicas === undefined ? base : { ...base, spec: { ...objectAt(base, 'spec'), replicas } };
     let read = 0;
-    for (const { policy, overriders } of matching) {
+    for (const { policy, overriders, cronJob } of matching) {
       const source = sourceOf(policy);
       // RBAC objects need the API server's escalation check, which permission to write them does not replace.
       if (policy.metadata.namespace && isRbacKind(kind))
@@ -102,7 +111,7 @@ export function renderer(
       try {
         for (const part of [others, { plaintext }]) {
           if (timeSlices.over) await timeSlices.enter();
-          manifest = override(kind, manifest, part);
+          manifest = cronJob ? overrideAsCronJob(cronJob, manifest, part) : override(kind, manifest, part);
         }
       } catch (error) {
         return { problem: `${source}: ${messageOf(error)}` };
@@ -151,10 +160,16 @@ export function renderer(
     }
   }
 
+  const sources = [
+    ...(options.cronJob?.overrides ?? []).map((policy) => ({ policy, cronJob: options.cronJob?.template })),
+    ...options.overrides
+      .filter((policy) => !options.cronJob?.overrides.includes(policy))
+      .map((policy) => ({ policy, cronJob: undefined })),
+  ];
   return async (cluster, replicas) => {
     const matching: Rule[] = [];
     const positions: string[] = [];
-    for (const [i, policy] of options.overrides.entries()) {
+    for (const [i, { policy, cronJob }] of sources.entries()) {
       if (timeSlices.over) await timeSlices.enter();
       for (const [j, rule] of (policy.spec.overrideRules ?? []).entries()) {
         try {
@@ -162,7 +177,7 @@ export function renderer(
         } catch (error) {
           return { problem: `${sourceOf(policy)}: invalid targetCluster: ${messageOf(error)}` };
         }
-        if (matching.push({ policy, ...rule }) > MAX_RULES)
+        if (matching.push({ policy, cronJob, ...rule }) > MAX_RULES)
           return { problem: `more than ${MAX_RULES} override rules apply; combine them` };
         positions.push(`${i}.${j}`);
       }

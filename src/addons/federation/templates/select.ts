@@ -22,7 +22,7 @@ export const selectorsByKind = memoized((policy: FederationPolicy) =>
 export const isRbacKind = (kind: string): boolean => kind.startsWith('rbac.authorization.k8s.io/');
 
 /** Kinds with which an administrator limits a namespace's users, although the role admin may write some of them. */
-const isRestriction = (kind: string) =>
+export const isRestriction = (kind: string) =>
   isRbacKind(kind) || ['/ResourceQuota', '/LimitRange', 'networking.k8s.io/NetworkPolicy'].includes(kind);
 
 /** Kinds that describe the hub itself. */
@@ -88,7 +88,7 @@ function specificity(policy: FederationPolicy, kind: string, object: KubeObject)
   return Math.max(0, ...ranks);
 }
 
-const policyName = ({ kind, metadata }: KubeObject) => `${kind}/${metadata.name}`;
+export const policyName = ({ kind, metadata }: KubeObject) => `${kind}/${metadata.name}`;
 export const isClusterWide = (policy: string | undefined): boolean => policy?.startsWith('Cluster') ?? false;
 const isNamespaced = ({ metadata }: KubeObject) => Number(Boolean(metadata.namespace));
 
@@ -141,6 +141,10 @@ export async function claimOf(
     ...(propagateDeps && withheld.length > 0 && { withheld }),
     preserve: spec.preserveResourcesOnDeletion ?? false,
     moveVolumes: metadata.annotations?.[MOVE_VOLUMES_ANNOTATION] === 'true',
+    ...(spec.conflictResolution === 'Overwrite' && { overwrite: true }),
+    ...(spec.suspension && { suspension: spec.suspension }),
+    ...(spec.dependentOverrides?.length && { dependentOverrides: spec.dependentOverrides }),
+    ...(spec.activationPreference === 'Lazy' && { lazy: true }),
   };
 }
 

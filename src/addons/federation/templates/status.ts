@@ -150,7 +150,11 @@ function jobStatus(
 ): JsonObject | undefined {
   if (isFinished(template) || reports.length === 0) return undefined;
   const startTime = [template, ...reports].map((one) => valueAt(one, 'status', 'startTime')).find(Boolean);
-  if (!reports.every(isFinished)) return { startTime, active: sum('active'), ready: sum('ready') };
+  const suspensions = reports.filter((report) => !isFinished(report)).map((report) => conditionOf(report, 'Suspended'));
+  if (suspensions.length > 0) {
+    const conditions = suspensions.every(Boolean) ? suspensions.slice(0, 1) : undefined;
+    return { startTime, active: sum('active'), ready: sum('ready'), ...(conditions && { conditions }) };
+  }
   const decisive = reports.find((report) => conditionOf(report, 'Failed')) ?? reports.at(-1);
   const end = String(decisive?.status?.completionTime ?? '');
   return { ...decisive?.status, startTime, ...(end && { completionTime: end < String(startTime) ? startTime : end }) };

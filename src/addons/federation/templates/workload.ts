@@ -17,6 +17,8 @@ const podTemplates: ReadonlyMap<string, readonly string[]> = new Map([
   ['batch/CronJob', ['spec', 'jobTemplate', 'spec', 'template']],
 ]);
 
+export const runsPods = (kind: string): boolean => podTemplates.has(kind);
+
 /** Kinds that run to completion, for which a second copy would repeat the work. */
 export const runsOnce = (kind: string): boolean => kind === 'batch/Job' || kind === '/Pod';
 

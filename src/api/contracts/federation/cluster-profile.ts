@@ -31,6 +31,10 @@ export const MEMBER_SELECTOR = `${MANAGER_LABEL}=${MANAGER}`;
 export const CLUSTER_ID_ANNOTATION = `${FEDERATION_GROUP}/cluster-id`;
 /** A JSON list of taints, for which ClusterProfile has no field. */
 export const TAINTS_ANNOTATION = `${FEDERATION_GROUP}/taints`;
+/** "true" pauses propagation to the member. */
+export const PAUSED_ANNOTATION = `${FEDERATION_GROUP}/paused`;
+
+export const isPaused = ({ metadata }: KubeObject): boolean => metadata.annotations?.[PAUSED_ANNOTATION] === 'true';
 
 /** The API server answers and accepts the hub's token. */
 export const HEALTHY = 'ControlPlaneHealthy';

@@ -1,7 +1,7 @@
 import type { KubeObject, ResourceType } from '../../machinery/resource.ts';
 import type { Condition } from '../../meta/v1.gen.ts';
 import { FEDERATION_GROUP } from '../federation-rights.ts';
-import type { PlacementRules } from './policies.ts';
+import type { PlacementRules, Suspension } from './policies.ts';
 
 /** Identifies a template and its copies. */
 export interface TemplateRef {
@@ -25,6 +25,12 @@ export interface Claim {
   readonly withheld?: readonly string[];
   readonly preserve: boolean;
   readonly moveVolumes: boolean;
+  /** `conflictResolution: Overwrite`. */
+  readonly overwrite?: boolean;
+  readonly suspension?: Suspension;
+  readonly dependentOverrides?: readonly string[];
+  /** `activationPreference: Lazy`. */
+  readonly lazy?: boolean;
 }
 
 export interface Assignment {
@@ -86,6 +92,12 @@ export interface Placement extends KubeObject {
     readonly dependencies?: readonly string[];
     /** The workload ran on the hub before it was claimed, and its pods there have not been removed yet. */
     readonly runningOnHub?: boolean;
+    /** The clusters to which propagation is paused. */
+    readonly paused?: readonly string[];
+    /** A hash of the template's content, by which a lazy policy detects a change. */
+    readonly templateHash?: string;
+    /** The template's `workloadAffinity` groups. */
+    readonly groups?: readonly string[];
   };
   readonly status?: {
     /** "a=2 b=1" */

@@ -10,6 +10,18 @@ export interface ClusterAffinity {
   readonly clusterNames?: readonly string[];
   readonly exclude?: readonly string[];
   readonly labelSelector?: LabelSelector;
+  readonly fieldSelector?: {
+    readonly matchExpressions?: readonly {
+      readonly key: 'provider' | 'region' | 'zone';
+      readonly operator: 'In' | 'NotIn';
+      readonly values: readonly string[];
+    }[];
+  };
+}
+
+export interface Suspension {
+  readonly dispatching?: boolean;
+  readonly dispatchingOnClusters?: { readonly clusterNames?: readonly string[] };
 }
 
 export interface SpreadConstraint {
@@ -21,7 +33,14 @@ export interface SpreadConstraint {
 
 export interface PlacementRules {
   readonly clusterAffinity?: ClusterAffinity;
-  readonly clusterAffinities?: readonly (ClusterAffinity & { readonly affinityName: string })[];
+  readonly clusterAffinities?: readonly (ClusterAffinity & {
+    readonly affinityName: string;
+    readonly overflowAffinities?: readonly (ClusterAffinity & { readonly affinityName: string })[];
+  })[];
+  readonly workloadAffinity?: {
+    readonly affinity?: { readonly groupByLabelKey: string };
+    readonly antiAffinity?: { readonly groupByLabelKey: string };
+  };
   readonly clusterTolerations?: readonly Toleration[];
   readonly spreadConstraints?: readonly SpreadConstraint[];
   readonly replicaScheduling?: {
@@ -42,6 +61,10 @@ export interface PropagationPolicy extends FederationPolicy {
     readonly priority?: number;
     readonly preemption?: 'Always' | 'Never';
     readonly preserveResourcesOnDeletion?: boolean;
+    readonly conflictResolution?: 'Abort' | 'Overwrite';
+    readonly suspension?: Suspension;
+    readonly dependentOverrides?: readonly string[];
+    readonly activationPreference?: 'Lazy';
   };
 }
 

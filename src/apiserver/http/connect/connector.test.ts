@@ -8,6 +8,7 @@ import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { type ExecRequest, extendedCommand } from '../../../api/contracts/extended-exec.ts';
 import type { Pod, Service } from '../../../api/core/v1.gen.ts';
 import type { Endpoint, EndpointSlice } from '../../../api/discovery/v1.gen.ts';
+import type { MemberPodsSlot } from '../../../component-base/member-pods.ts';
 import type { Authorizer } from '../../interfaces/authorizer.ts';
 import { everybody, json, TestServer, testCertificate } from '../server.testing.ts';
 import { createConnector } from './connector.ts';
@@ -19,6 +20,7 @@ let server: TestServer;
 let asked: IncomingMessage[];
 let answer: (request: IncomingMessage) => { status: number; body: string | Buffer; headers?: Record<string, string> };
 let authorizer: Authorizer;
+const memberPods: MemberPodsSlot = {};
 
 beforeEach(async () => {
   asked = [];
@@ -44,6 +46,7 @@ beforeEach(async () => {
       handles: (request) => connector().handles(request),
       serve: (request) => connector().serve(request),
     },
+    memberPods,
     limits: { shutdownMs: 200 },
   });
   const connector = () =>
@@ -51,8 +54,30 @@ beforeEach(async () => {
       core: server.core,
       authorizer,
       nodes: { kubeletFor: () => ({ host: '127.0.0.1', port, tls: { ca: tls.cert } }) },
+      memberPods,
       random: () => 0,
     });
+  const metadata = {
+    name: 'web.east',
+    namespace: 'ns',
+    uid: 'u',
+    resourceVersion: '0',
+    creationTimestamp: '2026-01-01T00:00:00Z',
+  };
+  const remote: Pod = {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata,
+    spec: { nodeName: 'far', containers: [{ name: 'c', resources: {} }] },
+    status: {},
+  };
+  const member = { host: '127.0.0.1', port, tls: { ca: tls.cert }, token: 'hub' };
+  memberPods.current = {
+    find: async (_, name) =>
+      name === metadata.name ? { pod: remote, server: member, path: '/member/web' } : undefined,
+    list: async () => [remote],
+    workload: async () => undefined,
+  };
   pod('one', ['c']);
   pod('two', ['a', 'b'], ['i']);
   pod('waiting', ['c'], [], '');
@@ -439,5 +464,42 @@ describe('the service proxy', () => {
     const forged = Array.from({ length: 1000 }, () => endpoint('192.0.2.1', 'a'));
     await expect(choose(forged, '80', find)).rejects.toThrow('no endpoints available');
     expect(find).toHaveBeenCalledTimes(16);
+  });
+});
+
+describe("a federation member's pod", () => {
+  test("is reached with the hub's token, never with the user's identity", async () => {
+    const { status } = await server.http1('GET', path('web.east', 'log?tailLines=5&other=1'), {
+      authorization: 'Bearer secret',
+    });
+    expect([status, asked[0]?.url, asked[0]?.headers.authorization]).toEqual([
+      200,
+      '/member/web/log?tailLines=5&container=c',
+      'Bearer hub',
+    ]);
+    await upgrade(path('web.east', 'exec?command=ls&stdout=1&elevated=1'), 'hello', 'hello');
+    expect(asked[1]?.url).toBe('/member/web/exec?container=c&stdout=true&command=ls');
+  });
+
+  test('needs the same rights and admission as a pod of the hub', async () => {
+    expect((await server.http1('GET', path('web.east', 'exec?command=forbidden'))).status).toBe(403);
+    authorizer = { authorize: ({ subresource }) => ({ allowed: subresource === 'exec', reason: 'no rule' }) };
+    const asRoot = new URLSearchParams(
+      extendedCommand({ op: 'exec', user: '0' }).map((word): [string, string] => ['command', word]),
+    );
+    for (const subresource of ['log', `exec?${asRoot}`])
+      expect((await server.http1('GET', path('web.east', subresource))).status).toBe(403);
+    expect(asked).toEqual([]);
+  });
+
+  test('is visible to kubectl, but not to informers', async () => {
+    const read = (url: string, agent = 'kubectl/v1.36.0') =>
+      server.http1('GET', `/api/v1/namespaces/${url}`, { 'user-agent': agent });
+    expect(json(await read('ns/pods/web.east'))).toMatchObject({ metadata: { name: 'web.east' } });
+    expect((await read('ns/pods/web.east', 'operator')).status).toBe(404);
+    const list = 'empty/pods?labelSelector=app';
+    expect(json(await read(list))).toMatchObject({ items: [{ metadata: { name: 'web.east' } }] });
+    for (const other of [read(list, 'operator'), read('empty/pods'), read(`${list}&resourceVersion=0`)])
+      expect(json(await other)).toMatchObject({ items: [] });
   });
 });

@@ -5,12 +5,14 @@ import {
   execRequestOf,
   isElevated,
 } from '../../../api/contracts/extended-exec.ts';
+import { isFederationTemplate } from '../../../api/contracts/federation-template.ts';
 import type { Pod, Service } from '../../../api/core/v1.gen.ts';
 import type { EndpointSlice } from '../../../api/discovery/v1.gen.ts';
-import { errors, unlessNotFound } from '../../../api/machinery/errors.ts';
+import { errors, isNotFound, unlessNotFound } from '../../../api/machinery/errors.ts';
 import type { KubeObject } from '../../../api/machinery/resource.ts';
 import { loopbackUser } from '../../../component-base/authentication/user.ts';
 import { defaultLimits } from '../../../component-base/http/limits.ts';
+import type { MemberPod, MemberPodsSlot } from '../../../component-base/member-pods.ts';
 import type { KubeletAddress, NodeConnector } from '../../../component-base/node-connector.ts';
 import type { FindPodTunnel } from '../../../component-base/node-tunnel.ts';
 import { type FieldError, fieldErrors, Path } from '../../../schema/errors/field-error.ts';
@@ -30,7 +32,7 @@ import { chooseContainer } from './containers.ts';
 import { type AcceptTunnel, serveNodeTunnel } from './node-tunnel.ts';
 import { podUpstream, serviceUpstream, splitSchemeNamePort } from './proxy.ts';
 import { relayProxied } from './proxy-response.ts';
-import { type SessionOptions, type Stream, sessionOptions } from './session-options.ts';
+import { type SessionOptions, type Stream, sessionOptions, sessionQuery } from './session-options.ts';
 
 export interface ConnectorOptions {
   readonly core: ApiCore;
@@ -38,6 +40,7 @@ export interface ConnectorOptions {
   readonly nodes: NodeConnector;
   /** Absent: nodes cannot open tunnels, and pods are reached directly. */
   readonly tunnels?: { readonly accept: AcceptTunnel; readonly ofPod: FindPodTunnel };
+  readonly memberPods?: MemberPodsSlot;
   /** In [0, 1); chooses among endpoints. */
   readonly random?: () => number;
 }
@@ -76,12 +79,12 @@ export function createConnector(options: ConnectorOptions): Connector {
       if (!pods || rest !== '' || request.info.namespace === '') return request.notFound();
       const allowed = subresource === 'log' ? ['GET'] : ['GET', 'POST'];
       if (!allowed.includes(request.exchange.method)) throw errors.methodNotAllowed();
-      if (subresource === 'log') return logs(options, request, await pod(options.core, request, pods));
+      if (subresource === 'log') return logs(options, request, await locate(options, request, pods));
       refuseDryRun();
       const query = request.query ?? new URLSearchParams();
       const wanted = await admit(options.core, request, pods, sessionOptions(subresource, query));
       await mayCreate(options.authorizer, request);
-      return session(options, request, await pod(options.core, request, pods), wanted);
+      return session(options, request, await locate(options, request, pods), wanted);
     },
   };
 }
@@ -105,8 +108,25 @@ function admit<T extends ConnectOptions>(
   return core.admitConnect(request, { resource, namespace, name, subresource }, options);
 }
 
-const pod = (core: ApiCore, request: Request, pods: ServedResource): Promise<Pod> =>
-  read<Pod>(core, request, pods, request.info.name);
+/** A pod of this cluster, or of a federation member. */
+type Located = MemberPod | { readonly pod: Pod; readonly server?: undefined };
+
+async function locate(
+  { core, memberPods }: ConnectorOptions,
+  request: Request,
+  pods: ServedResource,
+): Promise<Located> {
+  const { namespace, name } = request.info;
+  const inMember = () => memberPods?.current?.find(namespace, name);
+  try {
+    const pod = await read<Pod>(core, request, pods, name);
+    return (isFederationTemplate(pod) && (await inMember())) || { pod };
+  } catch (error) {
+    const found = isNotFound(error) && (await inMember());
+    if (!found) throw error;
+    return found;
+  }
+}
 
 /** Reads as the server itself: the client has been authorized for the subresource. */
 async function read<T extends KubeObject>(
@@ -129,7 +149,8 @@ const asServer = (request: Request): RequestContext => ({
 
 /* ---- logs ---- */
 
-async function logs(options: ConnectorOptions, request: Request, pod: Pod): Promise<void> {
+async function logs(options: ConnectorOptions, request: Request, located: Located): Promise<void> {
+  const { pod } = located;
   const { exchange } = request;
   const query = request.query ?? new URLSearchParams();
   const wanted = logQuery(query);
@@ -141,11 +162,23 @@ async function logs(options: ConnectorOptions, request: Request, pod: Pod): Prom
     exchange.respond(204, headers, []);
     return;
   }
-  let kubelet: Upstream = await options.nodes.kubeletFor(node);
-  if (booleanParameter(query, 'insecureSkipTLSVerifyBackend'))
+  let kubelet: Upstream = located.server ?? (await options.nodes.kubeletFor(node));
+  const insecure = booleanParameter(query, 'insecureSkipTLSVerifyBackend');
+  // The hub's token never goes to an unverified server, so a member applies the option to its own kubelet.
+  if (insecure && located.server) wanted.set('insecureSkipTLSVerifyBackend', 'true');
+  else if (insecure)
     kubelet = { ...kubelet, tls: { ...kubelet.tls, ca: undefined, rejectUnauthorized: false, ...noCredentials } };
-  const path = kubeletPath('containerLogs', pod, container, wanted);
+  const path = located.server
+    ? `${located.path}/log?${new URLSearchParams([...wanted, ['container', container]])}`
+    : kubeletPath('containerLogs', pod, container, wanted);
   const response = await sendUpstream(exchange, kubelet, 'GET', path, 0);
+  // A member's error is a Status already.
+  if (located.server && (response.statusCode ?? 0) >= 400)
+    return relay(
+      exchange,
+      response,
+      exchange.stream(response.statusCode ?? 500, commonHeaders(exchange, 'application/json')),
+    );
   if ((response.statusCode ?? 500) >= 300) throw await upstreamError(response, 'pods/log', pod.metadata.name ?? '');
   await relay(exchange, response, await openStream(exchange, commonHeaders(exchange, 'text/plain'), byteProtocols));
 }
@@ -195,7 +228,13 @@ const verbs: Readonly<Record<string, string>> = { exec: 'exec', attach: 'attach'
 /** The kubelet's name for each stream of the API. */
 const streams: Readonly<Record<Stream, string>> = { stdin: 'input', stdout: 'output', stderr: 'error', tty: 'tty' };
 
-async function session(options: ConnectorOptions, request: Request, pod: Pod, asked: SessionOptions): Promise<void> {
+async function session(
+  options: ConnectorOptions,
+  request: Request,
+  located: Located,
+  asked: SessionOptions,
+): Promise<void> {
+  const { pod } = located;
   const { subresource } = request.info;
   const wanted = new URLSearchParams();
   let container: string | undefined;
@@ -215,6 +254,12 @@ async function session(options: ConnectorOptions, request: Request, pod: Pod, as
   }
   const node = pod.spec.nodeName ?? '';
   if (node === '') throw errors.badRequest(`pod ${pod.metadata.name} does not have a host assigned`);
+  if (located.server)
+    return tunnel(
+      request.exchange,
+      located.server,
+      `${located.path}/${subresource}?${sessionQuery({ ...asked, container })}`,
+    );
   const kubelet: KubeletAddress = await options.nodes.kubeletFor(node);
   await tunnel(request.exchange, kubelet, kubeletPath(verbs[subresource] ?? subresource, pod, container, wanted));
 }

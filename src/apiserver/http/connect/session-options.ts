@@ -31,3 +31,13 @@ export function sessionOptions(subresource: string, query: URLSearchParams): Ses
     ...(subresource === 'exec' && { command: query.getAll('command') }),
   };
 }
+
+/** The query that asks another API server for the same session. */
+export function sessionQuery(options: SessionOptions): URLSearchParams {
+  const query = new URLSearchParams();
+  if (options.ports) query.set('ports', options.ports.join(','));
+  if (options.container) query.set('container', options.container);
+  for (const stream of streams) if (options[stream]) query.set(stream, 'true');
+  for (const word of options.command ?? []) query.append('command', word);
+  return query;
+}

@@ -7,12 +7,15 @@ import { forwardableHeaders } from './forwardable.ts';
 /** A backend to forward to. Without `tls`, the connection is plaintext. */
 export interface Upstream extends Destination {
   readonly tls?: KubeletAddress['tls'];
+  /** The server's own bearer token for the backend. */
+  readonly token?: string;
 }
 
 export const authorityOf = ({ host, port }: Upstream): string => joinHostPort(host, port);
 
 export function forwardedHeaders(exchange: Exchange, upstream: Upstream): Record<string, string | string[]> {
   const headers = forwardableHeaders(exchange);
+  if (upstream.token) headers.authorization = `Bearer ${upstream.token}`;
   headers.host = authorityOf(upstream);
   headers['x-forwarded-for'] = exchange.connection.remoteAddress;
   headers['x-forwarded-proto'] = 'https';

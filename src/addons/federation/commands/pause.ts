@@ -1,0 +1,11 @@
+import { clusterprofiles, PAUSED_ANNOTATION } from '../../../api/contracts/federation/cluster-profile.ts';
+import { unlessNotFound } from '../../../api/machinery/errors.ts';
+import type { Client } from '../../../client/client.ts';
+import { HUB_NAMESPACE } from '../api/names.ts';
+
+/** Pauses or resumes propagation to a member. */
+export async function setPaused(hub: Client, name: string, paused: boolean): Promise<void> {
+  const body = { metadata: { annotations: { [PAUSED_ANNOTATION]: paused ? 'true' : null } } };
+  if (!(await hub.resource(clusterprofiles).patch(HUB_NAMESPACE, name, { type: 'merge', body }).catch(unlessNotFound)))
+    throw new Error(`there is no member "${name}"; see "skiff federation status"`);
+}

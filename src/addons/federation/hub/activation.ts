@@ -1,0 +1,34 @@
+import { hash } from 'node:crypto';
+import type { Claim, Placement } from '../../../api/contracts/federation/placement.ts';
+import type { KubeObject } from '../../../api/machinery/resource.ts';
+import { portable } from '../templates/portable.ts';
+
+/** The claim to act on, or the reason why the template is not propagated yet. */
+export interface Activation {
+  readonly claim?: Claim;
+  readonly problem?: string;
+}
+
+/** Viewers can read the Placement, and could test guesses against the hash of a Secret. */
+export const contentHash = (kind: string, template: KubeObject): string =>
+  kind === '/Secret'
+    ? template.metadata.resourceVersion
+    : hash('sha1', JSON.stringify(portable(kind, template)), 'base64');
+
+/**
+ * A policy with `activationPreference: Lazy` applies to a template when that next changes. Only its `suspension`
+ * applies at once, since a pause that waited for a change would let that change through.
+ */
+export function activate(
+  selected: Claim,
+  templateHash: string,
+  previous: Placement['spec'] | undefined,
+  predatesPolicy: boolean,
+): Activation {
+  const isUnchanged = previous ? (previous.templateHash ?? templateHash) === templateHash : predatesPolicy;
+  if (!selected.lazy || !isUnchanged) return { claim: selected };
+  if (previous?.claim) return { claim: { ...previous.claim, suspension: selected.suspension } };
+  // The handover has begun, so the policy has been activated.
+  if (previous?.runningOnHub) return { claim: selected };
+  return { problem: `${selected.policy.replace('/', ' ')} is lazy, and applies when the object next changes` };
+}

@@ -1,0 +1,45 @@
+import type { Placement } from '../../../api/contracts/federation/placement.ts';
+import { isFederationTemplate, runnableKinds } from '../../../api/contracts/federation-template.ts';
+import type { KubeObject } from '../../../api/machinery/resource.ts';
+import { claimOf, policyName } from '../templates/select.ts';
+import { type Activation, activate, contentHash } from './activation.ts';
+import { cronJobKeyOf, manualJobClaim } from './manual-jobs.ts';
+import type { Placements } from './placements.ts';
+import type { Policies } from './policies.ts';
+import type { Templates } from './templates.ts';
+
+interface Sources {
+  readonly policies: Policies;
+  readonly templates: Templates;
+  readonly placements: Placements;
+}
+
+/** The claim of the policy that applies to an object now. `current` is the policy that holds it. */
+export async function currentClaim(
+  { policies, templates, placements }: Sources,
+  kind: string,
+  object: KubeObject,
+  previous: Placement['spec'] | undefined,
+  current: string | undefined,
+): Promise<Activation> {
+  const candidates = policies.propagation(object.metadata.namespace ?? '');
+  const cronJobKey = cronJobKeyOf(kind, object);
+  if (cronJobKey) {
+    const unowned = { ...object, metadata: { ...object.metadata, ownerReferences: undefined } };
+    return manualJobClaim({
+      job: object,
+      cronJob: templates.get(cronJobKey)?.object,
+      placement: placements.get(cronJobKey)?.spec,
+      previous: previous?.claim,
+      selected: await claimOf(candidates, kind, unowned),
+    });
+  }
+  const claim = await claimOf(candidates, kind, object, current);
+  if (!claim?.lazy) return { claim };
+  const policy = candidates.find((one) => policyName(one) === claim.policy);
+  // Admission labels what is created under a policy. A workload's status would change its resourceVersion.
+  const predatesPolicy = runnableKinds.has(kind)
+    ? !isFederationTemplate(object)
+    : Number(object.metadata.resourceVersion) < Number(policy?.metadata.resourceVersion);
+  return activate(claim, contentHash(kind, object), previous, predatesPolicy);
+}

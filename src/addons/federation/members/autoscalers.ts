@@ -1,0 +1,47 @@
+import { type HorizontalPodAutoscaler, horizontalpodautoscalers } from '../../../api/autoscaling/v2.gen.ts';
+import { type KubeObject, parseApiVersion } from '../../../api/machinery/resource.ts';
+import type { Client } from '../../../client/client.ts';
+import type { InformerDependencies } from '../../../client/informer.ts';
+import { templateKey } from '../api/names.ts';
+import { reducedInformer } from './reduced-informer.ts';
+
+/** The template key of the object that an autoscaler scales. */
+export function scaleTargetOf({ metadata, spec }: HorizontalPodAutoscaler): string {
+  const { apiVersion = '', kind, name } = spec.scaleTargetRef;
+  return templateKey({ group: parseApiVersion(apiVersion)?.group ?? '', kind }, metadata.namespace, name);
+}
+
+/** A member's HorizontalPodAutoscalers, its own and the hub's copies. */
+export class Autoscalers {
+  readonly informer;
+  /** Resolves after the first list, or its failure: the hub's role in the member may not cover autoscalers. */
+  readonly listed: Promise<void>;
+
+  /** Calls `onChange` with the key of an object that gains or loses an autoscaler. */
+  constructor(
+    client: Client,
+    { clock, log }: Pick<InformerDependencies, 'clock' | 'log'>,
+    onChange: (key: string) => void,
+  ) {
+    const listed = Promise.withResolvers<void>();
+    this.listed = listed.promise;
+    const dependencies = { clock, log, onSyncError: () => listed.resolve() };
+    this.informer = reducedInformer(client.resource(horizontalpodautoscalers), {}, dependencies, (one) => ({
+      target: scaleTargetOf(one),
+    })).addIndex('target', ({ data }) => [data?.target ?? '']);
+    this.informer.hasSynced.then(listed.resolve, () => listed.resolve());
+    const notify = ({ data }: KubeObject & { readonly data?: { readonly target: string } }) =>
+      data && onChange(data.target);
+    this.informer.addHandler({
+      onAdd: notify,
+      onDelete: notify,
+      onUpdate(before, after) {
+        if (before.data?.target !== after.data?.target) for (const one of [before, after]) notify(one);
+      },
+    });
+  }
+
+  scales(key: string): boolean {
+    return this.informer.store.byIndex('target', key).length > 0;
+  }
+}

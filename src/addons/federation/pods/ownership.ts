@@ -1,0 +1,46 @@
+import { daemonsets, deployments, replicasets, statefulsets } from '../../../api/apps/v1.gen.ts';
+import { cronjobs, jobs } from '../../../api/batch/v1.gen.ts';
+import { type Pod, pods, replicationcontrollers } from '../../../api/core/v1.gen.ts';
+import { unlessNotFound } from '../../../api/machinery/errors.ts';
+import { controllerOf } from '../../../api/machinery/owner-references.ts';
+import { apiVersionOf, type KubeObject, type ResourceType } from '../../../api/machinery/resource.ts';
+import type { Client } from '../../../client/client.ts';
+import { getOrCreate } from '../../../utils/collections/get-or-create.ts';
+import { templateKey } from '../api/names.ts';
+import { copyOf } from '../members/copies.ts';
+
+const controllerTypes: readonly ResourceType[] = [
+  replicasets,
+  deployments,
+  statefulsets,
+  daemonsets,
+  jobs,
+  cronjobs,
+  replicationcontrollers,
+];
+/** A Deployment's or CronJob's pods are two steps away. The limit also ends a cycle of owners. */
+const MAX_DEPTH = 2;
+
+/**
+ * Returns a test of whether a member's pod belongs to the copy of one of `templates`. A shared namespace also has the
+ * member's own pods, to which the hub's users have no rights, and labels are no proof.
+ */
+export function belongsTo(
+  member: Client,
+  hubId: string,
+  templates: ReadonlySet<string>,
+): (pod: Pod) => Promise<boolean> {
+  const verdicts = new Map<string, Promise<boolean>>();
+  async function check(type: ResourceType, object: KubeObject, depth: number): Promise<boolean> {
+    const { namespace = '', name } = object.metadata;
+    if (templates.has(templateKey(type, namespace, name)) && copyOf(type, object, hubId).owned) return true;
+    const ref = controllerOf(object);
+    const ownerType = controllerTypes.find((one) => one.kind === ref?.kind && apiVersionOf(one) === ref.apiVersion);
+    if (!ref || !ownerType || depth === MAX_DEPTH) return false;
+    return getOrCreate(verdicts, `${depth} ${ref.uid}`, async () => {
+      const owner = await member.resource(ownerType).get(namespace, ref.name).catch(unlessNotFound);
+      return owner?.metadata.uid === ref.uid && check(ownerType, owner, depth + 1);
+    });
+  }
+  return (pod) => check(pods, pod, 0);
+}

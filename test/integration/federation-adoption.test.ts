@@ -1,0 +1,153 @@
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { HUB_LABEL, OPEN_LABEL } from '../../src/addons/federation/api/names.ts';
+import { adoptCopies } from '../../src/addons/federation/commands/adopt.ts';
+import { deployments, statefulsets } from '../../src/api/apps/v1.gen.ts';
+import { overridepolicies } from '../../src/api/contracts/federation/policies.ts';
+import { namespaces, persistentvolumeclaims, pods, secrets } from '../../src/api/core/v1.gen.ts';
+import { findCondition } from '../../src/api/machinery/conditions.ts';
+import type { ResourceType } from '../../src/api/machinery/resource.ts';
+import { createPolicy, find, placementOf, selectorFor, workload } from '../support/federation.ts';
+import { database, Site } from '../support/federation-site.ts';
+import { RestorableHub } from '../support/restorable-hub.ts';
+
+let hub: RestorableHub;
+let a: Site;
+let b: Site;
+beforeAll(async () => {
+  [hub, a, b] = await Promise.all([RestorableHub.start(), Site.start('a'), Site.start('b')]);
+  for (const site of [a, b]) await site.join(hub);
+});
+afterAll(async () => {
+  for (const cluster of [hub, a, b]) await cluster.stop();
+});
+
+async function openNamespace(name: string, ...sites: readonly Site[]) {
+  for (const { client } of sites)
+    await client.resource(namespaces).create('', { metadata: { name, labels: { [OPEN_LABEL]: 'true' } } });
+}
+const podUids = async ({ client }: Site, ns: string) =>
+  (await client.resource(pods).list(ns)).items
+    .filter(({ metadata }) => !metadata.deletionTimestamp)
+    .map(({ metadata }) => metadata.uid);
+async function running(site: Site, ns: string, count: number) {
+  await expect.poll(() => podUids(site, ns)).toHaveLength(count);
+  return podUids(site, ns);
+}
+const applied = async (type: ResourceType, ns: string, name: string, on = hub) =>
+  findCondition((await placementOf(on, type, ns, name))?.status?.conditions, 'Applied');
+const withEnv = (replicas: number, value: string) =>
+  workload('web', replicas, { containers: [{ name: 'main', image: 'app:1', env: [{ name: 'SITE', value }] }] });
+const adopt = (namespace: string, ...objects: string[]) => adoptCopies(hub.client, { namespace, objects, report() {} });
+
+describe('conflictResolution: Overwrite', () => {
+  async function overwriting(ns: string, placement: object) {
+    await hub.client.resource(namespaces).create('', { metadata: { name: ns } });
+    await createPolicy(hub.client, ns, {
+      resourceSelectors: [deployments, statefulsets, secrets].map(selectorFor),
+      conflictResolution: 'Overwrite',
+      placement,
+    });
+  }
+
+  test('adopts a Deployment without restarting it, and then owns its fields', async () => {
+    const ns = 'overwrite';
+    await openNamespace(ns, a);
+    await a.client.resource(deployments).create(ns, withEnv(2, 'a'));
+    const before = await running(a, ns, 2);
+    await overwriting(ns, { clusterAffinity: { clusterNames: ['a'] } });
+    await hub.client.resource(deployments).create(ns, withEnv(2, 'a'));
+    await expect.poll(async () => (await find(hub, deployments, ns, 'web'))?.status.readyReplicas).toBe(2);
+    expect(await podUids(a, ns)).toEqual(before);
+    await hub.client
+      .resource(deployments)
+      .patch(ns, 'web', { type: 'json', operations: [{ op: 'remove', path: '/spec/template/spec/containers/0/env' }] });
+    await expect
+      .poll(async () => (await find(a, deployments, ns, 'web'))?.spec.template.spec?.containers[0]?.env ?? [])
+      .toEqual([]);
+  });
+
+  test.each(['a', 'b'])(
+    'places a StatefulSet where it has its data (%s), and keeps the claims of surplus replicas',
+    async (name) => {
+      const [ns, site, other] = [`data-${name}`, name === 'a' ? a : b, name === 'a' ? b : a];
+      await openNamespace(ns, a, b);
+      await site.client.resource(statefulsets).create(ns, database('db', 2));
+      const [first] = await running(site, ns, 2);
+      await overwriting(ns, { replicaScheduling: {} });
+      await hub.client.resource(statefulsets).create(ns, database('db', 1));
+      await expect.poll(() => podUids(site, ns)).toEqual([first]);
+      await expect
+        .poll(
+          async () => (await find(site, statefulsets, ns, 'db'))?.spec.persistentVolumeClaimRetentionPolicy?.whenScaled,
+        )
+        .toBe('Delete');
+      expect(await site.names(persistentvolumeclaims, ns)).toEqual(['data-db-0', 'data-db-1']);
+      expect(await other.names(statefulsets, ns)).toEqual([]);
+    },
+  );
+
+  test('leaves a Secret with other values, an object that cannot be updated, and a closed namespace alone', async () => {
+    const ns = 'refused';
+    await openNamespace(ns, a);
+    await b.client.resource(namespaces).create('', { metadata: { name: ns } });
+    await a.client.resource(secrets).create(ns, { metadata: { name: 'key' }, stringData: { password: 'only copy' } });
+    await a.client.resource(deployments).create(ns, { ...workload('other', 0), metadata: { name: 'web' } });
+    await b.client.resource(deployments).create(ns, workload('web', 0));
+    await overwriting(ns, {});
+    await hub.client.resource(secrets).create(ns, { metadata: { name: 'key' }, stringData: { password: 'new' } });
+    await hub.client.resource(deployments).create(ns, workload('web', 0));
+    await expect
+      .poll(async () => (await applied(secrets, ns, 'key'))?.message)
+      .toContain('its values of password would be lost');
+    await expect
+      .poll(async () =>
+        (await placementOf(hub, deployments, ns, 'web'))?.status?.clusters?.map(({ problem }) => problem),
+      )
+      .toEqual([expect.stringContaining('immutable'), expect.stringContaining('its own namespace')]);
+    for (const site of [a, b])
+      expect((await find(site, deployments, ns, 'web'))?.metadata.labels?.[HUB_LABEL]).toBeUndefined();
+    expect((await find(a, secrets, ns, 'key'))?.data).toEqual({ password: btoa('only copy') });
+  });
+});
+
+describe('skiff federation adopt', () => {
+  test('refuses what it could not keep as it is', async () => {
+    const ns = 'unsafe';
+    await a.client.resource(namespaces).create('', { metadata: { name: ns } });
+    await a.client.resource(deployments).create(ns, workload('web', 1));
+    await running(a, ns, 1);
+    expect(await adopt(ns, 'deploy/web')).toEqual([expect.stringContaining(`${OPEN_LABEL}=true`)]);
+    await a.client
+      .resource(namespaces)
+      .patch('', ns, { type: 'merge', body: { metadata: { labels: { [OPEN_LABEL]: 'true' } } } });
+    expect(await adopt(ns, `pod/${await a.names(pods, ns)}`)).toEqual([expect.stringContaining('controls it')]);
+    await hub.client.resource(namespaces).create('', { metadata: { name: ns } });
+    await createPolicy(hub.client, ns, { placement: { clusterAffinity: { clusterNames: ['b'] } } });
+    expect(await adopt(ns, 'deploy/web')).toEqual([expect.stringContaining('would move it out of a')]);
+    expect((await find(a, deployments, ns, 'web'))?.metadata.labels?.[HUB_LABEL]).toBeUndefined();
+  });
+
+  // It replaces the hub, so it is the last test.
+  test("takes over the members' own Deployments, and a new hub does so again, without restarting a pod", async () => {
+    const ns = 'own';
+    await openNamespace(ns, a, b);
+    await a.client.resource(deployments).create(ns, withEnv(3, 'a'));
+    await b.client.resource(deployments).create(ns, withEnv(1, 'b'));
+    const before = [await running(a, ns, 3), await running(b, ns, 1)];
+    const isManaged = async () => {
+      await expect.poll(async () => (await applied(deployments, ns, 'web'))?.status).toBe('True');
+      await expect.poll(async () => (await find(hub, deployments, ns, 'web'))?.status.readyReplicas).toBe(4);
+      expect((await hub.client.resource(overridepolicies).list(ns)).items).toHaveLength(1);
+      expect([await podUids(a, ns), await podUids(b, ns)]).toEqual(before);
+    };
+    expect(await adopt(ns, 'deployment/web')).toEqual([]);
+    await isManaged();
+
+    const replaceHub = (await find(hub, namespaces, '', 'kube-system'))?.metadata.uid.slice(0, 8);
+    await hub.stop();
+    hub = await RestorableHub.start();
+    for (const site of [a, b]) await site.join(hub, undefined, undefined, { replaceHub });
+    expect(await adopt(ns)).toEqual([]);
+    await isManaged();
+  });
+});
