@@ -52,3 +52,23 @@ test('buffers count against the limit of the process', async () => {
   await clock.advance(1000);
   expect(changes).toEqual(['critical process']);
 });
+
+test("garbage near the process's limit is collected before it reaches it, as during a large list", async () => {
+  const { clock, state } = setUp();
+  state.buffers = 125;
+  await clock.advance(1000);
+  let peak = 0;
+  for (let step = 0; step < 500; step++) {
+    state.garbage += 2;
+    peak = Math.max(peak, state.live + state.buffers + state.garbage);
+    await clock.advance(10);
+  }
+  expect(peak).toBeLessThan(180);
+});
+
+test("live memory near the process's limit causes no further collections", async () => {
+  const { clock, state } = setUp();
+  state.buffers = 170;
+  await clock.advance(10_000);
+  expect(state.collections).toBeLessThanOrEqual(5);
+});

@@ -7,7 +7,12 @@ export type PressureLevel = (typeof pressureLevels)[number];
 /** Shares of a limit at which the levels above normal begin. From 80%, V8 aborts if its collections free too little. */
 const THRESHOLDS = [0.6, 0.7];
 const HYSTERESIS = 0.03;
+/** V8 knows no limit for buffers, so from this share of the process's limit garbage is collected without a pause. */
+const URGENT_SHARE = 0.84;
 const CHECK_INTERVAL_MS = 1000;
+/** Near that share, checks come before a large list could reach it at this speed. */
+const MIN_CHECK_INTERVAL_MS = 25;
+const FASTEST_BYTES_PER_MS = 512 * 1024;
 const CHECK_AFTER_BYTES = 256 * 1024;
 /** Between forced collections: at least this long, and this multiple of what the last one took. */
 const MIN_PAUSE_MS = 2000;
@@ -36,6 +41,9 @@ export class MemoryPressure {
   #collectAt = 0;
   /** Bytes left below the next threshold after the last collection. */
   #headroom = 0;
+  /** The process's share of its limit after the last collection. */
+  #collectedShare = 0;
+  #untilUrgentBytes = Infinity;
 
   constructor(options: MemoryPressureOptions) {
     this.#options = options;
@@ -65,11 +73,20 @@ export class MemoryPressure {
 
   #tick(): void {
     this.#check();
-    this.#timer = this.#options.clock.after(CHECK_INTERVAL_MS, () => this.#tick());
+    const ms = Math.max(this.#untilUrgentBytes / FASTEST_BYTES_PER_MS, MIN_CHECK_INTERVAL_MS);
+    this.#timer = this.#options.clock.after(Math.min(ms, CHECK_INTERVAL_MS), () => this.#tick());
   }
 
-  #read(): MemoryUse {
-    return this.#options.read().reduce((a, b) => (shareOf(b) > shareOf(a) ? b : a));
+  #read(hasCollected = false): MemoryUse {
+    const uses = this.#options.read();
+    const process = uses.find(({ kind }) => kind === 'process');
+    if (process) {
+      if (hasCollected) this.#collectedShare = shareOf(process);
+      // What survives is no reason to collect again.
+      const urgent = Math.max(URGENT_SHARE, this.#collectedShare + HYSTERESIS);
+      this.#untilUrgentBytes = urgent * process.limitBytes - process.usedBytes;
+    }
+    return uses.reduce((a, b) => (shareOf(b) > shareOf(a) ? b : a));
   }
 
   #levelOf(use: MemoryUse): number {
@@ -85,11 +102,11 @@ export class MemoryPressure {
     if (level > this.#level || level === THRESHOLDS.length) {
       const started = clock.now();
       const mayHaveRisen = level > this.#level && this.#sinceCollection * MEMORY_PER_BYTE > this.#headroom;
-      if (started < this.#collectAt && !mayHaveRisen) return;
+      if (started < this.#collectAt && !mayHaveRisen && this.#untilUrgentBytes > 0) return;
       collect();
       this.#collectAt = clock.now() + Math.max(MIN_PAUSE_MS, (clock.now() - started) * PAUSE_PER_COLLECTION);
       this.#sinceCollection = 0;
-      use = this.#read();
+      use = this.#read(true);
       level = this.#levelOf(use);
       this.#headroom = Math.max((THRESHOLDS[level] ?? 1) - shareOf(use), HYSTERESIS) * use.limitBytes;
     }

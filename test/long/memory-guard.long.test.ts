@@ -1,0 +1,160 @@
+import { execFile, spawn } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { existsSync, mkdirSync, mkdtempSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { deployments } from '../../src/api/apps/v1.gen.ts';
+import { leases } from '../../src/api/coordination/v1.gen.ts';
+import { configmaps, namespaces, pods, serviceaccounts } from '../../src/api/core/v1.gen.ts';
+import { ApiError } from '../../src/api/machinery/errors.ts';
+import type { Client } from '../../src/client/client.ts';
+import { createHttpClient } from '../../src/client/http/http-client.ts';
+import { loadKubeconfig } from '../../src/client/http/kubeconfig.ts';
+import { realClock } from '../../src/utils/async/clock.ts';
+import { checkoutCommand, eventually } from '../e2e/skiff-cluster.ts';
+import { freePort } from '../support/free-port.ts';
+
+const CGROUPS = '/sys/fs/cgroup/memory';
+const LIMIT_BYTES = 256 * 1024 * 1024;
+const WRITERS = 16;
+const REFUSAL = /✗ memory +the server uses .* refuses creates and growing updates/;
+
+/** A server with default settings in a cgroup without swap, and the namespace "full". */
+async function startServer() {
+  const dataDir = mkdtempSync(join(tmpdir(), 'skiff-memory-'));
+  const cgroup = join(CGROUPS, `skiff-memory-${process.pid}`);
+  mkdirSync(cgroup);
+  writeFileSync(join(cgroup, 'memory.limit_in_bytes'), String(LIMIT_BYTES));
+  writeFileSync(join(cgroup, 'memory.swappiness'), '0');
+  const skiff = (command: string) =>
+    new Promise<string>((resolve) =>
+      execFile(checkoutCommand, [command, '--data-dir', dataDir], (_, stdout) => resolve(stdout)),
+    );
+  // Builds the checkout outside the cgroup.
+  await skiff('--version');
+  const flags = ['--data-dir', dataDir, '--bind-address', '127.0.0.1', '--secure-port', String(await freePort())];
+  const script = 'echo $$ > "$0/cgroup.procs" && exec "$@"';
+  let log = '';
+  function start() {
+    const child = spawn('sh', ['-c', script, cgroup, checkoutCommand, 'server', ...flags]);
+    child.stderr.on('data', (text) => {
+      log = (log + text).slice(-(1 << 20));
+    });
+    return { child, exited: once(child, 'exit') };
+  }
+  let server = start();
+  onTestFinished(async () => {
+    server.child.kill('SIGKILL');
+    await server.exited;
+    await eventually(async () => rmdirSync(cgroup));
+    rmSync(dataDir, { recursive: true });
+  });
+  const config = await eventually(async () => loadKubeconfig(join(dataDir, 'admin.kubeconfig')));
+  const client = createHttpClient({ config, clock: realClock, userAgent: 'test' });
+  await eventually(() => client.resource(namespaces).create('', { metadata: { name: 'full' } }));
+  await eventually(() => client.resource(serviceaccounts).get('full', 'default'));
+  return {
+    client,
+    status: () => skiff('status'),
+    log: () => log,
+    /** Fails, without waiting, if the server has died. */
+    until: (attempt: () => Promise<unknown>) =>
+      Promise.race([
+        eventually(attempt, { withinMs: 300_000 }),
+        server.exited.then((how) => Promise.reject(new Error(`the server ended with ${how}: ${log.slice(-2000)}`))),
+      ]),
+    async restart() {
+      server.child.kill('SIGTERM');
+      expect(await server.exited).toEqual([0, null]);
+      server = start();
+    },
+  };
+}
+
+type Server = Awaited<ReturnType<typeof startServer>>;
+
+/** Writes concurrently until each writer gets a 507. Any other error fails. */
+async function untilRefused(most: number, write: (i: number) => Promise<unknown>): Promise<void> {
+  let [next, accepted] = [0, 0];
+  const writer = async () => {
+    for (; next < most; accepted++) {
+      try {
+        await write(next++);
+      } catch (error) {
+        if (error instanceof ApiError && error.code === 507) return;
+        throw error;
+      }
+    }
+  };
+  await Promise.all(Array.from({ length: WRITERS }, writer));
+  expect(accepted).toBeLessThan(most);
+}
+
+const text = (bytes: number) => randomBytes(bytes / 2).toString('hex');
+
+const configMap = (client: Client, name: string, bytes: number, namespace = 'full') =>
+  client.resource(configmaps).create(namespace, { metadata: { name }, data: { text: text(bytes) } });
+
+const growSlightly = (client: Client, i: number) =>
+  client.resource(configmaps).patch('full', `small-${i % 2000}`, { type: 'merge', body: { data: { [i]: text(900) } } });
+
+const podSpec = () => {
+  const env = Array.from({ length: 10 }, (_, n) => ({ name: `V${n}`, value: text(40) }));
+  return { containers: [{ name: 'web', image: 'web:1', env }] };
+};
+
+// No node exists, so each pod also causes a Warning Event.
+const fillers: Record<string, (server: Server) => Promise<unknown>> = {
+  pods: ({ client }) =>
+    untilRefused(100_000, (i) =>
+      client.resource(pods).create('full', { metadata: { name: `pod-${i}` }, spec: podSpec() }),
+    ),
+  async 'a Deployment'({ client, until, log }) {
+    const labels = { app: 'web' };
+    const spec = {
+      replicas: 200_000,
+      selector: { matchLabels: labels },
+      template: { metadata: { labels }, spec: podSpec() },
+    };
+    await client.resource(deployments).create('full', { metadata: { name: 'web' }, spec });
+    await until(async () => expect(log()).toContain('refuses creates'));
+  },
+  'large ConfigMaps': ({ client }) => untilRefused(1000, (i) => configMap(client, `large-${i}`, 900_000)),
+  async 'small updates'({ client, log }) {
+    // Small updates alone would take minutes to reach the warning.
+    for (let i = 0; i < 3000 && !log().includes('memory pressure'); i++)
+      await configMap(client, `medium-${i}`, 100_000);
+    await untilRefused(300_000, (i) => growSlightly(client, i));
+  },
+};
+
+test.skipIf(!existsSync(CGROUPS)).each(Object.entries(fillers))(
+  'a server in 256 MiB that is filled with %s warns, refuses growth, restarts and recovers',
+  async (_, fill) => {
+    const server = await startServer();
+    const { client, status, until } = server;
+    await Promise.all(
+      Array.from({ length: WRITERS }, async (_, first) => {
+        for (let i = first; i < 2000; i += WRITERS) await configMap(client, `small-${i}`, 2);
+      }),
+    );
+    await fill(server);
+    expect(server.log()).toMatch(/memory pressure: the server uses \d+ of \d+ MiB of \w+\. Delete/);
+
+    await untilRefused(300_000, (i) => growSlightly(client, 300_000 + i));
+    await until(async () => expect(await status()).toMatch(REFUSAL));
+    await client.resource(leases).create('default', { metadata: { name: 'essential' } });
+    await client.resource(configmaps).delete('full', 'small-0');
+    await client.resource(pods).list('full');
+    expect((await client.resource(configmaps).list('full')).items.length).toBeGreaterThanOrEqual(2000);
+
+    await server.restart();
+    await until(() => client.resource(configmaps).get('full', 'small-1'));
+    await client.resource(namespaces).delete('', 'full');
+    await until(() => expect(client.resource(namespaces).get('', 'full')).rejects.toThrow('not found'));
+    await until(() => configMap(client, 'again', 100_000, 'default'));
+    expect(await status()).not.toMatch(REFUSAL);
+  },
+);
