@@ -5,7 +5,7 @@ import { model } from '../api/model.ts';
 import { MemoryStore } from '../store/memory.ts';
 import type { Store } from '../store/store.ts';
 import { buildResourceTable } from './resources/resource-table.ts';
-import { modelHash, withStoredDefaults } from './stored-defaults.ts';
+import { MIN_REMEMBERED, MODEL_KEY, modelHash, withStoredDefaults } from './stored-defaults.ts';
 import { strategies } from './strategies/index.ts';
 
 const resources = buildResourceTable(model, strategies);
@@ -97,4 +97,33 @@ test('the model hash changes only with the model', () => {
   expect(modelHash(model)).toBe(modelHash({ ...model }));
   expect(modelHash({ ...model, tables: model.tables.slice(1) })).not.toBe(modelHash(model));
   expect(modelHash({ ...model, minor: 35 })).not.toBe(modelHash(model));
+});
+
+test('a large resource that needs no change is not checked at the next start, unless the model changes again', async () => {
+  const secret = (i, more) => ({
+    kind: 'Secret',
+    apiVersion: 'v1',
+    metadata: {
+      name: `s${i}`,
+      namespace: 'one',
+      managedFields: [{ manager: 'm', operation: 'Update', fieldsType: 'FieldsV1', fieldsV1: { 'f:data': {} } }],
+    },
+    ...more,
+  });
+  await open('older');
+  for (let i = 0; i < MIN_REMEMBERED; i++) {
+    await put(`/registry/secrets/one/s${i}`, secret(i, { type: 'Opaque' }));
+    await put(`/registry/configmaps/one/s${i}`, { ...secret(i, i === 999 && { formerly: true }), kind: 'ConfigMap' });
+  }
+  const unchanged = async () => JSON.parse(`${(await store.get(MODEL_KEY)).value}`).unchanged;
+  const opened = await open('present');
+  for (const prefix of ['/registry/secrets', '/registry/configmaps']) {
+    const { items } = await opened.range(`${prefix}/`, `${prefix}0`, { limit: 600 });
+    await opened.range(`${items.at(-1).key}\0`, `${prefix}0`, { limit: 600 });
+  }
+  expect(await unchanged()).toEqual(['/registry/secrets/']);
+  const { value } = await (await open('present')).get('/registry/configmaps/one/s999');
+  expect(JSON.parse(`${value}`)).toEqual({ ...secret(999), kind: 'ConfigMap' });
+  await open('newer');
+  expect(await unchanged()).toBeUndefined();
 });

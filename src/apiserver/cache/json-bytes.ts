@@ -9,6 +9,7 @@ const CLOSE_ARRAY = 0x5d;
 
 const METADATA = Buffer.from('"metadata":');
 const UID = Buffer.from('"uid":');
+const MANAGED_FIELDS = Buffer.from('"managedFields":');
 
 /** The offset of the comma or brace that ends the member starting at `start`. */
 export function memberEnd(json: Buffer, start: number): number {
@@ -47,6 +48,14 @@ export function metadataOffset(json: Buffer): number {
 /** Where the value of `metadata` starts and ends. */
 export const metadataStart = (json: Buffer): number => metadataOffset(json) + METADATA.length;
 export const metadataEnd = (json: Buffer): number => memberEnd(json, metadataOffset(json));
+
+/** The text with an empty list in place of `metadata.managedFields`. */
+export function withoutManagedFields(json: Buffer): string {
+  const metadata = findMember(json, 0, METADATA);
+  const at = metadata < 0 ? -1 : findMember(json, metadata + METADATA.length, MANAGED_FIELDS);
+  if (at < 0) return json.toString();
+  return `${json.toString(undefined, 0, at + MANAGED_FIELDS.length)}[]${json.toString(undefined, memberEnd(json, at))}`;
+}
 
 /**
  * Where `"resourceVersion":"N",` is inserted: after the uid, as in Kubernetes, or before it when the uid is the last
