@@ -19,15 +19,13 @@ import { Entry } from '../../cache/entry.ts';
 import { storedForm } from '../../conversion/versions.ts';
 import type { ServedResource, Stored, StoredList, WatchEventType } from '../../interfaces/core.ts';
 import { shownMetadata } from './encode.ts';
+import { EncodingCache } from './encoding-cache.ts';
 import { mediaTypes, type Representation } from './negotiate.ts';
 
-/**
- * Encoded messages of listed or large objects, cached as long as the object lives. Other versions are usually sent only
- * once, when they are written.
- */
-const messages = new WeakMap<Stored, Buffer>();
+/** Listed or large objects. Other versions are usually sent only once, when they are written. */
+const messages = new EncodingCache();
 const LARGE_MESSAGE_BYTES = 32 * 1024;
-const metadataMessages = new WeakMap<Stored, Buffer>();
+const metadataMessages = new EncodingCache();
 
 interface Kind {
   readonly apiVersion: string;
