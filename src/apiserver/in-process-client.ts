@@ -23,7 +23,7 @@ import { deleteParameters, listParameters, patchBody, watchParameters, withKind 
 import { checkDeleteCollection, checkListNamespace, checkNamespace, checkObject } from '../client/request-target.ts';
 import type { UserInfo } from '../component-base/authentication/user.ts';
 import { deepFreeze } from '../schema/json/freeze.ts';
-import { timeSlices } from '../utils/async/time-slices.ts';
+import { mapInSlices, timeSlices } from '../utils/async/time-slices.ts';
 import { asError } from '../utils/errors/is-error.ts';
 import type { ApiCore, RequestContext, Stored, Target, WatchEventType } from './interfaces/core.ts';
 import { isStream } from './registry/targets.ts';
@@ -78,6 +78,8 @@ class InProcessClient implements Client {
   async close(): Promise<void> {}
 }
 
+const MAX_UNSLICED_ITEMS = 200;
+
 /** The frozen metadata-only form of an object. */
 const metadataOf = ({ kind, apiVersion, metadata }: KubeObject): KubeObject =>
   Object.freeze({ kind, apiVersion, metadata });
@@ -120,6 +122,9 @@ class InProcessResource<T extends KubeObject> implements ResourceClient<T> {
     const target = this.#collection(namespace, checkListNamespace);
     const list = await this.#core.list(this.#context, target, listParameters(options));
     const { metadataOnly = false } = options;
+    const typed = (stored: Stored) => this.#typed(stored, metadataOnly);
+    // Reading an object may parse it.
+    const items = list.items.length > MAX_UNSLICED_ITEMS ? await mapInSlices(list.items, typed) : list.items.map(typed);
     return deepFreeze({
       kind: `${this.type.kind}List`,
       apiVersion: apiVersionOf(this.type),
@@ -128,7 +133,7 @@ class InProcessResource<T extends KubeObject> implements ResourceClient<T> {
         ...(list.continue !== undefined && { continue: list.continue }),
         ...(list.remainingItemCount !== undefined && { remainingItemCount: list.remainingItemCount }),
       },
-      items: list.items.map((stored) => this.#typed(stored, metadataOnly)),
+      items: Object.freeze(items),
     });
   }
 

@@ -68,7 +68,8 @@ export function createSecurity(options: SecurityOptions): Security {
     async start(core) {
       loopback.core = core;
       feed = feedAuthorizers(core, { rbac, graph: node.graph }, clock);
-      await feed.ready;
+      node.loadsUntil(feed.graphReady);
+      await feed.rbacReady;
       authorization.start();
     },
     stop() {

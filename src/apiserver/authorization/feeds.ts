@@ -8,22 +8,24 @@ import { feedObjects } from '../resources/object-feed.ts';
 import type { NodeGraph } from './node-graph.ts';
 import type { RbacAuthorizer, RbacObject } from './rbac.ts';
 
-/** Keeps RBAC and the node graph in sync. `ready` resolves after the initial sync. */
+/** Keeps RBAC and the node graph in sync. The promises resolve after their initial sync. */
 export function feedAuthorizers(
   core: ApiCore,
   to: { readonly rbac: RbacAuthorizer; readonly graph: NodeGraph },
   clock: Clock,
-): { readonly ready: Promise<unknown>; stop(): void } {
+): { readonly rbacReady: Promise<unknown>; readonly graphReady: Promise<unknown>; stop(): void } {
   const { rbac, graph } = to;
   const rules = {
     set: (object: RbacObject) => rbac.set(object),
     delete: (object: RbacObject) => rbac.delete(object),
   };
-  const feeds = [
+  const ofRbac = [
     feedObjects(core, clusterroles, rules, clock),
     feedObjects(core, clusterrolebindings, rules, clock),
     feedObjects(core, roles, rules, clock),
     feedObjects(core, rolebindings, rules, clock),
+  ];
+  const ofGraph = [
     feedObjects(
       core,
       pods,
@@ -56,9 +58,10 @@ export function feedAuthorizers(
     ),
   ];
   return {
-    ready: Promise.all(feeds.map((feed) => feed.ready)),
+    rbacReady: Promise.all(ofRbac.map((feed) => feed.ready)),
+    graphReady: Promise.all(ofGraph.map((feed) => feed.ready)),
     stop() {
-      for (const feed of feeds) feed.stop();
+      for (const feed of [...ofRbac, ...ofGraph]) feed.stop();
     },
   };
 }

@@ -147,3 +147,16 @@ test.each<[string, Partial<AuthorizerAttributes>, string]>([
 ])('a node may not %s %j', (text, more, reason) => {
   expect(new NodeAuthorizer().authorize(ask('n', text, more))).toEqual({ allowed: false, reason });
 });
+
+test('while the graph loads, a request that it does not allow yet waits for it', async () => {
+  const authorizer = new NodeAuthorizer();
+  const loaded = Promise.withResolvers();
+  authorizer.loadsUntil(loaded.promise);
+  const lease = ask('n1', 'update leases@coordination.k8s.io n1', { namespace: 'kube-node-lease' });
+  expect(authorizer.authorize(lease)).toMatchObject({ allowed: true });
+  const answers = ['mine', 'other'].map((name) => authorizer.authorize(ask('n1', `get secrets ${name}`)));
+  authorizer.graph.setPod(pod('p', 'n1', { imagePullSecrets: [{ name: 'mine' }] }));
+  loaded.resolve();
+  expect(await Promise.all(answers)).toMatchObject([{ allowed: true }, { allowed: false }]);
+  expect(authorizer.authorize(ask('n1', 'get secrets other'))).toMatchObject({ allowed: false });
+});

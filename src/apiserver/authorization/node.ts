@@ -30,12 +30,20 @@ const refuse = (reason: string): AuthorizerDecision => ({ allowed: false, reason
 export class NodeAuthorizer implements Authorizer, RuleResolver {
   readonly graph = new NodeGraph();
   readonly #rules: RoleIndex;
+  #loading: Promise<unknown> | undefined;
 
   constructor(cluster: VersionAndGates = defaultFeatures) {
     this.#rules = new RoleIndex(rulesIn(cluster, clusterRoleRules['system:node']));
   }
 
-  authorize(attributes: AuthorizerAttributes): AuthorizerDecision {
+  /** Until then, a request that the graph does not allow waits for the rest of the graph. */
+  loadsUntil(ready: Promise<unknown>): void {
+    this.#loading = ready.then(() => {
+      this.#loading = undefined;
+    });
+  }
+
+  authorize(attributes: AuthorizerAttributes): AuthorizerDecision | Promise<AuthorizerDecision> {
     const { user, group, resource } = attributes;
     if (!user.groups.includes(groups.nodes) || !user.name.startsWith('system:node:')) return noOpinion;
     const node = nodeNameOf(user);
@@ -44,7 +52,8 @@ export class NodeAuthorizer implements Authorizer, RuleResolver {
     const requirement = nodeAccess.get(group ? `${resource}.${group}` : resource);
     if (!requirement) return byRules(this.#rules, attributes);
     const reason = requirement({ node, attributes, graph: this.graph });
-    return reason === undefined ? allowed : refuse(reason);
+    if (reason === undefined) return allowed;
+    return this.#loading?.then(() => this.authorize(attributes)) ?? refuse(reason);
   }
 
   /** A node's permissions depend on the graph, so they cannot be listed as rules. */

@@ -1,7 +1,8 @@
 import type { KubeObject, ResourceType } from '../../api/machinery/resource.ts';
 import { loopbackUser } from '../../component-base/authentication/user.ts';
 import type { Clock } from '../../utils/async/clock.ts';
-import type { ApiCore, CoreWatch, RequestContext } from '../interfaces/core.ts';
+import { Pacer } from '../../utils/async/turns.ts';
+import type { ApiCore, CoreWatch, RequestContext, Stored, WatchEventType } from '../interfaces/core.ts';
 
 /** Maintains an index of one resource. */
 export interface ObjectSink<T extends KubeObject> {
@@ -11,7 +12,6 @@ export interface ObjectSink<T extends KubeObject> {
 }
 
 const context: RequestContext = { user: loopbackUser, userAgent: 'kube-apiserver', warn: () => {} };
-const initialEnd = 'k8s.io/initial-events-end';
 /** Delay before an ended watch restarts. */
 const retryMs = 100;
 
@@ -34,49 +34,51 @@ export function feedObjects<T extends KubeObject>(
   let timer: { stop(): void } | undefined;
   const { promise: ready, resolve } = Promise.withResolvers<void>();
 
+  // Safe cast: decoded with the resource's schema.
+  const objectOf = ({ object }: Stored) => object as T;
+
+  /** In slices, because parsing the pods of a large cluster takes seconds. */
+  const replace = async (items: readonly Stored[]) => {
+    const listed = new Map<string, T>();
+    const pace = new Pacer();
+    for (const item of items) {
+      if (pace.over) await pace.rest();
+      if (stopped) return;
+      const object = objectOf(item);
+      listed.set(item.key, object);
+      sink.set(object, undefined);
+    }
+    // Objects deleted between watches produced no event.
+    for (const [key, old] of known) if (!listed.has(key)) sink.delete(old);
+    known = listed;
+  };
+
+  const event = (eventType: WatchEventType, stored: Stored) => {
+    const object = objectOf(stored);
+    if (eventType === 'DELETED') {
+      known.delete(stored.key);
+      sink.delete(object);
+    } else {
+      const before = known.get(stored.key);
+      known.set(stored.key, object);
+      sink.set(object, before);
+    }
+  };
+
   const begin = async () => {
-    const seen = new Map<string, T>();
-    let synced = false;
-    const retry = () => {
-      if (!stopped) timer = clock.after(retryMs, () => void begin());
-    };
     let ended = false;
     const end = () => {
-      if (!ended) retry();
+      if (!ended && !stopped) timer = clock.after(retryMs, () => void begin());
       ended = true;
     };
     try {
-      const started = await core.watch(
-        context,
-        target,
-        { sendInitialEvents: true, resourceVersionMatch: 'NotOlderThan', allowWatchBookmarks: true },
-        {
-          event: (eventType, { key, object }) => {
-            if (eventType === 'BOOKMARK') {
-              if (synced || object.metadata.annotations?.[initialEnd] !== 'true') return;
-              synced = true;
-              // Objects deleted between watches produced no event.
-              for (const [k, old] of known) if (!seen.has(k)) sink.delete(old);
-              known = seen;
-              resolve();
-              return;
-            }
-            // Safe cast: decoded with the resource's schema.
-            const own = object as T;
-            if (eventType === 'DELETED') {
-              seen.delete(key);
-              sink.delete(own);
-            } else {
-              const before = seen.get(key);
-              seen.set(key, own);
-              sink.set(own, before);
-            }
-          },
-          end,
-        },
-      );
+      const { items, resourceVersion } = await core.list(context, target, {});
+      await replace(items);
+      if (stopped) return;
+      const started = await core.watch(context, target, { resourceVersion }, { event, end });
       if (stopped) started.stop();
       else watch = started;
+      resolve();
     } catch {
       end();
     }

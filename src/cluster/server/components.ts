@@ -68,6 +68,12 @@ interface Context extends ComponentConfig {
   waitFor(promise: Promise<void>): void;
 }
 
+/**
+ * How long readiness waits for the controllers' informers. The API serves without them, and in a large cluster they
+ * take longer than all the rest of a start.
+ */
+const MAX_INFORMER_WAIT_MS = 1000;
+
 /** The one list behind `skiff server`, envtest and `startCluster`, in start order. */
 const components: readonly Component<Context>[] = [
   { name: 'node-port-repair', start: nodePortRepair },
@@ -95,12 +101,19 @@ export async function startComponents(
   const recorder = createEventRecorder({ client, clock, log, component, random, betweenBatches });
   manager.add('event-recorder', recorder);
   const informers = new InformerFactory(client, { clock, log, random });
-  let hasSynced = false;
+  let isReady = false;
+  const setReady = () => {
+    isReady = true;
+  };
+  const patience = clock.after(MAX_INFORMER_WAIT_MS, setReady);
   manager.add('informers', {
     health() {
-      if (!hasSynced) throw new Error('informers not started yet');
+      if (!isReady) throw new Error('informers not started yet');
     },
-    stop: () => informers.stop(),
+    stop() {
+      patience.stop();
+      informers.stop();
+    },
   });
   const pending: Promise<void>[] = [];
   await manager.start(components, { ...config, informers, recorder, waitFor: (promise) => void pending.push(promise) });
@@ -111,7 +124,8 @@ export async function startComponents(
   synced.catch(() => {});
   informersSynced.then(
     () => {
-      hasSynced = true;
+      patience.stop();
+      setReady();
     },
     () => {}, // stopped before the first sync
   );

@@ -44,8 +44,9 @@ export class ServiceMembership {
         queue.addAfter(keyOf(service), mayWait ? newEndpointDelay(this.#ready.get(service) ?? 0) : 0);
     };
     return {
-      onAdd: (pod) => {
-        if (isEndpoint(pod)) notify(pod, true);
+      // Every Service is queued at the start anyway.
+      onAdd: (pod, initial) => {
+        if (!initial && isEndpoint(pod)) notify(pod, true);
       },
       onUpdate: (before, pod) => {
         if (!isEndpoint(before) && !isEndpoint(pod)) return;

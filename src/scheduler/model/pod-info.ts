@@ -61,9 +61,10 @@ function sharedBy(pod: Pod): Shared {
 
 /**
  * The pod's signature. It omits all but image volumes: token volume names differ per pod, and plugins that read other
- * volumes do not use cached rankings.
+ * volumes do not use cached rankings. It omits the node too, since a bound pod is not scheduled.
  */
-function signatureOf({ volumes, containers, initContainers, ephemeralContainers: _, ...rest }: Pod['spec']): string {
+function signatureOf(spec: Pod['spec']): string {
+  const { volumes, containers, initContainers, ephemeralContainers: _, nodeName: __, ...rest } = spec;
   const seen = ({ image, ports, resources, restartPolicy, restartPolicyRules }: Container) => [
     image,
     ports,
