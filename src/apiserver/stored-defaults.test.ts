@@ -100,7 +100,7 @@ test('the model hash changes only with the model', () => {
 });
 
 test('a large resource that needs no change is not checked at the next start, unless the model changes again', async () => {
-  const secret = (i, more) => ({
+  const secret = (i: number, more?: object | false) => ({
     kind: 'Secret',
     apiVersion: 'v1',
     metadata: {
@@ -115,15 +115,15 @@ test('a large resource that needs no change is not checked at the next start, un
     await put(`/registry/secrets/one/s${i}`, secret(i, { type: 'Opaque' }));
     await put(`/registry/configmaps/one/s${i}`, { ...secret(i, i === 999 && { formerly: true }), kind: 'ConfigMap' });
   }
-  const unchanged = async () => JSON.parse(`${(await store.get(MODEL_KEY)).value}`).unchanged;
+  const unchanged = async () => JSON.parse(`${(await store.get(MODEL_KEY))?.value}`).unchanged;
   const opened = await open('present');
   for (const prefix of ['/registry/secrets', '/registry/configmaps']) {
     const { items } = await opened.range(`${prefix}/`, `${prefix}0`, { limit: 600 });
-    await opened.range(`${items.at(-1).key}\0`, `${prefix}0`, { limit: 600 });
+    await opened.range(`${items.at(-1)?.key}\0`, `${prefix}0`, { limit: 600 });
   }
   expect(await unchanged()).toEqual(['/registry/secrets/']);
-  const { value } = await (await open('present')).get('/registry/configmaps/one/s999');
-  expect(JSON.parse(`${value}`)).toEqual({ ...secret(999), kind: 'ConfigMap' });
+  const found = await (await open('present')).get('/registry/configmaps/one/s999');
+  expect(JSON.parse(`${found?.value}`)).toEqual({ ...secret(999), kind: 'ConfigMap' });
   await open('newer');
   expect(await unchanged()).toBeUndefined();
 });

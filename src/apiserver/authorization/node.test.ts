@@ -21,6 +21,8 @@ const pod = (name: string, nodeName: string, spec: Partial<NonNullable<Pod['spec
     ...more,
   }) as Pod;
 
+const isAllowed = (decision: ReturnType<NodeAuthorizer['authorize']>) => 'allowed' in decision && decision.allowed;
+
 function ask(node: string, text: string, more: Partial<AuthorizerAttributes> = {}): AuthorizerAttributes {
   const [verb = '', what = '', name = ''] = text.split(' ');
   const [path = '', group = ''] = what.split('@');
@@ -55,7 +57,7 @@ test('with 1,000 nodes of 30 pods, each node reads only what its current pods re
       );
     }
   }
-  const may = (node: string, text: string) => nodes.authorize(ask(node, text)).allowed;
+  const may = (node: string, text: string) => isAllowed(nodes.authorize(ask(node, text)));
   expect(may('n7', 'get secrets s-7')).toBe(true);
   expect(may('n7', 'get secrets s-8')).toBe(false);
   expect(may('n999', 'watch configmaps shared')).toBe(true);
@@ -88,7 +90,8 @@ test('follows references from pods, claims and volumes', () => {
     }) as PersistentVolume;
   graph.setVolume(volume('stage'));
   graph.setObject('volumeattachments', 'va', 'n');
-  const may = (text: string, more: Partial<AuthorizerAttributes> = {}) => nodes.authorize(ask('n', text, more)).allowed;
+  const may = (text: string, more: Partial<AuthorizerAttributes> = {}) =>
+    isAllowed(nodes.authorize(ask('n', text, more)));
   const cluster = { namespace: '' };
   expect(may('get persistentvolumeclaims claim')).toBe(true);
   expect(may('get persistentvolumes pv', cluster)).toBe(true);
@@ -150,7 +153,7 @@ test.each<[string, Partial<AuthorizerAttributes>, string]>([
 
 test('while the graph loads, a request that it does not allow yet waits for it', async () => {
   const authorizer = new NodeAuthorizer();
-  const loaded = Promise.withResolvers();
+  const loaded = Promise.withResolvers<void>();
   authorizer.loadsUntil(loaded.promise);
   const lease = ask('n1', 'update leases@coordination.k8s.io n1', { namespace: 'kube-node-lease' });
   expect(authorizer.authorize(lease)).toMatchObject({ allowed: true });

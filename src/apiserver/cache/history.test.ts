@@ -3,21 +3,25 @@ import { expect, test, vi } from 'vitest';
 import { coreFixture } from '../../../test/support/core-fixture.ts';
 import { testSeed } from '../../../test/support/seed.ts';
 import { configmaps } from '../../api/core/v1.gen.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
 import { settle } from '../../utils/async/clock.ts';
 import { Entry } from './entry.ts';
 
-const strategies = { configmaps: { selectableFields: ({ data }) => ({ node: data?.node ?? '' }) } };
+const strategies = {
+  configmaps: { selectableFields: ({ metadata }: KubeObject) => ({ node: metadata.labels?.node ?? '' }) },
+};
 const nodes = Array.from({ length: 20 }, (_, i) => `n${i}`);
-const selections = [
+type Selection = [namespace: string, options: { labelSelector?: string; fieldSelector?: string }];
+const selections: Selection[] = [
   ['', {}],
   ['one', {}],
   ['', { labelSelector: 'node=n1' }],
   ['two', { fieldSelector: 'metadata.name=c3' }],
-  ...nodes.map((node) => ['', { fieldSelector: `node=${node}` }]),
+  ...nodes.map((node): Selection => ['', { fieldSelector: `node=${node}` }]),
 ];
 
 /** Writes while one live watch per selection records them, and then drops the cache as a restart does. */
-async function afterRestart(count, bytes = 0) {
+async function afterRestart(count: number, bytes = 0) {
   const f = coreFixture({ strategies });
   const live = await Promise.all(selections.map(([namespace, options]) => f.watch('configmaps', namespace, options)));
   const api = f.client.resource(configmaps);
@@ -34,9 +38,12 @@ async function afterRestart(count, bytes = 0) {
   const expected = await Promise.all(live.map((watch) => watch.take()));
   const restart = () => f.core.forget(f.target('configmaps', '').resource);
   restart();
-  const after = (i, revision) => expected[i].filter((line) => Number(line.split(' ')[2]) > revision);
-  const resume = (i, revision) =>
-    f.watch('configmaps', selections[i][0], { ...selections[i][1], resourceVersion: `${revision}` });
+  const after = (i: number, revision: number) =>
+    (expected[i] ?? []).filter((line) => Number(line.split(' ')[2]) > revision);
+  const resume = (i: number, revision: number) => {
+    const [namespace = '', options] = selections[i] ?? [];
+    return f.watch('configmaps', namespace, { ...options, resourceVersion: `${revision}` });
+  };
   return Object.assign(f, { after, resume, restart });
 }
 
@@ -57,11 +64,11 @@ test('resumed watches get what live watches got, and share the reading of the st
 test('a paused reader delays no other watch, and misses nothing', async () => {
   await using f = await afterRestart(600, 10_000);
   const paused = await f.resume(0, 2);
-  paused.session.pause();
+  paused.session?.pause();
   const reading = await f.resume(0, 2);
   await expect.poll(() => reading.lines).toEqual(f.after(0, 2));
   expect([paused.lines, paused.ended]).toEqual([[], false]);
-  paused.session.resume();
+  paused.session?.resume();
   await expect.poll(() => paused.lines).toEqual(f.after(0, 2));
 });
 
@@ -86,7 +93,7 @@ test('lists and watches by a field agree with a scan, and do not read the other 
   const api = f.client.resource(configmaps);
   const { items } = await api.list('');
   for (const node of nodes) {
-    const names = items.filter(({ data }) => data.node === node).map(({ metadata }) => metadata.name);
+    const names = items.filter(({ data }) => data?.node === node).map(({ metadata }) => metadata.name);
     const fieldSelector = `node=${node}`;
     expect((await api.list('', { fieldSelector })).items.map(({ metadata }) => metadata.name)).toEqual(names);
     const watch = await f.watch('configmaps', '', { fieldSelector });

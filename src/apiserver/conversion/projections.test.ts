@@ -66,5 +66,5 @@ test.each([
 ])('authorizes a node to %s %s %s/%s: %s', (verb, group, resource, subresource, allowed) => {
   const user: UserInfo = { name: 'system:node:a', groups: ['system:nodes'] };
   const attributes = { user, verb, group, resource, subresource, version: 'v1', namespace: '', name: '', path: '' };
-  expect(new NodeAuthorizer().authorize(attributes).allowed).toBe(allowed);
+  expect(new NodeAuthorizer().authorize(attributes)).toMatchObject({ allowed });
 });

@@ -33,7 +33,7 @@ const counts = async () => [
 
 const labels = { app: 'web' };
 
-async function startPod(i) {
+async function startPod(i: number) {
   const [api, name] = [cluster.client.resource(pods), `p-${i}`];
   await api.create(NAMESPACE, {
     metadata: { name, labels },
@@ -47,7 +47,7 @@ async function startPod(i) {
   await api.patch(NAMESPACE, name, { type: 'merge', body: { status } }, { subresource: 'status' });
 }
 
-async function serve(count) {
+async function serve(count: number) {
   await cluster.node('n');
   for (let i = 0; i < count; i++) await startPod(i);
   const metadata = { name: 'web' };
@@ -75,7 +75,7 @@ test('with many pods, an isolated change syncs at once and later ones are batche
   expect(await counts()).toEqual([290, 290, 290, 290]);
 });
 
-const endpointCounts = async (ms) => {
+const endpointCounts = async (ms: number) => {
   await cluster.advance(ms);
   return (await counts()).slice(0, 2);
 };

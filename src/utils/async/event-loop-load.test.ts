@@ -4,7 +4,7 @@ import { overloadDetector } from './event-loop-load.ts';
 test('reports overload after a busy second, and not after a pause', () => {
   const times = { active: 5000, idle: 0 };
   const isOverloaded = overloadDetector(() => ({ ...times }));
-  const after = (active, idle) => {
+  const after = (active: number, idle: number) => {
     times.active += active;
     times.idle += idle;
     return isOverloaded();

@@ -63,7 +63,7 @@ test('SlicedGroups keeps the group size from one call to the next', async () => 
     await run();
     return started;
   });
-  expect(together.map(({ value }) => value)).toEqual(Array(8).fill(8));
+  expect(together).toEqual(Array(8).fill({ status: 'fulfilled', value: 8 }));
 });
 
 test('mapInSlices yields when the slice is used up', async () => {

@@ -7,10 +7,12 @@ import { EncodingCache } from './encoding-cache.ts';
 
 test('a garbage collection frees the encodings of packed entries only', async () => {
   const value = Buffer.from('{"metadata":{"name":"a","uid":"u"}}');
-  const [plain, packed] = [1, 2].map((modRevision) => Entry.fromStore({ key: 'a', value, modRevision }));
-  packed.pack({ template: Template.of(packed.json), delta: '' });
+  const entry = () => Entry.fromStore({ key: 'a', value, createRevision: 1, modRevision: 1, version: 1 });
+  const [plain, packed] = [entry(), entry()];
+  const template = Template.of(packed.json);
+  if (template) packed.pack({ template, delta: '' });
   const cache = new EncodingCache();
-  for (const entry of [plain, packed]) cache.set(entry, Buffer.from('encoded'));
+  for (const one of [plain, packed]) cache.set(one, Buffer.from('encoded'));
   expect(`${cache.get(packed)}`).toBe('encoded');
   await settle();
   collectGarbage();
