@@ -27,7 +27,7 @@ export const isAvailable = (availability: Availability, { minor, gates }: Versio
   existsIn(minor, availability) && (availability.gate === undefined || gates.has(availability.gate));
 
 /** Kubernetes removes a gate some versions after locking it on. Its feature then stays. */
-function isOnByDefault(gate: string, minor: Minor): boolean {
+export function isOnByDefault(gate: string, minor: Minor): boolean {
   const last = supportedMinors.findLast((one) => one <= minor && stageOf(gate, one));
   const stage = last && stageOf(gate, last);
   return stage !== undefined && stages[stage] && (last === minor || stage === 'locked');

@@ -29,6 +29,7 @@ import { resourceV1 } from './resource/v1.ts';
 import { schedulingV1 } from './scheduling/v1.ts';
 import { schedulingV1alpha2 } from './scheduling/v1alpha2.ts';
 import { storageV1 } from './storage/v1.ts';
+import { storagemigrationV1 } from './storagemigration/v1.ts';
 import { storagemigrationV1beta1 } from './storagemigration/v1beta1.ts';
 
 export const groupVersions: readonly GroupVersionData[] = [
@@ -55,6 +56,7 @@ export const groupVersions: readonly GroupVersionData[] = [
   discoveryV1,
   resourceV1,
   flowcontrolV1,
+  storagemigrationV1,
   storagemigrationV1beta1,
   admissionV1,
   apidiscoveryV2,

@@ -47,6 +47,7 @@ import { AdmissionMetrics } from './metrics/admission.ts';
 import { kindOf } from './registry/body.ts';
 import { deleteObject, warnOfOrphans } from './registry/delete.ts';
 import { deleteEach } from './registry/delete-each.ts';
+import { dropGatedFields } from './registry/drop-gated.ts';
 import { TooManyEntries } from './registry/entry-limit.ts';
 import type { GrowthCheck } from './registry/growth.ts';
 import { dedupeOwnerReferences } from './registry/mutating-admission.ts';
@@ -230,6 +231,7 @@ export class Core implements ApiCore {
       const write = this.#write(context, target, options);
       dedupeOwnerReferences(object, context);
       prepareVirtual(object, target, expected, write.tracking, this.#clock.now());
+      dropGatedFields(expected.schema, object, undefined, (text) => context.warn(text));
       await admitUnstored(this.#registry, write, object, target.name || object.metadata.name);
       return unstoredResponse(await virtual.create(context, target, object));
     }

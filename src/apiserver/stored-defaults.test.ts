@@ -1,7 +1,8 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { coreFixture } from '../../test/support/core-fixture.ts';
 import { deployments } from '../api/apps/v1.gen.ts';
-import { model } from '../api/model.ts';
+import { model, modelOf } from '../api/model.ts';
+import { featuresOf } from '../component-base/features.ts';
 import { MemoryStore } from '../store/memory.ts';
 import type { Store } from '../store/store.ts';
 import { buildResourceTable } from './resources/resource-table.ts';
@@ -126,4 +127,14 @@ test('a large resource that needs no change is not checked at the next start, un
   expect(JSON.parse(`${found?.value}`)).toEqual({ ...secret(999), kind: 'ConfigMap' });
   await open('newer');
   expect(await unchanged()).toBeUndefined();
+});
+
+test('a StorageVersionMigration that 1.36 stored as v1beta1 is read as v1 in 1.37', async () => {
+  const key = '/registry/storageversionmigrations/old';
+  const migration = { kind: 'StorageVersionMigration', spec: { resource: { group: '', resource: 'secrets' } } };
+  await open('1.36');
+  await put(key, { ...migration, apiVersion: 'storagemigration.k8s.io/v1beta1', metadata: { name: 'old' } });
+  const newer = buildResourceTable(modelOf(37), strategies, featuresOf(new Set(), 37));
+  const stored = await (await withStoredDefaults(store, newer, '1.37')).get(key);
+  expect(JSON.parse(String(stored?.value))).toMatchObject({ ...migration, apiVersion: 'storagemigration.k8s.io/v1' });
 });

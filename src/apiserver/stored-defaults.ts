@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { ApiError } from '../api/machinery/errors.ts';
-import { type KubeObject, parseApiVersion } from '../api/machinery/resource.ts';
+import { apiVersionOf, type KubeObject, parseApiVersion } from '../api/machinery/resource.ts';
 import { deepEqual } from '../schema/json/equal.ts';
 import { isJsonObject, parseExactJson } from '../schema/json/json.ts';
 import type { Model } from '../schema/resolve.ts';
@@ -74,6 +74,9 @@ interface Scan {
   readonly checked: number;
 }
 
+/** API versions that a newer Kubernetes version replaces with one that has the same fields. */
+const graduated: ReadonlySet<string> = new Set(['storagemigration.k8s.io/v1beta1']);
+
 /** Decodes objects up to a revision with the current model, keeping their revisions. */
 class UpgradedStore extends MappedStore {
   readonly #resources: Resources;
@@ -142,10 +145,11 @@ class UpgradedStore extends MappedStore {
     const { metadata } = object;
     if (isJsonObject(metadata) && deepEqual(metadata.managedFields, [])) metadata.managedFields = undefined;
     const { group = '', version = '' } = parseApiVersion(String(object.apiVersion)) ?? {};
-    const written = this.#resources.find(group, version, served.data.resource);
+    const isGraduated = graduated.has(String(object.apiVersion));
+    const written = this.#resources.find(group, version, served.data.resource) ?? (isGraduated && served);
     if (!written) return undefined;
     try {
-      const fitted = decodeAs(kindOf(written), object, served.prefix).object;
+      const fitted = decodeAs(kindOf(written), { ...object, apiVersion: apiVersionOf(written) }, served.prefix).object;
       return deepEqual(fitted, object) ? undefined : fitted;
     } catch (error) {
       // Return an undecodable object unchanged, so that it does not break the whole list.

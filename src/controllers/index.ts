@@ -1,7 +1,9 @@
+import { clustertrustbundles, podcertificaterequests } from '../api/certificates/v1.gen.ts';
 import { type Availability, isAvailable } from '../api/feature-gates.ts';
 import type { ResourceType } from '../api/machinery/resource.ts';
 import { podgroups } from '../api/scheduling/v1alpha2.gen.ts';
-import { storageversionmigrations } from '../api/storagemigration/v1beta1.gen.ts';
+import { storageversionmigrations } from '../api/storagemigration/v1.gen.ts';
+import { storageversionmigrations as betaMigrations } from '../api/storagemigration/v1beta1.gen.ts';
 import { defaultFeatures } from '../component-base/features.ts';
 import { startAttachDetachController } from './attachdetach/attach-detach-controller.ts';
 import { startBootstrapSignerController } from './bootstrapsigner/bootstrap-signer-controller.ts';
@@ -46,6 +48,7 @@ import { startIpRepairController } from './servicecidrs/ip-repair-controller.ts'
 import { startServiceCidrsController } from './servicecidrs/service-cidrs-controller.ts';
 import { startServiceLbController } from './servicelb/service-lb-controller.ts';
 import type { ControllerContext, ControllerHandle } from './shared/context.ts';
+import { onDemand } from './shared/on-demand.ts';
 import { startSizedCapacityController } from './sizedvolume/capacity-controller.ts';
 import { startSizedProvisioner } from './sizedvolume/sized-provisioner.ts';
 import { startStatefulSetController } from './statefulset/statefulset-controller.ts';
@@ -65,8 +68,8 @@ export interface ControllerDescriptor {
   /** The name in kube-controller-manager's --controllers. */
   readonly name: string;
   readonly start: (context: ControllerContext) => ControllerHandle;
-  /** Runs only where this resource is served. */
-  readonly needs?: Pick<ResourceType, 'group' | 'version' | 'resource'>;
+  /** Runs only where one of these resources is served. */
+  readonly needs?: readonly Pick<ResourceType, 'group' | 'version' | 'resource'>[];
   /** Runs only in these versions, or with this gate. */
   readonly when?: Availability;
 }
@@ -108,10 +111,20 @@ export const controllers: readonly ControllerDescriptor[] = [
   { name: 'sized-volume-capacity-controller', start: startSizedCapacityController },
   { name: 'simulated-storage-controller', start: startSimulatedStorageController },
   { name: 'persistentvolumeclaim-protection-controller', start: startPvcProtectionController },
+  // Part of the previous controller in Kubernetes.
+  {
+    name: 'persistentvolumeclaim-usage-controller',
+    start: onDemand(async () => (await import('./storageprotection/pvc-usage-controller.ts')).startPvcUsageController),
+    when: { since: 37 },
+  },
   { name: 'persistentvolume-protection-controller', start: startPvProtectionController },
   { name: 'volumeattributesclass-protection-controller', start: startVacProtectionController },
-  { name: 'podgroup-protection-controller', start: startPodGroupProtectionController, needs: podgroups },
-  { name: 'storage-version-migrator-controller', start: startStorageVersionMigrator, needs: storageversionmigrations },
+  { name: 'podgroup-protection-controller', start: startPodGroupProtectionController, needs: [podgroups] },
+  {
+    name: 'storage-version-migrator-controller',
+    start: startStorageVersionMigrator,
+    needs: [storageversionmigrations, betaMigrations],
+  },
   { name: 'service-cidr-controller', start: startServiceCidrsController },
   { name: 'service-ip-repair-controller', start: startIpRepairController },
   // Part of the cloud-controller-manager in Kubernetes.
@@ -124,6 +137,18 @@ export const controllers: readonly ControllerDescriptor[] = [
   // Kubernetes requires manual approval of serving certificates.
   { name: 'kubelet-serving-approver-controller', start: startKubeletServingApprover },
   { name: 'certificatesigningrequest-cleaner-controller', start: startCsrCleanerController },
+  {
+    name: 'podcertificaterequest-cleaner-controller',
+    start: onDemand(
+      async () => (await import('./podcertificatecleaner/pod-certificate-cleaner.ts')).startPodCertificateCleaner,
+    ),
+    needs: [podcertificaterequests],
+  },
+  {
+    name: 'kube-apiserver-serving-clustertrustbundle-publisher-controller',
+    start: onDemand(async () => (await import('./rootca/trust-bundle-publisher.ts')).startTrustBundlePublisher),
+    needs: [clustertrustbundles],
+  },
   { name: 'bootstrap-signer-controller', start: startBootstrapSignerController },
   { name: 'token-cleaner-controller', start: startTokenCleanerController },
   { name: 'validatingadmissionpolicy-status-controller', start: startValidatingAdmissionPolicyStatusController },
@@ -141,7 +166,7 @@ export function startControllers(
 ): ControllerHandle {
   const features = context.features ?? defaultFeatures;
   const handles = list
-    .filter(({ needs }) => !needs || features.serves(needs.group, needs.version, needs.resource))
+    .filter(({ needs }) => !needs || needs.some((one) => features.serves(one.group, one.version, one.resource)))
     .filter(({ when }) => !when || isAvailable(when, features))
     .map(({ start }) => start(context));
   return {

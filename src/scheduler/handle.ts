@@ -19,9 +19,10 @@ export function createHandle(
   given: Omit<OfAllProfiles, 'informers' | 'counts' | 'volumes' | 'devices' | 'selectors'>,
   informers: InformerFactory,
   onEvent: OnEvent,
+  hasTaintRules = false,
 ): SharedHandle {
   const volumes = new VolumeCache(informers, onEvent);
-  const devices = new DeviceCache(informers, onEvent);
+  const devices = new DeviceCache(informers, onEvent, hasTaintRules);
   const selectors = new DefaultSelectors(informers);
   const sources = new Set<{ readonly hasSynced: Promise<unknown> }>([volumes, devices, selectors]);
   const informer = <T extends KubeObject>(type: ResourceType<T>, options?: InformerOptions) => {

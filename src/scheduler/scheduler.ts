@@ -15,6 +15,7 @@ import type { Registry } from '../utils/metrics.ts';
 import { Binder } from './binder.ts';
 import { Cache } from './cache/cache.ts';
 import { PodGroups } from './cache/pod-groups.ts';
+import type { OnEvent } from './cache/volume-cache.ts';
 import { defaultConfiguration, type SchedulerConfiguration } from './config/read.ts';
 import { type Cycle, CycleRunner, SLICE_MS } from './cycle-runner.ts';
 import { EventHandlers } from './event-handlers.ts';
@@ -41,6 +42,8 @@ export interface SchedulerOptions {
   readonly configuration?: SchedulerConfiguration;
   /** The feature gates that are on. Default: those of the baseline version. */
   readonly gates?: FeatureGates;
+  /** Whether the cluster serves DeviceTaintRules. */
+  readonly hasTaintRules?: boolean;
   /** If given, pods are kept off nodes that do not answer, as far as other nodes fit. */
   readonly liveness?: NodeLiveness;
   /** No metrics are recorded if absent. */
@@ -101,10 +104,11 @@ class Scheduler implements RunningScheduler {
       activate: (pod: Pod, { afterError = false } = {}) => queueMicrotask(() => this.#activate(pod, afterError)),
       ...(gates.has('GangScheduling') && { podGroups }),
     };
-    this.#ofPlugins = createHandle(given, informers, (event, concerns) => {
+    const onEvent: OnEvent = (event, concerns) => {
       // Running informers replay their objects synchronously, before the queue exists.
       if (this.#queue) this.#queue.onEvent(event, concerns);
-    });
+    };
+    this.#ofPlugins = createHandle(given, informers, onEvent, options.hasTaintRules);
     const rotation = { next: 0 };
     this.#profiles = new Map(
       configuration.profiles.map((profile) => {

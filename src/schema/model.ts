@@ -77,6 +77,8 @@ export interface FieldData extends Lifetime {
   readonly patch?: PatchStrategy;
   readonly mergeKey?: string;
   readonly doc?: string;
+  /** The feature gate without which writes drop the field. */
+  readonly gate?: string;
   readonly before?: Before<FieldData>;
 }
 
@@ -187,6 +189,7 @@ export interface Field {
   readonly patch?: PatchStrategy;
   readonly mergeKey?: string;
   readonly doc?: string;
+  readonly gate?: string;
 }
 export interface ProtoField {
   readonly tag: number;

@@ -254,6 +254,7 @@ class TypeNode implements ObjectSchema {
       ...(data.patch && { patch: data.patch }),
       ...(data.mergeKey && { mergeKey: data.mergeKey }),
       ...(data.doc && { doc: data.doc }),
+      ...(data.gate && { gate: data.gate }),
     };
   }
 }

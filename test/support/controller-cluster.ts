@@ -1,4 +1,5 @@
 /** For controller tests: an in-memory API server, a fake clock, and pods whose status the test sets. */
+
 import {
   type Event,
   events,
@@ -16,9 +17,11 @@ import { resourceQuota } from '../../src/apiserver/admission-plugins/quota/resou
 import type { Client } from '../../src/client/client.ts';
 import { InformerFactory } from '../../src/client/informer.ts';
 import { createEventRecorder } from '../../src/client/recorder.ts';
+import { featuresOf } from '../../src/component-base/features.ts';
 import type { ControllerContext, ControllerHandle } from '../../src/controllers/shared/context.ts';
 import { formatTime } from '../../src/schema/scalars/time.ts';
 import { FakeClock, settle } from '../../src/utils/async/clock.ts';
+import { baselineMinor, type Minor } from '../../src/utils/kubernetes-version.ts';
 import { silent } from '../../src/utils/log.ts';
 import { FlakyClient } from './flaky-client.ts';
 import { memoryServer } from './memory-server.ts';
@@ -58,13 +61,17 @@ export interface TestCluster {
   stop(): Promise<void>;
 }
 
-export async function testCluster(
-  ...start: readonly ((context: ControllerContext) => ControllerHandle)[]
-): Promise<TestCluster> {
+type Start = (context: ControllerContext) => ControllerHandle;
+
+export const testCluster = (...start: readonly Start[]): Promise<TestCluster> => testClusterAt(baselineMinor, ...start);
+
+export async function testClusterAt(minor: Minor, ...start: readonly Start[]): Promise<TestCluster> {
+  const features = featuresOf(new Set(), minor);
   const clock = new FakeClock();
   const log = silent;
   const server = await memoryServer({
     clock,
+    minor,
     namespaces: [NAMESPACE],
     admission: (objects) => [
       {
@@ -91,7 +98,7 @@ export async function testCluster(
   const flaky = new FlakyClient(client, clock, () => cluster);
   const startAll = async () => {
     const informers = new InformerFactory(flaky, { clock, log, random: () => 0 });
-    const handles = start.map((run) => run({ client: flaky, informers, clock, log, recorder }));
+    const handles = start.map((run) => run({ client: flaky, informers, clock, log, recorder, features }));
     informers.start();
     await informers.waitForSync();
     return async () => {

@@ -1,7 +1,8 @@
 /** For tests: an in-memory API server with all features and no authorization, and a client for it. */
+
 import { namespaces } from '../../src/api/core/v1.gen.ts';
-import { allGates } from '../../src/api/feature-gates.ts';
-import { model } from '../../src/api/model.ts';
+import { gatesOf } from '../../src/api/feature-gates.ts';
+import { modelOf } from '../../src/api/model.ts';
 import type { CoreOptions } from '../../src/apiserver/core-options.ts';
 import { createInProcessClient } from '../../src/apiserver/in-process-client.ts';
 import { buildResourceTable } from '../../src/apiserver/resources/resource-table.ts';
@@ -12,6 +13,7 @@ import { loopbackUser } from '../../src/component-base/authentication/user.ts';
 import { featuresOf } from '../../src/component-base/features.ts';
 import { MemoryStore } from '../../src/store/memory.ts';
 import type { Clock } from '../../src/utils/async/clock.ts';
+import { baselineMinor, type Minor } from '../../src/utils/kubernetes-version.ts';
 import { silent } from '../../src/utils/log.ts';
 
 export interface MemoryServer {
@@ -24,6 +26,7 @@ export interface MemoryServer {
 
 export interface MemoryServerOptions {
   readonly clock: Clock;
+  readonly minor?: Minor;
   /** Namespaces to create at startup. */
   readonly namespaces?: readonly string[];
   /** The store of another running or stopped server. Default: an empty one. */
@@ -32,11 +35,12 @@ export interface MemoryServerOptions {
 }
 
 export async function memoryServer(options: MemoryServerOptions): Promise<MemoryServer> {
-  const { clock, admission = [], store = new MemoryStore({ clock }) } = options;
+  const { clock, minor = baselineMinor, admission = [], store = new MemoryStore({ clock }) } = options;
+  const features = featuresOf(gatesOf(minor), minor);
   const core = createCore({
     store,
-    resources: buildResourceTable(model, strategies, featuresOf(allGates)),
-    gates: allGates,
+    resources: buildResourceTable(modelOf(minor), strategies, features),
+    gates: features.gates,
     admission,
     authorizer: { authorize: () => ({ allowed: true, reason: '' }) },
     clock,

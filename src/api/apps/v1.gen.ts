@@ -2,6 +2,7 @@
 
 import type { PersistentVolumeClaim, PodTemplateSpec } from '../core/v1.gen.ts';
 import type { LabelSelector, ListMeta, ObjectMeta } from '../meta/v1.gen.ts';
+import type { WorkloadPodGroupDisruptionMode, WorkloadPodGroupResourceClaim, WorkloadPodGroupSchedulingConstraints, WorkloadPodGroupSchedulingPolicy } from '../scheduling/v1.gen.ts';
 import type { ResourceType } from '../meta/types.ts';
 
 export interface ControllerRevision {
@@ -92,6 +93,13 @@ export interface DeploymentList {
   readonly items: readonly Deployment[];
 }
 
+export interface DeploymentSchedulingConfiguration {
+  readonly schedulingPolicy?: WorkloadPodGroupSchedulingPolicy;
+  readonly schedulingConstraints?: WorkloadPodGroupSchedulingConstraints;
+  readonly disruptionMode?: WorkloadPodGroupDisruptionMode;
+  readonly resourceClaims?: readonly WorkloadPodGroupResourceClaim[];
+}
+
 export interface DeploymentSpec {
   readonly replicas?: number;
   readonly selector: LabelSelector;
@@ -101,6 +109,7 @@ export interface DeploymentSpec {
   readonly revisionHistoryLimit?: number;
   readonly paused?: boolean;
   readonly progressDeadlineSeconds?: number;
+  readonly scheduling?: DeploymentSchedulingConfiguration;
 }
 
 export interface DeploymentStatus {

@@ -198,6 +198,14 @@ export const appsV1: GroupVersionData = {
         items: { tag: 2, list: 'Deployment', required: true, always: true },
       },
     },
+    DeploymentSchedulingConfiguration: {
+      fields: {
+        schedulingPolicy: { tag: 1, type: 'scheduling/v1.WorkloadPodGroupSchedulingPolicy', pointer: true },
+        schedulingConstraints: { tag: 2, type: 'scheduling/v1.WorkloadPodGroupSchedulingConstraints', pointer: true },
+        disruptionMode: { tag: 3, type: 'scheduling/v1.WorkloadPodGroupDisruptionMode', pointer: true },
+        resourceClaims: { tag: 4, list: 'scheduling/v1.WorkloadPodGroupResourceClaim', listType: 'map', keys: ['name'], patch: 'merge', mergeKey: 'name' },
+      },
+    },
     DeploymentSpec: {
       fields: {
         replicas: { tag: 1, type: 'int32', pointer: true },
@@ -208,6 +216,7 @@ export const appsV1: GroupVersionData = {
         revisionHistoryLimit: { tag: 6, type: 'int32', pointer: true },
         paused: { tag: 7, type: 'bool' },
         progressDeadlineSeconds: { tag: 9, type: 'int32', pointer: true },
+        scheduling: { tag: 10, type: 'DeploymentSchedulingConfiguration', pointer: true, since: 38, gate: 'WorkloadWithDeployment' },
       },
     },
     DeploymentStatus: {

@@ -30,6 +30,7 @@ export interface TokenRequestSpec {
   readonly audiences?: readonly string[];
   readonly expirationSeconds?: number;
   readonly boundObjectRef?: BoundObjectReference;
+  readonly attestations?: { readonly [key: string]: readonly string[] };
 }
 
 export interface TokenRequestStatus {

@@ -52,6 +52,7 @@ export const authenticationV1: GroupVersionData = {
         audiences: { tag: 1, list: 'string', always: true, listType: 'atomic' },
         expirationSeconds: { tag: 4, type: 'int64', pointer: true, always: true },
         boundObjectRef: { tag: 3, type: 'BoundObjectReference', pointer: true, always: true },
+        attestations: { tag: 5, map: 'string[]', since: 37, gate: 'APIServerWebhookAuthenticationToken' },
       },
     },
     TokenRequestStatus: {

@@ -2,6 +2,32 @@
 
 import type { FieldSelectorRequirement, LabelSelectorRequirement, ObjectMeta } from '../meta/v1.gen.ts';
 
+export interface AuthorizationOptions {
+  readonly handledDecisionTypes: readonly string[];
+}
+
+export interface Condition {
+  readonly id: string;
+  readonly condition?: string;
+  readonly type?: string;
+  readonly description?: string;
+}
+
+export interface ConditionsAwareDecision {
+  readonly type: string;
+  readonly deny?: UnconditionalDecision;
+  readonly noOpinion?: UnconditionalDecision;
+  readonly allow?: UnconditionalDecision;
+  readonly conditionsMap?: ConditionsMap;
+  readonly union?: readonly NamedConditionsAwareDecision[];
+}
+
+export interface ConditionsMap {
+  readonly denyConditions?: readonly Condition[];
+  readonly noOpinionConditions?: readonly Condition[];
+  readonly allowConditions?: readonly Condition[];
+}
+
 export interface FieldSelectorAttributes {
   readonly rawSelector?: string;
   readonly requirements?: readonly FieldSelectorRequirement[];
@@ -18,6 +44,11 @@ export interface LocalSubjectAccessReview {
   readonly metadata: ObjectMeta;
   readonly spec: SubjectAccessReviewSpec;
   readonly status: SubjectAccessReviewStatus;
+}
+
+export interface NamedConditionsAwareDecision {
+  readonly authorizerName: string;
+  readonly decision: ConditionsAwareDecision;
 }
 
 export interface NonResourceAttributes {
@@ -60,6 +91,7 @@ export interface SelfSubjectAccessReview {
 export interface SelfSubjectAccessReviewSpec {
   readonly resourceAttributes?: ResourceAttributes;
   readonly nonResourceAttributes?: NonResourceAttributes;
+  readonly authorizationOptions?: AuthorizationOptions;
 }
 
 export interface SelfSubjectRulesReview {
@@ -89,6 +121,7 @@ export interface SubjectAccessReviewSpec {
   readonly groups?: readonly string[];
   readonly extra?: { readonly [key: string]: readonly string[] };
   readonly uid?: string;
+  readonly authorizationOptions?: AuthorizationOptions;
 }
 
 export interface SubjectAccessReviewStatus {
@@ -96,12 +129,18 @@ export interface SubjectAccessReviewStatus {
   readonly denied?: boolean;
   readonly reason?: string;
   readonly evaluationError?: string;
+  readonly conditionalDecision?: ConditionsAwareDecision;
 }
 
 export interface SubjectRulesReviewStatus {
   readonly resourceRules: readonly ResourceRule[];
   readonly nonResourceRules: readonly NonResourceRule[];
   readonly incomplete: boolean;
+  readonly evaluationError?: string;
+}
+
+export interface UnconditionalDecision {
+  readonly reason?: string;
   readonly evaluationError?: string;
 }
 

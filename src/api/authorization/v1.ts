@@ -35,6 +35,36 @@ export const authorizationV1: GroupVersionData = {
     },
   ],
   types: {
+    AuthorizationOptions: {
+      fields: {
+        handledDecisionTypes: { tag: 1, list: 'string', required: true, always: true, listType: 'set' },
+      },
+    },
+    Condition: {
+      fields: {
+        id: { tag: 1, type: 'string', required: true, always: true },
+        condition: { tag: 2, type: 'string' },
+        type: { tag: 3, type: 'string' },
+        description: { tag: 4, type: 'string' },
+      },
+    },
+    ConditionsAwareDecision: {
+      fields: {
+        type: { tag: 1, type: 'string', required: true, always: true },
+        deny: { tag: 2, type: 'UnconditionalDecision', pointer: true },
+        noOpinion: { tag: 3, type: 'UnconditionalDecision', pointer: true },
+        allow: { tag: 4, type: 'UnconditionalDecision', pointer: true },
+        conditionsMap: { tag: 5, type: 'ConditionsMap', pointer: true },
+        union: { tag: 6, list: 'NamedConditionsAwareDecision', listType: 'map', keys: ['authorizerName'] },
+      },
+    },
+    ConditionsMap: {
+      fields: {
+        denyConditions: { tag: 1, list: 'Condition', listType: 'map', keys: ['id'] },
+        noOpinionConditions: { tag: 2, list: 'Condition', listType: 'map', keys: ['id'] },
+        allowConditions: { tag: 3, list: 'Condition', listType: 'map', keys: ['id'] },
+      },
+    },
     FieldSelectorAttributes: {
       fields: {
         rawSelector: { tag: 1, type: 'string' },
@@ -52,6 +82,12 @@ export const authorizationV1: GroupVersionData = {
         metadata: { tag: 1, type: 'meta/v1.ObjectMeta', always: true },
         spec: { tag: 2, type: 'SubjectAccessReviewSpec', required: true, always: true },
         status: { tag: 3, type: 'SubjectAccessReviewStatus', always: true },
+      },
+    },
+    NamedConditionsAwareDecision: {
+      fields: {
+        authorizerName: { tag: 1, type: 'string', required: true, always: true },
+        decision: { tag: 2, type: 'ConditionsAwareDecision', required: true, always: true },
       },
     },
     NonResourceAttributes: {
@@ -98,6 +134,7 @@ export const authorizationV1: GroupVersionData = {
       fields: {
         resourceAttributes: { tag: 1, type: 'ResourceAttributes', pointer: true },
         nonResourceAttributes: { tag: 2, type: 'NonResourceAttributes', pointer: true },
+        authorizationOptions: { tag: 3, type: 'AuthorizationOptions', pointer: true, since: 38, gate: 'ConditionalAuthorization' },
       },
     },
     SelfSubjectRulesReview: {
@@ -127,6 +164,7 @@ export const authorizationV1: GroupVersionData = {
         groups: { tag: 4, list: 'string', listType: 'atomic' },
         extra: { tag: 5, map: 'string[]' },
         uid: { tag: 6, type: 'string' },
+        authorizationOptions: { tag: 7, type: 'AuthorizationOptions', pointer: true, since: 38, gate: 'ConditionalAuthorization' },
       },
     },
     SubjectAccessReviewStatus: {
@@ -135,6 +173,7 @@ export const authorizationV1: GroupVersionData = {
         denied: { tag: 4, type: 'bool' },
         reason: { tag: 2, type: 'string' },
         evaluationError: { tag: 3, type: 'string' },
+        conditionalDecision: { tag: 5, type: 'ConditionsAwareDecision', pointer: true, since: 38, gate: 'ConditionalAuthorization' },
       },
     },
     SubjectRulesReviewStatus: {
@@ -143,6 +182,12 @@ export const authorizationV1: GroupVersionData = {
         nonResourceRules: { tag: 2, list: 'NonResourceRule', required: true, always: true, listType: 'atomic' },
         incomplete: { tag: 3, type: 'bool', required: true, always: true },
         evaluationError: { tag: 4, type: 'string' },
+      },
+    },
+    UnconditionalDecision: {
+      fields: {
+        reason: { tag: 1, type: 'string' },
+        evaluationError: { tag: 2, type: 'string' },
       },
     },
   },

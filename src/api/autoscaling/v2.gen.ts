@@ -63,6 +63,7 @@ export interface HorizontalPodAutoscalerCondition {
   readonly lastTransitionTime?: string;
   readonly reason?: string;
   readonly message?: string;
+  readonly observedGeneration?: number;
 }
 
 export interface HorizontalPodAutoscalerList {

@@ -96,6 +96,7 @@ export const autoscalingV2: GroupVersionData = {
         lastTransitionTime: { tag: 3, type: 'Time', always: true },
         reason: { tag: 4, type: 'string' },
         message: { tag: 5, type: 'string' },
+        observedGeneration: { tag: 6, type: 'int64', pointer: true, since: 37 },
       },
     },
     HorizontalPodAutoscalerList: {

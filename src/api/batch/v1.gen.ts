@@ -2,6 +2,7 @@
 
 import type { ObjectReference, PodTemplateSpec } from '../core/v1.gen.ts';
 import type { LabelSelector, ListMeta, ObjectMeta } from '../meta/v1.gen.ts';
+import type { WorkloadPodGroupDisruptionMode, WorkloadPodGroupResourceClaim, WorkloadPodGroupSchedulingConstraints, WorkloadPodGroupSchedulingPolicy } from '../scheduling/v1.gen.ts';
 import type { ResourceType } from '../meta/types.ts';
 
 export interface CronJob {
@@ -60,6 +61,13 @@ export interface JobList {
   readonly items: readonly Job[];
 }
 
+export interface JobSchedulingConfiguration {
+  readonly schedulingPolicy?: WorkloadPodGroupSchedulingPolicy;
+  readonly schedulingConstraints?: WorkloadPodGroupSchedulingConstraints;
+  readonly disruptionMode?: WorkloadPodGroupDisruptionMode;
+  readonly resourceClaims?: readonly WorkloadPodGroupResourceClaim[];
+}
+
 export interface JobSpec {
   readonly parallelism?: number;
   readonly completions?: number;
@@ -77,6 +85,7 @@ export interface JobSpec {
   readonly suspend?: boolean;
   readonly podReplacementPolicy?: 'Failed' | 'TerminatingOrFailed';
   readonly managedBy?: string;
+  readonly scheduling?: JobSchedulingConfiguration;
 }
 
 export interface JobStatus {
@@ -117,6 +126,7 @@ export interface PodFailurePolicyRule {
   readonly action: 'Count' | 'FailIndex' | 'FailJob' | 'Ignore';
   readonly onExitCodes?: PodFailurePolicyOnExitCodesRequirement;
   readonly onPodConditions?: readonly PodFailurePolicyOnPodConditionsPattern[];
+  readonly name?: string;
 }
 
 export interface SuccessPolicy {

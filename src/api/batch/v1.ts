@@ -107,6 +107,14 @@ export const batchV1: GroupVersionData = {
         items: { tag: 2, list: 'Job', required: true, always: true },
       },
     },
+    JobSchedulingConfiguration: {
+      fields: {
+        schedulingPolicy: { tag: 1, type: 'scheduling/v1.WorkloadPodGroupSchedulingPolicy', pointer: true },
+        schedulingConstraints: { tag: 2, type: 'scheduling/v1.WorkloadPodGroupSchedulingConstraints', pointer: true },
+        disruptionMode: { tag: 3, type: 'scheduling/v1.WorkloadPodGroupDisruptionMode', pointer: true },
+        resourceClaims: { tag: 4, list: 'scheduling/v1.WorkloadPodGroupResourceClaim', listType: 'map', keys: ['name'], patch: 'merge', mergeKey: 'name' },
+      },
+    },
     JobSpec: {
       fields: {
         parallelism: { tag: 1, type: 'int32', pointer: true },
@@ -125,6 +133,7 @@ export const batchV1: GroupVersionData = {
         suspend: { tag: 10, type: 'bool', pointer: true },
         podReplacementPolicy: { tag: 14, type: 'string', pointer: true, enum: ['Failed', 'TerminatingOrFailed'] },
         managedBy: { tag: 15, type: 'string', pointer: true },
+        scheduling: { tag: 17, type: 'JobSchedulingConfiguration', pointer: true, since: 37, gate: 'WorkloadWithJob' },
       },
     },
     JobStatus: {
@@ -171,6 +180,7 @@ export const batchV1: GroupVersionData = {
         action: { tag: 1, type: 'string', required: true, always: true, enum: ['Count', 'FailIndex', 'FailJob', 'Ignore'] },
         onExitCodes: { tag: 2, type: 'PodFailurePolicyOnExitCodesRequirement', pointer: true },
         onPodConditions: { tag: 3, list: 'PodFailurePolicyOnPodConditionsPattern', listType: 'atomic' },
+        name: { tag: 4, type: 'string', pointer: true, since: 38, gate: 'PodFailurePolicyName' },
       },
     },
     SuccessPolicy: {

@@ -25,6 +25,36 @@ export const certificatesV1: GroupVersionData = {
         ['Condition', 'string', '', 0],
       ],
     },
+    {
+      resource: 'clustertrustbundles',
+      singular: 'clustertrustbundle',
+      kind: 'ClusterTrustBundle',
+      since: 37,
+      namespaced: false,
+      verbs: ['create', 'delete', 'deletecollection', 'get', 'list', 'patch', 'update', 'watch'],
+      columns: [
+        ['Name', 'string', 'name', 0],
+        ['SignerName', 'string', '', 0],
+      ],
+    },
+    {
+      resource: 'podcertificaterequests',
+      singular: 'podcertificaterequest',
+      kind: 'PodCertificateRequest',
+      since: 37,
+      namespaced: true,
+      verbs: ['create', 'delete', 'deletecollection', 'get', 'list', 'patch', 'update', 'watch'],
+      subresources: { status: { kind: 'PodCertificateRequest', verbs: ['get', 'patch', 'update'] } },
+      columns: [
+        ['Name', 'string', 'name', 0],
+        ['PodName', 'string', '', 0],
+        ['ServiceAccountName', 'string', '', 0],
+        ['NodeName', 'string', '', 0],
+        ['SignerName', 'string', '', 0],
+        ['State', 'string', '', 0],
+        ['UnverifiedUserAnnotations', 'string', '', 1],
+      ],
+    },
   ],
   types: {
     CertificateSigningRequest: {
@@ -95,6 +125,60 @@ export const certificatesV1: GroupVersionData = {
       fields: {
         conditions: { tag: 1, list: 'CertificateSigningRequestCondition', listType: 'map', keys: ['type'] },
         certificate: { tag: 2, type: 'bytes' },
+      },
+    },
+    ClusterTrustBundle: {
+      fields: {
+        metadata: { tag: 1, type: 'meta/v1.ObjectMeta', always: true },
+        spec: { tag: 2, type: 'ClusterTrustBundleSpec', required: true, always: true },
+      },
+    },
+    ClusterTrustBundleList: {
+      fields: {
+        metadata: { tag: 1, type: 'meta/v1.ListMeta', always: true },
+        items: { tag: 2, list: 'ClusterTrustBundle', required: true, always: true },
+      },
+    },
+    ClusterTrustBundleSpec: {
+      fields: {
+        signerName: { tag: 1, type: 'string' },
+        trustBundle: { tag: 2, type: 'string', required: true, always: true },
+      },
+    },
+    PodCertificateRequest: {
+      fields: {
+        metadata: { tag: 1, type: 'meta/v1.ObjectMeta', always: true },
+        spec: { tag: 2, type: 'PodCertificateRequestSpec', required: true, always: true },
+        status: { tag: 3, type: 'PodCertificateRequestStatus', always: true },
+      },
+    },
+    PodCertificateRequestList: {
+      fields: {
+        metadata: { tag: 1, type: 'meta/v1.ListMeta', always: true },
+        items: { tag: 2, list: 'PodCertificateRequest', required: true, always: true },
+      },
+    },
+    PodCertificateRequestSpec: {
+      fields: {
+        signerName: { tag: 1, type: 'string', required: true, always: true },
+        podName: { tag: 2, type: 'string', required: true, always: true },
+        podUID: { tag: 3, type: 'string', required: true, always: true },
+        serviceAccountName: { tag: 4, type: 'string', required: true, always: true },
+        serviceAccountUID: { tag: 5, type: 'string', required: true, always: true },
+        nodeName: { tag: 6, type: 'string', required: true, always: true },
+        nodeUID: { tag: 7, type: 'string', required: true, always: true },
+        maxExpirationSeconds: { tag: 8, type: 'int32', pointer: true, default: 86400 },
+        stubPKCS10Request: { tag: 12, type: 'bytes', required: true, always: true },
+        unverifiedUserAnnotations: { tag: 11, map: 'string' },
+      },
+    },
+    PodCertificateRequestStatus: {
+      fields: {
+        conditions: { tag: 1, list: 'meta/v1.Condition', listType: 'map', keys: ['type'], patch: 'merge', mergeKey: 'type' },
+        certificateChain: { tag: 2, type: 'string' },
+        notBefore: { tag: 4, type: 'Time', pointer: true },
+        beginRefreshAt: { tag: 5, type: 'Time', pointer: true },
+        notAfter: { tag: 6, type: 'Time', pointer: true },
       },
     },
   },

@@ -103,6 +103,10 @@ export interface CephFSVolumeSource {
   readonly readOnly?: boolean;
 }
 
+export interface CgroupOptions {
+  readonly mountMode?: 'ReadOnly' | 'ReadWrite';
+}
+
 export interface CinderPersistentVolumeSource {
   readonly volumeID: string;
   readonly fsType?: string;
@@ -127,6 +131,7 @@ export interface ClusterTrustBundleProjection {
   readonly labelSelector?: LabelSelector;
   readonly optional?: boolean;
   readonly path: string;
+  readonly user?: number;
 }
 
 export interface ComponentCondition {
@@ -192,6 +197,7 @@ export interface ConfigMapVolumeSource extends LocalObjectReference {
   readonly items?: readonly KeyToPath[];
   readonly defaultMode?: number;
   readonly optional?: boolean;
+  readonly defaultUser?: number;
 }
 
 export interface Container {
@@ -217,6 +223,7 @@ export interface Container {
   readonly terminationMessagePolicy?: 'FallbackToLogsOnError' | 'File';
   readonly imagePullPolicy?: 'Always' | 'IfNotPresent' | 'Never';
   readonly securityContext?: SecurityContext;
+  readonly hostCgroupNamespace?: boolean;
   readonly stdin?: boolean;
   readonly stdinOnce?: boolean;
   readonly tty?: boolean;
@@ -316,16 +323,19 @@ export interface DownwardAPIVolumeFile {
   readonly fieldRef?: ObjectFieldSelector;
   readonly resourceFieldRef?: ResourceFieldSelector;
   readonly mode?: number;
+  readonly user?: number;
 }
 
 export interface DownwardAPIVolumeSource {
   readonly items?: readonly DownwardAPIVolumeFile[];
   readonly defaultMode?: number;
+  readonly defaultUser?: number;
 }
 
 export interface EmptyDirVolumeSource {
   readonly medium?: string;
   readonly sizeLimit?: string;
+  readonly mode?: number;
 }
 
 export interface EndpointAddress {
@@ -409,6 +419,7 @@ export interface EphemeralContainerCommon {
   readonly terminationMessagePolicy?: 'FallbackToLogsOnError' | 'File';
   readonly imagePullPolicy?: 'Always' | 'IfNotPresent' | 'Never';
   readonly securityContext?: SecurityContext;
+  readonly hostCgroupNamespace?: boolean;
   readonly stdin?: boolean;
   readonly stdinOnce?: boolean;
   readonly tty?: boolean;
@@ -455,8 +466,19 @@ export interface EventSource {
   readonly host?: string;
 }
 
+export interface EvictionResponder {
+  readonly name: string;
+  readonly priority: number;
+}
+
 export interface ExecAction {
   readonly command?: readonly string[];
+}
+
+export interface ExtraNodeAllocatableResource {
+  readonly containerName: string;
+  readonly requests?: { readonly [key: string]: string };
+  readonly limits: { readonly [key: string]: string };
 }
 
 export interface FCVolumeSource {
@@ -505,6 +527,7 @@ export interface GCEPersistentDiskVolumeSource {
 export interface GRPCAction {
   readonly port: number;
   readonly service: string;
+  readonly mode?: 'Plaintext' | 'TLS';
 }
 
 export interface GitRepoVolumeSource {
@@ -532,6 +555,7 @@ export interface HTTPGetAction {
   readonly host?: string;
   readonly scheme?: 'HTTP' | 'HTTPS';
   readonly httpHeaders?: readonly HTTPHeader[];
+  readonly protocol?: 'HTTP1' | 'HTTP2';
 }
 
 export interface HTTPHeader {
@@ -594,6 +618,7 @@ export interface KeyToPath {
   readonly key: string;
   readonly path: string;
   readonly mode?: number;
+  readonly user?: number;
 }
 
 export interface Lifecycle {
@@ -728,10 +753,23 @@ export interface NodeAffinity {
   readonly preferredDuringSchedulingIgnoredDuringExecution?: readonly PreferredSchedulingTerm[];
 }
 
+export interface NodeAllocatableMappedResources {
+  readonly name: string;
+  readonly quantity: string;
+}
+
+export interface NodeAllocatableOverheadResources {
+  readonly name: string;
+  readonly perPod?: string;
+  readonly perContainer?: string;
+}
+
 export interface NodeAllocatableResourceClaimStatus {
   readonly resourceClaimName: string;
   readonly containers?: readonly string[];
   readonly resources: { readonly [key: string]: string };
+  readonly mapping?: readonly NodeAllocatableMappedResources[];
+  readonly overhead?: readonly NodeAllocatableOverheadResources[];
 }
 
 export interface NodeCondition {
@@ -769,6 +807,10 @@ export interface NodeList {
   readonly items: readonly Node[];
 }
 
+export interface NodePodPreemptionPolicy {
+  readonly disableResizePreemption?: readonly string[];
+}
+
 export interface NodeProxyOptions {
   readonly path?: string;
 }
@@ -781,6 +823,7 @@ export interface NodeRuntimeHandler {
 export interface NodeRuntimeHandlerFeatures {
   readonly recursiveReadOnlyMounts?: boolean;
   readonly userNamespaces?: boolean;
+  readonly cgroupNamespaces?: boolean;
 }
 
 export interface NodeSelector {
@@ -806,6 +849,7 @@ export interface NodeSpec {
   readonly taints?: readonly Taint[];
   readonly configSource?: NodeConfigSource;
   readonly externalID?: string;
+  readonly podPreemptionPolicy?: NodePodPreemptionPolicy;
 }
 
 export interface NodeStatus {
@@ -841,6 +885,7 @@ export interface NodeSystemInfo {
   readonly operatingSystem: string;
   readonly architecture: string;
   readonly swap?: NodeSwapStatus;
+  readonly runningInUserNamespace?: boolean;
 }
 
 export interface ObjectFieldSelector {
@@ -911,6 +956,7 @@ export interface PersistentVolumeClaimStatus {
   readonly allocatedResourceStatuses?: { readonly [key: string]: string };
   readonly currentVolumeAttributesClassName?: string;
   readonly modifyVolumeStatus?: ModifyVolumeStatus;
+  readonly healthStatus?: VolumeHealthStatus;
 }
 
 export interface PersistentVolumeClaimTemplate {
@@ -1022,6 +1068,7 @@ export interface PodCertificateProjection {
   readonly keyPath?: string;
   readonly certificateChainPath?: string;
   readonly userAnnotations?: { readonly [key: string]: string };
+  readonly user?: number;
 }
 
 export interface PodCondition {
@@ -1181,6 +1228,8 @@ export interface PodSpec {
   readonly resources?: ResourceRequirements;
   readonly hostnameOverride?: string;
   readonly schedulingGroup?: PodSchedulingGroup;
+  readonly evictionResponders?: readonly EvictionResponder[];
+  readonly podNetwork?: 'Default' | 'Isolated';
 }
 
 export interface PodStatus {
@@ -1205,6 +1254,9 @@ export interface PodStatus {
   readonly allocatedResources?: { readonly [key: string]: string };
   readonly resources?: ResourceRequirements;
   readonly nodeAllocatableResourceClaimStatuses?: readonly NodeAllocatableResourceClaimStatus[];
+  readonly extraNodeAllocatableResources?: readonly ExtraNodeAllocatableResource[];
+  readonly volumeStatuses?: readonly PodVolumeStatus[];
+  readonly volumeHealth?: readonly PodVolumeHealth[];
 }
 
 export interface PodStatusResult {
@@ -1229,6 +1281,18 @@ export interface PodTemplateList {
 export interface PodTemplateSpec {
   readonly metadata: Partial<ObjectMeta>;
   readonly spec: PodSpec;
+}
+
+export interface PodVolumeHealth {
+  readonly name: string;
+  readonly healthConditions?: readonly VolumeHealthCondition[];
+  readonly lastTransitionTime?: string;
+}
+
+export interface PodVolumeStatus {
+  readonly name: string;
+  readonly healthStatus?: VolumeHealthStatus;
+  readonly hostPhase?: 'HostMounted' | 'Pending' | 'Unmounting';
 }
 
 export interface PortStatus {
@@ -1278,6 +1342,7 @@ export interface ProbeHandler {
 export interface ProjectedVolumeSource {
   readonly sources?: readonly VolumeProjection[];
   readonly defaultMode?: number;
+  readonly defaultUser?: number;
 }
 
 export interface QuobyteVolumeSource {
@@ -1456,6 +1521,7 @@ export interface ScopedResourceSelectorRequirement {
 export interface SeccompProfile {
   readonly type: 'Localhost' | 'RuntimeDefault' | 'Unconfined';
   readonly localhostProfile?: string;
+  readonly oci?: SecurityProfileOCI;
 }
 
 export interface Secret {
@@ -1499,6 +1565,7 @@ export interface SecretVolumeSource {
   readonly items?: readonly KeyToPath[];
   readonly defaultMode?: number;
   readonly optional?: boolean;
+  readonly defaultUser?: number;
 }
 
 export interface SecurityContext {
@@ -1514,6 +1581,17 @@ export interface SecurityContext {
   readonly procMount?: 'Default' | 'Unmasked';
   readonly seccompProfile?: SeccompProfile;
   readonly appArmorProfile?: AppArmorProfile;
+  readonly cgroupOptions?: CgroupOptions;
+}
+
+export interface SecurityProfileOCI {
+  readonly ref: string;
+  readonly baseProfile?: SecurityProfileOCIBase;
+}
+
+export interface SecurityProfileOCIBase {
+  readonly type: 'Localhost' | 'RuntimeDefault';
+  readonly localhostProfile?: string;
 }
 
 export interface SerializedReference {
@@ -1548,6 +1626,7 @@ export interface ServiceAccountTokenProjection {
   readonly audience?: string;
   readonly expirationSeconds?: number;
   readonly path: string;
+  readonly user?: number;
 }
 
 export interface ServiceList {
@@ -1689,6 +1768,17 @@ export interface VolumeDevice {
   readonly devicePath: string;
 }
 
+export interface VolumeHealthCondition {
+  readonly status: 'DataLoss' | 'Degraded' | 'Healthy' | 'Inaccessible' | 'Unknown';
+  readonly reason: string;
+  readonly message?: string;
+}
+
+export interface VolumeHealthStatus {
+  readonly healthConditions?: readonly VolumeHealthCondition[];
+  readonly lastTransitionTime?: string;
+}
+
 export interface VolumeMount {
   readonly name: string;
   readonly readOnly?: boolean;
@@ -1697,6 +1787,7 @@ export interface VolumeMount {
   readonly subPath?: string;
   readonly mountPropagation?: 'Bidirectional' | 'HostToContainer' | 'None';
   readonly subPathExpr?: string;
+  readonly bindMountOptions?: readonly string[];
 }
 
 export interface VolumeMountStatus {

@@ -421,6 +421,11 @@ export const coreV1: GroupVersionData = {
         readOnly: { tag: 6, type: 'bool' },
       },
     },
+    CgroupOptions: {
+      fields: {
+        mountMode: { tag: 1, type: 'string', pointer: true, enum: ['ReadOnly', 'ReadWrite'] },
+      },
+    },
     CinderPersistentVolumeSource: {
       fields: {
         volumeID: { tag: 1, type: 'string', required: true, always: true },
@@ -449,6 +454,7 @@ export const coreV1: GroupVersionData = {
         labelSelector: { tag: 3, type: 'meta/v1.LabelSelector', pointer: true },
         optional: { tag: 5, type: 'bool', pointer: true },
         path: { tag: 4, type: 'string', required: true, always: true },
+        user: { tag: 6, type: 'int64', pointer: true, since: 37, gate: 'AtomicWriteVolumeUserFields' },
       },
     },
     ComponentCondition: {
@@ -521,6 +527,7 @@ export const coreV1: GroupVersionData = {
         items: { tag: 2, list: 'KeyToPath', listType: 'atomic' },
         defaultMode: { tag: 3, type: 'int32', pointer: true },
         optional: { tag: 4, type: 'bool', pointer: true },
+        defaultUser: { tag: 5, type: 'int64', pointer: true, since: 37, gate: 'AtomicWriteVolumeUserFields' },
       },
     },
     Container: {
@@ -547,6 +554,7 @@ export const coreV1: GroupVersionData = {
         terminationMessagePolicy: { tag: 20, type: 'string', enum: ['FallbackToLogsOnError', 'File'] },
         imagePullPolicy: { tag: 14, type: 'string', enum: ['Always', 'IfNotPresent', 'Never'] },
         securityContext: { tag: 15, type: 'SecurityContext', pointer: true },
+        hostCgroupNamespace: { tag: 26, type: 'bool', pointer: true, since: 38, gate: 'CgroupNamespacesSupport' },
         stdin: { tag: 16, type: 'bool' },
         stdinOnce: { tag: 17, type: 'bool' },
         tty: { tag: 18, type: 'bool' },
@@ -732,18 +740,21 @@ export const coreV1: GroupVersionData = {
         fieldRef: { tag: 2, type: 'ObjectFieldSelector', pointer: true },
         resourceFieldRef: { tag: 3, type: 'ResourceFieldSelector', pointer: true },
         mode: { tag: 4, type: 'int32', pointer: true },
+        user: { tag: 5, type: 'int64', pointer: true, since: 37, gate: 'AtomicWriteVolumeUserFields' },
       },
     },
     DownwardAPIVolumeSource: {
       fields: {
         items: { tag: 1, list: 'DownwardAPIVolumeFile', listType: 'atomic' },
         defaultMode: { tag: 2, type: 'int32', pointer: true },
+        defaultUser: { tag: 3, type: 'int64', pointer: true, since: 37, gate: 'AtomicWriteVolumeUserFields' },
       },
     },
     EmptyDirVolumeSource: {
       fields: {
         medium: { tag: 1, type: 'string' },
         sizeLimit: { tag: 2, type: 'Quantity', pointer: true },
+        mode: { tag: 3, type: 'int32', pointer: true, since: 37, gate: 'EmptyDirVolumeMode' },
       },
     },
     EndpointAddress: {
@@ -836,6 +847,7 @@ export const coreV1: GroupVersionData = {
         terminationMessagePolicy: { tag: 20, type: 'string', enum: ['FallbackToLogsOnError', 'File'] },
         imagePullPolicy: { tag: 14, type: 'string', enum: ['Always', 'IfNotPresent', 'Never'] },
         securityContext: { tag: 15, type: 'SecurityContext', pointer: true },
+        hostCgroupNamespace: { tag: 26, type: 'bool', pointer: true, since: 38, gate: 'CgroupNamespacesSupport' },
         stdin: { tag: 16, type: 'bool' },
         stdinOnce: { tag: 17, type: 'bool' },
         tty: { tag: 18, type: 'bool' },
@@ -883,9 +895,23 @@ export const coreV1: GroupVersionData = {
         host: { tag: 2, type: 'string' },
       },
     },
+    EvictionResponder: {
+      fields: {
+        name: { tag: 1, type: 'string', required: true, always: true },
+        priority: { tag: 2, type: 'int32', required: true, pointer: true, always: true },
+      },
+      atomic: true,
+    },
     ExecAction: {
       fields: {
         command: { tag: 1, list: 'string', listType: 'atomic' },
+      },
+    },
+    ExtraNodeAllocatableResource: {
+      fields: {
+        containerName: { tag: 1, type: 'string', required: true, always: true },
+        requests: { tag: 2, map: 'Quantity' },
+        limits: { tag: 3, map: 'Quantity', required: true },
       },
     },
     FCVolumeSource: {
@@ -942,6 +968,7 @@ export const coreV1: GroupVersionData = {
       fields: {
         port: { tag: 1, type: 'int32', required: true, always: true },
         service: { tag: 2, type: 'string', pointer: true, always: true, default: '' },
+        mode: { tag: 3, type: 'string', pointer: true, enum: ['Plaintext', 'TLS'], since: 37, gate: 'GRPCContainerProbeTLS' },
       },
     },
     GitRepoVolumeSource: {
@@ -973,6 +1000,7 @@ export const coreV1: GroupVersionData = {
         host: { tag: 3, type: 'string' },
         scheme: { tag: 4, type: 'string', enum: ['HTTP', 'HTTPS'] },
         httpHeaders: { tag: 5, list: 'HTTPHeader', listType: 'atomic' },
+        protocol: { tag: 6, type: 'string', pointer: true, enum: ['HTTP1', 'HTTP2'], since: 37, gate: 'H2CContainerProbe' },
       },
     },
     HTTPHeader: {
@@ -1044,6 +1072,7 @@ export const coreV1: GroupVersionData = {
         key: { tag: 1, type: 'string', required: true, always: true },
         path: { tag: 2, type: 'string', required: true, always: true },
         mode: { tag: 3, type: 'int32', pointer: true },
+        user: { tag: 4, type: 'int64', pointer: true, since: 37, gate: 'AtomicWriteVolumeUserFields' },
       },
     },
     Lifecycle: {
@@ -1262,11 +1291,26 @@ export const coreV1: GroupVersionData = {
         preferredDuringSchedulingIgnoredDuringExecution: { tag: 2, list: 'PreferredSchedulingTerm', listType: 'atomic' },
       },
     },
+    NodeAllocatableMappedResources: {
+      fields: {
+        name: { tag: 1, type: 'string', required: true, always: true },
+        quantity: { tag: 2, type: 'Quantity', required: true, pointer: true, always: true },
+      },
+    },
+    NodeAllocatableOverheadResources: {
+      fields: {
+        name: { tag: 1, type: 'string', required: true, always: true },
+        perPod: { tag: 2, type: 'Quantity', pointer: true },
+        perContainer: { tag: 3, type: 'Quantity', pointer: true },
+      },
+    },
     NodeAllocatableResourceClaimStatus: {
       fields: {
         resourceClaimName: { tag: 1, type: 'string', required: true, always: true },
         containers: { tag: 2, list: 'string', listType: 'set' },
-        resources: { tag: 3, map: 'Quantity', required: true },
+        resources: { tag: 3, map: 'Quantity', required: true, removed: 37 },
+        mapping: { tag: 4, list: 'NodeAllocatableMappedResources', listType: 'map', keys: ['name'], patch: 'merge', mergeKey: 'name', since: 37, removed: 38 },
+        overhead: { tag: 5, list: 'NodeAllocatableOverheadResources', listType: 'map', keys: ['name'], patch: 'merge', mergeKey: 'name', since: 37, removed: 38 },
       },
     },
     NodeCondition: {
@@ -1308,6 +1352,11 @@ export const coreV1: GroupVersionData = {
         items: { tag: 2, list: 'Node', required: true, always: true },
       },
     },
+    NodePodPreemptionPolicy: {
+      fields: {
+        disableResizePreemption: { tag: 1, list: 'string', listType: 'set' },
+      },
+    },
     NodeProxyOptions: {
       fields: {
         path: { tag: 1, type: 'string' },
@@ -1323,6 +1372,7 @@ export const coreV1: GroupVersionData = {
       fields: {
         recursiveReadOnlyMounts: { tag: 1, type: 'bool', pointer: true },
         userNamespaces: { tag: 2, type: 'bool', pointer: true },
+        cgroupNamespaces: { tag: 3, type: 'bool', pointer: true, since: 38, gate: 'CgroupNamespacesSupport' },
       },
     },
     NodeSelector: {
@@ -1354,6 +1404,7 @@ export const coreV1: GroupVersionData = {
         taints: { tag: 5, list: 'Taint', listType: 'atomic' },
         configSource: { tag: 6, type: 'NodeConfigSource', pointer: true },
         externalID: { tag: 2, type: 'string' },
+        podPreemptionPolicy: { tag: 8, type: 'NodePodPreemptionPolicy', pointer: true, since: 37, gate: 'InPlacePodVerticalScalingSchedulerPreemption' },
       },
     },
     NodeStatus: {
@@ -1392,6 +1443,7 @@ export const coreV1: GroupVersionData = {
         operatingSystem: { tag: 9, type: 'string', required: true, always: true },
         architecture: { tag: 10, type: 'string', required: true, always: true },
         swap: { tag: 11, type: 'NodeSwapStatus', pointer: true },
+        runningInUserNamespace: { tag: 12, type: 'bool', pointer: true, since: 37, gate: 'KubeletInUserNamespace' },
       },
     },
     ObjectFieldSelector: {
@@ -1466,6 +1518,7 @@ export const coreV1: GroupVersionData = {
         allocatedResourceStatuses: { tag: 7, map: 'string', enum: ['ControllerResizeInProgress', 'ControllerResizeInfeasible', 'NodeResizeInProgress', 'NodeResizeInfeasible', 'NodeResizePending'], granular: true },
         currentVolumeAttributesClassName: { tag: 8, type: 'string', pointer: true },
         modifyVolumeStatus: { tag: 9, type: 'ModifyVolumeStatus', pointer: true },
+        healthStatus: { tag: 10, type: 'VolumeHealthStatus', pointer: true, since: 37, gate: 'CSIVolumeHealth' },
       },
     },
     PersistentVolumeClaimTemplate: {
@@ -1587,6 +1640,7 @@ export const coreV1: GroupVersionData = {
         keyPath: { tag: 5, type: 'string' },
         certificateChainPath: { tag: 6, type: 'string' },
         userAnnotations: { tag: 7, map: 'string' },
+        user: { tag: 8, type: 'int64', pointer: true, since: 37, gate: 'AtomicWriteVolumeUserFields' },
       },
     },
     PodCondition: {
@@ -1764,6 +1818,8 @@ export const coreV1: GroupVersionData = {
         resources: { tag: 40, type: 'ResourceRequirements', pointer: true },
         hostnameOverride: { tag: 41, type: 'string', pointer: true },
         schedulingGroup: { tag: 43, type: 'PodSchedulingGroup', pointer: true },
+        evictionResponders: { tag: 44, list: 'EvictionResponder', listType: 'map', keys: ['name'], patch: 'merge', mergeKey: 'name', since: 37, gate: 'EvictionRequestAPI' },
+        podNetwork: { tag: 45, type: 'string', pointer: true, enum: ['Default', 'Isolated'], since: 38, gate: 'NetworkIsolatedPods' },
       },
     },
     PodStatus: {
@@ -1788,7 +1844,10 @@ export const coreV1: GroupVersionData = {
         extendedResourceClaimStatus: { tag: 18, type: 'PodExtendedResourceClaimStatus', pointer: true },
         allocatedResources: { tag: 19, map: 'Quantity' },
         resources: { tag: 20, type: 'ResourceRequirements', pointer: true },
-        nodeAllocatableResourceClaimStatuses: { tag: 21, list: 'NodeAllocatableResourceClaimStatus', listType: 'atomic' },
+        nodeAllocatableResourceClaimStatuses: { tag: 21, list: 'NodeAllocatableResourceClaimStatus', listType: 'atomic', removed: 38 },
+        extraNodeAllocatableResources: { tag: 24, list: 'ExtraNodeAllocatableResource', listType: 'map', keys: ['containerName'], since: 38, gate: 'DRANodeAllocatableResources' },
+        volumeStatuses: { tag: 23, list: 'PodVolumeStatus', listType: 'map', keys: ['name'], patch: 'merge', mergeKey: 'name', since: 38, gate: 'CSIVolumeHealth' },
+        volumeHealth: { tag: 22, list: 'PodVolumeHealth', listType: 'map', keys: ['name'], since: 37, removed: 38, gate: 'CSIVolumeHealth' },
       },
     },
     PodStatusResult: {
@@ -1813,6 +1872,20 @@ export const coreV1: GroupVersionData = {
       fields: {
         metadata: { tag: 1, type: 'meta/v1.ObjectMeta', always: true },
         spec: { tag: 2, type: 'PodSpec', always: true },
+      },
+    },
+    PodVolumeHealth: {
+      fields: {
+        name: { tag: 1, type: 'string', required: true, always: true },
+        healthConditions: { tag: 2, list: 'VolumeHealthCondition', listType: 'map', keys: ['status', 'reason'], patch: 'merge', mergeKey: 'status' },
+        lastTransitionTime: { tag: 3, type: 'Time', always: true },
+      },
+    },
+    PodVolumeStatus: {
+      fields: {
+        name: { tag: 1, type: 'string', required: true, always: true },
+        healthStatus: { tag: 2, type: 'VolumeHealthStatus', pointer: true },
+        hostPhase: { tag: 3, type: 'string', enum: ['HostMounted', 'Pending', 'Unmounting'] },
       },
     },
     PortStatus: {
@@ -1871,6 +1944,7 @@ export const coreV1: GroupVersionData = {
       fields: {
         sources: { tag: 1, list: 'VolumeProjection', always: true, listType: 'atomic' },
         defaultMode: { tag: 2, type: 'int32', pointer: true },
+        defaultUser: { tag: 3, type: 'int64', pointer: true, since: 37, gate: 'AtomicWriteVolumeUserFields' },
       },
     },
     QuobyteVolumeSource: {
@@ -2068,6 +2142,7 @@ export const coreV1: GroupVersionData = {
       fields: {
         type: { tag: 1, type: 'string', required: true, always: true, enum: ['Localhost', 'RuntimeDefault', 'Unconfined'] },
         localhostProfile: { tag: 2, type: 'string', pointer: true },
+        oci: { tag: 3, type: 'SecurityProfileOCI', pointer: true, since: 38, gate: 'SecurityProfileOCI' },
       },
     },
     Secret: {
@@ -2119,6 +2194,7 @@ export const coreV1: GroupVersionData = {
         items: { tag: 2, list: 'KeyToPath', listType: 'atomic' },
         defaultMode: { tag: 3, type: 'int32', pointer: true },
         optional: { tag: 4, type: 'bool', pointer: true },
+        defaultUser: { tag: 5, type: 'int64', pointer: true, since: 37, gate: 'AtomicWriteVolumeUserFields' },
       },
     },
     SecurityContext: {
@@ -2135,6 +2211,19 @@ export const coreV1: GroupVersionData = {
         procMount: { tag: 9, type: 'string', pointer: true, enum: ['Default', 'Unmasked'] },
         seccompProfile: { tag: 11, type: 'SeccompProfile', pointer: true },
         appArmorProfile: { tag: 12, type: 'AppArmorProfile', pointer: true },
+        cgroupOptions: { tag: 13, type: 'CgroupOptions', pointer: true, since: 38, gate: 'CgroupOptions' },
+      },
+    },
+    SecurityProfileOCI: {
+      fields: {
+        ref: { tag: 1, type: 'string', required: true, always: true },
+        baseProfile: { tag: 2, type: 'SecurityProfileOCIBase', pointer: true },
+      },
+    },
+    SecurityProfileOCIBase: {
+      fields: {
+        type: { tag: 1, type: 'string', required: true, always: true, enum: ['Localhost', 'RuntimeDefault'] },
+        localhostProfile: { tag: 2, type: 'string', pointer: true },
       },
     },
     SerializedReference: {
@@ -2168,6 +2257,7 @@ export const coreV1: GroupVersionData = {
         audience: { tag: 1, type: 'string' },
         expirationSeconds: { tag: 2, type: 'int64', pointer: true },
         path: { tag: 3, type: 'string', required: true, always: true },
+        user: { tag: 4, type: 'int64', pointer: true, since: 37, gate: 'AtomicWriteVolumeUserFields' },
       },
     },
     ServiceList: {
@@ -2330,6 +2420,19 @@ export const coreV1: GroupVersionData = {
         devicePath: { tag: 2, type: 'string', required: true, always: true },
       },
     },
+    VolumeHealthCondition: {
+      fields: {
+        status: { tag: 1, type: 'string', required: true, always: true, enum: ['DataLoss', 'Degraded', 'Healthy', 'Inaccessible', 'Unknown'], enumSince: { Healthy: 38, Unknown: 38 } },
+        reason: { tag: 2, type: 'string', required: true, always: true },
+        message: { tag: 3, type: 'string' },
+      },
+    },
+    VolumeHealthStatus: {
+      fields: {
+        healthConditions: { tag: 1, list: 'VolumeHealthCondition', listType: 'map', keys: ['status', 'reason'] },
+        lastTransitionTime: { tag: 2, type: 'Time', always: true },
+      },
+    },
     VolumeMount: {
       fields: {
         name: { tag: 1, type: 'string', required: true, always: true },
@@ -2339,6 +2442,7 @@ export const coreV1: GroupVersionData = {
         subPath: { tag: 4, type: 'string' },
         mountPropagation: { tag: 5, type: 'string', pointer: true, enum: ['Bidirectional', 'HostToContainer', 'None'] },
         subPathExpr: { tag: 6, type: 'string' },
+        bindMountOptions: { tag: 8, list: 'string', listType: 'set', since: 37, gate: 'VolumeBindMountOptions' },
       },
     },
     VolumeMountStatus: {

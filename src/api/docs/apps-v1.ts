@@ -26,6 +26,11 @@ DaemonSetUpdateStrategy: How pods of a DaemonSet are replaced.
 Deployment: Runs replicas of a pod through ReplicaSets, with rolling updates and rollbacks.
 DeploymentCondition: A condition of a Deployment.
   type: Available, Progressing or ReplicaFailure.
+DeploymentSchedulingConfiguration: How the pods of a Deployment are scheduled as a group.
+  schedulingPolicy: Whether the pods are placed one by one or all at once.
+  schedulingConstraints: Where the group may be placed.
+  disruptionMode: Whether the pods are preempted one by one or together.
+  resourceClaims: ResourceClaims that the pods share.
 DeploymentSpec: Desired state of a Deployment.
   replicas: Desired number of pods; 1 by default.
   selector: Labels of its pods; those of the template must match. Immutable.
@@ -35,6 +40,7 @@ DeploymentSpec: Desired state of a Deployment.
   revisionHistoryLimit: Number of old revisions kept for rollback; 10 by default.
   paused: If true, template changes do not start a rollout.
   progressDeadlineSeconds: Seconds without progress before the rollout is reported as failed; 600 by default.
+  scheduling: Schedules the pods as a group.
 DeploymentStatus: Observed state of a Deployment.
   replicas: Pods that are not terminating.
   updatedReplicas: Pods of the newest template.

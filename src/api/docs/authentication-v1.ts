@@ -13,6 +13,7 @@ TokenRequestSpec: What token is wanted.
   audiences: Audience of the token.
   expirationSeconds: Seconds it is to be good for; the answer says how long it is.
   boundObjectRef: Object with which it lives and dies.
+  attestations: Claims that the API server is asked to confirm in the token.
 TokenRequestStatus: The token.
   token: The token itself.
   expirationTimestamp: Until when it is good.

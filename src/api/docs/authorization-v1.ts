@@ -1,5 +1,23 @@
 /** `kubectl explain` text of authorization/v1. */
 export const authorizationV1Docs = `
+AuthorizationOptions: What the caller of a review understands.
+  handledDecisionTypes: The decision types that the caller can enforce.
+Condition: A test of the request's content on which a decision depends.
+  id: Unique among the decision's conditions.
+  condition: The expression.
+  type: The language of the expression.
+  description: The condition in words.
+ConditionsAwareDecision: A decision that may depend on the request's content.
+  type: Which of the other fields is set.
+  deny: Denies the request.
+  noOpinion: Leaves the request to other authorizers.
+  allow: Allows the request.
+  conditionsMap: Conditions that decide the request.
+  union: The decisions of several authorizers, in order.
+ConditionsMap: Conditions, by their effect when true.
+  denyConditions: Conditions that deny.
+  noOpinionConditions: Conditions that leave the request to other authorizers.
+  allowConditions: Conditions that allow.
 FieldSelectorAttributes: A field selector of a request.
   rawSelector: As it stands in the request.
   requirements: In pieces.
@@ -7,6 +25,9 @@ LabelSelectorAttributes: A label selector of a request.
   rawSelector: As it stands in the request.
   requirements: In pieces.
 LocalSubjectAccessReview: Checks whether a user may do something in a namespace.
+NamedConditionsAwareDecision: One authorizer's decision.
+  authorizerName: The authorizer.
+  decision: Its decision.
 NonResourceAttributes: A request for a path that is no resource.
   path: The path.
   verb: The method.
@@ -32,6 +53,7 @@ SelfSubjectAccessReview: Checks whether the caller is authorized for an action.
 SelfSubjectAccessReviewSpec: The request. Set exactly one field.
   resourceAttributes: For a resource.
   nonResourceAttributes: For a path.
+  authorizationOptions: Lets the answer be conditional.
 SelfSubjectRulesReview: Lists the caller's permissions in a namespace. The list may be incomplete.
 SelfSubjectRulesReviewSpec: The question.
   namespace: The namespace.
@@ -43,13 +65,17 @@ SubjectAccessReviewSpec: The request, and whose it would be.
   groups: The groups that the user is in.
   extra: What else is known of the user.
   uid: The user's UID.
+  authorizationOptions: Lets the answer be conditional.
 SubjectAccessReviewStatus: The answer.
   allowed: Whether the request would be allowed.
   denied: Whether somebody says no, which nobody can overrule.
   evaluationError: What went wrong; the answer may be right all the same.
+  conditionalDecision: The answer, if it depends on the request's content.
 SubjectRulesReviewStatus: What one may do.
   resourceRules: With resources.
   nonResourceRules: With paths.
   incomplete: Whether there may be more than this.
   evaluationError: Why there may be more.
+UnconditionalDecision: A final decision.
+  evaluationError: An error that occurred while deciding.
 `;

@@ -18,6 +18,11 @@ Job: Runs pods until enough of them have succeeded.
 JobCondition: A condition of a Job.
   type: Suspended, Complete, Failed, SuccessCriteriaMet or FailureTarget.
   lastProbeTime: Time of the last check.
+JobSchedulingConfiguration: How the pods of a Job are scheduled as a group.
+  schedulingPolicy: Whether the pods are placed one by one or all at once.
+  schedulingConstraints: Where the group may be placed.
+  disruptionMode: Whether the pods are preempted one by one or together.
+  resourceClaims: ResourceClaims that the pods share.
 JobSpec: Pod template and completion criteria of a Job.
   parallelism: Maximum number of pods running at once; 1 by default.
   completions: Required number of successful pods. If omitted with parallelism set, one success is enough once all pods have ended.
@@ -35,6 +40,7 @@ JobSpec: Pod template and completion criteria of a Job.
   suspend: If true, active pods are deleted and none are created.
   podReplacementPolicy: TerminatingOrFailed replaces a pod when it starts terminating; Failed waits until it has ended.
   managedBy: Controller that reconciles this Job. Immutable.
+  scheduling: Schedules the pods as a group.
 JobStatus: Observed state of a Job.
   startTime: When it began, or began again.
   completionTime: When it succeeded.
@@ -60,6 +66,7 @@ PodFailurePolicyRule: An action for matching pod failures.
   action: FailJob, FailIndex, Ignore, or Count it as usual.
   onExitCodes: For these exit codes.
   onPodConditions: For pods with any of these conditions.
+  name: Identifies the rule.
 SuccessPolicy: When a Job has succeeded.
   rules: Rules; one match is enough.
 SuccessPolicyRule: What must have succeeded.

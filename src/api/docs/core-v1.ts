@@ -51,6 +51,8 @@ CephFSVolumeSource: A Ceph file system; no longer supported.
   path: Directory to mount; the root by default.
   user: User to authenticate as; admin by default.
   secretFile: File on the node with the user's key.
+CgroupOptions: How a container sees its cgroup.
+  mountMode: Whether the cgroup file system is writable.
 CinderPersistentVolumeSource < CinderVolumeSource: A disk of OpenStack Cinder for a PersistentVolume; deprecated: handled by its CSI driver.
 CinderVolumeSource: A disk of OpenStack Cinder; deprecated: handled by its CSI driver.
   volumeID: Identifies the disk.
@@ -61,6 +63,7 @@ ClusterTrustBundleProjection: Certificates of ClusterTrustBundles as one file in
   signerName: All bundles of this signer.
   labelSelector: Only those of the signer's bundles that have these labels.
   path: File to write, relative to the volume.
+  user: UID that owns the file; overrides defaultUser.
 ComponentCondition: Health of a control plane component.
   type: Healthy.
   status: True, False or Unknown.
@@ -83,6 +86,7 @@ ConfigMapProjection: ConfigMap keys as files in a projected volume.
   items: Maps keys to file paths. By default each key becomes a file of the same name.
 ConfigMapVolumeSource: ConfigMap keys as files.
   items: Maps keys to file paths. By default each key becomes a file of the same name.
+  defaultUser: UID that owns files that set no user.
 Container: One container of a pod.
   name: Name of the container, unique in the pod.
   image: Image to run, with registry, tag or digest.
@@ -109,6 +113,7 @@ Container: One container of a pod.
   stdin: Keep standard input open, for attach.
   stdinOnce: Close standard input when the first attached client disconnects.
   tty: Allocate a TTY; requires stdin.
+  hostCgroupNamespace: Uses the host's cgroup namespace.
 ContainerExtendedResourceRequest: Which device request stands for an extended resource of a container.
   containerName: The container.
   resourceName: The extended resource.
@@ -171,11 +176,14 @@ DownwardAPIVolumeFile: A file that contains one pod field.
   fieldRef: A field of the pod: labels, annotations, name, namespace, uid.
   resourceFieldRef: A request or limit of a container.
   mode: Permissions of this file, instead of defaultMode.
+  user: UID that owns the file; overrides defaultUser.
 DownwardAPIVolumeSource: Pod fields as files.
   items: The files.
+  defaultUser: UID that owns files that set no user.
 EmptyDirVolumeSource: A scratch directory that is created empty and deleted with the pod.
   medium: Memory for a tmpfs; the node's disk by default.
   sizeLimit: Maximum size. The pod is evicted if it is exceeded.
+  mode: Permission bits of the directory.
 EndpointAddress: An address of an endpoint.
   ip: The address. Neither loopback nor link-local.
   hostname: The endpoint's host name.
@@ -230,8 +238,14 @@ EventSeries: Repetitions of an event.
 EventSource: Reporter of an event.
   component: Identifies the component.
   host: On which node.
+EvictionResponder: A controller that takes part in evicting the pod.
+  priority: Its place in the order of responders.
 ExecAction: A program to run in the container; exit code 0 is success.
   command: Program and arguments; no shell is involved.
+ExtraNodeAllocatableResource: Node resources that a container gets through its ResourceClaims.
+  containerName: The container.
+  requests: Added to its requests.
+  limits: Added to its limits.
 FCVolumeSource: A disk on Fibre Channel.
   targetWWNs: Names of the targets.
   lun: Number of the unit.
@@ -253,6 +267,7 @@ GCEPersistentDiskVolumeSource: A disk of Google Compute Engine; deprecated: hand
 GRPCAction: A gRPC health check.
   port: Port to connect to.
   service: Service name in the health check request; empty checks the whole server.
+  mode: Whether the probe connects with TLS. Plaintext by default.
 GitRepoVolumeSource: A clone of a Git repository; no longer supported, an init container can clone into an emptyDir.
   repository: Where from.
   revision: Identifies the commit.
@@ -268,6 +283,7 @@ HTTPGetAction: An HTTP GET. A status from 200 to 399 counts as success.
   host: Host to connect to; the pod IP by default.
   scheme: HTTP by default. With HTTPS the certificate is not checked.
   httpHeaders: Headers to send.
+  protocol: HTTP version; HTTP1 by default.
 HTTPHeader: A header of a probe's request.
   name: Name.
   value: Value.
@@ -298,6 +314,7 @@ KeyToPath: Maps a key to a file.
   key: Key to write.
   path: The file, relative to the volume.
   mode: Permissions of this file, instead of defaultMode.
+  user: UID that owns the file; overrides defaultUser.
 Lifecycle: Container lifecycle hooks.
   postStart: Runs after the container is created, concurrently with its entrypoint. A failure kills the container.
   preStop: Runs before the stop signal is sent, and counts against the grace period.
@@ -352,10 +369,17 @@ NodeAddress: An address of a node.
 NodeAffinity: Required and preferred nodes for a pod.
   requiredDuringSchedulingIgnoredDuringExecution: The node must match. Running pods are not evicted if labels change.
   preferredDuringSchedulingIgnoredDuringExecution: Weighted node preferences.
+NodeAllocatableMappedResources: A node resource that a claim allocates directly.
+  quantity: The amount.
+NodeAllocatableOverheadResources: A node resource that using a claim costs.
+  perPod: The amount for each pod.
+  perContainer: The amount for each container.
 NodeAllocatableResourceClaimStatus: Resources of the node that a claim stands for.
   resourceClaimName: The claim.
   containers: The containers that have it.
   resources: What it stands for.
+  mapping: Node resources that the claim allocates directly.
+  overhead: Node resources that using the claim costs.
 NodeCondition: A condition of a node.
   type: Ready, MemoryPressure, DiskPressure, PIDPressure, NetworkUnavailable or a custom type.
   lastHeartbeatTime: Time of the kubelet's last report.
@@ -370,6 +394,8 @@ NodeDaemonEndpoints: Ports of a node's daemons.
   kubeletEndpoint: The kubelet's.
 NodeFeatures: What a node's runtime can do.
   supplementalGroupsPolicy: It knows supplementalGroupsPolicy.
+NodePodPreemptionPolicy: Limits preemption on a node.
+  disableResizePreemption: Who has asked that no pod be preempted for another's resize. Any entry disables it.
 NodeProxyOptions: What a request through the API server to a node is for.
   path: URL path to request from the node.
 NodeRuntimeHandler: A way in which a node can run containers.
@@ -378,6 +404,7 @@ NodeRuntimeHandler: A way in which a node can run containers.
 NodeRuntimeHandlerFeatures: What a runtime handler can do.
   recursiveReadOnlyMounts: Mounts that are read-only all the way down.
   userNamespaces: User namespaces.
+  cgroupNamespaces: Whether it supports hostCgroupNamespace.
 NodeSelector: Nodes that satisfy any of the terms.
   nodeSelectorTerms: The terms.
 NodeSelectorRequirement: A requirement on a node's label or field.
@@ -395,6 +422,7 @@ NodeSpec: Desired state of a node.
   taints: Taints that repel pods without a matching toleration.
   configSource: No longer used.
   externalID: No longer used.
+  podPreemptionPolicy: Limits preemption on the node.
 NodeStatus: Observed state of a node.
   capacity: Total resources of the node.
   allocatable: Resources available to pods.
@@ -423,6 +451,7 @@ NodeSystemInfo: System information of a node.
   operatingSystem: linux or windows.
   architecture: The processors' architecture.
   swap: Its swap.
+  runningInUserNamespace: Whether the kubelet runs in a user namespace.
 ObjectFieldSelector: A field of the pod.
   apiVersion: Version in which the path is written; v1 by default.
   fieldPath: The field: metadata.name, metadata.labels['x'], spec.nodeName, status.podIP, ...
@@ -457,6 +486,7 @@ PersistentVolumeClaimStatus: Observed state of a claim.
   allocatedResourceStatuses: Progress of an expansion.
   currentVolumeAttributesClassName: Class of attributes that it has now.
   modifyVolumeStatus: A change of attributes that is under way.
+  healthStatus: Health of the volume, from its CSI driver.
 PersistentVolumeClaimTemplate: Template of a claim.
   spec: What storage is wanted.
 PersistentVolumeClaimVolumeSource: The storage of a claim.
@@ -527,6 +557,7 @@ PodCertificateProjection: A key and a certificate for it, made for the pod, as f
   keyPath: File with the key.
   certificateChainPath: File with the certificates.
   userAnnotations: What the signer is told in addition.
+  user: UID that owns the file; overrides defaultUser.
 PodCondition: A condition of a pod.
   type: PodScheduled, Initialized, ContainersReady, Ready or a custom type.
   lastProbeTime: Time of the last check.
@@ -638,6 +669,8 @@ PodSpec: Desired state of a pod.
   resources: Resources of the pod as a whole.
   hostnameOverride: Exact hostname, overriding hostname and subdomain.
   schedulingGroup: Pods that it is scheduled together with.
+  evictionResponders: Controllers that take part in evicting the pod.
+  podNetwork: Isolated gives the pod only a loopback interface.
 PodStatus: Observed state of a pod.
   phase: Pending, Running, Succeeded, Failed or Unknown.
   nominatedNodeName: Node that the scheduler has nominated, usually while it preempts pods there.
@@ -656,11 +689,19 @@ PodStatus: Observed state of a pod.
   allocatedResources: Resources that the node has reserved for the pod.
   resources: Requests and limits it runs with, of the pod as a whole.
   nodeAllocatableResourceClaimStatuses: Resources of the node that its claims stand for.
+  extraNodeAllocatableResources: Node resources that containers get through ResourceClaims.
+  volumeStatuses: State of each volume on the node.
+  volumeHealth: Health of each volume on the node.
 PodStatusResult: A pod's status alone; no longer used.
 PodTemplate: A standalone pod template.
   template: The pod.
 PodTemplateSpec: Pod template.
   spec: What the pod is to be.
+PodVolumeHealth: Health of a pod's volume.
+  healthConditions: What the CSI driver reports.
+PodVolumeStatus: State of a pod's volume.
+  healthStatus: What the CSI driver reports.
+  hostPhase: Whether the volume is mounted on the node.
 PortStatus: Observed state of a port of a load balancer.
   port: The port.
   protocol: Protocol.
@@ -689,6 +730,7 @@ ProbeHandler: The check to run. Set exactly one field.
   grpc: Call the gRPC health service.
 ProjectedVolumeSource: A volume that combines files from several sources.
   sources: The sources.
+  defaultUser: UID that owns files that set no user.
 QuobyteVolumeSource: A volume of Quobyte; no longer supported.
   registry: Addresses of its registries.
   volume: Name of the volume.
@@ -765,6 +807,7 @@ ScopedResourceSelectorRequirement: A requirement on objects to count towards a q
 SeccompProfile: Which system calls a container may make.
   type: Whether the profile is a file of the node's (Localhost), the runtime's own, or none.
   localhostProfile: File below the kubelet's seccomp directory; only with type Localhost.
+  oci: A profile to pull from a registry.
 Secret: Sensitive key-value data, such as passwords, tokens and keys.
   immutable: If true, the data can no longer be changed, and kubelets stop watching it.
   data: Base64-encoded values by key.
@@ -781,6 +824,7 @@ SecretReference: A Secret, in any namespace.
 SecretVolumeSource: Secret keys as files on a tmpfs.
   secretName: Name of the Secret.
   items: Maps keys to file paths. By default each key becomes a file of the same name.
+  defaultUser: UID that owns files that set no user.
 SecurityContext: Security settings of a container.
   capabilities: Linux capabilities to add or drop.
   privileged: Run with all capabilities and all devices of the node.
@@ -794,6 +838,13 @@ SecurityContext: Security settings of a container.
   procMount: How /proc is mounted: Default hides parts of it, Unmasked shows all.
   seccompProfile: Which system calls it may make.
   appArmorProfile: Which AppArmor profile confines it.
+  cgroupOptions: How the container sees its cgroup.
+SecurityProfileOCI: A security profile in a registry.
+  ref: Reference of the artifact.
+  baseProfile: A profile on the node to combine it with.
+SecurityProfileOCIBase: A security profile on the node.
+  type: RuntimeDefault or Localhost.
+  localhostProfile: The file of a Localhost profile.
 SerializedReference: A reference to an object as a document.
   reference: The object.
 Service: One address and name for a set of pods.
@@ -805,6 +856,7 @@ ServiceAccountTokenProjection: A token of the pod's service account as a file.
   audience: Audience of the token; the API server by default.
   expirationSeconds: Token lifetime; 3600 by default, at least 600. The kubelet renews it.
   path: The file, relative to the volume.
+  user: UID that owns the file; overrides defaultUser.
 ServicePort: A port of a Service.
   name: Its name; needed where there are several.
   protocol: TCP by default.
@@ -890,6 +942,10 @@ Volume: Storage that containers of a pod can mount: a name, and one source.
 VolumeDevice: A block volume as a device in a container.
   name: Which of the pod's volumes; one of a claim.
   devicePath: The device in the container.
+VolumeHealthCondition: One finding about a volume.
+  status: The kind of finding.
+VolumeHealthStatus: Health of a volume.
+  healthConditions: What the CSI driver reports.
 VolumeMount: Mounts a volume in a container.
   name: Name of a pod volume.
   recursiveReadOnly: Whether submounts are also read-only: Disabled, IfPossible or Enabled.
@@ -897,6 +953,7 @@ VolumeMount: Mounts a volume in a container.
   subPath: Path within the volume to mount; its root by default.
   mountPropagation: Whether mounts made later show through: None, HostToContainer or Bidirectional.
   subPathExpr: As subPath, with $(NAME) for environment variables.
+  bindMountOptions: Any of noexec, nodev and nosuid.
 VolumeMountStatus: How a volume is mounted.
   name: Identifies the volume.
   mountPath: Where in the container.

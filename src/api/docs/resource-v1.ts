@@ -26,9 +26,18 @@ CapacityRequirements: How much of a device is wanted.
   requests: By capacity.
 Counter: Something that devices use up.
   value: How much there is.
+  consumptionPolicy: The amounts in which it may be consumed.
+CounterRequirement: How much of a counter a device consumes.
+  value: A fixed amount.
+  valueFrom: Takes the amount from the request.
 CounterSet: Counters that devices share.
   name: Name of the set.
   counters: The counters.
+CounterSetConsumption: What an allocation takes from a counter set.
+  counterSet: Name of the set.
+  counters: Amounts by counter.
+CounterValueFrom: Where an amount comes from.
+  capacityName: The capacity whose requested amount is used.
 Device: A device that claims can have.
   name: Its name, unique in the pool.
   attributes: What can be said of it.
@@ -43,6 +52,7 @@ Device: A device that claims can have.
   bindingFailureConditions: What means that it will not be.
   allowMultipleAllocations: Whether several claims can share it.
   nodeAllocatableResourceMappings: Resources of the node that it stands for.
+  nodeAllocatableResources: Node resources, such as cpu, that the device stands for or costs.
 DeviceAllocationConfiguration: Settings of devices that were given.
   source: Whether they come from the class or the claim.
   requests: For which requests; all by default.
@@ -73,6 +83,7 @@ DeviceClassSpec: Selects the devices.
   selectors: What must be true of them; all of it.
   config: Their settings.
   extendedResourceName: Extended resource by which pods can ask for them.
+  extendedResourceRequest: What each unit of the extended resource requests.
 DeviceConfiguration: Settings of devices.
   opaque: For one driver.
 DeviceConstraint: What must hold between devices.
@@ -82,6 +93,9 @@ DeviceConstraint: What must hold between devices.
 DeviceCounterConsumption: What a device uses up of a set of counters.
   counterSet: The set.
   counters: How much of each.
+  compatibilityGroups: Devices of one counter set are allocated together only if they share a group.
+DeviceDerivedAttribute: An attribute that is computed for constraints.
+  expression: CEL that computes it from the device.
 DeviceRequest: A device, or several, that are wanted.
   name: Its name, unique in the claim.
   exactly: Just this.
@@ -97,15 +111,29 @@ DeviceRequestAllocationResult: A device that was given.
   bindingFailureConditions: What means that it will not be.
   shareID: Which share of it.
   consumedCapacity: How much of it was given.
+  skipNodeOperations: Calls to the driver that the kubelet omits.
+  consumedCounters: What the allocation takes from counter sets.
 DeviceSelector: Devices.
   cel: By expression.
 DeviceSubRequest < ExactDeviceRequest: One of several requests that would do.
   name: Its name, unique among them.
+  derivedAttributes: Attributes to compute for constraints.
 DeviceTaint: Keeps claims away that do not tolerate it.
   key: Name.
   value: Value.
   effect: NoSchedule, or NoExecute, which also evicts; None does nothing.
   timeAdded: When it was added.
+DeviceTaintRule: Taints devices without changing their ResourceSlices.
+DeviceTaintRuleSpec: A taint and the devices that get it.
+  deviceSelector: The devices. An empty selector matches all, and an absent one none.
+  taint: The taint.
+DeviceTaintRuleStatus: Progress of evictions.
+  conditions: EvictionInProgress counts the affected pods, also for the effect None.
+DeviceTaintSelector: Matches devices by all fields that are set.
+  driver: Name of the driver.
+  pool: Name of the pool.
+  device: Name of the device.
+  all: Matches every device. Must be true, and the only field.
 DeviceToleration: A taint that a request tolerates.
   key: Name of the taint; none with Exists means all.
   operator: Equal (the default) compares values, Exists does not.
@@ -120,10 +148,23 @@ ExactDeviceRequest: A device, or several alike.
   adminAccess: Whether they are wanted beside their user, for looking after them.
   tolerations: Taints it tolerates.
   capacity: How much of each is wanted.
+  derivedAttributes: Attributes to compute for constraints.
+ExtendedResourceRequest: The request behind an extended resource.
+  capacity: Capacity to request from each device.
 NetworkDeviceData: A network device.
   interfaceName: Its interface in the pod.
   ips: Its addresses.
   hardwareAddress: Its hardware address.
+NodeAllocatableMapping: How much of a node resource a device stands for.
+  capacityKey: The capacity that gives the amount.
+  capacityMultiplier: Factor for that capacity.
+  deviceMultiplier: The amount for each device.
+NodeAllocatableOverhead: How much of a node resource using a device costs.
+  perPod: The amount for each pod.
+  perContainer: The amount for each container.
+NodeAllocatableResource: A device's relation to a node resource.
+  mapping: What the device stands for.
+  overhead: What using it costs.
 NodeAllocatableResourceMapping: How a device stands for a resource of the node.
   capacityKey: Capacity that counts.
   allocationMultiplier: How much of the resource one of it is.
@@ -158,4 +199,6 @@ ResourceSliceSpec: Selects the devices.
   devices: The devices.
   perDeviceNodeSelection: Whether each device says which nodes can reach it.
   sharedCounters: What they share.
+  partitionTypeAttribute: The attribute that names the type of each partition.
+  skipNodeOperations: Calls to the driver that the kubelet omits for these devices.
 `;

@@ -19,8 +19,13 @@ CSINodeDriver: A CSI driver on a node.
   nodeID: What it calls the node.
   topologyKeys: Labels of the node that say where it is.
   allocatable: How many volumes it can take.
+CSINodeDriverRegistration: A driver that registered with the kubelet.
+  nodeID: The driver's ID for the node.
 CSINodeSpec: The drivers.
   drivers: One by one.
+  driverRegistrations: The drivers that registered with the kubelet.
+CSINodeStatus: What the node's CSI drivers report.
+  storageHealth: Health of each driver's backend.
 CSIStorageCapacity: Free capacity of a StorageClass in one topology segment.
   nodeTopology: Nodes that can reach it.
   storageClassName: For volumes of this class.
@@ -34,6 +39,12 @@ StorageClass: A provisioner and its parameters, for dynamic provisioning.
   allowVolumeExpansion: Whether volumes can grow.
   volumeBindingMode: Immediate, or WaitForFirstConsumer, which makes volumes where their pod will be.
   allowedTopologies: Where volumes may be.
+StorageHealth: Health of a driver's backend, as seen from the node.
+  healthConditions: What the driver reports.
+StorageHealthCondition: One finding about a backend.
+  status: The kind of finding.
+  accessMode: The access mode that is affected.
+  volumeMode: The volume mode that is affected.
 TokenRequest: A token that a driver is given.
   audience: Audience of the token.
   expirationSeconds: Seconds of validity.

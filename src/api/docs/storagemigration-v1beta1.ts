@@ -1,4 +1,4 @@
-/** `kubectl explain` text of storagemigration/v1beta1. */
+/** `kubectl explain` text of storagemigration/v1beta1 and v1. */
 export const storagemigrationV1beta1Docs = `
 StorageVersionMigration: Has all objects of a resource written again, in the present storage version and with the present encryption key.
 StorageVersionMigrationSpec: What is migrated.

@@ -58,5 +58,6 @@ export const texts: Readonly<Record<string, string>> = {
   'scheduling/v1': schedulingV1Docs,
   'scheduling/v1alpha2': schedulingV1alpha2Docs,
   'storage/v1': storageV1Docs,
+  'storagemigration/v1': storagemigrationV1beta1Docs,
   'storagemigration/v1beta1': storagemigrationV1beta1Docs,
 };

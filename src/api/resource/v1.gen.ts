@@ -42,11 +42,26 @@ export interface CapacityRequirements {
 
 export interface Counter {
   readonly value: string;
+  readonly consumptionPolicy?: CapacityRequestPolicy;
+}
+
+export interface CounterRequirement {
+  readonly value: string;
+  readonly valueFrom?: CounterValueFrom;
 }
 
 export interface CounterSet {
   readonly name: string;
   readonly counters: { readonly [key: string]: Counter };
+}
+
+export interface CounterSetConsumption {
+  readonly counterSet: string;
+  readonly counters: { readonly [key: string]: string };
+}
+
+export interface CounterValueFrom {
+  readonly capacityName: string;
 }
 
 export interface Device {
@@ -63,6 +78,7 @@ export interface Device {
   readonly bindingFailureConditions?: readonly string[];
   readonly allowMultipleAllocations?: boolean;
   readonly nodeAllocatableResourceMappings?: { readonly [key: string]: NodeAllocatableResourceMapping };
+  readonly nodeAllocatableResources?: { readonly [key: string]: NodeAllocatableResource };
 }
 
 export interface DeviceAllocationConfiguration extends DeviceConfiguration {
@@ -122,6 +138,7 @@ export interface DeviceClassSpec {
   readonly selectors?: readonly DeviceSelector[];
   readonly config?: readonly DeviceClassConfiguration[];
   readonly extendedResourceName?: string;
+  readonly extendedResourceRequest?: ExtendedResourceRequest;
 }
 
 export interface DeviceConfiguration {
@@ -136,7 +153,13 @@ export interface DeviceConstraint {
 
 export interface DeviceCounterConsumption {
   readonly counterSet: string;
-  readonly counters: { readonly [key: string]: Counter };
+  readonly counters: { readonly [key: string]: CounterRequirement };
+  readonly compatibilityGroups?: readonly string[];
+}
+
+export interface DeviceDerivedAttribute {
+  readonly name: string;
+  readonly expression: string;
 }
 
 export interface DeviceRequest {
@@ -156,6 +179,8 @@ export interface DeviceRequestAllocationResult {
   readonly bindingFailureConditions?: readonly string[];
   readonly shareID?: string;
   readonly consumedCapacity?: { readonly [key: string]: string };
+  readonly skipNodeOperations?: readonly ('*' | 'NodePrepareResources' | 'NodeUnprepareResources')[];
+  readonly consumedCounters?: readonly CounterSetConsumption[];
 }
 
 export interface DeviceSelector {
@@ -170,6 +195,7 @@ export interface DeviceSubRequest {
   readonly count?: number;
   readonly tolerations?: readonly DeviceToleration[];
   readonly capacity?: CapacityRequirements;
+  readonly derivedAttributes?: readonly DeviceDerivedAttribute[];
 }
 
 export interface DeviceTaint {
@@ -177,6 +203,37 @@ export interface DeviceTaint {
   readonly value?: string;
   readonly effect: 'NoExecute' | 'NoSchedule' | 'None';
   readonly timeAdded?: string;
+}
+
+export interface DeviceTaintRule {
+  readonly apiVersion: 'resource.k8s.io/v1';
+  readonly kind: 'DeviceTaintRule';
+  readonly metadata: ObjectMeta;
+  readonly spec: DeviceTaintRuleSpec;
+  readonly status: DeviceTaintRuleStatus;
+}
+
+export interface DeviceTaintRuleList {
+  readonly apiVersion: 'resource.k8s.io/v1';
+  readonly kind: 'DeviceTaintRuleList';
+  readonly metadata: ListMeta;
+  readonly items: readonly DeviceTaintRule[];
+}
+
+export interface DeviceTaintRuleSpec {
+  readonly deviceSelector?: DeviceTaintSelector;
+  readonly taint: DeviceTaint;
+}
+
+export interface DeviceTaintRuleStatus {
+  readonly conditions?: readonly Condition[];
+}
+
+export interface DeviceTaintSelector {
+  readonly driver?: string;
+  readonly pool?: string;
+  readonly device?: string;
+  readonly all?: boolean;
 }
 
 export interface DeviceToleration {
@@ -195,12 +252,33 @@ export interface ExactDeviceRequest {
   readonly adminAccess?: boolean;
   readonly tolerations?: readonly DeviceToleration[];
   readonly capacity?: CapacityRequirements;
+  readonly derivedAttributes?: readonly DeviceDerivedAttribute[];
+}
+
+export interface ExtendedResourceRequest {
+  readonly capacity?: CapacityRequirements;
 }
 
 export interface NetworkDeviceData {
   readonly interfaceName?: string;
   readonly ips?: readonly string[];
   readonly hardwareAddress?: string;
+}
+
+export interface NodeAllocatableMapping {
+  readonly capacityKey?: string;
+  readonly capacityMultiplier?: string;
+  readonly deviceMultiplier?: string;
+}
+
+export interface NodeAllocatableOverhead {
+  readonly perPod?: string;
+  readonly perContainer?: string;
+}
+
+export interface NodeAllocatableResource {
+  readonly mapping?: NodeAllocatableMapping;
+  readonly overhead?: NodeAllocatableOverhead;
 }
 
 export interface NodeAllocatableResourceMapping {
@@ -293,9 +371,12 @@ export interface ResourceSliceSpec {
   readonly devices?: readonly Device[];
   readonly perDeviceNodeSelection?: boolean;
   readonly sharedCounters?: readonly CounterSet[];
+  readonly partitionTypeAttribute?: string;
+  readonly skipNodeOperations?: readonly ('*' | 'NodePrepareResources' | 'NodeUnprepareResources')[];
 }
 
 export const deviceclasses: ResourceType<DeviceClass> = { group: 'resource.k8s.io', version: 'v1', resource: 'deviceclasses', kind: 'DeviceClass', namespaced: false };
 export const resourceclaims: ResourceType<ResourceClaim> = { group: 'resource.k8s.io', version: 'v1', resource: 'resourceclaims', kind: 'ResourceClaim', namespaced: true };
 export const resourceclaimtemplates: ResourceType<ResourceClaimTemplate> = { group: 'resource.k8s.io', version: 'v1', resource: 'resourceclaimtemplates', kind: 'ResourceClaimTemplate', namespaced: true };
 export const resourceslices: ResourceType<ResourceSlice> = { group: 'resource.k8s.io', version: 'v1', resource: 'resourceslices', kind: 'ResourceSlice', namespaced: false };
+export const devicetaintrules: ResourceType<DeviceTaintRule> = { group: 'resource.k8s.io', version: 'v1', resource: 'devicetaintrules', kind: 'DeviceTaintRule', namespaced: false };

@@ -56,6 +56,23 @@ export const resourceV1: GroupVersionData = {
         ['Age', 'string', '', 0],
       ],
     },
+    {
+      resource: 'devicetaintrules',
+      singular: 'devicetaintrule',
+      kind: 'DeviceTaintRule',
+      since: 37,
+      namespaced: false,
+      verbs: ['create', 'delete', 'deletecollection', 'get', 'list', 'patch', 'update', 'watch'],
+      subresources: { status: { kind: 'DeviceTaintRule', verbs: ['get', 'patch', 'update'] } },
+      columns: [
+        ['Name', 'string', 'name', 0],
+        ['Key', 'string', '', 0],
+        ['Value', 'string', '', 0],
+        ['Effect', 'string', '', 0],
+        ['TimeAdded', 'string', '', 0],
+        ['Age', 'string', '', 0],
+      ],
+    },
   ],
   types: {
     AllocatedDeviceStatus: {
@@ -103,12 +120,30 @@ export const resourceV1: GroupVersionData = {
     Counter: {
       fields: {
         value: { tag: 1, type: 'Quantity', required: true, always: true },
+        consumptionPolicy: { tag: 2, type: 'CapacityRequestPolicy', pointer: true, since: 38, gate: 'DRASharedConsumableCapacity' },
+      },
+    },
+    CounterRequirement: {
+      fields: {
+        value: { tag: 1, type: 'Quantity', required: true, pointer: true },
+        valueFrom: { tag: 2, type: 'CounterValueFrom', pointer: true, since: 38, gate: 'DRASharedConsumableCapacity' },
       },
     },
     CounterSet: {
       fields: {
         name: { tag: 1, type: 'string', required: true, always: true },
         counters: { tag: 2, map: 'Counter', required: true },
+      },
+    },
+    CounterSetConsumption: {
+      fields: {
+        counterSet: { tag: 1, type: 'string', required: true, always: true },
+        counters: { tag: 2, map: 'Quantity', required: true, always: true },
+      },
+    },
+    CounterValueFrom: {
+      fields: {
+        capacityName: { tag: 1, type: 'string', required: true, always: true },
       },
     },
     Device: {
@@ -125,7 +160,8 @@ export const resourceV1: GroupVersionData = {
         bindingConditions: { tag: 10, list: 'string', listType: 'atomic' },
         bindingFailureConditions: { tag: 11, list: 'string', listType: 'atomic' },
         allowMultipleAllocations: { tag: 12, type: 'bool', pointer: true },
-        nodeAllocatableResourceMappings: { tag: 13, map: 'NodeAllocatableResourceMapping' },
+        nodeAllocatableResourceMappings: { tag: 13, map: 'NodeAllocatableResourceMapping', removed: 37 },
+        nodeAllocatableResources: { tag: 14, map: 'NodeAllocatableResource', since: 37, gate: 'DRANodeAllocatableResources' },
       },
     },
     DeviceAllocationConfiguration: {
@@ -194,6 +230,7 @@ export const resourceV1: GroupVersionData = {
         selectors: { tag: 1, list: 'DeviceSelector', listType: 'atomic' },
         config: { tag: 2, list: 'DeviceClassConfiguration', listType: 'atomic' },
         extendedResourceName: { tag: 4, type: 'string', pointer: true },
+        extendedResourceRequest: { tag: 5, type: 'ExtendedResourceRequest', pointer: true, since: 38, gate: 'DRAExtendedResourceCapacity' },
       },
     },
     DeviceConfiguration: {
@@ -211,7 +248,14 @@ export const resourceV1: GroupVersionData = {
     DeviceCounterConsumption: {
       fields: {
         counterSet: { tag: 1, type: 'string', required: true, always: true },
-        counters: { tag: 2, map: 'Counter', required: true },
+        counters: { tag: 2, map: 'CounterRequirement', required: true, before: [[38, { map: 'Counter' }]] },
+        compatibilityGroups: { tag: 3, list: 'string', listType: 'atomic', since: 37, gate: 'DRADeviceCompatibilityGroups' },
+      },
+    },
+    DeviceDerivedAttribute: {
+      fields: {
+        name: { tag: 1, type: 'string', required: true, always: true },
+        expression: { tag: 2, type: 'string', required: true, always: true },
       },
     },
     DeviceRequest: {
@@ -233,6 +277,8 @@ export const resourceV1: GroupVersionData = {
         bindingFailureConditions: { tag: 8, list: 'string', listType: 'atomic' },
         shareID: { tag: 9, type: 'string', pointer: true },
         consumedCapacity: { tag: 10, map: 'Quantity' },
+        skipNodeOperations: { tag: 11, list: 'string', enum: ['*', 'NodePrepareResources', 'NodeUnprepareResources'], listType: 'set', since: 37, gate: 'DRAOptionalNodeOperations' },
+        consumedCounters: { tag: 12, list: 'CounterSetConsumption', listType: 'map', keys: ['counterSet'], since: 38, gate: 'DRASharedConsumableCapacity' },
       },
     },
     DeviceSelector: {
@@ -249,6 +295,7 @@ export const resourceV1: GroupVersionData = {
         count: { tag: 5, type: 'int64' },
         tolerations: { tag: 6, list: 'DeviceToleration', listType: 'atomic' },
         capacity: { tag: 7, type: 'CapacityRequirements', pointer: true },
+        derivedAttributes: { tag: 8, list: 'DeviceDerivedAttribute', listType: 'atomic', since: 37, gate: 'DRADerivedAttributes' },
       },
     },
     DeviceTaint: {
@@ -257,6 +304,38 @@ export const resourceV1: GroupVersionData = {
         value: { tag: 2, type: 'string' },
         effect: { tag: 3, type: 'string', required: true, always: true, enum: ['NoExecute', 'NoSchedule', 'None'] },
         timeAdded: { tag: 4, type: 'Time', pointer: true },
+      },
+    },
+    DeviceTaintRule: {
+      fields: {
+        metadata: { tag: 1, type: 'meta/v1.ObjectMeta', always: true },
+        spec: { tag: 2, type: 'DeviceTaintRuleSpec', required: true, always: true },
+        status: { tag: 3, type: 'DeviceTaintRuleStatus', always: true },
+      },
+    },
+    DeviceTaintRuleList: {
+      fields: {
+        metadata: { tag: 1, type: 'meta/v1.ListMeta', always: true },
+        items: { tag: 2, list: 'DeviceTaintRule', required: true, always: true },
+      },
+    },
+    DeviceTaintRuleSpec: {
+      fields: {
+        deviceSelector: { tag: 1, type: 'DeviceTaintSelector', pointer: true },
+        taint: { tag: 2, type: 'DeviceTaint', required: true, always: true },
+      },
+    },
+    DeviceTaintRuleStatus: {
+      fields: {
+        conditions: { tag: 1, list: 'meta/v1.Condition', listType: 'map', keys: ['type'], patch: 'merge', mergeKey: 'type' },
+      },
+    },
+    DeviceTaintSelector: {
+      fields: {
+        driver: { tag: 2, type: 'string', pointer: true },
+        pool: { tag: 3, type: 'string', pointer: true },
+        device: { tag: 4, type: 'string', pointer: true },
+        all: { tag: 6, type: 'bool', pointer: true, since: 38 },
       },
     },
     DeviceToleration: {
@@ -277,6 +356,12 @@ export const resourceV1: GroupVersionData = {
         adminAccess: { tag: 5, type: 'bool', pointer: true },
         tolerations: { tag: 6, list: 'DeviceToleration', listType: 'atomic' },
         capacity: { tag: 7, type: 'CapacityRequirements', pointer: true },
+        derivedAttributes: { tag: 8, list: 'DeviceDerivedAttribute', listType: 'atomic', since: 37, gate: 'DRADerivedAttributes' },
+      },
+    },
+    ExtendedResourceRequest: {
+      fields: {
+        capacity: { tag: 1, type: 'CapacityRequirements', pointer: true },
       },
     },
     NetworkDeviceData: {
@@ -284,6 +369,25 @@ export const resourceV1: GroupVersionData = {
         interfaceName: { tag: 1, type: 'string' },
         ips: { tag: 2, list: 'string', listType: 'atomic' },
         hardwareAddress: { tag: 3, type: 'string' },
+      },
+    },
+    NodeAllocatableMapping: {
+      fields: {
+        capacityKey: { tag: 1, type: 'string', pointer: true },
+        capacityMultiplier: { tag: 2, type: 'Quantity', pointer: true },
+        deviceMultiplier: { tag: 3, type: 'Quantity', pointer: true },
+      },
+    },
+    NodeAllocatableOverhead: {
+      fields: {
+        perPod: { tag: 1, type: 'Quantity', pointer: true },
+        perContainer: { tag: 2, type: 'Quantity', pointer: true },
+      },
+    },
+    NodeAllocatableResource: {
+      fields: {
+        mapping: { tag: 3, type: 'NodeAllocatableMapping', pointer: true },
+        overhead: { tag: 4, type: 'NodeAllocatableOverhead', pointer: true },
       },
     },
     NodeAllocatableResourceMapping: {
@@ -378,6 +482,8 @@ export const resourceV1: GroupVersionData = {
         devices: { tag: 6, list: 'Device', listType: 'atomic' },
         perDeviceNodeSelection: { tag: 7, type: 'bool', pointer: true },
         sharedCounters: { tag: 8, list: 'CounterSet', listType: 'atomic' },
+        partitionTypeAttribute: { tag: 9, type: 'string', pointer: true, since: 37, gate: 'DRAPartitionableDevicesType' },
+        skipNodeOperations: { tag: 10, list: 'string', enum: ['*', 'NodePrepareResources', 'NodeUnprepareResources'], listType: 'set', since: 37, gate: 'DRAOptionalNodeOperations' },
       },
     },
   },

@@ -20,4 +20,41 @@ export interface PriorityClassList {
   readonly items: readonly PriorityClass[];
 }
 
+export interface WorkloadPodGroupAllDisruptionMode {
+}
+
+export interface WorkloadPodGroupBasicSchedulingPolicy {
+}
+
+export interface WorkloadPodGroupDisruptionMode {
+  readonly single?: WorkloadPodGroupSingleDisruptionMode;
+  readonly all?: WorkloadPodGroupAllDisruptionMode;
+}
+
+export interface WorkloadPodGroupGangSchedulingPolicy {
+  readonly minCount?: number;
+}
+
+export interface WorkloadPodGroupResourceClaim {
+  readonly name: string;
+  readonly resourceClaimName?: string;
+  readonly resourceClaimTemplateName?: string;
+}
+
+export interface WorkloadPodGroupSchedulingConstraints {
+  readonly topology?: readonly WorkloadTopologyConstraint[];
+}
+
+export interface WorkloadPodGroupSchedulingPolicy {
+  readonly basic?: WorkloadPodGroupBasicSchedulingPolicy;
+  readonly gang?: WorkloadPodGroupGangSchedulingPolicy;
+}
+
+export interface WorkloadPodGroupSingleDisruptionMode {
+}
+
+export interface WorkloadTopologyConstraint {
+  readonly key: string;
+}
+
 export const priorityclasses: ResourceType<PriorityClass> = { group: 'scheduling.k8s.io', version: 'v1', resource: 'priorityclasses', kind: 'PriorityClass', namespaced: false };

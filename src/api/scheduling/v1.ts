@@ -37,5 +37,48 @@ export const schedulingV1: GroupVersionData = {
         items: { tag: 2, list: 'PriorityClass', required: true, always: true },
       },
     },
+    WorkloadPodGroupAllDisruptionMode: {
+      fields: {},
+    },
+    WorkloadPodGroupBasicSchedulingPolicy: {
+      fields: {},
+    },
+    WorkloadPodGroupDisruptionMode: {
+      fields: {
+        single: { tag: 1, type: 'WorkloadPodGroupSingleDisruptionMode', pointer: true },
+        all: { tag: 2, type: 'WorkloadPodGroupAllDisruptionMode', pointer: true },
+      },
+    },
+    WorkloadPodGroupGangSchedulingPolicy: {
+      fields: {
+        minCount: { tag: 1, type: 'int32', pointer: true },
+      },
+    },
+    WorkloadPodGroupResourceClaim: {
+      fields: {
+        name: { tag: 1, type: 'string', required: true, always: true },
+        resourceClaimName: { tag: 2, type: 'string', pointer: true },
+        resourceClaimTemplateName: { tag: 3, type: 'string', pointer: true },
+      },
+    },
+    WorkloadPodGroupSchedulingConstraints: {
+      fields: {
+        topology: { tag: 1, list: 'WorkloadTopologyConstraint', listType: 'atomic' },
+      },
+    },
+    WorkloadPodGroupSchedulingPolicy: {
+      fields: {
+        basic: { tag: 1, type: 'WorkloadPodGroupBasicSchedulingPolicy', pointer: true },
+        gang: { tag: 2, type: 'WorkloadPodGroupGangSchedulingPolicy', pointer: true },
+      },
+    },
+    WorkloadPodGroupSingleDisruptionMode: {
+      fields: {},
+    },
+    WorkloadTopologyConstraint: {
+      fields: {
+        key: { tag: 1, type: 'string', required: true, always: true },
+      },
+    },
   },
 };

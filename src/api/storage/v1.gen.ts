@@ -37,6 +37,7 @@ export interface CSINode {
   readonly kind: 'CSINode';
   readonly metadata: ObjectMeta;
   readonly spec: CSINodeSpec;
+  readonly status: CSINodeStatus;
 }
 
 export interface CSINodeDriver {
@@ -44,6 +45,11 @@ export interface CSINodeDriver {
   readonly nodeID: string;
   readonly topologyKeys?: readonly string[];
   readonly allocatable?: VolumeNodeResources;
+}
+
+export interface CSINodeDriverRegistration {
+  readonly name: string;
+  readonly nodeID: string;
 }
 
 export interface CSINodeList {
@@ -55,6 +61,11 @@ export interface CSINodeList {
 
 export interface CSINodeSpec {
   readonly drivers: readonly CSINodeDriver[];
+  readonly driverRegistrations?: readonly CSINodeDriverRegistration[];
+}
+
+export interface CSINodeStatus {
+  readonly storageHealth?: readonly StorageHealth[];
 }
 
 export interface CSIStorageCapacity {
@@ -92,6 +103,20 @@ export interface StorageClassList {
   readonly kind: 'StorageClassList';
   readonly metadata: ListMeta;
   readonly items: readonly StorageClass[];
+}
+
+export interface StorageHealth {
+  readonly name: string;
+  readonly healthConditions?: readonly StorageHealthCondition[];
+}
+
+export interface StorageHealthCondition {
+  readonly status: 'StorageDegraded' | 'StorageHealthUnknown' | 'StorageHealthy' | 'StorageUnreachable';
+  readonly reason: string;
+  readonly message?: string;
+  readonly accessMode?: 'ReadOnlyMany' | 'ReadWriteMany' | 'ReadWriteOnce' | 'ReadWriteOncePod';
+  readonly volumeMode?: 'Block' | 'Filesystem';
+  readonly lastTransitionTime?: string;
 }
 
 export interface TokenRequest {

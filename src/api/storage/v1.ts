@@ -125,6 +125,7 @@ export const storageV1: GroupVersionData = {
       fields: {
         metadata: { tag: 1, type: 'meta/v1.ObjectMeta', always: true },
         spec: { tag: 2, type: 'CSINodeSpec', required: true, always: true },
+        status: { tag: 3, type: 'CSINodeStatus', always: true, since: 37 },
       },
     },
     CSINodeDriver: {
@@ -133,6 +134,12 @@ export const storageV1: GroupVersionData = {
         nodeID: { tag: 2, type: 'string', required: true, always: true },
         topologyKeys: { tag: 3, list: 'string', always: true, listType: 'atomic' },
         allocatable: { tag: 4, type: 'VolumeNodeResources', pointer: true },
+      },
+    },
+    CSINodeDriverRegistration: {
+      fields: {
+        name: { tag: 1, type: 'string', required: true, always: true },
+        nodeID: { tag: 2, type: 'string', required: true, always: true },
       },
     },
     CSINodeList: {
@@ -144,6 +151,12 @@ export const storageV1: GroupVersionData = {
     CSINodeSpec: {
       fields: {
         drivers: { tag: 1, list: 'CSINodeDriver', required: true, always: true, listType: 'map', keys: ['name'], patch: 'merge', mergeKey: 'name' },
+        driverRegistrations: { tag: 2, list: 'CSINodeDriverRegistration', listType: 'map', keys: ['name'], patch: 'merge', mergeKey: 'name', since: 38, gate: 'CSIControllerGetNodeInfo' },
+      },
+    },
+    CSINodeStatus: {
+      fields: {
+        storageHealth: { tag: 1, list: 'StorageHealth', listType: 'map', keys: ['name'], patch: 'merge', mergeKey: 'name', gate: 'CSIVolumeHealth' },
       },
     },
     CSIStorageCapacity: {
@@ -177,6 +190,22 @@ export const storageV1: GroupVersionData = {
       fields: {
         metadata: { tag: 1, type: 'meta/v1.ListMeta', always: true },
         items: { tag: 2, list: 'StorageClass', required: true, always: true },
+      },
+    },
+    StorageHealth: {
+      fields: {
+        name: { tag: 1, type: 'string', required: true, always: true },
+        healthConditions: { tag: 2, list: 'StorageHealthCondition', listType: 'atomic' },
+      },
+    },
+    StorageHealthCondition: {
+      fields: {
+        status: { tag: 1, type: 'string', required: true, always: true, enum: ['StorageDegraded', 'StorageHealthUnknown', 'StorageHealthy', 'StorageUnreachable'], enumSince: { StorageHealthUnknown: 38, StorageHealthy: 38 } },
+        reason: { tag: 2, type: 'string', required: true, always: true },
+        message: { tag: 3, type: 'string' },
+        accessMode: { tag: 4, type: 'string', pointer: true, enum: ['ReadOnlyMany', 'ReadWriteMany', 'ReadWriteOnce', 'ReadWriteOncePod'] },
+        volumeMode: { tag: 5, type: 'string', pointer: true, enum: ['Block', 'Filesystem'] },
+        lastTransitionTime: { tag: 6, type: 'Time', always: true },
       },
     },
     TokenRequest: {

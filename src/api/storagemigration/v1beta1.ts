@@ -5,6 +5,7 @@ export const storagemigrationV1beta1: GroupVersionData = {
   group: 'storagemigration.k8s.io',
   version: 'v1beta1',
   since: 35,
+  removed: 37,
   package: 'k8s.io.api.storagemigration.v1beta1',
   resources: [
     {

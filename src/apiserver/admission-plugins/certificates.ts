@@ -1,10 +1,13 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { CertificateSigningRequest } from '../../api/certificates/v1.gen.ts';
+import type { CertificateSigningRequest, ClusterTrustBundle } from '../../api/certificates/v1.gen.ts';
+import type { KubeObject } from '../../api/machinery/resource.ts';
 import { groups } from '../../component-base/authentication/users.ts';
+import { deepEqual } from '../../schema/json/equal.ts';
 import { quote } from '../../schema/messages/quote.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
 import { parseCertificateRequest } from '../../utils/x509/x509.ts';
 import { admissionForbidden, objectOf, oldObjectOf } from '../admission/readers.ts';
+import { signerAttributes } from '../authorization/signers.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
 import type { Authorizer } from '../interfaces/authorizer.ts';
 
@@ -17,20 +20,8 @@ async function maySign(
   verb: string,
   signer: string,
 ): Promise<boolean> {
-  const [domain = ''] = signer.split('/');
-  for (const name of [signer, `${domain}/*`]) {
-    const { allowed } = await authorizer.authorize({
-      user: request.context.user,
-      verb,
-      group,
-      version: '*',
-      resource: 'signers',
-      subresource: '',
-      namespace: '',
-      name,
-      path: '',
-    });
-    if (allowed) return true;
+  for (const attributes of signerAttributes(verb, signer)) {
+    if ((await authorizer.authorize({ ...attributes, user: request.context.user })).allowed) return true;
   }
   return false;
 }
@@ -81,9 +72,14 @@ export const certificateSigning = (authorizer: Authorizer): AdmissionPlugin =>
     );
   });
 
+/** An update of only owners and finalizers, which the garbage collector must be able to make. */
+function isGarbageCollection({ object, oldObject }: AdmissionRequest): boolean {
+  const content = ({ metadata: { labels, annotations }, ...rest }: KubeObject) => ({ ...rest, labels, annotations });
+  return !!object && !!oldObject && deepEqual(content(object), content(oldObject));
+}
+
 /**
- * Writing a signer's ClusterTrustBundle requires the verb attest. Kubernetes v1.36 serves the kind only if its beta API
- * is enabled.
+ * Writing a signer's ClusterTrustBundle requires the verb attest.
  * https://kubernetes.io/docs/reference/access-authn-authz/admission-controllers/#clustertrustbundleattest
  */
 export function clusterTrustBundleAttest(authorizer: Authorizer): AdmissionPlugin {
@@ -95,9 +91,8 @@ export function clusterTrustBundleAttest(authorizer: Authorizer): AdmissionPlugi
       resource === 'clustertrustbundles' &&
       subresource === '',
     async validate(request) {
-      // Cast, because the type model has no ClusterTrustBundle.
-      const { signerName = '' } =
-        (request.object as { readonly spec?: { readonly signerName?: string } } | undefined)?.spec ?? {};
+      const { signerName = '' } = objectOf<ClusterTrustBundle>(request).spec;
+      if (isGarbageCollection(request)) return;
       if (signerName !== '' && !(await maySign(request, authorizer, 'attest', signerName)))
         throw admissionForbidden(request, `user not permitted to attest for signerName ${quote(signerName)}`);
     },

@@ -101,6 +101,11 @@ export const controllerRules: Readonly<Record<string, readonly DefaultRule[]>> =
     on(read, 'resource.k8s.io', 'resourceslices'),
     on(read, 'resource.k8s.io', 'deviceclasses'),
     events,
+    ...when(
+      { since: 37 },
+      on('patch update', 'resource.k8s.io', 'devicetaintrules/status'),
+      on(read, 'resource.k8s.io', 'devicetaintrules'),
+    ),
   ],
   'disruption-controller': [
     on(read, 'apps extensions', 'deployments'),
@@ -195,6 +200,23 @@ export const controllerRules: Readonly<Record<string, readonly DefaultRule[]>> =
     on('patch', 'core', 'pods/status'),
   ],
   'pv-protection-controller': [on('get list update watch', 'core', 'persistentvolumes'), events],
+  podcertificaterequestcleaner: when(
+    { since: 37 },
+    on('delete get list watch', 'certificates.k8s.io', 'podcertificaterequests'),
+  ),
+  'kube-apiserver-serving-clustertrustbundle-publisher': when(
+    { since: 37 },
+    on('attest', 'certificates.k8s.io', 'signers', 'kubernetes.io/kube-apiserver-serving'),
+    on('create delete list update watch', 'certificates.k8s.io', 'clustertrustbundles'),
+    events,
+  ),
+  'storage-version-migrator-controller': when(
+    { since: 37 },
+    on('create list patch', '*', '*'),
+    on('get', 'apiextensions.k8s.io', 'customresourcedefinitions'),
+    on('patch', 'apiextensions.k8s.io', 'customresourcedefinitions/status'),
+    on('update', 'storagemigration.k8s.io', 'storageversionmigrations/status'),
+  ),
   'pvc-protection-controller': [
     on('get list update watch', 'core', 'persistentvolumeclaims'),
     on('update', 'core', 'persistentvolumeclaims/status'),
@@ -412,6 +434,7 @@ export const clusterRoleRules: Readonly<Record<string, readonly DefaultRule[]>> 
     on('update', 'core', 'pods/finalizers'),
     on(read, 'resource.k8s.io', 'resourceslices'),
     on('create delete', 'resource.k8s.io', 'resourceclaims'),
+    ...when({ since: 37 }, on(read, 'resource.k8s.io', 'devicetaintrules')),
     on('patch update', 'resource.k8s.io', 'resourceclaims/binding'),
     ...when(
       { gate: 'GenericWorkload' },
@@ -425,6 +448,7 @@ export const clusterRoleRules: Readonly<Record<string, readonly DefaultRule[]>> 
     on('*', 'core', 'nodes/log nodes/metrics nodes/proxy nodes/stats'),
     on('*', 'core', 'nodes/configz nodes/healthz nodes/pods'),
   ],
+  'system:cluster-trust-bundle-discovery': when({ since: 37 }, on(read, 'certificates.k8s.io', 'clustertrustbundles')),
   'system:monitoring': [
     paths('get', '/flagz /healthz /healthz/* /livez /livez/* /metrics /metrics/slis /readyz /readyz/* /statusz'),
     on('get', 'core', 'nodes/metrics'),
@@ -454,7 +478,9 @@ export const clusterRoleRules: Readonly<Record<string, readonly DefaultRule[]>> 
     on(read, 'node.k8s.io', 'runtimeclasses'),
     on('get', 'resource.k8s.io', 'resourceclaims'),
     on('deletecollection', 'resource.k8s.io', 'resourceslices'),
+    ...when({ since: 37 }, on(read, 'certificates.k8s.io', 'clustertrustbundles')),
     on('get', 'core', 'serviceaccounts'),
+    ...when({ since: 37 }, on('create get list watch', 'certificates.k8s.io', 'podcertificaterequests')),
   ],
   'system:node-bootstrapper': [on('create get list watch', 'certificates.k8s.io', 'certificatesigningrequests')],
   'system:node-problem-detector': [on('get', 'core', 'nodes'), on('patch', 'core', 'nodes/status'), events],

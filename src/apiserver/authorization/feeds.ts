@@ -1,7 +1,9 @@
+import { type PodCertificateRequest, podcertificaterequests } from '../../api/certificates/v1.gen.ts';
 import { persistentvolumes, pods } from '../../api/core/v1.gen.ts';
 import { clusterrolebindings, clusterroles, rolebindings, roles } from '../../api/rbac/v1.gen.ts';
 import { resourceslices } from '../../api/resource/v1.gen.ts';
 import { volumeattachments } from '../../api/storage/v1.gen.ts';
+import { keyOf } from '../../client/store.ts';
 import type { Clock } from '../../utils/async/clock.ts';
 import type { ApiCore } from '../interfaces/core.ts';
 import { feedObjects } from '../resources/object-feed.ts';
@@ -57,6 +59,13 @@ export function feedAuthorizers(
       clock,
     ),
   ];
+  const { group, version, resource } = podcertificaterequests;
+  if (core.resources.find(group, version, resource)) {
+    const set = (one: PodCertificateRequest) =>
+      graph.setObject('podcertificaterequests', keyOf(one), one.spec.nodeName);
+    const remove = (one: PodCertificateRequest) => graph.deleteObject('podcertificaterequests', keyOf(one));
+    feeds.push(feedObjects(core, podcertificaterequests, { set, delete: remove }, clock));
+  }
   return {
     rbacReady: Promise.all(ofRbac.map((feed) => feed.ready)),
     graphReady: Promise.all(ofGraph.map((feed) => feed.ready)),

@@ -2,6 +2,7 @@
  * What a kubelet may do, per resource, as lists of requirements. NodeRestriction admission checks the content of writes.
  * https://kubernetes.io/docs/reference/access-authn-authz/node/
  */
+import type { Minor } from '../../utils/kubernetes-version.ts';
 import type { AuthorizerAttributes } from '../interfaces/authorizer.ts';
 import type { NodeGraph } from './node-graph.ts';
 import { fieldRequirements } from './selectors.ts';
@@ -10,6 +11,7 @@ export interface NodeRequest {
   readonly node: string;
   readonly attributes: AuthorizerAttributes;
   readonly graph: NodeGraph;
+  readonly minor: Minor;
 }
 
 /** Returns the reason for refusing a request, which may be empty, or undefined if the request meets the requirement. */
@@ -96,9 +98,22 @@ const listPods: Requirement = (request) => {
   return request.attributes.name ? related(request) : 'can only list/watch pods with spec.nodeName field selector';
 };
 
+const requestCertificates = all(
+  noSubresource('nodes may not access the status subresource of PodCertificateRequests'),
+  by(
+    'verb',
+    [
+      [['create'], ALLOW],
+      [['get'], related],
+      [['list', 'watch'], must(selectsNode, 'can only list/watch podcertificaterequests with nodeName field selector')],
+    ],
+    ({ attributes }) => `nodes may not ${attributes.verb} podcertificaterequests`,
+  ),
+);
+
 /** By `resource.group`. Other resources are decided by the rules of the system:node ClusterRole. */
 export const nodeAccess: ReadonlyMap<string, Requirement> = new Map(
-  Object.entries({
+  Object.entries<Requirement>({
     configmaps: readReferenced,
     'csinodes.storage.k8s.io': all(
       verbs(SINGLE_OBJECT, 'can only get, create, update, patch, or delete a CSINode'),
@@ -123,8 +138,8 @@ export const nodeAccess: ReadonlyMap<string, Requirement> = new Map(
       getRelated,
     ),
     persistentvolumes: getRelated,
-    // Not served, so the ClusterRole must not grant it.
-    'podcertificaterequests.certificates.k8s.io': REFUSE,
+    'podcertificaterequests.certificates.k8s.io': (request) =>
+      (request.minor < 37 ? REFUSE : requestCertificates)(request),
     pods: by('subresource', [
       [
         [''],

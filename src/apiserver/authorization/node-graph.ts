@@ -23,7 +23,7 @@ interface PlacedVolume {
 }
 
 /** Resources that have their own node name field. */
-export type NodeObject = 'volumeattachments' | 'resourceslices';
+export type NodeObject = 'volumeattachments' | 'resourceslices' | 'podcertificaterequests';
 
 const key = (resource: string, namespace: string, name: string): string => `${resource}/${namespace}/${name}`;
 
@@ -40,6 +40,7 @@ export class NodeGraph {
   readonly #objects: Readonly<Record<NodeObject, Map<string, string>>> = {
     volumeattachments: new Map(),
     resourceslices: new Map(),
+    podcertificaterequests: new Map(),
   };
 
   /** `before` is the previous version of the pod. */
@@ -114,7 +115,7 @@ export class NodeGraph {
     this.#volumes.delete(name);
   }
 
-  /** `node` is "" if the object has no node. */
+  /** `name` is "namespace/name" for a namespaced object. `node` is "" if the object has no node. */
   setObject(kind: NodeObject, name: string, node: string): void {
     if (node === '') this.#objects[kind].delete(name);
     else this.#objects[kind].set(name, node);
@@ -130,6 +131,8 @@ export class NodeGraph {
       case 'volumeattachments':
       case 'resourceslices':
         return namespace === '' && this.#objects[resource].get(name) === node;
+      case 'podcertificaterequests':
+        return this.#objects[resource].get(`${namespace}/${name}`) === node;
       case 'pods':
         return this.#pods.get(`${namespace}/${name}`)?.node === node;
       case 'persistentvolumes':

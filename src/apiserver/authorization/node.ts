@@ -3,6 +3,7 @@ import type { UserInfo } from '../../component-base/authentication/user.ts';
 import { groups } from '../../component-base/authentication/users.ts';
 import { defaultFeatures } from '../../component-base/features.ts';
 import { quote } from '../../schema/messages/quote.ts';
+import type { Minor } from '../../utils/kubernetes-version.ts';
 import type { Authorizer, AuthorizerAttributes, AuthorizerDecision } from '../interfaces/authorizer.ts';
 import { clusterRoleRules, rulesIn } from './cluster-role-rules.ts';
 import { nodeAccess } from './node-access.ts';
@@ -31,8 +32,10 @@ export class NodeAuthorizer implements Authorizer, RuleResolver {
   readonly graph = new NodeGraph();
   readonly #rules: RoleIndex;
   #loading: Promise<unknown> | undefined;
+  readonly #minor: Minor;
 
   constructor(cluster: VersionAndGates = defaultFeatures) {
+    this.#minor = cluster.minor;
     this.#rules = new RoleIndex(rulesIn(cluster, clusterRoleRules['system:node']));
   }
 
@@ -51,7 +54,7 @@ export class NodeAuthorizer implements Authorizer, RuleResolver {
     if (enforcesNetworkPolicy(attributes)) return allowed;
     const requirement = nodeAccess.get(group ? `${resource}.${group}` : resource);
     if (!requirement) return byRules(this.#rules, attributes);
-    const reason = requirement({ node, attributes, graph: this.graph });
+    const reason = requirement({ node, attributes, graph: this.graph, minor: this.#minor });
     if (reason === undefined) return allowed;
     return this.#loading?.then(() => this.authorize(attributes)) ?? refuse(reason);
   }

@@ -72,7 +72,8 @@ export interface TableRowCondition {
   readonly message: string;
 }
 
-export type ExtraAuthorization = Pick<AuthorizerAttributes, 'verb' | 'subresource' | 'namespace' | 'name'>;
+export type ExtraAuthorization = Pick<AuthorizerAttributes, 'verb' | 'subresource' | 'namespace' | 'name'> &
+  Partial<Omit<AuthorizerAttributes, 'user'>>;
 
 export interface StrategyContext extends VersionAndGates {
   /** The group in the request, which may differ from the storage group. */

@@ -37,6 +37,8 @@ const rules: Readonly<Record<string, NameRule>> = {
   'clusterrolebindings.rbac.authorization.k8s.io': pathSegment,
   'apiservices.apiregistration.k8s.io': pathSegment,
   'certificatesigningrequests.certificates.k8s.io': pathSegment,
+  // The kind's own validation checks the name against the signer.
+  'clustertrustbundles.certificates.k8s.io': pathSegment,
   'poddisruptionbudgets.policy': pathSegment,
   'events.events.k8s.io': (name, prefix) => (prefix ? subdomainName : pathSegment)(name, prefix),
   events: pathSegment,

@@ -17,6 +17,7 @@ import {
 } from '../metadata/metadata-rules.ts';
 import { canonicalMetadata } from '../metadata/object-meta.ts';
 import { defaultPrepareForCreate, defaultPrepareForUpdate, subresourceStrategy } from './defaults.ts';
+import { dropGatedFields } from './drop-gated.ts';
 import type { Write } from './write.ts';
 
 export const invalidObject = ({ storage }: Write, name: string | undefined, found: readonly FieldError[]): ApiError =>
@@ -40,6 +41,7 @@ export function prepareCreate(
   const { strategy } = storage;
   object.metadata.uid = newUid();
   object.metadata.creationTimestamp = formatTime(context.now);
+  dropGatedFields(storage.schema, object, undefined, context.warn);
   if (strategy.prepareForCreate) strategy.prepareForCreate(object, context);
   else defaultPrepareForCreate(storage, object);
   object.metadata = canonicalMetadata(object.metadata);
@@ -65,6 +67,7 @@ export function prepareUpdate(
   const sub = subresource === '' ? undefined : subresourceStrategy(storage, subresource);
   object.metadata.generation = old.metadata.generation;
   if (!storage.custom) keepNullLists(storage.schema, object, old);
+  dropGatedFields(storage.schema, object, old, context.warn);
   if (sub) sub.prepareForUpdate(object, old, context);
   else if (strategy.prepareForUpdate) strategy.prepareForUpdate(object, old, context);
   else defaultPrepareForUpdate(storage, object, old);

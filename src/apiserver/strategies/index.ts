@@ -16,6 +16,8 @@ import { horizontalPodAutoscaler } from './autoscaling/horizontal-pod-autoscaler
 import { cronJob } from './batch/cron-job.ts';
 import { job } from './batch/job.ts';
 import { certificateSigningRequest } from './certificates/certificate-signing-request.ts';
+import { clusterTrustBundle } from './certificates/cluster-trust-bundle.ts';
+import { podCertificateRequest } from './certificates/pod-certificate-request.ts';
 import { componentStatus } from './core/component-status.ts';
 import { configMap, limitRange, resourceQuota, secret, serviceAccount } from './core/config.ts';
 import { endpoints } from './core/endpoints.ts';
@@ -33,6 +35,7 @@ import { ingress, ingressClass } from './networking/ingress.ts';
 import { networkPolicy } from './networking/network-policy.ts';
 import { podDisruptionBudget } from './policy/pod-disruption-budget.ts';
 import { clusterRole, clusterRoleBinding, role, roleBinding } from './rbac/rbac.ts';
+import { deviceTaintRule } from './resource/device-taint-rule.ts';
 import { deviceClass, resourceClaim, resourceClaimTemplate, resourceSlice } from './resource/resource.ts';
 import { lease, priorityClass, runtimeClass } from './scheduling/classes.ts';
 import { podGroup, workload } from './scheduling/pod-groups.ts';
@@ -81,6 +84,8 @@ export const strategies: Strategies = {
   'cronjobs.batch': cronJob,
   'jobs.batch': job,
   'certificatesigningrequests.certificates.k8s.io': certificateSigningRequest,
+  'clustertrustbundles.certificates.k8s.io': clusterTrustBundle,
+  'podcertificaterequests.certificates.k8s.io': podCertificateRequest,
   'leases.coordination.k8s.io': lease,
   'endpointslices.discovery.k8s.io': endpointSlice,
   'events.events.k8s.io': newEvent,
@@ -98,6 +103,7 @@ export const strategies: Strategies = {
   'rolebindings.rbac.authorization.k8s.io': roleBinding,
   'roles.rbac.authorization.k8s.io': role,
   'deviceclasses.resource.k8s.io': deviceClass,
+  'devicetaintrules.resource.k8s.io': deviceTaintRule,
   'resourceclaims.resource.k8s.io': resourceClaim,
   'resourceclaimtemplates.resource.k8s.io': resourceClaimTemplate,
   'resourceslices.resource.k8s.io': resourceSlice,

@@ -202,6 +202,7 @@ async function scheduler(context: Context): Promise<Running | undefined> {
       liveness,
       metrics: registry,
       gates: features.gates,
+      hasTaintRules: features.serves('resource.k8s.io', 'v1', 'devicetaintrules'),
     });
   // Report an invalid profile now, not when this server becomes the leader.
   if (context.shared && configuration) await start().stop();

@@ -1,14 +1,20 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
+import { type TestCluster, testClusterAt } from '../../../test/support/controller-cluster.ts';
 import { pods } from '../../api/core/v1.gen.ts';
-import { type DeviceTaint, type DeviceToleration, resourceclaims, resourceslices } from '../../api/resource/v1.gen.ts';
+import {
+  type DeviceTaint,
+  type DeviceToleration,
+  devicetaintrules,
+  resourceclaims,
+  resourceslices,
+} from '../../api/resource/v1.gen.ts';
 import { startDeviceTaintEvictionController } from './device-taint-eviction-controller.ts';
 
 const driver = 'gpu.example.com';
 const taint: DeviceTaint = { key: 'broken', effect: 'NoExecute' };
 let cluster: TestCluster;
 beforeEach(async () => {
-  cluster = await testCluster(startDeviceTaintEvictionController);
+  cluster = await testClusterAt(37, startDeviceTaintEvictionController);
   await slice('one', 1);
 });
 afterEach(() => cluster.stop());
@@ -90,4 +96,42 @@ test('cancels the eviction when the taint is removed or a new pool generation la
   await slice('two', 2);
   await cluster.advance(120_000);
   expect(await going('p')).toBe(false);
+});
+
+const rule = (effect: DeviceTaint['effect'], deviceSelector?: { driver?: string; device?: string }) =>
+  cluster.create(devicetaintrules, {
+    metadata: { name: 'rule' },
+    spec: { deviceSelector, taint: { ...taint, effect } },
+  });
+const progress = async () =>
+  (await cluster.get(devicetaintrules, 'rule')).status.conditions?.map((one) => `${one.reason}: ${one.message}`);
+
+test('a DeviceTaintRule previews its evictions with the effect None, and reports their progress with NoExecute', async () => {
+  await user('p', 'gpu-0');
+  await user('later', 'gpu-0', { key: 'broken', operator: 'Exists', tolerationSeconds: 60 });
+  await user('elsewhere', 'gpu-1');
+  await rule('None', { driver, device: 'gpu-0' });
+  expect(await progress()).toEqual([expect.stringContaining('NoEffect: NoExecute would evict 2 pods in 1 namespace.')]);
+  await cluster.advance(120_000);
+  await cluster.update(devicetaintrules, 'rule', (old) => ({
+    ...old,
+    spec: { ...old.spec, taint: { ...old.spec.taint, effect: taint.effect } },
+  }));
+  await cluster.advance(5000);
+  expect([await going('p'), await going('later')]).toEqual([true, false]);
+  expect(await progress()).toEqual([expect.stringContaining('PodsPendingEviction: 1 pod in 1 namespace')]);
+  await cluster.advance(55_000);
+  await cluster.advance(5000);
+  expect([await going('later'), await going('elsewhere')]).toEqual([true, false]);
+  expect(await progress()).toEqual(['Completed: 2 pods evicted since the controller started.']);
+});
+
+test('deleting a DeviceTaintRule cancels its evictions, and one without a selector evicts nothing', async () => {
+  await user('p', 'gpu-0', { key: 'broken', operator: 'Exists', tolerationSeconds: 60 });
+  await rule('NoExecute', {});
+  await cluster.client.resource(devicetaintrules).delete('', 'rule');
+  await rule('NoExecute');
+  await cluster.advance(120_000);
+  expect(await going('p')).toBe(false);
+  expect(await cluster.events()).toEqual(['DeviceTaintManagerEviction: Cancelling deletion']);
 });

@@ -1,13 +1,21 @@
 import { type Pod, pods } from '../../api/core/v1.gen.ts';
 import { isReservedForPod, resourceClaimNamesOf } from '../../api/helpers/resource-claims.ts';
-import { type ResourceClaim, type ResourceSlice, resourceclaims, resourceslices } from '../../api/resource/v1.gen.ts';
+import {
+  type DeviceTaintRule,
+  devicetaintrules,
+  type ResourceClaim,
+  type ResourceSlice,
+  resourceclaims,
+  resourceslices,
+} from '../../api/resource/v1.gen.ts';
 import { EvictionMetrics, evict } from '../../client/evict.ts';
 import { keyOf, splitKey } from '../../client/store.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { indexByResourceClaim, podsWithClaim, usesResourceClaims } from '../shared/pods-by-resource-claim.ts';
 import { startReconciler } from '../shared/start.ts';
-import { evictingTaints, evictionTime, poolKey } from './eviction-time.ts';
+import { evictingTaints, evictionTime, poolKey, ruleEvictionTime } from './eviction-time.ts';
+import { startRuleStatus } from './taint-rules.ts';
 
 const WORKERS = 10;
 const POOL = 'device pool';
@@ -17,8 +25,8 @@ const DISRUPTION = {
 };
 
 /**
- * Evicts pods whose devices have NoExecute taints that their claims do not, or no longer, tolerate. Only taints in
- * ResourceSlices count; v1.36 does not serve DeviceTaintRules by default.
+ * Evicts pods whose devices have NoExecute taints that their claims do not, or no longer, tolerate. Taints come from
+ * ResourceSlices and DeviceTaintRules.
  * https://kubernetes.io/docs/concepts/scheduling-eviction/dynamic-resource-allocation/#device-taints-and-tolerations
  */
 export function startDeviceTaintEvictionController(context: ControllerContext): ControllerHandle {
@@ -29,6 +37,10 @@ export function startDeviceTaintEvictionController(context: ControllerContext): 
   const claims = informers.informer(resourceclaims).addIndex(POOL, poolsOf);
   const slices = informers.informer(resourceslices).addIndex(POOL, (slice) => [poolKeyOf(slice)]);
   const poolOf = (key: string) => slices.store.byIndex(POOL, key);
+  const { group, version, resource } = devicetaintrules;
+  const rules = context.features?.serves(group, version, resource)
+    ? startRuleStatus(context, claims, allPods)
+    : undefined;
   /** Pods with a pending eviction. */
   const scheduled = new Set<string>();
 
@@ -46,7 +58,17 @@ export function startDeviceTaintEvictionController(context: ControllerContext): 
         if (tainted) claims.store.byIndex(POOL, key).forEach(claimChanged);
       }
     };
+    const ruleChanged = (...versions: readonly DeviceTaintRule[]) => {
+      for (const claim of claims.store.list())
+        if (versions.some((rule) => Number.isFinite(ruleEvictionTime(claim, rule)))) claimChanged(claim);
+    };
+    const removeRuleHandler = rules?.informer.addHandler({
+      onAdd: (rule) => ruleChanged(rule),
+      onUpdate: ruleChanged,
+      onDelete: (rule) => ruleChanged(rule),
+    });
     return [
+      () => removeRuleHandler?.(),
       allPods.addHandler({
         onAdd: podChanged,
         onUpdate: (_, pod) => podChanged(pod),
@@ -65,27 +87,34 @@ export function startDeviceTaintEvictionController(context: ControllerContext): 
     ];
   };
 
-  /** The pod's eviction time in milliseconds since the epoch; Infinity means never. */
-  function dueTime(pod: Pod): number {
-    let earliest = Number.POSITIVE_INFINITY;
+  /** The pod's eviction time in milliseconds since the epoch, where Infinity means never, and the rules that evict it. */
+  function dueTime(pod: Pod): { readonly due: number; readonly causes: readonly DeviceTaintRule[] } {
+    let due = Number.POSITIVE_INFINITY;
+    const causes = new Set<DeviceTaintRule>();
     for (const name of resourceClaimNamesOf(pod)) {
       const claim = claims.store.get(pod.metadata.namespace ?? '', name);
-      if (claim && isReservedForPod(claim, pod)) earliest = Math.min(earliest, evictionTime(claim, poolOf));
+      if (!claim || !isReservedForPod(claim, pod)) continue;
+      due = Math.min(due, evictionTime(claim, poolOf));
+      for (const rule of rules?.informer.store.list() ?? []) {
+        const time = ruleEvictionTime(claim, rule);
+        if (Number.isFinite(time)) causes.add(rule);
+        due = Math.min(due, time);
+      }
     }
-    return earliest;
+    return { due, causes: [...causes] };
   }
 
-  return startReconciler(context, {
+  const evictions = startReconciler(context, {
     name: 'device_taint_eviction',
     workers: WORKERS,
-    waitFor: [allPods, claims, slices],
+    waitFor: [allPods, claims, slices, ...(rules ? [rules.informer] : [])],
     includeTemplates: true,
     observe,
     async reconcile(key, queue) {
       const { namespace, name } = splitKey(key);
       const pod = allPods.store.get(namespace, name);
       if (!pod || pod.metadata.deletionTimestamp) return;
-      const due = dueTime(pod);
+      const { due, causes } = dueTime(pod);
       if (due === Number.POSITIVE_INFINITY) {
         if (scheduled.delete(key)) recorder.event(pod, 'Normal', 'DeviceTaintManagerEviction', 'Cancelling deletion');
         return;
@@ -93,14 +122,18 @@ export function startDeviceTaintEvictionController(context: ControllerContext): 
       const now = clock.now();
       if (due > now) {
         scheduled.add(key);
+        rules?.touched(causes, false);
         queue.addAfter(key, due - now);
         return;
       }
       recorder.event(pod, 'Normal', 'DeviceTaintManagerEviction', 'Marking for deletion');
-      if (await evict(client, clock, pod, DISRUPTION)) metrics?.evicted(now - due);
+      const evicted = await evict(client, clock, pod, DISRUPTION);
+      if (evicted) metrics?.evicted(now - due);
+      rules?.touched(causes, evicted);
       scheduled.delete(key);
     },
   });
+  return { stop: async () => void (await Promise.all([evictions.stop(), rules?.stop()])) };
 }
 
 const poolKeyOf = ({ spec }: ResourceSlice): string => poolKey({ driver: spec.driver, pool: spec.pool.name });

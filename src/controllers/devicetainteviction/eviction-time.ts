@@ -1,5 +1,12 @@
+import { selectsDevice } from '../../api/helpers/device-taint-rules.ts';
 import { tolerates } from '../../api/helpers/tolerations.ts';
-import type { DeviceTaint, DeviceToleration, ResourceClaim, ResourceSlice } from '../../api/resource/v1.gen.ts';
+import type {
+  DeviceTaint,
+  DeviceTaintRule,
+  DeviceToleration,
+  ResourceClaim,
+  ResourceSlice,
+} from '../../api/resource/v1.gen.ts';
 import { maxInt64 } from '../../schema/json/int64.ts';
 import { timeToMs } from '../../schema/scalars/time.ts';
 
@@ -26,14 +33,25 @@ export function evictionTime(claim: ResourceClaim, poolOf: (key: string) => read
     for (const { spec } of currentSlices(poolOf(poolKey(result)))) {
       const device = spec.devices?.find(({ name }) => name === result.device);
       for (const taint of device?.taints ?? []) {
-        if (taint.effect !== 'NoExecute' || !taint.timeAdded) continue;
-        const tolerated = toleratedMs(taint, result.tolerations ?? []);
-        earliest = Math.min(earliest, timeToMs(taint.timeAdded) + tolerated);
+        earliest = Math.min(earliest, taintDue(taint, result.tolerations));
       }
     }
   }
   return earliest;
 }
+
+/** Like `evictionTime`, for the taint of one rule. It also applies to a device that is no longer published. */
+export const ruleEvictionTime = (claim: ResourceClaim, rule: DeviceTaintRule): number =>
+  Math.min(
+    ...(claim.status.allocation?.devices?.results ?? [])
+      .filter((result) => selectsDevice(rule, result))
+      .map(({ tolerations }) => taintDue(rule.spec.taint, tolerations)),
+  );
+
+const taintDue = (taint: DeviceTaint, tolerations: readonly DeviceToleration[] = []): number =>
+  taint.effect === 'NoExecute' && taint.timeAdded
+    ? timeToMs(taint.timeAdded) + toleratedMs(taint, tolerations)
+    : Number.POSITIVE_INFINITY;
 
 /** 0 without a matching toleration, Infinity if one has no limit, otherwise the shortest. */
 function toleratedMs(taint: DeviceTaint, tolerations: readonly DeviceToleration[]): number {

@@ -6,14 +6,21 @@ export type StatusDraft = { -readonly [K in keyof HorizontalPodAutoscalerStatus]
 export interface ConditionText {
   readonly reason: string;
   readonly message: string;
+  readonly observedGeneration?: number;
 }
+
+/** The ScaledToZero condition tells the controller's own zero from a user's, which pauses autoscaling. */
+export const scaledToZero = (isZero: boolean): ConditionText =>
+  isZero
+    ? { reason: 'ScaledToZero', message: 'the HPA controller scaled the workload to zero' }
+    : { reason: 'NotScaledToZero', message: 'the HPA controller did not scale the workload to zero' };
 
 export function setDraftCondition(
   draft: StatusDraft,
-  type: 'AbleToScale' | 'ScalingActive' | 'ScalingLimited',
+  type: 'AbleToScale' | 'ScalingActive' | 'ScalingLimited' | 'ScaledToZero',
   status: boolean,
-  { reason, message }: ConditionText,
+  text: ConditionText,
   now: number,
 ): void {
-  draft.conditions = setCondition(draft.conditions, { type, status: status ? 'True' : 'False', reason, message }, now);
+  draft.conditions = setCondition(draft.conditions, { type, status: status ? 'True' : 'False', ...text }, now);
 }

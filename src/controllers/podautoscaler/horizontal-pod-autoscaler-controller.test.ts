@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
+import { NAMESPACE, type TestCluster, testCluster, testClusterAt } from '../../../test/support/controller-cluster.ts';
 import { deployments } from '../../api/apps/v1.gen.ts';
 import { type HorizontalPodAutoscalerSpec, horizontalpodautoscalers } from '../../api/autoscaling/v2.gen.ts';
 import { pods, replicationcontrollers } from '../../api/core/v1.gen.ts';
@@ -74,14 +74,15 @@ const members: MemberPods = {
   },
 };
 
+const startAutoscaler = (context: ControllerContext) =>
+  startHorizontalPodAutoscalerController({ ...context, extensions, memberPods: { current: members } });
+
 beforeEach(async () => {
   federated = undefined;
   use = undefined;
   answers = {};
   asked = [];
-  const autoscaler = (context: ControllerContext) =>
-    startHorizontalPodAutoscalerController({ ...context, extensions, memberPods: { current: members } });
-  cluster = await testCluster(autoscaler, startDeploymentController, startReplicaSetController);
+  cluster = await testCluster(startAutoscaler, startDeploymentController, startReplicaSetController);
 });
 afterEach(() => cluster.stop());
 
@@ -374,3 +375,29 @@ test.each([1, 2])(
     expect(await replicas()).toBe(1);
   },
 );
+
+test("from 1.37 it scales to zero and back, but leaves a user's zero alone", async () => {
+  const spec: Draft<HorizontalPodAutoscalerSpec> = {
+    minReplicas: 0,
+    metrics: [{ type: 'External', external: { metric: { name: 'queue' }, target: { type: 'Value', value: '10' } } }],
+    behavior: { scaleDown: { stabilizationWindowSeconds: 0 } },
+  };
+  await expect(autoscaler(spec)).rejects.toThrow('spec.minReplicas');
+  await cluster.stop();
+  cluster = await testClusterAt(37, startAutoscaler, startDeploymentController, startReplicaSetController);
+  await deployment(1);
+  await settled();
+  answers = { queue: [{ value: '0' }] };
+  await autoscaler(spec);
+  await pass();
+  expect(await replicas()).toBe(0);
+  expect((await status()).conditions).toContainEqual(
+    expect.objectContaining({ type: 'ScaledToZero', status: 'True', observedGeneration: 1 }),
+  );
+  answers = { queue: [{ value: '25' }] };
+  await pass();
+  expect(await replicas()).toBe(3);
+  await cluster.update(deployments, 'web', (old) => ({ ...old, spec: { ...old.spec, replicas: 0 } }));
+  await pass();
+  expect(await replicas()).toBe(0);
+});

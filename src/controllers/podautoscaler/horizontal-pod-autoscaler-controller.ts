@@ -6,6 +6,8 @@ import {
   type MetricStatus,
 } from '../../api/autoscaling/v2.gen.ts';
 import { type Pod, pods } from '../../api/core/v1.gen.ts';
+import { isOnByDefault } from '../../api/feature-gates.ts';
+import { isConditionTrue } from '../../api/machinery/conditions.ts';
 import { parseLabelSelector, type Selector } from '../../api/machinery/labels.ts';
 import { parseApiVersion, type ResourceType } from '../../api/machinery/resource.ts';
 import type { Informer } from '../../client/informer.ts';
@@ -13,6 +15,7 @@ import type { EventRecorder } from '../../client/recorder.ts';
 import { retryOnConflict } from '../../client/retry.ts';
 import { keyOf, splitKey } from '../../client/store.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
+import { defaultFeatures } from '../../component-base/features.ts';
 import { ResourceCatalog } from '../../component-base/resource-catalog.ts';
 import { deepEqual } from '../../schema/json/equal.ts';
 import { formatTime } from '../../schema/scalars/time.ts';
@@ -23,7 +26,7 @@ import { startReconciler } from '../shared/start.ts';
 import { writeStatus } from '../shared/write-status.ts';
 import { AutoscalerMetrics, actionOf, type Outcome } from './autoscaler-metrics.ts';
 import { applyBehavior, type History, newHistory, recordRecommendation, recordScaling } from './behavior.ts';
-import { type ConditionText, type StatusDraft, setDraftCondition } from './conditions.ts';
+import { type ConditionText, type StatusDraft, scaledToZero, setDraftCondition } from './conditions.ts';
 import { evaluate, MetricError, type MetricProposal, type Target, tolerancesOf } from './metrics.ts';
 import { MetricsClient, noMatch } from './metrics-client.ts';
 import { ResyncQueue } from './resync-queue.ts';
@@ -147,12 +150,15 @@ class HorizontalPodAutoscalerController {
     autoscaler: HorizontalPodAutoscaler,
     draft: StatusDraft,
   ): Promise<Outcome['action']> {
-    const { clock } = this.#context;
+    const { clock, features: { minor } = defaultFeatures } = this.#context;
     const { spec, metadata } = autoscaler;
+    const scalesToZero = isOnByDefault('HPAScaleToZero', minor);
+    const generation = minor >= 37 && { observedGeneration: metadata.generation };
     const { minReplicas: min = 1, maxReplicas: max, behavior } = spec;
     const setStatus = (...[type, status, text]: [Parameters<typeof setDraftCondition>[1], boolean, ConditionText]) =>
-      setDraftCondition(draft, type, status, text, clock.now());
+      setDraftCondition(draft, type, status, { ...text, ...generation }, clock.now());
 
+    Object.assign(draft, generation);
     const found = await this.#find(autoscaler, setStatus);
     const current = found.scale.spec?.replicas ?? 0;
     const history = this.#histories.get(key) ?? newHistory(current, clock.now());
@@ -161,7 +167,7 @@ class HorizontalPodAutoscalerController {
     let why = '';
     draft.currentReplicas = current;
     draft.currentMetrics = undefined;
-    if (current === 0) {
+    if (current === 0 && !(scalesToZero && isConditionTrue(draft.conditions, 'ScaledToZero'))) {
       setStatus('ScalingActive', false, {
         reason: 'ScalingDisabled',
         message: 'scaling is disabled since the replica count of the target is zero',
@@ -189,6 +195,7 @@ class HorizontalPodAutoscalerController {
       const scaled = recordScaling(this.#histories.get(key) ?? history, [current, desired], behavior, clock.now());
       this.#histories.set(key, scaled);
       draft.lastScaleTime = formatTime(clock.now());
+      if (scalesToZero) setStatus('ScaledToZero', desired === 0, scaledToZero(desired === 0));
     }
     draft.desiredReplicas = desired;
     this.#metrics?.desired(metadata.namespace ?? '', metadata.name, desired);

@@ -173,13 +173,14 @@ function isStarting(pod: Pod, { time, window }: Sample, now: number): boolean {
   return unready && started + INITIAL_READINESS_MS > changed;
 }
 
-/** For a Value target. Throws if there are no pods. */
+/** For a Value target. Throws if there are no pods, unless the target is scaled to zero. */
 export function replicasForValue(
   usage: bigint,
   target: bigint,
   { pods, current, tolerances }: Pick<Measured, 'pods' | 'current' | 'tolerances'>,
 ): Proposal {
   const ratio = Number(usage) / Number(target);
+  if (current === 0) return { usage, replicas: roundUp(ratio) };
   if (isWithin(ratio, tolerances)) return { usage, replicas: current };
   if (pods.length === 0) {
     throw new Error('unable to calculate ready pods: no pods returned by selector while calculating replica count');

@@ -1,8 +1,10 @@
 import { type CustomResourceDefinition, customresourcedefinitions } from '../../api/apiextensions/v1.gen.ts';
 import type { Condition } from '../../api/crd/conditions.ts';
-import { migrationIs } from '../../api/helpers/storage-version-migrations.ts';
-import { groupResourceName } from '../../api/machinery/resource.ts';
-import { type StorageVersionMigration, storageversionmigrations } from '../../api/storagemigration/v1beta1.gen.ts';
+import { type Migration, migrationIs } from '../../api/helpers/storage-version-migrations.ts';
+import { groupResourceName, type ResourceType } from '../../api/machinery/resource.ts';
+import { storageversionmigrations } from '../../api/storagemigration/v1.gen.ts';
+import { storageversionmigrations as betaMigrations } from '../../api/storagemigration/v1beta1.gen.ts';
+import { defaultFeatures } from '../../component-base/features.ts';
 import { type CatalogEntry, ResourceCatalog } from '../../component-base/resource-catalog.ts';
 import { formatTime, timeToMs } from '../../schema/scalars/time.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
@@ -16,8 +18,8 @@ const DISCOVERY_MS = 60_000;
 /** Truncates webhook errors, because a condition's message has a maximum length. */
 const MAX_MESSAGE = 4096;
 
-const resourceOf = ({ spec }: StorageVersionMigration): string => groupResourceName(spec.resource);
-const isFinished = (migration: StorageVersionMigration): boolean =>
+const resourceOf = ({ spec }: Migration): string => groupResourceName(spec.resource);
+const isFinished = (migration: Migration): boolean =>
   migrationIs(migration, 'Succeeded') || migrationIs(migration, 'Failed');
 
 /**
@@ -25,9 +27,10 @@ const isFinished = (migration: StorageVersionMigration): boolean =>
  * https://kubernetes.io/docs/tasks/manage-kubernetes-objects/storage-version-migration/
  */
 export function startStorageVersionMigrator(context: ControllerContext): ControllerHandle {
-  const { client, clock } = context;
-  const api = client.resource(storageversionmigrations);
-  const migrations = context.informers.informer(storageversionmigrations);
+  const { client, clock, features = defaultFeatures } = context;
+  const migrationType: ResourceType<Migration> = features.minor < 37 ? betaMigrations : storageversionmigrations;
+  const api = client.resource(migrationType);
+  const migrations = context.informers.informer(migrationType);
   const definitions = context.informers.informer(customresourcedefinitions);
   const catalog = new ResourceCatalog(context);
 
@@ -38,7 +41,7 @@ export function startStorageVersionMigrator(context: ControllerContext): Control
   }
 
   async function report(
-    { metadata: { name, uid } }: StorageVersionMigration,
+    { metadata: { name, uid } }: Migration,
     changed: readonly Condition[],
     resourceVersion?: string,
   ) {
@@ -50,7 +53,7 @@ export function startStorageVersionMigrator(context: ControllerContext): Control
   /**
    * Records the CRD's generation first, so that every write after the returned resourceVersion uses that generation.
    */
-  async function begin(migration: StorageVersionMigration, type: CatalogEntry): Promise<string> {
+  async function begin(migration: Migration, type: CatalogEntry): Promise<string> {
     await changeDefinition(resourceOf(migration), (old) =>
       withMigrationStarted(old, migration.metadata.name, clock.now()),
     );
@@ -66,7 +69,7 @@ export function startStorageVersionMigrator(context: ControllerContext): Control
   }
 
   /** Updates the CRD first, because a client that waited for the migration may remove the old version at once. */
-  async function end(migration: StorageVersionMigration, failure: string | undefined): Promise<void> {
+  async function end(migration: Migration, failure: string | undefined): Promise<void> {
     await changeDefinition(resourceOf(migration), (old) => withMigrationFinished(old, !failure, clock.now()));
     const type = failure ? 'Failed' : 'Succeeded';
     await report(migration, [
@@ -80,7 +83,7 @@ export function startStorageVersionMigrator(context: ControllerContext): Control
     workers: 5,
     waitFor: [migrations, catalog],
     observe: (queue) => {
-      const enqueue = (migration: StorageVersionMigration) => queue.add(resourceOf(migration));
+      const enqueue = (migration: Migration) => queue.add(resourceOf(migration));
       catalog.onChange(() => migrations.store.list().forEach(enqueue));
       return [
         migrations.addHandler({ onAdd: enqueue, onUpdate: (_, now) => enqueue(now), onDelete: enqueue }),

@@ -1,8 +1,11 @@
 /** Every field below PodSpec is implemented by the node, refused by it, or another component's concern. */
+
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { coreV1 } from '../../api/core/v1.ts';
+import { isOnByDefault } from '../../api/feature-gates.ts';
+import { supportedMinors } from '../../utils/kubernetes-version.ts';
 
 /** By type. The types of these fields are classified in turn. */
 const implemented = {
@@ -66,19 +69,22 @@ const implemented = {
   Volume: 'name hostPath emptyDir secret nfs persistentVolumeClaim downwardAPI configMap projected csi ephemeral image',
   HostPathVolumeSource: 'path type',
   EmptyDirVolumeSource: 'medium sizeLimit',
-  SecretVolumeSource: 'secretName items defaultMode optional',
-  ConfigMapVolumeSource: 'name items defaultMode optional',
-  KeyToPath: 'key path mode',
+  SecretVolumeSource: 'secretName items defaultUser defaultMode optional',
+  ConfigMapVolumeSource: 'name items defaultUser defaultMode optional',
+  KeyToPath: 'key path mode user',
   NFSVolumeSource: 'server path readOnly',
   PersistentVolumeClaimVolumeSource: 'readOnly',
-  DownwardAPIVolumeSource: 'items defaultMode',
-  DownwardAPIVolumeFile: 'path fieldRef resourceFieldRef mode',
-  ProjectedVolumeSource: 'sources defaultMode',
-  VolumeProjection: 'secret downwardAPI configMap serviceAccountToken',
+  DownwardAPIVolumeSource: 'items defaultMode defaultUser',
+  DownwardAPIVolumeFile: 'path fieldRef resourceFieldRef mode user',
+  ProjectedVolumeSource: 'sources defaultMode defaultUser',
+  VolumeProjection: 'secret downwardAPI configMap serviceAccountToken clusterTrustBundle podCertificate',
   SecretProjection: 'name items optional',
   ConfigMapProjection: 'name items optional',
   DownwardAPIProjection: 'items',
-  ServiceAccountTokenProjection: 'audience expirationSeconds path',
+  ServiceAccountTokenProjection: 'audience expirationSeconds path user',
+  ClusterTrustBundleProjection: 'name signerName optional path user',
+  PodCertificateProjection: `signerName keyType maxExpirationSeconds credentialBundlePath keyPath certificateChainPath
+    userAnnotations user`,
   CSIVolumeSource: 'driver readOnly fsType volumeAttributes nodePublishSecretRef',
   ImageVolumeSource: 'reference pullPolicy',
 };
@@ -87,7 +93,6 @@ const implemented = {
 const refused = {
   Volume: `gcePersistentDisk awsElasticBlockStore gitRepo iscsi glusterfs rbd flexVolume cinder cephfs flocker fc azureFile
     vsphereVolume quobyte azureDisk photonPersistentDisk portworxVolume scaleIO storageos`,
-  VolumeProjection: 'clusterTrustBundle podCertificate',
   Lifecycle: 'stopSignal',
   LifecycleHandler: 'tcpSocket',
 };
@@ -101,6 +106,7 @@ const elsewhere = {
   SecurityContext: 'windowsOptions',
   EphemeralContainer:
     'ports resources resizePolicy restartPolicy restartPolicyRules livenessProbe readinessProbe startupProbe lifecycle',
+  ClusterTrustBundleProjection: 'labelSelector',
   ObjectFieldSelector: 'apiVersion',
   PersistentVolumeClaimVolumeSource: 'claimName',
   EphemeralVolumeSource: 'volumeClaimTemplate',
@@ -112,6 +118,8 @@ const paths = (table: Record<string, string>) =>
 function fieldsOf(type: string): { name: string; type: string }[] {
   return Object.entries(coreV1.types[type]?.fields ?? {}).flatMap(([name, field]) => {
     const of = field.type ?? field.list ?? field.map ?? '';
+    // The API server drops a field whose gate is off.
+    if (field.gate && !supportedMinors.some((minor) => field.gate && isOnByDefault(field.gate, minor))) return [];
     return field.inline ? fieldsOf(of) : { name, type: of };
   });
 }

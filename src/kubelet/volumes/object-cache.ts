@@ -3,6 +3,7 @@ import type { KubeObject, ResourceType } from '../../api/machinery/resource.ts';
 import type { Client } from '../../client/client.ts';
 import { Informer, type InformerDependencies } from '../../client/informer.ts';
 import { quote } from '../../schema/messages/quote.ts';
+import { waitAtMost } from './util/wait-at-most.ts';
 
 export interface ObjectReference {
   readonly kind: 'configmap' | 'secret';
@@ -82,12 +83,7 @@ export class ObjectCache {
     const entry = this.#entries.get(keyOf(reference));
     if (!entry) throw new Error(`object ${quote(namespace)}/${quote(name)} not registered`);
     if (!entry.informer.synced) {
-      const stop = new AbortController();
-      await Promise.race([
-        entry.informer.hasSynced.catch(() => {}),
-        this.#dependencies.clock.sleep(SYNC_TIMEOUT, stop.signal),
-      ]);
-      stop.abort();
+      await waitAtMost(this.#dependencies.clock, SYNC_TIMEOUT, entry.informer.hasSynced);
       if (!entry.informer.synced) throw new Error(`failed to sync ${kind} cache: timed out waiting for the condition`);
     }
     const found = entry.informer.store.get(namespace, name);

@@ -3,70 +3,88 @@ import type {
   DownwardAPIVolumeFile,
   KeyToPath,
   Pod,
+  ProjectedVolumeSource,
   Secret,
-  VolumeProjection,
 } from '../../api/core/v1.gen.ts';
 import { allContainers } from '../../api/helpers/pod-containers.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
 import { metadataField, type NodeAllocatable, resourceField } from '../env/downward-api.ts';
 import type { FileProjection, Payload } from './atomic-writer.ts';
+import type { PodCertificates } from './certificates/pod-certificates.ts';
+import type { TrustBundles } from './certificates/trust-bundles.ts';
 import { MissingObjectError, type ObjectCache } from './object-cache.ts';
 import type { ServiceAccountTokens } from './util/tokens.ts';
 
 /** The fallback for `defaultMode`, which the API server normally sets. */
-export const DEFAULT_MODE = 0o644;
+const DEFAULT_MODE = 0o644;
 const TOKEN_SECONDS = 3600;
 
 export interface PayloadSources {
   readonly objects: ObjectCache;
   readonly tokens: ServiceAccountTokens;
+  readonly trustBundles: TrustBundles;
+  readonly certificates: PodCertificates;
   readonly allocatable: NodeAllocatable;
+}
+
+/** The mode and owner of a volume's files that set none. */
+interface FileDefaults {
+  readonly defaultMode?: number;
+  readonly defaultUser?: number;
+}
+
+function fileOf(data: Uint8Array, own: Pick<KeyToPath, 'mode' | 'user'>, defaults: FileDefaults): FileProjection {
+  const owner = own.user ?? defaults.defaultUser;
+  return { data, mode: own.mode ?? defaults.defaultMode ?? DEFAULT_MODE, ...(owner !== undefined && { owner }) };
+}
+
+/** Only the pod's processes may read a credential, if their user or group is known. setGroup gives the fsGroup access. */
+function credentialFile(pod: Pod, text: string, user: number | undefined, defaults: FileDefaults): FileProjection {
+  const runAsUser = commonUser(pod);
+  const owner = user ?? defaults.defaultUser ?? runAsUser;
+  const closed = runAsUser !== undefined || pod.spec.securityContext?.fsGroup !== undefined;
+  return fileOf(Buffer.from(text), { user: owner, mode: closed ? 0o600 : undefined }, defaults);
 }
 
 type Files = Map<string, FileProjection>;
 
+interface ObjectFiles extends FileDefaults {
+  readonly namespace: string;
+  readonly name?: string;
+  readonly items?: readonly KeyToPath[];
+  readonly optional?: boolean;
+}
+
 /** A ConfigMap's or Secret's keys as files: all of them, or those in `items`. */
-function keyFiles(
-  data: ReadonlyMap<string, Uint8Array>,
-  items: readonly KeyToPath[] | undefined,
-  defaultMode: number,
-  optional: boolean,
-  missing: string,
-): Files {
+function keyFiles(data: ReadonlyMap<string, Uint8Array>, of: ObjectFiles, missing: string): Files {
   const files: Files = new Map();
-  if (!items?.length) {
-    for (const [key, value] of data) files.set(key, { data: value, mode: defaultMode });
+  if (!of.items?.length) {
+    for (const [key, value] of data) files.set(key, fileOf(value, {}, of));
     return files;
   }
-  for (const { key, path, mode } of items) {
-    const value = data.get(key);
-    if (value) files.set(path, { data: value, mode: mode ?? defaultMode });
-    else if (!optional) throw new Error(`${missing}: ${key}`);
+  for (const item of of.items) {
+    const value = data.get(item.key);
+    if (value) files.set(item.path, fileOf(value, item, of));
+    else if (!of.optional) throw new Error(`${missing}: ${item.key}`);
   }
   return files;
 }
 
-interface ObjectFiles {
-  readonly namespace: string;
-  readonly name: string;
-  readonly items: readonly KeyToPath[] | undefined;
-  readonly defaultMode: number;
-  readonly optional: boolean;
-}
-
 export async function configMapPayload(objects: ObjectCache, of: ObjectFiles): Promise<Payload> {
-  const found = await objects.configMap(of.namespace, of.name).catch((error) => unlessOptional(error, of.optional));
+  const found = await objects
+    .configMap(of.namespace, of.name ?? '')
+    .catch((error) => unlessOptional(error, of.optional));
   const data = found ? configMapData(found) : new Map<string, Uint8Array>();
-  return keyFiles(data, of.items, of.defaultMode, of.optional, 'configmap references non-existent config key');
+  return keyFiles(data, of, 'configmap references non-existent config key');
 }
 
 export async function secretPayload(objects: ObjectCache, of: ObjectFiles): Promise<Payload> {
-  const found = await objects.secret(of.namespace, of.name).catch((error) => unlessOptional(error, of.optional));
+  const found = await objects.secret(of.namespace, of.name ?? '').catch((error) => unlessOptional(error, of.optional));
   const data = found ? secretData(found) : new Map<string, Uint8Array>();
-  return keyFiles(data, of.items, of.defaultMode, of.optional, 'references non-existent secret key');
+  return keyFiles(data, of, 'references non-existent secret key');
 }
 
-function unlessOptional(error: unknown, optional: boolean): undefined {
+function unlessOptional(error: unknown, optional = false): undefined {
   if (optional && error instanceof MissingObjectError) return undefined;
   throw error;
 }
@@ -86,18 +104,19 @@ function secretData({ data = {} }: Secret): Map<string, Uint8Array> {
 export function downwardPayload(
   pod: Pod,
   items: readonly DownwardAPIVolumeFile[] | undefined,
-  defaultMode: number,
+  defaults: FileDefaults,
   allocatable: NodeAllocatable,
 ): Payload {
   const files: Files = new Map();
   const errors: unknown[] = [];
-  for (const { path, mode = defaultMode, fieldRef, resourceFieldRef } of items ?? []) {
+  for (const item of items ?? []) {
+    const { path, fieldRef, resourceFieldRef } = item;
     try {
       const text = fieldRef
         ? metadataField(pod, fieldRef.fieldPath)
         : resourceFieldRef && resourceField(pod, undefined, resourceFieldRef, allocatable);
       if (text === undefined) throw new Error(`unsupported fieldPath: ${fieldRef?.fieldPath}`);
-      files.set(path, { data: Buffer.from(text), mode });
+      files.set(path, fileOf(Buffer.from(text), item, defaults));
     } catch (error) {
       errors.push(error);
     }
@@ -106,44 +125,43 @@ export function downwardPayload(
   return files;
 }
 
-/** The files of all of a projected volume's sources, and when its tokens need a refresh. */
+/** The files of all of a projected volume's sources, and when its tokens and certificates need a refresh. */
 export async function projectedPayload(
   sources: PayloadSources,
   pod: Pod,
-  projections: readonly VolumeProjection[] | undefined,
-  defaultMode: number,
+  volumeName: string,
+  { sources: projections, ...defaults }: ProjectedVolumeSource,
 ): Promise<{ readonly payload: Payload; readonly refreshAt: number | undefined }> {
   const files: Files = new Map();
   const errors: unknown[] = [];
-  let refreshAt: number | undefined;
-  const namespace = pod.metadata.namespace ?? '';
-  const owner = commonUser(pod);
-  for (const projection of projections ?? []) {
+  const refreshes: number[] = [];
+  const volume = { ...defaults, namespace: pod.metadata.namespace ?? '' };
+  const add = (path: string | undefined, text: string, user: number | undefined) => {
+    if (path) files.set(path, credentialFile(pod, text, user, defaults));
+  };
+  for (const [index, projection] of (projections ?? []).entries()) {
     try {
-      const { configMap, secret, downwardAPI, serviceAccountToken } = projection;
-      const of = configMap ?? secret;
-      const object = {
-        namespace,
-        name: of?.name ?? '',
-        items: of?.items,
-        defaultMode,
-        optional: of?.optional ?? false,
-      };
-      if (configMap) merge(files, await configMapPayload(sources.objects, object));
-      else if (secret) merge(files, await secretPayload(sources.objects, object));
-      else if (downwardAPI) merge(files, downwardPayload(pod, downwardAPI.items, defaultMode, sources.allocatable));
+      const { configMap, secret, downwardAPI, serviceAccountToken, clusterTrustBundle, podCertificate } = projection;
+      if (configMap) merge(files, await configMapPayload(sources.objects, { ...volume, ...configMap }));
+      else if (secret) merge(files, await secretPayload(sources.objects, { ...volume, ...secret }));
+      else if (downwardAPI) merge(files, downwardPayload(pod, downwardAPI.items, defaults, sources.allocatable));
       else if (serviceAccountToken) {
-        const { audience = '', expirationSeconds = TOKEN_SECONDS, path } = serviceAccountToken;
-        const issued = await sources.tokens.get(pod, audience, expirationSeconds);
-        refreshAt = Math.min(refreshAt ?? Number.MAX_SAFE_INTEGER, issued.refreshAt);
-        // Only the pod's processes may read the token. setGroup gives the fsGroup access afterwards.
-        const closed = owner !== undefined || pod.spec.securityContext?.fsGroup !== undefined;
-        const data = Buffer.from(issued.token);
-        files.set(path, { data, mode: closed ? 0o600 : defaultMode, ...(owner !== undefined && { owner }) });
+        const { audience = '', expirationSeconds = TOKEN_SECONDS, path, user } = serviceAccountToken;
+        const { token, refreshAt } = await sources.tokens.get(pod, audience, expirationSeconds);
+        refreshes.push(refreshAt);
+        add(path, token, user);
+      } else if (clusterTrustBundle) {
+        const anchors = await sources.trustBundles.get(pod.metadata.uid, clusterTrustBundle);
+        add(clusterTrustBundle.path, anchors, clusterTrustBundle.user);
+      } else if (podCertificate) {
+        const { key, chain, refreshAt } = await sources.certificates.get(pod, `${volumeName}/${index}`, podCertificate);
+        refreshes.push(refreshAt);
+        add(podCertificate.credentialBundlePath, key + chain, podCertificate.user);
+        add(podCertificate.keyPath, key, podCertificate.user);
+        add(podCertificate.certificateChainPath, chain, podCertificate.user);
       } else {
-        if (projection.clusterTrustBundle?.optional) continue;
         throw new Error(
-          'a projected source is empty or unsupported: the feature gates for clusterTrustBundle and podCertificate are off, so use a configMap or secret',
+          'a projected source is empty or unsupported: clusterTrustBundle and podCertificate need Kubernetes 1.37, so raise the version or use a configMap or secret',
         );
       }
     } catch (error) {
@@ -151,7 +169,7 @@ export async function projectedPayload(
     }
   }
   throwAll(errors);
-  return { payload: files, refreshAt };
+  return { payload: files, refreshAt: refreshes.length > 0 ? Math.min(...refreshes) : undefined };
 }
 
 function merge(into: Files, payload: Payload): void {

@@ -25,14 +25,7 @@ import {
 import { type HostVolumeRequest, setUpHostVolume, setUpNfs } from './host-volumes.ts';
 import { hugePagesFileSystem, isHugePagesMedium } from './huge-pages.ts';
 import { withCurrentPath } from './local-path-location.ts';
-import {
-  configMapPayload,
-  DEFAULT_MODE,
-  downwardPayload,
-  type PayloadSources,
-  projectedPayload,
-  secretPayload,
-} from './payload.ts';
+import { configMapPayload, downwardPayload, type PayloadSources, projectedPayload, secretPayload } from './payload.ts';
 import { boundVolume } from './persistent.ts';
 import { ensureMounted, volumeDir } from './pod-mounts.ts';
 import type { SizedVolumes } from './types.ts';
@@ -124,26 +117,23 @@ export class VolumeSetUp {
       return { ...mounted(dir), relabel: true };
     }
     if (volume.configMap) {
-      const { name = '', items, defaultMode = DEFAULT_MODE, optional = false } = volume.configMap;
       const dir = await this.#directory(pod, 'configmap', volume.name, false);
-      const payload = await configMapPayload(objects, { namespace, name, items, defaultMode, optional });
+      const payload = await configMapPayload(objects, { ...volume.configMap, namespace });
       return this.#write(pod, dir, payload);
     }
     if (volume.secret) {
-      const { secretName: name = '', items, defaultMode = DEFAULT_MODE, optional = false } = volume.secret;
       const dir = await this.#directory(pod, 'secret', volume.name, true);
-      const payload = await secretPayload(objects, { namespace, name, items, defaultMode, optional });
+      const payload = await secretPayload(objects, { ...volume.secret, namespace, name: volume.secret.secretName });
       return this.#write(pod, dir, payload);
     }
     if (volume.downwardAPI) {
-      const { items, defaultMode = DEFAULT_MODE } = volume.downwardAPI;
+      const { items, ...defaults } = volume.downwardAPI;
       const dir = await this.#directory(pod, 'downward-api', volume.name, true);
-      return this.#write(pod, dir, downwardPayload(pod, items, defaultMode, allocatable));
+      return this.#write(pod, dir, downwardPayload(pod, items, defaults, allocatable));
     }
     if (volume.projected) {
-      const { sources, defaultMode = DEFAULT_MODE } = volume.projected;
       const dir = await this.#directory(pod, 'projected', volume.name, true);
-      const { payload, refreshAt } = await projectedPayload(this.#options, pod, sources, defaultMode);
+      const { payload, refreshAt } = await projectedPayload(this.#options, pod, volume.name, volume.projected);
       return { ...(await this.#write(pod, dir, payload)), refreshAt };
     }
     throw noPlugin(volume.name);

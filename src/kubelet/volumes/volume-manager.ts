@@ -11,6 +11,8 @@ import { messageOf } from '../../utils/errors/message-of.ts';
 import type { Logger } from '../../utils/log.ts';
 import { podDescription, podUid } from '../container/pod.ts';
 import type { NodeAllocatable } from '../env/downward-api.ts';
+import { PodCertificates } from './certificates/pod-certificates.ts';
+import { TrustBundles } from './certificates/trust-bundles.ts';
 import { containerMounts } from './container-mounts.ts';
 import type { CsiVolumes } from './csi/volumes.ts';
 import { ExclusiveVolumes } from './exclusive-volumes.ts';
@@ -82,6 +84,8 @@ class NodeVolumes implements VolumeManager {
   readonly #mounter: Mounter;
   readonly #objects: ObjectCache;
   readonly #tokens: ServiceAccountTokens;
+  readonly #trustBundles: TrustBundles;
+  readonly #certificates: PodCertificates;
   readonly #setUp: VolumeSetUp;
   readonly #csi: CsiVolumes | undefined;
   readonly #sized: SizedVolumes | undefined;
@@ -108,7 +112,11 @@ class NodeVolumes implements VolumeManager {
     this.#clock = clock;
     this.#log = options.log;
     this.#mounter = mounter;
-    this.#objects = new ObjectCache(client, { clock, log: this.#log, random }, (uid) => this.#refreshSoon(uid));
+    const dependencies = { clock, log: this.#log, random };
+    const onChange = (uid: string) => this.#refreshSoon(uid);
+    this.#objects = new ObjectCache(client, dependencies, onChange);
+    this.#trustBundles = new TrustBundles(client, dependencies, onChange);
+    this.#certificates = new PodCertificates(client, dependencies, onChange);
     this.#tokens = new ServiceAccountTokens(client, clock, random);
     this.#csi = csi;
     this.#sized = options.sized;
@@ -122,6 +130,8 @@ class NodeVolumes implements VolumeManager {
       allocatable,
       objects: this.#objects,
       tokens: this.#tokens,
+      trustBundles: this.#trustBundles,
+      certificates: this.#certificates,
       csi,
       sized: options.sized,
       places,
@@ -204,6 +214,8 @@ class NodeVolumes implements VolumeManager {
     await state?.work;
     this.#pods.delete(podUid);
     this.#tokens.forget(podUid);
+    this.#trustBundles.forget(podUid);
+    this.#certificates.forget(podUid);
     const podDir = join(this.#podsDir, podUid);
     // subPath mounts refer to the volumes, so unmount them first.
     await this.#mounter.unmount(join(podDir, 'volume-subpaths'));
@@ -234,6 +246,8 @@ class NodeVolumes implements VolumeManager {
       abort.abort();
     }
     await Promise.all([...this.#pods.values()].map(({ work }) => work));
+    this.#trustBundles.stop();
+    this.#certificates.stop();
   }
 
   #track(pod: Pod, adopted: boolean): PodState {

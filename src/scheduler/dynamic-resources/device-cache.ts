@@ -1,10 +1,14 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
+import { selectsPool } from '../../api/helpers/device-taint-rules.ts';
 import { isForExtendedResources } from '../../api/helpers/resource-claims.ts';
 import {
   type AllocationResult,
   type DeviceClass,
+  type DeviceTaintRule,
   deviceclasses,
+  devicetaintrules,
   type ResourceClaim,
+  type ResourceSlice,
   resourceclaims,
   resourceslices,
 } from '../../api/resource/v1.gen.ts';
@@ -18,6 +22,7 @@ import { AllocatedDevices } from './allocated-devices.ts';
 import { classesByResource } from './extended-resources.ts';
 import { claimsOf } from './pod-claims.ts';
 import { ResourcePools } from './pools.ts';
+import { withRuleTaints } from './rule-taints.ts';
 
 const BY_POD = 'pod with extended resources';
 
@@ -36,14 +41,29 @@ export class DeviceCache {
   readonly #onEvent: OnEvent;
   readonly #removeHandlers: (() => void)[];
 
-  constructor(informers: InformerFactory, onEvent: OnEvent) {
+  constructor(informers: InformerFactory, onEvent: OnEvent, hasTaintRules = false) {
     this.#onEvent = onEvent;
     const claims = informers.informer(resourceclaims).addIndex(BY_POD, podOfExtendedResources);
     // Registered before the handler below, so that it sees the new state.
     this.claims = new AssumeCache(claims);
     this.#classes = informers.informer(deviceclasses);
     const slices = informers.informer(resourceslices);
+    const rules = hasTaintRules ? informers.informer(devicetaintrules) : undefined;
+    const setSlice = (slice: ResourceSlice) => this.pools.set(withRuleTaints(slice, rules?.store.list() ?? []));
+    const onRule = (...versions: readonly DeviceTaintRule[]) => {
+      for (const slice of slices.store.list())
+        if (versions.some((rule) => selectsPool(rule, slice.spec.driver, slice.spec.pool.name))) setSlice(slice);
+      onEvent('ResourceSlice/Update');
+    };
+    const removeRuleHandler = rules?.addHandler({
+      onAdd: (rule) => onRule(rule),
+      onUpdate: (before, rule) => {
+        if (!deepEqual(before.spec, rule.spec)) onRule(before, rule);
+      },
+      onDelete: (rule) => onRule(rule),
+    });
     this.#removeHandlers = [
+      () => removeRuleHandler?.(),
       claims.addHandler({
         onAdd: (claim) => this.#onClaim(undefined, claim),
         onUpdate: (before, claim) => this.#onClaim(before, claim),
@@ -56,13 +76,13 @@ export class DeviceCache {
       }),
       slices.addHandler({
         onAdd: (slice) => {
-          this.pools.set(slice);
+          setSlice(slice);
           onEvent('ResourceSlice/Add');
         },
         onUpdate: (before, slice) => {
           // A slice's pool is immutable, but the slice may have been recreated under the same name.
           this.pools.delete(before);
-          this.pools.set(slice);
+          setSlice(slice);
           onEvent('ResourceSlice/Update');
         },
         onDelete: (slice) => this.pools.delete(slice),
@@ -75,7 +95,7 @@ export class DeviceCache {
         },
       }),
     ];
-    this.hasSynced = Promise.all([claims, slices, this.#classes].map((informer) => informer.hasSynced));
+    this.hasSynced = Promise.all([claims, slices, this.#classes, rules].map((informer) => informer?.hasSynced));
   }
 
   classNamed(name: string): DeviceClass | undefined {

@@ -13,7 +13,7 @@ const refusal: Status = { code: 'Unschedulable', plugin: name, reasons: ['node(s
 type Drivers = Map<string, string>;
 
 /**
- * Keeps pods off nodes to which their CSI driver can attach no more volumes.
+ * Keeps pods off nodes to which their CSI driver can attach no more volumes, or that lack a driver that asks for this.
  * https://kubernetes.io/docs/concepts/storage/storage-limits/
  */
 export function nodeVolumeLimits({ volumes: cache }: Handle): AnyPlugin {
@@ -24,12 +24,12 @@ export function nodeVolumeLimits({ volumes: cache }: Handle): AnyPlugin {
       'AssignedPod/Delete',
       'CSINode/Add',
       'CSINode/Update',
+      'CSIDriver/Update',
       'PersistentVolumeClaim/Add',
       'VolumeAttachment/Delete',
     ],
     preFilter(state, { pod, claims }) {
-      // Without CSINodes there are no limits.
-      if (cache.nodes.store.size === 0) return 'Skip';
+      if (cache.nodes.store.size === 0 && cache.drivers.store.size === 0) return 'Skip';
       if (claims.length === 0 && !pod.spec.volumes?.some(isMigrated)) return 'Skip';
       const needed: Drivers = new Map();
       addVolumes(needed, pod, cache);
@@ -40,7 +40,13 @@ export function nodeVolumeLimits({ volumes: cache }: Handle): AnyPlugin {
     filter(state, _pod, node) {
       const needed = state.read<Drivers>(name);
       const drivers = cache.nodes.store.get('', node.name)?.spec.drivers;
-      if (!needed || !drivers) return undefined;
+      if (!needed) return undefined;
+      for (const driver of needed.values()) {
+        const isRequired = cache.drivers.store.get('', driver)?.spec.preventPodSchedulingIfMissing;
+        if (isRequired && !drivers?.some((one) => one.name === driver))
+          return { ...refusal, reasons: [`${driver} CSI driver is not installed on the node`] };
+      }
+      if (!drivers) return undefined;
       // Fast path: if even this upper bound is within the limit, the node's volumes need not be deduplicated.
       const atMost = node.claimCount + node.inlineVolumeCount + cache.countAttachmentsTo(node.name) + needed.size;
       for (const { name: driver, allocatable } of drivers) {

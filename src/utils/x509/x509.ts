@@ -309,6 +309,14 @@ export interface CertificateRequest {
 export function parseCertificateRequest(text: string): CertificateRequest {
   const bytes = unpem(text, 'CERTIFICATE REQUEST');
   if (!bytes) throw new Error('PEM block type must be CERTIFICATE REQUEST');
+  return decodeCertificateRequest(bytes);
+}
+
+/** A certificate request is well formed, but not signed by its own key. */
+export class SignatureError extends Error {}
+
+/** `parseCertificateRequest` for DER. */
+export function decodeCertificateRequest(bytes: Buffer): CertificateRequest {
   const [info, algorithm, signature] = der.children(der.decode(bytes));
   if (!info || !algorithm || !signature) throw new Error('x509: malformed certificate request');
   const [, subject, spki, attributes] = der.children(info);
@@ -319,7 +327,7 @@ export function parseCertificateRequest(text: string): CertificateRequest {
   const digest = pss ?? digestOf(algorithm, kind === 'ed25519');
   const padding = pss && { padding: constants.RSA_PKCS1_PSS_PADDING, saltLength: constants.RSA_PSS_SALTLEN_DIGEST };
   if (!verify(digest, info.bytes, { key: publicKey, ...padding }, signature.body.subarray(1))) {
-    throw new Error(mismatches[kind ?? ''] ?? 'x509: cannot verify signature');
+    throw new SignatureError(mismatches[kind ?? ''] ?? 'x509: cannot verify signature');
   }
   return { subject: decodeName(subject), names: requestedNames(attributes), publicKey };
 }
@@ -387,13 +395,19 @@ function requestedNames(attributes: der.Element | undefined): SubjectAltNames {
   return { dns: [], ips: [], emails: [], uris: [] };
 }
 
-/** A PEM certificate request signed by the private key it is for. */
-export function createCertificateRequest(options: {
+interface CertificateRequestOptions {
   readonly subject: Subject;
   readonly names?: Partial<SubjectAltNames>;
   readonly publicKey: KeyObject;
   readonly privateKey: KeyObject;
-}): string {
+}
+
+/** A PEM certificate request signed by the private key it is for. */
+export const createCertificateRequest = (options: CertificateRequestOptions): string =>
+  pem('CERTIFICATE REQUEST', encodeCertificateRequest(options));
+
+/** `createCertificateRequest` in DER. */
+export function encodeCertificateRequest(options: CertificateRequestOptions): Buffer {
   const extensions = hasNames(options.names)
     ? [
         der.sequence(
@@ -408,5 +422,5 @@ export function createCertificateRequest(options: {
     spkiOf(options.publicKey),
     der.encode(0xa0, ...extensions),
   );
-  return pem('CERTIFICATE REQUEST', signed(info, options.privateKey));
+  return signed(info, options.privateKey);
 }

@@ -10,6 +10,7 @@ import { messageOf } from '../../../utils/errors/message-of.ts';
 import { parseCertificateRequest } from '../../../utils/x509/x509.ts';
 import { objectOf, oldObjectOf } from '../../admission/readers.ts';
 import { mirrorPodProblem } from './mirror-pods.ts';
+import { podCertificateProblem } from './pod-certificates.ts';
 import { tokenRequestProblem } from './tokens.ts';
 import { type NodeWrite, podNamed } from './write.ts';
 
@@ -187,6 +188,14 @@ export const restrictions: ReadonlyMap<string, Restriction> = new Map<string, Re
   ['leases', { group: 'coordination.k8s.io', rules: [leases] }],
   ['csinodes', { group: 'storage.k8s.io', rules: [csiNodes] }],
   ['resourceslices', { group: 'resource.k8s.io', rules: [resourceSlices] }],
+  [
+    'podcertificaterequests',
+    {
+      group: 'certificates.k8s.io',
+      rules: [{ on: ['CREATE'], condition: podCertificateProblem }],
+      otherwise: () => 'may only create PodCertificateRequests',
+    },
+  ],
   [
     'certificatesigningrequests',
     { group: 'certificates.k8s.io', rules: [{ on: ['CREATE'], condition: certificateSubjectProblem }] },

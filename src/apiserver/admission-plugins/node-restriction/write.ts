@@ -5,7 +5,10 @@ import type { AdmissionRequest } from '../../interfaces/admission.ts';
 import type { Authorizer } from '../../interfaces/authorizer.ts';
 
 export interface NodeRestrictionOptions {
-  readonly readers: Pick<AdmissionReaders, 'pod' | 'node' | 'persistentVolumeClaim' | 'persistentVolume' | 'csiDriver'>;
+  readonly readers: Pick<
+    AdmissionReaders,
+    'pod' | 'node' | 'persistentVolumeClaim' | 'persistentVolume' | 'csiDriver' | 'serviceAccount'
+  >;
   /** Authorizes token audiences that none of a pod's volumes needs. */
   readonly authorizer: Authorizer;
 }

@@ -9,14 +9,10 @@ import type {
 import type { Mutable } from '../../../api/machinery/resource.ts';
 import { wasGivenEmpty } from '../../../schema/decode/given-empty.ts';
 import { dropScalerAnnotations } from '../../conversion/conversion.ts';
-import {
-  validateAutoscaler,
-  validateAutoscalerStatusUpdate,
-  validateAutoscalerUpdate,
-} from '../../validation/workloads/autoscaling.ts';
+import { validateAutoscaler, validateAutoscalerStatusUpdate } from '../../validation/workloads/autoscaling.ts';
 import { age, UNKNOWN, UNSET } from '../shared/cells.ts';
 import { define } from '../shared/define.ts';
-import { keepStatus, updateStatus } from '../shared/spec-and-status.ts';
+import { keepStatus, updateSpec, updateStatus } from '../shared/spec-and-status.ts';
 
 /** Default target CPU utilization, in percent. */
 const CPU_UTILIZATION = 80;
@@ -107,14 +103,16 @@ function metricsCell({ spec, status }: HorizontalPodAutoscaler): string {
 
 /** https://kubernetes.io/docs/concepts/workloads/autoscaling/horizontal-pod-autoscale/ */
 export const horizontalPodAutoscaler = define<HorizontalPodAutoscaler>({
-  validateCreate: validateAutoscaler,
-  validateUpdate: validateAutoscalerUpdate,
+  validateCreate: (scaler, { minor }) => validateAutoscaler(scaler, undefined, minor),
+  validateUpdate: (scaler, old, { minor }) => validateAutoscaler(scaler, old, minor),
   setDefaults,
-  prepareForCreate: (scaler) => {
+  prepareForCreate: (scaler, { minor }) => {
+    if (minor >= 37) scaler.metadata.generation = 1;
     scaler.status = { desiredReplicas: 0 };
     nullIfNoMetrics(scaler.status);
   },
-  prepareForUpdate: keepStatus<HorizontalPodAutoscaler>,
+  prepareForUpdate: (scaler, old, { minor }) =>
+    (minor >= 37 ? updateSpec : keepStatus)<HorizontalPodAutoscaler>(scaler, old),
   subresources: {
     status: {
       prepareForUpdate: (scaler, old) => {

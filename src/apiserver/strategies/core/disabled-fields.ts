@@ -2,12 +2,12 @@ import type { Container, PodSpec, PodStatus, PodTemplateSpec } from '../../../ap
 import type { Mutable } from '../../../api/machinery/resource.ts';
 import type { StrategyContext } from '../../interfaces/strategy.ts';
 
-type Gated = Pick<StrategyContext, 'gates'>;
+type Gated = Pick<StrategyContext, 'gates' | 'minor'>;
 
-/** Drops pod fields whose feature gate is off in v1.36, unless the old object uses them. */
-export function dropDisabledFields(spec: Mutable<PodSpec>, old: PodSpec | undefined, { gates }: Gated): void {
+/** Drops pod fields whose feature gate is off, unless the old object uses them. */
+export function dropDisabledFields(spec: Mutable<PodSpec>, old: PodSpec | undefined, { gates, minor }: Gated): void {
   if (spec.schedulingGroup && !old?.schedulingGroup && !gates.has('GenericWorkload')) delete spec.schedulingGroup;
-  if (spec.volumes) dropProjections(spec, old);
+  if (spec.volumes && minor < 37) dropProjections(spec, old);
   dropStopSignals(spec, old);
 }
 
@@ -28,6 +28,7 @@ export function dropDisabledStatus(status: Mutable<PodStatus>): void {
   }
 }
 
+/** Both sources are stable from 1.37. */
 function dropProjections(spec: Mutable<PodSpec>, old: PodSpec | undefined): void {
   let inUse: { readonly clusterTrustBundle: boolean; readonly podCertificate: boolean } | undefined;
   for (const { projected } of spec.volumes ?? []) {

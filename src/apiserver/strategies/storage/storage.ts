@@ -1,3 +1,4 @@
+import { isOnByDefault } from '../../../api/feature-gates.ts';
 import { deprecatedNodeLabel } from '../../../api/helpers/node-labels.ts';
 import type { Mutable } from '../../../api/machinery/resource.ts';
 import type {
@@ -10,6 +11,7 @@ import type {
 } from '../../../api/storage/v1.gen.ts';
 import { Path } from '../../../schema/errors/field-error.ts';
 import { deepEqual } from '../../../schema/json/equal.ts';
+import type { StrategyContext } from '../../interfaces/strategy.ts';
 import {
   validateCsiDriver,
   validateCsiDriverUpdate,
@@ -87,17 +89,18 @@ export const volumeAttributesClass = define<VolumeAttributesClass>({
 const TOKENS_IN_ATTRIBUTES =
   'spec.serviceAccountTokenInSecrets is unset; if supported by this CSI driver, set to true to prevent possible logging of tokens in volume attributes';
 
-/** Drops preventPodSchedulingIfMissing, whose feature is off. */
-function dropDisabledFields({ spec }: Mutable<CSIDriver>): void {
-  delete spec.preventPodSchedulingIfMissing;
+/** Defaults preventPodSchedulingIfMissing, or drops it where its feature is off. */
+function applyGates({ spec }: Mutable<CSIDriver>, { minor }: StrategyContext): void {
+  if (isOnByDefault('VolumeLimitScaling', minor)) spec.preventPodSchedulingIfMissing ??= false;
+  else delete spec.preventPodSchedulingIfMissing;
 }
 
 export const csiDriver = define<CSIDriver>({
   validateCreate: validateCsiDriver,
   validateUpdate: validateCsiDriverUpdate,
-  prepareForCreate: dropDisabledFields,
-  prepareForUpdate: (driver, old) => {
-    dropDisabledFields(driver);
+  prepareForCreate: applyGates,
+  prepareForUpdate: (driver, old, context) => {
+    applyGates(driver, context);
     updateSpec<CSIDriver>(driver, old);
   },
   allowUnconditionalUpdate: false,

@@ -82,12 +82,15 @@ const everyLabel = (problems: (label: string) => readonly string[]): Rule<string
     return bad === undefined ? undefined : problems(bad).map((problem) => `validating label ${quote(bad)}: ${problem}`);
   });
 
-const signerName = define<string>(() =>
+const notLegacy = define<string>(() =>
+  invalidIf(
+    (name) => name === 'kubernetes.io/legacy-unknown',
+    'the legacy signerName is not allowed via this API version',
+  ),
+);
+
+export const signerName = define<string>(() =>
   firstError(
-    invalidIf(
-      (name) => name === 'kubernetes.io/legacy-unknown',
-      'the legacy signerName is not allowed via this API version',
-    ),
     matches(/^[^/]*\/[^/]*$/, "must be a fully qualified domain and path of the form 'example.com/signer-name'"),
     [
       derived(
@@ -108,7 +111,7 @@ export const validateCertificateRequest = validator<Request>(() => ({
   spec: {
     request: orEmpty(satisfies(requestProblem, (_, { request }) => request ?? null)),
     usages: required([each(oneOf(...usages)), each(unique())]),
-    signerName: required(signerName),
+    signerName: required(firstError(notLegacy, signerName)),
     expirationSeconds: atLeast(600, 'may not specify a duration less than 600 seconds (10 minutes)'),
   },
 }));

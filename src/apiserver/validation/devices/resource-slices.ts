@@ -19,6 +19,7 @@ import {
   maxEntries,
   missingIf,
   nullValue,
+  present,
   required,
   unique,
 } from '../../../api/validation/constraints.ts';
@@ -90,7 +91,7 @@ const counters = define<Readonly<Record<string, Counter>>>(() =>
     firstError(
       missingIf((all) => countSet(all) === 0),
       maxEntries(32),
-      boundedKeys(63, dnsLabel),
+      boundedKeys(63, dnsLabel, { value: present() }),
     ),
   ),
 );

@@ -22,6 +22,7 @@ import {
   dnsLabel,
   dnsSubdomain,
   tokenLifetime,
+  unixId,
   volumeFilePath,
 } from '../../../api/validation/formats.ts';
 import {
@@ -51,12 +52,18 @@ import {
   sharedSources,
   sourcesWithSecret,
 } from '../storage/volume-sources.ts';
+import { podCertificateProjection, trustBundleProjection } from './certificate-projections.ts';
 import { containerResourceField, podField } from './downward-api.ts';
 import { pullPolicy } from './pod-containers.ts';
 import type { PodScope } from './pod-scope.ts';
 
 const fileMode = between(0, 0o777, 'must be a number between 0 and 0777 (octal), both inclusive');
-const keyToPath = define<KeyToPath>(() => ({ key: required(), path: required(volumeFilePath), mode: fileMode }));
+const keyToPath = define<KeyToPath>(() => ({
+  key: required(),
+  path: required(volumeFilePath),
+  mode: fileMode,
+  user: unixId,
+}));
 
 /** Kubernetes reports these errors at the volume source, without `items[i]`. */
 const downwardFile = define<DownwardAPIVolumeFile>(() =>
@@ -85,7 +92,7 @@ const downwardFile = define<DownwardAPIVolumeFile>(() =>
         ],
       },
     ),
-    { mode: fileMode },
+    { mode: fileMode, user: unixId },
   ),
 );
 
@@ -108,8 +115,17 @@ const keyedProjection = define<NonNullable<VolumeProjection['secret']>, Set<stri
   ),
 }));
 
+const certificatePath = define<string, Set<string>>(() => [
+  volumeFilePath,
+  at(
+    '../../../..',
+    invalidIf((path, _, taken) => taken.size === taken.add(path).size, 'conflicting duplicate paths'),
+  ),
+]);
+
 const projected = define<ProjectedVolumeSource>(() => ({
   defaultMode: fileMode,
+  defaultUser: unixId,
   sources: withContext(
     () => new Set<string>(),
     each(
@@ -125,11 +141,21 @@ const projected = define<ProjectedVolumeSource>(() => ({
         serviceAccountToken: {
           expirationSeconds: tokenLifetime,
           path: at('../../../../path', required(volumeFilePath)),
+          user: unixId,
         },
+        clusterTrustBundle: [trustBundleProjection, { path: required(certificatePath), user: unixId }],
+        podCertificate: [
+          podCertificateProjection,
+          {
+            credentialBundlePath: optional(certificatePath),
+            keyPath: optional(certificatePath),
+            certificateChainPath: optional(certificatePath),
+            user: unixId,
+          },
+        ],
       },
       forbiddenIf(
-        ({ secret, configMap, downwardAPI, serviceAccountToken }) =>
-          Number(!!secret) + Number(!!configMap) + Number(!!downwardAPI) + Number(!!serviceAccountToken) > 1,
+        (source) => Object.values(source).filter(Boolean).length > 1,
         'may not specify more than 1 volume type per source',
       ),
     ),
@@ -159,7 +185,7 @@ const source = define<Volume, PodScope>(() =>
       gitRepo: { repository: required(), directory: descendingPath },
       gcePersistentDisk: sharedSources.gcePersistentDisk,
       awsElasticBlockStore: sharedSources.awsElasticBlockStore,
-      secret: { secretName: required(), defaultMode: fileMode, items: each(keyToPath) },
+      secret: { secretName: required(), defaultMode: fileMode, defaultUser: unixId, items: each(keyToPath) },
       nfs: sharedSources.nfs,
       iscsi: [
         { targetPortal: required() },
@@ -180,10 +206,10 @@ const source = define<Volume, PodScope>(() =>
       cinder,
       cephfs: sharedSources.cephfs,
       quobyte: sharedSources.quobyte,
-      downwardAPI: { defaultMode: fileMode, items: each(downwardFile) },
+      downwardAPI: { defaultMode: fileMode, defaultUser: unixId, items: each(downwardFile) },
       fc: sharedSources.fc,
       flexVolume: sharedSources.flexVolume,
-      configMap: { name: required(), defaultMode: fileMode, items: each(keyToPath) },
+      configMap: { name: required(), defaultMode: fileMode, defaultUser: unixId, items: each(keyToPath) },
       azureFile: sharedSources.azureFile,
       vsphereVolume: sharedSources.vsphereVolume,
       photonPersistentDisk: sharedSources.photonPersistentDisk,

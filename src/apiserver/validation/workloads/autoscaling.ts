@@ -8,6 +8,7 @@ import type {
   MetricSpec,
   MetricTarget,
 } from '../../../api/autoscaling/v2.gen.ts';
+import { isOnByDefault } from '../../../api/feature-gates.ts';
 import {
   atLeast,
   countSet,
@@ -40,16 +41,20 @@ import {
   orEmpty,
   rules,
   union,
-  updateValidator,
+  validate,
   validator,
   type Write,
   when,
   whenParent,
 } from '../../../api/validation/rules.ts';
+import type { FieldError } from '../../../schema/errors/field-error.ts';
 import { memoized } from '../../../utils/collections/lookup.ts';
+import type { Minor } from '../../../utils/kubernetes-version.ts';
 import { pathSegmentName } from '../shared/path-segment.ts';
 
-type AutoscalerWrite = Write<HorizontalPodAutoscaler>;
+interface AutoscalerWrite extends Write<HorizontalPodAutoscaler> {
+  readonly scalesToZero: boolean;
+}
 
 const isMalformed = (apiVersion = ''): boolean => apiVersion.split('/').length > 2;
 const wellFormed = define<string>(() =>
@@ -177,7 +182,11 @@ const isStoredTarget = ({ apiVersion, kind }: CrossVersionObjectReference, { old
 
 const autoscaler = define<HorizontalPodAutoscaler, AutoscalerWrite>(() => ({
   spec: {
-    minReplicas: whenParent((_, { old }) => old?.spec.minReplicas === 0, nonNegative, atLeast(1)),
+    minReplicas: whenParent(
+      (_, { old, scalesToZero }) => scalesToZero || old?.spec.minReplicas === 0,
+      nonNegative,
+      atLeast(1),
+    ),
     maxReplicas: [
       required(atLeast(1), 'must be set and greater than 0'),
       invalidIf((max, { minReplicas = max }) => max < minReplicas, 'must be greater than or equal to `minReplicas`'),
@@ -213,8 +222,12 @@ const autoscaler = define<HorizontalPodAutoscaler, AutoscalerWrite>(() => ({
   },
 }));
 
-export const validateAutoscaler = validator<HorizontalPodAutoscaler>(() => autoscaler);
-export const validateAutoscalerUpdate = updateValidator<HorizontalPodAutoscaler>(() => autoscaler);
+export const validateAutoscaler = (
+  object: HorizontalPodAutoscaler,
+  old: HorizontalPodAutoscaler | undefined,
+  minor: Minor,
+): FieldError[] => validate(autoscaler, object, { object, old, scalesToZero: isOnByDefault('HPAScaleToZero', minor) });
+
 export const validateAutoscalerStatusUpdate = validator<HorizontalPodAutoscaler>(() => ({
   status: { currentReplicas: nonNegative, desiredReplicas: nonNegative },
 }));

@@ -1,0 +1,28 @@
+import { readdirSync, readFileSync } from 'node:fs';
+import { describe, expect, it } from 'vitest';
+import { referencePath } from '../../../test/support/reference-data.ts';
+import { parseApiVersion } from '../../api/machinery/resource.ts';
+import { modelOf } from '../../api/model.ts';
+import { decodeProto, encodeProto } from '../fixtures/protobuf.testing.ts';
+import { decodeKind } from './decode.ts';
+
+describe.each([37, 38] as const)('the filled objects of k8s.io/api 0.%i', (minor) => {
+  const directory = referencePath(`api-testdata-1.${minor}`);
+  const names = readdirSync(directory).flatMap((file) => /^(.*\.v\d\.(?!WatchEvent)\w+)\.json$/.exec(file)?.[1] ?? []);
+
+  it('are found', () => expect(names.length).toBeGreaterThan(85));
+
+  it.each(names)('%s has the same bytes in JSON and protobuf', (name) => {
+    const json = JSON.parse(readFileSync(`${directory}/${name}.json`, 'utf8'));
+    const bytes = readFileSync(`${directory}/${name}.pb`);
+    const gvk = { apiVersion: String(json.apiVersion), kind: String(json.kind) };
+    const { group = '', version = '' } = parseApiVersion(gvk.apiVersion) ?? {};
+    const schema = modelOf(minor).kind(group, version, gvk.kind);
+    if (!schema) throw new Error(`no schema for ${name}`);
+    const { object, unknown } = decodeKind(schema, gvk, json, { defaults: false });
+    expect(unknown).toEqual([]);
+    expect(JSON.stringify(object, null, 1)).toBe(JSON.stringify(json, null, 1));
+    expect(decodeKind(schema, gvk, decodeProto(schema, bytes).object, { defaults: false }).object).toEqual(object);
+    expect(encodeProto(schema, gvk, object).equals(bytes)).toBe(true);
+  });
+});
