@@ -5,6 +5,7 @@ import type { Addon, ServerServices } from '../component-base/addon.ts';
 import { ComponentManager } from '../component-base/component.ts';
 import { deepEqual } from '../schema/json/equal.ts';
 import { messageOf } from '../utils/errors/message-of.ts';
+import type { Minor } from '../utils/kubernetes-version.ts';
 import { controlPlaneParts } from './parts.ts';
 import { AddonRbac, controlPlaneUser } from './rbac.ts';
 import { type AddonHost, AddonRunner, openContext, throwFailures } from './runner.ts';
@@ -24,11 +25,12 @@ export interface AddonControllerOptions extends AddonHost {
   readonly addons: readonly Addon[];
   readonly disabledByFlag: readonly string[];
   readonly services: ServerServices;
+  readonly minor?: Minor;
 }
 
 /** Runs once per cluster: turns the settings into RBAC objects, running controllers and the status that others follow. */
 export function startAddonController(options: AddonControllerOptions): AddonLoop {
-  const { client, informers, addons, disabledByFlag } = options;
+  const { client, informers, addons, disabledByFlag, minor } = options;
   const rbac = new AddonRbac(client, informers);
   const runner = new AddonRunner(options, controlPlaneParts(addons, 'startOnLeader', options.services));
   const api = client.resource(configmaps);
@@ -38,7 +40,7 @@ export function startAddonController(options: AddonControllerOptions): AddonLoop
       [ADDON_SETTINGS, ADDON_STATUS].map((name) => findConfigMap(client, name)),
     );
     const previous = decodeStatuses(status?.data);
-    const next = decideAddons({ addons, settings: settings?.data ?? {}, disabledByFlag, previous });
+    const next = decideAddons({ addons, settings: settings?.data ?? {}, disabledByFlag, previous, minor });
     const isEnabled = (name: string) => next.get(name)?.enabled ?? false;
     // Without a status, a default add-on may have run under an earlier release.
     const leaving = addons.filter(

@@ -1,6 +1,7 @@
 import type { Addon } from '../component-base/addon.ts';
 import { isJsonObject } from '../schema/json/json.ts';
 import { jsonParse } from '../utils/json-parse.ts';
+import { baselineMinor, type Minor, minorVersion } from '../utils/kubernetes-version.ts';
 
 export const ADDON_NAMESPACE = 'kube-system';
 /** ConfigMap that users write: "enabled" or "disabled" by add-on name. */
@@ -27,17 +28,22 @@ export function decideAddons(input: {
   /** From --disable. */
   readonly disabledByFlag: readonly string[];
   readonly previous: ReadonlyMap<string, AddonStatus>;
+  /** The cluster's Kubernetes version. */
+  readonly minor?: Minor;
 }): Map<string, AddonStatus> {
-  const { addons, settings, disabledByFlag, previous } = input;
+  const { addons, settings, disabledByFlag, previous, minor = baselineMinor } = input;
   const statuses = new Map<string, AddonStatus>();
   for (const [name, setting] of Object.entries(settings)) {
     statuses.set(name, { enabled: false, setting, problem: unknownAddon(name, addons) });
   }
-  for (const { name, enabledByDefault } of addons) {
+  for (const { name, enabledByDefault, since } of addons) {
     const setting = settings[name];
     const decide = (enabled: boolean, problem?: string) => statuses.set(name, { enabled, setting, problem });
     if (disabledByFlag.includes(name)) {
       decide(false, setting === 'enabled' ? `the server runs with --disable ${name}; restart it without` : undefined);
+    } else if (since !== undefined && minor < since) {
+      const problem = `it needs Kubernetes ${minorVersion(since)} and the cluster has ${minorVersion(minor)}; raise that with --kubernetes-version`;
+      decide(false, setting === 'enabled' ? problem : undefined);
     } else if (setting === undefined) decide(enabledByDefault);
     else if (setting === 'enabled' || setting === 'disabled') decide(setting === 'enabled');
     else decide(previous.get(name)?.enabled ?? enabledByDefault, 'the setting must be "enabled" or "disabled"');

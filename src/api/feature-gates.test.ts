@@ -15,8 +15,15 @@ test('every history is a list of known stages in ascending versions', () => {
   expect(invalid).toEqual([]);
 });
 
+test('a graduated gate can be turned on early, but not off later', () => {
+  expect(readFeatureGates([], 34).gates.has('EnvFiles')).toBe(false);
+  expect(readFeatureGates(['EnvFiles=true'], 34).gates.has('EnvFiles')).toBe(true);
+  expect(readFeatureGates(['EnvFiles=false'], 35).gates.has('EnvFiles')).toBe(true);
+});
+
 test('the version decides which gates exist, their defaults and their locks', () => {
   expect(() => readFeatureGates(['GenericWorkload=true'], 34)).toThrow('unrecognized feature gate: GenericWorkload');
+  expect(readFeatureGates(['GenericWorkload=true'], 35).unsupported).toEqual(['GenericWorkload=true']);
   expect(readFeatureGates(['ImageVolume=false'], 34).unsupported).toEqual([]);
   expect(() => readFeatureGates(['ImageVolume=false'], 36)).toThrow('feature is locked to true');
   expect(readFeatureGates(['MemoryManager=true'], 34).unsupported).toEqual([]);

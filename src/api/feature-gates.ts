@@ -5,9 +5,48 @@ import { baselineMinor, existsIn, type Lifetime, type Minor, supportedMinors } f
 import { gateHistory, type Stage, stageOf, stages } from './feature-gate-history.ts';
 
 /** The gates that Skiff implements, both on and off. */
-const supported = ['GenericWorkload', 'GangScheduling', 'MaxUnavailableStatefulSet', 'StorageVersionMigrator'] as const;
+const switchable = [
+  'GenericWorkload',
+  'GangScheduling',
+  'MaxUnavailableStatefulSet',
+  'StorageVersionMigrator',
+] as const;
+
+/** Gates that can be turned on in the versions before they are on by default, but not turned off after that. */
+const graduated = [
+  'ContainerRestartRules',
+  'DRAConsumableCapacity',
+  'DRADeviceBindingConditions',
+  'DRADeviceTaints',
+  'DRAExtendedResource',
+  'DRAPartitionableDevices',
+  'DeploymentReplicaSetTerminatingReplicas',
+  'EnvFiles',
+  'HPAConfigurableTolerance',
+  'HostnameOverride',
+  'ImageVolume',
+  'InPlacePodLevelResourcesVerticalScaling',
+  'MutableCSINodeAllocatableCount',
+  'MutablePodResourcesForSuspendedJobs',
+  'MutableSchedulingDirectivesForSuspendedJobs',
+  'PodTopologyLabelsAdmission',
+  'RelaxedServiceNameValidation',
+  'ResourceHealthStatus',
+  'RestartAllContainersOnContainerExits',
+] as const;
+
+const supported = [...switchable, ...graduated];
 
 export type FeatureGate = (typeof supported)[number];
+
+/** In other versions these guard an API version that Skiff lacks. */
+const lifetimes: Partial<Record<FeatureGate, Lifetime>> = {
+  GenericWorkload: { since: 36 },
+  GangScheduling: { since: 36 },
+  StorageVersionMigrator: { since: 35 },
+};
+
+const supportedIn = (minor: Minor) => supported.filter((gate) => existsIn(minor, lifetimes[gate] ?? {}));
 
 /** The gates that are on, by default or by a setting. */
 export type FeatureGates = ReadonlySet<FeatureGate>;
@@ -37,7 +76,8 @@ export const defaultGates = (minor = baselineMinor): FeatureGates =>
   new Set(supported.filter((gate) => isOnByDefault(gate, minor)));
 
 /** The gates that can be set in a version. */
-export const gatesOf = (minor: Minor): FeatureGates => new Set(supported.filter((gate) => stageOf(gate, minor)));
+export const gatesOf = (minor: Minor): FeatureGates =>
+  new Set(supportedIn(minor).filter((gate) => stageOf(gate, minor)));
 
 export const allGates: FeatureGates = gatesOf(baselineMinor);
 
@@ -84,9 +124,9 @@ export function readFeatureGates(pairs: readonly string[], minor = baselineMinor
     const isDefault = on === stages[stage];
     if (stage.startsWith('locked') && !isDefault)
       throw new Error(`cannot set feature gate ${name} to ${on}, feature is locked to ${!on}`);
-    const gate = supported.find((one) => one === name);
+    const gate = supportedIn(minor).find((one) => one === name);
     if (gate && on) gates.add(gate);
-    else if (gate) gates.delete(gate);
+    else if (gate && switchable.some((one) => one === gate)) gates.delete(gate);
     else if (!isDefault) unsupported.push(`${name}=${on}`);
   }
   for (const gate of gates) {

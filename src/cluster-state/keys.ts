@@ -9,6 +9,8 @@ export const SERVER_PREFIXES = ['/registry/masterleases/', '/skiff/servers/'];
 export const RESTORE_MARKER = '/skiff/restore';
 /** Written by every Skiff server (apiserver/stored-defaults.ts). */
 export const MODEL_KEY = '/skiff/model';
+/** The cluster's Kubernetes version, such as "1.35". Absent for the baseline, unless the version was ever changed. */
+export const VERSION_KEY = '/skiff/kubernetes-version';
 export const SYSTEM_NAMESPACE_KEY = '/registry/namespaces/kube-system';
 
 export const hasKeys = async (store: Store, prefix: string): Promise<boolean> =>

@@ -3,6 +3,7 @@ import type { Client } from '../client/client.ts';
 import type { ClientConfig } from '../client/http/config.ts';
 import type { InformerFactory } from '../client/informer.ts';
 import type { Clock } from '../utils/async/clock.ts';
+import type { Minor } from '../utils/kubernetes-version.ts';
 import type { Logger } from '../utils/log.ts';
 import type { Registry } from '../utils/metrics.ts';
 import type { AddonCli } from './addon-cli.ts';
@@ -20,6 +21,8 @@ export interface Addon {
   /** One line for `skiff addon list`. */
   readonly description: string;
   readonly enabledByDefault: boolean;
+  /** The oldest Kubernetes version with the APIs that it needs. */
+  readonly since?: Minor;
   /** Runs in `skiff addon enable` with the user's credentials, for what the add-on may not create. Returns lines to print. */
   install?(client: Client, options: InstallOptions): Promise<string[]>;
   /** From `cli.ts` beside `addon.ts`. The build leaves that file out of every bundle but the `skiff` command's. */

@@ -15,11 +15,14 @@ import { delimiter, join, resolve } from 'node:path';
 import { ConfigurationError } from '../utils/errors/configuration-error.ts';
 import { makeDirectorySync } from '../utils/fs/make-directory.ts';
 import { replaceFile } from '../utils/fs/replace-file.ts';
+import { baselineMinor, type Minor, minorVersion } from '../utils/kubernetes-version.ts';
 import { skiffVersion } from '../utils/version.ts';
 
 export interface AssetOptions {
   /** Where to make them; default: a directory of this Skiff's own in the user's cache. */
   readonly dir?: string;
+  /** The Kubernetes version; default: the baseline. */
+  readonly minor?: Minor;
   /** The program to run, and the script that is Skiff. */
   readonly node: string;
   readonly script: string;
@@ -33,18 +36,21 @@ export interface AssetOptions {
  * https://book.kubebuilder.io/reference/envtest.html
  */
 export function ensureAssets(options: AssetOptions): string {
-  const { node, env, platform = process.platform } = options;
+  const { node, env, minor = baselineMinor, platform = process.platform } = options;
   if (platform === 'win32') {
     throw new ConfigurationError('The envtest programs are shell scripts, which Windows cannot run. Use WSL.');
   }
   const script = realpathSync(options.script);
-  const dir = resolve(options.dir ?? join(cacheDir(env), 'skiff', 'envtest', `${skiffVersion}-${hash(node, script)}`));
+  const version = minor === baselineMinor ? undefined : minorVersion(minor);
+  const name = [skiffVersion, hash(node, script), version ?? []].flat().join('-');
+  const dir = resolve(options.dir ?? join(cacheDir(env), 'skiff', 'envtest', name));
   makeDirectorySync(dir, 0o700);
   const programs = ['kube-apiserver', 'etcd'];
   for (const program of programs) refuseForeignProgram(join(dir, program));
   for (const program of programs) {
     const file = join(dir, program);
-    replaceFile(file, `#!/bin/sh\nexec ${quoted(node)} ${quoted(script)} envtest ${program} -- "$@"\n`);
+    const option = version && program === 'kube-apiserver' ? ` --kubernetes-version ${version}` : '';
+    replaceFile(file, `#!/bin/sh\nexec ${quoted(node)} ${quoted(script)} envtest ${program}${option} -- "$@"\n`);
     chmodSync(file, 0o700);
   }
   const kubectl = onPath('kubectl', env.PATH ?? '', dir);

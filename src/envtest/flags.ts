@@ -1,4 +1,5 @@
 /** kube-apiserver's command line, as far as a test's API server needs it. */
+
 import type { AdmissionFlags } from '../apiserver/admission-plugins/flags.ts';
 import { allOrderedPlugins } from '../apiserver/admission-plugins/names.ts';
 import type { AuditFlags } from '../apiserver/audit/flags.ts';
@@ -9,6 +10,7 @@ import type { LimitFlags } from '../apiserver/http/limit-flags.ts';
 import type { ServingFlags } from '../apiserver/http/serving-flags.ts';
 import { readFeatureFlags } from '../component-base/features.ts';
 import { parseDuration } from '../schema/scalars/duration.ts';
+import { baselineMinor, type Minor } from '../utils/kubernetes-version.ts';
 import { checkSettings, checkValue, FlagError, isTrue } from './values.ts';
 
 export interface ApiServerFlags {
@@ -107,10 +109,10 @@ export const knownFlags: readonly string[] = [
 ].sort();
 
 /**
- * Reads a command line as kube-apiserver v1.36 does (--flag=value, --flag value, --boolean). Throws a FlagError where
+ * Reads a command line as kube-apiserver does (--flag=value, --flag value, --boolean). Throws a FlagError where
  * that would not start, and for flags without which this server would not be what was asked for.
  */
-export function parseApiServerFlags(args: readonly string[]): ApiServerFlags {
+export function parseApiServerFlags(args: readonly string[], minor = baselineMinor): ApiServerFlags {
   const values = new Map<string, string[]>();
   for (let i = 0; i < args.length; i++) {
     const arg = args[i] ?? '';
@@ -138,10 +140,10 @@ export function parseApiServerFlags(args: readonly string[]): ApiServerFlags {
     checkValue(name, value, boolean);
     values.set(name, [...(values.get(name) ?? []), value]);
   }
-  return read(values);
+  return read(values, minor);
 }
 
-function read(values: ReadonlyMap<string, readonly string[]>): ApiServerFlags {
+function read(values: ReadonlyMap<string, readonly string[]>, minor: Minor): ApiServerFlags {
   const last = (name: string) => values.get(name)?.at(-1) || undefined;
   const list = (name: string) => (values.get(name) ?? []).flatMap((value) => value.split(',')).filter(Boolean);
   checkSettings(values);
@@ -167,7 +169,7 @@ function read(values: ReadonlyMap<string, readonly string[]>): ApiServerFlags {
     audit: auditFlags(values),
     admission: admissionFlags(values),
     limits: limitFlags(values),
-    features: featuresOf(list('feature-gates'), list('runtime-config')),
+    features: featuresOf(list('feature-gates'), list('runtime-config'), minor),
     serviceClusterIpRange: last('service-cluster-ip-range') ?? '10.0.0.0/24',
     serviceNodePortRange: last('service-node-port-range') ?? '30000-32767',
     ignored: [...values.keys()].filter(
@@ -176,9 +178,13 @@ function read(values: ReadonlyMap<string, readonly string[]>): ApiServerFlags {
   };
 }
 
-function featuresOf(featureGates: readonly string[], runtimeConfig: readonly string[]): ApiServerFlags['features'] {
+function featuresOf(
+  featureGates: readonly string[],
+  runtimeConfig: readonly string[],
+  minor: Minor,
+): ApiServerFlags['features'] {
   try {
-    return readFeatureFlags({ featureGates, runtimeConfig });
+    return readFeatureFlags({ featureGates, runtimeConfig }, minor);
   } catch (error) {
     throw new FlagError((error as Error).message);
   }

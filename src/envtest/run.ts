@@ -1,5 +1,5 @@
 import { runComponent } from '../supervisor/run-component.ts';
-import { kubernetesVersion } from '../utils/version.ts';
+import { baselineMinor, gitVersion } from '../utils/kubernetes-version.ts';
 import { readFaultSettings } from './faults/settings.ts';
 import { knownFlags, parseApiServerFlags } from './flags.ts';
 import { FlagError } from './values.ts';
@@ -8,7 +8,11 @@ import { FlagError } from './values.ts';
 const defaultControllers = 'namespace-controller,garbage-collector-controller';
 
 /** As kube-apiserver. Further controllers are named in SKIFF_ENVTEST_CONTROLLERS, the log level in SKIFF_LOG_LEVEL. */
-export async function runTestApiServer(args: readonly string[], env: Readonly<NodeJS.ProcessEnv>): Promise<void> {
+export async function runTestApiServer(
+  args: readonly string[],
+  env: Readonly<NodeJS.ProcessEnv>,
+  minor = baselineMinor,
+): Promise<void> {
   if (asksFor(args, 'help')) {
     console.log(`Skiff's API server for tests, with kube-apiserver's flags.
 
@@ -20,11 +24,11 @@ ${knownFlags.map((flag) => `      --${flag}`).join('\n')}`);
     return;
   }
   if (asksFor(args, 'version')) {
-    console.log(`Kubernetes ${kubernetesVersion}`);
+    console.log(`Kubernetes ${gitVersion(minor)}`);
     return;
   }
   await orRefuse(async () => {
-    const flags = parseApiServerFlags(args);
+    const flags = parseApiServerFlags(args, minor);
     const controllers = (env.SKIFF_ENVTEST_CONTROLLERS ?? defaultControllers).split(',').filter(Boolean);
     const faults = readFaultSettings(env);
     const { startTestApiServer } = await import('./server.ts');

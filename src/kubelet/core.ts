@@ -7,6 +7,7 @@ import type { ComponentManager } from '../component-base/component.ts';
 import type { Clock } from '../utils/async/clock.ts';
 import { messageOf } from '../utils/errors/message-of.ts';
 import { makeDirectory } from '../utils/fs/make-directory.ts';
+import { baselineMinor, type Minor } from '../utils/kubernetes-version.ts';
 import type { Logger } from '../utils/log.ts';
 import { familyOf } from '../utils/net/ip.ts';
 import { openPodCgroups, podSlice } from './cgroups/open.ts';
@@ -58,6 +59,8 @@ export interface KubeletCore {
   readonly workers: PodWorkers;
   readonly statuses: StatusManager;
   readonly machine: () => MachineResources;
+  /** The baseline until the node agent has asked the API server. */
+  readonly version: { minor: Minor };
   /** Follows the host's addresses. */
   nodeIPs: readonly string[];
 }
@@ -142,6 +145,7 @@ export async function createCore(options: KubeletOptions, manager: ComponentMana
     workers,
     statuses: new StatusManager(client, clock, log, (pod) => mirrorOf(pod, podInformer.store)),
     machine: followMachineResources(rootDir),
+    version: { minor: baselineMinor },
     nodeIPs: options.nodeIPs,
   };
 }

@@ -12,7 +12,7 @@ import type { RuntimeCache } from './runtime/cache.ts';
 import type { VolumeManager } from './volumes/types.ts';
 
 interface BackendOptions
-  extends Pick<KubeletBackend, 'nodeName' | 'cri' | 'logDir' | 'podsDir' | 'metrics' | 'writableFiles'> {
+  extends Pick<KubeletBackend, 'nodeName' | 'cri' | 'logDir' | 'podsDir' | 'metrics' | 'version' | 'writableFiles'> {
   readonly workers: PodWorkers;
   readonly informer: Informer<Pod>;
   readonly statuses: StatusManager;
@@ -31,6 +31,7 @@ export function createBackend(options: BackendOptions): KubeletBackend {
     logDir,
     podsDir,
     metrics: options.metrics,
+    version: options.version,
     writableFiles: options.writableFiles,
     pods: () => workers.list().map((w) => statuses.current(w.pod)),
     pod: (namespace, name) => {

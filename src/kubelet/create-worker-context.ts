@@ -33,7 +33,7 @@ export async function createWorkerContext(core: KubeletCore, managers: NodeManag
   const images = createImageManager(core, managers);
   const { snapshotter } = core.runtime;
   const imageVolumes = new ImageVolumes({ cri, images, mounter: systemMounter, snapshotter, podsDir });
-  const terminator = new Terminator({ cri, recorder, clock, hostIPs });
+  const terminator = new Terminator({ cri, recorder, clock, hostIPs, version: core.version });
   const dnsClients = new DnsClientWriter(options.dockerDns?.runDir ?? options.rootDir);
   const maxBackoff = milliseconds(options.config.crashLoopBackOff.maxContainerRestartPeriod);
   return {
@@ -52,7 +52,7 @@ export async function createWorkerContext(core: KubeletCore, managers: NodeManag
     statuses: core.statuses,
     executor: await createExecutor(core, managers, images, terminator, dnsClients),
     probes: new ProbeManager({
-      run: runProbe(cri, clock),
+      run: runProbe(cri, clock, core.version),
       recorder,
       clock,
       random,
@@ -125,6 +125,7 @@ async function createExecutor(
   const hasAllPorts = options.dockerDns?.hasAllPorts ?? false;
   const dockerDns = { cri, recorder, clients, clusterDns: options.clusterDns, hasAllPorts, run };
   return new Executor({
+    version: core.version,
     cri,
     images,
     recorder,

@@ -1,5 +1,6 @@
 import { basename, join } from 'node:path';
 import { nodes, type Pod, serviceaccounts } from '../api/core/v1.gen.ts';
+import { readClusterMinor } from '../client/cluster-version.ts';
 import { Checkpoints } from './allocation/checkpoints.ts';
 import { AllocationManager } from './allocation/manager.ts';
 import { PodAdmission } from './allocation/pod-admission.ts';
@@ -236,7 +237,11 @@ function createNodeAgent(core: KubeletCore, observer: NodeObserver, devices: Nod
     clock,
     log,
     observe: () => observer.observe(),
+    async readVersion() {
+      core.version.minor = await readClusterMinor(options.client);
+    },
     node: () => ({
+      minor: core.version.minor,
       nodeName: options.nodeName,
       hostname: options.nodeName,
       addresses: core.nodeIPs,

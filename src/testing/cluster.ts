@@ -86,6 +86,7 @@ async function startUnder(options: TestClusterOptions, manager: ComponentManager
   });
   const nodes = await startSimulatedNodes({
     client: plane.client('kubelet'),
+    minor: features.minor,
     informers,
     clock,
     log,

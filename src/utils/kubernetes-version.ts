@@ -34,6 +34,22 @@ export function parseMinor(version: string, source: string): Minor {
   );
 }
 
+/**
+ * For settings that are checked before the cluster's version is known: the result in the first version that accepts
+ * them, trying `preferred` first. If none does, throws the error of `preferred`.
+ */
+export function inAnyVersion<T>(read: (minor: Minor) => T, preferred = baselineMinor): T {
+  const errors: unknown[] = [];
+  for (const minor of new Set([preferred, ...supportedMinors])) {
+    try {
+      return read(minor);
+    } catch (error) {
+      errors.push(error);
+    }
+  }
+  throw errors[0];
+}
+
 /** The versions that have something. Without bounds, all do. */
 export interface Lifetime {
   /** The first minor that has it. */

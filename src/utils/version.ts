@@ -1,5 +1,4 @@
 import packageJson from '../../package.json' with { type: 'json' };
-import { baselineMinor, gitVersion } from './kubernetes-version.ts';
 
 /** Defined by the build. */
 declare const SKIFF_COMMIT: string | undefined;
@@ -11,6 +10,3 @@ export const skiffCommit: string = typeof SKIFF_COMMIT === 'string' ? SKIFF_COMM
 
 /** Version and commit in SemVer's form, such as "0.2.0+1a2b3c4d". */
 export const skiffBuild = `${skiffVersion}+${skiffCommit}`;
-
-export const kubernetesMinor = baselineMinor;
-export const kubernetesVersion = gitVersion(baselineMinor);

@@ -1,9 +1,11 @@
 /** Differences that are deliberate, or that no server could match. docs/differences.md lists those that users can see. */
 
+import { baselineMinor, existsIn, type Lifetime, type Minor } from '../../src/utils/kubernetes-version.ts';
 import { compare, type Difference, type Facts } from './facts.ts';
 import type { Request } from './session.ts';
 
-interface Known {
+/** Its lifetime is the versions of the peer that it applies to. */
+interface Known extends Lifetime {
   readonly reason: string;
   /** Matched against four lines: the request's method, path and body, the signature, the peer's facts and Skiff's. */
   readonly pattern: RegExp;
@@ -170,7 +172,44 @@ const known: readonly Known[] = [
     when: (skiff) => skiff.has('object status.currentCPUUtilizationPercentage'),
     facts: /^object metadata\.resourceVersion$/,
   },
+  {
+    reason: 'A write to a status does not own the metadata that it cannot change. Kubernetes fixed that in 1.36.',
+    removed: 36,
+    pattern: /^\S+ \S*\/status.*\n.*\n.*managedFields \S*\/status \.metadata/,
+    facts: /^managedFields \S+ \.metadata|^object metadata\.resourceVersion$/,
+  },
+  {
+    reason: 'Both refuse an invalid object, but Skiff lists the errors of 1.36.',
+    removed: 36,
+    pattern: /^.*\nerror /,
+    when: (skiff) => skiff.get('code') === '422',
+    facts: /^(error|message) /,
+  },
+  {
+    reason: 'The managedFields of a dropped image volume name its default pullPolicy.',
+    removed: 35,
+    pattern: /^.*\nmanagedFields .*volumes\[\]\.image/,
+    facts: /^managedFields .*\.volumes\.k:.*\.image/,
+  },
+  {
+    reason: 'Setting a dropped field of a ResourceSlice leaves its generation.',
+    removed: 36,
+    pattern: /\/resourceslices.*\nobject metadata\.generation/,
+    facts: /^object metadata\.(generation|resourceVersion)$/,
+  },
+  {
+    reason: 'The allocatable count of a CSINode can change, as from 1.35.',
+    removed: 35,
+    pattern: /\/csinodes.*allocatable.*\ncode: peer 422, Skiff 200: error spec\.drivers\n/,
+  },
+  {
+    reason: 'An eventTime of 0001-01-01 counts as unset, so other rules apply to the Event.',
+    removed: 36,
+    pattern: /\/events.*"eventTime":"0001-01-01.*\ncode: peer 20\d, Skiff 422/,
+  },
 ];
+
+export const knownIn = (minor: Minor): readonly Known[] => known.filter((one) => existsIn(minor, one));
 
 export interface Verdict {
   /** The reasons for the known differences in the responses. */
@@ -178,7 +217,7 @@ export interface Verdict {
   readonly difference: Difference | undefined;
 }
 
-export function judge(request: Request, peer: Facts, skiff: Facts, candidates = known): Verdict {
+export function judge(request: Request, peer: Facts, skiff: Facts, candidates = knownIn(baselineMinor)): Verdict {
   const difference = compare(peer, skiff);
   if (!difference || difference.isWording) return { reasons: [], difference };
   const sent = `${request.method} ${request.path} ${request.contentType ?? ''} ${JSON.stringify(request.body)}`;

@@ -1,10 +1,11 @@
 /** Sends the same requests to both servers, and shrinks those whose responses differ. */
 
 import { deepEqual } from '../../src/schema/json/equal.ts';
+import { baselineMinor } from '../../src/utils/kubernetes-version.ts';
 import { factsOf } from './facts.ts';
 import { childKeys, type JsonPath, valueAt, withValue } from './json-paths.ts';
 import { type Kind, removeObject } from './kinds.ts';
-import { judge, type Verdict } from './known.ts';
+import { judge, knownIn, type Verdict } from './known.ts';
 import { type Connection, isStoredWrite, type Request, type Response, Session } from './session.ts';
 
 export interface Exchange extends Verdict {
@@ -16,10 +17,12 @@ export interface Exchange extends Verdict {
 export class Pair {
   readonly #connections: readonly [peer: Connection, skiff: Connection];
   readonly #kind: Kind;
+  readonly #known: ReturnType<typeof knownIn>;
   #sessions: readonly [peer: Session, skiff: Session];
   #hasObject = false;
 
-  constructor(peer: Connection, skiff: Connection, kind: Kind) {
+  constructor(peer: Connection, skiff: Connection, kind: Kind, minor = baselineMinor) {
+    this.#known = knownIn(minor);
     this.#connections = [peer, skiff];
     this.#kind = kind;
     this.#sessions = [new Session(peer), new Session(skiff)];
@@ -29,7 +32,7 @@ export class Pair {
     this.#hasObject ||= isStoredWrite(request);
     const [peer, skiff] = await Promise.all([this.#sessions[0].send(request), this.#sessions[1].send(request)]);
     if (deepEqual(peer, skiff)) return { peer, skiff, reasons: [], difference: undefined };
-    return { peer, skiff, ...judge(request, factsOf(request, peer), factsOf(request, skiff)) };
+    return { peer, skiff, ...judge(request, factsOf(request, peer), factsOf(request, skiff), this.#known) };
   }
 
   async reset(): Promise<void> {

@@ -1,15 +1,19 @@
 // npm run differential -- --peer DIR: see README.md. Exits 1 if a difference is unexplained.
+
+import { execFileSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { Command, InvalidArgumentError } from 'commander';
 import { messageOf } from '../../src/utils/errors/message-of.ts';
+import { parseMinor } from '../../src/utils/kubernetes-version.ts';
 import { explore, type Finding, Results } from './explore.ts';
 import { type Difference, factsOf } from './facts.ts';
 import { createNamespace, type Kind } from './kinds.ts';
 import { Pair } from './pair.ts';
 import { type Recording, readRecordings } from './recording.ts';
 import { startPeer, startSkiff } from './servers.ts';
+import { surfaceDifferences } from './surface.ts';
 
 const CONCURRENT_KINDS = 6;
 /** Below this share, requests stop at errors that both servers share, and the run shows little. */
@@ -29,6 +33,7 @@ const options = new Command('npm run differential --')
   .option('--shrink <count>', 'requests to spend on shrinking each difference', count, 400)
   .option('--wording', 'also report differences in wording', false)
   .option('--out <dir>', 'directory for the findings (default: skiff-differential-SEED in the temporary directory)')
+  .option('--surface', 'compare OpenAPI, discovery and default roles instead', false)
   .option('--replay <file...>', 'send the requests of these findings')
   .parse()
   .opts<{
@@ -40,18 +45,21 @@ const options = new Command('npm run differential --')
     shrink: number;
     wording: boolean;
     out?: string;
+    surface: boolean;
     replay?: string[];
   }>();
 
-await using peer = await startPeer(options.peer, options.allFeatures);
-await using skiff = await startSkiff(options.allFeatures);
+const reported = execFileSync(join(options.peer, 'kube-apiserver'), ['--version'], { encoding: 'utf8' });
+const minor = parseMinor(/\d+\.\d+/.exec(reported)?.[0] ?? reported, '--peer');
+await using peer = await startPeer(options.peer, options.allFeatures, minor);
+await using skiff = await startSkiff(options.allFeatures, minor);
 const pairs = new Map<string, Pair>();
 
 async function pairOf(id: string): Promise<Pair> {
   const kind = skiff.kinds.find((one) => one.id === id);
   if (!kind) throw new Error(`${id} is not served; try --all-features`);
   if (!pairs.has(id)) for (const { connection } of [peer, skiff]) await createNamespace(connection, kind);
-  const pair = pairs.get(id) ?? new Pair(peer.connection, skiff.connection, kind);
+  const pair = pairs.get(id) ?? new Pair(peer.connection, skiff.connection, kind, minor);
   pairs.set(id, pair);
   return pair;
 }
@@ -158,4 +166,13 @@ function summarize({ kinds, groups, known }: Results, seed: number): boolean {
   return unexplained.length === 0 && isMeaningful;
 }
 
-process.exitCode = (await (options.replay ? replay(options.replay) : run())) ? 0 : 1;
+async function compareSurface(): Promise<boolean> {
+  const { compared, lines } = await surfaceDifferences(peer.connection, skiff.connection);
+  for (const line of lines) console.log(line);
+  console.log(`OpenAPI and ${compared} groups, resources and RBAC objects: ${lines.length} differences`);
+  return lines.length === 0;
+}
+
+process.exitCode = (await (options.surface ? compareSurface() : options.replay ? replay(options.replay) : run()))
+  ? 0
+  : 1;

@@ -2,13 +2,15 @@
 
 import { Kubernetes } from '../../bench/kubernetes.ts';
 import { TOKEN } from '../../bench/server.ts';
-import { allGates } from '../../src/api/feature-gates.ts';
+import { defaultGates, gatesOf } from '../../src/api/feature-gates.ts';
+import { modelOf } from '../../src/api/model.ts';
 import { defaultOnPlugins, selectPlugins } from '../../src/apiserver/admission-plugins/names.ts';
 import { startComponents } from '../../src/cluster/server/components.ts';
 import { ComponentManager } from '../../src/component-base/component.ts';
-import { defaultFeatures, featuresOf } from '../../src/component-base/features.ts';
+import { featuresOf } from '../../src/component-base/features.ts';
 import { startFlowSchemaStatusController } from '../../src/controllers/flowschemastatus/flow-schema-status-controller.ts';
 import { realClock } from '../../src/utils/async/clock.ts';
+import { baselineMinor } from '../../src/utils/kubernetes-version.ts';
 import { silent } from '../../src/utils/log.ts';
 import { startApiServer } from '../support/test-api-server.ts';
 import { installDefinitions, type Kind, kindOf } from './kinds.ts';
@@ -27,8 +29,11 @@ export interface Server extends AsyncDisposable {
 }
 
 /** `allFeatures` turns on the feature gates that Skiff implements, and their API versions. */
-export async function startSkiff(allFeatures: boolean): Promise<Server & { readonly kinds: readonly Kind[] }> {
-  const features = allFeatures ? featuresOf(allGates) : defaultFeatures;
+export async function startSkiff(
+  allFeatures: boolean,
+  minor = baselineMinor,
+): Promise<Server & { readonly kinds: readonly Kind[] }> {
+  const features = featuresOf(allFeatures ? gatesOf(minor) : new Set(), minor);
   const server = await startApiServer({
     tokens: `${TOKEN},bench,bench,"system:masters"\n`,
     settings: { admission: { plugins: selectPlugins([], disabledPlugins, defaultOnPlugins) }, features },
@@ -58,10 +63,11 @@ export async function startSkiff(allFeatures: boolean): Promise<Server & { reado
   };
 }
 
-export async function startPeer(directory: string, allFeatures: boolean): Promise<Server> {
+export async function startPeer(directory: string, allFeatures: boolean, minor = baselineMinor): Promise<Server> {
+  const prerelease = modelOf(minor).groups.filter((gv) => !gv.addOn && /alpha|beta/.test(gv.version));
   const features = [
-    `--feature-gates=${[...allGates].map((gate) => `${gate}=true`)}`,
-    '--runtime-config=scheduling.k8s.io/v1alpha2=true,storagemigration.k8s.io/v1beta1=true',
+    `--feature-gates=${[...gatesOf(minor)].filter((gate) => !defaultGates(minor).has(gate)).map((gate) => `${gate}=true`)}`,
+    `--runtime-config=${prerelease.map(({ group, version }) => `${group}/${version}=true`)}`,
   ];
   const flags = [
     `--disable-admission-plugins=${disabledPlugins}`,

@@ -1,15 +1,18 @@
 // Digests of output that the reference tests have compared with Kubernetes', so that a clone without the reference data
 // notices a change. After an intended change, run the reference tests, and then this file with --update.
+
 import { createHash } from 'node:crypto';
 import { expect, onTestFinished, test } from 'vitest';
 import { apiVersionOf } from '../../src/api/machinery/resource.ts';
-import { model } from '../../src/api/model.ts';
+import { model, modelOf } from '../../src/api/model.ts';
 import { bootstrapObjects } from '../../src/apiserver/bootstrap/objects.ts';
 import { yamlText } from '../../src/apiserver/http/encoding/yaml-text.ts';
 import { builtInResources } from '../../src/apiserver/http/fake-core.testing.ts';
 import { json, TestServer } from '../../src/apiserver/http/server.testing.ts';
 import { OpenApiDocuments } from '../../src/apiserver/openapi/documents.ts';
+import { buildResourceTable } from '../../src/apiserver/resources/resource-table.ts';
 import { createAsync, table } from '../../src/apiserver/strategies/strategies.testing.ts';
+import { featuresOf } from '../../src/component-base/features.ts';
 import { decodeKind } from '../../src/schema/decode/decode.ts';
 import { generateObject } from '../../src/schema/fixtures/generate.testing.ts';
 import { encodeProto } from '../../src/schema/fixtures/protobuf.testing.ts';
@@ -90,4 +93,16 @@ test('defaults and validation errors of every kind', async () => {
     entries.push([`${name} errors`, results.map(({ found }) => found.map(({ field, body }) => `${field}: ${body}`))]);
   }
   await expectDigests('validation', entries);
+});
+
+// Compared with kube-apiserver 1.34.3 by `npm run differential -- --surface`.
+test('OpenAPI and default roles of 1.34', async () => {
+  const features = featuresOf(new Set(), 34);
+  const resources = buildResourceTable(modelOf(34), {}, features);
+  const { definitions, paths } = JSON.parse((await new OpenApiDocuments(resources).v2()).bytes.toString());
+  const byGroup = Map.groupBy(Object.entries(definitions), ([name]) => name.replace(/\.\w+$/, ''));
+  const objects = Object.values(bootstrapObjects(features)).map(
+    ({ type, objects }) => [type.resource, objects] as const,
+  );
+  await expectDigests('1.34', [...byGroup, ['paths', paths], ...objects]);
 });

@@ -15,6 +15,8 @@ export const federation: Addon = {
   name: 'federation',
   description: 'Make this cluster the hub of a federation; "skiff federation join" enables it',
   enabledByDefault: false,
+  // MutatingAdmissionPolicy.
+  since: 36,
   cli,
   controlPlane: {
     permissions: {

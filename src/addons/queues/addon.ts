@@ -11,6 +11,8 @@ export const queues: Addon = {
   name: ADDON,
   description: "Queue Jobs and pods, and share quota fairly between teams, with Kueue's API",
   enabledByDefault: false,
+  // MutatingAdmissionPolicy.
+  since: 36,
   async install(client) {
     await (await import('./install/install.ts')).refuseBesideKueue(client);
     return [];

@@ -7,6 +7,7 @@ export const admissionregistrationV1: GroupVersionData = {
   resources: [
     {
       resource: 'mutatingadmissionpolicies',
+      since: 36,
       singular: 'mutatingadmissionpolicy',
       kind: 'MutatingAdmissionPolicy',
       namespaced: false,
@@ -21,6 +22,7 @@ export const admissionregistrationV1: GroupVersionData = {
     },
     {
       resource: 'mutatingadmissionpolicybindings',
+      since: 36,
       singular: 'mutatingadmissionpolicybinding',
       kind: 'MutatingAdmissionPolicyBinding',
       namespaced: false,
@@ -184,7 +186,7 @@ export const admissionregistrationV1: GroupVersionData = {
         sideEffects: { tag: 6, type: 'string', required: true, pointer: true, always: true, enum: ['None', 'NoneOnDryRun', 'Some', 'Unknown'] },
         timeoutSeconds: { tag: 7, type: 'int32', pointer: true },
         admissionReviewVersions: { tag: 8, list: 'string', required: true, always: true, listType: 'atomic' },
-        reinvocationPolicy: { tag: 10, type: 'string', pointer: true, enum: ['IfNeeded', 'Never'] },
+        reinvocationPolicy: { tag: 10, type: 'string', pointer: true, enum: ['IfNeeded', 'Never'], before: [[35, { enum: undefined }]] },
         matchConditions: { tag: 12, list: 'MatchCondition', listType: 'map', keys: ['name'], patch: 'merge', mergeKey: 'name' },
       },
     },
@@ -235,7 +237,7 @@ export const admissionregistrationV1: GroupVersionData = {
         apiGroups: { tag: 1, list: 'string', listType: 'atomic' },
         apiVersions: { tag: 2, list: 'string', listType: 'atomic' },
         resources: { tag: 3, list: 'string', listType: 'atomic' },
-        scope: { tag: 4, type: 'string', pointer: true, enum: ['*', 'Cluster', 'Namespaced'] },
+        scope: { tag: 4, type: 'string', pointer: true, enum: ['*', 'Cluster', 'Namespaced'], before: [[35, { enum: undefined }]] },
       },
     },
     RuleWithOperations: {
@@ -267,7 +269,7 @@ export const admissionregistrationV1: GroupVersionData = {
     ValidatingAdmissionPolicyBinding: {
       fields: {
         metadata: { tag: 1, type: 'meta/v1.ObjectMeta', always: true },
-        spec: { tag: 2, type: 'ValidatingAdmissionPolicyBindingSpec', required: true, always: true },
+        spec: { tag: 2, type: 'ValidatingAdmissionPolicyBindingSpec', required: true, always: true, before: [[36, { required: undefined }]] },
       },
     },
     ValidatingAdmissionPolicyBindingList: {
@@ -278,10 +280,10 @@ export const admissionregistrationV1: GroupVersionData = {
     },
     ValidatingAdmissionPolicyBindingSpec: {
       fields: {
-        policyName: { tag: 1, type: 'string', required: true },
+        policyName: { tag: 1, type: 'string', required: true, before: [[36, { required: undefined }]] },
         paramRef: { tag: 2, type: 'ParamRef', pointer: true },
         matchResources: { tag: 3, type: 'MatchResources', pointer: true },
-        validationActions: { tag: 4, list: 'string', required: true, enum: ['Audit', 'Deny', 'Warn'], listType: 'set' },
+        validationActions: { tag: 4, list: 'string', required: true, enum: ['Audit', 'Deny', 'Warn'], listType: 'set', before: [[36, { required: undefined }]] },
       },
     },
     ValidatingAdmissionPolicyList: {

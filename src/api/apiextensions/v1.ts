@@ -73,7 +73,7 @@ export const apiextensionsV1: GroupVersionData = {
         lastTransitionTime: { tag: 3, type: 'Time', always: true },
         reason: { tag: 4, type: 'string' },
         message: { tag: 5, type: 'string' },
-        observedGeneration: { tag: 6, type: 'int64' },
+        observedGeneration: { tag: 6, type: 'int64', since: 35 },
       },
     },
     CustomResourceDefinitionList: {
@@ -107,7 +107,7 @@ export const apiextensionsV1: GroupVersionData = {
         conditions: { tag: 1, list: 'CustomResourceDefinitionCondition', always: true, listType: 'map', keys: ['type'] },
         acceptedNames: { tag: 2, type: 'CustomResourceDefinitionNames', always: true },
         storedVersions: { tag: 3, list: 'string', always: true, listType: 'atomic' },
-        observedGeneration: { tag: 4, type: 'int64' },
+        observedGeneration: { tag: 4, type: 'int64', since: 35 },
       },
     },
     CustomResourceDefinitionVersion: {

@@ -43,13 +43,13 @@ export const authenticationV1: GroupVersionData = {
     TokenRequest: {
       fields: {
         metadata: { tag: 1, type: 'meta/v1.ObjectMeta', always: true },
-        spec: { tag: 2, type: 'TokenRequestSpec', always: true },
+        spec: { tag: 2, type: 'TokenRequestSpec', always: true, before: [[36, { required: true }]] },
         status: { tag: 3, type: 'TokenRequestStatus', always: true },
       },
     },
     TokenRequestSpec: {
       fields: {
-        audiences: { tag: 1, list: 'string', always: true, listType: 'atomic' },
+        audiences: { tag: 1, list: 'string', always: true, listType: 'atomic', before: [[36, { required: true }]] },
         expirationSeconds: { tag: 4, type: 'int64', pointer: true, always: true },
         boundObjectRef: { tag: 3, type: 'BoundObjectReference', pointer: true, always: true },
         attestations: { tag: 5, map: 'string[]', since: 37, gate: 'APIServerWebhookAuthenticationToken' },
@@ -57,8 +57,8 @@ export const authenticationV1: GroupVersionData = {
     },
     TokenRequestStatus: {
       fields: {
-        token: { tag: 1, type: 'string', always: true },
-        expirationTimestamp: { tag: 2, type: 'Time', always: true },
+        token: { tag: 1, type: 'string', always: true, before: [[36, { required: true }]] },
+        expirationTimestamp: { tag: 2, type: 'Time', always: true, before: [[36, { required: true }]] },
       },
     },
     TokenReview: {
@@ -70,7 +70,7 @@ export const authenticationV1: GroupVersionData = {
     },
     TokenReviewSpec: {
       fields: {
-        token: { tag: 1, type: 'string', required: true },
+        token: { tag: 1, type: 'string', required: true, before: [[36, { required: undefined }]] },
         audiences: { tag: 2, list: 'string', listType: 'atomic' },
       },
     },

@@ -71,7 +71,7 @@ export const autoscalingV1: GroupVersionData = {
     HorizontalPodAutoscaler: {
       fields: {
         metadata: { tag: 1, type: 'meta/v1.ObjectMeta', always: true },
-        spec: { tag: 2, type: 'HorizontalPodAutoscalerSpec', required: true, always: true },
+        spec: { tag: 2, type: 'HorizontalPodAutoscalerSpec', required: true, always: true, before: [[36, { required: undefined }]] },
         status: { tag: 3, type: 'HorizontalPodAutoscalerStatus', always: true },
       },
     },

@@ -73,13 +73,13 @@ export const autoscalingV2: GroupVersionData = {
         stabilizationWindowSeconds: { tag: 3, type: 'int32', pointer: true },
         selectPolicy: { tag: 1, type: 'string', pointer: true },
         policies: { tag: 2, list: 'HPAScalingPolicy', listType: 'atomic' },
-        tolerance: { tag: 4, type: 'Quantity', pointer: true },
+        tolerance: { tag: 4, type: 'Quantity', pointer: true, gate: 'HPAConfigurableTolerance' },
       },
     },
     HorizontalPodAutoscaler: {
       fields: {
         metadata: { tag: 1, type: 'meta/v1.ObjectMeta', always: true },
-        spec: { tag: 2, type: 'HorizontalPodAutoscalerSpec', required: true, always: true },
+        spec: { tag: 2, type: 'HorizontalPodAutoscalerSpec', required: true, always: true, before: [[36, { required: undefined }]] },
         status: { tag: 3, type: 'HorizontalPodAutoscalerStatus', always: true },
       },
     },

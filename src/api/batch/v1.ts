@@ -55,7 +55,7 @@ export const batchV1: GroupVersionData = {
     CronJob: {
       fields: {
         metadata: { tag: 1, type: 'meta/v1.ObjectMeta', always: true },
-        spec: { tag: 2, type: 'CronJobSpec', required: true, always: true },
+        spec: { tag: 2, type: 'CronJobSpec', required: true, always: true, before: [[36, { required: undefined }]] },
         status: { tag: 3, type: 'CronJobStatus', always: true },
       },
     },
@@ -172,7 +172,7 @@ export const batchV1: GroupVersionData = {
     PodFailurePolicyOnPodConditionsPattern: {
       fields: {
         type: { tag: 1, type: 'string', required: true, always: true },
-        status: { tag: 2, type: 'string', always: true },
+        status: { tag: 2, type: 'string', always: true, before: [[35, { required: true }]] },
       },
     },
     PodFailurePolicyRule: {

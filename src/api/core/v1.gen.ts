@@ -1227,6 +1227,7 @@ export interface PodSpec {
   readonly resourceClaims?: readonly PodResourceClaim[];
   readonly resources?: ResourceRequirements;
   readonly hostnameOverride?: string;
+  readonly workloadRef?: WorkloadReference;
   readonly schedulingGroup?: PodSchedulingGroup;
   readonly evictionResponders?: readonly EvictionResponder[];
   readonly podNetwork?: 'Default' | 'Isolated';
@@ -1863,6 +1864,12 @@ export interface VsphereVirtualDiskVolumeSource {
 export interface WeightedPodAffinityTerm {
   readonly weight: number;
   readonly podAffinityTerm: PodAffinityTerm;
+}
+
+export interface WorkloadReference {
+  readonly name: string;
+  readonly podGroup: string;
+  readonly podGroupReplicaKey?: string;
 }
 
 export interface WindowsSecurityContextOptions {

@@ -644,7 +644,7 @@ export const coreV1: GroupVersionData = {
         resources: { tag: 11, type: 'ResourceRequirements', pointer: true },
         volumeMounts: { tag: 12, list: 'VolumeMountStatus', listType: 'map', keys: ['mountPath'], patch: 'merge', mergeKey: 'mountPath' },
         user: { tag: 13, type: 'ContainerUser', pointer: true },
-        allocatedResourcesStatus: { tag: 14, list: 'ResourceStatus', listType: 'map', keys: ['name'], patch: 'merge', mergeKey: 'name' },
+        allocatedResourcesStatus: { tag: 14, list: 'ResourceStatus', listType: 'map', keys: ['name'], patch: 'merge', mergeKey: 'name', gate: 'ResourceHealthStatus' },
         stopSignal: {
           tag: 15,
           type: 'string',
@@ -814,7 +814,7 @@ export const coreV1: GroupVersionData = {
         resourceFieldRef: { tag: 2, type: 'ResourceFieldSelector', pointer: true },
         configMapKeyRef: { tag: 3, type: 'ConfigMapKeySelector', pointer: true },
         secretKeyRef: { tag: 4, type: 'SecretKeySelector', pointer: true },
-        fileKeyRef: { tag: 5, type: 'FileKeySelector', pointer: true },
+        fileKeyRef: { tag: 5, type: 'FileKeySelector', pointer: true, gate: 'EnvFiles' },
       },
     },
     EphemeralContainer: {
@@ -1422,7 +1422,7 @@ export const coreV1: GroupVersionData = {
         config: { tag: 11, type: 'NodeConfigStatus', pointer: true },
         runtimeHandlers: { tag: 12, list: 'NodeRuntimeHandler', listType: 'atomic' },
         features: { tag: 13, type: 'NodeFeatures', pointer: true },
-        declaredFeatures: { tag: 14, list: 'string', listType: 'atomic' },
+        declaredFeatures: { tag: 14, list: 'string', listType: 'atomic', since: 35, gate: 'NodeDeclaredFeatures' },
       },
     },
     NodeSwapStatus: {
@@ -1639,7 +1639,7 @@ export const coreV1: GroupVersionData = {
         credentialBundlePath: { tag: 4, type: 'string' },
         keyPath: { tag: 5, type: 'string' },
         certificateChainPath: { tag: 6, type: 'string' },
-        userAnnotations: { tag: 7, map: 'string' },
+        userAnnotations: { tag: 7, map: 'string', since: 35 },
         user: { tag: 8, type: 'int64', pointer: true, since: 37, gate: 'AtomicWriteVolumeUserFields' },
       },
     },
@@ -1816,8 +1816,9 @@ export const coreV1: GroupVersionData = {
         schedulingGates: { tag: 38, list: 'PodSchedulingGate', listType: 'map', keys: ['name'], patch: 'merge', mergeKey: 'name' },
         resourceClaims: { tag: 39, list: 'PodResourceClaim', listType: 'map', keys: ['name'], patch: 'merge,retainKeys', mergeKey: 'name' },
         resources: { tag: 40, type: 'ResourceRequirements', pointer: true },
-        hostnameOverride: { tag: 41, type: 'string', pointer: true },
-        schedulingGroup: { tag: 43, type: 'PodSchedulingGroup', pointer: true },
+        hostnameOverride: { tag: 41, type: 'string', pointer: true, gate: 'HostnameOverride' },
+        workloadRef: { tag: 42, type: 'WorkloadReference', pointer: true, since: 35, removed: 36 },
+        schedulingGroup: { tag: 43, type: 'PodSchedulingGroup', pointer: true, since: 36 },
         evictionResponders: { tag: 44, list: 'EvictionResponder', listType: 'map', keys: ['name'], patch: 'merge', mergeKey: 'name', since: 37, gate: 'EvictionRequestAPI' },
         podNetwork: { tag: 45, type: 'string', pointer: true, enum: ['Default', 'Isolated'], since: 38, gate: 'NetworkIsolatedPods' },
       },
@@ -1841,10 +1842,10 @@ export const coreV1: GroupVersionData = {
         ephemeralContainerStatuses: { tag: 13, list: 'ContainerStatus', listType: 'atomic' },
         resize: { tag: 14, type: 'string' },
         resourceClaimStatuses: { tag: 15, list: 'PodResourceClaimStatus', listType: 'map', keys: ['name'], patch: 'merge,retainKeys', mergeKey: 'name' },
-        extendedResourceClaimStatus: { tag: 18, type: 'PodExtendedResourceClaimStatus', pointer: true },
-        allocatedResources: { tag: 19, map: 'Quantity' },
-        resources: { tag: 20, type: 'ResourceRequirements', pointer: true },
-        nodeAllocatableResourceClaimStatuses: { tag: 21, list: 'NodeAllocatableResourceClaimStatus', listType: 'atomic', removed: 38 },
+        extendedResourceClaimStatus: { tag: 18, type: 'PodExtendedResourceClaimStatus', pointer: true, gate: 'DRAExtendedResource' },
+        allocatedResources: { tag: 19, map: 'Quantity', since: 35, gate: 'InPlacePodLevelResourcesVerticalScaling' },
+        resources: { tag: 20, type: 'ResourceRequirements', pointer: true, since: 35, gate: 'InPlacePodLevelResourcesVerticalScaling' },
+        nodeAllocatableResourceClaimStatuses: { tag: 21, list: 'NodeAllocatableResourceClaimStatus', listType: 'atomic', since: 36, removed: 38 },
         extraNodeAllocatableResources: { tag: 24, list: 'ExtraNodeAllocatableResource', listType: 'map', keys: ['containerName'], since: 38, gate: 'DRANodeAllocatableResources' },
         volumeStatuses: { tag: 23, list: 'PodVolumeStatus', listType: 'map', keys: ['name'], patch: 'merge', mergeKey: 'name', since: 38, gate: 'CSIVolumeHealth' },
         volumeHealth: { tag: 22, list: 'PodVolumeHealth', listType: 'map', keys: ['name'], since: 37, removed: 38, gate: 'CSIVolumeHealth' },
@@ -2046,7 +2047,7 @@ export const coreV1: GroupVersionData = {
       fields: {
         resourceID: { tag: 1, type: 'string', required: true, always: true },
         health: { tag: 2, type: 'string' },
-        message: { tag: 6, type: 'string', pointer: true },
+        message: { tag: 6, type: 'string', pointer: true, since: 36 },
       },
     },
     ResourceQuota: {
@@ -2362,7 +2363,7 @@ export const coreV1: GroupVersionData = {
     Toleration: {
       fields: {
         key: { tag: 1, type: 'string' },
-        operator: { tag: 2, type: 'string', enum: ['Equal', 'Exists', 'Gt', 'Lt'] },
+        operator: { tag: 2, type: 'string', enum: ['Equal', 'Exists', 'Gt', 'Lt'], enumSince: { Gt: 35, Lt: 35 } },
         value: { tag: 3, type: 'string' },
         effect: { tag: 4, type: 'string', enum: ['NoExecute', 'NoSchedule', 'PreferNoSchedule'] },
         tolerationSeconds: { tag: 5, type: 'int64', pointer: true },
@@ -2451,7 +2452,7 @@ export const coreV1: GroupVersionData = {
         mountPath: { tag: 2, type: 'string', required: true, always: true },
         readOnly: { tag: 3, type: 'bool' },
         recursiveReadOnly: { tag: 4, type: 'string', pointer: true },
-        volumeStatus: { tag: 5, type: 'VolumeStatus', pointer: true },
+        volumeStatus: { tag: 5, type: 'VolumeStatus', pointer: true, since: 36 },
       },
     },
     VolumeNodeAffinity: {
@@ -2526,6 +2527,13 @@ export const coreV1: GroupVersionData = {
       fields: {
         weight: { tag: 1, type: 'int32', required: true, always: true },
         podAffinityTerm: { tag: 2, type: 'PodAffinityTerm', required: true, always: true },
+      },
+    },
+    WorkloadReference: {
+      fields: {
+        name: { tag: 1, type: 'string', required: true, always: true },
+        podGroup: { tag: 2, type: 'string', required: true, always: true },
+        podGroupReplicaKey: { tag: 3, type: 'string' },
       },
     },
     WindowsSecurityContextOptions: {

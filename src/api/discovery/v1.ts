@@ -59,7 +59,7 @@ export const discoveryV1: GroupVersionData = {
       fields: {
         metadata: { tag: 1, type: 'meta/v1.ObjectMeta', always: true },
         addressType: { tag: 4, type: 'string', required: true, always: true, enum: ['FQDN', 'IPv4', 'IPv6'] },
-        endpoints: { tag: 2, list: 'Endpoint', always: true, listType: 'atomic' },
+        endpoints: { tag: 2, list: 'Endpoint', always: true, listType: 'atomic', before: [[36, { required: true }]] },
         ports: { tag: 3, list: 'EndpointPort', always: true, listType: 'atomic' },
       },
     },

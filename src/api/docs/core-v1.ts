@@ -668,6 +668,7 @@ PodSpec: Desired state of a pod.
   resourceClaims: Claims to devices that its containers can name.
   resources: Resources of the pod as a whole.
   hostnameOverride: Exact hostname, overriding hostname and subdomain.
+  workloadRef: The Workload that the pod belongs to. Dropped, because its feature gate is off.
   schedulingGroup: Pods that it is scheduled together with.
   evictionResponders: Controllers that take part in evicting the pod.
   podNetwork: Isolated gives the pod only a loopback interface.
@@ -991,6 +992,10 @@ VsphereVirtualDiskVolumeSource: A disk of vSphere; deprecated: handled by its CS
 WeightedPodAffinityTerm: A pod affinity term with a weight.
   weight: Weight, from 1 to 100.
   podAffinityTerm: The term.
+WorkloadReference: A pod group of a Workload in the pod's namespace.
+  name: Name of the Workload.
+  podGroup: Name of the pod group in the Workload.
+  podGroupReplicaKey: Distinguishes replicas of the pod group.
 WindowsSecurityContextOptions: What Windows has of users and privileges.
   gmsaCredentialSpecName: Name of the group-managed account's credentials.
   gmsaCredentialSpec: Those credentials themselves.

@@ -155,7 +155,7 @@ export const metaV1: GroupVersionData = {
         resourceVersion: { tag: 2, type: 'string' },
         continue: { tag: 3, type: 'string' },
         remainingItemCount: { tag: 4, type: 'int64', pointer: true },
-        shardInfo: { tag: 5, type: 'ShardInfo', pointer: true },
+        shardInfo: { tag: 5, type: 'ShardInfo', pointer: true, since: 36 },
       },
     },
     ListOptions: {

@@ -94,7 +94,7 @@ export const networkingV1: GroupVersionData = {
     IPAddress: {
       fields: {
         metadata: { tag: 1, type: 'meta/v1.ObjectMeta', always: true },
-        spec: { tag: 2, type: 'IPAddressSpec', required: true, always: true },
+        spec: { tag: 2, type: 'IPAddressSpec', required: true, always: true, before: [[36, { required: undefined }]] },
       },
     },
     IPAddressList: {

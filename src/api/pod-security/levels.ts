@@ -1,3 +1,4 @@
+import { baselineMinor } from '../../utils/kubernetes-version.ts';
 import type { Pod } from '../core/v1.gen.ts';
 import type { Check, Violation } from './checks.ts';
 import * as checks from './checks.ts';
@@ -79,14 +80,15 @@ function checksAt({ level, version }: LevelVersion): readonly Check[] {
 /** Caches the checks by level and version. Bounded, because versions are clamped to `newest`. */
 const known = new Map<string, readonly Check[]>();
 
-/** A pod's violations, in Kubernetes' order. */
+/** A pod's violations, in Kubernetes' order. A cluster's latest version is its own. */
 export function violations(
   { level, version }: LevelVersion,
   spec: Pod['spec'],
   annotations: Readonly<Record<string, string>> = {},
+  clusterMinor: number = baselineMinor,
 ): Violation[] {
   if (level === 'privileged') return [];
-  const effective = version === 'latest' ? newest : Math.min(version, newest);
+  const effective = Math.min(version === 'latest' ? newest : version, newest, clusterMinor);
   const key = `${level}:${effective}`;
   let list = known.get(key);
   if (!list) {

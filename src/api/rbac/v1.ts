@@ -127,7 +127,7 @@ export const rbacV1: GroupVersionData = {
     RoleRef: {
       atomic: true,
       fields: {
-        apiGroup: { tag: 1, type: 'string', always: true },
+        apiGroup: { tag: 1, type: 'string', always: true, before: [[36, { required: true }]] },
         kind: { tag: 2, type: 'string', required: true, always: true },
         name: { tag: 3, type: 'string', required: true, always: true },
       },

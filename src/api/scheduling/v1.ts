@@ -25,7 +25,7 @@ export const schedulingV1: GroupVersionData = {
     PriorityClass: {
       fields: {
         metadata: { tag: 1, type: 'meta/v1.ObjectMeta', always: true },
-        value: { tag: 2, type: 'int32', always: true },
+        value: { tag: 2, type: 'int32', always: true, before: [[36, { required: true }]] },
         globalDefault: { tag: 3, type: 'bool' },
         description: { tag: 4, type: 'string' },
         preemptionPolicy: { tag: 5, type: 'string', pointer: true, enum: ['Never', 'PreemptLowerPriority'] },

@@ -116,9 +116,9 @@ export const storageV1: GroupVersionData = {
         tokenRequests: { tag: 6, list: 'TokenRequest', listType: 'atomic' },
         requiresRepublish: { tag: 7, type: 'bool', pointer: true },
         seLinuxMount: { tag: 8, type: 'bool', pointer: true },
-        nodeAllocatableUpdatePeriodSeconds: { tag: 9, type: 'int64', pointer: true },
-        serviceAccountTokenInSecrets: { tag: 10, type: 'bool', pointer: true },
-        preventPodSchedulingIfMissing: { tag: 11, type: 'bool', pointer: true },
+        nodeAllocatableUpdatePeriodSeconds: { tag: 9, type: 'int64', pointer: true, gate: 'MutableCSINodeAllocatableCount' },
+        serviceAccountTokenInSecrets: { tag: 10, type: 'bool', pointer: true, since: 35 },
+        preventPodSchedulingIfMissing: { tag: 11, type: 'bool', pointer: true, since: 36 },
       },
     },
     CSINode: {
@@ -265,7 +265,7 @@ export const storageV1: GroupVersionData = {
       fields: {
         time: { tag: 1, type: 'Time', always: true },
         message: { tag: 2, type: 'string' },
-        errorCode: { tag: 3, type: 'int32', pointer: true },
+        errorCode: { tag: 3, type: 'int32', pointer: true, gate: 'MutableCSINodeAllocatableCount' },
       },
     },
     VolumeNodeResources: {

@@ -1,3 +1,5 @@
+import type { VersionAndGates } from '../../api/feature-gates.ts';
+import { defaultFeatures } from '../../component-base/features.ts';
 import { RemoteWebhook } from '../../component-base/webhook/remote-webhook.ts';
 import type { Clock } from '../../utils/async/clock.ts';
 import type { Registry } from '../../utils/metrics.ts';
@@ -57,6 +59,7 @@ export interface PluginDependencies {
   readonly clock: Clock;
   readonly random: () => number;
   readonly registry?: Registry;
+  readonly features?: VersionAndGates;
   /** Plugins implemented in other folders. */
   readonly others: Readonly<Partial<Record<PluginName, () => AdmissionPlugin>>>;
   /** Checks that Kubernetes makes in its storage layer, between mutating and validating admission. */
@@ -71,7 +74,7 @@ const REVIEW_MS = 30_000;
  * v1.36 has only with the WorkloadWithJob feature gate.
  */
 export function buildPlugins(parts: PluginDependencies): readonly AdmissionPlugin[] {
-  const { readers, settings, authorizer, clock, random, others } = parts;
+  const { readers, settings, authorizer, clock, random, others, features = defaultFeatures } = parts;
   const makers: Readonly<Partial<Record<PluginName, () => AdmissionPlugin>>> = {
     AlwaysAdmit: alwaysAdmit,
     NamespaceAutoProvision: () => namespaceAutoProvision(readers, parts.makeNamespace),
@@ -95,7 +98,8 @@ export function buildPlugins(parts: PluginDependencies): readonly AdmissionPlugi
         readers,
         settings: settings.podSecurity,
         clock,
-        metrics: new PodSecurityMetrics(parts.registry),
+        minor: features.minor,
+        metrics: new PodSecurityMetrics(parts.registry, features.minor),
       }),
     PodNodeSelector: () => podNodeSelector(readers, settings.nodeSelectors ?? {}),
     Priority: () => priority(readers),
@@ -117,8 +121,10 @@ export function buildPlugins(parts: PluginDependencies): readonly AdmissionPlugi
     DenyServiceExternalIPs: denyServiceExternalIPs,
     PodGroupProtection: podGroupProtection,
     PodGroupWorkloadExists: () => podGroupWorkloadExists(readers),
-    PodTopologyLabels: () => podTopologyLabels(readers),
-    NodeDeclaredFeatureValidator: () => nodeDeclaredFeatureValidator(readers),
+    ...(features.gates.has('PodTopologyLabelsAdmission') && { PodTopologyLabels: () => podTopologyLabels(readers) }),
+    ...(features.minor >= 36 && {
+      NodeDeclaredFeatureValidator: () => nodeDeclaredFeatureValidator(readers),
+    }),
     PodResizeValidator: () => podResizeValidator(readers),
     ResourceQuota: () => resourceQuota(readers, parts.quotaWriter, settings.limitedResources),
     AlwaysDeny: alwaysDeny,

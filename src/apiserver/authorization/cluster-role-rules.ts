@@ -33,7 +33,7 @@ export interface DefaultRule extends PolicyRule {
   readonly availability?: Availability;
 }
 
-const when = (availability: Availability, ...rules: readonly PolicyRule[]): DefaultRule[] =>
+export const when = (availability: Availability, ...rules: readonly PolicyRule[]): DefaultRule[] =>
   rules.map((rule) => ({ ...rule, availability }));
 
 /** The rules that a cluster has. */
@@ -95,12 +95,15 @@ export const controllerRules: Readonly<Record<string, readonly DefaultRule[]>> =
     events,
   ],
   'device-taint-eviction-controller': [
-    on('delete get list watch', 'core', 'pods'),
-    on('patch update', 'core', 'pods/status'),
-    on(read, 'resource.k8s.io', 'resourceclaims'),
-    on(read, 'resource.k8s.io', 'resourceslices'),
-    on(read, 'resource.k8s.io', 'deviceclasses'),
-    events,
+    ...when(
+      { gate: 'DRADeviceTaints' },
+      on('delete get list watch', 'core', 'pods'),
+      on('patch update', 'core', 'pods/status'),
+      on(read, 'resource.k8s.io', 'resourceclaims'),
+      on(read, 'resource.k8s.io', 'resourceslices'),
+      on(read, 'resource.k8s.io', 'deviceclasses'),
+      events,
+    ),
     ...when(
       { since: 37 },
       on('patch update', 'resource.k8s.io', 'devicetaintrules/status'),
@@ -148,6 +151,7 @@ export const controllerRules: Readonly<Record<string, readonly DefaultRule[]>> =
     on('patch update', 'core', 'persistentvolumeclaims/status'),
     on(read, 'core', 'persistentvolumeclaims'),
     events,
+    ...when({ removed: 35 }, on('get', 'core', 'services')),
   ],
   'generic-garbage-collector': [on('delete get list patch update watch', '*', '*'), events],
   'horizontal-pod-autoscaler': [
@@ -193,6 +197,7 @@ export const controllerRules: Readonly<Record<string, readonly DefaultRule[]>> =
     on('list watch', 'core', 'nodes'),
     events,
     on('watch', 'core', 'events'),
+    ...when({ removed: 35 }, on('get', 'core', 'services')),
   ],
   'pod-garbage-collector': [
     on('delete list watch', 'core', 'pods'),
@@ -219,7 +224,7 @@ export const controllerRules: Readonly<Record<string, readonly DefaultRule[]>> =
   ),
   'pvc-protection-controller': [
     on('get list update watch', 'core', 'persistentvolumeclaims'),
-    on('update', 'core', 'persistentvolumeclaims/status'),
+    ...when({ since: 36 }, on('update', 'core', 'persistentvolumeclaims/status')),
     on(read, 'core', 'pods'),
     events,
   ],
@@ -244,7 +249,7 @@ export const controllerRules: Readonly<Record<string, readonly DefaultRule[]>> =
     on('patch update', 'resource.k8s.io', 'resourceclaims resourceclaims/status'),
     on('patch update', 'core', 'pods/status'),
     events,
-    on('patch update', 'resource.k8s.io', 'resourceclaims/binding'),
+    ...when({ since: 36 }, on('patch update', 'resource.k8s.io', 'resourceclaims/binding')),
   ],
   'resourcequota-controller': [on('list watch', '*', '*'), on('update', 'core', 'resourcequotas/status'), events],
   'root-ca-cert-publisher': [on('create update', 'core', 'configmaps'), events],
@@ -278,9 +283,10 @@ export const controllerRules: Readonly<Record<string, readonly DefaultRule[]>> =
     on('create delete get patch update', 'core', 'pods'),
     on('create delete get list patch update watch', 'apps', 'controllerrevisions'),
     on('create get list watch', 'core', 'persistentvolumeclaims'),
+    ...when({ removed: 35 }, events),
     on('delete update', 'core', 'persistentvolumeclaims'),
     on('update', 'core', 'pods/finalizers'),
-    events,
+    ...when({ since: 35 }, events),
   ],
   'ttl-after-finished-controller': [on('delete get list watch', 'batch', 'jobs'), events],
   'ttl-controller': [on('list patch update watch', 'core', 'nodes'), events],
@@ -308,13 +314,24 @@ export const clusterRoleRules: Readonly<Record<string, readonly DefaultRule[]>> 
     on('impersonate', 'core', 'serviceaccounts'),
     on(write, 'core', 'pods pods/attach pods/exec pods/portforward pods/proxy'),
     on('create', 'core', 'pods/eviction'),
-    on(
-      write,
-      'core',
-      'configmaps persistentvolumeclaims replicationcontrollers replicationcontrollers/scale secrets serviceaccounts services services/proxy',
+    ...when(
+      { removed: 35 },
+      on(
+        write,
+        'core',
+        'configmaps events persistentvolumeclaims replicationcontrollers replicationcontrollers/scale secrets serviceaccounts services services/proxy',
+      ),
+    ),
+    ...when(
+      { since: 35 },
+      on(
+        write,
+        'core',
+        'configmaps persistentvolumeclaims replicationcontrollers replicationcontrollers/scale secrets serviceaccounts services services/proxy',
+      ),
     ),
     on('create', 'core', 'serviceaccounts/token'),
-    on(write, 'core events.k8s.io', 'events'),
+    ...when({ since: 35 }, on(write, 'core events.k8s.io', 'events')),
     on(
       write,
       'apps',
@@ -338,13 +355,24 @@ export const clusterRoleRules: Readonly<Record<string, readonly DefaultRule[]>> 
       'core',
       'configmaps endpoints persistentvolumeclaims persistentvolumeclaims/status pods replicationcontrollers replicationcontrollers/scale serviceaccounts services services/status',
     ),
-    on(
-      read,
-      'core',
-      'bindings limitranges namespaces/status pods/log pods/status replicationcontrollers/status resourcequotas resourcequotas/status',
+    ...when(
+      { removed: 35 },
+      on(
+        read,
+        'core',
+        'bindings events limitranges namespaces/status pods/log pods/status replicationcontrollers/status resourcequotas resourcequotas/status',
+      ),
+    ),
+    ...when(
+      { since: 35 },
+      on(
+        read,
+        'core',
+        'bindings limitranges namespaces/status pods/log pods/status replicationcontrollers/status resourcequotas resourcequotas/status',
+      ),
     ),
     on(read, 'core', 'namespaces'),
-    on(read, 'core events.k8s.io', 'events'),
+    ...when({ since: 35 }, on(read, 'core events.k8s.io', 'events')),
     on(read, 'discovery.k8s.io', 'endpointslices'),
     on(
       read,
@@ -433,9 +461,9 @@ export const clusterRoleRules: Readonly<Record<string, readonly DefaultRule[]>> 
     on('get list patch update watch', 'resource.k8s.io', 'resourceclaims/status'),
     on('update', 'core', 'pods/finalizers'),
     on(read, 'resource.k8s.io', 'resourceslices'),
-    on('create delete', 'resource.k8s.io', 'resourceclaims'),
+    ...when({ gate: 'DRAExtendedResource' }, on('create delete', 'resource.k8s.io', 'resourceclaims')),
     ...when({ since: 37 }, on(read, 'resource.k8s.io', 'devicetaintrules')),
-    on('patch update', 'resource.k8s.io', 'resourceclaims/binding'),
+    ...when({ since: 36 }, on('patch update', 'resource.k8s.io', 'resourceclaims/binding')),
     ...when(
       { gate: 'GenericWorkload' },
       on(read, 'scheduling.k8s.io', 'podgroups'),
@@ -450,7 +478,14 @@ export const clusterRoleRules: Readonly<Record<string, readonly DefaultRule[]>> 
   ],
   'system:cluster-trust-bundle-discovery': when({ since: 37 }, on(read, 'certificates.k8s.io', 'clustertrustbundles')),
   'system:monitoring': [
-    paths('get', '/flagz /healthz /healthz/* /livez /livez/* /metrics /metrics/slis /readyz /readyz/* /statusz'),
+    ...when(
+      { removed: 36 },
+      paths('get', '/healthz /healthz/* /livez /livez/* /metrics /metrics/slis /readyz /readyz/*'),
+    ),
+    ...when(
+      { since: 36 },
+      paths('get', '/flagz /healthz /healthz/* /livez /livez/* /metrics /metrics/slis /readyz /readyz/* /statusz'),
+    ),
     on('get', 'core', 'nodes/metrics'),
   ],
   'system:node': [
@@ -460,7 +495,8 @@ export const clusterRoleRules: Readonly<Record<string, readonly DefaultRule[]>> 
     on('create get list watch', 'core', 'nodes'),
     on('patch update', 'core', 'nodes/status'),
     on('patch update', 'core', 'nodes'),
-    events,
+    ...when({ removed: 35 }, on(record, 'core', 'events')),
+    ...when({ since: 35 }, events),
     on(read, 'core', 'pods'),
     on('create delete', 'core', 'pods'),
     on('patch update', 'core', 'pods/status'),

@@ -33,6 +33,7 @@ import {
   on,
   read,
   rulesIn,
+  when,
 } from '../authorization/cluster-role-rules.ts';
 import { KUBELET_CLIENT_ROLE } from '../authorization/kubelet-client.ts';
 
@@ -129,10 +130,14 @@ export const installerBindings = of(clusterrolebindings, [
   },
 ]);
 
-const leases = (resource: string) => on('create get list update watch', 'coordination.k8s.io', resource);
+const leaderLocking = (component: string): DefaultRule[] => [
+  ...when({ removed: 35 }, on('watch', 'core', 'configmaps'), on('get update', 'core', 'configmaps', component)),
+  on('create get list update watch', 'coordination.k8s.io', 'leases'),
+  on('create get list update watch', 'coordination.k8s.io', 'leasecandidates'),
+];
 
 /** Namespace, name, rules, subjects, and the binding's name if it differs from the role's. */
-const namespacedRoles: readonly (readonly [string, string, readonly PolicyRule[], readonly Subject[], string?])[] = [
+const namespacedRoles: readonly (readonly [string, string, readonly DefaultRule[], readonly Subject[], string?])[] = [
   [
     'kube-public',
     'system:controller:bootstrap-signer',
@@ -149,13 +154,13 @@ const namespacedRoles: readonly (readonly [string, string, readonly PolicyRule[]
   [
     'kube-system',
     'system::leader-locking-kube-controller-manager',
-    [leases('leases'), leases('leasecandidates')],
+    leaderLocking('kube-controller-manager'),
     [user('system:kube-controller-manager'), account('kube-controller-manager'), account('leader-election-controller')],
   ],
   [
     'kube-system',
     'system::leader-locking-kube-scheduler',
-    [leases('leases'), leases('leasecandidates')],
+    leaderLocking('kube-scheduler'),
     [user('system:kube-scheduler'), account('kube-scheduler')],
   ],
   ['kube-system', 'system:controller:bootstrap-signer', [on(read, 'core', 'secrets')], [account('bootstrap-signer')]],
@@ -352,7 +357,12 @@ export function bootstrapObjects(cluster: VersionAndGates = defaultFeatures) {
     clusterRoleBindings: of(clusterrolebindings, allClusterRoleBindings(cluster)),
     roles: of(
       roles,
-      namespacedRoles.map(([namespace, name, rules]): Draft<Role> => ({ metadata: rbacMeta(name, namespace), rules })),
+      namespacedRoles.map(
+        ([namespace, name, rules]): Draft<Role> => ({
+          metadata: rbacMeta(name, namespace),
+          rules: rulesIn(cluster, rules),
+        }),
+      ),
     ),
     roleBindings: of(
       rolebindings,

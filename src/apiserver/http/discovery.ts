@@ -4,6 +4,7 @@ import { compareVersions } from '../../api/machinery/version-priority.ts';
 import { model } from '../../api/model.ts';
 import { encodeProtoEnvelope, encodeProtoMessage } from '../../schema/protobuf/protobuf.ts';
 import { jsonParse } from '../../utils/json-parse.ts';
+import type { Minor } from '../../utils/kubernetes-version.ts';
 import type { Aggregator, RemoteVersion } from '../aggregation/aggregator.ts';
 import { discoveredVerbs } from '../custom/kind.ts';
 import type { ResourceTable, ServedResource } from '../interfaces/core.ts';
@@ -172,7 +173,7 @@ function makeDocuments(resources: ResourceTable, serverAddress: string, aggregat
         kind: 'APIResourceList',
         ...(group !== '' && { apiVersion: 'v1' }),
         groupVersion: apiVersionOf({ group, version }),
-        resources: list.flatMap((resource) => apiResources(resource)),
+        resources: list.flatMap((resource) => apiResources(resource, resources.model.minor)),
       });
     }
     aggregated.push({
@@ -229,10 +230,23 @@ const storedAs: Readonly<Record<string, string>> = {
   'events.k8s.io/Event': '/v1',
 };
 
+/** In 1.34 these had just become stable. */
+const storedAsIn134: Readonly<Record<string, string>> = {
+  'resource.k8s.io/DeviceClass': 'resource.k8s.io/v1beta2',
+  'resource.k8s.io/ResourceClaim': 'resource.k8s.io/v1beta2',
+  'resource.k8s.io/ResourceClaimTemplate': 'resource.k8s.io/v1beta2',
+  'resource.k8s.io/ResourceSlice': 'resource.k8s.io/v1beta2',
+  'storage.k8s.io/VolumeAttributesClass': 'storage.k8s.io/v1beta1',
+};
+
 /** The storageVersionHash, by which migrators detect a new storage version. Undefined for unstored resources. */
-function hashOf({ group, version, data, custom }: ServedResource): string | undefined {
+function hashOf({ group, version, data, custom }: ServedResource, minor: Minor): string | undefined {
   if (!data.verbs.includes('watch')) return undefined;
-  const stored = storedAs[`${group}/${data.kind}`] ?? `${group}/${custom?.storage().version ?? version}`;
+  const kind = `${group}/${data.kind}`;
+  const stored =
+    (minor === 34 ? storedAsIn134[kind] : undefined) ??
+    storedAs[kind] ??
+    `${group}/${custom?.storage().version ?? version}`;
   return createHash('sha256').update(`${stored}/${data.kind}`).digest().subarray(0, 8).toString('base64');
 }
 
@@ -242,9 +256,9 @@ function discoveredRemotely({ version, resources, freshness }: RemoteVersion): o
 }
 
 /** The resource and its subresources as APIResource. */
-function apiResources(resource: ServedResource): object[] {
+function apiResources(resource: ServedResource, minor: Minor): object[] {
   const { data } = resource;
-  const storageVersionHash = hashOf(resource);
+  const storageVersionHash = hashOf(resource, minor);
   const own = {
     name: data.resource,
     singularName: data.singular,

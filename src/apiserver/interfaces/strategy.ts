@@ -3,6 +3,7 @@ import type { KubeObject, Mutable } from '../../api/machinery/resource.ts';
 import type { UserInfo } from '../../component-base/authentication/user.ts';
 import type { FieldError } from '../../schema/errors/field-error.ts';
 import type { Steps } from '../../utils/async/turns.ts';
+import type { Minor } from '../../utils/kubernetes-version.ts';
 import type { AuthorizerAttributes } from './authorizer.ts';
 
 type Found = readonly FieldError[] | Promise<readonly FieldError[]>;
@@ -27,7 +28,7 @@ export interface Strategy<T extends KubeObject = KubeObject> {
   /** Update hooks of subresources of the same kind: status, and a pod's ephemeralcontainers and resize. */
   readonly subresources?: Readonly<Record<string, SubresourceStrategy<T>>>;
   /** Warning headers (deprecated fields, risky values). */
-  readonly warnings?: (object: T, old: T | undefined) => Warnings;
+  readonly warnings?: (object: T, old: T | undefined, minor?: Minor) => Warnings;
   /** PUT creates the object when it does not exist. */
   readonly allowCreateOnUpdate?: boolean;
   /** Allows PUT without a resourceVersion. Default: true, as for most kinds in Kubernetes. */
@@ -61,7 +62,7 @@ export interface SubresourceStrategy<T extends KubeObject> {
   /** Restores everything that this subresource cannot change. */
   readonly prepareForUpdate: (object: Mutable<T>, old: T, context: StrategyContext) => void;
   readonly validateUpdate?: (object: T, old: T, context: StrategyContext) => Found;
-  readonly warnings?: (object: T, old: T) => readonly string[];
+  readonly warnings?: (object: T, old: T, minor?: Minor) => readonly string[];
 }
 
 /** https://kubernetes.io/docs/reference/using-api/api-concepts/#receiving-resources-as-tables */

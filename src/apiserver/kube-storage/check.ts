@@ -1,14 +1,15 @@
-import { allGates } from '../../api/feature-gates.ts';
-import { model } from '../../api/model.ts';
+import { gatesOf } from '../../api/feature-gates.ts';
+import { modelOf } from '../../api/model.ts';
 import { featuresOf } from '../../component-base/features.ts';
 import { type KeyValue, prefixEnd, type Store } from '../../store/store.ts';
 import { getOrCreate } from '../../utils/collections/get-or-create.ts';
 import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
+import { baselineMinor, type Minor } from '../../utils/kubernetes-version.ts';
 import type { Encryption } from '../encryption/encryption.ts';
 import { hasPrefix } from '../encryption/provider.ts';
 import { KeyResources } from '../resources/key-resources.ts';
-import { buildResourceTable } from '../resources/resource-table.ts';
+import { buildResourceTable, type Resources } from '../resources/resource-table.ts';
 import { MODEL_KEY } from '../stored-defaults.ts';
 import { strategies } from '../strategies/index.ts';
 import { decodeBuiltIn, decodeCustom, isNative, PROTOBUF } from './decode.ts';
@@ -23,14 +24,22 @@ const MAX_REPORTED = 10;
 
 type Providers = Pick<Encryption, 'of'>;
 
+/** Every built-in resource of a version, whichever gates are on. */
+export const storableResources = (minor: Minor): Resources =>
+  buildResourceTable(modelOf(minor), strategies, featuresOf(gatesOf(minor), minor));
+
 /**
  * Decodes every object of a store that kube-apiserver may have written, and throws ConfigurationError if some cannot be
  * read. It writes nothing, so call it before anything that does.
  */
-export async function checkStoredObjects(store: Store, encryption: Providers | undefined): Promise<void> {
+export async function checkStoredObjects(
+  store: Store,
+  encryption: Providers | undefined,
+  minor = baselineMinor,
+): Promise<void> {
   const wasOpenedBefore = (await store.get(MODEL_KEY)) !== undefined;
   if (wasOpenedBefore && !(await store.get(KUBE_APISERVER_KEY))) return;
-  const decode = decoder(encryption);
+  const decode = decoder(encryption, minor);
   const byReason = new Map<string, { readonly key: string; count: number }>();
   for (let start = ROOT; ; ) {
     const { items } = await store.range(start, prefixEnd(ROOT), { limit: PAGE });
@@ -53,8 +62,8 @@ export async function checkStoredObjects(store: Store, encryption: Providers | u
   );
 }
 
-function decoder(encryption: Providers | undefined): (item: KeyValue) => Promise<void> {
-  const resources = buildResourceTable(model, strategies, featuresOf(allGates));
+function decoder(encryption: Providers | undefined, minor: Minor): (item: KeyValue) => Promise<void> {
+  const resources = storableResources(minor);
   const keys = new KeyResources(resources);
   return async ({ key, value: stored }) => {
     const builtIn = keys.of(key);

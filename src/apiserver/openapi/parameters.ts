@@ -1,3 +1,4 @@
+import { existsIn, type Lifetime, type Minor } from '../../utils/kubernetes-version.ts';
 import type { Json } from './json.ts';
 
 /** A parameter of an operation. Path parameters are required. */
@@ -125,3 +126,8 @@ export function parameterJson(version: 2 | 3, { name, type, in: place, descripti
     ? { uniqueItems: true, type, description, name, in: place, ...required }
     : { name, in: place, description, ...required, schema: { type, uniqueItems: true } };
 }
+
+/** The parameters that not all versions have. */
+const lifetimes: Readonly<Record<string, Lifetime>> = { shardSelector: { since: 36 } };
+
+export const isParameterOf = (minor: Minor, { name }: Parameter): boolean => existsIn(minor, lifetimes[name] ?? {});

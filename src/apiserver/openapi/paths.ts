@@ -7,6 +7,7 @@ import {
   collectionParameters,
   connections,
   deleteParameters,
+  isParameterOf,
   listParameters,
   logParameters,
   nameInPath,
@@ -274,7 +275,7 @@ export class Paths {
     if (operations.length === 0) return;
     const takes = operations.map(([, operation]) => [
       ...place,
-      ...operation.parameters,
+      ...operation.parameters.filter((parameter) => isParameterOf(this.#definitions.model.minor, parameter)),
       ...(operation.verb === 'connect' ? [] : [pretty]),
     ]);
     const everywhere = (one: Parameter): boolean => takes.every((all) => all.includes(one));

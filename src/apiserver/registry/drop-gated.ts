@@ -4,8 +4,8 @@ import { withoutGated } from '../../schema/gated-fields.ts';
 import type { ObjectSchema } from '../../schema/model.ts';
 import { type Minor, minorVersion } from '../../utils/kubernetes-version.ts';
 
-/** Strategies drop the gated fields of earlier versions, each with its own quirks. */
-const FIRST_MINOR: Minor = 37;
+/** Here the gates on fields are all on, and strategies drop the other gated fields, each with its own quirks. */
+const WITHOUT_WALK: Minor = 36;
 
 function gatesUsed(schema: ObjectSchema, object: KubeObject | undefined): ReadonlySet<string> {
   const used = new Set<string>();
@@ -14,24 +14,25 @@ function gatesUsed(schema: ObjectSchema, object: KubeObject | undefined): Readon
 }
 
 /**
- * Drops the fields whose gates are off, unless the old object uses the same gate, as Kubernetes does. Warns once for
- * each gate.
+ * Drops the fields whose gates are off, unless the old object uses the same gate, as Kubernetes does. From 1.37, where
+ * no flag can turn them on, it warns once for each gate.
  */
 export function dropGatedFields(
   schema: ObjectSchema,
   object: KubeObject,
   old: KubeObject | undefined,
   warn: (text: string) => void,
+  gates?: ReadonlySet<string>,
 ): void {
   const { minor } = schema;
-  if (minor === undefined || minor < FIRST_MINOR) return;
+  if (minor === undefined || minor === WITHOUT_WALK) return;
   let used: ReadonlySet<string> | undefined;
   const warned = new Set<string>();
   const kept = withoutGated(schema, object, (gate, path) => {
-    if (isOnByDefault(gate, minor)) return false;
+    if (gates?.has(gate) || isOnByDefault(gate, minor)) return false;
     used ??= gatesUsed(schema, old);
     if (used.has(gate)) return false;
-    if (!warned.has(gate))
+    if (minor > WITHOUT_WALK && !warned.has(gate))
       warn(
         `${path()}: dropped, because Skiff does not support the feature gate ${gate} in Kubernetes ${minorVersion(minor)}`,
       );

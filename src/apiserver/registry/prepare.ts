@@ -41,7 +41,7 @@ export function prepareCreate(
   const { strategy } = storage;
   object.metadata.uid = newUid();
   object.metadata.creationTimestamp = formatTime(context.now);
-  dropGatedFields(storage.schema, object, undefined, context.warn);
+  dropGatedFields(storage.schema, object, undefined, context.warn, context.gates);
   if (strategy.prepareForCreate) strategy.prepareForCreate(object, context);
   else defaultPrepareForCreate(storage, object);
   object.metadata = canonicalMetadata(object.metadata);
@@ -49,7 +49,7 @@ export function prepareCreate(
   const conclude = (found: readonly FieldError[]): Promise<void> | void => {
     if (ofMetadata.length + found.length > 0)
       throw invalidObject(write, object.metadata.name, orderedOnCreate(storage, ofMetadata, found));
-    return warn(strategy.warnings?.(object, undefined), context);
+    return warn(strategy.warnings?.(object, undefined, context.minor), context);
   };
   const found = strategy.validateCreate?.(object, withProblems(context, ofMetadata)) ?? [];
   return found instanceof Promise ? found.then(conclude) : conclude(found);
@@ -67,7 +67,7 @@ export function prepareUpdate(
   const sub = subresource === '' ? undefined : subresourceStrategy(storage, subresource);
   object.metadata.generation = old.metadata.generation;
   if (!storage.custom) keepNullLists(storage.schema, object, old);
-  dropGatedFields(storage.schema, object, old, context.warn);
+  dropGatedFields(storage.schema, object, old, context.warn, context.gates);
   if (sub) sub.prepareForUpdate(object, old, context);
   else if (strategy.prepareForUpdate) strategy.prepareForUpdate(object, old, context);
   else defaultPrepareForUpdate(storage, object, old);
@@ -87,7 +87,7 @@ export function prepareUpdate(
   const conclude = (found: readonly FieldError[]): Promise<void> | void => {
     if (ofMetadata.length + found.length > 0)
       throw invalidObject(write, object.metadata.name, orderedOnUpdate(storage, subresource, ofMetadata, found));
-    return warn(warnings?.(object, old), context);
+    return warn(warnings?.(object, old, context.minor), context);
   };
   const found = validateUpdate?.(object, old, withProblems(context, ofMetadata)) ?? [];
   return found instanceof Promise ? found.then(conclude) : conclude(found);

@@ -73,8 +73,11 @@ export function setUpAdmission(options: SecurityOptions, parts: AdmissionParts):
       clock,
       random,
       registry,
+      features: options.features,
       others: {
-        MutatingAdmissionPolicy: () => mutatingAdmissionPolicy(policyOptions()),
+        ...(objects.resources.find('admissionregistration.k8s.io', 'v1', 'mutatingadmissionpolicies') && {
+          MutatingAdmissionPolicy: () => mutatingAdmissionPolicy(policyOptions()),
+        }),
         MutatingAdmissionWebhook: () => mutatingAdmissionWebhook(webhookOptions(settings.mutatingWebhookCredentials)),
         ValidatingAdmissionPolicy: () => validatingAdmissionPolicy(policyOptions()),
         ValidatingAdmissionWebhook: () =>

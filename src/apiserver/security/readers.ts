@@ -15,7 +15,7 @@ import type { RuntimeClass } from '../../api/node/v1.gen.ts';
 import type { PriorityClass } from '../../api/scheduling/v1.gen.ts';
 import type { Workload } from '../../api/scheduling/v1alpha2.gen.ts';
 import type { CSIDriver, StorageClass } from '../../api/storage/v1.gen.ts';
-import type { Features } from '../../component-base/features.ts';
+import { defaultFeatures, type Features } from '../../component-base/features.ts';
 import type { Clock } from '../../utils/async/clock.ts';
 import type { AdmissionReaders } from '../admission/readers.ts';
 import type { ObjectReader } from '../cache/object-reader.ts';
@@ -41,18 +41,22 @@ const alwaysRead: readonly ResourceRef[] = [
   ['admissionregistration.k8s.io', 'v1', 'validatingwebhookconfigurations'],
   ['admissionregistration.k8s.io', 'v1', 'validatingadmissionpolicies'],
   ['admissionregistration.k8s.io', 'v1', 'validatingadmissionpolicybindings'],
-  ['admissionregistration.k8s.io', 'v1', 'mutatingadmissionpolicies'],
-  ['admissionregistration.k8s.io', 'v1', 'mutatingadmissionpolicybindings'],
 ];
 
 const workloads = ['scheduling.k8s.io', 'v1alpha2', 'workloads'] as const;
+
+const readIfServed: readonly ResourceRef[] = [
+  ['admissionregistration.k8s.io', 'v1', 'mutatingadmissionpolicies'],
+  ['admissionregistration.k8s.io', 'v1', 'mutatingadmissionpolicybindings'],
+  workloads,
+];
 
 /** How long a plugin waits for the cache before it treats an object as missing. */
 const CACHE_LAG_MS = 100;
 
 /** The resources that must be cached before admission runs. */
-export function cachedResources(features: Features | undefined): readonly ResourceRef[] {
-  return features?.serves(...workloads) ? [...alwaysRead, workloads] : alwaysRead;
+export function cachedResources(features: Features = defaultFeatures): readonly ResourceRef[] {
+  return [...alwaysRead, ...readIfServed.filter((resource) => features.serves(...resource))];
 }
 
 /** Typed lookups in the watch cache. They find nothing while `objects` returns undefined. */

@@ -1,4 +1,5 @@
 import { Command } from 'commander';
+import { baselineMinor, minorVersion, parseMinor, supportedRange } from '../../utils/kubernetes-version.ts';
 
 /** For operator tests: see examples/envtest-go. */
 export function envtestCommand(): Command {
@@ -6,25 +7,28 @@ export function envtestCommand(): Command {
   command
     .command('path')
     .description('Create a directory for KUBEBUILDER_ASSETS and print its path')
+    .argument('[version]', `Kubernetes version, ${supportedRange} (default: ${minorVersion(baselineMinor)})`)
     .option('--dir <dir>', 'Directory to create (default: in the user cache directory)')
-    .action(async (options: { readonly dir?: string }) => {
+    .action(async (version: string | undefined, options: { readonly dir?: string }) => {
+      const minor = minorOf(version);
       const { ensureAssets } = await import('../../envtest/assets.ts');
       const script = process.argv[1] ?? '';
-      console.log(ensureAssets({ dir: options.dir, node: process.execPath, script, env: process.env }));
+      console.log(ensureAssets({ dir: options.dir, minor, node: process.execPath, script, env: process.env }));
     });
-  for (const [name, description] of [
-    ['kube-apiserver', 'Run the test API server'],
-    ['etcd', 'Run a stub that answers etcd health checks'],
-  ] as const) {
-    command
-      .command(`${name} [flags...]`, { hidden: true })
-      .description(description)
-      .helpOption(false)
-      .action(async (flags: readonly string[]) => {
-        const { runEtcdStub, runTestApiServer } = await import('../../envtest/run.ts');
-        if (name === 'etcd') await runEtcdStub(flags);
-        else await runTestApiServer(flags, process.env);
-      });
-  }
+  const program = (name: string, description: string) =>
+    command.command(`${name} [flags...]`, { hidden: true }).description(description).helpOption(false);
+  program('kube-apiserver', 'Run the test API server')
+    .option('--kubernetes-version <version>', 'Kubernetes version')
+    .action(async (flags: readonly string[], options: { readonly kubernetesVersion?: string }) => {
+      const { runTestApiServer } = await import('../../envtest/run.ts');
+      await runTestApiServer(flags, process.env, minorOf(options.kubernetesVersion));
+    });
+  program('etcd', 'Run a stub that answers etcd health checks').action(async (flags: readonly string[]) => {
+    const { runEtcdStub } = await import('../../envtest/run.ts');
+    await runEtcdStub(flags);
+  });
   return command;
 }
+
+const minorOf = (version: string | undefined) =>
+  version === undefined ? baselineMinor : parseMinor(version, 'version');

@@ -13,6 +13,7 @@ import { componentOptions, parseComponentFlag } from './component-flags.ts';
 /** Flags of the components that `up` offers under their own names. */
 export const forwardedFlags: Readonly<Record<Component, readonly string[]>> = {
   server: [
+    'kubernetes-version',
     'load-balancer-ip-range',
     'scheduler-config',
     'manifests-dir',
@@ -49,6 +50,7 @@ export const forwardedFlags: Readonly<Record<Component, readonly string[]>> = {
 const helpGroups: Readonly<Record<string, readonly string[]>> = {
   'Images:': ['registry', 'registry-mirror', 'insecure-registry', 'registry-ca'],
   'Control plane:': [
+    'kubernetes-version',
     'secure-port',
     'tls-san',
     'floating-address',

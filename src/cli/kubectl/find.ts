@@ -2,9 +2,9 @@ import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { delimiter, dirname, isAbsolute, join } from 'node:path';
 import { makeDirectorySync } from '../../utils/fs/make-directory.ts';
+import { gitVersion, newClusterMinor } from '../../utils/kubernetes-version.ts';
 import { downloadFailure, downloadVerified, saveProgram } from '../../utils/net/download.ts';
 import { isOlderThan, minimumVersions } from '../../utils/process/program-versions.ts';
-import { kubernetesVersion } from '../../utils/version.ts';
 import { kubectlFileName, kubectlRelease, type Machine } from './release.ts';
 
 /** Set while a candidate is asked for its version, since it may be a script that calls "skiff kubectl". */
@@ -23,7 +23,9 @@ export async function findKubectl(machine: Machine, say: (line: string) => void)
 
   const { url, file } = kubectlRelease(machine);
   if (existsSync(file)) return file;
-  say(`No kubectl ${minimumVersions.kubectl} or newer is on PATH. Downloading ${kubernetesVersion} to ${file}`);
+  say(
+    `No kubectl ${minimumVersions.kubectl} or newer is on PATH. Downloading ${gitVersion(newClusterMinor)} to ${file}`,
+  );
   const download = async () => {
     // First, so that a cache that cannot be written costs no download.
     makeDirectorySync(dirname(file), 0o700);

@@ -1,6 +1,6 @@
 import { posix, win32 } from 'node:path';
+import { gitVersion, newClusterMinor } from '../../utils/kubernetes-version.ts';
 import { goArchitecture } from '../../utils/net/download.ts';
-import { kubernetesVersion } from '../../utils/version.ts';
 
 export interface Machine {
   readonly platform: NodeJS.Platform;
@@ -22,7 +22,7 @@ export function kubectlRelease({ platform, arch, home, env }: Machine): { url: s
   const { join } = platform === 'win32' ? win32 : posix;
   const cache = env.XDG_CACHE_HOME || (platform === 'win32' && env.LOCALAPPDATA) || join(home, '.cache');
   return {
-    url: [mirror, kubernetesVersion, 'bin', ...target, name].join('/'),
-    file: join(cache, 'skiff', 'kubectl', [kubernetesVersion, ...target].join('-'), name),
+    url: [mirror, gitVersion(newClusterMinor), 'bin', ...target, name].join('/'),
+    file: join(cache, 'skiff', 'kubectl', [gitVersion(newClusterMinor), ...target].join('-'), name),
   };
 }

@@ -1,6 +1,9 @@
 import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
+import type { FeatureGates } from '../../api/feature-gates.ts';
+import type { Client } from '../../client/client.ts';
+import { readClusterMinor } from '../../client/cluster-version.ts';
 import { InformerFactory } from '../../client/informer.ts';
 import { runWhileLeading } from '../../client/leader-election.ts';
 import { createEventRecorder } from '../../client/recorder.ts';
@@ -18,6 +21,7 @@ import {
 import { type RunningScheduler, type SchedulerOptions, startScheduler } from '../../scheduler/scheduler.ts';
 import { realClock as clock } from '../../utils/async/clock.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
+import { baselineMinor, inAnyVersion, minorVersion } from '../../utils/kubernetes-version.ts';
 import type { Logger } from '../../utils/log.ts';
 import { Registry } from '../../utils/metrics.ts';
 import { startSchedulerServer } from './scheduler-server.ts';
@@ -44,13 +48,16 @@ export async function startStandaloneScheduler(
   log: Logger,
 ): Promise<RunningScheduler> {
   const file = options.config === undefined ? undefined : readSchedulerConfiguration(options.config, '--config');
-  const { gates, unsupported } = readFeatureFlags(options);
-  warnOfUnsupportedGates(unsupported, log);
+  inAnyVersion((minor) => readFeatureFlags(options, minor));
   warnAboutIgnoredFields(file?.ignored ?? [], log);
   const paths = clusterPaths(options.dataDir);
   const given = options.kubeconfig ?? file?.kubeconfig;
   if (given === undefined && !existsSync(paths.dataDir)) throw noClusterError(paths);
   const client = connectFromFlag(given ?? paths.adminKubeconfig, 'kube-scheduler');
+  const gates = await clusterGates(options, client, log).catch(async (error: unknown) => {
+    await client.close();
+    throw error;
+  });
   const recorder = createEventRecorder({ client, component: 'default-scheduler', clock, log });
   const configuration = file ?? defaultConfiguration;
   const { securePort: port, bindAddress: address } = options;
@@ -123,4 +130,18 @@ export function startWithOwnInformers(
     )
     .then(onListed);
   return { stop: () => scheduler.stop().finally(() => informers.stop()) };
+}
+
+const VERSION_TIMEOUT_MS = 5000;
+
+async function clusterGates(flags: FeatureFlags, client: Pick<Client, 'raw'>, log: Logger): Promise<FeatureGates> {
+  const minor = await readClusterMinor(client, AbortSignal.timeout(VERSION_TIMEOUT_MS)).catch((error: unknown) => {
+    log.warn(
+      `cannot read the cluster's version (${messageOf(error)}): restart the scheduler if it is not ${minorVersion(baselineMinor)}`,
+    );
+    return baselineMinor;
+  });
+  const { gates, unsupported } = readFeatureFlags(flags, minor);
+  warnOfUnsupportedGates(unsupported, log);
+  return gates;
 }

@@ -82,7 +82,7 @@ async function startPlane(
   podTunnel: FindPodTunnel,
 ): Promise<ControlPlane> {
   const { keeper, trust } = identity;
-  const { features, authentication, admission, authorization, seats } = config;
+  const { authentication, admission, authorization, seats } = config;
   const plane = await createControlPlane({
     store: storage.store,
     shared: storage.shared,
@@ -101,7 +101,7 @@ async function startPlane(
         return keeper.current.frontProxyClient.key;
       },
     },
-    features,
+    features: storage.features,
     authentication,
     admission,
     authorization,

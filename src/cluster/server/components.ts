@@ -213,7 +213,12 @@ function addonController(context: Context): Running | undefined {
   if (!context.addons) return undefined;
   const { available, disabled } = context.addons;
   const host = addonHost(context, context.addons);
-  const controller = startAddonController({ ...host, addons: available, disabledByFlag: disabled });
+  const controller = startAddonController({
+    ...host,
+    addons: available,
+    disabledByFlag: disabled,
+    minor: context.features.minor,
+  });
   // A standby server must not wait for work that only the leader does.
   if (!context.shared) context.waitFor(controller.ready);
   return controller;

@@ -13,7 +13,7 @@ import type { EncryptionFlags } from '../../apiserver/encryption/flags.ts';
 import { type LimitFlags, readLimitFlags } from '../../apiserver/http/limit-flags.ts';
 import { readServingFlags, type ServingFlags } from '../../apiserver/http/serving-flags.ts';
 import { parseClusterDomain } from '../../component-base/cluster-domain.ts';
-import { type FeatureFlags, readFeatureFlags, warnOfUnsupportedGates } from '../../component-base/features.ts';
+import { type FeatureFlags, readFeatureFlags } from '../../component-base/features.ts';
 import { clusterPaths } from '../../data-dir/paths.ts';
 import { readFloatingAddress } from '../../membership/floating-address/flag.ts';
 import type { Flag } from '../../membership/join/shared-flags.ts';
@@ -23,6 +23,7 @@ import {
   warnAboutIgnoredFields,
 } from '../../scheduler/config/read.ts';
 import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
+import { inAnyVersion, type Minor, parseMinor } from '../../utils/kubernetes-version.ts';
 import type { Logger } from '../../utils/log.ts';
 import { familyOf } from '../../utils/net/ip.ts';
 import type { StoreFlags } from './open-store.ts';
@@ -40,6 +41,8 @@ export interface ServerOptions
     LimitFlags,
     ServingFlags {
   readonly dataDir: string;
+  /** "1.36". Default: the version that the cluster has. */
+  readonly kubernetesVersion?: string;
   readonly bindAddress: string;
   readonly securePort: number;
   readonly advertiseAddress?: string;
@@ -94,6 +97,11 @@ export function readServerConfig(flags: ServerOptions, log: Logger) {
     throw new ConfigurationError(
       `--disable: ${unknownAddon(unknown, addons)}. The flag also takes ${networkComponents.join(', ')}`,
     );
+  const { kubernetesVersion } = flags;
+  const askedMinor =
+    kubernetesVersion === undefined ? undefined : parseMinor(kubernetesVersion, '--kubernetes-version');
+  // The cluster's version is in the store, so the flags are read again once that is open.
+  inAnyVersion((minor) => readFeatures(flags, minor), askedMinor);
   // In an IPv6 cluster pods reach the server over IPv6. As in kube-apiserver, 0.0.0.0 then means both families.
   const listenAddress = isIPv6 && flags.bindAddress === '0.0.0.0' ? '::' : flags.bindAddress;
   const loadBalancerAddresses =
@@ -123,13 +131,12 @@ export function readServerConfig(flags: ServerOptions, log: Logger) {
     serving: readServingFlags(flags),
     scheduling: readSchedulerFlag(flags, log),
     ...readLimitFlags(flags),
-    features: readFeatures(flags, log),
+    askedMinor,
   };
 }
 
-function readFeatures(flags: FeatureFlags, log: Logger): ReturnType<typeof readFeatureFlags> {
-  const features = readFeatureFlags(flags);
-  warnOfUnsupportedGates(features.unsupported, log);
+export function readFeatures(flags: FeatureFlags, minor: Minor): ReturnType<typeof readFeatureFlags> {
+  const features = readFeatureFlags(flags, minor);
   if (features.gates.has('GenericWorkload') && !features.serves('scheduling.k8s.io', 'v1alpha2', 'podgroups')) {
     throw new ConfigurationError(
       '--feature-gates=GenericWorkload=true needs --runtime-config=scheduling.k8s.io/v1alpha2=true: without it PodGroups cannot be created',

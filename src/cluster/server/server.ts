@@ -133,17 +133,8 @@ const networkConfig = ({ flags, clusterDomain, networkSettings }: ServerConfig):
 });
 
 function componentConfig(
-  {
-    flags,
-    paths,
-    features,
-    scheduling,
-    nodePorts,
-    loadBalancerAddresses,
-    clusterDomain,
-    networkSettings,
-  }: ServerConfig,
-  { store, shared }: Storage,
+  { flags, paths, scheduling, nodePorts, loadBalancerAddresses, clusterDomain, networkSettings }: ServerConfig,
+  { store, shared, features }: Storage,
   { keeper, names, rootCA, advertise }: ServerIdentity,
   { plane, kubelets, port, tunnelOrigin, liveness }: ApiServer,
   membership: Membership | undefined,

@@ -1,11 +1,14 @@
 import type { Encryption } from '../../apiserver/encryption/encryption.ts';
 import type { EncryptionFlags } from '../../apiserver/encryption/flags.ts';
 import { checkStoredObjects } from '../../apiserver/kube-storage/check.ts';
+import { watchVersion } from '../../cluster-state/kubernetes-version.ts';
+import { type Features, warnOfUnsupportedGates } from '../../component-base/features.ts';
 import { requireClusterPki } from '../../membership/ha/shared-authority.ts';
 import type { SecretsEncryption } from '../../membership/secrets-encryption/manager.ts';
 import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
 import { makeDirectorySync } from '../../utils/fs/make-directory.ts';
-import type { ServerConfig } from './config.ts';
+import { readFeatures, type ServerConfig } from './config.ts';
+import { applyVersion, planVersion } from './kubernetes-version.ts';
 import { type OpenedStore, openStore } from './open-store.ts';
 import type { Runtime } from './runtime.ts';
 import { withSecretsEncryption } from './secrets-encryption.ts';
@@ -14,6 +17,8 @@ export interface Storage extends OpenedStore {
   /** From --encryption-provider-config. */
   readonly encryption: Encryption | undefined;
   readonly secrets: SecretsEncryption;
+  /** The cluster's Kubernetes version, with this server's feature flags. */
+  readonly features: Features;
 }
 
 /** Opens the store and checks, before the first write, that this server can read it. */
@@ -27,9 +32,16 @@ export async function startStorage(config: ServerConfig, runtime: Runtime): Prom
   manager.defer('store', () => opened.close());
   const encryption = await loadEncryption(flags, runtime);
   manager.defer('encryption', () => encryption?.close());
-  await checkStoredObjects(opened.store, encryption);
+  const version = await planVersion(config, opened, log);
+  const features = readFeatures(flags, version.to);
+  warnOfUnsupportedGates(features.unsupported, log);
+  await checkStoredObjects(opened.store, encryption, version.from ?? version.to);
   if (opened.shared) await requireClusterPki(opened.store, paths.certificates);
-  return { ...opened, encryption };
+  await applyVersion(version, { ...opened, encryption, paths }, runtime);
+  if (!opened.shared) return { ...opened, encryption, features };
+  const watch = manager.add('version-watch', watchVersion(opened.store, version.to));
+  const invalidated = Promise.race([opened.invalidated ?? [], watch.changed].flat());
+  return { ...opened, encryption, features, invalidated };
 }
 
 /** Ciphers and KMS plugins are loaded only if something is encrypted. */

@@ -1,4 +1,5 @@
 import type { Client } from '../../client/client.ts';
+import { readClusterMinor } from '../../client/cluster-version.ts';
 import { InformerFactory } from '../../client/informer.ts';
 import { createPodSets } from '../../kubelet/simulated/pod-sets.ts';
 import { type SimulatedNodes, startSimulatedNodes } from '../../kubelet/simulated/simulated-nodes.ts';
@@ -27,7 +28,8 @@ async function simulate(simulation: Simulation, client: Client): Promise<void> {
   const informers = new InformerFactory(client, { clock: realClock, log });
   let simulated: SimulatedNodes | undefined;
   try {
-    simulated = await startSimulatedNodes({ ...simulation, client, informers, clock: realClock, log });
+    const minor = await readClusterMinor(client);
+    simulated = await startSimulatedNodes({ ...simulation, minor, client, informers, clock: realClock, log });
     informers.start();
     await informers.waitForSync();
     const { length } = simulated.names;

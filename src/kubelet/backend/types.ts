@@ -1,4 +1,5 @@
 import type { Pod, Volume } from '../../api/core/v1.gen.ts';
+import type { ClusterVersion } from '../../client/cluster-version.ts';
 import type { Family } from '../../utils/metrics.ts';
 import type { GroupUsage } from '../cgroups/usage.ts';
 import type { CriClient } from '../cri/client.ts';
@@ -24,6 +25,7 @@ export interface KubeletBackend {
   readonly logDir: string;
   /** Holds each pod's volumes and files, by UID. */
   readonly podsDir: string;
+  readonly version?: ClusterVersion;
   readonly metrics: { readonly kubelet: Family; readonly probes: Family };
   /** Pods bound to this node, with their newest status. */
   pods(): readonly Pod[];

@@ -8,6 +8,7 @@ import { hasSeveralDocuments } from '../../schema/yaml/file.ts';
 import { blame, ConfigurationError } from '../../utils/errors/configuration-error.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
 import { fileProblem } from '../../utils/fs/text-file.ts';
+import { inAnyVersion } from '../../utils/kubernetes-version.ts';
 import { inconsistencies } from './consistency.ts';
 import { allFieldFlags, type KubeletFlags, parseNodeLabels } from './flags.ts';
 import { type Setting, type StringMap, schemaOf } from './setting.ts';
@@ -63,7 +64,7 @@ export function loadKubeletConfig(flags: KubeletFlags): LoadedKubeletConfig {
   const problems = [...inconsistencies(config, new Set(Object.keys(given)))];
   if (problems.length > 0) throw new ConfigurationError(`Invalid kubelet configuration: ${problems.join('; ')}`);
   const pairs = Object.entries(config.featureGates).map(([gate, on]) => `${gate}=${on}`);
-  const { unsupported } = blame('featureGates', () => readFeatureGates(pairs));
+  const { unsupported } = blame('featureGates', () => inAnyVersion((minor) => readFeatureGates(pairs, minor)));
   if (unsupported.length > 0) warnings.push(`featureGates have no effect: ${unsupported.join(', ')}`);
   return { config, warnings, nodeLabels: blame('--node-labels', () => parseNodeLabels(flags.nodeLabels ?? [])) };
 }

@@ -2,7 +2,7 @@ import { readFileSync, type StatsFs, statfsSync } from 'node:fs';
 import { availableParallelism, release, totalmem } from 'node:os';
 import type { NodeSystemInfo } from '../../api/core/v1.gen.ts';
 import { quantityNumber } from '../../schema/scalars/quantity.ts';
-import { kubernetesVersion } from '../../utils/version.ts';
+import { gitVersion, type Minor } from '../../utils/kubernetes-version.ts';
 import { type HugePagePool, hugePagePools } from '../cgroups/huge-pages.ts';
 import type { Observation, Observations } from '../eviction/thresholds.ts';
 
@@ -76,7 +76,7 @@ const architectures: Readonly<Record<string, string>> = { x64: 'amd64', ia32: '3
 export const architecture = (): string => architectures[process.arch] ?? process.arch;
 
 /** `runtime` is as in "containerd://1.6.20". */
-export function nodeInfo(runtime: string): NodeSystemInfo {
+export function nodeInfo(runtime: string, minor: Minor): NodeSystemInfo {
   const machineId = readHostFile('/etc/machine-id') || readHostFile('/var/lib/dbus/machine-id');
   const pretty = /^PRETTY_NAME="?([^"\n]*)"?/m.exec(
     readHostFile('/etc/os-release') || readHostFile('/usr/lib/os-release'),
@@ -88,7 +88,7 @@ export function nodeInfo(runtime: string): NodeSystemInfo {
     kernelVersion: release(),
     osImage: pretty ?? 'Unknown',
     containerRuntimeVersion: runtime,
-    kubeletVersion: kubernetesVersion,
+    kubeletVersion: gitVersion(minor),
     kubeProxyVersion: '',
     operatingSystem: 'linux',
     architecture: architecture(),

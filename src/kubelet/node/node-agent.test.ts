@@ -77,6 +77,19 @@ async function start(fields: object = {}) {
   };
 }
 
+it("reports the cluster's version, and declares features only where the API has them", async () => {
+  expect((await nodeAfter(1)).status).toMatchObject({
+    nodeInfo: { kubeletVersion: 'v1.36.0' },
+    declaredFeatures: expect.any(Array),
+  });
+  await api().delete('', 'n');
+  Object.assign(host, { minor: 34 });
+  await nodeAfter(20);
+  await api().delete('', 'n');
+  const { status } = await nodeAfter(20);
+  expect([status.nodeInfo?.kubeletVersion, status.declaredFeatures]).toEqual(['v1.34.0', undefined]);
+});
+
 it('with registerNode: false, waits for its Node to be created and then keeps its status and lease', async () => {
   await stop();
   await start({ registerNode: false });

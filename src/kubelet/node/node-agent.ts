@@ -34,6 +34,8 @@ export interface NodeAgentOptions {
   readonly log: Logger;
   readonly config: KubeletConfig;
   readonly node: () => NodeInput;
+  /** Updates the version in `node` from the API server. Runs before the Node is written. */
+  readonly readVersion?: () => Promise<void>;
   readonly observe: () => Promise<NodeObservation>;
 }
 
@@ -106,7 +108,7 @@ export class NodeAgent {
     const status = nodeStatus(input, seen, undefined);
     const isCurrent = cached && !missingMetadata(input, cached) && !this.#isStale(cached, status);
     const uid = this.#node?.metadata.uid;
-    this.#node = isCurrent ? cached : await this.#reconcile(input, seen);
+    this.#node = isCurrent ? cached : await this.#reconcile(seen);
     if (this.#node.metadata.uid !== uid) this.#lease.trigger();
     const isReady = isConditionTrue(status.conditions, 'Ready');
     this.#unreadyChecks = isReady ? 0 : this.#unreadyChecks + 1;
@@ -120,7 +122,9 @@ export class NodeAgent {
     return isDue || nodeStatusChanged(status, node.status);
   }
 
-  async #reconcile(input: NodeInput, seen: NodeObservation): Promise<Node> {
+  async #reconcile(seen: NodeObservation): Promise<Node> {
+    await this.#options.readVersion?.();
+    const input = this.#options.node();
     const api = this.#options.client.resource(nodes);
     const existing = await api.get('', input.nodeName).catch(unlessNotFound);
     if (!existing && !input.config.registerNode)

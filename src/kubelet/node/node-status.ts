@@ -5,6 +5,7 @@ import type { Draft } from '../../api/machinery/resource.ts';
 import { deepEqual } from '../../schema/json/equal.ts';
 import { compareQuantities } from '../../schema/scalars/quantity.ts';
 import { formatTime } from '../../schema/scalars/time.ts';
+import { baselineMinor, type Minor } from '../../utils/kubernetes-version.ts';
 import { skiffBuild } from '../../utils/version.ts';
 import { memoryQuantity } from '../allocation/amounts.ts';
 import type { KubeletConfig } from '../config/settings.ts';
@@ -25,6 +26,8 @@ export interface NodeInput {
   /** The extended resources of device plugins. */
   readonly devices?: Pick<NodeStatus, 'capacity' | 'allocatable'>;
   readonly runtime: RuntimeFeatures;
+  /** The cluster's Kubernetes version. Default: the baseline. */
+  readonly minor?: Minor;
 }
 
 export const nodeLabels = (input: NodeInput): Record<string, string> => ({
@@ -93,11 +96,13 @@ const declaredFeatures = [
   'RestartAllContainersOnContainerExits',
 ];
 
+const DECLARES_FEATURES_SINCE: Minor = 36;
+
 const MAX_NAMES_PER_IMAGE = 5;
 
 /** Keeps the transition times of unchanged conditions from `old`. Pure, except for nodeInfo. */
 export function nodeStatus(input: NodeInput, seen: NodeObservation, old: NodeStatus | undefined): NodeStatus {
-  const { machine, config } = input;
+  const { machine, config, minor = baselineMinor } = input;
   const amounts = ({ cpu, memory, ephemeralStorage }: MachineResources) => ({
     cpu,
     ...(config.localStorageCapacityIsolation && { 'ephemeral-storage': ephemeralStorage }),
@@ -117,12 +122,12 @@ export function nodeStatus(input: NodeInput, seen: NodeObservation, old: NodeSta
     ],
     daemonEndpoints: { kubeletEndpoint: { Port: input.port } },
     nodeInfo: {
-      ...nodeInfo(seen.runtimeVersion),
+      ...nodeInfo(seen.runtimeVersion, minor),
       ...(machine.swapBytes > 0 && { swap: { capacity: machine.swapBytes } }),
     },
     runtimeHandlers: input.runtime.handlers,
     features: { supplementalGroupsPolicy: input.runtime.supplementalGroupsPolicy },
-    declaredFeatures,
+    ...(minor >= DECLARES_FEATURES_SINCE && { declaredFeatures }),
     images: [...seen.images]
       .sort((a, b) => Number(b.size) - Number(a.size) || a.id.localeCompare(b.id))
       .slice(0, config.nodeStatusMaxImages < 0 ? undefined : config.nodeStatusMaxImages)
@@ -198,7 +203,8 @@ export function nodeStatusChanged(wanted: NodeStatus, stored: NodeStatus): boole
     status.addresses,
     status.daemonEndpoints,
     status.nodeInfo,
-    status.declaredFeatures,
+    // An API server whose feature gate is off drops them.
+    stored.declaredFeatures && wanted.declaredFeatures && status.declaredFeatures,
     status.runtimeHandlers ?? [],
     status.features,
     (status.images ?? []).map((i) => [i.names ?? [], i.sizeBytes ?? 0]),

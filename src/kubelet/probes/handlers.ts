@@ -8,9 +8,9 @@ import type { AnyContainer } from '../../api/helpers/pod-containers.ts';
 import { getOrCreate } from '../../utils/collections/get-or-create.ts';
 import { isErrno } from '../../utils/errors/errno.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
+import { baselineMinor, minorVersion } from '../../utils/kubernetes-version.ts';
 import { joinHostPort } from '../../utils/net/ip.ts';
 import { loadProto } from '../../utils/proto.ts';
-import { kubernetesVersion } from '../../utils/version.ts';
 
 /** `message` is for the Unhealthy event. */
 export interface ProbeOutcome {
@@ -54,8 +54,9 @@ export async function probeHttp(
   podIP: string,
   container: AnyContainer,
   timeout: AbortSignal,
+  minor = baselineMinor,
 ): Promise<ProbeOutcome> {
-  const answer = await httpGet(action, podIP, container, 'kube-probe', timeout);
+  const answer = await httpGet(action, podIP, container, `kube-probe/${minorVersion(minor)}`, timeout);
   if ('result' in answer) return answer;
   const { status, location, body } = answer;
   if (status < 200 || status >= 400)
@@ -101,7 +102,7 @@ function requestHeaders({ httpHeaders = [] }: HTTPGetAction, userAgent: string):
     if (!FRAMING_HEADERS.includes(lower))
       getOrCreate(headers, lower, () => []).push(Buffer.from(text).toString('latin1'));
   }
-  getOrCreate(headers, 'user-agent', () => [`${userAgent}/${kubernetesVersion.slice(1).replace(/\.\d+$/, '')}`]);
+  getOrCreate(headers, 'user-agent', () => [userAgent]);
   getOrCreate(headers, 'accept', () => ['*/*']);
   // An empty value turns a default off.
   for (const name of ['host', 'user-agent', 'accept']) if (headers.get(name)?.[0] === '') headers.delete(name);

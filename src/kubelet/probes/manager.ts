@@ -1,5 +1,6 @@
 import type { ContainerStatus, Pod, Probe } from '../../api/core/v1.gen.ts';
 import { type AnyContainer, allContainers } from '../../api/helpers/pod-containers.ts';
+import type { ClusterVersion } from '../../client/cluster-version.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
 import type { Clock, Timer } from '../../utils/async/clock.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
@@ -248,7 +249,7 @@ class ProbeWorker {
 /** 23 days. Node's timers overflow at 2^31 ms, and then fire at once. */
 const MAX_TIMEOUT_SECONDS = 2_000_000;
 
-export function runProbe(cri: ExecRuntime, clock: Clock): RunProbe {
+export function runProbe(cri: ExecRuntime, clock: Clock, version?: ClusterVersion): RunProbe {
   return async (probe, { container, containerId, podIP }) => {
     const timeoutMs = Math.min(probe.timeoutSeconds ?? 1, MAX_TIMEOUT_SECONDS) * 1000;
     if (probe.exec) {
@@ -258,7 +259,7 @@ export function runProbe(cri: ExecRuntime, clock: Clock): RunProbe {
       return probeExec(cri, clock, containerId, command, timeoutMs);
     }
     return withProbeTimeout(clock, timeoutMs, async (timeout): Promise<ProbeOutcome> => {
-      if (probe.httpGet) return probeHttp(probe.httpGet, podIP, container, timeout);
+      if (probe.httpGet) return probeHttp(probe.httpGet, podIP, container, timeout, version?.minor);
       if (probe.tcpSocket) return probeTcp(probe.tcpSocket, podIP, container, timeout);
       if (probe.grpc) return probeGrpc(probe.grpc, podIP, timeout, timeoutMs / 1000);
       return { result: 'unknown', message: `missing probe handler for ${container.name}` };

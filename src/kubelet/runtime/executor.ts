@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { ULIMIT_CAPPED_REASON } from '../../api/contracts/container-options.ts';
 import type { Pod } from '../../api/core/v1.gen.ts';
 import type { AnyContainer } from '../../api/helpers/pod-containers.ts';
+import type { ClusterVersion } from '../../client/cluster-version.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
 import type { Clock } from '../../utils/async/clock.ts';
 import { untilAborted } from '../../utils/async/until-aborted.ts';
@@ -58,6 +59,7 @@ export interface ExecutorOptions {
   readonly resolveEnv: ResolveEnv;
   readonly deviceEdits: (pod: Pod, container: string, signal: AbortSignal) => Promise<ContainerEdits | undefined>;
   readonly clock: Clock;
+  readonly version?: ClusterVersion;
   readonly terminator: Terminator;
   readonly ensureSandboxImage?: () => Promise<void>;
   readonly networkPolicy?: NetworkPolicyHooks;
@@ -254,7 +256,16 @@ export class Executor {
     const hook = container.lifecycle?.postStart;
     if (!hook) return;
     try {
-      const context = { cri, clock, pod, container, containerId: id, podIP: podIPs[0] ?? '', signal };
+      const context = {
+        cri,
+        clock,
+        pod,
+        container,
+        containerId: id,
+        podIP: podIPs[0] ?? '',
+        signal,
+        version: this.#options.version,
+      };
       await untilAborted(runHook(hook, context), signal);
     } catch (error) {
       if (signal.aborted) throw error;

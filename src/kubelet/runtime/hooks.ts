@@ -1,7 +1,9 @@
 import type { HTTPGetAction, LifecycleHandler, Pod } from '../../api/core/v1.gen.ts';
 import type { AnyContainer } from '../../api/helpers/pod-containers.ts';
+import type { ClusterVersion } from '../../client/cluster-version.ts';
 import type { Clock } from '../../utils/async/clock.ts';
 import { isError } from '../../utils/errors/is-error.ts';
+import { baselineMinor, minorVersion } from '../../utils/kubernetes-version.ts';
 import { podDescription } from '../container/pod.ts';
 import type { CriClient } from '../cri/client.ts';
 import { httpGet, NOT_TLS } from '../probes/handlers.ts';
@@ -15,6 +17,7 @@ export interface HookContext {
   readonly containerId: string;
   readonly podIP: string;
   readonly signal: AbortSignal;
+  readonly version?: ClusterVersion;
 }
 
 /** The output goes into the pod's status, which the API server refuses if it is too large. */
@@ -58,7 +61,8 @@ export async function runHook(handler: LifecycleHandler, context: HookContext): 
 
 /** Unlike a probe, a hook succeeds with any response, and an HTTPS hook falls back to a server's plain HTTP. */
 async function httpHookFailure(action: HTTPGetAction, context: HookContext): Promise<string | undefined> {
-  const answer = await httpGet(action, context.podIP, context.container, 'kube-lifecycle', context.signal);
+  const userAgent = `kube-lifecycle/${minorVersion(context.version?.minor ?? baselineMinor)}`;
+  const answer = await httpGet(action, context.podIP, context.container, userAgent, context.signal);
   if ('status' in answer) return undefined;
   if (action.scheme !== 'HTTPS' || !answer.message.endsWith(NOT_TLS)) return answer.message;
   const httpHeaders = action.httpHeaders?.filter(({ name }) => name.toLowerCase() !== 'authorization');

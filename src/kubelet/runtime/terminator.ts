@@ -2,6 +2,7 @@ import { controlOf } from '../../api/contracts/container-control.ts';
 import { signalNumber, stopSignalAnnotation } from '../../api/contracts/container-options.ts';
 import type { Pod } from '../../api/core/v1.gen.ts';
 import { type AnyContainer, isSidecar } from '../../api/helpers/pod-containers.ts';
+import type { ClusterVersion } from '../../client/cluster-version.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
 import type { Clock } from '../../utils/async/clock.ts';
 import { getOrCreate } from '../../utils/collections/get-or-create.ts';
@@ -16,6 +17,7 @@ export interface TerminatorOptions {
   readonly cri: Pick<CriClient, 'execSync' | 'signalContainer' | 'stopContainer' | 'stopPodSandbox'>;
   readonly recorder: Pick<EventRecorder, 'event'>;
   readonly clock: Clock;
+  readonly version?: ClusterVersion;
   readonly hostIPs: () => readonly string[];
 }
 
@@ -54,7 +56,16 @@ export class Terminator {
     const started = clock.now();
     const prepare = async (signal: AbortSignal) => {
       if (container?.lifecycle?.preStop && controlOf(pod, name)?.preStopDone !== id) {
-        const context = { cri, clock, pod, container, containerId: id, podIP: podIPs[0] ?? '', signal };
+        const context = {
+          cri,
+          clock,
+          pod,
+          container,
+          containerId: id,
+          podIP: podIPs[0] ?? '',
+          signal,
+          version: this.#options.version,
+        };
         await runHook(container.lifecycle.preStop, context).catch((error: unknown) => {
           if (!signal.aborted) recorder.event(subject, 'Warning', 'FailedPreStopHook', messageOf(error));
         });

@@ -9,6 +9,7 @@ import { formatMicroTime } from '../../schema/scalars/time.ts';
 import type { Clock, Timer } from '../../utils/async/clock.ts';
 import { inParallel } from '../../utils/async/in-parallel.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
+import { gitVersion } from '../../utils/kubernetes-version.ts';
 import type { Logger } from '../../utils/log.ts';
 import { conditionsOf, isSilenced, leaseOf, type NodeSpec, simulatedNode } from './simulated-node.ts';
 
@@ -115,8 +116,12 @@ export class Heartbeats {
     }
   }
 
-  async #report({ name, group }: NodeSpec, { status: old }: Node): Promise<void> {
-    const status = { conditions: conditionsOf(group, this.#options.clock.now(), old.conditions) };
+  async #report({ name, group, minor }: NodeSpec, { status: old }: Node): Promise<void> {
+    const kubeletVersion = gitVersion(minor);
+    const status = {
+      conditions: conditionsOf(group, this.#options.clock.now(), old.conditions),
+      ...(old.nodeInfo?.kubeletVersion !== kubeletVersion && { nodeInfo: { kubeletVersion } }),
+    };
     const api = this.#options.client.resource(nodes);
     await api.patch('', name, { type: 'strategic', body: { status } }, { subresource: 'status' });
   }

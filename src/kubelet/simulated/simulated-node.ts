@@ -2,7 +2,7 @@ import type { Lease } from '../../api/coordination/v1.gen.ts';
 import type { Node, NodeCondition } from '../../api/core/v1.gen.ts';
 import type { Draft } from '../../api/machinery/resource.ts';
 import { formatMicroTime, formatTime } from '../../schema/scalars/time.ts';
-import { kubernetesVersion } from '../../utils/version.ts';
+import { baselineMinor, gitVersion, type Minor } from '../../utils/kubernetes-version.ts';
 import { nodeConditions } from '../node/node-status.ts';
 import type { NodeGroup } from './simulation.ts';
 
@@ -12,15 +12,22 @@ export interface NodeSpec {
   readonly address: string;
   readonly zone: string | undefined;
   readonly group: NodeGroup;
+  readonly minor: Minor;
 }
 
 /** By name. */
-export function nodeSpecs(groups: readonly NodeGroup[]): ReadonlyMap<string, NodeSpec> {
+export function nodeSpecs(groups: readonly NodeGroup[], minor = baselineMinor): ReadonlyMap<string, NodeSpec> {
   const specs = new Map<string, NodeSpec>();
   for (const group of groups) {
     for (let i = 0; i < group.count; i++) {
       const name = `${group.name}-${i}`;
-      specs.set(name, { name, address: nodeAddress(specs.size), zone: group.zones?.[i % group.zones.length], group });
+      specs.set(name, {
+        name,
+        address: nodeAddress(specs.size),
+        zone: group.zones?.[i % group.zones.length],
+        group,
+        minor,
+      });
     }
   }
   return specs;
@@ -55,7 +62,7 @@ export function conditionsOf(
   ];
 }
 
-export function simulatedNode({ name, address, zone, group }: NodeSpec, now: number): Draft<Node> {
+export function simulatedNode({ name, address, zone, group, minor }: NodeSpec, now: number): Draft<Node> {
   const capacity = { cpu: '32', memory: '256Gi', pods: '110', 'ephemeral-storage': '1Ti', ...group.capacity };
   return {
     metadata: {
@@ -84,7 +91,7 @@ export function simulatedNode({ name, address, zone, group }: NodeSpec, now: num
       nodeInfo: {
         architecture: 'amd64',
         operatingSystem: 'linux',
-        kubeletVersion: kubernetesVersion,
+        kubeletVersion: gitVersion(minor),
         kubeProxyVersion: '',
         containerRuntimeVersion: 'simulated://1',
         kernelVersion: '',

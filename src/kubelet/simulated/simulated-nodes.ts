@@ -2,6 +2,7 @@ import { nodes } from '../../api/core/v1.gen.ts';
 import type { Client } from '../../client/client.ts';
 import type { InformerFactory } from '../../client/informer.ts';
 import type { Clock } from '../../utils/async/clock.ts';
+import type { Minor } from '../../utils/kubernetes-version.ts';
 import type { Logger } from '../../utils/log.ts';
 import { startImageOrderAgent } from '../volumes/image-orders.ts';
 import { startLocalPathAgent } from '../volumes/local-path.ts';
@@ -17,6 +18,8 @@ export interface SimulatedNodesOptions extends Omit<Simulation, 'pods'> {
   readonly informers: InformerFactory;
   readonly clock: Clock;
   readonly log: Logger;
+  /** The cluster's Kubernetes version, which the nodes report. */
+  readonly minor?: Minor;
 }
 
 export interface SimulatedNodes {
@@ -33,7 +36,7 @@ export interface SimulatedNodes {
  */
 export async function startSimulatedNodes(options: SimulatedNodesOptions): Promise<SimulatedNodes> {
   const { client, informers, clock, log, nodeGroups = [] } = options;
-  const specs = nodeSpecs(nodeGroups);
+  const specs = nodeSpecs(nodeGroups, options.minor);
   const stages = new Stages(options);
   const allNodes = informers.informer(nodes);
   const heartbeats = new Heartbeats({

@@ -1,5 +1,5 @@
+import { baselineMinor, gitVersion } from '../../utils/kubernetes-version.ts';
 import { type Family, labelText, Registry } from '../../utils/metrics.ts';
-import { kubernetesVersion } from '../../utils/version.ts';
 import type { ServerBackend } from '../backend/types.ts';
 import type { VolumeUsage } from '../volumes/util/volume-usage.ts';
 import type { PodVolumes } from './disks.ts';
@@ -21,7 +21,7 @@ export async function nodeMetrics(backend: ServerBackend, volumes: PodVolumes): 
   const running = pods.filter((pod) => backend.sandbox(pod) !== undefined);
   registry.gauge('kubelet_node_name', "The node's name.").set(labelText({ node: backend.nodeName }), 1);
   registry.gauge('kubelet_running_pods', 'Pods that have a running sandbox.').set('', running.length);
-  const build = labelText({ git_version: kubernetesVersion });
+  const build = labelText({ git_version: gitVersion(backend.version?.minor ?? baselineMinor) });
   registry.gauge('kubernetes_build_info', 'Always 1; the label has the version.').set(build, 1);
   const containers = registry.gauge('kubelet_running_containers', 'Containers by state.');
   for (const { state, lastState, containerID } of pods.flatMap(({ status }) => containerStatuses(status))) {

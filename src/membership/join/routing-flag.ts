@@ -17,9 +17,13 @@ export function explicitFlags(
   { shared }: { readonly shared: boolean },
 ): StickyFlag[] {
   const given = stickyFlags.filter((flag) => values[flag] !== undefined);
-  if (!shared || given.length === 0) return given;
+  return shared ? given.filter((flag) => previousValue(paths, flag) !== values[flag]) : given;
+}
+
+/** A flag's value at the last start of this server on etcd, or the inherited one before the first. */
+export function previousValue(paths: ClusterPaths, flag: string): string | undefined {
   const before = lastFlags(paths) ?? readFlagsFile(inheritedFlagsFile(paths));
-  return given.filter((flag) => before?.flags?.findLast(({ name }) => name === flag)?.value !== values[flag]);
+  return before?.flags?.findLast(({ name }) => name === flag)?.value;
 }
 
 /** The warnings for flags that the cluster's settings override. */

@@ -1,7 +1,7 @@
 import type { LevelVersion } from '../../../api/pod-security/levels.ts';
 import type { Mode } from '../../../api/pod-security/policy.ts';
+import { baselineMinor, type Minor } from '../../../utils/kubernetes-version.ts';
 import { type Cell, labelText, type Registry, type Values } from '../../../utils/metrics.ts';
-import { kubernetesMinor } from '../../../utils/version.ts';
 import type { AdmissionRequest } from '../../interfaces/admission.ts';
 
 /** Kubernetes' PodSecurity metrics. A no-op without a registry. */
@@ -13,7 +13,10 @@ export class PodSecurityMetrics {
   #commonKey = '';
   #common: Cell | undefined;
 
-  constructor(registry?: Registry) {
+  readonly #minor: Minor;
+
+  constructor(registry?: Registry, minor = baselineMinor) {
+    this.#minor = minor;
     this.#evaluations = registry?.counter(
       'pod_security_evaluations_total',
       '[ALPHA] Number of policy evaluations that occurred, not counting ignored or exempt requests.',
@@ -36,11 +39,7 @@ export class PodSecurityMetrics {
   ): void {
     if (!this.#evaluations) return;
     const text =
-      version === 'latest' || level === 'privileged'
-        ? 'latest'
-        : version > kubernetesMinor
-          ? 'future'
-          : `v1.${version}`;
+      version === 'latest' || level === 'privileged' ? 'latest' : version > this.#minor ? 'future' : `v1.${version}`;
     const key = `${decision} ${level} ${text} ${mode} ${request.operation} ${request.target.resource.data.resource} ${request.target.subresource}`;
     if (key !== this.#commonKey || !this.#common) {
       this.#commonKey = key;

@@ -2,6 +2,7 @@ import type { Pod } from '../../../api/core/v1.gen.ts';
 import { describeReasons, type LevelVersion, violations } from '../../../api/pod-security/levels.ts';
 import { compareLevels, describe, labelPrefix, modes, type Policy } from '../../../api/pod-security/policy.ts';
 import type { Clock } from '../../../utils/async/clock.ts';
+import type { Minor } from '../../../utils/kubernetes-version.ts';
 
 /** Limits of the scan of existing pods, which runs within the namespace's update. */
 const MAX_PODS = 3000;
@@ -36,11 +37,15 @@ export function existingPodWarnings(
   standard: LevelVersion,
   pods: readonly Pod[],
   clock: Clock,
+  minor?: Minor,
 ): readonly string[] {
   const deadline = clock.now() + MAX_MS;
   const results: { readonly name: string; readonly reasons: string }[] = [];
   for (const { metadata, spec } of roundRobin(pods).take(MAX_PODS)) {
-    results.push({ name: metadata.name, reasons: describeReasons(violations(standard, spec, metadata.annotations)) });
+    results.push({
+      name: metadata.name,
+      reasons: describeReasons(violations(standard, spec, metadata.annotations, minor)),
+    });
     if (clock.now() >= deadline) break;
   }
   const groups = Map.groupBy(results, ({ reasons }) => reasons);

@@ -5,6 +5,7 @@ import { describe, labelPrefix, type Mode, type NamespacePolicy, policyOf } from
 import { aggregate } from '../../../schema/errors/field-error.ts';
 import type { Clock } from '../../../utils/async/clock.ts';
 import { getOrCreate } from '../../../utils/collections/get-or-create.ts';
+import type { Minor } from '../../../utils/kubernetes-version.ts';
 import {
   type AdmissionReaders,
   admissionForbidden,
@@ -30,6 +31,8 @@ export interface PodSecurityOptions {
   readonly settings?: PodSecuritySettings;
   readonly clock: Clock;
   readonly metrics?: PodSecurityMetrics;
+  /** The cluster's Kubernetes version, which "latest" stands for. */
+  readonly minor?: Minor;
 }
 
 const annotate = ({ context }: AdmissionRequest, key: string, value: string): void =>
@@ -49,7 +52,7 @@ const consequences: readonly (readonly [Mode, (request: AdmissionRequest, violat
 
 /** Enforces the Pod Security Standard that a namespace's labels select. */
 export function podSecurity(options: PodSecurityOptions): AdmissionPlugin {
-  const { readers, clock, metrics = new PodSecurityMetrics() } = options;
+  const { readers, clock, minor, metrics = new PodSecurityMetrics() } = options;
   const { defaults, exempt } = options.settings ?? noSettings;
   const policies = new WeakMap<Namespace, NamespacePolicy>();
   const parseLabels = ({ metadata }: Namespace) => policyOf(metadata.labels, defaults);
@@ -83,7 +86,7 @@ export function podSecurity(options: PodSecurityOptions): AdmissionPlugin {
       // A template is never rejected: the pods made from it are.
       if (enforcing && !subject.isPod) continue;
       const standard = found.policy[mode];
-      const broken = violations(standard, subject.spec, subject.annotations);
+      const broken = violations(standard, subject.spec, subject.annotations, minor);
       if (enforcing) annotate(request, 'enforce-policy', describe(standard));
       if (enforcing || broken.length > 0) metrics.evaluation(broken.length ? 'deny' : 'allow', standard, mode, request);
       if (broken.length > 0) consequence(request, `PodSecurity "${describe(standard)}": ${describeViolations(broken)}`);
@@ -105,7 +108,7 @@ export function podSecurity(options: PodSecurityOptions): AdmissionPlugin {
       const pods = [...readers.pods(name)].filter(
         ({ spec }) => !exempt.runtimeClasses.has(spec.runtimeClassName ?? ''),
       );
-      warnings = existingPodWarnings(name, after.policy.enforce, pods, clock);
+      warnings = existingPodWarnings(name, after.policy.enforce, pods, clock, minor);
     }
     for (const warning of warnings) request.context.warn(warning);
   }

@@ -6,6 +6,7 @@ import { Path } from '../../../schema/errors/field-error.ts';
 import { inKeyOrder } from '../../../schema/json/json.ts';
 import { humanDuration } from '../../../schema/scalars/duration.ts';
 import { timeToMs } from '../../../schema/scalars/time.ts';
+import { immutableJobTemplate } from '../../validation/earlier-versions.ts';
 import { validateJob, validateJobUpdate } from '../../validation/workloads/batch.ts';
 import { validateJobStatusUpdate } from '../../validation/workloads/job-status.ts';
 import { dropDisabledTemplateFields } from '../core/disabled-fields.ts';
@@ -127,7 +128,10 @@ export const job = define<Job>({
     dropDisabledTemplateFields(job.spec.template, old.spec.template, context);
     updateSpec<Job>(job, old);
   },
-  validateUpdate: validateJobUpdate,
+  validateUpdate: (job, old, context) => {
+    const found = validateJobUpdate(job, old);
+    return found.length > 0 ? found : immutableJobTemplate(job, old, context);
+  },
   subresources: { status: { prepareForUpdate: updateJobStatus, validateUpdate: validateJobStatusUpdate } },
   // The legacy default of batch/v1.
   defaultPropagation: 'orphan',

@@ -1,6 +1,7 @@
 import type { Container, PodSpec, PodStatus, PodTemplateSpec } from '../../../api/core/v1.gen.ts';
 import type { Mutable } from '../../../api/machinery/resource.ts';
 import type { StrategyContext } from '../../interfaces/strategy.ts';
+import { dropImageVolumes, dropRestartRules } from './graduated-fields.ts';
 
 type Gated = Pick<StrategyContext, 'gates' | 'minor'>;
 
@@ -9,6 +10,8 @@ export function dropDisabledFields(spec: Mutable<PodSpec>, old: PodSpec | undefi
   if (spec.schedulingGroup && !old?.schedulingGroup && !gates.has('GenericWorkload')) delete spec.schedulingGroup;
   if (spec.volumes && minor < 37) dropProjections(spec, old);
   dropStopSignals(spec, old);
+  if (!gates.has('ImageVolume')) dropImageVolumes(spec, old);
+  if (!gates.has('ContainerRestartRules')) dropRestartRules(spec, old);
 }
 
 /** The same for a pod template. Validation reports a missing template. */

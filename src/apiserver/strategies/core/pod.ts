@@ -6,6 +6,7 @@ import { Path } from '../../../schema/errors/field-error.ts';
 import { deepEqual } from '../../../schema/json/equal.ts';
 import { formatTime } from '../../../schema/scalars/time.ts';
 import type { SubresourceStrategy } from '../../interfaces/strategy.ts';
+import { unsupportedResize, unsupportedRestartActions, withErrors } from '../../validation/earlier-versions.ts';
 import { validatePod } from '../../validation/pods/pod.ts';
 import { validatePodResize } from '../../validation/pods/pod-resize.ts';
 import { validatePodStatusUpdate } from '../../validation/pods/pod-status.ts';
@@ -86,8 +87,9 @@ const ephemeralcontainers: SubresourceStrategy<Pod> = {
 
 /** Only container resources, resize policies and pod-level resources can change. */
 const resize: SubresourceStrategy<Pod> = {
-  prepareForUpdate: (pod, old) => {
+  prepareForUpdate: (pod, old, { gates }) => {
     const asked = pod.spec;
+    const { resources } = gates.has('InPlacePodLevelResourcesVerticalScaling') ? asked : old.spec;
     const sameCount = (kind: 'containers' | 'initContainers'): boolean =>
       (asked[kind]?.length ?? 0) === (old.spec[kind]?.length ?? 0);
     // Validation reports added, removed or reordered containers.
@@ -108,14 +110,14 @@ const resize: SubresourceStrategy<Pod> = {
         ...rest,
         ...(initContainers && { initContainers }),
         containers: take('containers') ?? [],
-        ...(asked.resources && { resources: asked.resources }),
+        ...(resources && { resources }),
       } as Mutable<Pod>['spec'];
       pod.status = old.status as Mutable<Pod>['status'];
       keepMetadata(pod, old);
     }
     countGeneration(pod, old);
   },
-  validateUpdate: validatePodResize,
+  validateUpdate: (pod, old, context) => withErrors(validatePodResize(pod, old), unsupportedResize(pod, old, context)),
 };
 
 export const pod = define<Pod>({
@@ -140,7 +142,7 @@ export const pod = define<Pod>({
     if (pod.spec.affinity || pod.spec.topologySpreadConstraints) mergeMatchLabelKeys(pod);
     fillInAppArmor(pod, warn);
   },
-  validateCreate: validatePod,
+  validateCreate: (pod, context) => withErrors(validatePod(pod), unsupportedRestartActions(pod, context)),
   prepareForUpdate: (pod, old, context) => {
     pod.status = old.status as Mutable<Pod>['status'];
     dropDisabledFields(pod.spec, old.spec, context);

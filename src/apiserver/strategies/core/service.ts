@@ -3,7 +3,9 @@ import type { Mutable } from '../../../api/machinery/resource.ts';
 import { Path } from '../../../schema/errors/field-error.ts';
 import { deepEqual } from '../../../schema/json/equal.ts';
 import type { Steps } from '../../../utils/async/turns.ts';
+import { baselineMinor } from '../../../utils/kubernetes-version.ts';
 import { hasNodePorts } from '../../registry/services/service-node-ports.ts';
+import { strictServiceName, withErrors } from '../../validation/earlier-versions.ts';
 import {
   isExternal,
   needsHealthCheck,
@@ -59,7 +61,7 @@ function externalCell({ spec, status }: Service): string {
 }
 
 /** Warns about deprecated forms, and fields that this type of Service ignores. */
-function* serviceWarnings({ metadata, spec }: Service): Steps<string[]> {
+function* serviceWarnings({ metadata, spec }: Service, _old?: Service, minor = baselineMinor): Steps<string[]> {
   const found: string[] = [];
   if (metadata.annotations?.[HINTS] !== undefined) {
     found.push(`annotation ${HINTS} is deprecated, please use service.kubernetes.io/topology-mode instead`);
@@ -76,7 +78,7 @@ function* serviceWarnings({ metadata, spec }: Service): Steps<string[]> {
     if (spec.sessionAffinity !== 'None') found.push('spec.SessionAffinity is ignored for headless services');
   }
   yield* warnOfEach(warnOfIp, externalIPs, Path.of('spec', 'externalIPs'), found);
-  if (externalIPs.length > 0 && !headless && spec.type !== 'ExternalName') {
+  if (minor >= 36 && externalIPs.length > 0 && !headless && spec.type !== 'ExternalName') {
     found.push('spec.externalIPs is deprecated and may no longer be implemented in some clusters');
   }
   if (spec.loadBalancerIP) warnOfIp(spec.loadBalancerIP, Path.of('spec', 'loadBalancerIP'), found);
@@ -87,7 +89,7 @@ function* serviceWarnings({ metadata, spec }: Service): Steps<string[]> {
   if (spec.type !== 'ExternalName' && spec.externalName) {
     found.push('spec.externalName is ignored when spec.type is not "ExternalName"');
   }
-  if (spec.trafficDistribution === 'PreferClose') {
+  if (minor >= 35 && spec.trafficDistribution === 'PreferClose') {
     found.push('spec.trafficDistribution: "PreferClose" is deprecated; use "PreferSameZone"');
   }
   return found;
@@ -129,7 +131,7 @@ function dropInternalPolicy({ spec }: Mutable<Service>): void {
 }
 
 export const service = define<Service>({
-  validateCreate: (service) => validateService(service),
+  validateCreate: (service, context) => withErrors(validateService(service), strictServiceName(service, context)),
   validateUpdate: validateServiceUpdate,
   allowCreateOnUpdate: true,
   setDefaults,

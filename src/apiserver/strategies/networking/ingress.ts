@@ -1,4 +1,5 @@
 import type { Ingress, IngressClass } from '../../../api/networking/v1.gen.ts';
+import { strictBackendNames, withErrors } from '../../validation/earlier-versions.ts';
 import {
   INGRESS_CLASS_ANNOTATION,
   validateIngress,
@@ -38,8 +39,10 @@ function ingressWarnings({ metadata, spec }: Ingress, old: Ingress | undefined):
 
 /** https://kubernetes.io/docs/concepts/services-networking/ingress/ */
 export const ingress = define<Ingress>({
-  validateCreate: validateIngress,
-  validateUpdate: validateIngressUpdate,
+  validateCreate: (ingress, context) =>
+    withErrors(validateIngress(ingress), strictBackendNames(ingress, undefined, context)),
+  validateUpdate: (ingress, old, context) =>
+    withErrors(validateIngressUpdate(ingress), strictBackendNames(ingress, old, context)),
   warnings: ingressWarnings,
   prepareForCreate: (ingress) => {
     ingress.metadata.generation = 1;

@@ -1,0 +1,71 @@
+import { groupResourceName } from '../../api/machinery/resource.ts';
+import { decode } from '../../schema/decode/decode.ts';
+import { type KeyValue, prefixEnd, type Store } from '../../store/store.ts';
+import { getOrCreate } from '../../utils/collections/get-or-create.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
+import type { Minor } from '../../utils/kubernetes-version.ts';
+import type { Encryption } from '../encryption/encryption.ts';
+import type { ServedResource } from '../interfaces/core.ts';
+import { storableResources } from './check.ts';
+import { decodeBuiltIn } from './decode.ts';
+
+const PAGE = 200;
+
+/** Stored objects that lose the same thing. */
+export interface Loss {
+  /** "the kind", or a field such as "spec.containers[*].name". */
+  readonly what: string;
+  /** "deployments.apps". */
+  readonly resource: string;
+  /** The first object, as "NAMESPACE/NAME" or "NAME". */
+  readonly example: string;
+  count: number;
+}
+
+/**
+ * The stored kinds and fields that version `to` lacks. Fields of a status do not count, since components report them
+ * again. An object that cannot be read counts, since nothing is known about it.
+ */
+export async function findLosses(
+  store: Store,
+  encryption: Pick<Encryption, 'of'> | undefined,
+  { from, to }: { readonly from: Minor; readonly to: Minor },
+): Promise<Loss[]> {
+  const before = storableResources(from);
+  const after = storableResources(to);
+  const losses = new Map<string, Loss>();
+  for (const served of before.all()) {
+    if (before.storageOf(served) !== served || !served.data.verbs.includes('watch')) continue;
+    const resource = groupResourceName({ group: served.group, resource: served.data.resource });
+    const successor = [...after.all()].find((one) => one.prefix === served.prefix && after.storageOf(one) === one);
+    for await (const { key, value: stored } of itemsOf(store, served.prefix)) {
+      let lost: readonly string[];
+      try {
+        const decrypted = await encryption?.of(served.group, served.data.resource).decrypt(stored, key);
+        lost = lostParts(decodeBuiltIn(decrypted?.value ?? stored, served, before), successor);
+      } catch (error) {
+        lost = [`unknown content (${messageOf(error)})`];
+      }
+      const example = key.slice(served.prefix.length);
+      for (const what of new Set(lost))
+        getOrCreate(losses, `${resource} ${what}`, () => ({ what, resource, example, count: 0 })).count++;
+    }
+  }
+  return [...losses.values()];
+}
+
+function lostParts(object: object, successor: ServedResource | undefined): readonly string[] {
+  if (!successor) return ['the kind'];
+  const { unknown } = decode(successor.schema, object, { defaults: false });
+  return unknown.filter((path) => !path.startsWith('status.')).map((path) => path.replace(/\[[^\]]*\]/g, '[*]'));
+}
+
+async function* itemsOf(store: Store, prefix: string): AsyncIterable<KeyValue> {
+  for (let start = prefix; ; ) {
+    const { items } = await store.range(start, prefixEnd(prefix), { limit: PAGE });
+    yield* items;
+    const last = items.at(-1);
+    if (!last || items.length < PAGE) return;
+    start = `${last.key}\0`;
+  }
+}

@@ -1,0 +1,58 @@
+/** Compares what the two servers offer before any request: OpenAPI, discovery and the default RBAC objects. */
+import { isDeepStrictEqual } from 'node:util';
+import { openApiDifferences } from '../../scripts/openapi-differences.ts';
+import type { APIGroupList, APIResourceList } from '../../src/api/meta/v1.gen.ts';
+import type { ClusterRole, ClusterRoleBinding } from '../../src/api/rbac/v1.gen.ts';
+import type { JsonObject } from '../../src/schema/json/json.ts';
+import { jsonParse } from '../../src/utils/json-parse.ts';
+import type { Connection } from './session.ts';
+
+/** The CRDs of this test, which kube-apiserver publishes late; Skiff's own binding; and list types on what is no list. */
+const ignored =
+  /example|skiff:apiserver-kubelet-client|(caBundle|request|certificate|details): x-kubernetes-list-type is undefined in Skiff/;
+
+async function get<T>(connection: Connection, path: string): Promise<T> {
+  const { code, text } = await connection.send({ method: 'GET', path }, '');
+  if (code !== 200) throw new Error(`${path} answers ${code}`);
+  return jsonParse(text);
+}
+
+async function entriesOf(connection: Connection): Promise<ReadonlyMap<string, unknown>> {
+  const entries = new Map<string, unknown>();
+  const { groups } = await get<APIGroupList>(connection, '/apis');
+  for (const group of groups) entries.set(`/apis/${group.name}`, group);
+  const versions = groups.flatMap(({ versions }) => versions.map(({ groupVersion }) => `/apis/${groupVersion}`));
+  for (const path of ['/api/v1', ...versions]) {
+    const { resources } = await get<APIResourceList>(connection, path);
+    for (const one of resources) entries.set(`${path} ${one.name}`, { ...one, verbs: one.verbs.toSorted() });
+  }
+  for (const resource of ['clusterroles', 'clusterrolebindings', 'roles', 'rolebindings']) {
+    const path = `/apis/rbac.authorization.k8s.io/v1/${resource}`;
+    const { items } = await get<{ items: (ClusterRole & Pick<ClusterRoleBinding, 'subjects' | 'roleRef'>)[] }>(
+      connection,
+      path,
+    );
+    for (const { metadata, aggregationRule, rules, subjects, roleRef } of items) {
+      // A controller fills in the rules of an aggregated role.
+      const content = [metadata.labels, aggregationRule ?? rules, subjects, roleRef];
+      entries.set(`${resource} ${metadata.namespace ?? ''}/${metadata.name}`, content);
+    }
+  }
+  return entries;
+}
+
+/** One line per difference, and how many resources, groups and RBAC objects were compared. */
+export async function surfaceDifferences(peer: Connection, skiff: Connection) {
+  const lines = openApiDifferences(
+    await get<JsonObject>(skiff, '/openapi/v2'),
+    await get<JsonObject>(peer, '/openapi/v2'),
+  );
+  const [theirs, ours] = [await entriesOf(peer), await entriesOf(skiff)];
+  const names = new Set([...theirs.keys(), ...ours.keys()]);
+  for (const name of names) {
+    const [a, b] = [ours.get(name), theirs.get(name)];
+    if (!isDeepStrictEqual(a, b))
+      lines.push(`${name}: ${JSON.stringify(a)} in Skiff, ${JSON.stringify(b)} in Kubernetes`);
+  }
+  return { compared: names.size, lines: lines.filter((line) => !ignored.test(line.replace(/: \S*[[{].*/, ''))) };
+}
