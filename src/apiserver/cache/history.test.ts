@@ -61,6 +61,21 @@ test('resumed watches get what live watches got, and share the reading of the st
   expect(reads.mock.calls.length).toBeLessThan(20);
 });
 
+test('a later watch skips what an earlier pass found nothing for it in', async () => {
+  await using f = await afterRestart(300);
+  const resume = (fieldSelector: string) => f.watch('configmaps', '', { fieldSelector, resourceVersion: '2' });
+  const first = await resume('node=n1');
+  await expect.poll(() => first.lines).toEqual(f.after(5, 2));
+  const reads = vi.spyOn(f.store, 'watch');
+  const idle = await resume('node=new');
+  const metadata = { name: 'late', labels: { node: 'new' } };
+  const created = await f.client.resource(configmaps).create('one', { metadata });
+  expect(await idle.take()).toEqual([`ADDED late ${created.metadata.resourceVersion}`]);
+  expect(reads).not.toHaveBeenCalled();
+  const busy = await resume('node=n2');
+  await expect.poll(() => busy.lines).toEqual(f.after(6, 2));
+});
+
 test('a paused reader delays no other watch, and misses nothing', async () => {
   await using f = await afterRestart(600, 10_000);
   const paused = await f.resume(0, 2);

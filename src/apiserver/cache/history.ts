@@ -1,8 +1,10 @@
 import { errors } from '../../api/machinery/errors.ts';
 import { type Change, CompactedError, type Store } from '../../store/store.ts';
+import type { Clock, Timer } from '../../utils/async/clock.ts';
 import { Pacer } from '../../utils/async/turns.ts';
 import { getOrCreate } from '../../utils/collections/get-or-create.ts';
 import { asError } from '../../utils/errors/is-error.ts';
+import { ChangeSummary } from './change-summary.ts';
 import { Entry } from './entry.ts';
 import { CacheEvent } from './event.ts';
 import type { WatchCache } from './watch-cache.ts';
@@ -10,6 +12,13 @@ import type { Watcher } from './watcher.ts';
 
 /** How much of the store's history is copied at a time. A revision is never split. */
 const MAX_BATCH_BYTES = 2 * 1024 * 1024;
+
+/** How long the summaries outlast a pass. Nodes return within a minute or two. */
+const SUMMARY_MS = 120_000;
+/** Stands for the exact field of a watch that has none. */
+const ALL = { field: '', value: '' };
+
+type EventsByValue = ReadonlyMap<string, readonly CacheEvent[]>;
 
 interface Batch {
   readonly events: readonly CacheEvent[];
@@ -20,7 +29,8 @@ interface Batch {
 /**
  * Replays the store's history to the watches of one resource that start before its event ring, then hands them over to
  * the cache. After a restart every node resumes its watches, so they share the reading: a pass moves forward in batches
- * and serves all watches that it comes across, and those behind it wait for the next pass.
+ * and serves all watches that it comes across, and those behind it wait for the next pass. Later watches skip
+ * the parts in which an earlier pass found nothing for them.
  *
  * A watch takes part only while its reader keeps up. One that was cut off for being slow resumes this way, and sending
  * everything at once would cut it off again.
@@ -32,9 +42,14 @@ export class History {
   readonly #behind = new Map<Watcher, number>();
   /** Those whose readers have taken everything sent so far. */
   readonly #waiting = new Set<Watcher>();
+  /** By field. */
+  readonly #summaries = new Map<string, ChangeSummary>();
+  readonly #clock: Clock;
+  #expiry: Timer | undefined;
   #isRunning = false;
 
-  constructor(store: Store, cache: WatchCache) {
+  constructor(store: Store, cache: WatchCache, clock: Clock) {
+    this.#clock = clock;
     this.#store = store;
     this.#cache = cache;
   }
@@ -58,6 +73,8 @@ export class History {
 
   #continue(watcher: Watcher): void {
     if (watcher.ended) return;
+    const { field, value } = watcher.selection.exact ?? ALL;
+    watcher.advance(this.#summaries.get(field)?.unchangedUntil(value, watcher.revision) ?? 0);
     const recent = this.#cache.since(watcher.revision);
     if (recent) {
       this.remove(watcher);
@@ -71,12 +88,16 @@ export class History {
 
   async #run(): Promise<void> {
     this.#isRunning = true;
+    this.#expiry?.stop();
     while (this.#waiting.size > 0) {
       // A pass has a fixed end, so that a watch that trails a busy resource cannot starve the others.
       const end = this.#cache.ring.floor;
-      for (let after = this.#oldestFrom(0); after < end; ) after = this.#oldestFrom(await this.#serve(after));
+      for (let after = this.#oldestFrom(0); after < end; )
+        after = this.#oldestFrom(await this.#serve(after).catch((error: unknown) => this.#fail(after, error)));
     }
     this.#isRunning = false;
+    // Bound, so that the timer does not keep a stopped server's cache alive.
+    this.#expiry = this.#clock.after(SUMMARY_MS, this.#summaries.clear.bind(this.#summaries));
   }
 
   #oldestFrom(revision: number): number {
@@ -87,20 +108,17 @@ export class History {
 
   /** Sends one batch to the watches that need it. Returns the revision from which the pass goes on. */
   async #serve(after: number): Promise<number> {
-    let batch: Batch;
-    try {
-      batch = await this.#read(after);
-    } catch (error) {
-      this.#fail(after, error);
-      return after + 1;
-    }
-    const eventsFor = this.#index(batch.events);
+    const batch = await this.#read(after);
+    const byField = new Map<string, EventsByValue>();
     const pace = new Pacer();
     for (const watcher of [...this.#waiting]) {
       if (watcher.revision < after || watcher.revision >= batch.reached) continue;
       if (pace.over) await pace.rest();
+      const { field, value } = watcher.selection.exact ?? ALL;
+      const byValue = byField.get(field) ?? (await this.#group(after, batch, field, pace));
+      byField.set(field, byValue);
       this.#waiting.delete(watcher);
-      watcher.begin([], eventsFor(watcher));
+      watcher.begin([], byValue.get(value) ?? []);
       watcher.advance(batch.reached);
       watcher.whenTaken(() => this.#continue(watcher));
     }
@@ -142,31 +160,28 @@ export class History {
     return { events, reached };
   }
 
-  /** Finds the events that a watcher may match by its exact field, as the cache does for live events. */
-  #index(events: readonly CacheEvent[]): (watcher: Watcher) => readonly CacheEvent[] {
-    const byField = new Map<string, ReadonlyMap<string, readonly CacheEvent[]>>();
-    const group = (field: string) => {
-      const byValue = new Map<string, CacheEvent[]>();
-      for (const event of events) {
-        const values = [event.current, event.previous].flatMap((entry) =>
-          entry ? this.#cache.field(entry, field) : [],
-        );
-        for (const value of new Set(values)) getOrCreate(byValue, value, () => []).push(event);
-      }
-      return byValue;
-    };
-    return ({ selection: { exact } }) =>
-      exact ? (getOrCreate(byField, exact.field, () => group(exact.field)).get(exact.value) ?? []) : events;
+  /** Groups a batch by the values of a field, as the cache's watchers are, and remembers the result. */
+  async #group(after: number, { events, reached }: Batch, field: string, pace: Pacer): Promise<EventsByValue> {
+    const byValue = new Map<string, CacheEvent[]>();
+    const read = (entry: Entry) => (field === ALL.field ? ALL.value : this.#cache.field(entry, field));
+    for (const event of events) {
+      if (pace.over) await pace.rest();
+      const values = [event.current, event.previous].flatMap((entry) => (entry ? read(entry) : []));
+      for (const value of new Set(values)) getOrCreate(byValue, value, () => []).push(event);
+    }
+    getOrCreate(this.#summaries, field, () => new ChangeSummary()).add({ after, reached }, byValue);
+    return byValue;
   }
 
-  /** Ends the watches that needed the failed read. */
-  #fail(after: number, error: unknown): void {
+  /** Ends the watches that needed the failed batch. The pass goes on with the later ones. */
+  #fail(after: number, error: unknown): number {
     for (const watcher of [...this.#waiting]) {
       if (watcher.revision !== after) continue;
       const asked = this.#behind.get(watcher) ?? after;
       this.#waiting.delete(watcher);
       watcher.end(error instanceof CompactedError ? tooOld(asked, error.compactedRevision) : asError(error));
     }
+    return after + 1;
   }
 }
 

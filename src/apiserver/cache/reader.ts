@@ -253,7 +253,9 @@ export class Reader {
       },
       onFault: (error) => this.#log.error({ err: error, resource: resource.data.resource }, 'Watch handler failed'),
     });
-    const history = recent ? undefined : getOrCreate(this.#histories, cache, () => new History(this.#store, cache));
+    const history = recent
+      ? undefined
+      : getOrCreate(this.#histories, cache, () => new History(this.#store, cache, this.#clock));
     const reached = () => (history?.has(watcher) ? watcher.revision : this.#revisionOf(cache));
     cleanups.push(() => {
       history?.remove(watcher);

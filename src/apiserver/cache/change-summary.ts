@@ -1,0 +1,46 @@
+import { getOrCreate } from '../../utils/collections/get-or-create.ts';
+
+/** Bounds the memory to about 10 MB. */
+const MAX_CHANGES = 200_000;
+
+/** The revisions after `after`, up to `reached`. */
+interface Span {
+  readonly after: number;
+  readonly reached: number;
+}
+
+/** Remembers at which revisions objects with each value of a field changed, in the parts of history that were read. */
+export class ChangeSummary {
+  /** Disjoint, and not adjacent. */
+  #spans: readonly Span[] = [];
+  readonly #revisions = new Map<string, number[]>();
+  #changes = 0;
+
+  /** `changes` must be complete for the span. */
+  add(span: Span, changes: ReadonlyMap<string, readonly { readonly revision: number }[]>): void {
+    if (this.#changes > MAX_CHANGES) {
+      [this.#spans, this.#changes] = [[], 0];
+      this.#revisions.clear();
+    }
+    const touching = this.#spans.filter(({ after, reached }) => after <= span.reached && span.after <= reached);
+    for (const [value, events] of changes) {
+      for (const { revision } of events) {
+        if (touching.some(({ after, reached }) => after < revision && revision <= reached)) continue;
+        getOrCreate(this.#revisions, value, () => []).push(revision);
+        this.#changes++;
+      }
+    }
+    const joined = {
+      after: Math.min(span.after, ...touching.map(({ after }) => after)),
+      reached: Math.max(span.reached, ...touching.map(({ reached }) => reached)),
+    };
+    this.#spans = [...this.#spans.filter((other) => !touching.includes(other)), joined];
+  }
+
+  /** The latest revision up to which the value is known to have no change after `from`. */
+  unchangedUntil(value: string, from: number): number {
+    let until = this.#spans.find(({ after, reached }) => after <= from && from < reached)?.reached ?? from;
+    for (const revision of this.#revisions.get(value) ?? []) if (revision > from) until = Math.min(until, revision - 1);
+    return until;
+  }
+}
