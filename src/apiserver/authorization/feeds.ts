@@ -64,7 +64,7 @@ export function feedAuthorizers(
     const set = (one: PodCertificateRequest) =>
       graph.setObject('podcertificaterequests', keyOf(one), one.spec.nodeName);
     const remove = (one: PodCertificateRequest) => graph.deleteObject('podcertificaterequests', keyOf(one));
-    feeds.push(feedObjects(core, podcertificaterequests, { set, delete: remove }, clock));
+    ofGraph.push(feedObjects(core, podcertificaterequests, { set, delete: remove }, clock));
   }
   return {
     rbacReady: Promise.all(ofRbac.map((feed) => feed.ready)),
