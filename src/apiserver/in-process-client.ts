@@ -78,8 +78,6 @@ class InProcessClient implements Client {
   async close(): Promise<void> {}
 }
 
-const MAX_UNSLICED_ITEMS = 200;
-
 /** The frozen metadata-only form of an object. */
 const metadataOf = ({ kind, apiVersion, metadata }: KubeObject): KubeObject =>
   Object.freeze({ kind, apiVersion, metadata });
@@ -124,7 +122,7 @@ class InProcessResource<T extends KubeObject> implements ResourceClient<T> {
     const { metadataOnly = false } = options;
     const typed = (stored: Stored) => this.#typed(stored, metadataOnly);
     // Reading an object may parse it.
-    const items = list.items.length > MAX_UNSLICED_ITEMS ? await mapInSlices(list.items, typed) : list.items.map(typed);
+    const items = await mapInSlices(list.items, typed);
     return deepFreeze({
       kind: `${this.type.kind}List`,
       apiVersion: apiVersionOf(this.type),

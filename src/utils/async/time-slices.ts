@@ -11,7 +11,7 @@ const MAX_GROUP = 32;
  * Shares the event loop between requests and the background work of the whole process. In-process API calls resolve
  * without I/O, so a chain of awaits would otherwise keep the thread until it ends.
  */
-class TimeSlices {
+export class TimeSlices {
   readonly #waiting: (() => void)[] = [];
   #isAdmitting = false;
   /** The end of this iteration's slice, once background work has run in it. */

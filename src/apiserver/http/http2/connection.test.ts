@@ -1,7 +1,8 @@
 import { connect as connectHttp2, constants } from 'node:http2';
 import { connect, type TLSSocket } from 'node:tls';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { ask, TestServer, testCertificate } from '../server.testing.ts';
+import { meterStalls } from '../../../../test/support/stalls.ts';
+import { admin, ask, TestServer, testCertificate } from '../server.testing.ts';
 import { errorCode, flag, frameType, PREFACE, setting, writeFrameHeader } from './frames.ts';
 
 let server: TestServer;
@@ -110,6 +111,22 @@ test('answers a request with HEADERS and DATA frames', async () => {
   expect(client.of(1).map(({ type }) => type)).toEqual([frameType.headers, frameType.data]);
   expect(client.frames[0]?.type).toBe(frameType.settings);
   expect(client.of(0).some(({ type, flags }) => type === frameType.settings && flags === flag.ack)).toBe(true);
+});
+
+test('the first requests of many connections do not share one turn of the event loop', async () => {
+  const meter = meterStalls();
+  await server.stop();
+  const authenticate = () => {
+    meter.spend(5);
+    return admin;
+  };
+  server = await TestServer.start({ authenticate, limits: { shutdownMs: 500 } });
+  const clients = await Promise.all(Array.from({ length: 20 }, () => RawClient.open()));
+  for (const client of clients) client.get(1);
+  await expect.poll(() => clients.filter((client) => client.of(1).length === 2)).toHaveLength(20);
+  expect(meter.longest).toBeLessThanOrEqual(20);
+  for (const client of clients) client.get(3);
+  await expect.poll(() => clients.filter((client) => client.of(3).length === 2)).toHaveLength(20);
 });
 
 describe('protocol errors close the connection with the right code', () => {

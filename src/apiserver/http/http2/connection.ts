@@ -1,6 +1,7 @@
 import type { TLSSocket } from 'node:tls';
 import type { Connection } from '../../../component-base/http/connection.ts';
 import type { Limits } from '../../../component-base/http/limits.ts';
+import { TimeSlices } from '../../../utils/async/time-slices.ts';
 import type { Exchange } from '../transport/exchange.ts';
 import type { FramedBlock } from '../transport/framed.ts';
 import { writeBufferBudget } from '../transport/write-buffer-budget.ts';
@@ -35,6 +36,11 @@ const MAX_WAITING = 512 * 1024;
 const MAX_CONTROL = 1000;
 const MAX_CONTINUATIONS = 32;
 const LINGER_MS = 500;
+/**
+ * A connection's first request verifies its certificate, before flow control can queue it. When all nodes reconnect,
+ * they take turns, so that established connections are served meanwhile.
+ */
+const firstRequests = new TimeSlices();
 
 /**
  * The server side of one HTTP/2 connection (RFC 9113). Optimized for many small responses on few connections, batched
@@ -55,6 +61,8 @@ export class Http2Connection {
     () => this.#socket.setTimeout(this.#limits.idleTimeoutMs),
     (type, flags, id, payload) => this.#dispatch(type, flags, id, payload),
   );
+  /** Input that waits for a slice of `firstRequests`. */
+  #held: Buffer[] | undefined;
   #settled = false;
   readonly #ids = new ClosedStreams();
   #closing = false;
@@ -85,7 +93,10 @@ export class Http2Connection {
     const socket = connection.socket;
     socket.setTimeout(limits.headersTimeoutMs);
     socket.on('timeout', () => this.#idle());
-    socket.on('data', (chunk: Buffer) => this.#receive(chunk));
+    socket.on('data', (chunk: Buffer) => {
+      if (this.#held || (this.#ids.last === 0 && firstRequests.over)) this.#hold(chunk);
+      else this.#receive(chunk);
+    });
     socket.on('end', () => socket.destroy());
     socket.on('close', () => this.#die());
     this.#settings();
@@ -166,6 +177,21 @@ export class Http2Connection {
   }
 
   /* ---- receiving ---- */
+
+  #hold(chunk: Buffer): void {
+    this.#socket.pause();
+    if (this.#held) {
+      this.#held.push(chunk);
+      return;
+    }
+    const held = [chunk];
+    this.#held = held;
+    void firstRequests.enter().then(() => {
+      this.#held = undefined;
+      this.#socket.resume();
+      this.#receive(Buffer.concat(held));
+    });
+  }
 
   #receive(chunk: Buffer): void {
     if (this.#dead) return;
