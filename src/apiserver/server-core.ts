@@ -49,7 +49,7 @@ import { deleteObject, warnOfOrphans } from './registry/delete.ts';
 import { deleteEach } from './registry/delete-each.ts';
 import { dropGatedFields } from './registry/drop-gated.ts';
 import { TooManyEntries } from './registry/entry-limit.ts';
-import type { GrowthCheck } from './registry/growth.ts';
+import type { GrowthGuard } from './registry/growth.ts';
 import { dedupeOwnerReferences } from './registry/mutating-admission.ts';
 import { exceedsLimits, LARGE_BYTES } from './registry/object-size.ts';
 import { isDryRun, validateDeleteOptions, validatePatchOptions, validateWriteOptions } from './registry/options.ts';
@@ -130,9 +130,9 @@ export class Core implements ApiCore {
     });
   }
 
-  /** Runs `check` before every create and update from now on. */
-  limitGrowth(check: GrowthCheck): void {
-    this.#registry.checkGrowth = check;
+  /** Consults the guard for every create and update from now on. */
+  limitGrowth(guard: GrowthGuard): void {
+    this.#registry.growthGuard = guard;
   }
 
   /** Reads resources into the cache, so that `objects` sees them. */

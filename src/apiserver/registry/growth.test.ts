@@ -36,13 +36,26 @@ test('while growth is refused, an object that exists gets AlreadyExists, and a L
   await using f = coreFixture();
   const create = (name: string) => f.client.resource(configmaps).create('one', { metadata: { name } });
   await create('a');
-  f.core.limitGrowth((resource, object, old) => {
-    if (!isEssential(resource, object, old)) throw new Error('no memory');
+  f.core.limitGrowth({
+    check(resource, object, old) {
+      if (!isEssential(resource, object, old)) throw new Error('no memory');
+    },
   });
   await expect(create('a')).rejects.toThrow('already exists');
   await expect(create('b')).rejects.toThrow('no memory');
   const lease = await f.client.resource(leases).create('one', { metadata: { name: 'a' } });
   expect(lease.metadata.name).toBe('a');
+});
+
+test('the guard learns how much each write adds', async () => {
+  await using f = coreFixture();
+  const grown: number[] = [];
+  f.core.limitGrowth({ check() {}, grew: (bytes) => void grown.push(Math.round(bytes / 10_000)) });
+  const api = f.client.resource(configmaps);
+  await api.create('one', { metadata: { name: 'a' }, data: { a: 'x'.repeat(50_000) } });
+  for (const length of [70_000, 10])
+    await api.patch('one', 'a', { type: 'merge', body: { data: { a: 'x'.repeat(length) } } });
+  expect(grown).toEqual([5, 2, 0]);
 });
 
 test('one resource cannot exceed its reserve, or use up that of another', () => {

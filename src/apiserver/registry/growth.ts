@@ -1,8 +1,12 @@
 import type { KubeObject } from '../../api/machinery/resource.ts';
 import { jsonGrowth, jsonSize } from '../../schema/json/json-size.ts';
 
-/** Throws to refuse a write. `resource` is "pods", "deployments.apps/scale" and so on; `old` is absent for a create. */
-export type GrowthCheck = (resource: string, object: KubeObject, old: KubeObject | undefined) => void;
+export interface GrowthGuard {
+  /** Throws to refuse a write. `resource` is "pods", "deployments.apps/scale" and so on; `old` is absent for a create. */
+  check(resource: string, object: KubeObject, old: KubeObject | undefined): void;
+  /** Called as a write goes to the store, with the bytes of JSON that it adds. */
+  grew?(bytes: number): void;
+}
 
 /** A scale-down, a cordon or a new condition adds a field and its managedFields entry. */
 const SMALL_UPDATE_BYTES = 1024;
@@ -21,7 +25,7 @@ const essentialBytes = new Map([
   ['endpointslices.discovery.k8s.io', ENDPOINTS_BYTES],
 ]);
 
-export const growthOf = (object: KubeObject, old: KubeObject | undefined): number =>
+const growthOf = (object: KubeObject, old: KubeObject | undefined): number =>
   old ? jsonGrowth(old, object) : jsonSize(object);
 
 /** Whether a write is accepted while memory is short, because the cluster needs it to keep running or to shrink. */

@@ -19,7 +19,7 @@ import type { ExtraAuthorization, StrategyContext } from '../interfaces/strategy
 import { generateName } from '../metadata/names.ts';
 import { canonicalMetadata } from '../metadata/object-meta.ts';
 import { checkEntries } from './entry-limit.ts';
-import type { GrowthCheck } from './growth.ts';
+import type { GrowthGuard } from './growth.ts';
 import type { RegistryHooks, Reservation } from './hooks.ts';
 import { dedupeOwnerReferences, runMutatingAdmission } from './mutating-admission.ts';
 import { checkValues, LARGE_BYTES, maxStoredBytes, objectTooLarge } from './object-size.ts';
@@ -64,7 +64,7 @@ export class Registry {
   readonly admission: AdmissionChain;
   readonly clock: Clock;
   readonly random: () => number;
-  checkGrowth: GrowthCheck | undefined;
+  growthGuard: GrowthGuard | undefined;
   readonly #hooks: Readonly<Record<string, RegistryHooks>>;
   readonly #refusal: RegistryOptions['refusal'];
   readonly #namespaceLabels: StrategyContext['namespaceLabels'];
@@ -229,7 +229,7 @@ export class Registry {
     const before = old?.object;
     try {
       const resource = groupResourceName(groupResourceOf(storage));
-      this.checkGrowth?.(resource + (target.subresource && `/${target.subresource}`), converted, before);
+      this.growthGuard?.check(resource + (target.subresource && `/${target.subresource}`), converted, before);
     } catch (error) {
       // Components create their objects at each start, and rely on AlreadyExists.
       const there = await this.reader.get(storage, namespace ?? '', name);
@@ -246,7 +246,10 @@ export class Registry {
       const put = new EntryPut(entry, old?.revision ?? 0, ttlSeconds, maxStoredBytes(saved, old));
       let result: TxnResult;
       try {
-        result = await this.store.txn(reservation ? [put, ...reservation.operations] : [put]);
+        const committed = this.store.txn(reservation ? [put, ...reservation.operations] : [put]);
+        // The store has serialized it by now, so its size is known.
+        this.growthGuard?.grew?.(Math.max(entry.bytes - (old?.bytes ?? 0), 0));
+        result = await committed;
       } catch (error) {
         if (!(error instanceof ValueTooLargeError)) throw error;
         // As in kube-apiserver, managedFields alone never make a write too large, except for server-side apply.

@@ -1,5 +1,5 @@
 import { ApiError } from '../../api/machinery/errors.ts';
-import { type GrowthCheck, GrowthReserve, growthOf, isEssential } from '../../apiserver/registry/growth.ts';
+import { type GrowthGuard, GrowthReserve, isEssential } from '../../apiserver/registry/growth.ts';
 import { describeMemory, memoryMetrics, memoryRemedy } from '../../component-base/memory-report.ts';
 import { memoryUse } from '../../utils/memory/memory-limits.ts';
 import { MemoryPressure, pressureLevels } from '../../utils/memory/memory-pressure.ts';
@@ -8,7 +8,7 @@ import { header, labelText, sample } from '../../utils/metrics.ts';
 import type { Runtime } from './runtime.ts';
 
 /** Warns when memory is near a limit, and refuses growth before the process would crash. */
-export function startMemoryGuard(core: { limitGrowth(check: GrowthCheck): void }, runtime: Runtime): MemoryPressure {
+export function startMemoryGuard(core: { limitGrowth(guard: GrowthGuard): void }, runtime: Runtime): MemoryPressure {
   const { clock, log, registry } = runtime;
   const memory = processMemory(log);
   const reserve = new GrowthReserve();
@@ -40,8 +40,8 @@ export function startMemoryGuard(core: { limitGrowth(check: GrowthCheck): void }
       lines.push(sample(memoryMetrics.limit, labels, pressure.use.limitBytes));
     },
   });
-  core.limitGrowth((resource, object, old) => {
-    if (pressure.level !== 'critical') return pressure.grew(Math.max(growthOf(object, old), 0));
+  const check: GrowthGuard['check'] = (resource, object, old) => {
+    if (pressure.level !== 'critical') return;
     if (isEssential(resource, object, old) && reserve.take(resource, object, old, pressure.use.limitBytes)) return;
     refused.add('');
     const message = `not enough memory to store more: ${describeMemory(pressure.use)}. ${memoryRemedy(pressure.use)}`;
@@ -54,6 +54,7 @@ export function startMemoryGuard(core: { limitGrowth(check: GrowthCheck): void }
       reason: 'InsufficientStorage',
       message,
     });
-  });
+  };
+  core.limitGrowth({ check, grew: (bytes) => pressure.grew(bytes) });
   return pressure;
 }

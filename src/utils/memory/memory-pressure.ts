@@ -5,7 +5,7 @@ export const pressureLevels = ['normal', 'warning', 'critical'] as const;
 export type PressureLevel = (typeof pressureLevels)[number];
 
 /** Shares of a limit at which the levels above normal begin. From 80%, V8 aborts if its collections free too little. */
-const THRESHOLDS = [0.6, 0.7];
+const THRESHOLDS = [0.6, 0.7] as const;
 const HYSTERESIS = 0.03;
 /** V8 knows no limit for buffers, so from this share of the process's limit garbage is collected without a pause. */
 const URGENT_SHARE = 0.84;
@@ -64,7 +64,9 @@ export class MemoryPressure {
   grew(bytes: number): void {
     this.#sinceCheck += bytes;
     this.#sinceCollection += bytes;
-    if (this.#sinceCheck >= CHECK_AFTER_BYTES) this.#check();
+    // A check reads several files, so far below the first threshold it waits for a share of the way there.
+    const free = (THRESHOLDS[0] - shareOf(this.#use)) * this.#use.limitBytes;
+    if (this.#sinceCheck >= Math.max(CHECK_AFTER_BYTES, free / MEMORY_PER_BYTE / 8)) this.#check();
   }
 
   stop(): void {
