@@ -19,7 +19,7 @@ import type { ResourceType } from '../../src/api/machinery/resource.ts';
 import type { Client } from '../../src/client/client.ts';
 import { realClock } from '../../src/utils/async/clock.ts';
 import { createPolicy, find, placementOf, podTemplate, selectorFor, workload } from '../support/federation.ts';
-import { job, Site } from '../support/federation-site.ts';
+import { database, job, Site } from '../support/federation-site.ts';
 import { RestorableHub } from '../support/restorable-hub.ts';
 
 let hub: RestorableHub;
@@ -149,6 +149,19 @@ test('workloadAffinity keeps a stack together and its instances apart', async ()
   await expect.poll(() => replicas('i3')).toEqual(freed);
 });
 
+test("a release's Jobs run in the member that has its volumes", async () => {
+  const { ns } = await scenario('release', {
+    resourceSelectors: [statefulsets, jobs].map(selectorFor),
+    placement: { replicaScheduling: {} },
+  });
+  const labels = { 'app.kubernetes.io/instance': 'shop' };
+  const names = ['m1', 'm2', 'm3', 'm4'];
+  for (const name of names) await hub.client.resource(jobs).create(ns, { ...job(name), metadata: { name, labels } });
+  await hub.client.resource(statefulsets).create(ns, database('db', 1, labels));
+  const contents = async (site: Site) => [...(await site.names(statefulsets, ns)), ...(await site.names(jobs, ns))];
+  await expect.poll(() => Promise.all([a, b].map(contents))).toContainEqual(['db', ...names]);
+});
+
 describe("a member's controllers", () => {
   test('keep the replicas while an autoscaler targets the copy', async () => {
     const { ns, patch, replicas } = await scenario('scaled', { placement: only('a') });
@@ -177,12 +190,10 @@ describe("a member's controllers", () => {
   test('may resume a queued Job, which shows as suspended until then', async () => {
     const { ns, patch } = await scenario('queued', { resourceSelectors: [selectorFor(jobs)], placement: only('a') });
     const template = podTemplate('train', { restartPolicy: 'Never', nodeSelector: { os: 'linux' } });
-    await hub.client
-      .resource(jobs)
-      .create(ns, {
-        metadata: { name: 'train', labels: { 'kueue.x-k8s.io/queue-name': 'main' } },
-        spec: { suspend: true, template },
-      });
+    await hub.client.resource(jobs).create(ns, {
+      metadata: { name: 'train', labels: { 'kueue.x-k8s.io/queue-name': 'main' } },
+      spec: { suspend: true, template },
+    });
     const suspended = async () =>
       findCondition((await find(hub, jobs, ns, 'train'))?.status.conditions, 'Suspended')?.status;
     await expect.poll(suspended).toBe('True');
@@ -208,19 +219,15 @@ test("a Job made from a CronJob runs in that one's members, with its overrides",
   const plaintext = [
     { path: '/spec/jobTemplate/spec/template/spec/containers/0/image', operator: 'replace' as const, value: 'local' },
   ];
-  await hub.client
-    .resource(overridepolicies)
-    .create(ns, {
-      metadata: { name: 'image' },
-      spec: { resourceSelectors: [selectorFor(cronjobs)], overrideRules: [{ overriders: { plaintext } }] },
-    });
+  await hub.client.resource(overridepolicies).create(ns, {
+    metadata: { name: 'image' },
+    spec: { resourceSelectors: [selectorFor(cronjobs)], overrideRules: [{ overriders: { plaintext } }] },
+  });
   const { spec } = job('report');
-  const cronJob = await hub.client
-    .resource(cronjobs)
-    .create(ns, {
-      metadata: { name: 'report' },
-      spec: { schedule: '0 3 1 1 *', suspend: true, jobTemplate: { spec } },
-    });
+  const cronJob = await hub.client.resource(cronjobs).create(ns, {
+    metadata: { name: 'report' },
+    spec: { schedule: '0 3 1 1 *', suspend: true, jobTemplate: { spec } },
+  });
   await expect.poll(() => b.names(cronjobs, ns)).toEqual(['report']);
   const ownerReferences = [newControllerRef(cronJob)];
   expect(
@@ -249,12 +256,10 @@ test('namespace labels and overrides reach the member, whose own labels stay', a
   await label({ team: 'theirs', 'pod-security.kubernetes.io/enforce': 'restricted' }, a);
   await label({ 'istio-injection': null, team: 'ours', 'pod-security.kubernetes.io/enforce': 'privileged' });
   const overrideRules = [{ overriders: { labelsOverrider: [{ operator: 'add' as const, value: { site: 'a' } }] } }];
-  await hub.client
-    .resource(clusteroverridepolicies)
-    .create('', {
-      metadata: { name: ns },
-      spec: { resourceSelectors: [{ ...selectorFor(namespaces), name: ns }], overrideRules },
-    });
+  await hub.client.resource(clusteroverridepolicies).create('', {
+    metadata: { name: ns },
+    spec: { resourceSelectors: [{ ...selectorFor(namespaces), name: ns }], overrideRules },
+  });
   await expect
     .poll(labels)
     .toMatchObject({ site: 'a', team: 'theirs', 'pod-security.kubernetes.io/enforce': 'restricted' });

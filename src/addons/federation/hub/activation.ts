@@ -25,7 +25,9 @@ export function activate(
   previous: Placement['spec'] | undefined,
   predatesPolicy: boolean,
 ): Activation {
-  const isUnchanged = previous ? (previous.templateHash ?? templateHash) === templateHash : predatesPolicy;
+  // A Placement of an earlier release has a claim but no hash. One that the user has deleted has neither.
+  const recorded = previous?.templateHash ?? (previous?.claim && templateHash);
+  const isUnchanged = previous ? recorded === templateHash : predatesPolicy;
   if (!selected.lazy || !isUnchanged) return { claim: selected };
   if (previous?.claim) return { claim: { ...previous.claim, suspension: selected.suspension } };
   // The handover has begun, so the policy has been activated.

@@ -359,8 +359,8 @@ export class Planner {
           placed.some(({ cluster }) => cluster === name) && (paused || this.#inherited.pauses(key, claim, name)),
       )
       .map(({ name }) => name);
-    // Recorded for every claim, since its policy may become lazy, or be preempted by a lazy one.
-    const templateHash = claim || previous?.templateHash ? contentHash(kind, template) : undefined;
+    // Always recorded, since a lazy policy may select the template later.
+    const templateHash = contentHash(kind, template);
     const spec = {
       ...planned.spec,
       paused: paused.length > 0 ? paused : undefined,
