@@ -57,6 +57,9 @@ export function isLocal(kind: string, object: KubeObject): boolean {
         ({ manager, fieldsV1 }) => manager === FIELD_MANAGER && valueAt(fieldsV1, 'f:spec'),
       ),
     );
+  // The hub installs these in every member.
+  if (kind === 'apiextensions.k8s.io/CustomResourceDefinition')
+    return /^service(ex|im)ports\.multicluster\.x-k8s\.io$/.test(name);
   if (kind === '/Service') return namespace === 'default' && name === 'kubernetes';
   return (kind === '/ConfigMap' && name === 'kube-root-ca.crt') || (kind === '/ServiceAccount' && name === 'default');
 }
