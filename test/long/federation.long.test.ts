@@ -114,12 +114,10 @@ test.skipIf(!binaries)('kube-apiserver is a member', async () => {
   const source = new FederatedPods({ client: hub.client, clock: realClock });
   const seen = await source.list(ns, 'app=legacy', () => {}).finally(() => source.stop());
   expect(seen.map(({ metadata }) => metadata.name)).toEqual([`${before}.upstream`]);
-  await hub.client
-    .resource(deployments)
-    .patch(ns, 'legacy', {
-      type: 'json',
-      operations: [{ op: 'remove', path: '/spec/template/spec/containers/0/env' }],
-    });
+  await hub.client.resource(deployments).patch(ns, 'legacy', {
+    type: 'json',
+    operations: [{ op: 'remove', path: '/spec/template/spec/containers/0/env' }],
+  });
   await poll(
     async () => (await find(member, deployments, ns, 'legacy'))?.spec.template.spec?.containers[0]?.env ?? [],
   ).toEqual([]);
