@@ -29,6 +29,7 @@ const graduated = [
   'MutableCSINodeAllocatableCount',
   'MutablePodResourcesForSuspendedJobs',
   'MutableSchedulingDirectivesForSuspendedJobs',
+  'NodeDeclaredFeatures',
   'PodTopologyLabelsAdmission',
   'RelaxedServiceNameValidation',
   'ResourceHealthStatus',
@@ -39,10 +40,12 @@ const supported = [...switchable, ...graduated];
 
 export type FeatureGate = (typeof supported)[number];
 
-/** In other versions these guard an API version that Skiff lacks. */
+/** In other versions these need an API version that Skiff lacks, or features that its nodes do not declare. */
 const lifetimes: Partial<Record<FeatureGate, Lifetime>> = {
   GenericWorkload: { since: 36 },
   GangScheduling: { since: 36 },
+  NodeDeclaredFeatures: { since: 36 },
+  RestartAllContainersOnContainerExits: { since: 36 },
   StorageVersionMigrator: { since: 35 },
 };
 

@@ -90,7 +90,7 @@ export const resourceV1: GroupVersionData = {
       fields: {
         devices: { tag: 1, type: 'DeviceAllocationResult', always: true },
         nodeSelector: { tag: 3, type: 'core/v1.NodeSelector', pointer: true },
-        allocationTimestamp: { tag: 5, type: 'Time', pointer: true },
+        allocationTimestamp: { tag: 5, type: 'Time', pointer: true, gate: 'DRADeviceBindingConditions' },
       },
     },
     CELDeviceSelector: {

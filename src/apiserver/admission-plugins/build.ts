@@ -122,7 +122,7 @@ export function buildPlugins(parts: PluginDependencies): readonly AdmissionPlugi
     PodGroupProtection: podGroupProtection,
     PodGroupWorkloadExists: () => podGroupWorkloadExists(readers),
     ...(features.gates.has('PodTopologyLabelsAdmission') && { PodTopologyLabels: () => podTopologyLabels(readers) }),
-    ...(features.minor >= 36 && {
+    ...(features.gates.has('NodeDeclaredFeatures') && {
       NodeDeclaredFeatureValidator: () => nodeDeclaredFeatureValidator(readers),
     }),
     PodResizeValidator: () => podResizeValidator(readers),
