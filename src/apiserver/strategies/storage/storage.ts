@@ -104,7 +104,9 @@ export const csiDriver = define<CSIDriver>({
     updateSpec<CSIDriver>(driver, old);
   },
   allowUnconditionalUpdate: false,
-  warnings: ({ spec }, old) => {
+  warnings: ({ spec }, old, minor) => {
+    // 1.34 lacks the field that the warning recommends.
+    if (minor === 34) return [];
     const silent = !spec.tokenRequests?.length || spec.serviceAccountTokenInSecrets !== undefined;
     return silent || deepEqual(spec.tokenRequests, old?.spec.tokenRequests) ? [] : [TOKENS_IN_ATTRIBUTES];
   },
