@@ -36,12 +36,10 @@ test('a DeviceTaintRule keeps a device from being allocated until it is deleted'
   await client
     .resource(resourceslices)
     .create('', { metadata, spec: { driver, pool, allNodes: true, devices: [metadata] } });
-  await client
-    .resource(resourceclaims)
-    .create('default', {
-      metadata,
-      spec: { devices: { requests: [{ name: 'gpu', exactly: { deviceClassName: 'gpu' } }] } },
-    });
+  await client.resource(resourceclaims).create('default', {
+    metadata,
+    spec: { devices: { requests: [{ name: 'gpu', exactly: { deviceClassName: 'gpu' } }] } },
+  });
   const state = await placement('gpu', { resourceClaims: [{ name: 'gpu', resourceClaimName: 'gpu' }] });
   await expect.poll(state, patience).toContain('cannot allocate all claims');
   await client.resource(devicetaintrules).delete('', 'gpu');

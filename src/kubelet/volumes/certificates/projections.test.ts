@@ -115,12 +115,10 @@ test('reports a denial, and asks again only after the request has expired', asyn
 test('merges the selected trust bundles without duplicates, and follows changes', async () => {
   const [a, b] = [certificate('a'), certificate('b')];
   const create = (name: string, trustBundle: string, live: string) =>
-    server.client
-      .resource(clustertrustbundles)
-      .create('', {
-        metadata: { name: `example.com:pods:${name}`, labels: { live } },
-        spec: { signerName: SIGNER, trustBundle },
-      });
+    server.client.resource(clustertrustbundles).create('', {
+      metadata: { name: `example.com:pods:${name}`, labels: { live } },
+      spec: { signerName: SIGNER, trustBundle },
+    });
   const anchors = async (source: object) =>
     (await project({ sources: [{ clusterTrustBundle: { path: 'ca', ...source } }] })).text('ca');
   await expect(anchors({ name: 'absent' })).rejects.toThrow('clustertrustbundle "absent" not found');
