@@ -1,5 +1,5 @@
 import type { Namespace, Node, NodeSpec, NodeStatus, Taint } from '../../../api/core/v1.gen.ts';
-import {
+import { maxItems,
   atLeast,
   duplicate,
   forbiddenIf,
@@ -126,7 +126,10 @@ const declaredFeatures = define<readonly string[]>(() =>
 );
 
 const node = define<Node>(() => [
-  { spec: { taints }, status: nodeResources },
+  {
+    spec: { taints, podPreemptionPolicy: { disableResizePreemption: [maxItems(20), each(qualifiedName, unique())] } },
+    status: nodeResources,
+  },
   {
     spec: at('podCIDRs', derived(podCidrs, [each(cidr), when(({ length }) => length > 1, dualStack)])),
     status: { declaredFeatures },
