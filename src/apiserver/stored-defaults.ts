@@ -74,8 +74,8 @@ interface Scan {
   readonly checked: number;
 }
 
-/** API versions that a newer Kubernetes version replaces with one that has the same fields. */
-const graduated: ReadonlySet<string> = new Set(['storagemigration.k8s.io/v1beta1']);
+/** API versions with the same fields, of which each Kubernetes version serves at most one. */
+const equivalent: ReadonlySet<string> = new Set(['storagemigration.k8s.io/v1beta1', 'storagemigration.k8s.io/v1']);
 
 /** Decodes objects up to a revision with the current model, keeping their revisions. */
 class UpgradedStore extends MappedStore {
@@ -145,8 +145,8 @@ class UpgradedStore extends MappedStore {
     const { metadata } = object;
     if (isJsonObject(metadata) && deepEqual(metadata.managedFields, [])) metadata.managedFields = undefined;
     const { group = '', version = '' } = parseApiVersion(String(object.apiVersion)) ?? {};
-    const isGraduated = graduated.has(String(object.apiVersion));
-    const written = this.#resources.find(group, version, served.data.resource) ?? (isGraduated && served);
+    const hasEquivalent = equivalent.has(String(object.apiVersion));
+    const written = this.#resources.find(group, version, served.data.resource) ?? (hasEquivalent && served);
     if (!written) return undefined;
     try {
       const fitted = decodeAs(kindOf(written), { ...object, apiVersion: apiVersionOf(written) }, served.prefix).object;

@@ -1,6 +1,8 @@
 import { namespaces, nodes, type Pod, pods } from '../api/core/v1.gen.ts';
+import { isOnByDefault } from '../api/feature-gates.ts';
 import { isPodTerminal } from '../api/helpers/pod-status.ts';
 import type { Client } from '../client/client.ts';
+import { readClusterMinor } from '../client/cluster-version.ts';
 import { InformerFactory } from '../client/informer.ts';
 import type { EventRecorder } from '../client/recorder.ts';
 import { readSettings } from '../data-dir/settings.ts';
@@ -105,6 +107,7 @@ async function readCluster(
   configuration: ProfileConfiguration,
   without: Pod,
 ): Promise<{ readonly profile: Profile; readonly cache: Cache }> {
+  const hasTaintRules = isOnByDefault('DRADeviceTaintRules', await readClusterMinor(client));
   const { promise: failure, reject: onSyncError } = Promise.withResolvers<never>();
   const informers = new InformerFactory(client, { clock, log, onSyncError });
   const all = {
@@ -115,7 +118,7 @@ async function readCluster(
   const cache = new Cache();
   const waitingPods = new WaitingPods(clock);
   const given = { client, clock, log, cache, waitingPods, metrics: undefined, random: Math.random, activate() {} };
-  const { handle, hasSynced, stop } = createHandle(given, informers, () => {});
+  const { handle, hasSynced, stop } = createHandle(given, informers, () => {}, hasTaintRules);
   try {
     const profile = createProfile(configuration, { ...handle, schedulerName: configuration.schedulerName, recorder });
     informers.start();

@@ -19,7 +19,7 @@ export function createHandle(
   given: Omit<OfAllProfiles, 'informers' | 'counts' | 'volumes' | 'devices' | 'selectors'>,
   informers: InformerFactory,
   onEvent: OnEvent,
-  hasTaintRules = false,
+  hasTaintRules: boolean,
 ): SharedHandle {
   const volumes = new VolumeCache(informers, onEvent);
   const devices = new DeviceCache(informers, onEvent, hasTaintRules);

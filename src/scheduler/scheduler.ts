@@ -108,7 +108,7 @@ class Scheduler implements RunningScheduler {
       // Running informers replay their objects synchronously, before the queue exists.
       if (this.#queue) this.#queue.onEvent(event, concerns);
     };
-    this.#ofPlugins = createHandle(given, informers, onEvent, options.hasTaintRules);
+    this.#ofPlugins = createHandle(given, informers, onEvent, options.hasTaintRules ?? false);
     const rotation = { next: 0 };
     this.#profiles = new Map(
       configuration.profiles.map((profile) => {

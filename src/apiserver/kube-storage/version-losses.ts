@@ -1,5 +1,7 @@
+import { publishedBundleName } from '../../api/helpers/pod-certificates.ts';
 import { groupResourceName } from '../../api/machinery/resource.ts';
 import { decode } from '../../schema/decode/decode.ts';
+import { isJsonObject } from '../../schema/json/json.ts';
 import { type KeyValue, prefixEnd, type Store } from '../../store/store.ts';
 import { getOrCreate } from '../../utils/collections/get-or-create.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
@@ -55,9 +57,16 @@ export async function findLosses(
 }
 
 function lostParts(object: object, successor: ServedResource | undefined): readonly string[] {
-  if (!successor) return ['the kind'];
+  if (!successor) return isPublishedBundle(object) ? [] : ['the kind'];
   const { unknown } = decode(successor.schema, object, { defaults: false });
-  return unknown.filter((path) => !path.startsWith('status.')).map((path) => path.replace(/\[[^\]]*\]/g, '[*]'));
+  return unknown.filter((path) => !/^status(\.|$)/.test(path)).map((path) => path.replace(/\[[^\]]*\]/g, '[*]'));
+}
+
+/** A controller derives this ClusterTrustBundle from the CA, and would recreate it if the user deleted it. */
+function isPublishedBundle(object: unknown): boolean {
+  const { metadata, spec } = isJsonObject(object) ? object : {};
+  if (!isJsonObject(metadata) || !isJsonObject(spec) || typeof spec.trustBundle !== 'string') return false;
+  return metadata.name === publishedBundleName(spec.trustBundle);
 }
 
 async function* itemsOf(store: Store, prefix: string): AsyncIterable<KeyValue> {

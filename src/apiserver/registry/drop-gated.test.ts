@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { memoryServer } from '../../../test/support/memory-server.ts';
 import { deployments } from '../../api/apps/v1.gen.ts';
-import { pods } from '../../api/core/v1.gen.ts';
+import { nodes, pods } from '../../api/core/v1.gen.ts';
 import { stageOf } from '../../api/feature-gate-history.ts';
 import { defaultGates, isOnByDefault } from '../../api/feature-gates.ts';
 import { modelOf } from '../../api/model.ts';
@@ -74,4 +74,15 @@ test('an update keeps the fields of a gate that the old object uses', () => {
   const old = { ...pod, spec: { volumes: [{ name: 'a', secret: { defaultUser: 1 } }] } };
   dropGatedFields(modelOf(37).type('core/v1.Pod'), pod, old, () => {});
   expect(pod.spec.volumes).toEqual([{ name: 'a', emptyDir: {} }, spec.volumes[1]]);
+});
+
+test("1.38 keeps and validates a Node's podPreemptionPolicy", async () => {
+  const server = await memoryServer({ clock: new FakeClock(), minor: 38 });
+  onTestFinished(() => server.close());
+  const create = (...disableResizePreemption: string[]) =>
+    server.client
+      .resource(nodes)
+      .create('', { metadata: { name: 'n' }, spec: { podPreemptionPolicy: { disableResizePreemption } } });
+  await expect(create('a', 'a')).rejects.toThrow('disableResizePreemption[1]: Duplicate value');
+  expect((await create('a')).spec.podPreemptionPolicy).toEqual({ disableResizePreemption: ['a'] });
 });

@@ -1,7 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
-import type { FeatureGates } from '../../api/feature-gates.ts';
 import type { Client } from '../../client/client.ts';
 import { readClusterMinor } from '../../client/cluster-version.ts';
 import { InformerFactory } from '../../client/informer.ts';
@@ -54,7 +53,7 @@ export async function startStandaloneScheduler(
   const given = options.kubeconfig ?? file?.kubeconfig;
   if (given === undefined && !existsSync(paths.dataDir)) throw noClusterError(paths);
   const client = connectFromFlag(given ?? paths.adminKubeconfig, 'kube-scheduler');
-  const gates = await clusterGates(options, client, log).catch(async (error: unknown) => {
+  const features = await clusterFeatures(options, client, log).catch(async (error: unknown) => {
     await client.close();
     throw error;
   });
@@ -67,7 +66,7 @@ export async function startStandaloneScheduler(
     log,
     recorder,
     configuration,
-    gates,
+    ...features,
     liveness: new RemoteLiveness(client, clock, log),
   };
   const { leaderElect, ...lease } = file?.leaderElection ?? readLeaderElection({}, []);
@@ -134,14 +133,18 @@ export function startWithOwnInformers(
 
 const VERSION_TIMEOUT_MS = 5000;
 
-async function clusterGates(flags: FeatureFlags, client: Pick<Client, 'raw'>, log: Logger): Promise<FeatureGates> {
+async function clusterFeatures(
+  flags: FeatureFlags,
+  client: Pick<Client, 'raw'>,
+  log: Logger,
+): Promise<Pick<SchedulerOptions, 'gates' | 'hasTaintRules'>> {
   const minor = await readClusterMinor(client, AbortSignal.timeout(VERSION_TIMEOUT_MS)).catch((error: unknown) => {
     log.warn(
       `cannot read the cluster's version (${messageOf(error)}): restart the scheduler if it is not ${minorVersion(baselineMinor)}`,
     );
     return baselineMinor;
   });
-  const { gates, unsupported } = readFeatureFlags(flags, minor);
+  const { gates, serves, unsupported } = readFeatureFlags(flags, minor);
   warnOfUnsupportedGates(unsupported, log);
-  return gates;
+  return { gates, hasTaintRules: serves('resource.k8s.io', 'v1', 'devicetaintrules') };
 }

@@ -1,5 +1,6 @@
 import { AGENT_VERSION_ANNOTATION } from '../../api/contracts/node-agent.ts';
 import type { Node, NodeCondition, NodeStatus } from '../../api/core/v1.gen.ts';
+import { isOnByDefault } from '../../api/feature-gates.ts';
 import { findCondition } from '../../api/machinery/conditions.ts';
 import type { Draft } from '../../api/machinery/resource.ts';
 import { deepEqual } from '../../schema/json/equal.ts';
@@ -12,6 +13,7 @@ import type { KubeletConfig } from '../config/settings.ts';
 import type { RuntimeFeatures } from '../cri/features.ts';
 import type { Image, RuntimeCondition } from '../cri/types.ts';
 import type { NodeCondition as PressureCondition } from '../eviction/thresholds.ts';
+import { isInUserNamespace } from '../util/sys-resource.ts';
 import { allocatableResources, maxPods } from './allocatable.ts';
 import { architecture, type MachineResources, nodeInfo } from './machine.ts';
 
@@ -124,6 +126,7 @@ export function nodeStatus(input: NodeInput, seen: NodeObservation, old: NodeSta
     nodeInfo: {
       ...nodeInfo(seen.runtimeVersion, minor),
       ...(machine.swapBytes > 0 && { swap: { capacity: machine.swapBytes } }),
+      ...(isOnByDefault('KubeletInUserNamespace', minor) && { runningInUserNamespace: isInUserNamespace() }),
     },
     runtimeHandlers: input.runtime.handlers,
     features: { supplementalGroupsPolicy: input.runtime.supplementalGroupsPolicy },

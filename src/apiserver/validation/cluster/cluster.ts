@@ -1,9 +1,10 @@
 import type { Namespace, Node, NodeSpec, NodeStatus, Taint } from '../../../api/core/v1.gen.ts';
-import { maxItems,
+import {
   atLeast,
   duplicate,
   forbiddenIf,
   invalidIf,
+  maxItems,
   report,
   required,
   satisfies,
