@@ -2,7 +2,10 @@ import type { CertificateSigningRequest } from '../../../api/certificates/v1.gen
 import type { Mutable } from '../../../api/machinery/resource.ts';
 import { humanDuration } from '../../../schema/scalars/duration.ts';
 import { formatTime } from '../../../schema/scalars/time.ts';
-import { validateCertificateRequest, validateCertificateRequestUpdate } from '../../validation/cluster/certificates.ts';
+import {
+  validateCertificateRequest,
+  validateCertificateRequestUpdate,
+} from '../../validation/certificates/certificates.ts';
 import { age, NONE } from '../shared/cells.ts';
 import { define } from '../shared/define.ts';
 import { keepStatus } from '../shared/spec-and-status.ts';

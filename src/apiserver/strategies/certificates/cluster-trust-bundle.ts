@@ -1,5 +1,5 @@
 import type { ClusterTrustBundle } from '../../../api/certificates/v1.gen.ts';
-import { validateClusterTrustBundle } from '../../validation/cluster/cluster-trust-bundle.ts';
+import { validateClusterTrustBundle } from '../../validation/certificates/cluster-trust-bundle.ts';
 import { orNone } from '../shared/cells.ts';
 import { define } from '../shared/define.ts';
 

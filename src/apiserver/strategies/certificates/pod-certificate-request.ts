@@ -9,7 +9,7 @@ import {
   validatePodCertificateAnswer,
   validatePodCertificateRequest,
   validatePodCertificateRequestUpdate,
-} from '../../validation/cluster/pod-certificate-request.ts';
+} from '../../validation/certificates/pod-certificate-request.ts';
 import { labelsCell } from '../shared/cells.ts';
 import { define } from '../shared/define.ts';
 import { keepStatus, updateOnlyStatus } from '../shared/spec-and-status.ts';

@@ -11,9 +11,9 @@ import {
 } from '../../../api/validation/constraints.ts';
 import { labelSelector } from '../../../api/validation/label-selector.ts';
 import { cases, define, orEmpty } from '../../../api/validation/rules.ts';
-import { signerName } from '../cluster/certificates.ts';
-import { bundleNameProblems } from '../cluster/cluster-trust-bundle.ts';
-import { MIN_LIFETIME_SECONDS, maxLifetimeSeconds, userAnnotations } from '../cluster/pod-certificate-request.ts';
+import { signerName } from '../certificates/certificates.ts';
+import { bundleNameProblems } from '../certificates/cluster-trust-bundle.ts';
+import { MIN_LIFETIME_SECONDS, maxLifetimeSeconds, userAnnotations } from '../certificates/pod-certificate-request.ts';
 
 /** A bundle's name has its signer before the last colon. */
 const signerIn = (name: string): string => name.split(':').slice(0, -1).join('/');
