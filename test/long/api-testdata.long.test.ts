@@ -1,14 +1,17 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { referencePath } from '../../../test/support/reference-data.ts';
-import { parseApiVersion } from '../../api/machinery/resource.ts';
-import { modelOf } from '../../api/model.ts';
-import { decodeProto, encodeProto } from '../fixtures/protobuf.testing.ts';
-import { decodeKind } from './decode.ts';
+import { parseApiVersion } from '../../src/api/machinery/resource.ts';
+import { modelOf } from '../../src/api/model.ts';
+import { decodeKind } from '../../src/schema/decode/decode.ts';
+import { decodeProto, encodeProto } from '../../src/schema/fixtures/protobuf.testing.ts';
 
-describe.each([37, 38] as const)('the filled objects of k8s.io/api 0.%i', (minor) => {
-  const directory = referencePath(`api-testdata-1.${minor}`);
-  const names = readdirSync(directory).flatMap((file) => /^(.*\.v\d\.(?!WatchEvent)\w+)\.json$/.exec(file)?.[1] ?? []);
+const root = process.env.API_TESTDATA;
+
+describe.skipIf(!root).each([37, 38] as const)('the filled objects of k8s.io/api 0.%i', (minor) => {
+  const directory = `${root}/1.${minor}`;
+  const names = (root ? readdirSync(directory) : []).flatMap(
+    (file) => /^(.*\.v\d\.(?!WatchEvent)\w+)\.json$/.exec(file)?.[1] ?? [],
+  );
 
   it('are found', () => expect(names.length).toBeGreaterThan(85));
 
