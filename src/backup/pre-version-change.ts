@@ -4,6 +4,7 @@ import { flagName } from '../data-dir/settings.ts';
 import { isJsonObject } from '../schema/json/json.ts';
 import type { Snapshot } from '../store/snapshot.ts';
 import { makeDirectorySync } from '../utils/fs/make-directory.ts';
+import { jsonParse } from '../utils/json-parse.ts';
 import { type Minor, minorVersion } from '../utils/kubernetes-version.ts';
 import { ROLLBACK_DIR } from './staging.ts';
 import { fileTimestamp, readClusterFiles, writeBackup } from './writer.ts';
@@ -29,7 +30,7 @@ export async function backUpBeforeVersionChange(
 
 /** `skiff up` has stored the new version already, which would make a restored cluster change again. */
 function withoutVersionFlag(text: string): string {
-  const settings: unknown = JSON.parse(text);
+  const settings: unknown = jsonParse(text);
   if (!isJsonObject(settings) || !Array.isArray(settings.serverFlags)) return text;
   const serverFlags = settings.serverFlags.filter((flag) => flagName(String(flag)) !== 'kubernetes-version');
   return `${JSON.stringify({ ...settings, serverFlags }, null, 2)}\n`;

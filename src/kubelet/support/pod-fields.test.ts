@@ -100,7 +100,7 @@ const refused = {
 /** Acted on by the scheduler, admission, validation, a controller or shared code in src/api; or by Windows nodes. */
 const elsewhere = {
   PodSpec: `nodeSelector affinity tolerations schedulerName preemptionPolicy topologySpreadConstraints schedulingGates
-    schedulingGroup serviceAccount automountServiceAccountToken`,
+    schedulingGroup workloadRef serviceAccount automountServiceAccountToken`,
   PodResourceClaim: 'resourceClaimName resourceClaimTemplateName',
   PodSecurityContext: 'windowsOptions',
   SecurityContext: 'windowsOptions',

@@ -127,6 +127,8 @@ class FakeSocket extends EventEmitter {
     if (chunk) this.write(chunk);
   }
   isPaused = () => false;
+  pause() {}
+  resume() {}
   setTimeout() {}
   cork() {}
   uncork() {}
