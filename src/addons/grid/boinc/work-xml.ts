@@ -15,7 +15,7 @@ export interface Dispatch extends Assignment {
 /** The speed assumed for every host, which converts BOINC's operation counts into seconds. */
 const FLOPS = 1e9;
 /** Raise it when the wrapper changes: a client never updates the files of a version that it knows. */
-const VERSION = 101;
+const VERSION = 102;
 const RETIRED_VERSION = 9999;
 const MAX_RETIRED_PER_REPLY = 64;
 

@@ -22,7 +22,7 @@ function start(
     boinc_mmap_file: Buffer.alloc(8192),
   });
   const [command = '', ...rest] = shell;
-  const child = spawn(command, [...rest, 'wrapper'], { cwd: slot, stdio: ['ignore', 'ignore', 'pipe'] });
+  const child = spawn(command, [...rest, 'wrapper'], { cwd: slot, detached: true, stdio: ['ignore', 'ignore', 'pipe'] });
   let stderr = '';
   child.stderr.on('data', (chunk) => {
     stderr += chunk;
@@ -33,7 +33,7 @@ function start(
   });
   const read = (name: string) => (existsSync(join(slot, name)) ? readFileSync(join(slot, name), 'utf8') : undefined);
   const request = (text: string) => writeFileSync(join(slot, 'boinc_mmap_file'), `\x01${text}\0`, { flag: 'r+' });
-  return { read, request, ended: once(child, 'close').then(([code]) => ({ code, stderr })) };
+  return { child, read, request, ended: once(child, 'close').then(([code]) => ({ code, stderr })) };
 }
 
 /** The process state as in ps: S is sleeping, T stopped, and Z a zombie or gone. */
@@ -82,6 +82,22 @@ describe.concurrent.for(shells)('under %s', (shell) => {
         expect(read('boinc_mmap_file')?.[0]).toBe('\0');
       }
       expect((await ended).code).toBe(137);
+    },
+  );
+
+  // As GNU timeout does at a worker pod's deadline, and a terminal when it closes.
+  test.skipIf(process.platform !== 'linux').for(['SIGTERM', 'SIGHUP', 'SIGINT'] as const)(
+    'ends the program when its process group gets %s',
+    async (signal, { onTestFinished }) => {
+      const { child, read, ended } = start(shell, 'sleep 300 & echo $!; wait', [], onTestFinished);
+      await waitFor(() => read('output')?.endsWith('\n'));
+      const pid = read('output')?.trim() ?? '';
+      onTestFinished(() => void (stateOf(pid) !== 'Z' && process.kill(Number(pid))));
+      process.kill(-Number(child.pid), signal);
+      await ended;
+      await waitFor(() => stateOf(pid) === 'Z');
+      // The client restarts a task that died of such a signal.
+      expect([child.signalCode, read('boinc_finish_called')]).toEqual([signal, undefined]);
     },
   );
 });

@@ -95,6 +95,8 @@ if command -v setsid >/dev/null; then run setsid & else set -m; run & fi
 task=$!
 signal() { kill -s "$1" -- "-$task" 2>/dev/null || kill -s "$1" "-$task" 2>/dev/null; }
 stop() { : >stopped; signal KILL; }
+# A signal to this process group ends the monitor too, and misses the program.
+for name in HUP INT TERM; do trap "signal KILL; trap - $name; kill -s $name $$" $name; done
 # The client may be another user's process, as on macOS.
 exists() { kill -0 "$1" || case $(LC_ALL=C; kill -0 "$1" 2>&1) in *ermitted*) ;; *) false ;; esac; }
 ${finishFunctions('output', limit)}
