@@ -5,9 +5,9 @@ import * as names from '../../src/addons/queues/api/names.ts';
 import { cohorts, localqueues, resourceflavors, topologies, workloads } from '../../src/addons/queues/api/resources.ts';
 import { BLOCKED } from '../../src/addons/queues/model/waiting.ts';
 import { customresourcedefinitions } from '../../src/api/apiextensions/v1.gen.ts';
-import { pods } from '../../src/api/core/v1.gen.ts';
+import { events, pods } from '../../src/api/core/v1.gen.ts';
 import { newControllerRef } from '../../src/api/machinery/owner-references.ts';
-import { resourceclaimtemplates } from '../../src/api/resource/v1.gen.ts';
+import { resourceclaims, resourceclaimtemplates } from '../../src/api/resource/v1.gen.ts';
 import { defineCrd, schema } from '../../src/component-base/crd-schema.ts';
 import { waitUntilEstablished } from '../../src/component-base/install-crds.ts';
 import { deployments, jobs, realClock, startCluster, statefulsets, type TestCluster } from '../../src/testing/index.ts';
@@ -114,6 +114,35 @@ describe.concurrent('queues', () => {
     await expect.poll(() => team.condition('job', 'Evicted'), soon).toMatchObject({ reason: 'DevicesChanged' });
   });
 
+  test('keep a pod gated while it has a claim from a replaced ResourceClaimTemplate', async ({ expect }) => {
+    const team = await newTeam({ cpu: '9', 'deviceclass.resource.kubernetes.io/gpu': '1' });
+    const api = team.client.resource(resourceclaimtemplates);
+    const create = (count: number) =>
+      api.create(team.name, {
+        metadata: { name: 'gpus' },
+        spec: { spec: { devices: { requests: [{ name: 'a', exactly: { deviceClassName: 'gpu', count } }] } } },
+      });
+    const claims = async () => (await team.client.resource(resourceclaims).list(team.name)).items;
+    const isGated = async () => Boolean((await team.pods())[0]?.spec.schedulingGates?.length);
+    await create(8);
+    const spec = podSpec(cpu(1), { resourceClaims: [{ name: 'a', resourceClaimTemplateName: 'gpus' }] });
+    await team.client.resource(pods).create(team.name, { metadata: { name: 'pod', labels: queued }, spec });
+    await expect.poll(claims, soon).toHaveLength(1);
+    await api.delete(team.name, 'gpus');
+    await create(1);
+    const reasons = async () => (await team.client.resource(events).list(team.name)).items.map(({ reason }) => reason);
+    await expect.poll(reasons, soon).toContain('ResourceClaimOutdated');
+    await team.submit('later', cpu(1));
+    await expect.poll(team.running, soon).toEqual(['later']);
+    await team.deleteJob('later');
+    await expect.poll(() => team.pods(), soon).toHaveLength(1);
+    expect(await isGated()).toBe(true);
+    for (const { metadata } of await claims())
+      await team.client.resource(resourceclaims).delete(team.name, metadata.name);
+    await expect.poll(isGated, soon).toBe(false);
+    await expect.poll(claims, soon).toMatchObject([{ spec: { devices: { requests: [{ exactly: { count: 1 } }] } } }]);
+  });
+
   test('gate the pods of an elastic Job whose template names a Workload', async ({ expect }) => {
     const team = await newTeam(cpu(0));
     const template = { metadata: { annotations: { [names.WORKLOAD_ANNOTATION]: 'any' } }, spec: podSpec(cpu(1)) };
@@ -156,6 +185,19 @@ describe.concurrent('queues', () => {
     expect((await team.pods()).slice(0, 2).map(({ metadata }) => metadata.uid)).toEqual(uids);
     await scale(0);
     await expect.poll(() => team.workloads(), soon).toEqual([]);
+  });
+
+  test('roll a StatefulSet over to larger pods within its quota', async ({ expect }) => {
+    const team = await newTeam(cpu(4));
+    const api = team.client.resource(statefulsets);
+    await api.create(team.name, { metadata: { name: 'db', labels: queued }, spec: { ...app, replicas: 2 } });
+    await expect.poll(team.running, soon).toHaveLength(2);
+    const template = { spec: podSpec(cpu(2), { restartPolicy: 'Always' }) };
+    await api.patch(team.name, 'db', { type: 'merge', body: { spec: { template } } });
+    const requests = async () =>
+      (await team.pods()).map(({ spec }) => spec.nodeName && spec.containers[0]?.resources?.requests?.cpu);
+    await expect.poll(requests, soon).toEqual(['2', '2']);
+    await expect.poll(() => team.queueStatus(), soon).toMatchObject({ admittedWorkloads: 2, pendingWorkloads: 0 });
   });
 
   test('let an elastic Job run on while its new pods wait, and suspend it when it is evicted', async ({ expect }) => {
@@ -287,4 +329,19 @@ test('waitForPodsReady evicts a Job whose pods do not start, and deactivates it 
   await expect.poll(async () => (await team.workload('stuck'))?.spec.active, soon).toBe(false);
   expect(await team.condition('stuck', 'Evicted')).toMatchObject({ reason: 'PodsReadyTimeout' });
   expect((await team.workload('stuck'))?.status?.admission).toBeUndefined();
+});
+
+test('waitForPodsReady keeps the backoff of a pod group whose pods are all replaced', async ({ expect }) => {
+  // More than the node has.
+  const team = await newTeam(cpu(2000));
+  const waitForPodsReady = { timeout: '1s', requeuingStrategy: { backoffLimitCount: 5, backoffBaseSeconds: 3600 } };
+  await team.client
+    .resource(queueconfigurations)
+    .patch('', 'default', { type: 'merge', body: { spec: { waitForPodsReady } } });
+  await team.createPod('first', cpu(2000), { group: ['gang', 1] });
+  await expect.poll(() => team.pods(), soon).toEqual([]);
+  await expect.poll(() => why(team, 'gang'), soon).toContain('so it waits until');
+  await team.createPod('second', cpu(2000), { group: ['gang', 1] });
+  expect((await team.workload('gang'))?.status).toMatchObject({ requeueState: { count: 1 } });
+  expect(await team.condition('gang', 'QuotaReserved')).toMatchObject({ status: 'False' });
 });

@@ -24,9 +24,11 @@ import { explainQueued, type Subject } from '../../src/addons/queues/commands/ex
 import { customresourcedefinitions } from '../../src/api/apiextensions/v1.gen.ts';
 import { TEMPLATE_LABEL } from '../../src/api/contracts/federation-template.ts';
 import { events } from '../../src/api/core/v1.gen.ts';
+import { podClaimNameAnnotation } from '../../src/api/helpers/resource-claims.ts';
 import { newControllerRef } from '../../src/api/machinery/owner-references.ts';
 import type { OwnerReference } from '../../src/api/meta/v1.gen.ts';
 import { rolebindings } from '../../src/api/rbac/v1.gen.ts';
+import { resourceclaims } from '../../src/api/resource/v1.gen.ts';
 import { createHttpClient } from '../../src/client/http/http-client.ts';
 import { parseKubeconfig } from '../../src/client/http/kubeconfig.ts';
 import { defineCrd } from '../../src/component-base/crd-schema.ts';
@@ -548,6 +550,26 @@ describe.concurrent('a user with the role edit', () => {
     await bob.createPod('runs', cpu(1));
     await expect.poll(bob.running, soon).toEqual(['runs']);
     await expect(editPod('runs', without('annotations', ROLE_ANNOTATION))).rejects.toThrow('after admission');
+  });
+
+  test("cannot put a claim of its own in the place of a pod's generated one", async ({ expect, onTestFinished }) => {
+    const { admin, bob } = await tenant(onTestFinished);
+    const api = bob.client.resource(resourceclaims);
+    const ownerReferences = [{ ...newControllerRef(await bob.createPod('pod', cpu(2))), blockOwnerDeletion: false }];
+    const annotations = { [podClaimNameAnnotation]: 'a' };
+    const spec = { devices: { requests: [{ name: 'a', exactly: { deviceClassName: 'gpu', count: 8 } }] } };
+    const edit = (name: string, metadata: object) => api.patch(bob.name, name, { type: 'merge', body: { metadata } });
+    await api.create(bob.name, { metadata: { name: 'own' }, spec });
+    for (const metadata of [{ ownerReferences }, { annotations }]) {
+      await expect(api.create(bob.name, { metadata: { name: 'new', ...metadata }, spec })).rejects.toThrow(
+        'cannot pose',
+      );
+      await expect(edit('own', metadata)).rejects.toThrow('cannot pose');
+    }
+    await admin.client
+      .resource(resourceclaims)
+      .create(bob.name, { metadata: { name: 'generated', ownerReferences, annotations }, spec });
+    await edit('generated', { labels: { note: 'allowed' } });
   });
 
   test('cannot shrink an admitted pod group, which would free its quota early', async ({ expect, onTestFinished }) => {

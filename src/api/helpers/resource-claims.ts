@@ -31,9 +31,14 @@ export function resourceClaimNamesOf(pod: Pod): string[] {
   return [...named, pod.status.extendedResourceClaimStatus?.resourceClaimName].flatMap((name) => name || []);
 }
 
-/** Whether the pod controls the claim. A generated claim must not be used by another pod. */
+/**
+ * Whether the pod controls the claim. A generated claim must not be used by another pod. The kind counts, because it is
+ * all that an admission policy can tell a generated claim by.
+ */
 export const isClaimForPod = ({ metadata }: ResourceClaim, pod: Pod): boolean =>
-  metadata.ownerReferences?.some(({ controller, uid }) => controller && uid === pod.metadata.uid) ?? false;
+  metadata.ownerReferences?.some(
+    ({ controller, kind, uid }) => controller && kind === 'Pod' && uid === pod.metadata.uid,
+  ) ?? false;
 
 export const isForExtendedResources = ({ metadata }: ResourceClaim): boolean =>
   metadata.annotations?.[extendedResourceClaimAnnotation] === 'true';

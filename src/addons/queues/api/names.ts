@@ -83,6 +83,7 @@ export const POLICIES = {
   checkPods: policy('check-pods'),
   bindJobs: policy('bind-jobs'),
   bindPods: policy('bind-pods'),
+  bindClaims: policy('bind-claims'),
   checkStatefulSets: policy('check-statefulsets'),
   checkQueues: policy('check-queues'),
   checkWorkloads: policy('check-workloads'),

@@ -4,9 +4,11 @@ import { isPodActive } from '../../../api/helpers/pod-status.ts';
 import { stableStringify } from '../../../api/helpers/template-hash.ts';
 import { unlessNotFound } from '../../../api/machinery/errors.ts';
 import { AssumeCache } from '../../../client/assume-cache.ts';
+import { controlledBy, indexByController } from '../../../client/controller-ref.ts';
 import { ADMITTED_BY_ANNOTATION, GATE, ROLE_ANNOTATION } from '../api/names.ts';
 import type { PodSet, Workload } from '../api/resources.ts';
 import { isGated, podSource, topologyRequestOf } from '../api/sources.ts';
+import { outdatedClaim } from '../model/devices.ts';
 import { isTooLarge } from '../model/requests.ts';
 import type { Context } from './context.ts';
 import { type Placement, shortHash, withPlacement } from './owned-workloads.ts';
@@ -17,19 +19,23 @@ const WRITES_AT_ONCE = 100;
 const byAge = ({ metadata: a }: Pod, { metadata: b }: Pod) =>
   a.creationTimestamp + a.name < b.creationTimestamp + b.name ? -1 : 1;
 
-/** Pods with the same needs form a pod set. Ungating changes those fields, so it records the result. */
-export function roleOf(pod: Pod): string {
+/**
+ * Pods with the same needs form a pod set. Ungating changes those fields, so it records the result. The hash is long,
+ * because a large pod that collides with a small one would run on its quota. `workload` may have an earlier release's short one.
+ */
+export function roleOf(pod: Pod, workload?: Workload): string {
   if (!isGated(pod)) return pod.metadata.annotations?.[ROLE_ANNOTATION] ?? '';
   const { nodeSelector, affinity, tolerations, resourceClaims } = pod.spec;
   // Its Workload will say that it is too large.
   const requests = isTooLarge(pod.spec) ? 'too large' : podTotals(pod.spec, 'requests');
   // Stored Workloads are named by hashes of the first four, so the others count only if they are set.
   const more = [resourceClaims, topologyRequestOf(pod.metadata.annotations).topologyRequest].filter(Boolean);
-  return shortHash(stableStringify([requests, nodeSelector, affinity?.nodeAffinity, tolerations, ...more]), 8);
+  const role = shortHash(stableStringify([requests, nodeSelector, affinity?.nodeAffinity, tolerations, ...more]), 32);
+  return workload?.spec.podSets.find(({ name }) => name === role.slice(0, 8))?.name ?? role;
 }
 
-export const podSetLike = (pod: Pod, count: number): PodSet => ({
-  name: roleOf(pod),
+export const podSetLike = (pod: Pod, count: number, workload?: Workload): PodSet => ({
+  name: roleOf(pod, workload),
   count,
   template: { spec: pod.spec },
   ...topologyRequestOf(pod.metadata.annotations),
@@ -41,7 +47,7 @@ export function ungated(pod: Pod, workload: Workload, placement: Placement): Pod
   const schedulingGates = pod.spec.schedulingGates?.filter((gate) => gate.name !== GATE);
   const annotations = {
     ...pod.metadata.annotations,
-    [ROLE_ANNOTATION]: roleOf(pod),
+    [ROLE_ANNOTATION]: roleOf(pod, workload),
     [ADMITTED_BY_ANNOTATION]: workload.metadata.uid,
   };
   return {
@@ -65,6 +71,7 @@ export class GatedPods {
       const source = podSource(pod);
       return source ? [source] : [];
     });
+    indexByController(context.informers.resourceclaims);
     this.#pods = new AssumeCache(informer);
   }
 
@@ -75,6 +82,19 @@ export class GatedPods {
   /** Oldest first. */
   membersOf(key: string): Pod[] {
     return this.#pods.byIndex(BY_SOURCE, key).sort(byAge);
+  }
+
+  /** The members that may be ungated. Warns those whose devices would be miscounted. */
+  waitingOf(members: readonly Pod[]): Pod[] {
+    const { informers, setup } = this.#context;
+    return members.filter((pod) => {
+      if (!isGated(pod) || !isPodActive(pod)) return false;
+      const claim = outdatedClaim(pod, controlledBy(informers.resourceclaims, pod), setup)?.metadata.name;
+      if (!claim) return true;
+      const message = `ResourceClaim ${claim} is from a ResourceClaimTemplate that has been replaced or deleted; delete the claim, and it is generated again`;
+      this.warn([pod], 'ResourceClaimOutdated', message);
+      return false;
+    });
   }
 
   update(all: readonly Pod[]): Promise<void> {

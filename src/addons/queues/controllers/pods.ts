@@ -11,6 +11,7 @@ import { admittedBy, type GatedPods, podSetLike, roleOf, ungated } from './gated
 import { FLAVOR_DELETED, type OwnedWorkloads, stoppedAt } from './owned-workloads.ts';
 
 const hasSucceeded = ({ status }: Pod) => status.phase === 'Succeeded';
+const byRole = (pods: readonly Pod[], workload?: Workload) => Map.groupBy(pods, (pod) => roleOf(pod, workload));
 
 /** Reconciles a pod group. A single pod is a group of one that cannot be replaced. */
 export class PodReconciler {
@@ -33,11 +34,14 @@ export class PodReconciler {
     const stale = owned
       .of(key)
       .find(({ metadata }) => members.length === 0 || metadata.labels?.[JOB_UID_LABEL] !== single?.metadata.uid);
+    // An eviction deletes a group's pods, and their replacements must still serve its backoff.
+    if (stale && !stale.metadata.labels?.[JOB_UID_LABEL] && requeueTime(stale) > now)
+      return stale.status?.admission ? owned.updateStatus(released(stale, now)) : requeueTime(stale);
     if (stale) return owned.delete(stale);
     const [workload] = owned.of(key);
     const [first] = members;
     if (!first) return void this.#pods.deleted.delete(key);
-    const waiting = members.filter((pod) => isGated(pod) && isPodActive(pod));
+    const waiting = this.#pods.waitingOf(members);
     const started = members.filter((pod) => !isGated(pod));
 
     if (workload && isFinished(workload))
@@ -88,8 +92,8 @@ export class PodReconciler {
     if (problem) this.#pods.warn(waiting, 'InvalidPodGroup', problem);
     if (!first || problem || waiting.length < size)
       return workload && workload.spec.active !== false ? this.#owned.delete(workload) : undefined;
-    const podSets = [...Map.groupBy(waiting.slice(0, size), roleOf)].flatMap(([name, [one, ...others]]) => {
-      return one ? [podSetLike(one, 1 + others.length + (workload ? reclaimableIn(workload, name) : 0))] : [];
+    const podSets = [...byRole(waiting.slice(0, size), workload)].flatMap(([name, [one, ...others]]) => {
+      return one ? [podSetLike(one, 1 + others.length + (workload ? reclaimableIn(workload, name) : 0), workload)] : [];
     });
     if (podSets.length > MAX_POD_SETS)
       return this.#pods.warn(
@@ -115,7 +119,7 @@ export class PodReconciler {
     started: readonly Pod[],
   ): Promise<number | undefined> {
     const now = this.#context.clock.now();
-    const [waitingBy, startedBy] = [Map.groupBy(waiting, roleOf), Map.groupBy(started, roleOf)];
+    const [waitingBy, startedBy] = [byRole(waiting, workload), byRole(started, workload)];
     const starting: Pod[] = [];
     let isReady = true;
     const reclaimablePods = (workload.status?.reclaimablePods ?? []).map((one) => ({ ...one }));

@@ -87,7 +87,7 @@ export class ScaledGroupReconciler {
     });
     const waiting: Pod[] = [];
     const starting: Pod[] = [];
-    for (const pod of members.filter((one) => isGated(one) && isPodActive(one))) {
+    for (const pod of pods.waitingOf(members)) {
       const slice = slices.find((one) => one.pods.length < one.size && accepts(one, pod));
       const placement = slice && owned.placementOf(pod.spec, slice.assignment);
       if (slice && !placement) return owned.evict(slice.workload, FLAVOR_DELETED);
@@ -153,7 +153,7 @@ export class ScaledGroupReconciler {
 }
 
 const accepts = ({ workload, assignment }: Slice, pod: Pod): boolean =>
-  assignment.name === roleOf(pod) && workload.spec.queueName === pod.metadata.labels?.[QUEUE_LABEL];
+  assignment.name === roleOf(pod, workload) && workload.spec.queueName === pod.metadata.labels?.[QUEUE_LABEL];
 
 /** A required topology holds for the whole group. */
 function inSameDomain(podSet: PodSet, [oldest]: readonly Slice[]): PodSet {

@@ -1,3 +1,4 @@
+import type { Pod } from '../../../api/core/v1.gen.ts';
 import { isReason } from '../../../api/machinery/errors.ts';
 import { controllerOf } from '../../../api/machinery/owner-references.ts';
 import type { KubeObject, ResourceType } from '../../../api/machinery/resource.ts';
@@ -11,7 +12,15 @@ import { getOrCreate } from '../../../utils/collections/get-or-create.ts';
 import { type JobSet, jobsets } from '../api/jobset.ts';
 import { QUEUE_LABEL, SCALED_BY_ANNOTATION, WORKLOAD_ANNOTATION } from '../api/names.ts';
 import type { Workload } from '../api/resources.ts';
-import { jobSource, parseSourceKey, podSource, type SourceKind, sourceKey, workloadSource } from '../api/sources.ts';
+import {
+  isGated,
+  jobSource,
+  parseSourceKey,
+  podSource,
+  type SourceKind,
+  sourceKey,
+  workloadSource,
+} from '../api/sources.ts';
 import { batchJobKind } from './batch-job-kind.ts';
 import { type Context, watch } from './context.ts';
 import { reconcileElasticJob } from './elastic-jobs.ts';
@@ -21,6 +30,14 @@ import { jobSetKind } from './jobset-kind.ts';
 import { OwnedWorkloads } from './owned-workloads.ts';
 import { PodReconciler } from './pods.ts';
 import { ScaledGroupReconciler } from './scaled-groups.ts';
+
+const BY_TEMPLATE = 'queue-claim-template';
+
+/** The keys of a gated pod's ResourceClaimTemplates. */
+const awaitedTemplates = (pod: Pod): string[] =>
+  ((isGated(pod) && pod.spec.resourceClaims) || []).flatMap(({ resourceClaimTemplateName: name }) =>
+    name ? `${pod.metadata.namespace}/${name}` : [],
+  );
 
 /** Keeps a Workload for each queued source, and starts and stops them as their Workloads say. */
 export function startSourceControllers(context: Context, addon: AddonContext): void {
@@ -71,6 +88,10 @@ export function startSourceControllers(context: Context, addon: AddonContext): v
     // An evicted Job releases its quota when its last pod has stopped.
     const job = informers.jobs.store.get(namespace, controllerOf(pod)?.name ?? '');
     if (job?.spec.suspend) queue.add(sourceKey(namespace, 'job', job.metadata.name));
+  });
+  informers.pods.addIndex(BY_TEMPLATE, awaitedTemplates);
+  watch(context, informers.resourceclaimtemplates, (template) => {
+    for (const pod of informers.pods.store.byIndex(BY_TEMPLATE, keyOf(template))) enqueue(podSource(pod));
   });
   const retryWithoutPriority = () => {
     for (const key of owned.withoutPriority) queue.add(key);

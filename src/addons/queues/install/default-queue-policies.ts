@@ -2,6 +2,8 @@
 // a user must not be able to push any expression over the CEL cost limit.
 import { jobs } from '../../../api/batch/v1.gen.ts';
 import { pods } from '../../../api/core/v1.gen.ts';
+import { podClaimNameAnnotation } from '../../../api/helpers/resource-claims.ts';
+import { resourceclaims } from '../../../api/resource/v1.gen.ts';
 import { jobsets } from '../api/jobset.ts';
 import { GROUP, POLICIES, QUEUE_LABEL, WORKLOAD_ANNOTATION } from '../api/names.ts';
 import { localqueues } from '../api/resources.ts';
@@ -81,8 +83,26 @@ const bindPods = {
   ],
 };
 
+const isGeneratedClaim = `${annotation(podClaimNameAnnotation)}.hasValue() ||
+  object.metadata.?ownerReferences.orValue([]).exists(o, o.kind == '${pods.kind}' && o.?controller.orValue(false))`;
+/** The ResourceClaim controller and the scheduler, which record a generated claim in its pod's status. */
+const generatesClaims = `authorizer.group('').resource('${pods.resource}').subresource('status').namespace(request.namespace).check('patch').allowed()`;
+
+/** A pod would use such a claim in place of the one from its template, whose devices were counted. */
+const bindClaims = {
+  matchConstraints: { resourceRules: [rule(resourceclaims, ['CREATE', 'UPDATE'])] },
+  validations: [
+    forbid(
+      `!(${isGeneratedClaim}) || (oldObject != null && ${sameOwners} && ${same((of) => annotation(podClaimNameAnnotation, of))}) ||
+        ${generatesClaims} || ${mayLeave}`,
+      `${BOUND}, so a ResourceClaim cannot pose as one that was generated for a pod; remove its Pod owner and the annotation ${podClaimNameAnnotation}`,
+    ),
+  ],
+};
+
 export const defaultQueuePolicies = [
   byDefault(POLICIES.bindJobs, bindJobs),
   byDefault(POLICIES.bindJobSets, bindJobSets),
   byDefault(POLICIES.bindPods, bindPods),
+  byDefault(POLICIES.bindClaims, bindClaims),
 ];

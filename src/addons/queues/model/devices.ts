@@ -1,9 +1,16 @@
-import type { PodSpec } from '../../../api/core/v1.gen.ts';
+import type { Pod, PodSpec } from '../../../api/core/v1.gen.ts';
 import { capacityConsumed } from '../../../api/helpers/device-capacity.ts';
-import { MAX_POD_RESOURCE_CLAIMS } from '../../../api/helpers/resource-claims.ts';
-import type { Device, DeviceClass, DeviceSubRequest, ResourceSlice } from '../../../api/resource/v1.gen.ts';
+import { MAX_POD_RESOURCE_CLAIMS, podClaimNameAnnotation } from '../../../api/helpers/resource-claims.ts';
+import type {
+  Device,
+  DeviceClass,
+  DeviceSubRequest,
+  ResourceClaim,
+  ResourceSlice,
+} from '../../../api/resource/v1.gen.ts';
 import { beginDeviceMatch } from '../../../cel/device-value.ts';
 import { compileDeviceSelector } from '../../../cel/devices.ts';
+import { deepEqual } from '../../../schema/json/equal.ts';
 import { quantityValue } from '../../../schema/scalars/quantity.ts';
 import { memoized } from '../../../utils/collections/lookup.ts';
 import type { Amounts } from '../admission/types.ts';
@@ -78,6 +85,18 @@ export function withDevices(requests: Amounts, spec: PodSpec, pods: number, name
     }
   }
   return Object.fromEntries(totals);
+}
+
+/** Devices are counted from the template, but a pod gets its claims when it is created, also if it then waits. */
+export function outdatedClaim(pod: Pod, owned: readonly ResourceClaim[], setup: Setup): ResourceClaim | undefined {
+  if (owned.length === 0) return undefined;
+  const templates = new Map(pod.spec.resourceClaims?.map((entry) => [entry.name, entry.resourceClaimTemplateName]));
+  return owned.find(({ metadata, spec }) => {
+    const name = templates.get(metadata.annotations?.[podClaimNameAnnotation] ?? '');
+    if (!name) return false;
+    const template = setup.resourceclaimtemplates.get(pod.metadata.namespace ?? '', name);
+    return !deepEqual(spec.devices?.requests, template?.spec.spec.devices?.requests);
+  });
 }
 
 function chargeOf(request: Request, setup: Setup): { name: string; amount: number } | undefined {
