@@ -44,6 +44,8 @@ export interface ListOptions {
   readonly resourceVersionMatch?: 'Exact' | 'NotOlderThan';
   readonly limit?: number;
   readonly continue?: string;
+  /** Over HTTP, a list with a larger response fails. */
+  readonly maxBytes?: number;
   /** Return PartialObjectMetadata. */
   readonly metadataOnly?: boolean;
   /** A list may come with empty `managedFields`, which halves the time to parse it. */

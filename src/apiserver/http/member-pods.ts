@@ -36,3 +36,13 @@ export async function listWithMembers(members: MemberPods, request: Request, own
   const pods = await members.list(info.namespace, selector, (message) => request.warn(message));
   return { ...own, items: pods.map(asStored) };
 }
+
+/** Rethrows the error of a write. `kubectl delete -l` ignores NotFound, so only a warning shows that the pod stays. */
+export async function explainFailedWrite(members: MemberPods, request: Request, error: unknown): Promise<never> {
+  const { namespace, name, named } = request.info;
+  if (named && isNotFound(error) && (await members.find(namespace, name).catch(() => undefined)))
+    request.warn(
+      `pod ${name} runs in a member cluster and cannot be changed or deleted on the hub; change its workload, for example with "kubectl rollout restart", or use the member's context`,
+    );
+  throw error;
+}

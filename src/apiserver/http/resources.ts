@@ -45,7 +45,7 @@ import {
 } from './encoding/negotiate.ts';
 import { encodeObject, encodeStatus, protobufListParts } from './encoding/protobuf.ts';
 import { includeObject, objectTable, tableDocument } from './encoding/table.ts';
-import { getWithMembers, listWithMembers, memberPodsFor } from './member-pods.ts';
+import { explainFailedWrite, getWithMembers, listWithMembers, memberPodsFor } from './member-pods.ts';
 import { deleteOptionsOfQuery, getOptions, listOptions, patchOptions, watchOptions, writeOptions } from './options.ts';
 import { authorize } from './request/authorize.ts';
 import type { Request } from './request/request.ts';
@@ -166,7 +166,10 @@ export async function serveResource(services: ResourceServices, request: Request
   if (action instanceof ApiError) throw action;
   if (action === 'not-allowed') throw errors.methodNotAllowed();
   if (why) throw errors.badRequest(`Name parameter invalid: ${quote(info.name)}: ${why}`);
-  if (!isRead(action)) await writes[action](services, request, target(resource, request));
+  if (isRead(action)) return;
+  const members = memberPodsFor(services.memberPods, request);
+  const write = writes[action](services, request, target(resource, request));
+  await (members ? write.catch((error: unknown) => explainFailedWrite(members, request, error)) : write);
 }
 
 /** A node may delete the ResourceSlices that it selects by its own name. */

@@ -90,6 +90,11 @@ test('sets apiVersion and kind on list items', async () => {
   expect(list.items[0]).toMatchObject({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' } });
 });
 
+test('a list that is larger than maxBytes fails', async () => {
+  const { client } = await serve((stream) => answer(stream, 200, { metadata: {}, items: [map('a')] }));
+  await expect(client.resource(configmaps).list('', { maxBytes: 20 })).rejects.toThrow('exceeds 20 bytes');
+});
+
 test('an error response becomes an ApiError, with or without a Status body', async () => {
   const { client } = await serve((stream, headers) => {
     if (headers[':path']?.endsWith('/a')) {

@@ -73,7 +73,7 @@ class HttpResourceClient<T extends KubeObject> implements ResourceClient<T> {
     method: string,
     path: string,
     body?: object,
-    more?: Pick<RequestOptions, 'contentType' | 'accept' | 'editJson'>,
+    more?: Pick<RequestOptions, 'contentType' | 'accept' | 'editJson' | 'maxBytes'>,
   ): Promise<R> {
     const answer = await this.#transport.request({
       method,
@@ -104,6 +104,7 @@ class HttpResourceClient<T extends KubeObject> implements ResourceClient<T> {
     const accept = options.metadataOnly ? `application/json${METADATA_LIST_ONLY}` : undefined;
     const list = await this.#send<{ metadata: ListMeta; items?: T[] | null }>('GET', path, undefined, {
       accept,
+      maxBytes: options.maxBytes,
       editJson: options.skipManagedFields ? skipManagedFields : undefined,
     });
     const { kind } = this.type;

@@ -22,6 +22,7 @@ import { belongsTo } from './ownership.ts';
 /** Per member and request. */
 const MAX_LISTED_PODS = 500;
 const MAX_SCALED_PODS = 5_000;
+const MAX_LIST_BYTES = 64 * 1024 * 1024;
 const MAX_METRICS_BYTES = 16 * 1024 * 1024;
 
 const qualified = (name: unknown, member: string) => `${name}.${member}`;
@@ -97,6 +98,10 @@ export class FederatedPods implements MemberPods {
       );
     // A member that does not answer must not break `kubectl apply` of a new pod on the hub, which reads it first.
     if (isQualified && problems.length > 0) throw errors.serviceUnavailable(problems.join('; '));
+    if (found[0] && problems.length > 0)
+      throw errors.serviceUnavailable(
+        `another member may also have a pod ${name} (${problems.join('; ')}); use the name ${found[0].pod.metadata.name}`,
+      );
     return found[0];
   }
 
@@ -105,7 +110,11 @@ export class FederatedPods implements MemberPods {
     const workloads = workloadsByMember(stored);
     if (workloads.size === 0) return [];
     const hubId = await clusterId(this.#hub);
-    const options = { labelSelector: selectorInMembers(selector, stored), limit: MAX_LISTED_PODS };
+    const options = {
+      labelSelector: selectorInMembers(selector, stored),
+      limit: MAX_LISTED_PODS,
+      maxBytes: MAX_LIST_BYTES,
+    };
     const { values, problems } = await this.#members.ask(workloads.keys(), async ({ name, client }) => {
       const { items, metadata } = await client.resource(pods).list(namespace, options);
       if (metadata.continue) warn(`${name}: only the first ${MAX_LISTED_PODS} pods are listed; narrow the selector`);
@@ -132,9 +141,12 @@ export class FederatedPods implements MemberPods {
     const { values, problems } = await this.#members.ask(
       assignments.map(({ cluster }) => cluster),
       async (member) => {
-        const { items, metadata } = await member.client
-          .resource(pods)
-          .list(namespace, { labelSelector, limit: MAX_SCALED_PODS });
+        const { items, metadata } = await member.client.resource(pods).list(namespace, {
+          labelSelector,
+          limit: MAX_SCALED_PODS,
+          maxBytes: MAX_LIST_BYTES,
+          skipManagedFields: true,
+        });
         if (metadata.continue) throw new Error(`it has more than ${MAX_SCALED_PODS} such pods`);
         return { member: member.name, items, rival: await autoscalerOf(member, namespace, key) };
       },
@@ -180,7 +192,7 @@ export class FederatedPods implements MemberPods {
 async function autoscalerOf({ client }: Connection, namespace: string, key: string): Promise<string | undefined> {
   const list = await client
     .resource(horizontalpodautoscalers)
-    .list(namespace)
+    .list(namespace, { maxBytes: MAX_LIST_BYTES })
     .catch((error: unknown) => (isReason(error, 'Forbidden', 'NotFound') ? undefined : Promise.reject(error)));
   return list?.items.find((one) => scaleTargetOf(one) === key)?.metadata.name;
 }

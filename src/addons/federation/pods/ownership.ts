@@ -8,6 +8,7 @@ import type { Client } from '../../../client/client.ts';
 import { getOrCreate } from '../../../utils/collections/get-or-create.ts';
 import { templateKey } from '../api/names.ts';
 import { copyOf } from '../members/copies.ts';
+import { valueAt } from '../templates/json-path.ts';
 
 const controllerTypes: readonly ResourceType[] = [
   replicasets,
@@ -20,6 +21,17 @@ const controllerTypes: readonly ResourceType[] = [
 ];
 /** A Deployment's or CronJob's pods are two steps away. The limit also ends a cycle of owners. */
 const MAX_DEPTH = 2;
+
+/**
+ * Whether the manager that set the owner also wrote the spec. A controller adopts any orphan that its selector matches,
+ * so an owner reference alone would let a template capture a member's own pod, such as that of `kubectl debug node`.
+ */
+const isCreatedBy = ({ metadata }: KubeObject, uid: string): boolean =>
+  metadata.managedFields?.some(
+    ({ fieldsV1 }) =>
+      valueAt(fieldsV1, 'f:metadata', 'f:ownerReferences', `k:${JSON.stringify({ uid })}`) &&
+      (valueAt(fieldsV1, 'f:spec', 'f:containers') ?? valueAt(fieldsV1, 'f:spec', 'f:template')),
+  ) ?? false;
 
 /**
  * Returns a test of whether a member's pod belongs to the copy of one of `templates`. A shared namespace also has the
@@ -36,7 +48,7 @@ export function belongsTo(
     if (templates.has(templateKey(type, namespace, name)) && copyOf(type, object, hubId).owned) return true;
     const ref = controllerOf(object);
     const ownerType = controllerTypes.find((one) => one.kind === ref?.kind && apiVersionOf(one) === ref.apiVersion);
-    if (!ref || !ownerType || depth === MAX_DEPTH) return false;
+    if (!ref || !ownerType || depth === MAX_DEPTH || !isCreatedBy(object, ref.uid)) return false;
     return getOrCreate(verdicts, `${depth} ${ref.uid}`, async () => {
       const owner = await member.resource(ownerType).get(namespace, ref.name).catch(unlessNotFound);
       return owner?.metadata.uid === ref.uid && check(ownerType, owner, depth + 1);

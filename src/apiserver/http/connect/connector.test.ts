@@ -481,6 +481,20 @@ describe("a federation member's pod", () => {
     expect(asked[1]?.url).toBe('/member/web/exec?container=c&stdout=true&command=ls');
   });
 
+  test("gets only the client's headers that the stream needs", async () => {
+    await server.http1('GET', path('web.east', 'log'), { cookie: 'session=1', 'x-auth-request-access-token': 't' });
+    const names = Object.keys(asked[0]?.headers ?? {});
+    expect(names.filter((name) => /cookie|x-auth/.test(name))).toEqual([]);
+    expect(names).toContain('authorization');
+  });
+
+  test('is not deleted on the hub, and kubectl is told so', async () => {
+    const { status, headers } = await server.http1('DELETE', '/api/v1/namespaces/ns/pods/web.east', {
+      'user-agent': 'kubectl/v1.36.0',
+    });
+    expect([status, String(headers.warning)]).toEqual([404, expect.stringContaining('runs in a member cluster')]);
+  });
+
   test('needs the same rights and admission as a pod of the hub', async () => {
     expect((await server.http1('GET', path('web.east', 'exec?command=forbidden'))).status).toBe(403);
     authorizer = { authorize: ({ subresource }) => ({ allowed: subresource === 'exec', reason: 'no rule' }) };

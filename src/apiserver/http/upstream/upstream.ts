@@ -13,9 +13,15 @@ export interface Upstream extends Destination {
 
 export const authorityOf = ({ host, port }: Upstream): string => joinHostPort(host, port);
 
+/** A backend with a token is another cluster, which must not see cookies or the headers of a login proxy. */
+const streamHeader = /^(connection|upgrade|user-agent|x-stream-protocol-version|sec-websocket-.*)$/;
+
 export function forwardedHeaders(exchange: Exchange, upstream: Upstream): Record<string, string | string[]> {
   const headers = forwardableHeaders(exchange);
-  if (upstream.token) headers.authorization = `Bearer ${upstream.token}`;
+  if (upstream.token) {
+    for (const name of Object.keys(headers)) if (!streamHeader.test(name)) delete headers[name];
+    headers.authorization = `Bearer ${upstream.token}`;
+  }
   headers.host = authorityOf(upstream);
   headers['x-forwarded-for'] = exchange.connection.remoteAddress;
   headers['x-forwarded-proto'] = 'https';
