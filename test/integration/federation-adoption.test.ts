@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { HUB_LABEL, OPEN_LABEL } from '../../src/addons/federation/api/names.ts';
 import { adoptCopies } from '../../src/addons/federation/commands/adopt.ts';
 import { deployments, statefulsets } from '../../src/api/apps/v1.gen.ts';
-import { overridepolicies } from '../../src/api/contracts/federation/policies.ts';
+import { overridepolicies, propagationpolicies } from '../../src/api/contracts/federation/policies.ts';
 import { namespaces, persistentvolumeclaims, pods, secrets } from '../../src/api/core/v1.gen.ts';
 import { findCondition } from '../../src/api/machinery/conditions.ts';
 import type { ResourceType } from '../../src/api/machinery/resource.ts';
@@ -108,9 +108,61 @@ describe('conflictResolution: Overwrite', () => {
       expect((await find(site, deployments, ns, 'web'))?.metadata.labels?.[HUB_LABEL]).toBeUndefined();
     expect((await find(a, secrets, ns, 'key'))?.data).toEqual({ password: btoa('only copy') });
   });
+
+  test('leaves a Secret alone if it has a key that the template lacks', async () => {
+    const ns = 'extra-key';
+    await openNamespace(ns, a);
+    await a.client.resource(secrets).create(ns, { metadata: { name: 'key' }, stringData: { password: 'only copy' } });
+    await overwriting(ns, { clusterAffinity: { clusterNames: ['a'] } });
+    await hub.client.resource(secrets).create(ns, { metadata: { name: 'key' } });
+    await expect
+      .poll(async () => (await applied(secrets, ns, 'key'))?.message)
+      .toContain('its values of password would be lost');
+  });
+
+  test('ends when its policy is deleted', async () => {
+    const ns = 'revoked';
+    await overwriting(ns, { clusterAffinity: { clusterNames: ['a'] } });
+    await hub.client.resource(deployments).create(ns, workload('web', 0));
+    const claim = async () => (await placementOf(hub, deployments, ns, 'web'))?.spec.claim;
+    await expect.poll(claim).toMatchObject({ overwrite: true });
+    await hub.client.resource(propagationpolicies).delete(ns, 'policy');
+    await expect.poll(claim).not.toHaveProperty('overwrite');
+    expect(await claim()).toMatchObject({ policy: 'PropagationPolicy/policy' });
+  });
 });
 
 describe('skiff federation adopt', () => {
+  test('refuses a standby without replicas, which would be deleted', async () => {
+    const ns = 'standby';
+    await openNamespace(ns, a, b);
+    await a.client.resource(deployments).create(ns, workload('web', 1));
+    await b.client.resource(deployments).create(ns, workload('web', 0));
+    expect(await adopt(ns, 'deploy/web')).toEqual([expect.stringContaining('no replicas in b')]);
+  });
+
+  test("does not copy the members' Secrets into an override policy", async () => {
+    const ns = 'passwords';
+    await openNamespace(ns, a, b);
+    for (const { client, name } of [a, b])
+      await client.resource(secrets).create(ns, { metadata: { name: 'key' }, stringData: { password: name } });
+    expect(await adopt(ns, 'secret/key')).toEqual([expect.stringContaining('different values')]);
+    expect((await hub.client.resource(overridepolicies).list(ns)).items).toEqual([]);
+  });
+
+  test('refuses if an override policy would restart the pods', async () => {
+    const ns = 'overridden';
+    await openNamespace(ns, a);
+    await a.client.resource(deployments).create(ns, workload('web', 0));
+    await hub.client.resource(namespaces).create('', { metadata: { name: ns } });
+    const argsOverrider = [{ containerName: 'main', operator: 'add' as const, value: ['-v'] }];
+    await hub.client
+      .resource(overridepolicies)
+      .create(ns, { metadata: { name: 'verbose' }, spec: { overrideRules: [{ overriders: { argsOverrider } }] } });
+    expect(await adopt(ns, 'deploy/web')).toEqual([expect.stringContaining('OverridePolicy verbose')]);
+    expect((await find(a, deployments, ns, 'web'))?.metadata.labels?.[HUB_LABEL]).toBeUndefined();
+  });
+
   test('refuses what it could not keep as it is', async () => {
     const ns = 'unsafe';
     await a.client.resource(namespaces).create('', { metadata: { name: ns } });

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { setPaused } from '../../src/addons/federation/commands/pause.ts';
 import { federationStatus } from '../../src/addons/federation/commands/status.ts';
 import { FederatedPods } from '../../src/addons/federation/pods/member-pods.ts';
-import { deployments, statefulsets } from '../../src/api/apps/v1.gen.ts';
+import { deployments, replicasets, statefulsets } from '../../src/api/apps/v1.gen.ts';
 import { horizontalpodautoscalers } from '../../src/api/autoscaling/v2.gen.ts';
 import { cronjobs, jobs } from '../../src/api/batch/v1.gen.ts';
 import {
@@ -239,10 +239,18 @@ test("a Job made from a CronJob runs in that one's members, with its overrides",
     .poll(async () => (await find(b, jobs, ns, 'now'))?.spec.template.spec?.containers[0]?.image)
     .toBe('local');
   const template = podTemplate('report', { restartPolicy: 'Never', serviceAccountName: 'other' });
-  await hub.client.resource(jobs).create(ns, { metadata: { name: 'forged', ownerReferences }, spec: { template } });
-  await expect
-    .poll(async () => (await condition(jobs, 'forged', 'Scheduled'))?.message)
-    .toContain('differs from its CronJob');
+  const withMetadata = (more: object) => ({ ...spec.template, metadata: { ...spec.template.metadata, ...more } });
+  for (const [name, changed] of Object.entries({
+    account: { template },
+    labels: { template: withMetadata({ labels: { app: 'database' } }) },
+    annotations: { template: withMetadata({ annotations: { 'vault.hashicorp.com/role': 'admin' } }) },
+    parallelism: { ...spec, parallelism: 50 },
+  })) {
+    await hub.client.resource(jobs).create(ns, { metadata: { name, ownerReferences }, spec: changed });
+    await expect
+      .poll(async () => (await condition(jobs, name, 'Scheduled'))?.message)
+      .toContain('differs from its CronJob');
+  }
   expect([await a.names(jobs, ns), await b.names(jobs, ns)]).toEqual([[], ['now']]);
 });
 
@@ -292,6 +300,40 @@ test("the hub finds its templates' pods in the members, and no others", async ({
     podsPerReplica: 2,
     incomplete: false,
   });
+});
+
+test("a template whose selector captures a member's own pod gives no access to it", async ({ onTestFinished }) => {
+  const { ns } = await scenario('capture', {
+    resourceSelectors: [replicasets, deployments].map(selectorFor),
+    placement: only('a'),
+  });
+  const source = new FederatedPods({ client: hub.client, clock: realClock });
+  onTestFinished(() => source.stop());
+  const listed = (app: string) => source.list(ns, `app=${app}`, () => {});
+  await hub.client.resource(deployments).create(ns, workload('web', 1));
+  await expect.poll(() => listed('web')).toHaveLength(1);
+  const { spec, metadata } = podTemplate('debug');
+  await a.client.resource(pods).create(ns, { metadata: { ...metadata, name: 'debug-1' }, spec });
+  await hub.client.resource(replicasets).create(ns, workload('debug', 1));
+  await expect.poll(async () => (await find(a, pods, ns, 'debug-1'))?.metadata.ownerReferences).toHaveLength(1);
+  expect([await source.find(ns, 'debug-1.a'), await listed('debug')]).toEqual([undefined, []]);
+});
+
+test("a pod's own name is refused while a member that may have it does not answer", async ({ onTestFinished }) => {
+  const { ns } = await scenario('ambiguous', { resourceSelectors: [selectorFor(statefulsets)] });
+  const source = new FederatedPods({ client: hub.client, clock: realClock });
+  onTestFinished(async () => {
+    b.reachable = true;
+    await source.stop();
+  });
+  await hub.client.resource(statefulsets).create(ns, workload('db', 1));
+  await expect.poll(() => source.list(ns, 'app=db', () => {})).toHaveLength(2);
+  b.reachable = false;
+  await expect(source.find(ns, 'db-0')).rejects.toThrow('use the name db-0.a');
+  expect([(await source.find(ns, 'db-0.a'))?.pod.metadata.name, await source.find(ns, 'new')]).toEqual([
+    'db-0.a',
+    undefined,
+  ]);
 });
 
 test('status says that the add-on is disabled', async () => {

@@ -28,10 +28,12 @@ import { placementName } from '../api/placement-name.ts';
 import { sharedEntries } from '../hub/namespace-metadata.ts';
 import { foreignNamespaceProblem } from '../members/namespaces.ts';
 import { dataProblem, takeOver, takeoverProblem } from '../members/takeover.ts';
-import { isSelected } from '../scheduling/eligibility.ts';
+import { affinityMismatch, isSelected } from '../scheduling/eligibility.ts';
+import { objectAt } from '../templates/json-path.ts';
+import { override } from '../templates/overrides.ts';
 import { portable } from '../templates/portable.ts';
-import { claimOf, isRestriction } from '../templates/select.ts';
-import { dependenciesOf, podTemplateOf, replicasOf, runsOnce } from '../templates/workload.ts';
+import { claimOf, isRestriction, overridesOf } from '../templates/select.ts';
+import { dependenciesOf, hasVolumes, podTemplateOf, replicasOf, runsOnce, runsPods } from '../templates/workload.ts';
 import { adoptionClaim, differences, isAdoptionClaim, templateFrom, totalReplicas } from './adoption-template.ts';
 import { type CopySelection, describeCopy, type FoundCopy, withUnmanagedCopies } from './copies.ts';
 
@@ -100,6 +102,8 @@ async function adopt(
   for (const one of own) await checkOwnObject(hub, hubId, one, existing, selected);
 
   const draft = templateFrom(kindKey(type), source, totalReplicas(claim, assignments));
+  for (const one of existing ? own : found) await checkPods(hub, one, existing, claim);
+  if (!existing && own.length > 0) checkDifferences(found, selected);
   const create = (dryRun: boolean) =>
     hub
       .resource(type)
@@ -150,11 +154,6 @@ async function checkOwnObject(
     labels[HUB_LABEL] !== hubId &&
     foreignNamespaceProblem(namespace, labels, kind, { level: 'baseline', version: 'latest' });
   if (closed) throw new Error(closed);
-  const podsOf = (workload: KubeObject) => podTemplateOf(kind, portable(kind, workload));
-  if (existing && !deepEqual(podsOf(existing), podsOf(object)))
-    throw new Error(
-      'the template on the hub has other pods, so they would restart; make the two equal, or set conflictResolution: Overwrite in its policy',
-    );
   const profile = await hub.resource(clusterprofiles).get(HUB_NAMESPACE, member);
   if (selected && !isSelected({ name: member, labels: profile.metadata.labels ?? {}, taints: [] }, selected.rules))
     throw new Error(
@@ -169,11 +168,68 @@ async function checkOwnObject(
     throw new Error(`its template is not placed in ${member}; select it with a policy that includes that member`);
 }
 
+/** Throws if the template, with the hub's overrides, has other pods than the member's object. */
+async function checkPods(hub: Client, one: Found, existing: KubeObject | undefined, claim: Claim): Promise<void> {
+  const { member, namespace, object } = one;
+  const kind = kindKey(one);
+  // A Job or Pod is never restarted.
+  if (!runsPods(kind) || (!existing && runsOnce(kind))) return;
+  const policies = [
+    ...(await hub.resource(overridepolicies).list(namespace)).items,
+    ...(await hub.resource(clusteroverridepolicies).list('')).items,
+  ];
+  const { labels = {} } = (await hub.resource(clusterprofiles).get(HUB_NAMESPACE, member)).metadata;
+  const template = existing ?? object;
+  let manifest = portable(kind, template);
+  const changedBy = new Set<string>();
+  for (const policy of await overridesOf(policies, kind, template, claim)) {
+    // `keepDifferences` replaces the policy of an earlier adoption.
+    if (!existing && policy.metadata.name === adoptionPolicyName(one)) continue;
+    for (const { targetCluster, overriders } of policy.spec.overrideRules ?? []) {
+      if (affinityMismatch(targetCluster, { name: member, labels })) continue;
+      const before = manifest;
+      manifest = override(kind, before, overriders);
+      if (!deepEqual(podTemplateOf(kind, before), podTemplateOf(kind, manifest)))
+        changedBy.add(`${policy.kind} ${policy.metadata.name}`);
+    }
+  }
+  if (deepEqual(podTemplateOf(kind, manifest), podTemplateOf(kind, portable(kind, object)))) return;
+  throw new Error(
+    changedBy.size > 0
+      ? `its pods in ${member} would restart, because of ${[...changedBy].join(', ')}; exclude it there, or apply its manifest on the hub`
+      : 'the template on the hub has other pods, so they would restart; make the two equal, or set conflictResolution: Overwrite in its policy',
+  );
+}
+
+/** Throws if one template cannot stand for the objects of all these members. */
+function checkDifferences(found: readonly Found[], selected: Claim | undefined): void {
+  const [first] = found;
+  if (!first) return;
+  const kind = kindKey(first);
+  const dataOf = ({ object }: Found) => objectAt(object, 'data') ?? {};
+  // An override policy is not encrypted at rest, nor kept out of audit logs.
+  if (kind === '/Secret' && found.some((one) => !deepEqual(dataOf(one), dataOf(first))))
+    throw new Error('the members have different values; leave it to them, since their pods can use it as it is');
+  const idle = found.filter(({ object }) => replicasOf(object) === 0).map(({ member }) => member);
+  if (!selected && idle.length > 0 && idle.length < found.length && !hasVolumes(kind, first.object))
+    throw new Error(
+      `it has no replicas in ${idle.join(', ')}, where it would get no share and be deleted; adopt the others with --member`,
+    );
+}
+
 /** A new namespace gets the member's labels. Without them, the hub would remove those that a lost hub had propagated. */
 async function ensureNamespace(hub: Client, { client, namespace: name }: FoundCopy): Promise<void> {
   if (!name || (await hub.resource(namespaces).get('', name).catch(unlessNotFound))) return;
   const { labels } = (await client.resource(namespaces).get('', name)).metadata;
   await hub.resource(namespaces).create('', { metadata: { name, labels: sharedEntries(labels) } });
+}
+
+const adoptionPolicyType = (copy: FoundCopy) =>
+  copy.namespace && !isRestriction(kindKey(copy)) ? overridepolicies : clusteroverridepolicies;
+
+function adoptionPolicyName(copy: FoundCopy): string {
+  const qualified = { ...copy, namespace: '', name: `${copy.namespace}-${copy.name}` };
+  return `adopted-${placementName(adoptionPolicyType(copy).namespaced ? copy : qualified).name}`;
 }
 
 /** The template is made from one member's object. An override policy keeps the others as they are. */
@@ -190,10 +246,8 @@ async function keepDifferences(
     return plaintext.length > 0 ? [{ targetCluster: { clusterNames: [member] }, overriders: { plaintext } }] : [];
   });
   if (overrideRules.length === 0) return [];
-  const policyType = namespace && !isRestriction(kindKey(type)) ? overridepolicies : clusteroverridepolicies;
-  const metadata = {
-    name: `adopted-${placementName(policyType.namespaced ? first : { ...first, namespace: '', name: `${namespace}-${name}` }).name}`,
-  };
+  const policyType = adoptionPolicyType(first);
+  const metadata = { name: adoptionPolicyName(first) };
   const resourceSelectors = [{ apiVersion: apiVersionOf(type), kind, name, ...(namespace && { namespace }) }];
   const body = { metadata, spec: { resourceSelectors, overrideRules } };
   await hub

@@ -22,3 +22,9 @@ test("a Secret's hash does not depend on its data", () => {
   const secret = (password: string) => ({ apiVersion: 'v1', kind: 'Secret', metadata, data: { password } });
   expect(contentHash('/Secret', secret('a'))).toBe(contentHash('/Secret', secret('b')));
 });
+
+test('a lazy policy loses Overwrite at once', () => {
+  const previous = { template, claim: { ...lazy, overwrite: true } };
+  expect(activate(lazy, 'h', previous, true).claim?.overwrite).toBeUndefined();
+  expect(activate({ ...lazy, overwrite: true }, 'h', previous, true).claim?.overwrite).toBe(true);
+});

@@ -16,8 +16,8 @@ export const contentHash = (kind: string, template: KubeObject): string =>
     : hash('sha1', JSON.stringify(portable(kind, template)), 'base64');
 
 /**
- * A policy with `activationPreference: Lazy` applies to a template when that next changes. Only its `suspension`
- * applies at once, since a pause that waited for a change would let that change through.
+ * A policy with `activationPreference: Lazy` applies to a template when that next changes. Its `suspension`
+ * applies at once, since a pause that waited for a change would let that change through. So does the end of Overwrite.
  */
 export function activate(
   selected: Claim,
@@ -29,7 +29,10 @@ export function activate(
   const recorded = previous?.templateHash ?? (previous?.claim && templateHash);
   const isUnchanged = previous ? recorded === templateHash : predatesPolicy;
   if (!selected.lazy || !isUnchanged) return { claim: selected };
-  if (previous?.claim) return { claim: { ...previous.claim, suspension: selected.suspension } };
+  if (previous?.claim) {
+    const overwrite = previous.claim.overwrite && selected.overwrite;
+    return { claim: { ...previous.claim, suspension: selected.suspension, overwrite } };
+  }
   // The handover has begun, so the policy has been activated.
   if (previous?.runningOnHub) return { claim: selected };
   return { problem: `${selected.policy.replace('/', ' ')} is lazy, and applies when the object next changes` };

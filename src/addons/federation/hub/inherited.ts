@@ -1,14 +1,21 @@
 import type { Claim, Placement } from '../../../api/contracts/federation/placement.ts';
+import type { PropagationPolicy } from '../../../api/contracts/federation/policies.ts';
+import { policyName } from '../templates/select.ts';
 import { Demand } from './demand.ts';
 
 /** In a Demand that does not depend on the cluster. */
 const EVERYWHERE = [''];
+
+const suspends = ({ dispatching, dispatchingOnClusters }: Claim['suspension'] = {}, cluster: string): boolean =>
+  Boolean(dispatching || dispatchingOnClusters?.clusterNames?.includes(cluster));
 
 /** The policy settings that workloads pass on to the objects they reference. */
 export class Inherited {
   readonly #preserve = new Demand();
   readonly #overwrite = new Demand();
   readonly #paused = new Demand();
+  /** As "CLUSTER POLICY": where workloads need an object, and under which policy. */
+  readonly #policies = new Demand();
 
   /** Records a workload's Placement, or its deletion. Returns the dependencies whose settings have changed. */
   set(key: string, spec: Placement['spec'] | undefined): readonly string[] {
@@ -16,7 +23,9 @@ export class Inherited {
     const overwritten = assignments
       .map(({ cluster }) => cluster)
       .filter((cluster) => this.overwrites(key, claim, cluster));
+    const needed = claim ? assignments.map(({ cluster }) => `${cluster} ${claim.policy}`) : [];
     return [
+      ...this.#policies.set(key, dependencies, needed),
       ...this.#preserve.set(key, claim?.preserve ? dependencies : [], EVERYWHERE),
       ...this.#overwrite.set(key, overwritten.length > 0 ? dependencies : [], overwritten),
       ...this.#paused.set(key, paused.length > 0 ? dependencies : [], paused),
@@ -32,9 +41,12 @@ export class Inherited {
     return claim ? claim.overwrite === true : this.#overwrite.clustersOf(key).includes(cluster);
   }
 
-  pauses(key: string, claim: Claim | undefined, cluster: string): boolean {
-    if (!claim) return this.#paused.clustersOf(key).includes(cluster);
-    const { dispatching, dispatchingOnClusters } = claim.suspension ?? {};
-    return Boolean(dispatching || dispatchingOnClusters?.clusterNames?.includes(cluster));
+  /** A dependency can be planned before its workload has seen a pause, so the current `policies` count too. */
+  pauses(key: string, claim: Claim | undefined, cluster: string, policies: readonly PropagationPolicy[]): boolean {
+    if (claim) return suspends(claim.suspension, cluster);
+    const holds = (policy: PropagationPolicy) =>
+      suspends(policy.spec.suspension, cluster) &&
+      this.#policies.clustersOf(key).includes(`${cluster} ${policyName(policy)}`);
+    return this.#paused.clustersOf(key).includes(cluster) || policies.some(holds);
   }
 }

@@ -4,8 +4,9 @@ import { isFederationTemplate } from '../../../api/contracts/federation-template
 import { controllerOf } from '../../../api/machinery/owner-references.ts';
 import type { KubeObject } from '../../../api/machinery/resource.ts';
 import { deepEqual } from '../../../schema/json/equal.ts';
+import type { JsonObject } from '../../../schema/json/json.ts';
 import { templateKey } from '../api/names.ts';
-import { podTemplateOf } from '../templates/workload.ts';
+import { objectAt } from '../templates/json-path.ts';
 import type { Activation } from './activation.ts';
 
 /** For a Job from `kubectl create job --from`: the key of the CronJob template that owns it. */
@@ -26,6 +27,21 @@ export interface ManualJob {
   readonly selected: Claim | undefined;
 }
 
+const generatedLabel = /^(batch\.kubernetes\.io\/)?(controller-uid|job-name)$/;
+
+/** What decides the rights and the number of a Job's pods, without the API server's additions. */
+function podsOf(spec: JsonObject | undefined) {
+  const labels = Object.entries(objectAt(spec, 'template', 'metadata', 'labels') ?? {});
+  return [
+    objectAt(spec, 'template', 'spec'),
+    Object.fromEntries(labels.filter(([key]) => !generatedLabel.test(key))),
+    objectAt(spec, 'template', 'metadata', 'annotations') ?? {},
+    spec?.parallelism ?? 1,
+    spec?.completions ?? 1,
+    spec?.manualSelector ? spec.selector : null,
+  ];
+}
+
 /** The Job runs where its CronJob's scheduled Jobs do. */
 export function manualJobClaim({ job, cronJob, placement, previous, selected }: ManualJob): Activation {
   const claim = placement?.claim;
@@ -34,8 +50,8 @@ export function manualJobClaim({ job, cronJob, placement, previous, selected }: 
     placement?.assignments?.filter(({ replicas }) => replicas > 0).map(({ cluster }) => cluster) ?? [];
   if (!claim || clusterNames.length === 0) return { problem: 'its CronJob is not placed in any member' };
   // Anyone who may create a Job can name an owner, and must not gain more than a run of that CronJob.
-  if (!selected && !deepEqual(podTemplateOf('batch/Job', job)?.spec, podTemplateOf('batch/CronJob', cronJob)?.spec))
-    return { problem: "its pod template differs from its CronJob's; create it again, or select it with a policy" };
+  if (!selected && !deepEqual(podsOf(objectAt(job, 'spec')), podsOf(objectAt(cronJob, 'spec', 'jobTemplate', 'spec'))))
+    return { problem: "its spec differs from its CronJob's; create it again, or select it with a policy" };
   const { propagateDeps, withheld } = selected ?? claim;
   const rules = { clusterAffinity: { clusterNames }, clusterTolerations: [{ operator: 'Exists' }] } as const;
   return { claim: { ...claim, propagateDeps, withheld, rules, overwrite: undefined, lazy: undefined } };

@@ -183,7 +183,9 @@ export class Planner {
     const { claim: selected, problem: deferred } = await currentClaim(this.#options, kind, object, previous, holder);
     if (deferred && cronJobKeyOf(kind, object)) requeue(key, CRON_JOB_RECHECK_MS);
     // Without a policy, a template keeps its last rules until it loses its label or its Placement.
-    const claim = selected ?? (runsOnHub ? undefined : previous?.claim);
+    // Overwrite is a permission, which ends with the policy.
+    const last = previous?.claim?.overwrite ? { ...previous.claim, overwrite: undefined } : previous?.claim;
+    const claim = selected ?? (runsOnHub ? undefined : last);
     const isWanted = claim !== undefined || this.#demand.clustersOf(key).length > 0;
     const isDeferred = deferred !== undefined && !isWanted && !previous?.assignments?.length;
     if (!isWanted && !previous && !isDeferred) return this.#forget(key);
@@ -326,6 +328,10 @@ export class Planner {
       ]),
     ];
     const groups = groupsOf(claim?.rules ?? {}, template);
+    const policies = claim ? [] : this.#options.policies.propagation(template.metadata.namespace ?? '');
+    const clusters = fleet.clusters.map((one) =>
+      this.#inherited.pauses(key, claim, one.name, policies) ? { ...one, paused: true } : one,
+    );
     const planned = plan({
       key,
       kind,
@@ -333,7 +339,7 @@ export class Planner {
       claim,
       previous,
       predecessor: deletions.predecessor(key),
-      clusters: fleet.clusters,
+      clusters,
       unlisted: unlisted.map(({ name }) => name),
       withdrawnFrom,
       copy: (cluster) => this.#copy(key, cluster),
@@ -353,11 +359,8 @@ export class Planner {
       now: clock.now(),
     });
     const placed = [...planned.spec.assignments, ...(planned.spec.formerClusters ?? [])];
-    const paused = fleet.clusters
-      .filter(
-        ({ name, paused }) =>
-          placed.some(({ cluster }) => cluster === name) && (paused || this.#inherited.pauses(key, claim, name)),
-      )
+    const paused = clusters
+      .filter(({ name, paused }) => paused && placed.some(({ cluster }) => cluster === name))
       .map(({ name }) => name);
     // Always recorded, since a lazy policy may select the template later.
     const templateHash = contentHash(kind, template);

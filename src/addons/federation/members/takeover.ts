@@ -27,12 +27,12 @@ export function takeoverProblem(kind: string, object: KubeObject, hubId: string)
   return isSystem || isLocal(kind, object) ? 'every cluster has its own' : undefined;
 }
 
-/** The keys of a ConfigMap or Secret whose values the manifest would replace. The member may have the only copy. */
+/** The keys of a ConfigMap or Secret whose values the manifest lacks. The member may have the only copy of them. */
 export function dataProblem(kind: string, object: KubeObject, manifest: object): string | undefined {
   if (kind !== '/ConfigMap' && kind !== '/Secret') return undefined;
   const keys = ['data', 'binaryData'].flatMap((field) =>
     Object.entries(objectAt(object, field) ?? {}).flatMap(([key, value]) =>
-      (valueAt(manifest, field, key) ?? value) === value ? [] : key,
+      valueAt(manifest, field, key) === value ? [] : key,
     ),
   );
   return keys.length > 0

@@ -14,7 +14,7 @@ export interface Cluster {
   readonly id?: string;
   readonly labels: Labels;
   readonly taints: readonly Taint[];
-  /** Propagation to it is paused, which does not change its share. */
+  /** Propagation to it is paused, which matters only in a failover. */
   readonly paused?: boolean;
   /** `since` is when the toleration began, in milliseconds; Infinity while the hub reaches no member at all. */
   readonly outage?: { readonly key: typeof UNREACHABLE | typeof NOT_READY; readonly since: number };

@@ -208,3 +208,25 @@ test('overflowAffinities take the replicas that do not fit, and lose them first'
   expect(run(rules, 11, [a, b, c], peak).shares).toEqual({ a: 10, b: 1 });
   expect(run(rules, 3, [a, b, c], peak).shares).toEqual({ a: 3 });
 });
+
+describe('a failover with a paused member', () => {
+  const paused = cluster('b', { paused: true });
+
+  test('gives the lost replicas to the members that can start them', () => {
+    const before = run(equal, 6, [a, paused, c]);
+    expect(before.shares).toEqual({ a: 2, b: 2, c: 2 });
+    expect(run(equal, 6, [down('a'), paused, c], before).shares).toEqual({ b: 2, c: 4 });
+  });
+
+  test('skips a paused standby, unless it is the last', () => {
+    const clusterAffinities = ['a', 'b', 'c'].map((name) => ({ affinityName: name, clusterNames: [name] }));
+    const before = run({ clusterAffinities }, 2, [a, paused, c]);
+    expect(run({ clusterAffinities }, 2, [down('a'), paused, c], before).shares).toEqual({ c: 2 });
+    expect(run({ clusterAffinities }, 2, [down('a'), paused], before).shares).toEqual({ b: 2 });
+  });
+
+  test('stays as it is when the substitute is paused afterwards', () => {
+    const during = run(equal, 6, [down('a'), b, c], run(equal, 6, [a, b, c]));
+    expect(run(equal, 6, [down('a'), paused, c], during).shares).toEqual({ b: 3, c: 3 });
+  });
+});

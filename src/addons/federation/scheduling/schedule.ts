@@ -80,10 +80,16 @@ export function schedule(request: Request): Decision {
   let outcome = home;
   if (failedOver.length > 0) {
     const baseline = sameRules && deepEqual(previous.failedOver, failedOver) ? previous.shares : home.shares;
-    const substitutes = clusters.filter(
-      (one) => state(one) === 'open' || (state(one) === 'kept' && (holds(baseline, one) || holds(home.shares, one))),
-    );
-    outcome = assign(request, substitutes, baseline, true, standings);
+    // A paused cluster would not start the replicas, so it is the last resort.
+    const hasTaker = clusters.some((one) => state(one) === 'open' && !one.paused);
+    const during = new Map(standings);
+    for (const one of clusters)
+      if (hasTaker && one.paused && state(one) === 'open') during.set(one, { state: 'kept', reason: 'paused' });
+    const substitutes = clusters.filter((one) => {
+      const current = during.get(one)?.state;
+      return current === 'open' || (current === 'kept' && (holds(baseline, one) || holds(home.shares, one)));
+    });
+    outcome = assign(request, substitutes, baseline, true, during);
   }
 
   // A failover takes whatever clusters are left, even if they are fewer than a spread constraint asks for.
