@@ -150,6 +150,16 @@ describe('skiff federation adopt', () => {
     expect((await hub.client.resource(overridepolicies).list(ns)).items).toEqual([]);
   });
 
+  test("gives a new namespace the member's labels, but not its privileged level", async () => {
+    const [ns, enforce] = ['labelled', 'pod-security.kubernetes.io/enforce'];
+    const labels = { [OPEN_LABEL]: 'true', team: 'shop', [enforce]: 'privileged' };
+    await a.client.resource(namespaces).create('', { metadata: { name: ns, labels } });
+    await a.client.resource(secrets).create(ns, { metadata: { name: 'key' } });
+    expect(await adopt(ns, 'secret/key')).toEqual([]);
+    const onHub = (await hub.client.resource(namespaces).get('', ns)).metadata.labels;
+    expect([onHub?.team, onHub?.[enforce]]).toEqual(['shop', undefined]);
+  });
+
   test('refuses if an override policy would restart the pods', async () => {
     const ns = 'overridden';
     await openNamespace(ns, a);

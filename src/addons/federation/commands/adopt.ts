@@ -10,6 +10,7 @@ import { isFederationTemplate, runnableKinds } from '../../../api/contracts/fede
 import { namespaces } from '../../../api/core/v1.gen.ts';
 import { isNotFound, isWriteRace, unlessNotFound } from '../../../api/machinery/errors.ts';
 import { apiVersionOf, type KubeObject } from '../../../api/machinery/resource.ts';
+import { labelPrefix } from '../../../api/pod-security/policy.ts';
 import type { Client } from '../../../client/client.ts';
 import { retryOnConflict } from '../../../client/retry.ts';
 import { deepEqual } from '../../../schema/json/equal.ts';
@@ -221,7 +222,11 @@ function checkDifferences(found: readonly Found[], selected: Claim | undefined):
 async function ensureNamespace(hub: Client, { client, namespace: name }: FoundCopy): Promise<void> {
   if (!name || (await hub.resource(namespaces).get('', name).catch(unlessNotFound))) return;
   const { labels } = (await client.resource(namespaces).get('', name)).metadata;
-  await hub.resource(namespaces).create('', { metadata: { name, labels: sharedEntries(labels) } });
+  // A member must not loosen the hub's own Pod Security.
+  const kept = Object.entries(sharedEntries(labels)).filter(
+    ([key, value]) => !key.startsWith(labelPrefix) || value !== 'privileged',
+  );
+  await hub.resource(namespaces).create('', { metadata: { name, labels: Object.fromEntries(kept) } });
 }
 
 const adoptionPolicyType = (copy: FoundCopy) =>

@@ -33,6 +33,18 @@ const isCreatedBy = ({ metadata }: KubeObject, uid: string): boolean =>
       (valueAt(fieldsV1, 'f:spec', 'f:containers') ?? valueAt(fieldsV1, 'f:spec', 'f:template')),
   ) ?? false;
 
+/** Controllers shorten longer names when they derive others from them. */
+const WHOLE_NAME_LENGTH = 45;
+
+/** The pods that another controller has orphaned were written by the same manager, but have that controller's name. */
+export function isNamedAfter({ name, generateName }: { name: string; generateName?: string }, owner: string): boolean {
+  const derived = generateName ?? name;
+  if (owner.length > WHOLE_NAME_LENGTH) return derived.startsWith(owner.slice(0, WHOLE_NAME_LENGTH));
+  // An indexed Job's pod has its index. A ReplicaSet has a hash, and a CronJob's Job a time.
+  const suffix = generateName === undefined ? /^[a-z0-9]+$/ : /^(\d+-)?$/;
+  return derived.startsWith(`${owner}-`) && suffix.test(derived.slice(owner.length + 1));
+}
+
 /**
  * Returns a test of whether a member's pod belongs to the copy of one of `templates`. A shared namespace also has the
  * member's own pods, to which the hub's users have no rights, and labels are no proof.
@@ -48,7 +60,8 @@ export function belongsTo(
     if (templates.has(templateKey(type, namespace, name)) && copyOf(type, object, hubId).owned) return true;
     const ref = controllerOf(object);
     const ownerType = controllerTypes.find((one) => one.kind === ref?.kind && apiVersionOf(one) === ref.apiVersion);
-    if (!ref || !ownerType || depth === MAX_DEPTH || !isCreatedBy(object, ref.uid)) return false;
+    if (!ref || !ownerType || depth === MAX_DEPTH) return false;
+    if (!isCreatedBy(object, ref.uid) || !isNamedAfter(object.metadata, ref.name)) return false;
     return getOrCreate(verdicts, `${depth} ${ref.uid}`, async () => {
       const owner = await member.resource(ownerType).get(namespace, ref.name).catch(unlessNotFound);
       return owner?.metadata.uid === ref.uid && check(ownerType, owner, depth + 1);

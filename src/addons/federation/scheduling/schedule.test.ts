@@ -46,6 +46,11 @@ describe('schedule', () => {
     expect([reasons.get('a'), reasons.get('c')]).toEqual(['excluded by name', 'labels do not match env=prod']);
   });
 
+  test.each([a, b])('a workload with anti-affinity stays in $name when another cluster becomes free', (first) => {
+    const rules = { ...equal, workloadAffinity: { antiAffinity: { groupByLabelKey: 'instance' } } };
+    expect(run(rules, 1, [a, b], run(rules, 1, [first])).shares).toEqual({ [first.name]: 1 });
+  });
+
   test('divides by capacity, or packs the fewest clusters', () => {
     expect(run(byCapacity, 9, [a, b, c]).shares).toEqual({ a: 2, b: 6, c: 1 });
     expect(run(packed, 35, [a, b, c]).shares).toEqual({ a: 5, b: 30 });

@@ -219,8 +219,10 @@ function assign(
     tier: tierOf(cluster),
     free: () => request.free(cluster.name),
   }));
+  // A cluster that another workload of the group has left is for those that wait, and no reason to move.
+  const sticky = rules.workloadAffinity?.antiAffinity !== undefined;
   const counts =
-    strategy === 'duplicated' ? slots.map(() => replicas ?? 1) : divide(replicas ?? 0, slots, strategy, false);
+    strategy === 'duplicated' ? slots.map(() => replicas ?? 1) : divide(replicas ?? 0, slots, strategy, sticky);
   const totalWeight = slots.reduce((sum, { weight }) => sum + weight, 0);
   const texts: Readonly<Record<Strategy, (weight: number) => string>> = {
     duplicated: () => 'selected; every selected cluster gets the whole object',
