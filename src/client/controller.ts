@@ -1,6 +1,6 @@
 import { ApiError, isConflict } from '../api/machinery/errors.ts';
 import { afterMicrotasks } from '../utils/async/event-loop.ts';
-import { timeSlices } from '../utils/async/time-slices.ts';
+import { GroupSize, timeSlices } from '../utils/async/time-slices.ts';
 import type { Logger } from '../utils/log.ts';
 import { NoResponseError } from './no-response-error.ts';
 import { GuardedWork, type WorkObject, type WorkRecord } from './work-guard.ts';
@@ -19,6 +19,8 @@ export interface ControllerOptions {
    * the backoff. The signal aborts when the controller stops.
    */
   readonly reconcile: (key: string, signal: AbortSignal) => Promise<void>;
+  /** Starts waiting reconciles together, which costs less CPU. For many workers that each make one small write. */
+  readonly grouped?: boolean;
   readonly log: Logger;
   /** Inside `skiff server`: the object that a key names, which is reported if its reconcile crashes the process. */
   readonly objectOf?: (key: string) => WorkObject | undefined;
@@ -45,13 +47,14 @@ export function runController(options: ControllerOptions): RunningController {
     throw new RangeError(`controller ${name}: workers must be a positive integer`);
   }
   const abort = new AbortController();
+  const group = options.grouped ? new GroupSize() : undefined;
   const guarded = GuardedWork.create((key) => queue.add(key));
 
   const work = async (): Promise<void> => {
     for (;;) {
       const key = await queue.get();
       if (key === undefined) return;
-      await timeSlices.enter();
+      await timeSlices.enter(group);
       let record: WorkRecord | undefined;
       try {
         if (abort.signal.aborted) return;

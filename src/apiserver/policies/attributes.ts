@@ -41,6 +41,8 @@ export class Attributes {
   /** Shared by all expressions of the request. */
   readonly pace = new Pacer();
   readonly #environment: MatchContext;
+  /** Every rule of every policy that does not match asks for them. */
+  #equivalents: readonly ServedResource[] | undefined;
 
   private constructor(request: AdmissionRequest, environment: MatchContext, namespaceObject: Namespace | undefined) {
     const { target, operation, object } = request;
@@ -73,12 +75,15 @@ export class Attributes {
   }
 
   /** Equivalent resources: those with the same storage that also have the subresource. */
-  *equivalents(): Generator<ServedResource> {
+  equivalents(): readonly ServedResource[] {
     const { resource, subresource } = this.request.target;
-    for (const other of this.#environment.resources.all()) {
-      if (other === resource || other.prefix !== resource.prefix) continue;
-      if (subresource === '' || other.data.subresources?.[subresource]) yield other;
-    }
+    this.#equivalents ??= [...this.#environment.resources.all()].filter(
+      (other) =>
+        other !== resource &&
+        other.prefix === resource.prefix &&
+        (subresource === '' || other.data.subresources?.[subresource]),
+    );
+    return this.#equivalents;
   }
 
   kindIn(resource: ServedResource): GroupVersionKind {

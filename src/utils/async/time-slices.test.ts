@@ -1,7 +1,7 @@
 import { beforeEach, expect, test } from 'vitest';
 import { meterStalls } from '../../../test/support/stalls.ts';
 import { settle } from './clock.ts';
-import { mapInSlices, SlicedGroups, settleInSlices, timeSlices } from './time-slices.ts';
+import { GroupSize, mapInSlices, SlicedGroups, settleInSlices, timeSlices } from './time-slices.ts';
 
 beforeEach(() => settle());
 
@@ -47,6 +47,25 @@ test('settleInSlices does not wait for one run to end before it starts the next'
   expect(started).toBe(200);
   resolve();
   expect(await all).toHaveLength(200);
+});
+
+test.each([
+  [1, 8],
+  [20, 1],
+])('callers of a group that take %i ms each start %i at a time', async (ms, most) => {
+  const meter = meterStalls();
+  const group = new GroupSize();
+  let [running, peak] = [0, 0];
+  await Promise.all(
+    numbers(50).map(async () => {
+      await timeSlices.enter(group);
+      peak = Math.max(peak, ++running);
+      await Promise.resolve();
+      meter.spend(ms);
+      running--;
+    }),
+  );
+  expect(peak).toBe(most);
 });
 
 test('SlicedGroups keeps the group size from one call to the next', async () => {

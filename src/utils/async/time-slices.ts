@@ -3,16 +3,34 @@ import { type Steps, turns } from './turns.ts';
 
 /** How long background work may run in one iteration of the event loop. */
 const SLICE_MS = 8;
-/** How long a group of `SlicedGroups` should take. */
+/** How long a group of similar work should take. */
 const GROUP_MS = 8;
 const MAX_GROUP = 32;
+
+/**
+ * How many similar runs fit into a time slice. A write runs more code than the CPU's caches hold, so the members of a
+ * group, which pass through each step together, cost much less than single writes.
+ */
+export class GroupSize {
+  value = 1;
+
+  observe(runs: number, ms: number): void {
+    const fitting = turns.isUntimed ? MAX_GROUP : (runs * GROUP_MS) / ms;
+    this.value = Math.max(1, Math.floor(Math.min(fitting, 2 * this.value, MAX_GROUP)));
+  }
+}
+
+interface Waiter {
+  readonly resolve: () => void;
+  readonly group: GroupSize | undefined;
+}
 
 /**
  * Shares the event loop between requests and the background work of the whole process. In-process API calls resolve
  * without I/O, so a chain of awaits would otherwise keep the thread until it ends.
  */
 export class TimeSlices {
-  readonly #waiting: (() => void)[] = [];
+  readonly #waiting: Waiter[] = [];
   #isAdmitting = false;
   /** The end of this iteration's slice, once background work has run in it. */
   #until: number | undefined;
@@ -30,11 +48,12 @@ export class TimeSlices {
 
   /**
    * Resolves when the caller may work, in the order of calls. Each caller runs until it waits for I/O before the next
-   * one is admitted, so concurrent callers cannot all start in a slice that has room for one.
+   * one is admitted, so concurrent callers cannot all start in a slice that has room for one. Callers with the same
+   * `group` are admitted together, as far as they fit.
    */
-  enter(): Promise<void> {
+  enter(group?: GroupSize): Promise<void> {
     return new Promise((resolve) => {
-      this.#waiting.push(resolve);
+      this.#waiting.push({ resolve, group });
       if (this.#isAdmitting) return;
       this.#isAdmitting = true;
       this.#admit();
@@ -54,21 +73,36 @@ export class TimeSlices {
   readonly #admit = (): void => {
     if (this.#waiting.length === 0) this.#isAdmitting = false;
     else if (this.over) void turns.take().then(this.#resume);
-    else {
-      this.#waiting.shift()?.();
-      afterMicrotasks(this.#admit);
-    }
+    else this.#start();
   };
+
+  #start(): void {
+    const first = this.#waiting.shift();
+    first?.resolve();
+    const group = first?.group;
+    if (!group) {
+      afterMicrotasks(this.#admit);
+      return;
+    }
+    let runs = 1;
+    for (let i = 0; i < this.#waiting.length && runs < group.value; i++) {
+      if (this.#waiting[i]?.group !== group) continue;
+      this.#waiting.splice(i--, 1)[0]?.resolve();
+      runs++;
+    }
+    const began = performance.now();
+    afterMicrotasks(() => {
+      group.observe(runs, performance.now() - began);
+      this.#admit();
+    });
+  }
 }
 
 export const timeSlices = new TimeSlices();
 
-/**
- * Starts similar runs in groups that fit into a time slice. A write runs more code than the CPU's caches hold, so the
- * members of a group, which pass through each step together, cost much less than single writes.
- */
+/** Starts similar runs in groups that fit into a time slice. */
 export class SlicedGroups {
-  #size = 1;
+  readonly #size = new GroupSize();
 
   /** Like `Promise.allSettled(items.map(run))`. Later calls start with the group size that earlier ones found. */
   async settle<T, R>(items: readonly T[], run: (item: T) => Promise<R>): Promise<PromiseSettledResult<R>[]> {
@@ -76,12 +110,11 @@ export class SlicedGroups {
     for (let next = 0; next < items.length; ) {
       await timeSlices.enter();
       const began = performance.now();
-      const group = items.slice(next, next + this.#size);
+      const group = items.slice(next, next + this.#size.value);
       groups.push(Promise.allSettled(group.map(async (item) => run(item))));
       next += group.length;
       await new Promise<void>(afterMicrotasks);
-      const fitting = turns.isUntimed ? MAX_GROUP : (group.length * GROUP_MS) / (performance.now() - began);
-      this.#size = Math.max(1, Math.floor(Math.min(fitting, 2 * this.#size, MAX_GROUP)));
+      this.#size.observe(group.length, performance.now() - began);
     }
     return (await Promise.all(groups)).flat();
   }

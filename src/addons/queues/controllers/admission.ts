@@ -85,7 +85,7 @@ export class AdmissionController {
     const run = (options: Omit<ControllerOptions, 'name' | 'log'>) =>
       manager.add(options.queue.name, runController({ ...options, name: options.queue.name, log }));
     const objectOf = (key: string) => ({ type: workloads, key });
-    run({ queue: this.#writes, workers: WRITERS, reconcile: (key) => this.#write(key), objectOf });
+    run({ queue: this.#writes, workers: WRITERS, grouped: true, reconcile: (key) => this.#write(key), objectOf });
     run({ queue: this.#timers, workers: 1, reconcile: async (key) => this.#observe(key), objectOf });
     run({ queue: this.#passes, workers: 1, reconcile: () => this.#decide() });
     this.#passes.add(DECIDE);
