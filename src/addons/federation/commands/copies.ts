@@ -9,6 +9,7 @@ import { messageOf } from '../../../utils/errors/message-of.ts';
 import { clusterId } from '../api/cluster-id.ts';
 import { HUB_LABEL, HUB_NAMESPACE, keyOfRef, kindKey, templateKey } from '../api/names.ts';
 import { templatedeletions } from '../api/template-deletion.ts';
+import { notTried } from '../hub/report.ts';
 import { type Copy, copyOf } from '../members/copies.ts';
 import { secretName } from '../members/credentials.ts';
 import { isDerived } from '../services/imports.ts';
@@ -62,12 +63,17 @@ export interface Inventory<T> {
 export const describeCopy = ({ kind, namespace, name, member }: UnmanagedCopy): string =>
   `${kind} ${namespace ? `${namespace}/` : ''}${name} in ${member}`;
 
-function stateOf(member: string, copy: Copy, placement: Placement | undefined): UnmanagedCopy['state'] | undefined {
+export function stateOf(
+  member: string,
+  copy: Pick<Copy, 'templateUid'>,
+  placement: Pick<Placement, 'spec' | 'status'> | undefined,
+): UnmanagedCopy['state'] | undefined {
   const { assignments = [], formerClusters = [], templateUid } = placement?.spec ?? {};
   const isHere = ({ cluster }: { readonly cluster: string }) => cluster === member;
   if (assignments.some(isHere)) {
     const isForeign = templateUid !== undefined && copy.templateUid !== templateUid;
-    return isForeign && placement?.status?.clusters?.find(isHere)?.problem ? 'Conflict' : undefined;
+    const problem = placement?.status?.clusters?.find(isHere)?.problem;
+    return isForeign && problem && !Object.values(notTried).includes(problem) ? 'Conflict' : undefined;
   }
   const former = formerClusters.find(isHere);
   if (!former) return 'Unknown';

@@ -7,6 +7,9 @@ import { type Report, readyReplicas } from '../templates/status.ts';
 import { replicasOf } from '../templates/workload.ts';
 import type { Plan } from './plan.ts';
 
+/** The problems of a copy that the hub has not tried to update. */
+export const notTried = { paused: 'propagation is paused', unreachable: 'the cluster is unreachable' };
+
 export interface CopyReport extends Report {
   readonly applied: boolean;
   readonly paused?: boolean;
@@ -53,13 +56,7 @@ export function reportOf(
     status,
     paused: target.paused,
     autoscaled: member?.autoscalers.scales(key),
-    problem: applied
-      ? undefined
-      : target.paused
-        ? 'propagation is paused'
-        : member?.reachable
-          ? problem
-          : 'the cluster is unreachable',
+    problem: applied ? undefined : target.paused ? notTried.paused : member?.reachable ? problem : notTried.unreachable,
   };
 }
 
