@@ -22,7 +22,11 @@ function start(
     boinc_mmap_file: Buffer.alloc(8192),
   });
   const [command = '', ...rest] = shell;
-  const child = spawn(command, [...rest, 'wrapper'], { cwd: slot, detached: true, stdio: ['ignore', 'ignore', 'pipe'] });
+  const child = spawn(command, [...rest, 'wrapper'], {
+    cwd: slot,
+    detached: true,
+    stdio: ['ignore', 'ignore', 'pipe'],
+  });
   let stderr = '';
   child.stderr.on('data', (chunk) => {
     stderr += chunk;
