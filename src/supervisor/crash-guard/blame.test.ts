@@ -70,3 +70,8 @@ test('blames the object being processed, not the single-key controller that proc
   expect(verdicts(crash([], 'hung', 'loop!', 'a!'))).toEqual({ a: 'until changed' });
   expect(verdicts(crash([], 'killed', 'loop!', 'a!', 'b'))).toEqual({ a: 10, b: 0 });
 });
+
+test('repeated kills skip a waiting controller for ten seconds at most, unlike one whose own code runs', () => {
+  const killed = (key: string) => [1, 2, 3, 4].reduce<Suspect[]>((known) => crash(known, 'killed', key), []);
+  expect([killed('loop'), killed('loop!')].map(verdicts)).toEqual([{ loop: 10 }, { loop: 2160 }]);
+});

@@ -59,7 +59,12 @@ export function blame(known: readonly Suspect[], crash: Crash): Suspect[] {
     const isCandidate = candidates.includes(entry);
     const ifKilled = isRunning ? strikesFor.killedWhileRunning : strikesFor.inProgress;
     const ifStalled = isAlone ? strikesFor.stalledAlone : strikesFor.stalledWithOthers;
-    const strikes = Math.max(before + 1, isCandidate && cause !== 'killed' ? ifStalled : ifKilled);
+    // A whole controller that was only waiting: no edit could release it, and the add-ons' one waits during every start.
+    const isBystander = cause === 'killed' && !isRunning && !item.object && before >= strikesFor.killedWhileRunning;
+    const strikes = Math.max(
+      isBystander ? before : before + 1,
+      isCandidate && cause !== 'killed' ? ifStalled : ifKilled,
+    );
     const isRepeated = before >= (cause === 'killed' ? strikesFor.stalledAlone : strikesFor.stalledWithOthers);
     // An item without an object is never confirmed, since no edit or deletion could release it.
     const isConfirmed =
