@@ -105,13 +105,12 @@ export class Distribution {
     if (i < this.#bounds.length) this.#inRange[i] = (this.#inRange[i] ?? 0) + 1;
   }
 
-  /** Omits buckets with a bound below `from`. */
-  render(lines: string[], name: string, labels: string, from = 0): void {
+  render(lines: string[], name: string, labels: string): void {
     const first = labels === '' ? '' : `${labels},`;
     let below = 0;
     for (const [i, bound] of this.#bounds.entries()) {
       below += this.#inRange[i] ?? 0;
-      if (bound >= from) lines.push(`${name}_bucket{${first}le="${bound}"} ${below}`);
+      lines.push(`${name}_bucket{${first}le="${bound}"} ${below}`);
     }
     lines.push(
       `${name}_bucket{${first}le="+Inf"} ${this.count}`,

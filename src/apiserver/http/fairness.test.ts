@@ -57,6 +57,7 @@ beforeEach(async () => {
   fairness.configure([level], [schema]);
   server = await TestServer.start({
     clock,
+    monotonicNow: () => clock.now(),
     fairness,
     limits: { shutdownMs: 100 },
     authenticate: ({ headers }) => ({
@@ -123,6 +124,55 @@ test('a queued request is rejected after a quarter of its timeout, or removed on
   for (const end of stuck) end();
   await Promise.all(held);
   expect(asked).toBe(2);
+});
+
+const scrape = async () => (await server.http2('GET', '/metrics', { 'user-agent': 'admin' })).body.toString();
+const getLabels = 'group="",resource="configmaps",scope="resource",subresource="",verb="GET",version="v1"';
+
+test('queue wait counts in the request and watch list durations, but not in the SLI', async () => {
+  const session = server.session();
+  const waiting = () => fairness.levels.find(({ name }) => name === 'few')?.requests.waiting;
+  const held = [ask(session, 'GET', path), ask(session, 'GET', path)];
+  await underWay(2);
+  const queued = ask(session, 'GET', path);
+  await expect.poll(waiting).toBe(1);
+  await clock.advance(3_000);
+  stuck[0]?.();
+  await underWay(3);
+  const query = 'watch=1&sendInitialEvents=true&allowWatchBookmarks=true&resourceVersionMatch=NotOlderThan';
+  session.request({ ':path': `/api/v1/configmaps?${query}` }).on('error', () => {});
+  await expect.poll(waiting).toBe(1);
+  await clock.advance(1_000);
+  for (const end of stuck) end();
+  await Promise.all([...held, queued]);
+  await expect
+    .poll(scrape)
+    .toContain(
+      'apiserver_watch_list_duration_seconds_sum{group="",resource="configmaps",scope="cluster",version="v1"} 1\n',
+    );
+  // The requests took 3, 4 and 4 s. The last was queued for 3 s.
+  const metrics = await scrape();
+  expect(metrics).toContain(
+    `apiserver_request_duration_seconds_sum{component="apiserver",dry_run="",${getLabels}} 11\n`,
+  );
+  expect(metrics).toContain(`apiserver_request_sli_duration_seconds_sum{component="apiserver",${getLabels}} 8\n`);
+});
+
+test('rejected and timed out requests are counted by verb and resource', async () => {
+  const session = server.session();
+  const held = [ask(session, 'GET', path), ask(session, 'GET', path)];
+  await underWay(2);
+  const queued = ask(session, 'GET', path);
+  await expect.poll(() => fairness.levels.find(({ name }) => name === 'few')?.requests.waiting).toBe(1);
+  expect((await ask(session, 'GET', '/api/v1/made-up')).status).toBe(429);
+  await clock.advance(15_000);
+  expect((await queued).status).toBe(429);
+  await clock.advance(45_000);
+  expect((await Promise.all(held)).map(({ status }) => status)).toEqual([504, 504]);
+  const metrics = await scrape();
+  expect(metrics).toContain(`apiserver_request_terminations_total{code="429",component="apiserver",${getLabels}} 1\n`);
+  expect(metrics).toContain(`apiserver_request_terminations_total{code="504",component="apiserver",${getLabels}} 2\n`);
+  expect(metrics).not.toContain('made-up');
 });
 
 test('a watch holds its seats only until it is established', async () => {

@@ -5,8 +5,7 @@ import { isLongRunning } from './transport/request-info.ts';
 
 /** kube-apiserver's buckets, in seconds. */
 const bounds = [0.005, 0.025, 0.05, 0.1, 0.2, 0.4, 0.6, 0.8, 1, 1.25, 1.5, 2, 3, 4, 5, 6, 8, 10, 15, 20, 30, 45, 60];
-/** The lowest bucket of the SLI histogram. */
-const SLI_FROM = 0.05;
+const sliBounds = bounds.filter((bound) => bound >= 0.05);
 /** kube-apiserver's buckets, in bytes. */
 const answerBounds = exponential(1000, 10, 7);
 const bodyBounds = Array.from({ length: 31 }, (_, i) => 50_000 + 100_000 * i);
@@ -20,6 +19,7 @@ class Series {
   readonly labels: RequestLabels;
   readonly byCode = new Map<number, number>();
   readonly seconds = new Distribution(bounds);
+  readonly sliSeconds = new Distribution(sliBounds);
   /** Response sizes of reads. */
   answers: Distribution | undefined;
   /** Request body sizes. */
@@ -29,6 +29,9 @@ class Series {
     this.labels = labels;
   }
 }
+
+/** What a request's labels are derived from. */
+export type LabelSource = Pick<Request, 'info' | 'known' | 'query' | 'exchange'>;
 
 interface RequestLabels {
   /** "" unless the request is a dry run. */
@@ -85,8 +88,7 @@ export class RequestMetrics implements Family {
 
   /** Starts measuring a request, for `served` if it names a resource. Returns a function that records its end. */
   start(request: Request, served?: ServedResource): (status: number) => void {
-    const began = performance.now();
-    const { info, exchange } = request;
+    const { info, exchange, timing } = request;
     const long = isLongRunning(info);
     const reads = readOnly.has(info.verb);
     const series = (request.known && served && this.#known(request, served)) || this.#named(labelsOf(request));
@@ -101,7 +103,9 @@ export class RequestMetrics implements Family {
       else this.#mutating--;
       series.byCode.set(status, (series.byCode.get(status) ?? 0) + 1);
       if (running) return;
-      series.seconds.observe((performance.now() - began) / 1000);
+      const { seconds } = timing;
+      series.seconds.observe(seconds);
+      series.sliSeconds.observe(seconds - timing.excludedSeconds);
       if (info.verb === 'get' || info.verb === 'list') {
         series.answers ??= this.#answers.of(`component="${component}",${rest}`);
         series.answers.observe(exchange.sent);
@@ -115,10 +119,8 @@ export class RequestMetrics implements Family {
   }
 
   /** Counts a request that was rejected or terminated because of overload. */
-  terminated(code: number): void {
-    this.#rejected.add(
-      `code="${code}",component="apiserver",group="",resource="",scope="",subresource="",verb="",version=""`,
-    );
+  terminated(request: LabelSource, code: number): void {
+    this.#rejected.add(`code="${code}",component="apiserver",${labelsOf(request).rest}`);
   }
 
   handshakeFailed(): void {
@@ -182,9 +184,14 @@ export class RequestMetrics implements Family {
     header(lines, duration, 'histogram', '[STABLE] Request latency in seconds, excluding long-running requests.');
     for (const { labels, seconds } of measured) seconds.render(lines, duration, full(labels));
     const sli = 'apiserver_request_sli_duration_seconds';
-    header(lines, sli, 'histogram', '[ALPHA] Request latency in seconds, for service level indicators.');
-    for (const { labels, seconds } of measured) {
-      if (labels.dryRun === '') seconds.render(lines, sli, `component="${labels.component}",${labels.rest}`, SLI_FROM);
+    header(
+      lines,
+      sli,
+      'histogram',
+      '[ALPHA] Request latency in seconds, without APF queue wait and admission webhooks.',
+    );
+    for (const { labels, sliSeconds } of measured) {
+      if (labels.dryRun === '') sliSeconds.render(lines, sli, `component="${labels.component}",${labels.rest}`);
     }
     for (const family of [this.#answers, this.#bodies, this.#deprecated, this.#longRunning, this.#rejected])
       family.render(lines);
@@ -237,7 +244,7 @@ const verbNames: ReadonlyMap<string, string> = new Map([
   ['update', 'PUT'],
   ['patch', 'PATCH'],
   ['delete', 'DELETE'],
-  ['deletecollection', 'DELETECOLLECTION'],
+  ['deletecollection', 'DELETE'],
   ['proxy', 'CONNECT'],
   ['connect', 'CONNECT'],
   ['post', 'POST'],
@@ -245,6 +252,13 @@ const verbNames: ReadonlyMap<string, string> = new Map([
   ['head', 'HEAD'],
   ['options', 'OPTIONS'],
 ]);
+
+const connectSubresources: ReadonlySet<string> = new Set(['log', 'exec', 'portforward', 'attach', 'proxy']);
+
+function verbLabel({ verb, subresource }: Request['info'], contentType: string | undefined): string {
+  if (connectSubresources.has(subresource)) return 'CONNECT';
+  return verb === 'patch' && isApply(contentType) ? 'APPLY' : (verbNames.get(verb) ?? 'other');
+}
 
 /** Non-resource paths that get their own label. */
 const plainPaths: ReadonlySet<string> = new Set([
@@ -261,9 +275,8 @@ const plainPaths: ReadonlySet<string> = new Set([
 ]);
 
 /** Only known names become label values, so that clients cannot raise the cardinality. */
-function labelsOf({ info, known, query, exchange }: Request): RequestLabels {
-  const applies = info.verb === 'patch' && isApply(exchange.headers['content-type']);
-  const verb = applies ? 'APPLY' : (verbNames.get(info.verb) ?? 'other');
+function labelsOf({ info, known, query, exchange }: LabelSource): RequestLabels {
+  const verb = verbLabel(info, exchange.headers['content-type']);
   const wanted = query?.getAll('dryRun');
   const dryRun = !wanted?.length ? '' : wanted.every((one) => one === 'All') ? 'All' : 'invalid';
   if (!known) {

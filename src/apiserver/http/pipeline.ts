@@ -22,11 +22,12 @@ import { deniedBy } from '../interfaces/denial.ts';
 import { findEndpoint, serveEndpoint } from './addon-endpoints.ts';
 import type { Discovery } from './discovery.ts';
 import { InFlightLimiter } from './in-flight-limiter.ts';
-import type { RequestMetrics } from './metrics.ts';
+import type { LabelSource, RequestMetrics } from './metrics.ts';
 import { authorize } from './request/authorize.ts';
 import type { PathRouter } from './request/path-router.ts';
 import { Request } from './request/request.ts';
 import { commonHeaders, respondError, respondText } from './request/response.ts';
+import { RequestTiming } from './request/timing.ts';
 import { type ResourceServices, serveResource } from './resources.ts';
 import { ClientGoneError, type Exchange } from './transport/exchange.ts';
 import { isLongRunning, parseRequestInfo, type RequestInfo } from './transport/request-info.ts';
@@ -41,6 +42,7 @@ export interface PipelineOptions extends ResourceServices {
   readonly authenticate: Authenticate;
   readonly impersonation: Impersonation;
   readonly metrics: RequestMetrics;
+  readonly monotonicNow: () => number;
   readonly paths: PathRouter;
   readonly discovery: Discovery;
   readonly connector: Connector | undefined;
@@ -63,7 +65,8 @@ export function createPipeline(options: PipelineOptions): {
   readonly inFlightLimiter: InFlightLimiter;
 } {
   const inFlightLimiter = new InFlightLimiter(options.limits, options.clock, (exchange) => {
-    options.metrics.terminated(504);
+    const parsed = parseUrl(exchange, options.limits.urlBytes);
+    if (parsed) countTermination(options, { exchange, ...parsed }, 504);
     respondLate(exchange);
   });
   return {
@@ -76,6 +79,7 @@ export function createPipeline(options: PipelineOptions): {
 
 async function serve(options: PipelineOptions, inFlightLimiter: InFlightLimiter, original: Exchange): Promise<void> {
   const { auditor } = options;
+  const timing = new RequestTiming(options.monotonicNow);
   const received = auditor ? options.clock.now() : 0;
   let exchange = original;
   let audited: AuditedExchange | undefined;
@@ -117,7 +121,7 @@ async function serve(options: PipelineOptions, inFlightLimiter: InFlightLimiter,
     }
     let user = requestor;
     if (wantsImpersonation(headers)) {
-      const attributes = new Request(exchange, info, query, requestor).attributes();
+      const attributes = new Request(exchange, info, query, requestor, timing).attributes();
       ({ user } = await options.impersonation.impersonate(headers, attributes));
     }
     if (audited && user !== requestor) audited.record.impersonatedUser = user;
@@ -125,12 +129,14 @@ async function serve(options: PipelineOptions, inFlightLimiter: InFlightLimiter,
     if (!fairness) {
       if (!long) leave = inFlightLimiter.admit(info.verb);
       if (!long && !leave && !user.groups?.includes(PRIVILEGED)) {
-        return shed(options, { exchange, info, requestor, user }, { by: 'limit' }, 1);
+        return shed(options, { exchange, info, requestor, user }, query, { by: 'limit' }, 1);
       }
     } else if (!long || info.verb === 'watch') {
       ticket = fairness.enter(info, user, query);
       original.addHeaders(ticket.binding.headers);
-      if (ticket.state === 'waiting') await fairness.wait(ticket, original, timeout ?? options.limits.requestTimeoutMs);
+      if (ticket.state === 'waiting') {
+        await timing.exclude(fairness.wait(ticket, original, timeout ?? options.limits.requestTimeoutMs));
+      }
       const { level } = ticket;
       if (!level.exempt && !fairness.slices.free) {
         await fairness.slices.turn(level, ticket.state === 'executing' && level.requests.executing.size === 1);
@@ -138,11 +144,11 @@ async function serve(options: PipelineOptions, inFlightLimiter: InFlightLimiter,
       if (original.closed) return;
       if (ticket.state !== 'executing') {
         const refusal = { by: 'limit', flowSchema: ticket.binding.schema, priorityLevel: ticket.level.name } as const;
-        return shed(options, { exchange, info, requestor, user }, refusal, ticket.level.dropped.retryAfter);
+        return shed(options, { exchange, info, requestor, user }, query, refusal, ticket.level.dropped.retryAfter);
       }
       if (long) original.onClose(fairness.watching(info, query));
     }
-    request = new Request(exchange, info, query, user, audited?.record);
+    request = new Request(exchange, info, query, user, timing, audited?.record);
     const aggregator = options.aggregator?.has(info.path) ? options.aggregator : undefined;
     done = options.metrics.start(request, aggregator ? undefined : classify(options, request));
     await dispatch(options, request, aggregator);
@@ -200,14 +206,21 @@ function parseUrl(exchange: Exchange, maxBytes: number) {
 
 /** Rejects a request with 429. */
 function shed(
-  { metrics, refusals }: PipelineOptions,
+  options: PipelineOptions,
   request: { exchange: Exchange; info: RequestInfo; requestor: UserInfo; user: UserInfo },
+  query: URLSearchParams | undefined,
   denial: Parameters<typeof deniedBy>[1],
   retryAfterSeconds: number,
 ): void {
-  metrics.terminated(429);
-  refusals?.note({ ...request, noted: {} }, deniedBy(busy(), denial));
+  countTermination(options, { ...request, query }, 429);
+  options.refusals?.note({ ...request, noted: {} }, deniedBy(busy(), denial));
   respondText(request.exchange, 429, TOO_MANY, { 'retry-after': String(retryAfterSeconds) });
+}
+
+function countTermination({ core, metrics }: PipelineOptions, request: Omit<LabelSource, 'known'>, code: number): void {
+  const { info } = request;
+  const served = info.isResource ? core.resources.find(info.group, info.version, info.resource) : undefined;
+  metrics.terminated({ ...request, known: served !== undefined && hasSubresource(served, info.subresource) }, code);
 }
 
 /** Records on the request whether its group and resource are served, and returns the resource. */

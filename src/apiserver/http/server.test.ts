@@ -196,6 +196,14 @@ describe.each(['http1', 'http2'] as const)('over %s', (version) => {
     expect(metrics).not.toContain('made');
   });
 
+  test("metrics use kube-apiserver's verbs for collection deletes and streaming subresources", async () => {
+    await send('DELETE', path);
+    await send('GET', '/api/v1/namespaces/ns/pods/a/log');
+    const metrics = (await send('GET', '/metrics')).body.toString();
+    expect(metrics).toContain('resource="configmaps",scope="namespace",subresource="",verb="DELETE"');
+    expect(metrics).toContain('verb="CONNECT"');
+  });
+
   test('serves health checks, version, index and metrics', async () => {
     expect((await send('GET', '/healthz')).body.toString()).toBe('ok');
     expect((await send('GET', '/readyz?verbose')).body.toString()).toBe('[+]ping ok\nreadyz check passed\n');

@@ -39,6 +39,8 @@ export interface HttpServerOptions {
   readonly tls: ServerTls;
   readonly log: Logger;
   readonly clock?: Clock;
+  /** Milliseconds, for request latency. Default: performance.now. */
+  readonly monotonicNow?: () => number;
   readonly limits?: Partial<Limits>;
   readonly health?: readonly HealthCheck[];
   /** The registry served at /metrics, to which the server adds its own. */
@@ -130,6 +132,7 @@ export function createHttpServer(options: HttpServerOptions): HttpServer {
     frames: new WatchFrames(registry),
     endless,
     metrics,
+    monotonicNow: options.monotonicNow ?? (() => performance.now()),
     paths,
     discovery,
     connector: options.connector,

@@ -179,7 +179,6 @@ export async function serveWatch(
   let columnsSent = false;
   let include: IncludeObject = 'Metadata';
   const last = services.frames.of(resource, rep);
-  const began = performance.now();
   const counts = services.frames.metrics.of(resource);
 
   const encode =
@@ -282,7 +281,7 @@ export async function serveWatch(
     session?.resume();
   }
   if (options.sendInitialEvents) {
-    services.frames.metrics.listed(at, request.info.name !== '', (performance.now() - began) / 1000);
+    services.frames.metrics.listed(at, request.info.name !== '', request.timing.seconds);
   }
 }
 

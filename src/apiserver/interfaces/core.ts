@@ -102,6 +102,8 @@ export interface RequestContext {
   readonly audit?: AuditAnnotations;
   /** Absent if the request is not audited. */
   readonly observer?: RequestObserver;
+  /** Leaves waits for webhooks out of the latency SLI. Absent in process. */
+  readonly timing?: { exclude<T>(wait: Promise<T>): Promise<T> };
 }
 
 /**

@@ -69,9 +69,9 @@ async function answerOf(
     throw new WebhookCallFailed(name, `could not create admission objects: ${why}`, 400);
   }
   try {
-    const { signal } = attributes.request.context;
-    const value = await client.call(clientConfig, review.body, { timeoutMs: timeoutSeconds * 1000, signal });
-    return readReview(review, mutating, value);
+    const { signal, timing } = attributes.request.context;
+    const call = client.call(clientConfig, review.body, { timeoutMs: timeoutSeconds * 1000, signal });
+    return readReview(review, mutating, await (timing?.exclude(call) ?? call));
   } catch (error) {
     if (error instanceof InvalidResponseError)
       throw new WebhookCallFailed(name, `received invalid webhook response: ${error.message}`, 503);

@@ -177,6 +177,19 @@ describe('validating webhooks', () => {
     expect(warned).toEqual(['beware']);
   });
 
+  test('are left out of the latency SLI, as are mutating webhooks', async () => {
+    await mutate('m', hook('/a'));
+    await validate('v', hook('/b'));
+    const resource = core.resources.find('', 'v1', 'configmaps');
+    if (!resource) throw new Error('no configmaps');
+    const excluded: string[] = [];
+    const timing = { exclude: <T>(wait: Promise<T>) => wait.finally(() => excluded.push(asked().at(-1) ?? '')) };
+    const context = { user: loopbackUser, userAgent: 'test', warn: () => undefined, timing };
+    const target = { resource, namespace: 'ns', name: '', subresource: '' };
+    await core.create(context, target, { object: { metadata: { name: 'one' } } }, {});
+    expect(excluded).toEqual(['CREATE /a', 'CREATE /b']);
+  });
+
   test('deny attaching to a pod', async () => {
     answers['/a'] = { response: { allowed: false, status: { message: 'attaching is not allowed' } } };
     await validate('v', hook('/a', { rules: [rule({ resources: ['pods/attach'], operations: ['CONNECT'] })] }));

@@ -7,6 +7,7 @@ import type { RequestContext } from '../../interfaces/core.ts';
 import type { Exchange } from '../transport/exchange.ts';
 import type { RequestInfo } from '../transport/request-info.ts';
 import { respondNoSuchPath } from './response.ts';
+import type { RequestTiming } from './timing.ts';
 import { Warnings } from './warnings.ts';
 
 /** An authenticated request. It doubles as the core's RequestContext, so that nothing is copied. */
@@ -16,6 +17,7 @@ export class Request implements RequestContext {
   readonly query: URLSearchParams | undefined;
   readonly user: UserInfo;
   readonly userAgent: string;
+  readonly timing: RequestTiming;
   /** Set if the audit policy records the request. */
   readonly observer: AuditRecord | undefined;
   /** The resource and subresource are served. */
@@ -30,12 +32,14 @@ export class Request implements RequestContext {
     info: RequestInfo,
     query: URLSearchParams | undefined,
     user: UserInfo,
+    timing: RequestTiming,
     observer?: AuditRecord,
   ) {
     this.exchange = exchange;
     this.info = info;
     this.query = query;
     this.user = user;
+    this.timing = timing;
     this.observer = observer;
     this.userAgent = utf8(exchange.headers['user-agent'] ?? '');
   }
