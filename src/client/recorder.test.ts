@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { memoryServer } from '../../test/support/memory-server.ts';
 import { events, type ObjectReference } from '../api/core/v1.gen.ts';
 import { errors } from '../api/machinery/errors.ts';
+import { StoreUnavailableError } from '../store/store.ts';
 import { FakeClock, settle } from '../utils/async/clock.ts';
 import { silent } from '../utils/log.ts';
 import type { Client } from './client.ts';
@@ -162,8 +163,13 @@ test('stop writes every queued warning', async () => {
 
 test.each([
   { error: new NoResponseError('connection refused'), failures: 30 },
-  { error: errors.serviceUnavailable('etcd has no leader'), failures: 3 },
-  { error: errors.tooManyRequests('too many requests', 1), failures: 3 },
+  { error: errors.serviceUnavailable('the server is shutting down'), failures: 30 },
+  { error: errors.timeout('request did not complete', 0), failures: 30 },
+  { error: errors.tooManyRequests('too many requests', 1), failures: 30 },
+  // A store outage, in process and over HTTP.
+  { error: new StoreUnavailableError('etcd has no leader'), failures: 30 },
+  { error: errors.storeUnavailable('etcd has no leader'), failures: 30 },
+  { error: errors.internal('failed calling webhook'), failures: 3 },
 ])('a warning is written after $failures failures with "$error.message"', async ({ error, failures }) => {
   const { clock, client, all } = await setUp();
   let left = failures;

@@ -1,6 +1,6 @@
 import { hostname } from 'node:os';
 import { type Event, events, type ObjectReference } from '../api/core/v1.gen.ts';
-import { ApiError, isNamespaceTerminating, isNotFound } from '../api/machinery/errors.ts';
+import { ApiError, isNamespaceTerminating, isNotFound, isStoreUnavailable } from '../api/machinery/errors.ts';
 import type { Draft, KubeObject } from '../api/machinery/resource.ts';
 import { formatMicroTime, formatTime } from '../schema/scalars/time.ts';
 import type { Clock } from '../utils/async/clock.ts';
@@ -201,8 +201,7 @@ export function createEventRecorder(options: EventRecorderOptions): EventBroadca
           return;
         }
         // A warning outlasts any outage. Another error may be specific to this event, which must not block the rest.
-        const isOutage = isShortOfMemory || error instanceof NoResponseError;
-        const maxAttempts = isWarning && isOutage ? Number.POSITIVE_INFINITY : MAX_ATTEMPTS;
+        const maxAttempts = isWarning && isOutage(error) ? Number.POSITIVE_INFINITY : MAX_ATTEMPTS;
         if (attempt >= maxAttempts || abort.signal.aborted) {
           hasGivenUp = abort.signal.aborted;
           log.error({ err: error, reason, about, message }, 'unable to write event');
@@ -244,6 +243,12 @@ export function createEventRecorder(options: EventRecorderOptions): EventBroadca
 /** The server is overloaded or its store unavailable. EventRateLimit's 429 is a policy, and has no Retry-After. */
 const isTransient = ({ code, status }: ApiError): boolean =>
   code >= 500 || (code === 429 && Boolean(status.details?.retryAfterSeconds));
+
+/** Other 500s, such as that of a failed admission webhook, may concern only some events. */
+const isOutage = (error: unknown): boolean =>
+  error instanceof NoResponseError ||
+  isStoreUnavailable(error) ||
+  (error instanceof ApiError && error.code !== 500 && isTransient(error));
 
 export function referenceTo(object: KubeObject | ObjectReference): ObjectReference {
   if (!('metadata' in object)) return object;

@@ -1,6 +1,7 @@
 import { aggregate, type FieldError, reported } from '../../schema/errors/field-error.ts';
 import { MAX_MESSAGE, MAX_SHOWN_VALUE, truncate } from '../../schema/messages/message-limits.ts';
 import { quote } from '../../schema/messages/quote.ts';
+import { isError } from '../../utils/errors/is-error.ts';
 import type { Status, StatusCause, StatusDetails } from '../meta/v1.gen.ts';
 import { type GroupResource, groupResourceName } from './resource.ts';
 
@@ -26,6 +27,8 @@ const codes = {
   ServiceUnavailable: 503,
 } as const;
 export type StatusReason = keyof typeof codes;
+
+const STORE_UNAVAILABLE = 'StoreUnavailable';
 
 /** An API error. Only `status` is sent to the client. */
 export class ApiError extends Error {
@@ -153,6 +156,9 @@ export const errors = {
   unknown: (message: string) =>
     new ApiError({ kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Failure', message, code: 500 }),
   internal: (why: string) => fail('InternalError', `Internal error occurred: ${why}`, { causes: [{ message: why }] }),
+  /** A 500 as in Kubernetes. Its cause tells it from a failure of this one request. */
+  storeUnavailable: (why: string) =>
+    fail('InternalError', `Internal error occurred: ${why}`, { causes: [{ reason: STORE_UNAVAILABLE, message: why }] }),
   timeout: (message: string, retryAfterSeconds: number) =>
     fail('Timeout', `Timeout: ${message}`, { retryAfterSeconds }),
   entityTooLarge: (message: string) => fail('RequestEntityTooLarge', `Request entity too large: ${message}`),
@@ -178,6 +184,13 @@ export function unlessNotFound(error: unknown): undefined {
   return undefined;
 }
 export const isAlreadyExists = (error: unknown): error is ApiError => isReason(error, 'AlreadyExists');
+
+/** Whether a request failed because the store did, as when etcd has no quorum or the disk is full. */
+export function isStoreUnavailable(error: unknown): boolean {
+  // An in-process client gets the store's own error.
+  if (!(error instanceof ApiError)) return isError(error) && error.name === 'StoreUnavailableError';
+  return !!error.status.details?.causes?.some((cause) => cause.reason === STORE_UNAVAILABLE);
+}
 
 /** Whether a create was rejected because its namespace is terminating. */
 export function isNamespaceTerminating(error: unknown): boolean {

@@ -1,6 +1,7 @@
 import { errors } from '../../api/machinery/errors.ts';
 import type { KubeObject } from '../../api/machinery/resource.ts';
 import { model } from '../../api/model.ts';
+import { StoreUnavailableError } from '../../store/store.ts';
 import { jsonParse } from '../../utils/json-parse.ts';
 import type {
   ApiCore,
@@ -62,6 +63,7 @@ export class FakeCore implements ApiCore {
   get: ApiCore['get'] = async (_context, target, options) => {
     this.calls.push({ method: 'get', target, options });
     if (target.name === 'panic') throw new TypeError('a bug');
+    if (target.name === 'outage') throw new StoreUnavailableError('etcd has no leader');
     return this.#find(target);
   };
 

@@ -321,8 +321,8 @@ function answerError(log: Logger, exchange: Exchange, request: Request | undefin
     }
     log.error({ err: error, method: exchange.method, path: request?.info.path }, 'request failed');
     // Store outages are reported to the client. Other errors go only to the log.
-    const why = error instanceof StoreUnavailableError ? error.message : 'the server failed to handle the request';
-    respondError(exchange, errors.internal(why));
+    if (error instanceof StoreUnavailableError) respondError(exchange, errors.storeUnavailable(error.message));
+    else respondError(exchange, errors.internal('the server failed to handle the request'));
   } catch (second) {
     log.error({ err: second }, 'Failed to send an error response');
   }

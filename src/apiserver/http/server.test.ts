@@ -163,6 +163,14 @@ describe.each(['http1', 'http2'] as const)('over %s', (version) => {
     expect([answer.status, json(answer).message]).toEqual([status, message]);
   });
 
+  test('a store outage is a 500 whose cause tells it from other failures', async () => {
+    expect(json(await send('GET', `${path}/outage`, {}))).toMatchObject({
+      code: 500,
+      message: 'Internal error occurred: etcd has no leader',
+      details: { causes: [{ reason: 'StoreUnavailable' }] },
+    });
+  });
+
   test('rejects malformed paths in plain text', async () => {
     const undecodable = await send('GET', '/api/v1/namespaces/%zz/pods');
     expect([undecodable.status, undecodable.headers['content-type']]).toEqual([400, 'text/plain; charset=utf-8']);
