@@ -137,7 +137,7 @@ export class Core implements ApiCore {
 
   /** Reads resources into the cache, so that `objects` sees them. */
   async preload(resources: Iterable<ServedResource>): Promise<void> {
-    await Promise.all([...resources].map((resource) => this.#caches.of(this.resources.storageOf(resource))));
+    await Promise.all([...resources].map((resource) => this.#caches.preload(this.resources.storageOf(resource))));
   }
 
   async get(context: RequestContext, target: Target, options: { resourceVersion?: string }): Promise<Stored> {

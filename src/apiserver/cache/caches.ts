@@ -1,6 +1,6 @@
 import { ApiError, errors } from '../../api/machinery/errors.ts';
 import { type Change, CompactedError, prefixEnd, type Store, type WatchHandle } from '../../store/store.ts';
-import type { Clock } from '../../utils/async/clock.ts';
+import type { Clock, Timer } from '../../utils/async/clock.ts';
 import { Pacer } from '../../utils/async/turns.ts';
 import type { Logger } from '../../utils/log.ts';
 import type { ServedResource } from '../interfaces/core.ts';
@@ -19,6 +19,7 @@ const ROOT = '/registry/';
 export const LOAD_PAGE = 5000;
 /** How long a read waits for the cache to reach a revision. */
 const FRESHNESS_WAIT_MS = 3000;
+const RELOAD_RETRY_MS = 1000;
 /** Maximum number of reads that wait for a revision. */
 const MAX_WAITING = 10_000;
 /**
@@ -35,6 +36,11 @@ export class WatchCaches {
   readonly #clock: Clock;
   readonly #log: Logger;
   readonly #caches = new Map<string, WatchCache>();
+  /** Loaded again without a request, because admission reads them synchronously. */
+  readonly #preloaded = new Map<string, CachedResource>();
+  /** Their dropped caches, until then. Without them, admission would find no quotas or LimitRanges to enforce. */
+  readonly #stale = new Map<string, WatchCache>();
+  #reloadTimer: Timer | undefined;
   readonly #deduplicator = new Deduplicator();
   /** Buffers the changes that arrive while a cache loads. */
   readonly #loading = new Map<string, { readonly changes: Change[]; readonly done: Promise<WatchCache> }>();
@@ -67,6 +73,17 @@ export class WatchCaches {
   /** Returns the cache only if it is already loaded. */
   peek(prefix: string): WatchCache | undefined {
     return this.#caches.get(prefix);
+  }
+
+  /** Loads a resource, so that `lastKnown` finds it from then on. */
+  async preload(resource: CachedResource): Promise<void> {
+    this.#preloaded.set(resource.prefix, resource);
+    await this.of(resource);
+  }
+
+  /** Like `peek`, but a preloaded resource that is being loaded again has its earlier state. */
+  lastKnown(prefix: string): WatchCache | undefined {
+    return this.#caches.get(prefix) ?? this.#stale.get(prefix);
   }
 
   /** Waits until the caches hold everything that was acknowledged before the call. */
@@ -107,6 +124,7 @@ export class WatchCaches {
 
   async close(): Promise<void> {
     this.#closed = true;
+    this.#reloadTimer?.stop();
     await this.#started?.catch(() => undefined);
     this.#handle?.stop();
     for (const waiting of [...this.#waiting]) waiting.wake();
@@ -131,9 +149,23 @@ export class WatchCaches {
       ended: (error) => {
         this.#log.error({ err: error }, 'Store watch ended; reloading the watch caches');
         this.#started = undefined;
+        for (const [prefix, cache] of this.#caches) if (this.#preloaded.has(prefix)) this.#stale.set(prefix, cache);
         this.#drop(errors.expired(`the store watch ended: ${error.message}`));
+        void this.#reload();
       },
     });
+  }
+
+  async #reload(): Promise<void> {
+    if (this.#closed) return;
+    try {
+      await Promise.all(Array.from(this.#preloaded.values(), (resource) => this.of(resource)));
+    } catch (error) {
+      if (this.#closed) return;
+      this.#log.debug({ err: error }, 'Failed to reload the watch caches; retrying');
+      this.#reloadTimer?.stop();
+      this.#reloadTimer = this.#clock.after(RELOAD_RETRY_MS, () => void this.#reload());
+    }
   }
 
   /** Drops all caches and ends their watches. */
@@ -215,7 +247,10 @@ export class WatchCaches {
       if (error instanceof CompactedError) return this.#readPages(resource, 0);
       throw error;
     });
+    // The store watch ended meanwhile, so `changes` is incomplete.
+    if (!this.#closed && this.#loading.get(resource.prefix)?.changes !== changes) return this.of(resource);
     for (const change of changes) cache.apply(change);
+    this.#stale.delete(resource.prefix);
     this.#ringBytes += cache.ring.bytes;
     this.#caches.set(resource.prefix, cache);
     return cache;

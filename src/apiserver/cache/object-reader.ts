@@ -29,7 +29,7 @@ export class CachedObjects implements ObjectReader {
 
   #cacheOf(group: string, version: string, resource: string): WatchCache | undefined {
     const served = this.resources.find(group, version, resource);
-    return served && this.#caches.peek(served.prefix);
+    return served && this.#caches.lastKnown(served.prefix);
   }
 
   get(group: string, version: string, resource: string, namespace: string, name: string): KubeObject | undefined {
