@@ -24,3 +24,14 @@ test('skips exactly the revisions that were read and did not change the value', 
     }),
   );
 });
+
+test('long field values count towards the memory limit', () => {
+  const summary = new ChangeSummary();
+  for (let after = 0; after < 20; after++) {
+    const value = `${after}`.padEnd(2 ** 20);
+    summary.add({ after, reached: after + 1 }, new Map([[value, [{ revision: after + 1 }]]]));
+  }
+  // The oldest part is forgotten, and has to be read again.
+  expect(summary.unchangedUntil('other', 0)).toBe(0);
+  expect(summary.unchangedUntil('other', 19)).toBe(20);
+});

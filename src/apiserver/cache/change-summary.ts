@@ -1,7 +1,8 @@
 import { getOrCreate } from '../../utils/collections/get-or-create.ts';
 
-/** Bounds the memory to about 10 MB. */
-const MAX_CHANGES = 200_000;
+const MAX_BYTES = 10_000_000;
+/** Approximate, without the field's value, which a client may have made very long. */
+const CHANGE_BYTES = 32;
 
 /** The revisions after `after`, up to `reached`. */
 interface Span {
@@ -14,20 +15,20 @@ export class ChangeSummary {
   /** Disjoint, and not adjacent. */
   #spans: readonly Span[] = [];
   readonly #revisions = new Map<string, number[]>();
-  #changes = 0;
+  #bytes = 0;
 
   /** `changes` must be complete for the span. */
   add(span: Span, changes: ReadonlyMap<string, readonly { readonly revision: number }[]>): void {
-    if (this.#changes > MAX_CHANGES) {
-      [this.#spans, this.#changes] = [[], 0];
+    if (this.#bytes > MAX_BYTES) {
+      [this.#spans, this.#bytes] = [[], 0];
       this.#revisions.clear();
     }
     const touching = this.#spans.filter(({ after, reached }) => after <= span.reached && span.after <= reached);
     for (const [value, events] of changes) {
       for (const { revision } of events) {
         if (touching.some(({ after, reached }) => after < revision && revision <= reached)) continue;
-        getOrCreate(this.#revisions, value, () => []).push(revision);
-        this.#changes++;
+        const count = getOrCreate(this.#revisions, value, () => []).push(revision);
+        this.#bytes += CHANGE_BYTES + (count === 1 ? value.length : 0);
       }
     }
     const joined = {
