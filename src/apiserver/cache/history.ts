@@ -39,7 +39,7 @@ export class History {
   readonly #store: Store;
   readonly #cache: WatchCache;
   /** The watches that the cache has not taken over, with the revisions that they asked for. */
-  readonly #behind = new Map<Watcher, number>();
+  readonly #behind = new Map<Watcher, { readonly asked: number; readonly done: () => void }>();
   /** Those whose readers have taken everything sent so far. */
   readonly #waiting = new Set<Watcher>();
   /** By field. */
@@ -54,12 +54,14 @@ export class History {
     this.#cache = cache;
   }
 
-  /** Throws Expired if the watcher's revision is compacted. */
-  add(watcher: Watcher): void {
+  /** Throws Expired if the watcher's revision is compacted. Resolves when the cache takes over or the watch ends. */
+  add(watcher: Watcher): Promise<void> {
     const { compactedRevision } = this.#store;
     if (watcher.revision < compactedRevision) throw tooOld(watcher.revision, compactedRevision);
-    this.#behind.set(watcher, watcher.revision);
+    const { promise, resolve } = Promise.withResolvers<void>();
+    this.#behind.set(watcher, { asked: watcher.revision, done: resolve });
     this.#continue(watcher);
+    return promise;
   }
 
   has(watcher: Watcher): boolean {
@@ -67,6 +69,7 @@ export class History {
   }
 
   remove(watcher: Watcher): void {
+    this.#behind.get(watcher)?.done();
     this.#behind.delete(watcher);
     this.#waiting.delete(watcher);
   }
@@ -177,7 +180,7 @@ export class History {
   #fail(after: number, error: unknown): number {
     for (const watcher of [...this.#waiting]) {
       if (watcher.revision !== after) continue;
-      const asked = this.#behind.get(watcher) ?? after;
+      const asked = this.#behind.get(watcher)?.asked ?? after;
       this.#waiting.delete(watcher);
       watcher.end(error instanceof CompactedError ? tooOld(asked, error.compactedRevision) : asError(error));
     }

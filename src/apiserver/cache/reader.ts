@@ -261,7 +261,7 @@ export class Reader {
       history?.remove(watcher);
       cache.remove(watcher);
     });
-    history?.add(watcher);
+    watcher.replayed = history?.add(watcher);
     if (recent) {
       cache.add(watcher);
       const state = initial ? candidates(cache, selection, start, end).filter((entry) => selection.matches(entry)) : [];

@@ -43,6 +43,7 @@ interface Queued extends BacklogItem {
 export class Watcher {
   readonly namespace: string;
   readonly selection: Selection;
+  replayed: Promise<void> | undefined;
   readonly #options: WatcherOptions;
   #after: number;
   #paused: boolean;

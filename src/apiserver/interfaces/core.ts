@@ -185,6 +185,8 @@ export interface CoreWatchSink {
 export interface CoreWatch {
   /** The number of events that wait for `resume`, where it is known. */
   readonly queued?: number;
+  /** Set for a watch that replays the store's history. Resolves when it has reached the present, or has ended. */
+  readonly replayed?: Promise<void>;
   stop(): void;
   /**
    * Stops delivery until `resume`. Events are queued up to a limit; beyond it the watch ends without an error, as in

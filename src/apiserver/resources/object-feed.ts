@@ -78,7 +78,9 @@ export function feedObjects<T extends KubeObject>(
       const started = await core.watch(context, target, { resourceVersion }, { event, end });
       if (stopped) started.stop();
       else watch = started;
-      resolve();
+      // A busy cluster makes more changes during `replace` than the event ring holds.
+      await started.replayed;
+      if (!ended) resolve();
     } catch {
       end();
     }
