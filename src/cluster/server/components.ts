@@ -17,6 +17,7 @@ import type { SchedulerConfigurationFile } from '../../scheduler/config/read.ts'
 import { startScheduler } from '../../scheduler/scheduler.ts';
 import type { Store } from '../../store/store.ts';
 import { type Clock, realClock } from '../../utils/async/clock.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import type { Logger } from '../../utils/log.ts';
 import type { Registry } from '../../utils/metrics.ts';
 import { type AddonHostConfig, addonHost } from './addon-host.ts';
@@ -100,15 +101,20 @@ export async function startComponents(
   const betweenBatches = (signal: AbortSignal) => eventClock.sleep(EVENT_BATCH_INTERVAL_MS, signal);
   const recorder = createEventRecorder({ client, clock, log, component, random, betweenBatches });
   manager.add('event-recorder', recorder);
-  const informers = new InformerFactory(client, { clock, log, random });
-  let isReady = false;
-  const setReady = () => {
-    isReady = true;
+  let sync: 'awaited' | 'slow' | 'done' = 'awaited';
+  /** Unlike a slow list, a failed one may keep the controllers from ever starting. */
+  let failure: string | undefined;
+  const onSyncError = (error: unknown, resource: string) => {
+    failure = `cannot list ${resource}: ${messageOf(error)}`;
   };
-  const patience = clock.after(MAX_INFORMER_WAIT_MS, setReady);
+  const informers = new InformerFactory(client, { clock, log, random, onSyncError });
+  const patience = clock.after(MAX_INFORMER_WAIT_MS, () => {
+    sync = 'slow';
+  });
   manager.add('informers', {
     health() {
-      if (!isReady) throw new Error('informers not started yet');
+      if (sync !== 'done' && failure) throw new Error(failure);
+      if (sync === 'awaited') throw new Error('informers not started yet');
     },
     stop() {
       patience.stop();
@@ -125,7 +131,7 @@ export async function startComponents(
   informersSynced.then(
     () => {
       patience.stop();
-      setReady();
+      sync = 'done';
     },
     () => {}, // stopped before the first sync
   );
