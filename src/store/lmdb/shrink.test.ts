@@ -86,5 +86,6 @@ test('TTLs and history that a clock wrote while it was ahead still end', async (
   await expect
     .poll(() => clock.advance(60_000).then(() => store.compactedRevision), { interval: 5 })
     .toBeGreaterThanOrEqual(revision);
-  expect((await store.range('/', '0')).count).toBe(0);
+  // The deletions commit apart from the compaction.
+  await expect.poll(async () => (await store.range('/', '0')).count).toBe(0);
 });
