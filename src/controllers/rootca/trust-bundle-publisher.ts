@@ -28,7 +28,8 @@ export function startTrustBundlePublisher(context: ControllerContext): Controlle
       else if (bundle.spec.trustBundle !== spec.trustBundle) await api.update({ ...bundle, spec });
       for (const { metadata, spec: old } of bundles.store.list()) {
         const isOutdated = metadata.name !== name && metadata.name === publishedBundleName(old.trustBundle);
-        if (isOutdated) await api.delete('', metadata.name).catch(unlessNotFound);
+        const preconditions = { uid: metadata.uid, resourceVersion: metadata.resourceVersion };
+        if (isOutdated) await api.delete('', metadata.name, { preconditions }).catch(unlessNotFound);
       }
     },
   });
