@@ -1,4 +1,5 @@
 import type { Clock } from '../../utils/async/clock.ts';
+import { nextGroupSize } from '../../utils/async/time-slices.ts';
 
 const MAX_SIZE = 16;
 /** Target CPU time of one group. */
@@ -24,10 +25,9 @@ export class GroupSize {
     return Math.abs(this.#clock.now() - this.#suspendedAt) < SUSPEND_MS ? 1 : this.#size;
   }
 
-  /** A group of `count` requests took `ms`. The size at most doubles, since the next requests may cost more. */
+  /** A group of `count` requests took `ms`. */
   observe(count: number, ms: number): void {
-    const affordable = ms > 0 ? Math.floor((GROUP_MS * count) / ms) : MAX_SIZE;
-    this.#size = Math.max(1, Math.min(affordable, this.#size * 2, MAX_SIZE));
+    this.#size = nextGroupSize(this.#size, ms > 0 ? (GROUP_MS * count) / ms : MAX_SIZE, MAX_SIZE);
   }
 
   /** Starts requests singly for a while, because a latency-sensitive client is active. */

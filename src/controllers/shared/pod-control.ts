@@ -17,8 +17,8 @@ const mayHaveSucceeded = (error: unknown): boolean =>
   !(error instanceof ApiError) || (error.code >= 500 && !(error instanceof AdmissionWebhookError));
 
 /**
- * A pod from a template, named after and controlled by `owner`. It is frozen so that the API server can reuse most of
- * its work for further pods created from the same draft.
+ * A pod from a template, named after and controlled by `owner`. It is frozen because all pods of a burst
+ * are created from this one draft.
  */
 export function podFromTemplate(template: PodTemplateSpec, owner: KubeObject): Draft<Pod> {
   const { labels, annotations, finalizers } = template.metadata;

@@ -7,6 +7,10 @@ const SLICE_MS = 8;
 const GROUP_MS = 8;
 const MAX_GROUP = 32;
 
+/** The size after a group whose cost would have let `fitting` members run. It at most doubles, since the next may cost more. */
+export const nextGroupSize = (size: number, fitting: number, max: number): number =>
+  Math.max(1, Math.floor(Math.min(fitting, 2 * size, max)));
+
 /**
  * How many similar runs fit into a time slice. A write runs more code than the CPU's caches hold, so the members of a
  * group, which pass through each step together, cost much less than single writes.
@@ -16,7 +20,7 @@ export class GroupSize {
 
   observe(runs: number, ms: number): void {
     const fitting = turns.isUntimed ? MAX_GROUP : (runs * GROUP_MS) / ms;
-    this.value = Math.max(1, Math.floor(Math.min(fitting, 2 * this.value, MAX_GROUP)));
+    this.value = nextGroupSize(this.value, fitting, MAX_GROUP);
   }
 }
 
