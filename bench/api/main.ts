@@ -7,7 +7,7 @@ import { median, megabytes, printTable, rate } from '../table.ts';
 import { customResources } from './custom-resources.ts';
 import { pods } from './pods.ts';
 import type { Subject } from './subject.ts';
-import { type Cost, type Result, runWorkload, USERS } from './workload.ts';
+import { type Cost, type Report, type Result, runWorkload, USERS } from './workload.ts';
 
 const subjects: Readonly<Record<string, Subject>> = { pods, custom: customResources };
 
@@ -17,6 +17,7 @@ const { values: flags } = parseArgs({
     baseline: { type: 'string' },
     pairs: { type: 'string', default: '5' },
     together: { type: 'boolean', default: false },
+    'create-only': { type: 'boolean', default: false },
     kind: { type: 'string', multiple: true, default: Object.keys(subjects) },
     objects: { type: 'string', default: '5000' },
   },
@@ -30,7 +31,7 @@ if (
   (flags.together && flags.baseline === undefined)
 ) {
   console.error(
-    'usage: npm run bench -- [--peer DIR | --baseline FILE [--pairs COUNT] [--together]] [--kind pods|custom] [--objects COUNT]',
+    'usage: npm run bench -- [--peer DIR | --baseline FILE [--pairs COUNT] [--together]] [--kind pods|custom] [--objects COUNT] [--create-only]',
   );
   process.exit(2);
 }
@@ -43,11 +44,12 @@ async function measure(
   subject: Subject,
   afterRow = async () => {},
 ): Promise<Result> {
+  const report: Report = (row, cost, peakBytes) => {
+    console.error(`${name}: ${row}: ${milliseconds(cost)}, ${rate(cost.perSecond)}, ${megabytes(peakBytes)}`);
+    return afterRow();
+  };
   try {
-    return await runWorkload(plane, subject, objects, (row, cost, peakBytes) => {
-      console.error(`${name}: ${row}: ${milliseconds(cost)}, ${rate(cost.perSecond)}, ${megabytes(peakBytes)}`);
-      return afterRow();
-    });
+    return await runWorkload(plane, subject, objects, report, flags['create-only']);
   } finally {
     await plane.stop();
   }

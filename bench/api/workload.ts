@@ -36,11 +36,12 @@ export async function runWorkload(
   subject: Subject,
   objects: number,
   report: Report,
+  createOnly = false,
 ): Promise<Result> {
   await prepare(plane.url, subject);
   const run = new Run(plane, subject, report);
   try {
-    await run.all(objects);
+    await run.all(objects, createOnly);
     return { costs: run.costs, peakBytes: run.peakBytes() };
   } finally {
     run.close();
@@ -92,7 +93,7 @@ class Run {
     this.#connection = new Connection(plane.url, USER);
   }
 
-  async all(objects: number): Promise<void> {
+  async all(objects: number, createOnly: boolean): Promise<void> {
     const subject = this.#subject;
     const { collection, mediaType: accept } = subject;
     const path = (i: number) => `${collection}/${nameOf(i)}`;
@@ -113,10 +114,12 @@ class Run {
     const creates = times(objects, (i) => write('POST', collection, subject.encode(subject.object(i))));
     const created = times(objects, (): Buffer[] => []);
     await this.#measure('Create', creates, IN_FLIGHT, (i, chunk) => created[i]?.push(Buffer.from(chunk)));
+    if (createOnly) return;
     const updates = created.map((chunks, i) =>
       write('PUT', path(i), subject.encode(relabelled(subject.decode(Buffer.concat(chunks)), i))),
     );
     await this.#measure('Update', updates);
+    await this.#measure('First list', [read(collection)]);
     const patches = times(objects, (i) =>
       write('PATCH', `${path(i)}/status`, json(subject.statusPatch(i)), subject.statusPatchType),
     );

@@ -1,3 +1,6 @@
+import { fork } from 'node:child_process';
+import { once } from 'node:events';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { configmaps } from '../../src/api/core/v1.gen.ts';
 import { rolebindings, roles } from '../../src/api/rbac/v1.gen.ts';
@@ -43,6 +46,17 @@ export async function startBystander(server: string): Promise<() => Promise<read
     await loop;
     await client.close();
     return latencies.sort((a, b) => a - b);
+  };
+}
+
+/** `startBystander` in a process of its own, so that the benchmark's work is not counted as the server's. */
+export async function forkBystander(server: string): Promise<() => Promise<string>> {
+  const child = fork(join(import.meta.dirname, 'bystander-process.ts'), [server]);
+  await once(child, 'message');
+  return async () => {
+    child.send('stop');
+    const [latencies] = await once(child, 'message');
+    return String(latencies);
   };
 }
 

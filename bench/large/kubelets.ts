@@ -1,6 +1,5 @@
 /** What the connections and watches of real nodes cost the server. See ../README.md. */
-import { execFileSync, fork } from 'node:child_process';
-import { once } from 'node:events';
+import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -14,7 +13,7 @@ import { freePort } from '../../test/support/free-port.ts';
 import { adminOf, anonymousBytes, cpuSeconds, PROGRAM, Server, temporaryDirectory } from '../server.ts';
 import { SimulatorProcess } from '../simulator-process.ts';
 import { megabytes, printTable } from '../table.ts';
-import { admitBystander, BYSTANDER } from './bystander.ts';
+import { admitBystander, BYSTANDER, forkBystander } from './bystander.ts';
 import { counts, KubeletClient, SECRET } from './kubelet-client.ts';
 import { NAMESPACE, rollOut } from './workload.ts';
 
@@ -74,10 +73,9 @@ const simulator = new SimulatorProcess(server.url, Number(values.nodes));
 const kubelets: KubeletClient[] = [];
 const rows = [['Phase', 'Time', 'CPU of the server', "Bystander's GET", 'Initial lists', 'Refused', 'Memory']];
 
-/** Runs `begin`, then waits until every watch is current. The bystander has a process of its own, as this one is busy. */
+/** Runs `begin`, then waits until every watch is current. */
 async function phase(name: string, begin: () => Promise<unknown>): Promise<void> {
-  const bystander = fork(join(import.meta.dirname, 'bystander-process.ts'), [server.url]);
-  await once(bystander, 'message');
+  const stopBystander = await forkBystander(server.url);
   Object.assign(counts, { initialLists: 0, refused: 0 });
   const [began, cpu] = [performance.now(), cpuSeconds(server.pid)];
   const seconds = () => (performance.now() - began) / 1000;
@@ -86,10 +84,9 @@ async function phase(name: string, begin: () => Promise<unknown>): Promise<void>
   while (behind() > 0 && seconds() < Number(values.timeout)) await sleep(100);
   const time = `${seconds().toFixed(1)} s${behind() > 0 ? `, ${behind()} nodes not done` : ''}`;
   const used = `${(cpuSeconds(server.pid) - cpu).toFixed(1)} s`;
-  bystander.send('stop');
-  const [waits] = await once(bystander, 'message');
+  const waits = await stopBystander();
   const memory = megabytes(anonymousBytes(server.pid));
-  rows.push([name, time, used, String(waits), String(counts.initialLists), String(counts.refused), memory]);
+  rows.push([name, time, used, waits, String(counts.initialLists), String(counts.refused), memory]);
   console.error(rows.at(-1)?.join('; '));
 }
 

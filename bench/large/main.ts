@@ -23,7 +23,7 @@ import {
 } from '../server.ts';
 import { SimulatorProcess } from '../simulator-process.ts';
 import { megabytes, printTable } from '../table.ts';
-import { admitBystander, BYSTANDER, describeLatencies, startBystander } from './bystander.ts';
+import { admitBystander, BYSTANDER, forkBystander } from './bystander.ts';
 import { droppedEvents, settledEvents, WarningProbes } from './events.ts';
 import { HaPlane } from './ha-plane.ts';
 import { disturbedNodes, survivingPods, untilControllersWork } from './restart.ts';
@@ -82,7 +82,7 @@ async function measureRollout(
   stall?: () => Promise<string>,
 ): Promise<void> {
   await admitBystander(client);
-  const stopBystander = await startBystander(plane.url);
+  const stopBystander = await forkBystander(plane.url);
   const probes = new WarningProbes(client);
   let peak = 0;
   const sample = () => {
@@ -99,7 +99,7 @@ async function measureRollout(
   figures.seconds('CPU of the control plane', total(plane, cpuSeconds) - cpu);
   figures.add('CPU of the simulator', `${(cpuSeconds(simulator.pid) - simulatorCpu).toFixed(1)} s`);
   figures.bytes('Anonymous memory', total(plane, anonymousBytes));
-  figures.add("Longest wait of a bystander's GET", describeLatencies(await stopBystander()));
+  figures.add("Longest wait of a bystander's GET", await stopBystander());
   if (stall) figures.add('Most CPU in one turn of the event loop', await stall());
   probes.advance(1);
   figures.add('Events stored', await settledEvents(client));
