@@ -60,6 +60,14 @@ test('an expensive collection is not repeated soon', async () => {
   expect([await run(900, 500), await run(900, 500), await run(900, 500)]).toEqual(['gc', 'trim', '']);
 });
 
+test('an expensive collection is repeated after a burst, but not for background load', async () => {
+  const run = setUp(1000);
+  expect([await run(9000, 500), await run(900, 500), await run(900, 500)]).toEqual(['', 'gc', 'trim']);
+  for (let i = 0; i < 100; i++) expect(await run(900, 500)).toBe('');
+  for (let i = 0; i < 3; i++) await run(9000, 500);
+  expect(await run(900, 500)).toBe('gc');
+});
+
 test.each([
   ['once for large objects in a small heap', 1e6, 100, 'gc'],
   ['never without growth', 1e6, 50, ''],

@@ -13,6 +13,8 @@ const IDLE_LOAD = 0.1;
 /** CPU time between forced collections: at least this, and this multiple of what the last one took. */
 const MIN_WORK_MS = 500;
 const WORK_PER_COLLECTION = 20;
+/** A collection that pauses longer is repeated only after real work. A large cluster's heartbeats do not count. */
+const MAX_ROUTINE_PAUSE_MS = 100;
 
 const LARGE_OBJECT_BYTES = 128 * 1024;
 /** Above this, a full collection pauses too long, and V8's own slack is small next to the heap. */
@@ -48,6 +50,7 @@ export function startMemoryReclaimer(memory: ProcessMemory, clock: Clock): Timer
   let collectAtCpu = lastCpu + MIN_WORK_MS;
   let peak = 0;
   let collected = false;
+  let pauseMs = 0;
 
   const tick = (): void => {
     const allocated = memory.allocatedBytes();
@@ -59,11 +62,15 @@ export function startMemoryReclaimer(memory: ProcessMemory, clock: Clock): Timer
     peak = Math.max(peak, allocated);
     const cpu = memory.cpuMs();
     const idle = cpu - lastCpu < RECLAIM_INTERVAL_MS * IDLE_LOAD;
+    if (idle && pauseMs > MAX_ROUTINE_PAUSE_MS) collectAtCpu += cpu - lastCpu;
     collected = idle && cpu >= collectAtCpu && memory.residentBytes() > baseline + MIN_GROWTH_BYTES;
     if (collected) memory.collectGarbage();
     if (collected && memory.heapUsedBytes() <= MAX_COMPACTED_HEAP_BYTES) memory.compactHeap();
     lastCpu = memory.cpuMs();
-    if (collected) collectAtCpu = lastCpu + Math.max(MIN_WORK_MS, (lastCpu - cpu) * WORK_PER_COLLECTION);
+    if (collected) {
+      pauseMs = lastCpu - cpu;
+      collectAtCpu = lastCpu + Math.max(MIN_WORK_MS, pauseMs * WORK_PER_COLLECTION);
+    }
     timer = clock.after(RECLAIM_INTERVAL_MS, tick);
   };
   let timer = clock.after(RECLAIM_INTERVAL_MS, tick);
