@@ -368,8 +368,8 @@ export class Core implements ApiCore {
   }
 
   /** Ends a resource's watches and drops its cache, after its CRD was changed or deleted. */
-  forget(resource: ServedResource): void {
-    this.#caches.forget(resource.prefix);
+  forget(resource: ServedResource, successor?: ServedResource): void {
+    this.#caches.forget(this.resources.storageOf(resource), successor && this.resources.storageOf(successor));
   }
 
   async admitConnect<T extends ConnectOptions>(context: RequestContext, target: Target, options: T): Promise<T> {

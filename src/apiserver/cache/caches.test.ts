@@ -1,8 +1,10 @@
-import { expect, test, vi } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { coreFixture } from '../../../test/support/core-fixture.ts';
 import { configmaps } from '../../api/core/v1.gen.ts';
 import { CompactedError, StoreUnavailableError } from '../../store/store.ts';
 import { settle } from '../../utils/async/clock.ts';
+import { silent } from '../../utils/log.ts';
+import { WatchCaches } from './caches.ts';
 
 function setUp() {
   const f = coreFixture();
@@ -41,6 +43,23 @@ test('a cache whose store watch ends while it loads is loaded again', async () =
   });
   await f.listed();
   expect(await f.listed()).toEqual(['a', 'b']);
+});
+
+test('a cache whose definition changes while it loads gets the new selectable fields', async () => {
+  await using f = setUp();
+  await f.create('a');
+  const selecting = (color: string) => ({
+    ...f.target('configmaps', '').resource,
+    strategy: { selectableFields: () => ({ color }) },
+  });
+  const [old, next] = [selecting('red'), selecting('blue')];
+  const caches = new WatchCaches({ store: f.store, clock: f.clock, log: silent });
+  onTestFinished(() => caches.close());
+  const loading = caches.of(old);
+  caches.forget(old, next);
+  const cache = await loading;
+  expect(await caches.of(next)).toBe(cache);
+  expect(Array.from(cache.values(), (entry) => cache.field(entry, 'color'))).toEqual(['blue']);
 });
 
 test('admission keeps its objects when the store watch ends, and gets later ones without a request', async () => {

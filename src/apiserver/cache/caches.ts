@@ -41,6 +41,8 @@ export class WatchCaches {
   /** Their dropped caches, until then. Without them, admission would find no quotas or LimitRanges to enforce. */
   readonly #stale = new Map<string, WatchCache>();
   #reloadTimer: Timer | undefined;
+  /** Keeps a request that began under an earlier CRD from loading the cache with its selectable fields. */
+  readonly #successors = new WeakMap<CachedResource, CachedResource>();
   readonly #deduplicator = new Deduplicator();
   /** Buffers the changes that arrive while a cache loads. */
   readonly #loading = new Map<string, { readonly changes: Change[]; readonly done: Promise<WatchCache> }>();
@@ -115,10 +117,13 @@ export class WatchCaches {
     });
   }
 
-  /** Drops a resource's cache and ends its watches. The next request reloads it. */
-  forget(prefix: string): void {
+  /** Drops a resource's cache and ends its watches. The next request reloads it, as `successor` if there is one. */
+  forget(resource: CachedResource, successor?: CachedResource): void {
+    const { prefix } = resource;
+    if (successor && successor !== resource) this.#successors.set(resource, successor);
     const cache = this.#caches.get(prefix);
     this.#caches.delete(prefix);
+    this.#loading.delete(prefix);
     cache?.drop();
   }
 
@@ -230,6 +235,8 @@ export class WatchCaches {
   }
 
   #load(resource: CachedResource): Promise<WatchCache> {
+    const successor = this.#successors.get(resource);
+    if (successor) return this.#load(successor);
     const loading = this.#loading.get(resource.prefix);
     if (loading) return loading.done;
     const changes: Change[] = [];
@@ -247,7 +254,7 @@ export class WatchCaches {
       if (error instanceof CompactedError) return this.#readPages(resource, 0);
       throw error;
     });
-    // The store watch ended meanwhile, so `changes` is incomplete.
+    // The store watch ended or the resource was forgotten meanwhile, so `changes` is incomplete.
     if (!this.#closed && this.#loading.get(resource.prefix)?.changes !== changes) return this.of(resource);
     for (const change of changes) cache.apply(change);
     this.#stale.delete(resource.prefix);

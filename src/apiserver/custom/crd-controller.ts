@@ -25,7 +25,7 @@ export interface CrdHost extends ApiCore {
   readonly resources: Resources;
   readonly objects: ObjectReader;
   /** Ends the watches of a resource and drops its cache. */
-  forget(resource: ServedResource): void;
+  forget(resource: ServedResource, successor?: ServedResource): void;
 }
 
 /** A summary of each CRD. Keeping a thousand parsed CRDs would use too much memory. */
@@ -138,7 +138,7 @@ export class CrdController {
     }
     const [old] = known?.resources.values() ?? [];
     // End existing watches, so that clients reconnect under the new schema.
-    if (old) this.#core.forget(old);
+    if (old) this.#core.forget(old, made.values().next().value);
     return made;
   }
 
