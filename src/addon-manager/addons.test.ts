@@ -1,10 +1,11 @@
-import { afterEach, expect, test } from 'vitest';
+import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import { memoryControlPlane } from '../../test/support/memory-control-plane.ts';
 import { configmaps, namespaces, secrets } from '../api/core/v1.gen.ts';
 import { clusterrolebindings, clusterroles } from '../api/rbac/v1.gen.ts';
 import type { Addon, AddonContext } from '../component-base/addon.ts';
 import { realClock } from '../utils/async/clock.ts';
 import { listAddons, setAddon } from './commands.ts';
+import { AddonRbac } from './rbac.ts';
 
 const stops: (() => Promise<void>)[] = [];
 afterEach(() => Promise.all(stops.splice(0).map((stop) => stop())));
@@ -51,6 +52,33 @@ async function start(available: Addon[], disabled: string[] = []) {
       .filter((name) => name.startsWith('skiff:'));
   return { client, set, roleNames, list: () => listAddons(client, available, realClock) };
 }
+
+test('the server part of a default add-on has its permissions when it starts', async () => {
+  const { sync } = AddonRbac.prototype;
+  const slow = vi.spyOn(AddonRbac.prototype, 'sync').mockImplementationOnce(async function (this: AddonRbac, addons) {
+    await realClock.sleep(100);
+    return sync.call(this, addons);
+  });
+  onTestFinished(() => slow.mockRestore());
+  const lists: unknown[] = [];
+  const { addon } = sample({
+    enabledByDefault: true,
+    controlPlane: {
+      permissions: { cluster: [{ apiGroups: [''], resources: ['namespaces'], verbs: ['list'] }] },
+      async startOnServer({ client }) {
+        lists.push(
+          await client
+            .resource(namespaces)
+            .list('')
+            .then(({ kind }) => kind, String),
+        );
+        return { stop() {} };
+      },
+    },
+  });
+  await start([addon]);
+  await expect.poll(() => lists).toEqual(['NamespaceList']);
+});
 
 test('a disabled add-on is not started and has no permissions', async () => {
   const { addon, events } = sample();

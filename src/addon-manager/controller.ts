@@ -26,6 +26,8 @@ export interface AddonControllerOptions extends AddonHost {
   readonly disabledByFlag: readonly string[];
   readonly services: ServerServices;
   readonly minor?: Minor;
+  /** Called after each attempt to grant the add-ons' permissions. */
+  onGranted?(): void;
 }
 
 /** Runs once per cluster: turns the settings into RBAC objects, running controllers and the status that others follow. */
@@ -48,6 +50,7 @@ export function startAddonController(options: AddonControllerOptions): AddonLoop
     );
     const enabled = addons.filter(({ name }) => isEnabled(name));
     await rbac.sync([...enabled, ...leaving]);
+    options.onGranted?.();
     const failures = await runner.sync(isEnabled);
     for (const addon of leaving) {
       await cleanUp(options, addon).catch((error: unknown) => failures.set(addon.name, messageOf(error)));
@@ -71,7 +74,7 @@ export function startAddonController(options: AddonControllerOptions): AddonLoop
       trigger();
       return [informers.informer(configmaps).addHandler(handler), ...rbac.onChange(trigger)];
     },
-    reconcile,
+    reconcile: () => reconcile().finally(options.onGranted),
     afterStop: () => runner.stop(),
   });
 }

@@ -12,6 +12,8 @@ export interface AddonFollowerOptions extends AddonHost {
   readonly client: Client;
   readonly addons: readonly Addon[];
   readonly parts: readonly AddonPart[];
+  /** Nothing starts before this. In a new cluster, a default add-on would be refused until its roles exist. */
+  readonly granted?: Promise<void>;
 }
 
 /**
@@ -39,7 +41,8 @@ export function followAddons(options: AddonFollowerOptions): AddonLoop {
       };
       informer.addHandler({ onAdd: update, onUpdate: update });
       informer.hasSynced.then(trigger, () => {});
-      informer.start();
+      if (options.granted) void options.granted.then(() => informer.start());
+      else informer.start();
       return [() => informer.stop()];
     },
     reconcile: async () => throwFailures(await runner.sync((name) => enabled.has(name))),

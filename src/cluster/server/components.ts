@@ -65,6 +65,8 @@ export interface ComponentConfig {
 interface Context extends ComponentConfig {
   readonly informers: InformerFactory;
   readonly recorder: EventRecorder;
+  /** Resolved by this server's add-on controller. */
+  readonly addonsGranted: PromiseWithResolvers<void>;
   /** Delays `synced`. */
   waitFor(promise: Promise<void>): void;
 }
@@ -122,7 +124,14 @@ export async function startComponents(
     },
   });
   const pending: Promise<void>[] = [];
-  await manager.start(components, { ...config, informers, recorder, waitFor: (promise) => void pending.push(promise) });
+  const waitFor = (promise: Promise<void>) => void pending.push(promise);
+  await manager.start(components, {
+    ...config,
+    informers,
+    recorder,
+    waitFor,
+    addonsGranted: Promise.withResolvers<void>(),
+  });
   informers.start();
   const informersSynced = informers.waitForSync();
   const synced = Promise.all([informersSynced, ...pending]);
@@ -224,6 +233,7 @@ function addonController(context: Context): Running | undefined {
     addons: available,
     disabledByFlag: disabled,
     minor: context.features.minor,
+    onGranted: context.addonsGranted.resolve,
   });
   // A standby server must not wait for work that only the leader does.
   if (!context.shared) context.waitFor(controller.ready);
@@ -235,7 +245,8 @@ function addons(context: Context): Running | undefined {
   const host = addonHost(context, context.addons);
   const allowed = context.addons.available.filter(({ name }) => !context.addons?.disabled.includes(name));
   const parts = controlPlaneParts(allowed, 'startOnServer', host.services);
-  const follower = followAddons({ ...host, addons: allowed, parts });
+  const granted = context.shared ? undefined : context.addonsGranted.promise;
+  const follower = followAddons({ ...host, addons: allowed, parts, granted });
   context.waitFor(follower.ready);
   return follower;
 }
