@@ -48,7 +48,7 @@ export interface ListOptions {
   readonly maxBytes?: number;
   /** Return PartialObjectMetadata. */
   readonly metadataOnly?: boolean;
-  /** A list may come with empty `managedFields`, which halves the time to parse it. */
+  /** A list may come without `managedFields`, which halves the time to parse it. */
   readonly skipManagedFields?: boolean;
   /**
    * "network": only the labels, addresses and named ports of pods, or labels of namespaces. "no-heartbeats": a watch of

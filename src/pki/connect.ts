@@ -1,6 +1,6 @@
 import type { Client } from '../client/client.ts';
 import type { ClientConfig } from '../client/http/config.ts';
-import { createHttpClient } from '../client/http/http-client.ts';
+import { createHttpClient, type HttpClientOptions } from '../client/http/http-client.ts';
 import { loadKubeconfig } from '../client/http/kubeconfig.ts';
 import { realClock } from '../utils/async/clock.ts';
 import { untilAborted } from '../utils/async/until-aborted.ts';
@@ -10,16 +10,23 @@ import { fileProblem } from '../utils/fs/text-file.ts';
 /** The path of a kubeconfig file, or a context that is already loaded. */
 export type Kubeconfig = string | ClientConfig;
 
+type ConnectOptions = Pick<HttpClientOptions, 'skipManagedFields'>;
+
 /** A client with the server and the credentials of a kubeconfig. */
-export function connect(kubeconfig: Kubeconfig, userAgent: string, fallbackServers?: () => readonly string[]): Client {
+export function connect(
+  kubeconfig: Kubeconfig,
+  userAgent: string,
+  fallbackServers?: () => readonly string[],
+  options?: ConnectOptions,
+): Client {
   const config = typeof kubeconfig === 'string' ? loadKubeconfig(kubeconfig) : kubeconfig;
-  return createHttpClient({ config, userAgent, clock: realClock, fallbackServers });
+  return createHttpClient({ ...options, config, userAgent, clock: realClock, fallbackServers });
 }
 
 /** Like `connect`, for commands with --kubeconfig. Throws a ConfigurationError with a remedy. */
-export function connectFromFlag(kubeconfig: Kubeconfig, userAgent: string): Client {
+export function connectFromFlag(kubeconfig: Kubeconfig, userAgent: string, options?: ConnectOptions): Client {
   try {
-    return connect(kubeconfig, userAgent);
+    return connect(kubeconfig, userAgent, undefined, options);
   } catch (error) {
     if (typeof kubeconfig !== 'string') throw error;
     throw new ConfigurationError(`--kubeconfig: ${fileProblem(kubeconfig, error)}`);

@@ -37,6 +37,8 @@ export interface HttpClientOptions {
   readonly impersonate?: string;
   /** URLs of the cluster's other API servers, used when the current one is unreachable or not ready. */
   readonly fallbackServers?: () => readonly string[];
+  /** Every response and watch event may come without `managedFields`. For a client that never reads them. */
+  readonly skipManagedFields?: boolean;
 }
 
 const METADATA_ONLY = ';as=PartialObjectMetadata;g=meta.k8s.io;v=v1';
@@ -46,8 +48,9 @@ const METADATA_LIST_ONLY = ';as=PartialObjectMetadataList;g=meta.k8s.io;v=v1';
 export function createHttpClient(options: HttpClientOptions): Client {
   const pool = new ConnectionPool(options.config, options.clock, options.fallbackServers);
   const transport = new Transport(pool, options.config, options.clock, options.impersonate);
+  const editJson = options.skipManagedFields ? skipManagedFields : undefined;
   const clientFor = (userAgent: string): Client => ({
-    resource: (type) => new HttpResourceClient(type, transport, userAgent),
+    resource: (type) => new HttpResourceClient(type, transport, userAgent, editJson),
     as: clientFor,
     raw: (path, signal, maxBytes) => transport.request({ method: 'GET', path, userAgent, signal, maxBytes }),
     async close() {
@@ -61,11 +64,13 @@ class HttpResourceClient<T extends KubeObject> implements ResourceClient<T> {
   readonly type: ResourceType<T>;
   readonly #transport: Transport;
   readonly #userAgent: string;
+  readonly #editJson: RequestOptions['editJson'];
 
-  constructor(type: ResourceType<T>, transport: Transport, userAgent: string) {
+  constructor(type: ResourceType<T>, transport: Transport, userAgent: string, editJson: RequestOptions['editJson']) {
     this.type = type;
     this.#transport = transport;
     this.#userAgent = userAgent;
+    this.#editJson = editJson;
   }
 
   // The response is assumed to have the resource's type; it is not validated.
@@ -80,6 +85,7 @@ class HttpResourceClient<T extends KubeObject> implements ResourceClient<T> {
       path,
       body: body === undefined ? undefined : Buffer.from(JSON.stringify(body)),
       ...more,
+      editJson: more?.editJson ?? this.#editJson,
       userAgent: this.#userAgent,
     });
     return answer as R;
@@ -120,7 +126,11 @@ class HttpResourceClient<T extends KubeObject> implements ResourceClient<T> {
     const path = () => this.#listPath(namespace) + query(watchQuery(options));
     const accept = options.metadataOnly ? `application/json${METADATA_ONLY}` : 'application/json';
     const rename = options.metadataOnly ? { apiVersion: apiVersionOf(this.type), kind: this.type.kind } : undefined;
-    return runWatch<T>(this.#transport, { path, accept, userAgent: this.#userAgent, rename }, handler);
+    return runWatch<T>(
+      this.#transport,
+      { path, accept, userAgent: this.#userAgent, rename, editJson: this.#editJson },
+      handler,
+    );
   }
 
   async create(namespace: string, object: Draft<T>, options: WriteOptions = {}): Promise<T> {

@@ -148,3 +148,19 @@ test('requests succeed after oversized ones, and beside many large ones', async 
   expect(large).toHaveLength(14);
   expect((await maps.list('ns')).items).toEqual([]);
 });
+
+test('a client that skips managedFields gets none, and its updates keep them', async () => {
+  const config = { server: `https://127.0.0.1:${port}`, ca: (await testCertificate()).cert };
+  const lean = createHttpClient({ config, userAgent: 'lean', clock: realClock, skipManagedFields: true });
+  const data = { text: '"managedFields":[{"manager":"a"}]' };
+  await client.resource(configmaps).create('ns', { metadata: { name: 'a' }, data });
+  const watched = await new Promise<ConfigMap>((resolve) => {
+    lean.resource(configmaps).watch('ns', {}, { event: (_, object) => resolve(object), end: () => {} });
+  });
+  const updated = await lean.resource(configmaps).update({ ...watched, immutable: true });
+  await lean.close();
+  for (const object of [watched, updated])
+    expect([object.metadata.managedFields, object.data]).toEqual([undefined, data]);
+  const { managedFields } = (await client.resource(configmaps).get('ns', 'a')).metadata;
+  expect(managedFields?.map(({ manager }) => manager).sort()).toEqual(['lean', 'test']);
+});

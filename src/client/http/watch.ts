@@ -5,12 +5,12 @@ import { isJsonObject, parseExactJson } from '../../schema/json/json.ts';
 import { asError } from '../../utils/errors/is-error.ts';
 import type { WatchHandler, WatchSession } from '../client.ts';
 import { LineSplitter } from './lines.ts';
-import { isStatus, type Transport } from './transport.ts';
+import { isStatus, type RequestOptions, type Transport } from './transport.ts';
 
 /** Well above the 3 MiB request limit, because an event can be larger than the request that wrote the object. */
 const MAX_EVENT_BYTES = 16 << 20;
 
-export interface WatchRequest {
+export interface WatchRequest extends Pick<RequestOptions, 'editJson'> {
   /** May throw, which ends the watch. */
   readonly path: () => string;
   readonly accept: string;
@@ -38,7 +38,8 @@ export function runWatch<T extends KubeObject>(
 
   const line = (bytes: Buffer) => {
     if (ended || bytes.length === 0) return;
-    const event = decode(bytes);
+    const text = bytes.toString('utf8');
+    const event = decode(request.editJson?.(text) ?? text);
     if (event.type === 'ERROR') {
       end(isStatus(event.object) ? new ApiError(event.object) : new Error('the watch ended with an unknown error'));
       abort.abort();
@@ -88,8 +89,8 @@ const withoutEmptyFields = (bookmark: unknown): unknown =>
 
 type Decoded = { readonly type: 'ADDED' | 'MODIFIED' | 'DELETED' | 'BOOKMARK' | 'ERROR'; readonly object: unknown };
 
-function decode(bytes: Buffer): Decoded {
-  const value: unknown = parseExactJson(bytes.toString('utf8'));
+function decode(text: string): Decoded {
+  const value: unknown = parseExactJson(text);
   if (typeof value === 'object' && value !== null && 'type' in value && 'object' in value) {
     const { type, object } = value;
     switch (type) {

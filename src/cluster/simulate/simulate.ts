@@ -11,7 +11,7 @@ import { waitForServer } from './wait-for-server.ts';
 
 /** Simulates nodes against a running cluster until a signal arrives. The Node objects remain and become NotReady. */
 export async function runSimulation(simulation: Simulation, kubeconfig: Kubeconfig, timeoutMs: number): Promise<void> {
-  const connect = () => connectFromFlag(kubeconfig, 'kubelet');
+  const connect = () => connectFromFlag(kubeconfig, 'kubelet', { skipManagedFields: true });
   const onWait = (reason: string) => console.error(`Waiting for the API server: ${reason}`);
   // Timers and connections of the client do not keep the process alive by themselves.
   const alive = setInterval(() => {}, 2 ** 30);
