@@ -11,7 +11,7 @@ import { createEventRecorder } from './recorder.ts';
 
 const about: ObjectReference = { apiVersion: 'v1', kind: 'Pod', namespace: 'ns', name: 'p', uid: 'u' };
 
-async function setUp(batchMs?: number) {
+async function setUp(batchMs?: number, isOverloaded?: () => boolean) {
   const clock = new FakeClock();
   const { client } = await memoryServer({ clock, namespaces: ['ns'] });
   const recorder = createEventRecorder({
@@ -21,6 +21,7 @@ async function setUp(batchMs?: number) {
     clock,
     log: silent,
     random: () => 0,
+    isOverloaded,
     betweenBatches: batchMs === undefined ? undefined : (signal) => clock.sleep(batchMs, signal),
   });
   const all = async () => {
@@ -191,4 +192,13 @@ test.each([
     await all();
   }
   expect(await all()).toMatchObject([{ reason: 'Failed' }]);
+});
+
+test('a backlog is written in batches once the server is not overloaded', async () => {
+  const { clock, recorder, all } = await setUp(100, () => false);
+  for (let i = 0; i < 300; i++) recorder.event({ ...about, name: `p${i}` }, 'Normal', 'Started', 'Started');
+  await expect.poll(all, { timeout: 10_000 }).toHaveLength(256);
+  expect(await all()).toHaveLength(256);
+  await clock.advance(100);
+  await expect.poll(all, { timeout: 10_000 }).toHaveLength(300);
 });

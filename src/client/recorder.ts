@@ -55,13 +55,17 @@ export interface EventRecorderOptions {
    * delayed. The signal aborts when the recorder stops.
    */
   readonly betweenBatches?: (signal: AbortSignal) => Promise<void>;
+  /** With batching: while this is false, a backlog is written in batches too. */
+  readonly isOverloaded?: () => boolean;
 }
 
 /**
- * A longer queue of Normal events is written one at a time, so that it does not compete with real work; in a rollout of
- * thousands of pods, they lag by seconds.
+ * On an overloaded server, a longer queue of Normal events is written one at a time, so that it does not compete with real
+ * work; in a rollout of thousands of pods, they lag by seconds.
  */
 const MAX_BATCH = 64;
+/** A batch shares its commits, and leaves the server mostly idle until the next. */
+const BACKLOG_BATCH = 256;
 /** Enough to keep up with the failed writes and scheduling attempts that cause warnings. */
 const MAX_WARNING_BATCH = 256;
 
@@ -168,13 +172,18 @@ export function createEventRecorder(options: EventRecorderOptions): EventBroadca
   async function drain(): Promise<void> {
     while (warnings.length + others.length > 0 && !hasGivenUp) {
       const batch = warnings.take(MAX_WARNING_BATCH);
-      const takesAll = betweenBatches && warnings.length === 0 && batch.length + others.length <= MAX_BATCH;
-      if (takesAll) for (let queued = others.shift(); queued; queued = others.shift()) batch.push(queued);
+      const isShort = batch.length + others.length <= MAX_BATCH;
+      const batches = betweenBatches && warnings.length === 0 && (isShort || options.isOverloaded?.() === false);
+      while (batches && batch.length < BACKLOG_BATCH) {
+        const queued = others.shift();
+        if (!queued) break;
+        batch.push(queued);
+      }
       const single = batch.length === 0 && others.shift();
       if (single) await write(single);
       // An event must exist before its count is updated.
       else await settleInSlices([...Map.groupBy(batch, ({ event }) => event.metadata?.name).values()], writeInOrder);
-      if (takesAll && warnings.length < MAX_BATCH) await betweenBatches(abort.signal);
+      if (batches && warnings.length < MAX_BATCH) await betweenBatches(abort.signal);
     }
     writing = undefined;
     if (dropped > 0) log.warn({ dropped }, 'dropped Normal events because the queue was full');

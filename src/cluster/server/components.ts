@@ -101,7 +101,8 @@ export async function startComponents(
   const component = 'kube-controller-manager';
   const client = config.plane.client(component);
   const betweenBatches = (signal: AbortSignal) => eventClock.sleep(EVENT_BATCH_INTERVAL_MS, signal);
-  const recorder = createEventRecorder({ client, clock, log, component, random, betweenBatches });
+  const { isOverloaded } = config.controllers;
+  const recorder = createEventRecorder({ client, clock, log, component, random, betweenBatches, isOverloaded });
   manager.add('event-recorder', recorder);
   let sync: 'awaited' | 'slow' | 'done' = 'awaited';
   /** Unlike a slow list, a failed one may keep the controllers from ever starting. */
