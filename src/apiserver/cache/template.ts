@@ -3,7 +3,7 @@ import { fieldsOfText, shareFields, sourceOf } from '../../schema/json/fields-v1
 import { deepFreeze } from '../../schema/json/freeze.ts';
 import { getOwn, isJsonObject, type JsonObject, parseExactJson } from '../../schema/json/json.ts';
 import { jsonParse } from '../../utils/json-parse.ts';
-import { type Base, expand } from './delta/delta.ts';
+import { type Base, visitEdits } from './delta/delta.ts';
 import { JsonSpans, MAX_SPANNED_BYTES } from './delta/json-spans.ts';
 import { plainString } from './delta/short-strings.ts';
 import { compactManagedFields, parseStored } from './parse-stored.ts';
@@ -50,9 +50,9 @@ export class Template implements Base {
     const opened = [root];
     const parsed: unknown[] = [];
     try {
-      expand(this, delta, scratch, (value, start, end) => {
+      visitEdits(this, delta, scratch, (value, length) => {
         const place = this.#place(value);
-        const replacement = plainString(scratch, start, end) ?? parseValue(place, start, end);
+        const replacement = plainString(scratch, 0, length) ?? parseValue(place, length);
         if (typeof replacement === 'object') parsed.push(replacement);
         put(place, replacement, opened);
       });
@@ -84,8 +84,8 @@ function memberOf(container: unknown, label: string | number): unknown {
   return isJsonObject(container) ? getOwn(container, String(label)) : undefined;
 }
 
-function parseValue({ original }: Place, start: number, end: number): unknown {
-  const text = scratch.toString(undefined, start, end);
+function parseValue({ original }: Place, length: number): unknown {
+  const text = scratch.toString(undefined, 0, length);
   if (!isJsonObject(original) || !sourceOf(original)) return parseExactJson(text);
   const fields = fieldsOfText(text);
   return fields ? shareFields(fields, original) : parseExactJson(text);

@@ -6,6 +6,8 @@ const MADV_DONTNEED = 4;
 const RELEASE_AFTER_BYTES = 4 * 1024 * 1024;
 /** Added per change, for the B-tree pages that it touches and the pages of a value that compaction removes. */
 const BYTES_PER_CHANGE = 8 * 1024;
+/** /proc/self/maps grows with the heap, so a large server reads it less often. */
+const BYTES_PER_CHARACTER = 128;
 
 /** The address ranges, in the text of /proc/PID/maps, that are read-only shared mappings of a file. */
 export function mappingsOf(maps: string, file: string): (readonly [start: bigint, end: bigint])[] {
@@ -23,6 +25,7 @@ export function mappingsOf(maps: string, file: string): (readonly [start: bigint
 export class MappedPages {
   readonly #file: string;
   #written = 0;
+  #releaseAfter = RELEASE_AFTER_BYTES;
   /** Null where the platform has no such call; the pages then stay mapped. */
   #madvise: ReturnType<typeof libcFunction> | null | undefined;
 
@@ -33,11 +36,13 @@ export class MappedPages {
   /** Call this only while the file is open and no commit runs, so that the mappings cannot change. */
   committed(changes: number, bytes: number): void {
     this.#written += bytes + changes * BYTES_PER_CHANGE;
-    if (this.#written < RELEASE_AFTER_BYTES || this.#madvise === null) return;
+    if (this.#written < this.#releaseAfter || this.#madvise === null) return;
     this.#written = 0;
     try {
       this.#madvise ??= libcFunction('int madvise(uintptr_t, size_t, int)');
-      for (const [start, end] of mappingsOf(readFileSync('/proc/self/maps', 'utf8'), realpathSync(this.#file))) {
+      const maps = readFileSync('/proc/self/maps', 'utf8');
+      this.#releaseAfter = Math.max(RELEASE_AFTER_BYTES, maps.length * BYTES_PER_CHARACTER);
+      for (const [start, end] of mappingsOf(maps, realpathSync(this.#file))) {
         this.#madvise(start, end - start, MADV_DONTNEED);
       }
     } catch {

@@ -65,7 +65,8 @@ function findEdits({ json: old, spans }: Base, json: Buffer, maxEdits: number): 
   let shift = 0;
   for (let at = 0; edits.length <= maxEdits; ) {
     const limit = Math.min(old.length, json.length - shift);
-    while (at + 4 <= limit && oldWords.getInt32(at, true) === words.getInt32(at + shift, true)) at += 4;
+    // Equal doubles have equal bits, except for 0 and -0, and JSON has no zero bytes.
+    while (at + 8 <= limit && oldWords.getFloat64(at, true) === words.getFloat64(at + shift, true)) at += 8;
     while (at < limit && old[at] === json[at + shift]) at++;
     if (at >= limit) return at === old.length && at + shift === json.length ? edits : undefined;
     let value = spans.at(at);
@@ -87,28 +88,42 @@ function findEdits({ json: old, spans }: Base, json: Buffer, maxEdits: number): 
 
 const isDigit = (byte = 0): boolean => byte >= 0x30 && byte <= 0x39;
 
-/** Writes the text into `out`. `replaced` is called with each replaced value and its new offsets, once they are written. */
-export function expand(
+/** Writes the text into `out`. */
+export function expand({ json: old, spans }: Base, delta: string, out: Buffer): void {
+  let copied = 0;
+  let length = 0;
+  for (let at = 0; at < delta.length; at = editEnd(delta, at)) {
+    const value = numberAt(delta, at);
+    length = copy(old, copied, spans.start(value) + numberAt(delta, at + 2), out, length);
+    length = copyEdit(delta, at, out, length);
+    copied = spans.end(value) - numberAt(delta, at + 4);
+  }
+  copy(old, copied, old.length, out, length);
+}
+
+/** Calls `replaced` for each replaced value, whose new text is then at the start of `out`. */
+export function visitEdits(
   { json: old, spans }: Base,
   delta: string,
   out: Buffer,
-  replaced?: (value: number, start: number, end: number) => void,
+  replaced: (value: number, length: number) => void,
 ): void {
-  let copied = 0;
-  let length = 0;
-  for (let at = 0; at < delta.length; ) {
+  for (let at = 0; at < delta.length; at = editEnd(delta, at)) {
     const value = numberAt(delta, at);
-    const head = numberAt(delta, at + 2);
-    const tail = numberAt(delta, at + 4);
-    const next = at + HEADER_BYTES + numberAt(delta, at + 6);
-    length = copy(old, copied, spans.start(value) + head, out, length);
-    const start = length - head;
-    for (at += HEADER_BYTES; at < next; at++) out[length++] = delta.charCodeAt(at);
-    copied = spans.end(value);
-    length = copy(old, copied - tail, copied, out, length);
-    replaced?.(value, start, length);
+    const start = spans.start(value);
+    const end = spans.end(value);
+    const length = copyEdit(delta, at, out, copy(old, start, start + numberAt(delta, at + 2), out, 0));
+    replaced(value, copy(old, end - numberAt(delta, at + 4), end, out, length));
   }
-  copy(old, copied, old.length, out, length);
+}
+
+const editEnd = (delta: string, edit: number): number => edit + HEADER_BYTES + numberAt(delta, edit + 6);
+
+/** Copies an edit's own bytes. Returns the offset after them. */
+function copyEdit(delta: string, edit: number, to: Buffer, start: number): number {
+  let at = start;
+  for (let i = edit + HEADER_BYTES, end = editEnd(delta, edit); i < end; i++) to[at++] = delta.charCodeAt(i);
+  return at;
 }
 
 const numberAt = (delta: string, at: number): number => delta.charCodeAt(at) | (delta.charCodeAt(at + 1) << 8);
