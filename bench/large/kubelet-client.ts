@@ -34,8 +34,8 @@ class Watch {
     this.#marker = marker;
   }
 
-  /** Resumes if it can, else streams the current state. Resolves when the stream ends. */
-  run(session: ClientHttp2Session): Promise<void> {
+  /** Resumes if it can, else streams the current state. Resolves when the stream ends, with its Retry-After in ms. */
+  run(session: ClientHttp2Session): Promise<number> {
     const [, length = '', digits = ''] = VERSION.exec(this.#last?.toString('latin1') ?? '') ?? [];
     const from = this.#last
       ? `resourceVersion=${digits.slice(0, length.charCodeAt(0))}`
@@ -47,7 +47,9 @@ class Watch {
       'user-agent': 'kubelet/v1.36.0 (linux/amd64) kubernetes/$Format',
     });
     let rest: Buffer = Buffer.alloc(0);
-    stream.on('response', ({ ':status': status }) => {
+    let retryAfterMs = 0;
+    stream.on('response', ({ ':status': status, 'retry-after': seconds = '0' }) => {
+      retryAfterMs = 1000 * Number(seconds);
       this.#open = status === 200;
       if (status === 410) this.#last = undefined;
       else if (status === 429) counts.refused++;
@@ -60,7 +62,7 @@ class Watch {
     return new Promise((resolve) =>
       stream.on('close', () => {
         this.#open = false;
-        resolve();
+        resolve(retryAfterMs);
       }),
     );
   }
@@ -125,7 +127,7 @@ export class KubeletClient {
       settings: { initialWindowSize: 4 * 2 ** 20 },
     });
     this.#session = session;
-    const pause = () => sleep(RETRY_MS * (0.5 + Math.random() / 2));
+    const pause = (atLeastMs = 0) => sleep(Math.max(atLeastMs, RETRY_MS * (0.5 + Math.random() / 2)));
     session.on('connect', () => session.destroyed || session.setLocalWindowSize(2 ** 30));
     session.on('error', () => {});
     session.on('close', async () => {

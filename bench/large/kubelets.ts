@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
 import { createSecureContext } from 'node:tls';
 import { parseArgs } from 'node:util';
 import { configmaps, nodes, pods, secrets, services } from '../../src/api/core/v1.gen.ts';
@@ -117,15 +117,19 @@ try {
   for (const [i, name] of names.entries()) kubelets.push(new KubeletClient(name, i, identityOf(name)));
   console.error(`${names.length} nodes; ${megabytes(anonymousBytes(server.pid))} before they connect`);
 
-  const connectAll = async () => {
-    for (const kubelet of kubelets) kubelet.connect(server.url);
+  // In one turn this takes so long that the administrator's connection would miss its pings.
+  const forAll = async (act: (kubelet: KubeletClient) => void) => {
+    for (const [i, kubelet] of kubelets.entries()) {
+      act(kubelet);
+      if (i % 250 === 0) await setImmediate();
+    }
   };
-  const disconnectAll = () => {
-    for (const kubelet of kubelets) kubelet.disconnect();
-  };
+  const connectAll = () => forAll((kubelet) => kubelet.connect(server.url));
+  const disconnectAll = () => forAll((kubelet) => kubelet.disconnect());
   /** A watch has caught up once it delivers a change made after it began. */
   const reconnectAll = async (marker: string) => {
     for (const { pods } of kubelets) pods.expect(marker);
+    await admin.raw('/version');
     await connectAll();
     await changeService(marker);
     await inParallel(names, async (name) => {
@@ -137,9 +141,9 @@ try {
   await phase('Ten changes of a Service', async () => {
     for (let i = 0; i < 10; i++) await changeService(`change-${i}`).then(() => sleep(300));
   });
-  disconnectAll();
+  await disconnectAll();
   await phase('All reconnect', () => reconnectAll('reconnected'));
-  disconnectAll();
+  await disconnectAll();
   await admin.close();
   await server.terminate(PATIENCE_MS);
   server = await start('restart');

@@ -57,6 +57,7 @@ export function compileSelection(
     const value = labels.exact(label);
     return value === undefined ? [] : [{ label, value }];
   });
+  const keyEnd = `/${onlyName}`;
   const others = fields.requirements.length > 0;
   return {
     all: false,
@@ -65,7 +66,7 @@ export function compileSelection(
     namespace: onlyNamespace || undefined,
     indexable: onlyName !== undefined ? [] : own ? [{ field: own.field, value: own.value }, ...ofLabels] : ofLabels,
     matches: (entry) =>
-      (onlyName === undefined || entry.key.endsWith(`/${onlyName}`)) &&
+      (onlyName === undefined || entry.key.endsWith(keyEnd)) &&
       labels.matches(labels.everything ? undefined : entry.labels) &&
       (!others || fieldsMatch(resource, fields, entry, select)),
   };
@@ -104,13 +105,13 @@ function fieldsMatch(
   entry: Selectable,
   select: ((object: KubeObject) => Readonly<Record<string, string>>) | undefined,
 ): boolean {
-  const path = entry.key.slice(resource.prefix.length);
-  const slash = path.indexOf('/');
   for (const { field, operator, value } of selector.requirements) {
     let actual: string;
-    if (field === NAME) actual = path.slice(slash + 1);
-    else if (field === NAMESPACE) actual = path.slice(0, Math.max(slash, 0));
-    else actual = (select && entry.fields(select)[field]) ?? '';
+    if (field === NAME || field === NAMESPACE) {
+      const path = entry.key.slice(resource.prefix.length);
+      const slash = path.indexOf('/');
+      actual = field === NAME ? path.slice(slash + 1) : path.slice(0, Math.max(slash, 0));
+    } else actual = (select && entry.fields(select)[field]) ?? '';
     if ((actual === value) !== (operator === '=')) return false;
   }
   return true;

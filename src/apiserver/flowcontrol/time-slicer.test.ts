@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { FakeClock } from '../../utils/async/clock.ts';
 import { PriorityLevel } from './level.ts';
 import { TimeSlicer } from './time-slicer.ts';
@@ -68,4 +68,34 @@ test('a flood waits while the only request of another level is served', async ()
   slices.done(few);
   await Promise.all(flood);
   expect(slices.waiting).toBe(0);
+});
+
+test.each([
+  [0, 1],
+  [15, 5],
+  [300, 10],
+])('after %d ms of other work, a turn starts %d requests of 1 ms', async (otherMs, expected) => {
+  let now = 1;
+  const timer = vi.spyOn(performance, 'now').mockImplementation(() => now);
+  onTestFinished(() => timer.mockRestore());
+  const slices = new TimeSlicer(new FakeClock());
+  const nodes = level('nodes', 100);
+  expect(slices.free).toBe(true);
+  const all = Array.from({ length: 12 }, () => slices.turn(nodes).then(() => now++));
+  // A lone request of another level turns groups off.
+  all.push(slices.turn(level('user', 100), true).then(() => now++));
+  now += otherMs;
+  await new Promise((resolve) => setImmediate(resolve));
+  expect(13 - slices.waiting).toBe(expected);
+  await Promise.all(all);
+});
+
+test('a request that holds seats does not wait behind rejections', async () => {
+  const slices = new TimeSlicer(new FakeClock());
+  const nodes = level('nodes', 100);
+  expect(slices.free).toBe(true);
+  const order: string[] = [];
+  const rejected = Array.from({ length: 100 }, () => slices.rejection(nodes).then(() => order.push('rejected')));
+  await Promise.all([...rejected, slices.turn(nodes).then(() => order.push('admitted'))]);
+  expect([order[0], order.length, slices.waiting]).toEqual(['admitted', 101, 0]);
 });

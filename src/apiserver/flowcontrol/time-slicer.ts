@@ -1,12 +1,23 @@
 import { type Clock, realClock } from '../../utils/async/clock.ts';
+import { getOrCreate } from '../../utils/collections/get-or-create.ts';
+import { SizedQueue } from '../../utils/collections/sized-queue.ts';
 import { GroupSize } from './group-size.ts';
 import type { PriorityLevel } from './level.ts';
 import { Precedence } from './precedence.ts';
 
 /** How long one event loop turn may start requests before it polls the network again. */
 const SLICE_MS = 0.25;
+/** A slice grows with the other work since the last one. Otherwise a rollout would leave one request per turn. */
+const SHARE_OF_OTHER_WORK = 1 / 3;
+const MAX_SLICE_MS = 10;
 /** Number of waiting requests that counts as a flood. */
 const FLOOD = 16;
+
+/** Apart, because a request that held its seats behind thousands of rejections would cause more of them. */
+interface Waiting {
+  readonly admitted: (() => void)[];
+  readonly rejected: SizedQueue<{ readonly begin: () => void; readonly bytes: 0 }>;
+}
 
 /**
  * Shares the event loop's CPU time among priority levels, since it runs out before seats do. Once a turn has used its
@@ -15,7 +26,7 @@ const FLOOD = 16;
  * starts requests at once.
  */
 export class TimeSlicer {
-  readonly #waiting = new Map<PriorityLevel, (() => void)[]>();
+  readonly #waiting = new Map<PriorityLevel, Waiting>();
   #count = 0;
   /** End of the current turn's slice; 0 before its first request. */
   #until = 0;
@@ -56,15 +67,21 @@ export class TimeSlicer {
     if (isAlone && this.#count > 0 && !this.#waiting.has(level)) this.#group.suspend();
     if (isAlone && this.#count >= FLOOD && this.#precedence.take(level)) return Promise.resolve();
     return new Promise((resolve) => {
-      const others = this.#waiting.get(level);
-      if (others) {
-        others.push(resolve);
-      } else {
-        // Idle time earns no credit.
-        level.pass = Math.max(level.pass, this.#pass);
-        this.#waiting.set(level, [resolve]);
-      }
-      this.#count++;
+      this.#join(level).admitted.push(resolve);
+    });
+  }
+
+  /** Resolves when a rejection may be sent. The wait slows down clients that retry at once. */
+  rejection(level: PriorityLevel): Promise<void> {
+    return new Promise((begin) => this.#join(level).rejected.push({ begin, bytes: 0 }));
+  }
+
+  #join(level: PriorityLevel): Waiting {
+    this.#count++;
+    return getOrCreate(this.#waiting, level, () => {
+      // Idle time earns no credit.
+      level.pass = Math.max(level.pass, this.#pass);
+      return { admitted: [], rejected: new SizedQueue() };
     });
   }
 
@@ -74,12 +91,14 @@ export class TimeSlicer {
   }
 
   readonly #turned = (): void => {
+    const ended = this.#until;
     this.#until = 0;
     if (this.#count === 0) return;
     this.#isPaused = this.#precedence.isHeld;
     if (this.#isPaused) return;
     this.#ranSince = performance.now();
-    this.#until = this.#ranSince + SLICE_MS;
+    const earned = ended > 0 ? (this.#ranSince - ended) * SHARE_OF_OTHER_WORK : 0;
+    this.#until = this.#ranSince + Math.min(Math.max(earned, SLICE_MS), MAX_SLICE_MS);
     this.#next();
   };
 
@@ -91,16 +110,19 @@ export class TimeSlicer {
       this.#running = undefined;
     }
     if (this.#count === 0 || now >= this.#until) {
+      this.#until = Math.max(this.#until, now);
       // Even with no waiters, so that the slice lasts until the end of this turn.
       setImmediate(this.#turned);
       return;
     }
     let first: PriorityLevel | undefined;
     for (const level of this.#waiting.keys()) if (!first || level.pass < first.pass) first = level;
-    if (!first) return;
-    const requests = this.#waiting.get(first) ?? [];
-    const group = requests.splice(0, this.#group.size);
-    if (requests.length === 0) this.#waiting.delete(first);
+    const requests = first && this.#waiting.get(first);
+    if (!first || !requests) return;
+    const group = requests.admitted.splice(0, this.#group.size);
+    const rejected = requests.rejected.shift();
+    if (rejected) group.push(rejected.begin);
+    if (requests.admitted.length + requests.rejected.length === 0) this.#waiting.delete(first);
     this.#begun = group.length;
     this.#count -= group.length;
     this.#pass = first.pass;

@@ -139,7 +139,8 @@ async function serve(options: PipelineOptions, inFlightLimiter: InFlightLimiter,
       }
       const { level } = ticket;
       if (!level.exempt && !fairness.slices.free) {
-        await fairness.slices.turn(level, ticket.state === 'executing' && level.requests.executing.size === 1);
+        if (ticket.state === 'executing') await fairness.slices.turn(level, level.requests.executing.size === 1);
+        else await fairness.slices.rejection(level);
       }
       if (original.closed) return;
       if (ticket.state !== 'executing') {

@@ -106,14 +106,20 @@ class WatchMetrics {
   }
 }
 
+/** From this many watches with this many initial events each, as when all nodes list the Services. */
+const CROWD = 4;
+const MANY_INITIAL_EVENTS = 256;
+
 class LastFrame {
   readonly #resource: ServedResource;
   readonly #rep: Representation;
   #type: WatchEventType | undefined;
   #stored: Stored | undefined;
   #frame: Buffer = Buffer.alloc(0);
-  /** Watches that start at different times share the large frames of their initial events. */
-  readonly #largeAdded = new WeakMap<Stored, WeakRef<Buffer>>();
+  /** Watches that start at different times share the large frames of their initial events, and a crowd shares all. */
+  readonly #added = new WeakMap<Stored, WeakRef<Buffer>>();
+  /** The number of watches that are sending many initial events. */
+  listing = 0;
 
   constructor(resource: ServedResource, rep: Representation) {
     this.#resource = resource;
@@ -123,9 +129,10 @@ class LastFrame {
   frame(type: WatchEventType, stored: Stored, listed: boolean): Buffer {
     if (stored !== this.#stored || type !== this.#type) {
       const shown = type === 'BOOKMARK' && this.#rep.as === '' ? wholeBookmark(this.#resource, stored) : stored;
-      const shared = type === 'ADDED' ? this.#largeAdded.get(stored)?.deref() : undefined;
+      const shared = type === 'ADDED' ? this.#added.get(stored)?.deref() : undefined;
       this.#frame = shared ?? eventFrame(this.#resource, this.#rep, type, shown, listed);
-      if (type === 'ADDED' && this.#frame.length > CHUNK_BYTES) this.#largeAdded.set(stored, new WeakRef(this.#frame));
+      const isWorthSharing = this.#frame.length > CHUNK_BYTES || (listed && this.listing >= CROWD);
+      if (type === 'ADDED' && !shared && isWorthSharing) this.#added.set(stored, new WeakRef(this.#frame));
       this.#stored = stored;
       this.#type = type;
     }
@@ -273,12 +280,18 @@ export async function serveWatch(
     return;
   }
   initial = session?.queued ?? 0;
-  session?.resume();
-  while (initial > 0) {
-    await (full && !ended ? flow.opened() : turns.take());
-    if (ended) return;
-    sliceBytes = 0;
+  const listing = initial >= MANY_INITIAL_EVENTS ? 1 : 0;
+  last.listing += listing;
+  try {
     session?.resume();
+    while (initial > 0) {
+      await (full && !ended ? flow.opened() : turns.take());
+      if (ended) return;
+      sliceBytes = 0;
+      session?.resume();
+    }
+  } finally {
+    last.listing -= listing;
   }
   if (options.sendInitialEvents) {
     services.frames.metrics.listed(at, request.info.name !== '', request.timing.seconds);

@@ -1,11 +1,13 @@
-import { setImmediate } from './event-loop.ts';
+import { afterMicrotasks, setImmediate } from './event-loop.ts';
 
 /**
- * Runs long requests in slices, one slice per event loop iteration across all of them. A small request then waits for
- * at most one slice, however many lists are being encoded.
+ * Runs long requests in slices, one slice per event loop iteration across all of them, or several short ones. A small
+ * request then waits for about one slice, however many lists are being encoded.
  */
 /** Length of a slice. */
 const SHARE_MS = 5;
+/** No further turn starts in an iteration whose turns have taken this long. */
+const SHORT_TURNS_MS = 3;
 /** A large write takes fewer turns than this, so one ends before the next starts. */
 const START_EVERY = 32;
 const UNITS_PER_STEP = 2000;
@@ -13,8 +15,9 @@ const UNITS_PER_STEP = 2000;
 class Turns {
   readonly #waiting: (() => void)[] = [];
   readonly #starting: (() => void)[] = [];
-  /** Turns given so far. */
+  /** Iterations that have given a turn so far. */
   given = 0;
+  #isScheduled = false;
   #untimed = 0;
 
   /** Whether work never yields for having taken long. */
@@ -46,7 +49,8 @@ class Turns {
   #wait(queue: (() => void)[]): Promise<void> {
     return new Promise((resolve) => {
       // An immediate queued from an I/O callback runs before the next poll, so wait for a second one.
-      if (!this.busy) setImmediate(setImmediate, this.#give);
+      if (!this.#isScheduled) setImmediate(setImmediate, this.#give);
+      this.#isScheduled = true;
       queue.push(resolve);
     });
   }
@@ -54,10 +58,22 @@ class Turns {
   readonly #give = (): void => {
     const starts = this.#starting.length > 0 && (this.#waiting.length === 0 || this.given % START_EVERY === 0);
     const resolve = (starts ? this.#starting : this.#waiting).shift();
+    this.#isScheduled = this.busy;
     if (this.busy) setImmediate(this.#give);
     this.given++;
     resolve?.();
+    if (!this.isUntimed) this.#giveMore(this.#waiting.length, performance.now() + SHORT_TURNS_MS);
   };
+
+  /** One chunk per iteration would starve many streams on a busy server. `count` leaves out callers that ask again. */
+  #giveMore(count: number, until: number): void {
+    if (count === 0) return;
+    afterMicrotasks(() => {
+      if (performance.now() > until) return;
+      this.#waiting.shift()?.();
+      this.#giveMore(count - 1, until);
+    });
+  }
 }
 
 export const turns = new Turns();

@@ -1,6 +1,7 @@
 import type { TLSSocket } from 'node:tls';
 import type { Connection } from '../../../component-base/http/connection.ts';
 import type { Limits } from '../../../component-base/http/limits.ts';
+import { afterMicrotasks } from '../../../utils/async/event-loop.ts';
 import { TimeSlices } from '../../../utils/async/time-slices.ts';
 import type { Exchange } from '../transport/exchange.ts';
 import type { FramedBlock } from '../transport/framed.ts';
@@ -36,6 +37,8 @@ const MAX_WAITING = 512 * 1024;
 const MAX_CONTROL = 1000;
 const MAX_CONTINUATIONS = 32;
 const LINGER_MS = 500;
+/** A response after a pause this long is sent at once. Others wait for the end of the turn, to share a write. */
+const QUIET_MS = 10;
 /**
  * A connection's first request verifies its certificate, before flow control can queue it. When all nodes reconnect,
  * they take turns, so that established connections are served meanwhile.
@@ -80,6 +83,7 @@ export class Http2Connection {
   #consumed = 0;
 
   #flushing = false;
+  #lastResponseAt = 0;
   /** Streams blocked on flow control or the socket, in round-robin order. */
   readonly #waiting = new Set<Http2Stream>();
 
@@ -496,10 +500,8 @@ export class Http2Connection {
       }
       const size = Math.min(stream.together, window, this.#peerFrame);
       const flags = stream.endsWith(size) ? flag.endStream : 0;
-      output.reserve(HEADER_BYTES + size);
-      const at = writeFrameHeader(output.room, output.at, size, frameType.data, flags, stream.id);
+      const at = output.data(stream.id, size, flags, this.#peerFrame);
       stream.take(output.room, at, size);
-      output.commit(at + size);
       this.#sendWindow -= size;
       this.#flushSoon();
     }
@@ -537,6 +539,9 @@ export class Http2Connection {
     if (!this.#streams.delete(stream.id)) return;
     this.consumed(stream.unread);
     if (this.#streams.size === 0 && this.#closing) this.#flushSoon();
+    const now = performance.now();
+    if (now - this.#lastResponseAt > QUIET_MS) afterMicrotasks(this.#flush);
+    this.#lastResponseAt = now;
   }
 
   readonly #flush = (): void => {

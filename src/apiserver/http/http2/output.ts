@@ -1,8 +1,11 @@
 import type { Writable } from 'node:stream';
 import { ConnectionBudget, writeBufferBudget } from '../transport/write-buffer-budget.ts';
+import { frameType, HEADER_BYTES, writeFrameHeader } from './frames.ts';
 
 const SMALLEST = 4 * 1024;
 const LARGEST = 256 * 1024;
+/** A block that has grown is given up after this long, since a connection with watches is never idle. */
+const SHRINK_MS = 1000;
 
 /** Pool of large blocks shared by all connections. A new block costs a page fault per 4 KiB. */
 const spare: Buffer[] = [];
@@ -30,6 +33,10 @@ export class Output {
   #full: Part[] = [];
   #fullBytes = 0;
   #writing: Part | undefined;
+  /** The stream and offset of the last buffered frame, if it is DATA. Otherwise the stream is 0. */
+  #dataStream = 0;
+  #dataAt = 0;
+  #shrinking: NodeJS.Timeout | undefined;
   readonly #share = new ConnectionBudget();
 
   /** `written` is called when all flushed bytes have been written. */
@@ -58,6 +65,35 @@ export class Output {
     this.#block = (size === LARGEST ? spare.pop() : undefined) ?? Buffer.allocUnsafeSlow(size);
     this.#start = 0;
     this.#used = 0;
+    if (size > 2 * SMALLEST) this.#shrinking ??= setTimeout(this.#shrink, SHRINK_MS).unref();
+  }
+
+  readonly #shrink = (): void => {
+    this.#shrinking = this.pending > 0 ? setTimeout(this.#shrink, SHRINK_MS).unref() : undefined;
+    this.rest();
+  };
+
+  /**
+   * Adds `size` bytes of DATA, and returns where in `room` the caller must write them. They extend the stream's last
+   * frame if possible, because a client pays per frame.
+   */
+  data(stream: number, size: number, flags: number, maxFrameBytes: number): number {
+    this.reserve(HEADER_BYTES + size);
+    if (this.#dataStream !== stream || this.#used + size - this.#dataAt - HEADER_BYTES > maxFrameBytes) {
+      this.#dataStream = stream;
+      this.#dataAt = this.#used;
+      this.#used += HEADER_BYTES;
+    }
+    this.#used += size;
+    writeFrameHeader(
+      this.#block,
+      this.#dataAt,
+      this.#used - this.#dataAt - HEADER_BYTES,
+      frameType.data,
+      flags,
+      stream,
+    );
+    return this.#used - size;
   }
 
   get room(): Buffer {
@@ -70,10 +106,12 @@ export class Output {
 
   commit(end: number): void {
     this.#used = end;
+    this.#dataStream = 0;
   }
 
   /** `finished`: nothing more will be written into the block. */
   #retire(finished: boolean): void {
+    this.#dataStream = 0;
     const bytes = this.#block.subarray(this.#start, this.#used);
     if (bytes.length === 0) return;
     this.#full.push({ bytes, block: finished && this.#block.length === LARGEST ? this.#block : undefined });
@@ -129,6 +167,7 @@ export class Output {
 
   /** Discards pending output after the socket has closed. */
   drop(): void {
+    clearTimeout(this.#shrinking);
     this.#share.end();
     for (const { done } of this.#full) done?.();
     this.#full = [];

@@ -31,6 +31,8 @@ export interface StreamOwner {
  */
 const LINGER_MS = 1000;
 
+/** Shared, because a stack trace for each of many closing watches is slow. */
+const CLOSED = new DOMException('This operation was aborted', 'AbortError');
 const NOTHING = Buffer.alloc(0);
 
 /** One request and its response. */
@@ -137,7 +139,7 @@ export class Http2Stream implements Exchange, ResponseStream {
     }
     this.#receiving = false;
     this.#close();
-    this.#abort?.abort();
+    this.#abort?.abort(CLOSED);
     this.#reader?.reject(new ClientGoneError());
     this.#reader = undefined;
   }
