@@ -187,6 +187,8 @@ export async function serveWatch(
   let include: IncludeObject = 'Metadata';
   const last = services.frames.of(resource, rep);
   const counts = services.frames.metrics.of(resource);
+  // No other client asks for a node's selection, so keeping its encodings would only cost memory.
+  const isCommon = !/\bspec\.nodeName==?[^=,]/.test(options.fieldSelector ?? '');
 
   const encode =
     rep.as === 'Table'
@@ -201,7 +203,8 @@ export async function serveWatch(
           columnsSent = true;
           return jsonFrame(type, body.subarray(0, body.length - NEWLINE.length));
         }
-      : (type: WatchEventType, stored: Stored): Buffer => last.frame(type, stored, initial > 0 && type === 'ADDED');
+      : (type: WatchEventType, stored: Stored): Buffer =>
+          last.frame(type, stored, isCommon && initial > 0 && type === 'ADDED');
   const frame = (type: WatchEventType, stored: Stored): Buffer => {
     const bytes = encode(type, stored);
     counts.events.value++;
