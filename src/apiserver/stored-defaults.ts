@@ -75,7 +75,10 @@ interface Scan {
 }
 
 /** API versions with the same fields, of which each Kubernetes version serves at most one. */
-const equivalent: ReadonlySet<string> = new Set(['storagemigration.k8s.io/v1beta1', 'storagemigration.k8s.io/v1']);
+export const equivalentVersions: ReadonlySet<string> = new Set([
+  'storagemigration.k8s.io/v1beta1',
+  'storagemigration.k8s.io/v1',
+]);
 
 /** Decodes objects up to a revision with the current model, keeping their revisions. */
 class UpgradedStore extends MappedStore {
@@ -145,7 +148,7 @@ class UpgradedStore extends MappedStore {
     const { metadata } = object;
     if (isJsonObject(metadata) && deepEqual(metadata.managedFields, [])) metadata.managedFields = undefined;
     const { group = '', version = '' } = parseApiVersion(String(object.apiVersion)) ?? {};
-    const hasEquivalent = equivalent.has(String(object.apiVersion));
+    const hasEquivalent = equivalentVersions.has(String(object.apiVersion));
     const written = this.#resources.find(group, version, served.data.resource) ?? (hasEquivalent && served);
     if (!written) return undefined;
     try {

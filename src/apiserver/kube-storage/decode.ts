@@ -7,6 +7,7 @@ import { ENCRYPTED, hasPrefix } from '../encryption/provider.ts';
 import type { ServedResource } from '../interfaces/core.ts';
 import { decodeAs, kindOf } from '../registry/body.ts';
 import type { Resources } from '../resources/resource-table.ts';
+import { equivalentVersions } from '../stored-defaults.ts';
 import { BETA_CRD, crdToV1, readableVersion } from './storage-versions.ts';
 
 export const PROTOBUF = 'k8s\0';
@@ -51,7 +52,9 @@ export const decodeCustom = (value: Buffer): KubeObject => untypedForm(parseObje
 export function decodeBuiltIn(value: Buffer, resource: ServedResource, resources: Resources): KubeObject {
   const versionOf = (apiVersion: string, kind: string): ServedResource => {
     const { group = '', version = '' } = parseApiVersion(readableVersion(apiVersion, kind)) ?? {};
-    const found = resources.find(group, version, resource.data.resource);
+    const found = equivalentVersions.has(apiVersion)
+      ? resource
+      : resources.find(group, version, resource.data.resource);
     if (found?.data.kind === kind) return found;
     throw new Error(`${apiVersion} ${kind} is not a supported storage version; migrate it in the source cluster`);
   };

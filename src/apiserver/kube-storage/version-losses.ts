@@ -1,5 +1,6 @@
+import { defaultGates, type FeatureGates } from '../../api/feature-gates.ts';
 import { publishedBundleName } from '../../api/helpers/pod-certificates.ts';
-import { groupResourceName } from '../../api/machinery/resource.ts';
+import { groupResourceName, type KubeObject } from '../../api/machinery/resource.ts';
 import { decode } from '../../schema/decode/decode.ts';
 import { isJsonObject } from '../../schema/json/json.ts';
 import { type KeyValue, prefixEnd, type Store } from '../../store/store.ts';
@@ -10,6 +11,7 @@ import type { Encryption } from '../encryption/encryption.ts';
 import type { ServedResource } from '../interfaces/core.ts';
 import { storableResources } from './check.ts';
 import { decodeBuiltIn } from './decode.ts';
+import { droppedFields, isGatedDefault } from './gated-losses.ts';
 
 const PAGE = 200;
 
@@ -25,16 +27,25 @@ export interface Loss {
 }
 
 /**
- * The stored kinds and fields that version `to` lacks. Fields of a status do not count, since components report them
- * again. An object that cannot be read counts, since nothing is known about it.
+ * The stored kinds and fields that version `to` lacks, or drops under its `gates`. Fields of a status do not count,
+ * since components report them again. An object that cannot be read counts, since nothing is known about it.
  */
 export async function findLosses(
   store: Store,
   encryption: Pick<Encryption, 'of'> | undefined,
   { from, to }: { readonly from: Minor; readonly to: Minor },
+  gates: FeatureGates = defaultGates(to),
 ): Promise<Loss[]> {
   const before = storableResources(from);
   const after = storableResources(to);
+  const current = { minor: from, gates: new Set([...defaultGates(from), ...gates]) };
+  const lostParts = (object: KubeObject, served: ServedResource, successor: ServedResource | undefined) => {
+    if (!successor) return isPublishedBundle(object) ? [] : ['the kind'];
+    const dropped = to < from ? droppedFields(object, [served, current], [successor, { minor: to, gates }]) : [];
+    return [...decode(successor.schema, object, { defaults: false }).unknown, ...dropped]
+      .filter((path) => !/^status(\.|$)/.test(path) && !isGatedDefault(object, path))
+      .map((path) => path.replace(/\[[^\]]*\]/g, '[*]'));
+  };
   const losses = new Map<string, Loss>();
   for (const served of before.all()) {
     if (before.storageOf(served) !== served || !served.data.verbs.includes('watch')) continue;
@@ -44,7 +55,7 @@ export async function findLosses(
       let lost: readonly string[];
       try {
         const decrypted = await encryption?.of(served.group, served.data.resource).decrypt(stored, key);
-        lost = lostParts(decodeBuiltIn(decrypted?.value ?? stored, served, before), successor);
+        lost = lostParts(decodeBuiltIn(decrypted?.value ?? stored, served, before), served, successor);
       } catch (error) {
         lost = [`unknown content (${messageOf(error)})`];
       }
@@ -54,12 +65,6 @@ export async function findLosses(
     }
   }
   return [...losses.values()];
-}
-
-function lostParts(object: object, successor: ServedResource | undefined): readonly string[] {
-  if (!successor) return isPublishedBundle(object) ? [] : ['the kind'];
-  const { unknown } = decode(successor.schema, object, { defaults: false });
-  return unknown.filter((path) => !/^status(\.|$)/.test(path)).map((path) => path.replace(/\[[^\]]*\]/g, '[*]'));
 }
 
 /** A controller derives this ClusterTrustBundle from the CA, and would recreate it if the user deleted it. */

@@ -1,4 +1,6 @@
 /** Decides at a server's start which Kubernetes version the cluster has, and changes it if the flag asks for that. */
+
+import type { FeatureGates } from '../../api/feature-gates.ts';
 import type { Encryption } from '../../apiserver/encryption/encryption.ts';
 import type { Loss } from '../../apiserver/kube-storage/version-losses.ts';
 import { SERVER_PREFIXES } from '../../cluster-state/keys.ts';
@@ -52,12 +54,14 @@ export async function planVersion(
 interface Target extends Pick<OpenedStore, 'store' | 'shared' | 'snapshot'> {
   readonly paths: ClusterPaths;
   readonly encryption: Encryption | undefined;
+  /** Those of the new version. */
+  readonly gates: FeatureGates;
 }
 
 /** Records a new cluster's version, or checks, backs up and changes that of an existing one. */
 export async function applyVersion(
   { from, to, stored }: VersionPlan,
-  { store, shared, snapshot, paths, encryption }: Target,
+  { store, shared, snapshot, paths, encryption, gates }: Target,
   { clock, log }: Pick<Runtime, 'clock' | 'log'>,
 ): Promise<void> {
   if (from === to) return;
@@ -69,7 +73,7 @@ export async function applyVersion(
     throw refusal(from, to, `servers are running at ${others.join(', ')}. ${remedy}`);
   }
   const { findLosses } = await import('../../apiserver/kube-storage/version-losses.ts');
-  const losses = await findLosses(store, encryption, { from, to });
+  const losses = await findLosses(store, encryption, { from, to }, gates);
   if (losses.length > 0) {
     const remedy = `Start it with --kubernetes-version ${minorVersion(from)}, and delete those objects or remove the fields`;
     throw refusal(from, to, `it would lose ${describeLosses(losses)}. ${remedy}`);
