@@ -18,6 +18,8 @@ import type { ServiceAccountTokens } from './util/tokens.ts';
 /** The fallback for `defaultMode`, which the API server normally sets. */
 const DEFAULT_MODE = 0o644;
 const TOKEN_SECONDS = 3600;
+/** A small pod can name one large source thousands of times, and the agent holds a volume's files in memory. */
+const MAX_VOLUME_MIB = 64;
 
 export interface PayloadSources {
   readonly objects: ObjectCache;
@@ -46,7 +48,21 @@ function credentialFile(pod: Pod, text: string, user: number | undefined, defaul
   return fileOf(Buffer.from(text), { user: owner, mode: closed ? 0o600 : undefined }, defaults);
 }
 
-type Files = Map<string, FileProjection>;
+class VolumeTooLargeError extends Error {
+  override readonly name = 'VolumeTooLargeError';
+}
+
+/** Replaced files count towards the limit too, since they cost the same work. */
+class Files extends Map<string, FileProjection> {
+  #bytes = 0;
+
+  override set(path: string, file: FileProjection): this {
+    this.#bytes += file.data.length;
+    if (this.#bytes > MAX_VOLUME_MIB << 20)
+      throw new VolumeTooLargeError(`the volume's files exceed ${MAX_VOLUME_MIB} MiB; project fewer sources or items`);
+    return super.set(path, file);
+  }
+}
 
 interface ObjectFiles extends FileDefaults {
   readonly namespace: string;
@@ -57,7 +73,7 @@ interface ObjectFiles extends FileDefaults {
 
 /** A ConfigMap's or Secret's keys as files: all of them, or those in `items`. */
 function keyFiles(data: ReadonlyMap<string, Uint8Array>, of: ObjectFiles, missing: string): Files {
-  const files: Files = new Map();
+  const files = new Files();
   if (!of.items?.length) {
     for (const [key, value] of data) files.set(key, fileOf(value, {}, of));
     return files;
@@ -107,7 +123,7 @@ export function downwardPayload(
   defaults: FileDefaults,
   allocatable: NodeAllocatable,
 ): Payload {
-  const files: Files = new Map();
+  const files = new Files();
   const errors: unknown[] = [];
   for (const item of items ?? []) {
     const { path, fieldRef, resourceFieldRef } = item;
@@ -118,6 +134,7 @@ export function downwardPayload(
       if (text === undefined) throw new Error(`unsupported fieldPath: ${fieldRef?.fieldPath}`);
       files.set(path, fileOf(Buffer.from(text), item, defaults));
     } catch (error) {
+      if (error instanceof VolumeTooLargeError) throw error;
       errors.push(error);
     }
   }
@@ -131,8 +148,9 @@ export async function projectedPayload(
   pod: Pod,
   volumeName: string,
   { sources: projections, ...defaults }: ProjectedVolumeSource,
+  signal?: AbortSignal,
 ): Promise<{ readonly payload: Payload; readonly refreshAt: number | undefined }> {
-  const files: Files = new Map();
+  const files = new Files();
   const errors: unknown[] = [];
   const refreshes: number[] = [];
   const volume = { ...defaults, namespace: pod.metadata.namespace ?? '' };
@@ -140,6 +158,8 @@ export async function projectedPayload(
     if (path) files.set(path, credentialFile(pod, text, user, defaults));
   };
   for (const [index, projection] of (projections ?? []).entries()) {
+    // Each certificate source may wait for its signer, and the pod's deletion waits for this.
+    signal?.throwIfAborted();
     try {
       const { configMap, secret, downwardAPI, serviceAccountToken, clusterTrustBundle, podCertificate } = projection;
       if (configMap) merge(files, await configMapPayload(sources.objects, { ...volume, ...configMap }));
@@ -165,6 +185,7 @@ export async function projectedPayload(
         );
       }
     } catch (error) {
+      if (error instanceof VolumeTooLargeError) throw error;
       errors.push(error);
     }
   }

@@ -133,7 +133,7 @@ export class VolumeSetUp {
     }
     if (volume.projected) {
       const dir = await this.#directory(pod, 'projected', volume.name, true);
-      const { payload, refreshAt } = await projectedPayload(this.#options, pod, volume.name, volume.projected);
+      const { payload, refreshAt } = await projectedPayload(this.#options, pod, volume.name, volume.projected, signal);
       return { ...(await this.#write(pod, dir, payload)), refreshAt };
     }
     throw noPlugin(volume.name);

@@ -144,3 +144,22 @@ test("a file's user overrides defaultUser, which overrides runAsUser", async () 
   expect(await owners()).toEqual([1, 3, undefined]);
   expect(await owners(2)).toEqual([2, 3, 2]);
 });
+
+test('refuses a volume that repeats a source or an item beyond 64 MiB', async () => {
+  pod = { ...pod, metadata: { ...pod.metadata, annotations: { a: 'x'.repeat(256 << 10) } } };
+  const fieldRef = { fieldPath: "metadata.annotations['a']" };
+  const items = Array.from({ length: 257 }, (_, i) => ({ path: `f${i}`, fieldRef }));
+  const repeated = items.map((item) => ({ downwardAPI: { items: [item] } }));
+  expect((await project({ sources: repeated.slice(1) })).payload.size).toBe(256);
+  await expect(project({ sources: repeated })).rejects.toThrow('exceed 64 MiB');
+  await expect(project({ sources: [{ downwardAPI: { items } }] })).rejects.toThrow('exceed 64 MiB');
+});
+
+test('requests no further certificates for a pod that is being deleted', async () => {
+  const deletion = new AbortController();
+  signer.addHandler({ onAdd: () => deletion.abort(new Error('deleted')) });
+  const source = (keyPath: string) => ({ podCertificate: { signerName: SIGNER, keyType: 'ED25519', keyPath } });
+  const volume = { sources: ['a', 'b', 'c'].map(source) };
+  await expect(projectedPayload(sources, pod, 'v', volume, deletion.signal)).rejects.toThrow('deleted');
+  expect(signer.store.size).toBe(1);
+});

@@ -4,12 +4,19 @@ import { labelSelector } from '../../../api/machinery/labels.ts';
 import type { Client } from '../../../client/client.ts';
 import { Informer, type InformerDependencies } from '../../../client/informer.ts';
 import { quote } from '../../../schema/messages/quote.ts';
+import { getOrCreate } from '../../../utils/collections/get-or-create.ts';
 import { pemBlocks } from '../../../utils/x509/pem-blocks.ts';
 import { pem } from '../../../utils/x509/x509.ts';
 import { waitAtMost } from '../util/wait-at-most.ts';
 import { SharedInformer } from './shared-informer.ts';
 
 const SYNC_TIMEOUT_MS = 2000;
+
+const parsed = new WeakMap<ClusterTrustBundle, readonly string[]>();
+
+/** Cached, because a change of any bundle refreshes every projection on the node. */
+const certificatesOf = (bundle: ClusterTrustBundle): readonly string[] =>
+  getOrCreate(parsed, bundle, () => pemBlocks(bundle.spec.trustBundle).map(({ bytes }) => pem('CERTIFICATE', bytes)));
 
 /** The file of a projection: the selected bundles' certificates, sorted and without duplicates or comments. */
 export function trustAnchors(bundles: readonly ClusterTrustBundle[], source: ClusterTrustBundleProjection): string {
@@ -26,8 +33,7 @@ export function trustAnchors(bundles: readonly ClusterTrustBundle[], source: Clu
         : 'combination of signerName and labelSelector matched zero ClusterTrustBundles; labelSelector: {} selects all of the signer',
     );
   }
-  const blocks = selected.flatMap(({ spec }) => pemBlocks(spec.trustBundle));
-  return [...new Set(blocks.map(({ bytes }) => pem('CERTIFICATE', bytes)))].sort().join('');
+  return [...new Set(selected.flatMap(certificatesOf))].sort().join('');
 }
 
 /** https://kubernetes.io/docs/concepts/storage/projected-volumes/#clustertrustbundle */
