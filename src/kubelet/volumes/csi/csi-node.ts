@@ -34,10 +34,13 @@ export async function reconcileCsiNode(
     await api.create('', { metadata: { name, ownerReferences: [owner] }, spec: { drivers } });
     return;
   }
-  // Entries are immutable, so a changed one is removed first.
-  const unchanged = before.filter((entry) => drivers.some((wanted) => sameEntry(entry, wanted)));
+  // Entries are immutable but for their limit, so a changed one is removed first.
+  const unchanged = before.filter((entry) =>
+    drivers.some((wanted) => sameEntry({ ...entry, allocatable: wanted.allocatable }, wanted)),
+  );
   const pruned = unchanged.length < before.length ? await api.update({ ...own, spec: { drivers: unchanged } }) : own;
-  if (unchanged.length < drivers.length) await api.update({ ...pruned, spec: { drivers } });
+  if (drivers.some((wanted) => !unchanged.some((entry) => sameEntry(entry, wanted))))
+    await api.update({ ...pruned, spec: { drivers } });
 }
 
 const sameEntry = (a: CSINodeDriver, b: CSINodeDriver): boolean =>

@@ -191,6 +191,21 @@ describe('registration', () => {
     expect((await fixture.client.resource(nodes).get('', 'node')).metadata.annotations).toBeUndefined();
   });
 
+  it('updates the volume limit in one write, every nodeAllocatableUpdatePeriodSeconds', async () => {
+    await announce({ nodeAllocatableUpdatePeriodSeconds: 10 });
+    const info = { maxVolumesPerNode: '7' };
+    await register({ info });
+    const revision = async () =>
+      Number((await fixture.client.resource(csinodes).get('', 'node')).metadata.resourceVersion);
+    for (const count of [5, 9]) {
+      const before = await revision();
+      info.maxVolumesPerNode = String(count);
+      await fixture.clock.advance(10_000);
+      await eventually(async () => expect(await driversOfNode()).toMatchObject([{ allocatable: { count } }]));
+      expect(await revision()).toBe(before + 1);
+    }
+  });
+
   it('keeps a driver across an agent restart, and drops one that left meanwhile', async () => {
     const driver = await register();
     await stop();

@@ -5,6 +5,7 @@ import type { Clock, Timer } from '../../../utils/async/clock.ts';
 import { KeyedLock } from '../../../utils/async/keyed-lock.ts';
 import type { Logger } from '../../../utils/log.ts';
 import type { Plugin } from '../../plugins/watcher.ts';
+import { startAllocatableUpdates } from './allocatable-updates.ts';
 import { reconcileCsiNode } from './csi-node.ts';
 import { CsiDriver, type NodeInfo } from './driver.ts';
 import { registrationProblem } from './node-record.ts';
@@ -27,7 +28,8 @@ export interface DriversOptions {
 interface Instance {
   readonly name: string;
   readonly driver: CsiDriver;
-  readonly info: NodeInfo;
+  info: NodeInfo;
+  readonly stopUpdates: () => void;
 }
 
 /** The node's CSI drivers, and their record in the API. https://kubernetes-csi.github.io/docs/node-driver-registrar.html */
@@ -69,6 +71,7 @@ export class Drivers {
     const driver = new CsiDriver(socket, toPluginPath);
     const deregister = () => {
       driver.close();
+      this.#instances.find((instance) => instance.driver === driver)?.stopUpdates();
       this.#instances = this.#instances.filter((instance) => instance.driver !== driver);
       return this.#publishEventually();
     };
@@ -76,7 +79,10 @@ export class Drivers {
       const info = await driver.info();
       const problem = registrationProblem(await client.resource(nodes).get('', nodeName), info);
       if (problem) throw new Error(problem);
-      this.#instances = [...this.#instances, { name, driver, info }];
+      const stopUpdates = startAllocatableUpdates(this.#options, name, () => this.#updateLimit(instance));
+      if (this.#stopped) stopUpdates();
+      const instance: Instance = { name, driver, info, stopUpdates };
+      this.#instances = [...this.#instances, instance];
       this.#seen?.add(name);
       await this.#publish();
     } catch (error) {
@@ -91,8 +97,19 @@ export class Drivers {
     this.#removeHandler();
     this.#grace.stop();
     this.#retry?.stop();
-    for (const { driver } of this.#instances) driver.close();
+    for (const { driver, stopUpdates } of this.#instances) {
+      stopUpdates();
+      driver.close();
+    }
     await this.#publish();
+  }
+
+  /** The rest of a driver's entry in the CSINode is immutable. */
+  async #updateLimit(instance: Instance): Promise<void> {
+    const { maxVolumesPerNode } = await instance.driver.info();
+    if (maxVolumesPerNode === instance.info.maxVolumesPerNode) return;
+    instance.info = { ...instance.info, maxVolumesPerNode };
+    await this.#publishEventually();
   }
 
   #publish(): Promise<void> {
