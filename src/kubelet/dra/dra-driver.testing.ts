@@ -2,11 +2,12 @@
 import type { ServerWritableStream } from '@grpc/grpc-js';
 import { TestPlugin } from '../plugins/plugin.testing.ts';
 import { unary } from '../plugins/socket-server.ts';
-import { type ClaimReference, draService, HEALTH_VERSION, healthService, type PreparedDevice } from './schema.ts';
+import { type ClaimReference, draService, healthService, type PreparedDevice } from './schema.ts';
 
 export interface TestDraDriverOptions {
   readonly name: string;
   readonly version?: string;
+  readonly healthVersion?: string;
   /** What they throw is the error of the claim. */
   readonly prepare: (claim: ClaimReference) => Promise<readonly Partial<PreparedDevice>[]>;
   readonly unprepare?: (claim: ClaimReference) => Promise<unknown>;
@@ -19,8 +20,14 @@ export class TestDraDriver extends TestPlugin {
   readonly prepared = new Set<string>();
   readonly healthStreams = new Set<ServerWritableStream<object, object>>();
 
-  constructor({ name, version = 'v1.DRAPlugin', prepare, unprepare }: TestDraDriverOptions) {
-    super({ type: 'DRAPlugin', name, endpoint: '', supportedVersions: [version, HEALTH_VERSION] });
+  constructor({
+    name,
+    version = 'v1.DRAPlugin',
+    healthVersion = 'v1alpha1.DRAResourceHealth',
+    prepare,
+    unprepare,
+  }: TestDraDriverOptions) {
+    super({ type: 'DRAPlugin', name, endpoint: '', supportedVersions: [version, healthVersion] });
     const each = (verb: string, work: (claim: ClaimReference) => Promise<object>) =>
       unary(async ({ claims }: { claims: ClaimReference[] }) => {
         const results: Record<string, object> = {};
@@ -41,7 +48,7 @@ export class TestDraDriver extends TestPlugin {
         return {};
       }),
     });
-    this.serve(healthService(), {
+    this.serve(healthService(healthVersion), {
       NodeWatchResources: (stream: ServerWritableStream<object, object>) =>
         this.healthStreams.add(stream.on('cancelled', () => this.healthStreams.delete(stream))),
     });

@@ -9,7 +9,7 @@ import {
   type ClaimReference,
   DRA_VERSIONS,
   draService,
-  HEALTH_VERSION,
+  HEALTH_VERSIONS,
   type HealthReport,
   healthService,
   type PreparedDevice,
@@ -47,7 +47,8 @@ export class DraDriver {
       this.#connected = connected;
       events.onConnectivityChange();
     });
-    if (versions.includes(HEALTH_VERSION)) void this.#followHealth(clock);
+    const health = HEALTH_VERSIONS.find((one) => versions.includes(one));
+    if (health) void this.#followHealth(healthService(health), clock);
   }
 
   get connected(): boolean {
@@ -80,8 +81,7 @@ export class DraDriver {
     return result;
   }
 
-  async #followHealth(clock: Clock): Promise<void> {
-    const service = healthService();
+  async #followHealth(service: Methods, clock: Clock): Promise<void> {
     const { signal } = this.#closed;
     const onMessage = ({ devices }: { devices: HealthReport[] }) => this.health.update(devices);
     const delays = retryDelays(clock, INITIAL_HEALTH_RETRY_MS, MAX_HEALTH_RETRY_MS);

@@ -192,3 +192,8 @@ describe('ResourceSlices', () => {
     await isWiped();
   });
 });
+
+it('watches the health of a driver that offers only v1', async () => {
+  const { healthStreams } = await register({ healthVersion: 'v1.DRAResourceHealth' });
+  expect([...healthStreams].map((stream) => stream.getPath())).toEqual(['/v1.DRAResourceHealth/NodeWatchResources']);
+});

@@ -2,7 +2,7 @@ import { loadProto, type Methods } from '../../utils/proto.ts';
 
 /** As drivers announce them, the preferred one first. Both have the same messages. */
 export const DRA_VERSIONS = ['v1.DRAPlugin', 'v1beta1.DRAPlugin'];
-export const HEALTH_VERSION = 'v1alpha1.DRAResourceHealth';
+export const HEALTH_VERSIONS = ['v1.DRAResourceHealth', 'v1alpha1.DRAResourceHealth'];
 
 /** Field numbers as in k8s.io/kubelet, pkg/apis/dra. */
 const pluginProto = `
@@ -21,7 +21,7 @@ message UnprepareResult { string error = 1; }
 message UnprepareResults { map<string, UnprepareResult> claims = 1; }
 `;
 
-/** Field numbers as in k8s.io/kubelet, pkg/apis/dra-health/v1alpha1. */
+/** Field numbers as in k8s.io/kubelet, pkg/apis/dra-health. */
 const healthProto = `
 service DRAResourceHealth { rpc NodeWatchResources(Empty) returns (stream HealthReports); }
 message Empty {}
@@ -36,7 +36,8 @@ export function draService(version: string): Methods {
   return loadProto(name.slice(0, name.lastIndexOf('.')), pluginProto).service(name);
 }
 
-export const healthService = (): Methods => loadProto('v1alpha1', healthProto).service(HEALTH_VERSION);
+export const healthService = (version: string): Methods =>
+  loadProto(version.slice(0, version.indexOf('.')), healthProto).service(version);
 
 export interface ClaimReference {
   readonly namespace: string;

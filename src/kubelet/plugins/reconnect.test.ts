@@ -4,7 +4,7 @@ import { silent } from '../../utils/log.ts';
 import { DevicePluginClient } from '../devices/device-plugin/client.ts';
 import { DeviceResource } from '../devices/device-plugin/resource.ts';
 import { DraDriver } from '../dra/driver.ts';
-import { DRA_VERSIONS, HEALTH_VERSION } from '../dra/schema.ts';
+import { DRA_VERSIONS, HEALTH_VERSIONS } from '../dra/schema.ts';
 import { PluginConnection } from './connection.ts';
 
 const socket = '/nonexistent/plugin.sock';
@@ -35,7 +35,7 @@ it("reopens a device plugin's stream with backoff", async () => {
 
 it("reopens a DRA driver's health stream with backoff", async () => {
   const { clock, attempts } = failingStreams();
-  const plugin = { name: 'd', socket, versions: [...DRA_VERSIONS, HEALTH_VERSION], toPluginPath: String };
+  const plugin = { name: 'd', socket, versions: [...DRA_VERSIONS, ...HEALTH_VERSIONS], toPluginPath: String };
   const driver = new DraDriver(plugin, clock, { onConnectivityChange() {}, onHealthChange() {} });
   await clock.advance(100_000);
   driver.close();
