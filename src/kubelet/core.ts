@@ -7,7 +7,7 @@ import type { ComponentManager } from '../component-base/component.ts';
 import type { Clock } from '../utils/async/clock.ts';
 import { messageOf } from '../utils/errors/message-of.ts';
 import { makeDirectory } from '../utils/fs/make-directory.ts';
-import { baselineMinor, type Minor } from '../utils/kubernetes-version.ts';
+import { baselineMinor } from '../utils/kubernetes-version.ts';
 import type { Logger } from '../utils/log.ts';
 import { familyOf } from '../utils/net/ip.ts';
 import { openPodCgroups, podSlice } from './cgroups/open.ts';
@@ -28,7 +28,7 @@ import { checkResolvConf } from './runtime/host-resolvers.ts';
 import { LogLinks } from './runtime/log-links.ts';
 import { findMissedOomKills } from './runtime/oom-kills.ts';
 import { podLogDir } from './runtime/sandbox-config.ts';
-import { detectNodeSupport, type NodeSupport } from './support/node-support.ts';
+import { type ClusterVersion, detectNodeSupport, type NodeSupport } from './support/node-support.ts';
 import { sysctlAllowlist } from './support/sysctls.ts';
 import { corruptionReporter } from './util/corrupted-checkpoint.ts';
 import { ensureSharedMount } from './volumes/shared-mount.ts';
@@ -59,8 +59,7 @@ export interface KubeletCore {
   readonly workers: PodWorkers;
   readonly statuses: StatusManager;
   readonly machine: () => MachineResources;
-  /** The baseline until the node agent has asked the API server. */
-  readonly version: { minor: Minor };
+  readonly version: ClusterVersion;
   /** Follows the host's addresses. */
   nodeIPs: readonly string[];
 }
@@ -124,13 +123,14 @@ export async function createCore(options: KubeletOptions, manager: ComponentMana
   });
   const imageDir = 'dataDir' in options.runtime ? options.runtime.dataDir : ((await imageFsOf(runtime.cri)) ?? rootDir);
   const containerdRoot = 'dataDir' in options.runtime ? join(imageDir, 'root') : dirname(imageDir);
+  const version = { minor: baselineMinor, isKnown: false };
   return {
     options,
     clock,
     log,
     recorder,
     metrics,
-    support: await detectNodeSupport(sysctls, runtime),
+    support: await detectNodeSupport(sysctls, version, runtime),
     podsDir,
     imageDir,
     containerdRoot,
@@ -145,7 +145,7 @@ export async function createCore(options: KubeletOptions, manager: ComponentMana
     workers,
     statuses: new StatusManager(client, clock, log, (pod) => mirrorOf(pod, podInformer.store)),
     machine: followMachineResources(rootDir),
-    version: { minor: baselineMinor },
+    version,
     nodeIPs: options.nodeIPs,
   };
 }

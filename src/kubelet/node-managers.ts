@@ -238,7 +238,10 @@ function createNodeAgent(core: KubeletCore, observer: NodeObserver, devices: Nod
     log,
     observe: () => observer.observe(),
     async readVersion() {
+      const before = core.version.minor;
       core.version.minor = await readClusterMinor(options.client);
+      core.version.isKnown = true;
+      if (core.version.minor !== before) core.workers.wakeAll();
     },
     node: () => ({
       minor: core.version.minor,

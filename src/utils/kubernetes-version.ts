@@ -5,6 +5,8 @@ export const supportedMinors = [34, 35, 36, 37, 38] as const;
 
 export type Minor = (typeof supportedMinors)[number];
 
+export const newestMinor: Minor = supportedMinors.reduce((_, later) => later);
+
 /** The version of clusters that record none, and of `startCluster` and envtest by default. Released tests rely on it. */
 export const baselineMinor: Minor = 36;
 
@@ -17,7 +19,7 @@ export const minorVersion = (minor: number): string => `1.${minor}`;
 /** "v1.36.0", as /version and the kubelet report it. */
 export const gitVersion = (minor: Minor): string => `v${minorVersion(minor)}.0`;
 
-export const supportedRange = `${minorVersion(Math.min(...supportedMinors))} to ${minorVersion(Math.max(...supportedMinors))}`;
+export const supportedRange = `${minorVersion(Math.min(...supportedMinors))} to ${minorVersion(newestMinor)}`;
 
 /** Reads "1.36", "v1.36", "1.36.2" or "1.36.x". Patch releases share an API, so the patch selects nothing. */
 export function findMinor(version: string): Minor | undefined {

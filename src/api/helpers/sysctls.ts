@@ -1,5 +1,5 @@
 /** Sysctls that affect only their own pod, with the minor version of Kubernetes that declared them safe. */
-export const safeSysctls: readonly (readonly [since: number, name: string])[] = [
+const safeSince: readonly (readonly [since: number, name: string])[] = [
   [0, 'kernel.shm_rmid_forced'],
   [0, 'net.ipv4.ip_local_port_range'],
   [0, 'net.ipv4.tcp_syncookies'],
@@ -12,7 +12,12 @@ export const safeSysctls: readonly (readonly [since: number, name: string])[] = 
   [29, 'net.ipv4.tcp_keepalive_probes'],
   [32, 'net.ipv4.tcp_rmem'],
   [32, 'net.ipv4.tcp_wmem'],
+  [37, 'net.ipv4.tcp_slow_start_after_idle'],
+  [37, 'net.ipv4.tcp_notsent_lowat'],
 ];
+
+export const safeSysctls = (minor: number): string[] =>
+  safeSince.filter(([since]) => since <= minor).map(([, name]) => name);
 
 export const netSysctl = (name: string): boolean => name.startsWith('net.');
 export const ipcSysctl = (name: string): boolean => /^(kernel\.(sem$|shm|msg)|fs\.mqueue\.)/.test(name);

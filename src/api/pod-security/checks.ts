@@ -241,7 +241,7 @@ export const seccompBaseline: Check = ({ spec }) => {
 };
 
 export const sysctls = (minor: number): Check => {
-  const safe = new Set(safeSysctls.filter(([since]) => since <= minor).map(([, name]) => name));
+  const safe = new Set(safeSysctls(minor));
   return ({ spec }) => {
     const bad = (spec.securityContext?.sysctls ?? []).map((s) => s.name).filter((name) => !safe.has(name));
     return bad.length ? violation('forbidden sysctls', bad.join(', ')) : undefined;

@@ -33,7 +33,14 @@ const baseline: Series = [
   ['procMount', [0, checks.procMount], [35, checks.unlessUserNamespace(checks.procMount)]],
   ['seLinuxOptions', [0, checks.seLinux()], [31, checks.seLinux('container_engine_t')]],
   ['seccompProfile_baseline', [0, checks.seccompAnnotations], [19, checks.seccompBaseline]],
-  ['sysctls', [0, checks.sysctls(0)], [27, checks.sysctls(27)], [29, checks.sysctls(29)], [32, checks.sysctls(32)]],
+  [
+    'sysctls',
+    [0, checks.sysctls(0)],
+    [27, checks.sysctls(27)],
+    [29, checks.sysctls(29)],
+    [32, checks.sysctls(32)],
+    [37, checks.sysctls(37)],
+  ],
   ['windowsHostProcess', [0, checks.hostProcess]],
 ];
 

@@ -1,6 +1,7 @@
 // What runs in a service's container, and with which privileges.
 import { signalNumber } from '../../api/contracts/container-options.ts';
 import { safeSysctls } from '../../api/helpers/sysctls.ts';
+import { baselineMinor } from '../../utils/kubernetes-version.ts';
 import { parseEnvFile } from '../file/env-file.ts';
 import { displayPath, reading } from '../file/host.ts';
 import type { Lookup } from '../file/interpolate.ts';
@@ -115,7 +116,7 @@ function user(given: string): Pick<Security, 'user' | 'userName'> {
 }
 
 function readSysctl(tree: Tree, name: string, { warn }: Fields): string {
-  if (!safeSysctls.some(([, safe]) => safe === name))
+  if (!safeSysctls(baselineMinor).includes(name))
     warn(tree.at, `nodes refuse the service unless they run with --allowed-unsafe-sysctls ${name}`);
   return text(tree);
 }

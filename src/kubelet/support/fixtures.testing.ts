@@ -3,6 +3,7 @@ import type { NodeSupport } from './node-support.ts';
 /** For tests: containerd 1.x on a kernel without security modules. */
 export const plainNode: NodeSupport = {
   sysctls: [],
+  version: { minor: 36, isKnown: true },
   whyNoAppArmor: 'disabled',
   seLinux: 'absent',
   limitsHugePages: false,
@@ -12,6 +13,7 @@ export const plainNode: NodeSupport = {
 /** For tests: everything works, user namespaces with the handler `crun` only. */
 export const capableNode: NodeSupport = {
   sysctls: ['kernel.*'],
+  version: plainNode.version,
   whyNoAppArmor: undefined,
   seLinux: 'applied',
   limitsHugePages: true,

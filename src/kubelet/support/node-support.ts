@@ -1,12 +1,21 @@
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
+import type { Minor } from '../../utils/kubernetes-version.ts';
 import { hasHugetlbController } from '../cgroups/huge-pages.ts';
 import type { RuntimeFeatures } from '../cri/features.ts';
 import { hostHasSeLinux } from '../util/selinux.ts';
 
+/** The baseline until the node agent has asked the API server. */
+export interface ClusterVersion {
+  minor: Minor;
+  isKnown: boolean;
+}
+
 /** The node capabilities that decide which pods it refuses. */
 export interface NodeSupport {
+  /** Allowed besides the safe ones. */
   readonly sysctls: readonly string[];
+  readonly version: Readonly<ClusterVersion>;
   /** The cause and its remedy, if AppArmor profiles cannot be enforced. */
   readonly whyNoAppArmor: string | undefined;
   /** `unused`: the host has SELinux, but the runtime labels no containers. */
@@ -17,10 +26,12 @@ export interface NodeSupport {
 
 export async function detectNodeSupport(
   sysctls: readonly string[],
+  version: ClusterVersion,
   runtime: { readonly features: RuntimeFeatures; readonly seLinux: boolean },
 ): Promise<NodeSupport> {
   return {
     sysctls,
+    version,
     whyNoAppArmor: await whyNoAppArmor(),
     seLinux: hostHasSeLinux() ? (runtime.seLinux ? 'applied' : 'unused') : 'absent',
     limitsHugePages: hasHugetlbController(),

@@ -58,3 +58,20 @@ it.each([
 ])('with handler %s in a sandbox of handler %s starts %i containers', async (runtimeClassName, handler, count) => {
   expect((await actions(pod({ runtimeClassName }), runtime([], [sandbox({ handler })]))).start).toHaveLength(count);
 });
+
+it.each([
+  [{ minor: 36, isKnown: true }, 'SysctlForbidden', false],
+  [{ minor: 36, isKnown: false }, undefined, false],
+  [{ minor: 37, isKnown: true }, undefined, true],
+] as const)(
+  'a sysctl that is safe from 1.37, with version %j: failure %s, starts %s',
+  async (version, reason, starts) => {
+    gate = new StartGate({
+      support: { ...plainNode, version },
+      recorder: { event() {} },
+      runtimeHandler: async () => '',
+    });
+    const tuned = pod({ securityContext: { sysctls: [{ name: 'net.ipv4.tcp_notsent_lowat', value: '1' }] } });
+    expect([(await gate.rejection(tuned))?.reason, (await actions(tuned)).createSandbox]).toEqual([reason, starts]);
+  },
+);

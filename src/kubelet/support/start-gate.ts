@@ -2,6 +2,7 @@ import type { Pod } from '../../api/core/v1.gen.ts';
 import { allContainers } from '../../api/helpers/pod-containers.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
 import { quote } from '../../schema/messages/quote.ts';
+import { newestMinor } from '../../utils/kubernetes-version.ts';
 import type { AdmissionFailure } from '../allocation/admission.ts';
 import type { PodActions } from '../container/actions.ts';
 import { isStopped, type RuntimePod, type RuntimeSandbox } from '../container/state.ts';
@@ -38,7 +39,11 @@ export class StartGate {
    */
   async rejection(pod: Pod): Promise<AdmissionFailure | undefined> {
     const waits = pod.status.startTime || pod.metadata.ownerReferences?.some((owner) => owner.controller);
-    return waits ? undefined : checkPodSupport(pod, this.#options.support, await this.#classHandler(pod));
+    if (waits) return undefined;
+    const { support } = this.#options;
+    // A failure is final, so it must not rest on a version that is only assumed.
+    const version = support.version.isKnown ? support.version : { ...support.version, minor: newestMinor };
+    return checkPodSupport(pod, { ...support, version }, await this.#classHandler(pod));
   }
 
   /** Re-evaluates the pod, since annotations and ephemeral containers change. Records an event for each new finding. */

@@ -2,8 +2,9 @@ import type { Pod } from '../../api/core/v1.gen.ts';
 import { dottedSysctl, ipcSysctl, netSysctl, safeSysctls } from '../../api/helpers/sysctls.ts';
 import { quote } from '../../schema/messages/quote.ts';
 import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
+import type { Minor } from '../../utils/kubernetes-version.ts';
 
-/** The safe sysctls and those of --allowed-unsafe-sysctls: names, or prefixes that end in `*`. */
+/** The sysctls of --allowed-unsafe-sysctls: names, or prefixes that end in `*`. */
 export function sysctlAllowlist(unsafe: readonly string[]): string[] {
   const patterns = unsafe.map(dottedSysctl);
   for (const pattern of patterns) {
@@ -13,12 +14,13 @@ export function sysctlAllowlist(unsafe: readonly string[]): string[] {
       `--allowed-unsafe-sysctls: ${quote(pattern)} is not a namespaced sysctl. Use names or prefixes within kernel.shm*, kernel.msg*, kernel.sem, fs.mqueue.* and net.*`,
     );
   }
-  return [...safeSysctls.map(([, name]) => name), ...patterns];
+  return patterns;
 }
 
 /** Why the pod may not set its sysctls, if so. API validation has already excluded those of host namespaces. */
-export function forbiddenSysctl({ spec }: Pod, allowlist: readonly string[]): string | undefined {
+export function forbiddenSysctl({ spec }: Pod, allowlist: readonly string[], minor: Minor): string | undefined {
   const isAllowed = (name: string) =>
+    safeSysctls(minor).includes(name) ||
     allowlist.some((pattern) => (pattern.endsWith('*') ? name.startsWith(pattern.slice(0, -1)) : name === pattern));
   const name = spec.securityContext?.sysctls?.map((sysctl) => dottedSysctl(sysctl.name)).find((one) => !isAllowed(one));
   return name && `forbidden sysctl: ${quote(name)} not allowlisted; see --allowed-unsafe-sysctls`;

@@ -27,7 +27,7 @@ function supports({ runtime }: NodeSupport, handler: Handler, feature: keyof Nod
 /** Why no container of the pod may start. Ephemeral containers are checked individually. */
 export function checkPodSupport(pod: Pod, node: NodeSupport, handler: Handler): AdmissionFailure | undefined {
   const { containers, hostUsers, initContainers = [], securityContext, volumes } = pod.spec;
-  const sysctl = forbiddenSysctl(pod, node.sysctls);
+  const sysctl = forbiddenSysctl(pod, node.sysctls, node.version.minor);
   if (sysctl) return { reason: 'SysctlForbidden', message: sysctl };
   if (hostUsers === false && !supports(node, handler, 'userNamespaces'))
     return unsupported('UserNamespaces', 'hostUsers: false', 'it needs containerd 2.0 with runc 1.2');
