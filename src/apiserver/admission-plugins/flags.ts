@@ -1,3 +1,5 @@
+import { ConfigError } from '../../component-base/config-file/read.ts';
+import { isJsonObject } from '../../schema/json/json.ts';
 import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
 import { PluginConfigurations } from '../admission/plugin-configuration.ts';
 import { type EventLimit, readEventLimits } from './event-rate-limit.ts';
@@ -43,6 +45,7 @@ export function readAdmissionFlags(flags: AdmissionFlags, on: ReadonlySet<Plugin
   const plugins = selectPlugins(flags.enableAdmissionPlugins ?? [], flags.disableAdmissionPlugins ?? [], on);
   const configurations = file === undefined ? PluginConfigurations.none : PluginConfigurations.read(file);
   const of = <T>(plugin: PluginName, read: () => T): T | undefined => (plugins.has(plugin) ? read() : undefined);
+  for (const plugin of plugins) configurations.check(plugin, refuseStaticManifests);
   return {
     plugins,
     notReadyTolerationSeconds: flags.defaultNotReadyTolerationSeconds,
@@ -67,4 +70,10 @@ export function readAdmissionFlags(flags: AdmissionFlags, on: ReadonlySet<Plugin
       readWebhookCredentials(configurations, 'ValidatingAdmissionWebhook'),
     ),
   };
+}
+
+/** Starting without these policies and webhooks would admit what they are meant to deny. */
+function refuseStaticManifests(configuration: unknown): void {
+  if (isJsonObject(configuration) && configuration.staticManifestsDir)
+    throw new ConfigError('staticManifestsDir is not supported: remove it, and create its objects through the API');
 }
