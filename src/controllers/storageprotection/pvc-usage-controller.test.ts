@@ -12,6 +12,10 @@ test('the Unused condition tells since when no unfinished pod has referenced a c
     metadata: { name: 'data' },
     spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
   });
+  expect(await conditions()).toBeUndefined();
+  const claim = await cluster.get(persistentvolumeclaims, 'data');
+  await cluster.client.resource(persistentvolumeclaims).updateStatus({ ...claim, status: { phase: 'Bound' } });
+  await cluster.advance(1000);
   expect(await conditions()).toMatchObject([{ type: 'Unused', status: 'True' }]);
   const volumes = [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }];
   await cluster.create(pods, { metadata: { name: 'p' }, spec: { volumes, containers: [{ name: 'c', image: 'i' }] } });

@@ -50,7 +50,8 @@ export function startPvcUsageController(context: ControllerContext): ControllerH
     async reconcile(key) {
       const { namespace, name } = splitKey(key);
       const claim = claims.store.get(namespace, name);
-      if (!claim || claim.metadata.deletionTimestamp) return;
+      // An earlier write would conflict with the binder's.
+      if (claim?.status.phase !== 'Bound' || claim.metadata.deletionTimestamp) return;
       const condition = allPods.store.byIndex(BY_CLAIM, key).length > 0 ? IN_USE : UNUSED;
       if (findCondition(claim.status.conditions, condition.type)?.status === condition.status) return;
       await writeStatus(client, persistentvolumeclaims, claim, (newest) => ({
