@@ -32,3 +32,9 @@ test('enums count only if the upstream document has any', () => {
   expect(openApiDifferences(withMode(a), withMode(text))).toEqual([]);
   expect(openApiDifferences(withMode(a), withMode(b))).toEqual(['A mode: enum is ["a"] in Skiff, ["b"] in Kubernetes']);
 });
+
+test('media types count, except those of CBOR', () => {
+  const producing = (...produces: string[]) => ({ definitions: {}, paths: { '/a': { get: { produces } } } });
+  expect(openApiDifferences(producing(), producing('application/cbor', 'application/cbor-seq'))).toEqual([]);
+  expect(openApiDifferences(producing(), producing('application/yaml'))).toHaveLength(1);
+});

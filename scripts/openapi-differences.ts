@@ -31,6 +31,10 @@ function entriesOf(document: JsonObject): ReadonlyMap<string, JsonObject> {
   return entries;
 }
 
+/** The document in Kubernetes' repository is generated with all gates on, which adds CBOR to every operation. */
+const withoutCbor = (value: unknown): unknown =>
+  Array.isArray(value) ? value.filter((item) => !/^application\/.*cbor/.test(String(item))) : value;
+
 /** One line per difference. The fields of a missing type, and the parameters of a missing operation, are not listed. */
 export function openApiDifferences(own: JsonObject, upstream: JsonObject): string[] {
   // The document in Kubernetes' repository has no enums; a running server's has.
@@ -38,7 +42,7 @@ export function openApiDifferences(own: JsonObject, upstream: JsonObject): strin
   const meaning = (value: unknown): unknown =>
     JSON.parse(
       JSON.stringify(value, (key, inner) =>
-        key === 'description' || (key === 'enum' && !hasEnums) ? undefined : inner,
+        key === 'description' || (key === 'enum' && !hasEnums) ? undefined : withoutCbor(inner),
       ),
     );
   const [ours, theirs] = [entriesOf(own), entriesOf(upstream)];
