@@ -20,6 +20,7 @@ import { eventsV1 } from './events/v1.ts';
 import { flowcontrolV1 } from './flowcontrol/v1.ts';
 import { historyV1 } from './history/v1.ts';
 import { metaV1 } from './meta/v1.ts';
+import { metricsV1 } from './metrics/v1.ts';
 import { metricsV1beta1 } from './metrics/v1beta1.ts';
 import { networkingV1 } from './networking/v1.ts';
 import { nodeV1 } from './node/v1.ts';
@@ -61,6 +62,7 @@ export const groupVersions: readonly GroupVersionData[] = [
   admissionV1,
   apidiscoveryV2,
   metaV1,
+  metricsV1,
   metricsV1beta1,
   historyV1,
 ];

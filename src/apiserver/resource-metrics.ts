@@ -1,4 +1,4 @@
-/** Serves metrics.k8s.io/v1beta1, computed on request. */
+/** Serves metrics.k8s.io, computed on request. */
 
 import type { Node, Pod } from '../api/core/v1.gen.ts';
 import { addResources } from '../api/helpers/pod-resources.ts';
@@ -11,9 +11,9 @@ import {
   pods as podMetrics,
 } from '../api/metrics/v1beta1.gen.ts';
 import { metricsV1beta1 } from '../api/metrics/v1beta1.ts';
-import { model } from '../api/model.ts';
 import type { Informer } from '../client/informer.ts';
 import type { Metered, Usage } from '../component-base/resource-usage.ts';
+import type { Model } from '../schema/resolve.ts';
 import { formatDuration } from '../schema/scalars/duration.ts';
 import { formatQuantity } from '../schema/scalars/quantity.ts';
 import { formatTime } from '../schema/scalars/time.ts';
@@ -21,7 +21,14 @@ import { selectComputed } from './cache/select-computed.ts';
 import type { ServedResource } from './interfaces/core.ts';
 
 /** NodeMetrics and PodMetrics. Objects without measurements are omitted. */
-export function meteredResources(metered: Metered): ServedResource[] {
+export const meteredResources = (metered: Metered, model: Model): ServedResource[] =>
+  model.groups
+    .filter(({ group }) => group === nodeMetrics.group)
+    .flatMap(({ version }) => resourcesAt(version, metered, model));
+
+function resourcesAt(version: string, metered: Metered, model: Model): ServedResource[] {
+  const nodeType = { ...nodeMetrics, version };
+  const podType = { ...podMetrics, version };
   const { now, usageOf } = metered;
   const metadata = ({ name, namespace, labels }: KubeObject['metadata']) => ({
     name,
@@ -35,7 +42,7 @@ export function meteredResources(metered: Metered): ServedResource[] {
       const usage = (await usageOf(node.metadata.name))?.node;
       if (!usage) return undefined;
       return {
-        ...kindOf(nodeMetrics),
+        ...kindOf(nodeType),
         metadata: metadata(node.metadata),
         ...timesOf([usage]),
         usage: amountsOf(usage),
@@ -47,15 +54,15 @@ export function meteredResources(metered: Metered): ServedResource[] {
       const containers = [...(usage?.pods.get(`${meta.namespace}/${meta.name}`) ?? [])];
       if (containers.length === 0) return undefined;
       return {
-        ...kindOf(podMetrics),
+        ...kindOf(podType),
         metadata: metadata(meta),
         ...timesOf(containers.map(([, one]) => one)),
         containers: containers.map(([name, one]) => ({ name, usage: amountsOf(one) })),
       };
     });
   return [
-    served(nodeMetrics, metered.nodes, ofNodes, ({ usage }: NodeMetrics) => usage),
-    served(podMetrics, metered.pods, ofPods, ({ containers }: PodMetrics) =>
+    served(model, nodeType, metered.nodes, ofNodes, ({ usage }: NodeMetrics) => usage),
+    served(model, podType, metered.pods, ofPods, ({ containers }: PodMetrics) =>
       containers.reduce((sum, { usage }) => addResources(sum, usage), {}),
     ),
   ];
@@ -63,6 +70,7 @@ export function meteredResources(metered: Metered): ServedResource[] {
 
 /** `of` has the measured objects, and `total` gives a measurement's table cells. */
 function served<M extends NodeMetrics | PodMetrics, T extends KubeObject>(
+  model: Model,
   type: ResourceType<M>,
   of: Informer<T>,
   measure: (objects: readonly T[]) => Promise<readonly object[]>,

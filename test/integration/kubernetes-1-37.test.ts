@@ -2,6 +2,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { nodes, type PodSpec, persistentvolumeclaims, persistentvolumes, pods } from '../../src/api/core/v1.gen.ts';
 import { migrationIs } from '../../src/api/helpers/storage-version-migrations.ts';
+import { nodes as nodeMetrics } from '../../src/api/metrics/v1.gen.ts';
 import { deviceclasses, devicetaintrules, resourceclaims, resourceslices } from '../../src/api/resource/v1.gen.ts';
 import { csidrivers, csinodes } from '../../src/api/storage/v1.gen.ts';
 import { storageversionmigrations } from '../../src/api/storagemigration/v1.gen.ts';
@@ -73,4 +74,10 @@ test('a StorageVersionMigration runs without a feature gate', async () => {
   const api = cluster.client.resource(storageversionmigrations);
   await api.create('', { metadata: { name: 'm' }, spec: { resource: { resource: 'serviceaccounts' } } });
   await expect.poll(async () => migrationIs(await api.get('', 'm'), 'Succeeded'), patience).toBe(true);
+});
+
+test.each(['v1', 'v1beta1'])('metrics.k8s.io/%s has the usage of nodes', async (version) => {
+  await expect
+    .poll(async () => (await cluster.client.resource({ ...nodeMetrics, version }).list('')).items, patience)
+    .toMatchObject([{ apiVersion: `metrics.k8s.io/${version}`, usage: { cpu: expect.any(String) } }]);
 });

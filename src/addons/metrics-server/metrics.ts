@@ -9,7 +9,7 @@ import type { Metered, NodeUsage, Usage } from '../../component-base/resource-us
 import { parseCounts } from './kubelet.ts';
 import { NodeMeter } from './node-meter.ts';
 
-const { group, version } = nodeMetrics;
+const { group } = nodeMetrics;
 const SIMULATED_WINDOW_MS = 1_000;
 
 /**
@@ -66,7 +66,7 @@ export function startMetrics(options: ServerAddonContext): Running {
 
   let stopServing: (() => void) | undefined;
   const decide = () => {
-    const taken = serviceInformer.store.get('', `${version}.${group}`) !== undefined;
+    const taken = ['v1', 'v1beta1'].some((version) => serviceInformer.store.get('', `${version}.${group}`));
     if (!taken && nodeInformer.store.list().some(reportsUsage))
       stopServing ??= options.serveGroup('metrics.k8s.io', source);
     else {

@@ -49,6 +49,7 @@ export const texts: Readonly<Record<string, string>> = {
   'flowcontrol/v1': flowcontrolV1Docs,
   'history/v1': historyV1Docs,
   'meta/v1': metaV1Docs,
+  'metrics/v1': metricsV1beta1Docs,
   'metrics/v1beta1': metricsV1beta1Docs,
   'networking/v1': networkingV1Docs,
   'node/v1': nodeV1Docs,

@@ -78,6 +78,7 @@ export * as historyV1 from '../../api/history/v1.gen.ts';
 export type { Condition } from '../../api/meta/v1.gen.ts';
 export * from '../../api/meta/v1.gen.ts';
 export * as metaV1 from '../../api/meta/v1.gen.ts';
+export * as metricsV1 from '../../api/metrics/v1.gen.ts';
 export * from '../../api/metrics/v1beta1.gen.ts';
 export * as metricsV1beta1 from '../../api/metrics/v1beta1.gen.ts';
 export * from '../../api/networking/v1.gen.ts';

@@ -42,7 +42,7 @@ export function addonHost(
     };
   };
   const groups: { readonly [G in keyof ComputedGroups]: (source: ComputedGroups[G]) => () => void } = {
-    'metrics.k8s.io': (source) => serve('skiff:metrics-reader', meteredResources(source)),
+    'metrics.k8s.io': (source) => serve('skiff:metrics-reader', meteredResources(source, resources.model)),
     'history.skiff.dev': (source) => serve('skiff:metrics-history-reader', historyResources(source, plane.authorizer)),
   };
   const services: ServerServices = {
@@ -74,7 +74,7 @@ async function ensureReaderRole(client: Client, name: string, served: readonly S
   try {
     await client.resource(clusterroles).create('', {
       metadata: { name, labels: Object.fromEntries(['view', 'edit', 'admin'].map(to)) },
-      rules: [{ apiGroups, resources: served.map(({ data }) => data.resource), verbs: ['get', 'list'] }],
+      rules: [{ apiGroups, resources: [...new Set(served.map(({ data }) => data.resource))], verbs: ['get', 'list'] }],
     });
   } catch (error) {
     if (!isAlreadyExists(error)) throw error;
