@@ -42,8 +42,13 @@ export async function appliedObject(
   }
   const pace = new Pacer();
   checkEntries(expected.schema, config, live);
+  // Kubernetes overwrites a custom resource's creationTimestamp without parsing it.
+  const given =
+    expected.shape && typeof metadata.creationTimestamp === 'string'
+      ? { ...config, metadata: { ...metadata, creationTimestamp: null } }
+      : config;
   try {
-    const applied = await applyOwned(expected, live, config, { ...options, apiVersion: apiVersionOf(expected) });
+    const applied = await applyOwned(expected, live, given, { ...options, apiVersion: apiVersionOf(expected) });
     if (pace.over) await pace.rest();
     const { object } = await paced(decodingExpected(expected, applied.object, true));
     if (pace.over) await pace.rest();

@@ -46,6 +46,12 @@ const exceptions: Readonly<Record<string, FieldSet>> = {
 export function resetFields(resource: ServedResource, subresource: string): FieldSet | undefined {
   if (resource.data.subresources?.status === undefined) return undefined;
   const name = groupResourceName({ group: resource.group, resource: resource.data.resource });
+  const { minor = 36 } = resource.schema;
+  // Until 1.36, Kubernetes listed a ServiceCIDR's reset fields under a wrong group name, so none applied.
+  if (minor < 36 && name === 'servicecidrs.networking.k8s.io') return undefined;
+  if (minor < 36 && subresource === 'status' && name === 'customresourcedefinitions.apiextensions.k8s.io')
+    return metadataAndSpec;
+  if (minor < 35 && subresource === 'status' && name === 'resourceclaims.resource.k8s.io') return spec;
   const exception = exceptions[`${name}/${subresource}`];
   if (exception) return exception;
   if (subresource === '' || subresource === 'finalize') return status;
