@@ -173,9 +173,35 @@ const known: readonly Known[] = [
     facts: /^object metadata\.resourceVersion$/,
   },
   {
-    reason: 'A write to a status does not own the metadata that it cannot change. Kubernetes fixed that in 1.36.',
+    reason: 'A Service that stops being ExternalName gets the default internalTrafficPolicy, not the hidden one.',
+    pattern:
+      /^PATCH \S*\/services(?!.*internalTrafficPolicy).*\nobject spec\.internalTrafficPolicy.*\n.*Local.*\n.*Cluster/,
+    when: (skiff) => skiff.has('object spec.externalName'),
+    facts: /^object spec\.internalTrafficPolicy$/,
+  },
+  {
+    reason: 'Kubernetes takes an empty list or caBundle in place of an absent one for a change of the webhooks.',
+    pattern: /webhookconfigurations.*(":\[\]|caBundle".{0,8}:"").*\nobject metadata\.generation/,
+    facts: /^object metadata\.(generation|resourceVersion)$/,
+  },
+  {
+    reason: 'Ambiguous IP addresses and CIDRs are invalid in every version, since they reach the packet filter.',
     removed: 36,
-    pattern: /^\S+ \S*\/status.*\n.*\n.*managedFields \S*\/status \.metadata/,
+    pattern:
+      /\ncode: peer 20\d, Skiff 422.*\n.*\n.*must not (have leading 0s|(be|have) an IPv4-mapped|have bits set beyond)/,
+  },
+  {
+    reason:
+      "Kubernetes 1.34 fails to drop a distinctAttribute, and then keeps the claim's other gated fields on update.",
+    removed: 35,
+    pattern:
+      /\/resourceclaim.*capacity.*\ncode: peer 422, Skiff 200: error spec\n.*DistinctAttribute\\":\\".*field is immutable/,
+  },
+  {
+    reason:
+      'A status write to a custom resource does not own the metadata that it cannot change. Kubernetes fixed that in 1.36.',
+    removed: 36,
+    pattern: /^\S+ \/apis\/differential\S*\/status.*\n.*\n.*managedFields \S+ \.metadata/,
     facts: /^managedFields \S+ \.metadata|^object metadata\.resourceVersion$/,
   },
   {
@@ -196,6 +222,12 @@ const known: readonly Known[] = [
     removed: 36,
     pattern: /\/resourceslices.*\nobject metadata\.generation/,
     facts: /^object metadata\.(generation|resourceVersion)$/,
+  },
+  {
+    reason: 'A resize may add only CPU and memory. Kubernetes 1.34 overlooks others in a list that was absent.',
+    removed: 35,
+    pattern:
+      /\/resize.*(ephemeral-storage|hugepages-|\.\w+(\/|~1)).*\ncode: peer 200, Skiff 422.*\n.*\n.*only cpu and memory resources/,
   },
   {
     reason: 'The allocatable count of a CSINode can change, as from 1.35.',

@@ -18,7 +18,24 @@ export const apiextensionsV1: GroupVersionData = {
       },
       columns: [
         ['Name', 'string', 'name', 0],
+        ['Scope', 'string', '', 0],
+        ['Versions', 'string', '', 0],
         ['Created At', 'date', '', 0],
+        ['Group', 'string', '', 1],
+        ['Kind', 'string', '', 1],
+        ['ShortNames', 'string', '', 1],
+        ['Established', 'boolean', '', 1],
+      ],
+      before: [
+        [
+          37,
+          {
+            columns: [
+              ['Name', 'string', 'name', 0],
+              ['Created At', 'date', '', 0],
+            ],
+          },
+        ],
       ],
     },
   ],

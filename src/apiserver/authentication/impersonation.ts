@@ -1,7 +1,9 @@
+import { isOnByDefault } from '../../api/feature-gates.ts';
 import { errors } from '../../api/machinery/errors.ts';
 import type { Headers } from '../../component-base/authentication/credentials.ts';
 import type { UserInfo } from '../../component-base/authentication/user.ts';
 import { quote } from '../../schema/messages/quote.ts';
+import { baselineMinor } from '../../utils/kubernetes-version.ts';
 import { exponential, labelText, type Registry } from '../../utils/metrics.ts';
 import type { Authorizer, AuthorizerAttributes } from '../interfaces/authorizer.ts';
 import {
@@ -44,10 +46,13 @@ const MAX_CACHED = 10_000;
 export class Impersonation {
   readonly #authorizer: Authorizer;
   readonly #metrics;
+  readonly #modes: readonly ImpersonationMode[];
   /** Last successful mode by username, tried first. As in Kubernetes, this affects which denial is reported. */
   readonly #last = new Map<string, ImpersonationMode>();
 
-  constructor(authorizer: Authorizer, registry?: Registry) {
+  constructor(authorizer: Authorizer, registry?: Registry, minor = baselineMinor) {
+    const isConstrained = isOnByDefault('ConstrainedImpersonation', minor);
+    this.#modes = impersonationModes.filter(({ name }) => isConstrained || name === 'legacy');
     this.#authorizer = authorizer;
     this.#metrics = registry && metricsOf(registry);
   }
@@ -62,7 +67,7 @@ export class Impersonation {
     if (!wanted) return { user: requestor };
     const began = performance.now();
     const last = this.#last.get(requestor.name);
-    const modes = last ? [last, ...impersonationModes.filter((mode) => mode !== last)] : impersonationModes;
+    const modes = last ? [last, ...this.#modes.filter((mode) => mode !== last)] : this.#modes;
     let first: unknown;
     for (const mode of modes) {
       if (!mode.applies(wanted, requestor)) continue;

@@ -151,7 +151,7 @@ export const controllerRules: Readonly<Record<string, readonly DefaultRule[]>> =
     on('patch update', 'core', 'persistentvolumeclaims/status'),
     on(read, 'core', 'persistentvolumeclaims'),
     events,
-    ...when({ removed: 35 }, on('get', 'core', 'services')),
+    ...when({ removed: 36 }, on('get', 'core', 'services')),
   ],
   'generic-garbage-collector': [on('delete get list patch update watch', '*', '*'), events],
   'horizontal-pod-autoscaler': [
@@ -197,7 +197,7 @@ export const controllerRules: Readonly<Record<string, readonly DefaultRule[]>> =
     on('list watch', 'core', 'nodes'),
     events,
     on('watch', 'core', 'events'),
-    ...when({ removed: 35 }, on('get', 'core', 'services')),
+    ...when({ removed: 36 }, on('get', 'core', 'services')),
   ],
   'pod-garbage-collector': [
     on('delete list watch', 'core', 'pods'),

@@ -223,30 +223,28 @@ function document(value: object): Document {
 
 /** Kinds that Kubernetes stores in another version than the one served, by group and kind. */
 const storedAs: Readonly<Record<string, string>> = {
-  'admissionregistration.k8s.io/MutatingAdmissionPolicy': 'admissionregistration.k8s.io/v1beta1',
-  'admissionregistration.k8s.io/MutatingAdmissionPolicyBinding': 'admissionregistration.k8s.io/v1beta1',
   'apiextensions.k8s.io/CustomResourceDefinition': 'apiextensions.k8s.io/v1beta1',
   'autoscaling/HorizontalPodAutoscaler': 'autoscaling/v2',
   'events.k8s.io/Event': '/v1',
 };
 
-/** In 1.34 these had just become stable. */
-const storedAsIn134: Readonly<Record<string, string>> = {
-  'resource.k8s.io/DeviceClass': 'resource.k8s.io/v1beta2',
-  'resource.k8s.io/ResourceClaim': 'resource.k8s.io/v1beta2',
-  'resource.k8s.io/ResourceClaimTemplate': 'resource.k8s.io/v1beta2',
-  'resource.k8s.io/ResourceSlice': 'resource.k8s.io/v1beta2',
-  'storage.k8s.io/VolumeAttributesClass': 'storage.k8s.io/v1beta1',
+/** Kinds that had just become stable, and their storage version before a minor. */
+const storedAsBeta: Readonly<Record<string, readonly [before: Minor, version: string]>> = {
+  'admissionregistration.k8s.io/MutatingAdmissionPolicy': [37, 'v1beta1'],
+  'admissionregistration.k8s.io/MutatingAdmissionPolicyBinding': [37, 'v1beta1'],
+  'resource.k8s.io/DeviceClass': [35, 'v1beta2'],
+  'resource.k8s.io/ResourceClaim': [35, 'v1beta2'],
+  'resource.k8s.io/ResourceClaimTemplate': [35, 'v1beta2'],
+  'resource.k8s.io/ResourceSlice': [35, 'v1beta2'],
+  'storage.k8s.io/VolumeAttributesClass': [36, 'v1beta1'],
 };
 
 /** The storageVersionHash, by which migrators detect a new storage version. Undefined for unstored resources. */
 function hashOf({ group, version, data, custom }: ServedResource, minor: Minor): string | undefined {
   if (!data.verbs.includes('watch')) return undefined;
   const kind = `${group}/${data.kind}`;
-  const stored =
-    (minor === 34 ? storedAsIn134[kind] : undefined) ??
-    storedAs[kind] ??
-    `${group}/${custom?.storage().version ?? version}`;
+  const [before = 0, beta] = storedAsBeta[kind] ?? [];
+  const stored = storedAs[kind] ?? `${group}/${minor < before ? beta : (custom?.storage().version ?? version)}`;
   return createHash('sha256').update(`${stored}/${data.kind}`).digest().subarray(0, 8).toString('base64');
 }
 

@@ -126,7 +126,7 @@ export function createHttpServer(options: HttpServerOptions): HttpServer {
     core,
     authorizer: options.authorizer,
     authenticate: options.authenticate,
-    impersonation: new Impersonation(options.authorizer, registry),
+    impersonation: new Impersonation(options.authorizer, registry, core.resources.model.minor),
     clock: options.clock ?? realClock,
     limits,
     frames: new WatchFrames(registry),

@@ -49,6 +49,8 @@ export interface Strategy<T extends KubeObject = KubeObject> {
   readonly tableOrder?: (a: T, b: T) => number;
   /** Table row conditions, such as a pod's Completed. */
   readonly rowConditions?: (object: T) => readonly TableRowCondition[] | undefined;
+  /** Replaces hooks that get no context, from a version on. */
+  readonly since?: readonly [Minor, Pick<Strategy<T>, 'selectableFields' | 'tableCells'>];
   /** Seconds after which the object expires (Events). */
   readonly ttlSeconds?: (object: T) => number | undefined;
 }

@@ -16,9 +16,11 @@ const reviews: ReadonlySet<string> = new Set([
   'subjectaccessreviews.authorization.k8s.io',
 ]);
 
+export const isReview = (group: string, resource: string): boolean => reviews.has(`${resource}.${group}`);
+
 /** Policies never apply to policy configuration, so that a bad one can be repaired, or to reviews. */
 const isExempt = (group: string, resource: string): boolean =>
-  group === 'admissionregistration.k8s.io' ? configurations.has(resource) : reviews.has(`${resource}.${group}`);
+  group === 'admissionregistration.k8s.io' ? configurations.has(resource) : isReview(group, resource);
 
 /** A `handles` function that skips exempt resources and the given operations. */
 export const handlesUnlessExempt =

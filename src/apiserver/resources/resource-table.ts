@@ -108,12 +108,14 @@ function served(
 ): ServedResource {
   const gr: GroupResource = { group: gv.group, resource: data.resource };
   const name = groupResourceName(gr);
+  const strategy = strategies[name] ?? nothing;
+  const { since } = strategy;
   let schema: ServedResource['schema'] | undefined;
   return {
     group: gv.group,
     version: gv.version,
     data,
-    strategy: strategies[name] ?? nothing,
+    strategy: since && model.minor >= since[0] ? { ...strategy, ...since[1] } : strategy,
     prefix: `/registry/${prefixes[name] ?? data.resource}/`,
     // Lazy, so that startup does not resolve every type.
     get schema() {

@@ -1,4 +1,4 @@
-/** What 1.34 and 1.35 refuse and 1.36 accepts. These errors add to those of the other rules, which describe 1.36. */
+/** Where validation in 1.34 and 1.35 differs from the other rules, which describe 1.36. */
 import type { Job } from '../../api/batch/v1.gen.ts';
 import type { Pod, PodSpec, Service } from '../../api/core/v1.gen.ts';
 import type { VersionAndGates } from '../../api/feature-gates.ts';
@@ -88,3 +88,9 @@ export function immutableJobTemplate(job: Job, old: Job, { gates }: VersionAndGa
     (!gates.has('MutableSchedulingDirectivesForSuspendedJobs') && old.status.startTime && changes(schedulingOf));
   return isRefused ? [fieldErrors.invalid(Path.of('spec', 'template'), job.spec.template, 'field is immutable')] : none;
 }
+
+/** 1.34 accepts a nominated node for a pod that is already bound. */
+export const withLateNominations = (found: Errors, { minor }: VersionAndGates): Errors =>
+  minor > 34
+    ? found
+    : found.filter(({ field, body }) => field !== 'status.nominatedNodeName' || !body.startsWith('Forbidden'));

@@ -38,7 +38,7 @@ export function mutatingAdmissionWebhook(options: WebhookOptions): AdmissionPlug
   const source = new HookSource<MutatingWebhook>(options.objects, 'mutatingwebhookconfigurations');
   return {
     name: NAME,
-    handles: handlesWebhooks,
+    handles: handlesWebhooks(options.model.minor),
     idle: () => source.idle,
     async admit(request, reinvocation) {
       const hooks = await source.hooks();

@@ -1,7 +1,10 @@
+import { isOnByDefault } from '../../api/feature-gates.ts';
 import type { WebhookClient } from '../../component-base/webhook/client.ts';
+import type { Minor } from '../../utils/kubernetes-version.ts';
 import type { ObjectReader } from '../cache/object-reader.ts';
 import type { AdmissionOperation } from '../interfaces/admission.ts';
 import type { MatchContext } from '../policies/attributes.ts';
+import { isReview } from '../policies/exempt.ts';
 import type { InvocationOptions } from './invocation.ts';
 import type { WebhookMetrics } from './metrics.ts';
 
@@ -21,6 +24,11 @@ const configurations: ReadonlySet<string> = new Set([
   'validatingwebhookconfigurations',
 ]);
 
-/** Webhooks never apply to admission configuration, so that a failing one can be repaired. */
-export const handlesWebhooks = (_: AdmissionOperation, group: string, resource: string): boolean =>
-  group !== 'admissionregistration.k8s.io' || !configurations.has(resource);
+/** Webhooks never apply to admission configuration, so that a failing one can be repaired. From 1.37 they skip reviews too. */
+export function handlesWebhooks(minor: Minor) {
+  const skipsReviews = isOnByDefault('ExcludeAdmissionWebhookVirtualResources', minor);
+  return (_: AdmissionOperation, group: string, resource: string): boolean =>
+    group === 'admissionregistration.k8s.io'
+      ? !configurations.has(resource)
+      : !(skipsReviews && isReview(group, resource));
+}

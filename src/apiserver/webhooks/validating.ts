@@ -14,7 +14,7 @@ export function validatingAdmissionWebhook(options: WebhookOptions): AdmissionPl
   const source = new HookSource<ValidatingWebhook>(options.objects, 'validatingwebhookconfigurations');
   return {
     name: 'ValidatingAdmissionWebhook',
-    handles: handlesWebhooks,
+    handles: handlesWebhooks(options.model.minor),
     idle: () => source.idle,
     async validate(request) {
       const hooks = await source.hooks();

@@ -1,10 +1,13 @@
 import type { CustomResourceDefinition } from '../../../api/apiextensions/v1.gen.ts';
 import { toJsonSchema } from '../../../api/crd/structural.ts';
+import { findCondition } from '../../../api/machinery/conditions.ts';
 import type { Mutable } from '../../../api/machinery/resource.ts';
 import { deepEqual } from '../../../schema/json/equal.ts';
+import { isJsonObject } from '../../../schema/json/json.ts';
 import { countValues } from '../../../schema/json/json-limits.ts';
 import { quote } from '../../../schema/messages/quote.ts';
 import { atOnce, paced, turns } from '../../../utils/async/turns.ts';
+import { baselineMinor, type Minor } from '../../../utils/kubernetes-version.ts';
 import { anySchema } from '../../custom/schema/any-schema.ts';
 import { knownFormat } from '../../custom/schema/formats.ts';
 import {
@@ -21,20 +24,49 @@ function markStored({ spec, status }: Mutable<CustomResourceDefinition>): void {
   if (current !== undefined && !stored.includes(current)) status.storedVersions = [...stored, current];
 }
 
-/** The unrecognised formats in the schemas, in order. */
-function unknownFormats({ spec }: CustomResourceDefinition): string[] {
+/** Unrecognised formats in order, then sets with non-scalar items. */
+function schemaWarnings({ spec }: CustomResourceDefinition, minor: Minor): string[] {
   const versions = spec.versions ?? [];
   const [first] = versions;
   const shared = versions.every(({ schema }) => deepEqual(schema, first?.schema));
   const found: string[] = [];
+  const setItems = new Set<unknown>();
   for (const { schema } of shared ? versions.slice(0, 1) : versions) {
     if (!schema?.openAPIV3Schema) continue;
-    anySchema(toJsonSchema(schema.openAPIV3Schema), ({ format = '', type = '' }) => {
-      if (format !== '' && knownFormat({ format, type }) === '') found.push(format);
-      return false;
-    });
+    anySchema(
+      toJsonSchema(schema.openAPIV3Schema),
+      ({ format = '', type = '', items, 'x-kubernetes-list-type': listType }) => {
+        const isChecked = minor >= 36 || type === 'string';
+        if (isChecked && format !== '' && knownFormat({ format, type }) === '')
+          found.push(`unrecognized format ${quote(format)}`);
+        if (minor >= 37 && listType === 'set' && isJsonObject(items)) setItems.add(items.type);
+        return false;
+      },
+    );
+  }
+  for (const type of ['array', 'object'].filter((one) => setItems.has(one))) {
+    found.push(
+      `x-kubernetes-list-type: set for items of type "${type}" is not supported by server-side apply or CEL validation rules`,
+    );
   }
   return found;
+}
+
+function tableCells({ metadata, spec, status }: CustomResourceDefinition): readonly unknown[] {
+  const served = (spec.versions ?? []).filter((version) => version.served);
+  return [
+    metadata.name,
+    spec.scope,
+    served
+      .map(({ name, storage }) => (storage ? `${name}(storage)` : name))
+      .sort()
+      .join(),
+    metadata.creationTimestamp,
+    spec.group,
+    spec.names.kind,
+    spec.names.shortNames?.join(),
+    findCondition(status.conditions, 'Established')?.status === 'True',
+  ];
 }
 
 const SMALL_VALUES = 200;
@@ -77,11 +109,12 @@ export const customResourceDefinition = define<CustomResourceDefinition>({
     markStored(definition);
   },
   validateUpdate: validate,
-  warnings: (definition, old) => {
-    const formats = unknownFormats(definition);
-    const before = new Set(old && formats.length > 0 ? unknownFormats(old) : []);
-    return formats.filter((format) => !before.has(format)).map((format) => `unrecognized format ${quote(format)}`);
+  warnings: (definition, old, minor = baselineMinor) => {
+    const found = schemaWarnings(definition, minor);
+    const before = new Set(old && found.length > 0 ? schemaWarnings(old, minor) : []);
+    return found.filter((warning) => !before.has(warning));
   },
+  since: [37, { tableCells }],
   subresources: {
     status: {
       // Status updates may change metadata, so that the finalizer can be removed once all objects are deleted.

@@ -68,7 +68,8 @@ function inheritLabels({ metadata, spec }: Mutable<Job>): void {
 /** The request may have no template, so the labels come from the stored one. */
 function updateJobStatus(job: Mutable<Job>, old: Job): void {
   updateStatus<Job>(job, old);
-  inheritLabels(job);
+  // An update that completes a deletion is returned as it is, since it is never read from storage.
+  if (!old.metadata.deletionTimestamp || job.metadata.finalizers?.length) inheritLabels(job);
 }
 
 const MANY_COMPLETIONS = 100_000;

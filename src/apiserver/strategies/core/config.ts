@@ -123,7 +123,7 @@ export const resourceQuota = define<ResourceQuota>({
   validateCreate: validateResourceQuota,
   validateUpdate: validateResourceQuotaUpdate,
   setDefaults: ({ spec, status }) => [spec.hard, status.hard, status.used].forEach(roundQuantities),
-  warnings: (quota, old) => (old ? [] : requestsAboveLimits(quota.spec.hard ?? {})),
+  warnings: (quota, old, minor) => (old || minor === 34 ? [] : requestsAboveLimits(quota.spec.hard ?? {})),
   prepareForCreate: (quota) => {
     quota.status = {};
   },

@@ -2,15 +2,17 @@ import { isIP } from 'node:net';
 import type { Path } from '../../../schema/errors/field-error.ts';
 import { quote } from '../../../schema/messages/quote.ts';
 import type { Steps } from '../../../utils/async/turns.ts';
+import { baselineMinor } from '../../../utils/kubernetes-version.ts';
 import { addressNumber, addressText, looseAddress } from '../../../utils/net/ip.ts';
 
 /** Warns about IP forms that are allowed for compatibility but that programs parse differently (KEP-4858). */
-export function warnOfIp(value: string, path: Path, found: string[]): void {
+export function warnOfIp(value: string, path: Path, found: string[], minor = baselineMinor): void {
   const canonical = looseAddress(value);
   if (canonical === undefined || canonical === value) return;
+  const verdict = minor < 36 ? 'will be considered invalid in a future Kubernetes release' : 'is invalid';
   found.push(
     isIP(canonical) === 4
-      ? `${path}: non-standard IP address ${quote(value)} is invalid: use ${quote(canonical)}`
+      ? `${path}: non-standard IP address ${quote(value)} ${verdict}: use ${quote(canonical)}`
       : `${path}: IPv6 address ${quote(value)} should be in RFC 5952 canonical format (${quote(canonical)})`,
   );
 }

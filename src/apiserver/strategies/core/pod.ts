@@ -2,11 +2,17 @@ import type { Pod } from '../../../api/core/v1.gen.ts';
 import { fillInAppArmor } from '../../../api/helpers/app-armor.ts';
 import { qosClass } from '../../../api/helpers/pod-qos.ts';
 import type { Mutable } from '../../../api/machinery/resource.ts';
+import { asGiven } from '../../../schema/decode/given-empty.ts';
 import { Path } from '../../../schema/errors/field-error.ts';
 import { deepEqual } from '../../../schema/json/equal.ts';
 import { formatTime } from '../../../schema/scalars/time.ts';
 import type { SubresourceStrategy } from '../../interfaces/strategy.ts';
-import { unsupportedResize, unsupportedRestartActions, withErrors } from '../../validation/earlier-versions.ts';
+import {
+  unsupportedResize,
+  unsupportedRestartActions,
+  withErrors,
+  withLateNominations,
+} from '../../validation/earlier-versions.ts';
 import { validatePod } from '../../validation/pods/pod.ts';
 import { validatePodResize } from '../../validation/pods/pod-resize.ts';
 import { validatePodStatusUpdate } from '../../validation/pods/pod-status.ts';
@@ -49,18 +55,26 @@ function keepObservedGenerations(pod: Mutable<Pod>, old: Pod): void {
   }
 }
 
+/** A client that predates DRA omits these, and the pod could then not release its devices. An explicit [] clears the list. */
+function keepClaimStatuses({ status }: Mutable<Pod>, old: Pod): void {
+  for (const field of ['resourceClaimStatuses', 'extendedResourceClaimStatus'] as const) {
+    if (old.status[field] && !asGiven(status, field)) Object.assign(status, { [field]: old.status[field] });
+  }
+}
+
 /** A status update cannot change ownerReferences, deletionTimestamp or the QoS class. */
 const status: SubresourceStrategy<Pod> = {
   setDefaults: setPodStatusDefaults,
-  prepareForUpdate: (pod, old) => {
+  prepareForUpdate: (pod, old, { minor }) => {
     pod.spec = old.spec as Mutable<Pod>['spec'];
     pod.metadata.ownerReferences = old.metadata.ownerReferences as Mutable<Pod>['metadata']['ownerReferences'];
     pod.metadata.deletionTimestamp = old.metadata.deletionTimestamp;
     if (!pod.status.qosClass) pod.status.qosClass = old.status.qosClass;
     keepObservedGenerations(pod, old);
+    if (minor >= 37) keepClaimStatuses(pod, old);
     dropDisabledStatus(pod.status);
   },
-  validateUpdate: validatePodStatusUpdate,
+  validateUpdate: (pod, old, context) => withLateNominations(validatePodStatusUpdate(pod, old), context),
   warnings: ({ status }) => {
     const found: string[] = [];
     for (const field of ['podIPs', 'hostIPs'] as const) {

@@ -81,7 +81,7 @@ function* serviceWarnings({ metadata, spec }: Service, _old?: Service, minor = b
   if (minor >= 36 && externalIPs.length > 0 && !headless && spec.type !== 'ExternalName') {
     found.push('spec.externalIPs is deprecated and may no longer be implemented in some clusters');
   }
-  if (spec.loadBalancerIP) warnOfIp(spec.loadBalancerIP, Path.of('spec', 'loadBalancerIP'), found);
+  if (spec.loadBalancerIP) warnOfIp(spec.loadBalancerIP, Path.of('spec', 'loadBalancerIP'), found, minor);
   yield* warnOfEach(warnOfCidr, spec.loadBalancerSourceRanges, Path.of('spec', 'loadBalancerSourceRanges'), found);
   if (spec.type === 'ExternalName' && externalIPs.length > 0) {
     found.push('spec.externalIPs is ignored when spec.type is "ExternalName"');

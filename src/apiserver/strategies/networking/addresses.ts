@@ -27,10 +27,13 @@ export const ipAddress = define<IPAddress>({
 export const serviceCidr = define<ServiceCIDR>({
   validateCreate: validateServiceCidr,
   validateUpdate: validateServiceCidrUpdate,
-  prepareForCreate: (cidr) => {
-    cidr.status = {};
+  // Until 1.36, any write could set the status.
+  prepareForCreate: (cidr, { minor }) => {
+    if (minor >= 36) cidr.status = {};
   },
-  prepareForUpdate: keepStatus<ServiceCIDR>,
+  prepareForUpdate: (cidr, old, { minor }) => {
+    if (minor >= 36) keepStatus<ServiceCIDR>(cidr, old);
+  },
   subresources: { status: { prepareForUpdate: updateOnlyStatus<ServiceCIDR> } },
   tableCells: (cidr, now) => [cidr.metadata.name, (cidr.spec.cidrs ?? []).join(','), age(cidr, now)],
 });

@@ -128,6 +128,11 @@ function setTaintTimes({ spec }: Mutable<ResourceSlice>, now: number): void {
   }
 }
 
+const sliceFields = ({ spec }: ResourceSlice) => ({
+  'spec.driver': spec?.driver ?? '',
+  'spec.nodeName': spec?.nodeName ?? '',
+});
+
 export const resourceSlice = define<ResourceSlice>({
   prepareForCreate: (slice, { now }) => {
     countsChanges.prepareForCreate(slice);
@@ -146,7 +151,11 @@ export const resourceSlice = define<ResourceSlice>({
     driver === driver.toLowerCase()
       ? []
       : [`spec.driver: driver names should be lowercase; ${quote(driver)} contains uppercase characters`],
-  selectableFields: ({ spec }) => ({ 'spec.driver': spec?.driver ?? '', 'spec.nodeName': spec?.nodeName ?? '' }),
+  selectableFields: sliceFields,
+  since: [
+    37,
+    { selectableFields: (slice) => ({ ...sliceFields(slice), 'spec.pool.name': slice.spec?.pool?.name ?? '' }) },
+  ],
   tableCells: (slice, now) => [
     slice.metadata.name,
     slice.spec.nodeName ?? '',
