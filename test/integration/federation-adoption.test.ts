@@ -160,6 +160,17 @@ describe('skiff federation adopt', () => {
     expect([onHub?.team, onHub?.[enforce]]).toEqual(['shop', undefined]);
   });
 
+  test("refuses pods that the hub's Pod Security level forbids, until it allows them", async () => {
+    const ns = 'host-network';
+    await openNamespace(ns, a);
+    await a.client.resource(deployments).create(ns, workload('web', 1, { hostNetwork: true }));
+    expect(await adopt(ns, 'deploy/web')).toEqual([expect.stringContaining('violates PodSecurity "baseline:latest"')]);
+    expect((await find(a, deployments, ns, 'web'))?.metadata.labels?.[HUB_LABEL]).toBeUndefined();
+    const labels = { 'pod-security.kubernetes.io/enforce': 'privileged' };
+    await hub.client.resource(namespaces).patch('', ns, { type: 'merge', body: { metadata: { labels } } });
+    expect(await adopt(ns, 'deploy/web')).toEqual([]);
+  });
+
   test('refuses if an override policy would restart the pods', async () => {
     const ns = 'overridden';
     await openNamespace(ns, a);

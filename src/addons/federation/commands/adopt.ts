@@ -33,10 +33,12 @@ import { affinityMismatch, isSelected } from '../scheduling/eligibility.ts';
 import { objectAt } from '../templates/json-path.ts';
 import { override } from '../templates/overrides.ts';
 import { portable } from '../templates/portable.ts';
-import { claimOf, isRestriction, overridesOf } from '../templates/select.ts';
+import { enforcedLevel, podSecurityProblem } from '../templates/render.ts';
+import { claimOf, isInEveryNamespace, isRestriction, overridesOf } from '../templates/select.ts';
 import { dependenciesOf, hasVolumes, podTemplateOf, replicasOf, runsOnce, runsPods } from '../templates/workload.ts';
 import { adoptionClaim, differences, isAdoptionClaim, templateFrom, totalReplicas } from './adoption-template.ts';
 import { type CopySelection, describeCopy, type FoundCopy, withUnmanagedCopies } from './copies.ts';
+import { asSubmitted } from './queued-objects.ts';
 
 type Found = FoundCopy & { readonly object: KubeObject };
 
@@ -83,7 +85,10 @@ async function adopt(
   if (copies.some((copy) => copy.state === 'Conflict' && !runsOnce(kindKey(copy))))
     throw new Error('it cannot be updated to its template; change the template, or prune the copy');
   const found = await Promise.all(
-    copies.map(async (one) => ({ ...one, object: await one.client.resource(one.type).get(one.namespace, one.name) })),
+    copies.map(async (one) => ({
+      ...one,
+      object: await asSubmitted(one.client, await one.client.resource(one.type).get(one.namespace, one.name)),
+    })),
   );
   const [first] = found;
   if (!first) return [];
@@ -113,6 +118,7 @@ async function adopt(
         throw isNotFound(error) ? new Error(`the hub has no kind ${kind}; install its CRD on the hub`) : error;
       });
   if (!existing) await ensureNamespace(hub, first).then(() => create(true));
+  for (const one of own) await checkPodSecurity(hub, one);
   const notes = existing ? [] : await keepDifferences(hub, first, draft, found, totalReplicas(claim, assignments));
   // Before the template exists, or the hub could place a workload with volumes somewhere else.
   for (const { client, type, object } of own)
@@ -130,7 +136,7 @@ async function adopt(
           .map(parseTemplateKey)
       : [];
   const operands = references
-    .filter((one) => one.kind !== 'ServiceAccount' || one.name !== 'default')
+    .filter((one) => !isInEveryNamespace(kindKey(one), one.name))
     .map((one) => `${one.kind.toLowerCase()}/${one.name}`);
   return operands.length > 0
     ? [...notes, `It uses ${operands.join(' ')}. Adopt those that the hub lacks before it runs in another member.`]
@@ -200,6 +206,15 @@ async function checkPods(hub: Client, one: Found, existing: KubeObject | undefin
       ? `its pods in ${member} would restart, because of ${[...changedBy].join(', ')}; exclude it there, or apply its manifest on the hub`
       : 'the template on the hub has other pods, so they would restart; make the two equal, or set conflictResolution: Overwrite in its policy',
   );
+}
+
+/** Throws if the hub would refuse to update the copy, which deleting its template would still delete. */
+async function checkPodSecurity(hub: Client, one: Found): Promise<void> {
+  const kind = kindKey(one);
+  if (!runsPods(kind)) return;
+  const { labels } = (await hub.resource(namespaces).get('', one.namespace)).metadata;
+  const problem = podSecurityProblem(kind, portable(kind, one.object), enforcedLevel(labels));
+  if (problem) throw new Error(`it ${problem}`);
 }
 
 /** Throws if one template cannot stand for the objects of all these members. */

@@ -40,7 +40,7 @@ export interface Copy {
   readonly templateUid: string | undefined;
   /** Set for a StatefulSet; otherwise 0. */
   readonly templateGeneration: number;
-  /** A queue in the member suspends and resumes it. */
+  /** A queue in the member decides when it runs. */
   readonly queued: boolean;
   readonly deleting: boolean;
 }
@@ -68,7 +68,7 @@ export function copyOf(type: ResourceType, object: KubeObject, hubId: string): C
     preserve: annotations[PRESERVE_ANNOTATION] === 'true',
     templateUid: annotations[TEMPLATE_UID_ANNOTATION],
     templateGeneration: Number(annotations[TEMPLATE_GENERATION_ANNOTATION] ?? 0),
-    queued: isQueued(object),
+    queued: isQueued({ ...object, kind: type.kind }),
     deleting: metadata.deletionTimestamp !== undefined,
   };
 }

@@ -1,20 +1,22 @@
+import { stableStringify } from '../../../api/helpers/template-hash.ts';
 import type { KubeObject } from '../../../api/machinery/resource.ts';
 import type { JsonObject } from '../../../schema/json/json.ts';
 import { SUSPENDED_ANNOTATION } from '../api/names.ts';
-import { objectAt, valueAt } from '../templates/json-path.ts';
+import { objectAt, objectsAt, valueAt } from '../templates/json-path.ts';
 import { replicasOf } from '../templates/workload.ts';
 
 // Fields of a copy that a controller in the member sets. The hub sends their current values, because server-side apply
 // would remove a field that it left out.
 
-const QUEUE_LABEL = 'kueue.x-k8s.io/queue-name';
-const PARTIAL_ADMISSION_ANNOTATION = 'kueue.x-k8s.io/job-min-parallelism';
+export const QUEUE_GROUP = 'kueue.x-k8s.io';
+const QUEUE_LABEL = `${QUEUE_GROUP}/queue-name`;
+const PARTIAL_ADMISSION_ANNOTATION = `${QUEUE_GROUP}/job-min-parallelism`;
 
-/** Whether a queue suspends and resumes the object. A CronJob only passes the label on. */
+/** Whether a queue decides when the object runs. A CronJob only passes the label on. */
 export const isQueued = (object: KubeObject): boolean =>
   object.metadata.labels?.[QUEUE_LABEL] !== undefined &&
   object.kind !== 'CronJob' &&
-  typeof valueAt(object, 'spec', 'suspend') === 'boolean';
+  (object.kind === 'Pod' || typeof valueAt(object, 'spec', 'suspend') === 'boolean');
 
 const withSpec = (manifest: JsonObject, fields: JsonObject): JsonObject => ({
   ...manifest,
@@ -31,12 +33,29 @@ export const suspendRecord = (manifest: JsonObject): JsonObject =>
     ? { [SUSPENDED_ANNOTATION]: 'true' }
     : {};
 
+/** A queue removes its gate from a pod and adds to its placement, and neither can be undone. */
+function withAdmittedPod(manifest: JsonObject, live: KubeObject): JsonObject {
+  const gates = new Set(objectsAt(live, 'spec', 'schedulingGates').map(({ name }) => name));
+  const tolerations = [live, manifest].flatMap((pod) => objectsAt(pod, 'spec', 'tolerations'));
+  const nodeSelector = objectAt(manifest, 'spec', 'nodeSelector');
+  return withSpec(manifest, {
+    schedulingGates: objectsAt(manifest, 'spec', 'schedulingGates').filter(({ name }) => gates.has(name)),
+    // The template may add tolerations, and change their seconds.
+    tolerations: [
+      ...new Map(tolerations.map((one) => [stableStringify({ ...one, tolerationSeconds: 0 }), one])).values(),
+    ],
+    ...(nodeSelector && { nodeSelector: { ...objectAt(live, 'spec', 'nodeSelector'), ...nodeSelector } }),
+  });
+}
+
 /** Keeps what a queue has set on admission. A change of the template's `suspend` is sent once. */
 export function withQueueFields(manifest: JsonObject, live: KubeObject): JsonObject {
+  if (manifest.kind === 'Pod') return withAdmittedPod(manifest, live);
   const { annotations = {} } = live.metadata;
-  if (SUSPENDED_ANNOTATION in suspendRecord(manifest) !== SUSPENDED_ANNOTATION in annotations) return manifest;
-  const { suspend, parallelism, replicatedJobs } = objectAt(live, 'spec') ?? {};
-  if (suspend) return withSpec(manifest, { suspend });
+  const { suspend: isWaiting, parallelism, replicatedJobs } = objectAt(live, 'spec') ?? {};
+  const inTemplate = SUSPENDED_ANNOTATION in suspendRecord(manifest);
+  const suspend = inTemplate === SUSPENDED_ANNOTATION in annotations ? isWaiting : inTemplate;
+  if (isWaiting) return withSpec(manifest, { suspend });
   const template = objectAt(manifest, 'spec', 'template');
   const { nodeSelector, tolerations } = objectAt(live, 'spec', 'template', 'spec') ?? {};
   const wanted = objectAt(template, 'spec');

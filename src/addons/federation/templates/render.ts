@@ -88,13 +88,32 @@ function forbiddenChange(kind: string, template: KubeObject, manifest: JsonObjec
   return undefined;
 }
 
+export const enforcedLevel = (namespaceLabels: Labels | undefined): Policy['enforce'] =>
+  policyOf(namespaceLabels, podSecurityDefaults).policy.enforce;
+
+export function podSecurityProblem(
+  kind: string,
+  manifest: JsonObject,
+  podSecurity: Policy['enforce'],
+): string | undefined {
+  try {
+    const pod = podTemplateOf(kind, manifest);
+    const broken = pod ? violations(podSecurity, pod.spec, pod.metadata?.annotations) : [];
+    if (broken.length === 0) return undefined;
+    const remedy = `an administrator can label the hub's namespace with pod-security.kubernetes.io/enforce=privileged`;
+    return `violates PodSecurity "${describe(podSecurity)}": ${describeViolations(broken)}; ${remedy}`;
+  } catch {
+    return 'the overrides make the pod template invalid';
+  }
+}
+
 /** Returns a function that renders the template for a cluster. Clusters with equal results share one. */
 export function renderer(
   options: RenderOptions,
 ): (cluster: Cluster, replicas: number | undefined) => Promise<Rendered> {
   const { hubId, key, kind, template, preserve } = options;
   const base = portable(kind, template);
-  const podSecurity = policyOf(options.namespaceLabels, podSecurityDefaults).policy.enforce;
+  const podSecurity = enforcedLevel(options.namespaceLabels);
   const finished = runsOnce(kind) && isFinished(template);
   const results = new Map<string, Promise<Rendered>>();
 
@@ -128,7 +147,7 @@ export function renderer(
         return { problem: `${source}: too many override rules apply to an object of this size; combine them` };
     }
     if (timeSlices.over) await timeSlices.enter();
-    const problem = podSecurityProblem(manifest);
+    const problem = podSecurityProblem(kind, manifest, podSecurity);
     if (problem) return { problem };
     const { name, namespace } = template.metadata;
     const labels = { ...objectAt(manifest, 'metadata', 'labels'), [HUB_LABEL]: hubId };
@@ -146,18 +165,6 @@ export function renderer(
     if (refusal)
       return { problem: `${sourceOf(namespaced.policy)} makes a copy that the hub would not admit: ${refusal}` };
     return { manifest: result, podSecurity, finished, hash: digest };
-  }
-
-  function podSecurityProblem(manifest: JsonObject): string | undefined {
-    try {
-      const pod = podTemplateOf(kind, manifest);
-      const broken = pod ? violations(podSecurity, pod.spec, pod.metadata?.annotations) : [];
-      if (broken.length === 0) return undefined;
-      const remedy = `an administrator can label the hub's namespace with pod-security.kubernetes.io/enforce=privileged`;
-      return `violates PodSecurity "${describe(podSecurity)}": ${describeViolations(broken)}; ${remedy}`;
-    } catch {
-      return 'the overrides make the pod template invalid';
-    }
   }
 
   const sources = [

@@ -61,8 +61,11 @@ export function isLocal(kind: string, object: KubeObject): boolean {
   if (kind === 'apiextensions.k8s.io/CustomResourceDefinition')
     return /^service(ex|im)ports\.multicluster\.x-k8s\.io$/.test(name);
   if (kind === '/Service') return namespace === 'default' && name === 'kubernetes';
-  return (kind === '/ConfigMap' && name === 'kube-root-ca.crt') || (kind === '/ServiceAccount' && name === 'default');
+  return isInEveryNamespace(kind, name);
 }
+
+export const isInEveryNamespace = (kind: string, name: string): boolean =>
+  (kind === '/ConfigMap' && name === 'kube-root-ca.crt') || (kind === '/ServiceAccount' && name === 'default');
 
 /** A namespaced policy applies only to its namespace, and only to the kinds that its author may write. */
 const reaches = (policy: FederationPolicy, kind: string, { metadata }: KubeObject) =>
