@@ -106,7 +106,10 @@ export async function removeObject(connection: Connection, kind: Kind): Promise<
   const session = new Session(connection);
   const contentType = 'application/merge-patch+json';
   // A status update can store a generateName that other updates refuse.
-  const unblock = { metadata: { finalizers: null, generateName: null } };
+  const metadata = { finalizers: null, generateName: null };
+  // kube-apiserver lets an Event with a zero eventTime name another namespace, but only until it is stored.
+  const involvedObject = { namespace: /namespaces\/([^/]+)/.exec(path)?.[1] };
+  const unblock = template.kind === 'Event' ? { metadata, involvedObject } : { metadata };
   let refusal: unknown;
   for (let tries = 0; tries < (condition ? 500 : 5); tries++) {
     const { code, body } = await session.send({

@@ -236,7 +236,6 @@ const known: readonly Known[] = [
   },
   {
     reason: 'An eventTime of 0001-01-01 counts as unset, so other rules apply to the Event.',
-    removed: 36,
     pattern: /\/events.*"eventTime":"0001-01-01.*\ncode: peer 20\d, Skiff 422/,
   },
 ];
