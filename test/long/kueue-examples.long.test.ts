@@ -4,9 +4,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { startCluster, type TestCluster } from '../../src/testing/index.ts';
+import { queueconfigurations } from '../../src/addons/queues/api/configuration.ts';
+import { workloads } from '../../src/addons/queues/api/resources.ts';
+import { pods, startCluster, type TestCluster } from '../../src/testing/index.ts';
 import { kubectlProgram, whyNoKubectl } from '../e2e/requirements.ts';
 import { Team } from '../support/queues.ts';
+import { devices, examples, nodeGroups, refused } from './kueue-examples.ts';
 
 const source = process.env.KUEUE_SOURCE ?? '';
 const reason = source ? whyNoKubectl() : 'KUEUE_SOURCE does not name a checkout of kubernetes-sigs/kueue';
@@ -33,7 +36,11 @@ describe.skipIf(reason !== undefined)("Kueue's documentation, unchanged", () => 
 
   beforeEach(async () => {
     dir = mkdtempSync(join(tmpdir(), 'skiff-kueue-'));
-    cluster = await startCluster({ https: true, addons: ['queues'], simulation: { podStages: [{ run: '1s' }] } });
+    cluster = await startCluster({
+      https: true,
+      addons: ['queues'],
+      simulation: { podStages: [{ run: '1s' }], nodeGroups },
+    });
     writeFileSync(join(dir, 'kubeconfig'), cluster.https?.kubeconfig ?? '');
     await kubectl('create namespace team-a');
   });
@@ -77,15 +84,15 @@ describe.skipIf(reason !== undefined)("Kueue's documentation, unchanged", () => 
   });
 
   test('the borrowing, borrowingLimit and lendingLimit examples admit 21, 10 and 10 CPUs', async () => {
-    const examples = manifestsOf('concepts/cluster_queue.md').filter((text) => text.includes('"team-ab"'));
-    expect(examples).toHaveLength(6);
+    const queues = manifestsOf('concepts/cluster_queue.md').filter((text) => text.includes('"team-ab"'));
+    expect(queues).toHaveLength(6);
     await kubectl('apply -f admin/resource-flavor-empty.yaml');
     const local =
       'apiVersion: kueue.x-k8s.io/v1beta2\nkind: LocalQueue\nmetadata: {name: queue}\nspec: {clusterQueue: team-a-cq}';
     await kubectl('apply -n team-a -f -', local);
     const team = new Team(cluster.client, 'team-a');
     for (const expected of [21, 10, 10]) {
-      await kubectl('apply -f -', examples.splice(0, 2).join('---\n'));
+      await kubectl('apply -f -', queues.splice(0, 2).join('---\n'));
       for (let i = 0; i < 25; i++) await team.submit(`job-${i}`, { cpu: '1' });
       const counts = () =>
         kubectl('get cq team-a-cq -o jsonpath={.status.admittedWorkloads}/{.status.pendingWorkloads}');
@@ -95,10 +102,30 @@ describe.skipIf(reason !== undefined)("Kueue's documentation, unchanged", () => 
     }
   });
 
-  test.each([['admin/minimal-cq.yaml', 'spec.admissionChecksStrategy: Invalid value: not supported by Skiff']])(
-    '%s, which needs another feature, is rejected',
-    async (file, message) => {
-      await expect(kubectl(`create -f ${file}`)).rejects.toThrow(message);
+  test.each(examples.map((one) => [one.files.join(', '), one] as const))(
+    '%s run',
+    async (_, { files, resources, usage, started }) => {
+      const { client } = cluster;
+      await cluster.applyYaml(devices);
+      await client.resource(queueconfigurations).create('', { metadata: { name: 'default' }, spec: { resources } });
+      await kubectl(`create ${files.map((file) => `-f ${file}.yaml`).join(' ')}`);
+
+      await poll(async () =>
+        (await client.resource(workloads).list('')).items.map(
+          ({ status }) => status?.admission?.podSetAssignments[0]?.resourceUsage,
+        ),
+      ).toMatchObject(usage);
+      await poll(
+        async () =>
+          (await client.resource(pods).list('')).items.filter(
+            ({ status }) => status.phase === 'Running' || status.phase === 'Succeeded',
+          ).length,
+      ).toBeGreaterThanOrEqual(started);
     },
   );
+
+  test('the files that need admission checks are rejected', async () => {
+    for (const [file, message] of Object.entries(refused))
+      await expect(kubectl(`create --dry-run=server -f ${file}.yaml`)).rejects.toThrow(message);
+  });
 });
