@@ -3,6 +3,7 @@ import { busyboxImageName } from '../e2e/busybox-image.ts';
 import { copyBusybox } from '../e2e/multi-node.ts';
 import { PrivateHost } from '../e2e/private-host.ts';
 import { whyNoContainers, whyNoKubectl } from '../e2e/requirements.ts';
+import { workload } from '../support/federation.ts';
 
 const reason = whyNoContainers() ?? whyNoKubectl();
 if (reason) console.log(`federation with real containers is skipped: ${reason}`);
@@ -144,5 +145,30 @@ describe.skipIf(reason !== undefined)('a federation of three named clusters with
     await poll(() => routable('a')).toBe('PodRangeUnreachable');
     await host.sh('nft delete table inet partition');
     await poll(() => routable('a')).toBe('Routable');
+  });
+
+  test('adopts a running Deployment, reaches its pod within the rights on the hub, and autoscales it', async () => {
+    const busy = { ...container('echo started; while :; do :; done'), resources: { limits: { cpu: '20m' } } };
+    const legacy = workload('legacy', 1, { terminationGracePeriodSeconds: 0, containers: [busy] });
+    await kubectl('a', 'create namespace shop');
+    await kubectl('a', 'label namespace shop federation.skiff.dev/open=true');
+    await kubectl('a', '-n shop apply -f -', JSON.stringify({ ...deployment, ...legacy }));
+    await kubectl('a', '-n shop rollout status deployment/legacy --timeout=180s');
+    const pod = await kubectl('a', '-n shop get pods -o jsonpath={.items[0].metadata.name}');
+    const onHub = (args: string, input?: string) => kubectl('hub', `-n shop ${args}`, input);
+
+    await host.sh('skiff federation adopt deployment/legacy -n shop --name hub');
+    await onHub('rollout status deployment/legacy --timeout=180s');
+    expect(await onHub('exec deployment/legacy -- hostname')).toBe(pod);
+    await expect(onHub(`logs ${pod}.a --as viewer`)).rejects.toThrow('Forbidden');
+    await onHub('create rolebinding viewer --clusterrole view --user viewer');
+    expect(await onHub('logs deployment/legacy --as viewer')).toBe('started');
+    await expect(onHub(`exec ${pod}.a --as viewer -- true`)).rejects.toThrow('pods/exec');
+
+    const spec = { resourceSelectors: [deployment], placement: { replicaScheduling: {} } };
+    await onHub('apply -f -', JSON.stringify({ ...application[0], spec }));
+    await onHub('autoscale deployment legacy --max=3 --cpu=10%');
+    const replicas = (name: string) => kubectl(name, '-n shop get deployment legacy -o jsonpath={.spec.replicas}');
+    await poll(() => Promise.all(['hub', ...members].map(replicas))).toEqual(['3', '1', '1', '1']);
   });
 });
