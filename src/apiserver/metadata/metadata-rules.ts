@@ -126,8 +126,8 @@ export function orderedOnCreate(
   found: readonly FieldError[],
 ): readonly FieldError[] {
   const name = groupResourceName({ group, resource: data.resource });
-  // Its strategy leaves metadata to the generic validation, which runs only if the strategy finds nothing.
-  if (name === 'poddisruptionbudgets.policy' && found.length > 0) return found;
+  // Their strategies leave metadata to the generic validation, which runs only if the strategy finds nothing.
+  if ((name === 'poddisruptionbudgets.policy' || name === 'events') && found.length > 0) return found;
   const all = [...ofMetadata, ...found];
   const leads = ({ field }: FieldError) => leadingFields[name]?.test(field);
   return [...all.filter(leads), ...all.filter((problem) => !leads(problem))];

@@ -48,7 +48,7 @@ export function prepareCreate(
   const ofMetadata = createdMetadataProblems(write.target.resource, object.metadata);
   const conclude = (found: readonly FieldError[]): Promise<void> | void => {
     if (ofMetadata.length + found.length > 0)
-      throw invalidObject(write, object.metadata.name, orderedOnCreate(storage, ofMetadata, found));
+      throw invalidObject(write, object.metadata.name, orderedOnCreate(write.target.resource, ofMetadata, found));
     return warn(strategy.warnings?.(object, undefined, context.minor), context);
   };
   const found = strategy.validateCreate?.(object, withProblems(context, ofMetadata)) ?? [];
