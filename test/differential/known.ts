@@ -107,10 +107,10 @@ const known: readonly Known[] = [
     pattern: /^DELETE \S*differential\S*dryRun.*\nobject apiVersion.*\n.*"object metadata":null.*\n.*Success/,
   },
   {
-    reason: "Kubernetes takes an empty map or list in a LimitRange's limits or a ResourceSlice's devices for a change.",
+    reason: "Kubernetes takes an empty map or list in a LimitRange's limits or a ResourceSlice's spec for a change.",
     pattern:
-      /\/(limitranges|resourceslices).*":(\{\}|\[\]).*\nmanagedFields Update \.spec\.(limits|devices): peer has it/,
-    facts: /^managedFields .*\.spec\.(limits|devices)$/,
+      /\/(limitranges|resourceslices).*":(\{\}|\[\]).*\nmanagedFields Update \.spec\.(limits|devices|sharedCounters): peer has it/,
+    facts: /^managedFields .*\.spec\.(limits|devices|sharedCounters)$/,
   },
   {
     reason: 'Kubernetes takes a repeated apply of null or a non-UTC time in embedded metadata for a change.',
@@ -236,7 +236,8 @@ const known: readonly Known[] = [
   },
   {
     reason: 'An eventTime of 0001-01-01 counts as unset, so other rules apply to the Event.',
-    pattern: /\/events.*"eventTime":"0001-01-01.*\ncode: peer 20\d, Skiff 422/,
+    pattern:
+      /\/events.*"eventTime":"0001-01-01.*\n(code: peer 20\d, Skiff 422|error .*\n.*\n.*"error eventTime":"Required")/,
   },
 ];
 

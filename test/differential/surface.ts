@@ -11,6 +11,10 @@ import type { Connection } from './session.ts';
 const ignored =
   /example|skiff:apiserver-kubelet-client|(caBundle|request|certificate|details): x-kubernetes-list-type is undefined in Skiff/;
 
+/** What a kube-apiserver that is built from OpenShift's tree adds to the default roles. */
+const openShiftRoles = /^system:(openshift:|controller:service-ca-cert-publisher$)/;
+const OPENSHIFT_RESOURCE = 'endpointslices/restricted';
+
 async function get<T>(connection: Connection, path: string): Promise<T> {
   const { code, text } = await connection.send({ method: 'GET', path }, '');
   if (code !== 200) throw new Error(`${path} answers ${code}`);
@@ -33,8 +37,10 @@ async function entriesOf(connection: Connection): Promise<ReadonlyMap<string, un
       path,
     );
     for (const { metadata, aggregationRule, rules, subjects, roleRef } of items) {
+      if (openShiftRoles.test(metadata.name)) continue;
+      const upstreamRules = rules?.filter(({ resources }) => resources?.join() !== OPENSHIFT_RESOURCE);
       // A controller fills in the rules of an aggregated role.
-      const content = [metadata.labels, aggregationRule ?? rules, subjects, roleRef];
+      const content = [metadata.labels, aggregationRule ?? upstreamRules, subjects, roleRef];
       entries.set(`${resource} ${metadata.namespace ?? ''}/${metadata.name}`, content);
     }
   }
