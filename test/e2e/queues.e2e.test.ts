@@ -4,11 +4,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, onTestFinished, test } from 'vitest';
+import { QUEUE_LABEL } from '../../src/addons/queues/api/names.ts';
 import { cohorts } from '../../src/addons/queues/api/resources.ts';
 import { namespaces, startCluster } from '../../src/testing/index.ts';
+import { workload } from '../support/federation.ts';
 import { quotaOf, Team } from '../support/queues.ts';
 import { accessibilityViolations, DashboardProcess, launchChromium } from './dashboard-browser.ts';
-import { whyNoProgram } from './requirements.ts';
+import { kubectlProgram, whyNoKubectl, whyNoProgram } from './requirements.ts';
 
 const reason = whyNoProgram('chromium');
 if (reason) console.log(`end-to-end tests of queues are skipped: ${reason}`);
@@ -81,5 +83,36 @@ test.skipIf(reason !== undefined)(
         'web 1 0% cpu 1 of 2 memory 1Gi of 4Gi 1 0 Active',
       ]);
     expect([...errors, ...(await accessibilityViolations(page))]).toEqual([]);
+  },
+);
+
+test.skipIf(whyNoKubectl() !== undefined)(
+  'a queue label on another kind causes a warning, unless its owner can be queued',
+  async () => {
+    const dir = mkdtempSync(join(tmpdir(), 'skiff-queues-'));
+    const cluster = await startCluster({ https: true, addons: ['queues'] });
+    onTestFinished(async () => {
+      await cluster.stop();
+      rmSync(dir, { recursive: true });
+    });
+    const env = { HOME: dir, KUBECONFIG: join(dir, 'kubeconfig') };
+    writeFileSync(env.KUBECONFIG, cluster.https?.kubeconfig ?? '');
+    const warnings = async (owner?: { apiVersion: string; kind: string }) => {
+      const ownerReferences = owner && [{ ...owner, name: 'web', uid: '1', controller: true }];
+      const metadata = { name: 'web', labels: { [QUEUE_LABEL]: 'queue' }, ownerReferences };
+      const run = promisify(execFile)(kubectlProgram, ['create', '--dry-run=server', '--validate=false', '-f', '-'], {
+        env,
+      });
+      run.child.stdin?.end(
+        JSON.stringify({ apiVersion: 'apps/v1', kind: 'ReplicaSet', ...workload('web', 1), metadata }),
+      );
+      return (await run).stderr;
+    };
+
+    expect(await warnings()).toContain('does not queue a ReplicaSet');
+    expect(await warnings({ apiVersion: 'argoproj.io/v1alpha1', kind: 'Rollout' })).toContain(
+      'does not queue a ReplicaSet',
+    );
+    expect(await warnings({ apiVersion: 'apps/v1', kind: 'Deployment' })).toBe('');
   },
 );

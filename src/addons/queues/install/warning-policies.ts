@@ -19,8 +19,9 @@ const warnKinds = {
   failurePolicy: 'Ignore',
   validations: [
     {
-      // An object that has a controller, such as a ReplicaSet, only inherited the label.
-      expression: `!${label(QUEUE_LABEL)}.hasValue() || object.metadata.?ownerReferences.orValue([]).exists(o, o.?controller.orValue(false))`,
+      // A ReplicaSet or ControllerRevision inherits the label from an owner that is queued.
+      expression: `!${label(QUEUE_LABEL)}.hasValue() || object.metadata.?ownerReferences.orValue([]).exists(o,
+        o.?controller.orValue(false) && o.apiVersion == 'apps/v1' && o.kind in ['${deployments.kind}', '${statefulsets.kind}'])`,
       messageExpression: `'the label ${QUEUE_LABEL} does not queue a ' + request.kind.kind + '; ' + (request.kind.kind == 'CronJob'
         ? 'put it on spec.jobTemplate.metadata'
         : 'put it on its pod templates, with the label ${GROUP_LABEL} and the annotation ${GROUP_SIZE_ANNOTATION} if the pods must start together')`,
