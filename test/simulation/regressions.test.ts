@@ -10,9 +10,11 @@ import { type ClusterOptions, SimulatedCluster } from '../../src/simulation/clus
 import { atWrite, backups, clockStep, leaderChange, leaderOf, staleCache } from '../../src/simulation/faults.ts';
 import { Machine, SimulatedProcess } from '../../src/simulation/process.ts';
 import { runSeed } from '../../src/simulation/run.ts';
+import { createPolicy, placementOf, selectorFor } from '../support/federation.ts';
 import { Team } from '../support/queues.ts';
 import { apply, claimSpec, NAMESPACE, podTemplate } from './feature.ts';
 import { addInvariants } from './invariants/all.ts';
+import { federationAddon } from './workloads/federation.ts';
 import { queuesAddon } from './workloads/queues.ts';
 
 /** Runs `script` in a cluster with one node, under the general invariants. */
@@ -193,6 +195,24 @@ test('a preempted Job keeps its quota while it has a pod that the cache does not
       expect(running()).toEqual(['high']);
     },
     { addons: () => [queuesAddon] },
+  ));
+
+test('a template gets the policy that was created just before it, although the cache has only a weaker one', () =>
+  simulate(
+    async (cluster) => {
+      const resourceSelectors = [selectorFor(statefulsets)];
+      await wait(cluster, 3);
+      await createPolicy(cluster.client, NAMESPACE, { resourceSelectors }, 'general');
+      await wait(cluster, 3);
+      holdBack(cluster, 'propagationpolicies', 5);
+      await createPolicy(cluster.client, NAMESPACE, { resourceSelectors, priority: 1 }, 'specific');
+      await applyDatabase(cluster);
+      await wait(cluster, 10);
+      expect((await placementOf(cluster, statefulsets, NAMESPACE, 'db'))?.spec.claim?.policy).toBe(
+        'PropagationPolicy/specific',
+      );
+    },
+    { addons: (hub) => [federationAddon([], hub)] },
   ));
 
 test('a foreground deletion of a StatefulSet finishes during a scale-down that deletes claims', () =>

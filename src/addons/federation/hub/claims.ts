@@ -1,6 +1,7 @@
 import type { Placement } from '../../../api/contracts/federation/placement.ts';
 import { isFederationTemplate, runnableKinds } from '../../../api/contracts/federation-template.ts';
 import type { KubeObject } from '../../../api/machinery/resource.ts';
+import { deepEqual } from '../../../schema/json/equal.ts';
 import { claimOf, policyName } from '../templates/select.ts';
 import { type Activation, activate, contentHash } from './activation.ts';
 import { cronJobKeyOf, manualJobClaim } from './manual-jobs.ts';
@@ -21,7 +22,7 @@ export async function currentClaim(
   object: KubeObject,
   previous: Placement['spec'] | undefined,
   current: string | undefined,
-): Promise<Activation> {
+): Promise<Activation & { readonly isCacheStale?: boolean }> {
   const candidates = policies.propagation(object.metadata.namespace ?? '');
   const cronJobKey = cronJobKeyOf(kind, object);
   if (cronJobKey) {
@@ -35,6 +36,11 @@ export async function currentClaim(
     });
   }
   const claim = await claimOf(candidates, kind, object, current);
+  // The first policy keeps the object, and volumes stay where it places them, so a lagging cache must not choose it.
+  if (claim && !current) {
+    const live = await claimOf(await policies.livePropagation(object.metadata.namespace ?? ''), kind, object);
+    if (!deepEqual(live, claim)) return { isCacheStale: true };
+  }
   if (!claim?.lazy) return { claim };
   const policy = candidates.find((one) => policyName(one) === claim.policy);
   // Admission labels what is created under a policy. A workload's status would change its resourceVersion.

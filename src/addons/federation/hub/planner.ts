@@ -49,6 +49,8 @@ export interface PlannerOptions extends AddonContext, PlacementWriterOptions {
 const UNLISTED_RECHECK_MS = 200;
 /** How often a Job that waits for its CronJob's Placement is planned again. */
 const CRON_JOB_RECHECK_MS = 2_000;
+/** How often a template that waits for the policy cache is planned again. */
+const STALE_POLICY_RECHECK_MS = 2_000;
 /** For this long after a start, a new template may be a manifest that is applied again after a restore. */
 const REAPPLY_WINDOW_MS = 300_000;
 
@@ -180,7 +182,12 @@ export class Planner {
     const runsOnHub =
       runnableKinds.has(kind) && !isFederationTemplate(object) && !valueAt(object, 'spec', 'volumeName');
     const holder = previous?.claim?.policy ?? this.#resetPolicies.get(key);
-    const { claim: selected, problem: deferred } = await currentClaim(this.#options, kind, object, previous, holder);
+    const {
+      claim: selected,
+      problem: deferred,
+      isCacheStale,
+    } = await currentClaim(this.#options, kind, object, previous, holder);
+    if (isCacheStale) return requeue(key, STALE_POLICY_RECHECK_MS);
     if (deferred && cronJobKeyOf(kind, object)) requeue(key, CRON_JOB_RECHECK_MS);
     // Without a policy, a template keeps its last rules until it loses its label or its Placement.
     // Overwrite is a permission, which ends with the policy.

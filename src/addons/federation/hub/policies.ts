@@ -49,8 +49,10 @@ export function selectorProblem(
 export class Policies {
   readonly #propagation;
   readonly #override;
+  readonly #client: AddonContext['client'];
 
-  constructor({ informers }: AddonContext) {
+  constructor({ informers, client }: AddonContext) {
+    this.#client = client;
     this.#propagation = [
       informers.informer(propagationpolicies),
       informers.informer(clusterpropagationpolicies),
@@ -77,6 +79,15 @@ export class Policies {
   propagation(namespace: string | undefined): readonly PropagationPolicy[] {
     const [local, global] = this.#propagation;
     return [...(namespace === '' ? [] : local.store.list(namespace)), ...global.store.list()];
+  }
+
+  /** Like `propagation`, from the API server. */
+  async livePropagation(namespace: string): Promise<readonly PropagationPolicy[]> {
+    const [local, global] = await Promise.all([
+      namespace ? this.#client.resource(propagationpolicies).list(namespace) : undefined,
+      this.#client.resource(clusterpropagationpolicies).list(''),
+    ]);
+    return [...(local?.items ?? []), ...global.items];
   }
 
   override(namespace: string | undefined): readonly OverridePolicy[] {
