@@ -6,6 +6,8 @@ import { NAMESPACE } from './workload.ts';
 
 export const SECRET = 'node-agent';
 const RETRY_MS = 2000;
+/** client-go's timeouts for dialing and for the TLS handshake, together. */
+const CONNECT_MS = 40_000;
 /** How a protobuf WatchEvent starts: its type is field 1. */
 const typeField = (type: string) => Buffer.from([0x0a, type.length, ...Buffer.from(type)]);
 const [BOOKMARK, ERROR] = [typeField('BOOKMARK'), typeField('ERROR')];
@@ -129,6 +131,7 @@ export class KubeletClient {
     this.#session = session;
     const pause = (atLeastMs = 0) => sleep(Math.max(atLeastMs, RETRY_MS * (0.5 + Math.random() / 2)));
     session.on('connect', () => session.destroyed || session.setLocalWindowSize(2 ** 30));
+    setTimeout(() => session.connecting && session.destroy(), CONNECT_MS).unref();
     session.on('error', () => {});
     session.on('close', async () => {
       await pause();

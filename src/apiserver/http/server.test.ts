@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import { constants } from 'node:http2';
+import { connect } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import { gunzipSync } from 'node:zlib';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
@@ -437,4 +438,10 @@ test('survives input that is not valid HTTP', async () => {
 
 test('rejects an overlong URL with 414', async () => {
   expect((await server.http1('GET', `/version?${'x'.repeat(70_000)}`)).status).toBe(414);
+});
+
+test('a connection is closed when its TLS handshake times out', async () => {
+  await server.stop();
+  server = await TestServer.start({ limits: { handshakeTimeoutMs: 20 } });
+  expect(await once(connect(server.port, '127.0.0.1').resume(), 'close')).toEqual([false]);
 });

@@ -180,7 +180,9 @@ export function createHttpServer(options: HttpServerOptions): HttpServer {
   tls.on('connection', (socket: Socket) => {
     if (!connections.admit(socket)) socket.destroy();
   });
-  tls.on('tlsClientError', (error) => {
+  tls.on('tlsClientError', (error, socket) => {
+    // Node leaves the socket open after a handshake timeout.
+    socket.destroy();
     metrics.handshakeFailed();
     log.debug({ err: error }, 'TLS handshake failed');
   });
