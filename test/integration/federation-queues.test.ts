@@ -1,7 +1,7 @@
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { OPEN_LABEL } from '../../src/addons/federation/api/names.ts';
 import { adoptCopies } from '../../src/addons/federation/commands/adopt.ts';
-import { resourceflavors } from '../../src/addons/queues/api/resources.ts';
+import { resourceflavors, workloads } from '../../src/addons/queues/api/resources.ts';
 import type { ResourceType } from '../../src/api/machinery/resource.ts';
 import { jobs, namespaces, pods, startCluster, type TestCluster } from '../../src/testing/index.ts';
 import { createPolicy, find, selectorFor, startMember } from '../support/federation.ts';
@@ -89,4 +89,22 @@ test('a Pod that was adopted while it waited follows its template after admissio
   await team.editQueue({ spec: { resourceGroups: quotaOf(cpu) } });
   await expect.poll(team.running, soon).toEqual(['work']);
   await update(pods, 'admitted');
+});
+
+test("a hub's own queue leaves a Pod template to the member's", async () => {
+  const queued = await startCluster({ addons: ['federation', 'queues'] });
+  onTestFinished(() => queued.stop());
+  const other = await startMember(queued, 'b', { addons: ['queues'] });
+  onTestFinished(() => other.stop());
+  const teamOf = async ({ client }: TestCluster) => {
+    await client.resource(resourceflavors).create('', { metadata: { name: 'default' } });
+    await client.resource(namespaces).create('', { metadata: { name: 'team', labels: { [OPEN_LABEL]: 'true' } } });
+    return new Team(client, 'team').setUp(cpu);
+  };
+  const [onHub, inMember] = [await teamOf(queued), await teamOf(other)];
+  await createPolicy(queued.client, 'team', { resourceSelectors: [selectorFor(pods)] });
+  await onHub.createPod('work', cpu);
+  await expect.poll(inMember.running, soon).toEqual(['work']);
+  expect((await queued.client.resource(workloads).list('team')).items).toEqual([]);
+  expect((await other.client.resource(workloads).list('team')).items).toHaveLength(1);
 });

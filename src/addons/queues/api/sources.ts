@@ -1,3 +1,4 @@
+import { isFederationTemplate } from '../../../api/contracts/federation-template.ts';
 import type { Pod } from '../../../api/core/v1.gen.ts';
 import type { KubeObject } from '../../../api/machinery/resource.ts';
 import {
@@ -44,6 +45,8 @@ export function podSource(pod: Pod): string | undefined {
   const { namespace, name, labels, annotations } = pod.metadata;
   if (labels?.[MANAGED_LABEL] !== 'true' || labels[QUEUE_LABEL] === undefined) return undefined;
   if (!isGated(pod) && annotations?.[ROLE_ANNOTATION] === undefined) return undefined;
+  // A member queues its copy, and an eviction here would delete the template. A started pod counts, whatever its labels.
+  if (isGated(pod) && isFederationTemplate(pod)) return undefined;
   const scaler = annotations?.[SCALED_BY_ANNOTATION];
   if (scaler && /^(elasticjob|statefulset)\/[^/]+$/.test(scaler)) return `${namespace}/${scaler}`;
   const group = labels[GROUP_LABEL];
