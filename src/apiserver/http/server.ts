@@ -191,7 +191,8 @@ export function createHttpServer(options: HttpServerOptions): HttpServer {
     listen(port, host = '0.0.0.0') {
       return new Promise((resolve, reject) => {
         tls.once('error', reject);
-        tls.listen(port, host, () => {
+        // With the default backlog of 511, nodes that reconnect together are dropped into TCP's exponential backoff.
+        tls.listen({ port, host, backlog: defaultLimits.connections }, () => {
           tls.off('error', reject);
           tls.on('error', (error) => log.error({ err: error }, 'listener failed'));
           // A TCP listener's address is an AddressInfo.
