@@ -188,6 +188,42 @@ test('a watch holds its seats only until it is established', async () => {
   expect(fairness.levels.find(({ name }) => name === 'few')?.requests.seatsInUse).toBe(0);
 });
 
+describe('a watch whose initial events are not read', () => {
+  const seats = () => fairness.levels.find(({ name }) => name === 'few')?.requests.seatsInUse;
+
+  async function stalledWatch() {
+    const metadata = { name: 'a', annotations: { text: 'x'.repeat(1_000_000) } };
+    const entry = server.core.put('configmaps', { apiVersion: 'v1', kind: 'ConfigMap', metadata });
+    const { watch } = server.core;
+    server.core.watch = async (...args) => {
+      const watcher = await watch(...args);
+      watcher.pause();
+      for (let i = 0; i < 3; i++) server.core.emit('ADDED', entry);
+      return watcher;
+    };
+    const stream = server.session().request({ ':path': '/api/v1/configmaps?watch=1' });
+    stream.on('error', () => {});
+    await once(stream, 'response');
+    await clock.advance(59_999);
+    expect(seats()).toBe(1);
+    return stream;
+  }
+
+  test('is aborted after the request timeout, which frees its seats', async () => {
+    await stalledWatch();
+    await clock.advance(1);
+    await expect.poll(seats).toBe(0);
+    expect(server.core.watchers.size).toBe(0);
+  });
+
+  test('continues if the client reads in time', async () => {
+    (await stalledWatch()).resume();
+    await expect.poll(seats).toBe(0);
+    await clock.advance(120_000);
+    expect(server.core.watchers.size).toBe(1);
+  });
+});
+
 test("the debug endpoints match v1.36's format", async () => {
   const held = server.http2('GET', path);
   await underWay(1);

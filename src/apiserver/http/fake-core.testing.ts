@@ -140,6 +140,10 @@ class FakeWatch implements CoreWatch {
     this.#stop = stop;
   }
 
+  get queued(): number {
+    return this.#waiting.length;
+  }
+
   event(type: WatchEventType, entry: Stored): void {
     if (this.paused) this.#waiting.push([type, entry]);
     else this.sink.event(type, entry);

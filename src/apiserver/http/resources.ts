@@ -1,6 +1,5 @@
 import { ApiError, errors } from '../../api/machinery/errors.ts';
 import type { Status } from '../../api/meta/v1.gen.ts';
-import type { Limits } from '../../component-base/http/limits.ts';
 import type { MemberPodsSlot } from '../../component-base/member-pods.ts';
 import { quote } from '../../schema/messages/quote.ts';
 import { Entry } from '../cache/entry.ts';
@@ -58,7 +57,6 @@ import { serveWatch, type WatchServices } from './watch.ts';
 
 export interface ResourceServices extends WatchServices {
   readonly authorizer: Authorizer;
-  readonly limits: Limits;
   readonly memberPods?: MemberPodsSlot;
 }
 

@@ -1,4 +1,5 @@
 import { ApiError, errors } from '../../api/machinery/errors.ts';
+import type { Limits } from '../../component-base/http/limits.ts';
 import type { Clock } from '../../utils/async/clock.ts';
 import { turns } from '../../utils/async/turns.ts';
 import { BacklogBudget } from '../../utils/collections/backlog.ts';
@@ -30,6 +31,7 @@ import { openStream, watchProtocols } from './transport/websocket-stream.ts';
 export interface WatchServices {
   readonly core: ApiCore;
   readonly clock: Clock;
+  readonly limits: Limits;
   readonly frames: WatchFrames;
   /** Callbacks that end long-running requests when the server closes. */
   readonly endless: Set<() => void>;
@@ -288,7 +290,12 @@ export async function serveWatch(
   try {
     session?.resume();
     while (initial > 0) {
-      await (full && !ended ? flow.opened() : turns.take());
+      if (full && !ended) {
+        // The watch still holds its seats, and its own timeout waits for the queue to drain.
+        const stall = services.clock.after(services.limits.requestTimeoutMs, () => exchange.abort());
+        await flow.opened();
+        stall.stop();
+      } else await turns.take();
       if (ended) return;
       sliceBytes = 0;
       session?.resume();
