@@ -34,6 +34,11 @@ export class JwtAuthenticator {
     const { issuer } = options.config;
     this.issuer = issuer.url ?? '';
     this.#options = options;
+    if (issuer.egressSelectorType)
+      options.log.warn(
+        { issuer: this.issuer, egressSelectorType: issuer.egressSelectorType },
+        'egressSelectorType has no effect, because Skiff connects to JWT issuers directly. Make the issuer reachable from the API server, and remove the field',
+      );
     this.#toUser = userMapping(options.config);
     this.#client = new HttpsClient(issuer.certificateAuthority || undefined);
     this.#verifier = this.#verifierOf(this.issuer, issuer.discoveryURL, options.fetchedKeys);

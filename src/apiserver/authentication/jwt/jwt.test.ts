@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { startIssuer, type TestIssuer } from '../../../../test/support/oidc-issuer.ts';
 import { decodeConfig } from '../../../component-base/config-file/read.ts';
 import { aggregate } from '../../../schema/errors/field-error.ts';
@@ -58,6 +58,15 @@ describe('with an issuer', () => {
     }
   };
   const claims = (more: object = {}) => ({ sub: 'jane', aud: 'me', exp: 1_800_000_600, ...more });
+
+  it.each([undefined, 'cluster'])('warns only if egressSelectorType is set: %s', async (egressSelectorType) => {
+    const warn = vi.fn();
+    const jwt = of().jwt.map((one) => ({ ...one, issuer: { ...one.issuer, egressSelectorType } }));
+    await start({ jwt }, { log: { ...silent, warn } });
+    const warning = [{ issuer: issuer.url, egressSelectorType }, expect.stringContaining('remove the field')];
+    expect(warn.mock.calls).toEqual(egressSelectorType ? [warning] : []);
+    expect(await ask(issuer.token(claims()))).toEqual({ name: 'o:jane', groups: [] });
+  });
 
   it.each(['RS256', 'RS384', 'RS512', 'PS256', 'PS384', 'PS512'])('accepts %s', async (alg) => {
     await start(of());
