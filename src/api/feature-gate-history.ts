@@ -217,6 +217,7 @@ export const gateHistory: Readonly<Record<string, string>> = {
   PodIndexLabel: '34:locked 35:removed',
   PodLevelResourceManagers: '36:alpha 37:beta-off',
   PodLevelResources: '34:beta',
+  PodLevelResourcesFixKubeletQOSClass: '37:beta',
   PodLifecycleSleepAction: '34:locked',
   PodLifecycleSleepActionAllowZero: '34:locked',
   PodLogsQuerySplitStreams: '34:alpha',

@@ -1,14 +1,27 @@
 import { addQuantities, compareQuantities, parseQuantity, type Quantity } from '../../schema/scalars/quantity.ts';
-import type { PodSpec, ResourceRequirements } from '../core/v1.gen.ts';
+import { baselineMinor, type Minor } from '../../utils/kubernetes-version.ts';
+import type { Pod, PodSpec, ResourceRequirements } from '../core/v1.gen.ts';
 
 export type QosClass = 'Guaranteed' | 'Burstable' | 'BestEffort';
 type ResourceList = Readonly<Record<string, string>> | undefined;
 
 const counted = ['cpu', 'memory'] as const;
 
-/** https://kubernetes.io/docs/concepts/workloads/pods/pod-qos/ */
-export function qosClass({ resources, containers, initContainers }: PodSpec): QosClass {
-  const parts: readonly (ResourceRequirements | undefined)[] = resources
+export const hasPodResources = ({ resources }: PodSpec): boolean =>
+  resources !== undefined && Object.keys({ ...resources.requests, ...resources.limits }).length > 0;
+
+/** The class of an existing pod. Where versions disagree, the status has the class that it was created with. */
+export const podQosClass = ({ spec, status }: Pod): QosClass =>
+  (spec.resources && !hasPodResources(spec) && status.qosClass) || qosClass(spec);
+
+/**
+ * Before 1.37, an empty pod-level `resources` hides those of the containers.
+ * https://kubernetes.io/docs/concepts/workloads/pods/pod-qos/
+ */
+export function qosClass(spec: PodSpec, minor: Minor = baselineMinor): QosClass {
+  const { resources, containers, initContainers } = spec;
+  const isPodLevel = minor >= 37 ? hasPodResources(spec) : resources;
+  const parts: readonly (ResourceRequirements | undefined)[] = isPodLevel
     ? [resources]
     : [...(containers ?? []), ...(initContainers ?? [])].map((container) => container.resources);
   if (!parts.some((part) => hasAny(part?.requests) || hasAny(part?.limits))) return 'BestEffort';

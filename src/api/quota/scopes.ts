@@ -1,5 +1,5 @@
 import type { PersistentVolumeClaim, Pod, ResourceQuotaSpec } from '../core/v1.gen.ts';
-import { qosClass } from '../helpers/pod-qos.ts';
+import { podQosClass } from '../helpers/pod-qos.ts';
 import type { GroupResource, KubeObject } from '../machinery/resource.ts';
 
 /* ResourceQuota scope matching. https://kubernetes.io/docs/concepts/policy/resource-quotas/#quota-scopes */
@@ -40,9 +40,9 @@ function isPodInScope(pod: Pod, scope: ScopeRequirement): boolean {
     case 'NotTerminating':
       return !isTerminating(pod);
     case 'BestEffort':
-      return qosClass(pod.spec) === 'BestEffort';
+      return podQosClass(pod) === 'BestEffort';
     case 'NotBestEffort':
-      return qosClass(pod.spec) !== 'BestEffort';
+      return podQosClass(pod) !== 'BestEffort';
     case 'CrossNamespacePodAffinity':
       return crossesNamespaces(pod.spec);
     case 'PriorityClass':

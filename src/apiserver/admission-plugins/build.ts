@@ -105,7 +105,8 @@ export function buildPlugins(parts: PluginDependencies): readonly AdmissionPlugi
     Priority: () => priority(readers),
     DefaultTolerationSeconds: () =>
       defaultTolerationSeconds(settings.notReadyTolerationSeconds, settings.unreachableTolerationSeconds),
-    PodTolerationRestriction: () => podTolerationRestriction(readers, settings.tolerationRestrictions ?? {}),
+    PodTolerationRestriction: () =>
+      podTolerationRestriction(readers, settings.tolerationRestrictions ?? {}, features.minor),
     EventRateLimit: () => eventRateLimit(settings.eventLimits ?? [], clock),
     ExtendedResourceToleration: extendedResourceToleration,
     DefaultStorageClass: () => defaultStorageClass(readers),

@@ -6,6 +6,7 @@ import { configKind } from '../../component-base/config-file/kinds.ts';
 import { aggregate, type FieldError, Path } from '../../schema/errors/field-error.ts';
 import { parseExactJson } from '../../schema/json/json.ts';
 import { jsonSyntaxError } from '../../schema/json/json-syntax.ts';
+import type { Minor } from '../../utils/kubernetes-version.ts';
 import type { PluginConfigurations } from '../admission/plugin-configuration.ts';
 import { type AdmissionReaders, mutableOf, objectOf } from '../admission/readers.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
@@ -48,6 +49,7 @@ export function readTolerationRestrictions(configurations: PluginConfigurations)
 export function podTolerationRestriction(
   readers: Pick<AdmissionReaders, 'namespace' | 'fresh'>,
   cluster: TolerationRestrictions,
+  minor?: Minor,
 ): AdmissionPlugin {
   const check = (request: AdmissionRequest, namespace: Namespace): void => {
     const own = objectOf<Pod>(request).spec.tolerations ?? [];
@@ -75,7 +77,7 @@ export function podTolerationRestriction(
         const { spec } = mutableOf<Pod>(request);
         const extra: Toleration[] =
           request.operation === 'CREATE' ? [...(listOf(namespace, annotations.defaults) ?? cluster.default ?? [])] : [];
-        if (qosClass(spec) !== 'BestEffort')
+        if (qosClass(spec, minor) !== 'BestEffort')
           extra.push({ key: 'node.kubernetes.io/memory-pressure', operator: 'Exists', effect: 'NoSchedule' });
         if (extra.length > 0) spec.tolerations = mergeTolerations(spec.tolerations ?? [], extra);
         check(request, namespace);

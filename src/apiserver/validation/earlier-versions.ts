@@ -2,6 +2,7 @@
 import type { Job } from '../../api/batch/v1.gen.ts';
 import type { Pod, PodSpec, Service } from '../../api/core/v1.gen.ts';
 import type { VersionAndGates } from '../../api/feature-gates.ts';
+import { hasPodResources } from '../../api/helpers/pod-qos.ts';
 import { dns1035LabelProblems, dns1123LabelProblems } from '../../api/machinery/names.ts';
 import type { Ingress } from '../../api/networking/v1.gen.ts';
 import { type FieldError, fieldErrors, Path } from '../../schema/errors/field-error.ts';
@@ -55,12 +56,9 @@ export function unsupportedRestartActions({ spec }: Pod, { gates }: VersionAndGa
   );
 }
 
-const hasPodResources = ({ spec: { resources } }: Pod) =>
-  Object.keys({ ...resources?.requests, ...resources?.limits }).length > 0;
-
 export function unsupportedResize(pod: Pod, old: Pod, { minor, gates }: VersionAndGates): Errors {
   const forbidden = (detail: string) => [fieldErrors.forbidden(Path.of('spec'), detail)];
-  if (!gates.has('InPlacePodLevelResourcesVerticalScaling') && (hasPodResources(pod) || hasPodResources(old)))
+  if (!gates.has('InPlacePodLevelResourcesVerticalScaling') && (hasPodResources(pod.spec) || hasPodResources(old.spec)))
     return forbidden('pods with pod-level resources cannot be resized');
   if (minor >= 36) return none;
   const oneShot = ({ spec }: Pod) => spec.initContainers?.filter(({ restartPolicy }) => restartPolicy !== 'Always');

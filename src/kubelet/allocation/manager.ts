@@ -1,5 +1,5 @@
 import type { Node, Pod, PodCondition } from '../../api/core/v1.gen.ts';
-import { qosClass } from '../../api/helpers/pod-qos.ts';
+import { podQosClass } from '../../api/helpers/pod-qos.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
 import { timeToMs } from '../../schema/scalars/time.ts';
 import type { Clock, Timer } from '../../utils/async/clock.ts';
@@ -266,7 +266,7 @@ export class AllocationManager {
     const rank = (pod: Pod): readonly number[] => [
       requestsMore(pod, this.allocated(pod)) ? 1 : 0,
       -(pod.spec.priority ?? 0),
-      qosClass(pod.spec) === 'Guaranteed' ? 0 : 1,
+      podQosClass(pod) === 'Guaranteed' ? 0 : 1,
       waiting(pod),
     ];
     return this.#deferred

@@ -1,5 +1,5 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
-import { qosClass } from '../../api/helpers/pod-qos.ts';
+import { podQosClass } from '../../api/helpers/pod-qos.ts';
 import { podRequests } from '../../api/helpers/resource-amounts.ts';
 import { isCritical } from '../container/pod.ts';
 
@@ -27,7 +27,7 @@ export function preemptionVictims({ pod, others, fits, isTerminating }: Preempti
     !isCritical(other) ||
     (other.spec.priority !== undefined && priority(other) < priority(pod));
   const tier = (other: Pod) =>
-    isTerminating(other) ? -1 : isCritical(other) ? QOS_ORDER.length : QOS_ORDER.indexOf(qosClass(other.spec));
+    isTerminating(other) ? -1 : isCritical(other) ? QOS_ORDER.length : QOS_ORDER.indexOf(podQosClass(other));
   const bySize = (a: Pod, b: Pod) =>
     podRequests(a).memory - podRequests(b).memory || podRequests(a).milliCpu - podRequests(b).milliCpu;
   const cheapestFirst = others

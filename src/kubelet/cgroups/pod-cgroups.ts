@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import type { Pod } from '../../api/core/v1.gen.ts';
-import { qosClass } from '../../api/helpers/pod-qos.ts';
+import { podQosClass } from '../../api/helpers/pod-qos.ts';
 import { podTotals } from '../../api/helpers/pod-resources.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
 import { podUid } from '../container/pod.ts';
@@ -206,13 +206,13 @@ export class PodCgroups {
   }
 
   #name(pod: Pod): string {
-    const qos = qosClass(pod.spec);
+    const qos = podQosClass(pod);
     return join(this.#kubepods, qos === 'Guaranteed' ? '' : qos.toLowerCase(), `pod${podUid(pod)}`);
   }
 
   /** The burstable cgroup's CPU shares are the sum of its pods' requests. */
   async #count(pod: Pod): Promise<void> {
-    if (qosClass(pod.spec) !== 'Burstable') return;
+    if (podQosClass(pod) !== 'Burstable') return;
     const { cpuRequest } = podResources(pod);
     if (this.#burstable.get(podUid(pod)) === cpuRequest) return;
     this.#burstable.set(podUid(pod), cpuRequest);

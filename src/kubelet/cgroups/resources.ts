@@ -1,6 +1,6 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
 import { type AnyContainer, isSidecar } from '../../api/helpers/pod-containers.ts';
-import { qosClass } from '../../api/helpers/pod-qos.ts';
+import { podQosClass } from '../../api/helpers/pod-qos.ts';
 import { containerTotals, podTotals } from '../../api/helpers/pod-resources.ts';
 import { quantityMilliValue, quantityNumber } from '../../schema/scalars/quantity.ts';
 import type { LinuxContainerResources } from '../cri/types.ts';
@@ -64,7 +64,7 @@ const GUARANTEED_ADJUSTMENT = -997;
  */
 export function oomScoreAdjustment(pod: Pod, container: AnyContainer, memoryCapacity: number): number {
   if (pod.spec.priorityClassName === 'system-node-critical') return GUARANTEED_ADJUSTMENT;
-  const qos = qosClass(pod.spec);
+  const qos = podQosClass(pod);
   if (qos === 'Guaranteed') return GUARANTEED_ADJUSTMENT;
   if (qos === 'BestEffort') return 1000;
   const share = remainingMemory(pod);

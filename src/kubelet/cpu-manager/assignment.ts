@@ -1,6 +1,6 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
 import { type AnyContainer, isSidecar } from '../../api/helpers/pod-containers.ts';
-import { qosClass } from '../../api/helpers/pod-qos.ts';
+import { hasPodResources, podQosClass } from '../../api/helpers/pod-qos.ts';
 import { quantityMilliValue } from '../../schema/scalars/quantity.ts';
 import type { AdmissionFailure } from '../allocation/admission.ts';
 import { type Cpu, takeCpus } from './topology.ts';
@@ -9,8 +9,9 @@ import { type Cpu, takeCpus } from './topology.ts';
 export type Assignment = ReadonlyMap<string, readonly number[]>;
 
 /** How many exclusive CPUs each container gets: those of a Guaranteed pod that request whole CPUs. */
-export function exclusiveCounts({ spec }: Pod): Map<string, number> {
-  if (spec.resources || qosClass(spec) !== 'Guaranteed') return new Map();
+export function exclusiveCounts(pod: Pod): Map<string, number> {
+  const { spec } = pod;
+  if (hasPodResources(spec) || podQosClass(pod) !== 'Guaranteed') return new Map();
   const count = ({ resources }: AnyContainer) => Number(quantityMilliValue(resources?.requests?.cpu ?? '0')) / 1000;
   const counts = [...(spec.initContainers ?? []), ...spec.containers].map((c): [string, number] => [c.name, count(c)]);
   return new Map(counts.filter(([, cpus]) => cpus > 0 && Number.isInteger(cpus)));

@@ -1,5 +1,5 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
-import { qosClass } from '../../api/helpers/pod-qos.ts';
+import { podQosClass } from '../../api/helpers/pod-qos.ts';
 import { tolerated } from '../../api/helpers/tolerations.ts';
 import type { EventRecorder } from '../../client/recorder.ts';
 import type { Clock, Timer } from '../../utils/async/clock.ts';
@@ -89,7 +89,7 @@ export class EvictionManager {
   refuses(pod: Pod): AdmissionFailure | undefined {
     if (this.#lastSeen.size === 0 || isCritical(pod)) return undefined;
     if (this.#lastSeen.size === 1 && this.has('MemoryPressure')) {
-      if (qosClass(pod.spec) !== 'BestEffort') return undefined;
+      if (podQosClass(pod) !== 'BestEffort') return undefined;
       const taint = { key: 'node.kubernetes.io/memory-pressure', effect: 'NoSchedule' } as const;
       if (tolerated(taint, pod.spec.tolerations)) return undefined;
     }

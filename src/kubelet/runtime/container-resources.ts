@@ -1,6 +1,6 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
 import type { AnyContainer } from '../../api/helpers/pod-containers.ts';
-import { qosClass } from '../../api/helpers/pod-qos.ts';
+import { podQosClass } from '../../api/helpers/pod-qos.ts';
 import { quantityNumber } from '../../schema/scalars/quantity.ts';
 import { type HugePagePool, hugePageLimits } from '../cgroups/huge-pages.ts';
 import { containerResources } from '../cgroups/resources.ts';
@@ -47,6 +47,6 @@ export function linuxResources(pod: Pod, container: AnyContainer, node: NodeMemo
 function swapLimit(pod: Pod, { resources }: AnyContainer, memory: number, swap: number): number {
   const request = quantityNumber(resources?.requests?.memory ?? '0');
   const isFixed = request === quantityNumber(resources?.limits?.memory ?? '0');
-  if (isFixed || isCritical(pod) || qosClass(pod.spec) !== 'Burstable') return 0;
+  if (isFixed || isCritical(pod) || podQosClass(pod) !== 'Burstable') return 0;
   return Math.floor(Math.min(request / memory, 1) * swap);
 }

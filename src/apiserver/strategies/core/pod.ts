@@ -131,7 +131,8 @@ const resize: SubresourceStrategy<Pod> = {
     }
     countGeneration(pod, old);
   },
-  validateUpdate: (pod, old, context) => withErrors(validatePodResize(pod, old), unsupportedResize(pod, old, context)),
+  validateUpdate: (pod, old, context) =>
+    withErrors(validatePodResize(pod, old, context.minor), unsupportedResize(pod, old, context)),
 };
 
 export const pod = define<Pod>({
@@ -139,7 +140,7 @@ export const pod = define<Pod>({
   prepareForCreate: (pod, context) => {
     const { warn, now } = context;
     pod.metadata.generation = 1;
-    pod.status = { phase: 'Pending', qosClass: qosClass(pod.spec) };
+    pod.status = { phase: 'Pending', qosClass: qosClass(pod.spec, context.minor) };
     dropDisabledFields(pod.spec, undefined, context);
     if (pod.spec.schedulingGates?.length) {
       pod.status.conditions = [

@@ -15,7 +15,9 @@ import {
   updateValidator,
   when,
 } from '../../../api/validation/rules.ts';
+import type { FieldError } from '../../../schema/errors/field-error.ts';
 import { deepEqual } from '../../../schema/json/equal.ts';
+import type { Minor } from '../../../utils/kubernetes-version.ts';
 import { anyPod } from './pod.ts';
 import { notMirror } from './pod-update.ts';
 
@@ -113,32 +115,39 @@ const otherFields = (spec: PodSpec, other: PodSpec) => ({
   resources: hasAmounts(spec) || hasAmounts(other) ? undefined : spec.resources,
 });
 
-export const validatePodResize = updateValidator<Pod>(() =>
-  firstError(
-    notMirror('static pods cannot be resized'),
-    at(
-      WHOLE_OBJECT,
-      forbiddenIf((_pod, _, { old }) => old.spec.os?.name === 'windows', 'windows pods cannot be resized'),
-    ),
-    [
-      anyPod,
-      {
-        spec: [
-          invalidIf(
-            (spec, _, { old }) => qosClass(spec) !== (old.status.qosClass ?? qosClass(old.spec)),
-            'Pod QOS Class may not change as a result of resizing',
-            (_, { status }) => status.qosClass ?? '',
-          ),
-          forbiddenIf((_spec, _, { old }) => lacksSupport(old), 'Pod running on node without support for resize'),
-          derived((object, _, { old }) => ({ object, old: old.spec }), [podLevel, containerLevel]),
-        ],
-      },
-    ],
-    {
-      spec: forbiddenIf(
-        (spec, _, { old }) => !deepEqual(otherFields(spec, old.spec), otherFields(old.spec, spec)),
-        ONLY,
+const resizeValidator = (minor: Minor) =>
+  updateValidator<Pod>(() =>
+    firstError(
+      notMirror('static pods cannot be resized'),
+      at(
+        WHOLE_OBJECT,
+        forbiddenIf((_pod, _, { old }) => old.spec.os?.name === 'windows', 'windows pods cannot be resized'),
       ),
-    },
-  ),
-);
+      [
+        anyPod,
+        {
+          spec: [
+            invalidIf(
+              (spec, _, { old }) => qosClass(spec, minor) !== (old.status.qosClass ?? qosClass(old.spec)),
+              'Pod QOS Class may not change as a result of resizing',
+              (_, { status }) => status.qosClass ?? '',
+            ),
+            forbiddenIf((_spec, _, { old }) => lacksSupport(old), 'Pod running on node without support for resize'),
+            derived((object, _, { old }) => ({ object, old: old.spec }), [podLevel, containerLevel]),
+          ],
+        },
+      ],
+      {
+        spec: forbiddenIf(
+          (spec, _, { old }) => !deepEqual(otherFields(spec, old.spec), otherFields(old.spec, spec)),
+          ONLY,
+        ),
+      },
+    ),
+  );
+
+const [until36, since37] = [resizeValidator(36), resizeValidator(37)];
+
+/** A pod whose QoS class only the rule before 1.37 explains is resized by that rule. */
+export const validatePodResize = (pod: Pod, old: Pod, minor: Minor = 36): readonly FieldError[] =>
+  (minor >= 37 && qosClass(old.spec, minor) === old.status.qosClass ? since37 : until36)(pod, old);
