@@ -1,10 +1,12 @@
 import type { Binding, Pod, PodCondition } from '../../api/core/v1.gen.ts';
 import { ApiError, errors } from '../../api/machinery/errors.ts';
+import { dns1123SubdomainProblems } from '../../api/machinery/names.ts';
 import type { KubeObject, Mutable } from '../../api/machinery/resource.ts';
 import type { Status } from '../../api/meta/v1.gen.ts';
 import { type FieldError, fieldErrors, Path } from '../../schema/errors/field-error.ts';
 import { quote } from '../../schema/messages/quote.ts';
 import { formatTime } from '../../schema/scalars/time.ts';
+import { baselineMinor, type Minor } from '../../utils/kubernetes-version.ts';
 import type { Registry } from './registry.ts';
 import { MODIFIED } from './update-checks.ts';
 import { groupResourceOf, type Write } from './write.ts';
@@ -23,7 +25,7 @@ export const success: Status & KubeObject = {
 /** POST pods/NAME/binding: assigns a pod to a node. */
 export async function bindPod(registry: Registry, write: Write, binding: Binding): Promise<Status & KubeObject> {
   const { target, storage } = write;
-  const found = problems(binding);
+  const found = problems(binding, storage.schema.minor);
   if (found.length > 0) throw unclassified(found);
   let old = await registry.reader.get(storage, target.namespace, target.name);
   for (let race = 0; race < MAX_RACES; race++) {
@@ -66,13 +68,17 @@ function unclassified(found: readonly FieldError[]): ApiError {
   return new ApiError({ kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Failure', message, code: 500 });
 }
 
-function problems(binding: Binding): FieldError[] {
+function problems(binding: Binding, minor: Minor = baselineMinor): FieldError[] {
   const { kind, name } = binding.target;
   const found: FieldError[] = [];
   if (kind && kind !== 'Node') {
     found.push(fieldErrors.notSupported(Path.of('target', 'kind'), kind, ['Node', '<empty>']));
   }
   if (!name) found.push(fieldErrors.required(Path.of('target', 'name')));
+  else if (minor >= 37)
+    found.push(
+      ...dns1123SubdomainProblems(name).map((why) => fieldErrors.invalid(Path.of('target', 'name'), name, why)),
+    );
   return found;
 }
 

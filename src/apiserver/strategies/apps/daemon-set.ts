@@ -12,7 +12,7 @@ import { dropDisabledTemplateFields } from '../core/disabled-fields.ts';
 import { setPodTemplateDefaults } from '../core/pod-spec-defaults.ts';
 import { podTemplateWarnings } from '../core/pod-warnings.ts';
 import { age, containersCells, labelsCell, selectorCell } from '../shared/cells.ts';
-import { define } from '../shared/define.ts';
+import { defineTemplated, specTemplate } from '../shared/define-templated.ts';
 import { updateSpec, updateStatus } from '../shared/spec-and-status.ts';
 
 const templateGeneration = (daemonSet: DaemonSet | Mutable<DaemonSet>): number =>
@@ -24,7 +24,7 @@ function updateDaemonSetStatus(daemonSet: Mutable<DaemonSet>, old: DaemonSet): v
 }
 
 /** https://kubernetes.io/docs/concepts/workloads/controllers/daemonset/ */
-export const daemonSet = define<DaemonSet>({
+export const daemonSet = defineTemplated<DaemonSet>(specTemplate, {
   setDefaults: (daemonSet) => {
     const { spec } = daemonSet;
     // Without the annotation, the legacy field is zero. Writing it makes the writer its field manager.

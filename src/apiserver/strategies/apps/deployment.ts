@@ -11,7 +11,7 @@ import { dropDisabledTemplateFields } from '../core/disabled-fields.ts';
 import { setPodTemplateDefaults } from '../core/pod-spec-defaults.ts';
 import { nameWarnings, templateWarnings } from '../core/workload-warnings.ts';
 import { age, containersCells, selectorCell } from '../shared/cells.ts';
-import { define } from '../shared/define.ts';
+import { defineTemplated, specTemplate } from '../shared/define-templated.ts';
 import { incrementGeneration, keepStatus, updateStatus } from '../shared/spec-and-status.ts';
 
 /** An empty rollback annotation is removed. */
@@ -45,7 +45,7 @@ function setDefaults(deployment: Mutable<Deployment>): void {
 }
 
 /** https://kubernetes.io/docs/concepts/workloads/controllers/deployment/ */
-export const deployment = define<Deployment>({
+export const deployment = defineTemplated<Deployment>(specTemplate, {
   setDefaults,
   prepareForCreate: (deployment, context) => {
     deployment.metadata.generation = 1;

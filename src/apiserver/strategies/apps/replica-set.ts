@@ -8,11 +8,11 @@ import { dropDisabledTemplateFields } from '../core/disabled-fields.ts';
 import { setPodTemplateDefaults } from '../core/pod-spec-defaults.ts';
 import { nameWarnings, templateWarnings } from '../core/workload-warnings.ts';
 import { age, containersCells, selectorCell } from '../shared/cells.ts';
-import { define } from '../shared/define.ts';
+import { defineTemplated, specTemplate } from '../shared/define-templated.ts';
 import { updateSpec, updateStatus } from '../shared/spec-and-status.ts';
 
 /** https://kubernetes.io/docs/concepts/workloads/controllers/replicaset/ */
-export const replicaSet = define<ReplicaSet>({
+export const replicaSet = defineTemplated<ReplicaSet>(specTemplate, {
   setDefaults: ({ spec }) => {
     spec.replicas ??= 1;
     setPodTemplateDefaults(spec.template);

@@ -15,6 +15,7 @@ import { claimSpecWarnings } from '../core/pod-warnings.ts';
 import { templateWarnings } from '../core/workload-warnings.ts';
 import { age, containersCells, NONE } from '../shared/cells.ts';
 import { define } from '../shared/define.ts';
+import { defineTemplated, specTemplate } from '../shared/define-templated.ts';
 import { updateSpec, updateStatus } from '../shared/spec-and-status.ts';
 
 function setDefaults({ spec }: Mutable<StatefulSet>): void {
@@ -67,7 +68,7 @@ function warnings(statefulSet: StatefulSet, old: StatefulSet | undefined): reado
 }
 
 /** https://kubernetes.io/docs/concepts/workloads/controllers/statefulset/ */
-export const statefulSet = define<StatefulSet>({
+export const statefulSet = defineTemplated<StatefulSet>(specTemplate, {
   setDefaults,
   prepareForCreate: (statefulSet, context) => {
     statefulSet.metadata.generation = 1;

@@ -4,7 +4,7 @@ import { validateCronJob, validateCronJobUpdate } from '../../validation/workloa
 import { dropDisabledTemplateFields } from '../core/disabled-fields.ts';
 import { setPodTemplateDefaults } from '../core/pod-spec-defaults.ts';
 import { age, containersCells, NONE, selectorCell, since, UNSET } from '../shared/cells.ts';
-import { define } from '../shared/define.ts';
+import { defineTemplated, type TemplateSite } from '../shared/define-templated.ts';
 import { updateSpec, updateStatus } from '../shared/spec-and-status.ts';
 import { jobWarnings, setFailurePolicyDefaults } from './job.ts';
 
@@ -18,8 +18,13 @@ function cronJobWarnings(cronJob: CronJob, old: CronJob | undefined): readonly s
   return found;
 }
 
+const templateSite: TemplateSite<CronJob> = {
+  path: Path.of('spec', 'jobTemplate', 'spec', 'template', 'spec'),
+  specOf: ({ spec }) => spec.jobTemplate.spec.template.spec,
+};
+
 /** https://kubernetes.io/docs/concepts/workloads/controllers/cron-jobs/ */
-export const cronJob = define<CronJob>({
+export const cronJob = defineTemplated<CronJob>(templateSite, {
   setDefaults: ({ spec }) => {
     spec.concurrencyPolicy ??= 'Allow';
     spec.suspend ??= false;

@@ -14,7 +14,7 @@ import { setPodTemplateDefaults } from '../core/pod-spec-defaults.ts';
 import { podTemplateWarnings } from '../core/pod-warnings.ts';
 import { nameWarnings, specChanged } from '../core/workload-warnings.ts';
 import { age, containersCells, selectorCell, since } from '../shared/cells.ts';
-import { define } from '../shared/define.ts';
+import { defineTemplated, specTemplate } from '../shared/define-templated.ts';
 import { updateSpec, updateStatus } from '../shared/spec-and-status.ts';
 
 const MAX_INT32 = 2 ** 31 - 1;
@@ -111,7 +111,7 @@ function durationCell({ startTime, completionTime }: Job['status'], now: number)
 }
 
 /** https://kubernetes.io/docs/concepts/workloads/controllers/job/ */
-export const job = define<Job>({
+export const job = defineTemplated<Job>(specTemplate, {
   setDefaults: (job) => {
     setJobSpecDefaults(job.spec);
     inheritLabels(job);

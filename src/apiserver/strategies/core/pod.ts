@@ -13,6 +13,7 @@ import {
   withErrors,
   withLateNominations,
 } from '../../validation/earlier-versions.ts';
+import { allowingSysAdmin } from '../../validation/pods/later-versions.ts';
 import { validatePod } from '../../validation/pods/pod.ts';
 import { validatePodResize } from '../../validation/pods/pod-resize.ts';
 import { validatePodStatusUpdate } from '../../validation/pods/pod-status.ts';
@@ -96,7 +97,8 @@ const ephemeralcontainers: SubresourceStrategy<Pod> = {
     dropDisabledFields(pod.spec, old.spec, context);
     countGeneration(pod, old);
   },
-  validateUpdate: validateEphemeralContainersUpdate,
+  validateUpdate: (pod, old, context) =>
+    allowingSysAdmin(validateEphemeralContainersUpdate(pod, old), old.spec, context),
 };
 
 /** Only container resources, resize policies and pod-level resources can change. */
@@ -132,7 +134,10 @@ const resize: SubresourceStrategy<Pod> = {
     countGeneration(pod, old);
   },
   validateUpdate: (pod, old, context) =>
-    withErrors(validatePodResize(pod, old, context.minor), unsupportedResize(pod, old, context)),
+    withErrors(
+      allowingSysAdmin(validatePodResize(pod, old, context.minor), old.spec, context),
+      unsupportedResize(pod, old, context),
+    ),
 };
 
 export const pod = define<Pod>({
@@ -163,7 +168,7 @@ export const pod = define<Pod>({
     dropDisabledFields(pod.spec, old.spec, context);
     countGeneration(pod, old);
   },
-  validateUpdate: validatePodUpdate,
+  validateUpdate: (pod, old, context) => allowingSysAdmin(validatePodUpdate(pod, old), old.spec, context),
   subresources: { status, ephemeralcontainers, resize },
   graceSeconds: (pod, requested) => {
     // An unscheduled or finished pod is deleted at once.

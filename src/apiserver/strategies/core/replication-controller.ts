@@ -4,14 +4,14 @@ import { Path } from '../../../schema/errors/field-error.ts';
 import { validatePodTemplate } from '../../validation/pods/pod-spec.ts';
 import { validateReplicaStatusUpdate, validateReplicationController } from '../../validation/workloads/apps.ts';
 import { age, containersCells, labelsCell } from '../shared/cells.ts';
-import { define } from '../shared/define.ts';
+import { defineTemplated, specTemplate, type TemplateSite } from '../shared/define-templated.ts';
 import { countsChanges, updateSpec, updateStatus } from '../shared/spec-and-status.ts';
 import { dropDisabledTemplateFields } from './disabled-fields.ts';
 import { setPodTemplateDefaults } from './pod-spec-defaults.ts';
 import { podTemplateWarnings } from './pod-warnings.ts';
 
 /** https://kubernetes.io/docs/concepts/workloads/controllers/replicationcontroller/ */
-export const replicationController = define<ReplicationController>({
+export const replicationController = defineTemplated<ReplicationController>(specTemplate, {
   setDefaults: ({ metadata, spec }) => {
     const labels = spec.template?.metadata?.labels;
     if (labels) {
@@ -62,7 +62,12 @@ export const replicationController = define<ReplicationController>({
   },
 });
 
-export const podTemplate = define<PodTemplate>({
+const templateSite: TemplateSite<PodTemplate> = {
+  path: Path.of('template', 'spec'),
+  specOf: ({ template }) => template.spec,
+};
+
+export const podTemplate = defineTemplated<PodTemplate>(templateSite, {
   prepareForCreate: (podTemplate, context) => {
     dropDisabledTemplateFields(podTemplate.template, undefined, context);
     countsChanges.prepareForCreate(podTemplate);

@@ -42,6 +42,8 @@ const appArmorProfile = define<AppArmorProfile>(() =>
   ),
 );
 
+export const ADDS_SYS_ADMIN = '`capabilities.Add` CAP_SYS_ADMIN';
+
 const escalates = (how: string): Rule<unknown, SecurityContext> =>
   invalid(`cannot set \`allowPrivilegeEscalation\` to false and ${how}`, (_value, _, context) =>
     goValue('SecurityContext', context),
@@ -64,10 +66,7 @@ export const containerSecurity = define<SecurityContext, PodScope>(() => [
     ({ allowPrivilegeEscalation }) => allowPrivilegeEscalation === false,
     asContext(
       when(({ privileged }) => privileged, escalates('`privileged` to true')),
-      when(
-        ({ capabilities }) => capabilities?.add?.includes('CAP_SYS_ADMIN'),
-        escalates('`capabilities.Add` CAP_SYS_ADMIN'),
-      ),
+      when(({ capabilities }) => capabilities?.add?.includes('CAP_SYS_ADMIN'), escalates(ADDS_SYS_ADMIN)),
     ),
   ),
   { windowsOptions, appArmorProfile },
