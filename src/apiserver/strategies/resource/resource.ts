@@ -10,8 +10,10 @@ import type {
 } from '../../../api/resource/v1.gen.ts';
 import { quote } from '../../../schema/messages/quote.ts';
 import { formatTime } from '../../../schema/scalars/time.ts';
+import type { Minor } from '../../../utils/kubernetes-version.ts';
 import { checkClaimPermissions } from '../../validation/devices/claim-permissions.ts';
 import { checkAdminRequests, checkAdminResults } from '../../validation/devices/device-admin-access.ts';
+import { strictClaim, strictClaimTemplate, strictSlice } from '../../validation/devices/later-versions.ts';
 import {
   deviceKey,
   validateDeviceClass,
@@ -63,9 +65,10 @@ export const resourceClaim = define<ResourceClaim>({
     claim.status = {};
   },
   prepareForUpdate: keepStatus<ResourceClaim>,
-  validateCreate: async (claim, { namespaceLabels }) => [
+  validateCreate: async (claim, { namespaceLabels, minor }) => [
     ...checkAdminRequests(claim.spec.devices?.requests, () => namespaceLabels(claim.metadata.namespace ?? '')),
     ...(await validateResourceClaim(claim)),
+    ...(minor >= 38 ? strictClaim(claim) : []),
   ],
   validateUpdate: validateResourceClaimUpdate,
   subresources: {
@@ -88,11 +91,12 @@ export const resourceClaim = define<ResourceClaim>({
 
 export const resourceClaimTemplate = define<ResourceClaimTemplate>({
   setDefaults: ({ spec }) => setClaimDefaults(spec.spec),
-  validateCreate: async (template, { namespaceLabels }) => [
+  validateCreate: async (template, { namespaceLabels, minor }) => [
     ...checkAdminRequests(template.spec.spec.devices?.requests, () =>
       namespaceLabels(template.metadata.namespace ?? ''),
     ),
     ...(await validateResourceClaimTemplate(template)),
+    ...(minor >= 38 ? strictClaimTemplate(template) : []),
   ],
   validateUpdate: async (template, old) => {
     const changes = validateResourceClaimTemplateUpdate(template, old);
@@ -133,6 +137,12 @@ const sliceFields = ({ spec }: ResourceSlice) => ({
   'spec.nodeName': spec?.nodeName ?? '',
 });
 
+function sliceErrors(slice: ResourceSlice, old: ResourceSlice | undefined, minor: Minor) {
+  const found = validateResourceSlice(slice, old);
+  // The first pass limits the number of devices and names.
+  return found.length === 0 && minor >= 38 ? strictSlice(slice, old) : found;
+}
+
 export const resourceSlice = define<ResourceSlice>({
   prepareForCreate: (slice, { now }) => {
     countsChanges.prepareForCreate(slice);
@@ -145,8 +155,8 @@ export const resourceSlice = define<ResourceSlice>({
     countsChanges.prepareForUpdate(slice, old);
     dropDisabled(slice);
   },
-  validateCreate: (slice) => validateResourceSlice(slice),
-  validateUpdate: validateResourceSlice,
+  validateCreate: (slice, { minor }) => sliceErrors(slice, undefined, minor),
+  validateUpdate: (slice, old, { minor }) => sliceErrors(slice, old, minor),
   warnings: ({ spec: { driver } }) =>
     driver === driver.toLowerCase()
       ? []

@@ -80,7 +80,7 @@ const identifier = define<string>(() => [
 const namePart = (index: number, what: string, rule: Rule<string>): Rule<string> =>
   derived((name) => name.split('/')[index], when(isEmpty, invalid(`the ${what} must not be empty`), rule));
 
-/** `name` or `domain/name`. Kubernetes accepts anything with more slashes. */
+/** `name` or `domain/name`. Before 1.38, Kubernetes accepts anything with more slashes. */
 export const attributeName = define<string>(() =>
   cases((name) => String(name.split('/').length), {
     1: identifier,

@@ -1,5 +1,6 @@
 /** ResourceSlices: the devices a driver offers. https://kubernetes.io/docs/concepts/scheduling-eviction/dynamic-resource-allocation/ */
 
+import type { NodeSelector } from '../../../api/core/v1.gen.ts';
 import type {
   Counter,
   Device,
@@ -57,7 +58,7 @@ import { attributeName, bindingConditions, boundedKeys, deviceTaintEffect, listO
 
 type SliceWrite = Write<ResourceSlice>;
 
-const MAX_NAME_LENGTH = 96;
+export const MAX_NAME_LENGTH = 96;
 const semver =
   /^(0|[1-9]\d*)\.(0|[1-9]\d*)\.(0|[1-9]\d*)(-(0|[1-9]\d*|\d*[a-zA-Z-][0-9a-zA-Z-]*)(\.(0|[1-9]\d*|\d*[a-zA-Z-][0-9a-zA-Z-]*))*)?(\+[0-9a-zA-Z-]+(\.[0-9a-zA-Z-]+)*)?$/;
 
@@ -117,6 +118,19 @@ const placedOnce = (none: string, several: string) =>
 const PER_DEVICE = '`perDeviceNodeSelection` is set to true in the ResourceSlice spec';
 const DEVICE_PLACE = `exactly one of \`nodeName\`, \`nodeSelector\`, or \`allNodes\` is required when ${PER_DEVICE}`;
 const SLICE_PLACE = 'exactly one of `nodeName`, `nodeSelector`, `allNodes`, `perDeviceNodeSelection` is required';
+
+export const singleTerm = define<NodeSelector>(() =>
+  when(
+    ({ nodeSelectorTerms }) => nodeSelectorTerms?.length !== 1,
+    at(
+      'nodeSelectorTerms',
+      invalid(
+        'must have exactly one node selector term',
+        (selector) => goValue('NodeSelector', selector).NodeSelectorTerms,
+      ),
+    ),
+  ),
+);
 
 const deviceNamed = lookupBy<Device>(({ name }) => name);
 
@@ -182,19 +196,7 @@ export const validateResourceSlice = writeValidator<ResourceSlice>(() => ({
     }),
     {
       nodeName: nodeName('must be either unset or set to a non-empty string'),
-      nodeSelector: [
-        nodeSelector,
-        when(
-          ({ nodeSelectorTerms }) => nodeSelectorTerms?.length !== 1,
-          at(
-            'nodeSelectorTerms',
-            invalid(
-              'must have exactly one node selector term',
-              (selector) => goValue('NodeSelector', selector).NodeSelectorTerms,
-            ),
-          ),
-        ),
-      ],
+      nodeSelector: [nodeSelector, singleTerm],
       allNodes: onlyTrue,
       perDeviceNodeSelection: onlyTrue,
     },
