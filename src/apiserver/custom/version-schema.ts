@@ -93,20 +93,24 @@ export class CrdVersionSchema implements VersionSchema {
     return this.#put(coerceEmbedded(known, root, { dropInvalid: false }));
   }
 
-  validateCreate(object: KubeObject, { metadataProblems }: StrategyContext): PendingFieldErrors {
-    return this.compiled.validateCreate(fieldsOf(object), metadataProblems);
+  validateCreate(object: KubeObject, { metadataProblems, minor }: StrategyContext): PendingFieldErrors {
+    return this.compiled.validateCreate(fieldsOf(object), metadataProblems, minor);
   }
 
-  validateUpdate(object: KubeObject, old: KubeObject, { warn, metadataProblems }: StrategyContext): PendingFieldErrors {
-    return this.compiled.validateUpdate(fieldsOf(object), fieldsOf(old), warn, metadataProblems);
+  validateUpdate(
+    object: KubeObject,
+    old: KubeObject,
+    { warn, metadataProblems, minor }: StrategyContext,
+  ): PendingFieldErrors {
+    return this.compiled.validateUpdate(fieldsOf(object), fieldsOf(old), warn, metadataProblems, minor);
   }
 
   validateStatusUpdate(
     object: KubeObject,
     old: KubeObject,
-    { warn, metadataProblems }: StrategyContext,
+    { warn, metadataProblems, minor }: StrategyContext,
   ): PendingFieldErrors {
-    return this.compiled.validateStatusUpdate(fieldsOf(object), fieldsOf(old), warn, metadataProblems);
+    return this.compiled.validateStatusUpdate(fieldsOf(object), fieldsOf(old), warn, metadataProblems, minor);
   }
 
   /** Puts apiVersion, kind and metadata first, as in stored objects. */

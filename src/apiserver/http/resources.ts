@@ -305,7 +305,8 @@ const writes: Readonly<Record<'create' | 'update' | 'patch' | 'delete' | 'delete
       kind: at.resource.data.resource,
       uid: stored.object.metadata.uid,
     };
-    const status: Status = { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success', details };
+    const metadata = services.core.resources.model.minor >= 38 ? { resourceVersion: String(stored.revision) } : {};
+    const status: Status = { kind: 'Status', apiVersion: 'v1', metadata, status: 'Success', details };
     const plain = untransformed(rep);
     request.observer?.answersStatus(status);
     if (plain.mediaType === 'application/vnd.kubernetes.protobuf')

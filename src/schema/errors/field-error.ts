@@ -161,6 +161,8 @@ export const fieldErrors = {
     const detail = max < 0 ? 'has too many items' : `must have at most ${max} ${max === 1 ? 'item' : 'items'}`;
     return make('FieldValueTooMany', path, actual < 0 ? omitValue : actual, detail);
   },
+  tooFew: (path: Path, actual: number, min: number) =>
+    make('FieldValueTooFew', path, actual, `must have at least ${min} ${min === 1 ? 'item' : 'items'}`),
   internal: (path: Path, detail: string) => make('InternalError', path, omitValue, detail),
 };
 

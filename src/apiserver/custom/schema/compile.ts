@@ -11,6 +11,7 @@ import { isJsonObject, type JsonObject } from '../../../schema/json/json.ts';
 import { MAX_VALUES } from '../../../schema/json/json-limits.ts';
 import type { ObjectSchema } from '../../../schema/model.ts';
 import { paced, type Steps } from '../../../utils/async/turns.ts';
+import type { Minor } from '../../../utils/kubernetes-version.ts';
 import { Correlated } from './correlation.ts';
 import { applyDefaults, dropNulls } from './defaulting.ts';
 import { evaluateRules, type Warn } from './evaluate.ts';
@@ -81,27 +82,39 @@ export class CompiledSchema {
   }
 
   /** Validates a new object, except its own metadata, whose errors are passed in `before`. */
-  validateCreate(object: JsonObject, before: Problems = []): PendingFieldErrors {
+  validateCreate(object: JsonObject, before: Problems = [], minor?: Minor): PendingFieldErrors {
     if (!this.root) return [];
-    const found = objectProblems(this.#check, object, this.root, undefined);
+    const found = objectProblems(this.#check, object, this.root, undefined, minor);
     return this.#withRules(found, before, object, undefined, () => {});
   }
 
   /** Validates an update with ratcheting: unchanged invalid values may stay, and their rule failures go to `warn`. */
-  validateUpdate(object: JsonObject, old: JsonObject, warn: Warn, before: Problems = []): PendingFieldErrors {
+  validateUpdate(
+    object: JsonObject,
+    old: JsonObject,
+    warn: Warn,
+    before: Problems = [],
+    minor?: Minor,
+  ): PendingFieldErrors {
     const { root } = this;
     if (!root) return [];
     const correlated = new Correlated(object, old, root);
-    const found = objectProblems(this.#check, object, root, correlated);
+    const found = objectProblems(this.#check, object, root, correlated, minor);
     return this.#withRules(found, before, object, correlated, warn);
   }
 
   /** The same for an update through the status subresource. */
-  validateStatusUpdate(object: JsonObject, old: JsonObject, warn: Warn, before: Problems = []): PendingFieldErrors {
+  validateStatusUpdate(
+    object: JsonObject,
+    old: JsonObject,
+    warn: Warn,
+    before: Problems = [],
+    minor?: Minor,
+  ): PendingFieldErrors {
     const { root } = this;
     if (!root) return [];
     const correlated = new Correlated(object, old, root);
-    const found = statusProblems(this.#checkStatus, object, root, correlated);
+    const found = statusProblems(this.#checkStatus, object, root, correlated, minor);
     return this.#withRules(found, before, object, correlated, warn);
   }
 
@@ -136,8 +149,9 @@ function* objectProblems(
   object: JsonObject,
   root: Structural,
   old: Correlated | undefined,
+  minor: Minor | undefined,
 ): Steps<FieldError[]> {
-  const found = yield* problems(check, object, Path.root, old);
+  const found = yield* problems(check, object, Path.root, old, minor);
   return found.concat(embeddedProblems(object, root), yield* newDuplicates(object, old?.old, root));
 }
 
@@ -146,9 +160,10 @@ function* statusProblems(
   object: JsonObject,
   root: Structural,
   old: Correlated,
+  minor: Minor | undefined,
 ): Steps<FieldError[]> {
   const found = Object.hasOwn(object, 'status')
-    ? yield* problems(check, object.status, Path.of('status'), old.key('status'))
+    ? yield* problems(check, object.status, Path.of('status'), old.key('status'), minor)
     : [];
   return found.concat(yield* newDuplicates(object, old.old, root));
 }
@@ -180,13 +195,14 @@ function* problems(
   value: unknown,
   base: Path,
   old: Correlated | undefined,
+  minor: Minor | undefined,
 ): Steps<FieldError[]> {
   if (!check) return [];
   const outcome = new ValidationResult();
   yield* check(value, '', outcome, old) ?? [];
   if (outcome.problems.length === 0 || old?.unchanged) return [];
   const found: FieldError[] = [];
-  for (const problem of outcome.problems) if (!isFull(found)) found.push(problem.at(base));
+  for (const problem of outcome.problems) if (!isFull(found)) found.push(problem.at(base, minor));
   return found;
 }
 

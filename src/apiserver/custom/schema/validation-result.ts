@@ -3,13 +3,14 @@ import { sorted } from '../../../schema/json/sorted-keys.ts';
 import { MAX_SHOWN_VALUE, truncate } from '../../../schema/messages/message-limits.ts';
 import { quote } from '../../../schema/messages/quote.ts';
 import { Effort } from '../../../utils/async/turns.ts';
+import { baselineMinor, type Minor } from '../../../utils/kubernetes-version.ts';
 
 /** A schema violation. */
 export interface Problem {
   /** Used for deduplication. */
   readonly text: string;
   /** The field error, relative to the validated object's own path. */
-  readonly at: (base: Path) => FieldError;
+  readonly at: (base: Path, minor?: Minor) => FieldError;
 }
 
 /** The problems found in a value. */
@@ -43,6 +44,16 @@ export const resolvePath = (base: Path, path: string): Path => {
   const name = path.startsWith('.') ? path.slice(1) : path;
   return name === '' ? base : base.child(name);
 };
+
+/** A list or object below its minimum size, which has its own error type from 1.38. */
+export function tooFew(path: string, size: number, min: number, unit: 'items' | 'properties'): Problem {
+  const { text, at } = invalid(path, size, `${path} in body should have at least ${min} ${unit}`);
+  return {
+    text,
+    at: (base, minor = baselineMinor) =>
+      minor >= 38 ? fieldErrors.tooFew(resolvePath(base, path), size, min) : at(base),
+  };
+}
 
 /** A problem that shows the offending value. */
 export const invalid = (path: string, value: unknown, text: string): Problem => ({

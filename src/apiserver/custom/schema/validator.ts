@@ -20,7 +20,15 @@ import { closestAlternative } from './closest-alternative.ts';
 import type { Correlated } from './correlation.ts';
 import { formatCheck, knownFormat } from './formats.ts';
 import { numberCheck } from './numbers.ts';
-import { invalid, type Problem, resolvePath, rootProblem, typeProblem, ValidationResult } from './validation-result.ts';
+import {
+  invalid,
+  type Problem,
+  resolvePath,
+  rootProblem,
+  tooFew,
+  typeProblem,
+  ValidationResult,
+} from './validation-result.ts';
 
 /**
  * Checks a value at a path ("spec.rules[0]"). With an old value, problems of unchanged parts are ignored. The caller
@@ -228,7 +236,7 @@ function listCheck({ items, minItems, maxItems }: JsonSchema, values: SimpleChec
       else if (out.effort.add()) yield;
     }
     if (minItems !== undefined && list.length < minItems) {
-      out.add(invalid(path, list.length, `${path} in body should have at least ${minItems} items`));
+      out.add(tooFew(path, list.length, minItems, 'items'));
     }
     if (maxItems !== undefined && list.length > maxItems) {
       const text = `${path} in body should have at most ${maxItems} items`;
@@ -259,7 +267,7 @@ function objectCheck(schema: JsonSchema): ObjectCheck {
     if (out.effort.add(properties.length + required.length)) yield;
     const size = minProperties === undefined && maxProperties === undefined ? 0 : Object.keys(object).length;
     if (minProperties !== undefined && size < minProperties) {
-      out.add(invalid(path, size, `${path} in body should have at least ${minProperties} properties`));
+      out.add(tooFew(path, size, minProperties, 'properties'));
     }
     if (maxProperties !== undefined && size > maxProperties) {
       const text = `${path} in body should have at most ${maxProperties} properties`;

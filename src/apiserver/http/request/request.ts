@@ -22,8 +22,8 @@ export class Request implements RequestContext {
   readonly observer: AuditRecord | undefined;
   /** The resource and subresource are served. */
   known = false;
-  /** The path is below a served group. */
-  inGroup = false;
+  /** A 404 is a Status: below a served group, and from 1.38 everywhere. */
+  notFoundAsStatus = false;
   #warnings: Warnings | undefined;
   #collected: DeferredAnnotations | undefined;
 
@@ -69,9 +69,8 @@ export class Request implements RequestContext {
     return this.#collected?.at('Metadata') ?? {};
   }
 
-  /** As in Kubernetes, a 404 is a Status below a served group, and plain text elsewhere. */
   notFound(): void {
-    if (this.inGroup) throw errors.notFoundPath();
+    if (this.notFoundAsStatus) throw errors.notFoundPath();
     respondNoSuchPath(this.exchange);
   }
 
