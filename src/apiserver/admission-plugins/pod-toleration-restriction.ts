@@ -1,5 +1,5 @@
 import type { Namespace, Pod, Toleration } from '../../api/core/v1.gen.ts';
-import { qosClass } from '../../api/helpers/pod-qos.ts';
+import { podQosClass, qosClass } from '../../api/helpers/pod-qos.ts';
 import { errors } from '../../api/machinery/errors.ts';
 import { checkTolerations } from '../../api/validation/pod-scheduling.ts';
 import { configKind } from '../../component-base/config-file/kinds.ts';
@@ -8,7 +8,7 @@ import { parseExactJson } from '../../schema/json/json.ts';
 import { jsonSyntaxError } from '../../schema/json/json-syntax.ts';
 import type { Minor } from '../../utils/kubernetes-version.ts';
 import type { PluginConfigurations } from '../admission/plugin-configuration.ts';
-import { type AdmissionReaders, mutableOf, objectOf } from '../admission/readers.ts';
+import { type AdmissionReaders, mutableOf, objectOf, oldObjectOf } from '../admission/readers.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
 import { allAllowed, mergeTolerations } from './tolerations.ts';
 
@@ -77,7 +77,8 @@ export function podTolerationRestriction(
         const { spec } = mutableOf<Pod>(request);
         const extra: Toleration[] =
           request.operation === 'CREATE' ? [...(listOf(namespace, annotations.defaults) ?? cluster.default ?? [])] : [];
-        if (qosClass(spec, minor) !== 'BestEffort')
+        const qos = request.oldObject ? podQosClass({ ...oldObjectOf<Pod>(request), spec }) : qosClass(spec, minor);
+        if (qos !== 'BestEffort')
           extra.push({ key: 'node.kubernetes.io/memory-pressure', operator: 'Exists', effect: 'NoSchedule' });
         if (extra.length > 0) spec.tolerations = mergeTolerations(spec.tolerations ?? [], extra);
         check(request, namespace);
