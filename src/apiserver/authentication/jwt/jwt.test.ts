@@ -6,7 +6,7 @@ import { startIssuer, type TestIssuer } from '../../../../test/support/oidc-issu
 import { decodeConfig } from '../../../component-base/config-file/read.ts';
 import { aggregate } from '../../../schema/errors/field-error.ts';
 import { FakeClock } from '../../../utils/async/clock.ts';
-import { silent } from '../../../utils/log.ts';
+import { type Logger, silent } from '../../../utils/log.ts';
 import { Registry } from '../../../utils/metrics.ts';
 import { TokenError } from '../../interfaces/token-authenticator.ts';
 import { JwtAuthenticators, type JwtSettings } from './authenticators.ts';
@@ -36,7 +36,10 @@ describe('with an issuer', () => {
   const of = (more: object = name) => ({
     jwt: [{ issuer: { url: issuer.url, certificateAuthority: issuer.ca, audiences: ['me'] }, ...more }],
   });
-  const start = async (configuration: object, more: Partial<JwtSettings> & { registry?: Registry } = {}) => {
+  const start = async (
+    configuration: object,
+    more: Partial<JwtSettings> & { registry?: Registry; log?: Logger } = {},
+  ) => {
     authenticators = new JwtAuthenticators({
       configuration: decoded(configuration),
       audiences: ['api'],
