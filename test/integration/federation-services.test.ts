@@ -124,6 +124,8 @@ test('names the pods of a headless Service by cluster, and lets the oldest expor
     .poll(() => conditionOf(b, 'db', 'Conflict'))
     .toMatchObject({ status: 'True', reason: 'TypeConflict,PortConflict' });
   await expect.poll(() => imported(a, 'db')).toEqual(['a 10.1.0.2 1', 'b 10.2.0.2 0']);
+  // The hub writes the import's Service independently of its EndpointSlices.
+  await expect.poll(() => resolve(a, 'db')).toBeDefined();
   expect([await resolve(a, 'db'), await resolve(a, 'pod-0.b.db'), await resolve(a, 'pod-0.db')]).toEqual([
     ['10.1.0.2', '10.2.0.2'],
     ['10.2.0.2'],
