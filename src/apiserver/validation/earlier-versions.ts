@@ -17,9 +17,9 @@ export function withErrors(found: Errors | Promise<Errors>, more: Errors): Error
   return found instanceof Promise ? found.then((late) => [...late, ...more]) : [...found, ...more];
 }
 
-/** Other rules report a name that is no DNS label at all. */
-const leadingDigit = (path: Path, name: string): Errors =>
-  dns1123LabelProblems(name).length > 0
+/** Other rules report a name that is missing, or no DNS label at all. */
+const leadingDigit = (path: Path, name: string | undefined): Errors =>
+  !name || dns1123LabelProblems(name).length > 0
     ? none
     : dns1035LabelProblems(name).map((problem) => fieldErrors.invalid(path, name, problem));
 
@@ -35,7 +35,7 @@ function backendNameErrors({ spec }: Ingress): Errors {
     })),
   );
   return [{ backend: spec.defaultBackend, path: root.child('defaultBackend') }, ...backends].flatMap(
-    ({ backend, path }) => leadingDigit(path.child('service').child('name'), backend?.service?.name ?? ''),
+    ({ backend, path }) => leadingDigit(path.child('service').child('name'), backend?.service?.name),
   );
 }
 
