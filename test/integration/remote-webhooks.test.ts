@@ -2,11 +2,12 @@
  * Tests the webhooks that flags configure with kubeconfig files, while they respond and while they fail. Each runs
  * against a server that has its own CA and requires a client certificate.
  */
+import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { stringify } from 'yaml';
 import { readAdmissionFlags } from '../../src/apiserver/admission-plugins/flags.ts';
 import { defaultOnPlugins } from '../../src/apiserver/admission-plugins/names.ts';
@@ -59,7 +60,8 @@ class Reviewer {
       },
     );
     this.#port ||= await freePort();
-    await new Promise<void>((resolve) => server.listen(this.#port, '127.0.0.1', resolve));
+    // A child that another test thread forks holds the closed listener until it calls exec.
+    await vi.waitFor(() => once(server.listen(this.#port, '127.0.0.1'), 'listening'), 10_000);
     this.#server = server;
     return this.#port;
   }
