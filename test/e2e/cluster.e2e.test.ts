@@ -190,24 +190,19 @@ describe.skipIf(reason !== undefined)('a cluster made with skiff up', () => {
   });
 
   it('never lets a packet to a service address without rules leave the machine', async () => {
-    const before = await uplinkPackets();
-    const result = await cluster.namespace.run('/bin/busybox', [
-      'wget',
-      '-q',
-      '-T',
-      '2',
-      '-O',
-      '-',
-      'http://10.96.222.33/',
-    ]);
-    expect(result.code).not.toBe(0);
-    expect(await uplinkPackets()).toBe(before);
-
-    async function uplinkPackets(): Promise<number> {
-      const { stdout } = await cluster.namespace.run('ip', ['-s', '-json', 'link', 'show', 'uplink']);
-      const [link] = JSON.parse(stdout) as { stats64: { tx: { packets: number } } }[];
-      return link?.stats64.tx.packets ?? -1;
-    }
+    // The link's own counters also include the kernel's ARP and IPv6 neighbour discovery.
+    const nft = (...args: string[]) => cluster.namespace.run('nft', args);
+    await nft(
+      'add table ip leaks; add chain ip leaks out { type filter hook postrouting priority 500; }; add rule ip leaks out oifname uplink tcp dport 80 counter',
+    );
+    const packetsAfterRequestTo = async (address: string) => {
+      const result = await cluster.namespace.run('/bin/busybox', ['wget', '-qT1', '-O-', `http://${address}/`]);
+      expect(result.code).not.toBe(0);
+      return Number(/packets (\d+)/.exec((await nft('list table ip leaks')).stdout)?.[1]);
+    };
+    expect(await packetsAfterRequestTo('10.96.222.33')).toBe(0);
+    expect(await packetsAfterRequestTo('192.168.77.33')).toBeGreaterThan(0);
+    await nft('delete table ip leaks');
   });
 
   it('supports kubectl get all and describe', async () => {
