@@ -1,4 +1,4 @@
-import type { AddressInfo, Socket } from 'node:net';
+import { type AddressInfo, createServer as createTcpServer, type Socket } from 'node:net';
 import { createServer as createTlsServer, type TLSSocket } from 'node:tls';
 import type { AddonEndpoint } from '../../component-base/addon-endpoint.ts';
 import { Connection, type HeaderTest } from '../../component-base/http/connection.ts';
@@ -28,6 +28,7 @@ import { type Connector, createPipeline } from './pipeline.ts';
 import { type PathHandler, PathRouter } from './request/path-router.ts';
 import { respondJson } from './request/response.ts';
 import { ShutdownGate } from './shutdown-gate.ts';
+import { HandshakeQueue } from './transport/handshake-queue.ts';
 import { createHttp1Server } from './transport/http1.ts';
 import { versionInfo } from './version.ts';
 import { WatchFrames } from './watch.ts';
@@ -159,7 +160,6 @@ export function createHttpServer(options: HttpServerOptions): HttpServer {
       ALPNProtocols: ['h2', 'http/1.1'],
       ...(options.tls.sni && { SNICallback: (host, done) => done(null, choose(host)) }),
       handshakeTimeout: limits.handshakeTimeoutMs,
-      noDelay: true,
     },
     (socket) => {
       sockets.add(socket);
@@ -176,9 +176,15 @@ export function createHttpServer(options: HttpServerOptions): HttpServer {
       }
     },
   );
-  // Enforce connection limits before the expensive TLS handshake.
-  tls.on('connection', (socket: Socket) => {
-    if (!connections.admit(socket)) socket.destroy();
+  const handshakes = new HandshakeQueue<Socket>({
+    start: (socket) => tls.emit('connection', socket),
+    timeoutMs: limits.handshakeTimeoutMs,
+    onTimeout: () => metrics.handshakeFailed(),
+    monotonicNow: () => performance.now(),
+  });
+  const listener = createTcpServer({ pauseOnConnect: true, noDelay: true }, (socket) => {
+    if (connections.admit(socket)) handshakes.add(socket);
+    else socket.destroy();
   });
   tls.on('tlsClientError', (error, socket) => {
     // Node leaves the socket open after a handshake timeout.
@@ -190,13 +196,13 @@ export function createHttpServer(options: HttpServerOptions): HttpServer {
   return {
     listen(port, host = '0.0.0.0') {
       return new Promise((resolve, reject) => {
-        tls.once('error', reject);
+        listener.once('error', reject);
         // With the default backlog of 511, nodes that reconnect together are dropped into TCP's exponential backoff.
-        tls.listen({ port, host, backlog: defaultLimits.connections }, () => {
-          tls.off('error', reject);
-          tls.on('error', (error) => log.error({ err: error }, 'listener failed'));
+        listener.listen({ port, host, backlog: defaultLimits.connections }, () => {
+          listener.off('error', reject);
+          listener.on('error', (error) => log.error({ err: error }, 'listener failed'));
           // A TCP listener's address is an AddressInfo.
-          const { port: bound, address: on } = tls.address() as AddressInfo;
+          const { port: bound, address: on } = listener.address() as AddressInfo;
           if (address === '') address = `${on}:${bound}`;
           resolve(bound);
         });
@@ -209,7 +215,8 @@ export function createHttpServer(options: HttpServerOptions): HttpServer {
     async close() {
       shutdownGate.closing = true;
       if (limits.shutdownSendsRetryAfter) await inFlightLimiter.drained(limits.requestTimeoutMs);
-      const closed = new Promise<void>((resolve) => tls.close(() => resolve()));
+      const closed = new Promise<void>((resolve) => listener.close(() => resolve()));
+      handshakes.close();
       for (const session of sessions) session.shutdown();
       const watches = [...endless];
       for (const [i, end] of watches.entries()) {

@@ -18,6 +18,7 @@ class Turns {
   /** Iterations that have given a turn so far. */
   given = 0;
   #isScheduled = false;
+  #isSkipping = false;
   #untimed = 0;
 
   /** Whether work never yields for having taken long. */
@@ -46,6 +47,11 @@ class Turns {
     return this.#wait(this.#starting);
   }
 
+  /** Moves the next turn one iteration later, so that the network is polled first. The caller limits how often. */
+  skipIteration(): void {
+    this.#isSkipping = this.#isScheduled;
+  }
+
   #wait(queue: (() => void)[]): Promise<void> {
     return new Promise((resolve) => {
       // An immediate queued from an I/O callback runs before the next poll, so wait for a second one.
@@ -56,6 +62,11 @@ class Turns {
   }
 
   readonly #give = (): void => {
+    if (this.#isSkipping) {
+      this.#isSkipping = false;
+      setImmediate(this.#give);
+      return;
+    }
     const starts = this.#starting.length > 0 && (this.#waiting.length === 0 || this.given % START_EVERY === 0);
     const resolve = (starts ? this.#starting : this.#waiting).shift();
     this.#isScheduled = this.busy;
