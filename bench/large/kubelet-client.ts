@@ -6,8 +6,8 @@ import { NAMESPACE } from './workload.ts';
 
 export const SECRET = 'node-agent';
 const RETRY_MS = 2000;
-/** client-go's timeouts for dialing and for the TLS handshake, together. */
-const CONNECT_MS = 40_000;
+/** client-go's timeouts for dialing and for the TLS handshake. */
+const [DIAL_MS, HANDSHAKE_MS] = [30_000, 10_000];
 /** How a protobuf WatchEvent starts: its type is field 1. */
 const typeField = (type: string) => Buffer.from([0x0a, type.length, ...Buffer.from(type)]);
 const [BOOKMARK, ERROR] = [typeField('BOOKMARK'), typeField('ERROR')];
@@ -56,9 +56,10 @@ class Watch {
       if (status === 410) this.#last = undefined;
       else if (status === 429) counts.refused++;
       else if (status !== 200) throw new Error(`${this.path}: status ${status}`);
-    });
-    stream.on('data', (chunk: Buffer) => {
-      if (this.#open) rest = this.#read(rest.length > 0 ? Buffer.concat([rest, chunk]) : chunk);
+      // Only now: a busy Node client can emit 'data' before 'response'.
+      stream.on('data', (chunk: Buffer) => {
+        if (this.#open) rest = this.#read(rest.length > 0 ? Buffer.concat([rest, chunk]) : chunk);
+      });
     });
     stream.on('error', () => {});
     return new Promise((resolve) =>
@@ -124,14 +125,16 @@ export class KubeletClient {
       ALPNProtocols: ['h2'],
       rejectUnauthorized: false,
     };
+    const socket = connectTls(options);
     const session = connect(url, {
-      createConnection: () => connectTls(options),
+      createConnection: () => socket,
       settings: { initialWindowSize: 4 * 2 ** 20 },
     });
     this.#session = session;
     const pause = (atLeastMs = 0) => sleep(Math.max(atLeastMs, RETRY_MS * (0.5 + Math.random() / 2)));
     session.on('connect', () => session.destroyed || session.setLocalWindowSize(2 ** 30));
-    setTimeout(() => session.connecting && session.destroy(), CONNECT_MS).unref();
+    setTimeout(() => socket.connecting && socket.destroy(), DIAL_MS).unref();
+    socket.once('connect', () => setTimeout(() => session.connecting && socket.destroy(), HANDSHAKE_MS).unref());
     session.on('error', () => {});
     session.on('close', async () => {
       await pause();
