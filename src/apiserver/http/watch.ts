@@ -5,6 +5,7 @@ import { turns } from '../../utils/async/turns.ts';
 import { BacklogBudget } from '../../utils/collections/backlog.ts';
 import { type Cell, type Distribution, exponential, labelText, Registry } from '../../utils/metrics.ts';
 import { Entry } from '../cache/entry.ts';
+import { readSelectors } from '../cache/selection.ts';
 import type {
   ApiCore,
   CoreWatch,
@@ -190,7 +191,7 @@ export async function serveWatch(
   const last = services.frames.of(resource, rep);
   const counts = services.frames.metrics.of(resource);
   // No other client asks for a node's selection, so keeping its encodings would only cost memory.
-  const isCommon = !/\bspec\.nodeName==?[^=,]/.test(options.fieldSelector ?? '');
+  const isCommon = !readSelectors(options).fields.exact('spec.nodeName');
 
   const encode =
     rep.as === 'Table'
