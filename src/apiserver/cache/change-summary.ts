@@ -38,6 +38,12 @@ export class ChangeSummary {
     this.#spans = [...this.#spans.filter((other) => !touching.includes(other)), joined];
   }
 
+  /** The revisions at which the value changed within the span; undefined unless all of the span was read. */
+  changedIn(value: string, span: Span): ReadonlySet<number> | undefined {
+    if (!this.#spans.some(({ after, reached }) => after <= span.after && span.reached <= reached)) return undefined;
+    return new Set(this.#revisions.get(value)?.filter((revision) => span.after < revision && revision <= span.reached));
+  }
+
   /** The latest revision up to which the value is known to have no change after `from`. */
   unchangedUntil(value: string, from: number): number {
     let until = this.#spans.find(({ after, reached }) => after <= from && from < reached)?.reached ?? from;

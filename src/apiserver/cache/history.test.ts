@@ -76,6 +76,16 @@ test('a later watch skips what an earlier pass found nothing for it in', async (
   await expect.poll(() => busy.lines).toEqual(f.after(6, 2));
 });
 
+test('a later watch parses only its own objects', async () => {
+  await using f = await afterRestart(300);
+  const first = await f.resume(5, 2);
+  await expect.poll(() => first.lines).toEqual(f.after(5, 2));
+  using fields = vi.spyOn(Entry.prototype, 'fields');
+  const later = await f.resume(6, 2);
+  await expect.poll(() => later.lines).toEqual(f.after(6, 2));
+  expect(fields.mock.calls.length).toBeLessThanOrEqual(2 * later.lines.length);
+});
+
 test('a paused reader delays no other watch, and misses nothing', async () => {
   await using f = await afterRestart(600, 10_000);
   const paused = await f.resume(0, 2);

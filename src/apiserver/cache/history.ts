@@ -118,10 +118,16 @@ export class History {
       if (watcher.revision < after || watcher.revision >= batch.reached) continue;
       if (pace.over) await pace.rest();
       const { field, value } = watcher.selection.exact ?? ALL;
-      const byValue = byField.get(field) ?? (await this.#group(after, batch, field, pace));
-      byField.set(field, byValue);
+      // Grouping parses every object of the batch, which a later pass need not repeat.
+      const known = byField.has(field)
+        ? undefined
+        : this.#summaries.get(field)?.changedIn(value, { after, reached: batch.reached });
+      if (!known && !byField.has(field)) byField.set(field, await this.#group(after, batch, field, pace));
+      const events = known
+        ? batch.events.filter(({ revision }) => known.has(revision))
+        : byField.get(field)?.get(value);
       this.#waiting.delete(watcher);
-      watcher.begin([], byValue.get(value) ?? []);
+      watcher.begin([], events ?? []);
       watcher.advance(batch.reached);
       watcher.whenTaken(() => this.#continue(watcher));
     }
