@@ -205,6 +205,30 @@ export function storeConformance(
       expect((await store.range('/x', '/y')).count).toBe(0);
     });
 
+    test('the pages of one revision and their counts are exact while keys change', async () => {
+      const { store } = await fresh();
+      const random = seededRandom(3);
+      const keys = Array.from({ length: 60 }, (_, i) => `/k${i + 10}`);
+      const original = keys.filter((_, i) => i % 3 > 0);
+      const revision = ok(await store.txn(original.map((key) => put(key, 'old'))));
+      for (let at = 0, start = '/'; at < original.length; at += 4) {
+        const changed = keys.filter(() => random() < 0.2);
+        ok(await store.txn(changed.map((key) => (random() < 0.5 ? del(key) : put(key, 'new')))));
+        const options = { revision, limit: 4 };
+        const [page, partial] = await Promise.all([
+          store.range(start, '0', options),
+          store.range(start, '0', { ...options, partialCount: true }),
+        ]);
+        expect(page.items.map(({ key, value }) => `${key}=${value}`)).toEqual(
+          original.slice(at, at + 4).map((key) => `${key}=old`),
+        );
+        expect(page.count).toBe(original.length - at);
+        expect(partial.items.map(show)).toEqual(page.items.map(show));
+        expect(partial.count > 4).toBe(page.count > 4);
+        start = `${page.items.at(-1)?.key}\0`;
+      }
+    });
+
     test('old revisions can be read until they are compacted', async () => {
       const { store } = await fresh();
       const one = ok(await store.txn([put('/a', '1'), put('/b', '1'), put('/d', '1')]));

@@ -50,6 +50,8 @@ export interface RangeOptions {
   /** Leave values out (they are empty). */
   readonly keysOnly?: boolean;
   readonly countOnly?: boolean;
+  /** The caller only asks whether `count` exceeds `limit`, so the store may stop counting there. */
+  readonly partialCount?: boolean;
 }
 
 export interface RangeResult {

@@ -8,6 +8,7 @@ import { FakeClock, realClock, settle } from '../../utils/async/clock.ts';
 import { silent } from '../../utils/log.ts';
 import { random, storeConformance } from '../conformance.testing.ts';
 import { CompactedError, type Operation, type Store, type TxnResult } from '../store.ts';
+import { ChangedKeys } from './changed-keys.ts';
 import { LmdbStore } from './lmdb-store.ts';
 import { commitSize } from './space.ts';
 import { Tables } from './tables.ts';
@@ -335,4 +336,18 @@ test('sequential writes commit at once, and concurrent ones together', async () 
   expect(await burst(5)).toEqual({ begunAtOnce: 1, sizes: [1, 4] });
   expect(await burst(5)).toEqual({ begunAtOnce: 0, sizes: [5] });
   await store.close();
+});
+
+test('a paged read of an old revision scans the history once', async () => {
+  const store = await LmdbStore.open({ path: directory(), clock: new FakeClock(), log: silent });
+  onTestFinished(() => store.close());
+  const keys = Array.from({ length: 100 }, (_, i) => `/k${i + 100}`);
+  const revision = await write(store, ...keys.map((key) => put(key, 'old')));
+  await write(store, ...keys.map((key) => put(key, 'new')));
+  using scanned = vi.spyOn(ChangedKeys.prototype, 'add');
+  for (let at = 0; at < keys.length; at += 10) {
+    const { items } = await store.range(`/k${String(at + 99).padStart(3, '0')}\0`, '0', { revision, limit: 10 });
+    expect(items.map(({ key }) => key)).toEqual(keys.slice(at, at + 10));
+  }
+  expect(scanned).toHaveBeenCalledTimes(keys.length);
 });

@@ -20,6 +20,7 @@ import {
 } from '../store.ts';
 import { Watchers } from '../watchers.ts';
 import { Batch, type StateDraft } from './batch.ts';
+import { PagedReads } from './changed-keys.ts';
 import { keyValue, LoggedChange, Turn } from './changes.ts';
 import { missingValue } from './checksum.ts';
 import { Expiry } from './expiry.ts';
@@ -71,6 +72,7 @@ export class LmdbStore implements Store {
   readonly #history: History;
   readonly #expiry: Expiry;
   readonly #encoder: LogEncoder;
+  readonly #pagedReads = new PagedReads();
   #durable: State;
   /** The state including pending writes. */
   #next: StateDraft;
@@ -150,18 +152,22 @@ export class LmdbStore implements Store {
     if (tooLong(start)) return { items: [], count: 0, revision };
     using read = this.#tables.pin();
     const turn = new Turn();
-    const changed =
-      revision === newest ? new Map<string, number>() : await this.#since(revision, start, end, read, turn);
-    if (options.countOnly && changed.size === 0) {
-      return { items: [], count: this.#tables.count(start, end, read), revision };
+    const changed = this.#pagedReads.take(revision, start, end);
+    for (const { position, change } of revision < newest ? this.#tables.changesAfter(changed.scanned, read) : []) {
+      changed.add(position, change);
+      if (turn.over()) await this.#pass(turn);
     }
+    const total = () => this.#tables.count(start, end, read) - changed.growth;
+    if (options.countOnly) return { items: [], count: total(), revision };
     // Merge the old values of keys that changed since `revision` with the unchanged keys.
-    const past = [...changed].filter(([, position]) => position > 0).sort(([a], [b]) => compareKeys(a, b));
+    const past = [...changed.keys]
+      .flatMap(([key, { position }]) => (position > 0 ? [[key, position] as const] : []))
+      .sort(([a], [b]) => compareKeys(a, b));
     const items: KeyValue[] = [];
     const limit = options.limit || Number.POSITIVE_INFINITY;
     let count = 0;
     const take = (key: string, position: number, record: IndexRecord | undefined) => {
-      if (count++ >= limit || options.countOnly) return;
+      if (count++ >= limit) return;
       const change = record ?? this.#tables.change(position, read);
       if (!change) throw missingValue(this.#tables.file, key);
       const value = options.keysOnly ? EMPTY : this.#value(key, position, read);
@@ -169,11 +175,12 @@ export class LmdbStore implements Store {
     };
     let next = 0;
     for (const { key, record } of this.#tables.entries(start, end, read)) {
-      if (count >= limit && changed.size === 0) {
-        return { items, count: this.#tables.count(start, end, read), revision };
+      if (count > limit) {
+        this.#pagedReads.expect(revision, `${items.at(-1)?.key}\0`, end, changed);
+        return { items, count: options.partialCount ? count : total(), revision };
       }
       for (let p = past[next]; p && compareKeys(p[0], key) < 0; p = past[++next]) take(p[0], p[1], undefined);
-      if (!changed.has(key)) take(key, record.position, record);
+      if (!changed.keys.has(key)) take(key, record.position, record);
       if (turn.over()) await this.#pass(turn);
     }
     for (const [key, position] of past.slice(next)) take(key, position, undefined);
@@ -430,22 +437,6 @@ export class LmdbStore implements Store {
   #expireHistory(): void {
     this.#history.expire(this.#next);
     this.#schedule();
-  }
-
-  /** For each key in the range that changed after `revision`: its position at that revision, or 0 if absent. */
-  async #since(
-    revision: number,
-    start: string,
-    end: string,
-    read: ReturnType<Tables['pin']>,
-    turn: Turn,
-  ): Promise<Map<string, number>> {
-    const changed = new Map<string, number>();
-    for (const { change } of this.#tables.changesAfter(positionOf(revision + 1, 0) - 1, read)) {
-      if (!changed.has(change.key) && inRange(change.key, start, end)) changed.set(change.key, change.previousPosition);
-      if (turn.over()) await this.#pass(turn);
-    }
-    return changed;
   }
 
   #changesAfter(after: number, start: string, end: string): { changes: Change[]; upTo: number } {
