@@ -15,8 +15,8 @@ export type CachedResource = Pick<ServedResource, 'prefix' | 'strategy'> & {
 
 /** Key prefix of all API objects, as in Kubernetes. */
 const ROOT = '/registry/';
-/** A resource is loaded in pages, so that its stored values are never all in memory. A page costs a count of the rest. */
-export const LOAD_PAGE = 5000;
+/** A resource is loaded in pages, so that its stored values die young. */
+export const LOAD_PAGE = 1000;
 /** How long a read waits for the cache to reach a revision. */
 const FRESHNESS_WAIT_MS = 3000;
 const RELOAD_RETRY_MS = 1000;
@@ -264,7 +264,7 @@ export class WatchCaches {
   }
 
   async #readPages({ prefix, data, strategy }: CachedResource, limit: number): Promise<WatchCache> {
-    let page = await this.#store.range(prefix, prefixEnd(prefix), { limit });
+    let page = await this.#store.range(prefix, prefixEnd(prefix), { limit, partialCount: true });
     const { revision } = page;
     const select = strategy.selectableFields;
     const cache = new WatchCache(
@@ -281,7 +281,7 @@ export class WatchCaches {
       }
       const last = page.items.at(-1);
       if (!last || page.count <= page.items.length) return cache;
-      page = await this.#store.range(`${last.key}\0`, cache.end, { limit, revision });
+      page = await this.#store.range(`${last.key}\0`, cache.end, { limit, revision, partialCount: true });
     }
   }
 }

@@ -109,5 +109,5 @@ test.each([false, true])('a load in pages misses no write between them (compacti
   const { items } = await store.range(prefix, cache.end);
   expect(items.at(-1)?.key).toBe(`${prefix}new`);
   expect(textsOf(cache.range(prefix, cache.end))).toBe(textsOf(items.map(Entry.fromStore)));
-  expect(envOf(cache.get(`${prefix}app-13000`))).toBe(envOf(cache.get(`${prefix}app-13001`)));
+  expect(envOf(cache.get(prefix + names[LOAD_PAGE - 1]))).toBe(envOf(cache.get(prefix + names[LOAD_PAGE])));
 });
