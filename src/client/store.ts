@@ -1,4 +1,5 @@
 import type { KubeObject } from '../api/machinery/resource.ts';
+import { ShardedMap } from '../utils/collections/sharded-map.ts';
 import type { Tally, TallyEntry } from './tally.ts';
 
 /** Returns an object's index keys, usually none or one. */
@@ -35,7 +36,7 @@ interface Index<T> {
 
 /** Objects by namespace and name, with secondary indexes (client-go's Indexer). */
 export class Indexer<T extends KubeObject> implements Lister<T> {
-  readonly #namespaces = new Map<string, Map<string, Slot<T>>>();
+  readonly #namespaces = new Map<string, ShardedMap<Slot<T>>>();
   readonly #indices = new Map<string, Index<T>>();
   readonly #tallies = new Map<string, Tally<T>>();
   #size = 0;
@@ -107,7 +108,7 @@ export class Indexer<T extends KubeObject> implements Lister<T> {
     const { namespace = '', name } = object.metadata;
     let names = this.#namespaces.get(namespace);
     if (!names) {
-      names = new Map();
+      names = new ShardedMap();
       this.#namespaces.set(namespace, names);
     }
     const slot = names.get(name);

@@ -2,6 +2,7 @@ import type { PersistentVolume, Pod } from '../../api/core/v1.gen.ts';
 import { visitReferences } from '../../api/helpers/pod-references.ts';
 import { MIRROR_ANNOTATION } from '../../api/machinery/annotations.ts';
 import { getOrCreate } from '../../utils/collections/get-or-create.ts';
+import { ShardedMap } from '../../utils/collections/sharded-map.ts';
 
 /** `uses` ("secrets/ns/name") is computed on the node's first request, which a simulated node never makes. */
 interface PlacedPod {
@@ -33,7 +34,7 @@ const key = (resource: string, namespace: string, name: string): string => `${re
  * after its pods change.
  */
 export class NodeGraph {
-  readonly #pods = new Map<string, PlacedPod>();
+  readonly #pods = new ShardedMap<PlacedPod>();
   readonly #nodes = new Map<string, NodePods>();
   readonly #volumes = new Map<string, PlacedVolume>();
   readonly #volumesBySecret = new Map<string, Set<string>>();

@@ -2,6 +2,7 @@ import type { KubeObject, ResourceType } from '../../api/machinery/resource.ts';
 import { loopbackUser } from '../../component-base/authentication/user.ts';
 import type { Clock } from '../../utils/async/clock.ts';
 import { Pacer } from '../../utils/async/turns.ts';
+import { ShardedMap } from '../../utils/collections/sharded-map.ts';
 import type { ApiCore, CoreWatch, RequestContext, Stored, WatchEventType } from '../interfaces/core.ts';
 
 /** Maintains an index of one resource. */
@@ -28,7 +29,7 @@ export function feedObjects<T extends KubeObject>(
   const resource = core.resources.find(type.group, type.version, type.resource);
   if (!resource) throw new Error(`the API server does not have ${type.resource}`);
   const target = { resource, namespace: '', name: '', subresource: '' };
-  let known = new Map<string, T>();
+  let known = new ShardedMap<T>();
   let watch: CoreWatch | undefined;
   let stopped = false;
   let timer: { stop(): void } | undefined;
@@ -39,7 +40,7 @@ export function feedObjects<T extends KubeObject>(
 
   /** In slices, because parsing the pods of a large cluster takes seconds. */
   const replace = async (items: readonly Stored[]) => {
-    const listed = new Map<string, T>();
+    const listed = new ShardedMap<T>();
     const pace = new Pacer();
     for (const item of items) {
       if (pace.over) await pace.rest();
@@ -49,7 +50,10 @@ export function feedObjects<T extends KubeObject>(
       sink.set(object, undefined);
     }
     // Objects deleted between watches produced no event.
-    for (const [key, old] of known) if (!listed.has(key)) sink.delete(old);
+    for (const key of known.keys()) {
+      const gone = listed.has(key) ? undefined : known.get(key);
+      if (gone) sink.delete(gone);
+    }
     known = listed;
   };
 

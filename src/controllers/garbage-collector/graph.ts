@@ -1,6 +1,7 @@
 import { type KubeObject, parseApiVersion } from '../../api/machinery/resource.ts';
 import type { OwnerReference } from '../../api/meta/v1.gen.ts';
 import { deepEqual } from '../../schema/json/equal.ts';
+import { ShardedMap } from '../../utils/collections/sharded-map.ts';
 
 export const FOREGROUND = 'foregroundDeletion';
 export const ORPHAN = 'orphan';
@@ -80,7 +81,7 @@ const NONE: ReadonlySet<string> = new Set();
  * dangling.
  */
 export class Graph {
-  readonly #rows = new Map<string, Row>();
+  readonly #rows = new ShardedMap<Row>();
   readonly #index = new Map<string, IndexEntry>();
   readonly #sink: GraphSink;
   readonly #cluster: ClusterView;

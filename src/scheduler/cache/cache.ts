@@ -1,5 +1,6 @@
 import type { Node, Pod } from '../../api/core/v1.gen.ts';
 import { deepEqual } from '../../schema/json/equal.ts';
+import { ShardedMap } from '../../utils/collections/sharded-map.ts';
 import { type PodInfo, podInfo } from '../model/pod-info.ts';
 import { withEffectiveRequests } from '../model/resized-pods.ts';
 import { ChangeLog } from './change-log.ts';
@@ -16,7 +17,7 @@ import { PodCounts } from './pod-counts.ts';
 export class Cache implements NodeIndex {
   readonly #nodes = new Map<string, NodeInfo>();
   /** Node of every counted pod, by uid. */
-  readonly #placed = new Map<string, NodeInfo>();
+  readonly #placed = new ShardedMap<NodeInfo>();
   readonly #assumed = new Set<string>();
   /** Nominated node names, by pod uid. */
   readonly #nominations = new Map<string, string>();
