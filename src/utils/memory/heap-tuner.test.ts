@@ -13,6 +13,7 @@ function setUp(isWarm = true, hasMaglev = true) {
     allocatedBytes: () => sizes.heap * 1e6,
     residentBytes: () => (sizes.heap + sizes.unaccounted) * 1e6,
     trim: () => void calls.push('trim'),
+    deprioritizeHelperThreads: () => void calls.push('nice'),
     setFlag: (flag) => void calls.push(flag),
   });
   onTestFinished(stop);
@@ -51,7 +52,11 @@ test('collects earlier once objects are replaced', () => {
 
 test('makes collections proportional to a large heap, once', () => {
   const write = setUp();
-  expect([100, 300, 400].map((heap) => write({ heap }).length)).toEqual([0, 2, 0]);
+  expect([100, 300, 400].map((heap) => write({ heap }))).toEqual([
+    [],
+    ['--external-memory-accounted-in-global-limit', 'nice', '--heap-growing-percent=40'],
+    [],
+  ]);
 });
 
 test('trims when freed memory piles up, and not again if that did not help', () => {
@@ -64,7 +69,15 @@ test('tunes a process that reports no writes', async () => {
   let youngBytes = 2e6;
   const size = () => 30e6;
   const sizes = { youngBytes: () => youngBytes, heapUsedBytes: size, allocatedBytes: size, residentBytes: size };
-  onTestFinished(startHeapTuner({ ...sizes, hasMaglev: false, trim() {}, setFlag: (flag) => flags.push(flag) }).stop);
+  onTestFinished(
+    startHeapTuner({
+      ...sizes,
+      hasMaglev: false,
+      trim() {},
+      deprioritizeHelperThreads() {},
+      setFlag: (flag) => flags.push(flag),
+    }).stop,
+  );
   const clock = new FakeClock();
   checkHeapPeriodically(clock);
   await clock.advance(10_000);

@@ -3,6 +3,7 @@ import { runInNewContext } from 'node:vm';
 import { messageOf } from '../errors/message-of.ts';
 import type { Logger } from '../log.ts';
 import type { TunableHeap } from './heap-tuner.ts';
+import { deprioritizeHelperThreads } from './helper-threads.ts';
 import { libcFunction } from './libc.ts';
 import type { ProcessMemory } from './memory-reclaimer.ts';
 
@@ -39,6 +40,13 @@ export function processMemory(log: Pick<Logger, 'info'>): ProcessMemory & Tunabl
     youngBytes: () => getHeapSpaceStatistics().find((space) => space.space_name === 'new_space')?.space_size ?? 0,
     hasMaglev: Boolean(Reflect.get(process.config.variables, 'v8_enable_maglev')),
     setFlag: setFlagsFromString,
+    deprioritizeHelperThreads() {
+      try {
+        deprioritizeHelperThreads();
+      } catch (error) {
+        log.info({ error: messageOf(error) }, 'cannot lower the priority of the garbage collection threads');
+      }
+    },
     residentBytes: process.memoryUsage.rss,
     allocatedBytes() {
       const { heapTotal, external } = process.memoryUsage();
