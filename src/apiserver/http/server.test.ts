@@ -445,3 +445,11 @@ test('a connection is closed when its TLS handshake times out', async () => {
   server = await TestServer.start({ limits: { handshakeTimeoutMs: 20 } });
   expect(await once(connect(server.port, '127.0.0.1').resume(), 'close')).toEqual([false]);
 });
+
+test('shutdown does not wait for a TLS handshake', async () => {
+  const other = await TestServer.start({ limits: { handshakeTimeoutMs: 600_000, shutdownMs: 600_000 } });
+  const closed = once(connect(other.port, '127.0.0.1').resume(), 'close');
+  expect((await other.http1('GET', '/version')).status).toBe(200);
+  await other.stop();
+  expect(await closed).toEqual([false]);
+});

@@ -84,6 +84,8 @@ const metricsHeaders = {
 /** Idle time before TCP keep-alive probes. */
 const KEEP_ALIVE_MS = 60_000;
 
+const endpointsOf = (socket: Socket): string => `${socket.remoteAddress} ${socket.remotePort} ${socket.localAddress}`;
+
 /** The API server's HTTP layer: TLS, HTTP/1.1 and HTTP/2 on one port, and the handler chain (see README.md). */
 export function createHttpServer(options: HttpServerOptions): HttpServer {
   const limits: Limits = { ...defaultLimits, ...options.limits };
@@ -150,6 +152,8 @@ export function createHttpServer(options: HttpServerOptions): HttpServer {
   const connections = new ConnectionCount(limits);
   const http1 = createHttp1Server(limits, shutdownGate.enter);
   const sockets = new Set<TLSSocket>();
+  /** By `endpointsOf`, since a TLSSocket does not name the socket that it wraps. */
+  const handshaking = new Map<string, Socket>();
   const sessions = new Set<Http2Connection>();
   let choose = contextChooser(options.tls);
   const tls = createTlsServer(
@@ -162,6 +166,7 @@ export function createHttpServer(options: HttpServerOptions): HttpServer {
       handshakeTimeout: limits.handshakeTimeoutMs,
     },
     (socket) => {
+      handshaking.delete(endpointsOf(socket));
       sockets.add(socket);
       socket.once('close', () => sockets.delete(socket));
       socket.on('error', () => socket.destroy());
@@ -177,7 +182,12 @@ export function createHttpServer(options: HttpServerOptions): HttpServer {
     },
   );
   const handshakes = new HandshakeQueue<Socket>({
-    start: (socket) => tls.emit('connection', socket),
+    start(socket) {
+      const key = endpointsOf(socket);
+      handshaking.set(key, socket);
+      socket.once('close', () => handshaking.delete(key));
+      tls.emit('connection', socket);
+    },
     timeoutMs: limits.handshakeTimeoutMs,
     onTimeout: () => metrics.handshakeFailed(),
     monotonicNow: () => performance.now(),
@@ -217,6 +227,7 @@ export function createHttpServer(options: HttpServerOptions): HttpServer {
       if (limits.shutdownSendsRetryAfter) await inFlightLimiter.drained(limits.requestTimeoutMs);
       const closed = new Promise<void>((resolve) => listener.close(() => resolve()));
       handshakes.close();
+      for (const socket of handshaking.values()) socket.destroy();
       for (const session of sessions) session.shutdown();
       const watches = [...endless];
       for (const [i, end] of watches.entries()) {
