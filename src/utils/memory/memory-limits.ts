@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { totalmem } from 'node:os';
 import { getHeapStatistics } from 'node:v8';
+import { inheritedMemoryLimit } from './cgroup-limit.ts';
 
 const MIB = 1024 * 1024;
 /** V8 sizes its old generation from the machine or the cgroup, up to this. */
@@ -14,8 +15,18 @@ export interface MemoryUse {
   readonly limitBytes: number;
 }
 
+/** "" where the platform has no such file. */
+function readKernelFile(path: string): string {
+  try {
+    return readFileSync(path, 'utf8');
+  } catch {
+    return '';
+  }
+}
+
 /** libuv reads the limit of cgroup v1 or v2, and reports none as 0 or a huge number. */
-export const availableBytes = (): number => Math.min(totalmem(), process.constrainedMemory() || Infinity);
+export const availableBytes = (): number =>
+  Math.min(totalmem(), process.constrainedMemory() || Infinity, inheritedMemoryLimit(readKernelFile));
 
 /** The last value of a V8 size flag, in MiB. V8 accepts underscores for dashes, and 0 for the default. */
 function sizeFlag(options: string, name: string): number | undefined {
@@ -40,11 +51,7 @@ export function oldSpaceLimit(heapLimitBytes: number, options: string): number {
 
 /** Excludes mapped files such as the store, whose pages the kernel can reclaim. Undefined without /proc. */
 function anonymousBytes(): number | undefined {
-  try {
-    return Number(/^RssAnon:\s+(\d+)/m.exec(readFileSync('/proc/self/status', 'latin1'))?.[1]) * 1024 || undefined;
-  } catch {
-    return undefined;
-  }
+  return Number(/^RssAnon:\s+(\d+)/m.exec(readKernelFile('/proc/self/status'))?.[1]) * 1024 || undefined;
 }
 
 const heapLimit = (): number =>
