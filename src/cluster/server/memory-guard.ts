@@ -7,11 +7,15 @@ import { processMemory } from '../../utils/memory/process-memory.ts';
 import { header, labelText, sample } from '../../utils/metrics.ts';
 import type { Runtime } from './runtime.ts';
 
+/** The heap is compacted once its live part has fallen to this share of its peak. */
+const SHRUNK_SHARE = 0.8;
+
 /** Warns when memory is near a limit, and refuses growth before the process would crash. */
 export function startMemoryGuard(core: { limitGrowth(guard: GrowthGuard): void }, runtime: Runtime): MemoryPressure {
   const { clock, log, registry } = runtime;
   const memory = processMemory(log);
   const reserve = new GrowthReserve();
+  let peakLiveBytes = 0;
   const pressure = new MemoryPressure({
     clock,
     read: memoryUse,
@@ -19,6 +23,11 @@ export function startMemoryGuard(core: { limitGrowth(guard: GrowthGuard): void }
       // Buffers are freed in the background, and a second collection waits for that.
       memory.collectGarbage();
       memory.collectGarbage();
+      const liveBytes = memory.heapUsedBytes();
+      // Deleted objects leave half-empty pages, which a plain collection keeps.
+      const hasShrunk = liveBytes < peakLiveBytes * SHRUNK_SHARE;
+      if (hasShrunk) memory.compactHeap();
+      if (hasShrunk || liveBytes > peakLiveBytes) peakLiveBytes = liveBytes;
       memory.trim();
     },
     onChange(level, use) {
