@@ -96,3 +96,13 @@ test('a deletion starts and finishes when the reserve is used up', () => {
   expect(reserve.take('pods/status', deleting(900), deleting(0), LIMIT)).toBe(true);
   expect(reserve.take('pods', deleting(900), deleting(0), LIMIT)).toBe(false);
 });
+
+test.each([
+  ['events', 'Warning', true],
+  ['events.events.k8s.io', 'Warning', true],
+  ['events', 'Normal', false],
+  ['secrets', 'Warning', false],
+])('creating %s of type %s is essential: %s', (resource, type, essential) => {
+  const object = { ...sized(100), type };
+  expect(isEssential(resource, object, undefined)).toBe(essential);
+});

@@ -25,12 +25,17 @@ const essentialBytes = new Map([
   ['endpointslices.discovery.k8s.io', ENDPOINTS_BYTES],
 ]);
 
+/** They tell users why their workloads do not start. */
+const isWarningEvent = (resource: string, object: KubeObject): boolean =>
+  (resource === 'events' || resource === 'events.events.k8s.io') && 'type' in object && object.type === 'Warning';
+
 const growthOf = (object: KubeObject, old: KubeObject | undefined): number =>
   old ? jsonGrowth(old, object) : jsonSize(object);
 
 /** Whether a write is accepted while memory is short, because the cluster needs it to keep running or to shrink. */
 export function isEssential(resource: string, object: KubeObject, old: KubeObject | undefined): boolean {
   if (resource === 'nodes/status') return true;
+  if (isWarningEvent(resource, object)) return growthOf(object, old) <= SMALL_STATUS_BYTES;
   const ofUpdate = resource.endsWith('/status') ? SMALL_STATUS_BYTES : SMALL_UPDATE_BYTES;
   return growthOf(object, old) <= (essentialBytes.get(resource) ?? (old ? ofUpdate : 0));
 }
@@ -51,7 +56,8 @@ export class GrowthReserve {
     if (isDeleting && old?.metadata.deletionTimestamp === undefined) return true;
     // Other writes must not use up what a deletion needs to finish, or what keeps nodes and Services working.
     const endsDeletion = isDeleting && (resource === 'pods/status' || resource === 'namespaces/status');
-    const isProtected = endsDeletion || resource === 'nodes/status' || essentialBytes.has(resource);
+    const isProtected =
+      endsDeletion || resource === 'nodes/status' || essentialBytes.has(resource) || isWarningEvent(resource, object);
     const key = endsDeletion ? `deleting ${resource}` : resource;
     const before = this.#used.get(key) ?? 0;
     const growth = Math.max(growthOf(object, old), -before);
