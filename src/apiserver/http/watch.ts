@@ -299,6 +299,7 @@ export async function serveWatch(
       } else await turns.take();
       if (ended) return;
       sliceBytes = 0;
+      turns.chunksSent++;
       session?.resume();
     }
   } finally {

@@ -1,4 +1,5 @@
 import { afterMicrotasks, setImmediate } from './event-loop.ts';
+import { StreamShare } from './stream-share.ts';
 import { type Steps, turns } from './turns.ts';
 
 /** How long background work may run in one iteration of the event loop. */
@@ -35,6 +36,7 @@ interface Waiter {
  */
 export class TimeSlices {
   readonly #waiting: Waiter[] = [];
+  readonly #streams = new StreamShare();
   #isAdmitting = false;
   /** The end of this iteration's slice, once background work has run in it. */
   #until: number | undefined;
@@ -76,7 +78,7 @@ export class TimeSlices {
 
   readonly #admit = (): void => {
     if (this.#waiting.length === 0) this.#isAdmitting = false;
-    else if (this.over) void turns.take().then(this.#resume);
+    else if (this.over) void this.#streams.wait().then(this.#resume);
     else this.#start();
   };
 

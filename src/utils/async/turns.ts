@@ -17,6 +17,8 @@ class Turns {
   readonly #starting: (() => void)[] = [];
   /** Iterations that have given a turn so far. */
   given = 0;
+  /** Chunks that long responses have sent so far. */
+  chunksSent = 0;
   #isScheduled = false;
   #isSkipping = false;
   #untimed = 0;

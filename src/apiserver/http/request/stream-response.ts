@@ -70,6 +70,7 @@ async function send(
         await turns.take();
         continue;
       }
+      turns.chunksSent++;
       if (!stream.write(piece)) await flow.opened();
       if (exchange.closed) return;
       if (stream.queued === 0) chunker?.recycle(piece);
