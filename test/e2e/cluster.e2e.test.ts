@@ -196,8 +196,8 @@ describe.skipIf(reason !== undefined)('a cluster made with skiff up', () => {
       'add table ip leaks; add chain ip leaks out { type filter hook postrouting priority 500; }; add rule ip leaks out oifname uplink tcp dport 80 counter',
     );
     const packetsAfterRequestTo = async (address: string) => {
-      const result = await cluster.namespace.run('/bin/busybox', ['wget', '-qT1', '-O-', `http://${address}/`]);
-      expect(result.code).not.toBe(0);
+      const result = await cluster.namespace.run('/bin/busybox', ['nc', '-w', '1', address, '80']);
+      expect(result.code).toBe(1);
       return Number(/packets (\d+)/.exec((await nft('list table ip leaks')).stdout)?.[1]);
     };
     expect(await packetsAfterRequestTo('10.96.222.33')).toBe(0);
