@@ -46,8 +46,11 @@ export class Deduplicator {
   entryOf(collection: Collection, kv: KeyValue, previous?: Entry): Entry {
     if (!this.#isWorthwhile(collection, kv.key)) return Entry.fromStore(kv);
     const { decoded } = kv;
-    if (!(decoded instanceof Entry))
-      return Entry.packedFromStore(kv, (json) => this.#templates.pack(collection.prefix, familyOf(kv.key), json));
+    if (!(decoded instanceof Entry)) {
+      const entry = Entry.fromStore(kv);
+      this.#pack(collection, entry);
+      return entry;
+    }
     if (decoded.revision > 0 || decoded.bytes > MAX_SPANNED_BYTES) return Entry.fromStore(kv);
     const stage = Math.min(kv.version, STAGES);
     const inFamily = `${stage}${familyOf(kv.key)}`;

@@ -8,7 +8,6 @@ import { Slab } from '../../utils/collections/slab.ts';
 import type { Stored } from '../interfaces/core.ts';
 import { canonicalMetadata } from '../metadata/object-meta.ts';
 import { expand } from './delta/delta.ts';
-import { MAX_SPANNED_BYTES } from './delta/json-spans.ts';
 import { metadataEnd, metadataStart, resourceVersionOffset } from './json-bytes.ts';
 import { parseStored, parseWritten } from './parse-stored.ts';
 import { changedSections, objectJson } from './stored-text.ts';
@@ -20,7 +19,6 @@ const VERSION = '"resourceVersion":"';
 const memory = new Slab();
 /** Holds the JSON of packed entries while it is read. */
 const expansions = new Slab();
-const scratch = Buffer.allocUnsafeSlow(MAX_SPANNED_BYTES);
 const noLabels: Readonly<Record<string, string>> = Object.freeze({});
 let lastSerial = 0;
 
@@ -78,18 +76,6 @@ export class Entry implements Stored {
     const entry = new Entry(kv.key);
     entry.#revision = kv.modRevision;
     entry.#splice(kv.value);
-    return entry;
-  }
-
-  /** `fromStore` and `pack` in one step, which saves a buffer. The JSON that `pack` gets is valid only during the call. */
-  static packedFromStore(kv: KeyValue, pack: (json: Buffer) => Packed | undefined): Entry {
-    const size = kv.value.length + versionText(kv.modRevision).length;
-    if (size > scratch.length) return Entry.fromStore(kv);
-    const entry = new Entry(kv.key);
-    entry.#revision = kv.modRevision;
-    const packed = pack(entry.#splice(kv.value, scratch.subarray(0, size)));
-    if (packed) entry.pack(packed);
-    else entry.#splice(kv.value);
     return entry;
   }
 
@@ -163,10 +149,10 @@ export class Entry implements Stored {
     if (this.#value) this.#splice(this.#value);
   }
 
-  #splice(value: Buffer, into?: Buffer): Buffer {
+  #splice(value: Buffer): Buffer {
     const at = resourceVersionOffset(value);
     const version = versionText(this.#revision);
-    const json = into ?? Buffer.allocUnsafeSlow(value.length + version.length);
+    const json = Buffer.allocUnsafeSlow(value.length + version.length);
     json.set(value, version.length);
     json.copyWithin(0, version.length, version.length + at);
     for (let i = 0; i < version.length; i++) json[at + i] = version.charCodeAt(i);

@@ -34,7 +34,7 @@ export class Templates {
   /** By resource: for objects that have few siblings, such as the pods of small Jobs. */
   readonly #latest = new LruMap<string, Template>(MAX_RESOURCES, undefined, MAX_BYTES);
 
-  /** Undefined if the object should keep its JSON. */
+  /** Undefined if the object should keep its JSON. `json` must not change afterwards. */
   pack(resource: string, familyKey: string, json: Buffer): Packed | undefined {
     let family = this.#families.get(familyKey);
     if (!family) {
@@ -54,12 +54,12 @@ export class Templates {
         return fit;
       }
     }
-    const template = Template.of(Buffer.allocUnsafeSlow(json.length).fill(json));
+    const template = Template.of(json);
     if (!template) return fit;
     family.wasted = 0;
     this.#prefer(familyKey, family, template);
     this.#latest.set(resource, template, json.length);
-    return { template, delta: '' };
+    return undefined;
   }
 
   #prefer(key: string, family: Family, template: Template): void {

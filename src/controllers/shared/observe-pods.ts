@@ -65,8 +65,6 @@ export function observePods<O extends KubeObject>(options: ObservePodsOptions<O>
 
   return pods.addHandler({
     onAdd: (pod) => {
-      // Every owner is queued already, and no worker runs before the pods have synced.
-      if (!pods.synced) return;
       if (pod.metadata.deletionTimestamp) return onPodGone(pod);
       if (!controllerOf(pod)) return wakeAdopters(pod);
       const owner = ownerOf(pod);
