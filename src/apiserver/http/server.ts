@@ -1,10 +1,8 @@
-import { type AddressInfo, createServer as createTcpServer, type Socket } from 'node:net';
-import { createServer as createTlsServer, type TLSSocket } from 'node:tls';
+import type { TLSSocket } from 'node:tls';
 import type { AddonEndpoint } from '../../component-base/addon-endpoint.ts';
 import { Connection, type HeaderTest } from '../../component-base/http/connection.ts';
-import { ConnectionCount } from '../../component-base/http/connection-count.ts';
 import { defaultLimits, type Limits } from '../../component-base/http/limits.ts';
-import { contextChooser, type ServerTls, secureOptions } from '../../component-base/http/tls-options.ts';
+import type { ServerTls } from '../../component-base/http/tls-options.ts';
 import type { MemberPodsSlot } from '../../component-base/member-pods.ts';
 import { type Clock, realClock } from '../../utils/async/clock.ts';
 import type { Logger } from '../../utils/log.ts';
@@ -28,8 +26,8 @@ import { type Connector, createPipeline } from './pipeline.ts';
 import { type PathHandler, PathRouter } from './request/path-router.ts';
 import { respondJson } from './request/response.ts';
 import { ShutdownGate } from './shutdown-gate.ts';
-import { HandshakeQueue } from './transport/handshake-queue.ts';
 import { createHttp1Server } from './transport/http1.ts';
+import { createTlsListener } from './transport/tls-listener.ts';
 import { versionInfo } from './version.ts';
 import { WatchFrames } from './watch.ts';
 
@@ -83,8 +81,6 @@ const metricsHeaders = {
 
 /** Idle time before TCP keep-alive probes. */
 const KEEP_ALIVE_MS = 60_000;
-
-const endpointsOf = (socket: Socket): string => `${socket.remoteAddress} ${socket.remotePort} ${socket.localAddress}`;
 
 /** The API server's HTTP layer: TLS, HTTP/1.1 and HTTP/2 on one port, and the handler chain (see README.md). */
 export function createHttpServer(options: HttpServerOptions): HttpServer {
@@ -149,24 +145,15 @@ export function createHttpServer(options: HttpServerOptions): HttpServer {
   });
 
   const shutdownGate = new ShutdownGate(limits, handle);
-  const connections = new ConnectionCount(limits);
   const http1 = createHttp1Server(limits, shutdownGate.enter);
   const sockets = new Set<TLSSocket>();
-  /** By `endpointsOf`, since a TLSSocket does not name the socket that it wraps. */
-  const handshaking = new Map<string, Socket>();
   const sessions = new Set<Http2Connection>();
-  let choose = contextChooser(options.tls);
-  const tls = createTlsServer(
-    {
-      ...secureOptions(options.tls),
-      requestCert: options.tls.ca !== undefined,
-      rejectUnauthorized: false,
-      ALPNProtocols: ['h2', 'http/1.1'],
-      ...(options.tls.sni && { SNICallback: (host, done) => done(null, choose(host)) }),
-      handshakeTimeout: limits.handshakeTimeoutMs,
-    },
-    (socket) => {
-      handshaking.delete(endpointsOf(socket));
+  const listener = createTlsListener({
+    tls: options.tls,
+    limits,
+    log,
+    onHandshakeFailure: () => metrics.handshakeFailed(),
+    onConnection(socket) {
       sockets.add(socket);
       socket.once('close', () => sockets.delete(socket));
       socket.on('error', () => socket.destroy());
@@ -180,54 +167,19 @@ export function createHttpServer(options: HttpServerOptions): HttpServer {
         http1.emit('connection', socket);
       }
     },
-  );
-  const handshakes = new HandshakeQueue<Socket>({
-    start(socket) {
-      const key = endpointsOf(socket);
-      handshaking.set(key, socket);
-      socket.once('close', () => handshaking.delete(key));
-      tls.emit('connection', socket);
-    },
-    timeoutMs: limits.handshakeTimeoutMs,
-    onTimeout: () => metrics.handshakeFailed(),
-    monotonicNow: () => performance.now(),
-  });
-  const listener = createTcpServer({ pauseOnConnect: true, noDelay: true }, (socket) => {
-    if (connections.admit(socket)) handshakes.add(socket);
-    else socket.destroy();
-  });
-  tls.on('tlsClientError', (error, socket) => {
-    // Node leaves the socket open after a handshake timeout.
-    socket.destroy();
-    metrics.handshakeFailed();
-    log.debug({ err: error }, 'TLS handshake failed');
   });
 
   return {
-    listen(port, host = '0.0.0.0') {
-      return new Promise((resolve, reject) => {
-        listener.once('error', reject);
-        // With the default backlog of 511, nodes that reconnect together are dropped into TCP's exponential backoff.
-        listener.listen({ port, host, backlog: defaultLimits.connections }, () => {
-          listener.off('error', reject);
-          listener.on('error', (error) => log.error({ err: error }, 'listener failed'));
-          // A TCP listener's address is an AddressInfo.
-          const { port: bound, address: on } = listener.address() as AddressInfo;
-          if (address === '') address = `${on}:${bound}`;
-          resolve(bound);
-        });
-      });
+    async listen(port, host = '0.0.0.0') {
+      const bound = await listener.listen(port, host);
+      address ||= `${bound.address}:${bound.port}`;
+      return bound.port;
     },
-    reload(next) {
-      choose = contextChooser(next);
-      tls.setSecureContext(secureOptions(next));
-    },
+    reload: listener.reload,
     async close() {
       shutdownGate.closing = true;
       if (limits.shutdownSendsRetryAfter) await inFlightLimiter.drained(limits.requestTimeoutMs);
-      const closed = new Promise<void>((resolve) => listener.close(() => resolve()));
-      handshakes.close();
-      for (const socket of handshaking.values()) socket.destroy();
+      const closed = listener.close();
       for (const session of sessions) session.shutdown();
       const watches = [...endless];
       for (const [i, end] of watches.entries()) {
