@@ -1,5 +1,6 @@
 import { hostname } from 'node:os';
 import { type Event, events, type ObjectReference } from '../api/core/v1.gen.ts';
+import { COMBINED_WARNINGS } from '../api/machinery/combined-warnings.ts';
 import { ApiError, isNamespaceTerminating, isNotFound, isStoreUnavailable } from '../api/machinery/errors.ts';
 import type { Draft, KubeObject } from '../api/machinery/resource.ts';
 import { formatMicroTime, formatTime } from '../schema/scalars/time.ts';
@@ -209,6 +210,11 @@ export function createEventRecorder(options: EventRecorderOptions): EventBroadca
           log[level]({ err: error, reason }, 'server rejected event');
           return;
         }
+        // There is no time left to wait for memory, but the server has a reserve for summaries.
+        if (isShortOfMemory && abort.signal.aborted && !correlated.event.metadata?.annotations?.[COMBINED_WARNINGS]) {
+          warnings.combine(correlated);
+          return;
+        }
         // A warning outlasts any outage. Another error may be specific to this event, which must not block the rest.
         const maxAttempts = isWarning && isOutage(error) ? Number.POSITIVE_INFINITY : MAX_ATTEMPTS;
         if (attempt >= maxAttempts || abort.signal.aborted) {
@@ -227,7 +233,9 @@ export function createEventRecorder(options: EventRecorderOptions): EventBroadca
     if (known) {
       try {
         const { count, lastTimestamp, message } = event;
-        const body = event.series ? { series: event.series } : { count, lastTimestamp, message };
+        const annotations = event.metadata?.annotations;
+        const counts = event.series ? { series: event.series } : { count, lastTimestamp, message };
+        const body = annotations ? { ...counts, metadata: { annotations } } : counts;
         await resource.patch(namespace, name, { type: 'strategic', body });
         return;
       } catch (error) {

@@ -1,3 +1,4 @@
+import { COMBINED_WARNINGS } from '../api/machinery/combined-warnings.ts';
 import type { CorrelatedEvent } from './event-correlator.ts';
 import { truncateNote } from './event-series.ts';
 
@@ -62,6 +63,14 @@ export class WarningQueue {
     return taken;
   }
 
+  /** Counts `unwritten` and every queued event in the summaries. */
+  combine(unwritten: CorrelatedEvent): void {
+    this.#summarize(unwritten.event);
+    for (const { event } of this.#events.values()) this.#summarize(event);
+    this.#events.clear();
+    this.#bytes = 0;
+  }
+
   #summarize(event: CorrelatedEvent['event']): void {
     const own = `${event.metadata?.namespace} ${event.reportingComponent} ${event.reason}`;
     const key = this.#summaries.has(own) || this.#summaries.size < MAX_SUMMARIES ? own : '';
@@ -78,5 +87,6 @@ const copyOf = (text: string): string => Buffer.from(text).toString();
 /** `known`, because the first warning may be a repetition. An Event that does not exist is created. */
 function eventOf({ event, count }: Summary): CorrelatedEvent {
   const prefix = count > 1 ? `(combined from ${count} warnings about this and other objects): ` : '';
-  return { event: { ...event, message: truncateNote(prefix + event.message) }, known: true };
+  const metadata = { ...event.metadata, annotations: { [COMBINED_WARNINGS]: String(count) } };
+  return { event: { ...event, metadata, message: truncateNote(prefix + event.message) }, known: true };
 }

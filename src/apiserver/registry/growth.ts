@@ -1,3 +1,4 @@
+import { COMBINED_WARNINGS } from '../../api/machinery/combined-warnings.ts';
 import type { KubeObject } from '../../api/machinery/resource.ts';
 import { jsonGrowth, jsonSize } from '../../schema/json/json-size.ts';
 
@@ -56,9 +57,10 @@ export class GrowthReserve {
     if (isDeleting && old?.metadata.deletionTimestamp === undefined) return true;
     // Other writes must not use up what a deletion needs to finish, or what keeps nodes and Services working.
     const endsDeletion = isDeleting && (resource === 'pods/status' || resource === 'namespaces/status');
-    const isProtected =
-      endsDeletion || resource === 'nodes/status' || essentialBytes.has(resource) || isWarningEvent(resource, object);
-    const key = endsDeletion ? `deleting ${resource}` : resource;
+    const isWarning = isWarningEvent(resource, object);
+    const isProtected = endsDeletion || resource === 'nodes/status' || essentialBytes.has(resource) || isWarning;
+    const isSummary = isWarning && object.metadata.annotations?.[COMBINED_WARNINGS] !== undefined;
+    const key = endsDeletion || isSummary ? `final ${resource}` : resource;
     const before = this.#used.get(key) ?? 0;
     const growth = Math.max(growthOf(object, old), -before);
     const usedByUpdates = this.#usedByUpdates + (isProtected ? 0 : growth);

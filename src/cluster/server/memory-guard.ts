@@ -10,15 +10,20 @@ import type { Runtime } from './runtime.ts';
 /** The heap is compacted once its live part has fallen to this share of its peak. */
 const SHRUNK_SHARE = 0.8;
 
+type Collector = Pick<ReturnType<typeof processMemory>, 'collectGarbage' | 'compactHeap' | 'heapUsedBytes' | 'trim'>;
+
 /** Warns when memory is near a limit, and refuses growth before the process would crash. */
-export function startMemoryGuard(core: { limitGrowth(guard: GrowthGuard): void }, runtime: Runtime): MemoryPressure {
-  const { clock, log, registry } = runtime;
-  const memory = processMemory(log);
+export function startMemoryGuard(
+  core: { limitGrowth(guard: GrowthGuard): void },
+  { clock, log, registry }: Omit<Runtime, 'manager'>,
+  memory: Collector = processMemory(log),
+  read = memoryUse,
+): MemoryPressure {
   const reserve = new GrowthReserve();
   let peakLiveBytes = 0;
   const pressure = new MemoryPressure({
     clock,
-    read: memoryUse,
+    read,
     collect() {
       // Buffers are freed in the background, and a second collection waits for that.
       memory.collectGarbage();
