@@ -202,3 +202,36 @@ test('a backlog is written in batches once the server is not overloaded', async 
   await clock.advance(100);
   await expect.poll(all, { timeout: 10_000 }).toHaveLength(300);
 });
+
+test('warnings that fail in one namespace delay no others, and are written later with their count', async () => {
+  const clock = new FakeClock();
+  const { client, core } = await memoryServer({ clock, namespaces: ['ns', 'broken'] });
+  let isBroken = true;
+  core.limitGrowth({
+    check(_, { metadata }) {
+      if (isBroken && metadata.namespace === 'broken') throw errors.internal('failed calling webhook');
+    },
+  });
+  const written = async (namespace: string) => {
+    await settle(20);
+    return (await client.resource(events).list(namespace)).items;
+  };
+  const recorder = createEventRecorder({ client, component: 'c', clock, log: silent, random: () => 0.5 });
+  const warn = (namespace: string, name = 'p') =>
+    recorder.event({ ...about, namespace, name }, 'Warning', 'Failed', 'm');
+  warn('broken');
+  expect(await written('broken')).toEqual([]);
+  warn('ns');
+  expect(await written('ns')).toHaveLength(1);
+
+  isBroken = false;
+  warn('broken');
+  await clock.advance(10_000);
+  expect(await written('broken')).toMatchObject([{ count: 2 }]);
+
+  isBroken = true;
+  for (let i = 0; i < 600; i++) warn('broken', `p${i}`);
+  warn('ns', 'last');
+  await recorder.stop();
+  expect(await written('ns')).toHaveLength(2);
+});

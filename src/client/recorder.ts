@@ -15,6 +15,7 @@ import { eventLimits } from './event-limits.ts';
 import { EventSeries, truncateNote } from './event-series.ts';
 import { NoResponseError } from './no-response-error.ts';
 import { WarningQueue } from './warning-queue.ts';
+import { WarningRetries } from './warning-retries.ts';
 
 /** Records Events about objects, which `kubectl describe` shows. */
 export interface EventRecorder {
@@ -76,6 +77,8 @@ type Queued = CorrelatedEvent & { readonly bytes: number };
 const WRITTEN_AT_STOP = 500;
 const MAX_ATTEMPTS = 12;
 const RETRY_MS = 10_000;
+/** Of the Warnings' memory, for those that are retried apart. */
+const RETRY_SHARE = 1 / 4;
 
 /** An EventRecorder that owns its queue. `stop` flushes the Warnings and the newest Normal events, if the server is reachable. */
 export interface EventBroadcaster extends EventRecorder {
@@ -100,13 +103,14 @@ export function createEventRecorder(options: EventRecorderOptions): EventBroadca
   const machine = options.host ?? hostname();
   const limits = eventLimits(lowestLimitBytes());
   // All controllers share the recorder, so warnings must not queue behind thousands of Normal events.
-  const warnings = new WarningQueue(limits.warningBytes);
+  const warnings = new WarningQueue(limits.warningBytes * (1 - RETRY_SHARE));
+  const retries = new WarningRetries(limits.warningBytes * RETRY_SHARE, (event) => write(event, 'retries'));
   const others = new SizedQueue<Queued>();
   const abort = new AbortController();
   let writing: Promise<void> | undefined;
   /** Since the queue was last empty. */
   let dropped = 0;
-  /** A write failed after `stop`, so the rest would fail too. */
+  /** The server was unreachable after `stop`, so the rest would fail too. */
   let hasGivenUp = false;
   // Names are "object.<hex nanoseconds>"; the clock has milliseconds, the rest is a counter with a random start.
   let serial = Math.floor(random() * 1_000_000);
@@ -195,7 +199,8 @@ export function createEventRecorder(options: EventRecorderOptions): EventBroadca
     for (const version of versions) await write(version);
   }
 
-  async function write(correlated: CorrelatedEvent): Promise<void> {
+  async function write(correlated: CorrelatedEvent, from: 'queue' | 'retries' = 'queue'): Promise<void> {
+    if (from === 'queue' && retries.has(correlated)) return retries.add(correlated);
     for (let attempt = 1; ; attempt++) {
       try {
         await writeOnce(correlated);
@@ -212,13 +217,15 @@ export function createEventRecorder(options: EventRecorderOptions): EventBroadca
         }
         // There is no time left to wait for memory, but the server has a reserve for summaries.
         if (isShortOfMemory && abort.signal.aborted && !correlated.event.metadata?.annotations?.[COMBINED_WARNINGS]) {
-          warnings.combine(correlated);
+          warnings.push(correlated);
+          warnings.combine();
           return;
         }
         // A warning outlasts any outage. Another error may be specific to this event, which must not block the rest.
+        if (isWarning && from === 'queue' && !isOutage(error)) return retries.add(correlated);
         const maxAttempts = isWarning && isOutage(error) ? Number.POSITIVE_INFINITY : MAX_ATTEMPTS;
         if (attempt >= maxAttempts || abort.signal.aborted) {
-          hasGivenUp = abort.signal.aborted;
+          hasGivenUp ||= abort.signal.aborted && from === 'queue';
           log.error({ err: error, reason, about, message }, 'unable to write event');
           return;
         }
@@ -250,7 +257,10 @@ export function createEventRecorder(options: EventRecorderOptions): EventBroadca
     async stop() {
       abort.abort();
       while (others.length > WRITTEN_AT_STOP) others.shift();
-      await writing;
+      await Promise.all([writing, retries.flush()]);
+      // Each may have passed events to the other.
+      await drain();
+      await retries.flush();
       if (warnings.length > 0)
         log.error({ warnings: warnings.length }, 'stopped before all Warning events were written');
     },

@@ -13,6 +13,9 @@ interface Summary {
   count: number;
 }
 
+export const eventKey = ({ event: { metadata } }: CorrelatedEvent): string =>
+  `${metadata?.namespace}/${metadata?.name}`;
+
 const bytesOf = ({ event }: CorrelatedEvent): number => EVENT_OVERHEAD_BYTES + (event.message?.length ?? 0);
 
 /**
@@ -34,9 +37,12 @@ export class WarningQueue {
     return this.#events.size + this.#summaries.size;
   }
 
+  has(event: CorrelatedEvent): boolean {
+    return this.#events.has(eventKey(event));
+  }
+
   push(next: CorrelatedEvent): void {
-    const { metadata } = next.event;
-    const key = `${metadata?.namespace}/${metadata?.name}`;
+    const key = eventKey(next);
     const queued = this.#events.get(key);
     const growth = bytesOf(next) - (queued ? bytesOf(queued) : 0);
     if (this.#bytes + growth > this.#maxBytes) {
@@ -63,9 +69,8 @@ export class WarningQueue {
     return taken;
   }
 
-  /** Counts `unwritten` and every queued event in the summaries. */
-  combine(unwritten: CorrelatedEvent): void {
-    this.#summarize(unwritten.event);
+  /** Counts every queued event in the summaries. */
+  combine(): void {
     for (const { event } of this.#events.values()) this.#summarize(event);
     this.#events.clear();
     this.#bytes = 0;
