@@ -41,6 +41,7 @@ import { checkDisks } from './checks/disk-checks.ts';
 import { checkMemory } from './checks/memory-check.ts';
 import { checkMountPropagation } from './checks/mount-checks.ts';
 import { checkNetwork } from './checks/network-checks.ts';
+import { checkStoreSpace } from './checks/store-check.ts';
 import { checkUpgrade } from './checks/upgrade-check.ts';
 import { checkEncryption } from './checks/wireguard-checks.ts';
 import { checkWorkers } from './checks/worker-checks.ts';
@@ -137,10 +138,12 @@ async function checkApi(installation: Installation): Promise<readonly CheckResul
     const checks = others
       .filter(({ metadata }) => !local.includes(metadata.name))
       .map((other) => checkNodeStatus(other));
+    const metrics = isServer ? String(await client.raw('/metrics')) : '';
     const addonChecks = isServer ? await checkAddons(client, addons) : [];
     return [
       await checkBuild(client, installation),
-      ...(isServer ? checkMemory(String(await client.raw('/metrics'))) : []),
+      ...checkMemory(metrics),
+      ...checkStoreSpace(metrics),
       ...summarizeNodes([...own, ...checks]),
       ...(await checkEncryption(client)),
       await countPods(client, isServer ? undefined : node?.name),

@@ -61,7 +61,11 @@ export async function startApiServer(inputs: Inputs, runtime: Runtime): Promise<
     tunnels: { accept: tunnels.accept.bind(tunnels), ofPod },
   });
   const http = createListener(inputs, runtime, plane, connector, tunnels);
-  registerServerMetrics(runtime.registry, { objects: plane.core.objects, storeBytes: storage.bytes });
+  registerServerMetrics(runtime.registry, {
+    objects: plane.core.objects,
+    storeBytes: storage.bytes,
+    isStoreFull: storage.isFull,
+  });
   await storage.markInitialized();
   const { securePort, bindAddress } = config.flags;
   const port = await http.listen(securePort, config.listenAddress).catch((error: unknown) => {

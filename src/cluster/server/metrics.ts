@@ -3,6 +3,7 @@ import { versionInfo } from '../../apiserver/http/version.ts';
 import type { WorkQueueMetrics } from '../../client/work-queue.ts';
 import { processMetrics } from '../../component-base/process-metrics.ts';
 import { type Family, type Histogram, header, labelText, type Registry, sample, Values } from '../../utils/metrics.ts';
+import { STORE_FULL_METRIC } from '../../utils/store-full-report.ts';
 
 /** client-go's histogram buckets: 10 ns to 10 s. */
 const queueBounds = [1e-8, 1e-7, 1e-6, 1e-5, 1e-4, 0.001, 0.01, 0.1, 1, 10];
@@ -83,6 +84,7 @@ const labelOf = (queue: string): string => `name="${queue}"`;
 export interface ServerState {
   readonly objects: Pick<CachedObjects, 'counts' | 'resources'>;
   readonly storeBytes?: () => number;
+  readonly isStoreFull?: () => boolean;
 }
 
 /** Registers the metrics that are computed at scrape time. */
@@ -117,7 +119,11 @@ function registered(lines: string[]): void {
   }
 }
 
-function storageMetrics(lines: string[], { objects, storeBytes }: ServerState): void {
+function storageMetrics(lines: string[], { objects, storeBytes, isStoreFull }: ServerState): void {
+  if (isStoreFull) {
+    header(lines, STORE_FULL_METRIC, 'gauge', '[ALPHA] 1 while etcd refuses writes for lack of space.');
+    lines.push(sample(STORE_FULL_METRIC, '', Number(isStoreFull())));
+  }
   if (storeBytes) {
     const size = 'apiserver_storage_size_bytes';
     header(lines, size, 'gauge', '[STABLE] Bytes that the store takes on disk.');

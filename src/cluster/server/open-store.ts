@@ -25,6 +25,8 @@ interface Driver {
   readonly shared: boolean;
   /** The size of the embedded store's file; 0 for etcd. */
   readonly bytes: () => number;
+  /** Whether etcd has reached its quota. */
+  readonly isFull?: () => boolean;
   readonly snapshot: () => Promise<Snapshot>;
   /** Resolves when etcd was restored and the store must be reopened. */
   readonly invalidated?: Promise<Error>;
@@ -76,5 +78,12 @@ async function embeddedDriver(paths: ClusterPaths, { clock, log }: Context): Pro
 
 async function etcdDriver(flags: EtcdFlags, context: Context): Promise<Driver> {
   const store = await openEtcd(flags, context);
-  return { store, shared: true, bytes: () => 0, snapshot: () => rangeSnapshot(store), invalidated: store.invalidated };
+  return {
+    store,
+    shared: true,
+    bytes: () => 0,
+    isFull: () => store.isFull,
+    snapshot: () => rangeSnapshot(store),
+    invalidated: store.invalidated,
+  };
 }

@@ -13,6 +13,7 @@ import { type ReloadableServer, reloadWhenInvalidated } from '../../membership/h
 import { type NetworkConfig, publishNetworkConfig } from '../../membership/join/network-config.ts';
 import { explicitFlags, overriddenFlags } from '../../membership/join/routing-flag.ts';
 import { issueLocalConfig } from '../../pki/local-access.ts';
+import { unlessStoreFull } from '../../store/store-full.ts';
 import { startCrashGuard } from '../../supervisor/crash-guard/crash-guard.ts';
 import { realClock } from '../../utils/async/clock.ts';
 import { overloadDetector } from '../../utils/async/event-loop-load.ts';
@@ -96,7 +97,7 @@ async function startOnce(config: ServerConfig, runtime: Runtime, ownsProcess: bo
   };
   const client = api.plane.client('kube-apiserver');
   await Promise.all([
-    ensureKubernetesService(client, kubernetesService),
+    ensureKubernetesService(client, kubernetesService).catch(unlessStoreFull),
     publishNetworkConfig(client, networkConfig(config), explicit).then((published) => {
       for (const warning of overriddenFlags(sticky, published)) log.warn(warning);
     }),

@@ -7,6 +7,7 @@ import type { CertificateRenewer } from '../../pki/certificate-renewer.ts';
 import { serverUrl } from '../../pki/server-url.ts';
 import { Keyspace } from '../../store/etcd/keyspace.ts';
 import { type Operation, prefixEnd, type Store } from '../../store/store.ts';
+import { StoreFullError } from '../../store/store-full.ts';
 import type { Clock } from '../../utils/async/clock.ts';
 import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
 import type { Logger } from '../../utils/log.ts';
@@ -68,7 +69,10 @@ export class Membership {
   static async admit(options: MembershipOptions): Promise<Membership> {
     const membership = new Membership(options);
     await membership.#syncAuthority();
-    await membership.#recordCredentials();
+    await membership.#recordCredentials().catch(async (error: unknown) => {
+      // On a full etcd the other servers' records expire, so changed credentials cannot be checked against them.
+      if (!(error instanceof StoreFullError && (await membership.#matchesLastRecord()))) throw error;
+    });
     membership.#shareFlags();
     return membership;
   }
@@ -197,6 +201,13 @@ export class Membership {
     throw new ConfigurationError(
       `this server's ${mismatch.credential} differs from that of the cluster in etcd. ${mismatch.remedy}. ${this.#overrideHint(CREDENTIALS_KEY)}`,
     );
+  }
+
+  async #matchesLastRecord(): Promise<boolean> {
+    const last = await this.#options.store.get(CREDENTIALS_KEY);
+    if (!last) return false;
+    const [recorded, own] = [format.decode(last.value), this.#credentials()];
+    return !findMismatch(recorded, own) && !findMismatch(own, recorded);
   }
 
   async #recordCredentials(): Promise<void> {

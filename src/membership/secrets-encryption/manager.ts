@@ -1,6 +1,7 @@
 import { errors } from '../../api/machinery/errors.ts';
 import type { EncryptionFlags } from '../../apiserver/encryption/flags.ts';
 import { prefixEnd, type Store } from '../../store/store.ts';
+import { unlessStoreFull } from '../../store/store-full.ts';
 import type { Clock } from '../../utils/async/clock.ts';
 import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
@@ -60,6 +61,7 @@ export class SecretsEncryption {
   #wake = new AbortController();
   #running: Promise<void> | undefined;
   #servers: Servers | undefined;
+  #isRegistered = false;
   #error: string | undefined;
 
   private constructor(options: SecretsEncryptionOptions, material: KeyMaterial, keyring: Keyring) {
@@ -111,9 +113,7 @@ export class SecretsEncryption {
     const { store, flags, pkiDir, log } = this.#options;
     if (this.store === store) return;
     this.#servers = servers;
-    if (servers && flags.secretsEncryption === false)
-      await store.txn([{ type: 'put', key: RAN_WITH_FLAG_OFF, value: Buffer.from('v1'), expect: 0 }]);
-    if (servers) await store.txn([{ type: 'put', key: FOLLOWERS + servers.own, value: Buffer.from('v1') }]);
+    await this.#register().catch(unlessStoreFull);
     await this.#keyring.refresh();
     if (this.#mustEnable) await this.#enable();
     clearEnableRequest(pkiDir);
@@ -200,6 +200,16 @@ export class SecretsEncryption {
     throw errors.badRequest('this cluster uses --encryption-provider-config: change the keys in that file');
   }
 
+  /** Tells the other servers that this one can read encrypted Secrets. */
+  async #register(): Promise<void> {
+    if (!this.#servers || this.#isRegistered) return;
+    const { store, flags } = this.#options;
+    const value = Buffer.from('v1');
+    if (flags.secretsEncryption === false) await store.txn([{ type: 'put', key: RAN_WITH_FLAG_OFF, value, expect: 0 }]);
+    await store.txn([{ type: 'put', key: FOLLOWERS + this.#servers.own, value }]);
+    this.#isRegistered = true;
+  }
+
   async #hasObjects(): Promise<boolean> {
     return (await this.#options.store.range(NAMESPACES, prefixEnd(NAMESPACES), { countOnly: true })).count > 0;
   }
@@ -234,6 +244,7 @@ export class SecretsEncryption {
       this.#wake = new AbortController();
       const { signal } = this.#wake;
       try {
+        await this.#register();
         const isComplete = await this.#complete();
         this.#error = undefined;
         if (!isComplete) await clock.sleep(RETRY_MS, signal);

@@ -1,6 +1,8 @@
 import { type ServiceError, status } from '@grpc/grpc-js';
 import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
+import { STORE_FULL_REMEDY } from '../../utils/store-full-report.ts';
 import { CompactedError, FutureRevisionError, StoreUnavailableError } from '../store.ts';
+import { StoreFullError } from '../store-full.ts';
 
 /** The member did not process the request, so even a write may be sent again. */
 export class NotProcessedError extends StoreUnavailableError {}
@@ -29,9 +31,7 @@ export function toStoreError({ code, details }: Pick<ServiceError, 'code' | 'det
     );
   }
   if (details.includes('database space exceeded')) {
-    return new StoreUnavailableError(
-      `${details}: run "skiff etcd defragment", or for your own etcd compact and defragment it and run "etcdctl alarm disarm"`,
-    );
+    return new StoreFullError(`${details}. ${STORE_FULL_REMEDY}`);
   }
   if (code === status.INVALID_ARGUMENT) return new RangeError(details);
   // The `hasleader` check runs before the request is proposed.

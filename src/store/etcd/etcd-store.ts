@@ -15,6 +15,7 @@ import {
   type WatchHandle,
   type WatchSink,
 } from '../store.ts';
+import { StoreFullError } from '../store-full.ts';
 import { EtcdClient, type EtcdConnection, retryBackoff } from './client.ts';
 import { EtcdCodec } from './codec.ts';
 import { EtcdCompactor } from './compactor.ts';
@@ -24,7 +25,7 @@ import { ChangeFeed } from './feed.ts';
 import { Keyspace } from './keyspace.ts';
 import { EtcdLeases } from './leases.ts';
 import { readPages } from './pages.ts';
-import type { RangeRequest, RequestOp } from './proto.ts';
+import type { RangeRequest, RequestOp, TxnRequest, TxnResponse } from './proto.ts';
 import { OFFSETS_KEY, RevisionOffsets } from './revision-offsets.ts';
 
 /** Covers revisions that other servers saw before a restore and this one did not. */
@@ -54,6 +55,7 @@ export class EtcdStore implements Store {
   /** Why operations are refused. */
   #failure: Error | undefined;
   #closed = false;
+  #isFull = false;
 
   /** Writes nothing. Throws StoreUnavailableError if no member is healthy. */
   static async open(options: EtcdOptions): Promise<EtcdStore> {
@@ -96,6 +98,11 @@ export class EtcdStore implements Store {
     return this.#invalidated.promise;
   }
 
+  /** Whether etcd refused the last put for lack of space. A server makes one every few seconds. */
+  get isFull(): boolean {
+    return this.#isFull;
+  }
+
   get compactedRevision(): number {
     return this.#compacted;
   }
@@ -134,8 +141,11 @@ export class EtcdStore implements Store {
     const work = this.#commit(operations);
     this.#inFlight.add(work);
     try {
-      return await work;
+      const result = await work;
+      if (result.ok && puts.length > 0) this.#isFull = false;
+      return result;
     } catch (error) {
+      if (error instanceof StoreFullError) this.#isFull = true;
       if (!(error instanceof MessageTooLargeError)) throw error;
       const bytes = puts.reduce((sum, { value }) => sum + value.length, 0);
       throw new ValueTooLargeError(bytes, "etcd's --max-request-bytes (default 1.5 MiB)");
@@ -186,6 +196,12 @@ export class EtcdStore implements Store {
     return result;
   }
 
+  /** A full etcd refuses a put before it compares. Callers that create what may exist need the failed condition instead. */
+  async #send(request: TxnRequest): Promise<TxnResponse> {
+    const compared = this.#isFull && (await this.#client.txn({ ...request, success: [] }));
+    return compared && !compared.succeeded ? compared : this.#client.txn(request);
+  }
+
   async #commit(operations: readonly Operation[]): Promise<TxnResult> {
     const codec = this.#codec;
     const { keys, revisions } = codec;
@@ -199,7 +215,7 @@ export class EtcdStore implements Store {
       const lease = ttlSeconds === undefined ? undefined : await this.#leases.of(ttlSeconds);
       success.push({ requestPut: { key, value, ...(lease && { lease }) } });
     }
-    const { header, succeeded, responses } = await this.#client.txn({
+    const { header, succeeded, responses } = await this.#send({
       compare: conditions.map(({ key, expect = 0 }) => ({
         target: 'MOD',
         key: keys.toEtcd(key),
