@@ -14,7 +14,7 @@ import { type CorrelatedEvent, EventCorrelator } from './event-correlator.ts';
 import { eventLimits } from './event-limits.ts';
 import { EventSeries, truncateNote } from './event-series.ts';
 import { NoResponseError } from './no-response-error.ts';
-import { WarningQueue } from './warning-queue.ts';
+import { MAX_WARNING_BATCH, WarningQueue } from './warning-queue.ts';
 import { WarningRetries } from './warning-retries.ts';
 
 /** Records Events about objects, which `kubectl describe` shows. */
@@ -68,8 +68,6 @@ export interface EventRecorderOptions {
 const MAX_BATCH = 64;
 /** A batch shares its commits, and leaves the server mostly idle until the next. */
 const BACKLOG_BATCH = 256;
-/** Enough to keep up with the failed writes and scheduling attempts that cause warnings. */
-const MAX_WARNING_BATCH = 256;
 
 type Queued = CorrelatedEvent & { readonly bytes: number };
 

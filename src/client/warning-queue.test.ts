@@ -34,3 +34,14 @@ test('the number of summaries is bounded, and they count every warning', () => {
   expect(queue.length).toBe(1025);
   expect(queue.take(3000).at(-1)?.event.message).toContain('combined from 1976 warnings');
 });
+
+test('summaries that are combined again add their counts', () => {
+  const [first, retries] = [new WarningQueue(0), new WarningQueue(0)];
+  for (const size of [5, 7]) {
+    for (let i = 0; i < size; i++) first.push(warning(`p${size}-${i}`, 'Failed'));
+    for (const summary of first.take(9)) retries.push(summary);
+  }
+  expect(retries.take(9).map(({ event }) => [event.message, event.metadata?.annotations])).toEqual([
+    ['(combined from 12 warnings about this and other objects): failed', { 'skiff.dev/combined-warnings': '12' }],
+  ]);
+});

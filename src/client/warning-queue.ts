@@ -6,6 +6,8 @@ import { truncateNote } from './event-series.ts';
 const EVENT_OVERHEAD_BYTES = 800;
 /** Further kinds of warnings share one summary. */
 const MAX_SUMMARIES = 1024;
+/** Enough to keep up with the failed writes and scheduling attempts that cause warnings. */
+export const MAX_WARNING_BATCH = 256;
 
 /** Warnings that did not fit the queue: the first one, and how many it stands for. */
 interface Summary {
@@ -80,10 +82,11 @@ export class WarningQueue {
     const own = `${event.metadata?.namespace} ${event.reportingComponent} ${event.reason}`;
     const key = this.#summaries.has(own) || this.#summaries.size < MAX_SUMMARIES ? own : '';
     const summary = this.#summaries.get(key);
-    if (summary) summary.count++;
+    // A summary comes back here if its write is retried.
+    const count = Number(event.metadata?.annotations?.[COMBINED_WARNINGS] ?? 1);
+    if (summary) summary.count += count;
     // A copy, because a slice of a string would keep the whole message alive.
-    else
-      this.#summaries.set(key, { event: { ...event, message: copyOf(truncateNote(event.message ?? '')) }, count: 1 });
+    else this.#summaries.set(key, { event: { ...event, message: copyOf(truncateNote(event.message ?? '')) }, count });
   }
 }
 
@@ -92,6 +95,7 @@ const copyOf = (text: string): string => Buffer.from(text).toString();
 /** `known`, because the first warning may be a repetition. An Event that does not exist is created. */
 function eventOf({ event, count }: Summary): CorrelatedEvent {
   const prefix = count > 1 ? `(combined from ${count} warnings about this and other objects): ` : '';
+  const message = event.message?.replace(/^\(combined from \d+ warnings [^)]*\): /, '');
   const metadata = { ...event.metadata, annotations: { [COMBINED_WARNINGS]: String(count) } };
-  return { event: { ...event, metadata, message: truncateNote(prefix + event.message) }, known: true };
+  return { event: { ...event, metadata, message: truncateNote(prefix + message) }, known: true };
 }

@@ -1,10 +1,8 @@
 import { settleInSlices } from '../utils/async/time-slices.ts';
 import type { CorrelatedEvent } from './event-correlator.ts';
-import { eventKey, WarningQueue } from './warning-queue.ts';
+import { eventKey, MAX_WARNING_BATCH, WarningQueue } from './warning-queue.ts';
 
-const BATCH = 256;
-
-/** Retries Warnings apart from the recorder's queue, so that a webhook that fails in one namespace delays no other. */
+/** Retries Warnings apart from the recorder's queue, so that other Events wait only for a Warning's first attempt. */
 export class WarningRetries {
   readonly #queue: WarningQueue;
   readonly #retry: (event: CorrelatedEvent) => Promise<void>;
@@ -28,13 +26,13 @@ export class WarningRetries {
 
   /** Resolves once all have been tried. A backlog is combined first, since each batch may wait for a webhook's timeout. */
   async flush(): Promise<void> {
-    if (this.#queue.length > BATCH) this.#queue.combine();
+    if (this.#queue.length > MAX_WARNING_BATCH) this.#queue.combine();
     await this.#running;
   }
 
   async #drain(): Promise<void> {
     while (this.#queue.length > 0) {
-      const batch = this.#queue.take(BATCH);
+      const batch = this.#queue.take(MAX_WARNING_BATCH);
       this.#inFlight = new Set(batch.map(eventKey));
       await settleInSlices(batch, (event) => this.#retry(event));
     }
