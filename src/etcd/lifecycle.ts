@@ -11,7 +11,7 @@ import { etcdState, startEtcd, stopEtcd } from './process.ts';
 import { namesOf, spareVoters, votersOf } from './quorum.ts';
 import { hasMemberData, memberFiles, readMember } from './record.ts';
 
-const isMember = (paths: ClusterPaths) => existsSync(memberFiles(paths).record);
+export const isMember = (paths: ClusterPaths): boolean => existsSync(memberFiles(paths).record);
 
 export async function checkMember(paths: ClusterPaths): Promise<CheckResult[]> {
   return isMember(paths) ? (await import('./check.ts')).checkEtcd(paths) : [];

@@ -12,7 +12,7 @@ import type { Component } from '../data-dir/layout.ts';
 import { logFile } from '../data-dir/log-files.ts';
 import { noClusterCause, noClusterRemedy } from '../data-dir/no-cluster.ts';
 import { type ClusterPaths, clusterPaths } from '../data-dir/paths.ts';
-import { checkMember } from '../etcd/lifecycle.ts';
+import { checkMember, isMember } from '../etcd/lifecycle.ts';
 import { dropInErrorFile } from '../kubelet/containerd/containerd.ts';
 import { CriClient } from '../kubelet/cri/client.ts';
 import { checkManifests } from '../manifests/report.ts';
@@ -143,7 +143,8 @@ async function checkApi(installation: Installation): Promise<readonly CheckResul
     return [
       await checkBuild(client, installation),
       ...checkMemory(metrics),
-      ...checkStoreSpace(metrics),
+      // A supervised member's own check reports the alarm, with the command that clears it.
+      ...(isMember(paths) ? [] : checkStoreSpace(metrics)),
       ...summarizeNodes([...own, ...checks]),
       ...(await checkEncryption(client)),
       await countPods(client, isServer ? undefined : node?.name),

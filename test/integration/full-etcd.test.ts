@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
@@ -21,7 +21,7 @@ test.skipIf(etcdMissing)('a server starts on a full etcd, reports it, deletes ob
     rmSync(dataDir, { recursive: true });
   });
   // On a new port each time, so that the kubernetes Service needs a write.
-  const start = async () => {
+  const start = async (flags = {}) => {
     const port = await freePort();
     const server = await startServer({
       dataDir,
@@ -34,6 +34,7 @@ test.skipIf(etcdMissing)('a server starts on a full etcd, reports it, deletes ob
       tlsSan: [],
       etcdServers: [etcd.url],
       log: silent,
+      ...flags,
     });
     const config = loadKubeconfig(join(dataDir, 'admin.kubeconfig'));
     const client = createHttpClient({ config, userAgent: 'test', clock: realClock });
@@ -52,6 +53,19 @@ test.skipIf(etcdMissing)('a server starts on a full etcd, reports it, deletes ob
     };
     await expect(fill()).rejects.toThrow('delete large objects');
   }
+
+  // Other servers may not have this key, and their records have expired.
+  const encryptionProviderConfig = join(dataDir, 'encryption.json');
+  const providers = [{ aesgcm: { keys: [{ name: 'new', secret: btoa('k'.repeat(32)) }] } }, { identity: {} }];
+  writeFileSync(
+    encryptionProviderConfig,
+    JSON.stringify({
+      apiVersion: 'apiserver.config.k8s.io/v1',
+      kind: 'EncryptionConfiguration',
+      resources: [{ resources: ['secrets'], providers }],
+    }),
+  );
+  await expect(start({ encryptionProviderConfig })).rejects.toThrow('delete large objects');
 
   await using second = await start();
   const { client, create, port } = second;
