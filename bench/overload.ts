@@ -8,6 +8,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:http2';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { findProgram } from '../src/utils/process/find-program.ts';
 import { residentBytes, Server, TOKEN } from './server.ts';
 
 const SECONDS = Number(process.argv[2] ?? 10);
@@ -16,6 +18,8 @@ const CLIENTS = Number(process.argv[3] ?? 10);
 const IN_FLIGHT = 25;
 /** Interval between Lease renewals. */
 const PAUSE_MS = 10;
+
+if (!findProgram('h2load')) throw new Error('h2load is missing: apt-get install nghttp2-client');
 
 const users = ['low-1', 'low-2', 'low-3', 'low-4'];
 const lines = users.map((name, i) => `${name},${name},${i + 10},"team"\n`).join('');
@@ -26,11 +30,10 @@ try {
   await prepare();
   const idle = await renewals();
   const before = residentBytes(server.pid);
-  const load = overload();
-  await new Promise((done) => setTimeout(done, 2000));
-  const loaded = await renewals();
-  const after = residentBytes(server.pid);
-  const answers = await load;
+  const [answers, { loaded, after }] = await Promise.all([
+    overload(),
+    sleep(2000).then(async () => ({ loaded: await renewals(), after: residentBytes(server.pid) })),
+  ]);
   const afterwards = await renewals(2);
   for (const [what, part] of [
     ['get lease', 'reads'],
@@ -133,7 +136,7 @@ async function renewals(seconds = SECONDS): Promise<{ readonly reads: number[]; 
     writes.push(performance.now() - began);
     if (answer.status !== 200) throw new Error(`the lease: ${answer.status} ${answer.body}`);
     lease = JSON.parse(answer.body);
-    await new Promise((done) => setTimeout(done, PAUSE_MS));
+    await sleep(PAUSE_MS);
   }
   client.close();
   return { reads: reads.sort((a, b) => a - b), writes: writes.sort((a, b) => a - b) };
@@ -153,7 +156,8 @@ async function overload(): Promise<string[]> {
   return Promise.all(
     sorts.map(async ([name, user, url, ...more]) => {
       const output = await h2load(['-H', `authorization: Bearer ${user}`, ...more, url]);
-      const codes = /status codes: .*/.exec(output)?.[0] ?? output.slice(-300);
+      const codes = /status codes: [1-9]\d* 2xx.*/.exec(output)?.[0];
+      if (!codes) throw new Error(`h2load: no ${name} request by ${user} succeeded\n${output.slice(-1000)}`);
       return `${name} by ${user}: ${/finished in .*/.exec(output)?.[0]}; ${codes}`;
     }),
   );
@@ -164,7 +168,7 @@ function h2load(args: readonly string[]): Promise<string> {
     const size = ['-D', String(SECONDS + 4), '-c', String(CLIENTS), '-m', String(IN_FLIGHT)];
     // Lower priority than the measured client, whose wait for the CPU would otherwise count as server latency.
     const child = spawn('chrt', ['--other', '0', 'nice', '-n', '15', 'h2load', ...size, ...args], {
-      stdio: ['ignore', 'pipe', 'pipe'],
+      stdio: ['ignore', 'pipe', 'inherit'],
     });
     children.push(child);
     let output = '';
