@@ -51,6 +51,7 @@ END
 export class PrivateHost {
   readonly dir = mkdtempSync(join(tmpdir(), 'skiff-machine-'));
   readonly #env: NodeJS.ProcessEnv;
+  readonly #scripts = new Set<ChildProcessWithoutNullStreams>();
   #holder: ChildProcessWithoutNullStreams | undefined;
   #init = '';
 
@@ -94,6 +95,7 @@ export class PrivateHost {
     const args = ['--target', this.#init, '--net', '--uts', '--mount', '--pid', 'bash', '-ec', `cd "$T"; ${script}`];
     const child = spawn('nsenter', args, { env: this.#env });
     child.stdin.on('error', () => {});
+    this.#scripts.add(child.once('exit', () => this.#scripts.delete(child)));
     return child;
   }
 
@@ -127,6 +129,8 @@ export class PrivateHost {
     if (!holder) return;
     // Process 1 exits only after all others have.
     process.kill(Number(this.#init), 'SIGKILL');
+    // nsenter stops itself when its child is stopped, and must run again to reap it.
+    for (const script of this.#scripts) script.kill('SIGCONT');
     await once(holder, 'exit');
     this.#holder = undefined;
     const cgroups = hierarchies.map((hierarchy) => join(hierarchy, basename(this.dir)));
