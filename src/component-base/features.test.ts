@@ -28,10 +28,18 @@ test('always serves stable versions, and reports entries that it cannot honor', 
   expect(unsupported).toEqual(['apps/v1=false', 'batch/v1beta1=true']);
 });
 
+test.each(['api/v1', 'v1=true', 'v1/=true', 'api/v1/pods=true', '/v1', 'api/legacy=true'])(
+  'accepts --runtime-config=%s for the core group',
+  (entry) => {
+    const { serves, unsupported } = readFeatureFlags({ runtimeConfig: [entry] });
+    expect([serves('', 'v1', 'pods'), unsupported]).toEqual([true, []]);
+  },
+);
+
 test.each([
   [['api/all=false'], 'invalid runtime-config with only api/all=false'],
   [['api/beta=maybe'], 'invalid value api/beta=maybe'],
-  [['v1'], 'runtime-config invalid key v1'],
+  [['apps'], 'runtime-config invalid key apps'],
   [['b.example.com/v1', 'a.example.com/v1'], 'unknown api groups a.example.com/v1,b.example.com/v1'],
   [['apps/v7=true'], 'group version apps/v7 that has not been registered'],
 ])('%j is refused as kube-apiserver refuses it', (runtimeConfig, message) => {

@@ -93,6 +93,9 @@ export function warnOfUnsupportedGates(unsupported: readonly string[], log: Logg
   if (unsupported.length > 0) log.warn(`Skiff ignores or only partly supports: ${unsupported.join(', ')}`);
 }
 
+/** Other spellings of the core group's key, "/v1". */
+const coreGroupAlias = /^(api\/)?v1(\/.*)?$/;
+
 function readRuntimeConfig(pairs: readonly string[], minor: Minor) {
   const asked = new Map<string, boolean>();
   for (const pair of pairs) {
@@ -100,7 +103,7 @@ function readRuntimeConfig(pairs: readonly string[], minor: Minor) {
     const isClass = classes.some(([name]) => name === key);
     const on = isClass && value === '' ? undefined : parseBool(value || 'true');
     if (on === undefined) throw new Error(`invalid value ${key}=${value}`);
-    asked.set(key.trim(), on);
+    if (key.trim() !== 'api/legacy') asked.set(key.trim().replace(coreGroupAlias, '/v1'), on);
   }
   if (asked.size === 1 && asked.get('api/all') === false) {
     throw new Error('invalid runtime-config with only api/all=false');

@@ -10,6 +10,7 @@ import { readAuthorizationFlags } from '../apiserver/authorization/flags.ts';
 import { readLimitFlags } from '../apiserver/http/limit-flags.ts';
 import { createHttpServer } from '../apiserver/http/server.ts';
 import { readServingFlags, ServingFiles } from '../apiserver/http/serving-flags.ts';
+import { limitAnonymousAccess } from '../apiserver/security/anonymous-access.ts';
 import { startComponents } from '../cluster/server/components.ts';
 import { createControlPlane } from '../cluster/server/control-plane.ts';
 import { ServerHealth } from '../cluster/server/health.ts';
@@ -67,7 +68,8 @@ async function start(options: TestApiServerOptions, manager: ComponentManager): 
   const unknown = options.controllers.find((name) => !known.some((one) => one.name === name));
   if (unknown !== undefined) throw new FlagError(`"${unknown}" is not in the list of known controllers`);
 
-  const settings = readAuthenticationFlags(flags.authentication);
+  const authorization = readAuthorizationFlags(flags.authorization, 'AlwaysAllow');
+  const settings = limitAnonymousAccess(readAuthenticationFlags(flags.authentication), authorization, log);
   const firstServiceIp = firstAddress(flags.serviceClusterIpRange);
   const certificates = certificatesOf(flags, firstServiceIp, settings.serviceAccounts?.signingKey);
   const store = new MemoryStore({ clock, log: log.child({ component: 'store' }) });
@@ -83,7 +85,7 @@ async function start(options: TestApiServerOptions, manager: ComponentManager): 
     serviceAccountKey: certificates.signingKey,
     features: flags.features,
     authentication: settings,
-    authorization: readAuthorizationFlags(flags.authorization, 'AlwaysAllow'),
+    authorization,
     trust,
     admission: readAdmissionFlags(flags.admission, defaultOnPlugins),
     seats,

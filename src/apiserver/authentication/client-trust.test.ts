@@ -116,6 +116,36 @@ describe('--client-ca-file', () => {
   });
 });
 
+describe('a CA for both clients and front proxies', () => {
+  const create = (flags: ClientTrustFlags, own?: string) =>
+    new ClientTrust(flags, { clock, log: silent, ...(own && { own: { clients: own, frontProxies: next.cert } }) });
+
+  it('needs --requestheader-allowed-names', () => {
+    const flags = { requestheaderClientCaFile: file('p.crt', proxies.cert, old.cert) };
+    const advice = /any client could act as any user.*--requestheader-allowed-names/;
+    expect(() => create({ ...flags, clientCaFile: file('c.crt', old.cert) })).toThrow(advice);
+    expect(() => create(flags, old.cert)).toThrow(advice);
+    const named = create({ ...flags, requestheaderAllowedNames: ['gate'] }, old.cert);
+    named.stop();
+    expect(named.published['requestheader-client-ca-file']).toContain(old.cert);
+  });
+
+  it.each(['c.crt', 'p.crt'])('is not taken from a changed %s', async (name) => {
+    const trust = create({
+      clientCaFile: file('c.crt', old.cert),
+      requestheaderClientCaFile: file('p.crt', proxies.cert),
+    });
+    const before = trust.published;
+    file(name, old.cert, proxies.cert);
+    await clock.advance(61_000);
+    expect(trust.published).toEqual(before);
+    file(name, next.cert);
+    await clock.advance(61_000);
+    expect(trust.pem).toContain(next.cert);
+    trust.stop();
+  });
+});
+
 describe('data published to extension API servers', () => {
   const published = (flags: ClientTrustFlags, own = true) => {
     const options = { clock, log: silent, ...(own && { own: { clients: old.cert, frontProxies: next.cert } }) };

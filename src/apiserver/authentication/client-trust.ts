@@ -1,4 +1,4 @@
-import { CaBundle } from '../../component-base/authentication/ca-bundle.ts';
+import { CaBundle, certificatesOf } from '../../component-base/authentication/ca-bundle.ts';
 import {
   FrontProxies,
   type RequestHeaders,
@@ -53,15 +53,25 @@ export class ClientTrust {
   constructor(flags: ClientTrustFlags, { own, clock, log }: ClientTrustOptions) {
     this.#own = own;
     this.#headers = readHeaders(flags, own !== undefined, log);
-    const file = (path: string | undefined, flag: string) =>
-      path === undefined ? undefined : new CaFile(path, flag, { clock, log, onChange: () => this.#refresh() });
+    const file = (path: string | undefined, flag: string, check: (next: string) => void) =>
+      path === undefined ? undefined : new CaFile(path, flag, { clock, log, check, onChange: () => this.#refresh() });
     this.#files = {
-      clients: file(flags.clientCaFile, '--client-ca-file'),
-      frontProxies: file(flags.requestheaderClientCaFile, '--requestheader-client-ca-file'),
+      clients: file(flags.clientCaFile, '--client-ca-file', (next) =>
+        this.#refuseSharedCa(next, this.#pem('frontProxies')),
+      ),
+      frontProxies: file(flags.requestheaderClientCaFile, '--requestheader-client-ca-file', (next) =>
+        this.#refuseSharedCa(this.#pem('clients'), next),
+      ),
     };
     const hasOthers = this.#files.frontProxies !== undefined;
     const given = flags.requestheaderAllowedNames ?? [];
     this.#allowedNames = hasOthers && given.length === 0 ? [] : [...new Set([...(own ? ownNames : []), ...given])];
+    try {
+      this.#refuseSharedCa(this.#pem('clients'), this.#pem('frontProxies'));
+    } catch (error) {
+      this.stop();
+      throw error;
+    }
     const [clients, proxies] = [this.#pem('clients'), this.#pem('frontProxies')];
     this.clients = clients === '' ? undefined : new CaBundle(clients);
     if (proxies === '') return;
@@ -116,6 +126,17 @@ export class ClientTrust {
     return `${this.#own?.[whose] ?? ''}\n${this.#files[whose]?.pem ?? ''}`.trim();
   }
 
+  /** With a CA in both bundles and no list of proxies, any client could name its own user in a header. */
+  #refuseSharedCa(clients: string, proxies: string): void {
+    if (this.#allowedNames.length > 0 || proxies === '') return;
+    const keys = certificatesOf(clients).map(({ publicKey }) => publicKey);
+    if (!certificatesOf(proxies).some(({ publicKey }) => keys.some((key) => key.equals(publicKey)))) return;
+    throw new ConfigurationError(
+      '--requestheader-client-ca-file has a CA that also signs client certificates, so any client could act as any user. ' +
+        'Name the front proxies with --requestheader-allowed-names, or give them a CA of their own',
+    );
+  }
+
   #refresh(): void {
     const before = this.pem;
     this.clients?.replace(this.#pem('clients'));
@@ -124,12 +145,20 @@ export class ClientTrust {
   }
 }
 
-/** A watched CA file. A new version without certificates is ignored. */
+interface CaFileOptions {
+  readonly clock: Clock;
+  readonly log: Logger;
+  /** Throws to refuse a new version. */
+  readonly check: (pem: string) => void;
+  readonly onChange: () => void;
+}
+
+/** A watched CA file. A new version that is refused or has no certificates is logged and not used. */
 class CaFile {
   readonly #watched: WatchedFile;
   #pem: string;
 
-  constructor(path: string, flag: string, options: { clock: Clock; log: Logger; onChange: () => void }) {
+  constructor(path: string, flag: string, options: CaFileOptions) {
     const text = readTextFile(path, flag);
     try {
       this.#pem = certificatesIn(text);
@@ -140,7 +169,9 @@ class CaFile {
       clock: options.clock,
       text,
       onChange: (next) => {
-        this.#pem = certificatesIn(next);
+        const pem = certificatesIn(next);
+        options.check(pem);
+        this.#pem = pem;
         options.log.info({ file: path }, 'Reloaded the client CA bundle');
         options.onChange();
       },

@@ -256,6 +256,15 @@ describe('--authorization-config', () => {
     ]);
   });
 
+  it('does not add AlwaysAllow by a reload, since anonymous requests would get every right', async () => {
+    const rbac = { type: 'RBAC', name: 'rbac' };
+    const { chain, made, clock } = started({ authorizationConfig: written(file(rbac)) });
+    made.start();
+    written(file(rbac, { type: 'AlwaysAllow', name: 'alwaysallow' }));
+    await clock.advance(61_000);
+    expect((await chain.authorize(ask('system:anonymous'))).allowed).toBe(false);
+  });
+
   it.each<[string, object[], string]>([
     ['an empty list', [], 'authorizers: Required value: at least one authorization mode must be defined'],
     [

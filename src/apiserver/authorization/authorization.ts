@@ -100,6 +100,8 @@ export class Authorization {
       new Error(`authorizer type ${type} is not allowed if it was not enabled at initial server startup`);
     switch (type) {
       case 'AlwaysAllow':
+        // Anonymous authentication is turned off for it only at startup.
+        if (!this.#types.has(type)) throw late();
         return alwaysAllow;
       case 'AlwaysDeny':
         return alwaysDeny;

@@ -36,8 +36,9 @@ export function readLimitFlags(flags: LimitFlags): LimitSettings {
     );
   return {
     limits: {
-      requestsInFlight: reading,
-      mutatingRequestsInFlight: mutating,
+      // As in kube-apiserver, 0 is no limit.
+      requestsInFlight: reading || Number.POSITIVE_INFINITY,
+      mutatingRequestsInFlight: mutating || Number.POSITIVE_INFINITY,
       goawayChance,
       ...(flags.requestTimeout !== undefined && { requestTimeoutMs: flags.requestTimeout }),
       ...(streams && { concurrentStreams: streams }),

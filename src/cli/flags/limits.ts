@@ -10,12 +10,12 @@ export function addLimitFlags(command: Command): Command {
     .option(
       '--max-requests-inflight <number>',
       'Maximum non-mutating requests in flight; with API Priority and Fairness, added to the mutating limit (default: 400)',
-      parseCount,
+      parseLimit,
     )
     .option(
       '--max-mutating-requests-inflight <number>',
       'Maximum mutating requests in flight (default: 200)',
-      parseCount,
+      parseLimit,
     )
     .option(
       '--request-timeout <duration>',
@@ -46,6 +46,8 @@ export function addLimitFlags(command: Command): Command {
       parseWait,
     );
 }
+
+const parseLimit = (text: string): number => (text === '0' ? 0 : parseCount(text));
 
 function parseFraction(text: string): number {
   const fraction = Number(text);

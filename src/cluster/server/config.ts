@@ -12,6 +12,7 @@ import { type AuthorizationFlags, readAuthorizationFlags } from '../../apiserver
 import type { EncryptionFlags } from '../../apiserver/encryption/flags.ts';
 import { type LimitFlags, readLimitFlags } from '../../apiserver/http/limit-flags.ts';
 import { readServingFlags, type ServingFlags } from '../../apiserver/http/serving-flags.ts';
+import { limitAnonymousAccess } from '../../apiserver/security/anonymous-access.ts';
 import { parseClusterDomain } from '../../component-base/cluster-domain.ts';
 import { type FeatureFlags, readFeatureFlags } from '../../component-base/features.ts';
 import { clusterPaths } from '../../data-dir/paths.ts';
@@ -84,10 +85,11 @@ export type ServerConfig = ReturnType<typeof readServerConfig>;
 export function readServerConfig(flags: ServerOptions, log: Logger) {
   const { serviceClusterIpRange, clusterCidr, loadBalancerIpRange } = flags;
   checkClusterRanges(flags);
-  const isIPv6 = primaryFamily(clusterCidr) === 'IPv6';
-  if (isIPv6 && familyOf(flags.advertiseAddress ?? '') === 'IPv4') {
+  const family = primaryFamily(clusterCidr);
+  const isIPv6 = family === 'IPv6';
+  if ((familyOf(flags.advertiseAddress ?? '') ?? family) !== family) {
     throw new ConfigurationError(
-      `--advertise-address ${flags.advertiseAddress} must be an IPv6 address, like the first Service range ${serviceClusterIpRange}`,
+      `--advertise-address ${flags.advertiseAddress} must be an ${family} address, like the first Service range ${serviceClusterIpRange}`,
     );
   }
   const unknown = flags.disable?.find(
@@ -108,6 +110,7 @@ export function readServerConfig(flags: ServerOptions, log: Logger) {
     loadBalancerIpRange === undefined
       ? undefined
       : readLoadBalancerAddresses(loadBalancerIpRange, [serviceClusterIpRange, clusterCidr]);
+  const authorization = readAuthorizationFlags(flags, 'Node,RBAC');
   return {
     flags,
     clusterDomain: parseClusterDomain(flags.clusterDomain),
@@ -124,10 +127,10 @@ export function readServerConfig(flags: ServerOptions, log: Logger) {
       'cluster-cidr': clusterCidr,
     }),
     nodePorts: parsePortRange(flags.serviceNodePortRange),
-    authentication: readAuthenticationFlags(flags),
+    authentication: limitAnonymousAccess(readAuthenticationFlags(flags), authorization, log),
     // Unlike in kube-apiserver, NodeRestriction is on by default.
     admission: readAdmissionFlags(flags, new Set([...defaultOnPlugins, 'NodeRestriction' as const])),
-    authorization: readAuthorizationFlags(flags, 'Node,RBAC'),
+    authorization,
     serving: readServingFlags(flags),
     scheduling: readSchedulerFlag(flags, log),
     ...readLimitFlags(flags),
