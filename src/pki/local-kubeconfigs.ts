@@ -1,5 +1,7 @@
+import { createPrivateKey } from 'node:crypto';
 import type { ClusterPaths } from '../data-dir/paths.ts';
 import { replaceFile } from '../utils/fs/replace-file.ts';
+import { privateKeyPem } from '../utils/x509/x509.ts';
 import type { ClusterCertificates } from './certificates.ts';
 import { buildKubeconfig } from './kubeconfig.ts';
 import { type Listener, localEndpoint } from './local-access.ts';
@@ -12,7 +14,9 @@ export function writeLocalKubeconfigs(
 ): void {
   const { nodeName } = options;
   const { server, serverName } = localEndpoint(options);
-  const write = (file: string, name: string, certificate: ClusterCertificates['admin']) => {
+  const write = (file: string, name: string, { cert, key }: ClusterCertificates['admin']) => {
+    // Earlier releases stored keys in a form that some clients cannot load.
+    const certificate = { cert, key: privateKeyPem(createPrivateKey(key)) };
     const text = buildKubeconfig({
       name,
       server,

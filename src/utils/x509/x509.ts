@@ -73,9 +73,9 @@ export function generateKey(): { publicKey: KeyObject; privateKey: KeyObject } {
   return generateKeyPairSync('ec', { namedCurve: 'P-256' });
 }
 
+/** An EC key is in SEC 1 form, as kubeadm writes it: fabric8's Java client takes a PKCS #8 key for RSA. */
 export function privateKeyPem(key: KeyObject): string {
-  const pkcs8 = key.export({ type: 'pkcs8', format: 'pem' });
-  return pkcs8.toString();
+  return key.export({ type: key.asymmetricKeyType === 'ec' ? 'sec1' : 'pkcs8', format: 'pem' }).toString();
 }
 
 /** The subject attributes copied from a CSR into a certificate, in order. */

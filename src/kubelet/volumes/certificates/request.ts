@@ -4,7 +4,7 @@ import { podcertificaterequests } from '../../../api/certificates/v1.gen.ts';
 import { nodes, type Pod, type PodCertificateProjection, serviceaccounts } from '../../../api/core/v1.gen.ts';
 import type { Client } from '../../../client/client.ts';
 import { quote } from '../../../schema/messages/quote.ts';
-import { encodeCertificateRequest, privateKeyPem } from '../../../utils/x509/x509.ts';
+import { encodeCertificateRequest } from '../../../utils/x509/x509.ts';
 
 /** Asynchronous, because an RSA key takes seconds. */
 const generate = promisify(generateKeyPair);
@@ -49,5 +49,6 @@ export async function requestCertificate(
       unverifiedUserAnnotations: source.userAnnotations,
     },
   });
-  return { name: metadata.name, key: privateKeyPem(keys.privateKey) };
+  // The API promises PKCS #8 for every key type.
+  return { name: metadata.name, key: keys.privateKey.export({ type: 'pkcs8', format: 'pem' }).toString() };
 }
