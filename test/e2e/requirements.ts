@@ -35,8 +35,9 @@ export function whyNoHelm(): string | undefined {
 
 /** The releases whose data directories every later version must open. */
 export const releases = [
-  { commit: 'dfa2ba8', storeFormat: 1 },
-  { commit: '3200725a', storeFormat: 2 },
+  { commit: 'dfa2ba8', version: '0.1.0', storeFormat: 1 },
+  { commit: '3200725a', version: '0.1.0', storeFormat: 2 },
+  { commit: '5854a4e4', version: '0.2.0', storeFormat: 3 },
 ] as const;
 
 export function whyNoRelease(): string | undefined {

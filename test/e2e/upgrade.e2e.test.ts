@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { loadKubeconfig } from '../../src/client/http/kubeconfig.ts';
 import { busyboxImageName } from './busybox-image.ts';
 import { checkOutRelease } from './package.ts';
 import { releases, whyNoContainers, whyNoKubectl, whyNoRelease } from './requirements.ts';
@@ -78,9 +79,10 @@ resources: [{resources: [secrets], providers: [{aescbc: {keys: [{name: one, secr
     for (const name of ['ds/daemon', 'sts/db']) await cluster.kubectl(['rollout', 'status', name, '--timeout=90s']);
     await inDatabase('echo precious > /data/rows');
     before = await storedObjects();
-    // The only migration of these objects: a local volume records its node.
+    // The only migration of these objects: a local volume of 0.1.0 records its node.
     for (const { kind, metadata } of before)
-      if (kind === 'PersistentVolume') metadata.annotations['skiff.dev/local-path-node'] = 'node-a';
+      if (kind === 'PersistentVolume' && release.storeFormat < 3)
+        metadata.annotations['skiff.dev/local-path-node'] = 'node-a';
     oldKubeconfig = join(cluster.home, 'old.kubeconfig');
     writeFileSync(oldKubeconfig, readFileSync(join(cluster.dataDir, 'admin.kubeconfig')));
 
@@ -104,7 +106,7 @@ resources: [{resources: [secrets], providers: [{aescbc: {keys: [{name: one, secr
   });
 
   it('warns of the old build only while it runs', async () => {
-    expect(output.statusOverOld).toContain('another build is running: server, node node-a (0.1.0)');
+    expect(output.statusOverOld).toContain(`another build is running: server, node node-a (${release.version}`);
     expect(output.up).not.toContain('another build');
     expect((await cluster.skiff('status')).stdout).toMatch(/^✓ version +\d+\.\d+\.\d+\+[0-9a-f]{8}/m);
   });
@@ -118,12 +120,17 @@ resources: [{resources: [secrets], providers: [{aescbc: {keys: [{name: one, secr
   it('keeps every object and rolls no workload', async () => {
     await eventually(() => cluster.kubectl(['get', 'storageclass', 'sized']));
     const isNewClass = ({ kind, metadata }: (typeof before)[number]) =>
-      kind === 'StorageClass' && metadata.name === 'sized';
+      release.storeFormat < 3 && kind === 'StorageClass' && metadata.name === 'sized';
     expect((await storedObjects()).filter((object) => !isNewClass(object))).toEqual(before);
   });
 
   it('accepts the old credentials', async () => {
     expect(await cluster.kubectl(['--kubeconfig', oldKubeconfig, 'get', 'nodes', '-oname'])).toBe('node/node-a\n');
+  });
+
+  it("rewrites the kubeconfig's key in the form that Java clients load", () => {
+    expect(loadKubeconfig(oldKubeconfig).key).toContain('BEGIN PRIVATE KEY');
+    expect(loadKubeconfig(join(cluster.dataDir, 'admin.kubeconfig')).key).toContain('BEGIN EC PRIVATE KEY');
   });
 
   it('keeps Secrets encrypted on disk', () => {

@@ -29,9 +29,12 @@ if (reason) console.log(`the upgrade tests are skipped: ${reason}`);
 
 let releaseDir: string;
 let release: { command: string };
+let latestRelease: { command: string };
 beforeAll(async () => {
   releaseDir = mkdtempSync(join(tmpdir(), 'skiff-release-'));
-  if (!reason) release = { command: await checkOutRelease('3200725a', releaseDir) };
+  if (reason) return;
+  release = { command: await checkOutRelease('3200725a', join(releaseDir, '0.1.0')) };
+  latestRelease = { command: await checkOutRelease('5854a4e4', join(releaseDir, '0.2.0')) };
 });
 afterAll(() => rmSync(releaseDir, { recursive: true }));
 
@@ -230,28 +233,36 @@ describe.skipIf(reason !== undefined)("three servers on the user's etcd and an a
   });
   afterAll(() => Promise.all(hosts.map((host) => host.remove())));
 
-  it('upgrades one machine after the other, the servers first, and loses no write or request', async () => {
+  it('refuses to skip a minor version', async () => {
+    install(a);
+    expect(await failure(a, 'skiff up')).toMatch(/Servers may differ by 1 minor version.*Nothing was changed/);
+  });
+
+  it.each([
+    { from: '0.1.0', to: () => latestRelease, oldAgents: 4 },
+    { from: '0.2.0', to: () => ({}), oldAgents: 0 },
+  ])('upgrades from $from, the servers first, and loses no write or request', async ({ from, to, oldAgents }) => {
     const before = await continuity(a);
     const servers = hosts.slice(0, 3);
     const urls = servers.map((host) => `https://${ip(host)}:6443`).join(' ');
     const script = `node $REPO/test/long/upgrade-writes.ts /var/lib/skiff/admin.kubeconfig ${etcd} ${urls}`;
-    for (const host of hosts) install(host);
+    for (const host of hosts) install(host, to());
     const stopWrites = await startClient<{ acknowledged: number; violations: string[] }>(a, script);
     const report = await underTraffic(hosts, async () => {
       for (const host of servers) {
         if (host === servers[2])
           expect(await failure(agent, 'skiff up')).toMatch(
-            /newer than server https:..172.30.0.3:6443 .0.1.0.. Upgrade every server first/,
+            new RegExp(`newer than server https://172.30.0.3:6443 .${from}\\S*. Upgrade every server first`),
           );
         const output = await host.sh('skiff up');
         console.log(output);
-        expect(output).toMatch(/machines run different builds: .*node m3 \(0\.1\.0\)/);
+        expect(output).toMatch(new RegExp(`machines run different builds: .*node m3 \\(${from}`));
       }
       console.log(await agent.sh('skiff up'));
     });
     const { acknowledged, violations } = await stopWrites();
     console.log(`${acknowledged} acknowledged writes`);
-    expectNoLoss(report, 4);
+    expectNoLoss(report, oldAgents);
     expect(violations).toEqual([]);
     expect(acknowledged).toBeGreaterThan(100);
     expect(await continuity(a)).toBe(before);
