@@ -2,6 +2,8 @@
 import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { type EngineName, engineNames } from '../data-dir/driver-record.ts';
+import { readLimits, ulimitFlags } from '../host/images/build/ulimits.ts';
+import { hasSysResourceCapability } from '../kubelet/util/sys-resource.ts';
 import { ConfigurationError } from '../utils/errors/configuration-error.ts';
 import { isErrno } from '../utils/errors/errno.ts';
 import { messageOf } from '../utils/errors/message-of.ts';
@@ -30,16 +32,18 @@ export class Engine {
     { timeout = args[1] === 'inspect' ? INSPECT_TIMEOUT_MS : TIMEOUT_MS, env = process.env } = {},
   ): Promise<string> {
     const options = { timeoutMs: timeout, env, maxStderrBytes: 64 << 10, windowsHide: true };
-    const { stdout, stderr, code, signal, stopped } = await runProgram(this.name, args, options).catch(
-      (error: unknown) => Promise.reject(this.#missing(error) ?? this.failure(args[0] ?? '', messageOf(error))),
-    );
+    const { stdout, stderr, code, signal, stopped } = await runProgram(
+      this.name,
+      this.#withLimits(args),
+      options,
+    ).catch((error: unknown) => Promise.reject(this.#missing(error) ?? this.failure(args[0] ?? '', messageOf(error))));
     if (code === 0) return stdout;
     const cause = stopped === 'timeout' ? 'no answer' : stderr.replaceAll(/\s*\n\s*/g, ' ');
     throw this.failure(args[0] ?? '', cause || `ended with ${stopped ?? signal ?? code}`);
   }
 
   spawn(args: readonly string[], options: SpawnOptions): ChildProcess {
-    return spawn(this.name, args, { windowsHide: true, ...options });
+    return spawn(this.name, this.#withLimits(args), { windowsHide: true, ...options });
   }
 
   /** The exit code of a process from `spawn`. */
@@ -70,6 +74,17 @@ export class Engine {
     return new Error(
       `"${this.name} ${command}" failed: ${remedy ? `${cause.replace(/[.?]$/, '')}. ${remedy}` : cause}`,
     );
+  }
+
+  /** Podman's containers inherit this process's limits, unless it is remote. As root, it assumes that it may raise them. */
+  #withLimits(args: readonly string[]): readonly string[] {
+    const [command = '', ...rest] = args;
+    if (this.name !== 'podman' || !['build', 'create', 'run'].includes(command)) return args;
+    const isLocalRoot =
+      process.platform === 'linux' &&
+      process.getuid?.() === 0 &&
+      !(process.env.CONTAINER_HOST || process.env.CONTAINER_CONNECTION);
+    return isLocalRoot && !hasSysResourceCapability() ? [command, ...ulimitFlags(readLimits()), ...rest] : args;
   }
 
   #missing(error: unknown): Error | undefined {

@@ -14,9 +14,7 @@ export interface EngineFiles {
   readonly baseImage: string;
 }
 
-const podmanConfig = (root: string) => `[containers]
-default_ulimits = ["nofile=16384:16384", "nproc=16384:16384"]
-[engine]
+const podmanConfig = (root: string) => `[engine]
 cgroup_manager = "cgroupfs"
 events_logger = "file"
 runtime = "runc"

@@ -185,7 +185,9 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl() ?? whyNoHelm())('the contain
       const address = await sh('kubectl get node skiff -o jsonpath={.status.addresses[0].address}');
       const probe = `for port in 6443 5001; do if /bin/busybox nc -w 2 ${address} $port -e /bin/busybox true; then echo $port; fi; done 2>/dev/null`;
       expect(await onNode('probe', probe)).toBe('6443');
-      expect(await sh(`${engine} run --rm mine:1 /bin/busybox sh -c '${probe}'`)).toBe('6443');
+      expect(
+        await sh(`${engine} run --rm --ulimit nofile=1024 --ulimit nproc=1024 mine:1 /bin/busybox sh -c '${probe}'`),
+      ).toBe('6443');
     });
 
     it('gives the node a machine ID', async () => {

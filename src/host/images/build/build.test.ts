@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { pullFlag, trimmedPatterns, ulimitFlags, withoutMissingAuthFiles } from './buildah.ts';
+import { pullFlag, trimmedPatterns, withoutMissingAuthFiles } from './buildah.ts';
 import { baseImages, featuresOf, withoutLinkFlags } from './dockerfile.ts';
 import type { BuilderName } from './job.ts';
 import { passBuildArgs } from './process.ts';
@@ -89,12 +89,6 @@ test('names the cause and the remedy where buildah is too old', async () => {
   });
   await expect(select('', { buildah: '1.19.6' })).rejects.toThrow('buildah 1.19.6 is older than 1.23');
   await expect(select('', { buildah: '1.43.0' }, 'docker')).rejects.toThrow('but Docker is not installed.');
-});
-
-test('asks buildah for no higher limits than this process has', () => {
-  const limits = 'Max processes   unlimited   unlimited   processes\nMax open files   1024   20000   files\n';
-  expect(ulimitFlags(limits)).toEqual(['--ulimit=nofile=20000:20000']);
-  expect(ulimitFlags(limits.replace('20000', '1048576'))).toEqual([]);
 });
 
 test('trims the patterns of .dockerignore as Docker does', () => {

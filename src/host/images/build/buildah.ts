@@ -14,23 +14,15 @@ import { type Feature, withoutLinkFlags } from './dockerfile.ts';
 import type { Builder, BuildJob } from './job.ts';
 import { commonFlags, pairFlags, passBuildArgs, pullRemoteBases, runBuilder } from './process.ts';
 import { registriesConf, registryFlagsOf } from './registries.ts';
+import { readLimits, ulimitFlags } from './ulimits.ts';
 
 export type BuildahProgram = 'buildah' | 'podman';
 
 const SYSTEM_REGISTRIES = '/etc/containers/registries.conf';
-const BUILDAH_DEFAULT_LIMIT = 1_048_576;
 /** The runtime that pods use. buildah prefers crun, which refuses hosts with both cgroup versions. */
 const RUNTIME = '--runtime=runc';
 
 const buildCacheDir = ({ containerd }: ClusterPaths): string => join(containerd.dir, 'build-cache');
-
-/** buildah raises these limits for RUN, which fails without CAP_SYS_RESOURCE. `limits` is the text of /proc/self/limits. */
-export function ulimitFlags(limits: string): string[] {
-  return Object.entries({ nofile: 'open files', nproc: 'processes' }).flatMap(([name, title]) => {
-    const hard = Number(new RegExp(`^Max ${title} +\\S+ +(\\d+)`, 'm').exec(limits)?.[1]);
-    return hard < BUILDAH_DEFAULT_LIMIT ? `--ulimit=${name}=${hard}:${hard}` : [];
-  });
-}
 
 /** By default, buildah would replace a loaded base image with a registry's newer one. */
 export function pullFlag(version: string, pull: boolean): string {
@@ -158,7 +150,7 @@ export const buildahBuilder =
         ...(request.noCache || needs('no-cache') ? ['--no-cache'] : []),
         pullFlag(version, request.pull === true && loadedBases.size === 0),
         ...authFlags(),
-        ...ulimitFlags(readFileSync('/proc/self/limits', 'utf8')),
+        ...ulimitFlags(readLimits()),
         ...commonFlags(job),
         ...pairFlags('--build-context', request.contexts),
         request.context,
