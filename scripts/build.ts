@@ -1,5 +1,5 @@
 // Bundles the command and the libraries into dist. Run with: npm run build
-import { chmodSync, cpSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire, isBuiltin } from 'node:module';
 import { basename } from 'node:path';
 import { type BuildOptions, build, type Plugin } from 'esbuild';
@@ -179,6 +179,11 @@ for (const file of readdirSync('dist'))
   if (/^chunk-.*\.m?js(\.map)?$/.test(file) && !made.has(file)) rmSync(`dist/${file}`);
 chmodSync('dist/skiff.mjs', 0o755);
 cpSync('src/driver/image', 'dist/node-image', { recursive: true });
+// An editor, or a checkout that is older than .gitattributes, may have written CRLF.
+for (const file of readdirSync('dist/node-image').map((name) => `dist/node-image/${name}`))
+  writeFileSync(file, readFileSync(file, 'utf8').replaceAll('\r\n', '\n'));
+// Jest and Yarn would otherwise apply the package's "type": "module" to these files.
+writeFileSync('dist/node_modules/package.json', '{ "type": "commonjs" }\n');
 
 const dashboard = await buildDashboard('dist/dashboard');
 

@@ -49,5 +49,7 @@ export async function checkController(
 
 function testCommand(env: NodeJS.ProcessEnv): string {
   if (env.VITEST) return 'npx vitest run';
-  return env.JEST_WORKER_ID ? 'npx jest' : ['node', ...process.argv.slice(1)].join(' ');
+  return env.JEST_WORKER_ID
+    ? 'NODE_OPTIONS=--experimental-vm-modules npx jest'
+    : ['node', ...process.argv.slice(1)].join(' ');
 }

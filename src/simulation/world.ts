@@ -1,4 +1,5 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
+import { runInThisContext } from 'node:vm';
 import { pino } from 'pino';
 import { turns } from '../utils/async/turns.ts';
 import { isError, isErrorOf } from '../utils/errors/is-error.ts';
@@ -107,14 +108,16 @@ export class World {
     const [numbers, uids] = [this.random.fork('Math.random'), this.random.fork('uids')];
     const onRejection = (error: unknown) => this.#crashed(error);
     Math.random = () => (isInside() ? numbers.next() : original());
-    process.on('unhandledRejection', onRejection);
+    // In Jest's sandbox, the global is a copy that gets no events.
+    const realProcess: NodeJS.Process = runInThisContext('process');
+    realProcess.on('unhandledRejection', onRejection);
     this.#restores.push(
       turns.stopTiming(),
       seedUids(() => (isInside() ? uids.uuid() : undefined)),
     );
     return () => {
       Math.random = original;
-      process.off('unhandledRejection', onRejection);
+      realProcess.off('unhandledRejection', onRejection);
       for (const restore of this.#restores) restore();
     };
   }

@@ -15,7 +15,15 @@ import { componentProcesses } from '../../src/supervisor/component-processes.ts'
 import { controllerExample, exerciseExampleController } from './example-controller.ts';
 import { installTarball, packTarball, pathWithNode } from './package.ts';
 import { startRegistry, type TestRegistry } from './registry.ts';
-import { oldestNode, whyNoContainers, whyNoKubectl, whyNoOldestNode, whyNoProgram } from './requirements.ts';
+import {
+  jestProgram,
+  oldestNode,
+  whyNoContainers,
+  whyNoJest,
+  whyNoKubectl,
+  whyNoOldestNode,
+  whyNoProgram,
+} from './requirements.ts';
 import { eventually, SkiffCluster } from './skiff-cluster.ts';
 
 const reason = whyNoContainers() ?? whyNoKubectl() ?? whyNoProgram('docker-registry', 'skopeo');
@@ -127,6 +135,16 @@ describe.skipIf(reason !== undefined)(
       const modules = join(import.meta.dirname, '../../node_modules');
       const flags = `--noEmit --strict --module nodenext --types node --typeRoots '${modules}/@types' --skipLibCheck`;
       expect(await onHost(`cd '${project}'; '${modules}/.bin/tsc' ${flags} pdb-controller.mts >&2`)).toBe('');
+    });
+
+    it.skipIf(whyNoJest())('works under Jest, which then exits by itself', async () => {
+      cpSync(join(import.meta.dirname, 'jest'), project, { recursive: true });
+      const flags = `--runInBand --detectOpenHandles --testTimeout 120000 --testRegex '[.]jest[.][cm]js$' --cacheDirectory ../jest`;
+      const output = await onHost(
+        `cd '${project}'; NO_COLOR=1 node --experimental-vm-modules '${jestProgram}' ${flags} 2>&1 || echo failed`,
+      );
+      expect(output).toMatch(/^Tests: +10 passed, 10 total$/m);
+      expect(output).not.toMatch(/open handle|failed/);
     });
 
     describe.skipIf(whyNoOldestNode() !== undefined)('on the oldest supported Node', () => {

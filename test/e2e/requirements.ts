@@ -54,6 +54,13 @@ export function whyNoOldestNode(): string | undefined {
   return existsSync(oldestNode) ? undefined : 'no Node 22.12 in .tools (sh scripts/install.sh test)';
 }
 
+/** Installed by `make test`. As a development dependency, its 280 packages would slow down every install from source. */
+export const jestProgram = join(import.meta.dirname, '../../.tools/jest/node_modules/jest/bin/jest.js');
+
+export function whyNoJest(): string | undefined {
+  return existsSync(jestProgram) ? undefined : 'no Jest in .tools (sh scripts/install.sh test)';
+}
+
 /** Debian packages that `make test` downloads, and their files in root/. */
 export const podmanDir = join(import.meta.dirname, '../../.tools/podman');
 
@@ -75,6 +82,7 @@ export function missingTestTools(): string[] {
     whyNoHelm(),
     whyNoRelease(),
     whyNoOldestNode(),
+    whyNoJest(),
     whyNoPodman(),
     whyNoProgram(...programs),
   ].filter((reason) => reason !== undefined);

@@ -1,4 +1,3 @@
-import { isDeepStrictEqual } from 'node:util';
 import type { CertificateSigningRequest, ClusterTrustBundle } from '../../api/certificates/v1.gen.ts';
 import type { KubeObject } from '../../api/machinery/resource.ts';
 import { groups } from '../../component-base/authentication/users.ts';
@@ -68,7 +67,7 @@ export const certificateSigning = (authorizer: Authorizer): AdmissionPlugin =>
     ];
     // Marking a request Failed also requires the verb sign.
     return (
-      now?.certificate !== before?.certificate || !isDeepStrictEqual(now?.conditions ?? [], before?.conditions ?? [])
+      now?.certificate !== before?.certificate || !deepEqual(now?.conditions ?? [], before?.conditions ?? [])
     );
   });
 

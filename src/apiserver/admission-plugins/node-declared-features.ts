@@ -1,5 +1,5 @@
-import { isDeepStrictEqual } from 'node:util';
 import type { Node, Pod } from '../../api/core/v1.gen.ts';
+import { deepEqual } from '../../schema/json/equal.ts';
 import { quote } from '../../schema/messages/quote.ts';
 import { admissionForbidden, objectOf, oldObjectOf } from '../admission/readers.ts';
 import type { AdmissionPlugin } from '../interfaces/admission.ts';
@@ -8,7 +8,7 @@ import type { AdmissionPlugin } from '../interfaces/admission.ts';
 const features: readonly { readonly name: string; needs(pod: Pod, old: Pod): boolean }[] = [
   {
     name: 'InPlacePodLevelResourcesVerticalScaling',
-    needs: ({ spec }, { spec: old }) => !isDeepStrictEqual(spec.resources, old.resources),
+    needs: ({ spec }, { spec: old }) => !deepEqual(spec.resources, old.resources),
   },
   {
     name: 'InPlacePodVerticalScalingInitContainers',
@@ -16,7 +16,7 @@ const features: readonly { readonly name: string; needs(pod: Pod, old: Pod): boo
       (old.initContainers ?? []).some(
         (container, i) =>
           container.restartPolicy !== 'Always' &&
-          !isDeepStrictEqual(container.resources ?? {}, spec.initContainers?.[i]?.resources ?? {}),
+          !deepEqual(container.resources ?? {}, spec.initContainers?.[i]?.resources ?? {}),
       ),
   },
 ];

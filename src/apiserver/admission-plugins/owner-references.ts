@@ -1,6 +1,6 @@
-import { isDeepStrictEqual } from 'node:util';
 import { parseApiVersion } from '../../api/machinery/resource.ts';
 import type { OwnerReference } from '../../api/meta/v1.gen.ts';
+import { deepEqual } from '../../schema/json/equal.ts';
 import { quote } from '../../schema/messages/quote.ts';
 import { admissionForbidden } from '../admission/readers.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
@@ -54,7 +54,7 @@ export function ownerReferencesPermissionEnforcement(
     validate(request) {
       const now = request.object?.metadata?.ownerReferences ?? [];
       const before = request.oldObject?.metadata.ownerReferences ?? [];
-      if (isDeepStrictEqual(now, before)) return;
+      if (deepEqual(now, before)) return;
       return check(request, now, before);
     },
   };
