@@ -4,7 +4,7 @@ import type { Plugin } from 'esbuild';
 
 const root = join(import.meta.dirname, '..');
 
-/** Each is a file in dist/node_modules. */
+/** Each is a file in dist/node_modules, loaded by its path for the reason in src/utils/package-require.ts. */
 export const lazyPackages = ['yaml', 'js-yaml'];
 const lazyBuiltins = ['child_process', 'dns', 'http', 'http2', 'https', 'net', 'tls', 'v8', 'worker_threads', 'zlib'];
 
@@ -25,7 +25,7 @@ function contentsOf(path: string): string {
   if (path === REGISTRY) return 'module.exports = {};';
   if (path === BUNDLED_PACKAGES) return bundledPackages;
   if (path.startsWith('node:')) return stubOf(`process.getBuiltinModule('${path}')`);
-  return stubOf(`require('${REGISTRY}')['${path}'] ??= load('${path}')`);
+  return stubOf(`require('${REGISTRY}')['${path}'] ??= load('./node_modules/${path}/index.js')`);
 }
 
 export const lazyModules: Plugin = {

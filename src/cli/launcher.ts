@@ -1,9 +1,9 @@
 #!/usr/bin/env node
 // The built command: runs one of the bundles beside it, with the code cache of an earlier run.
-import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { codeCacheDirectory } from '../utils/code-cache-files.ts';
 import { beforeTuning } from '../utils/memory/heap-tuner.ts';
+import { type PackageRequire, packageRequire } from '../utils/package-require.ts';
 import { compileCached } from './code-cache.ts';
 
 /** Long enough for a server to handle its first requests, so that their code is cached too. */
@@ -23,12 +23,12 @@ const { script, save } = compileCached(
   asksForHelp ? 'command' : (component ?? composeCommand ?? 'command'),
 );
 // scripts/build.ts wraps the bundle in this function.
-const load: (require: NodeJS.Require, url: string) => typeof import('./program.ts') = script.runInThisContext();
+const load: (require: PackageRequire, url: string) => typeof import('./program.ts') = script.runInThisContext();
 let pendingSave: (() => void) | undefined;
 // V8 would reject a cache that was taken with other flags.
 if (save) beforeTuning(saveCodeCache);
 // No top-level await: an old Node must be able to parse this file to reach the version check.
-void load(createRequire(import.meta.url), import.meta.url)
+void load(packageRequire(import.meta.url), import.meta.url)
   .run(process.argv)
   .then(scheduleSave);
 

@@ -2,9 +2,10 @@
  * RE2 regular expressions, matched in linear time by re2js. Patterns come from users, and JavaScript's own engine can
  * backtrack without bound. https://github.com/google/re2/wiki/Syntax
  */
-import { createRequire } from 'node:module';
+
 import type { RE2JS } from 're2js';
 import { LruMap } from '../../utils/collections/lru-map.ts';
+import { packageRequire } from '../../utils/package-require.ts';
 import { compileCost, expandsBeyond, withoutGroupNames } from './regexp-source.ts';
 import { CelError } from './values.ts';
 
@@ -102,7 +103,7 @@ let re2js: typeof import('re2js') | undefined;
 function compile(pattern: string): RE2JS | CelError {
   if (expandsBeyond(pattern, MAX_ELEMENTS)) return new CelError('error parsing regexp: expression too large');
   // Loaded on first use and kept out of the bundle, which every process reads whole.
-  const library: typeof import('re2js') = re2js ?? createRequire(import.meta.url)('re2js');
+  const library: typeof import('re2js') = re2js ?? packageRequire(import.meta.url)('re2js');
   re2js = library;
   try {
     return library.RE2JS.compile(withoutGroupNames(pattern));

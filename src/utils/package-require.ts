@@ -1,0 +1,18 @@
+import { existsSync } from 'node:fs';
+import { createRequire, isBuiltin } from 'node:module';
+import { fileURLToPath } from 'node:url';
+
+export type PackageRequire = (name: string) => ReturnType<NodeJS.Require>;
+
+/**
+ * `require` for the module at `url`. It loads the libraries in dist/node_modules by their paths, because Yarn's Plug'n'Play
+ * resolves only the names in package.json.
+ */
+export function packageRequire(url: string): PackageRequire {
+  const require = createRequire(url);
+  return (name) => {
+    if (isBuiltin(name)) return require(name);
+    const bundled = fileURLToPath(new URL(`node_modules/${name}`, url));
+    return require(existsSync(bundled) ? bundled : name);
+  };
+}
