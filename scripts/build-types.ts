@@ -8,7 +8,9 @@ import packageJson from '../package.json' with { type: 'json' };
 const OUT = 'dist/types';
 const all = mkdtempSync(join(tmpdir(), 'skiff-types-'));
 try {
-  execFileSync('tsc', ['-p', 'tsconfig.types.json', '--outDir', all], { stdio: 'inherit' });
+  // On Windows, the command in node_modules/.bin is a batch file, which needs a shell.
+  const tsc = 'node_modules/typescript/bin/tsc';
+  execFileSync(process.execPath, [tsc, '-p', 'tsconfig.types.json', '--outDir', all], { stdio: 'inherit' });
   rmSync(OUT, { recursive: true, force: true });
   // tsc declares every module that the implementation imports; the declarations refer to few of them.
   const reachable = new Set(Object.values(packageJson.exports).map(({ types }) => relative(OUT, types)));

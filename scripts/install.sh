@@ -71,10 +71,31 @@ if [ -n "$missing" ]; then
   fi
 fi
 
+fail() {
+  echo "skiff: $1" >&2
+  exit 1
+}
+has_node() { "$1/node_modules/.bin/node" --version >/dev/null 2>&1; }
+install_packages() { # install_packages DIRECTORY ci|install
+  dir=$1 action=$2
+  # These flags override omit, NODE_ENV=production and bin-links in the user's settings.
+  set -- --prefix "$dir" --include=dev --include=optional --bin-links --no-audit --no-fund
+  npm "$action" "$@" --ignore-scripts --loglevel=error
+  # The only install script that is needed. It fetches Node.js for this platform from the registry.
+  log=$(npm rebuild node "$@" --ignore-scripts=false --foreground-scripts 2>&1) && has_node "$dir" && return
+  echo "$log" >&2
+  "$dir/node_modules/.bin/node" --version >&2 || true
+  fail "npm $(npm --version) did not install a working Node.js in $dir/node_modules. Correct the error above, and run this again."
+}
+
+# npm can succeed without installing Node.js, so the stamp alone is not enough.
 stamp=node_modules/.skiff-installed
-if [ ! -f "$stamp" ] || [ package-lock.json -nt "$stamp" ]; then
+if [ ! -f "$stamp" ] || [ package-lock.json -nt "$stamp" ] || ! has_node .; then
   echo "Installing npm packages"
-  npm ci --no-audit --no-fund --loglevel=error
+  rm -f "$stamp"
+  install_packages "$PWD" ci
+  npm run --silent prepare || fail "the build failed. Correct the error above, and run this again."
+  ./skiff version || fail "the command does not run. Correct the error above, and run this again."
   touch "$stamp"
 fi
 
@@ -93,9 +114,17 @@ if [ "$purpose" = test ]; then
 fi
 
 # The oldest supported Node, for the test of the installed package.
-if [ "$purpose" = test ] && [ ! -x .tools/oldest-node/node_modules/node/bin/node ]; then
+if [ "$purpose" = test ] && ! has_node .tools/oldest-node; then
   echo "Installing Node 22.12 into .tools"
-  npm install --prefix .tools/oldest-node --no-audit --no-fund --loglevel=error node@22.12.0
+  mkdir -p .tools/oldest-node
+  echo '{"dependencies": {"node": "22.12.0"}, "allowScripts": {"node": true}}' >.tools/oldest-node/package.json
+  install_packages "$PWD/.tools/oldest-node" install
+fi
+
+# For the test of skiff/testing under Jest.
+if [ "$purpose" = test ] && [ ! -f .tools/jest/node_modules/jest/bin/jest.js ]; then
+  echo "Installing Jest into .tools"
+  npm install --prefix .tools/jest --include=optional --ignore-scripts --no-audit --no-fund --loglevel=error jest@30.5.2
 fi
 
 # For the test of the container driver. Unpacked, so that the host gets no second engine and no further service.

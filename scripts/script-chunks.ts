@@ -1,7 +1,7 @@
 // Turns the chunks that only a test cluster runs into scripts for src/testing/bundle/loader.ts. The chunks that
 // skiff/client and skiff/scheduler use stay ES modules, so that all three share classes and users can bundle those two.
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { basename, join, posix } from 'node:path';
 import { Script } from 'node:vm';
 import type { Metafile } from 'esbuild';
 
@@ -22,7 +22,7 @@ export function convertToScripts({ outputs }: Metafile, entries: readonly string
   for (const entry of entries) if (entry !== ENTRY) keep(entry, true);
   keep(ENTRY, false);
   const scripts = Object.keys(outputs).filter((file) => file.endsWith('.mjs') && !modules.has(file));
-  const renamed = (name: string) => (scripts.includes(join('dist', name)) ? name.replace(/\.mjs$/, '.js') : name);
+  const renamed = (name: string) => (scripts.includes(posix.join('dist', name)) ? name.replace(/\.mjs$/, '.js') : name);
   const withLoader = (text: string) => text.replace(DYNAMIC_IMPORT, (_, name: string) => `__load("${renamed(name)}")`);
 
   // A script copies its imports when it loads, and would miss a later assignment.

@@ -8,7 +8,7 @@ export function stagePackage(work: string): string {
   const dir = join(work, 'package');
   for (const name of ['dist', 'LICENSE', 'NOTICE', 'README.md'])
     cpSync(name, join(dir, name), { recursive: true, filter: (file) => !file.endsWith('.map') });
-  const { scripts: _scripts, devDependencies: _dev, ...manifest } = packageJson;
+  const { scripts: _scripts, devDependencies: _dev, allowScripts: _allowed, ...manifest } = packageJson;
   writeFileSync(join(dir, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`);
   return dir;
 }

@@ -36,7 +36,7 @@ export function copySource(dir: string): string {
 
 /** Runs `npm pack` on a copy and returns the tarball. */
 export async function packTarball(dir: string): Promise<string> {
-  return join(dir, await npm(copySource(dir), 'pack', '--silent', '--pack-destination', dir));
+  return join(dir, await npm(copySource(dir), 'pack', '--silent', '--ignore-scripts=false', '--pack-destination', dir));
 }
 
 /** Installs the tarball into a new project and returns the path of the command. */
