@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { hash } from 'node:crypto';
-import { mkdtempSync, readFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 const lock: { packages: Record<string, { version: string; integrity?: string } | undefined> } = JSON.parse(
@@ -23,8 +23,9 @@ export function fetchPackage(name: string, parent: string, version = lockedVersi
   const flags = ['--pack-destination=.', '--no-dry-run', '--no-json', '--no-global', '--loglevel=error'];
   const args = ['pack', ...flags, '--prefer-offline', `${name}@${version}`];
   // On Windows, npm is a batch file.
-  const output = execFileSync('npm', args, { cwd, encoding: 'utf8', shell: process.platform === 'win32' });
-  const tarball = output.trim();
+  execFileSync('npm', args, { cwd, shell: process.platform === 'win32' });
+  const [tarball] = readdirSync(cwd);
+  if (!tarball) throw new Error(`npm did not fetch ${name}@${version}`);
   const integrity = lock.packages[`node_modules/${name}`]?.integrity;
   if (integrity && integrity !== `sha512-${hash('sha512', readFileSync(join(cwd, tarball)), 'base64')}`)
     throw new Error(`${name}@${version} does not match its checksum in package-lock.json`);

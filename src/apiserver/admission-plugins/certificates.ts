@@ -66,9 +66,7 @@ export const certificateSigning = (authorizer: Authorizer): AdmissionPlugin =>
       oldObjectOf<CertificateSigningRequest>(request).status,
     ];
     // Marking a request Failed also requires the verb sign.
-    return (
-      now?.certificate !== before?.certificate || !deepEqual(now?.conditions ?? [], before?.conditions ?? [])
-    );
+    return now?.certificate !== before?.certificate || !deepEqual(now?.conditions ?? [], before?.conditions ?? []);
   });
 
 /** An update of only owners and finalizers, which the garbage collector must be able to make. */
