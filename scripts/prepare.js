@@ -11,7 +11,7 @@ function fail(message) {
 if (!existsSync('node_modules/esbuild'))
   fail(
     'npm did not install the build tools. In a checkout, run "npm ci --include=dev" first. ' +
-      'For a global install from git, install the file that this writes: npm pack --allow-git=root GIT_URL',
+      'For a global install from git, install the file that this writes: npm pack --allow-git=all GIT_URL',
   );
 // npm puts the package "node" first on PATH, if it ran that package's install script.
 if (!process.features.typescript)

@@ -103,7 +103,7 @@ describe.skipIf(skip).each(['npm@10', 'npm@11', 'npm@12'])('%s', (spec) => {
 
   test('installs from a git URL globally, through a tarball', async () => {
     const project = newProject();
-    const script = 'npm pack --allow-git=root --ignore-scripts=false "$GIT_URL" && npm install -g ./skiff-*.tgz';
+    const script = 'npm pack --allow-git=all --ignore-scripts=false "$GIT_URL" && npm install -g ./skiff-*.tgz';
     await sh(project, script, { npm_config_ignore_scripts: 'true', NODE_ENV: 'production' });
     await expectCommand(project, 'skiff');
     expect(await bytesIn('"$(npm prefix -g)"')).toBeLessThan(30e6);
