@@ -58,16 +58,22 @@ export class Claims {
 
   async #create(set: StatefulSet, template: PersistentVolumeClaim, name: string, ordinal: number): Promise<void> {
     const { namespace = '' } = set.metadata;
-    const owned = set.spec.persistentVolumeClaimRetentionPolicy?.whenDeleted === 'Delete';
+    const { labels, annotations, finalizers, ownerReferences: given = [] } = template.metadata;
+    // A controller in the template overrules the retention policy, as in `ownershipOf`.
+    const owned =
+      set.spec.persistentVolumeClaimRetentionPolicy?.whenDeleted === 'Delete' &&
+      !given.some(({ controller }) => controller);
+    const ownerReferences = owned ? [...given, newControllerRef(set)] : given;
     const where = `Pod ${podNameOf(set, ordinal)} in StatefulSet ${set.metadata.name}`;
     try {
       await this.#client.resource(persistentvolumeclaims).create(namespace, {
         metadata: {
           name,
           namespace,
-          labels: { ...template.metadata.labels, ...set.spec.selector.matchLabels },
-          ...(template.metadata.annotations && { annotations: template.metadata.annotations }),
-          ...(owned && { ownerReferences: [newControllerRef(set)] }),
+          labels: { ...labels, ...set.spec.selector.matchLabels },
+          ...(annotations && { annotations }),
+          ...(finalizers && { finalizers }),
+          ...(ownerReferences.length > 0 && { ownerReferences }),
         },
         spec: template.spec,
       });

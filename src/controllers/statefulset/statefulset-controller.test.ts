@@ -336,3 +336,19 @@ test('a forged ControllerRevision cannot create a pod in another namespace', asy
     [NAMESPACE, 'forged'],
   ]);
 });
+
+test.each([
+  [true, ['operator']],
+  [false, ['operator', 'web']],
+])("claims get their template's finalizers and owners (controller: %s)", async (controller, owners) => {
+  const ownerReferences = [{ apiVersion: 'v1', kind: 'ConfigMap', name: 'operator', uid: 'o', controller }];
+  const template = {
+    metadata: { name: 'data', finalizers: ['example.com/back-up'], ownerReferences },
+    spec: { accessModes: ['ReadWriteOnce' as const], resources: { requests: { storage: '1Gi' } } },
+  };
+  const persistentVolumeClaimRetentionPolicy = { whenDeleted: 'Delete' };
+  await cluster.create(statefulsets, data({ volumeClaimTemplates: [template], persistentVolumeClaimRetentionPolicy }));
+  const { metadata } = await cluster.get(persistentvolumeclaims, 'data-web-0');
+  expect(metadata.finalizers).toContain('example.com/back-up');
+  expect(metadata.ownerReferences?.map(({ name }) => name)).toEqual(owners);
+});
