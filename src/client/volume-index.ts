@@ -1,10 +1,14 @@
 import type { PersistentVolume, PersistentVolumeClaim } from '../api/core/v1.gen.ts';
+import { isFullyBound, volumeMismatch } from '../api/helpers/persistent-volumes.ts';
 import { storageClassOf } from '../api/helpers/storage-class.ts';
+import { timeToMs } from '../schema/scalars/time.ts';
 import type { AssumeCache } from './assume-cache.ts';
 import type { Informer } from './informer.ts';
 
 /** Indexes reserved volumes by claimRef, and the others by storage class. */
 const INDEX = 'use';
+/** Indexes claims by `spec.volumeName`. */
+const BY_VOLUME = 'volume';
 
 const ofClaim = (namespace = '', name = ''): string => `claim ${namespace}/${name}`;
 const ofClass = (object: PersistentVolume | PersistentVolumeClaim): string => `class ${storageClassOf(object) ?? ''}`;
@@ -24,11 +28,41 @@ export const reservedVolumes = (
   name: string | undefined,
 ): PersistentVolume[] => volumes.store.byIndex(INDEX, ofClaim(namespace, name));
 
-/** Volumes reserved for the claim's name, and unreserved volumes of its storage class. */
+/** Adds the index that `claimsNaming`, `rightfulClaim` and `candidateVolumes` need. */
+export const indexClaims = (claims: Informer<PersistentVolumeClaim>): Informer<PersistentVolumeClaim> =>
+  claims.addIndex(BY_VOLUME, ({ spec }) => (spec.volumeName ? [spec.volumeName] : []));
+
+export const claimsNaming = (claims: AssumeCache<PersistentVolumeClaim>, volume: string): PersistentVolumeClaim[] =>
+  claims.byIndex(BY_VOLUME, volume);
+
+/**
+ * The only claim that may take a volume without a claimRef, among those that name it: the one that is or was bound to
+ * it, since the volume holds its data, or else one that it fits. The oldest wins a tie.
+ */
+export function rightfulClaim(
+  claims: AssumeCache<PersistentVolumeClaim>,
+  volume: PersistentVolume,
+): PersistentVolumeClaim | undefined {
+  if (volume.spec.claimRef) return undefined;
+  const naming = claimsNaming(claims, volume.metadata.name).toSorted(
+    (a, b) => timeToMs(a.metadata.creationTimestamp) - timeToMs(b.metadata.creationTimestamp),
+  );
+  return (
+    naming.find((claim) => isFullyBound(claim) && claim.status.phase === 'Bound') ??
+    naming.find(isFullyBound) ??
+    naming.find((claim) => !volumeMismatch(volume, claim))
+  );
+}
+
+/** Volumes reserved for the claim's name, and volumes of its storage class that belong to no claim. */
 export function candidateVolumes(
-  volumes: AssumeCache<PersistentVolume>,
+  {
+    volumes,
+    claims,
+  }: { readonly volumes: AssumeCache<PersistentVolume>; readonly claims: AssumeCache<PersistentVolumeClaim> },
   claim: PersistentVolumeClaim,
 ): PersistentVolume[] {
   const { namespace, name } = claim.metadata;
-  return [...volumes.byIndex(INDEX, ofClaim(namespace, name)), ...volumes.byIndex(INDEX, ofClass(claim))];
+  const free = volumes.byIndex(INDEX, ofClass(claim)).filter((volume) => !rightfulClaim(claims, volume));
+  return [...volumes.byIndex(INDEX, ofClaim(namespace, name)), ...free];
 }

@@ -28,6 +28,8 @@ export interface ClaimPlan {
 export interface ClaimFacts {
   /** The volume that the claim names or, if it names none, the best match. */
   readonly volume: PersistentVolume | undefined;
+  /** Whether that volume has no claimRef but belongs to another claim. */
+  readonly isTaken: boolean;
   readonly storageClass: StorageClass | undefined;
   defaultClass(): StorageClass | undefined;
   /** Names of the unscheduled pods that use the claim, sorted. */
@@ -46,23 +48,31 @@ export const bindsLate = (storageClass: StorageClass | undefined): boolean =>
 /** Plans one of: binding the claim, reporting why it cannot bind, or requesting dynamic provisioning. */
 export function planClaim(claim: PersistentVolumeClaim, facts: ClaimFacts): ClaimPlan {
   const { volume } = facts;
-  const obstacle = volume ? conflict(claim, volume) : absence(claim);
-  if (volume && !obstacle) return { bind: volume };
+  const obstacle = volume ? conflict(claim, volume, facts.isTaken) : absence(claim);
+  if (volume && !obstacle) {
+    // Binding a recreated volume to a claim that is being deleted would release it, and the Delete policy erase it.
+    const isLeaving = claim.status.phase === 'Lost' && claim.metadata.deletionTimestamp && !volume.spec.claimRef?.uid;
+    return isLeaving ? {} : { bind: volume };
+  }
   if (wasBound(claim)) return claim.status.phase === 'Lost' ? {} : { phase: 'Lost', event: obstacle };
   return claim.spec.volumeName ? { phase: 'Pending', event: obstacle } : planSupply(claim, facts);
 }
 
 /** Why the claim cannot have this volume. */
-export function conflict(claim: PersistentVolumeClaim, volume: PersistentVolume): ClaimEvent | undefined {
+export function conflict(
+  claim: PersistentVolumeClaim,
+  volume: PersistentVolume,
+  isTaken = false,
+): ClaimEvent | undefined {
   const { claimRef } = volume.spec;
   if (wasBound(claim)) {
-    if (!claimRef || claimRef.uid === claim.metadata.uid) return undefined;
+    if (claimRef ? claimRef.uid === claim.metadata.uid || isReservedFor(volume, claim) : !isTaken) return undefined;
     return warning('ClaimMisbound', 'Two claims are bound to the same volume, this one is bound incorrectly');
   }
   // A volume that the claim does not name was selected because it fits.
   if (!claim.spec.volumeName || isReservedFor(volume, claim)) return undefined;
   const name = quote(volume.metadata.name);
-  if (claimRef) return warning('FailedBinding', `volume ${name} already bound to a different claim.`);
+  if (claimRef || isTaken) return warning('FailedBinding', `volume ${name} already bound to a different claim.`);
   const mismatch = volumeMismatch(volume, claim);
   return mismatch ? warning('VolumeMismatch', `Cannot bind to requested volume ${name}: ${mismatch}`) : undefined;
 }

@@ -1,11 +1,16 @@
-import { type PersistentVolume, type PersistentVolumeClaim, persistentvolumes } from '../../api/core/v1.gen.ts';
+import {
+  type PersistentVolume,
+  type PersistentVolumeClaim,
+  persistentvolumeclaims,
+  persistentvolumes,
+} from '../../api/core/v1.gen.ts';
 import { defaultClass } from '../../api/helpers/default-class.ts';
 import { withMigratedTo } from '../../api/helpers/migrated-provisioners.ts';
 import { findVolume, volumeAnnotations } from '../../api/helpers/persistent-volumes.ts';
 import { isPodTerminal } from '../../api/helpers/pod-status.ts';
 import { storageClassOf } from '../../api/helpers/storage-class.ts';
 import { unlessNotFound } from '../../api/machinery/errors.ts';
-import { candidateVolumes } from '../../client/volume-index.ts';
+import { candidateVolumes, rightfulClaim } from '../../client/volume-index.ts';
 import { podsUsing } from '../shared/pods-by-claim.ts';
 import type { BinderContext } from './binder-context.ts';
 import { bindsLate, type ClaimFacts, conflict, planClaim, wasBound } from './claim-plan.ts';
@@ -32,6 +37,7 @@ export class ClaimSync {
       return true;
     }
     const { bind, update, phase, event } = planClaim(claim, await this.#facts(claim));
+    if (bind && wasBound(claim) && !bind.spec.claimRef?.uid && !(await this.#exists(claim))) return false;
     if (bind) await bindings.bind(bind, claim);
     if (update) await bindings.updateClaim(update);
     if (phase) await bindings.setClaimPhase(claim, phase);
@@ -39,11 +45,20 @@ export class ClaimSync {
     return !bind && !wasBound(claim);
   }
 
+  /** A volume that is bound to a claim that only the cache still has would be reclaimed at once. */
+  async #exists({ metadata: { namespace = '', name, uid } }: PersistentVolumeClaim): Promise<boolean> {
+    const live = await this.#context.client.resource(persistentvolumeclaims).get(namespace, name).catch(unlessNotFound);
+    return live?.metadata.uid === uid;
+  }
+
   async #facts(claim: PersistentVolumeClaim): Promise<ClaimFacts> {
-    const { classes, pods } = this.#context;
+    const { bindings, classes, pods } = this.#context;
     const storageClass = classes.store.get('', storageClassOf(claim) ?? '');
+    const volume = await this.#volumeFor(claim, bindsLate(storageClass));
+    const rightful = volume && rightfulClaim(bindings.claims, volume);
     return {
-      volume: await this.#volumeFor(claim, bindsLate(storageClass)),
+      volume,
+      isTaken: rightful !== undefined && rightful.metadata.uid !== claim.metadata.uid,
       storageClass,
       defaultClass: () => defaultClass(classes.store.list()),
       consumers: () =>
@@ -58,9 +73,7 @@ export class ClaimSync {
     const { bindings, client } = this.#context;
     const { volumeName } = claim.spec;
     if (!volumeName) {
-      return wasBound(claim)
-        ? undefined
-        : findVolume(claim, candidateVolumes(bindings.volumes, claim), { reservedOnly });
+      return wasBound(claim) ? undefined : findVolume(claim, candidateVolumes(bindings, claim), { reservedOnly });
     }
     const cached = bindings.volumes.get('', volumeName);
     if (!wasBound(claim) || (cached && !conflict(claim, cached))) return cached;

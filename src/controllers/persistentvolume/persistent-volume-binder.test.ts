@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { NAMESPACE, type TestCluster, testCluster } from '../../../test/support/controller-cluster.ts';
 import { testSeed } from '../../../test/support/seed.ts';
 import {
@@ -229,7 +229,7 @@ test('WaitForFirstConsumer requests provisioning only after a node is selected',
   expect(await phases()).toMatchObject({ data: 'Bound', made: 'Bound', 'not-mine-to-give': 'Available' });
 });
 
-test('a claim whose volume is gone becomes Lost and is never rebound', async () => {
+test('a claim whose volume is gone becomes Lost and takes no other volume', async () => {
   await volume('disk', '1Gi');
   await claim('data', '1Gi');
   await cluster.update(persistentvolumes, 'disk', (pv) => ({ ...pv, metadata: { ...pv.metadata, finalizers: [] } }));
@@ -240,6 +240,95 @@ test('a claim whose volume is gone becomes Lost and is never rebound', async () 
   expect(await cluster.events()).toContain(
     'ClaimLost: Bound claim has lost its PersistentVolume. Data on the volume is lost!',
   );
+});
+
+describe('a volume that is created again', () => {
+  const api = () => cluster.client.resource(persistentvolumes);
+  const holder = async () => (await cluster.get(persistentvolumes, 'disk')).spec.claimRef?.name;
+  const erasable = { persistentVolumeReclaimPolicy: 'Delete', hostPath: { path: '/tmp/x' } } as const;
+  let uid: string;
+  beforeEach(async () => {
+    await volume('disk', '1Gi');
+    ({ uid } = (await claim('owner', '1Gi')).metadata);
+    await api().patch('', 'disk', { type: 'merge', body: { metadata: { finalizers: null } } });
+    await api().delete('', 'disk');
+    await cluster.quiet();
+    expect(await phases()).toEqual({ owner: 'Lost' });
+  });
+
+  test.each([
+    ['no claimRef', () => ({})],
+    ['a claimRef by name', () => ({ claimRef: { namespace: NAMESPACE, name: 'owner' } })],
+    ['its old claimRef', () => ({ claimRef: { namespace: NAMESPACE, name: 'owner', uid } })],
+  ])('with %s goes to its claim, and is never Available to others', async (_, spec) => {
+    await claim('any', '1Gi');
+    await claim('by-name', '1Gi', { volumeName: 'disk' });
+    const free: string[] = [];
+    const watch = api().watch(
+      '',
+      {},
+      {
+        event: (_, { spec, status }) => void (status.phase === 'Available' && !spec.claimRef && free.push('disk')),
+        end() {},
+      },
+    );
+    await volume('disk', '1Gi', spec());
+    watch.stop();
+    expect(free).toEqual([]);
+    expect(await phases()).toEqual({ disk: 'Bound', owner: 'Bound', any: 'Pending', 'by-name': 'Pending' });
+    expect(await holder()).toBe('owner');
+  });
+
+  test('while the controller is down goes to its claim, whatever the order of the list', async () => {
+    await claim('any', '1Gi');
+    await claim('by-name', '1Gi', { volumeName: 'disk' });
+    cluster.failures = 2;
+    await volume('disk', '1Gi');
+    await api().patch(
+      '',
+      'disk',
+      { type: 'merge', body: { status: { phase: 'Available' } } },
+      { subresource: 'status' },
+    );
+    cluster.failures = 0;
+    await cluster.restart();
+    expect(await phases()).toEqual({ disk: 'Bound', owner: 'Bound', any: 'Pending', 'by-name': 'Pending' });
+  });
+
+  test('returns to its claim when the claimRef is cleared', async () => {
+    await volume('disk', '1Gi');
+    await claim('any', '1Gi');
+    await cluster.update(persistentvolumes, 'disk', ({ spec: { claimRef: _, ...spec }, ...pv }) => ({ ...pv, spec }));
+    expect(await phases()).toEqual({ disk: 'Bound', owner: 'Bound', any: 'Pending' });
+    expect(await holder()).toBe('owner');
+  });
+
+  test('is not reclaimed for the UID of an earlier claim', async () => {
+    await volume('disk', '1Gi', { ...erasable, claimRef: { namespace: NAMESPACE, name: 'owner', uid: 'earlier' } });
+    expect(await phases()).toEqual({ disk: 'Pending', owner: 'Lost' });
+    expect((await cluster.events()).join()).toContain('Remove spec.claimRef.uid to bind them.');
+    await api().patch('', 'disk', { type: 'merge', body: { spec: { claimRef: { uid: null } } } });
+    await cluster.quiet();
+    expect(await phases()).toEqual({ disk: 'Bound', owner: 'Bound' });
+  });
+
+  test('is not reclaimed with a lost claim that is being deleted', async () => {
+    const finalize = (finalizers: string[]) =>
+      cluster.update(persistentvolumeclaims, 'owner', (pvc) => ({ ...pvc, metadata: { ...pvc.metadata, finalizers } }));
+    await finalize(['example.com/hold']);
+    await remove('owner');
+    await volume('disk', '1Gi', erasable);
+    await finalize([]);
+    expect(await phases()).toEqual({ disk: 'Available' });
+  });
+
+  test('is not reclaimed with a deleted claim that the cache still has', async () => {
+    cluster.lag = { persistentvolumeclaims: 1000 };
+    await remove('owner');
+    await volume('disk', '1Gi', erasable);
+    await cluster.advance(1000);
+    expect(await phases()).toEqual({ disk: 'Available' });
+  });
 });
 
 test('bindings stay one-to-one although a third of the writes fail', async () => {

@@ -12,7 +12,7 @@ import { storageClassOf } from '../../api/helpers/storage-class.ts';
 import { type StorageClass, storageclasses } from '../../api/storage/v1.gen.ts';
 import { AssumeCache } from '../../client/assume-cache.ts';
 import { keyOf, splitKey } from '../../client/store.ts';
-import { indexVolumes, reservedVolumes } from '../../client/volume-index.ts';
+import { claimsNaming, indexClaims, indexVolumes, reservedVolumes } from '../../client/volume-index.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { indexByClaim } from '../shared/pods-by-claim.ts';
@@ -25,7 +25,7 @@ import { collectVolumes } from './metrics.ts';
 import { recycledVolume } from './recycler.ts';
 import { VolumeSync } from './volume-sync.ts';
 
-/** Claims that have never been bound, by the volume they name or else by their class. */
+/** Claims that have never been bound and name no volume, by their class. */
 const UNBOUND = 'unbound';
 /** Events expire after an hour, so those of a pending claim are repeated. */
 const EVENT_REPEAT_MS = 30 * 60_000;
@@ -37,7 +37,7 @@ const RETRY_MS = 15_000;
  */
 export function startPersistentVolumeBinder(context: ControllerContext): ControllerHandle {
   const { informers, client } = context;
-  const claims = informers.informer(persistentvolumeclaims).addIndex(UNBOUND, unboundIndexKeys);
+  const claims = indexClaims(informers.informer(persistentvolumeclaims)).addIndex(UNBOUND, unboundIndexKeys);
   const volumes = indexVolumes(informers.informer(persistentvolumes));
   const classes = informers.informer(storageclasses);
   const allPods = indexByClaim(informers.informer(pods));
@@ -61,19 +61,21 @@ export function startPersistentVolumeBinder(context: ControllerContext): Control
     const onVolume = (volume: PersistentVolume) => {
       const { metadata, spec, status } = volume;
       queue.add(metadata.name);
-      addAll(claims.store.byIndex(UNBOUND, ofVolume(metadata.name)));
+      const isSettled = (claim: PersistentVolumeClaim) =>
+        wasBound(claim) && claim.status.phase === 'Bound' && spec.claimRef?.uid === claim.metadata.uid;
+      addAll(claimsNaming(bindings.claims, metadata.name).filter((claim) => !isSettled(claim)));
       if (spec.claimRef) {
         const claim = claims.store.get(spec.claimRef.namespace ?? '', spec.claimRef.name ?? '');
         if (claim && !wasBound(claim)) queue.add(keyOf(claim));
       } else if (status.phase === 'Available') {
-        const waiting = claims.store.byIndex(UNBOUND, ofClass(storageClassOf(volume) ?? ''));
+        const waiting = claims.store.byIndex(UNBOUND, storageClassOf(volume) ?? '');
         addAll(waiting.filter((claim) => !volumeMismatch(volume, claim)));
       }
     };
     const onClass = (found: StorageClass) => {
-      addAll(claims.store.byIndex(UNBOUND, ofClass(found.metadata.name)));
+      addAll(claims.store.byIndex(UNBOUND, found.metadata.name));
       if (!isDefaultClass(found)) return;
-      addAll(claims.store.byIndex(UNBOUND, ofClass('')).filter((claim) => storageClassOf(claim) === undefined));
+      addAll(claims.store.byIndex(UNBOUND, '').filter((claim) => storageClassOf(claim) === undefined));
     };
     const onPod = (pod: Pod) => {
       const recycled = recycledVolume(pod);
@@ -83,12 +85,17 @@ export function startPersistentVolumeBinder(context: ControllerContext): Control
       claims.addHandler({
         onAdd: (claim) => queue.add(keyOf(claim)),
         onUpdate: (_, claim) => queue.add(keyOf(claim)),
-        onDelete: ({ metadata }) => addAll(reservedVolumes(volumes, metadata.namespace, metadata.name)),
+        onDelete: ({ metadata, spec }) => {
+          addAll(reservedVolumes(volumes, metadata.namespace, metadata.name));
+          const named = volumes.store.get('', spec.volumeName ?? '');
+          if (named) onVolume(named);
+        },
       }),
       volumes.addHandler({
         onAdd: onVolume,
         onUpdate: (_, volume) => onVolume(volume),
-        onDelete: ({ spec }) => {
+        onDelete: ({ metadata, spec }) => {
+          addAll(claimsNaming(bindings.claims, metadata.name));
           if (spec.claimRef) queue.add(`${spec.claimRef.namespace}/${spec.claimRef.name}`);
         },
       }),
@@ -134,11 +141,6 @@ export function startPersistentVolumeBinder(context: ControllerContext): Control
   };
 }
 
-const ofClass = (name: string): string => `class ${name}`;
-const ofVolume = (name: string): string => `volume ${name}`;
-
 function unboundIndexKeys(claim: PersistentVolumeClaim): string[] {
-  if (wasBound(claim)) return [];
-  const { volumeName } = claim.spec;
-  return [volumeName ? ofVolume(volumeName) : ofClass(storageClassOf(claim) ?? '')];
+  return wasBound(claim) || claim.spec.volumeName ? [] : [storageClassOf(claim) ?? ''];
 }

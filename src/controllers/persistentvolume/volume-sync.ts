@@ -1,9 +1,10 @@
 import { type PersistentVolume, type PersistentVolumeClaim, persistentvolumeclaims } from '../../api/core/v1.gen.ts';
 import { withMigratedTo } from '../../api/helpers/migrated-provisioners.ts';
-import { isSameMode, volumeAnnotations } from '../../api/helpers/persistent-volumes.ts';
+import { isFullyBound, isSameMode, volumeAnnotations } from '../../api/helpers/persistent-volumes.ts';
 import { hasAnnotation } from '../../api/machinery/annotations.ts';
 import { isNotFound } from '../../api/machinery/errors.ts';
 import { keyOf } from '../../client/store.ts';
+import { claimsNaming, rightfulClaim } from '../../client/volume-index.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
 import { quote } from '../../schema/messages/quote.ts';
 import type { BinderContext } from './binder-context.ts';
@@ -54,14 +55,36 @@ export class VolumeSync {
       await bindings.updateVolume({ ...volume, metadata: { ...volume.metadata, annotations: known } });
       return false;
     }
+    const rightful = rightfulClaim(bindings.claims, volume);
+    if (rightful) {
+      // It does not become Available, so that no scheduler offers it to another claim.
+      queue.add(keyOf(rightful));
+      return false;
+    }
     const claim = volume.spec.claimRef?.uid ? await this.#claimOf(volume) : undefined;
     const standing = standingOf(volume, claim);
-    if (standing === 'abandoned') return await this.#release(volume);
+    if (standing === 'abandoned') return !this.#holdsRestored(volume) && (await this.#release(volume));
     if (standing === 'passedOver') await bindings.unbind(volume);
     else if (claim && standing === 'offered') queue.add(keyOf(claim));
     else if (claim && standing === 'incompatible') this.#recordModeMismatch(volume, claim);
     else await bindings.setVolumePhase(volume, standing === 'inUse' ? 'Bound' : 'Available');
     return false;
+  }
+
+  /**
+   * A volume and its claim that are restored from an export have new UIDs, and the claimRef has the old one. Such a
+   * volume stays Pending, with a warning, if releasing it would erase the claim's data.
+   */
+  #holdsRestored(volume: PersistentVolume): boolean {
+    const { metadata, spec, status } = volume;
+    if (status.phase !== 'Pending' || spec.persistentVolumeReclaimPolicy === 'Retain') return false;
+    const claim = claimsNaming(this.#context.bindings.claims, metadata.name).find(
+      (one) => isFullyBound(one) && keyOf(one) === `${spec.claimRef?.namespace}/${spec.claimRef?.name}`,
+    );
+    if (!claim) return false;
+    const message = `The volume is not reclaimed because claim ${keyOf(claim)} is bound to it, but spec.claimRef.uid is that of an earlier claim. Remove spec.claimRef.uid to bind them.`;
+    this.#context.recorder.event(volume, 'Warning', 'ClaimMisbound', message);
+    return true;
   }
 
   #recordModeMismatch(volume: PersistentVolume, claim: PersistentVolumeClaim): void {

@@ -19,7 +19,7 @@ import {
 import { AssumeCache } from '../../client/assume-cache.ts';
 import type { Informer, InformerFactory } from '../../client/informer.ts';
 import { keyOf } from '../../client/store.ts';
-import { indexVolumes } from '../../client/volume-index.ts';
+import { indexClaims, indexVolumes } from '../../client/volume-index.ts';
 import type { ClusterEvent } from '../model/events.ts';
 import { ObjectWaiters } from './object-waiters.ts';
 
@@ -43,7 +43,7 @@ export class VolumeCache {
   readonly hasSynced: Promise<unknown>;
 
   constructor(informers: InformerFactory, onEvent: OnEvent) {
-    const claims = informers.informer(persistentvolumeclaims);
+    const claims = indexClaims(informers.informer(persistentvolumeclaims));
     const volumes = indexVolumes(informers.informer(persistentvolumes));
     // Registered before the handlers below, so that woken waiters see the new state.
     this.claims = new AssumeCache(claims);
@@ -72,7 +72,12 @@ export class VolumeCache {
       claims.addHandler({
         onAdd: (claim) => onClaim('PersistentVolumeClaim/Add', claim),
         onUpdate: (_, claim) => onClaim('PersistentVolumeClaim/Update', claim),
-        onDelete: (claim) => this.watchers.wake(keyOf(claim)),
+        onDelete: (claim) => {
+          this.watchers.wake(keyOf(claim));
+          // The claim kept others from this volume.
+          if (this.volumes.get('', claim.spec.volumeName ?? '')?.status.phase === 'Available')
+            onEvent('PersistentVolume/Update');
+        },
       }),
       volumes.addHandler({
         onAdd: (volume) => onVolume('PersistentVolume/Add', volume),

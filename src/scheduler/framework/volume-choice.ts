@@ -54,7 +54,7 @@ export function volumeNeeds(pod: Pod, cache: VolumeCache): VolumeNeeds | string 
 
 /** Matching volumes on any node: those reserved for the claim, then the others by ascending size. */
 function suitableFor(claim: PersistentVolumeClaim, cache: VolumeCache): PersistentVolume[] {
-  return candidateVolumes(cache.volumes, claim)
+  return candidateVolumes(cache, claim)
     .filter((volume) => findVolume(claim, [volume], {}))
     .sort(({ spec: a }, { spec: b }) =>
       a.claimRef || b.claimRef
