@@ -79,12 +79,14 @@ export function planPlacement(view: DaemonSetState, failed: (pod: Pod, node: str
   return { create, remove: [...remove, ...stranded] };
 }
 
-/** The pods to keep during a surge: the oldest current pod, and the oldest outdated one while it is still needed. */
+/** The pods to keep during a surge: the oldest current pod, and an outdated one while it is still needed. */
 function surgePair({ set, hash, now }: DaemonSetState, active: readonly Pod[]): (Pod | undefined)[] {
   const current = active.find((pod) => isCurrent(pod, hash));
-  const old = active.find((pod) => !isCurrent(pod, hash));
-  const isOldNeeded =
-    !current || (old && isPodReady(old) && !isPodAvailable(current, set.spec.minReadySeconds ?? 0, now));
+  const isAvailable = (pod: Pod) => isPodAvailable(pod, set.spec.minReadySeconds ?? 0, now);
+  // After two updates in a row a node has two outdated pods, and the older one may not be the one that serves.
+  const outdated = active.filter((pod) => !isCurrent(pod, hash));
+  const old = outdated.find(isAvailable) ?? outdated.find(isPodReady) ?? outdated[0];
+  const isOldNeeded = !current || (old && isPodReady(old) && !isAvailable(current));
   return isOldNeeded ? [current, old] : [current];
 }
 
@@ -139,7 +141,8 @@ export function planUpdate(view: DaemonSetState): Plan {
     return { create: [], remove: oldPods(at('old-broken'), first(unavailable - down, at('old-serving'))) };
   }
   const isEligible = ({ node }: NodeUpdate) => eligible.has(node);
-  const room = surge - at('surging', 'duplicates').length;
+  // A node's place is free only when its old pod has been deleted.
+  const room = surge - at('surging', 'surged', 'duplicates').length;
   const starting = [...at('old-broken').filter(isEligible), ...first(room, at('old-serving').filter(isEligible))];
   // Delete an available pod on a node that is no longer eligible only once another node has an available pod for it.
   const spare = updates.filter(({ serves }) => serves).length - eligible.size;

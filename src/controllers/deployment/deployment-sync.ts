@@ -7,7 +7,7 @@ import {
 } from '../../api/apps/v1.gen.ts';
 import { templateHash } from '../../api/helpers/template-hash.ts';
 import { findCondition } from '../../api/machinery/conditions.ts';
-import { isAlreadyExists, isNamespaceTerminating, isNotFound } from '../../api/machinery/errors.ts';
+import { isAlreadyExists, isNamespaceTerminating, isNotFound, unlessNotFound } from '../../api/machinery/errors.ts';
 import { controllerOf, newControllerRef } from '../../api/machinery/owner-references.ts';
 import type { Draft } from '../../api/machinery/resource.ts';
 import type { Client } from '../../client/client.ts';
@@ -28,7 +28,7 @@ import {
   sameTemplate,
 } from './revisions.ts';
 import { rollBack } from './rollback.ts';
-import { allReplicaSets, currentSize, replicasOf, type Scaling, sizeAnnotations } from './scaling.ts';
+import { allReplicaSets, availableOf, currentSize, replicasOf, type Scaling, sizeAnnotations } from './scaling.ts';
 import { calculateStatus, hasDeadline, type NewCondition, untilDeadline, withCondition } from './status.ts';
 
 const MAX_NAME_LENGTH = 253;
@@ -69,6 +69,8 @@ export class DeploymentSync {
     if (rollback !== undefined) return await this.#rollBack(rollback);
 
     const scalings = phase.scale(this.#deployment, this.#sets);
+    // The event that brings the cache up to date causes another reconcile.
+    if (await this.#reliesOnStaleCache(scalings)) return;
     for (const scaling of scalings) await this.#scale(scaling);
     if (phase.prunes(this.#deployment, scalings)) await this.#pruneHistory();
     await this.#writeStatus(phase.status(this.#deployment, this.#sets, this.#now()));
@@ -82,6 +84,22 @@ export class DeploymentSync {
 
   #now(): number {
     return this.#dependencies.clock.now();
+  }
+
+  /**
+   * Available pods are given up because other ReplicaSets have enough, but the cache may lack an earlier scale-down of
+   * those. Only a write to the same ReplicaSet would conflict.
+   */
+  async #reliesOnStaleCache(scalings: readonly Scaling[]): Promise<boolean> {
+    const serving = allReplicaSets(this.#sets).filter((set) => availableOf(set) > 0);
+    if (serving.length < 2 || !scalings.some(({ set, replicas }) => replicas < availableOf(set))) return false;
+    const api = this.#dependencies.client.resource(replicasets);
+    for (const set of serving) {
+      const { namespace = '', name, generation } = set.metadata;
+      const live = await api.get(namespace, name).catch(unlessNotFound);
+      if (!live || live.metadata.generation !== generation || availableOf(live) < availableOf(set)) return true;
+    }
+    return false;
   }
 
   /** Only replaces the template. The next reconcile rolls it out. */

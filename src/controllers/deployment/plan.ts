@@ -2,7 +2,15 @@ import type { Deployment, DeploymentStatus, ReplicaSet } from '../../api/apps/v1
 import { findCondition } from '../../api/machinery/conditions.ts';
 import type { ReplicaSets } from './revisions.ts';
 import { requestedRevision } from './rollback.ts';
-import { isActive, isScalingEvent, type Scaling, scaleCurrent, scaleOld, scaleProportionally } from './scaling.ts';
+import {
+  allReplicaSets,
+  isActive,
+  isScalingEvent,
+  type Scaling,
+  scaleCurrent,
+  scaleOld,
+  scaleProportionally,
+} from './scaling.ts';
 import { calculateStatus, hasDeadline, isComplete, type NewCondition, rolloutStatus } from './status.ts';
 
 /**
@@ -53,7 +61,9 @@ export function phaseOf(
   sets: ReplicaSets,
   hasRunningPods: (sets: readonly ReplicaSet[]) => boolean,
 ): Phase {
-  if (deployment.spec.paused || isScalingEvent(deployment, sets)) return holding;
+  // Recreate has no proportions to keep, and would wait forever for them.
+  const canScale = !isRecreate(deployment) || allReplicaSets(sets).filter(isActive).length < 2;
+  if (deployment.spec.paused || (canScale && isScalingEvent(deployment, sets))) return holding;
   const mustDrain =
     isRecreate(deployment) &&
     (sets.old.some((set) => isActive(set) || set.status.replicas > 0) || hasRunningPods(sets.old));

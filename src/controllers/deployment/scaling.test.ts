@@ -115,6 +115,22 @@ test('proportional scaling distributes exactly replicas plus maxSurge', () => {
   );
 });
 
+test('a status that still counts deleted pods frees no others', () => {
+  const old = set('old', 3, 10);
+  expect(scaleOld(deployment(2, 2, 0), { current: set('new', 1, 0), old: [old] })).toEqual([{ set: old, replicas: 2 }]);
+  const regrown = set('new', 4, 4);
+  const current = { ...regrown, metadata: { ...regrown.metadata, generation: 3 } };
+  expect(scaleOld(deployment(4, 2, 0), { current, old: [set('old', 2, 2)] })).toEqual([]);
+});
+
+test('proportional scaling keeps the available pods that maxUnavailable demands', () => {
+  const generations = { current: set('new', 5, 0, 13), old: [set('old', 8, 8, 13)] };
+  expect(scaleProportionally(deployment(3, '25%', '25%'), generations)).toMatchObject([
+    { set: { metadata: { name: 'old' } }, replicas: 3 },
+    { set: { metadata: { name: 'new' } }, replicas: 1 },
+  ]);
+});
+
 test('a single active ReplicaSet gets all replicas, and a saturated new one scales the old ones to zero', () => {
   const wanted = deployment(5, 1, 1);
   expect(scaleProportionally(wanted, { current: set('new', 3, 3), old: [set('old', 0, 0)] })).toMatchObject([

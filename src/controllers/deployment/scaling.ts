@@ -10,7 +10,8 @@ export interface Scaling {
 }
 
 export const replicasOf = (object: Deployment | ReplicaSet): number => object.spec.replicas ?? 1;
-const availableOf = (set: ReplicaSet): number => set.status.availableReplicas ?? 0;
+/** The available pods that stay. After a scale-down, the status still counts those that are about to be deleted. */
+export const availableOf = (set: ReplicaSet): number => Math.min(set.status.availableReplicas ?? 0, replicasOf(set));
 export const isActive = (set: ReplicaSet): boolean => replicasOf(set) > 0;
 export const sumReplicas = (sets: readonly ReplicaSet[]): number => sets.reduce((sum, set) => sum + replicasOf(set), 0);
 export const allReplicaSets = ({ current, old }: ReplicaSets): readonly ReplicaSet[] =>
@@ -40,7 +41,10 @@ export function maxUnavailable(deployment: Deployment): number {
   return Math.min(limits(deployment).unavailable, replicasOf(deployment));
 }
 
-/** After a restart, a ReplicaSet that was scaled down may have pods that neither its spec nor its status counts. */
+/** The fewest available pods that the controller may leave. */
+const minAvailable = (deployment: Deployment): number => replicasOf(deployment) - maxUnavailable(deployment);
+
+/** Such a ReplicaSet may have pods that neither its spec nor its status counts, or lack pods that both count. */
 const hasStaleStatus = ({ metadata, status }: ReplicaSet): boolean =>
   (status.observedGeneration ?? 0) < (metadata.generation ?? 0);
 
@@ -83,14 +87,14 @@ const sum = (counts: readonly number[]): number => counts.reduce((total, count) 
  * enough stay available.
  */
 export function scaleOld(deployment: Deployment, { current, old }: ReplicaSets): Scaling[] {
-  if (!current) return [];
   const sets = old.filter(isActive);
-  const stillNeeded = replicasOf(deployment) - maxUnavailable(deployment) - availableOf(current);
+  if (!current || [current, ...sets].some(hasStaleStatus)) return [];
+  const stillNeeded = minAvailable(deployment) - availableOf(current);
   const excess = sumReplicas(sets) - stillNeeded;
   if (excess <= 0) return [];
   const unavailable = allot(
     excess,
-    sets.map((set) => Math.max(0, replicasOf(set) - availableOf(set))),
+    sets.map((set) => replicasOf(set) - availableOf(set)),
   );
   const remaining = sets.map((set, i) => replicasOf(set) - (unavailable[i] ?? 0));
   const available = allot(sum(sets.map(availableOf)) - stillNeeded, remaining);
@@ -107,13 +111,15 @@ export function scaleProportionally(deployment: Deployment, generations: Replica
   const { current, old } = generations;
   const desired = replicasOf(deployment);
   const active = allReplicaSets(generations).filter(isActive);
+  if (active.length > 1 && desired > 0 && active.some(hasStaleStatus)) return [];
   const sole = current && isSaturated(deployment, current) ? current : undefined;
-  if (active.length > 1 && !sole) return isRolling(deployment) ? apportion(deployment, active) : [];
-  // One ReplicaSet gets all replicas, and the others none.
+  if (active.length > 1 && !sole)
+    return isRolling(deployment) ? keepAvailable(deployment, apportion(deployment, active)) : [];
+  // One ReplicaSet gets all replicas, and the others none. One that has its size already may still need its annotations.
   const owner = sole ?? active[0] ?? current ?? old.at(-1);
   return allReplicaSets(generations)
     .map((set) => ({ set, replicas: set === owner ? desired : 0 }))
-    .filter(({ set, replicas }) => replicas !== replicasOf(set));
+    .filter(({ set, replicas }) => replicas !== replicasOf(set) || isScaledForOther(deployment, set));
 }
 
 /**
@@ -138,6 +144,20 @@ function apportion(deployment: Deployment, active: readonly ReplicaSet[]): Scali
   return sets.map((set, i) => ({ set, replicas: Math.max(0, replicasOf(set) + direction * (moves[i] ?? 0)) }));
 }
 
+/** Moves replicas that would be unavailable to the sets that lose available pods, until maxUnavailable holds. */
+function keepAvailable(deployment: Deployment, scalings: readonly Scaling[]): Scaling[] {
+  const kept = sum(scalings.map(({ set, replicas }) => Math.min(replicas, availableOf(set))));
+  const gained = allot(
+    minAvailable(deployment) - kept,
+    scalings.map(({ set, replicas }) => Math.max(0, availableOf(set) - replicas)),
+  );
+  const lost = allot(
+    sum(gained),
+    scalings.map(({ set, replicas }) => Math.max(0, replicas - availableOf(set))),
+  );
+  return scalings.map(({ set, replicas }, i) => ({ set, replicas: replicas + (gained[i] ?? 0) - (lost[i] ?? 0) }));
+}
+
 function isSaturated(deployment: Deployment, set: ReplicaSet): boolean {
   const wanted = replicasOf(deployment);
   return noted(set, DESIRED_REPLICAS) === wanted && replicasOf(set) === wanted && availableOf(set) === wanted;
@@ -145,10 +165,12 @@ function isSaturated(deployment: Deployment, set: ReplicaSet): boolean {
 
 /** Whether the Deployment's `replicas` changed since its ReplicaSets were last scaled. */
 export function isScalingEvent(deployment: Deployment, generations: ReplicaSets): boolean {
-  return allReplicaSets(generations).some((set) => {
-    const desired = noted(set, DESIRED_REPLICAS);
-    return isActive(set) && desired !== undefined && desired !== replicasOf(deployment);
-  });
+  return allReplicaSets(generations).some((set) => isScaledForOther(deployment, set));
+}
+
+function isScaledForOther(deployment: Deployment, set: ReplicaSet): boolean {
+  const desired = noted(set, DESIRED_REPLICAS);
+  return isActive(set) && desired !== undefined && desired !== replicasOf(deployment);
 }
 
 /** The desired-replicas and max-replicas annotations, which proportional scaling reads later. */

@@ -130,13 +130,14 @@ class ReplicaController<T extends KubeObject> {
     const { clock } = this.#context;
     const wanted = this.#kind.replicas(set);
     const satisfied = this.#expectations.satisfied(key);
+    const countsDeleted = this.#expectations.awaitsDeletions(key);
     const owned = await this.#owned(set);
     const now = clock.now();
     const seen = countReplicas(wanted, owned.alike, now);
     let error: unknown;
     if (satisfied && !set.metadata.deletionTimestamp) error = await this.#manage(key, set, seen.active, owned);
     if (!satisfied) queue.addAfter(key, EXPECTATION_TIMEOUT_MS + 1);
-    await this.#writeStatus(set, calculateStatus(wanted, seen, error, now));
+    await this.#writeStatus(set, calculateStatus(wanted, seen, error, now), countsDeleted);
     if (error !== undefined) throw error;
     const active = owned.alike.map(({ one }) => one).filter(isPodActive);
     const wait = untilNextAvailable(active, wanted.spec.minReadySeconds ?? 0, now);
@@ -190,7 +191,8 @@ class ReplicaController<T extends KubeObject> {
 
   async #delete(key: string, set: T, active: readonly Pod[], count: number): Promise<unknown> {
     const now = this.#context.clock.now();
-    const toDelete = podsToDelete(active, this.#related(set), count, now);
+    const { minReadySeconds } = this.#kind.replicas(set).spec;
+    const toDelete = podsToDelete(active, this.#related(set), count, now, minReadySeconds);
     if (count < active.length) this.#metrics?.scaledDown(active, toDelete, now);
     this.#expectations.expect(key, 0, toDelete.map(keyOf));
     return this.#expectedPods.delete(key, set, toDelete);
@@ -207,10 +209,18 @@ class ReplicaController<T extends KubeObject> {
     return siblings.reduce<Pod[]>((all, other) => all.concat(controlledBy(this.pods, other)), []);
   }
 
-  async #writeStatus(set: T, status: ReplicaSetStatus): Promise<void> {
+  /**
+   * A status that counts deleted pods leaves observedGeneration as it is. If the set has grown again, its Deployment
+   * would otherwise take them for available pods.
+   */
+  async #writeStatus(set: T, status: ReplicaSetStatus, countsDeleted: boolean): Promise<void> {
     const { type, replicas, withStatus } = this.#kind;
-    const next = withStatus(set, status);
-    if (sameStatus(replicas(set).status, replicas(next).status)) return;
-    await writeStatus(this.#context.client, type, set, (fresh) => withStatus(fresh, status));
+    const updated = (of: T) =>
+      withStatus(
+        of,
+        countsDeleted ? { ...status, observedGeneration: replicas(of).status.observedGeneration } : status,
+      );
+    if (sameStatus(replicas(set).status, replicas(updated(set)).status)) return;
+    await writeStatus(this.#context.client, type, set, updated);
   }
 }

@@ -1,6 +1,6 @@
 import type { ContainerStatus, Pod } from '../../api/core/v1.gen.ts';
 import { isSidecar } from '../../api/helpers/pod-containers.ts';
-import { isPodActive, isPodReady, readySince } from '../../api/helpers/pod-status.ts';
+import { isPodActive, isPodAvailable, isPodReady, readySince } from '../../api/helpers/pod-status.ts';
 import { timeToMs } from '../../schema/scalars/time.ts';
 import { getOrCreate } from '../../utils/collections/get-or-create.ts';
 
@@ -58,17 +58,33 @@ type Order<T> = (a: T, b: T) => number;
 
 /**
  * The `count` pods to delete on scale-down. `related` are the pods of all ReplicaSets with the same owner; nodes with
- * more of them lose pods first.
+ * more of them lose pods first. Available pods go last, which a Deployment's maxUnavailable relies on.
  * https://kubernetes.io/docs/concepts/workloads/controllers/replicaset/#scaling-a-replicaset
  */
-export function podsToDelete(pods: readonly Pod[], related: readonly Pod[], count: number, now: number): Pod[] {
+export function podsToDelete(
+  pods: readonly Pod[],
+  related: readonly Pod[],
+  count: number,
+  now: number,
+  minReadySeconds = 0,
+): Pod[] {
   if (count >= pods.length) return [...pods];
   const onNode = activeByNode(related);
   const age: Order<number> = (since, other) => magnitude(now - since) - magnitude(now - other);
-  const ranked = pods.map(candidate).map((one) => ({ one, neighbours: onNode.get(one.node) ?? 0 }));
+  const ranked = pods
+    .map(candidate)
+    .map((one) => ({
+      one,
+      neighbours: onNode.get(one.node) ?? 0,
+      available: minReadySeconds === 0 || isPodAvailable(one.pod, minReadySeconds, now),
+    }));
   ranked.sort(
     (a, b) =>
-      byProgress(a.one, b.one) || a.one.cost - b.one.cost || b.neighbours - a.neighbours || byAge(a.one, b.one, age),
+      byProgress(a.one, b.one) ||
+      Number(a.available) - Number(b.available) ||
+      a.one.cost - b.one.cost ||
+      b.neighbours - a.neighbours ||
+      byAge(a.one, b.one, age),
   );
   return ranked.slice(0, count).map(({ one }) => one.pod);
 }
