@@ -1,8 +1,6 @@
-import { request as httpRequest } from 'node:http';
-import { request as httpsRequest } from 'node:https';
 import { connect } from 'node:net';
 import { domainToASCII } from 'node:url';
-import { Client, credentials } from '@grpc/grpc-js';
+import { Client, connectivityState, credentials, Metadata } from '@grpc/grpc-js';
 import type { GRPCAction, HTTPGetAction, TCPSocketAction } from '../../api/core/v1.gen.ts';
 import type { AnyContainer } from '../../api/helpers/pod-containers.ts';
 import { getOrCreate } from '../../utils/collections/get-or-create.ts';
@@ -11,6 +9,8 @@ import { messageOf } from '../../utils/errors/message-of.ts';
 import { baselineMinor, minorVersion } from '../../utils/kubernetes-version.ts';
 import { joinHostPort } from '../../utils/net/ip.ts';
 import { loadProto } from '../../utils/proto.ts';
+import { endpointOf, exchange, type RequestHeaders } from './http-exchange.ts';
+import type { HttpAnswer } from './http-response.ts';
 
 /** `message` is for the Unhealthy event. */
 export interface ProbeOutcome {
@@ -18,18 +18,14 @@ export interface ProbeOutcome {
   readonly message: string;
 }
 
-/** Maximum response bytes that are read and reported. */
-const MAX_BODY_BYTES = 10 * 1024;
-const MAX_HEADER_BYTES = 1 << 20;
+const REDIRECTS = [301, 302, 303, 307, 308];
 /** Go ignores these in a request's header map. */
-const FRAMING_HEADERS = ['content-length', 'transfer-encoding', 'trailer'];
+const FRAMING_HEADERS = ['Content-Length', 'Transfer-Encoding', 'Trailer'];
 /** An empty host would mean the node itself. */
 const NO_ADDRESS: ProbeOutcome = { result: 'unknown', message: 'the pod has no IP address' };
 
-type RequestHeaders = Readonly<Record<string, string | string[] | undefined>>;
-
 /** A socket that the agent cannot open says nothing about the container. */
-const agentFault = (error: Error): ProbeOutcome | undefined =>
+const agentFault = (error: unknown): ProbeOutcome | undefined =>
   isErrno(error, 'EMFILE', 'ENFILE', 'ENOMEM', 'ENOBUFS')
     ? { result: 'unknown', message: messageOf(error) }
     : undefined;
@@ -58,18 +54,13 @@ export async function probeHttp(
 ): Promise<ProbeOutcome> {
   const answer = await httpGet(action, podIP, container, `kube-probe/${minorVersion(minor)}`, timeout);
   if ('result' in answer) return answer;
-  const { status, location, body } = answer;
+  const { status, body, bodyError } = answer;
+  // As in Kubernetes, a response whose body breaks off or stalls counts as neither.
+  if (bodyError) return { result: 'unknown', message: bodyError };
   if (status < 200 || status >= 400)
     return { result: 'failure', message: `HTTP probe failed with statuscode: ${status}` };
-  if (status >= 300 && location)
-    return { result: 'warning', message: `Probe terminated redirects, Response body: ${body}` };
+  if (status >= 300) return { result: 'warning', message: `Probe terminated redirects, Response body: ${body}` };
   return { result: 'success', message: body };
-}
-
-interface HttpAnswer {
-  readonly status: number;
-  readonly location?: string;
-  readonly body: string;
 }
 
 export const NOT_TLS = 'http: server gave HTTP response to HTTPS client';
@@ -92,21 +83,20 @@ export function httpGet(
   return fetchOnce(url, requestHeaders(action, userAgent), signal, 10);
 }
 
-/** As Go's HTTP client sends them. Node writes a header's characters as bytes, so UTF-8 is encoded here. */
+/** As Go's HTTP client sends them, in its case. */
 function requestHeaders({ httpHeaders = [] }: HTTPGetAction, userAgent: string): RequestHeaders {
   const headers = new Map<string, string[]>();
   for (const { name, value } of httpHeaders) {
-    const lower = name.toLowerCase();
-    const isUnicodeHost = lower === 'host' && /\P{ASCII}/u.test(value);
+    const canonical = name.toLowerCase().replace(/(?:^|-)[a-z]/g, (start) => start.toUpperCase());
+    const isUnicodeHost = canonical === 'Host' && /\P{ASCII}/u.test(value);
     const text = isUnicodeHost ? value.replace(/^[^:]*/, (domain) => domainToASCII(domain)) : value;
-    if (!FRAMING_HEADERS.includes(lower))
-      getOrCreate(headers, lower, () => []).push(Buffer.from(text).toString('latin1'));
+    if (!FRAMING_HEADERS.includes(canonical)) getOrCreate(headers, canonical, () => []).push(text);
   }
-  getOrCreate(headers, 'user-agent', () => [userAgent]);
-  getOrCreate(headers, 'accept', () => ['*/*']);
+  getOrCreate(headers, 'User-Agent', () => [userAgent]);
+  getOrCreate(headers, 'Accept', () => ['*/*']);
   // An empty value turns a default off.
-  for (const name of ['host', 'user-agent', 'accept']) if (headers.get(name)?.[0] === '') headers.delete(name);
-  return Object.fromEntries([...headers].map(([name, values]) => [name, name === 'host' ? values[0] : values]));
+  for (const name of ['Host', 'User-Agent', 'Accept']) if (headers.get(name)?.[0] === '') headers.delete(name);
+  return headers;
 }
 
 async function fetchOnce(
@@ -116,79 +106,37 @@ async function fetchOnce(
   redirects: number,
 ): Promise<HttpAnswer | ProbeOutcome> {
   const failed = (why: string): ProbeOutcome => ({ result: 'failure', message: `Get "${url}": ${why}` });
-  let target: URL;
-  try {
-    target = new URL(url);
-  } catch {
-    return failed('invalid URL');
-  }
+  const target = URL.parse(url);
+  if (!target) return failed('invalid URL');
   if (!/^https?:$/.test(target.protocol))
     return failed(`unsupported protocol scheme "${target.protocol.slice(0, -1)}"`);
-  const answer = await new Promise<ProbeOutcome | HttpAnswer>((resolve) => {
-    const options = {
-      headers,
-      // Go accepts bare line feeds and large headers, and shell scripts that answer probes rely on it.
-      insecureHTTPParser: true,
-      maxHeaderSize: MAX_HEADER_BYTES,
-      agent: false as const,
-      // Like the kubelet, probes do not verify the pod's certificate.
-      rejectUnauthorized: false,
-      signal,
-    };
-    const request = (target.protocol === 'https:' ? httpsRequest : httpRequest)(target, options, (response) => {
-      let body = '';
-      const status = response.statusCode ?? 0;
-      const finish = () => {
-        resolve({ status, body, ...(response.headers.location && { location: response.headers.location }) });
-        response.destroy();
-      };
-      response.on('data', (chunk: Buffer) => {
-        body += chunk.toString('utf8');
-        if (body.length >= MAX_BODY_BYTES) {
-          body = body.slice(0, MAX_BODY_BYTES);
-          finish();
-        }
-      });
-      response.on('end', finish);
-      response.on('error', (error) => resolve(failed(error.message)));
-    });
-    request.on('upgrade', ({ statusCode = 0 }, socket) => {
-      socket.destroy();
-      resolve({ status: statusCode, body: '' });
-    });
-    request.on('error', (error: NodeJS.ErrnoException) =>
-      resolve(agentFault(error) ?? failed(goNetworkError(error, target))),
-    );
-    request.end();
-    // Node throws for a request that it cannot send, such as one with a line break in a header.
-  }).catch((error: unknown) => failed(messageOf(error)));
-  if ('result' in answer) return answer;
-  const { status, location } = answer;
-  if (status >= 300 && status < 400 && location) {
-    const next = URL.canParse(location, target.href) ? new URL(location, target) : undefined;
-    if (next && next.hostname === target.hostname) {
-      if (redirects === 0) return failed('stopped after 10 redirects');
-      return fetchOnce(next.href, headers, signal, redirects - 1);
-    }
+  let answer: HttpAnswer;
+  try {
+    answer = await exchange(target, headers, signal);
+  } catch (error) {
+    return agentFault(error) ?? failed(signal.aborted ? TIMED_OUT : goNetworkError(error, target));
   }
-  return answer;
+  const { status, location = '' } = answer;
+  const next = location && REDIRECTS.includes(status) ? URL.parse(location, target.href) : undefined;
+  if (next?.hostname !== target.hostname) return answer;
+  if (redirects === 0) return failed('stopped after 10 redirects');
+  // The probe's Host header follows only a relative redirect.
+  const kept = URL.canParse(location) ? new Map([...headers].filter(([name]) => name !== 'Host')) : headers;
+  return fetchOnce(next.href, kept, signal, redirects - 1);
 }
 
+const TIMED_OUT = 'context deadline exceeded (Client.Timeout exceeded while awaiting headers)';
+
 /** Go's network error messages, which users search for. */
-function goNetworkError(error: NodeJS.ErrnoException, url: URL): string {
-  const address = joinHostPort(
-    url.hostname.replace(/^\[|\]$/g, ''),
-    Number(url.port || (url.protocol === 'https:' ? 443 : 80)),
-  );
-  if (error.name === 'TimeoutError' || error.name === 'AbortError') {
-    return `context deadline exceeded (Client.Timeout exceeded while awaiting headers)`;
-  }
-  if (error.code === 'EPROTO' && /wrong version number|packet length too long/.test(error.message)) return NOT_TLS;
-  if (error.code === 'ECONNREFUSED') return `dial tcp ${address}: connect: connection refused`;
-  if (error.code === 'EHOSTUNREACH') return `dial tcp ${address}: connect: no route to host`;
-  if (error.code === 'ETIMEDOUT') return `dial tcp ${address}: i/o timeout`;
-  if (error.code === 'ECONNRESET') return /hang up/.test(error.message) ? 'EOF' : 'read: connection reset by peer';
-  return error.message;
+function goNetworkError(error: unknown, url: URL): string {
+  const { host, port } = endpointOf(url);
+  const address = joinHostPort(host, port);
+  const message = messageOf(error);
+  if (/wrong version number|packet length too long/.test(message)) return NOT_TLS;
+  if (isErrno(error, 'ECONNREFUSED')) return `dial tcp ${address}: connect: connection refused`;
+  if (isErrno(error, 'EHOSTUNREACH')) return `dial tcp ${address}: connect: no route to host`;
+  if (isErrno(error, 'ETIMEDOUT')) return `dial tcp ${address}: i/o timeout`;
+  return isErrno(error, 'ECONNRESET') ? 'read: connection reset by peer' : message;
 }
 
 /** Success when the port accepts a connection. Never rejects. */
@@ -244,6 +192,7 @@ export function probeGrpc(
   const address = joinHostPort(podIP, action.port);
   const client = new Client(address, credentials.createInsecure(), {
     'grpc.enable_retries': 0,
+    'grpc.initial_reconnect_backoff_ms': 250,
     // The agent's proxy variables are for image pulls, and a proxy cannot reach pods.
     'grpc.enable_http_proxy': 0,
     // A shared connection would carry an earlier probe's failure and reconnect backoff.
@@ -255,16 +204,19 @@ export function probeGrpc(
       method.requestSerialize,
       method.responseDeserialize,
       { service: action.service ?? '' },
+      // As in Kubernetes, the server has the whole timeout to start listening.
+      new Metadata({ waitForReady: true }),
       (error, answer?: { status?: string }) => {
+        const isConnected = client.getChannel().getConnectivityState(false) === connectivityState.READY;
         client.close();
         if (error) {
           const why =
             error.code === 12
               ? 'error: this server does not implement the grpc health protocol (grpc.health.v1.Health)'
-              : error.code === 4 || timeout.aborted
-                ? `timeout: health rpc did not complete within ${seconds}s`
-                : error.code === 14
-                  ? `timeout: failed to connect service ${JSON.stringify(address)} within ${seconds}s: ${error.details}`
+              : timeout.aborted && !isConnected
+                ? `timeout: failed to connect service ${JSON.stringify(address)} within ${seconds}s: context deadline exceeded`
+                : error.code === 4 || timeout.aborted
+                  ? `timeout: health rpc did not complete within ${seconds}s`
                   : `error: health rpc probe failed: ${error.details}`;
           resolve({ result: 'failure', message: why });
         } else if (answer?.status === 'SERVING') {

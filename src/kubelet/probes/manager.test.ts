@@ -105,7 +105,7 @@ describe('liveness', () => {
     answers.live = 'failure';
     await clock.advance(60_000);
     expect(manager.liveness(id)).toBe(false);
-    expect(asked.length).toBe(2);
+    expect(asked.length).toBe(3);
   });
 
   it('stops probing while the pod terminates', async () => {
@@ -138,12 +138,45 @@ describe('startup', () => {
     expect(manager.readiness(id)).toBe(true);
   });
 
-  it('stops probing after failureThreshold failures', async () => {
+  it('stops probing after it has failed', async () => {
     const id = start({ startupProbe: probe('up', { periodSeconds: 1, failureThreshold: 2 }) });
     answers.up = 'failure';
     await clock.advance(60_000);
     expect(manager.startup(id)).toBe(false);
-    expect(asked.length).toBe(2);
+    expect(asked.length).toBe(3);
+  });
+});
+
+describe('the time to start', () => {
+  const late = () => clock.now() - 60_000;
+  it.each<[string, Partial<Container>, number, (() => number)?]>([
+    ['a default liveness probe', { livenessProbe: probe('x') }, 31],
+    ['an initial delay', { livenessProbe: probe('x', { initialDelaySeconds: 30 }) }, 61],
+    ['failureThreshold 1', { livenessProbe: probe('x', { failureThreshold: 1 }) }, 11],
+    ['a startup probe', { startupProbe: probe('x', { periodSeconds: 30, failureThreshold: 2 }) }, 61],
+    ['liveness after startup', { startupProbe: probe('up', { periodSeconds: 5 }), livenessProbe: probe('x') }, 36],
+    ['a restart of the agent', { livenessProbe: probe('x') }, 36, late],
+  ])('is the most that Kubernetes gives, with %s', async (_, probes, seconds, startedAt) => {
+    answers.x = 'failure';
+    const id = start(probes, startedAt?.());
+    const isKilled = () => manager.liveness(id) === false || manager.startup(id) === false;
+    await clock.advance(seconds * 1000 - 1);
+    expect(isKilled()).toBe(false);
+    await clock.advance(1);
+    expect(isKilled()).toBe(true);
+  });
+
+  it('spares a container that answers at the last moment, and is given once', async () => {
+    answers.x = 'failure';
+    const id = start({ livenessProbe: probe('x') });
+    await clock.advance(30_999);
+    answers.x = 'success';
+    await clock.advance(1);
+    answers.x = 'failure';
+    await clock.advance(29_999);
+    expect(manager.liveness(id)).toBe(true);
+    await clock.advance(1);
+    expect(manager.liveness(id)).toBe(false);
   });
 });
 

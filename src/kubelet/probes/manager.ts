@@ -91,7 +91,8 @@ export class ProbeManager implements ProbeResults {
       // The others wait until the start-up probe has succeeded.
       const begin = (type: ProbeType) => {
         if (type === 'startup' && workers.get('startup')?.result === true) {
-          workers.get('liveness')?.begin(0);
+          // Kubernetes may have noticed the start up to one period of the startup probe later.
+          workers.get('liveness')?.begin(0, workers.get('startup')?.period);
           workers.get('readiness')?.begin(0);
         }
         this.#options.onChange(uid);
@@ -151,6 +152,9 @@ function lastReported(pod: Pod, containerId: string): ContainerStatus | undefine
   return reported.find((status) => status.containerID?.endsWith(`://${containerId}`));
 }
 
+/** How long Kubernetes' kubelet may take to notice that a container runs. */
+const RELIST_MS = 1000;
+
 /** Schedules one probe of one container instance, and applies its thresholds. */
 class ProbeWorker {
   /** undefined: not known yet. */
@@ -165,6 +169,8 @@ class ProbeWorker {
   #stopped = false;
   #last: boolean | undefined;
   #run = 0;
+  /** The time from the current probe until a failure may kill the container. Counted down, as the wall clock may step. */
+  #allowanceMs = 0;
 
   constructor(
     type: ProbeType,
@@ -182,16 +188,22 @@ class ProbeWorker {
     this.#changed = changed;
   }
 
-  get #period(): number {
+  get period(): number {
     return (this.#probe.periodSeconds ?? 10) * 1000;
   }
 
-  /** Delays the first probe by `jitter`, in [0, 1), times the period. */
-  begin(jitter: number): void {
+  /**
+   * Delays the first probe by `jitter`, in [0, 1), times the period. Kubernetes' timer runs independently of the
+   * container, so its first probe comes up to a period later than this one. The container gets that time too: it is not
+   * killed before failureThreshold periods and `extraMs` have passed.
+   */
+  begin(jitter: number, extraMs = 0): void {
     if (this.#stopped || this.#timer) return;
     const age = Math.max(0, this.#options.clock.now() - this.#startedAt);
     const first = (this.#probe.initialDelaySeconds ?? 0) * 1000 - age;
-    this.#arm(Math.max(0, first) + jitter * this.#period);
+    this.#arm(Math.max(0, first) + jitter * this.period);
+    if (this.#type !== 'readiness')
+      this.#allowanceMs = (this.#probe.failureThreshold ?? 3) * this.period + RELIST_MS + extraMs;
   }
 
   stop(): void {
@@ -221,15 +233,24 @@ class ProbeWorker {
       // A liveness or startup probe stops after it fails, and a startup probe also after it succeeds.
       if (this.#stopped || (this.#type !== 'readiness' && !good) || (this.#type === 'startup' && good)) return;
     }
-    this.#arm(this.#period);
+    const isLastChance = this.#allowanceMs > 0 && this.#allowanceMs <= this.period + RELIST_MS && this.#hasFailed;
+    const wait = isLastChance ? this.#allowanceMs : this.period;
+    this.#allowanceMs -= wait;
+    this.#arm(wait);
   }
 
   /** Returns true if the outcome reaches the threshold and changes the result. */
   #count(good: boolean): boolean {
     this.#run = this.#last === good ? this.#run + 1 : 1;
     this.#last = good;
-    const threshold = good ? (this.#probe.successThreshold ?? 1) : (this.#probe.failureThreshold ?? 3);
-    return this.#run >= threshold && this.result !== good;
+    const isDecided = good
+      ? this.#run >= (this.#probe.successThreshold ?? 1)
+      : this.#hasFailed && this.#allowanceMs <= 0;
+    return isDecided && this.result !== good;
+  }
+
+  get #hasFailed(): boolean {
+    return this.#last === false && this.#run >= (this.#probe.failureThreshold ?? 3);
   }
 
   #recordEvent({ result, message }: ProbeOutcome): void {

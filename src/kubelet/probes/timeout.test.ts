@@ -44,7 +44,10 @@ it('HTTP and gRPC probes of a hung container fail, also if every timer of the ag
   await clock.advance(10_000);
   expect(await outcomes).toEqual([
     { result: 'failure', message: expect.stringContaining('context deadline exceeded') },
-    { result: 'failure', message: 'timeout: health rpc did not complete within 1s' },
+    {
+      result: 'failure',
+      message: `timeout: failed to connect service "127.0.0.1:${port}" within 1s: context deadline exceeded`,
+    },
   ]);
 });
 
