@@ -4,7 +4,7 @@ import { basename, dirname, join } from 'node:path';
 import type { Pod } from '../api/core/v1.gen.ts';
 import { allContainers } from '../api/helpers/pod-containers.ts';
 import type { EventRecorder } from '../client/recorder.ts';
-import { quantityNumber } from '../schema/scalars/quantity.ts';
+import { quantityUnits } from '../schema/scalars/quantity.ts';
 import type { Clock } from '../utils/async/clock.ts';
 import { ignoreErrno } from '../utils/errors/errno.ts';
 import type { Logger } from '../utils/log.ts';
@@ -198,7 +198,7 @@ export class GarbageCollector {
   /** Renames oversized logs and has the runtime reopen them. */
   async rotateLogs(): Promise<void> {
     const { cache, config } = this.#options;
-    const maxBytes = quantityNumber(config.containerLogMaxSize);
+    const maxBytes = quantityUnits(config.containerLogMaxSize);
     for (const { id, state, logPath, logLimit = '' } of cache.pods().flatMap((pod) => pod.containers)) {
       const [bytes, files] = logLimit.split(':').map(Number);
       const maxFiles = Math.min(files || Number.POSITIVE_INFINITY, config.containerLogMaxFiles);

@@ -4,7 +4,7 @@ import type { Informer } from '../client/informer.ts';
 import type { EventRecorder } from '../client/recorder.ts';
 import { SyncLoop } from '../client/sync-loop.ts';
 import type { KernelNames } from '../dataplane/names.ts';
-import { QuantityError, quantityNumber } from '../schema/scalars/quantity.ts';
+import { QuantityError, quantityUnits } from '../schema/scalars/quantity.ts';
 import type { Clock } from '../utils/async/clock.ts';
 import { messageOf } from '../utils/errors/message-of.ts';
 import type { Logger } from '../utils/log.ts';
@@ -21,7 +21,7 @@ const isAnnotated = (pod: Pod | undefined): boolean => DIRECTIONS.some((one) => 
 /** Bits per second, in the range that Kubernetes accepts; undefined for any other text. */
 function parseRate(text: string | undefined): number | undefined {
   try {
-    const rate = text === undefined ? 0 : quantityNumber(text);
+    const rate = quantityUnits(text);
     return rate >= 1e3 && rate <= 1e15 ? rate : undefined;
   } catch (error) {
     if (error instanceof QuantityError) return undefined;

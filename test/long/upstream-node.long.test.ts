@@ -1,9 +1,9 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, onTestFailed, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFailed, onTestFinished, test } from 'vitest';
 import { pauseImage } from '../../src/api/contracts/pause-image.ts';
 import { hostMachine, packPauseImage } from '../../src/kubelet/pause/image.ts';
-import { busyboxImage } from '../e2e/busybox-image.ts';
+import { busyboxImage, busyboxImageName } from '../e2e/busybox-image.ts';
 import { echoPod, echoService, list } from '../e2e/network-pods.ts';
 import { PrivateHost } from '../e2e/private-host.ts';
 import { whyNoContainers, whyNoKubectl } from '../e2e/requirements.ts';
@@ -165,5 +165,88 @@ describe.skipIf(!hasPrograms || (whyNoContainers() ?? whyNoKubectl()))("Kubernet
         "grep -hE 'system:node:upstream.* cannot |is invalid:|could not find the requested' kubelet.log kube-proxy.log || true",
       ),
     ).toBe('');
+  });
+
+  /** Runs a pod with a container for each entry on both nodes, and deletes them when the test ends. */
+  async function onBothNodes(name: string, containers: Record<string, object>, spec: object = {}): Promise<string[]> {
+    const both = ['host', 'upstream'].map((node) => echoPod(`${name}-${node}`, node));
+    await apply(
+      ...both.map((pod) => ({
+        ...pod,
+        metadata: { name: pod.metadata.name },
+        spec: {
+          ...pod.spec,
+          ...spec,
+          containers: Object.entries(containers).map(([name, more]) => ({ name, image: busyboxImageName, ...more })),
+        },
+      })),
+    );
+    const names = both.map(({ metadata }) => metadata.name);
+    onTestFinished(async () => void (await host.sh(`kubectl delete pod ${names.join(' ')}`)));
+    return names;
+  }
+
+  test('odd quantities give the same limits on both nodes', async () => {
+    printLogsOnFailure();
+    const divisor = { resourceFieldRef: { resource: 'limits.memory', divisor: '1' } };
+    const show = `cd /sys/fs/cgroup; echo $BYTES $(cat memory.max cpu.max memory/memory.limit_in_bytes cpu/cpu.cfs_quota_us 2>/dev/null) \
+      $(grep ' /scratch ' /proc/mounts | grep -o 'size=[0-9]*k')`;
+    const limited = (memory: string, cpu: string, volume: string) => ({
+      command: ['sh', '-c', `${show}; exec sleep 999`],
+      env: [{ name: 'BYTES', valueFrom: divisor }],
+      resources: { requests: { memory: '400m', cpu: '100u' }, limits: { memory, cpu, 'ephemeral-storage': '1.2Gi' } },
+      volumeMounts: [{ name: volume, mountPath: '/scratch' }],
+    });
+    const volumes = ['400m', '0.1Gi'].map((sizeLimit, i) => ({
+      name: `v${i}`,
+      emptyDir: { medium: 'Memory', sizeLimit },
+    }));
+    const containers = {
+      a: limited('1.2Gi', '12e-1', 'v0'),
+      b: limited('1e9', '0.1005', 'v1'),
+      c: limited('4Ei', '1k', 'v1'),
+    };
+    const names = await onBothNodes('amounts', containers, { volumes });
+    await host.sh(`kubectl wait --for=condition=Ready pod ${names.join(' ')} --timeout=90s`);
+    const logs = (name: string) => host.sh(`for c in a b c; do kubectl logs ${name} -c $c; done`);
+    for (const name of names)
+      await expect.poll(() => logs(name), patiently).toMatch(/^1288490189 .*size=4k\n.*k\n.*k$/);
+    const [own, upstream] = await Promise.all(names.map(logs));
+    expect(own).toBe(upstream);
+  });
+
+  test('odd HTTP responses give the same probe results on both nodes', async () => {
+    printLogsOnFailure();
+    const ok = 'HTTP/1.1 200 OK\r\n';
+    const responses = {
+      'long-body': [`${ok}Content-Length: 2\r\n\r\nok\nmore`, undefined],
+      'spaced-name': [`${ok}X-A : y\r\n\r\n`, undefined],
+      'short-body': [`${ok}Content-Length: 5\r\n\r\nok`, 'probe errored'],
+      'no-location': ['HTTP/1.1 302 Found\r\n\r\n', 'probe warning'],
+      'no-colon': [`${ok}hello\r\n\r\n`, 'probe failed: .*malformed MIME header'],
+    };
+    const answer =
+      'while read -r line && echo "$line" | grep -q "[A-Z]"; do echo "$line" >&2; done; printf %s "$RESPONSE"';
+    const httpHeaders = [{ name: 'x-api-key', value: 'k' }];
+    const containers = Object.entries(responses).map(([name, [value]], i) => [
+      name,
+      {
+        command: ['nc', '-ll', '-p', `${80 + i}`, '-e', 'sh', '-c', answer],
+        env: [{ name: 'RESPONSE', value }],
+        readinessProbe: { httpGet: { port: 80 + i, httpHeaders }, periodSeconds: 2, timeoutSeconds: 5 },
+      },
+    ]);
+    for (const name of await onBothNodes('probes', Object.fromEntries(containers))) {
+      const ready = () => get(`pod ${name}`, '.status.containerStatuses[?(@.ready==true)].name');
+      await expect
+        .poll(async () => (await ready()).split(' ').sort(), patiently)
+        .toEqual(['long-body', 'no-location', 'spaced-name']);
+      const events = () => get(`events --field-selector involvedObject.name=${name}`, '.items[*].message');
+      for (const [, event] of Object.values(responses))
+        if (event) await expect.poll(events, patiently).toMatch(new RegExp(event));
+      const request = await host.sh(`kubectl logs ${name} -c long-body`);
+      expect(request).toMatch(/^Host: [\d.]+:80\r$/m);
+      expect(request).toMatch(/^X-Api-Key: k\r$/m);
+    }
   });
 });

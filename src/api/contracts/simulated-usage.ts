@@ -1,4 +1,4 @@
-import { parseQuantity, quantityNumber } from '../../schema/scalars/quantity.ts';
+import { MAX_AMOUNT, quantityNumber } from '../../schema/scalars/quantity.ts';
 import type { Node, Pod } from '../core/v1.gen.ts';
 
 /** The simulated usage of each container of a pod, as quantities: "250m", "64Mi". Default: zero. */
@@ -17,7 +17,7 @@ export function simulatedUsage({ metadata }: Pod): { readonly cpu: number; reado
     const text = metadata.annotations?.[name];
     if (text === undefined) return 0;
     try {
-      return quantityNumber(parseQuantity(text));
+      return Math.min(Math.max(quantityNumber(text), 0), MAX_AMOUNT);
     } catch {
       return 0; // annotations are not validated
     }

@@ -1,4 +1,4 @@
-import { quantityMilliValue, quantityNumber } from '../../schema/scalars/quantity.ts';
+import { quantityMillis, quantityUnits } from '../../schema/scalars/quantity.ts';
 import type { Pod, PodSpec } from '../core/v1.gen.ts';
 import { podTotals } from './pod-resources.ts';
 
@@ -27,7 +27,7 @@ function amount(name: string, text: string): number {
   const key = name === 'cpu' ? `m${text}` : text;
   let value = parsed.get(key);
   if (value === undefined) {
-    value = name === 'cpu' ? Number(quantityMilliValue(text)) : Math.ceil(quantityNumber(text));
+    value = name === 'cpu' ? quantityMillis(text) : quantityUnits(text);
     if (parsed.size >= rememberAtMost) parsed.clear();
     parsed.set(key, value);
   }

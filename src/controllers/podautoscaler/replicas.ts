@@ -84,7 +84,8 @@ export function utilizationRatio(
       const requested = sum(known.map(([name]) => requests.get(name) ?? 0n));
       if (requested === 0n) throw new Error('no metrics returned matched known pods');
       const used = sum(known.map(([, amount]) => amount));
-      const utilization = Number((used * 100n) / requested);
+      // The status holds an int32, which a request such as 400m of memory would exceed.
+      const utilization = Math.min(Number((used * 100n) / requested), 2 ** 31 - 1);
       return { utilization, usage: used / BigInt(known.length), ratio: utilization / target };
     },
     assumed: (name) => ((requests.get(name) ?? 0n) * BigInt(Math.max(100, target))) / 100n,

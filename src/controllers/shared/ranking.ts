@@ -71,13 +71,11 @@ export function podsToDelete(
   if (count >= pods.length) return [...pods];
   const onNode = activeByNode(related);
   const age: Order<number> = (since, other) => magnitude(now - since) - magnitude(now - other);
-  const ranked = pods
-    .map(candidate)
-    .map((one) => ({
-      one,
-      neighbours: onNode.get(one.node) ?? 0,
-      available: minReadySeconds === 0 || isPodAvailable(one.pod, minReadySeconds, now),
-    }));
+  const ranked = pods.map(candidate).map((one) => ({
+    one,
+    neighbours: onNode.get(one.node) ?? 0,
+    available: minReadySeconds === 0 || isPodAvailable(one.pod, minReadySeconds, now),
+  }));
   ranked.sort(
     (a, b) =>
       byProgress(a.one, b.one) ||

@@ -7,7 +7,7 @@ import { formatSize, sizedCapacityOf, type WantedFormat } from '../../api/helper
 import { allowsTopologyOf } from '../../api/helpers/storage-class.ts';
 import type { StorageClass } from '../../api/storage/v1.gen.ts';
 import { quote } from '../../schema/messages/quote.ts';
-import { compareQuantities, quantityValue } from '../../schema/scalars/quantity.ts';
+import { compareQuantities, quantityUnits } from '../../schema/scalars/quantity.ts';
 
 /** The smallest size that both file systems can format. */
 const MIN_SIZE = '16Mi';
@@ -22,8 +22,7 @@ export function capacityFor({ spec }: PersistentVolumeClaim): string {
 }
 
 /** The size of an image with this capacity, which must not exceed MAX_SIZE. */
-export const imageBytes = (capacity: string): number =>
-  Math.ceil(Number(quantityValue(capacity)) / BLOCK_BYTES) * BLOCK_BYTES;
+export const imageBytes = (capacity: string): number => Math.ceil(quantityUnits(capacity) / BLOCK_BYTES) * BLOCK_BYTES;
 
 export const sizeProblem = (claim: PersistentVolumeClaim): string | undefined =>
   compareQuantities(capacityFor(claim), MAX_SIZE) > 0 ? `the largest size is ${MAX_SIZE}` : undefined;

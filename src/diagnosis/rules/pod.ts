@@ -4,7 +4,7 @@ import { isPodReady, podCondition } from '../../api/helpers/pod-status.ts';
 import { isKind, refOf } from '../../api/machinery/object-ref.ts';
 import { networkpolicies } from '../../api/networking/v1.gen.ts';
 import { storageclasses } from '../../api/storage/v1.gen.ts';
-import { quantityNumber } from '../../schema/scalars/quantity.ts';
+import { quantityUnits } from '../../schema/scalars/quantity.ts';
 import { APPLY_MS, type Cause, SETTLE_MS, SLOW_MS, START_MS, since, timeOf } from '../model/cause.ts';
 import { type Cluster, controllerOf } from '../model/cluster.ts';
 import { create, type Fix, Input, kubectl, named } from '../model/command.ts';
@@ -371,7 +371,7 @@ export function endCauses(pod: Pod, cluster: Cluster): readonly Cause[] {
       fix,
     },
   ];
-  const larger = (size: string) => `${Math.ceil(Math.max(256, (4 * quantityNumber(size)) / 2 ** 20))}Mi`;
+  const larger = (size: string) => `${Math.ceil(Math.max(256, (4 * quantityUnits(size)) / 2 ** 20))}Mi`;
   if (reason === 'Evicted') {
     const volume = template.spec.volumes?.find(({ name }) => message.includes(`EmptyDir volume "${name}"`));
     const size = volume?.emptyDir?.sizeLimit;

@@ -4,7 +4,7 @@ import { requiredNodes } from '../../api/helpers/node-affinity.ts';
 import { podTotals } from '../../api/helpers/pod-resources.ts';
 import { addTo, noResources, podRequests, type Resources, readResources } from '../../api/helpers/resource-amounts.ts';
 import { untolerated } from '../../api/helpers/tolerations.ts';
-import { compareQuantities } from '../../schema/scalars/quantity.ts';
+import { compareQuantities, quantityUnits } from '../../schema/scalars/quantity.ts';
 
 /** Why a pod is rejected, with the kubelet's reason and message. */
 export interface AdmissionFailure {
@@ -53,7 +53,7 @@ export function checkResources(
     reason: `OutOf${resource}`,
     message: `Node didn't have enough resource: ${resource}, requested: ${requested}, used: ${used}, capacity: ${capacity}`,
   });
-  const maxPods = Number(status.allocatable?.pods ?? 0);
+  const maxPods = quantityUnits(status.allocatable?.pods);
   if (pods + 1 > maxPods) return short('pods', 1, pods, maxPods);
   const allocatable = readResources(status.allocatable);
   for (const [name, want, used, all] of [

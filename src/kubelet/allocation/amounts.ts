@@ -3,8 +3,8 @@ import {
   compareQuantities,
   formatQuantity,
   newQuantity,
-  quantityMilliValue,
-  quantityValue,
+  quantityMillis,
+  quantityUnits,
 } from '../../schema/scalars/quantity.ts';
 
 /** The resizable resources; 0 means unset. CPU in millicores, memory in bytes. */
@@ -17,17 +17,14 @@ export interface Amounts {
 
 export const noAmounts: Amounts = { cpuRequest: 0, cpuLimit: 0, memoryRequest: 0, memoryLimit: 0 };
 
-const milli = (text: string | undefined): number => (text === undefined ? 0 : Number(quantityMilliValue(text)));
-const bytes = (text: string | undefined): number => (text === undefined ? 0 : Number(quantityValue(text)));
-
 /** A missing container limit falls back to the pod-level one in `ofPod`. */
 export function amountsOf(resources: ResourceRequirements | undefined, ofPod?: ResourceRequirements): Amounts {
   const { requests = {}, limits = {} } = resources ?? {};
   return {
-    cpuRequest: milli(requests.cpu),
-    cpuLimit: milli(limits.cpu) || milli(ofPod?.limits?.cpu),
-    memoryRequest: bytes(requests.memory),
-    memoryLimit: bytes(limits.memory) || bytes(ofPod?.limits?.memory),
+    cpuRequest: quantityMillis(requests.cpu),
+    cpuLimit: quantityMillis(limits.cpu) || quantityMillis(ofPod?.limits?.cpu),
+    memoryRequest: quantityUnits(requests.memory),
+    memoryLimit: quantityUnits(limits.memory) || quantityUnits(ofPod?.limits?.memory),
   };
 }
 

@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ResourceList } from '../../api/helpers/pod-resources.ts';
-import { formatQuantity, newQuantity, quantityNumber } from '../../schema/scalars/quantity.ts';
+import { formatQuantity, newQuantity, quantityUnits } from '../../schema/scalars/quantity.ts';
 
 /** A pool of huge pages that the host has set aside. */
 export interface HugePagePool {
@@ -34,7 +34,7 @@ export function hasHugetlbController(mount = '/sys/fs/cgroup'): boolean {
 export function hugePageLimits(pools: readonly HugePagePool[], limits: ResourceList): Record<string, number> {
   const entries = pools
     .filter(({ totalBytes }) => totalBytes > 0)
-    .map(({ resource, pageBytes }) => [cgroupPageSize(pageBytes), quantityNumber(limits[resource] ?? '0')] as const);
+    .map(({ resource, pageBytes }) => [cgroupPageSize(pageBytes), quantityUnits(limits[resource])] as const);
   return Object.fromEntries(entries);
 }
 

@@ -88,3 +88,13 @@ it('a container without a limit gets the pod-level limit', () => {
   const whole = pod({ containers: [c], resources: { limits: { cpu: '1', memory: '1Gi' } } });
   expect(containerResources(whole, c, 4 * GIB)).toMatchObject({ cpuQuota: 100_000, memoryLimitInBytes: GIB });
 });
+
+it.each([
+  ['1.2Gi', '0.1m', 1_288_490_189, 1000],
+  ['1e30', '1e30', 2 ** 63 - 1024, 1e11],
+])('limits of %s and %s CPU become values that the kernel takes', (memory, cpu, bytes, cpuQuota) => {
+  const c = needs('a', { limits: { memory, cpu } });
+  const p = pod({ containers: [c] });
+  expect(containerResources(p, c, GIB)).toMatchObject({ memoryLimitInBytes: bytes, cpuQuota });
+  expect(podResources(p).memoryLimit).toBe(bytes);
+});

@@ -2,11 +2,8 @@ import type { Pod } from '../../api/core/v1.gen.ts';
 import { type AnyContainer, isSidecar } from '../../api/helpers/pod-containers.ts';
 import { podQosClass } from '../../api/helpers/pod-qos.ts';
 import { containerTotals, podTotals } from '../../api/helpers/pod-resources.ts';
-import { quantityMilliValue, quantityNumber } from '../../schema/scalars/quantity.ts';
+import { quantityMillis, quantityUnits } from '../../schema/scalars/quantity.ts';
 import type { LinuxContainerResources } from '../cri/types.ts';
-
-const milli = (text: string | undefined): number => (text === undefined ? 0 : Number(quantityMilliValue(text)));
-const bytes = (text: string | undefined): number => (text === undefined ? 0 : quantityNumber(text));
 
 /** A pod's totals, in millicores and bytes. A limit is absent unless every container has one. */
 export interface PodResources {
@@ -21,13 +18,13 @@ export function podResources({ spec }: Pod): PodResources {
   const limits = podTotals(spec, 'limits');
   const containers = [...(spec.initContainers ?? []), ...spec.containers];
   const isLimited = (resource: 'cpu' | 'memory', value: (text: string | undefined) => number): boolean =>
-    spec.resources?.limits?.[resource] !== undefined ||
+    value(spec.resources?.limits?.[resource]) > 0 ||
     containers.every(({ resources }) => value(resources?.limits?.[resource]) > 0);
   return {
-    cpuRequest: milli(requests.cpu),
-    memoryRequest: bytes(requests.memory),
-    cpuLimit: isLimited('cpu', milli) ? milli(limits.cpu) : undefined,
-    memoryLimit: isLimited('memory', bytes) ? bytes(limits.memory) : undefined,
+    cpuRequest: quantityMillis(requests.cpu),
+    memoryRequest: quantityUnits(requests.memory),
+    cpuLimit: isLimited('cpu', quantityMillis) ? quantityMillis(limits.cpu) : undefined,
+    memoryLimit: isLimited('memory', quantityUnits) ? quantityUnits(limits.memory) : undefined,
   };
 }
 
@@ -36,6 +33,8 @@ const MAX_SHARES = 262_144;
 /** Microseconds. */
 const QUOTA_PERIOD = 100_000;
 const MIN_QUOTA = 1_000;
+/** Millicores. The kernel refuses a quota of 2^44 microseconds, and no machine has a million CPUs. */
+export const MAX_CPU_LIMIT = 1e9;
 
 /** Converts millicores to cpu.shares of cgroup v1. */
 export function cpuShares(milliCpu: number): number {
@@ -44,7 +43,10 @@ export function cpuShares(milliCpu: number): number {
 
 /** Converts millicores to a CFS quota in microseconds per `QUOTA_PERIOD`. */
 export function cpuQuota(milliCpu: number): { readonly quota: number; readonly period: number } {
-  return { quota: Math.max((milliCpu * QUOTA_PERIOD) / 1000, MIN_QUOTA), period: QUOTA_PERIOD };
+  return {
+    quota: Math.max((Math.min(milliCpu, MAX_CPU_LIMIT) * QUOTA_PERIOD) / 1000, MIN_QUOTA),
+    period: QUOTA_PERIOD,
+  };
 }
 
 /** The inverse of `cpuShares`, for statuses. 0 means none. */
@@ -68,7 +70,7 @@ export function oomScoreAdjustment(pod: Pod, container: AnyContainer, memoryCapa
   if (qos === 'Guaranteed') return GUARANTEED_ADJUSTMENT;
   if (qos === 'BestEffort') return 1000;
   const share = remainingMemory(pod);
-  const request = (of: AnyContainer) => bytes(of.resources?.requests?.memory);
+  const request = (of: AnyContainer) => quantityUnits(of.resources?.requests?.memory);
   const score = (memory: number) => 1000 - Math.trunc((1000 * (memory + share)) / memoryCapacity);
   let adjustment = score(request(container));
   // A sidecar must not be killed before the main containers.
@@ -82,9 +84,9 @@ export function oomScoreAdjustment(pod: Pod, container: AnyContainer, memoryCapa
 
 /** Each container's share of the pod-level memory request that no container claims (KEP-2837). */
 function remainingMemory({ spec }: Pod): number {
-  const whole = bytes(spec.resources?.requests?.memory);
+  const whole = quantityUnits(spec.resources?.requests?.memory);
   if (whole === 0) return 0;
-  const own = bytes(containerTotals(spec, 'requests').memory);
+  const own = quantityUnits(containerTotals(spec, 'requests').memory);
   return Math.trunc((whole - own) / (spec.containers.length + (spec.initContainers?.length ?? 0)));
 }
 
@@ -92,9 +94,9 @@ function remainingMemory({ spec }: Pod): number {
 export function containerResources(pod: Pod, container: AnyContainer, memoryCapacity: number): LinuxContainerResources {
   const { requests = {}, limits = {} } = container.resources ?? {};
   const whole = pod.spec.resources?.limits;
-  const cpuLimit = milli(limits.cpu) || milli(whole?.cpu);
-  const request = requests.cpu === undefined && cpuLimit > 0 ? cpuLimit : milli(requests.cpu);
-  const memoryLimit = bytes(limits.memory) || bytes(whole?.memory);
+  const cpuLimit = quantityMillis(limits.cpu) || quantityMillis(whole?.cpu);
+  const request = requests.cpu === undefined && cpuLimit > 0 ? cpuLimit : quantityMillis(requests.cpu);
+  const memoryLimit = quantityUnits(limits.memory) || quantityUnits(whole?.memory);
   const { quota, period } = cpuQuota(cpuLimit);
   return {
     cpuShares: cpuShares(request),

@@ -1,7 +1,7 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
 import { type AnyContainer, isSidecar } from '../../api/helpers/pod-containers.ts';
 import { hasPodResources, podQosClass } from '../../api/helpers/pod-qos.ts';
-import { quantityMilliValue } from '../../schema/scalars/quantity.ts';
+import { quantityMillis } from '../../schema/scalars/quantity.ts';
 import type { AdmissionFailure } from '../allocation/admission.ts';
 import { type Cpu, takeCpus } from './topology.ts';
 
@@ -12,7 +12,7 @@ export type Assignment = ReadonlyMap<string, readonly number[]>;
 export function exclusiveCounts(pod: Pod): Map<string, number> {
   const { spec } = pod;
   if (hasPodResources(spec) || podQosClass(pod) !== 'Guaranteed') return new Map();
-  const count = ({ resources }: AnyContainer) => Number(quantityMilliValue(resources?.requests?.cpu ?? '0')) / 1000;
+  const count = ({ resources }: AnyContainer) => quantityMillis(resources?.requests?.cpu) / 1000;
   const counts = [...(spec.initContainers ?? []), ...spec.containers].map((c): [string, number] => [c.name, count(c)]);
   return new Map(counts.filter(([, cpus]) => cpus > 0 && Number.isInteger(cpus)));
 }

@@ -1,6 +1,6 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
 import { podTotals, quantityOf } from '../../api/helpers/pod-resources.ts';
-import { quantityNumber } from '../../schema/scalars/quantity.ts';
+import { quantityUnits } from '../../schema/scalars/quantity.ts';
 import { amount, type MetThreshold } from './thresholds.ts';
 
 /** `disk` includes logs, writable layers and local volumes. */
@@ -21,7 +21,7 @@ export interface ContainerUsage {
 
 const request = (pod: Pod, resource: string): number => {
   const text = quantityOf(podTotals(pod.spec, 'requests'), resource);
-  return text === undefined ? 0 : quantityNumber(text);
+  return quantityUnits(text);
 };
 
 /** Eviction order: pods that exceed their requests first, then by priority, then by the excess. */
@@ -70,7 +70,7 @@ export function evictionMessage(pod: Pod, usage: PodUsage | undefined, shortage:
     if (!container) continue;
     const asked = quantityOf(container.resources?.requests ?? {}, resource) ?? '0';
     const used = resource === 'memory' ? memory : disk;
-    if (used <= quantityNumber(asked)) continue;
+    if (used <= quantityUnits(asked)) continue;
     message += `Container ${name} was using ${amount(used)}, request is ${asked}, has larger consumption of ${resource}. `;
   }
   return message;
@@ -84,19 +84,19 @@ export function exceededStorageLimit(
 ): string | undefined {
   for (const { name, emptyDir } of pod.spec.volumes ?? []) {
     const limit = emptyDir?.sizeLimit;
-    if (limit === undefined || quantityNumber(limit) <= 0) continue;
-    if ((emptyDirs.get(name) ?? 0) > quantityNumber(limit)) {
+    if (limit === undefined || quantityUnits(limit) <= 0) continue;
+    if ((emptyDirs.get(name) ?? 0) > quantityUnits(limit)) {
       return `Usage of EmptyDir volume ${JSON.stringify(name)} exceeds the limit ${JSON.stringify(limit)}. `;
     }
   }
   const whole = quantityOf(podTotals(pod.spec, 'limits'), 'ephemeral-storage');
-  if (whole !== undefined && usage.disk > quantityNumber(whole)) {
+  if (whole !== undefined && usage.disk > quantityUnits(whole)) {
     return `Pod ephemeral local storage usage exceeds the total limit of containers ${whole}. `;
   }
   for (const { name, resources } of pod.spec.containers) {
     const limit = resources?.limits?.['ephemeral-storage'];
     const used = usage.containers.find((c) => c.name === name)?.disk ?? 0;
-    if (limit === undefined || quantityNumber(limit) === 0 || used <= quantityNumber(limit)) continue;
+    if (limit === undefined || quantityUnits(limit) === 0 || used <= quantityUnits(limit)) continue;
     return `Container ${name} exceeded its local ephemeral storage limit ${JSON.stringify(limit)}. `;
   }
   return undefined;

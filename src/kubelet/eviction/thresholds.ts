@@ -1,4 +1,4 @@
-import { formatQuantity, newQuantity, quantityNumber } from '../../schema/scalars/quantity.ts';
+import { formatQuantity, newQuantity, quantityUnits } from '../../schema/scalars/quantity.ts';
 import { milliseconds } from '../config/setting.ts';
 import { evictionSignals, type KubeletConfig } from '../config/settings.ts';
 
@@ -33,7 +33,7 @@ export interface Threshold {
 /** Zero for a missing threshold, and for 100%, which disables one as 0% does. */
 export function thresholdAmount(value: string | undefined, capacity: number): number {
   if (value === undefined || value === '100%') return 0;
-  return Math.trunc(value.endsWith('%') ? (capacity * Number.parseFloat(value)) / 100 : quantityNumber(value));
+  return value.endsWith('%') ? Math.trunc((capacity * Number.parseFloat(value)) / 100) : quantityUnits(value);
 }
 
 function subjectOf(signal: Signal): Pick<Threshold, 'signal' | 'condition' | 'resource'> {

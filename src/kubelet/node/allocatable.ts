@@ -1,4 +1,4 @@
-import { quantityMilliValue, quantityNumber, quantityValue } from '../../schema/scalars/quantity.ts';
+import { quantityMillis, quantityUnits } from '../../schema/scalars/quantity.ts';
 import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
 import { cpuQuantity, memoryQuantity } from '../allocation/amounts.ts';
 import { parseCpuSet } from '../config/cpu-set.ts';
@@ -15,13 +15,13 @@ export interface Reservation {
 }
 
 export function reservationOf(...lists: readonly StringMap[]): Reservation {
-  const sum = (name: string, read: (text: string) => bigint) =>
-    lists.reduce((total, list) => total + Number(read(list[name] ?? '0')), 0);
+  const sum = (name: string, read: (text: string) => number) =>
+    lists.reduce((total, list) => total + read(list[name] ?? '0'), 0);
   return {
-    milliCpu: sum('cpu', quantityMilliValue),
-    memory: sum('memory', quantityValue),
-    ephemeralStorage: sum('ephemeral-storage', quantityValue),
-    pids: sum('pid', quantityValue),
+    milliCpu: sum('cpu', quantityMillis),
+    memory: sum('memory', quantityUnits),
+    ephemeralStorage: sum('ephemeral-storage', quantityUnits),
+    pids: sum('pid', quantityUnits),
   };
 }
 
@@ -33,7 +33,7 @@ export function totalReservation(config: KubeletConfig): Reservation {
 
 function remainder(machine: MachineResources, config: KubeletConfig): Omit<Reservation, 'pids'> {
   const reserved = totalReservation(config);
-  const disk = quantityNumber(machine.ephemeralStorage);
+  const disk = quantityUnits(machine.ephemeralStorage);
   const hugePages = machine.hugePages.reduce((sum, { totalBytes }) => sum + totalBytes, 0);
   const { 'memory.available': memory, 'nodefs.available': storage } = config.evictionHard;
   return {

@@ -1,10 +1,10 @@
 import type { ContainerStatus, Pod, PodStatus, ResourceRequirements } from '../../api/core/v1.gen.ts';
 import type { AnyContainer } from '../../api/helpers/pod-containers.ts';
 import { podTotals } from '../../api/helpers/pod-resources.ts';
-import { quantityMilliValue } from '../../schema/scalars/quantity.ts';
+import { quantityMillis } from '../../schema/scalars/quantity.ts';
 import { cpuQuantity, memoryQuantity } from '../allocation/amounts.ts';
 import type { PodLimits } from '../cgroups/pod-cgroups.ts';
-import { cpuQuota, milliCpuOfQuota, milliCpuOfShares } from '../cgroups/resources.ts';
+import { cpuQuota, MAX_CPU_LIMIT, milliCpuOfQuota, milliCpuOfShares } from '../cgroups/resources.ts';
 import type { RuntimeContainer } from '../container/state.ts';
 
 /** The kernel's minimums, in millicores. Smaller requests and limits are reported as specified. */
@@ -13,7 +13,11 @@ const MIN_CPU_LIMIT = 10;
 
 type List = Record<string, string>;
 
-const milli = (text: string | undefined): number => (text === undefined ? 0 : Number(quantityMilliValue(text)));
+/** A limit that was capped for the kernel, or that a double cannot hold, is reported as specified. */
+const cpuLimitText = (milliCpu: number, specified: string | undefined): string =>
+  milliCpu >= MAX_CPU_LIMIT && specified ? specified : cpuQuantity(milliCpu);
+const memoryLimitText = (bytes: number, specified: string | undefined): string =>
+  !Number.isSafeInteger(bytes) && specified ? specified : memoryQuantity(bytes);
 
 /** A container's allocated and actual resources, which differ only during a resize. `spec` has the allocated ones. */
 export function containerResourcesStatus(
@@ -42,13 +46,13 @@ function actualResources(
   };
   const newLimits: List = { ...limits };
   if (actual?.cpuLimit === undefined) keep(newLimits, 'cpu', before?.limits);
-  else if (actual.cpuLimit > MIN_CPU_LIMIT || milli(limits?.cpu) > MIN_CPU_LIMIT)
-    newLimits.cpu = cpuQuantity(actual.cpuLimit);
+  else if (actual.cpuLimit > MIN_CPU_LIMIT || quantityMillis(limits?.cpu) > MIN_CPU_LIMIT)
+    newLimits.cpu = cpuLimitText(actual.cpuLimit, limits?.cpu);
   if (actual?.memoryLimit === undefined) keep(newLimits, 'memory', before?.limits);
-  else newLimits.memory = memoryQuantity(actual.memoryLimit);
+  else newLimits.memory = memoryLimitText(actual.memoryLimit, limits?.memory);
   const newRequests: List = { ...requests };
   if (actual?.cpuRequest === undefined) keep(newRequests, 'cpu', before?.requests);
-  else if (actual.cpuRequest > MIN_CPU_REQUEST || milli(requests?.cpu) > MIN_CPU_REQUEST) {
+  else if (actual.cpuRequest > MIN_CPU_REQUEST || quantityMillis(requests?.cpu) > MIN_CPU_REQUEST) {
     newRequests.cpu = cpuQuantity(actual.cpuRequest);
   }
   return { ...(limits && { limits: newLimits }), ...(requests && { requests: newRequests }) };
@@ -73,12 +77,13 @@ function ofGroup(granted: ResourceRequirements, totals: Readonly<List>, actual: 
   const requests: List = { ...granted.requests };
   const limits: List = { ...granted.limits };
   const cpuRequest = milliCpuOfShares(actual.shares);
-  if (cpuRequest > MIN_CPU_REQUEST || milli(requests.cpu) > MIN_CPU_REQUEST) requests.cpu = cpuQuantity(cpuRequest);
+  if (cpuRequest > MIN_CPU_REQUEST || quantityMillis(requests.cpu) > MIN_CPU_REQUEST)
+    requests.cpu = cpuQuantity(cpuRequest);
   if (requests.memory === undefined && totals.memory !== undefined) requests.memory = totals.memory;
   const cpuLimit = milliCpuOfQuota(actual.quota ?? 0, cpuQuota(0).period);
-  if (cpuLimit > MIN_CPU_LIMIT || (cpuLimit > 0 && milli(limits.cpu) > MIN_CPU_LIMIT))
-    limits.cpu = cpuQuantity(cpuLimit);
-  if (actual.memory !== undefined) limits.memory = memoryQuantity(actual.memory);
+  if (cpuLimit > MIN_CPU_LIMIT || (cpuLimit > 0 && quantityMillis(limits.cpu) > MIN_CPU_LIMIT))
+    limits.cpu = cpuLimitText(cpuLimit, limits.cpu);
+  if (actual.memory !== undefined) limits.memory = memoryLimitText(actual.memory, limits.memory);
   return { ...granted, requests, limits };
 }
 

@@ -1,7 +1,7 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
 import type { AnyContainer } from '../../api/helpers/pod-containers.ts';
 import { podQosClass } from '../../api/helpers/pod-qos.ts';
-import { quantityNumber } from '../../schema/scalars/quantity.ts';
+import { quantityUnits } from '../../schema/scalars/quantity.ts';
 import { type HugePagePool, hugePageLimits } from '../cgroups/huge-pages.ts';
 import { containerResources } from '../cgroups/resources.ts';
 import { isCritical } from '../container/pod.ts';
@@ -45,8 +45,8 @@ export function linuxResources(pod: Pod, container: AnyContainer, node: NodeMemo
  * https://kubernetes.io/docs/concepts/cluster-administration/swap-memory-management/
  */
 function swapLimit(pod: Pod, { resources }: AnyContainer, memory: number, swap: number): number {
-  const request = quantityNumber(resources?.requests?.memory ?? '0');
-  const isFixed = request === quantityNumber(resources?.limits?.memory ?? '0');
+  const request = quantityUnits(resources?.requests?.memory);
+  const isFixed = request === quantityUnits(resources?.limits?.memory);
   if (isFixed || isCritical(pod) || podQosClass(pod) !== 'Burstable') return 0;
   return Math.floor(Math.min(request / memory, 1) * swap);
 }

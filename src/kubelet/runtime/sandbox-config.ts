@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import type { Pod, SeccompProfile } from '../../api/core/v1.gen.ts';
 import { isSidecar } from '../../api/helpers/pod-containers.ts';
 import { dottedSysctl } from '../../api/helpers/sysctls.ts';
-import { quantityMilliValue, quantityNumber } from '../../schema/scalars/quantity.ts';
+import { quantityMillis, quantityUnits } from '../../schema/scalars/quantity.ts';
 import { cpuQuota, cpuShares, type PodResources, podResources } from '../cgroups/resources.ts';
 import { annotations, podLabels } from '../container/labels.ts';
 import { podUid } from '../container/pod.ts';
@@ -94,7 +94,7 @@ export async function sandboxConfig(
 }
 
 function overheadOf({ spec: { overhead = {} } }: Pod): PodResources {
-  const [cpu, memory] = [Number(quantityMilliValue(overhead.cpu ?? '0')), quantityNumber(overhead.memory ?? '0')];
+  const [cpu, memory] = [quantityMillis(overhead.cpu), quantityUnits(overhead.memory)];
   return { cpuRequest: cpu, cpuLimit: cpu, memoryRequest: memory, memoryLimit: memory };
 }
 

@@ -1,6 +1,6 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
 import { podTotals } from '../../api/helpers/pod-resources.ts';
-import { quantityNumber } from '../../schema/scalars/quantity.ts';
+import { quantityUnits } from '../../schema/scalars/quantity.ts';
 import type { FileSystem } from './util/mounter.ts';
 
 const PREFIX = 'hugepages-';
@@ -12,13 +12,13 @@ export function hugePagesFileSystem(pod: Pod, medium: string, sizeLimit: string 
   const size = medium.slice('HugePages-'.length);
   const requests = Object.entries(podTotals(pod.spec, 'requests'))
     .filter(([name]) => name.startsWith(PREFIX))
-    .map(([name, amount]) => ({ pageSize: quantityNumber(name.slice(PREFIX.length)), bytes: quantityNumber(amount) }))
-    .filter(({ pageSize }) => !size || pageSize === quantityNumber(size));
+    .map(([name, amount]) => ({ pageSize: quantityUnits(name.slice(PREFIX.length)), bytes: quantityUnits(amount) }))
+    .filter(({ pageSize }) => !size || pageSize === quantityUnits(size));
   const [request] = requests;
   if (!request)
     throw new Error(`medium ${medium} needs a request for ${PREFIX}${size || 'SIZE'} in the pod's resources`);
   if (requests.length > 1)
     throw new Error('medium HugePages is ambiguous, because the pod requests several page sizes; use HugePages-SIZE');
-  const bytes = Math.min(request.bytes, quantityNumber(sizeLimit ?? '0') || request.bytes);
+  const bytes = Math.min(request.bytes, quantityUnits(sizeLimit) || request.bytes);
   return { type: 'hugetlbfs', source: 'nodev', options: [`pagesize=${request.pageSize}`, `size=${bytes}`] };
 }

@@ -2,7 +2,7 @@ import { stat } from 'node:fs/promises';
 import type { Pod, Volume } from '../../api/core/v1.gen.ts';
 import { storageOf } from '../../api/helpers/persistent-volumes.ts';
 import { sizedHandleOf } from '../../api/helpers/sized-volumes.ts';
-import { quantityNumber } from '../../schema/scalars/quantity.ts';
+import { quantityUnits } from '../../schema/scalars/quantity.ts';
 import { mountsBelow } from '../../utils/fs/mount-table.ts';
 import { podUid } from '../container/pod.ts';
 import { inlineSource, persistentSource } from './csi/source.ts';
@@ -31,7 +31,7 @@ export async function volumeUsage(
   const handle = sizedHandleOf(persistent);
   if (handle !== undefined) {
     if (persistent.spec.volumeMode === 'Block')
-      return { capacityBytes: quantityNumber(storageOf(persistent.spec.capacity)) };
+      return { capacityBytes: quantityUnits(storageOf(persistent.spec.capacity)) };
     const path = sized?.pathOf(podUid(pod), handle);
     // Before the mount, the path is on the node's disk.
     return path !== undefined && (await mountsBelow(path)).length > 0 ? filesystemUsage(path) : undefined;

@@ -24,3 +24,9 @@ it("keeps each node's amounts separate as columns grow and slots are reused", ()
     expect(slot).toBeLessThanOrEqual(50);
   }
 });
+
+it('reads a limit of 1000 pods, which the API stores as "1k"', () => {
+  const cache = new Cache();
+  cache.setNode(makeNode({ name: 'n', pods: '1k' }));
+  expect(cache.nodes.map(({ columns, slot }) => columns.freePods[slot])).toEqual([1000]);
+});

@@ -1,6 +1,7 @@
 import type { Node, Taint } from '../../api/core/v1.gen.ts';
 import { type HostPort, HostPortSet } from '../../api/helpers/host-ports.ts';
 import { addTo, type Resources, readResources } from '../../api/helpers/resource-amounts.ts';
+import { quantityUnits } from '../../schema/scalars/quantity.ts';
 import { isMigrated } from '../model/csi-migration.ts';
 import type { PodInfo } from '../model/pod-info.ts';
 import { NodeColumns, NodeResources } from './node-columns.ts';
@@ -63,7 +64,7 @@ export class NodeInfo {
   setNode(node: Node): void {
     this.node = node;
     Object.assign(this.allocatable, readResources(node.status.allocatable));
-    this.allowedPods = Number(node.status.allocatable?.pods ?? 0);
+    this.allowedPods = quantityUnits(node.status.allocatable?.pods);
     this.#countPods();
     this.taints = node.spec.taints?.filter((taint) => taint.effect !== 'PreferNoSchedule') ?? noTaints;
     this.softTaints = node.spec.taints?.filter((taint) => taint.effect === 'PreferNoSchedule') ?? noTaints;

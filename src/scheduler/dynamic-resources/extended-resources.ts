@@ -1,7 +1,7 @@
 import type { Container, Pod, PodExtendedResourceClaimStatus } from '../../api/core/v1.gen.ts';
 import { extendedResourceClaimAnnotation } from '../../api/helpers/resource-claims.ts';
 import type { DeviceClass, DeviceRequest, ResourceClaim } from '../../api/resource/v1.gen.ts';
-import { quantityValue } from '../../schema/scalars/quantity.ts';
+import { quantityUnits } from '../../schema/scalars/quantity.ts';
 import { timeToMs } from '../../schema/scalars/time.ts';
 import type { CycleState } from '../model/cycle-state.ts';
 
@@ -136,7 +136,7 @@ function requestsFor(
 
 function readNeed({ name, resources, restartPolicy }: Container, i: number, resource: string, inits: number): Need[] {
   const requested = resources?.requests ?? {};
-  const count = Number(quantityValue(requested[resource] ?? '0'));
+  const count = quantityUnits(requested[resource]);
   if (count === 0) return [];
   const at = Object.keys(requested).sort().indexOf(resource);
   return [

@@ -7,8 +7,10 @@ import {
   formatQuantity,
   newQuantity,
   parseQuantity,
+  quantityMillis,
   quantityMilliValue,
   quantityNumber,
+  quantityUnits,
   quantityValue,
   subtractQuantities,
 } from './quantity.ts';
@@ -114,4 +116,17 @@ describe('for any quantity', () => {
       }),
     );
   });
+});
+
+it.each([
+  [undefined, '0', '0'],
+  ['1.2Gi', '1288490189', '1288490188800'],
+  ['400m', '1', '400'],
+  ['100u', '1', '1'],
+  ['12e-1', '2', '1200'],
+  ['1k', '1000', '1000000'],
+  ['8Ei', '9223372036854775000', '9223372036854775000'],
+  ['1e400', '9223372036854775000', '9223372036854775000'],
+])('%s is %s units and %s thousandths for a kernel', (text, units, millis) => {
+  expect([quantityUnits(text), quantityMillis(text)].map(String)).toEqual([units, millis]);
 });

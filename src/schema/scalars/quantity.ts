@@ -231,7 +231,21 @@ export function quantityMilliValue(q: Quantity | string): bigint {
   return atScale(toQuantity(q), -3).value;
 }
 
-/** The nearest double. */
+/** The largest double that an int64 holds. */
+export const MAX_AMOUNT = 2 ** 63 - 1024;
+
+const saturated = (value: bigint): number => Math.min(Math.max(Number(value), -MAX_AMOUNT), MAX_AMOUNT);
+
+/**
+ * Bytes or a count, as kernels and runtimes take them: rounded up as in Kubernetes, within an int64, and printed
+ * without an exponent. 0 if absent.
+ */
+export const quantityUnits = (q: Quantity | string = '0'): number => saturated(quantityValue(q));
+
+/** Millicores, like `quantityUnits`. */
+export const quantityMillis = (q: Quantity | string = '0'): number => saturated(quantityMilliValue(q));
+
+/** The nearest double, for ratios and display. It may be fractional or infinite. */
 export function quantityNumber(q: Quantity | string): number {
   const { value, scale } = toQuantity(q);
   return Number(`${value}e${scale}`);

@@ -12,6 +12,7 @@ import {
 import { untolerated } from '../../../api/helpers/tolerations.ts';
 import type { Client } from '../../../client/client.ts';
 import type { InformerDependencies } from '../../../client/informer.ts';
+import { quantityUnits } from '../../../schema/scalars/quantity.ts';
 import { reducedInformer } from './reduced-informer.ts';
 
 export interface Allocatable {
@@ -22,7 +23,7 @@ export interface Allocatable {
   readonly pods: number;
 }
 
-const podLimit = (node: Node) => Number(node.status.allocatable?.pods ?? 0) || 0;
+const podLimit = (node: Node) => quantityUnits(node.status.allocatable?.pods);
 
 /** How many more pods like `pod` fit on a node that has pods with the requests `used`. */
 export function room(pod: Pod, node: Node, used: readonly Resources[]): number {

@@ -2,7 +2,7 @@ import { jobs } from '../../../api/batch/v1.gen.ts';
 import { type PodSpec, secrets } from '../../../api/core/v1.gen.ts';
 import type { Draft } from '../../../api/machinery/resource.ts';
 import type { Client } from '../../../client/client.ts';
-import { quantityNumber } from '../../../schema/scalars/quantity.ts';
+import { quantityUnits } from '../../../schema/scalars/quantity.ts';
 import { type Batch, batches } from '../api/batch.ts';
 import type { WorkerAccess } from '../api/endpoints.ts';
 import { IDLE_PRIORITY } from '../api/names.ts';
@@ -23,7 +23,7 @@ function podSpec(batch: Batch, image: string, url: string): Draft<PodSpec> {
   const portable = platforms.includes(ANY_PLATFORM);
   if (!portable && architectures.length === 0) throw new Error('--pods needs a program for Linux');
   const matchExpressions = [{ key: 'kubernetes.io/arch', operator: 'In' as const, values: architectures }];
-  const bytes = `${Math.ceil((quantityNumber(memory) + OVERHEAD_BYTES) / 2 ** 20)}Mi`;
+  const bytes = `${Math.ceil((quantityUnits(memory) + OVERHEAD_BYTES) / 2 ** 20)}Mi`;
   const env = { GRID_URL: url, GRID_SECRET: '/grid', GRID_DEADLINE: String(deadlineSeconds), HOME: '/work' };
   return {
     restartPolicy: 'Never',

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
-import { quantityNumber } from '../../../schema/scalars/quantity.ts';
+import { quantityUnits } from '../../../schema/scalars/quantity.ts';
 import { KeyedLock } from '../../../utils/async/keyed-lock.ts';
 import { Pacer } from '../../../utils/async/turns.ts';
 import { fsyncPath } from '../../../utils/fs/fsync.ts';
@@ -75,7 +75,7 @@ export class BatchRun {
     this.spec = spec;
     this.data = data;
     this.cancelled = spec.cancelled;
-    this.maxOutputBytes = quantityNumber(spec.maxOutput);
+    this.maxOutputBytes = quantityUnits(spec.maxOutput);
     this.files = new BatchFiles(spec, data);
     const { quorum, maxFailures, inputs: units, deadlineSeconds } = spec;
     const rules = { quorum, maxFailures, units, deadlineMs: deadlineSeconds * 1000 };
@@ -95,9 +95,9 @@ export class BatchRun {
     const shared = () => [...files.shared, ...files.app].reduce((sum, { size }) => sum + size, 0);
     this.#needs ??= {
       ...spec,
-      memory: quantityNumber(spec.memory),
+      memory: quantityUnits(spec.memory),
       disk:
-        quantityNumber(spec.disk) +
+        quantityUnits(spec.disk) +
         this.maxOutputBytes +
         2 * (largest(files.programs.values()) + largest(files.inputs) + shared()),
     };

@@ -1,9 +1,9 @@
-import { formatQuantity, newQuantity, quantityMilliValue, quantityValue } from '../../../schema/scalars/quantity.ts';
+import { formatQuantity, newQuantity, quantityMillis, quantityUnits } from '../../../schema/scalars/quantity.ts';
 import type { Quantity } from '../api/resources.ts';
 
 /** Rounds up. Throws QuantityError. */
 export const amountOf = (resource: string, quantity: Quantity): number =>
-  Number((resource === 'cpu' ? quantityMilliValue : quantityValue)(String(quantity)));
+  (resource === 'cpu' ? quantityMillis : quantityUnits)(String(quantity));
 
 /** In CPUs, bytes or counts. */
 export const unitsOf = (resource: string, amount: number): number => (resource === 'cpu' ? amount / 1000 : amount);

@@ -11,7 +11,7 @@ import type {
 import { beginDeviceMatch } from '../../../cel/device-value.ts';
 import { compileDeviceSelector } from '../../../cel/devices.ts';
 import { deepEqual } from '../../../schema/json/equal.ts';
-import { quantityValue } from '../../../schema/scalars/quantity.ts';
+import { quantityUnits, quantityValue } from '../../../schema/scalars/quantity.ts';
 import { memoized } from '../../../utils/collections/lookup.ts';
 import type { Amounts } from '../admission/types.ts';
 import type { DeviceClassMapping, DeviceSource } from '../api/configuration.ts';
@@ -139,7 +139,7 @@ const devicesOf = memoized(({ driver, deviceSelector }: DeviceSource) =>
 
 function counterOf({ consumesCounters = [] }: Device, { name }: DeviceSource): number | undefined {
   const values = consumesCounters.flatMap(({ counters }) => counters[name]?.value ?? []);
-  return values.length > 0 ? values.reduce((sum, value) => sum + Number(quantityValue(value)), 0) : undefined;
+  return values.length > 0 ? values.reduce((sum, value) => sum + quantityUnits(value), 0) : undefined;
 }
 
 function capacityOf(device: Device, { name, driver }: DeviceSource, request: Request): number | undefined {

@@ -1,4 +1,4 @@
-import { quantityNumber } from '../../../schema/scalars/quantity.ts';
+import { MAX_AMOUNT, quantityNumber } from '../../../schema/scalars/quantity.ts';
 import type { Amounts } from '../admission/types.ts';
 import type { Settings } from '../api/configuration.ts';
 import { unitsOf } from './amounts.ts';
@@ -16,7 +16,7 @@ export function chargedAmounts(perPod: Amounts, count: number, { resources = {} 
     const multiplier = requests.get(multiplyBy);
     const units = unitsOf(name, amount) * (multiplier === undefined ? 1 : unitsOf(multiplyBy, multiplier));
     for (const [output, each] of Object.entries(outputs))
-      add(output, (units * quantityNumber(String(each))) / unitsOf(output, 1));
+      add(output, (units * Math.min(quantityNumber(String(each)), MAX_AMOUNT)) / unitsOf(output, 1));
   }
   // 0.1 * 30 must not round up to 4.
   const roundUp = (amount: number) => (Number.isInteger(amount) ? amount : Math.ceil(Number(amount.toPrecision(15))));

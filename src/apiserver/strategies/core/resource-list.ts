@@ -13,4 +13,4 @@ export function roundQuantities(list: Record<string, string> | undefined): void 
 }
 
 /** Only these notations can be finer than a milli-unit. */
-const mayBeFine = (text: string): boolean => /[nu.e]/.test(text);
+const mayBeFine = (text: string): boolean => /[nu.eE]/.test(text);

@@ -1,7 +1,7 @@
 /** Decides which devices a container gets. Pure. */
 import type { Pod } from '../../../api/core/v1.gen.ts';
 import { isSidecar } from '../../../api/helpers/pod-containers.ts';
-import { quantityValue } from '../../../schema/scalars/quantity.ts';
+import { quantityUnits } from '../../../schema/scalars/quantity.ts';
 
 export interface Demand {
   readonly container: string;
@@ -31,7 +31,7 @@ export function demandsOf({ spec, status }: Pod): Demand[] {
       .map(([resource, amount]) => ({
         container: container.name,
         resource,
-        count: Number(quantityValue(amount)),
+        count: quantityUnits(amount),
         finishes: i < init.length && !isSidecar(container),
       }))
       .filter(({ count }) => count > 0),

@@ -4,7 +4,7 @@ import type { Pod } from '../../../api/core/v1.gen.ts';
 import { attachmentName } from '../../../api/helpers/volume-attachments.ts';
 import type { Client } from '../../../client/client.ts';
 import type { EventRecorder } from '../../../client/recorder.ts';
-import { quantityValue } from '../../../schema/scalars/quantity.ts';
+import { quantityUnits } from '../../../schema/scalars/quantity.ts';
 import type { Clock } from '../../../utils/async/clock.ts';
 import { KeyedLock } from '../../../utils/async/keyed-lock.ts';
 import { untilAborted } from '../../../utils/async/until-aborted.ts';
@@ -240,7 +240,7 @@ export class CsiVolumes {
         stagingTargetPath: capabilities.has('STAGE_UNSTAGE_VOLUME')
           ? paths.staging(driverName, handle, name, isBlock)
           : '',
-        capacityRange: { requiredBytes: String(quantityValue(capacity)) },
+        capacityRange: { requiredBytes: String(quantityUnits(capacity)) },
         volumeCapability: capabilityOf(source, capabilities, pod.spec.securityContext?.fsGroup),
         secrets: await secretData(client, expandSecret),
       });
