@@ -34,6 +34,8 @@ export interface OwnershipRecord {
   /** Original modes of the user's directories, which `reset` restores. */
   readonly modes: readonly { readonly name: string; readonly mode: number }[];
   readonly kubeconfigs: readonly KubeconfigRecord[];
+  /** Names in `volumes` that a `reset` kept for a cluster that lived on. Only `reset --delete-volumes` deletes them. */
+  readonly keptVolumes?: readonly string[] | undefined;
 }
 
 function decode(fields: Fields): OwnershipRecord {
@@ -44,6 +46,7 @@ function decode(fields: Fields): OwnershipRecord {
     clusterId,
     ...(fields.has('name') && { name: fields.string('name') }),
     ...(fields.has('nameLink') && { nameLink: fields.string('nameLink') }),
+    ...(fields.has('keptVolumes') && { keptVolumes: fields.strings('keptVolumes') }),
     preexisting: fields.strings('preexisting'),
     createdParents: fields.strings('createdParents'),
     links: fields.objects('links').map((link) => ({ name: link.string('name'), target: link.string('target') })),

@@ -40,7 +40,10 @@ export function findOwnership(paths: ClusterPaths): OwnershipRecord | undefined 
   const record = readOwnership(dataDir);
   if (record && resolveSymlinks(record.dataDir) === dataDir) return { ...record, dataDir };
   // A copy: whatever lies outside the directory belongs to the original.
-  if (record) return { ...emptyRecord(paths), preexisting: record.preexisting, modes: record.modes };
+  if (record) {
+    const { preexisting, modes, keptVolumes } = record;
+    return { ...emptyRecord(paths), preexisting, modes, ...(keptVolumes && { keptVolumes }) };
+  }
   // "rm -rf" under a running cluster takes the record, but not the pods' mount points.
   const isGutted = existsSync(paths.runDir) && existsSync(join(paths.agentDir, 'kubelet'));
   if (!isGutted && !isLegacyDataDir(dataDir)) return undefined;

@@ -60,6 +60,8 @@ export interface ClusterPaths {
   /** What it skips after a crash. */
   readonly quarantine: string;
   readonly agentDir: string;
+  /** Where the kubelet takes requests to stop its pods. */
+  readonly stopSocket: string;
   readonly podLogs: string;
   /** The node's /var/log/containers. */
   readonly containerLogLinks: string;
@@ -121,6 +123,7 @@ export function clusterPaths(dataDirOption: string = defaultDataDir): ClusterPat
     crashMarker: join(dataDir, 'crash-marker'),
     quarantine: join(dataDir, 'quarantine.json'),
     agentDir,
+    stopSocket: join(runDir, 'stop.sock'),
     podLogs: join(agentDir, 'pod-logs'),
     containerLogLinks: join(agentDir, 'container-logs'),
     localVolumes: resolveSymlinks(join(dataDir, 'volumes')),

@@ -11,7 +11,7 @@ import { removeWorkerDir } from '../data-dir/worker-dirs.ts';
 import { withWorker } from '../data-dir/worker-settings.ts';
 import { withClient } from '../pki/connect.ts';
 import { findInstallation, type Installation } from '../supervisor/installation.ts';
-import { componentState } from '../supervisor/supervision.ts';
+import { componentState, stopComponent } from '../supervisor/supervision.ts';
 import { removeUnits } from '../supervisor/systemd.ts';
 import { ConfigurationError } from '../utils/errors/configuration-error.ts';
 import { findProgram } from '../utils/process/find-program.ts';
@@ -22,12 +22,17 @@ import { isAttached, isPartitioned, syncNodeLinks } from './nodes/network.ts';
 import { provisionWorkers } from './nodes/provision.ts';
 import { nodeNetworkOf, type WorkerNode, workersOf } from './nodes/topology.ts';
 import { withPrepared } from './setup/prepare.ts';
+import { describeVolumes, findVolumes, volumeDirectories } from './teardown/kept-volumes.ts';
+import { stopPodsThen } from './teardown/stop-pods.ts';
+import { stoppingNodes } from './teardown/stopping-nodes.ts';
 import { startComponents } from './up.ts';
 import { startWorkers, stopWorker, waitForWorkers } from './workers.ts';
 
 export interface NodeCommandOptions {
   readonly dataDir: string;
   readonly progress: Progress;
+  /** For the pods of nodes that stop. */
+  readonly timeoutSeconds?: number | undefined;
 }
 
 /** A row of `skiff node list`. */
@@ -146,6 +151,7 @@ export function removeNodes(options: NodeCommandOptions, names: readonly string[
   return withWorkers(options, names, async (cluster, workers) => {
     const { paths } = cluster;
     await requireRunning(cluster);
+    await stopAgents(cluster, workers, 'remove', options);
     let { settings } = cluster;
     for (const node of workers) {
       const kept = await options.progress.step(`Remove node ${node.name}`, async () => {
@@ -165,11 +171,38 @@ export function removeNodes(options: NodeCommandOptions, names: readonly string[
       });
       if (kept) options.progress.say(`Kept ${kept}, which holds volumes or files that Skiff did not create.`);
     }
+    await listVolumesOf(paths, workers, options.progress);
+  });
+}
+
+async function listVolumesOf(paths: ClusterPaths, removed: readonly WorkerNode[], progress: Progress): Promise<void> {
+  const all = await findVolumes(paths.adminKubeconfig, volumeDirectories(paths));
+  for (const { name } of removed) {
+    const directories = all.filter(({ node }) => node === name).map(({ directory }) => directory);
+    if (directories.length === 0) continue;
+    progress.say(`Kept the volumes of ${name}:`);
+    for (const line of describeVolumes(paths, directories, all)) progress.say(line);
+    progress.say(`Pods get them back with: ${commandFor(paths, `node add ${name}`)}`);
+  }
+}
+
+/** Their pods first, and together, since those may call each other. */
+function stopAgents(
+  cluster: Cluster,
+  workers: readonly WorkerNode[],
+  verb: 'stop' | 'remove',
+  { progress, timeoutSeconds }: NodeCommandOptions,
+): Promise<void> {
+  const stopping = stoppingNodes(cluster, workers);
+  const command = `node ${verb} ${workers.map(({ name }) => name).join(' ')}`;
+  return stopPodsThen(cluster.paths, stopping, { command, timeoutSeconds }, progress, async () => {
+    await Promise.all(workers.map(({ paths }) => stopComponent(paths, 'agent')));
   });
 }
 
 export function stopNodes(options: NodeCommandOptions, names: readonly string[]): Promise<void> {
-  return withWorkers(options, names, async (_, workers) => {
+  return withWorkers(options, names, async (cluster, workers) => {
+    await stopAgents(cluster, workers, 'stop', options);
     for (const node of workers) await options.progress.step(`Stop node ${node.name}`, () => stopWorker(node));
   });
 }

@@ -23,7 +23,7 @@ import { findInstallation, launchOf, localKubeconfig, nodeIdentity } from '../su
 import { componentState, startComponent, stopComponent } from '../supervisor/supervision.ts';
 import { hasUnit, writeUnit } from '../supervisor/systemd.ts';
 import { messageOf } from '../utils/errors/message-of.ts';
-import { type Progress, silentProgress } from '../utils/progress.ts';
+import { type Progress, withoutSteps } from '../utils/progress.ts';
 import { checkBuild } from './checks/build-check.ts';
 import { checkDisks } from './checks/disk-checks.ts';
 import { checkNetwork } from './checks/network-checks.ts';
@@ -217,7 +217,7 @@ async function rollBack(installation: Prepared, failed: Component, progress: Pro
     progress.say(`The new ${failed} flags were not stored.`);
   }
   // Containers that ran before this command keep running.
-  await (wasDown ? stopInstallation(installation, silentProgress) : stopComponent(paths, failed));
+  await (wasDown ? stopInstallation(installation, withoutSteps(progress)) : stopComponent(paths, failed));
 }
 
 /** Returns where kubectl finds the cluster. A user who switched contexts since the start keeps their choice. */

@@ -38,7 +38,7 @@ export async function drainRuntime(
   }
 }
 
-async function removePod(cri: DrainClient, pod: RuntimePod, graceSeconds: number): Promise<void> {
+export async function removePod(cri: DrainClient, pod: RuntimePod, graceSeconds: number): Promise<void> {
   const running = pod.containers.filter(({ state }) => state === 'running');
   await Promise.all(running.map((container) => stopContainer(cri, container, graceSeconds)));
   for (const { id } of pod.sandboxes) {

@@ -15,6 +15,7 @@ import { createNodeManagers, type NodeManagers } from './node-managers.ts';
 import type { KubeletOptions } from './options.ts';
 import type { WorkerContext } from './pods/worker-context.ts';
 import { startResolvConfSync } from './runtime/resolv-conf-sync.ts';
+import { startNodeStop } from './start-node-stop.ts';
 import { startStaticPods } from './start-static-pods.ts';
 import { systemMounter } from './volumes/util/mounter.ts';
 import { watchContainerd } from './watch-containerd.ts';
@@ -107,6 +108,7 @@ async function startLoops(
   manager.add('garbage collector', node.garbage).start();
   manager.add('eviction manager', node.eviction).start();
   manager.add('shutdown manager', node.shutdown).start();
+  await startNodeStop(manager, core, context);
 }
 
 /** Reacts to changes of the host's clock and resolv.conf. */

@@ -1,3 +1,4 @@
+import type { Service } from '../api/core/v1.gen.ts';
 import type { Client } from '../client/client.ts';
 import type { Clock } from '../utils/async/clock.ts';
 import type { Logger } from '../utils/log.ts';
@@ -44,6 +45,10 @@ export interface KubeletOptions {
     /** The redirections of hostPath volumes, which also apply to the host paths that plugins name. */
     readonly hostPaths: PathAliases;
   };
+  /** Where commands ask the kubelet to stop its pods. */
+  readonly stopSocket?: string;
+  /** The cluster's Services, which decide the order of that stop. */
+  readonly services?: () => readonly Service[];
   readonly resolveEnv: ResolveEnv;
   readonly networkPolicy?: NetworkPolicyHooks;
   /** For DOCKER_DNS_ANNOTATION: the DNS server's run directory, and whether Skiff's proxy runs. Default: `rootDir`, and no. */

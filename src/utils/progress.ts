@@ -6,3 +6,9 @@ export interface Progress {
 }
 
 export const silentProgress: Progress = { step: (_, work) => work(() => {}), say: () => {} };
+
+/** Only what `progress` says, without its steps. */
+export const withoutSteps = (progress: Progress): Progress => ({
+  ...silentProgress,
+  say: (text) => progress.say(text),
+});

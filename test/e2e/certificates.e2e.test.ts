@@ -61,7 +61,9 @@ describe.skipIf(reason !== undefined)('certificates, users and nodes that join',
       clusterCidr: '10.244.0.0/16',
     };
     if (existsSync(nodeDir)) writeFileSync(join(nodeDir, 'cluster.json'), JSON.stringify(settings));
-    await cluster?.namespace.run(program, ['reset', '--yes', '--data-dir', nodeDir], { env: cluster.env });
+    await cluster?.namespace.run(program, ['reset', '--yes', '--timeout=0', '--data-dir', nodeDir], {
+      env: cluster.env,
+    });
     await cluster?.remove();
   });
 

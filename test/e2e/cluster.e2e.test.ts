@@ -464,7 +464,7 @@ describe.skipIf(reason !== undefined)('a cluster made with skiff up', () => {
   });
 
   it('leaves nothing behind after skiff down', async () => {
-    const down = await cluster.skiff('down');
+    const down = await cluster.skiff('down', '--timeout=0');
     expect(down.stderr).toBe('');
     expect(down.code).toBe(0);
     expect(await cluster.leftovers()).toEqual([]);

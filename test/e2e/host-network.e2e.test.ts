@@ -156,7 +156,7 @@ describe.skipIf(reason !== undefined)('a cluster on a laptop', () => {
   });
 
   it('leaves the firewalls as they were', async () => {
-    expect(await cluster.skiff('down')).toMatchObject({ code: 0 });
+    expect(await cluster.skiff('down', '--timeout=0')).toMatchObject({ code: 0 });
     const rules = await sh('nft list ruleset; iptables-nft -S; iptables-legacy -S');
     expect(rules).not.toMatch(/skiff|mark/);
     expect(rules.match(/-P (INPUT|FORWARD) DROP/g)).toHaveLength(4);

@@ -153,7 +153,7 @@ describe.skipIf(reason !== undefined)('Ingress', () => {
   });
 
   it('leaves nothing after "skiff down"', async () => {
-    expect((await cluster.skiff('down')).code).toBe(0);
+    expect((await cluster.skiff('down', '--timeout=0')).code).toBe(0);
     expect(processes()).toEqual([]);
     expect(await cluster.leftovers()).toEqual([]);
   });

@@ -129,7 +129,7 @@ describe.skipIf(reason !== undefined)('NetworkPolicy in a cluster', () => {
   it('removes its rules with the cluster', async () => {
     expect((await cluster.namespace.run('nft', ['list', 'tables'])).stdout).toContain('network-policy');
     expect((await cluster.skiff('status')).code).toBe(0);
-    await cluster.skiff('down');
+    await cluster.skiff('down', '--timeout=0');
     expect(await cluster.leftovers()).toEqual([]);
   });
 });

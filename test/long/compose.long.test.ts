@@ -44,7 +44,7 @@ describe.skipIf(process.getuid?.() !== 0 || whyNoProgram('buildah'))(
       await cluster.up();
     }, 120_000);
     afterAll(async () => {
-      await cluster.skiff('down');
+      await cluster.skiff('down', '--timeout=5s');
       const leftovers = await cluster.leftovers();
       await cluster.skiff('reset', '--yes');
       if (existsSync(cluster.dataDir)) leftovers.push(cluster.dataDir);
@@ -253,7 +253,7 @@ describe.skipIf(process.getuid?.() !== 0 || whyNoProgram('buildah'))(
         await eventually(async () => expect(await skiff(...version(), 'ps', '-a', 'db')).toMatch(/exited.*137/i));
         await skiff(...version(), 'start', 'db');
         await state('root2\n1\n');
-        await skiff('down');
+        await skiff('down', '--timeout=5s');
         await cluster.up();
         await state('root3\n1\n');
         await skiff(...version(), 'up');

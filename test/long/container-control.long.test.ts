@@ -219,7 +219,7 @@ describe.skipIf(skip).each([
       await control('crash', { stop: 'now' });
       const { restartCount } = await until('crash', 'terminated');
       await cluster.kubectl(['delete', 'pods', '--field-selector=metadata.name!=crash', '--wait=false']);
-      expect(await cluster.skiff('down')).toMatchObject({ code: 0 });
+      expect(await cluster.skiff('down', '--timeout=5s')).toMatchObject({ code: 0 });
       expect(await cluster.skiff('up')).toMatchObject({ code: 0 });
       await until('crash', 'terminated');
       await control('crash', { minRestartCount: restartCount + 1 });

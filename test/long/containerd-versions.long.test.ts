@@ -71,6 +71,6 @@ describe.skipIf(skip).each([
     expect(loaded).toEqual([busyboxImageName, 'localhost/skiff/pause:1']);
     expect((await cluster.skiff('image', 'rm', plain.image)).stderr).toContain('pod default/plain uses it');
     expect(readFileSync(join(containerdDir, 'containerd.log'), 'utf8')).not.toMatch(/unknown key|bin_dir|migrated/i);
-    expect(await cluster.skiff('down')).toMatchObject({ code: 0 });
+    expect(await cluster.skiff('down', '--timeout=5s')).toMatchObject({ code: 0 });
   });
 });

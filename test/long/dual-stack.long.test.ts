@@ -186,7 +186,7 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('a dual-stack cluster of tw
   });
 
   test('down leaves nothing', async () => {
-    expect((await cluster.skiff('down')).code).toBe(0);
+    expect((await cluster.skiff('down', '--timeout=5s')).code).toBe(0);
     await shell(cluster.namespace, 'ip link del lan');
     expect(await cluster.leftovers()).toEqual([]);
     const state = await shell(

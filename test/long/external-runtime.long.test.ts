@@ -42,7 +42,7 @@ cni = { bin_dir = "${findCniBinDir()}", conf_dir = "${file('net.d')}" }
       containerd.stderr?.resume();
       const cri = new CriClient(socket);
       onTestFinished(async () => {
-        await cluster.skiff('down');
+        await cluster.skiff('down', '--timeout=5s');
         for (const { id } of await cri.listPodSandbox().catch(() => [])) await cri.removePodSandbox(id);
         cri.close();
         if (containerd.kill()) await once(containerd, 'exit');
@@ -76,7 +76,7 @@ cni = { bin_dir = "${findCniBinDir()}", conf_dir = "${file('net.d')}" }
       const status = await cluster.skiff('status');
       expect(status).toMatchObject({ code: 0, stdout: expect.stringContaining(socket) });
 
-      expect(await cluster.skiff('down')).toMatchObject({ code: 0, stderr: '' });
+      expect(await cluster.skiff('down', '--timeout=5s')).toMatchObject({ code: 0, stderr: '' });
       expect(await cri.listPodSandbox()).toMatchObject([{ id: foreign, state: 'SANDBOX_READY' }]);
       expect(readdirSync(file('net.d'))).toEqual([]);
     });

@@ -201,7 +201,7 @@ describe.skipIf(reason !== undefined)('clusters on one host', () => {
     const agent = attempt(`${onNode} skiff ${command.slice(command.indexOf('agent '))} --data-dir node --node-name b`);
     expect(await eventually(() => skiff('status'))).toMatch(/foreground\).*node b +ready/s);
     expect(await skiff('logs agent')).toContain('started containerd');
-    await skiff('down');
+    await skiff('down --timeout=5s');
     expect((await agent).code).toBe(0);
     expect(await skiff('up')).toContain('The node is ready.');
     await skiff('service install');

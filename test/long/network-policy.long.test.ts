@@ -113,7 +113,7 @@ describe.skipIf(reason !== undefined)('NetworkPolicy on three real nodes', () =>
   });
 
   it('leaves nothing behind', async () => {
-    await cluster.skiff('down');
+    await cluster.skiff('down', '--timeout=5s');
     expect(await cluster.leftovers()).toEqual([]);
   });
 });

@@ -66,6 +66,6 @@ export async function smokeTestNodes(cluster: SkiffCluster): Promise<void> {
   const status = await cluster.skiff('status');
   expect(status, status.stdout).toMatchObject({ code: 0 });
   expect(readFileSync(join(cluster.dataDir, 'logs', 'agent.log'), 'utf8')).not.toContain('nft: ');
-  expect(await cluster.skiff('down')).toMatchObject({ code: 0 });
+  expect(await cluster.skiff('down', '--timeout=5s')).toMatchObject({ code: 0 });
   expect(await cluster.leftovers()).toEqual([]);
 }

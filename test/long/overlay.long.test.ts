@@ -184,7 +184,7 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl()).each([
 
   test('down leaves nothing', async () => {
     await killAgent('SIGTERM');
-    expect(await worker.skiff('down')).toMatchObject({ code: 0 });
+    expect(await worker.skiff('down', '--timeout=5s')).toMatchObject({ code: 0 });
     expect((await worker.leftovers()).filter((line) => !line.startsWith('eth0'))).toEqual([]);
     expect(await shell(worker.namespace, 'ip -6 route; nft list ruleset')).not.toMatch(/fd00:10:|skiff/);
   });

@@ -115,7 +115,7 @@ describe.skipIf(reason !== undefined).each(lacksHelm3 ? [4] : [4, 3])(
       ].map((pattern) => expect.stringMatching(pattern));
       await eventually(async () => expect(await states()).toEqual(expected));
 
-      await cluster.skiff('down');
+      await cluster.skiff('down', '--timeout=5s');
       await cluster.up();
       await eventually(async () =>
         expect((await cluster.skiff('status')).stdout).toMatch(/✓ manifests +1 file applied/),

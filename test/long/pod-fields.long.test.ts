@@ -53,7 +53,7 @@ function startNode(programs: () => string[]) {
       await cluster.apply({ apiVersion: 'node.k8s.io/v1', kind: 'RuntimeClass', metadata: { name: handler }, handler });
   }, 600_000);
   afterAll(async () => {
-    await cluster.skiff('down');
+    await cluster.skiff('down', '--timeout=5s');
     const leftovers = await cluster.leftovers();
     await cluster.remove();
     rmSync(dir, { recursive: true });
@@ -219,7 +219,7 @@ describe.skipIf(skip)('containerd 2 with current runc and crun', () => {
     await eventually(async () =>
       expect(await kubectl('exec userns-a -c debug -- cat /proc/self/uid_map')).toContain(String(first)),
     );
-    await cluster.skiff('down');
+    await cluster.skiff('down', '--timeout=5s');
     await cluster.up();
     expect(await eventually(() => hostIds('userns-a'))).toBe(first);
   });

@@ -180,7 +180,7 @@ describe.skipIf(reason !== undefined)('Prometheus in the cluster', () => {
     const read = () => history('namespaces/default/workloadhistories/deployment.load');
     const before = (await read()).points ?? [];
     await kubectl('delete deployment load');
-    await cluster.skiff('down');
+    await cluster.skiff('down', '--timeout=5s');
     await cluster.up();
     expect((await eventually(read)).points?.slice(0, before.length)).toEqual(before);
     await cluster.skiff('addon', 'disable', 'metrics-history');

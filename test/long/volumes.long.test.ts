@@ -100,7 +100,7 @@ describe.skipIf(reason !== undefined)('volumes on two machines', () => {
   });
   afterAll(async () => {
     await killAgent();
-    if (far) await onFar('reset', '--yes');
+    if (far) await onFar('reset', '--yes', '--timeout=0');
     for (const namespace of [far, router, cluster]) await namespace?.remove();
   });
 
@@ -242,7 +242,7 @@ describe.skipIf(reason !== undefined)('volumes on two machines', () => {
     await kubectl('delete vs data');
     await eventually(async () => expect(stored(farDir)).toHaveLength(2));
 
-    await skiff('down');
+    await skiff('down --timeout=5s');
     expect(loopDevices().filter((line) => line.includes(cluster.dataDir))).toEqual([]);
     expect(await skiff(`restore ${file}`)).toContain('the server sends their volumes to far');
     await skiff('up');

@@ -138,7 +138,7 @@ describe.skipIf(reason)('three firewalled machines around a router, dual stack',
   const expectReach = (from: string, to: string) =>
     expect.poll(() => ask(from, ...podUrls(to)), patiently).toEqual(pods[from]?.map((ip) => `${to} ${ip}`));
   const restartServer = async (...flags: string[]) => {
-    expect(await a.skiff('down')).toMatchObject({ code: 0 });
+    expect(await a.skiff('down', '--timeout=5s')).toMatchObject({ code: 0 });
     const up = await a.skiff('up', ...flags);
     expect(up).toMatchObject({ code: 0 });
     await expect.poll(() => ask('a', urlOf('127.0.0.1', 8080)), patiently).toEqual(['a 127.0.0.1']);
@@ -398,7 +398,7 @@ describe.skipIf(reason)('three firewalled machines around a router, dual stack',
 
   test("down leaves nothing of WireGuard, and keeps the host's own rules", async () => {
     await shell(c.namespace, 'ip rule add priority 90 from 203.0.113.1 table 7');
-    expect(await c.skiff('down')).toMatchObject({ code: 0 });
+    expect(await c.skiff('down', '--timeout=5s')).toMatchObject({ code: 0 });
     expect((await c.leftovers()).filter((line) => !line.startsWith('eth0'))).toEqual([]);
     const left = await shell(
       c.namespace,
@@ -438,7 +438,7 @@ describe.skipIf(reason)('the nodes of one machine', () => {
       const links = [clusterPaths(cluster.dataDir), ...cluster.workers.map(({ paths }) => paths)].map(
         ({ clusterId }) => wireguardNames(kernelNames(clusterId)).link,
       );
-      expect(await cluster.skiff('down')).toMatchObject({ code: 0 });
+      expect(await cluster.skiff('down', '--timeout=5s')).toMatchObject({ code: 0 });
       await expect.poll(() => shell(cluster.namespace, 'ps -eo args')).not.toMatch(new RegExp(links.join('|')));
       expect(await cluster.leftovers()).toEqual([]);
 

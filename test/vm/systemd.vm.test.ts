@@ -92,7 +92,7 @@ test('an OOM kill ends every process of the container, and is reported although 
   await cluster.kubectl('delete', 'pod', 'oom');
 });
 
-test('a reboot stops containers with SIGTERM, and pods, volumes and Services return', async () => {
+test('a reboot runs hooks while Services work, and pods, volumes and Services return', async () => {
   const claim = {
     apiVersion: 'v1',
     kind: 'PersistentVolumeClaim',
@@ -106,11 +106,14 @@ test('a reboot stops containers with SIGTERM, and pods, volumes and Services ret
     spec: { selector: { app: 'web' }, ports: [{ port: 80 }] },
   };
   const script = `echo start >>/data/log; httpd -h /data; ${idle('sleep 2; echo stop >>/data/log')}`;
+  // 8 s is longer than logind waits by default.
+  const hook = 'sleep 8; wget -qO /dev/null http://web/log && echo hook >>/data/log';
+  const preStop = { exec: { command: ['sh', '-c', hook] } };
   await cluster.apply(claim, service);
   await cluster.run(
     busyboxPod(
       'web',
-      { command: ['sh', '-c', script], volumeMounts: [{ name: 'data', mountPath: '/data' }] },
+      { command: ['sh', '-c', script], lifecycle: { preStop }, volumeMounts: [{ name: 'data', mountPath: '/data' }] },
       { volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }] },
     ),
   );
@@ -118,7 +121,9 @@ test('a reboot stops containers with SIGTERM, and pods, volumes and Services ret
   expect(cluster.guest.console).not.toContain('Waiting for process');
   expect(await cluster.sh("journalctl -b -1 _PID=1 | grep 'timed out' || true")).toBe('');
   await cluster.connect();
-  await expect.poll(() => cluster.exec('limited', 'timeout 20 wget -qO- http://web/log')).toBe('start\nstop\nstart');
+  await expect
+    .poll(() => cluster.exec('limited', 'timeout 20 wget -qO- http://web/log'))
+    .toBe('start\nhook\nstop\nstart');
   expect(await containerLimits('limited')).toBe(`20\n80000 100000\n${48 * MIB}`);
   expect(await cluster.sh('systemctl list-units --failed --plain --no-legend "skiff*"')).toBe('');
 });

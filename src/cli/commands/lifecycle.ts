@@ -5,6 +5,7 @@ import { outputOption } from '../../component-base/cli/values.ts';
 import { defaultDataDir } from '../../data-dir/paths.ts';
 import { addDriverFlags } from '../flags/driver.ts';
 import { addMachineFlags, readMachineFlags } from '../flags/machine.ts';
+import { type StopFlags, stopTimeoutOf, stopTimeoutOption } from '../flags/stop.ts';
 import { addUpgradeFlags, readUpgradeFlags } from '../flags/upgrade.ts';
 import { mapFlagPaths } from './component-flags.ts';
 import { addUpFlags, readUpFlags } from './up-flags.ts';
@@ -39,12 +40,16 @@ export function downCommand(): Command {
   return new Command('down')
     .description('Stop the cluster or node and its containers; keep the data')
     .option(...dataDirOption)
-    .option('--force', 'Stop even if the VOLUME data of a Compose project from Skiff 0.1.0 cannot be saved')
-    .action(async (options: { dataDir: string; force?: boolean }) => {
+    .addOption(stopTimeoutOption())
+    .option(
+      '--force',
+      'Give pods 5 s, and stop even if the VOLUME data of a Compose project from Skiff 0.1.0 cannot be saved',
+    )
+    .action(async (options: StopFlags & { dataDir: string }) => {
       const { down } = await import('../../host/down.ts');
       const { saveComposeVolumes } = await import('./compose-save-volumes.ts');
       await saveComposeVolumes(options, console.error);
-      await down({ dataDir: options.dataDir, progress: consoleProgress() });
+      await down({ dataDir: options.dataDir, timeoutSeconds: stopTimeoutOf(options), progress: consoleProgress() });
     });
 }
 
@@ -53,11 +58,21 @@ export function resetCommand(): Command {
     .description('Stop the cluster or node and delete its objects, images, volumes and certificates')
     .option(...dataDirOption)
     .option('--yes', 'Do not ask for confirmation')
-    .option('--force', 'Delete a server even if it cannot leave its etcd cluster first')
-    .addHelpText('after', '\nBackups, and files that Skiff did not create, are kept.')
-    .action(async (options: { dataDir: string; yes?: boolean; force?: boolean }) => {
-      const { reset } = await import('../../host/down.ts');
-      await reset({ ...options, confirmed: options.yes === true, progress: consoleProgress() });
+    .option('--force', 'Give pods 5 s, and delete a server even if it cannot leave its etcd cluster first')
+    .option('--delete-volumes', "Delete this machine's volumes even if its cluster lives on in other machines")
+    .addOption(stopTimeoutOption())
+    .addHelpText(
+      'after',
+      '\nBackups, and files that Skiff did not create, are kept. Deleting a whole cluster waits for its pods only with --timeout.',
+    )
+    .action(async (options: StopFlags & { dataDir: string; yes?: boolean; deleteVolumes?: boolean }) => {
+      const { reset } = await import('../../host/reset.ts');
+      await reset({
+        ...options,
+        timeoutSeconds: stopTimeoutOf(options),
+        confirmed: options.yes === true,
+        progress: consoleProgress(),
+      });
     });
 }
 

@@ -2,6 +2,7 @@ import { Command } from 'commander';
 import { consoleProgress } from '../../component-base/cli/progress.ts';
 import { table } from '../../component-base/cli/table.ts';
 import { outputOption } from '../../component-base/cli/values.ts';
+import { type StopFlags, stopTimeoutOf, stopTimeoutOption } from '../flags/stop.ts';
 import { dataDirOption } from './lifecycle.ts';
 
 const load = () => import('../../host/node-commands.ts');
@@ -43,10 +44,13 @@ Examples:
       .command(usage)
       .description(description)
       .option(...dataDirOption)
-      .action(async (names: string[], { dataDir }: { dataDir: string }) => {
-        await (await load())[run]({ dataDir, progress: consoleProgress() }, names);
+      .action(async (names: string[], flags: StopFlags & { dataDir: string }) => {
+        const options = { dataDir: flags.dataDir, timeoutSeconds: stopTimeoutOf(flags), progress: consoleProgress() };
+        await (await load())[run](options, names);
       });
     if (run === 'removeNodes') command.alias('rm');
+    if (run === 'removeNodes' || run === 'stopNodes')
+      command.addOption(stopTimeoutOption()).option('--force', 'Give pods 5 s');
   }
   node
     .command('exec <node> <command...>')

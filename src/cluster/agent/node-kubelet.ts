@@ -93,6 +93,7 @@ export async function startNodeKubelet(
   if (!serving) log.warn('this node has no serving certificate: logs, exec, attach and port-forward are unavailable');
   const hasStaticPods = Boolean(config.staticPodPath || config.staticPodURL);
   recordExternalRuntime(paths, context.containerRuntimeEndpoint);
+  const serviceInformer = informers.informer(services);
   const kubelet = await startKubelet({
     config,
     nodeLabels: settings.nodeLabels,
@@ -132,7 +133,9 @@ export async function startNodeKubelet(
       localVolumesDir: paths.localVolumes,
     }),
     devices: { plugins, runDir: paths.containerd.runDir, cdiDir, hostPaths },
-    resolveEnv: createEnvResolver({ client, services: informers.informer(services), allocatable }),
+    resolveEnv: createEnvResolver({ client, services: serviceInformer, allocatable }),
+    stopSocket: paths.stopSocket,
+    services: () => serviceInformer.store.list(),
     ...(serving && {
       startServer: createStreamsServer({
         client,

@@ -21,7 +21,7 @@ import { readLastStart } from '../../supervisor/launch-record.ts';
 import { componentState, startComponent, stopComponent } from '../../supervisor/supervision.ts';
 import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
-import { type Progress, silentProgress } from '../../utils/progress.ts';
+import { type Progress, withoutSteps } from '../../utils/progress.ts';
 import { skiffBuild } from '../../utils/version.ts';
 import { stopInstallation } from '../down.ts';
 import type { Prepared, UpOptions } from '../setup/prepare.ts';
@@ -115,7 +115,9 @@ async function finishJoin(session: Session, prepared: Prepared, progress: Progre
     await leave(prepared.paths).catch((failure: unknown) =>
       progress.say(`Warning: "skiff etcd members" may still list this server: ${messageOf(failure)}`),
     );
-    await (prepared.wasDown ? stopInstallation(prepared, silentProgress) : stopComponent(prepared.paths, 'server'));
+    await (prepared.wasDown
+      ? stopInstallation(prepared, withoutSteps(progress))
+      : stopComponent(prepared.paths, 'server'));
     await stopEtcd(prepared.paths);
     throw error;
   }

@@ -2,6 +2,7 @@ import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { readIfPresent } from '../../data-dir/files.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
+import type { RuntimePod } from '../../kubelet/container/state.ts';
 import { socketPath } from '../../kubelet/containerd/external.ts';
 import { drainRuntime } from '../../kubelet/drain.ts';
 import { connectRuntime } from '../../kubelet/runtime/connect.ts';
@@ -25,6 +26,10 @@ export function recordExternalRuntime(paths: ClusterPaths, endpoint: string | un
 /** The socket that the last agent used, unless it ran its own containerd. */
 export const externalRuntimeSocket = (paths: ClusterPaths): string | undefined => readIfPresent(fileOf(paths));
 
+/** An external runtime may also hold another kubelet's pods. */
+export const isOwnPod = (paths: ClusterPaths, pod: RuntimePod): boolean =>
+  existsSync(podLogDir(paths.podLogs, { metadata: pod }));
+
 /** Stops and removes this node's pods in an external runtime, and no others. */
 export async function drainExternalRuntime(paths: ClusterPaths, graceSeconds: number, log: Logger): Promise<void> {
   const socket = externalRuntimeSocket(paths);
@@ -39,9 +44,7 @@ export async function drainExternalRuntime(paths: ClusterPaths, graceSeconds: nu
     // The runtime needs the CNI configuration again, to release the pods' addresses.
     const hasNetwork = async () => (await runtime.cri.status()).some((c) => c.type === 'NetworkReady' && c.status);
     for (let i = 0; isOwnNetwork && i < NETWORK_POLLS && !(await hasNetwork()); i++) await realClock.sleep(POLL_MS);
-    await drainRuntime(runtime.cri, realClock, graceSeconds, log, (pod) =>
-      existsSync(podLogDir(paths.podLogs, { metadata: pod })),
-    );
+    await drainRuntime(runtime.cri, realClock, graceSeconds, log, (pod) => isOwnPod(paths, pod));
   } finally {
     runtime.close();
   }

@@ -2,14 +2,12 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { addons } from '../../addons/catalog.ts';
-import { cgroupName, podProcesses, removeCgroups, stopSlices } from '../../data-dir/cgroups.ts';
+import { podProcesses, removeCgroups, stopSlices } from '../../data-dir/cgroups.ts';
 import { removeCniCacheEntries } from '../../data-dir/cni-cache.ts';
 import type { OwnershipRecord } from '../../data-dir/ownership-record.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
 import { removeRuntimeDirs } from '../../data-dir/run-dir.ts';
 import { kernelNames } from '../../dataplane/names.ts';
-import { podSlice } from '../../kubelet/cgroups/open.ts';
-import { startContainerd } from '../../kubelet/containerd/containerd.ts';
 import { recordedContainerd, runtimeProcesses } from '../../kubelet/containerd/processes.ts';
 import { CriClient } from '../../kubelet/cri/client.ts';
 import { drainRuntime } from '../../kubelet/drain.ts';
@@ -17,7 +15,6 @@ import { criReady } from '../../kubelet/runtime/connect.ts';
 import { restoreInhibitDelay } from '../../kubelet/shutdown/logind.ts';
 import { hasCniConfig, removeCniConfig } from '../../network/cni.ts';
 import { areKernelNamesLocked } from '../../network/name-lock.ts';
-import { hasExternalPodNetwork } from '../../network/record.ts';
 import { removeNetworkFiles, tearDownNetwork } from '../../network/teardown.ts';
 import { stopUserspace } from '../../network/wireguard/device.ts';
 import { wireguardNames } from '../../network/wireguard/names.ts';
@@ -25,7 +22,6 @@ import { removeWireGuard } from '../../network/wireguard/remove.ts';
 import { removePolicyTable } from '../../network-policy/table-writer.ts';
 import { realClock } from '../../utils/async/clock.ts';
 import { untilAborted } from '../../utils/async/until-aborted.ts';
-import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
 import { unmountBelow } from '../../utils/fs/mount.ts';
 import { removeTree } from '../../utils/fs/remove-tree.ts';
@@ -34,10 +30,10 @@ import { killAll } from '../../utils/process/kill-all.ts';
 import { run } from '../../utils/process/run.ts';
 import { releaseMountPoints } from '../node-paths/standard-paths.ts';
 import { drainExternalRuntime } from './external-runtime.ts';
+import { hasOwnContainerd, startOwnContainerd } from './own-containerd.ts';
 import { thawVolumes, unmountPodVolumes } from './pod-mounts.ts';
-import { runtimeDirs } from './runtime-dirs.ts';
 
-/** Between SIGTERM and SIGKILL for containers, whatever their pods' grace periods. */
+/** Between SIGTERM and SIGKILL for containers that `stopPodsThen` has not stopped, as when a cluster is deleted. */
 const GRACE_SECONDS = 5;
 const DRAIN_TIMEOUT_MS = 60_000;
 const KILL_TIMEOUT_MS = 10_000;
@@ -101,15 +97,9 @@ async function stopContainers(paths: ClusterPaths): Promise<void> {
     (error: unknown) =>
       log.error(`the container runtime did not stop the containers, killing them: ${messageOf(error)}`),
   );
-  if (!existsSync(socket) && runtimeProcesses(socket).length === 0) return;
+  if (!hasOwnContainerd(paths)) return;
   try {
-    const dirs = runtimeDirs(paths, await hasExternalPodNetwork(paths.cniStateDir));
-    const slice = podSlice(`/${cgroupName(paths)}`);
-    const options = { ...dirs, slice, clock: realClock, log };
-    const containerd = await startContainerd(options).catch((error: unknown) => {
-      if (!(error instanceof ConfigurationError)) throw error;
-      return startContainerd({ ...options, dropInDirs: [] });
-    });
+    const containerd = await startOwnContainerd(paths, log);
     const cri = new CriClient(socket);
     try {
       // containerd accepts connections before it has recovered its containers.

@@ -4,22 +4,34 @@ import { releaseName } from '../../data-dir/cluster-name.ts';
 import { removeIfEmpty, unlessErrno } from '../../data-dir/files.ts';
 import { type FoundEntry, matchesLayout } from '../../data-dir/layout.ts';
 import { isOwned, scanByRecord } from '../../data-dir/ownership.ts';
-import { type OwnershipRecord, ownershipFileName } from '../../data-dir/ownership-record.ts';
+import { type OwnershipRecord, ownershipFileName, writeOwnership } from '../../data-dir/ownership-record.ts';
 import { workerDirNames, workersDir } from '../../data-dir/worker-dirs.ts';
 import { removeTree, StillMountedError } from '../../utils/fs/remove-tree.ts';
 
-/** Deletes what Skiff created in a data directory. Returns the top-level names that remain. */
+/**
+ * Deletes what Skiff created in a data directory, except `keptVolumes` and the record of them. Returns the other
+ * top-level names that remain.
+ */
 export async function removeDataDir(record: OwnershipRecord): Promise<string[]> {
-  const { dataDir } = record;
+  const { dataDir, keptVolumes } = record;
+  const kept = new Set(keptVolumes?.map((name) => join('volumes', name)));
   const restoreMode = (name: string, path: string) => {
     const original = record.modes.find((entry) => entry.name === name);
     if (original) unlessErrno(['EPERM', 'EROFS'], () => chmodSync(path, original.mode));
   };
   for (const name of workerDirNames(dataDir)) await removeUnlessMounted(join(workersDir(dataDir), name));
   for (const entry of scanByRecord(record)) {
-    if (entry.name === ownershipFileName) continue;
+    if (entry.name === ownershipFileName || kept.has(entry.name)) continue;
+    // Only its mode keeps other users away from the volumes.
+    if (entry.name === 'volumes' && keptVolumes) continue;
     if (isOwned(record, entry)) await removeEntry(entry);
     else if (matchesLayout(entry)) restoreMode(entry.name, entry.path);
+  }
+  if (keptVolumes) {
+    writeOwnership({ ...record, kubeconfigs: [] });
+    return readdirSync(dataDir)
+      .filter((name) => name !== ownershipFileName && name !== 'volumes')
+      .sort();
   }
   releaseName(record);
   // Last, so that an interrupted reset can be repeated.

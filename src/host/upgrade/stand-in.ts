@@ -1,4 +1,4 @@
-// While a node has no agent, the upgrading command serves its cluster DNS and renews its Lease.
+// While a node has no agent, the command that upgrades or stops it serves its cluster DNS and renews its Lease.
 
 import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -38,6 +38,8 @@ const LEASE_POLL_MS = 2000;
 /** How long the DNS server waits for one upstream. */
 const UPSTREAM_TIMEOUT_MS = 2000;
 
+type Agent = Pick<SkiffProcess, 'paths' | 'nodeName' | 'pid' | 'build'> & { readonly launch: Launch };
+
 export interface StandIn extends Running {
   /** When it last renewed the Lease; 0 if it did not have to. */
   readonly renewedAt: number;
@@ -46,7 +48,7 @@ export interface StandIn extends Running {
 }
 
 /** Call it while the old agent still runs. A failure costs DNS queries, and is only a warning. */
-export async function startStandIn(cluster: Installation, agent: SkiffProcess, progress: Progress): Promise<StandIn> {
+export async function startStandIn(cluster: Installation, agent: Agent, progress: Progress): Promise<StandIn> {
   const manager = new ComponentManager();
   const client = connectToCluster(cluster);
   manager.defer('client', () => client.close());
@@ -85,7 +87,7 @@ async function renewIfOverdue(client: Client, name: string, onRenew: (time: numb
 }
 
 /** Runs the add-on as an agent does. It finds the offered sockets, and so does the next agent's. */
-async function serveDns(cluster: Installation, agent: SkiffProcess, sockets: SocketPair, manager: ComponentManager) {
+async function serveDns(cluster: Installation, agent: Agent, sockets: SocketPair, manager: ComponentManager) {
   const { runDir } = agent.paths;
   manager.add('sockets', offerSockets(runDir, sockets));
   const address = addressOfPair(sockets);
@@ -104,7 +106,7 @@ async function serveDns(cluster: Installation, agent: SkiffProcess, sockets: Soc
   await sleep(UPSTREAM_TIMEOUT_MS);
 }
 
-function dnsPart({ paths, nodeName, launch }: SkiffProcess, address: string): AddonPart {
+function dnsPart({ paths, nodeName, launch }: Agent, address: string): AddonPart {
   const network = lastNetworkConfig(paths);
   const range = (flag: 'cluster-cidr' | 'service-cluster-ip-range') =>
     flagValue(launch.args, `--${flag}`) ?? network[flag];

@@ -14,6 +14,9 @@ export const annotations = {
   terminationMessagePath: 'io.kubernetes.container.terminationMessagePath',
   terminationMessagePolicy: 'io.kubernetes.container.terminationMessagePolicy',
   terminationGracePeriod: 'io.kubernetes.pod.terminationGracePeriod',
+  preStopHandler: 'io.kubernetes.container.preStopHandler',
+  /** Of a sidecar: its index among the init containers. */
+  sidecarPosition: 'skiff.dev/sidecar-position',
   runtimeHandler: 'skiff.dev/runtime-handler',
   /** Of a sandbox in a user namespace: its first host ID and their number. */
   hostIds: 'skiff.dev/host-ids',

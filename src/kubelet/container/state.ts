@@ -1,4 +1,4 @@
-import type { ContainerUser } from '../../api/core/v1.gen.ts';
+import type { ContainerUser, LifecycleHandler } from '../../api/core/v1.gen.ts';
 
 /**
  * A pod's state in the runtime, from which actions and statuses are computed. Times are milliseconds since the epoch,
@@ -50,6 +50,9 @@ export interface RuntimeContainer {
   readonly terminationLog?: string | undefined;
   /** The pod's grace period when the container was created. */
   readonly graceSeconds: number | undefined;
+  /** See `recordedPod`. */
+  readonly preStop?: LifecycleHandler;
+  readonly sidecarPosition?: number;
   /** See `stopSignalAnnotation` and `logLimitAnnotation`. */
   readonly stopSignal?: string | undefined;
   readonly logLimit?: string | undefined;

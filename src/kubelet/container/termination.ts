@@ -12,9 +12,9 @@ export interface Termination {
 }
 
 /** Seconds that a terminating pod gets. An orphaned pod has no spec, so its containers' annotations tell. */
-export function gracePeriod(pod: Pod, runtime: RuntimePod, evicted: Termination | undefined): number {
+export function gracePeriod(pod: Pod, runtime: RuntimePod | undefined, evicted?: Termination): number {
   const asked = pod.metadata.deletionGracePeriodSeconds ?? pod.spec.terminationGracePeriodSeconds;
-  const own = asked ?? Math.max(2, ...runtime.containers.map((c) => c.graceSeconds ?? 0));
+  const own = asked ?? Math.max(2, ...(runtime?.containers ?? []).map((c) => c.graceSeconds ?? 0));
   return Math.min(own, evicted?.maxGraceSeconds ?? own);
 }
 

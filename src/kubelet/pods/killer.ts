@@ -31,6 +31,7 @@ export class PodKiller {
   readonly #sandboxEvents: SandboxEvents;
   /** In seconds, of the termination in progress. */
   #grace: number | undefined;
+  #attempt: Promise<void> | undefined;
   #stopped = false;
 
   constructor(context: Context, retries: Retries, sandboxEvents: SandboxEvents) {
@@ -41,6 +42,11 @@ export class PodKiller {
 
   get isTerminating(): boolean {
     return this.#grace !== undefined;
+  }
+
+  /** Resolves when the termination in progress, if any, has ended. */
+  async settled(): Promise<void> {
+    await this.#attempt;
   }
 
   /** A stopping kubelet closes the runtime's connection under a termination, which is not worth a warning. */
@@ -86,7 +92,7 @@ export class PodKiller {
     this.#sandboxEvents.stopping(pod, runtime, request.why);
     this.#grace = grace;
     // A kill takes up to the grace period, so the worker keeps syncing meanwhile.
-    void terminator
+    this.#attempt = terminator
       .killPod(pod, runtime, request.overridesGrace ? grace : undefined)
       .catch((error: unknown) => {
         if (!this.#stopped)

@@ -13,8 +13,10 @@ import { isStopped, type RuntimePod } from '../container/state.ts';
 import { gracePeriod, type Termination, terminationReason } from '../container/termination.ts';
 import { StartGate } from '../support/start-gate.ts';
 import { logFieldsOf } from '../util/grpc.ts';
+import { waitAtMost } from '../volumes/util/wait-at-most.ts';
 import { applyResize } from './apply-resize.ts';
 import { PodKiller } from './killer.ts';
+import { notReady } from './not-ready.ts';
 import { Retries } from './retries.ts';
 import { SandboxEvents } from './sandbox-events.ts';
 import { type ReadySandbox, setUpSandbox } from './set-up-sandbox.ts';
@@ -26,6 +28,11 @@ const SANDBOX_LOST = {
   reason: 'SandboxLost',
   message: 'The pod sandbox ended before all containers had run, and the restart policy does not allow a new one',
 };
+
+/** How long `halt` waits for an aborted sync, which a postStart hook can block without limit. */
+const LAST_SYNC_MS = 2_000;
+/** containerd fails a stop that races with the container's exit. */
+const HALT_ATTEMPTS = 3;
 
 /**
  * Reconciles one pod: runs it, terminates it and cleans up after it, one sync at a time.
@@ -54,6 +61,7 @@ export class PodWorker {
   #busy: Promise<void> | undefined;
   #timer: Timer | undefined;
   #stopped = false;
+  #paused = false;
   #gone = false;
   #step = new AbortController();
   /** Set while containers are being stopped, since a later request may have a shorter grace period. */
@@ -126,7 +134,7 @@ export class PodWorker {
 
   wake(): void {
     this.#dirty = true;
-    if (this.#stopped || this.#gone) return;
+    if (this.#stopped || this.#paused || this.#gone) return;
     this.#busy ??= this.#run().finally(() => {
       this.#busy = undefined;
       if (this.#dirty && !this.#stopped) this.wake();
@@ -142,8 +150,37 @@ export class PodWorker {
     await this.#busy;
   }
 
+  /** Like `stop`, until `resume`. */
+  pause(): void {
+    this.#paused = true;
+    this.#step.abort(new Error('the node is stopping'));
+  }
+
+  resume(): void {
+    this.#paused = false;
+    this.#retries.reset();
+    this.wake();
+  }
+
+  /** Stops the containers of a paused pod within `seconds`, and takes it out of its Services. Its phase stays. */
+  async halt(seconds: number): Promise<void> {
+    const { cache, clock, probes, statuses } = this.#context;
+    await waitAtMost(clock, LAST_SYNC_MS, this.#busy ?? Promise.resolve());
+    probes.remove(this.#uid);
+    const request = { grace: seconds, overridesGrace: true, why: 'the node is stopping', onSettled: () => {} };
+    for (let attempt = 0; ; attempt++) {
+      const runtime = await cache.refresh(this.#uid);
+      if (!runtime || isStopped(runtime)) break;
+      if (attempt === HALT_ATTEMPTS) throw new Error('the container runtime cannot stop it');
+      this.#retries.reset('terminate');
+      await this.#killer.terminate(this.#pod, runtime, request);
+      await this.#killer.settled();
+    }
+    statuses.set(this.#pod, notReady(statuses.current(this.#pod).status, clock.now()));
+  }
+
   async #run(): Promise<void> {
-    while (this.#dirty && !this.#stopped && !this.#gone) {
+    while (this.#dirty && !this.#stopped && !this.#paused && !this.#gone) {
       this.#dirty = false;
       this.#timer?.stop();
       this.#step = new AbortController();
@@ -219,6 +256,7 @@ export class PodWorker {
     const { allocation, cache, probes, terminator } = this.#context;
     this.#sandboxEvents.checkLost(pod, runtime);
     await this.#gate.update(this.#pod, runtime);
+    if (this.#paused) return undefined;
     probes.update(pod, runtime, this.#podIPs(runtime));
     if (this.#report(pod, runtime)) return this.#terminate(this.#context.statuses.current(this.#pod), runtime);
     if (runtime) await terminator.releaseDeadSandboxes(runtime);
@@ -391,6 +429,8 @@ export class PodWorker {
     const { allocation, cgroups, crashes, executor, onGone, probes, statuses, terminator, unmount } = this.#context;
     this.#stage = 'terminated';
     if (!this.#cleaned) {
+      // A paused worker could not report the final status.
+      if (this.#paused) return undefined;
       if (!this.#removed) this.#report(pod, runtime);
       probes.remove(this.#uid);
       allocation.ended(this.#uid);
@@ -420,6 +460,7 @@ export class PodWorker {
   /** Reports the pod's status. Returns true if the phase just became terminal. */
   #report(pod: Pod, runtime: RuntimePod | undefined): boolean {
     const { allocation, clock, hostIPs, networkPolicy, probes, statuses } = this.#context;
+    if (this.#paused) return false;
     const sandbox = runtime?.sandboxes[0];
     if (!pod.spec.hostNetwork && this.#stage !== 'terminated')
       networkPolicy?.setSandbox(pod, sandbox?.ips.length ? sandbox : undefined);

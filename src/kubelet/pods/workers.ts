@@ -1,6 +1,7 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
 import type { Informer } from '../../client/informer.ts';
 import { podUid } from '../container/pod.ts';
+import { recordedPod } from '../container/recorded-pod.ts';
 import type { RuntimePod } from '../container/state.ts';
 import { mirroredUid } from '../container/static-pod.ts';
 import { removeDeletedPods } from './orphans.ts';
@@ -14,6 +15,7 @@ const POD_UID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 export class PodWorkers {
   readonly #workers = new Map<string, PodWorker>();
   readonly #listeners = new Map<string, Set<() => void>>();
+  #isPaused = false;
 
   get(uid: string): PodWorker | undefined {
     return this.#workers.get(uid);
@@ -39,6 +41,17 @@ export class PodWorkers {
 
   wakeAll(): void {
     for (const worker of this.list()) worker.wake();
+  }
+
+  /** Until `resume`, no worker starts a container or reports an exit. */
+  pause(): void {
+    this.#isPaused = true;
+    for (const worker of this.list()) worker.pause();
+  }
+
+  resume(): void {
+    this.#isPaused = false;
+    for (const worker of this.list()) worker.resume();
   }
 
   /** Calls `changed` whenever the pod is woken; returns the function that unsubscribes. */
@@ -82,6 +95,7 @@ export class PodWorkers {
 
   #add(pod: Pod, context: WorkerContext): PodWorker {
     const worker = new PodWorker(context, pod);
+    if (this.#isPaused) worker.pause();
     this.#workers.set(podUid(pod), worker);
     return worker;
   }
@@ -91,7 +105,7 @@ export class PodWorkers {
     for (const runtime of await this.untracked(context)) {
       if (this.get(runtime.uid) || !isOrphan(runtime)) continue;
       context.log.info({ uid: runtime.uid }, 'removing an orphaned pod');
-      this.#add(orphanPod(runtime), context).remove();
+      this.#add(recordedPod(runtime), context).remove();
     }
   }
 
@@ -102,22 +116,4 @@ export class PodWorkers {
       .filter((uid) => !this.get(uid) && POD_UID.test(uid))
       .map((uid) => cache.get(uid) ?? { uid, namespace: '', name: '', sandboxes: [], containers: [] });
   }
-}
-
-/** Reconstructs a pod from the runtime's labels. */
-function orphanPod(runtime: RuntimePod): Pod {
-  const names = [...new Set(runtime.containers.map((c) => c.name))];
-  return {
-    apiVersion: 'v1',
-    kind: 'Pod',
-    metadata: {
-      name: runtime.name,
-      namespace: runtime.namespace,
-      uid: runtime.uid,
-      resourceVersion: '',
-      creationTimestamp: '',
-    },
-    spec: { containers: names.map((name) => ({ name, resources: {} })) },
-    status: {},
-  };
 }

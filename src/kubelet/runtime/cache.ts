@@ -5,6 +5,7 @@ import type { Logger } from '../../utils/log.ts';
 import { familyOf, type IPFamily } from '../../utils/net/ip.ts';
 import { milliCpuOfQuota, milliCpuOfShares } from '../cgroups/resources.ts';
 import { annotations, labels } from '../container/labels.ts';
+import { readStopAnnotations } from '../container/recorded-pod.ts';
 import type { RuntimeContainer, RuntimeContainerState, RuntimePod, RuntimeSandbox } from '../container/state.ts';
 import type { RecoveryGuard } from '../containerd/recovery-guard.ts';
 import { type CriClient, isCriNotFound } from '../cri/client.ts';
@@ -283,6 +284,7 @@ export class RuntimeCache {
       stopSignal: status.annotations[annotations.stopSignal],
       logLimit: status.annotations[annotations.logLimit],
       graceSeconds: grace === undefined ? undefined : Number(grace),
+      ...readStopAnnotations(status.annotations),
       ...(resources && { resources }),
       ...isolationOf(status),
     };

@@ -4,6 +4,7 @@ import type { AnyContainer } from '../../api/helpers/pod-containers.ts';
 import { imageUserAnnotation } from '../../api/machinery/annotations.ts';
 import { annotations, containerHash, labels, podLabels } from '../container/labels.ts';
 import { appArmorProfile, podDescription } from '../container/pod.ts';
+import { stopAnnotations } from '../container/recorded-pod.ts';
 import type { ContainerConfig, Image } from '../cri/types.ts';
 import { ContainerConfigError } from '../env/types.ts';
 import { expand } from '../util/expand.ts';
@@ -82,6 +83,7 @@ export function containerConfig(input: ContainerInput): ContainerConfig {
       ...(grace !== undefined && { [annotations.terminationGracePeriod]: String(grace) }),
       ...(input.terminationMessageFile && { [annotations.terminationMessageFile]: input.terminationMessageFile }),
       ...optionAnnotations(pod, container.name),
+      ...stopAnnotations(pod, container),
     },
     logPath: logPath(container.name, restartCount),
     stdin: container.stdin ?? false,

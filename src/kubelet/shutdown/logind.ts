@@ -1,9 +1,10 @@
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
-import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type MonitorOptions, startMonitor } from '../../dataplane/monitor.ts';
 import { isSystemdRunning } from '../../dataplane/systemd.ts';
 import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
+import { findProgram } from '../../utils/process/find-program.ts';
 import { run, systemEnv } from '../../utils/process/run.ts';
 import type { ShutdownHost } from './manager.ts';
 
@@ -24,6 +25,13 @@ export async function restoreInhibitDelay(instance: string): Promise<void> {
   for (const name of own) rmSync(join(DROP_IN_DIR, name));
   if (own.length > 0) await reloadLogind();
 }
+
+/** A container may have the host's /run, but does not shut down with the host's logind. */
+export const hasLogind = (): boolean =>
+  isSystemdRunning() &&
+  readFileSync('/proc/1/comm', 'utf8') === 'systemd\n' &&
+  existsSync('/run/dbus/system_bus_socket') &&
+  ['busctl', 'systemd-inhibit'].every((program) => findProgram(program) !== undefined);
 
 async function property(name: string): Promise<string> {
   const [, value = ''] = (await run('busctl', ['--system', 'get-property', ...MANAGER, name])).trim().split(' ');

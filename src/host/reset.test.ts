@@ -1,0 +1,66 @@
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { writeStoreRecord } from '../cluster-state/store-record.ts';
+import { claimDataDir } from '../data-dir/ownership.ts';
+import { clusterPaths } from '../data-dir/paths.ts';
+import { writeLaunch } from '../supervisor/launch-record.ts';
+import { silentProgress } from '../utils/progress.ts';
+import { stopInstallation } from './down.ts';
+import { reset } from './reset.ts';
+
+// Stopping a node changes the host's kernel state.
+vi.mock(import('./down.ts'), async (original) => ({ ...(await original()), stopInstallation: vi.fn() }));
+
+const volumes = ['pvc', 'sized', 'snapshot'].map((kind) => `${kind}-0b0c8a52-6a53-4d0e-9a41-6f1f2f6f7c11`);
+
+function machine(component: 'agent' | 'server') {
+  const home = realpathSync(mkdtempSync(join(tmpdir(), 'skiff-reset-')));
+  vi.stubEnv('KUBECONFIG', join(home, 'kubeconfig'));
+  onTestFinished(() => rmSync(home, { recursive: true }));
+  const paths = clusterPaths(join(home, 'data'));
+  const { dataDir, localVolumes } = paths;
+  claimDataDir(paths, 'agent');
+  writeLaunch(dataDir, component, { args: ['--node-name', 'two'], cwd: '/' });
+  for (const name of volumes) {
+    mkdirSync(join(localVolumes, name));
+    writeFileSync(join(localVolumes, name, 'file'), name);
+  }
+  return {
+    paths,
+    contents: () => volumes.map((name) => readFileSync(join(localVolumes, name, 'file'), 'utf8')),
+    async reset(deleteVolumes = false) {
+      const lines: string[] = [];
+      const progress = { ...silentProgress, say: (text: string) => lines.push(text) };
+      await reset({ dataDir, confirmed: true, deleteVolumes, progress });
+      return lines.join('\n');
+    },
+  };
+}
+
+const lastWait = () => vi.mocked(stopInstallation).mock.lastCall?.[2];
+
+test.skipIf(process.getuid?.() !== 0)(
+  'an agent keeps its volumes without an API, until the flag is given',
+  async () => {
+    const agent = machine('agent');
+    const output = await agent.reset();
+    for (const name of volumes) expect(output).toContain(join(agent.paths.localVolumes, name));
+    expect(output).toMatch(/To delete them: .* reset --delete-volumes --data-dir /);
+    expect([lastWait(), existsSync(agent.paths.agentDir)]).toEqual([{ command: 'reset --yes' }, false]);
+    await agent.reset();
+    expect(agent.contents()).toEqual(volumes);
+    expect(await agent.reset(true)).toBe('The volumes are deleted.');
+    expect(existsSync(agent.paths.dataDir)).toBe(false);
+  },
+);
+
+test.skipIf(process.getuid?.() !== 0)('a server keeps them only if the cluster is stored elsewhere', async () => {
+  const [alone, external] = [machine('server'), machine('server')];
+  expect([await alone.reset(), lastWait()]).toEqual(['The cluster is deleted.', 'skip']);
+  expect(existsSync(alone.paths.dataDir)).toBe(false);
+  writeStoreRecord(external.paths.dataDir, { etcdServers: ['http://127.0.0.1:1'] });
+  await external.reset();
+  expect(external.contents()).toEqual(volumes);
+});

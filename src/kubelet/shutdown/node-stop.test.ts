@@ -1,0 +1,96 @@
+import { expect, onTestFinished, test } from 'vitest';
+import type { Pod } from '../../api/core/v1.gen.ts';
+import { FakeClock } from '../../utils/async/clock.ts';
+import { silent as log } from '../../utils/log.ts';
+import { container, instance, pod, runtime, sandbox } from '../container/fixtures.testing.ts';
+import { NodeStop } from './node-stop.ts';
+import { ShutdownStop } from './shutdown-stop.ts';
+
+/** A node with one pod, which needs 8 s to stop. */
+function node(only: Pod) {
+  const clock = new FakeClock();
+  const events: string[] = [];
+  let state = runtime([instance(container('a'), 'running')]);
+  const halt = async (seconds: number) => {
+    events.push(`halt ${seconds}`);
+    await clock.sleep(8000);
+    state = runtime([instance(container('a'), 'exited')], [sandbox({ ready: false })]);
+  };
+  const worker = { pod: only, active: true, halt };
+  const stop = new NodeStop({
+    workers: { list: () => [worker], pause: () => events.push('pause'), resume: () => events.push('resume') },
+    cache: { get: () => state, pods: () => [state], refresh: async () => state },
+    terminator: { killPod: () => expect.unreachable() },
+    remove: async () => void events.push('remove'),
+    services: () => [],
+    log,
+  });
+  const pass = async (seconds: number) => {
+    for (let ms = 0; ms < seconds * 1000; ms += 250) await clock.advance(250);
+  };
+  return { clock, events, stop, worker, pass };
+}
+
+test.each([
+  ['Always', ['resume']],
+  ['OnFailure', ['remove', 'resume']],
+  ['Never', ['remove', 'resume']],
+] as const)(
+  'after a cancellation, a pod with %s finishes stopping and has not completed',
+  async (restartPolicy, rest) => {
+    const { events, stop, pass } = node(pod({ restartPolicy }));
+    const { pods, resume } = stop.pause();
+    void pods[0]?.stop(30);
+    resume();
+    await pass(7);
+    expect(events.splice(0)).toEqual(['pause', 'halt 30']);
+    await pass(2);
+    expect(events).toEqual(rest);
+  },
+);
+
+test('the node stays paused for a second command, and when the kubelet stops', async () => {
+  const { events, stop, pass } = node(pod());
+  const [first, second] = [stop.pause(), stop.pause()];
+  first.resume();
+  await pass(1);
+  stop.stop();
+  second.resume();
+  await pass(1);
+  expect(events).toEqual(['pause', 'pause']);
+});
+
+test('a shutdown waits for the pods, for as long as they may need and at most ten minutes', async () => {
+  const { clock, events, stop, worker, pass } = node(pod({ terminationGracePeriodSeconds: 60 }));
+  const logind = { isShuttingDown: false, isLocked: false, delay: 0, changed() {} };
+  const shutdown = new ShutdownStop({
+    host: {
+      watch: (changed) => Object.assign(logind, { changed }),
+      isShuttingDown: async () => logind.isShuttingDown,
+      inhibit: async (delay) => void Object.assign(logind, { delay, isLocked: true }),
+      release: () => Object.assign(logind, { isLocked: false }),
+      close: async () => {},
+    },
+    node: stop,
+    clock,
+    log,
+  });
+  onTestFinished(() => shutdown.stop());
+  shutdown.start();
+  await pass(1);
+  expect(logind).toMatchObject({ isLocked: true, delay: 70 });
+  worker.pod = pod({ terminationGracePeriodSeconds: 86_400 });
+  shutdown.podsChanged();
+  await pass(2);
+  expect(logind.delay).toBe(610);
+
+  Object.assign(logind, { isShuttingDown: true }).changed();
+  await pass(7);
+  expect([events, logind.isLocked]).toEqual([['pause', 'halt 600'], true]);
+  await pass(2);
+  expect([events, logind.isLocked]).toEqual([['pause', 'halt 600'], false]);
+
+  Object.assign(logind, { isShuttingDown: false }).changed();
+  await pass(1);
+  expect([events.at(-1), logind.isLocked]).toEqual(['resume', true]);
+});

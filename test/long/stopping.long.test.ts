@@ -1,0 +1,188 @@
+// How `down` and the commands for nodes stop pods.
+import { once } from 'node:events';
+import { rmSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { busyboxImage } from '../e2e/busybox-image.ts';
+import { checkOutRelease } from '../e2e/package.ts';
+import { PrivateHost } from '../e2e/private-host.ts';
+import { whyNoContainers, whyNoKubectl } from '../e2e/requirements.ts';
+import { postgresImage, postgresImageName } from './postgres-image.ts';
+import {
+  note,
+  notingPod,
+  preStop,
+  runAll,
+  SAVED,
+  STOPS_DIR,
+  savingPod,
+  serviceOf,
+  shell,
+  untilSigterm,
+} from './saving-pods.ts';
+
+const POLL = { timeout: 180_000, interval: 500 };
+
+describe.skipIf(whyNoContainers() ?? whyNoKubectl())('stopping pods', () => {
+  let host: PrivateHost;
+  let busybox: string;
+  const notes = (pod: string) => host.sh(`cat ${STOPS_DIR}/${pod}`);
+  const field = (pod: string, path: string) => host.sh(`kubectl get pod ${pod} -o jsonpath='{${path}}'`);
+  const kill = (component: string) =>
+    `kill -9 $(cut -d' ' -f1 /run/skiff/${component}.pid /run/skiff/${component}.pid.command)`;
+  /** Starts `skiff down`, and resolves once it has advised how to cut the wait short. */
+  async function waitingDown() {
+    const child = host.spawn('echo $$ >down.pid; exec skiff down');
+    const exit = once(child, 'close');
+    let output = '';
+    child.stdout.on('data', (chunk: Buffer) => {
+      output += chunk.toString();
+    });
+    await expect.poll(() => output, POLL).toContain('Ctrl-C');
+    return { output: () => output, exit };
+  }
+
+  beforeAll(async () => {
+    host = await PrivateHost.create();
+    busybox = await busyboxImage();
+    await host.sh(`skiff up --nodes 2; skiff image load ${busybox}`);
+  });
+  beforeEach(async () => {
+    await host.sh(`skiff up; kubectl delete pods --all --grace-period=1; rm -f ${STOPS_DIR}/*`);
+  });
+  afterAll(async () => {
+    await host.remove();
+    rmSync(dirname(busybox), { recursive: true });
+  });
+
+  test('PostgreSQL under writes shuts down cleanly', async () => {
+    await host.sh(`skiff image load ${await postgresImage(host.dir)}`);
+    const start = `test -d $PGDATA || { initdb; echo 'host all all all trust' >>$PGDATA/pg_hba.conf; }
+      exec postgres -c jit=off -c listen_addresses=* 2>>/data/log`;
+    const postgres = shell('main', start, {
+      image: postgresImageName,
+      readinessProbe: { exec: { command: ['pg_isready'] }, periodSeconds: 2, timeoutSeconds: 20 },
+      volumeMounts: [{ name: 'data', mountPath: '/data' }],
+    });
+    const claim = {
+      apiVersion: 'v1',
+      kind: 'PersistentVolumeClaim',
+      metadata: { name: 'db' },
+      spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
+    };
+    const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'db' } }];
+    await host.sh(runAll(claim, serviceOf('db', 5432), notingPod('db', { containers: [postgres], volumes })));
+    await host.sh('kubectl exec db -- pgbench -i -q');
+    // On SIGTERM, PostgreSQL waits for its clients. This one goes on writing for 8 s.
+    const writes = `while :; do pgbench -h db -n -c 4 -R 100 -T 600; sleep 1; done & ${untilSigterm('sleep 8')}`;
+    await host.sh(runAll(notingPod('writer', { containers: [shell('main', writes, { image: postgresImageName })] })));
+    const count = async () =>
+      Number(await host.sh("kubectl exec db -- psql -tAc 'select count(*) from pgbench_history'"));
+    await expect.poll(count, POLL).toBeGreaterThan(100);
+    const committed = await count();
+
+    const output = await host.sh('skiff down');
+    expect(output).toMatch(/Waiting for pods to stop: default\/writer \(up to 1\d\d s\)/);
+    expect(output).not.toContain('Warning');
+    await host.sh('skiff up; kubectl wait --for=condition=Ready pod/db --timeout=180s');
+    const log = await host.sh('cat /var/lib/skiff/volumes/pvc-*/log');
+    expect(log).toMatch(/smart shutdown request.*database system is shut down.*was shut down at.*ready to accept/s);
+    expect(log).not.toMatch(/was interrupted|automatic recovery/);
+    expect(await count()).toBeGreaterThan(committed);
+  });
+
+  test('hooks reach the API, DNS and the Services of other nodes, sidecars stop last, and the pods return', async () => {
+    const web = `mkdir -p /www/cgi-bin; echo web >/www/index.html
+      printf '#!/bin/sh\\necho http >>/stops/web; echo\\n' >/www/cgi-bin/bye; chmod +x /www/cgi-bin/bye
+      httpd -p 8080 -h /www; ${untilSigterm(note('term'))}`;
+    const httpHook = {
+      ports: [{ name: 'www', containerPort: 8080 }],
+      lifecycle: { preStop: { httpGet: { port: 'www', path: '/cgi-bin/bye' } } },
+    };
+    const calls = `sleep 3; ${note('$(wget -qO- http://web:8080)')}; nc kubernetes 443 </dev/null && ${note('api')}`;
+    const sidecar = (name: string) => shell(name, untilSigterm(note(name)), { restartPolicy: 'Always' });
+    const sleepHook = { lifecycle: { preStop: { sleep: { seconds: 2 } } } };
+    await host.sh(
+      runAll(
+        serviceOf('web', 8080),
+        notingPod('web', { nodeName: 'host', containers: [shell('main', web, httpHook)] }),
+        notingPod('caller', { nodeName: 'host-2', containers: [shell('main', untilSigterm(':'), preStop(calls))] }),
+        notingPod('sidecars', {
+          initContainers: [sidecar('first'), sidecar('second')],
+          containers: [shell('main', untilSigterm(note('main')), sleepHook)],
+        }),
+        savingPod('on-failure', 7, { restartPolicy: 'OnFailure' }),
+        savingPod('never', 0, { restartPolicy: 'Never' }),
+      ),
+    );
+    expect(await host.sh('skiff down')).not.toContain('Warning');
+    expect(await Promise.all(['caller', 'web', 'sidecars', 'on-failure', 'never'].map(notes))).toEqual([
+      'web\napi',
+      'http\nterm',
+      'main\nsecond\nfirst',
+      SAVED,
+      SAVED,
+    ]);
+    await host.sh('skiff up; kubectl wait --for=condition=Ready pod web caller sidecars on-failure --timeout=180s');
+    await expect.poll(() => field('never', '.status.phase'), POLL).toBe('Failed');
+    expect(await field('on-failure', '.status.containerStatuses[0].restartCount')).toBe('1');
+  });
+
+  test('Ctrl-C kills nothing and the pods run again, and --timeout ends any grace period', async () => {
+    await host.sh(runAll(savingPod('job', 10, { restartPolicy: 'OnFailure' })));
+    const down = await waitingDown();
+    expect(down.output()).toContain('skiff down --timeout=5s');
+    await host.sh('kill -INT $(cat down.pid)');
+    await down.exit;
+    await expect.poll(() => field('job', '.status.containerStatuses[0].restartCount'), POLL).toBe('1');
+    expect(await notes('job')).toBe(SAVED);
+
+    const deaf = notingPod('deaf', {
+      terminationGracePeriodSeconds: 2 ** 40,
+      containers: [shell('main', 'exec sleep 9999')],
+    });
+    await host.sh(
+      `kubectl delete pod job --grace-period=1\n${runAll(deaf, serviceOf('db', 5432), savingPod('db', 1))}`,
+    );
+    const second = await waitingDown();
+    await host.sh('kill -INT $(cat down.pid)');
+    await second.exit;
+    expect(await host.sh('skiff down --timeout=8s')).toContain('Warning: killed when the time was up: default/deaf.');
+    expect(await notes('db')).toBe(SAVED);
+  });
+
+  test.each(['server', 'agent', 'server and agent'])('with a dead %s', async (components) => {
+    await host.sh(runAll(savingPod('db', 7, { nodeName: 'host' })));
+    await host.sh(components.split(' and ').map(kill).join('; '));
+    expect(await host.sh('skiff down')).not.toContain('Warning');
+    expect(await notes('db')).toBe(SAVED);
+  });
+
+  test('with an agent that dies meanwhile', async () => {
+    await host.sh(runAll(savingPod('db', 12, { nodeName: 'host' })));
+    const down = await waitingDown();
+    await host.sh("kill -9 $(cut -d' ' -f1 /run/skiff/agent.pid.command)");
+    expect(await down.exit).toEqual([0, null]);
+    expect(await notes('db')).toMatch(/^preStop\n.*saved$/s);
+  });
+
+  test('node stop and node remove', async () => {
+    await host.sh(runAll(savingPod('db', 7, { nodeName: 'host-2' }), savingPod('other', 0, { nodeName: 'host' })));
+    expect(await host.sh('skiff node stop host-2')).toContain('skiff node stop host-2 --timeout=5s');
+    expect(await notes('db')).toBe(SAVED);
+    expect(await field('db', '.status.conditions[?(@.type=="Ready")].status')).toBe('False');
+    await host.sh('skiff node start host-2; kubectl wait --for=condition=Ready pod/db --timeout=180s');
+    await host.sh('skiff node remove host-2');
+    expect(await notes('db')).toBe(`${SAVED}\n${SAVED}`);
+    expect(await host.sh(`ls ${STOPS_DIR}`)).toBe('db');
+  });
+
+  test('a cluster that runs an earlier release', async () => {
+    const old = await checkOutRelease('5854a4e4', join(host.dir, 'release'));
+    const hook = preStop(`sleep 3; nc kubernetes 443 </dev/null && ${note('api')}`);
+    const caller = notingPod('caller', { containers: [shell('main', untilSigterm(':'), hook)] });
+    await host.sh(`skiff reset --yes; ${old} up; ${old} image load ${busybox}\n${runAll(savingPod('db', 7), caller)}`);
+    expect(await host.sh('skiff down')).not.toContain('Warning');
+    expect([await notes('db'), await notes('caller')]).toEqual([SAVED, 'api']);
+  });
+});
