@@ -14,8 +14,8 @@ export const SPEC_LABEL = 'dev.skiff.spec';
 export const PORTS_LABEL = 'dev.skiff.ports';
 export const IMAGE_LABEL = 'dev.skiff.image';
 
-/** `skiff down` gives containers 5 s. */
-const STOP_TIMEOUT_SECONDS = 30;
+/** image/skiff-node gives the pods 600 s. The rest is for the control plane. */
+const STOP_TIMEOUT_SECONDS = 660;
 
 export interface ContainerSpec {
   readonly record: DriverRecord;

@@ -21,6 +21,8 @@ export interface ExecOptions {
   readonly output?: number | 'capture';
   readonly errors?: 'capture';
   readonly workdir?: string;
+  /** Runs in place of skiff-node, in the cluster's container. */
+  readonly program?: readonly string[] | undefined;
   /** The user's variables, for Compose files and builds. */
   readonly env?: NodeJS.ProcessEnv;
 }
@@ -28,9 +30,14 @@ export interface ExecOptions {
 /** A path for a file that exists in the container only while a command runs. */
 export const scratchPath = (): string => `/var/cache/skiff/tmp/${randomUUID()}`;
 
-export function execArgs({ record }: DriverCluster, target: Target, flags: readonly string[]): string[] {
+export function execArgs(
+  { record }: DriverCluster,
+  target: Target,
+  flags: readonly string[],
+  program: readonly string[] = ['skiff-node'],
+): string[] {
   const common = ['--interactive', `--env=${DRIVER_HOST_VARIABLE}`, ...flags];
-  if ('container' in target) return ['exec', ...common, target.container, 'skiff-node'];
+  if ('container' in target) return ['exec', ...common, target.container, ...program];
   const temporary = ['--rm', '--network=none', '--log-driver=none', `--hostname=${record.hostname}`];
   const volume = volumeFlag(record, record.driver === 'podman');
   return ['run', ...common, ...temporary, `--label=${CLUSTER_LABEL}=${record.id}`, volume, target.image];
@@ -58,7 +65,7 @@ export async function execInNode(
     onInputEnd: tty || input !== undefined ? '' : 'SIGTERM',
   };
   const flags = [...(tty ? ['--tty'] : []), ...(workdir ? [`--workdir=${workdir}`] : [])];
-  const child = cluster.engine.spawn([...execArgs(cluster, target, flags), ...args], {
+  const child = cluster.engine.spawn([...execArgs(cluster, target, flags, options.program), ...args], {
     stdio: [tty ? 0 : (input ?? 'pipe'), output === 'capture' ? 'pipe' : (output ?? 1), errors ? 'pipe' : 2],
     env: { ...process.env, [DRIVER_HOST_VARIABLE]: JSON.stringify(host), DOCKER_CLI_HINTS: 'false' },
   });

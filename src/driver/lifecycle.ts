@@ -30,27 +30,35 @@ import { forwarderStatus, stopForwarder } from './forwarder-control.ts';
 import { driverDataDirs, removeHostDir } from './host-dir.ts';
 import { ensureNodeImage } from './node-image.ts';
 import { LOOPBACK, portName } from './ports.ts';
+import { type StopRequest, stopNode } from './stop-node.ts';
 
 /** The stopped container is kept: it holds hostPath files, and keeps `docker volume prune` away from the volume. */
-export async function down(cluster: DriverCluster, force: boolean, progress: Progress): Promise<number> {
+export async function down(cluster: DriverCluster, request: StopRequest, progress: Progress): Promise<number> {
   const container = await findContainer(cluster);
   if (container?.status === 'paused') await cluster.engine.run(['unpause', container.id]);
   if (container && ['running', 'paused'].includes(container.status)) {
-    const { code } = await execInNode(cluster, { container: container.id }, ['down', ...(force ? ['--force'] : [])]);
-    if (code !== 0 && !force) {
+    const code = await stopNode(cluster, container.id, request, progress);
+    if (code !== 0 && !request.force) {
       progress.say(`To stop the container anyway: ${commandFor(cluster, 'down --force')}`);
       return code;
     }
   } else progress.say(`Stopped; the data is kept. To start again: ${commandFor(cluster, 'up')}`);
   await stopForwarder(cluster.dataDir);
-  if (container) await cluster.engine.run(['stop', container.id]);
+  // After a failed `down --force`, the container's own attempt to stop must not be awaited.
+  if (container) await cluster.engine.run(['stop', '-t', '30', container.id]);
   return 0;
 }
 
-export async function reset(cluster: DriverCluster, confirmed: boolean, progress: Progress): Promise<void> {
+export async function reset(
+  cluster: DriverCluster,
+  { confirmed, timeoutSeconds }: { readonly confirmed: boolean; readonly timeoutSeconds: number | undefined },
+  progress: Progress,
+): Promise<void> {
   const { dataDir, record, engine } = cluster;
   if (!confirmed && !(await confirmReset(`the ${engine.name} volume ${record.container}`)))
     return progress.say('Nothing was changed.');
+  const container = timeoutSeconds === undefined ? undefined : await findContainer(cluster);
+  if (container?.status === 'running') await stopNode(cluster, container.id, { force: true, timeoutSeconds }, progress);
   const paths = clusterPaths(dataDir);
   const image = async () => (await ensureNodeImage(engine, record, progress)).id;
   await copyFromVolume(cluster, `${systemDataDir}/backups`, paths.backups, image);

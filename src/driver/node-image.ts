@@ -54,25 +54,32 @@ export async function ensureNodeImage(engine: Engine, record: DriverRecord, prog
   return { name, id };
 }
 
-async function build(engine: Engine, name: string, base: string | undefined, detail: Detail, progress: Progress) {
-  const context = mkdtempSync(join(tmpdir(), 'skiff-node-image-'));
+/** Runs `work` with a temporary directory "dist", which has the files that a node needs. */
+export async function withPackageFiles(work: (dist: string) => Promise<unknown>): Promise<void> {
+  const parent = mkdtempSync(join(tmpdir(), 'skiff-node-image-'));
   try {
-    for (const file of imageFiles()) cpSync(join(distDir(), file), join(context, 'dist', file));
+    for (const file of imageFiles()) cpSync(join(distDir(), file), join(parent, 'dist', file));
+    await work(join(parent, 'dist'));
+  } finally {
+    rmSync(parent, { recursive: true, force: true });
+  }
+}
+
+function build(engine: Engine, name: string, base: string | undefined, detail: Detail, progress: Progress) {
+  return withPackageFiles(async (dist) => {
     const args = [
       'build',
-      `--file=${join(context, 'dist', 'node-image', 'Dockerfile')}`,
+      `--file=${join(dist, 'node-image', 'Dockerfile')}`,
       `--tag=${name}`,
       '--force-rm',
       ...(base ? [`--build-arg=BASE_IMAGE=${base}`] : []),
-      context,
+      dirname(dist),
     ];
     // Without a terminal there are no details, and a CI log would be silent for minutes.
     const report = (line: string) =>
       process.stdout.isTTY ? detail(line) : /^(#\d+ \[ ?\d|step \d)/i.test(line) && progress.say(`  ${line}`);
     await follow(engine, args, report, 'Check the connection, or name a prebuilt image with --image.');
-  } finally {
-    rmSync(context, { recursive: true, force: true });
-  }
+  });
 }
 
 type Detail = (text: string) => void;

@@ -12,6 +12,7 @@ import { volumeTarget } from '../../driver/volume-target.ts';
 import { formatStatus } from '../../host/checks/checks.ts';
 import { hasContext } from '../commands/admin-kubeconfig.ts';
 import { lineage } from '../flags/lineage.ts';
+import type { StopFlags } from '../flags/stop.ts';
 import { commandLine } from './command-line.ts';
 import { buildImage, loadImages, sharedPath, writeArchive } from './files.ts';
 import { composeEnvironment } from './logins.ts';
@@ -24,8 +25,15 @@ const inNode = (cluster: DriverCluster, command: Command) => [
 ];
 
 const ownActions: Readonly<Record<string, Action>> = {
-  down: (cluster, command) => down(cluster, command.getOptionValue('force') === true, consoleProgress()),
-  reset: (cluster, command) => reset(cluster, command.getOptionValue('yes') === true, consoleProgress()).then(() => 0),
+  down(cluster, command) {
+    const { force = false, timeout } = command.opts<StopFlags>();
+    return down(cluster, { force, timeoutSeconds: timeout }, consoleProgress());
+  },
+  async reset(cluster, command) {
+    const { yes = false, timeout } = command.opts<StopFlags & { yes?: boolean }>();
+    await reset(cluster, { confirmed: yes, timeoutSeconds: timeout }, consoleProgress());
+    return 0;
+  },
   async status(cluster, command) {
     const report = await status(cluster);
     console.log(command.getOptionValue('output') === 'json' ? JSON.stringify(report, null, 2) : formatStatus(report));

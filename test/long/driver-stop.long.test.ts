@@ -1,0 +1,69 @@
+// How pods stop when the container of the driver does.
+import { execFileSync } from 'node:child_process';
+import { chmodSync, cpSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { busyboxImage } from '../e2e/busybox-image.ts';
+import { BASE_IMAGE, EngineHost } from '../e2e/engine-host.ts';
+import { checkOutRelease } from '../e2e/package.ts';
+import { whyNoContainers, whyNoKubectl } from '../e2e/requirements.ts';
+import { checkoutCommand } from '../e2e/skiff-cluster.ts';
+import { engineFiles } from './engine-files.ts';
+import { runAll, SAVED, savingPod } from './saving-pods.ts';
+
+describe.skipIf(whyNoContainers() ?? whyNoKubectl())('pods of the container driver', () => {
+  const dir = mkdtempSync(join(tmpdir(), 'skiff-driver-stop-'));
+  const [command, earlier] = [join(dir, 'new/skiff.mjs'), join(dir, 'old/skiff.mjs')];
+  const busybox = join(dir, 'busybox.tar');
+  beforeAll(async () => {
+    const release = await checkOutRelease('5854a4e4', join(dir, 'release'));
+    for (const [source, copy] of [
+      [checkoutCommand, command],
+      [release, earlier],
+    ] as const) {
+      // This builds it.
+      execFileSync(source, ['version']);
+      cpSync(join(dirname(source), 'dist'), dirname(copy), { recursive: true });
+    }
+    const archive = await busyboxImage();
+    cpSync(archive, busybox);
+    rmSync(dirname(archive), { recursive: true });
+    chmodSync(busybox, 0o644);
+    chmodSync(dir, 0o755);
+  });
+  afterAll(() => rmSync(dir, { recursive: true, force: true }));
+
+  describe.each(['docker', 'podman'] as const)('with %s', (engine) => {
+    let host: EngineHost;
+    /** Starts the cluster, and takes what the pod has noted since the last call. */
+    const notesAfterUp = () =>
+      host.sh(`skiff up >/dev/null; kubectl wait --for=condition=Ready pod/db --timeout=180s >/dev/null
+        for i in $(seq 60); do kubectl exec db -- sh -c 'cat /stops/db; : >/stops/db' && exit; sleep 1; done; false`);
+
+    beforeAll(async () => {
+      host = await EngineHost.create(engine, engineFiles(engine), command);
+    }, 1_200_000);
+    afterAll(() => host.machine.remove());
+
+    test('down waits also in the container of an earlier release', async () => {
+      await host.sh(`${earlier} up --base-image ${BASE_IMAGE} --driver ${engine}; ${earlier} image load ${busybox}`);
+      // Longer than the 30 s for which engines waited for earlier containers.
+      await host.sh(runAll(savingPod('db', 35)));
+      expect(await host.sh('skiff down')).toContain('Waiting for pods to stop: default/db');
+      expect(await notesAfterUp()).toBe(SAVED);
+    });
+
+    test('the engine waits when it stops', async () => {
+      if (engine === 'docker') await host.stopDocker().then(() => host.startDocker());
+      else await host.sh('podman stop --all');
+      expect(await notesAfterUp()).toBe(SAVED);
+    });
+
+    test('--timeout cuts down short', async () => {
+      expect(await host.sh('skiff down --timeout=3s')).toContain('killed when the time was up: default/db');
+      expect(await notesAfterUp()).toBe('preStop');
+      await host.sh('skiff reset --yes');
+    });
+  });
+});
