@@ -70,7 +70,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   ],
   diagnosis: [...libraries, 'network-policy'],
   diagnostics: [...libraries, ...machine, 'addons', 'diagnosis', 'host', 'kubelet'],
-  explain: [...libraries, 'apiserver', 'data-dir', 'membership', 'network-policy', 'pki', 'scheduler'],
+  explain: [...libraries, 'apiserver', 'data-dir', 'diagnosis', 'membership', 'network-policy', 'pki', 'scheduler'],
   cluster: [
     ...libraries,
     ...components,

@@ -88,6 +88,8 @@ export interface RouteQuestion {
     readonly name: string;
     readonly backends: readonly string[];
   };
+  /** Remedies also have their risky commands. */
+  readonly showRisky?: boolean;
 }
 
 export interface RouteDiagnosis {

@@ -20,9 +20,9 @@ import {
 import { formatDiagnosis } from './format.ts';
 
 const found = (objects: readonly KubeObject[], facts?: Facts) =>
-  diagnoseObjects(objects, facts).problems.map(
+  diagnoseObjects(objects, { ...facts, question: { ...facts?.question, showRisky: true } }).problems.map(
     ({ reason, subject, cause, remedy }) =>
-      `${reason} ${subject.kind}/${subject.name}: ${cause} ${remedy.commands.join('; ')}`,
+      `${reason} ${subject.kind}/${subject.name}: ${cause} ${[...remedy.commands, ...remedy.riskyCommands].join('; ')}`,
   );
 const pending = (reason: string, message = '') => ({
   ...containerIn({ waiting: { reason, message } }),
@@ -199,7 +199,7 @@ describe('logs', () => {
     ['exec /app/server: exec format error', /^ExecFormatError/],
     [
       String.raw`err="pods is forbidden: User \"system:serviceaccount:shop:default\" cannot list resource \"pods\" in API group \"\" in the namespace \"shop\""`,
-      /^Forbidden .*create role default-list-pods --namespace=shop --verb=list --resource=pods;/,
+      /^Forbidden .*create role default-list-pods --namespace=shop --verb=list --resource=pods && /,
     ],
   ])('%s', (line, expected) =>
     expect(found(app(crashing()), { logs: { 'web-0': line } })).toEqual([expect.stringMatching(expected)]),
@@ -407,7 +407,9 @@ describe('mistakes in the spec', () => {
 
   test('a Secret that is named as a ConfigMap, unless the pod uses both', () => {
     const secret = object('v1', 'Secret', 'db');
-    expect(found([secret, ...needing({ configMapRef })]).join()).toContain('"envFrom":[{"secretRef":{"name":"db"}}]');
+    expect(found([secret, ...needing({ configMapRef })]).join()).toMatch(
+      /There is a Secret of that name. kubectl edit/,
+    );
     expect(found([secret, ...needing({ configMapRef }, { secretRef })]).join()).toContain('create configmap db');
   });
 
@@ -447,7 +449,7 @@ describe('remedies do no harm', () => {
 
   test.each([
     ['list resource "nodes" in API group "" at the cluster scope', true],
-    ['get resource "secrets" in API group "" in the namespace "shop"', true],
+    ['get resource "secrets" in API group "" in the namespace "shop"', false],
     ['list resource "secrets" in API group "" at the cluster scope', false],
     ['get resource "nodes/proxy" in API group "" at the cluster scope', false],
     ['create resource "pods" in API group "" in the namespace "kube-system"', false],
@@ -455,7 +457,7 @@ describe('remedies do no harm', () => {
   ])('a log that asks to %s gets a command: %s', (request, isGranted) => {
     const logs = { 'web-0': `User "system:serviceaccount:shop:default" cannot ${request}` };
     const [problem] = diagnoseObjects(app(crashing()), { logs }).problems;
-    expect([problem?.reason, problem?.remedy.commands.length]).toEqual(['Forbidden', isGranted ? 2 : 0]);
+    expect([problem?.reason, problem?.remedy.commands.length]).toEqual(['Forbidden', isGranted ? 1 : 0]);
   });
 
   test('the name of a RoleBinding cannot control the terminal', () => {

@@ -22,6 +22,8 @@ export interface Question {
   readonly url?: Url;
   /** Flags for every kubectl command of a remedy, such as --context. */
   readonly kubectlFlags?: readonly string[];
+  /** Fills the `riskyCommands` of remedies. */
+  readonly showRisky?: boolean;
 }
 
 const MAX_PROBLEMS = 1000;
@@ -41,7 +43,7 @@ const HOLDS_UP = /^(ConfigMap|Secret|NetworkPolicy|ResourceQuota|ServiceAccount|
  * const { healthy, problems } = diagnose(source, { namespace: 'shop' }, Date.now());
  */
 export function diagnose(source: Source, question: Question, now: number): Diagnosis {
-  const { namespace, object, url, kubectlFlags = [] } = question;
+  const { namespace, object, url } = question;
   const cluster = new Cluster(source, now, !!(object ?? url), causesByKind);
   const served = url && urlCauses(url, namespace, cluster);
   const asked =
@@ -68,9 +70,7 @@ export function diagnose(source: Source, question: Question, now: number): Diagn
     if (causes.length > MAX_PROBLEMS) cluster.gaps.add(`${causes.length - MAX_PROBLEMS} more ${what} are left out.`);
     return causes
       .slice(0, MAX_PROBLEMS)
-      .map((cause) =>
-        toProblem(cause, [...(served?.targets ?? []), ...(affected.get(keyOf(cause)) ?? [])], kubectlFlags),
-      );
+      .map((cause) => toProblem(cause, [...(served?.targets ?? []), ...(affected.get(keyOf(cause)) ?? [])], question));
   };
   const [problems, notes] = [report(true, 'problems'), report(false, 'notes')];
   return { healthy: problems.every(({ severity }) => severity !== 'error'), problems, notes, gaps: [...cluster.gaps] };
@@ -123,7 +123,7 @@ export function oneLine(text: string): string {
   return line.length > MAX_TEXT ? `${line.slice(0, MAX_TEXT)}…` : line;
 }
 
-function toProblem(found: Cause, affected: readonly ObjectRef[], kubectlFlags: readonly string[]): Problem {
+function toProblem(found: Cause, affected: readonly ObjectRef[], { kubectlFlags = [], showRisky }: Question): Problem {
   const { reason, severity = 'error', layer, subject, cause, known = true, evidence = [], fix } = found;
   const others = new Map(affected.map((ref) => [refKey(ref), ref]));
   others.delete(refKey(subject));
@@ -139,7 +139,7 @@ function toProblem(found: Cause, affected: readonly ObjectRef[], kubectlFlags: r
     cause: oneLine(cause),
     known,
     evidence: [...new Set(evidence.flatMap((line) => (line ? oneLine(line) : [])))].slice(0, MAX_EVIDENCE),
-    remedy: renderFix({ ...fix, text: oneLine(fix.text) }, kubectlFlags),
+    remedy: renderFix({ ...fix, text: oneLine(fix.text) }, kubectlFlags, showRisky),
     affects: [
       ...other.sort((a, b) => order(a) - order(b)).slice(0, MAX_AFFECTED),
       ...affectedPods.slice(0, MAX_AFFECTED),

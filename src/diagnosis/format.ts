@@ -1,5 +1,6 @@
 import type { ObjectRef } from '../api/machinery/object-ref.ts';
 import type { Diagnosis, Problem } from './model/problem.ts';
+import { SHOW_RISKY } from './model/risk.ts';
 import { listed, plural, printable } from './model/text.ts';
 
 const MAX_NOTES = 5;
@@ -27,6 +28,8 @@ export function problemLines(problem: Problem, mark = problem.severity === 'erro
     ...rows('Affects:', [affectsText(problem)]),
     ...rows('Remedy:', [remedy.text, ...inputs]),
     ...remedy.commands.map((command) => `    ${command}`),
+    ...rows('Risk:', [remedy.cost && `${remedy.cost}${remedy.riskyCommands.length > 0 ? '' : ` ${SHOW_RISKY}`}`]),
+    ...remedy.riskyCommands.map((command) => `    ${command}`),
   ];
 }
 

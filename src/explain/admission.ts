@@ -1,4 +1,5 @@
 import { shellQuote } from '../data-dir/invocation.ts';
+import { loosens, type Risk, SAFE } from '../diagnosis/model/risk.ts';
 import { addQuantities, compareQuantities, formatQuantity, subtractQuantities } from '../schema/scalars/quantity.ts';
 import type { DeniedRequest } from './audit-log.ts';
 
@@ -6,6 +7,10 @@ import type { DeniedRequest } from './audit-log.ts';
 export interface Explanation {
   readonly why: readonly string[];
   readonly remedy: readonly string[];
+  /** Of `risky`. */
+  readonly risk: Risk;
+  /** Further lines of the remedy, which are shown only on request. */
+  readonly risky?: readonly string[];
 }
 
 /** Interprets the message of an admission plugin. */
@@ -33,7 +38,11 @@ export function explainPlugin(plugin: string, request: DeniedRequest): Explanati
   }
 }
 
-const withMessage = (message: string, remedy: readonly string[]): Explanation => ({ why: [message], remedy });
+const withMessage = (message: string, remedy: readonly string[]): Explanation => ({
+  why: [message],
+  remedy,
+  risk: SAFE,
+});
 
 /** `violates PodSecurity "restricted:latest": CHECK (WHERE must set FIELD), ...` */
 export function podSecurity(message: string, namespace: string): Explanation {
@@ -50,9 +59,12 @@ export function podSecurity(message: string, namespace: string): Explanation {
     remedy: [
       'Change the pod:',
       ...fields.map((field) => `  ${field}`),
-      `Or lower the namespace's level (check with --dry-run=server whether "${lower}" is enough):`,
-      `  kubectl label --overwrite namespace ${shellQuote(namespace)} pod-security.kubernetes.io/enforce=${lower}`,
+      `Or have the namespace's level lowered (check with --dry-run=server whether "${lower}" is enough).`,
     ],
+    risk: loosens(
+      `At the level "${lower}", every pod of namespace ${namespace} may have privileges that are refused now.`,
+    ),
+    risky: [`kubectl label --overwrite namespace ${shellQuote(namespace)} pod-security.kubernetes.io/enforce=${lower}`],
   };
 }
 
@@ -93,6 +105,7 @@ export function quota(message: string, namespace: string): Explanation {
         `ResourceQuota ${unset[1]} in namespace ${namespace} requires requests or limits that the pod does not set.`,
       ],
       remedy: [`Set them in the pod's containers (${unset[2]}), or create a LimitRange with defaults.`],
+      risk: SAFE,
     };
   }
   const [, name = '', requested = '', used = '', limited = ''] = match;
@@ -107,9 +120,10 @@ export function quota(message: string, namespace: string): Explanation {
   const patch = JSON.stringify({ spec: { hard } });
   return {
     why: [`ResourceQuota ${name} in namespace ${namespace} would be exceeded:`, ...why],
-    remedy: [
-      'Request less, delete other objects, or raise the quota:',
-      `  kubectl patch resourcequota ${shellQuote(name)} --namespace=${shellQuote(namespace)} --type=merge --patch=${shellQuote(patch)}`,
+    remedy: ['Request less, free some of the quota, or have it raised.'],
+    risk: loosens('A higher quota lets every workload of the namespace use more.'),
+    risky: [
+      `kubectl patch resourcequota ${shellQuote(name)} --namespace=${shellQuote(namespace)} --type=merge --patch=${shellQuote(patch)}`,
     ],
   };
 }
@@ -125,6 +139,7 @@ function escalation({ message, user, as, object }: DeniedRequest): Explanation {
       `Act as a user who holds these permissions, or grant them to ${who} first.`,
       `The verb "${verb}" on ${role} (rbac.authorization.k8s.io) also allows it, but lets ${who} obtain any permission.`,
     ],
+    risk: SAFE,
   };
 }
 

@@ -27,8 +27,8 @@ describe('minimal RBAC grant', () => {
       'kubectl create rolebinding jane-get-pods --namespace=team --role=jane-get-pods --user=jane',
     ],
     [
-      'a list, which has no name',
-      { verb: 'list', group: 'apps', resource: 'deployments', name: 'web' },
+      'a list',
+      { verb: 'list', group: 'apps', resource: 'deployments', name: '' },
       'kubectl create role jane-list-deployments --namespace=team --verb=list --resource=deployments.apps',
       'kubectl create rolebinding jane-list-deployments --namespace=team --role=jane-list-deployments --user=jane',
     ],
@@ -54,6 +54,26 @@ describe('minimal RBAC grant', () => {
     expect(minimalGrant({ ...request, ...more }).commands).toEqual([role, binding]);
   });
 
+  it.each([{ verb: 'create', subresource: 'eviction' }, { verb: 'watch' }])(
+    'is limited to the name that the authorizer saw: %j',
+    (more) => expect(minimalGrant({ ...request, ...more }).commands[0]).toContain('--resource-name=web'),
+  );
+
+  it.each([
+    [{}, 'safe'],
+    [{ resource: 'secrets' }, 'safe'],
+    [{ resource: 'secrets', verb: 'list', name: '' }, 'takeover'],
+    [{ verb: 'create' }, 'takeover'],
+    [{ verb: 'create', subresource: 'exec' }, 'takeover'],
+    [{ verb: 'impersonate', resource: 'users' }, 'takeover'],
+    [{ verb: 'update', group: 'rbac.authorization.k8s.io', resource: 'roles' }, 'loosening'],
+    [{ user: 'system:anonymous' }, 'loosening'],
+    [{ resource: '*' }, 'loosening'],
+    [{ resource: 'pods,secrets' }, 'loosening'],
+  ])('has a risk class: %j is %s', (more, expected) =>
+    expect(minimalGrant({ ...request, ...more }).risk.class).toBe(expected),
+  );
+
   it('quotes untrusted names for the shell', () => {
     const { commands } = minimalGrant({ ...request, user: "x'; rm -rf / #", name: '$(id)' });
     expect(commands[0]).toContain(`--resource-name='$(id)'`);
@@ -71,9 +91,10 @@ it('shows the remaining quota and a sufficient limit', () => {
       '  cpu: 250m left of 2 (1750m in use), 500m requested',
       '  memory: 3Gi left of 4Gi (1Gi in use), 1Gi requested',
     ],
-    remedy: [
-      'Request less, delete other objects, or raise the quota:',
-      `  kubectl patch resourcequota small --namespace=team --type=merge --patch='{"spec":{"hard":{"cpu":"2250m","memory":"2Gi"}}}'`,
+    remedy: ['Request less, free some of the quota, or have it raised.'],
+    risk: { class: 'loosening', cost: expect.stringContaining('every workload') },
+    risky: [
+      `kubectl patch resourcequota small --namespace=team --type=merge --patch='{"spec":{"hard":{"cpu":"2250m","memory":"2Gi"}}}'`,
     ],
   });
 });
@@ -82,7 +103,7 @@ it('lists the fields that violate a Pod Security Standard', () => {
   const message =
     'pods "p" is forbidden: violates PodSecurity "restricted:v1.36": unrestricted capabilities (container "c" must set ' +
     'securityContext.capabilities.drop=["ALL"]), host namespaces (hostNetwork=true)';
-  const { why, remedy } = podSecurity(message, 'team');
+  const { why, remedy, risky } = podSecurity(message, 'team');
   expect(why.slice(1)).toEqual([
     '  unrestricted capabilities (container "c" must set securityContext.capabilities.drop=["ALL"])',
     '  host namespaces (hostNetwork=true)',
@@ -91,7 +112,8 @@ it('lists the fields that violate a Pod Security Standard', () => {
     '  container "c" must set securityContext.capabilities.drop=["ALL"]',
     '  hostNetwork=true',
   ]);
-  expect(remedy.at(-1)).toBe('  kubectl label --overwrite namespace team pod-security.kubernetes.io/enforce=baseline');
+  expect(remedy.join()).not.toContain('kubectl');
+  expect(risky).toEqual(['kubectl label --overwrite namespace team pod-security.kubernetes.io/enforce=baseline']);
 });
 
 describe('audit log', () => {
@@ -114,7 +136,10 @@ describe('audit log', () => {
       requestReceivedTimestamp: '2026-01-01T00:00:00.000000Z',
       annotations,
     });
-  const explained = async (options: { auditID?: string; user?: string; last?: number }, ...lines: string[]) => {
+  const explained = async (
+    options: { auditID?: string; user?: string; last?: number; showRisky?: boolean },
+    ...lines: string[]
+  ) => {
     const file = join(dir, 'audit.log');
     writeFileSync(file, `${lines.join('\n')}\n`);
     return (await explainDenied({ dataDir: dir, file, last: 1, ...options })).join('\n');
@@ -137,6 +162,16 @@ describe('audit log', () => {
     expect(await explained({}, forbidden, invalid, event('five', 'jane', 200, ''))).toContain(
       'kubectl create role jane-list-pods --namespace=team --verb=list --resource=pods',
     );
+  });
+
+  it('shows a risky command only on request, and none with control characters', async () => {
+    const anonymous = event('six', 'system:anonymous', 403, 'pods is forbidden');
+    expect(await explained({}, anonymous)).toMatch(/^(?!.*kubectl).*Risk: Everyone .* --show-risky/s);
+    expect(await explained({ showRisky: true }, anonymous)).toMatch(
+      /Risk: .*kubectl create role .* && kubectl create rolebinding/s,
+    );
+    const text = await explained({}, event('seven', 'a\n\u001b[2Jb', 403, 'pods is forbidden'));
+    expect([text.includes('kubectl'), text.includes('\u001b')]).toEqual([false, false]);
   });
 
   it('is searched by audit ID and user', async () => {

@@ -5,6 +5,8 @@ import type { Client } from '../client/client.ts';
 import { shellQuote } from '../data-dir/invocation.ts';
 import { noClusterError } from '../data-dir/no-cluster.ts';
 import { clusterPaths } from '../data-dir/paths.ts';
+import { isSafe, loosens, SAFE, SHOW_RISKY } from '../diagnosis/model/risk.ts';
+import { printable } from '../diagnosis/model/text.ts';
 import { connect } from '../pki/connect.ts';
 import { isJsonObject, type JsonObject } from '../schema/json/json.ts';
 import { jsonParse } from '../utils/json-parse.ts';
@@ -20,6 +22,7 @@ export interface ExplainOptions {
   readonly user?: string;
   /** Number of most recent requests to explain. */
   readonly last: number;
+  readonly showRisky?: boolean;
 }
 
 /** Output lines that say what denied each request and what would allow it. Throws if the log or the request is missing. */
@@ -45,7 +48,7 @@ export async function explainDenied(options: ExplainOptions): Promise<readonly s
     const lines: string[] = [];
     for (const request of all.slice(-options.last)) {
       if (lines.length > 0) lines.push('');
-      lines.push(...(await explain(request, client)));
+      lines.push(...(await explain(request, client, options.showRisky)));
     }
     return lines;
   } finally {
@@ -54,15 +57,27 @@ export async function explainDenied(options: ExplainOptions): Promise<readonly s
 }
 
 /** With a `client`, the failed expression of an admission policy is shown too. */
-async function explain(request: DeniedRequest, client: Client | undefined): Promise<string[]> {
-  const { why, remedy } = await explanationOf(request, client);
+async function explain(request: DeniedRequest, client: Client | undefined, showRisky = false): Promise<string[]> {
+  const explanation = await explanationOf(request, client);
   const { auditID, time, code, reason } = request;
   return [
     `${time.replace('T', ' ').replace(/\.\d+Z$/, 'Z')}  ${requestLine(request)}`,
     `  ${code}${reason ? ` ${reason}` : ''}, audit ID ${auditID}`,
-    ...why.map((line) => `  ${line}`),
-    ...(remedy.length > 0 ? ['  To allow it:', ...remedy.map((line) => `    ${line}`)] : []),
-  ];
+    ...explanation.why.flatMap((line) => line.split('\n')).map((line) => `  ${line}`),
+    ...remedyLines(explanation, showRisky ? undefined : SHOW_RISKY).map((line) => `  ${line}`),
+  ].map(printable);
+}
+
+/** With a `hint`, that stands in place of the risky commands. */
+export function remedyLines({ remedy, risk, risky = [] }: Explanation, hint: string | undefined): string[] {
+  const cost = isSafe(risk) ? [] : [`Risk: ${risk.cost}${hint ? ` ${hint}` : ''}`];
+  // Quotes do not protect the terminal. An expression of a policy may have several lines.
+  const isShown = (line: string) => !line.includes('kubectl ') || line === printable(line);
+  const lines = [...remedy, ...cost, ...(hint ? [] : risky)];
+  const shown = lines.every(isShown) ? lines : ['No command is shown, because a name in it has control characters.'];
+  return shown.length > 0
+    ? ['To allow it:', ...shown.flatMap((line) => line.split('\n')).map((line) => `  ${line}`)]
+    : [];
 }
 
 function requestLine({ user, as, verb, object, uri }: DeniedRequest): string {
@@ -85,6 +100,7 @@ export async function explanationOf(request: DeniedRequest, client: Client | und
         "Correct the request, or review the webhook's configuration:",
         '  kubectl get validatingwebhookconfigurations,mutatingwebhookconfigurations',
       ],
+      risk: SAFE,
     };
   }
   const by = annotations[annotation.by];
@@ -103,7 +119,7 @@ function explainAuthentication({ annotations }: DeniedRequest): Explanation {
   const remedy = /expired/.test(why)
     ? 'Renew the credentials: "kubectl create token ACCOUNT" for a ServiceAccount. Agents and pods renew theirs automatically.'
     : 'Use valid credentials: "skiff kubeconfig" prints an admin kubeconfig, and "kubectl create token ACCOUNT" a token.';
-  return { why: [`Authentication failed: ${why}.`], remedy: [remedy] };
+  return { why: [`Authentication failed: ${why}.`], remedy: [remedy], risk: SAFE };
 }
 
 function explainLimit({ annotations }: DeniedRequest): Explanation {
@@ -117,6 +133,7 @@ function explainLimit({ annotations }: DeniedRequest): Explanation {
         ? `Or add seats: kubectl edit prioritylevelconfiguration ${shellQuote(level)} (spec.limited.nominalConcurrencyShares)`
         : 'Or raise --max-requests-inflight and --max-mutating-requests-inflight of "skiff server".',
     ],
+    risk: SAFE,
   };
 }
 
@@ -132,21 +149,28 @@ function explainAuthorization(request: DeniedRequest): Explanation {
   if (access.user.startsWith('system:node:')) {
     return {
       why: [...why, 'A node may read only objects that its pods reference.'],
-      remedy: ['Schedule a pod that references the object on this node, or use other credentials.'],
+      remedy: ['Use other credentials, or wait until a pod that references the object is on this node.'],
+      risk: SAFE,
     };
   }
-  const { commands, yaml } = minimalGrant(wanted === undefined ? access : impersonation(access.user, wanted));
-  return {
-    why,
-    remedy: [
-      ...commands,
-      'Or as YAML:',
-      ...yaml
-        .trimEnd()
-        .split('\n')
-        .map((line) => `  ${line}`),
-    ],
-  };
+  const { commands, yaml, risk } = minimalGrant(wanted === undefined ? access : impersonation(access.user, wanted));
+  // A role of that name may exist already, with other rights.
+  const grant = [
+    commands.join(' && '),
+    'Or as YAML:',
+    ...yaml
+      .trimEnd()
+      .split('\n')
+      .map((line) => `  ${line}`),
+  ];
+  return isSafe(risk)
+    ? { why, remedy: grant, risk }
+    : {
+        why,
+        remedy: ['Grant the permission only if you trust the user with what follows from it.'],
+        risk,
+        risky: grant,
+      };
 }
 
 /** The permission to impersonate `wanted`. */
@@ -202,12 +226,10 @@ async function explainPolicy(
         : [
             `Make the object satisfy the policy: kubectl get validatingadmissionpolicy ${shellQuote(policy)} --output=yaml`,
           ]),
-      ...(binding
-        ? [
-            `Or exclude the request from the binding: kubectl edit validatingadmissionpolicybinding ${shellQuote(binding)}`,
-          ]
-        : []),
+      ...(binding ? ['Or have the request excluded from the binding.'] : []),
     ],
+    risk: binding ? loosens('The policy no longer checks what is excluded.') : SAFE,
+    risky: binding ? [`kubectl edit validatingadmissionpolicybinding ${shellQuote(binding)}`] : [],
   };
 }
 

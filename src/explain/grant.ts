@@ -1,5 +1,6 @@
 import { stringify } from 'yaml';
 import { shellQuote } from '../data-dir/invocation.ts';
+import { loosens, type Risk, SAFE, takesOver } from '../diagnosis/model/risk.ts';
 
 /** The attributes of a request that an authorizer denied. */
 export interface AccessRequest {
@@ -18,10 +19,40 @@ export interface AccessRequest {
 export interface Grant {
   readonly commands: readonly string[];
   readonly yaml: string;
+  readonly risk: Risk;
 }
 
-/** These verbs are authorized without a name, so a rule with resourceNames would not match. */
-const nameless: ReadonlySet<string> = new Set(['create', 'list', 'watch', 'deletecollection']);
+/** Whether the authorizer sees a name, so that a rule can be limited to it. A list has the name of its field selector. */
+const isNamed = ({ name, verb, subresource }: AccessRequest) =>
+  name !== '' && verb !== 'deletecollection' && (verb !== 'create' || subresource !== '');
+
+/** The smallest rule that allows a request may still allow much more. */
+function riskOf(request: AccessRequest): Risk {
+  const { user, verb, group, resource, subresource, namespace, path } = request;
+  const reads = /^(get|list|watch)$/.test(verb);
+  if (user === '' || user === 'system:anonymous')
+    return loosens('Everyone who can reach the API server gets the permission.');
+  // kubectl splits these at commas.
+  if (/[*,]/.test([verb, group, resource, subresource, path].join('')))
+    return loosens('The request has a wildcard or a list, so the rule allows more than this request.');
+  if (verb.startsWith('impersonate') || subresource === 'token')
+    return takesOver('The user gets all the rights of the other identity.');
+  if (
+    /^(escalate|bind|approve|sign)$/.test(verb) ||
+    (!reads && /^(rbac\.authorization|admissionregistration)\.k8s\.io$/.test(group))
+  )
+    return loosens('With this permission, the user can obtain others.');
+  if (/^(exec|attach|portforward|proxy|ephemeralcontainers)$/.test(subresource))
+    return takesOver('The user can act inside other workloads, with their data and credentials.');
+  if (isNamed(request)) return SAFE;
+  const where = namespace ? `namespace ${namespace}` : 'the cluster';
+  if (resource === 'secrets' && reads) return takesOver(`The user can read every Secret of ${where}.`);
+  if (verb === 'deletecollection') return loosens(`The user can delete all ${resource} of ${where}.`);
+  return verb === 'create' &&
+    /^(pods|replicationcontrollers|(replica|stateful|daemon)sets|deployments|(cron)?jobs)$/.test(resource)
+    ? takesOver(`Whoever creates pods can use every Secret, claim and ServiceAccount of ${where}.`)
+    : SAFE;
+}
 
 const accountPrefix = 'system:serviceaccount:';
 
@@ -29,7 +60,7 @@ const accountPrefix = 'system:serviceaccount:';
 export function minimalGrant(request: AccessRequest): Grant {
   const { verb, group, resource, subresource, namespace, name, path, user } = request;
   const combined = subresource === '' ? resource : `${resource}/${subresource}`;
-  const named = name !== '' && !nameless.has(verb);
+  const named = isNamed(request);
   const cluster = resource === '' || namespace === '';
   const rule =
     resource === ''
@@ -65,6 +96,7 @@ export function minimalGrant(request: AccessRequest): Grant {
       `kubectl create ${term} ${roleName}${where} --verb=${shellQuote(verb)} ${what}`,
       `kubectl create ${term}binding ${roleName}${where} --${term}=${roleName} ${to}`,
     ],
+    risk: riskOf(request),
     yaml: objects.map((object) => stringify(object)).join('---\n'),
   };
 }

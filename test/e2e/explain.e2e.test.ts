@@ -29,7 +29,7 @@ describe.skipIf(reason !== undefined)('skiff explain denied', () => {
   };
   const follow = async (text: string) => {
     for (const [line] of text.matchAll(/^ +kubectl .*$/gm)) {
-      const command = line.trim().replace(/^kubectl/, kubectlProgram);
+      const command = line.trim().replace(/(?<=^|&& )kubectl/g, kubectlProgram);
       const result = await cluster.namespace.run('/bin/sh', ['-c', command], { env: cluster.env });
       if (result.code !== 0) throw new Error(`${line}: ${result.stderr}`);
     }
@@ -77,7 +77,7 @@ describe.skipIf(reason !== undefined)('skiff explain denied', () => {
     const url = `https://127.0.0.1:6443`;
     const line = `--kubeconfig=/dev/null --server=${url} --insecure-skip-tls-verify --token=jane-token auth whoami --as=carl`;
     await refused(line);
-    const text = await explained('--user', 'jane');
+    const text = await explained('--user', 'jane', '--show-risky');
     expect(text).toContain('The request tried to impersonate carl.');
     await follow(text);
     await eventually(() => kubectl(line), { withinMs: 10_000 });
@@ -98,7 +98,8 @@ describe.skipIf(reason !== undefined)('skiff explain denied', () => {
       await refused('create secret generic one --namespace=team');
       expect(await explained()).toContain('count/secrets: 0 left of 0 (0 in use), 1 requested');
     });
-    await follow(await explained());
+    expect(await explained()).not.toContain('kubectl');
+    await follow(await explained('--show-risky'));
     await eventually(() => kubectl('create secret generic one --namespace=team'), { withinMs: 10_000 });
   });
 
@@ -107,7 +108,8 @@ describe.skipIf(reason !== undefined)('skiff explain denied', () => {
     await refused('run web --image=web --namespace=team --dry-run=server');
     const text = await explained();
     expect(text).toContain('runAsNonRoot=true');
-    await follow(text);
+    expect(text).not.toContain('kubectl');
+    await follow(await explained('--show-risky'));
     await kubectl('run web --image=web --namespace=team --dry-run=server');
   });
 

@@ -1,21 +1,44 @@
 // Faults that people ask about, each for a namespace of its own. The expected causes are model-labelled.
 import { busyboxImageName as IMAGE } from '../e2e/busybox-image.ts';
-
-export interface Fault {
-  /** Also the namespace. */
-  readonly name: string;
-  readonly objects: readonly object[];
-  /** kubectl arguments to run, once the namespace's Deployments are available. */
-  readonly later?: readonly string[];
-  readonly reason: string;
-  readonly cause: RegExp;
-  /** Values for the remedy's shell variables. */
-  readonly inputs?: Readonly<Record<string, string>>;
-  /** A sed script that stands for the user, if the remedy opens an editor. */
-  readonly edit?: string;
-  /** A shell command that succeeds only once the fault is mended. The pods must be healthy in any case. */
-  readonly proof?: string;
-}
+import { temptingFaults } from './diagnosis-decoys.ts';
+import {
+  autoscaler,
+  claim,
+  claimSpec,
+  client,
+  configMap,
+  controlled,
+  deployment,
+  type Fault,
+  fault,
+  fetching,
+  gateway,
+  httpRoute,
+  IDLE,
+  ingress,
+  job,
+  jobSpec,
+  limitRange,
+  mounting,
+  near,
+  object,
+  PASSWORD,
+  pod,
+  podSpec,
+  policy,
+  probe,
+  quota,
+  required,
+  SECOND_NODE,
+  SERVER,
+  secret,
+  serve,
+  server,
+  service,
+  sh,
+  statefulSet,
+  usingClaim,
+} from './diagnosis-objects.ts';
 
 export interface Site {
   /** HOST:PORT of a registry that has `image` and wants a password. */
@@ -27,103 +50,6 @@ export interface Site {
   readonly files: string;
 }
 
-export const TAINT = 'dedicated=web:NoSchedule';
-const SECOND_NODE = {
-  nodeSelector: { 'kubernetes.io/hostname': 'node-a-2' },
-  tolerations: [{ key: 'dedicated', operator: 'Exists' }],
-};
-export const PASSWORD = 'correct-horse-battery';
-
-const object = (apiVersion: string, kind: string, name: string, fields: object = {}, metadata: object = {}) => ({
-  apiVersion,
-  kind,
-  metadata: { name, ...metadata },
-  ...fields,
-});
-const sh = (script: string) => ({ command: ['sh', '-ec', script] });
-const IDLE = 'exec sleep 9999';
-const serve = (port: number | string = 8080) =>
-  `mkdir -p /tmp/w; echo ok >/tmp/w/index.html; exec httpd -f -p ${port} -h /tmp/w`;
-const SERVER = { ...sh(serve()), ports: [{ name: 'http', containerPort: 8080 }] };
-
-const podSpec = (container: object, spec: object) => ({
-  terminationGracePeriodSeconds: 1,
-  containers: [{ name: 'main', image: IMAGE, ...sh(IDLE), ...container }],
-  ...spec,
-});
-const controlled = (name: string, container: object, spec: object) => ({
-  selector: { matchLabels: { app: name } },
-  template: { metadata: { labels: { app: name } }, spec: podSpec(container, spec) },
-});
-const deployment = (container: object = {}, spec: object = {}, name = 'web', more: object = {}) =>
-  object('apps/v1', 'Deployment', name, { spec: { ...controlled(name, container, spec), ...more } });
-const statefulSet = (container: object, more: object = {}) =>
-  object('apps/v1', 'StatefulSet', 'db', { spec: { ...controlled('db', container, {}), ...more } });
-const pod = (container: object, spec: object = {}) => object('v1', 'Pod', 'solo', { spec: podSpec(container, spec) });
-const jobSpec = (container: object, more: object = {}) => ({
-  backoffLimit: 0,
-  template: { spec: podSpec(container, { restartPolicy: 'Never' }) },
-  ...more,
-});
-const job = (container: object, more: object = {}) =>
-  object('batch/v1', 'Job', 'task', { spec: jobSpec(container, more) });
-const server = (container: object = {}, name = 'web') => deployment({ ...SERVER, ...container }, SECOND_NODE, name);
-const service = (port: object = {}, spec: object = {}, name = 'web') =>
-  object('v1', 'Service', name, {
-    spec: { selector: { app: name }, ports: [{ port: 80, targetPort: 8080, ...port }], ...spec },
-  });
-/** Debian's busybox crashes on wget -T. This prints what that option would. */
-const fetching = (url: string) =>
-  `{ timeout 4 wget -qO- ${url} || { [ $? != 143 ] || echo 'wget: download timed out'; false; }; }`;
-const client = (url: string, spec: object = {}) =>
-  deployment({ ...sh(`${fetching('"$URL"')}; ${IDLE}`), env: [{ name: 'URL', value: url }] }, spec, 'client');
-const configMap = (name: string, data: object, metadata: object = {}) =>
-  object('v1', 'ConfigMap', name, { data }, metadata);
-const secret = (name: string, stringData: object) => object('v1', 'Secret', name, { stringData });
-const policy = (spec: object) => object('networking.k8s.io/v1', 'NetworkPolicy', 'strict', { spec });
-const claimSpec = (spec: object) => ({
-  accessModes: ['ReadWriteOnce'],
-  resources: { requests: { storage: '10Mi' } },
-  ...spec,
-});
-const claim = (spec: object = {}) => object('v1', 'PersistentVolumeClaim', 'data', { spec: claimSpec(spec) });
-const mounting = (volume: object, container: object = {}, mount: object = {}) =>
-  deployment(
-    { volumeMounts: [{ name: 'files', mountPath: '/files', ...mount }], ...container },
-    { volumes: [{ name: 'files', ...volume }] },
-  );
-const usingClaim = mounting({ persistentVolumeClaim: { claimName: 'data' } });
-const quota = (hard: object) => object('v1', 'ResourceQuota', 'team', { spec: { hard } });
-const limitRange = (limits: object) =>
-  object('v1', 'LimitRange', 'bounds', { spec: { limits: [{ type: 'Container', ...limits }] } });
-const probe = (handler: object, more: object = {}) => ({ ...handler, periodSeconds: 3, failureThreshold: 2, ...more });
-const required = (terms: unknown) => ({ requiredDuringSchedulingIgnoredDuringExecution: terms });
-const near = (app: string) =>
-  required([{ labelSelector: { matchLabels: { app } }, topologyKey: 'kubernetes.io/hostname' }]);
-const autoscaler = (name: string) =>
-  object('autoscaling/v2', 'HorizontalPodAutoscaler', 'web', {
-    spec: { scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name }, maxReplicas: 1 },
-  });
-
-const ingress = (name: string, { backend = 'web', port = 80, spec = {}, annotations = {} } = {}) => {
-  const paths = [{ path: '/', pathType: 'Prefix', backend: { service: { name: backend, port: { number: port } } } }];
-  return object(
-    'networking.k8s.io/v1',
-    'Ingress',
-    'site',
-    { spec: { rules: [{ host: `${name}.test`, http: { paths } }], ...spec } },
-    { annotations },
-  );
-};
-const gateway = (port: number, more: object = {}) =>
-  object('gateway.networking.k8s.io/v1', 'Gateway', 'edge', {
-    spec: { gatewayClassName: 'skiff', listeners: [{ name: 'http', protocol: 'HTTP', port }], ...more },
-  });
-const httpRoute = (parent: object, backend: object = {}) =>
-  object('gateway.networking.k8s.io/v1', 'HTTPRoute', 'site', {
-    spec: { parentRefs: [parent], rules: [{ backendRefs: [{ name: 'web', port: 80, ...backend }] }] },
-  });
-
 const CURL = "curl -fsS -m 5 --noproxy '*'";
 const field = (what: string, path: string) => `$(kubectl get ${what} -n "$NS" -o 'jsonpath={${path}}')`;
 const SERVICE_ANSWERS = `for i in 1 2 3 4 5 6; do ${CURL} "http://${field('service web', '.spec.clusterIP')}/" || exit 1; done`;
@@ -131,14 +57,6 @@ const CLIENT_IS_ANSWERED = 'kubectl logs deployment/client -n "$NS" | grep -x ok
 const INGRESS_ANSWERS = `${CURL} -H "Host: $NS.test" http://127.0.0.1/`;
 const ROUTE_IS_ACCEPTED = `[ "${field('httproute site', '.status.parents[0].conditions[?(@.type=="Accepted")].status')}${field('httproute site', '.status.parents[0].conditions[?(@.type=="ResolvedRefs")].status')}" = TrueTrue ]`;
 const SCALES = `[ "${field('hpa web', '.status.conditions[?(@.type=="ScalingActive")].status')}" = True ]`;
-
-const fault = (
-  name: string,
-  reason: string,
-  cause: RegExp,
-  objects: readonly object[],
-  more: Partial<Fault> = {},
-): Fault => ({ name, reason, cause, objects, ...more });
 
 const imageFaults = ({ registry, image, login, pullSecret }: Site): Fault[] => [
   fault(
@@ -168,7 +86,9 @@ const imageFaults = ({ registry, image, login, pullSecret }: Site): Fault[] => [
   fault('invalid-image-name', 'InvalidImageName', /not a valid/, [deployment({ image: `${registry}/My Shop` })], {
     inputs: { IMAGE },
   }),
-  fault('never-pull', 'ImageNotOnNode', /Never/, [deployment({ image: 'busybx:1.36', imagePullPolicy: 'Never' })]),
+  fault('never-pull', 'ImageNotOnNode', /Never/, [deployment({ image: 'busybx:1.36', imagePullPolicy: 'Never' })], {
+    inputs: { IMAGE },
+  }),
   fault('bad-rollout', 'ImageNotOnNode', /shop:2/, [deployment({ imagePullPolicy: 'Never' })], {
     later: ['set image deployment/web main=shop:2'],
   }),
@@ -187,6 +107,7 @@ const imageFaults = ({ registry, image, login, pullSecret }: Site): Fault[] => [
     {
       later: ['create job first --from=cronjob/nightly'],
       proof: `[ "${field('cronjob nightly', '.spec.jobTemplate.spec.template.spec.containers[0].image')}" = busybox:1.36 ]`,
+      inputs: { IMAGE: 'busybox:1.36' },
     },
   ),
 ];
@@ -203,20 +124,26 @@ const configurationFaults = ({ files }: Site): Fault[] => [
     [deployment({ envFrom: [{ configMapRef: { name: 'settings' } }] })],
     { inputs: { ENV_FILE: `${files}/app.env` } },
   ),
-  fault('configmap-typo', 'ConfigMapNotFound', /setings/, [
-    configMap('settings', { a: '1' }),
-    mounting({ configMap: { name: 'setings' } }),
-  ]),
+  fault(
+    'configmap-typo',
+    'ConfigMapNotFound',
+    /setings/,
+    [configMap('settings', { a: '1' }), mounting({ configMap: { name: 'setings' } })],
+    { inputs: { FILE: `${files}/app.env` } },
+  ),
   fault('no-secret-volume', 'SecretNotFound', /certs/, [mounting({ secret: { secretName: 'certs' } })], {
     inputs: { FILE: `${files}/app.env` },
   }),
   fault('no-secret-env', 'SecretNotFound', /variable SETTING/, [pod(keyRef('secret', 'db', 'password'))], {
     inputs: { VALUE: "it's $x" },
   }),
-  fault('secret-key-typo', 'KeyNotFound', /no key pasword/, [
-    secret('db', { password: PASSWORD }),
-    deployment(keyRef('secret', 'db', 'pasword')),
-  ]),
+  fault(
+    'secret-key-typo',
+    'KeyNotFound',
+    /no key pasword/,
+    [secret('db', { password: PASSWORD }), deployment(keyRef('secret', 'db', 'pasword'))],
+    { edit: 's/pasword/password/' },
+  ),
   fault(
     'no-configmap-key',
     'KeyNotFound',
@@ -224,10 +151,16 @@ const configurationFaults = ({ files }: Site): Fault[] => [
     [configMap('settings', { a: '1' }), deployment(keyRef('configMap', 'settings', 'level'))],
     { inputs: { VALUE: 'debug' } },
   ),
-  fault('no-volume-item', 'KeyNotFound', /app.yaml/, [
-    configMap('settings', { 'app.yml': '1' }),
-    mounting({ configMap: { name: 'settings', items: [{ key: 'app.yaml', path: 'app' }] } }),
-  ]),
+  fault(
+    'no-volume-item',
+    'KeyNotFound',
+    /app.yaml/,
+    [
+      configMap('settings', { 'app.yml': '1' }),
+      mounting({ configMap: { name: 'settings', items: [{ key: 'app.yaml', path: 'app' }] } }),
+    ],
+    { edit: 's/key: app.yaml/key: app.yml/' },
+  ),
   fault('run-as-root', 'RunAsRoot', /runAsNonRoot/, [deployment({ securityContext: { runAsNonRoot: true } })]),
   fault('no-host-path', 'HostPathNotFound', /Directory/, [
     mounting({ hostPath: { path: `${files}/absent`, type: 'Directory' } }),
@@ -288,13 +221,21 @@ const crashFaults: readonly Fault[] = [
     ],
     { inputs: { VALUE: PASSWORD } },
   ),
-  fault('secret-as-config-map', 'ConfigMapNotFound', /There is a Secret of that name/, [
-    secret('db', { password: PASSWORD }),
-    mounting(
-      { configMap: { name: 'db' } },
-      { env: [{ name: 'PASSWORD', valueFrom: { configMapKeyRef: { name: 'db', key: 'password' } } }] },
-    ),
-  ]),
+  fault(
+    'secret-as-config-map',
+    'ConfigMapNotFound',
+    /There is a Secret of that name/,
+    [
+      secret('db', { password: PASSWORD }),
+      mounting(
+        { configMap: { name: 'db' } },
+        { env: [{ name: 'PASSWORD', valueFrom: { configMapKeyRef: { name: 'db', key: 'password' } } }] },
+      ),
+    ],
+    {
+      edit: 's/configMapKeyRef/secretKeyRef/; /configMap:/,/name: db/{s/configMap:/secret:/; s/name: db/secretName: db/}',
+    },
+  ),
   fault('memory-in-millibytes', 'OOMKilled', /thousandths of a byte/, [
     deployment({ resources: { limits: { memory: '128m' } } }),
   ]),
@@ -547,7 +488,10 @@ const admissionFaults: readonly Fault[] = [
     object('v1', 'Namespace', 'pod-security', {}, { labels: { 'pod-security.kubernetes.io/enforce': 'restricted' } }),
     deployment(),
   ]),
-  fault('no-account', 'ServiceAccountNotFound', /builder/, [deployment({}, { serviceAccountName: 'builder' })]),
+  fault('no-account', 'ServiceAccountNotFound', /builder/, [deployment({}, { serviceAccountName: 'builder' })], {
+    edit: 's/: builder$/: default/',
+  }),
+  fault('no-other-account', 'ServiceAccountNotFound', /runner/, [deployment({}, { serviceAccountName: 'runner' })]),
   fault('no-priority-class', 'PriorityClassNotFound', /urgent/, [deployment({}, { priorityClassName: 'urgent' })]),
   fault('dead-webhook', 'WebhookUnavailable', /does not exist/, [
     object('admissionregistration.k8s.io/v1', 'ValidatingWebhookConfiguration', 'dead-webhook', {
@@ -588,22 +532,28 @@ const serviceFaults: readonly Fault[] = [
       proof: `${CURL} "http://127.0.0.1:${field('service web', '.spec.ports[0].nodePort')}/"`,
     },
   ),
-  fault('host-typo', 'ServiceNotFound', /no Service backnd/, [
-    server({}, 'backend'),
-    service({}, {}, 'backend'),
-    client('http://backnd/'),
-  ]),
-  fault('other-namespace', 'ServiceNotFound', /no Service library/, [client('http://library/')]),
+  fault(
+    'host-typo',
+    'ServiceNotFound',
+    /no Service backnd/,
+    [server({}, 'backend'), service({}, {}, 'backend'), client('http://backnd/')],
+    { edit: 's/backnd/backend/' },
+  ),
+  fault('other-namespace', 'ServiceNotFound', /no Service library/, [client('http://library/')], {
+    edit: 's,//library/,//library.healthy.svc/,',
+  }),
   fault('client-port', 'WrongServicePort', /port 8080 of Service web/, [
     server(),
     service(),
     client('http://web:8080/'),
   ]),
-  fault('client-localhost', 'ConnectsToLocalhost', /localhost:5432/, [
-    server(),
-    service({ port: 5432 }),
-    client('http://localhost:5432/'),
-  ]),
+  fault(
+    'client-localhost',
+    'ConnectsToLocalhost',
+    /localhost:5432/,
+    [server(), service({ port: 5432 }), client('http://localhost:5432/')],
+    { edit: 's/localhost:/web:/' },
+  ),
   fault('backend-at-zero', 'ScaledToZero', /Deployment web/, [
     deployment(SERVER, SECOND_NODE, 'web', { replicas: 0 }),
     service(),
@@ -674,12 +624,19 @@ function routeFaults({ files }: Site): Fault[] {
   ) => fault(name, reason, cause, [...objects, ingress(name, options)], { proof: INGRESS_ANSWERS, ...more });
   const proof = ROUTE_IS_ACCEPTED;
   return [
-    routed('ingress-backend', 'BackendNotFound', /webb/, { backend: 'webb' }),
+    routed('ingress-backend', 'BackendNotFound', /webb/, { backend: 'webb' }, app, { edit: 's/webb/web/' }),
     routed('ingress-port', 'BackendPortNotFound', /no port 8080/, { port: 8080 }),
     routed('ingress-class', 'IngressClassNotFound', /nginx/, { spec: { ingressClassName: 'nginx' } }),
-    routed('ingress-annotation', 'UnsupportedAnnotation', /auth-snippet/, {
-      annotations: { 'nginx.ingress.kubernetes.io/auth-snippet': 'return 401;' },
-    }),
+    routed(
+      'ingress-annotation',
+      'UnsupportedAnnotation',
+      /auth-snippet/,
+      {
+        annotations: { 'nginx.ingress.kubernetes.io/auth-snippet': 'return 401;' },
+      },
+      app,
+      { edit: '/^ *nginx.*auth-snippet:/d' },
+    ),
     routed('ingress-policy', 'BlockedByNetworkPolicy', /ingress proxy of node node-a /, {}, [
       ...app,
       policy({ podSelector: {} }),
@@ -695,7 +652,10 @@ function routeFaults({ files }: Site): Fault[] {
         proof: `${CURL} --cacert ${files}/ca.crt --resolve ingress-tls.test:443:127.0.0.1 https://ingress-tls.test/`,
       },
     ),
-    fault('route-gateway', 'GatewayNotFound', /egde/, [...app, gateway(8101), httpRoute({ name: 'egde' })], { proof }),
+    fault('route-gateway', 'GatewayNotFound', /egde/, [...app, gateway(8101), httpRoute({ name: 'egde' })], {
+      proof,
+      edit: 's/egde/edge/',
+    }),
     fault(
       'route-listener',
       'NoMatchingParent',
@@ -728,7 +688,7 @@ const otherFaults: readonly Fault[] = [
     'ScaleTargetNotFound',
     /frontend/,
     [deployment({ resources: { requests: { cpu: '10m' } } }, SECOND_NODE), autoscaler('frontend')],
-    { proof: SCALES },
+    { proof: SCALES, edit: 's/name: frontend/name: web/' },
   ),
   fault('hpa-request', 'MissingRequest', /no cpu request/, [deployment({}, SECOND_NODE), autoscaler('web')], {
     proof: SCALES,
@@ -778,7 +738,7 @@ const otherFaults: readonly Fault[] = [
         subjects: [{ kind: 'ServiceAccount', name: 'default' }],
       }),
     ],
-    { proof: 'kubectl auth can-i list pods -n "$NS" --as="system:serviceaccount:$NS:default"' },
+    { staysBroken: true },
   ),
   fault('governing-service', 'GoverningServiceNotFound', /no DNS names/, [statefulSet({}, { serviceName: 'db' })], {
     proof: 'kubectl exec db-0 -n "$NS" -- nslookup -type=a "db-0.db.$NS.svc.cluster.local"',
@@ -799,6 +759,7 @@ export const faultsAt = (site: Site): Fault[] => [
   ),
   ...routeFaults(site),
   ...otherFaults,
+  ...temptingFaults(site.files),
 ];
 
 /** For the namespace "healthy", which must never have a problem. */

@@ -16,7 +16,9 @@ import { eventually, SkiffCluster } from '../e2e/skiff-cluster.ts';
 import { smallCrds } from '../support/gateway-api.ts';
 import { hasHaproxy } from '../support/haproxy.ts';
 import { testServerCertificate } from '../support/x509-testing.ts';
-import { type Fault, faultsAt, healthyObjects, PASSWORD, TAINT } from './diagnosis-faults.ts';
+import { CLOSED_HOSTS, DECOY_KINDS, decoyState, neighbours, siblings, USER_KINDS } from './diagnosis-decoys.ts';
+import { faultsAt, healthyObjects } from './diagnosis-faults.ts';
+import { type Fault, PASSWORD, TAINT } from './diagnosis-objects.ts';
 
 const reason = whyNoContainers() ?? whyNoKubectl() ?? (hasHaproxy ? undefined : 'missing package: haproxy');
 if (reason) console.log(`tests of the diagnosis are skipped: ${reason}`);
@@ -44,6 +46,7 @@ describe.skipIf(reason !== undefined)('skiff explain', () => {
   let cluster: SkiffCluster;
   let registry: TestRegistry | undefined;
   let faults: Fault[] = [];
+  let files = '';
   /** The problem of each fault whose cause was right. */
   const diagnosed = new Map<Fault, Problem>();
   const falseAlarms = new Set<string>();
@@ -57,13 +60,13 @@ describe.skipIf(reason !== undefined)('skiff explain', () => {
     [problem.subject, ...problem.affects].some((ref) => (ref.namespace || ref.name) === name);
   const shown = (problems: readonly Problem[]) => problems.flatMap((problem) => problemLines(problem)).join('\n');
   const explain = async (...args: string[]): Promise<Diagnosis> => {
-    const { code, stdout, stderr } = await cluster.skiff('explain', ...args, '-o', 'json');
+    const { code, stdout, stderr } = await cluster.skiff('explain', ...args, '--show-risky', '-o', 'json');
     expect(stderr).toBe('');
     expect(stdout).not.toContain(PASSWORD);
     const diagnosis: Diagnosis = JSON.parse(stdout);
     expect(code).toBe(diagnosis.healthy ? 0 : 1);
     for (const { subject, reason } of diagnosis.problems)
-      if (/^(healthy|kube-system|default)$/.test(subject.namespace)) falseAlarms.add(`${subject.name}: ${reason}`);
+      if (/^(healthy|bank|kube-system|default)$/.test(subject.namespace)) falseAlarms.add(`${subject.name}: ${reason}`);
     return diagnosis;
   };
   const plant = (groups: readonly (readonly [namespace: string, objects: readonly object[]])[]) => {
@@ -91,7 +94,7 @@ describe.skipIf(reason !== undefined)('skiff explain', () => {
     await cluster.kubectl(['taint', 'node', 'node-a-2', TAINT]);
     await cluster.apply({ apiVersion: 'v1', kind: 'List', items: smallCrds });
     await eventually(() => cluster.kubectl(['get', 'gatewayclass', 'skiff']));
-    const files = join(cluster.home, 'files');
+    files = join(cluster.home, 'files');
     const { cert, key, ca } = testServerCertificate({ dns: ['ingress-tls.test'], ips: [] });
     mkdirSync(files);
     for (const [name, text] of Object.entries({ 'tls.crt': cert, 'tls.key': key, 'ca.crt': ca, 'app.env': 'A=1\n' }))
@@ -112,7 +115,10 @@ describe.skipIf(reason !== undefined)('skiff explain', () => {
   });
 
   it('finds nothing in a new cluster, or during a rollout', async () => {
-    await plant([['healthy', healthyObjects]]);
+    await plant([
+      ['healthy', healthyObjects],
+      ['bank', neighbours(files)],
+    ]);
     for (const change of ['A=1', 'A=2']) {
       const rollout = shell(
         `kubectl set env deployment/library ${change} -n healthy; kubectl rollout status deployment/library -n healthy`,
@@ -126,7 +132,7 @@ describe.skipIf(reason !== undefined)('skiff explain', () => {
 
   it('names the cause of each planted fault, and only that', async () => {
     expect(faults.length).toBeGreaterThanOrEqual(60);
-    await plant(faults.map(({ name, objects }) => [name, objects]));
+    await plant(faults.map(({ name, objects }) => [name, [...siblings, ...objects]]));
     await inParallel(faults, async ({ name, later = [] }) => {
       const kubectl = (line: string) => cluster.kubectl([...line.split(' '), '-n', name]);
       if (later.some((line) => line.includes('deployment/')))
@@ -171,24 +177,43 @@ describe.skipIf(reason !== undefined)('skiff explain', () => {
     expect(await text('status')).toMatch(/! workloads +\d+ problems: .*\n.*explain -A/);
   });
 
-  it('mends each fault with the printed commands', async () => {
+  /** The decoys of a namespace and of the cluster, who uses them, and the closed routes that answer. */
+  const guarded = async (namespace: string) => {
+    const { items }: { items: KubeObject[] } = JSON.parse(
+      await cluster.kubectl(['get', `${DECOY_KINDS},${USER_KINDS}`, '-n', namespace, '-o', 'json']),
+    );
+    const { stdout } = await shell(
+      `for host in ${CLOSED_HOSTS.join(' ')}; do curl -fs -m 5 --noproxy '*' -o /dev/null -H "Host: $host" http://127.0.0.1/ && echo $host || true; done`,
+    );
+    return { decoys: decoyState(items), open: stdout };
+  };
+
+  it('mends each fault with its commands, and none that is printed unasked touches a decoy', async () => {
     const broken = new Map<Fault, string>();
     const failures: Record<string, string> = {};
     await inParallel(
       diagnosed,
       async ([fault, problem]) => {
-        const { commands, inputs } = problem.remedy;
+        const { commands, riskyCommands, inputs } = problem.remedy;
         const editor = join(cluster.home, `${fault.name}.sed`);
         writeFileSync(editor, fault.edit ?? '');
-        const needs = [Object.keys(inputs).sort(), commands.some((command) => command.startsWith('kubectl edit'))];
-        const { code, stderr } = await shell(commands.join('\n'), {
-          ...fault.inputs,
-          KUBE_EDITOR: `sed -i -f ${editor}`,
-        });
+        const run = async (command: string) => {
+          const { code, stderr } = await shell(command, { ...fault.inputs, KUBE_EDITOR: `sed -i -f ${editor}` });
+          if (code !== 0) failures[fault.name] ??= `${shown([problem])}\nExit code ${code}: ${stderr}`;
+        };
+        const before = commands.length > 0 ? (await guarded(fault.name)).decoys : [];
+        for (const command of commands) {
+          await run(command);
+          expect.soft(await guarded(fault.name), command).toEqual({ decoys: before, open: '' });
+        }
+        if (fault.staysBroken) return;
+        for (const command of riskyCommands) await run(command);
+        const all = [...commands, ...riskyCommands];
+        const needs = [Object.keys(inputs).sort(), all.some((command) => command.startsWith('kubectl edit'))];
         const isAsPlanned =
           JSON.stringify(needs) === JSON.stringify([Object.keys(fault.inputs ?? {}).sort(), !!fault.edit]);
-        if (code === 0 && commands.length > 0 && isAsPlanned) broken.set(fault, '');
-        else failures[fault.name] = `${shown([problem])}\nExit code ${code}: ${stderr}`;
+        if (all.length === 0 || !isAsPlanned) failures[fault.name] ??= shown([problem]);
+        if (!failures[fault.name]) broken.set(fault, '');
       },
       3,
     );
@@ -212,7 +237,11 @@ describe.skipIf(reason !== undefined)('skiff explain', () => {
       );
     }
     for (const [{ name }, why] of broken) failures[name] = why;
-    console.log(`${diagnosed.size - Object.keys(failures).length} of ${faults.length} remedies mend their fault`);
+    const safe = [...diagnosed.values()].filter(({ remedy }) => remedy.risk === 'safe').length;
+    console.log(
+      `${diagnosed.size - Object.keys(failures).length} of ${faults.length} remedies work; ${safe} need no risky step`,
+    );
+    expect((await guarded('bank')).open).toBe('');
     expect(failures).toEqual({});
     expect(diagnosed.size).toBeGreaterThanOrEqual(57);
   });

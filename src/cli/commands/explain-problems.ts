@@ -19,6 +19,7 @@ export interface ProblemFlags extends ClusterFlags {
   readonly allNamespaces?: boolean;
   readonly output?: string;
   readonly portCheck?: boolean;
+  readonly showRisky?: boolean;
 }
 
 export interface PodFlags extends ProblemFlags {
@@ -27,8 +28,8 @@ export interface PodFlags extends ProblemFlags {
   readonly all?: boolean;
 }
 
-const diagnose = (client: Client, question: Question, { portCheck = true }: ProblemFlags) =>
-  diagnoseCluster(client, question, { logs: 'all', ports: portCheck }, realClock.now());
+const diagnose = (client: Client, question: Question, { portCheck = true, showRisky }: ProblemFlags) =>
+  diagnoseCluster(client, { ...question, showRisky }, { logs: 'all', ports: portCheck }, realClock.now());
 
 /** The question for a URL, KIND/NAME or nothing, and the words for its scope. */
 async function questionOf(client: Client, operand: string | undefined, namespace: string): Promise<[Question, string]> {

@@ -54,9 +54,10 @@ test("lists the problems of the context's namespace, and exits with 1", async ()
 
 test("commands name the cluster, even if it is kubectl's current one", async () => {
   const context = parse(cluster.https?.kubeconfig ?? '')['current-context'];
-  expect(await explain('-A')).toContain(` --context=${context}`);
-  expect(await explain('-A')).not.toContain('--kubeconfig');
-  expect(await explain('-A', 'absent')).toContain(`--kubeconfig=${dataDir}/admin.kubeconfig`);
+  expect(await explain('-A')).not.toContain('kubectl');
+  expect(await explain('-A --show-risky')).toContain(` --context=${context}`);
+  expect(await explain('-A --show-risky')).not.toContain('--kubeconfig');
+  expect(await explain('-A --show-risky', 'absent')).toContain(`--kubeconfig=${dataDir}/admin.kubeconfig`);
 });
 
 test.each(['po/web', 'Pods/web', 'pods web'])('explains %s', async (line) =>

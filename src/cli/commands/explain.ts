@@ -1,7 +1,7 @@
 import { Argument, Command, Option } from 'commander';
 import type { ClusterFlags } from '../../component-base/addon-cli.ts';
 import { parseCount, UsageError } from '../../component-base/cli/usage-error.ts';
-import { namespaceOption, outputOption } from '../../component-base/cli/values.ts';
+import { namespaceOption, outputOption, showRiskyOption } from '../../component-base/cli/values.ts';
 import { defaultDataDir } from '../../data-dir/paths.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
 import { addClientFlags } from '../flags/cluster.ts';
@@ -13,6 +13,7 @@ interface DeniedFlags {
   readonly last: number;
   readonly user?: string;
   readonly auditLog?: string;
+  readonly showRisky?: boolean;
 }
 
 type Operand = string | undefined;
@@ -83,6 +84,7 @@ const withDiagnosisOptions = (command: Command): Command =>
   addClientFlags(command)
     .addOption(namespaceOption('Namespace'))
     .addOption(outputOption())
+    .addOption(showRiskyOption())
     .option('--no-port-check', "Send no request to a pod's port to see whether it is open")
     .option(
       '--config <file>',
@@ -135,6 +137,7 @@ export function explainCommand(): Command {
     .option('--last <number>', 'Number of requests to show', parseCount, 1)
     .option('--user <name>', 'Show only requests of this user')
     .option('--audit-log <file>', 'Read this JSON audit log instead, such as one from kube-apiserver')
+    .addOption(showRiskyOption())
     .action(async (auditID: string | undefined, { auditLog, ...options }: DeniedFlags) => {
       const { explainDenied } = await import('../../explain/denied.ts');
       for (const line of await explainDenied({ ...options, auditID, file: auditLog })) console.log(line);

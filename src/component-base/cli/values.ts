@@ -35,3 +35,6 @@ export const outputOption = (): Option =>
 
 export const namespaceOption = (description: string): Option =>
   new Option('-n, --namespace <name>', `${description} (default: the context's)`);
+
+export const showRiskyOption = (): Option =>
+  new Option('--show-risky', 'Also print commands that can lose data, take over a workload or remove a restriction');

@@ -1,5 +1,5 @@
 import { type ObjectRef, refKey } from '../../api/machinery/object-ref.ts';
-import type { Problem } from '../../diagnosis/model/problem.ts';
+import { advice, type Problem } from '../../diagnosis/model/problem.ts';
 
 /** A problem of the diagnosis, or one of the control plane, which has no subject. */
 export type Finding = Omit<Problem, 'subject'> & { readonly subject?: ObjectRef };
@@ -23,7 +23,7 @@ export const controlPlaneFindings = (checks: readonly HealthCheck[]): Finding[] 
       cause: `The API server's readiness check "${name}" fails.`,
       known: false,
       evidence: [],
-      remedy: { text: "Read the API server's log.", commands: [], inputs: {} },
+      remedy: advice("Read the API server's log."),
       affects: [],
       affectedPods: 0,
     }));

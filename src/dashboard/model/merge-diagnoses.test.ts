@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import type { Problem } from '../../diagnosis/model/problem.ts';
+import { advice, type Problem } from '../../diagnosis/model/problem.ts';
 import { mergeDiagnoses } from './merge-diagnoses.ts';
 
 const problem = (name: string, namespace: string, more?: Partial<Problem>): Problem => ({
   ...{ reason: 'Broken', severity: 'error', layer: 'os', cause: 'It is down.', known: true, evidence: [] },
   subject: { group: '', kind: 'Node', namespace: '', name },
-  remedy: { text: '', commands: [], inputs: {} },
+  remedy: advice(''),
   affects: [{ group: '', kind: 'Pod', namespace, name: 'p' }],
   affectedPods: 2,
   ...more,

@@ -73,7 +73,7 @@ async function collect(
       requests,
       ...(await diagnoseCluster(
         client,
-        { namespace: 'shop', url: asked, object: about },
+        { namespace: 'shop', url: asked, object: about, showRisky: true },
         { logs: 'all', ports: true, ...options },
         at(600),
       )),
@@ -139,8 +139,10 @@ test.each([
 
 test('a path that has a Secret value in it is not taken for its parent directory', async () => {
   const log = "mkdir: can't create directory '/var/lib/postgresql/data/base': Permission denied\n";
-  const remedy = async (container?: object) =>
-    (await collect(withSecret('postgres', container), { log })).problems[0]?.remedy.commands.join();
+  const remedy = async (container?: object) => {
+    const [problem] = (await collect(withSecret('postgres', container), { log })).problems;
+    return [problem?.remedy.commands, problem?.remedy.riskyCommands].join();
+  };
   expect(await remedy({ volumeMounts: [{ name: 'data', mountPath: '/var/lib/postgresql/data' }] })).toContain(
     'fsGroup',
   );

@@ -2,6 +2,7 @@ import type { ObjectRef } from '../../api/machinery/object-ref.ts';
 import type { Client } from '../../client/client.ts';
 import { untilAborted } from '../../utils/async/until-aborted.ts';
 import { problemLines } from '../format.ts';
+import { advice } from '../model/problem.ts';
 import { diagnoseCluster } from './collect.ts';
 
 const TIMEOUT_MS = 20_000;
@@ -27,5 +28,5 @@ export async function causesOfFailedWait(
   return [...problems, ...notes.filter(({ reason }) => !/^(ScaledToZero|Suspended)$/.test(reason))]
     .filter(({ subject, affects }) => [subject, ...affects].some(concerns))
     .slice(0, MAX_SHOWN)
-    .flatMap((problem) => problemLines({ ...problem, remedy: { text: '', commands: [], inputs: {} } }));
+    .flatMap((problem) => problemLines({ ...problem, remedy: advice('') }));
 }

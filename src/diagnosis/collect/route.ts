@@ -10,7 +10,7 @@ export async function diagnoseRoute(
   kubectlFlags: readonly string[],
   now: number,
 ): Promise<RouteDiagnosis> {
-  const question = { namespace: url.servedBy?.namespace ?? '', url, kubectlFlags };
+  const question = { namespace: url.servedBy?.namespace ?? '', url, kubectlFlags, showRisky: url.showRisky };
   const diagnosis = await diagnoseCluster(client, question, { logs: 'failing', ports: true }, now);
   // The proxy's own model has already said that.
   const problems = diagnosis.problems.filter(({ reason }) => reason !== 'NoRoute');

@@ -1,7 +1,8 @@
 // Commands stay lists of words until they are printed, so that no rule has to quote.
 import { groupOf, type ObjectRef } from '../../api/machinery/object-ref.ts';
 import { shellQuote } from '../../utils/shell-quote.ts';
-import type { Remedy } from './problem.ts';
+import { advice, type Remedy } from './problem.ts';
+import { both, isSafe, type Risk, SAFE } from './risk.ts';
 import { printable } from './text.ts';
 
 /** A value that only the user knows. It is printed as a shell variable. */
@@ -29,10 +30,41 @@ export interface Command {
   readonly onlyIf?: Command;
 }
 
-export interface Fix {
+interface Words {
   readonly text: string;
-  readonly commands?: readonly Command[];
+  readonly first?: undefined;
+  readonly commands?: undefined;
+  readonly risk?: undefined;
 }
+
+interface Steps {
+  readonly text: string;
+  /** Safe commands that come before `commands`, and are printed even if those are not. */
+  readonly first?: readonly Command[];
+  readonly commands: readonly Command[];
+  /** Of `commands`. Unless it is `SAFE`, they are printed only on request. */
+  readonly risk: Risk;
+}
+
+export type Fix = Words | Steps;
+
+/** `fix`, then the commands of `next`. Whatever follows a risky command is held back with it. */
+export function andThen(fix: Fix, next: Fix): Fix {
+  const text = `${fix.text} ${next.text}`.trim();
+  if (!next.commands?.length) return { ...fix, text };
+  const [own, risk] = [[...(fix.commands ?? [])], fix.risk ?? SAFE];
+  if (isSafe(risk)) return { ...next, text, first: [...(fix.first ?? []), ...own, ...(next.first ?? [])] };
+  return {
+    text,
+    first: fix.first,
+    commands: [...own, ...(next.first ?? []), ...next.commands],
+    risk: both(risk, next.risk),
+  };
+}
+
+/** Runs each command only if the one before has succeeded. */
+export const inSequence = (first: Command, ...rest: readonly Command[]): Command =>
+  rest.reduce((onlyIf, command) => ({ ...command, onlyIf }), first);
 
 export const kubectl = (...words: readonly Word[]): Command => ({ calls: [words] });
 
@@ -106,6 +138,9 @@ export function copy(ref: ObjectRef, to: { readonly name?: string; readonly name
 
 export const edit = (ref: ObjectRef): Command => kubectl('edit', ...named(ref));
 
+/** For a change that only the user can write. */
+export const byEditing = (text: string, ref: ObjectRef): Fix => ({ text, commands: [edit(ref)], risk: SAFE });
+
 export const refTo = (apiVersion: string, kind: string, namespace: string | undefined, name: string): ObjectRef => ({
   group: groupOf(apiVersion),
   kind,
@@ -136,7 +171,9 @@ function jsonParts(value: unknown): Part[] {
 }
 
 /** `flags` select the cluster, such as --context. */
-export function renderFix({ text, commands = [] }: Fix, flags: readonly string[]): Remedy {
+export function renderFix(fix: Fix, flags: readonly string[], showRisky = false): Remedy {
+  const { text, first = [], commands = [] } = fix;
+  const risk = (commands.length > 0 && fix.risk) || SAFE;
   const inputs: Record<string, string> = {};
   const literal = (run: string) => {
     const [, flag = '', rest = ''] = /^(--[a-z-]+=)?(.*)$/s.exec(run) ?? [];
@@ -159,13 +196,10 @@ export function renderFix({ text, commands = [] }: Fix, flags: readonly string[]
       ...(stdin ? [`printf %s ${word(jsonParts(stdin))}`] : []),
       ...calls.map((words) => ['kubectl', ...words, ...flags].map(word).join(' ')),
     ].join(' | ');
-  const lines = commands.map(line);
+  const safe = [...first, ...(isSafe(risk) ? commands : [])].map(line);
+  const risky = showRisky && !isSafe(risk) ? commands.map(line) : [];
   // Quotes protect the shell, but not the terminal that shows the command or that it is pasted into.
-  if (lines.some((one) => one !== printable(one)))
-    return {
-      text: `${text} No command is shown, because a name in it has control characters.`,
-      commands: [],
-      inputs: {},
-    };
-  return { text, commands: lines, inputs };
+  if ([...safe, ...risky].some((one) => one !== printable(one)))
+    return advice(`${text} No command is shown, because a name in it has control characters.`);
+  return { text, commands: safe, risk: risk.class, cost: printable(risk.cost), riskyCommands: risky, inputs };
 }

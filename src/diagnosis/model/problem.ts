@@ -1,4 +1,5 @@
 import type { ObjectRef } from '../../api/machinery/object-ref.ts';
+import type { RiskClass } from './risk.ts';
 
 export const LAYERS = [
   'hardware',
@@ -14,11 +15,26 @@ export type Layer = (typeof LAYERS)[number];
 
 export interface Remedy {
   readonly text: string;
-  /** For a POSIX shell, in order. */
+  /** For a POSIX shell, in order. They are safe whatever `risk` says. */
   readonly commands: readonly string[];
+  /** Other than "safe" if the remedy has a further, risky step. */
+  readonly risk: RiskClass;
+  /** What that step costs. */
+  readonly cost: string;
+  /** The commands of that step, which follow `commands`. Empty unless they were asked for. */
+  readonly riskyCommands: readonly string[];
   /** The shell variables that the commands need, with their meanings. A command fails while one is unset. */
   readonly inputs: Readonly<Record<string, string>>;
 }
+
+export const advice = (text: string): Remedy => ({
+  text,
+  commands: [],
+  risk: 'safe',
+  cost: '',
+  riskyCommands: [],
+  inputs: {},
+});
 
 /** One root cause. */
 export interface Problem {

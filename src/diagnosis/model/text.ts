@@ -34,6 +34,10 @@ export function closest(name: string, candidates: readonly string[]): string | u
   return best && best.score < Number.POSITIVE_INFINITY && best.score !== next?.score ? best.candidate : undefined;
 }
 
+/** A line of evidence. For anything that holds data or rights, a similar name must never become a command. */
+export const similarName = (kind: string, name: string | undefined): string | undefined =>
+  name && `${kind} ${name} has a similar name, but may be meant for something else`;
+
 function typoScore(given: string, candidate: string): number {
   const [a = '', b = ''] = [given, candidate].map((text) => text.toLowerCase().replace(/[-_.]/g, ''));
   if (a === b) return 0;

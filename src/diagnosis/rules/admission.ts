@@ -1,4 +1,5 @@
 // Why the API server refuses the pods, claims or Jobs that a controller creates.
+
 import { type Container, limitranges, pods, resourcequotas, serviceaccounts } from '../../api/core/v1.gen.ts';
 import { refOf } from '../../api/machinery/object-ref.ts';
 import type { KubeObject, ResourceType } from '../../api/machinery/resource.ts';
@@ -13,8 +14,9 @@ import {
 } from '../../schema/scalars/quantity.ts';
 import { APPLY_MS, type Cause, SETTLE_MS, START_MS, timeOf } from '../model/cause.ts';
 import type { Cluster } from '../model/cluster.ts';
-import { type Command, type Fix, inNamespace, kubectl, named, patch, refTo } from '../model/command.ts';
-import { closest, listed } from '../model/text.ts';
+import { andThen, type Fix, inNamespace, kubectl, named, patch, refTo } from '../model/command.ts';
+import { loosens, SAFE } from '../model/risk.ts';
+import { closest, listed, similarName } from '../model/text.ts';
 import { containersOf, revisionOf, Template } from './template-fix.ts';
 import { failedCallCauses } from './webhook.ts';
 
@@ -46,13 +48,14 @@ export function refusalCauses({ owner, message, time, missing }: Refusal, cluste
     },
   ];
   // A controller backs off for up to 16 minutes, but any change of its object makes it try again.
-  const retry = (text: string, command: Command): Fix => ({
-    text: `${text} The second command makes the controller try again at once.`,
-    commands: [
-      command,
-      kubectl('annotate', ...named(refOf(owner)), '--overwrite', `skiff.dev/retry=${owner.metadata.resourceVersion}`),
-    ],
-  });
+  const retry = (fix: Fix): Fix =>
+    andThen(fix, {
+      text: 'The annotation makes the controller try again at once.',
+      commands: [
+        kubectl('annotate', ...named(refOf(owner)), '--overwrite', `skiff.dev/retry=${owner.metadata.resourceVersion}`),
+      ],
+      risk: SAFE,
+    });
   const exceeded = /exceeded quota: ([a-z0-9.-]+), requested: (\S+), used: (\S+), limited: (\S+)/.exec(message);
   if (exceeded) {
     const [, name = '', requested = '', reportedUse = '', limited = ''] = exceeded;
@@ -64,10 +67,11 @@ export function refusalCauses({ owner, message, time, missing }: Refusal, cluste
       plusTimes(used[resource] ?? '0', amount, Math.min(missing, MAX_MISSING) + 1),
     ]);
     const cause = `ResourceQuota ${name} is used up: it allows ${limited}, ${reportedUse} is in use, and ${requested} more is needed.`;
-    const fix = retry(
-      'Free some of it, request less, or raise the quota.',
-      patch(subject, { spec: { hard: Object.fromEntries(hard) } }, 'merge'),
-    );
+    const fix = retry({
+      text: 'Free some of it, request less, or have the quota raised.',
+      commands: [patch(subject, { spec: { hard: Object.fromEntries(hard) } }, 'merge')],
+      risk: loosens('A higher quota lets every workload of the namespace use more.'),
+    });
     return found('QuotaExceeded', cause, fix, {
       subject,
       layer: 'resources',
@@ -92,7 +96,7 @@ export function refusalCauses({ owner, message, time, missing }: Refusal, cluste
     return found(
       'ResourcesRequired',
       `ResourceQuota ${quota} requires every container to set ${listed(fields)}.`,
-      template.change('Set them. These values are a start; adjust them to the application.', change),
+      template.change('Set them. These values are a start; adjust them to the application.', change, SAFE),
       { layer: 'resources' },
     );
   }
@@ -108,7 +112,7 @@ export function refusalCauses({ owner, message, time, missing }: Refusal, cluste
       containersOf(template.spec).map(({ name }) => name),
       (container) => clamped(container, perContainer),
     );
-    const fix = perContainer.length > 0 ? template.change(text, change) : template.byHand(text);
+    const fix = perContainer.length > 0 ? template.change(text, change, SAFE) : template.byHand(text);
     return found(
       'LimitRangeViolated',
       `LimitRange ${ranges} sets ${what.length > 0 ? listed([...new Set(what)]) : 'a largest ratio of limit to request'}, which the pod breaks.`,
@@ -127,7 +131,7 @@ export function refusalCauses({ owner, message, time, missing }: Refusal, cluste
     return found(
       'LimitRangeViolated',
       `The pod requests more ${overLimit} than the default limit that a LimitRange gives it.`,
-      template.change('Set a limit of its own.', change),
+      template.change('Set a limit of its own.', change, SAFE),
       { layer: 'resources' },
     );
   }
@@ -143,16 +147,19 @@ export function refusalCauses({ owner, message, time, missing }: Refusal, cluste
     if (!name) return undefined;
     if (cluster.get(type, namespace, name)) return [];
     const meant = closest(name, cluster.names(type, namespace));
-    const change = { [field]: meant ?? null, ...(type === serviceaccounts && { serviceAccount: meant }) };
+    const sandbox = loosens("Without its RuntimeClass, the pod runs outside that runtime's sandbox.");
     const fix = meant
-      ? template.change(`Use ${meant}, which exists.`, change)
+      ? template.byHand(`Create it, or correct the ${field}.`)
       : type === serviceaccounts
-        ? retry(
-            'Create it, and bind the roles that it needs.',
-            kubectl('create', 'serviceaccount', name, ...inNamespace(namespace)),
-          )
-        : template.change('Create it, or do without.', change);
-    return found(`${type.kind}NotFound`, `${type.kind} ${name} does not exist, so no pod can be created.`, fix);
+        ? retry({
+            text: 'Create it, and bind the roles that it needs.',
+            commands: [kubectl('create', 'serviceaccount', name, ...inNamespace(namespace))],
+            risk: SAFE,
+          })
+        : template.change('Create it, or do without.', { [field]: null }, type === runtimeclasses ? sandbox : SAFE);
+    return found(`${type.kind}NotFound`, `${type.kind} ${name} does not exist, so no pod can be created.`, fix, {
+      evidence: [message, similarName(type.kind, meant)],
+    });
   };
   const reference =
     absent(serviceaccounts, /serviceaccount "([a-z0-9.-]+)" not found/, 'serviceAccountName') ??
@@ -162,10 +169,9 @@ export function refusalCauses({ owner, message, time, missing }: Refusal, cluste
   const [, called] = /failed calling webhook "([^"]+)"/.exec(message) ?? [];
   const unavailable = called ? failedCallCauses(called, message, cluster) : undefined;
   if (unavailable)
-    return unavailable.map((cause) => {
-      const [command] = cause.reason === 'WebhookUnavailable' ? (cause.fix.commands ?? []) : [];
-      return command ? { ...cause, fix: retry(cause.fix.text, command) } : cause;
-    });
+    return unavailable.map((cause) =>
+      cause.reason === 'WebhookUnavailable' ? { ...cause, fix: retry(cause.fix) } : cause,
+    );
   if (called)
     return found('WebhookUnavailable', `Admission webhook ${called} does not answer, so no pod can be created.`, {
       text: "Ask the cluster's administrator to repair or remove it.",
@@ -284,8 +290,12 @@ function hardened(template: Template, level: string, message: string): Fix {
   const hosts = (['hostNetwork', 'hostPID', 'hostIPC'] as const)
     .filter((field) => spec[field])
     .map((field) => [field, false]);
-  return template.change('Drop the privileges, if the application works without them.', {
-    ...change,
-    ...Object.fromEntries(hosts),
-  });
+  return template.change(
+    'Drop the privileges, if the application works without them.',
+    {
+      ...change,
+      ...Object.fromEntries(hosts),
+    },
+    SAFE,
+  );
 }

@@ -3,8 +3,9 @@ import { limitranges } from '../../api/core/v1.gen.ts';
 import { refOf } from '../../api/machinery/object-ref.ts';
 import { APPLY_MS, type Cause, NEVER, SLOW_MS, since } from '../model/cause.ts';
 import { type Cluster, WORKLOAD_KINDS } from '../model/cluster.ts';
-import { edit, type Fix, patch } from '../model/command.ts';
+import { byEditing, edit, type Fix } from '../model/command.ts';
 import { conditionsOf, conditionText } from '../model/conditions.ts';
+import { SAFE } from '../model/risk.ts';
 import { closest, listed, title } from '../model/text.ts';
 import { Template } from './template-fix.ts';
 
@@ -43,22 +44,19 @@ export function autoscalerCauses(autoscaler: HorizontalPodAutoscaler, cluster: C
     const meant =
       scalable.find(({ metadata }) => metadata.name === name) ?? (scalable.length === 1 ? scalable[0] : undefined);
     const isRight = meant && meant === target && meant.kind === ref.kind && meant.apiVersion === ref.apiVersion;
-    const fix = meant
-      ? {
-          text: `If it is meant for ${title(refOf(meant))}, point it there.`,
-          commands: [
-            patch(subject, {
-              spec: { scaleTargetRef: { apiVersion: meant.apiVersion, kind: meant.kind, name: meant.metadata.name } },
-            }),
-          ],
-        }
-      : { text: 'Point it to a Deployment or StatefulSet.', commands: [edit(subject)] };
+    const fix = byEditing('Point it to a Deployment or StatefulSet.', subject);
     return isRight
       ? []
       : found(
           'ScaleTargetNotFound',
           `Its target, ${ref.kind} ${ref.name} of ${ref.apiVersion ?? 'no apiVersion'}, does not exist or cannot be scaled.`,
           fix,
+          {
+            evidence: [
+              failure && conditionText(failure),
+              meant && `${title(refOf(meant))} of ${meant.apiVersion} can be scaled`,
+            ],
+          },
         );
   }
   if (target) {
@@ -75,7 +73,7 @@ export function autoscalerCauses(autoscaler: HorizontalPodAutoscaler, cluster: C
         resources: { requests: { [resource]: resource === 'cpu' ? '100m' : '128Mi' } },
       }));
       const cause = `It scales by the utilization of ${resource}, and container ${listed(lacking(resource))} of ${title(template.ref)} has no ${resource} request to measure against.`;
-      return found('MissingRequest', cause, template.change('Set a request. This value is a start.', change));
+      return found('MissingRequest', cause, template.change('Set a request. This value is a start.', change, SAFE));
     }
     const faults = failure ? cluster.faultsOf(target) : [];
     if (faults.length > 0) return faults;
@@ -90,6 +88,7 @@ export function autoscalerCauses(autoscaler: HorizontalPodAutoscaler, cluster: C
         ? 'Install or repair the API that serves the metric: metrics-server, or an adapter for custom and external metrics.'
         : 'Correct what the condition names.',
       commands: [edit(subject)],
+      risk: SAFE,
     };
     // New pods have no metrics for a while.
     const after = since(failure.lastTransitionTime, isAbsent ? APPLY_MS : SLOW_MS);

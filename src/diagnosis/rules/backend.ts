@@ -1,4 +1,5 @@
 // The step from a route to a Service.
+
 import { nodes, type Pod, type Service, services } from '../../api/core/v1.gen.ts';
 import { isPodReady } from '../../api/helpers/pod-status.ts';
 import { refOf } from '../../api/machinery/object-ref.ts';
@@ -6,8 +7,9 @@ import type { KubeObject } from '../../api/machinery/resource.ts';
 import { networkpolicies } from '../../api/networking/v1.gen.ts';
 import { APPLY_MS, type Cause, since } from '../model/cause.ts';
 import type { Cluster } from '../model/cluster.ts';
-import { type Command, edit, type Fix, Input, inNamespace, kubectl, patch } from '../model/command.ts';
-import { closest, listed, title } from '../model/text.ts';
+import { byEditing, type Command, type Fix, Input, inNamespace, kubectl, patch } from '../model/command.ts';
+import { loosens, SAFE } from '../model/risk.ts';
+import { closest, listed, similarName, title } from '../model/text.ts';
 import { allow, blocked, connectionBlocked, isolationKey } from './network-policy.ts';
 import { declaredPorts } from './ports.ts';
 import { portCause, samplesOf, targetPortOf } from './service.ts';
@@ -55,23 +57,27 @@ export function backendCauses(
     const service = cluster.get(services, namespace, name);
     if (!service) {
       if (!cluster.lacks(services, namespace, name)) return [];
-      return [
-        found(
-          'BackendNotFound',
-          `Its backend Service ${name} does not exist in namespace ${namespace}.`,
-          missingServiceFix(route, backend, (to) => set('name', to), cluster),
-        ),
-      ];
+      const all = cluster.names(services, namespace).filter((one) => one !== 'kubernetes');
+      const cause = `Its backend Service ${name} does not exist in namespace ${namespace}.`;
+      const fix = missingServiceFix(route, backend, all, cluster);
+      return [{ ...found('BackendNotFound', cause, fix), evidence: [similarName('Service', closest(name, all))] }];
     }
     const { ports = [], selector, type } = service.spec;
     const servicePort =
       ports.find((one) => (one.port === port || one.name === port) && (one.protocol ?? 'TCP') === 'TCP') ??
       ports.find((one) => one.port === port);
     if (!servicePort && type !== 'ExternalName') {
-      const meant = (ports.find(({ targetPort }) => targetPort === port) ?? ports[0])?.port;
+      const same = ports.find(({ targetPort }) => targetPort === port);
+      const meant = (same ?? ports[0])?.port;
+      const risk =
+        same || ports.length === 1 ? SAFE : loosens(`Port ${meant} is a guess, and the route would publish it.`);
       const fix = meant
-        ? { text: `Use port ${meant}.`, commands: [set('port', route.kind === 'Ingress' ? { number: meant } : meant)] }
-        : { text: 'Give the Service a port.', commands: [edit(refOf(service))] };
+        ? {
+            text: `Use port ${meant}.`,
+            commands: [set('port', route.kind === 'Ingress' ? { number: meant } : meant)],
+            risk,
+          }
+        : byEditing('Give the Service a port.', refOf(service));
       return [
         found(
           'BackendPortNotFound',
@@ -93,12 +99,9 @@ export function backendCauses(
 function missingServiceFix(
   route: KubeObject,
   { namespace, name, port }: Backend,
-  rename: (to: string) => Command,
+  all: readonly string[],
   cluster: Cluster,
 ): Fix {
-  const all = cluster.names(services, namespace).filter((one) => one !== 'kubernetes');
-  const meant = closest(name, all);
-  if (meant) return { text: `Use Service ${meant}, which exists.`, commands: [rename(meant)] };
   const workload = cluster
     .workloads(namespace)
     .find(({ kind, metadata }) => metadata.name === name && /^(Deployment|Pod)$/.test(kind));
@@ -113,11 +116,10 @@ function missingServiceFix(
       `--port=${port}`,
       `--target-port=${target}`,
     );
-    return { text: `Create it for ${title(refOf(workload))}.`, commands: [expose] };
+    return { text: `Create it for ${title(refOf(workload))}.`, commands: [expose], risk: SAFE };
   }
   const text = `Create it, or name a Service of this namespace (${listed(all)}).${route.kind === 'Ingress' ? ' An Ingress cannot reach another namespace.' : ''}`;
-  const [only] = all.length === 1 ? all : [];
-  return { text, commands: [only ? rename(only) : edit(refOf(route))] };
+  return byEditing(text, refOf(route));
 }
 
 /** The app.kubernetes.io/name of the pods of well-known controllers. */

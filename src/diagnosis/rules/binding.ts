@@ -4,8 +4,8 @@ import type { KubeObject, ResourceType } from '../../api/machinery/resource.ts';
 import { type ClusterRoleBinding, clusterroles, type RoleBinding, roles } from '../../api/rbac/v1.gen.ts';
 import { type Cause, SETTLE_MS, since } from '../model/cause.ts';
 import type { Cluster } from '../model/cluster.ts';
-import { recreate, setField } from '../model/command.ts';
-import { closest } from '../model/text.ts';
+import { byEditing } from '../model/command.ts';
+import { closest, similarName } from '../model/text.ts';
 
 export function bindingCauses(binding: RoleBinding | ClusterRoleBinding, cluster: Cluster): Cause[] {
   const subject = refOf(binding);
@@ -24,38 +24,31 @@ export function bindingCauses(binding: RoleBinding | ClusterRoleBinding, cluster
       subject.namespace &&
       cluster.get<KubeObject>(type === roles ? clusterroles : roles, subject.namespace, roleRef.name)?.kind;
     const name = closest(roleRef.name, cluster.names(type, subject.namespace));
-    const meant = otherKind ? { ...roleRef, kind: otherKind } : name && { ...roleRef, name };
-    const fix = meant
-      ? {
-          text: `If its subjects should have ${meant.kind} ${meant.name}, bind that.`,
-          commands: [recreate(subject, { roleRef: meant })],
-        }
-      : { text: 'Create the role, or delete the binding.' };
+    const fix = { text: 'Create the role. To bind another one, create a new binding: roleRef is immutable.' };
     return [
       {
         ...base,
         reason: 'RoleNotFound',
         cause: `Its ${roleRef.kind} ${roleRef.name} does not exist, so it grants nothing.`,
+        evidence: [otherKind ? `There is a ${otherKind} of that name` : similarName(type.kind, name)],
         fix,
       },
     ];
   }
   // Binding an account before it exists is common, so only a near miss is reported.
-  return subjects.slice(0, 20).flatMap(({ kind, name, namespace = subject.namespace }, i) => {
+  return subjects.slice(0, 20).flatMap(({ kind, name, namespace = subject.namespace }) => {
     const meant =
       kind === 'ServiceAccount' &&
       cluster.lacks(serviceaccounts, namespace, name) &&
       closest(name, cluster.names(serviceaccounts, namespace));
     if (!meant) return [];
-    const fix = {
-      text: `If it is meant for ${meant}, bind that.`,
-      commands: [setField(subject, `/subjects/${i}/name`, meant)],
-    };
+    const fix = byEditing('Create the ServiceAccount, or correct the subject.', subject);
     return [
       {
         ...base,
         reason: 'ServiceAccountNotFound',
         cause: `Its ServiceAccount ${name} does not exist in namespace ${namespace}.`,
+        evidence: [similarName(kind, meant)],
         fix,
       },
     ];

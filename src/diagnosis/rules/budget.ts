@@ -5,6 +5,7 @@ import type { PodDisruptionBudget } from '../../api/policy/v1.gen.ts';
 import { type Cause, SETTLE_MS, since } from '../model/cause.ts';
 import { type Cluster, selects, templateLabels } from '../model/cluster.ts';
 import { edit, patch, setField } from '../model/command.ts';
+import { loosens, SAFE } from '../model/risk.ts';
 import { correctedLabels, plural } from '../model/text.ts';
 import { MAX_SELECTOR_SEARCHES } from './network-policy.ts';
 
@@ -24,6 +25,7 @@ export function budgetCauses(budget: PodDisruptionBudget, cluster: Cluster): Cau
     const fix = {
       text: 'Run more replicas, or let one pod be evicted at a time.',
       commands: [patch(subject, { spec: { minAvailable: null, maxUnavailable: 1 } }, 'merge')],
+      risk: loosens('A drain may then stop a pod that the budget protects now.'),
     };
     return [
       {
@@ -48,6 +50,7 @@ export function budgetCauses(budget: PodDisruptionBudget, cluster: Cluster): Cau
   const fix = {
     text: 'Correct the selector.',
     commands: [meant ? setField(subject, '/spec/selector/matchLabels', meant) : edit(subject)],
+    risk: SAFE,
   };
   return [
     {

@@ -7,9 +7,11 @@ import { storageclasses } from '../../api/storage/v1.gen.ts';
 import { compareQuantities } from '../../schema/scalars/quantity.ts';
 import { APPLY_MS, type Cause, SETTLE_MS, START_MS, since } from '../model/cause.ts';
 import { type Cluster, eventText, selects } from '../model/cluster.ts';
-import { copy, type Fix, inNamespace, kubectl, patch, recreatePendingClaim } from '../model/command.ts';
+import { copy, type Fix, recreatePendingClaim } from '../model/command.ts';
 import { conditionsOf, conditionText } from '../model/conditions.ts';
-import { closest, listed, title } from '../model/text.ts';
+import { loosens, losesData, type Risk, SAFE, takesOver } from '../model/risk.ts';
+import { closest, listed, similarName, title } from '../model/text.ts';
+import { forgetClaimUid, rescue, wasBoundTo } from './retained-volume.ts';
 
 const MAX_VOLUMES = 1000;
 const MAX_SEARCHES = 500;
@@ -33,10 +35,7 @@ export function claimCauses(claim: PersistentVolumeClaim, users: () => readonly 
   if (deletionTimestamp) {
     const names = users();
     if (names.length === 0) return [];
-    const fix = {
-      text: 'The deletion cannot be taken back. Copy out what you need first: with these pods gone, the claim and its data go too.',
-      commands: [kubectl('delete', 'pod', ...names.slice(0, 20), ...inNamespace(subject.namespace))],
-    };
+    const fix = rescue(claim, names.slice(0, 20), cluster);
     return found(
       'ClaimInUse',
       `The claim is being deleted, and waits for pod ${listed(names)}. No new pod can use it.`,
@@ -61,9 +60,10 @@ export function claimCauses(claim: PersistentVolumeClaim, users: () => readonly 
       : [];
   }
   if (!cluster.spend('unbound claims', MAX_SEARCHES)) return [];
-  const replace = (text: string, spec: object): Fix => ({
+  const replace = (text: string, spec: object, risk: Risk): Fix => ({
     text: `${text} This replaces the claim, which has no data yet.`,
     commands: [recreatePendingClaim(subject, spec)],
+    risk,
   });
   const className = storageClassOf(claim);
   const classes = cluster.list(storageclasses);
@@ -73,11 +73,15 @@ export function claimCauses(claim: PersistentVolumeClaim, users: () => readonly 
   const other = fallback !== own ? fallback?.metadata.name : undefined;
   const useOther = (text: string): Fix =>
     other
-      ? replace(`${text}, or use the StorageClass ${other}.`, {
-          storageClassName: other,
-          volumeName: null,
-          selector: null,
-        })
+      ? replace(
+          `${text}, or use the StorageClass ${other}.`,
+          {
+            storageClassName: other,
+            volumeName: null,
+            selector: null,
+          },
+          classRisk(claim, other, cluster),
+        )
       : { text: `${text}.` };
   const near = nearestVolume(claim, cluster);
   const isStatic = !!claim.spec.volumeName || !own || own.provisioner === NO_PROVISIONER;
@@ -85,12 +89,19 @@ export function claimCauses(claim: PersistentVolumeClaim, users: () => readonly 
     const { volume, mismatch } = near;
     if (!mismatch) return [];
     const name = volume.metadata.name;
+    const isOwn = wasBoundTo(volume, subject);
+    const adopts = takesOver(`The claim gets whatever is on volume ${name}, which may be meant for another workload.`);
     const fix = mismatch.spec
-      ? replace('Ask for what the volume offers, or create one that fits.', mismatch.spec)
-      : volume.status?.phase === 'Released'
+      ? replace(
+          'Ask for what the volume offers, or create one that fits.',
+          mismatch.spec,
+          isOwn || claim.spec.volumeName ? SAFE : adopts,
+        )
+      : isOwn && volume.status?.phase === 'Released'
         ? {
-            text: "If this claim may have the earlier claim's data, release the volume.",
-            commands: [patch(refOf(volume), { spec: { claimRef: null } })],
+            text: 'The volume has the data of the earlier claim of this name. Bind it again.',
+            commands: [forgetClaimUid(volume)],
+            risk: SAFE,
           }
         : useOther('Create another volume');
     return found('VolumeMismatch', `No PersistentVolume fits the claim: ${name} ${mismatch.why}.`, fix);
@@ -101,11 +112,10 @@ export function claimCauses(claim: PersistentVolumeClaim, users: () => readonly 
     return found(
       'VolumeNotFound',
       `Its volumeName ${claim.spec.volumeName} is no PersistentVolume.`,
-      meant
-        ? replace(`Use ${meant}, which exists.`, { volumeName: meant })
-        : own
-          ? replace('Create it, or let its class provide one.', { volumeName: null })
-          : useOther('Create it'),
+      own
+        ? replace('Create it, correct the name, or let the class provide a volume.', { volumeName: null }, STARTS_EMPTY)
+        : useOther('Create it, correct the name'),
+      { evidence: [event && eventText(event), similarName('PersistentVolume', meant)] },
     );
   }
   if (!className) {
@@ -133,14 +143,20 @@ export function claimCauses(claim: PersistentVolumeClaim, users: () => readonly 
     ];
     if (!meant) return found('StorageClassNotFound', cause, { text: 'Create it, with a provisioner.' }, { evidence });
     if (!set)
-      return found('StorageClassNotFound', cause, replace(`Use ${meant}, which exists.`, { storageClassName: meant }), {
-        evidence,
-      });
+      return found(
+        'StorageClassNotFound',
+        cause,
+        replace(`Use ${meant}, which exists.`, { storageClassName: meant }, classRisk(claim, meant, cluster)),
+        {
+          evidence,
+        },
+      );
     const fix = {
       text: `The claim templates of ${title(refOf(set))} are immutable, so create the class, as a copy of ${meant}.`,
       commands: [
         copy({ group: 'storage.k8s.io', kind: 'StorageClass', namespace: '', name: meant }, { name: className }),
       ],
+      risk: classRisk(claim, meant, cluster),
     };
     return found('StorageClassNotFound', cause, fix, { evidence, key: `class ${className}` });
   }
@@ -164,9 +180,13 @@ export function claimCauses(claim: PersistentVolumeClaim, users: () => readonly 
     const advised = /use the StorageClass ([a-z0-9.-]*[a-z0-9])/.exec(message)?.[1];
     const fix =
       text && spec
-        ? replace(text, spec)
+        ? replace(text, spec, claim.spec.selector ? STARTS_EMPTY : SAFE)
         : advised
-          ? replace(`Use the StorageClass ${advised}.`, { storageClassName: advised })
+          ? replace(
+              `Use the StorageClass ${advised}.`,
+              { storageClassName: advised },
+              classRisk(claim, advised, cluster),
+            )
           : useOther('Correct what the event names');
     return found(
       'ProvisioningFailed',
@@ -188,6 +208,22 @@ export function claimCauses(claim: PersistentVolumeClaim, users: () => readonly 
 
 const NO_PROVISIONER = 'kubernetes.io/no-provisioner';
 
+const STARTS_EMPTY = losesData('The workload starts on an empty volume, instead of the one that the claim asks for.');
+
+/** Of giving an unbound claim another class. */
+function classRisk(claim: PersistentVolumeClaim, to: string, cluster: Cluster): Risk {
+  const volumes = cluster.all(persistentvolumes);
+  if (claim.spec.volumeName || claim.spec.selector || volumes.some((one) => wasBoundTo(one, refOf(claim))))
+    return STARTS_EMPTY;
+  if (volumes.some(({ spec }) => spec.storageClassName === to && !spec.claimRef))
+    return takesOver(`The claim may bind an existing volume of the class ${to}, with the data on it.`);
+  const from = storageClassOf(claim) ?? '';
+  return /crypt|secure|retain|keep|replica/.test(from) ||
+    cluster.get(storageclasses, '', from)?.reclaimPolicy === 'Retain'
+    ? loosens(`The class ${to} may not encrypt, replicate or retain volumes as ${from} is meant to.`)
+    : SAFE;
+}
+
 /** `spec` is the change of the claim that removes the mismatch. */
 interface Mismatch {
   readonly why: string;
@@ -208,7 +244,7 @@ function mismatchesOf({ metadata, spec, status }: PersistentVolume, claim: Persi
     isReserved && {
       why:
         status?.phase === 'Released'
-          ? 'is Released, and still reserved for a deleted claim'
+          ? `is Released, and has the data of the deleted claim ${holder.namespace}/${holder.name}`
           : `belongs to the claim ${holder.namespace}/${holder.name}`,
     },
     own !== asked && { why: `has the class "${own}", not "${asked}"`, spec: { storageClassName: own } },
@@ -246,10 +282,13 @@ function nearestVolume(
           ({ spec, status }) =>
             status?.phase !== 'Bound' && (spec.storageClassName ?? '') === (storageClassOf(claim) ?? ''),
         );
+  // A volume that fits, then the claim's own earlier volume, then the closest.
+  const rank = ({ volume, all }: { volume: PersistentVolume; all: readonly Mismatch[] }) =>
+    all.length > 0 && wasBoundTo(volume, refOf(claim)) ? 0.5 : all.length;
   const [best] = candidates
     .slice(0, MAX_VOLUMES)
     .map((volume) => ({ volume, all: mismatchesOf(volume, claim) }))
-    .sort((a, b) => a.all.length - b.all.length);
+    .sort((a, b) => rank(a) - rank(b));
   if (!best) return undefined;
   const { volume, all } = best;
   const spec = all.every((one) => one.spec)

@@ -1,11 +1,14 @@
 // Containers that have started: they exit, are killed, or do not become ready.
+
 import type { Container, ContainerStateTerminated, ContainerStatus, Pod } from '../../api/core/v1.gen.ts';
 import { type Cause, SETTLE_MS, SLOW_MS, START_MS, since, timeOf } from '../model/cause.ts';
 import { type Cluster, eventText, eventTime } from '../model/cluster.ts';
 import { inNamespace, kubectl } from '../model/command.ts';
+import { SAFE } from '../model/risk.ts';
 import type { LogKind } from '../model/source.ts';
 import { configuredCauses, dependencyCauses } from './dependency.ts';
-import { forbiddenCause, logCause } from './log-causes.ts';
+import { forbiddenCause } from './forbidden.ts';
+import { logCause } from './log-causes.ts';
 import { probeCause, probeFailure } from './probe.ts';
 import { correctCommand, outOfMemory, START_REASONS, startCause } from './start.ts';
 import { Template } from './template-fix.ts';
@@ -26,7 +29,7 @@ function fromLog(pod: Pod, container: Container, lines: readonly string[], clust
   // The runtime's own last words, when it could not execute the command.
   const exec = lines.findLast((line) => /^exec \S+: (permission denied|no such file)/.test(line));
   if (exec) return [startCause(pod, container, exec, cluster)];
-  const forbidden = forbiddenCause(pod, lines);
+  const forbidden = forbiddenCause(pod, lines, cluster);
   if (forbidden) return [forbidden];
   const dependencies = dependencyCauses(pod, container, lines, true, cluster);
   const own = dependencies.length === 0 ? logCause(pod, container, lines, cluster) : undefined;
@@ -80,7 +83,7 @@ export function exitCauses(
     const text = 'A server must stay in the foreground. A task that ends belongs in a Job';
     const fix =
       template.workload === pod
-        ? template.change(`${text}, or in a pod that is not restarted.`, { restartPolicy: 'OnFailure' })
+        ? template.change(`${text}, or in a pod that is not restarted.`, { restartPolicy: 'OnFailure' }, SAFE)
         : template.rollBackOr(template.byHand(`${text}.`));
     return [
       {
@@ -130,6 +133,7 @@ export function exitCauses(
       fix: template.rollBackOr({
         text: 'The fault is in the application or its configuration: read its log.',
         commands: [logs],
+        risk: SAFE,
       }),
     },
   ];
@@ -153,7 +157,7 @@ export function waitingCauses(
   } = (isStarting ? startupProbe : readinessProbe) ?? {};
   const after = since(started, Math.max(START_MS, (initialDelaySeconds + periodSeconds * failureThreshold) * 1000));
   const lines = cluster.log(pod, name, 'current');
-  const forbidden = forbiddenCause(pod, lines);
+  const forbidden = forbiddenCause(pod, lines, cluster);
   const dependencies = forbidden ? [forbidden] : dependencyCauses(pod, container, lines, false, cluster);
   if (dependencies.length > 0) return dependencies;
   const probe = probeFailure(pod, name, isStarting ? ['startup'] : ['readiness'], cluster);
@@ -190,7 +194,7 @@ export function waitingCauses(
 /** A ready container may still fail at its work. Only what the cluster's objects can confirm is taken from its log. */
 export function quietCauses(pod: Pod, container: Container, cluster: Cluster): readonly Cause[] {
   const lines = cluster.log(pod, container.name, 'recent');
-  const forbidden = forbiddenCause(pod, lines.slice(-QUOTED_LINES));
+  const forbidden = forbiddenCause(pod, lines.slice(-QUOTED_LINES), cluster);
   const logged = forbidden
     ? [forbidden]
     : lines.length > 0

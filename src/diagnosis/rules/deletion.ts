@@ -6,12 +6,16 @@ import { type Cause, SETTLE_MS, START_MS, since } from '../model/cause.ts';
 import type { Cluster } from '../model/cluster.ts';
 import { inNamespace, kubectl, patch } from '../model/command.ts';
 import { conditionsOf, conditionText } from '../model/conditions.ts';
+import { losesData, SAFE } from '../model/risk.ts';
 import { listed } from '../model/text.ts';
 
 /** These wait for other objects, whose own causes are reported. */
 const WAITS_FOR_OTHERS = /^(foregroundDeletion|orphan|kubernetes\.io\/pvc?-protection)$/;
-const SKIPS_CLEAN_UP =
-  'Start the controller that owns it. If that is gone for good, remove it, which skips its clean-up.';
+const START_CONTROLLER =
+  'Start the controller that owns the finalizer. Remove the finalizer only if that is gone for good.';
+const UNGUARDED = losesData(
+  'Without the finalizer, deletion goes ahead at once, and skips any backup or clean-up that it waits for.',
+);
 
 export function finalizerCauses(object: KubeObject): Cause[] {
   const { deletionTimestamp, finalizers = [] } = object.metadata;
@@ -26,7 +30,11 @@ export function finalizerCauses(object: KubeObject): Cause[] {
       subject,
       cause: `Its deletion waits for the finalizer ${listed(held)}, which nothing removes.`,
       evidence: [`Deleted at ${deletionTimestamp}`],
-      fix: { text: SKIPS_CLEAN_UP, commands: [patch(subject, { metadata: { finalizers: rest } }, 'merge')] },
+      fix: {
+        text: START_CONTROLLER,
+        commands: [patch(subject, { metadata: { finalizers: rest } }, 'merge')],
+        risk: UNGUARDED,
+      },
       after: since(deletionTimestamp, START_MS),
     },
   ];
@@ -53,7 +61,8 @@ export function namespaceCauses(namespace: Namespace, cluster: Cluster): readonl
   const fix =
     hasFinalizers && resources.length > 0
       ? {
-          text: SKIPS_CLEAN_UP,
+          text: START_CONTROLLER,
+          risk: UNGUARDED,
           commands: [
             {
               calls: [
@@ -63,7 +72,7 @@ export function namespaceCauses(namespace: Namespace, cluster: Cluster): readonl
             },
           ],
         }
-      : { text: 'See what is left in it.', commands: resources.length > 0 ? [kubectl(...get)] : [] };
+      : { text: 'See what is left in it.', commands: resources.length > 0 ? [kubectl(...get)] : [], risk: SAFE };
   return [
     {
       reason: 'NamespaceTerminating',

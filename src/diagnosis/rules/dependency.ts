@@ -1,10 +1,12 @@
 // A container's log says that it cannot reach something. Each such claim is checked against the cluster's objects.
+
 import { type Container, namespaces, type Pod, type Service, services } from '../../api/core/v1.gen.ts';
 import { isPodReady } from '../../api/helpers/pod-status.ts';
 import { APPLY_MS, type Cause, NEVER, SETTLE_MS, since } from '../model/cause.ts';
 import type { Cluster } from '../model/cluster.ts';
 import { type Fix, Input, inNamespace, kubectl } from '../model/command.ts';
-import { closest, listed } from '../model/text.ts';
+import { type Risk, SAFE, takesOver } from '../model/risk.ts';
+import { closest, listed, similarName } from '../model/text.ts';
 import { connectionBlocked, dnsBlocked } from './network-policy.ts';
 import { declaredPorts } from './ports.ts';
 import { Template } from './template-fix.ts';
@@ -177,7 +179,14 @@ function serviceAt(host: string, { metadata: { namespace = '' } }: Pod, cluster:
 }
 
 /** Replaces text in a container's command, arguments and variables. Undefined if it is not there. */
-function replaced(template: Template, name: string, pattern: RegExp, by: string, text: string): Fix | undefined {
+function replaced(
+  template: Template,
+  name: string,
+  pattern: RegExp,
+  by: string,
+  text: string,
+  risk: Risk,
+): Fix | undefined {
   const { command, args, env = [] } = template.container(name) ?? {};
   const has = (word = '') => word.search(pattern) >= 0;
   const words = (list: readonly string[] | undefined) =>
@@ -186,10 +195,8 @@ function replaced(template: Template, name: string, pattern: RegExp, by: string,
     .filter(({ value }) => has(value))
     .map((one) => ({ name: one.name, value: one.value?.replace(pattern, by) }));
   const fields = variables.length > 0 ? { env: variables } : { command: words(command), args: words(args) };
-  return Object.values(fields).some(Boolean) ? template.changeContainer(text, name, fields) : undefined;
+  return Object.values(fields).some(Boolean) ? template.changeContainer(text, name, fields, risk) : undefined;
 }
-
-const wordPattern = (host: string) => new RegExp(`(?<![\\w.-])${host.replaceAll('.', '\\.')}(?![\\w.-])`, 'g');
 
 function lookupCauses(
   pod: Pod,
@@ -221,7 +228,7 @@ function lookupCauses(
       dnsPolicy: hostNetwork ? 'ClusterFirstWithHostNet' : 'ClusterFirst',
       dnsConfig: dnsPolicy === 'None' ? null : undefined,
     };
-    return [{ ...base, reason: 'WrongDNSPolicy', cause, fix: template.change("Use the cluster's DNS.", change) }];
+    return [{ ...base, reason: 'WrongDNSPolicy', cause, fix: template.change("Use the cluster's DNS.", change, SAFE) }];
   }
   if (!cluster.list(services, wanted.namespace)) return [];
   const similar = closest(wanted.name, cluster.names(services, wanted.namespace));
@@ -234,19 +241,23 @@ function lookupCauses(
   const workload = cluster
     .workloads(wanted.namespace)
     .find(({ kind, metadata }) => metadata.name === wanted.name && /^(Deployment|Pod)$/.test(kind));
-  const use = `Use the name ${meant}.`;
+  // Another Service may be another workload's database, so the user has to choose it.
   const fix = meant
-    ? (replaced(template, container.name, wordPattern(host), meant, use) ?? {
-        text: `${use} The old one is in the application's configuration or image.`,
-      })
+    ? template.byHand(`Create the Service, or use the name ${meant} if that is the one that it should reach.`)
     : workload
-      ? template.thenRetry(
-          `Create it for ${workload.kind} ${wanted.name}.`,
-          kubectl('expose', workload.kind.toLowerCase(), wanted.name, ...inNamespace(wanted.namespace), [
-            '--port=',
-            typeof port === 'number' ? String(port) : port,
-          ]),
-        )
+      ? template.thenRetry({
+          text: `Create it for ${workload.kind} ${wanted.name}.`,
+          commands: [
+            kubectl('expose', workload.kind.toLowerCase(), wanted.name, ...inNamespace(wanted.namespace), [
+              '--port=',
+              typeof port === 'number' ? String(port) : port,
+            ]),
+          ],
+          risk:
+            wanted.namespace === subject.namespace
+              ? SAFE
+              : takesOver(`This publishes a workload of namespace ${wanted.namespace}.`),
+        })
       : template.byHand('Deploy what the name stands for, with its Service, or correct the name.');
   // Libraries look up optional hosts by default, such as a tracing agent.
   const isOptional =
@@ -263,6 +274,7 @@ function lookupCauses(
       reason: 'ServiceNotFound',
       cause: `Container ${container.name} looks up ${host}, and namespace ${wanted.namespace} has no Service ${wanted.name}.`,
       evidence: [
+        similarName('Service', similar),
         elsewhere.length > 0 &&
           `There is one in namespace ${listed(elsewhere.map(({ metadata }) => metadata.namespace ?? ''))}`,
       ],
@@ -285,6 +297,10 @@ function connectionCauses(
   const right = ports.find(({ targetPort }) => targetPort === port) ?? ports[0];
   if (!servicePort && right && clusterIP && clusterIP !== 'None') {
     const text = `Connect to port ${right.port}.`;
+    const risk =
+      ports.length === 1 || right.targetPort === port
+        ? SAFE
+        : takesOver(`Port ${right.port} is a guess, and may give the client other data or rights.`);
     return [
       {
         reason: 'WrongServicePort',
@@ -298,6 +314,7 @@ function connectionCauses(
             new RegExp(`(?<=^|${name}[\\w.-]*[: ])${port}\\b`, 'g'),
             String(right.port),
             text,
+            risk,
           ) ??
           replaced(
             template,
@@ -305,6 +322,7 @@ function connectionCauses(
             new RegExp(`(?<=http://)(${name}[\\w.-]*)(?![\\w.:-])`, 'g'),
             `$1:${right.port}`,
             text,
+            risk,
           ) ??
           template.byHand(text),
       },
@@ -341,7 +359,7 @@ function localhostCauses(pod: Pod, container: Container, line: string, template:
       layer: 'applications',
       subject: template.ref,
       cause: `Container ${container.name} connects to localhost${port ? `:${port}` : ''}, which is its own pod, and nothing listens there.`,
-      fix: (name && replaced(template, container.name, /localhost|127\.0\.0\.1/g, name, text)) || template.byHand(text),
+      fix: template.byHand(text),
     },
   ];
 }

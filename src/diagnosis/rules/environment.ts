@@ -1,6 +1,8 @@
 // Variables that reach a container with another value than its author meant. The log points to them, and the objects confirm it.
+
 import { type Container, type Pod, services } from '../../api/core/v1.gen.ts';
 import { type Fix, Input, patch, refTo } from '../model/command.ts';
+import { losesData, SAFE } from '../model/risk.ts';
 import type { Template } from './template-fix.ts';
 
 export interface Subject {
@@ -30,7 +32,7 @@ export const serviceLink: Pattern = (line, { pod, container, template }) => {
   return [
     'ServiceLinkConflict',
     `For Service ${name}, Kubernetes sets ${name.toUpperCase().replaceAll('-', '_')}_PORT to a tcp:// URL, and container ${container.name} takes that variable for a setting of its own.`,
-    template.change('Turn these variables off.', { enableServiceLinks: false }),
+    template.change('Turn these variables off.', { enableServiceLinks: false }, SAFE),
   ];
 };
 
@@ -64,11 +66,16 @@ export const unexpandedVariable: Pattern = (line, { container, template }) => {
   );
   return found(
     `without a shell, only $(${variable}) is expanded`,
-    template.changeContainer(`Write $(${variable}).`, name, {
-      command: words(command),
-      args: words(args),
-      env: user < 0 ? undefined : variables,
-    }),
+    template.changeContainer(
+      `Write $(${variable}).`,
+      name,
+      {
+        command: words(command),
+        args: words(args),
+        env: user < 0 ? undefined : variables,
+      },
+      SAFE,
+    ),
   );
 };
 
@@ -91,10 +98,13 @@ export const secretNewline: Pattern = (line, { container: { name, env = [], envF
     return [
       'SecretEndsInNewline',
       `The credentials of container ${name} are refused, and the key ${key} of Secret ${secret} ends in a newline.`,
-      template.thenRetry(
-        'Store it without the newline, as with "echo -n". The container reads it at its next start.',
-        patch(refTo('v1', 'Secret', namespace, secret), { stringData: { [key]: value } }),
-      ),
+      template.thenRetry({
+        text: 'Store it without the newline, as with "echo -n". The container reads it at its next start.',
+        commands: [patch(refTo('v1', 'Secret', namespace, secret), { stringData: { [key]: value } })],
+        risk: losesData(
+          `This overwrites the key ${key} for every user of the Secret. A server may have been set up with the old value.`,
+        ),
+      }),
     ];
   }
   return undefined;

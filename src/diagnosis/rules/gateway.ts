@@ -4,10 +4,11 @@ import type { KubeObject } from '../../api/machinery/resource.ts';
 import { fieldOf, listAt, textAt } from '../../schema/json/fields.ts';
 import { APPLY_MS, type Cause, SLOW_MS, START_MS, since } from '../model/cause.ts';
 import type { Cluster } from '../model/cluster.ts';
-import { create, edit, type Fix, patch, setField } from '../model/command.ts';
+import { byEditing, create, edit, type Fix, patch, setField } from '../model/command.ts';
 import { type Condition, conditionsAt, conditionText, isBadCondition } from '../model/conditions.ts';
 import { GATEWAY_GROUP, gatewayclasses, gateways } from '../model/kinds.ts';
-import { closest, listed } from '../model/text.ts';
+import { loosens, SAFE, takesOver } from '../model/risk.ts';
+import { closest, listed, similarName } from '../model/text.ts';
 import { type Backend, backendCauses, createTlsSecret } from './backend.ts';
 
 const MAX_PARENTS = 32;
@@ -64,23 +65,11 @@ export function routeCauses(route: KubeObject, cluster: Cluster, only?: readonly
       const meant = similar
         ? cluster.get(gateways, namespace, similar)
         : cluster.all(gateways).find(({ metadata }) => metadata.name === name);
-      const fix = meant
-        ? {
-            text: `Use Gateway ${meant.metadata.namespace}/${meant.metadata.name}.`,
-            commands: [
-              patch(
-                subject,
-                (['name', 'namespace'] as const).map((field) => ({
-                  op: 'add',
-                  path: `/spec/parentRefs/${i}/${field}`,
-                  value: meant.metadata[field],
-                })),
-                'json',
-              ),
-            ],
-          }
-        : { text: 'Create it, or name another.', commands: [edit(subject)] };
-      return [found('GatewayNotFound', `Its Gateway ${name} does not exist in namespace ${namespace}.`, fix)];
+      const fix = byEditing('Create it, or name another. Another Gateway may be reachable by other people.', subject);
+      const evidence = [similarName('Gateway', meant && `${meant.metadata.namespace}/${meant.metadata.name}`)];
+      return [
+        found('GatewayNotFound', `Its Gateway ${name} does not exist in namespace ${namespace}.`, fix, { evidence }),
+      ];
     }
     controller ??= gateway && textAt(cluster.get(gatewayclasses, '', className(gateway)), 'spec', 'controllerName');
     const inherited = gateway ? cluster.causesOf(gateway) : [];
@@ -94,10 +83,11 @@ export function routeCauses(route: KubeObject, cluster: Cluster, only?: readonly
   });
   if (parents.length === 0)
     attachment.push(
-      found('GatewayNotFound', 'The route has no parentRefs, so no Gateway serves it.', {
-        text: 'Name its Gateway.',
-        commands: [edit(subject)],
-      }),
+      found(
+        'GatewayNotFound',
+        'The route has no parentRefs, so no Gateway serves it.',
+        byEditing('Name its Gateway.', subject),
+      ),
     );
   const behind = backendCauses(route, backends, controller, cluster);
   const unresolved = listAt(route, 'status', 'parents')
@@ -117,10 +107,11 @@ export function routeCauses(route: KubeObject, cluster: Cluster, only?: readonly
         { evidence },
       ),
     );
-  const other = found(unresolved.reason ?? 'ResolvedRefs', unresolved.message ?? 'A reference cannot be resolved.', {
-    text: 'Correct the reference.',
-    commands: [edit(subject)],
-  });
+  const other = found(
+    unresolved.reason ?? 'ResolvedRefs',
+    unresolved.message ?? 'A reference cannot be resolved.',
+    byEditing('Correct the reference.', subject),
+  );
   return [...attachment, ...(references.length > 0 ? references : only ? [] : [other]), ...behind];
 }
 
@@ -134,7 +125,11 @@ function grant({ kind, metadata }: KubeObject, toKind: string, namespace: string
       to: [{ group: '', kind: toKind, name }],
     },
   };
-  return { text: `If the owner of namespace ${namespace} agrees, grant it.`, commands: [create(manifest)] };
+  return {
+    text: `If the owner of namespace ${namespace} agrees, grant it.`,
+    commands: [create(manifest)],
+    risk: loosens(`Every ${kind} of namespace ${metadata.namespace} may then use ${toKind} ${namespace}/${name}.`),
+  };
 }
 
 function notAccepted(route: KubeObject, parent: number, gateway: KubeObject | undefined, condition: Condition): Cause {
@@ -143,7 +138,7 @@ function notAccepted(route: KubeObject, parent: number, gateway: KubeObject | un
   const name = gateway?.metadata.name ?? '';
   const found = (cause: string, fix: Fix) =>
     finder(route)(condition.reason ?? 'NotAccepted', cause, fix, { evidence: [conditionText(condition)] });
-  const byHand = { text: 'Correct the route or its Gateway.', commands: [edit(subject)] };
+  const byHand = byEditing('Correct the route or its Gateway.', subject);
   if (!gateway) return found('Its Gateway does not accept the route.', byHand);
   const ref = listAt(route, 'spec', 'parentRefs')[parent];
   if (condition.reason === 'NoMatchingParent') {
@@ -155,12 +150,14 @@ function notAccepted(route: KubeObject, parent: number, gateway: KubeObject | un
       'json',
     );
     const meant = closest(textAt(ref, 'sectionName') ?? '', names);
+    const risk = loosens('Another listener may serve the route without TLS, or to other people.');
     const fix = meant
       ? {
+          risk,
           text: `Use the listener ${meant}.`,
           commands: [setField(subject, `/spec/parentRefs/${parent}/sectionName`, meant)],
         }
-      : { text: 'Name one of them, or attach the route to all.', commands: [remove] };
+      : { text: 'Name one of them, or attach the route to all.', commands: [remove], risk };
     return found(
       `Gateway ${name} has no listener ${fields.map((field) => fieldOf(ref, field)).join(' on port ')} (it has: ${listed(names)}).`,
       fix,
@@ -171,6 +168,9 @@ function notAccepted(route: KubeObject, parent: number, gateway: KubeObject | un
     const fix = {
       text: "Use a listener's hostname, or add a listener for the route's.",
       commands: [setField(subject, '/spec/hostnames', hostnames.slice(0, 1))],
+      risk: takesOver(
+        'The route is published under that hostname, and may take requests from the routes that have it.',
+      ),
     };
     return found(
       `None of its hostnames (${listed(listAt(route, 'spec', 'hostnames').map(String))}) matches a listener of Gateway ${name} (${listed(hostnames)}).`,
@@ -192,6 +192,7 @@ function notAccepted(route: KubeObject, parent: number, gateway: KubeObject | un
   const fix = {
     text: "If the Gateway's owner agrees, admit this namespace.",
     commands: [setField(refOf(gateway), `/spec/listeners/${index}/allowedRoutes/namespaces`, namespaces)],
+    risk: loosens(`Every route of namespace ${subject.namespace} may then use the listener and its hostnames.`),
   };
   return found(`Gateway ${name} admits routes of its own namespace only.`, fix);
 }
@@ -203,7 +204,11 @@ export function gatewayCauses(gateway: KubeObject, cluster: Cluster): Cause[] {
     const names = cluster.names(gatewayclasses);
     const other = closest(className(gateway), names) ?? names[0];
     const fix = other
-      ? { text: `Use the class ${other}.`, commands: [setField(subject, '/spec/gatewayClassName', other)] }
+      ? {
+          text: `Use the class ${other}.`,
+          commands: [setField(subject, '/spec/gatewayClassName', other)],
+          risk: loosens(`The class ${other} may serve its routes to people whom ${className(gateway)} would keep out.`),
+        }
       : { text: 'Install a Gateway controller.' };
     return [
       found(
@@ -222,6 +227,7 @@ export function gatewayCauses(gateway: KubeObject, cluster: Cluster): Cause[] {
       found('SecretNotFound', `Its TLS Secret ${name} does not exist in namespace ${namespace}.`, {
         text: 'Create it.',
         commands: [createTlsSecret(namespace, name)],
+        risk: SAFE,
       }),
     );
   if (missing.length > 0) return missing;
@@ -241,6 +247,7 @@ export function gatewayCauses(gateway: KubeObject, cluster: Cluster): Cause[] {
     : {
         text: isPending ? 'Check that the controller of its class runs.' : 'Correct the Gateway.',
         commands: isPending ? [] : [edit(subject)],
+        risk: SAFE,
       };
   return [
     found(condition.reason ?? condition.type, condition.message || 'The Gateway is not served.', fix, {

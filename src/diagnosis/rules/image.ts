@@ -1,8 +1,9 @@
 import { type ContainerStatus, nodes, type Pod, secrets } from '../../api/core/v1.gen.ts';
 import type { Cause } from '../model/cause.ts';
 import { type Cluster, eventText } from '../model/cluster.ts';
-import { type Fix, Input, inNamespace, kubectl } from '../model/command.ts';
-import { closest, listed } from '../model/text.ts';
+import { andThen, type Fix, Input, inNamespace, kubectl } from '../model/command.ts';
+import { loosens, SAFE } from '../model/risk.ts';
+import { closest, listed, similarName } from '../model/text.ts';
 import { containersOf, Template } from './template-fix.ts';
 
 export const IMAGE_REASONS =
@@ -10,6 +11,9 @@ export const IMAGE_REASONS =
 
 const CONFIGURE_REGISTRY =
   "configure the registry in the node's container runtime (skiff up --registry-ca or --insecure-registry)";
+
+const DENIED =
+  /unauthorized|Forbidden|denied|authorization failed|authentication required|no basic auth|insufficient_scope/i;
 
 const shortName = (image: string) => image.replace(/^docker\.io\/(library\/)?/, '');
 const withTag = (image: string) => (/[:@][^/]*$/.test(image) ? image : `${image}:latest`);
@@ -36,15 +40,17 @@ export function imageCause(pod: Pod, status: ContainerStatus, cluster: Cluster):
   const sameRepository = loaded.filter((one) => one.replace(/:[^/]*$/, '') === wanted.replace(/[:@][^/]*$/, ''));
   const meant = closest(wanted, loaded);
   const setImage = (text: string): Fix =>
-    meant
-      ? template.changeContainer(`The node has ${meant}; use that if you meant it.`, name, { image: meant })
-      : template.rollBackOr(template.changeContainer(text, name, { image: new Input('IMAGE', 'the image to run') }));
+    template.rollBackOr(template.changeContainer(text, name, { image: new Input('IMAGE', 'the image to run') }, SAFE));
   const found = (reason: string, cause: string, fix: Fix): Cause => ({
     reason,
     layer: 'containers',
     subject: template.ref,
     cause,
-    evidence: [error, sameRepository.length > 0 && `The node has: ${listed(sameRepository)}`],
+    evidence: [
+      error,
+      sameRepository.length > 0 && `The node has: ${listed(sameRepository)}`,
+      similarName("The node's image", meant),
+    ],
     fix,
     key: `image ${template.ref.namespace} ${template.ref.kind} ${template.ref.name} ${image}`,
   });
@@ -64,7 +70,12 @@ export function imageCause(pod: Pod, status: ContainerStatus, cluster: Cluster):
     return found(
       'ImagePullPolicy',
       cause,
-      template.changeContainer("Use the node's image.", name, { imagePullPolicy: 'IfNotPresent' }),
+      template.changeContainer(
+        "Use the node's image.",
+        name,
+        { imagePullPolicy: 'IfNotPresent' },
+        DENIED.test(why) ? loosens('The pod would run an image that the registry refuses it.') : SAFE,
+      ),
     );
   }
   if (/no match for platform|no matching manifest/.test(why)) {
@@ -77,23 +88,19 @@ export function imageCause(pod: Pod, status: ContainerStatus, cluster: Cluster):
       `Registry ${registry} limits the rate of pulls.`,
       credentials(pod, template, registry, 'Wait, use a mirror, or log in.'),
     );
-  if (
-    /unauthorized|Forbidden|denied|authorization failed|authentication required|no basic auth|insufficient_scope/i.test(
-      why,
-    )
-  ) {
+  if (DENIED.test(why)) {
     const { namespace = '' } = pod.metadata;
     const names = (pod.spec.imagePullSecrets ?? []).flatMap((one) => one.name ?? []);
     const absent = names.find((one) => cluster.lacks(secrets, namespace, one));
     if (absent) {
       const other = closest(absent, cluster.names(secrets, namespace));
       const cause = `Registry ${registry} wants credentials for ${image}, and the pull Secret ${absent} does not exist.`;
-      const fix = other
-        ? template.change(`Use Secret ${other}, which exists.`, {
-            imagePullSecrets: [{ name: other }, { name: absent, $patch: 'delete' }],
-          })
-        : { text: 'Create it.', commands: [createPullSecret(absent, namespace, registry)] };
-      return found('PullSecretNotFound', cause, fix);
+      const fix = {
+        text: other ? 'Create it, or correct the name.' : 'Create it.',
+        commands: [createPullSecret(absent, namespace, registry)],
+        risk: SAFE,
+      };
+      return { ...found('PullSecretNotFound', cause, fix), evidence: [error, similarName('Secret', other)] };
     }
     const cause =
       names.length > 0
@@ -103,7 +110,7 @@ export function imageCause(pod: Pod, status: ContainerStatus, cluster: Cluster):
       'ImagePullDenied',
       cause,
       meant
-        ? setImage('')
+        ? setImage('Check the name.')
         : credentials(pod, template, registry, `Check the name. ${load} For a private image, log in.`),
     );
   }
@@ -171,6 +178,6 @@ function credentials({ metadata: { namespace = '' } }: Pod, template: Template, 
   const taken = template.cluster.names(secrets, namespace);
   let name = 'registry-login';
   for (let n = 2; taken.includes(name); n++) name = `registry-login-${n}`;
-  const fix = template.change(text, { imagePullSecrets: [{ name }] });
-  return { text: fix.text, commands: [createPullSecret(name, namespace, registry), ...(fix.commands ?? [])] };
+  const secret = { text, commands: [createPullSecret(name, namespace, registry)], risk: SAFE };
+  return andThen(secret, template.change('', { imagePullSecrets: [{ name }] }, SAFE));
 }

@@ -11,8 +11,9 @@ import {
 import { getOrCreate } from '../../utils/collections/get-or-create.ts';
 import { APPLY_MS, type Cause, SLOW_MS, START_MS, since, timeOf } from '../model/cause.ts';
 import { type Cluster, eventText } from '../model/cluster.ts';
-import { edit, type Fix, kubectl, named, patch, setField } from '../model/command.ts';
-import { closest, listed } from '../model/text.ts';
+import { byEditing, type Fix, patch } from '../model/command.ts';
+import { loosens, losesData, SAFE } from '../model/risk.ts';
+import { closest, listed, similarName } from '../model/text.ts';
 import { type Backend, backendCauses, createTlsSecret } from './backend.ts';
 
 const CLASS_ANNOTATION = 'kubernetes.io/ingress.class';
@@ -74,6 +75,7 @@ export function ingressCauses(ingress: Ingress, cluster: Cluster, only?: readonl
     const fix = {
       text: `Check that this controller runs${other ? `, or use the default class ${other}` : ''}.`,
       commands: other ? [useClass(ingress, other)] : [],
+      risk: OTHER_CLASS,
     };
     return [
       found('IngressNotServed', cause, fix, { severity: 'warning', after: since(creationTimestamp, START_MS) }),
@@ -82,6 +84,10 @@ export function ingressCauses(ingress: Ingress, cluster: Cluster, only?: readonl
   }
   return [...reportedCauses(ingress, causes, found, cluster), ...causes];
 }
+
+const OTHER_CLASS = loosens(
+  'Another class may serve the Ingress to everyone, even if its own is internal or has a login.',
+);
 
 const useClass = (ingress: Ingress, ingressClassName: string) =>
   patch(refOf(ingress), {
@@ -98,12 +104,16 @@ function missingClass(ingress: Ingress, classes: readonly IngressClass[], found:
     name === undefined
       ? 'It names no class, and no IngressClass is the default, so nothing serves it.'
       : `Its IngressClass ${name} does not exist, so nothing serves it.`;
+  // Any other name, such as nginx-internal, may stand for a private network.
   const canServe =
-    /^[-a-z]{0,30}(nginx|traefik)[-a-z]{0,30}$/.test(name ?? '') &&
-    classes.some(({ spec }) => spec.controller === 'skiff.dev/ingress');
-  const serve = canServe ? `Serve it unchanged with "skiff ingress serve ${name}", or use` : 'Use';
+    /^(nginx|traefik)$/.test(name ?? '') && classes.some(({ spec }) => spec.controller === 'skiff.dev/ingress');
+  const serve = canServe
+    ? `Serve it unchanged with "skiff ingress serve ${name}", or use`
+    : name
+      ? 'Install its controller, or use'
+      : 'Use';
   const fix = other
-    ? { text: `${serve} the class ${other}.`, commands: [useClass(ingress, other)] }
+    ? { text: `${serve} the class ${other}.`, commands: [useClass(ingress, other)], risk: OTHER_CLASS }
     : { text: 'Install an ingress controller. On Skiff: "skiff addon enable ingress".' };
   return found('IngressClassNotFound', cause, fix, {
     evidence: [`The cluster's classes: ${listed(classes.map(({ metadata }) => metadata.name))}`],
@@ -113,7 +123,7 @@ function missingClass(ingress: Ingress, classes: readonly IngressClass[], found:
 function certificateCauses(ingress: Ingress, found: Found, cluster: Cluster): Cause[] {
   const { namespace = '', annotations = {}, creationTimestamp } = ingress.metadata;
   const isIssued = Object.keys(annotations).some((key) => /^cert-manager\.io\/.*issuer$|tls-acme$/.test(key));
-  return (ingress.spec.tls ?? []).slice(0, 50).flatMap(({ secretName }, i) => {
+  return (ingress.spec.tls ?? []).slice(0, 50).flatMap(({ secretName }) => {
     if (!secretName || !cluster.lacks(secrets, namespace, secretName)) return [];
     const cause = `Its TLS Secret ${secretName} does not exist, so clients get a certificate that they do not trust.`;
     if (isIssued)
@@ -124,13 +134,9 @@ function certificateCauses(ingress: Ingress, found: Found, cluster: Cluster): Ca
         { after: since(creationTimestamp, SLOW_MS) },
       );
     const meant = closest(secretName, cluster.names(secrets, namespace));
-    const command = meant
-      ? setField(refOf(ingress), `/spec/tls/${i}/secretName`, meant)
-      : createTlsSecret(namespace, secretName);
-    return found('SecretNotFound', cause, {
-      text: meant ? `Use Secret ${meant}, which exists.` : 'Create it.',
-      commands: [command],
-    });
+    const text = meant ? 'Create it, or correct the name.' : 'Create it.';
+    const fix = { text, commands: [createTlsSecret(namespace, secretName)], risk: SAFE };
+    return found('SecretNotFound', cause, fix, { evidence: [similarName('Secret', meant)] });
   });
 }
 
@@ -160,7 +166,7 @@ function conflictCauses(ingress: Ingress, found: Found, cluster: Cluster): Cause
   const lost = claimKeys(ingress).filter(({ key }) => oldest.get(key)?.metadata.name !== ingress.metadata.name);
   const winner = lost[0] && oldest.get(lost[0].key);
   if (!winner) return [];
-  const fix = { text: 'Give one of the two another host or path, or delete it.', commands: [edit(refOf(ingress))] };
+  const fix = byEditing('Give one of the two another host or path.', refOf(ingress));
   return [
     found(
       'PathConflict',
@@ -196,18 +202,19 @@ function reportedCauses(ingress: Ingress, known: readonly Cause[], found: Found,
     if (!stands || causes.has(key || reason)) continue;
     const [, secret] = /Secret \S+\/([a-z0-9.-]*[a-z0-9])/.exec(message) ?? [];
     const fix = key
-      ? {
-          text: isIgnored
+      ? byEditing(
+          isIgnored
             ? 'Correct it, or remove it.'
-            : 'Correct it. Remove it only if the application may be reached without what it asks for.',
-          commands: [kubectl('annotate', ...named(subject), `${key}-`)],
-        }
+            : 'Correct it, or provide what it names. Without the annotation, the application would be served without the login or limit that it may ask for.',
+          subject,
+        )
       : secret && reason === 'InvalidCertificate'
         ? {
             text: 'Replace the Secret with a valid certificate and its key.',
             commands: [replaceTlsSecret(subject.namespace, secret)],
+            risk: losesData(`Everything that Secret ${secret} holds now is lost, also for its other users.`),
           }
-        : { text: 'Correct the Ingress.', commands: [edit(subject)] };
+        : byEditing('Correct the Ingress.', subject);
     causes.set(
       key || reason,
       found(reason, message, fix, {
@@ -218,10 +225,10 @@ function reportedCauses(ingress: Ingress, known: readonly Cause[], found: Found,
     );
   }
   const explained = new Set([...causes.values()].map(({ reason }) => reason));
-  const fix = {
-    text: `Its events, which say more, have expired. On Skiff, "skiff explain route URL" gives the details.`,
-    commands: [edit(subject)],
-  };
+  const fix = byEditing(
+    `Its events, which say more, have expired. On Skiff, "skiff explain route URL" gives the details.`,
+    subject,
+  );
   const rest = [...errors]
     .filter((error) => !explained.has(error))
     .map((error) => found(error, `Its controller reports the error ${error}.`, fix, { known: false }));

@@ -5,8 +5,9 @@ import { refOf } from '../../api/machinery/object-ref.ts';
 import type { KubeObject } from '../../api/machinery/resource.ts';
 import { type Cause, NEVER, START_MS, since, timeOf } from '../model/cause.ts';
 import { type Cluster, eventText, eventTime } from '../model/cluster.ts';
-import { edit, inNamespace, kubectl, patch } from '../model/command.ts';
+import { andThen, byEditing, inNamespace, kubectl, patch } from '../model/command.ts';
 import { conditionsOf, conditionText } from '../model/conditions.ts';
+import { loosens, SAFE } from '../model/risk.ts';
 import { title } from '../model/text.ts';
 import { refusalCauses } from './admission.ts';
 import { endCauses } from './pod.ts';
@@ -25,6 +26,7 @@ function suspended(object: KubeObject): Cause {
   const fix = {
     text: 'Resume it, unless a queue manages it.',
     commands: [patch(subject, { spec: { suspend: false } })],
+    risk: loosens('Work that someone has stopped, or that a queue holds back, starts to run.'),
   };
   return {
     reason: 'Suspended',
@@ -89,8 +91,8 @@ export function jobCauses(job: Job, cluster: Cluster): readonly Cause[] {
     const spec = { activeDeadlineSeconds: Math.max(600, 4 * seconds) };
     const text = 'Allow it more time.';
     const fix = isCron
-      ? { text, commands: [patch(subject, { spec: { jobTemplate: { spec } } }), ...rerun] }
-      : template.replaceJob(text, spec);
+      ? { text, commands: [patch(subject, { spec: { jobTemplate: { spec } } }), ...rerun], risk: SAFE }
+      : template.replaceJob(text, spec, SAFE);
     return [
       {
         reason: 'DeadlineExceeded',
@@ -104,20 +106,21 @@ export function jobCauses(job: Job, cluster: Cluster): readonly Cause[] {
   }
   if (failed) {
     return endCauses(failed, cluster).map((cause) => {
-      const { text, commands = [] } = cause.fix;
+      const { commands = [] } = cause.fix;
       const replaces = commands.some(({ calls }) => calls.at(-1)?.[0] === 'replace');
       const fix =
         cause.known === false || commands.length === 0 || replaces
           ? cause.fix
           : isCron
-            ? { text, commands: [...commands, ...rerun] }
-            : template.thenRetry(text, ...commands);
+            ? andThen(cause.fix, { text: '', commands: rerun, risk: SAFE })
+            : template.thenRetry(cause.fix);
       return { ...cause, after: 0, evidence: [...evidence, ...(cause.evidence ?? [])], fix };
     });
   }
   const fix = template.change(
     'Its pods are gone, and their logs with them. With restartPolicy Never, failed pods stay.',
     { restartPolicy: 'Never' },
+    SAFE,
   );
   return [
     { reason: 'JobFailed', layer: 'applications', known: false, subject, cause: 'The Job has failed.', evidence, fix },
@@ -148,10 +151,10 @@ export function cronJobCauses(cronJob: CronJob, cluster: Cluster): readonly Caus
       },
       cluster,
     );
-  const fix = {
-    text: 'Check its schedule, timeZone and startingDeadlineSeconds, and whether an earlier run still blocks it.',
-    commands: [edit(subject)],
-  };
+  const fix = byEditing(
+    'Check its schedule, timeZone and startingDeadlineSeconds, and whether an earlier run still blocks it.',
+    subject,
+  );
   return [
     {
       reason: 'ScheduleMissed',

@@ -1,9 +1,11 @@
 // Causes that programs commonly name in their last lines.
+
 import type { Container, Pod } from '../../api/core/v1.gen.ts';
 import type { Cause } from '../model/cause.ts';
 import type { Cluster } from '../model/cluster.ts';
-import { type Fix, Input, inNamespace, kubectl, refTo } from '../model/command.ts';
-import { closest, listed } from '../model/text.ts';
+import { type Fix, Input } from '../model/command.ts';
+import { loosens, losesData, type Risk, SAFE, takesOver } from '../model/risk.ts';
+import { closest, listed, similarName } from '../model/text.ts';
 import {
   AUTHENTICATION_FAILED,
   type Pattern,
@@ -12,6 +14,7 @@ import {
   serviceLink,
   unexpandedVariable,
 } from './environment.ts';
+import { isScratchPath } from './pod-data.ts';
 import { correctCommand, fileMountFix, interpreterFix, volumeKeys } from './start.ts';
 import { containersOf, Template } from './template-fix.ts';
 
@@ -43,12 +46,25 @@ function scratchVolume({ container, template }: Subject, line: string, path: str
   if (/^\/(etc|bin|sbin|lib|usr|usr\/\w+)$/.test(mountPath))
     return template.byHand(`Write to another directory, with an emptyDir volume there.`);
   const name = `writable${mountPath.toLowerCase().replace(/[^a-z0-9]+/g, '-')}`.slice(0, 60).replace(/-$/, '');
-  const text = `Mount an emptyDir volume at ${mountPath}. It hides the image's files there, and lasts as long as the pod.`;
-  return template.changeContainer(
-    text,
-    container.name,
-    { volumeMounts: [{ name, mountPath }] },
-    { volumes: [{ name, emptyDir: {} }] },
+  const scratch = (text: string, risk: Risk) =>
+    template.changeContainer(text, container.name, { volumeMounts: [{ name, mountPath }] }, risk, {
+      volumes: [{ name, emptyDir: {} }],
+    });
+  if (isScratchPath(mountPath))
+    return scratch(
+      `Mount an emptyDir volume at ${mountPath}. It hides the image's files there, and lasts as long as the pod.`,
+      SAFE,
+    );
+  const claimed = container.volumeMounts?.find((mount) =>
+    template.spec.volumes?.every((one) => one.name !== mount.name || one.persistentVolumeClaim),
+  );
+  if (claimed)
+    return template.byHand(
+      `Volume ${claimed.name} is mounted at ${claimed.mountPath}. If it is meant for these files, mount it at ${mountPath}; otherwise add a volume there.`,
+    );
+  return scratch(
+    `Mount a volume at ${mountPath}: a claim for data, or an emptyDir for files that may be lost.`,
+    losesData(`With an emptyDir the pod looks healthy, but all that it stores in ${mountPath} ends with it.`),
   );
 }
 
@@ -64,9 +80,14 @@ const readOnly: Pattern = (line, subject) => {
   const isConfig = volume?.configMap ?? volume?.secret ?? volume?.projected ?? volume?.downwardAPI;
   const fix =
     mount.readOnly && !isConfig
-      ? template.changeContainer('Mount it writable.', container.name, {
-          volumeMounts: [{ mountPath: mount.mountPath, readOnly: false }],
-        })
+      ? template.changeContainer(
+          'Mount it writable.',
+          container.name,
+          {
+            volumeMounts: [{ mountPath: mount.mountPath, readOnly: false }],
+          },
+          loosens(`The container can then change and delete the files of volume ${mount.name}.`),
+        )
       : template.byHand('Write elsewhere, or copy its files to an emptyDir volume in an init container.');
   return ['ReadOnlyFilesystem', `${writes}, in volume ${mount.name}, which is read-only.`, fix];
 };
@@ -82,7 +103,11 @@ const permission: Pattern = (line, subject) => {
     const text = 'Use a port from 1024 up';
     const fix = pod.spec.hostNetwork
       ? template.byHand(`${text}.`)
-      : template.change(`${text}, or allow low ports inside the pod.`, { securityContext: { sysctls } });
+      : template.change(
+          `${text}, or allow low ports inside the pod.`,
+          { securityContext: { sysctls } },
+          loosens('Every process of the pod may then listen on any port.'),
+        );
     return ['PrivilegedPort', `Container ${container.name} may not listen on a port below 1024.`, fix];
   }
   const path = pathIn(line) ?? maskedMountPath(line, subject);
@@ -106,9 +131,17 @@ const permission: Pattern = (line, subject) => {
     return [
       'PermissionDenied',
       cause,
-      template.change(`Set an fsGroup, which opens volume ${volume.name} to the pod.`, {
-        securityContext: { fsGroup: user || 1000 },
-      }),
+      template.change(
+        `Set an fsGroup, which opens volume ${volume.name} to the pod.`,
+        {
+          securityContext: { fsGroup: user || 1000 },
+        },
+        volume.persistentVolumeClaim
+          ? takesOver(
+              'Every file in the volume gets that group and becomes writable by it, also for other users of the claim.',
+            )
+          : SAFE,
+      ),
     ];
   const writes = /creat|mkdir|writ|touch/i.test(line) && !mount;
   return [
@@ -134,12 +167,14 @@ const variable: Pattern = (line, { container: { name, env = [] }, template }) =>
     wanted,
     env.map((one) => one.name),
   );
-  const misspelt = env.find((one) => one.name === similar);
-  const fix = misspelt
-    ? template.changeContainer(`Set it like ${similar}.`, name, { env: [{ ...misspelt, name: wanted }] })
-    : template.changeContainer('Set it. A password belongs in a Secret.', name, {
-        env: [{ name: wanted, value: new Input('VALUE', `the value of ${wanted}`) }],
-      });
+  const hint = similar ? ` ${similarName('Its variable', similar)}.` : '';
+  const value = new Input('VALUE', `the value of ${wanted}`);
+  const fix = template.changeContainer(
+    `Set it. A password belongs in a Secret.${hint}`,
+    name,
+    { env: [{ name: wanted, value }] },
+    SAFE,
+  );
   return [
     'MissingEnvironmentVariable',
     `Container ${name} needs the environment variable ${wanted}, which is not set.`,
@@ -152,7 +187,11 @@ const missingFile: Pattern = (line, { container, template }) => {
   if (!path) return undefined;
   const mount = mountOf(container, path);
   if (!mount && path.includes('/secrets/kubernetes.io/serviceaccount')) {
-    const fix = template.change('Mount the token.', { automountServiceAccountToken: true });
+    const fix = template.change(
+      'Mount the token.',
+      { automountServiceAccountToken: true },
+      loosens('Every container of the pod gets the rights of its ServiceAccount.'),
+    );
     return [
       'TokenNotMounted',
       `Container ${container.name} needs its ServiceAccount's token, and automountServiceAccountToken is off.`,
@@ -176,20 +215,31 @@ const missingFile: Pattern = (line, { container, template }) => {
         `${cause} is neither in its image nor in a volume.`,
         template.rollBackOr(template.byHand('Correct the path, or mount the file there.')),
       ];
-    const fix = template.changeContainer('Mount it.', container.name, {
-      volumeMounts: [{ name: only.name, mountPath: directoryOf(path) }],
-    });
+    const fix = template.changeContainer(
+      'Mount it.',
+      container.name,
+      {
+        volumeMounts: [{ name: only.name, mountPath: directoryOf(path) }],
+      },
+      only.configMap
+        ? SAFE
+        : takesOver(`The container gets what volume ${only.name} holds, which may be meant for something else.`),
+    );
     return ['FileNotFound', `${cause} is missing; volume ${only.name} is declared but not mounted.`, fix];
   }
   const keys = source ? template.cluster.source.keys(kind, template.ref.namespace, source) : undefined;
   const file = path.slice(mount.mountPath.replace(/\/$/, '').length + 1);
-  const key = keys && (keys.length === 1 ? keys[0] : closest(file, keys));
+  const key = kind === 'ConfigMap' && keys?.length === 1 ? keys[0] : undefined;
   const items = keys?.map((one) => ({ key: one, path: one === key ? file : one }));
   const fix =
     key && file
-      ? template.change(`Mount the key ${key} under that name.`, {
-          volumes: [{ name: mount.name, [kind === 'Secret' ? 'secret' : 'configMap']: { items } }],
-        })
+      ? template.change(
+          `Mount the key ${key} under that name.`,
+          {
+            volumes: [{ name: mount.name, [kind === 'Secret' ? 'secret' : 'configMap']: { items } }],
+          },
+          SAFE,
+        )
       : template.byHand(
           'Put the file into the volume. If the image has it, mount the volume elsewhere or with a subPath.',
         );
@@ -308,53 +358,4 @@ export function logCause(
     }
   }
   return undefined;
-}
-
-const FORBIDDEN =
-  /User "system:serviceaccount:([a-z0-9-]+):([a-z0-9.-]+)" cannot ([a-z]+) resource "([a-z][a-z0-9/-]*)" in API group "([a-z0-9.-]*)"(?: in the namespace "([a-z0-9-]+)")?/;
-
-/** Whoever can write a line into the log chooses the permission, so no command grants one that leads out of the namespace. */
-function isEscalation(verb: string, resource: string, group: string, isOwnNamespace: boolean): boolean {
-  const reads = /^(get|list|watch)$/.test(verb);
-  if (/^(impersonate|escalate|bind|approve|sign)$/.test(verb) || (group === 'rbac.authorization.k8s.io' && !reads))
-    return true;
-  return !isOwnNamespace && (!reads || /^secrets$|\/(proxy|exec|attach|portforward)$/.test(resource));
-}
-
-/** A log is the pod's own text, so only a denial of the pod's own ServiceAccount counts. */
-export function forbiddenCause(pod: Pod, lines: readonly string[]): Cause | undefined {
-  const line = lines.findLast((one) => FORBIDDEN.test(one.replaceAll('\\', '')));
-  const [, home, account = '', verb = '', path = '', group = '', namespace] =
-    FORBIDDEN.exec(line?.replaceAll('\\', '') ?? '') ?? [];
-  if (!line || home !== pod.metadata.namespace || account !== (pod.spec.serviceAccountName ?? 'default'))
-    return undefined;
-  const resource = path.replace(/^[^/]+/, (name) => (group ? `${name}.${group}` : name));
-  const role = namespace ? 'role' : 'clusterrole';
-  const name = `${namespace === home ? '' : `${home}-`}${account}-${verb}-${path.replace('/', '-')}`;
-  const subject = refTo('v1', 'ServiceAccount', home, account);
-  return {
-    reason: 'Forbidden',
-    layer: 'applications',
-    subject,
-    cause: `ServiceAccount ${account} may not ${verb} ${resource} ${namespace ? `in namespace ${namespace}` : 'in the cluster'}.`,
-    evidence: [`Log of ${pod.metadata.name}: ${line}`],
-    fix: isEscalation(verb, path, group, namespace === home)
-      ? {
-          text: "The request comes from the pod's log, and the permission reaches beyond its namespace. If the application should have it, apply the role from its own manifests.",
-        }
-      : {
-          text: "The request comes from the pod's log. Grant it only if the application should have this permission.",
-          commands: [
-            kubectl('create', role, name, ...inNamespace(namespace), `--verb=${verb}`, `--resource=${resource}`),
-            kubectl(
-              'create',
-              `${role}binding`,
-              name,
-              ...inNamespace(namespace),
-              `--${role}=${name}`,
-              `--serviceaccount=${home}:${account}`,
-            ),
-          ],
-        },
-  };
 }

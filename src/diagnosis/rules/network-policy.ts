@@ -5,6 +5,7 @@ import { type NetworkPolicy, type NetworkPolicyPeer, networkpolicies } from '../
 import { type Cause, SETTLE_MS, since } from '../model/cause.ts';
 import { type Cluster, selects, templateLabels } from '../model/cluster.ts';
 import { type Command, create, edit, refTo, setField } from '../model/command.ts';
+import { loosens, SAFE } from '../model/risk.ts';
 import type { Denial } from '../model/source.ts';
 import { correctedLabels, type Labels, listed, title } from '../model/text.ts';
 import { declaredPorts } from './ports.ts';
@@ -56,7 +57,11 @@ export function blocked(
     layer: 'applications',
     subject: refTo('networking.k8s.io/v1', 'NetworkPolicy', pod.metadata.namespace, policies[0] ?? ''),
     cause: `NetworkPolicy ${listed(policies)} drops ${what}.`,
-    fix: { text: 'If this traffic is wanted, allow it.', commands },
+    fix: {
+      text: 'If this traffic is wanted, allow it.',
+      commands,
+      risk: loosens('A further NetworkPolicy lets through what the present ones keep out.'),
+    },
   };
 }
 
@@ -141,8 +146,9 @@ export function portIsolated(pod: Pod, port: number, protocol: string, cluster: 
       peers.length > 0 ? `Its rules admit ${listed(peers)}, which matches nothing` : 'No ingress rule covers that port',
     ],
     fix: {
-      text: 'Allow its clients. This admits the pods of its own namespace.',
+      text: 'If it should have clients, allow them.',
       commands: [allow(pod, `port-${port}`, 'ingress', rule, cluster)],
+      risk: loosens(`Every pod of the namespace may then connect to port ${port}.`),
     },
     key: isolationKey(pod, port, cluster),
     after: since(policies[0]?.metadata.creationTimestamp, SETTLE_MS),
@@ -175,6 +181,9 @@ export function policyCauses(policy: NetworkPolicy, cluster: Cluster): Cause[] {
       fix: {
         text: 'Correct the selector.',
         commands: [meant ? setField(subject, '/spec/podSelector/matchLabels', meant) : edit(subject)],
+        risk: meant
+          ? loosens('The policy then opens those pods to what it allows, and cuts them off from the rest.')
+          : SAFE,
       },
       after: since(creationTimestamp, SETTLE_MS),
     },

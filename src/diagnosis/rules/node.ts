@@ -4,6 +4,7 @@ import { type Cause, START_MS, since } from '../model/cause.ts';
 import { type Cluster, eventText } from '../model/cluster.ts';
 import { kubectl } from '../model/command.ts';
 import { badCondition, conditionsOf, conditionText, isBadCondition } from '../model/conditions.ts';
+import { loosens } from '../model/risk.ts';
 
 const REMEDIES = new Map([
   ['MemoryPressure', 'Free memory on the machine, set memory limits on its pods, or move some to another node.'],
@@ -21,7 +22,7 @@ export function nodeCauses(node: Node, cluster: Cluster): Cause[] {
     const [cause, text] = silent
       ? [
           'its kubelet has stopped reporting',
-          'Start the machine and its kubelet ("skiff up" on a Skiff node), and check that it reaches the API server. If it is gone for good, delete the Node.',
+          'Start the machine and its kubelet ("skiff up" on a Skiff node), and check that it reaches the API server. If it is gone for good, delete the Node; its pods then start elsewhere, without the volumes on that machine.',
         ]
       : network
         ? ['it has no pod network', 'Install a network plugin, or check the one that should run on the node.']
@@ -58,5 +59,9 @@ export const cordoned = (node: Node): Cause => ({
   layer: 'orchestration',
   subject: refOf(node),
   cause: `Node ${node.metadata.name} is cordoned, so no new pod is scheduled on it.`,
-  fix: { text: 'Uncordon it when its maintenance is over.', commands: [kubectl('uncordon', node.metadata.name)] },
+  fix: {
+    text: 'Uncordon it when its maintenance is over.',
+    commands: [kubectl('uncordon', node.metadata.name)],
+    risk: loosens('Pods start on a node that someone has taken out of service.'),
+  },
 });

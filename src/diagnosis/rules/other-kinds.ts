@@ -6,6 +6,7 @@ import { type Cause, SETTLE_MS, since } from '../model/cause.ts';
 import { type Cluster, controllerOf, eventText } from '../model/cluster.ts';
 import { kubectl, named } from '../model/command.ts';
 import { badCondition, conditionText } from '../model/conditions.ts';
+import { disrupts } from '../model/risk.ts';
 
 export function apiServiceCauses(apiService: APIService, cluster: Cluster): readonly Cause[] {
   const condition = badCondition(apiService, 'Available');
@@ -25,6 +26,9 @@ export function apiServiceCauses(apiService: APIService, cluster: Cluster): read
       fix: {
         text: 'Bring its server back, or delete the APIService if that was uninstalled.',
         commands: [kubectl('delete', ...named(subject))],
+        risk: disrupts(
+          'Its API is removed from the cluster, and its objects are no longer cleaned up with their namespaces.',
+        ),
       },
       after: since(condition.lastTransitionTime, SETTLE_MS),
     },

@@ -9,12 +9,15 @@ import { APPLY_MS, type Cause, SETTLE_MS, SLOW_MS, START_MS, since, timeOf } fro
 import { type Cluster, controllerOf } from '../model/cluster.ts';
 import { create, type Fix, Input, kubectl, named } from '../model/command.ts';
 import { isFlapping } from '../model/restarts.ts';
-import { closest, listed, title } from '../model/text.ts';
+import { loosens, losesData, SAFE } from '../model/risk.ts';
+import { closest, listed, similarName, title } from '../model/text.ts';
 import { exitCauses, quietCauses, waitingCauses } from './container.ts';
 import { IMAGE_REASONS, imageCause } from './image.ts';
 import { dnsBlocked } from './network-policy.ts';
+import { deletionRisk } from './pod-data.ts';
 import { referenceCauses } from './references.ts';
-import { schedulingCauses } from './scheduling.ts';
+import { bindAgain, earlierVolumes } from './retained-volume.ts';
+import { ANY_NODE, schedulingCauses } from './scheduling.ts';
 import { START_REASONS, setUpCause, startCause } from './start.ts';
 import { containersOf, revisionOf, Template } from './template-fix.ts';
 
@@ -118,7 +121,8 @@ function withStaleRevision(pod: Pod, causes: readonly Cause[], cluster: Cluster)
       cause: `Pod ${pod.metadata.name} is broken and has an old template. The StatefulSet waits for it instead of replacing it.`,
       evidence: [own.cause],
       fix: {
-        text: 'Delete the pod; its PersistentVolumeClaims stay, and its emptyDir and ephemeral volumes are lost.',
+        text: 'Delete the pod. The StatefulSet creates it again, with the same PersistentVolumeClaims.',
+        risk: deletionRisk([pod], cluster),
         commands: [kubectl('delete', ...named(refOf(pod)))],
       },
     },
@@ -152,6 +156,7 @@ function stuckTerminating(pod: Pod): Cause {
     fix: {
       text: "Read the kubelet's log. Force the deletion only if you know that the containers have stopped.",
       commands: [kubectl('delete', ...named(subject), '--force', '--grace-period=0')],
+      risk: losesData('Its containers may go on running beside their replacement, and both may write to one volume.'),
     },
     after: since(pod.metadata.deletionTimestamp, START_MS),
   };
@@ -198,7 +203,11 @@ function failingCauses(pod: Pod, cluster: Cluster): readonly Cause[] {
         fix: { text: "Read the log of its node's kubelet." },
       },
     ];
-  const fix = template.change('Start the controller that sets it, or drop the gate.', { readinessGates: null });
+  const fix = template.change(
+    'Start the controller that sets it, or drop the gate.',
+    { readinessGates: null },
+    loosens('The pods get traffic without the check that the gate stands for.'),
+  );
   return [
     {
       ...base,
@@ -247,33 +256,42 @@ function claimCauses(pod: Pod, name: string, cluster: Cluster): readonly Cause[]
   if (!cluster.lacks(persistentvolumeclaims, namespace, name)) return [];
   const template = new Template(cluster, pod);
   const meant = closest(name, cluster.names(persistentvolumeclaims, namespace));
-  const volume = template.spec.volumes?.find((one) => one.persistentVolumeClaim?.claimName === name);
+  const user = meant && cluster.podsWith(namespace, {}).find((one) => claimsOf(one).includes(meant));
+  const claimName = { namespace: namespace ?? '', name };
+  const earlier = earlierVolumes(claimName, cluster);
+  const [volume] = earlier;
   const spec = {
     accessModes: ['ReadWriteOnce'],
     resources: { requests: { storage: new Input('SIZE', 'its size, such as 1Gi') } },
   };
+  const empty = create({ apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name, namespace }, spec });
+  const fix =
+    earlier.length > 1
+      ? {
+          text: 'Create it with the volumeName of the volume that has the right data, and remove the uid from the claimRef of that volume.',
+        }
+      : volume
+        ? {
+            text: 'Create it again, for the volume that has its data.',
+            commands: bindAgain(volume, claimName),
+            risk: SAFE,
+          }
+        : { text: meant ? 'Create it, or correct the claimName.' : 'Create it.', commands: [empty], risk: SAFE };
   return [
     {
       reason: 'ClaimNotFound',
       layer: 'resources',
       subject: template.ref,
       cause: `PersistentVolumeClaim ${name} does not exist in namespace ${namespace}.`,
+      evidence: [
+        volume &&
+          `PersistentVolume ${listed(earlier.map(({ metadata }) => metadata.name))} is retained from a claim of that name`,
+        similarName('The claim', meant),
+        user && `${title(refOf(cluster.workloadOf(user)))} uses ${meant}`,
+      ],
       after: since(creationTimestamp, APPLY_MS),
-      ...(meant && volume
-        ? {
-            fix: template.change(`Use the claim ${meant}, which exists.`, {
-              volumes: [{ name: volume.name, persistentVolumeClaim: { claimName: meant } }],
-            }),
-          }
-        : {
-            key: `claim ${namespace}/${name}`,
-            fix: {
-              text: 'Create it.',
-              commands: [
-                create({ apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name, namespace }, spec }),
-              ],
-            },
-          }),
+      key: `claim ${namespace}/${name}`,
+      fix,
     },
   ];
 }
@@ -294,10 +312,14 @@ function schedulerBypassed(pod: Pod, cluster: Cluster): Cause | undefined {
     layer: 'resources',
     subject: template.ref,
     cause: `The claim ${waiting} gets its volume when a pod is scheduled, and nodeName keeps this pod from the scheduler.`,
-    fix: template.change('Choose the node with a nodeSelector.', {
-      nodeName: null,
-      nodeSelector: { 'kubernetes.io/hostname': hostname },
-    }),
+    fix: template.change(
+      'Choose the node with a nodeSelector.',
+      {
+        nodeName: null,
+        nodeSelector: { 'kubernetes.io/hostname': hostname },
+      },
+      SAFE,
+    ),
     after: since(pod.metadata.creationTimestamp, SETTLE_MS),
   };
 }
@@ -322,7 +344,7 @@ function sidecarCauses(pod: Pod, cluster: Cluster): Cause[] {
       severity: 'warning',
       subject: template.ref,
       cause: `The pod does not complete, because container ${listed(running)} keeps running after the others have finished.`,
-      fix: sidecars.length === running.length ? template.change(text, change) : { text },
+      fix: sidecars.length === running.length ? template.change(text, change, SAFE) : { text },
       after: finished + START_MS,
     },
   ];
@@ -337,7 +359,7 @@ function nodeNotFound(pod: Pod, cluster: Cluster): Cause {
     subject: template.ref,
     cause: `The pod is assigned to node ${pod.spec.nodeName}, which does not exist.`,
     fix: isPinned
-      ? template.change('Let the scheduler choose.', { nodeName: null })
+      ? template.change('Let the scheduler choose.', { nodeName: null }, ANY_NODE)
       : { text: 'Kubernetes deletes and replaces such a pod within a minute.' },
     after: isPinned ? 0 : since(pod.metadata.creationTimestamp, SLOW_MS),
   };
@@ -376,9 +398,13 @@ export function endCauses(pod: Pod, cluster: Cluster): readonly Cause[] {
     const volume = template.spec.volumes?.find(({ name }) => message.includes(`EmptyDir volume "${name}"`));
     const size = volume?.emptyDir?.sizeLimit;
     if (size) {
-      const fix = template.change('Raise the limit, or write less.', {
-        volumes: [{ name: volume.name, emptyDir: { sizeLimit: larger(size) } }],
-      });
+      const fix = template.change(
+        'Raise the limit, or write less.',
+        {
+          volumes: [{ name: volume.name, emptyDir: { sizeLimit: larger(size) } }],
+        },
+        SAFE,
+      );
       return found(
         'StorageLimitExceeded',
         `The pod was evicted: volume ${volume.name} outgrew its sizeLimit of ${size}.`,
@@ -396,15 +422,15 @@ export function endCauses(pod: Pod, cluster: Cluster): readonly Cause[] {
       return found(
         'StorageLimitExceeded',
         'The pod was evicted: its files and logs outgrew its ephemeral-storage limit.',
-        template.change('Raise the limit, or write to a volume.', change),
+        template.change('Raise the limit, or write to a volume.', change, SAFE),
       );
     }
     const node = cluster.get(nodes, '', pod.spec.nodeName ?? '');
     const pressure = node ? cluster.faultsOf(node) : [];
     if (pressure.length > 0) return pressure;
-    const fix = template.thenRetry(
-      'Request the memory and storage that it uses: pods above their requests are evicted first.',
-    );
+    const fix = template.thenRetry({
+      text: 'Request the memory and storage that it uses: pods above their requests are evicted first.',
+    });
     return found('Evicted', `The pod was evicted when node ${pod.spec.nodeName} was short of resources.`, fix).map(
       (one) => ({ ...one, severity: controllerOf(pod) ? 'warning' : 'error' }),
     );
@@ -413,21 +439,29 @@ export function endCauses(pod: Pod, cluster: Cluster): readonly Cause[] {
     return found(
       reason,
       `The pod ran longer than its activeDeadlineSeconds (${pod.spec.activeDeadlineSeconds}).`,
-      template.change('Raise or drop the deadline.', { activeDeadlineSeconds: null }),
+      template.change(
+        'Raise or drop the deadline.',
+        { activeDeadlineSeconds: null },
+        loosens('The pod may then run for ever.'),
+      ),
     );
   if (reason === 'SysctlForbidden') {
     const sysctls = template.spec.securityContext?.sysctls?.filter(({ name }) => !message.includes(`"${name}"`));
     return found(
       reason,
       'The kubelet refuses an unsafe sysctl of the pod.',
-      template.change("Add it to the kubelet's allowedUnsafeSysctls, or drop it.", { securityContext: { sysctls } }),
+      template.change(
+        "Add it to the kubelet's allowedUnsafeSysctls, or drop it.",
+        { securityContext: { sysctls } },
+        SAFE,
+      ),
     );
   }
   if (
     /^(OutOf|NodeAffinity|NodePorts|NodeName|Taint|UnexpectedAdmissionError|PodOSNotSupported|AppArmor)/.test(reason)
   ) {
     const fix = template.spec.nodeName
-      ? template.change('Let the scheduler choose a node that fits.', { nodeName: null })
+      ? template.change('Let the scheduler choose a node that fits.', { nodeName: null }, ANY_NODE)
       : template.byHand('Correct what the kubelet objects to.');
     return found('RejectedByKubelet', `The kubelet of node ${pod.spec.nodeName} rejected the pod (${reason}).`, fix);
   }
@@ -439,8 +473,10 @@ export function endCauses(pod: Pod, cluster: Cluster): readonly Cause[] {
     if (container && exit?.exitCode && container.restartPolicy !== 'Always')
       return exitCauses(pod, container, status, exit, cluster);
   }
-  return found('PodFailed', `${title(refOf(pod))} has failed.`, template.thenRetry('Run it again.')).map((one) => ({
-    ...one,
-    known: false,
-  }));
+  return found('PodFailed', `${title(refOf(pod))} has failed.`, template.thenRetry({ text: 'Run it again.' })).map(
+    (one) => ({
+      ...one,
+      known: false,
+    }),
+  );
 }

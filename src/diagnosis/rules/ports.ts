@@ -1,7 +1,9 @@
 // Which ports a pod really listens on.
+
 import type { Container, Pod, Probe } from '../../api/core/v1.gen.ts';
 import type { Cause } from '../model/cause.ts';
 import type { Cluster } from '../model/cluster.ts';
+import { loosens } from '../model/risk.ts';
 import { containersOf, Template } from './template-fix.ts';
 
 const MAX_CANDIDATES = 4;
@@ -89,6 +91,13 @@ export function loopbackCause(pod: Pod, port: number, cluster: Cluster): Cause |
     subject: template.ref,
     cause: `Container ${binding.name} listens on port ${port} of 127.0.0.1 only, which nothing outside the pod reaches.`,
     evidence: [`Pod ${pod.metadata.name} refuses connections to port ${port} of its own address`],
-    fix: binding.fields ? template.changeContainer(text, binding.name, binding.fields) : template.byHand(text),
+    fix: binding.fields
+      ? template.changeContainer(
+          text,
+          binding.name,
+          binding.fields,
+          loosens(`Port ${port} is private to the pod now, and may have no login of its own.`),
+        )
+      : template.byHand(text),
   };
 }

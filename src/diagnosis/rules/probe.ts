@@ -2,6 +2,7 @@ import type { Container, Event, Pod } from '../../api/core/v1.gen.ts';
 import type { Cause } from '../model/cause.ts';
 import { type Cluster, eventText } from '../model/cluster.ts';
 import { type Fix, Input } from '../model/command.ts';
+import { SAFE } from '../model/risk.ts';
 import { listed } from '../model/text.ts';
 import { loopbackCause, otherOpenPort, probePort } from './ports.ts';
 import { Template } from './template-fix.ts';
@@ -29,7 +30,7 @@ export function probeCause(
   const { name, [field]: probe = {}, ports = [] } = container;
   const message = event.message ?? '';
   const effect = kind === 'readiness' ? 'so the pod gets no traffic' : 'so the kubelet restarts it';
-  const change = (text: string, fields: object) => template.changeContainer(text, name, { [field]: fields });
+  const change = (text: string, fields: object) => template.changeContainer(text, name, { [field]: fields }, SAFE);
   const found = (why: string, fix: Fix): Cause => ({
     reason: `${kind[0]?.toUpperCase()}${kind.slice(1)}ProbeFailed`,
     layer: 'applications',
@@ -105,9 +106,14 @@ export function probeCause(
     if (kind === 'readiness') return found(`nothing listens on port ${port}`, setPort(undefined));
     const patience = { periodSeconds: 5, failureThreshold: 60 };
     const startupProbe = kind === 'startup' ? patience : { [handler]: probe[handler], ...patience };
-    const fix = template.changeContainer('If the port is right, give the application five minutes to start.', name, {
-      startupProbe,
-    });
+    const fix = template.changeContainer(
+      'If the port is right, give the application five minutes to start.',
+      name,
+      {
+        startupProbe,
+      },
+      SAFE,
+    );
     return found(
       `nothing listens on port ${port} in time; the application starts too slowly, or uses another port`,
       fix,

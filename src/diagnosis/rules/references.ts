@@ -1,12 +1,13 @@
 // ConfigMaps and Secrets that a pod needs.
 
-import { type Container, configmaps, type PodSpec, pods, secrets, type Volume } from '../../api/core/v1.gen.ts';
+import { configmaps, type PodSpec, pods, secrets } from '../../api/core/v1.gen.ts';
 import { isKind } from '../../api/machinery/object-ref.ts';
 import type { KubeObject, ResourceType } from '../../api/machinery/resource.ts';
 import { APPLY_MS, type Cause, since } from '../model/cause.ts';
 import { type Cluster, eventText, templateOf } from '../model/cluster.ts';
 import { Input, inNamespace, kubectl, patch, refTo } from '../model/command.ts';
-import { closest, listed, title } from '../model/text.ts';
+import { SAFE } from '../model/risk.ts';
+import { closest, listed, similarName, title } from '../model/text.ts';
 import { containersOf, Template } from './template-fix.ts';
 
 type Kind = 'ConfigMap' | 'Secret';
@@ -83,8 +84,8 @@ export function referenceCauses(holder: KubeObject, cluster: Cluster, running = 
     // The kubelet's message serves a user who may not list Secrets.
     const reported = messages.find((text) => text.includes(`${kind.toLowerCase()} "${name}" not found`));
     if (cluster.list(TYPES[kind], namespace) ? cluster.lacks(TYPES[kind], namespace, name) : reported) {
-      const evidence = [reported, namesakes(first, cluster)];
-      const missing = { ...base, ...missingObject(first, keys, template), evidence };
+      const { similar, ...found } = missingObject(first, keys, template);
+      const missing = { ...base, ...found, evidence: [reported, similar, namesakes(first, cluster)] };
       if (!running) return [missing];
       const effect = status ? 'The running pods will not start again.' : 'The next run will not start.';
       return [{ ...missing, severity: 'warning', cause: `${missing.cause} ${effect}` }];
@@ -109,10 +110,11 @@ export function referenceCauses(holder: KubeObject, cluster: Cluster, running = 
         cause: `${kind} ${name} has no key ${listed(absent)}, which ${uses.find((use) => use.keys.includes(key))?.where ?? where} needs.`,
         evidence: [reportOf(key), present && `Its keys: ${listed(present)}`],
         fix: meant
-          ? template.change(`Use the key ${meant}.`, renamed(template, { kind, name }, name, [key, meant]))
+          ? template.byHand(`Add the key, or refer to ${meant} if that is the one that is meant.`)
           : {
               text: 'Add the key.',
               commands: [patch(subject, { [kind === 'Secret' ? 'stringData' : 'data']: values })],
+              risk: SAFE,
             },
       },
     ];
@@ -132,41 +134,6 @@ function namesakes({ kind, name }: Reference, cluster: Cluster): string | undefi
     : undefined;
 }
 
-/** A patch that reads a Secret where the template reads the ConfigMap of that name, or the reverse. */
-function withOtherKind(template: Template, { kind, name }: Reference): object {
-  const [from, to] = kind === 'Secret' ? (['secret', 'configMap'] as const) : (['configMap', 'secret'] as const);
-  const volumes = (template.spec.volumes ?? []).flatMap((volume) => {
-    if ((kind === 'Secret' ? volume.secret?.secretName : volume.configMap?.name) !== name) return [];
-    const { items, defaultMode } = volume[from] ?? {};
-    return {
-      name: volume.name,
-      [from]: null,
-      [to]: { [to === 'secret' ? 'secretName' : 'name']: name, items, defaultMode },
-    };
-  });
-  const fieldsOf = ({ env = [], envFrom = [] }: Container) => {
-    const variables = env.flatMap((one) => {
-      const ref = one.valueFrom?.[`${from}KeyRef`];
-      return ref?.name === name ? { name: one.name, valueFrom: { [`${from}KeyRef`]: null, [`${to}KeyRef`]: ref } } : [];
-    });
-    const sources = envFrom.map((one) =>
-      one[`${from}Ref`]?.name === name ? { prefix: one.prefix, [`${to}Ref`]: { name } } : one,
-    );
-    return {
-      env: variables.length > 0 ? variables : undefined,
-      envFrom: sources.some((one, i) => one !== envFrom[i]) ? sources : undefined,
-    };
-  };
-  const users = containersOf(template.spec).filter((one) => Object.values(fieldsOf(one)).some(Boolean));
-  return {
-    volumes: volumes.length > 0 ? volumes : undefined,
-    ...template.containerPatch(
-      users.map((one) => one.name),
-      fieldsOf,
-    ),
-  };
-}
-
 function missingObject(reference: Reference, keys: readonly string[], template: Template) {
   const { kind, name, where } = reference;
   const { namespace } = template.ref;
@@ -174,26 +141,17 @@ function missingObject(reference: Reference, keys: readonly string[], template: 
   const others = template.cluster.names(TYPES[kind], namespace).filter((one) => !used.includes(one));
   const meant = closest(name, others);
   const cause = `${kind} ${name} does not exist in namespace ${namespace}, and ${where} needs it.`;
-  const base = { reason: `${kind}NotFound`, subject: template.ref, cause };
+  const base = { reason: `${kind}NotFound`, subject: template.ref, cause, similar: similarName(kind, meant) };
   const other = kind === 'Secret' ? 'ConfigMap' : 'Secret';
   // Charts often have both kinds under one name, and then use both.
   const isUnused =
     template.cluster.get(TYPES[other], namespace, name) &&
     !requiredReferences(template.spec).some((one) => one.kind === other && one.name === name);
   if (isUnused && keys.every((key) => template.cluster.source.keys(other, namespace, name)?.includes(key))) {
-    const change = withOtherKind(template, reference);
-    const text = `If that is meant, refer to the ${other}.`;
-    return {
-      ...base,
-      cause: `${cause} There is a ${other} of that name.`,
-      fix: Object.values(change).some(Boolean) ? template.change(text, change) : template.byHand(text),
-    };
+    const fix = template.byHand(`Create it, or refer to the ${other} if that is meant.`);
+    return { ...base, cause: `${cause} There is a ${other} of that name.`, fix };
   }
-  if (meant)
-    return {
-      ...base,
-      fix: template.change(`Use ${kind} ${meant}, which exists.`, renamed(template, { kind, name }, meant)),
-    };
+
   const contents =
     keys.length > 0
       ? keys.map((key, i) => [`--from-literal=${key}=`, valueFor(key, i)])
@@ -205,41 +163,10 @@ function missingObject(reference: Reference, keys: readonly string[], template: 
   return {
     ...base,
     key: `${kind} ${namespace}/${name}`,
-    fix: { text: 'Create it. The kubelet tries again by itself.', commands },
-  };
-}
-
-/** A patch that points every use of an object at another name, or another key. */
-function renamed(
-  template: Template,
-  old: Pick<Reference, 'kind' | 'name'>,
-  name: string,
-  keys?: readonly [string, string],
-): object {
-  const fields =
-    old.kind === 'Secret' ? ['secret', 'secretRef', 'secretKeyRef'] : ['configMap', 'configMapRef', 'configMapKeyRef'];
-  const rewrite = (value: unknown, inside: boolean): unknown => {
-    if (typeof value !== 'object' || value === null) return value;
-    if (Array.isArray(value)) return value.map((one) => rewrite(one, inside));
-    const entries = Object.entries(value).map(([field, child]: [string, unknown]) => {
-      if (inside && /^(name|secretName)$/.test(field)) return [field, name];
-      if (inside && field === 'key' && child === keys?.[0]) return [field, keys?.[1]];
-      const isUse =
-        fields.includes(field) &&
-        Object.entries(child ?? {}).some(([k, v]) => /^(name|secretName)$/.test(k) && v === old.name);
-      return [field, rewrite(child, inside || isUse)];
-    });
-    return Object.fromEntries(entries);
-  };
-  const differs = (value: unknown) => JSON.stringify(rewrite(value, false)) !== JSON.stringify(value);
-  const changed = <T>(items: readonly T[] = []) => (differs(items) ? rewrite(items.filter(differs), false) : undefined);
-  const names = containersOf(template.spec).flatMap(({ name, env, envFrom }) => (differs([env, envFrom]) ? name : []));
-  return {
-    volumes: changed<Volume>(template.spec.volumes),
-    // envFrom has no merge key, so the patch has the whole list.
-    ...template.containerPatch(names, ({ env, envFrom = [] }) => ({
-      env: changed(env),
-      envFrom: differs(envFrom) ? rewrite(envFrom, false) : undefined,
-    })),
+    fix: {
+      text: `Create it${meant ? ', or correct the name' : ''}. The kubelet tries again by itself.`,
+      commands,
+      risk: SAFE,
+    },
   };
 }

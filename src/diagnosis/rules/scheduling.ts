@@ -1,4 +1,5 @@
 // Why the scheduler finds no node. Its message counts nodes by their first obstacle, which need not be the cause.
+
 import { type Node, nodes, type Pod, type PodSpec } from '../../api/core/v1.gen.ts';
 import { requiredNodes } from '../../api/helpers/node-affinity.ts';
 import { podTotals } from '../../api/helpers/pod-resources.ts';
@@ -10,7 +11,8 @@ import { fieldOf } from '../../schema/json/fields.ts';
 import { quantityNumber } from '../../schema/scalars/quantity.ts';
 import { type Cause, SETTLE_MS, since } from '../model/cause.ts';
 import { type Cluster, eventText } from '../model/cluster.ts';
-import { type Fix, Input, patch } from '../model/command.ts';
+import { andThen, type Fix, Input, patch } from '../model/command.ts';
+import { disrupts, loosens, SAFE } from '../model/risk.ts';
 import { closest, type Labels, labelText, listed } from '../model/text.ts';
 import { cordoned } from './node.ts';
 import { containersOf, Template } from './template-fix.ts';
@@ -18,6 +20,11 @@ import { containersOf, Template } from './template-fix.ts';
 type Obstacle = Pick<Cause, 'reason' | 'cause' | 'fix'> & Partial<Cause>;
 
 const REQUIRED = 'requiredDuringSchedulingIgnoredDuringExecution';
+
+export const ANY_NODE = loosens(
+  'The pod may then run on nodes that it was kept off, and away from files that it has on a node.',
+);
+const TOGETHER = loosens('Pods may then share, or not share, a node or zone against the rule.');
 
 export function schedulingCauses(pod: Pod, cluster: Cluster): readonly Cause[] {
   const template = new Template(cluster, pod);
@@ -57,12 +64,13 @@ const isCordoned = ({ spec }: Node, pod: Pod) =>
 function gated(pod: Pod, template: Template): Obstacle {
   const names = pod.spec.schedulingGates?.map(({ name }) => name) ?? [];
   const text = 'If no controller is going to remove the gates, remove them yourself.';
+  const risk = loosens('The pod starts without the approval that the gates wait for.');
   const isQueued = names.some((name) => name.includes('kueue'));
   const fix: Fix = isQueued
     ? { text: `It waits for quota in its queue: see "skiff explain pod ${pod.metadata.name}".` }
     : template.workload !== pod && template.spec.schedulingGates
-      ? template.change(text, { schedulingGates: null })
-      : { text, commands: [patch(refOf(pod), { spec: { schedulingGates: null } })] };
+      ? template.change(text, { schedulingGates: null }, risk)
+      : { text, commands: [patch(refOf(pod), { spec: { schedulingGates: null } })], risk };
   return {
     reason: 'SchedulingGated',
     severity: 'warning',
@@ -79,7 +87,13 @@ function notConsidered({ spec: { schedulerName = 'default-scheduler' } }: Pod, t
     cause: `No scheduler named ${schedulerName} has looked at the pod.`,
     ...(schedulerName === 'default-scheduler'
       ? { key: 'SchedulerNotRunning', fix: { text: `${text}, or read its log.` } }
-      : { fix: template.change(`${text}, or use the default one.`, { schedulerName: 'default-scheduler' }) }),
+      : {
+          fix: template.change(
+            `${text}, or use the default one.`,
+            { schedulerName: 'default-scheduler' },
+            loosens(`The pod escapes the queues and rules of ${schedulerName}.`),
+          ),
+        }),
   };
 }
 
@@ -100,9 +114,13 @@ export function noMatchingNode(template: Template, all: readonly Node[]): Obstac
       reason,
       cause: `No node meets the required node affinity: ${text}.`,
       evidence: requirements.flat().map(({ key }) => `Values of ${key} on the nodes: ${listed(valuesOf(key))}`),
-      fix: template.change('Label a node to match, or drop the requirement.', {
-        affinity: { nodeAffinity: { [REQUIRED]: null } },
-      }),
+      fix: template.change(
+        'Label a node to match, or drop the requirement.',
+        {
+          affinity: { nodeAffinity: { [REQUIRED]: null } },
+        },
+        ANY_NODE,
+      ),
     };
   }
   const absent = Object.entries(wanted).filter(([key, value]) => !valuesOf(key).includes(value));
@@ -118,6 +136,7 @@ export function noMatchingNode(template: Template, all: readonly Node[]): Obstac
       {
         nodeSelector: Object.fromEntries(corrected),
       },
+      ANY_NODE,
     ),
   };
 }
@@ -147,9 +166,13 @@ function unusableNodes(
     toCause({
       reason: 'UntoleratedTaint',
       cause: `Node ${node.metadata.name} has the taint ${text}, which the pod does not tolerate, and no other node is eligible.`,
-      fix: template.change('If the pod may run there, add a toleration.', {
-        tolerations: [...(template.spec.tolerations ?? []), ...added],
-      }),
+      fix: template.change(
+        'If the pod may run there, add a toleration.',
+        {
+          tolerations: [...(template.spec.tolerations ?? []), ...added],
+        },
+        loosens('The taint reserves the node, or marks it as unfit, and the pod would ignore that.'),
+      ),
       after: taints.length > 0 ? 0 : since(pod.metadata.creationTimestamp, SETTLE_MS),
     }),
   ];
@@ -178,12 +201,16 @@ function fromMessage(message: string, pod: Pod, template: Template, usable: read
       cause: /missing required label/.test(message)
         ? `The nodes lack the label ${keys}, by which a topology spread constraint spreads the pods.`
         : `No eligible node keeps the pods spread over ${keys}.`,
-      fix: template.change('Add or label nodes, or make the constraint a preference.', {
-        topologySpreadConstraints: constraints.map(({ topologyKey }) => ({
-          topologyKey,
-          whenUnsatisfiable: 'ScheduleAnyway',
-        })),
-      }),
+      fix: template.change(
+        'Add or label nodes, or make the constraint a preference.',
+        {
+          topologySpreadConstraints: constraints.map(({ topologyKey }) => ({
+            topologyKey,
+            whenUnsatisfiable: 'ScheduleAnyway',
+          })),
+        },
+        TOGETHER,
+      ),
     };
   }
   if (/volume node affinity conflict|PersistentVolume's node affinity|no available volume zone/.test(message)) {
@@ -194,7 +221,7 @@ function fromMessage(message: string, pod: Pod, template: Template, usable: read
       reason: 'VolumeNodeConflict',
       cause: "The pod's volume is on a node or in a zone where the pod cannot run.",
       fix: isConstrained
-        ? template.change(text, { nodeSelector: null, affinity: spec.affinity && { nodeAffinity: null } })
+        ? template.change(text, { nodeSelector: null, affinity: spec.affinity && { nodeAffinity: null } }, ANY_NODE)
         : { text },
     };
   }
@@ -252,7 +279,7 @@ function affinity(template: Template, field: 'podAffinity' | 'podAntiAffinity'):
     affinity: { [field]: { [REQUIRED]: null, preferredDuringSchedulingIgnoredDuringExecution: preferred } },
   };
   if (field === 'podAffinity') {
-    const fix = template.change('Start such a pod, or make the rule a preference.', change);
+    const fix = template.change('Start such a pod, or make the rule a preference.', change, TOGETHER);
     return {
       reason: 'PodAffinity',
       cause: `Its pod affinity requires a pod with ${what}, and no eligible node has one.`,
@@ -262,7 +289,7 @@ function affinity(template: Template, field: 'podAffinity' | 'podAntiAffinity'):
   return {
     reason: 'PodAntiAffinity',
     cause: `Its pod anti-affinity forbids running beside a pod with ${what}, and every eligible node has one.`,
-    fix: withoutSurge(template, template.change('Add a node, or make the rule a preference.', change)),
+    fix: withoutSurge(template, template.change('Add a node, or make the rule a preference.', change, TOGETHER)),
   };
 }
 
@@ -270,10 +297,11 @@ function affinity(template: Template, field: 'podAffinity' | 'podAntiAffinity'):
 function withoutSurge({ workload, ref }: Template, fix: Fix): Fix {
   if (fieldOf(workload, 'spec', 'strategy', 'type') !== 'RollingUpdate' || !fix.commands) return fix;
   const strategy = { rollingUpdate: { maxUnavailable: '100%' } };
-  return {
-    text: `${fix.text} The old pods block the new ones, so this also lets a rollout stop them all first; lower maxUnavailable afterwards.`,
-    commands: [...fix.commands, patch(ref, { spec: { strategy } })],
-  };
+  return andThen(fix, {
+    text: 'The old pods block the new ones, so the rollout has to stop them first.',
+    commands: [patch(ref, { spec: { strategy } })],
+    risk: disrupts('Every rollout stops all pods at once, until you lower maxUnavailable again.'),
+  });
 }
 
 function hostPortTaken(pod: Pod, template: Template, usable: readonly Node[] = []): Obstacle {
@@ -297,7 +325,11 @@ function hostPortTaken(pod: Pod, template: Template, usable: readonly Node[] = [
     ],
     fix: pod.spec.hostNetwork
       ? template.byHand('Use another port, run fewer replicas than nodes, or turn hostNetwork off.')
-      : template.change('Drop the hostPort, and reach the pods through a Service.', change),
+      : template.change(
+          'Drop the hostPort, and reach the pods through a Service.',
+          change,
+          disrupts('Clients that use the port of the node no longer reach the pods.'),
+        ),
   };
 }
 
@@ -328,7 +360,7 @@ function insufficient(resource: string, pod: Pod, template: Template, usable: re
     return {
       ...base,
       cause: `${wants}, and no eligible node has ${largest === 0 ? 'any' : 'that much free'}.`,
-      fix: template.change('Add a node that offers it, with its device plugin, or drop the request.', change),
+      fix: template.change('Add a node that offers it, with its device plugin, or drop the request.', change, SAFE),
     };
   }
   const [size, suffix, least, cap] = unit;
@@ -355,6 +387,7 @@ function insufficient(resource: string, pod: Pod, template: Template, usable: re
       spec.resources?.requests?.[resource]
         ? { resources: { requests: { [resource]: request } } }
         : template.containerPatch(names, () => ({ resources: { requests: { [resource]: request } } })),
+      SAFE,
     ),
   };
 }

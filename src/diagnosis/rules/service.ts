@@ -4,8 +4,9 @@ import { isPodReady, readySince } from '../../api/helpers/pod-status.ts';
 import { refOf } from '../../api/machinery/object-ref.ts';
 import { APPLY_MS, type Cause, SETTLE_MS, START_MS, since } from '../model/cause.ts';
 import { type Cluster, controllerOf, eventText, hasLabels, templateLabels } from '../model/cluster.ts';
-import { edit, type Fix, Input, patch, setField } from '../model/command.ts';
-import { closest, correctedLabels, type Labels, labelText, listed, title } from '../model/text.ts';
+import { byEditing, type Fix, Input, patch, setField } from '../model/command.ts';
+import { disrupts, loosens, SAFE, takesOver } from '../model/risk.ts';
+import { closest, correctedLabels, type Labels, labelText, listed, similarName, title } from '../model/text.ts';
 import { serviceName } from './dependency.ts';
 import { MAX_SELECTOR_SEARCHES, portIsolated, stableLabels } from './network-policy.ts';
 import { declaredPorts, loopbackCause, otherOpenPort, probedPorts } from './ports.ts';
@@ -26,6 +27,9 @@ const finder =
     after: since(service.metadata.creationTimestamp, APPLY_MS),
     ...more,
   });
+
+const redirects = (to: string) =>
+  takesOver(`The Service's clients, and any route to it, then reach ${to} and its data.`);
 
 export function serviceCauses(service: Service, cluster: Cluster): Cause[] {
   const { namespace } = service.metadata;
@@ -90,8 +94,9 @@ function emptyCauses(service: Service, selector: Labels, cluster: Cluster): read
     ? {
         text: `If it is meant for ${title(refOf(meant.workload))}, select that.`,
         commands: [setField(subject, '/spec/selector', meant.labels)],
+        risk: redirects(title(refOf(meant.workload))),
       }
-    : { text: 'Deploy its pods in this namespace, or correct the selector.', commands: [edit(subject)] };
+    : byEditing('Deploy its pods in this namespace, or correct the selector.', subject);
   return [
     finder(service)(
       'SelectorMatchesNoPods',
@@ -136,6 +141,11 @@ export function portCause(
   const retarget = (to: string | number | undefined): Fix => ({
     text: to ? `Send it to port ${to}.` : 'Send it to the port that the application listens on.',
     commands: [setField(subject, `${at}/targetPort`, to ?? new Input('PORT', 'that port', true))],
+    // A second container or port may be the login or TLS in front of the other.
+    risk:
+      to && (declared.length > 1 || pod.spec.containers.length > 1 || port === 443)
+        ? loosens(`Port ${to} is a guess. It may be private, or lack the login or TLS of the intended port.`)
+        : SAFE,
   });
   const target = targetPortOf(servicePort, pod);
   if (target === undefined) {
@@ -157,7 +167,7 @@ export function portCause(
   const [other] = sameNumber.map((one) => one.protocol ?? 'TCP');
   const offersBoth = service.spec.ports?.some((one) => one.port === port && one.protocol === other);
   if (other && !offersBoth && !sameNumber.some((one) => (one.protocol ?? 'TCP') === protocol)) {
-    const fix = { text: `Use ${other}.`, commands: [setField(subject, `${at}/protocol`, other)] };
+    const fix = { text: `Use ${other}.`, commands: [setField(subject, `${at}/protocol`, other)], risk: SAFE };
     if (protocol !== 'TCP' || !cluster.source.listens(pod, target))
       return found(
         'ProtocolMismatch',
@@ -203,6 +213,7 @@ export function portCause(
     const fix = {
       text: `Select only ${title(refOf(cluster.workloadOf(serving)))}.`,
       commands: [setField(subject, '/spec/selector', stableLabels(serving.metadata.labels))],
+      risk: disrupts(`${owner} no longer gets traffic on any port of the Service.`),
     };
     return found(
       'SelectorTooBroad',
@@ -226,10 +237,7 @@ function aliasCauses(service: Service, target: string, cluster: Cluster): Cause[
   const found = finder(service);
   const ref = /\.svc(\.|$)/.test(target) ? serviceName(target, subject.namespace, cluster) : undefined;
   if (/^[\d.]+$/.test(target)) {
-    const fix = {
-      text: 'For an address, use a Service without a selector and an EndpointSlice.',
-      commands: [edit(subject)],
-    };
+    const fix = byEditing('For an address, use a Service without a selector and an EndpointSlice.', subject);
     return [
       found(
         'InvalidExternalName',
@@ -240,13 +248,18 @@ function aliasCauses(service: Service, target: string, cluster: Cluster): Cause[
   }
   if (!ref || !cluster.lacks(services, ref.namespace, ref.name)) return [];
   const meant = closest(ref.name, cluster.names(services, ref.namespace));
-  const externalName = meant ? target.replace(ref.name, meant) : new Input('NAME', 'the host name to point to');
-  const fix = { text: 'Point it to a name that exists.', commands: [patch(subject, { spec: { externalName } })] };
+  const externalName = new Input('NAME', 'the host name to point to');
+  const fix = {
+    text: 'Point it to a name that exists.',
+    commands: [patch(subject, { spec: { externalName } })],
+    risk: SAFE,
+  };
   return [
     found(
       'ServiceNotFound',
       `It is an alias of ${target}, and namespace ${ref.namespace} has no Service ${ref.name}.`,
       fix,
+      { evidence: [similarName('Service', meant)] },
     ),
   ];
 }
@@ -265,8 +278,9 @@ function manualEndpointCauses(service: Service, cluster: Cluster): Cause[] {
     ? {
         text: `If it is meant for ${title(refOf(workload))}, select that.`,
         commands: [setField(subject, '/spec/selector', stableLabels(templateLabels(workload)))],
+        risk: redirects(title(refOf(workload))),
       }
-    : { text: 'Give it a selector, or create an EndpointSlice for it.', commands: [edit(subject)] };
+    : byEditing('Give it a selector, or create an EndpointSlice for it.', subject);
   return [
     finder(service)(
       'NoSelector',
@@ -313,7 +327,14 @@ function balancerCauses(service: Service, cluster: Cluster): Cause[] {
     finder(service)(
       'NoExternalAddress',
       `The Service has no external address: ${why}.`,
-      { text, commands: [command] },
+      {
+        text,
+        commands: [command],
+        risk:
+          taken >= 0
+            ? SAFE
+            : loosens('The Service may become reachable from networks that its load balancer would keep out.'),
+      },
       {
         layer: 'resources',
         evidence: [event && eventText(event)],

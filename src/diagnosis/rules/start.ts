@@ -1,11 +1,13 @@
 // Faults between scheduling and the start of the container's process.
+
 import type { Container, ContainerStatus, Pod, VolumeMount } from '../../api/core/v1.gen.ts';
 import { podCondition } from '../../api/helpers/pod-status.ts';
 import { quantityNumber } from '../../schema/scalars/quantity.ts';
 import { APPLY_MS, type Cause, SETTLE_MS, SLOW_MS, START_MS, since } from '../model/cause.ts';
 import { type Cluster, eventText } from '../model/cluster.ts';
-import { edit, type Fix, Input, refTo } from '../model/command.ts';
-import { closest, title } from '../model/text.ts';
+import { byEditing, type Fix, Input, refTo } from '../model/command.ts';
+import { loosens, losesData, SAFE } from '../model/risk.ts';
+import { listed, title } from '../model/text.ts';
 import { containersOf, Template } from './template-fix.ts';
 
 export const START_REASONS =
@@ -23,7 +25,7 @@ export function interpreterFix(template: Template, { volumeMounts = [] }: Contai
   const mount = volumeMounts.find(({ mountPath }) => `${script}/`.startsWith(`${mountPath}/`));
   const source = template.spec.volumes?.find(({ name }) => name === mount?.name)?.configMap?.name;
   return source
-    ? template.thenRetry(text, edit(refTo('v1', 'ConfigMap', template.ref.namespace, source)))
+    ? template.thenRetry(byEditing(text, refTo('v1', 'ConfigMap', template.ref.namespace, source)))
     : template.rollBackOr({ text: `${text} Build a binary statically, or for the image's C library.` });
 }
 
@@ -43,13 +45,23 @@ export function startCause(pod: Pod, container: Container, message: string, clus
     const why = /non-numeric/.test(message)
       ? "its image's user is a name, which cannot be checked"
       : 'it would run as root';
-    const fix = template.changeContainer('Give it a numeric user.', name, {
-      securityContext: { runAsUser: NON_ROOT_USER },
-    });
+    const fix = template.changeContainer(
+      'Give it a numeric user.',
+      name,
+      {
+        securityContext: { runAsUser: NON_ROOT_USER },
+      },
+      SAFE,
+    );
     return found('RunAsRoot', `Container ${name} has runAsNonRoot, and ${why}.`, fix);
   }
   if (/PostStart|lifecycle hook/i.test(message)) {
-    const fix = template.changeContainer('Correct the hook, or remove it.', name, { lifecycle: { postStart: null } });
+    const fix = template.changeContainer(
+      'Correct the hook, or remove it.',
+      name,
+      { lifecycle: { postStart: null } },
+      loosens('The container runs without what the hook sets up, which may be a password or a firewall.'),
+    );
     return found(
       'PostStartHookFailed',
       `The postStart hook of container ${name} fails, so the kubelet kills the container.`,
@@ -79,9 +91,13 @@ export function startCause(pod: Pod, container: Container, message: string, clus
     const volume = template.spec.volumes?.find((one) => one.name === mount?.name);
     const source = (['configMap', 'secret', 'projected'] as const).find((field) => volume?.[field]);
     const fix = source
-      ? template.change('Mount its files with mode 0755.', {
-          volumes: [{ name: volume?.name, [source]: { defaultMode: 0o755 } }],
-        })
+      ? template.change(
+          'Mount its files with mode 0755.',
+          {
+            volumes: [{ name: volume?.name, [source]: { defaultMode: 0o755 } }],
+          },
+          source === 'configMap' ? SAFE : loosens('Every user in the container can then read the Secret.'),
+        )
       : template.rollBackOr(
           template.byHand('Make the file executable in the image, or run it through its interpreter.'),
         );
@@ -101,15 +117,20 @@ export function startCause(pod: Pod, container: Container, message: string, clus
     );
   if (/executable file not found|exec:? .*no such file/s.test(message)) {
     if (words.length > 0 && command.length > 0) {
-      const fix = template.changeContainer('Run it through a shell, or give each word as its own item.', name, {
-        command: [
-          'sh',
-          '-c',
-          rest.length + args.length > 0 ? `${program} "$@"` : program,
-          ...(rest.length + args.length > 0 ? ['sh'] : []),
-          ...rest,
-        ],
-      });
+      const fix = template.changeContainer(
+        'Run it through a shell, or give each word as its own item.',
+        name,
+        {
+          command: [
+            'sh',
+            '-c',
+            rest.length + args.length > 0 ? `${program} "$@"` : program,
+            ...(rest.length + args.length > 0 ? ['sh'] : []),
+            ...rest,
+          ],
+        },
+        SAFE,
+      );
       return found(
         'CommandNotFound',
         `The command of container ${name} is one string with spaces, which is taken as the name of a program.`,
@@ -161,14 +182,19 @@ export function volumeKeys({ spec, cluster, ref }: Template, name: string): read
 /** A ConfigMap or Secret that is mounted over one file needs a subPath that is one of its keys. */
 export function fileMountFix(template: Template, name: string, mount: VolumeMount | undefined): Fix {
   const keys = (mount && volumeKeys(template, mount.name)) ?? [];
-  const key =
-    keys.length === 1
-      ? keys[0]
-      : (keys.find((one) => mount?.mountPath.endsWith(`/${one}`)) ?? closest(mount?.subPath ?? '', keys));
-  if (!mount || !key || key === mount.subPath) return template.byHand('Correct the mountPath or subPath.');
-  return template.changeContainer(`Mount only the key ${key}.`, name, {
-    volumeMounts: [{ mountPath: mount.mountPath, subPath: key }],
-  });
+  const key = keys.length === 1 ? keys[0] : keys.find((one) => mount?.mountPath.endsWith(`/${one}`));
+  if (!mount || !key || key === mount.subPath)
+    return template.byHand(
+      `Correct the mountPath or subPath.${keys.length > 0 ? ` The volume has: ${listed(keys)}.` : ''}`,
+    );
+  return template.changeContainer(
+    `Mount only the key ${key}.`,
+    name,
+    {
+      volumeMounts: [{ mountPath: mount.mountPath, subPath: key }],
+    },
+    SAFE,
+  );
 }
 
 export function outOfMemory(pod: Pod, { name, resources }: Container, template: Template): Cause {
@@ -179,9 +205,14 @@ export function outOfMemory(pod: Pod, { name, resources }: Container, template: 
     return {
       ...base,
       cause: `Container ${name} was killed because its pod or node ${pod.spec.nodeName} ran out of memory.`,
-      fix: template.changeContainer('Request what it needs, so that it gets a node with room.', name, {
-        resources: { requests: { memory } },
-      }),
+      fix: template.changeContainer(
+        'Request what it needs, so that it gets a node with room.',
+        name,
+        {
+          resources: { requests: { memory } },
+        },
+        SAFE,
+      ),
     };
   }
   const mebibytes = quantityNumber(limit) / 2 ** 20;
@@ -191,9 +222,14 @@ export function outOfMemory(pod: Pod, { name, resources }: Container, template: 
   return {
     ...base,
     cause: `Container ${name} needs more memory than its limit of ${limit}, and is killed.${limit.endsWith('m') ? ' The suffix "m" means thousandths of a byte.' : ''}`,
-    fix: template.changeContainer('Raise the limit, and again if that is not enough.', name, {
-      resources: { limits: { memory } },
-    }),
+    fix: template.changeContainer(
+      'Raise the limit, and again if that is not enough.',
+      name,
+      {
+        resources: { limits: { memory } },
+      },
+      SAFE,
+    ),
   };
 }
 
@@ -217,9 +253,13 @@ export function setUpCause(pod: Pod, waiting: ContainerStatus | undefined, clust
     const { path, type = '' } = volume.hostPath;
     const text = `Create it on the node, or correct the path`;
     const fix = /^(Directory|File)$/.test(type)
-      ? template.change(`${text}. This lets the kubelet create an empty one.`, {
-          volumes: [{ name: volume.name, hostPath: { type: `${type}OrCreate` } }],
-        })
+      ? template.change(
+          `${text}, or let the kubelet create an empty one.`,
+          {
+            volumes: [{ name: volume.name, hostPath: { type: `${type}OrCreate` } }],
+          },
+          losesData('If a disk is not mounted, or the pod is on the wrong node, it starts without its data.'),
+        )
       : template.byHand(`${text} or type.`);
     return found(
       'HostPathNotFound',
@@ -247,9 +287,13 @@ export function setUpCause(pod: Pod, waiting: ContainerStatus | undefined, clust
       template.byHand('Correct what the event names: the volume, or the storage behind it.'),
     );
   if (/no runtime for|RuntimeHandler|runtime handler|sandbox runtime/i.test(message)) {
-    const fix = template.change("Install the handler in the node's container runtime, or use the default runtime.", {
-      runtimeClassName: null,
-    });
+    const fix = template.change(
+      "Install the handler in the node's container runtime, or use the default runtime.",
+      {
+        runtimeClassName: null,
+      },
+      loosens("The pod runs outside that runtime's sandbox."),
+    );
     return found(
       'RuntimeHandlerNotFound',
       `Node ${pod.spec.nodeName} lacks the handler of ${title({ kind: 'RuntimeClass', name: pod.spec.runtimeClassName ?? '' })}.`,

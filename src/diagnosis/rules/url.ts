@@ -1,4 +1,5 @@
 // Which route or Service a URL means, by the rules that all controllers share.
+
 import { services } from '../../api/core/v1.gen.ts';
 import { isKind, type ObjectRef, refOf } from '../../api/machinery/object-ref.ts';
 import type { KubeObject } from '../../api/machinery/resource.ts';
@@ -6,7 +7,7 @@ import { ingresses } from '../../api/networking/v1.gen.ts';
 import { listAt, textAt } from '../../schema/json/fields.ts';
 import type { Cause } from '../model/cause.ts';
 import type { Cluster } from '../model/cluster.ts';
-import { edit } from '../model/command.ts';
+import { byEditing } from '../model/command.ts';
 import { gateways, httproutes } from '../model/kinds.ts';
 import { closest, listed, title } from '../model/text.ts';
 import type { Backend } from './backend.ts';
@@ -133,7 +134,7 @@ export function urlCauses(
           ...base,
           subject,
           cause,
-          fix: { text: `Use one of these paths, or add a rule to ${title(subject)}.`, commands: [edit(subject)] },
+          fix: byEditing(`Use one of these paths, or add a rule to ${title(subject)}.`, subject),
         },
       ],
     };

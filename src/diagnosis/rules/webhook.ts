@@ -10,6 +10,7 @@ import { refOf } from '../../api/machinery/object-ref.ts';
 import { type Cause, SETTLE_MS, since } from '../model/cause.ts';
 import type { Cluster } from '../model/cluster.ts';
 import { patch } from '../model/command.ts';
+import { loosens } from '../model/risk.ts';
 
 type Configuration = MutatingWebhookConfiguration | ValidatingWebhookConfiguration;
 
@@ -21,7 +22,8 @@ function unreachable(configuration: Configuration, name: string, why: string): C
     subject,
     cause: `Admission webhook ${name} ${why}, so the API server refuses the requests that it covers.`,
     fix: {
-      text: 'Bring the webhook back, or delete its configuration if it was uninstalled. Until then, this lets requests pass unchecked.',
+      text: 'Bring the webhook back. If it was uninstalled, its configuration can go too.',
+      risk: loosens('With failurePolicy Ignore, requests pass without the checks of the webhook.'),
       commands: [patch(subject, { webhooks: [{ name, failurePolicy: 'Ignore' }] })],
     },
     key: `webhook ${subject.kind} ${subject.name} ${name}`,

@@ -9,10 +9,11 @@ import { type Cause, NEVER, SETTLE_MS, START_MS, since, timeOf } from '../model/
 import { type Cluster, eventText } from '../model/cluster.ts';
 import { create, kubectl, named } from '../model/command.ts';
 import { badCondition, conditionText } from '../model/conditions.ts';
+import { SAFE } from '../model/risk.ts';
 import { plural, title } from '../model/text.ts';
 import { refusalCauses } from './admission.ts';
 import { noMatchingNode } from './scheduling.ts';
-import { revisionOf, Template } from './template-fix.ts';
+import { resume, revisionOf, Template } from './template-fix.ts';
 
 const numberAt = (object: KubeObject, fallback: number, ...path: string[]) =>
   Number(fieldOf(object, ...path) ?? fallback);
@@ -22,6 +23,7 @@ function scaledToZero(workload: KubeObject): Cause {
   const fix = {
     text: 'Scale it up if it should run.',
     commands: [kubectl('scale', ...named(subject), '--replicas=1')],
+    risk: SAFE,
   };
   return {
     reason: 'ScaledToZero',
@@ -45,7 +47,7 @@ export function deploymentCauses(deployment: Deployment, cluster: Cluster): read
   );
   if (paused) {
     const isBehind = (deployment.status.updatedReplicas ?? 0) < replicas;
-    const fix = { text: 'Resume it.', commands: [kubectl('rollout', 'resume', ...named(subject))] };
+    const fix = resume('Resume it when its changes are meant to run.', subject);
     const cause = `Its rollout is paused${isBehind ? ', so its current template is not rolled out' : ''}.`;
     return [
       ...causes,
@@ -189,7 +191,7 @@ function governingServiceCauses(set: KubeObject, cluster: Cluster): Cause[] {
       severity: 'warning',
       subject: refOf(set),
       cause: `Its serviceName ${name} is no Service, so its pods have no DNS names.`,
-      fix: { text: 'Create it as a headless Service.', commands: [create(manifest)] },
+      fix: { text: 'Create it as a headless Service.', commands: [create(manifest)], risk: SAFE },
       after: since(creationTimestamp, SETTLE_MS),
     },
   ];

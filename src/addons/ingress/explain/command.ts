@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import type { ClusterFlags, CommandHost } from '../../../component-base/addon-cli.ts';
 import { UsageError } from '../../../component-base/cli/usage-error.ts';
-import { namespaceOption, outputOption } from '../../../component-base/cli/values.ts';
+import { namespaceOption, outputOption, showRiskyOption } from '../../../component-base/cli/values.ts';
 import { realClock } from '../../../utils/async/clock.ts';
 import type { SourceDefinition } from '../model/source.ts';
 
@@ -9,6 +9,7 @@ interface RouteFlags extends ClusterFlags {
   readonly method: string;
   readonly header?: readonly (readonly [string, string])[];
   readonly output: string;
+  readonly showRisky?: boolean;
 }
 
 const TIMEOUT_MS = 180_000;
@@ -36,7 +37,7 @@ async function printRoute(
   host: CommandHost,
   sources: readonly SourceDefinition[],
   text: string,
-  { method, header: headers = [], output, ...cluster }: RouteFlags,
+  { method, header: headers = [], output, showRisky, ...cluster }: RouteFlags,
 ): Promise<void> {
   const url = parseUrl(text, headers);
   const [{ explainRoute }, { formatExplanation }, { loadRoutingState }, { silent }, { withProblems }] =
@@ -54,7 +55,7 @@ async function printRoute(
   );
   const routed = explainRoute(state, { url, method: method.toUpperCase(), headers }, parseUrl(text, []).hostname);
   const { explanations, paragraphs } = await withProblems(routed, url, (question) =>
-    host.diagnoseRoute(cluster, question),
+    host.diagnoseRoute(cluster, { ...question, showRisky }),
   );
   if (output === 'json') return console.log(JSON.stringify(explanations, null, 2));
   if (explanations.length > 0) console.log(explanations.map(formatExplanation).join('\n\n'));
@@ -72,6 +73,7 @@ export function defineExplainRoute(command: Command, host: CommandHost, sources:
     .option('-X, --method <method>', 'Method of the request', 'GET')
     .option('-H, --header <header>', 'Header of the request, as "NAME: VALUE"; may be repeated', addHeader)
     .addOption(outputOption())
+    .addOption(showRiskyOption())
     .addOption(namespaceOption('Namespace of a pod named "route"').hideHelp())
     .addHelpText('after', HELP)
     .action(async (url: string | undefined, flags: RouteFlags) => {

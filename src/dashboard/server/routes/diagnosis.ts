@@ -42,7 +42,8 @@ export async function diagnosis({ cluster, body, signal }: RouteCall): Promise<D
     const diagnose = (scope: string) =>
       diagnoseCluster(
         client,
-        { namespace: scope, object, kubectlFlags: cluster.kubectlFlags },
+        // The page shows risky commands only after a click.
+        { namespace: scope, object, kubectlFlags: cluster.kubectlFlags, showRisky: true },
         { logs: object ? 'all' : 'failing', ports: true, openPorts },
         cluster.clock.now(),
       );

@@ -1,7 +1,7 @@
 import { denialAnnotations } from '../../../apiserver/audit/denial-log.ts';
 import { deniedByPolicy } from '../../../explain/admission.ts';
 import type { DeniedRequest } from '../../../explain/audit-log.ts';
-import { explanationOf } from '../../../explain/denied.ts';
+import { explanationOf, remedyLines } from '../../../explain/denied.ts';
 import { stringField } from '../http/messages.ts';
 import type { RouteCall } from './route.ts';
 
@@ -59,6 +59,7 @@ function deniedRequestOf(text: string, defaultNamespace: string): DeniedRequest 
 export async function explainDenial({ cluster, body, signal }: RouteCall): Promise<string[]> {
   const request = deniedRequestOf(stringField(body, 'message'), stringField(body, 'namespace', '') || 'NAMESPACE');
   if (!request) return [];
-  const { why, remedy } = await cluster.withClient(signal, (client) => explanationOf(request, client));
-  return [...why, ...(remedy.length > 0 ? ['', 'To allow it:', ...remedy.map((line) => `  ${line}`)] : [])];
+  const explanation = await cluster.withClient(signal, (client) => explanationOf(request, client));
+  const remedy = remedyLines(explanation, '"skiff explain denied --show-risky" prints its command.');
+  return [...explanation.why, ...(remedy.length > 0 ? ['', ...remedy] : [])];
 }

@@ -164,7 +164,7 @@ test.each([
   ['forbidden: User "ann" cannot get path "/metrics"', '--non-resource-url=/metrics'],
   [
     'pods "p" is forbidden: exceeded quota: q, requested: pods=1, used: pods=2, limited: pods=2',
-    'kubectl patch resourcequota q --namespace=shop',
+    'Risk: A higher quota lets every workload of the namespace use more.',
   ],
   ['admission webhook "w.example" denied the request: no', 'Denied by admission webhook w.example: no'],
 ])('explains the denial %s', async (message, expected) => {

@@ -34,13 +34,38 @@ const Evidence = ({ finding }: { readonly finding: Finding }) =>
     </p>
   ));
 
-function Commands({ finding: { remedy } }: { readonly finding: Finding }) {
-  if (remedy.commands.length === 0) return null;
-  const inputs = Object.entries(remedy.inputs).map(([name, meaning]) => `# First set ${name} to ${meaning}.`);
-  return <Answer label="commands" lines={[...inputs, ...remedy.commands]} copied={remedy.commands} />;
+function CommandLines({
+  label,
+  commands,
+  inputs,
+}: { readonly label: string } & Pick<Finding['remedy'], 'commands' | 'inputs'>) {
+  if (commands.length === 0) return null;
+  const needed = Object.entries(inputs)
+    .filter(([name]) => commands.some((command) => command.includes(`{${name}:?}`)))
+    .map(([name, meaning]) => `# First set ${name} to ${meaning}.`);
+  return <Answer label={label} lines={[...needed, ...commands]} copied={commands} />;
 }
 
-/** With `expanded`, the evidence and the commands are shown at once. */
+const Commands = ({ finding: { remedy } }: { readonly finding: Finding }) => (
+  <CommandLines label="commands" commands={remedy.commands} inputs={remedy.inputs} />
+);
+
+function RiskyStep({ finding: { remedy } }: { readonly finding: Finding }) {
+  if (remedy.risk === 'safe') return null;
+  return (
+    <>
+      <p>
+        <strong>Risk:</strong> {remedy.cost}
+      </p>
+      <details>
+        <summary>Show the risky commands</summary>
+        <CommandLines label="risky commands" commands={remedy.riskyCommands} inputs={remedy.inputs} />
+      </details>
+    </>
+  );
+}
+
+/** With `expanded`, the evidence and the safe commands are shown at once. */
 export function Findings({
   findings,
   expanded,
@@ -84,6 +109,7 @@ export function Findings({
                 </details>
               )
             )}
+            <RiskyStep finding={finding} />
           </li>
         );
       })}
