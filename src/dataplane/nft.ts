@@ -1,4 +1,5 @@
-import { CommandError, type Run, run } from '../utils/process/run.ts';
+import { type Run, run } from '../utils/process/run.ts';
+import { applyScript } from './kernel-probe.ts';
 import type { TableListing } from './table.ts';
 
 /** The nftables operations that the proxy needs. */
@@ -14,9 +15,7 @@ export interface Nft {
 /** nftables through the `nft` program (0.9.8 or newer). */
 export function createNft(execute: Run = run): Nft {
   return {
-    apply: async (script) => {
-      await execute('nft', ['-f', '-'], script);
-    },
+    apply: (script) => applyScript(execute, script),
     // Not `list table` or `list chain`: nft 1.0.6 then fetches every set element, even with --terse.
     list: async (table) => {
       const listings = ['chains', 'sets', 'maps'].map((kind) => listTable(execute, kind, table));
@@ -34,17 +33,6 @@ export function createNft(execute: Run = run): Nft {
 async function listTable(execute: Run, kind: string, table: string): Promise<string | undefined> {
   const listing = await execute('nft', ['--terse', 'list', kind, table.split(' ')[0] ?? '']);
   return listing.split(/^table /m).find((block) => block.startsWith(`${table} {`));
-}
-
-/** Runs a script without committing it. Returns the first line of the error if nft or the kernel refuses it. */
-export async function checkScript(execute: Run, script: string): Promise<string | undefined> {
-  try {
-    await execute('nft', ['--check', '-f', '-'], script);
-    return undefined;
-  } catch (error) {
-    if (!(error instanceof CommandError) || error.code === undefined) throw error;
-    return /Error: (.*)/.exec(error.message)?.[1] ?? error.message;
-  }
 }
 
 /**

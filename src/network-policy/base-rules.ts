@@ -35,7 +35,9 @@ export function baseFragment(): Fragment {
     [
       'check-source',
       hook('prerouting', -310, [
-        `${NEIGHBOR_DISCOVERY} fib daddr type != unicast accept`,
+        // Neighbour discovery may have another source than the pod's address. The kernel forwards neither form.
+        `${NEIGHBOR_DISCOVERY} ip6 saddr fe80::/10 accept`,
+        `${NEIGHBOR_DISCOVERY} ip6 daddr ff02::/16 accept`,
         ...perFamily(({ ip, suffix }) => [
           `iifname . ${ip} saddr @pod-sources-${suffix} accept`,
           `${ip} saddr @pod-ips-${suffix} drop`,

@@ -1,6 +1,7 @@
 import type { Fragment } from '../dataplane/fragment.ts';
+import { checkScript } from '../dataplane/kernel-probe.ts';
 import { type KernelNames, policyTableName, TRANSACTION_MARKER } from '../dataplane/names.ts';
-import { bisectRejected, checkScript, createNft, deleteTableScript, type Nft } from '../dataplane/nft.ts';
+import { bisectRejected, createNft, deleteTableScript, type Nft } from '../dataplane/nft.ts';
 import { TableModel } from '../dataplane/table.ts';
 import { paced } from '../utils/async/turns.ts';
 import { messageOf } from '../utils/errors/message-of.ts';

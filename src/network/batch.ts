@@ -1,3 +1,4 @@
+import { explainCommandFailure } from '../dataplane/kernel-features.ts';
 import { messageOf } from '../utils/errors/message-of.ts';
 import type { Run } from '../utils/process/run.ts';
 import { isPodLinkName } from './host-state.ts';
@@ -16,7 +17,8 @@ export async function runBatch(run: Run, program: 'ip' | 'bridge' | 'tc', comman
     const output = messageOf(error).replace(/^\w+: /, '');
     const failures = output.replace(FAILURE, (_, message: string, line: string) => {
       const command = commands[Number(line) - 1] ?? '';
-      return MISSING_DEVICE.test(message) && isPodLinkName(deviceOf(command)) ? '' : `${message} (${command})`;
+      if (MISSING_DEVICE.test(message) && isPodLinkName(deviceOf(command))) return '';
+      return `${explainCommandFailure(command, message) ?? message} (${command})`;
     });
     if (failures.trim()) throw new Error(`${program}: ${failures.trim().replace(/\n+/g, '\n')}`);
   });

@@ -3,6 +3,7 @@ import { CLUSTER_TRAFFIC_MARK, kernelNames, MASQUERADE_MARK } from '../dataplane
 import { familyOf, familyOfRange, type IPFamily } from '../utils/net/ip.ts';
 import { endpointMapDeclarations } from './endpoint-maps.ts';
 import { isLoopback, type NodeInfo, podRangeOf } from './node-info.ts';
+import { FROM_HOST } from './route-lookups.ts';
 import { syntaxOf } from './syntax.ts';
 
 /** Hooks, dispatch and masquerading: everything that does not depend on Services. */
@@ -41,7 +42,7 @@ export function baseFragment(family: IPFamily, node: NodeInfo): Fragment {
   chain('services', [
     podRange
       ? `${ip} daddr @cluster-ips ${ip} saddr != ${podRange} jump mark-for-masquerade`
-      : `${ip} daddr @cluster-ips fib saddr type local jump mark-for-masquerade`,
+      : `${ip} daddr @cluster-ips ${FROM_HOST} jump mark-for-masquerade`,
     `${dispatchKey} vmap @service-ips`,
     `${nodePortKey} vmap @service-nodeports`,
     `${ip} daddr vmap @all-ports-ips`,

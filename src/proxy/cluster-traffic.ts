@@ -2,6 +2,7 @@ import { type Chain, elementKey, type Fragment } from '../dataplane/fragment.ts'
 import { MASQUERADE_MARK, type VxlanIdentity } from '../dataplane/names.ts';
 import { familyOf, type IPFamily } from '../utils/net/ip.ts';
 import { type NodeInfo, podRangeOf } from './node-info.ts';
+import { onReversePath } from './route-lookups.ts';
 import { syntaxOf } from './syntax.ts';
 
 const POD_LINK = 'iifname "veth*"';
@@ -19,7 +20,7 @@ export function clusterTrafficFragment(
   if (!podRange) return undefined;
   const { ip, address } = syntaxOf[family];
   const vxlan = node.vxlan && matchVxlan(node.vxlan);
-  const fromPods = `${ip} saddr ${podRange} fib saddr . iif oif exists`;
+  const fromPods = `${ip} saddr ${podRange} ${onReversePath(family, node)}`;
   const inbound = [
     // From local pods. The interface keeps a neighbour from claiming a pod's address.
     node.externalPodNetwork ? fromPods : `${POD_LINK} ${ip} saddr ${podRange}`,

@@ -1,21 +1,18 @@
 import { type Chain, elementKey, type Fragment } from '../dataplane/fragment.ts';
 import type { HostPort } from '../dataplane/host-ports.ts';
-import { type IPFamily, joinHostPort } from '../utils/net/ip.ts';
+import { familyOf, type IPFamily, joinHostPort } from '../utils/net/ip.ts';
 import { LOCALHOST, publishOnLocalhost } from './localhost.ts';
+import { localhostSource, type NodeInfo } from './node-info.ts';
+import { toLocalAddress } from './route-lookups.ts';
 import { syntaxOf } from './syntax.ts';
 
-/**
- * DNAT from the host's addresses to pods, which see the client's address. Of two claims to a port the last wins.
- * `onlyAt` limits the ports without a hostIP to one address.
- */
-export function hostPortFragment(
-  family: IPFamily,
-  ports: readonly HostPort[],
-  onLocalhost: boolean,
-  onlyAt?: string,
-): Fragment {
+/** DNAT from the host's addresses to pods, which see the client's address. Of two claims to a port the last wins. */
+export function hostPortFragment(family: IPFamily, ports: readonly HostPort[], node: NodeInfo): Fragment {
+  const onLocalhost = family === 'IPv4' && localhostSource(node) !== undefined;
+  // Limits the ports without a hostIP to one address.
+  const onlyAt = node.hostPortsOnNodeIPs ? node.nodeIPs.find((ip) => familyOf(ip) === family) : undefined;
   const { ip, address, loopback } = syntaxOf[family];
-  const entry = [`${ip} daddr != ${loopback} fib daddr type local jump host-ports`];
+  const entry = [`${ip} daddr != ${loopback} ${toLocalAddress(family, node)} jump host-ports`];
   const lookUps = [
     `${ip} daddr . meta l4proto . th dport vmap @host-ip-ports`,
     `${onlyAt ? `${ip} daddr ${onlyAt} ` : ''}meta l4proto . th dport vmap @host-ports`,

@@ -1,3 +1,4 @@
+import type { NftFeatureName } from '../dataplane/kernel-features.ts';
 import type { KernelNames, VxlanIdentity } from '../dataplane/names.ts';
 import { familyOf, familyOfRange, type IPFamily, rangeContains } from '../utils/net/ip.ts';
 import type { NodeTopology } from './topology.ts';
@@ -24,6 +25,8 @@ export interface NodeInfo extends NodeTopology {
   readonly localhostPriority?: number;
   /** Enables the shared endpoint maps of endpoint-maps.ts. */
   readonly useEndpointMaps?: boolean;
+  /** Expressions that the kernel does not have. */
+  readonly lacks?: readonly NftFeatureName[];
   /** Another program implements Services, so they get no rules. */
   readonly externalProxy?: boolean;
   /** Another CNI plugin connects pods, and masquerades their traffic. */

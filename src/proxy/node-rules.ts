@@ -6,13 +6,15 @@ import { hostPortFragment } from './host-ports.ts';
 import type { Listeners } from './listeners.ts';
 import { LOCALHOST, localhostFragment, localhostPortsOf } from './localhost.ts';
 import { localhostSource, type NodeInfo } from './node-info.ts';
+import { type RouteFacts, routeFragment } from './route-lookups.ts';
 import type { ServicePortInfo } from './service-ports.ts';
 
 /** Fragment owners. "~" sorts after every "namespace/name", so a Service wins a port that a pod also claims. */
 export const HOST_PORTS = '~host-ports';
 export const PEERS = '~peers';
 export const LISTENERS = '~listeners';
-export const NODE_OWNERS = [HOST_PORTS, PEERS, LISTENERS];
+export const ROUTES = '~routes';
+export const NODE_OWNERS = [HOST_PORTS, PEERS, LISTENERS, ROUTES];
 
 const DNS_PORT = 53;
 
@@ -22,6 +24,7 @@ export class NodeRules {
   podHostPorts: readonly HostPort[] = [];
   peerIPs: readonly string[] = [];
   listeners: Listeners = new Map();
+  routes: RouteFacts = { localIPs: [], linksToPods: [] };
   readonly #localhostPorts = new Map<string, readonly string[]>();
 
   /** The pods' host ports, and port 53 of the node's DNS server for queries from other nodes. */
@@ -39,13 +42,11 @@ export class NodeRules {
     dirty: ReadonlySet<string>,
     node: NodeInfo,
   ): void {
-    const source = family === 'IPv4' ? localhostSource(node) : undefined;
-    if (dirty.has(HOST_PORTS)) {
-      const onlyAt = node.hostPortsOnNodeIPs ? node.nodeIPs.find((ip) => familyOf(ip) === family) : undefined;
-      fragments.set(HOST_PORTS, hostPortFragment(family, this.hostPorts(family, node), source !== undefined, onlyAt));
-    }
+    if (dirty.has(ROUTES)) fragments.set(ROUTES, routeFragment(family, node, this.routes));
+    if (dirty.has(HOST_PORTS)) fragments.set(HOST_PORTS, hostPortFragment(family, this.hostPorts(family, node), node));
     if (dirty.has(PEERS)) fragments.set(PEERS, clusterTrafficFragment(family, node, this.peerIPs));
     if (family === 'IPv6') return;
+    const source = localhostSource(node);
     let changed = dirty.has(LISTENERS);
     for (const [owner, fragment] of fragments) {
       const ports = localhostPortsOf(fragment);

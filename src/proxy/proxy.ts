@@ -23,8 +23,9 @@ import { HealthCheckServers, healthCheckOf } from './health-check.ts';
 import { type Listeners, readListeners } from './listeners.ts';
 import { ProxyMetrics } from './metrics.ts';
 import type { NodeInfo } from './node-info.ts';
-import { HOST_PORTS, LISTENERS, NODE_OWNERS, NodeRules, PEERS } from './node-rules.ts';
+import { HOST_PORTS, LISTENERS, NODE_OWNERS, NodeRules, PEERS, ROUTES } from './node-rules.ts';
 import { PublishedPorts } from './published-ports.ts';
+import type { RouteFacts } from './route-lookups.ts';
 import { isProxied, servicePorts, sizeProblem } from './service-ports.ts';
 
 export interface ProxyOptions extends NodeInfo {
@@ -50,6 +51,8 @@ export interface RunningProxy {
   setHostPorts(ports: readonly HostPort[]): void;
   /** The addresses of the other nodes. */
   setPeers(ips: readonly string[]): void;
+  /** Needed only if the kernel lacks `fib`. */
+  setRoutes(routes: RouteFacts): void;
   setPortGrants(grants: PortGrants): void;
   /** See `NodeServices.reservePorts`. */
   reservePorts(requests: readonly PortRequest[]): Promise<readonly PortAnswer[]>;
@@ -217,6 +220,12 @@ class ServiceProxy implements RunningProxy {
     this.#nodeRules.peerIPs = ips;
     this.#published.peerIPs = new Set(ips);
     this.#mark(PEERS);
+  }
+
+  setRoutes(routes: RouteFacts): void {
+    if (deepEqual(routes, this.#nodeRules.routes)) return;
+    this.#nodeRules.routes = routes;
+    this.#mark(ROUTES);
   }
 
   setPortGrants(grants: PortGrants): void {

@@ -1,5 +1,6 @@
 import type { Fragment } from '../dataplane/fragment.ts';
-import { bisectRejected, checkScript } from '../dataplane/nft.ts';
+import { checkScript } from '../dataplane/kernel-probe.ts';
+import { bisectRejected } from '../dataplane/nft.ts';
 import { TableModel } from '../dataplane/table.ts';
 import type { IPFamily } from '../utils/net/ip.ts';
 import type { Run } from '../utils/process/run.ts';

@@ -200,8 +200,8 @@ describe('external traffic', () => {
     const rules = lead(fragment, 'service-nodeports', 'tcp . 30080') ?? [];
     expect(rules).toEqual([
       expect.stringMatching(/^ip saddr 10\.244\.0\.0\/16 goto service-/),
-      'fib saddr type local jump mark-for-masquerade',
-      expect.stringMatching(/^fib saddr type local goto service-/),
+      'meta iif 0 jump mark-for-masquerade',
+      expect.stringMatching(/^meta iif 0 goto service-/),
       expect.stringMatching(/^goto local-/),
     ]);
     const last = rules[3] ?? '';

@@ -4,6 +4,8 @@ import { type IPFamily, joinHostPort, rangeContains } from '../utils/net/ip.ts';
 import { addMappedEndpoints, MAX_MAPPED_ENDPOINTS } from './endpoint-maps.ts';
 import { LOCALHOST, publishOnLocalhost } from './localhost.ts';
 import { localhostSource, type NodeInfo, podRangeOf } from './node-info.ts';
+import { randomChoice } from './random-choice.ts';
+import { FROM_HOST } from './route-lookups.ts';
 import type { ProxyEndpoint, ServicePortInfo } from './service-ports.ts';
 import { type FamilySyntax, syntaxOf } from './syntax.ts';
 import { categorizeEndpoints } from './topology.ts';
@@ -79,9 +81,8 @@ class FragmentBuilder implements ServiceFragment {
     const endpoints = staying.length > 0 ? staying : usable;
     const chainName = `all-ports-${chainSuffix(port)}`;
     const [only] = endpoints;
-    const targets = endpoints.map(({ ip }, i) => `${i} : ${ip}`).join(', ');
-    const target =
-      endpoints.length === 1 && only ? only.ip : `numgen random mod ${endpoints.length} map { ${targets} }`;
+    const targets = endpoints.map(({ ip }) => ip);
+    const target = endpoints.length === 1 && only ? only.ip : randomChoice('map', targets, this.#node);
     this.chains.set(chainName, { rules: [`dnat to ${target}`] });
     this.#element('all-ports-ips', port.clusterIP, `goto ${chainName}`);
   }
@@ -106,7 +107,7 @@ class FragmentBuilder implements ServiceFragment {
       if (to.cluster.length > 0) {
         const podRange = podRangeOf(this.#node, this.#family);
         if (podRange) rules.push(`${ip} saddr ${podRange} goto ${to.clusterChain}`);
-        rules.push('fib saddr type local jump mark-for-masquerade', `fib saddr type local goto ${to.clusterChain}`);
+        rules.push(`${FROM_HOST} jump mark-for-masquerade`, `${FROM_HOST} goto ${to.clusterChain}`);
       }
       // Neither masqueraded nor sent to a pod address, these would not be recognised as the cluster's traffic.
       if (to.local.some((endpoint) => this.#node.nodeIPs.includes(endpoint.ip)))
@@ -173,7 +174,7 @@ class FragmentBuilder implements ServiceFragment {
     }
     const rules: string[] = [];
     const verdicts: string[] = [];
-    endpoints.forEach((endpoint, i) => {
+    for (const endpoint of endpoints) {
       const id = digest(`${chainSuffix(port)} ${endpoint.ip} ${endpoint.port} ${port.affinitySeconds}`);
       const set = `affinity-${id}`;
       this.sets.set(set, {
@@ -185,17 +186,17 @@ class FragmentBuilder implements ServiceFragment {
         rules: [`update @${set} { ${ip} saddr }`, `meta l4proto ${port.protocol} ${this.#dnat([endpoint])}`],
       });
       rules.push(`${ip} saddr @${set} goto endpoint-${id}`);
-      verdicts.push(`${i} : goto endpoint-${id}`);
-    });
-    rules.push(`numgen random mod ${endpoints.length} vmap { ${verdicts.join(', ')} }`);
+      verdicts.push(`goto endpoint-${id}`);
+    }
+    rules.push(randomChoice('vmap', verdicts, this.#node));
     this.chains.set(chainName, { rules });
   }
 
   #dnat(endpoints: readonly ProxyEndpoint[]): string {
     const [only] = endpoints;
     if (endpoints.length === 1 && only) return `dnat to ${joinHostPort(only.ip, only.port)}`;
-    const targets = endpoints.map((endpoint, i) => `${i} : ${endpoint.ip} . ${endpoint.port}`);
-    return `dnat ${this.#syntax.ip} to numgen random mod ${endpoints.length} map { ${targets.join(', ')} }`;
+    const targets = endpoints.map((endpoint) => `${endpoint.ip} . ${endpoint.port}`);
+    return `dnat ${this.#syntax.ip} to ${randomChoice('map', targets, this.#node)}`;
   }
 }
 

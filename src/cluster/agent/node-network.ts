@@ -12,6 +12,7 @@ import { SyncLoop } from '../../client/sync-loop.ts';
 import type { NodeDnsServer, NodeServices } from '../../component-base/addon.ts';
 import { NODE_DNS_PORT } from '../../component-base/service-addresses.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
+import { lackingNftFeatures, requireKernelFeatures } from '../../dataplane/kernel-probe.ts';
 import { startMonitor } from '../../dataplane/monitor.ts';
 import { FLOATING_ADDRESS_METRIC, kernelNames } from '../../dataplane/names.ts';
 import { canRewritePackets, supportsNumgenKeys } from '../../dataplane/nft.ts';
@@ -19,6 +20,7 @@ import { memberPorts } from '../../etcd/record.ts';
 import { followNetworkConfig } from '../../membership/join/network-config.ts';
 import { startBandwidthLimits } from '../../network/bandwidth.ts';
 import { watchClusterView } from '../../network/cluster-view.ts';
+import { readHostState } from '../../network/host-state.ts';
 import { startLoadBalancerIPs } from '../../network/load-balancer-ips.ts';
 import { watchHostPorts } from '../../network/pod-host-ports.ts';
 import { PodNetwork } from '../../network/pod-network.ts';
@@ -40,6 +42,7 @@ import { followNodeIPs } from './node-addresses.ts';
 import { watchPortGrants } from './port-grants.ts';
 import { removeBlankCacheEntries, removeBlankLeases } from './power-cut-repair.ts';
 import { type ProxyFlags, readProxyFlags } from './proxy-flags.ts';
+import { routeFactsOf } from './route-facts.ts';
 import { followServerAddresses } from './server-addresses.ts';
 
 export interface NodeNetworkOptions extends ProxyFlags {
@@ -92,6 +95,17 @@ export async function startNodeNetwork(options: NodeNetworkOptions): Promise<Nod
   const common = { informers, nodeName, names, clusterCIDRs, externalPodNetwork, externalProxy, run, clock, log };
   const bindAddresses = readProxyFlags(options);
 
+  const [lacks, rewrites, hasNumgenKeys] = await Promise.all([
+    lackingNftFeatures(run, ['numgen', ...families.map((family) => `fib${family}` as const)]),
+    canRewritePackets(run),
+    supportsNumgenKeys(run),
+    requireKernelFeatures(run, [
+      ...(families.includes('IPv6') ? (['ip6'] as const) : []),
+      ...(settings.disabled.includes('network-policy') ? [] : (['inet'] as const)),
+    ]),
+  ]);
+  if (lacks.length > 0) log.info({ lacks }, 'the kernel lacks optional nftables expressions, using rules without them');
+
   removeBlankCacheEntries(paths.containerd.dir);
   // Without the cluster's interface this is the first start since the boot.
   if (!existsSync(`/proc/sys/net/ipv4/conf/${names.device}`))
@@ -110,11 +124,7 @@ export async function startNodeNetwork(options: NodeNetworkOptions): Promise<Nod
   });
   let routing: SyncLoop | undefined;
   const addresses = followNodeIPs(options);
-  const [rewrites, useEndpointMaps, firstNodeIPs] = await Promise.all([
-    canRewritePackets(run),
-    supportsNumgenKeys(run),
-    podNetwork.claim(addresses.current),
-  ]);
+  const firstNodeIPs = await podNetwork.claim(addresses.current);
   if (!rewrites) log.warn('the kernel refuses packet rewriting (user namespace?): no ports are published on localhost');
   const wireguard = new WireGuard({
     ...common,
@@ -148,6 +158,11 @@ export async function startNodeNetwork(options: NodeNetworkOptions): Promise<Nod
     await removePortmapLeftovers(run, names.table, true);
     await podNetwork.setPodLinkSysctl('route_localnet', '0');
   });
+  const routeFacts = lacks.some((name) => name !== 'numgen')
+    ? new SyncLoop('the sets that replace fib', common, async (): Promise<void> => {
+        proxy.setRoutes(routeFactsOf(await readHostState(run), clusterCIDRs));
+      })
+    : undefined;
   const grants = watchPortGrants({ client, clock, log }, (data) => proxy.setPortGrants(data));
   const lists = [pods, grants, informers.informer(services), informers.informer(endpointslices)];
   const proxy = startProxy({
@@ -158,7 +173,8 @@ export async function startNodeNetwork(options: NodeNetworkOptions): Promise<Nod
     canRewritePackets: rewrites,
     hostPortsOnNodeIPs: options.hostPortAddresses === 'node',
     localhostPriority: options.localhostPriority,
-    useEndpointMaps,
+    lacks,
+    useEndpointMaps: hasNumgenKeys && !lacks.includes('numgen'),
     reservedPorts: ownPorts(settings, options, externalProxy ? undefined : bindAddresses.healthz?.port),
     recorder,
     inputsReady: Promise.all([
@@ -166,7 +182,9 @@ export async function startNodeNetwork(options: NodeNetworkOptions): Promise<Nod
       config.confirmed,
       view.synced,
       ...lists.map((informer) => informer.hasSynced),
-    ]).then(() => loops.onListed()),
+    ])
+      .then(() => loops.onListed())
+      .then(() => routeFacts?.sync()),
     log: proxyLog,
   });
   const repair = startRuleRepair({ table: names.table, families, proxy, wireguard, clock, log });
@@ -190,6 +208,7 @@ export async function startNodeNetwork(options: NodeNetworkOptions): Promise<Nod
     if (line.includes(` metric ${FLOATING_ADDRESS_METRIC} `)) return;
     podNetwork.observe(line);
     loops.routing.syncSoon();
+    routeFacts?.syncSoon();
     loadBalancers.observe(line);
     bandwidth?.resync();
   };
@@ -210,7 +229,7 @@ export async function startNodeNetwork(options: NodeNetworkOptions): Promise<Nod
     setDnsServer: (server) => loops.setDnsServer(server),
     reservePorts: (requests) => proxy.reservePorts(requests),
     async stop() {
-      const watchers = [addresses, view, pods, grants, cniConfig, monitor, status];
+      const watchers = [addresses, view, pods, grants, cniConfig, monitor, status, routeFacts];
       const parts = [config, wireguard, repair, loadBalancers, bandwidth, loops.routing, loops.podServices, portmap];
       await Promise.all([...watchers, ...parts].map((part) => part?.stop()));
       await proxy.stop();

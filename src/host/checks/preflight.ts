@@ -3,6 +3,9 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { readIfPresent } from '../../data-dir/files.ts';
 import { skiffCommand } from '../../data-dir/invocation.ts';
+import { requireKernelFeatures } from '../../dataplane/kernel-probe.ts';
+import { CGROUP_MOUNT } from '../../kubelet/cgroups/cgroup-fs.ts';
+import { requireCgroupControllers } from '../../kubelet/cgroups/required-controllers.ts';
 import { cniPackage, installHint, programPackages } from '../../supervisor/packages.ts';
 import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
 import { isErrno } from '../../utils/errors/errno.ts';
@@ -46,9 +49,16 @@ export function checkHostsFile(exists: (file: string) => boolean = existsSync): 
   );
 }
 
-/** Throws a ConfigurationError if a program is too old, or the kernel refuses nftables. Returns warnings. */
-export const checkInstalledPrograms = (): Promise<string[]> =>
-  checkPrograms({ run, findProgram, cniBinDir: findCniBinDir() ?? '', osRelease: readOsRelease() });
+/** Throws a ConfigurationError if a program is too old, or the kernel lacks what every node needs. Returns warnings. */
+export async function checkInstalledPrograms(): Promise<string[]> {
+  const programs = checkPrograms({ run, findProgram, cniBinDir: findCniBinDir() ?? '', osRelease: readOsRelease() });
+  const kernel = Promise.all([requireKernelFeatures(run), requireCgroupControllers(CGROUP_MOUNT)]);
+  await Promise.allSettled([programs, kernel]);
+  // A broken program comes first, because it also fails the kernel's probes.
+  const warnings = await programs;
+  await kernel;
+  return warnings;
+}
 
 const readOsRelease = () => readIfPresent('/etc/os-release') ?? readIfPresent('/usr/lib/os-release') ?? '';
 

@@ -81,7 +81,7 @@ const nftablesProblem = ({ run }: ProgramHost): Promise<string | undefined> =>
   run('nft', ['list', 'chains']).then(
     () => undefined,
     (error: unknown) =>
-      `Cannot use nftables (${firstLine(messageOf(error))}). Load the nf_tables kernel module; a container needs --privileged.`,
+      `Cannot use nftables (${firstLine(messageOf(error))}). Load the nf_tables kernel module (CONFIG_NF_TABLES); a container needs --privileged.`,
   );
 
 const upgradeHint = ({ osRelease }: ProgramHost, packageName: string) =>

@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
+import { applyScript } from '../../dataplane/kernel-probe.ts';
 import { listMainRoutes } from '../../dataplane/main-routes.ts';
 import { deleteTableScript } from '../../dataplane/nft.ts';
 import { jsonParse } from '../../utils/json-parse.ts';
@@ -78,7 +79,7 @@ export async function syncNodeLinks(network: NodeNetwork): Promise<void> {
 }
 
 export async function applyNodeTable(network: NodeNetwork): Promise<void> {
-  await run('nft', ['-f', '-'], renderNodeTable(network));
+  await applyScript(run, renderNodeTable(network));
 }
 
 /** "" if the table is missing. */

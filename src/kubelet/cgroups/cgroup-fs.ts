@@ -6,6 +6,7 @@ import { ignoreErrno, isErrno } from '../../utils/errors/errno.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
 import type { Logger } from '../../utils/log.ts';
 import { killAll } from '../../utils/process/kill-all.ts';
+import { missingControllers, REQUIRED } from './required-controllers.ts';
 import { cpuQuota } from './resources.ts';
 import { type GroupUsage, readGroupUsage } from './usage.ts';
 import { type CgroupValues, sharesOfWeight, weightOfShares } from './values.ts';
@@ -13,7 +14,6 @@ import { type CgroupValues, sharesOfWeight, weightOfShares } from './values.ts';
 export const CGROUP_MOUNT = '/sys/fs/cgroup';
 /** cgroup v1 shows about this much, less a page, where there is no limit. */
 const UNLIMITED = 2 ** 62;
-const REQUIRED = ['cpu', 'memory'];
 const V1_CONTROLLERS = [...REQUIRED, 'pids'];
 const V2_CONTROLLERS = ['cpu', 'cpuset', 'memory', 'pids', 'io', 'hugetlb'];
 /** A process may fork while the others are being moved. */
@@ -36,9 +36,7 @@ export class CgroupFs {
 
   /** On cgroup v1 a missing hierarchy would turn into plain files that limit nothing. */
   async requireControllers(): Promise<void> {
-    const missing = this.unified
-      ? await missingFrom(join(this.mount, 'cgroup.controllers'))
-      : REQUIRED.filter((name) => !existsSync(this.#file(name, '', 'cgroup.procs')));
+    const missing = await missingControllers(this.mount);
     if (missing.length > 0)
       throw new Error(`missing controllers: ${missing.join(', ')} (see the kernel parameter cgroup_enable=memory)`);
   }

@@ -20,7 +20,7 @@ export interface DockerDnsOptions {
 
 const TABLE = 'ip skiff-docker-dns';
 
-const redirectScript = (server: string) => `add table ${TABLE}
+export const redirectScript = (server: string) => `add table ${TABLE}
 flush table ${TABLE}
 table ${TABLE} {
   chain output {

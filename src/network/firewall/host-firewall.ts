@@ -1,3 +1,4 @@
+import { CONNMARK_MATCH, missingFeatureText } from '../../dataplane/kernel-features.ts';
 import { CLUSTER_TRAFFIC_MARK } from '../../dataplane/names.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
 import type { IPFamily } from '../../utils/net/ip.ts';
@@ -73,7 +74,7 @@ async function readIptables(run: Run, program: IptablesProgram): Promise<Firewal
   return {
     name: program,
     chains: parseIptablesChains(listing),
-    apply(changes, owner) {
+    async apply(changes, owner) {
       const commands = changes.flatMap(({ chain, insertAt, remove }) => {
         const deletions = remove.map(({ id }) => deletion(id));
         if (insertAt === undefined) return deletions;
@@ -81,7 +82,10 @@ async function readIptables(run: Run, program: IptablesProgram): Promise<Firewal
         const where = insertAt === chain.rules.length ? `-A ${chain.name}` : `-I ${chain.name} ${number}`;
         return [...deletions, `${where} ${match} -m comment --comment "${ruleComment(owner)}" -j ACCEPT`];
       });
-      return applyIptables(run, program, 'filter', commands);
+      await applyIptables(run, program, 'filter', commands).catch((error: unknown) => {
+        if (!/connmark.*missing kernel module|No chain\/target\/match/.test(messageOf(error))) throw error;
+        throw new Error(missingFeatureText(CONNMARK_MATCH), { cause: error });
+      });
     },
   };
 }

@@ -4,6 +4,7 @@ import { agentNodes } from '../../client/agent-nodes.ts';
 import type { Client } from '../../client/client.ts';
 import type { Informer, InformerFactory } from '../../client/informer.ts';
 import { ingressUser } from '../../dataplane/ingress-user.ts';
+import { applyScript } from '../../dataplane/kernel-probe.ts';
 import type { KernelNames } from '../../dataplane/names.ts';
 import { createNft } from '../../dataplane/nft.ts';
 import { nftEventReader } from '../../dataplane/nft-events.ts';
@@ -122,7 +123,7 @@ export class WireGuard {
     if (script === this.#appliedGuard) return host;
     // Set first, so that a flush during the transaction is not forgotten.
     this.#appliedGuard = script;
-    await run('nft', ['-f', '-'], script).catch((error: unknown) => {
+    await applyScript(run, script).catch((error: unknown) => {
       this.#appliedGuard = undefined;
       throw error;
     });

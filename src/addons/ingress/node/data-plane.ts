@@ -52,7 +52,7 @@ export function startDataPlane(
     services: () => translator.services.store.list(),
     changed: loop.trigger,
   });
-  const udp = new UdpProxy(udpTableOf(context), run);
+  const udp = new UdpProxy(udpTableOf(context), run, localAddresses);
   const metrics = new MetricsEndpoint(() => haproxy.metrics(), log);
   let verifiedAt = clock.now();
   let lastFailure = '';

@@ -11,7 +11,7 @@ export interface UdpFrontend {
   readonly shares: readonly { readonly weight: number; readonly endpoint?: Endpoint }[];
 }
 
-const DICE = 1_000_000;
+const RANDOM_MAX = 2 ** 32 - 1;
 
 export function udpFrontends(sockets: readonly Socket[], lookup: EndpointLookup): UdpFrontend[] {
   return sockets.flatMap(({ address, port, listeners: [listener] }) => {
@@ -28,8 +28,8 @@ export function udpFrontends(sockets: readonly Socket[], lookup: EndpointLookup)
   });
 }
 
-/** An nft script that replaces the table, or deletes it if there are no frontends. */
-export function renderUdpTable(table: string, frontends: readonly UdpFrontend[]): string {
+/** An nft script that replaces the table, or deletes it if there are no frontends. `localIPs` replace `fib` where the kernel lacks it. */
+export function renderUdpTable(table: string, frontends: readonly UdpFrontend[], localIPs?: readonly string[]): string {
   const reset = `table ${table}\ndelete table ${table}\n`;
   if (frontends.length === 0) return reset;
   // A specific address takes precedence over all addresses.
@@ -37,7 +37,10 @@ export function renderUdpTable(table: string, frontends: readonly UdpFrontend[])
   const dispatch = ordered.map(({ family, address, port }, index) => {
     const ip = family === 'IPv4' ? 'ip' : 'ip6';
     const loopback = family === 'IPv4' ? '127.0.0.0/8' : '::1';
-    const destination = address ? `${ip} daddr ${address}` : `${ip} daddr != ${loopback} fib daddr type local`;
+    const own = localIPs && [...new Set(localIPs.filter((one) => familyOf(one) === family))];
+    if (!address && own?.length === 0) return '';
+    const local = own ? `${ip} daddr { ${own.join(', ')} }` : 'fib daddr type local';
+    const destination = address ? `${ip} daddr ${address}` : `${ip} daddr != ${loopback} ${local}`;
     return `    udp dport ${port} ${destination} goto listener-${index}\n`;
   });
   // Before the Service proxy, whose chains masquerade the marked packets.
@@ -50,7 +53,7 @@ function renderListener({ family, shares }: UdpFrontend, index: number): string 
   let remaining = shares.reduce((sum, { weight }) => sum + weight, 0);
   const rules = shares.map(({ weight, endpoint }, position) => {
     const isLast = position === shares.length - 1;
-    const chance = isLast ? '' : `numgen random mod ${DICE} < ${Math.round((weight / remaining) * DICE)} `;
+    const chance = isLast ? '' : `meta random < ${Math.round((weight / remaining) * RANDOM_MAX)} `;
     remaining -= weight;
     if (!endpoint) return `${chance}drop`;
     const { address, port } = endpoint;

@@ -1,12 +1,10 @@
-import { afterAll, expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
+import { kernelWithout } from '../../../../test/support/kernel-without.ts';
 import { TestNetwork } from '../../../../test/support/netns.ts';
 import type { EndpointLookup } from '../model/endpoints.ts';
 import type { Backend, UdpListener } from '../model/model.ts';
 import { groupListeners } from '../model/sockets.ts';
 import { UdpProxy } from './udp.ts';
-
-const network = new TestNetwork();
-afterAll(() => network.close());
 
 const server = (reply: string, port: number) =>
   `const s = require('dgram').createSocket('udp4', (_, from) => s.send('${reply}', from.port, from.address)); s.bind(${port}, () => console.log());`;
@@ -17,16 +15,18 @@ const CLIENT = `Promise.all(process.argv.slice(1).map((port) => new Promise((res
   setTimeout(resolve, 1500, 'none');
 }))).then((replies) => { console.log([...new Set(replies)].sort().join()); process.exit(); })`;
 
-test.skipIf(process.getuid?.() !== 0)(
-  'UDP flows are divided among backends, and leave a removed endpoint',
-  async () => {
+test.skipIf(process.getuid?.() !== 0).each([{ lacks: [] }, { lacks: ['fib', 'numgen'] }])(
+  'UDP flows are divided among backends, and leave a removed endpoint, on a kernel without $lacks',
+  async ({ lacks }) => {
+    const network = new TestNetwork();
+    onTestFinished(() => network.close());
     const node = await network.namespace('node');
     await node('sysctl', ['-qw', 'net.ipv4.ip_forward=1']);
     const client = await network.pod('node', 'client', '10.9.0.2', '10.9.0.1');
     await network.pod('node', 'pod', '10.9.0.3', '10.9.0.1');
     await network.serve('pod', `{ ${server('a', 1)} } { ${server('b', 2)} }`);
     const endpoints: EndpointLookup = ({ name }) => [{ address: '10.9.0.3', port: name === 'a' ? 1 : 2 }];
-    const proxy = new UdpProxy('inet test', node);
+    const proxy = new UdpProxy('inet test', kernelWithout(lacks, node), () => ['127.0.0.1', '10.9.0.1']);
     const owner = { kind: 'Gateway', namespace: 'default', name: 'gateway' };
     const to = (name: string, weight = 1): Backend => ({ weight, service: { namespace: 'default', name, port: 53 } });
     const serve = (...backends: Backend[]) => {

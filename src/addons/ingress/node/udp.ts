@@ -1,5 +1,6 @@
 import { createSocket } from 'node:dgram';
 import { isIPv6 } from 'node:net';
+import { applyScript, lackingNftFeatures } from '../../../dataplane/kernel-probe.ts';
 import { isErrno } from '../../../utils/errors/errno.ts';
 import { CommandError, type Run } from '../../../utils/process/run.ts';
 import type { EndpointLookup } from '../model/endpoints.ts';
@@ -18,11 +19,14 @@ function isTaken({ address, port }: Socket): Promise<boolean> {
 export class UdpProxy {
   readonly #table: string;
   readonly #run: Run;
+  readonly #localAddresses: () => readonly string[];
   #frontends: readonly UdpFrontend[] = [];
   #script: string | undefined;
   #served: readonly string[] = [];
+  #lacksFib: boolean | undefined;
 
-  constructor(table: string, run: Run) {
+  constructor(table: string, run: Run, localAddresses: () => readonly string[]) {
+    this.#localAddresses = localAddresses;
     this.#table = table;
     this.#run = run;
   }
@@ -40,9 +44,10 @@ export class UdpProxy {
     for (const socket of wanted) if (!this.#served.includes(socket.key) && (await isTaken(socket))) taken.push(socket);
     const sockets = wanted.filter((socket) => !taken.includes(socket));
     const frontends = udpFrontends(sockets, endpoints);
-    const script = renderUdpTable(this.#table, frontends);
+    if (frontends.length > 0) this.#lacksFib ??= (await lackingNftFeatures(this.#run, ['fibInet'])).length > 0;
+    const script = renderUdpTable(this.#table, frontends, this.#lacksFib ? this.#localAddresses() : undefined);
     if (script !== this.#script) {
-      await this.#run('nft', ['-f', '-'], script);
+      await applyScript(this.#run, script);
       for (const filter of staleFlows(this.#frontends, frontends)) await this.#deleteFlows(filter);
       [this.#script, this.#frontends] = [script, frontends];
     }
