@@ -21,6 +21,9 @@ export function kernelNames(clusterId = ''): KernelNames {
     : { table: `skiff-${clusterId}`, device: `skiff-${clusterId}`, tunnel: `skiffvx-${clusterId}` };
 }
 
+/** The bridge of a cluster's local worker nodes. At most 15 characters, and distinct from any cluster's `device`. */
+export const nodeBridgeName = (clusterId: string): string => `skiffbr${clusterId}`;
+
 /** Marks the API servers' floating address on an interface. Without a prefix route a metric has no other effect. */
 export const FLOATING_ADDRESS_METRIC = 6_443_000;
 

@@ -38,6 +38,7 @@ import { checkCertificates } from './checks/certificate-checks.ts';
 import { checkNodeStatus, checkProcess, failed, passed, summarizeNodes } from './checks/checks.ts';
 import { checkClock } from './checks/clock-checks.ts';
 import { checkDisks } from './checks/disk-checks.ts';
+import { checkFirewall } from './checks/firewall-check.ts';
 import { checkMemory } from './checks/memory-check.ts';
 import { checkMountPropagation } from './checks/mount-checks.ts';
 import { checkNetwork } from './checks/network-checks.ts';
@@ -100,6 +101,7 @@ export async function status(dataDir: string): Promise<StatusReport> {
     checkMember(paths),
     checkApi(installation),
     ...nodeChecks,
+    checkFirewall(paths),
     checkWorkers(paths, workersOf(paths, installation.settings)),
     states.server.pid === undefined ? [] : checkState(paths, states.server.pid),
     states.server.pid === undefined ? [] : checkManifests(paths.manifestsReport),

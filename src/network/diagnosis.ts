@@ -37,7 +37,7 @@ export function diagnose(path: 'forward' | 'service', facts: NetworkFacts): Diag
   if (firewall.some(({ name }) => name.endsWith(' firewalld'))) {
     return {
       cause: 'firewalld is active',
-      remedy: `Run "firewall-cmd --permanent --zone=trusted --add-source=${clusterCIDR} && firewall-cmd --reload".`,
+      remedy: `Run "firewall-cmd --zone=trusted --add-source=${clusterCIDR}". ${AGENT_REPAIRS}`,
     };
   }
   const closed = firewall.flatMap(({ name, chains }) =>

@@ -1,5 +1,5 @@
 import { jsonParse } from '../utils/json-parse.ts';
-import { addressInRange, familyOf, familyOfRange, type IPFamily, widthOf } from '../utils/net/ip.ts';
+import { addressInRange, familyOf, familyOfRange, type IPFamily, rangeContains, widthOf } from '../utils/net/ip.ts';
 import type { Run } from '../utils/process/run.ts';
 
 /** Marks routes as Skiff's (`ip route ... proto 153`). */
@@ -169,6 +169,12 @@ export function addressCommand(verb: 'replace' | 'del', address: string, device:
 
 /** VPNs split the default route into 0.0.0.0/1 and 128.0.0.0/1, or more parts. No real network is larger than /8. */
 export const isDefaultRoute = ({ cidr }: Route): boolean => prefixLength(cidr) < 8;
+
+/** The interface of the main table's most specific route to `address`. */
+export const linkToward = ({ routes }: HostState, address: string): string | undefined =>
+  routes
+    .filter(({ table, cidr }) => table === 'main' && rangeContains(cidr, address))
+    .sort((a, b) => prefixLength(b.cidr) - prefixLength(a.cidr))[0]?.device;
 
 /** The ptp plugin names the host end of a pod's veth pair "veth" and eight hex digits. */
 export const isPodLinkName = (name = ''): boolean => /^veth[0-9a-f]{8}$/.test(name);

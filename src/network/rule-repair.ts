@@ -22,16 +22,22 @@ export function startRuleRepair(options: {
   readonly proxy: { readonly rewroteRecently: boolean; resync(): void; verify(): Promise<void> };
   /** The owner of another table, which shares the monitor. */
   readonly wireguard?: { observeRules(line: string): void; rewriteGuard(): void };
+  /** Admits the cluster's traffic in a firewalld whose table is locked. */
+  readonly openFirewalld: () => Promise<void>;
   readonly clock: Clock;
   readonly log: Logger;
-}): { readonly synced: Promise<void>; stop(): Promise<void> } {
+}): { readonly synced: Promise<void>; onClusterChange(): void; stop(): Promise<void> } {
   const { table, families, proxy, wireguard, clock, log } = options;
   let nftablesChanged = true;
+  let usesFirewalld = false;
   const firewall = new SyncLoop('the host firewall', options, async () => {
     const read = nftablesChanged ? readFirewall : readLegacyFirewall;
     nftablesChanged = false;
     try {
-      await syncAcceptRules(await read(run, families), table, 'present');
+      const tables = await read(run, families);
+      const isLocked = tables.some(({ isLockedFirewalld }) => isLockedFirewalld);
+      if (read === readFirewall) usesFirewalld = isLocked;
+      await syncAcceptRules(tables, table, 'present').finally(() => isLocked && options.openFirewalld());
     } catch (error) {
       nftablesChanged = true;
       throw error;
@@ -74,6 +80,9 @@ export function startRuleRepair(options: {
   return {
     // The second sync covers changes made before the monitor had subscribed.
     synced: firewall.sync().then(onFirewallChange),
+    onClusterChange() {
+      if (usesFirewalld) onFirewallChange();
+    },
     async stop() {
       legacy.stop();
       await Promise.all([monitor.stop(), firewall.stop(), rules.stop(), verification.stop()]);

@@ -1,11 +1,12 @@
 import { existsSync } from 'node:fs';
-import { rmdir } from 'node:fs/promises';
+import { rm, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type KernelNames, kernelNames } from '../dataplane/names.ts';
 import { removeTree } from '../utils/fs/remove-tree.ts';
 import { familiesOf, rangeContains, rangesContain } from '../utils/net/ip.ts';
 import { CommandError, type Run, run } from '../utils/process/run.ts';
 import { removeCniConfig } from './cni.ts';
+import { closeFirewalld, openingsFile } from './firewall/firewalld.ts';
 import { readFirewall, syncAcceptRules } from './firewall/host-firewall.ts';
 import { releaseForwarding } from './forwarding.ts';
 import {
@@ -63,7 +64,10 @@ export async function tearDownNetwork(
   }
 
   // Done late, so that an unreadable host firewall does not block the cleanup above.
-  await syncAcceptRules(await readFirewall(execute, families), table, 'absent');
+  const firewall = await readFirewall(execute, families);
+  await syncAcceptRules(firewall, table, 'absent');
+  const isFirewalldRunning = firewall.some(({ isLockedFirewalld }) => isLockedFirewalld);
+  await closeFirewalld(execute, names, stateDir, isFirewalldRunning);
   await removePortmapLeftovers(execute, table, predatesRecord(stateDir));
 
   await removeNetworkFiles(paths);
@@ -75,6 +79,7 @@ export async function removeNetworkFiles(paths: NetworkPaths): Promise<void> {
   await removeCniConfig(paths.cniConfDir);
   await new Sysctls(stateDir).forget();
   await removeTree(leasesDir(stateDir));
+  await rm(openingsFile(stateDir), { force: true });
   await removeNetworkRecord(stateDir);
   // rmdir fails, as intended, if the directory holds other programs' files.
   for (const dir of [paths.cniConfDir, stateDir]) await rmdir(dir).catch(() => {});

@@ -8,6 +8,7 @@ import { CONNMARK_MATCH, LINK_FEATURES, NFT_FEATURES } from '../../src/dataplane
 import { kernelNames } from '../../src/dataplane/names.ts';
 import { renderNodeTable } from '../../src/host/nodes/network-plan.ts';
 import { redirectScript } from '../../src/kubelet/runtime/docker-dns.ts';
+import { POD_LINKS, renderZoneGuard } from '../../src/network/firewall/firewalld-zones.ts';
 import { renderGuard } from '../../src/network/wireguard/guard.ts';
 import { wireguardNames } from '../../src/network/wireguard/names.ts';
 import { dnsRule, baseFragment as policyBase } from '../../src/network-policy/base-rules.ts';
@@ -33,7 +34,7 @@ const CORE = `add delete flush table chain set map vmap type typeof hook priorit
 /** Sources that write rules. Each is exercised below. */
 const GENERATORS =
   `addons/ingress/node/udp-rules.ts dataplane/kernel-features.ts driver/image/skiff-node host/nodes/network-plan.ts
-  kubelet/runtime/docker-dns.ts network-policy/base-rules.ts network/wireguard/guard.ts proxy/base-rules.ts
+  kubelet/runtime/docker-dns.ts network-policy/base-rules.ts network/firewall/firewalld-zones.ts network/wireguard/guard.ts proxy/base-rules.ts
   proxy/cluster-traffic.ts proxy/host-ports.ts proxy/localhost.ts`.split(/\s+/);
 
 const clusterCIDRs = ['10.244.0.0/16', 'fd00:244::/56'];
@@ -108,6 +109,11 @@ function otherRules(localIPs?: readonly string[]): string[] {
   });
   const { fragment, podSets } = atOnce(policyRules(policy, FAMILIES));
   const names = wireguardNames(kernelNames());
+  const opened = [...clusterCIDRs, 'a', POD_LINKS].map((value) => ({
+    zone: 'trusted',
+    kind: 'source' as const,
+    value,
+  }));
   const shares = [{ weight: 1 }, { weight: 1, endpoint: { address: '10.244.0.5', port: 53 } }];
   return [
     ...[policyBase(), fragment, ...podSets.map((set) => set.fragment)].flatMap(textOf),
@@ -117,6 +123,7 @@ function otherRules(localIPs?: readonly string[]): string[] {
     ),
     renderNodeTable({ table: 'skiff-nodes', bridge: 'skiffbr', cidrs: ['10.88.0.0/24'], podCidrs: clusterCIDRs }),
     renderUdpTable('inet skiff-udp', [{ family: 'IPv4', port: 53, shares }], localIPs),
+    renderZoneGuard('inet skiff-firewalld', opened, [], { clusterCIDRs, links: [], nodeIPs: [], peerIPs: [] }, 'a'),
     redirectScript('10.96.0.10'),
     /nft "([^"]*)"/
       .exec(read('src/driver/image/skiff-node'))?.[1]

@@ -11,6 +11,7 @@ import { findKind, findObject } from '../../diagnosis/collect/find-object.ts';
 import type { Question } from '../../diagnosis/diagnose.ts';
 import { formatDiagnosis, objectText } from '../../diagnosis/format.ts';
 import { realClock } from '../../utils/async/clock.ts';
+import { isServedBy } from '../flags/context-cluster.ts';
 import { targetOf, withTarget } from './explain-target.ts';
 
 export interface ProblemFlags extends ClusterFlags {
@@ -61,7 +62,11 @@ export async function printProblems(operand: string | undefined, flags: ProblemF
       operand,
       flags.allNamespaces ? '' : (flags.namespace ?? target.namespace),
     );
-    return { scope, diagnosis: await diagnose(client, { ...question, kubectlFlags: target.kubectlFlags }, flags) };
+    const found = await diagnose(client, { ...question, kubectlFlags: target.kubectlFlags }, flags);
+    const url = operand?.includes('://') && isServedBy(flags.dataDir, target.config) && new URL(operand);
+    if (!url) return { scope, diagnosis: found };
+    const { withFirewall } = await import('./explain-firewall.ts');
+    return { scope, diagnosis: await withFirewall(found, url, flags.dataDir) };
   });
   console.log(
     flags.output === 'json'

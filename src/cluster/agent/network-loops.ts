@@ -70,6 +70,10 @@ export class NetworkLoops {
     return this.routing.sync();
   }
 
+  get settings(): NetworkSettings {
+    return this.#settings;
+  }
+
   setSettings(settings: NetworkSettings): void {
     const { podRouting, podMtu } = settings;
     this.#options.log.info({ podRouting, podMtu }, 'the network settings changed');

@@ -14,12 +14,13 @@ import { NODE_DNS_PORT } from '../../component-base/service-addresses.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
 import { lackingNftFeatures, requireKernelFeatures } from '../../dataplane/kernel-probe.ts';
 import { startMonitor } from '../../dataplane/monitor.ts';
-import { FLOATING_ADDRESS_METRIC, kernelNames } from '../../dataplane/names.ts';
+import { FLOATING_ADDRESS_METRIC, kernelNames, nodeBridgeName } from '../../dataplane/names.ts';
 import { canRewritePackets, supportsNumgenKeys } from '../../dataplane/nft.ts';
 import { memberPorts } from '../../etcd/record.ts';
 import { followNetworkConfig } from '../../membership/join/network-config.ts';
 import { startBandwidthLimits } from '../../network/bandwidth.ts';
 import { watchClusterView } from '../../network/cluster-view.ts';
+import { Firewalld } from '../../network/firewall/firewalld.ts';
 import { readHostState } from '../../network/host-state.ts';
 import { startLoadBalancerIPs } from '../../network/load-balancer-ips.ts';
 import { watchHostPorts } from '../../network/pod-host-ports.ts';
@@ -28,6 +29,7 @@ import { removePortmapLeftovers } from '../../network/portmap-leftovers.ts';
 import { leasesDir, predatesRecord } from '../../network/record.ts';
 import { startRuleRepair } from '../../network/rule-repair.ts';
 import { vxlanIdentity } from '../../network/vxlan.ts';
+import { wireguardNames } from '../../network/wireguard/names.ts';
 import { WireGuard } from '../../network/wireguard/wireguard.ts';
 import { portKey } from '../../proxy/listeners.ts';
 import { startProxy } from '../../proxy/proxy.ts';
@@ -136,7 +138,11 @@ export async function startNodeNetwork(options: NodeNetworkOptions): Promise<Nod
   if (settings.podRouting === 'wireguard') await wireguard.open(settings.wireguardPort);
 
   const recorder = createEventRecorder({ client, component: 'kube-proxy', host: nodeName, clock, log });
-  const view = watchClusterView(informers, nodeName, () => void loops.routing.sync());
+  const onClusterChange = (): void => {
+    void loops.routing.sync();
+    repair.onClusterChange();
+  };
+  const view = watchClusterView(informers, nodeName, onClusterChange);
   const pods = watchHostPorts({ ...common, client }, (ports) => proxy.setHostPorts(externalPodNetwork ? [] : ports));
   const loops: NetworkLoops = new NetworkLoops({
     ...common,
@@ -152,7 +158,10 @@ export async function startNodeNetwork(options: NodeNetworkOptions): Promise<Nod
     proxy: () => proxy,
   });
   routing = loops.routing;
-  const config = followNetworkConfig(settings, { client, paths, clock, log }, (next) => loops.setSettings(next));
+  const config = followNetworkConfig(settings, { client, paths, clock, log }, (next) => {
+    loops.setSettings(next);
+    repair.onClusterChange();
+  });
 
   const portmap = new SyncLoop('portmap leftovers', common, async () => {
     await removePortmapLeftovers(run, names.table, true);
@@ -187,7 +196,20 @@ export async function startNodeNetwork(options: NodeNetworkOptions): Promise<Nod
       .then(() => routeFacts?.sync()),
     log: proxyLog,
   });
-  const repair = startRuleRepair({ table: names.table, families, proxy, wireguard, clock, log });
+  const firewalld = new Firewalld(run, names, paths.cniStateDir);
+  const openFirewalld = () => {
+    const peers = view.current()?.peers;
+    const { podRouting, wireguardPort } = loops.settings;
+    const traffic = {
+      clusterCIDRs,
+      links: [nodeBridgeName(paths.clusterId), names.tunnel, wireguardNames(names).link],
+      nodeIPs: addresses.current(podNetwork.gateways),
+      peerIPs: peers?.flatMap((peer) => peer.addresses) ?? [],
+      ...(!externalPodNetwork && (podRouting === 'wireguard' ? { wireguardPort } : { vxlanPort: vxlan.port })),
+    };
+    return firewalld.open(traffic, peers !== undefined);
+  };
+  const repair = startRuleRepair({ table: names.table, families, proxy, wireguard, openFirewalld, clock, log });
   void Promise.all([proxy.synced, repair.synced]).then(async () => {
     // It was written before the monitor had subscribed.
     wireguard.rewriteGuard();
@@ -220,7 +242,7 @@ export async function startNodeNetwork(options: NodeNetworkOptions): Promise<Nod
     log,
   });
   const cniConfig = poll(clock, CNI_CONFIG_POLL_MS, () => void loops.podServices.sync());
-  addresses.onChange(() => void loops.routing.sync());
+  addresses.onChange(onClusterChange);
 
   return {
     firstNodeIPs,

@@ -3,6 +3,7 @@ import { commandFor } from '../../data-dir/invocation.ts';
 import { type ClusterPaths, clusterPaths } from '../../data-dir/paths.ts';
 import { type ClusterSettings, firstNodeIp, nodeCidrs } from '../../data-dir/settings.ts';
 import { isWorkerDir, workersDir } from '../../data-dir/worker-dirs.ts';
+import { nodeBridgeName } from '../../dataplane/names.ts';
 import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
 import { addressInRange } from '../../utils/net/ip.ts';
 
@@ -38,8 +39,7 @@ export interface NodeNetwork {
   readonly workers: readonly WorkerNode[];
 }
 
-/** At most 15 characters, and distinct from the name of any cluster's Service interface. */
-export const bridgeName = ({ clusterId }: ClusterPaths): string => `skiffbr${clusterId}`;
+export const bridgeName = ({ clusterId }: ClusterPaths): string => nodeBridgeName(clusterId);
 
 const vethPrefix = ({ clusterId }: ClusterPaths) => `skiff${clusterId}n`;
 

@@ -2,6 +2,8 @@
 export interface FirewallRule {
   /** What deletes it: the listed line (iptables) or the handle (nftables). */
   readonly id: string;
+  /** As listed, without the handle. */
+  readonly text: string;
   readonly verdict: 'deny' | 'return' | 'jump' | 'other';
   readonly target?: string;
   /** Matches every new connection. */
@@ -14,6 +16,7 @@ export interface FirewallChain {
   readonly name: string;
   /** Set for filter chains on the input, forward and output hooks. */
   policy?: 'accept' | 'drop';
+  hook?: string;
   readonly rules: FirewallRule[];
 }
 
@@ -26,13 +29,15 @@ export function parseIptablesChains(listing: readonly string[]): FirewallChain[]
   const chains = new Map<string, FirewallChain>();
   for (const line of listing) {
     const [command, name = '', ...rest] = line.replace(QUOTED, '""').split(' ');
-    if (command === '-P') chains.set(name, { name, policy: rest[0] === 'DROP' ? 'drop' : 'accept', rules: [] });
+    if (command === '-P')
+      chains.set(name, { name, hook: name.toLowerCase(), policy: rest[0] === 'DROP' ? 'drop' : 'accept', rules: [] });
     if (command === '-N') chains.set(name, { name, rules: [] });
     if (command !== '-A') continue;
     const [, matches = '', target = ''] = /^(.*?)(?:^| )-[jg] (\S+)/.exec(rest.join(' ')) ?? [];
     const conditions = matches.replace(/-m comment --comment \S+|-m \w+ --(?:ct)?state \S*NEW\S*/g, '');
     chains.get(name)?.rules.push({
       id: line,
+      text: line,
       verdict: chains.has(target) ? 'jump' : verdictOf(target.toLowerCase()),
       target,
       unconditional: conditions.trim() === '',
@@ -57,13 +62,18 @@ export function parseNftChains(listing: string): FirewallChain[] {
       chains.push(chain);
     } else if (line === '\t}') chain = undefined;
     if (!chain) continue;
-    if (FILTER_HOOK.test(line)) chain.policy = line.includes('policy drop;') ? 'drop' : 'accept';
+    const hook = FILTER_HOOK.exec(line)?.[1];
+    if (hook) {
+      chain.hook = hook;
+      chain.policy = line.includes('policy drop;') ? 'drop' : 'accept';
+    }
     const [, text, id] = /^\t\t(.*) # handle (\d+)$/.exec(line) ?? [];
     if (text === undefined || id === undefined) continue;
     const [, matches = '', verdict = '', target] =
       /^(.*?)(?:^| )(drop|reject|return|jump|goto)\b ?(\S+)?/.exec(text.replace(QUOTED, '""')) ?? [];
     chain.rules.push({
       id,
+      text,
       verdict: verdictOf(verdict),
       target,
       unconditional: matches.replace(NFT_NON_CONDITIONS, '').trim() === '',
@@ -73,7 +83,7 @@ export function parseNftChains(listing: string): FirewallChain[] {
   return chains;
 }
 
-export const FILTER_HOOK = /^\t\ttype filter hook (?:input|forward|output) /m;
+export const FILTER_HOOK = /^\t\ttype filter hook (input|forward|output) /m;
 
 function verdictOf(word: string): FirewallRule['verdict'] {
   if (word === 'drop' || word === 'reject') return 'deny';

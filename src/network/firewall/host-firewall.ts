@@ -18,7 +18,11 @@ import { applyIptables, deletion, type IptablesProgram, listIptables } from './i
 export interface FirewallTable {
   /** "iptables-legacy", "nftables table inet filter" */
   readonly name: string;
+  /** Absent for a table that filters both. */
+  readonly family?: IPFamily;
   readonly chains: readonly FirewallChain[];
+  /** Only firewalld itself may change it, as is the default since firewalld 2.2. */
+  readonly isLockedFirewalld?: boolean;
   apply(changes: readonly ChainChange[], owner: string): Promise<void>;
 }
 
@@ -60,6 +64,7 @@ export async function syncAcceptRules(
 ): Promise<void> {
   const failures: string[] = [];
   for (const table of tables) {
+    if (table.isLockedFirewalld) continue;
     const changes = planAcceptRules(table.chains, owner, state === 'present');
     if (changes.length === 0) continue;
     await table.apply(changes, owner).catch((error: unknown) => failures.push(`${table.name}: ${messageOf(error)}`));
@@ -73,6 +78,7 @@ async function readIptables(run: Run, program: IptablesProgram): Promise<Firewal
   const match = `-m connmark --mark ${CLUSTER_TRAFFIC_MARK}/${CLUSTER_TRAFFIC_MARK}`;
   return {
     name: program,
+    family: program.startsWith('ip6') ? 'IPv6' : 'IPv4',
     chains: parseIptablesChains(listing),
     async apply(changes, owner) {
       const commands = changes.flatMap(({ chain, insertAt, remove }) => {
@@ -92,9 +98,12 @@ async function readIptables(run: Run, program: IptablesProgram): Promise<Firewal
 
 async function readNftables(run: Run, table: string): Promise<FirewallTable> {
   const match = `ct mark and ${CLUSTER_TRAFFIC_MARK} == ${CLUSTER_TRAFFIC_MARK}`;
+  const listing = await run('nft', ['--handle', '--terse', 'list', 'table', ...table.split(' ')]);
   return {
     name: `nftables table ${table}`,
-    chains: parseNftChains(await run('nft', ['--handle', '--terse', 'list', 'table', ...table.split(' ')])),
+    family: table.startsWith('inet ') ? undefined : table.startsWith('ip6 ') ? 'IPv6' : 'IPv4',
+    chains: parseNftChains(listing),
+    isLockedFirewalld: table.startsWith('inet firewalld') && /^\tflags .*\bowner\b/m.test(listing),
     async apply(changes, owner) {
       const commands = changes.flatMap(({ chain, insertAt, remove }) => {
         const deletions = remove.map(({ id }) => `delete rule ${table} ${chain.name} handle ${id}`);

@@ -1,0 +1,35 @@
+import { clusterPaths } from '../../data-dir/paths.ts';
+import type { Diagnosis, Problem } from '../../diagnosis/model/problem.ts';
+import { findClosedPorts } from '../../host/checks/firewall-check.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
+import { isHostLocal, looseAddress } from '../../utils/net/ip.ts';
+
+/** Adds a warning if this machine's firewall keeps other machines from the ingress port of `url`. */
+export async function withFirewall(diagnosis: Diagnosis, url: URL, dataDir: string): Promise<Diagnosis> {
+  const address = looseAddress(url.hostname.replace(/[[\]]/g, ''));
+  const isInternal = address ? isHostLocal(address) : /(^|\.)(localhost|svc|cluster\.local)$/.test(url.hostname);
+  if (isInternal || process.platform !== 'linux' || process.getuid?.() !== 0) return diagnosis;
+  const port = Number(url.port || (url.protocol === 'https:' ? 443 : 80));
+  try {
+    const closed = (await findClosedPorts(clusterPaths(dataDir))).filter(
+      (one) => one.use === 'ingress' && one.port === port,
+    );
+    const problems = closed.map(
+      ({ problem, command }): Problem => ({
+        reason: 'ClosedByFirewall',
+        severity: 'warning',
+        layer: 'os',
+        subject: { group: '', kind: 'URL', namespace: '', name: url.host },
+        cause: `On this machine, ${problem}.`,
+        known: true,
+        evidence: [],
+        remedy: { text: 'Open the port, as root.', commands: [command], inputs: {} },
+        affects: [],
+        affectedPods: 0,
+      }),
+    );
+    return { ...diagnosis, problems: [...diagnosis.problems, ...problems] };
+  } catch (error) {
+    return { ...diagnosis, gaps: [...diagnosis.gaps, `this machine's firewall: ${messageOf(error)}`] };
+  }
+}
