@@ -23,7 +23,7 @@ export function startRuleRepair(options: {
   /** The owner of another table, which shares the monitor. */
   readonly wireguard?: { observeRules(line: string): void; rewriteGuard(): void };
   /** Admits the cluster's traffic in a firewalld whose table is locked. */
-  readonly openFirewalld: () => Promise<void>;
+  readonly firewalld: { open(): Promise<void>; onStopped(): Promise<void> };
   readonly clock: Clock;
   readonly log: Logger;
 }): { readonly synced: Promise<void>; onClusterChange(): void; stop(): Promise<void> } {
@@ -36,8 +36,11 @@ export function startRuleRepair(options: {
     try {
       const tables = await read(run, families);
       const isLocked = tables.some(({ isLockedFirewalld }) => isLockedFirewalld);
-      if (read === readFirewall) usesFirewalld = isLocked;
-      await syncAcceptRules(tables, table, 'present').finally(() => isLocked && options.openFirewalld());
+      if (read === readFirewall) {
+        if (usesFirewalld && !isLocked) await options.firewalld.onStopped();
+        usesFirewalld = isLocked;
+      }
+      await syncAcceptRules(tables, table, 'present').finally(() => isLocked && options.firewalld.open());
     } catch (error) {
       nftablesChanged = true;
       throw error;

@@ -188,9 +188,12 @@ describe.skipIf(reason)('a server behind firewalld, and a node behind ufw whose 
     expect(podsOf(answers)).toEqual([expect.stringMatching(/^[ab]$/)]);
   });
 
-  test("a neighbour reaches neither pods nor, with a pod's address, the host", async () => {
+  test("a neighbour reaches pods only if it is trusted, and gains nothing from a pod's address", async () => {
     await shell(neighbor, `ip route add ${pods.a?.[0]} via ${A}; ip route add ${pods.b?.[0]} via ${B}`);
     expect(await askFrom(neighbor, urlOf(pods.a?.[0], 8080), urlOf(pods.b?.[0], 8080))).toEqual(['failed', 'failed']);
+    await sh(server, 'firewall-cmd --zone=trusted --add-source=192.0.2.1');
+    await expect.poll(() => askFrom(neighbor, urlOf(pods.a?.[0], 8080)), patiently).toEqual(['a 192.0.2.1']);
+    await sh(server, 'firewall-cmd --zone=trusted --remove-source=192.0.2.1');
     await shell(neighbor, 'ip address add 10.244.200.1/32 dev lan');
     await sh(server, 'ip route add 10.244.200.1 dev eth0');
     expect(await connects(A, 10_250, '10.244.200.1')).toBe(false);

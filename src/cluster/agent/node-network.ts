@@ -196,21 +196,19 @@ export async function startNodeNetwork(options: NodeNetworkOptions): Promise<Nod
       .then(() => routeFacts?.sync()),
     log: proxyLog,
   });
-  const firewalld = new Firewalld(run, names, paths.cniStateDir);
-  const openFirewalld = () => {
-    const peers = view.current()?.peers;
+  const firewalld = new Firewalld(run, names, paths.cniStateDir, () => {
     const { podRouting, wireguardPort } = loops.settings;
-    const traffic = {
+    return {
       clusterCIDRs,
       links: [nodeBridgeName(paths.clusterId), names.tunnel, wireguardNames(names).link],
       nodeIPs: addresses.current(podNetwork.gateways),
-      peerIPs: peers?.flatMap((peer) => peer.addresses) ?? [],
+      peerIPs: view.current()?.peers.flatMap((peer) => peer.addresses),
       ...(!externalPodNetwork && (podRouting === 'wireguard' ? { wireguardPort } : { vxlanPort: vxlan.port })),
     };
-    return firewalld.open(traffic, peers !== undefined);
-  };
-  const repair = startRuleRepair({ table: names.table, families, proxy, wireguard, openFirewalld, clock, log });
+  });
+  const repair = startRuleRepair({ table: names.table, families, proxy, wireguard, firewalld, clock, log });
   void Promise.all([proxy.synced, repair.synced]).then(async () => {
+    repair.onClusterChange();
     // It was written before the monitor had subscribed.
     wireguard.rewriteGuard();
     await loops.onRulesApplied();

@@ -16,6 +16,7 @@ import {
 import type { CheckResult } from '../../utils/check-result.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
 import { familyOf, rangeContains } from '../../utils/net/ip.ts';
+import { findProgram } from '../../utils/process/find-program.ts';
 import { run } from '../../utils/process/run.ts';
 import { readPeerIPs, readServedPorts, type ServedPort } from './served-ports.ts';
 
@@ -106,6 +107,8 @@ async function checkForwarding(): Promise<CheckResult[]> {
 
 /** A closed port is a warning: the administrator may want it closed. Empty for a host without a firewall. */
 export async function checkFirewall(paths: ClusterPaths): Promise<CheckResult[]> {
+  // A control plane without a node needs neither.
+  if (process.getuid?.() !== 0 || !findProgram('nft')) return [];
   try {
     const tables = await readInputFilters();
     if (tables.length === 0) return [];
@@ -121,7 +124,7 @@ export async function checkFirewall(paths: ClusterPaths): Promise<CheckResult[]>
     const all = [...forwarding, ...results];
     return all.length > 0 ? all : [{ name, healthy: true, message: "no rule found that closes the cluster's ports" }];
   } catch (error) {
-    const warning = 'Run "skiff status" as root, with iproute2 and nftables installed.';
+    const warning = 'Check that "nft list ruleset" and "ss -ltn" work, and with firewalld "firewall-cmd --state".';
     return [{ name, healthy: true, message: `not checked: ${messageOf(error)}`, warning }];
   }
 }

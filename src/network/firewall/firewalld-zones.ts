@@ -25,7 +25,8 @@ export interface ClusterTraffic {
   /** The cluster's tunnels and the bridge of its local nodes, whether or not they exist yet. */
   readonly links: readonly string[];
   readonly nodeIPs: readonly string[];
-  readonly peerIPs: readonly string[];
+  /** Undefined until Nodes are listed: then no entry is removed. */
+  readonly peerIPs: readonly string[] | undefined;
   readonly vxlanPort?: number;
   readonly wireguardPort?: number;
 }
@@ -34,6 +35,8 @@ const TRUSTED = 'trusted';
 /** firewalld's wildcard for the host's ends of pods' veth pairs. */
 export const POD_LINKS = 'veth+';
 const LISTS: Readonly<Record<string, Opening['kind']>> = { sources: 'source', interfaces: 'interface', ports: 'port' };
+
+const rangeOf = (source: string) => (familyOf(source) ? hostRange(source) : source);
 
 /** Parses `firewall-cmd --list-all-zones`. */
 export function parseZones(listing: string): Zones {
@@ -56,14 +59,13 @@ export function parseZones(listing: string): Zones {
 /** The zone that filters packets from `address` on `link`. */
 export function zoneOf({ entries, defaultZone }: Zones, link: string | undefined, address = ''): string {
   const bound =
-    entries.find(
-      ({ kind, value }) => kind === 'source' && rangeContains(familyOf(value) ? hostRange(value) : value, address),
-    ) ?? entries.find(({ kind, value }) => kind === 'interface' && value === link);
+    entries.find(({ kind, value }) => kind === 'source' && rangeContains(rangeOf(value), address)) ??
+    entries.find(({ kind, value }) => kind === 'interface' && value === link);
   return bound?.zone ?? defaultZone;
 }
 
 export function wantedOpenings(traffic: ClusterTraffic, zones: Zones, host: HostState): Opening[] {
-  const { clusterCIDRs, links, nodeIPs, peerIPs, vxlanPort, wireguardPort } = traffic;
+  const { clusterCIDRs, links, nodeIPs, peerIPs = [], vxlanPort, wireguardPort } = traffic;
   const remote = (addresses: readonly string[]) =>
     addresses
       .map((address) => ({ address, link: linkToward(host, address) }))
@@ -111,21 +113,30 @@ export function renderZoneGuard(
   const ip = (cidr: string) => (familyOfRange(cidr) === 'IPv6' ? 'ip6' : 'ip');
   const isAdded = (wanted: string) => own.some(({ value }) => value === wanted);
   const inbound = [
-    ...traffic.clusterCIDRs.filter(isAdded).map((cidr) => `${ip(cidr)} saddr ${cidr}`),
-    ...(isAdded(tunnel) ? [`iifname "${tunnel}"`] : []),
+    ...traffic.clusterCIDRs.filter(isAdded).map((cidr) => `${ip(cidr)} saddr ${cidr} drop`),
+    ...(isAdded(tunnel) ? [`iifname "${tunnel}" drop`] : []),
   ];
   // Another cluster on the host may have added the wildcard, which covers this cluster's pods too.
   const hasWildcard = [...own, ...present].some(({ value }) => value === POD_LINKS);
-  const toPods = (hasWildcard ? traffic.clusterCIDRs : []).map((cidr) => `${ip(cidr)} daddr ${cidr}`);
-  const chain = (hook: string, matches: readonly string[]) => [
+  const toPods = traffic.clusterCIDRs.map((cidr) => `${ip(cidr)} daddr ${cidr} drop`);
+  // What the administrator trusts could reach pods without the wildcard too.
+  const trusted = present.flatMap(({ zone, kind, value }) => {
+    if (zone !== TRUSTED || value === POD_LINKS) return [];
+    if (kind === 'interface' && /^[\w.-]+\+?$/.test(value)) return `iifname "${value.replace('+', '*')}" accept`;
+    return kind === 'source' && familyOfRange(rangeOf(value)) ? `${ip(rangeOf(value))} saddr ${value} accept` : [];
+  });
+  const chain = (hook: string, rules: readonly string[]) => [
     `  chain ${hook} {`,
     `    type filter hook ${hook} priority -180;`,
     '    ct state != new accept',
     '    iifname "lo" accept',
     `    ct mark and ${CLUSTER_TRAFFIC_MARK} == ${CLUSTER_TRAFFIC_MARK} accept`,
-    ...matches.map((match) => `    ${match} drop`),
+    ...rules.map((rule) => `    ${rule}`),
     '  }',
   ];
-  const lines = [...chain('input', inbound), ...chain('forward', [...inbound, ...toPods])];
+  const lines = [
+    ...chain('input', inbound),
+    ...chain('forward', [...inbound, ...(hasWildcard ? [...trusted, ...toPods] : [])]),
+  ];
   return `${deleteTableScript(table)}table ${table} {\n${lines.join('\n')}\n}\n`;
 }

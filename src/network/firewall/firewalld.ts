@@ -67,16 +67,18 @@ export class Firewalld {
   readonly #run: Run;
   readonly #names: KernelNames;
   readonly #stateDir: string;
+  readonly #traffic: () => ClusterTraffic;
   #guard: string | undefined;
 
-  constructor(run: Run, names: KernelNames, stateDir: string) {
+  constructor(run: Run, names: KernelNames, stateDir: string, traffic: () => ClusterTraffic) {
+    this.#traffic = traffic;
     this.#run = run;
     this.#names = names;
     this.#stateDir = stateDir;
   }
 
-  /** Without `isComplete` the other nodes are not known yet, and nothing is removed. */
-  async open(traffic: ClusterTraffic, isComplete: boolean): Promise<void> {
+  async open(): Promise<void> {
+    const traffic = this.#traffic();
     const run = this.#run;
     const [zones, host, recorded] = await Promise.all([
       readZones(run),
@@ -84,7 +86,7 @@ export class Firewalld {
       readOwnOpenings(this.#stateDir),
     ]);
     const wanted = wantedOpenings(traffic, zones, host);
-    const stale = isComplete ? recorded.filter((one) => !includesOpening(wanted, one)) : [];
+    const stale = traffic.peerIPs ? recorded.filter((one) => !includesOpening(wanted, one)) : [];
     const removed = await remove(run, stale, zones);
     const present = zones.entries.filter((one) => !includesOpening(removed, one));
     const missing = missingOpenings(wanted, present);
@@ -97,6 +99,11 @@ export class Firewalld {
     if (guard !== this.#guard || !(await hasTable(run, table))) await applyScript(run, guard);
     this.#guard = guard;
     await change(run, 'add', missing);
+  }
+
+  /** firewalld has stopped, and the entries are gone with it. */
+  async onStopped(): Promise<void> {
+    await closeFirewalld(this.#run, this.#names, this.#stateDir, false);
   }
 }
 

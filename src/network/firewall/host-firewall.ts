@@ -89,7 +89,7 @@ async function readIptables(run: Run, program: IptablesProgram): Promise<Firewal
         return [...deletions, `${where} ${match} -m comment --comment "${ruleComment(owner)}" -j ACCEPT`];
       });
       await applyIptables(run, program, 'filter', commands).catch((error: unknown) => {
-        if (!/connmark.*missing kernel module|No chain\/target\/match/.test(messageOf(error))) throw error;
+        if (!/connmark.*missing kernel module/.test(messageOf(error))) throw error;
         throw new Error(missingFeatureText(CONNMARK_MATCH), { cause: error });
       });
     },
