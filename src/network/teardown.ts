@@ -6,8 +6,8 @@ import { removeTree } from '../utils/fs/remove-tree.ts';
 import { familiesOf, rangeContains, rangesContain } from '../utils/net/ip.ts';
 import { CommandError, type Run, run } from '../utils/process/run.ts';
 import { removeCniConfig } from './cni.ts';
-import { closeFirewalld, openingsFile } from './firewall/firewalld.ts';
 import { readFirewall, syncAcceptRules } from './firewall/host-firewall.ts';
+import { closeFirewalld, openingsFile } from './firewalld.ts';
 import { releaseForwarding } from './forwarding.ts';
 import {
   addressCommand,

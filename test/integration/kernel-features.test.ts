@@ -8,7 +8,7 @@ import { CONNMARK_MATCH, LINK_FEATURES, NFT_FEATURES } from '../../src/dataplane
 import { kernelNames } from '../../src/dataplane/names.ts';
 import { renderNodeTable } from '../../src/host/nodes/network-plan.ts';
 import { redirectScript } from '../../src/kubelet/runtime/docker-dns.ts';
-import { POD_LINKS, renderZoneGuard } from '../../src/network/firewall/firewalld-zones.ts';
+import { POD_LINKS, renderZoneGuard } from '../../src/network/firewalld-zones.ts';
 import { renderGuard } from '../../src/network/wireguard/guard.ts';
 import { wireguardNames } from '../../src/network/wireguard/names.ts';
 import { dnsRule, baseFragment as policyBase } from '../../src/network-policy/base-rules.ts';
@@ -34,7 +34,7 @@ const CORE = `add delete flush table chain set map vmap type typeof hook priorit
 /** Sources that write rules. Each is exercised below. */
 const GENERATORS =
   `addons/ingress/node/udp-rules.ts dataplane/kernel-features.ts driver/image/skiff-node host/nodes/network-plan.ts
-  kubelet/runtime/docker-dns.ts network-policy/base-rules.ts network/firewall/firewalld-zones.ts network/wireguard/guard.ts proxy/base-rules.ts
+  kubelet/runtime/docker-dns.ts network-policy/base-rules.ts network/firewalld-zones.ts network/wireguard/guard.ts proxy/base-rules.ts
   proxy/cluster-traffic.ts proxy/host-ports.ts proxy/localhost.ts`.split(/\s+/);
 
 const clusterCIDRs = ['10.244.0.0/16', 'fd00:244::/56'];

@@ -20,7 +20,7 @@ import { memberPorts } from '../../etcd/record.ts';
 import { followNetworkConfig } from '../../membership/join/network-config.ts';
 import { startBandwidthLimits } from '../../network/bandwidth.ts';
 import { watchClusterView } from '../../network/cluster-view.ts';
-import { Firewalld } from '../../network/firewall/firewalld.ts';
+import { Firewalld } from '../../network/firewalld.ts';
 import { readHostState } from '../../network/host-state.ts';
 import { startLoadBalancerIPs } from '../../network/load-balancer-ips.ts';
 import { watchHostPorts } from '../../network/pod-host-ports.ts';

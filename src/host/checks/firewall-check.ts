@@ -1,10 +1,10 @@
 // Reports the cluster's ports that the host's firewall closes to other machines.
 import type { ClusterPaths } from '../../data-dir/paths.ts';
-import { type Connection, refusingChain } from '../../network/firewall/admission.ts';
-import { firewalldCommand, readZones } from '../../network/firewall/firewalld.ts';
-import { POD_LINKS } from '../../network/firewall/firewalld-zones.ts';
+import { type Connection, refusingChain } from '../../network/closed-ports/admission.ts';
+import { firewallName, openCommand, type Refusal } from '../../network/closed-ports/open-command.ts';
 import { type FirewallTable, readFirewall } from '../../network/firewall/host-firewall.ts';
-import { firewallName, openCommand, type Refusal } from '../../network/firewall/open-command.ts';
+import { firewalldCommand, readZones } from '../../network/firewalld.ts';
+import { POD_LINKS } from '../../network/firewalld-zones.ts';
 import {
   canonicalRange,
   type HostState,

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { makeRoute } from '../../../test/support/pod-network.ts';
+import { makeRoute } from '../../test/support/pod-network.ts';
 import { type ClusterTraffic, missingOpenings, parseZones, wantedOpenings } from './firewalld-zones.ts';
 
 const zones = parseZones(`home (default, active)

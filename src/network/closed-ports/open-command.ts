@@ -1,10 +1,10 @@
 import { familyOfRange } from '../../utils/net/ip.ts';
+import { defaultDenial, type FirewallChain } from '../firewall/chains.ts';
+import type { FirewallTable } from '../firewall/host-firewall.ts';
+import { firewalldCommand } from '../firewalld.ts';
+import { type Zones, zoneOf } from '../firewalld-zones.ts';
 import { baseAddress } from '../host-state.ts';
 import type { Connection } from './admission.ts';
-import { defaultDenial, type FirewallChain } from './chains.ts';
-import { firewalldCommand } from './firewalld.ts';
-import { type Zones, zoneOf } from './firewalld-zones.ts';
-import type { FirewallTable } from './host-firewall.ts';
 
 export interface Refusal {
   readonly table: Pick<FirewallTable, 'name' | 'chains'>;

@@ -1,14 +1,12 @@
 // Opens a firewalld whose table is locked, through firewall-cmd. Only its runtime configuration is changed: a permanent
 // change needs a reload, which would discard the administrator's runtime settings.
 import { join } from 'node:path';
-import { applyScript } from '../../dataplane/kernel-probe.ts';
-import type { KernelNames } from '../../dataplane/names.ts';
-import { deleteTableScript } from '../../dataplane/nft.ts';
-import { isJsonObject } from '../../schema/json/json.ts';
-import type { Run } from '../../utils/process/run.ts';
-import { shellQuote } from '../../utils/shell-quote.ts';
-import { readHostState } from '../host-state.ts';
-import { readStateFile, writeStateFile } from '../state-file.ts';
+import { applyScript } from '../dataplane/kernel-probe.ts';
+import type { KernelNames } from '../dataplane/names.ts';
+import { deleteTableScript } from '../dataplane/nft.ts';
+import { isJsonObject } from '../schema/json/json.ts';
+import type { Run } from '../utils/process/run.ts';
+import { shellQuote } from '../utils/shell-quote.ts';
 import {
   type ClusterTraffic,
   includesOpening,
@@ -20,6 +18,8 @@ import {
   wantedOpenings,
   type Zones,
 } from './firewalld-zones.ts';
+import { readHostState } from './host-state.ts';
+import { readStateFile, writeStateFile } from './state-file.ts';
 
 /** Each entry is a D-Bus call, and a program gets one minute. */
 const ENTRIES_PER_CALL = 50;

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { type FirewallChain, parseIptablesChains, parseNftChains } from '../firewall/chains.ts';
 import { type Connection, refusingChain } from './admission.ts';
-import { type FirewallChain, parseIptablesChains, parseNftChains } from './chains.ts';
 import { openCommand } from './open-command.ts';
 
 const connection: Connection = {

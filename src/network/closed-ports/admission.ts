@@ -2,8 +2,8 @@
 // either way, so a port counts as closed only if no reading of the rules admits it.
 import { CLUSTER_TRAFFIC_MARK } from '../../dataplane/names.ts';
 import { familyOf, familyOfRange, rangeContains } from '../../utils/net/ip.ts';
+import type { FirewallChain, FirewallRule } from '../firewall/chains.ts';
 import { baseAddress, hostRange, prefixLength } from '../host-state.ts';
-import type { FirewallChain, FirewallRule } from './chains.ts';
 
 export interface Connection {
   readonly protocol: 'tcp' | 'udp';
