@@ -141,7 +141,7 @@ describe.skipIf(reason !== undefined)(
       cpSync(join(import.meta.dirname, 'jest'), project, { recursive: true });
       const flags = `--runInBand --detectOpenHandles --testTimeout 120000 --testRegex '[.]jest[.][cm]js$' --cacheDirectory ../jest`;
       const output = await onHost(
-        `cd '${project}'; NO_COLOR=1 node --experimental-vm-modules '${jestProgram}' ${flags} 2>&1 || echo failed`,
+        `cd '${project}'; unset VITEST; NO_COLOR=1 node --experimental-vm-modules '${jestProgram}' ${flags} 2>&1 || echo failed`,
       );
       expect(output).toMatch(/^Tests: +10 passed, 10 total$/m);
       expect(output).not.toMatch(/open handle|failed/);
