@@ -23,6 +23,13 @@ import {
 
 const POLL = { timeout: 180_000, interval: 500 };
 
+const claimOf = (name: string) => ({
+  apiVersion: 'v1',
+  kind: 'PersistentVolumeClaim',
+  metadata: { name },
+  spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
+});
+
 describe.skipIf(whyNoContainers() ?? whyNoKubectl())('stopping pods', () => {
   let host: PrivateHost;
   let busybox: string;
@@ -64,14 +71,8 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('stopping pods', () => {
       readinessProbe: { exec: { command: ['pg_isready'] }, periodSeconds: 2, timeoutSeconds: 20 },
       volumeMounts: [{ name: 'data', mountPath: '/data' }],
     });
-    const claim = {
-      apiVersion: 'v1',
-      kind: 'PersistentVolumeClaim',
-      metadata: { name: 'db' },
-      spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
-    };
     const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'db' } }];
-    await host.sh(runAll(claim, serviceOf('db', 5432), notingPod('db', { containers: [postgres], volumes })));
+    await host.sh(runAll(claimOf('db'), serviceOf('db', 5432), notingPod('db', { containers: [postgres], volumes })));
     await host.sh('kubectl exec db -- pgbench -i -q');
     // On SIGTERM, PostgreSQL waits for its clients. This one goes on writing for 8 s.
     const writes = `while :; do pgbench -h db -n -c 4 -R 100 -T 600; sleep 1; done & ${untilSigterm('sleep 8')}`;
@@ -166,6 +167,14 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('stopping pods', () => {
     expect(await notes('db')).toMatch(/^preStop\n.*saved$/s);
   });
 
+  test('with a containerd that dies meanwhile', async () => {
+    await host.sh(runAll(savingPod('db', 15, { nodeName: 'host' })));
+    const down = await waitingDown();
+    await host.sh("kill -9 $(cut -d' ' -f1 /run/skiff/containerd/containerd.pid)");
+    expect(await down.exit).toEqual([0, null]);
+    expect(await notes('db')).toMatch(/^preStop\n.*saved$/s);
+  });
+
   test('node stop and node remove', async () => {
     await host.sh(runAll(savingPod('db', 7, { nodeName: 'host-2' }), savingPod('other', 0, { nodeName: 'host' })));
     expect(await host.sh('skiff node stop host-2')).toContain('skiff node stop host-2 --timeout=5s');
@@ -175,6 +184,18 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('stopping pods', () => {
     await host.sh('skiff node remove host-2');
     expect(await notes('db')).toBe(`${SAVED}\n${SAVED}`);
     expect(await host.sh(`ls ${STOPS_DIR}`)).toBe('db');
+  });
+
+  test('node remove lists the volumes that it keeps, and node add brings them back', async () => {
+    const user = notingPod('user', {
+      nodeSelector: { 'kubernetes.io/hostname': 'extra' },
+      containers: [shell('main', untilSigterm(note('saved')))],
+      volumes: [{ name: 'stops', persistentVolumeClaim: { claimName: 'kept' } }],
+    });
+    await host.sh(`skiff node add extra\n${runAll(claimOf('kept'), user)}`);
+    expect(await host.sh('skiff node remove extra')).toMatch(/the volume default\/kept, 1Gi\n.*skiff node add extra$/);
+    await host.sh(`kubectl delete pod user --force --ignore-not-found; skiff node add extra\n${runAll(user)}`);
+    expect(await host.sh('kubectl exec user -- cat /stops/user')).toBe('saved');
   });
 
   test('a cluster that runs an earlier release', async () => {

@@ -22,6 +22,7 @@ import { SandboxEvents } from './sandbox-events.ts';
 import { type ReadySandbox, setUpSandbox } from './set-up-sandbox.ts';
 import { startContainer } from './start-container.ts';
 import { podStatus } from './status.ts';
+import { stopWithRetries } from './stop-with-retries.ts';
 import type { WorkerContext } from './worker-context.ts';
 
 const SANDBOX_LOST = {
@@ -31,8 +32,6 @@ const SANDBOX_LOST = {
 
 /** How long `halt` waits for an aborted sync, which a postStart hook can block without limit. */
 const LAST_SYNC_MS = 2_000;
-/** containerd fails a stop that races with the container's exit. */
-const HALT_ATTEMPTS = 3;
 
 /**
  * Reconciles one pod: runs it, terminates it and cleans up after it, one sync at a time.
@@ -167,15 +166,15 @@ export class PodWorker {
     const { cache, clock, probes, statuses } = this.#context;
     await waitAtMost(clock, LAST_SYNC_MS, this.#busy ?? Promise.resolve());
     probes.remove(this.#uid);
-    const request = { grace: seconds, overridesGrace: true, why: 'the node is stopping', onSettled: () => {} };
-    for (let attempt = 0; ; attempt++) {
+    await stopWithRetries(seconds, clock, async (grace) => {
       const runtime = await cache.refresh(this.#uid);
-      if (!runtime || isStopped(runtime)) break;
-      if (attempt === HALT_ATTEMPTS) throw new Error('the container runtime cannot stop it');
+      if (!runtime || isStopped(runtime)) return true;
       this.#retries.reset('terminate');
+      const request = { grace, overridesGrace: true, why: 'the node is stopping', onSettled: () => {} };
       await this.#killer.terminate(this.#pod, runtime, request);
       await this.#killer.settled();
-    }
+      return isStopped(await cache.refresh(this.#uid));
+    });
     statuses.set(this.#pod, notReady(statuses.current(this.#pod).status, clock.now()));
   }
 
