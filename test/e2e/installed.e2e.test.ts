@@ -149,7 +149,7 @@ describe.skipIf(reason !== undefined)(
 
     describe.skipIf(whyNoOldestNode() !== undefined)('on the oldest supported Node', () => {
       it('restarts the cluster and serves the application', async () => {
-        expect(await cluster.skiff('down')).toMatchObject({ code: 0 });
+        expect(await cluster.skiff('down', '--timeout=0')).toMatchObject({ code: 0 });
         const oldest = `PATH='${dirname(oldestNode)}':$PATH; cd`;
         expect(await onHost(`${oldest}; "$0" --version`)).toContain('Node v22.12.0');
         await onHost(`${oldest}; "$0" up --data-dir data`);
