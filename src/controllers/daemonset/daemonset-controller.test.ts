@@ -4,8 +4,10 @@ import { controllerrevisions, type DaemonSet, daemonsets } from '../../api/apps/
 import { nodes, pods } from '../../api/core/v1.gen.ts';
 import type { Draft } from '../../api/machinery/resource.ts';
 import { int64 } from '../../schema/json/int64.ts';
+import { REVISION_LABEL } from '../shared/revisions.ts';
 import { startDaemonSetController } from './daemonset-controller.ts';
 import { targetNode } from './placement.ts';
+import { planUpdate, podsByNode } from './plan.ts';
 
 let cluster: TestCluster;
 beforeEach(async () => {
@@ -187,4 +189,18 @@ test('reuses a revision with unsorted keys from 0.1.0, and increments revision n
   await change({ template: template('v2') });
   const numbers = (await cluster.list(controllerrevisions)).map(({ revision }) => `${revision}`);
   expect(numbers.sort()).toEqual(['9007199254740992', '9007199254740993']);
+});
+
+test('the next surge pod waits until the replaced pod is deleted', async () => {
+  await cluster.create(daemonsets, agent({ updateStrategy: { rollingUpdate: { maxUnavailable: 0, maxSurge: 1 } } }));
+  await cluster.ready();
+  const set = await change({ template: template('v2') });
+  // No write succeeds, as if the new pod had become ready in the middle of a reconcile.
+  cluster.failures = 2;
+  await cluster.ready();
+  const all = await cluster.list(pods);
+  const hash = all.find(({ spec }) => spec.containers[0]?.image === 'v2')?.metadata.labels?.[REVISION_LABEL] ?? '';
+  const placements = ['a', 'b', 'c'].map((name) => ({ name, shouldRun: true, mayStay: true }));
+  const plan = planUpdate({ set, nodes: placements, pods: podsByNode(all), hash, now: cluster.clock.now() });
+  expect([plan.create.length, plan.remove.length]).toEqual([0, 1]);
 });
