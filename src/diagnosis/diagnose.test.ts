@@ -394,10 +394,13 @@ describe('mistakes in the spec', () => {
     expect(found(objects, { logs: { 'web-0': line } })).toEqual([expect.stringMatching(expected)]);
   });
 
-  test('a memory limit in thousandths of a byte', () => {
+  test.each([
+    ['FailedToCreatePodContainer', 'unable to create the pod cgroup: EINVAL'],
+    ['FailedMount', 'MountVolume.SetUp failed for volume "token" : ENOSPC: no space left on device, write'],
+  ])('a memory limit in thousandths of a byte, with the event %s', (reason, message) => {
     const objects = [
       ...app(pending('ContainerCreating'), { container: { resources: { limits: { memory: '512m' } } } }),
-      warning('Pod/web-0', 'FailedToCreatePodContainer', 'unable to create the pod cgroup: EINVAL'),
+      warning('Pod/web-0', reason, message),
     ];
     expect(found(objects)).toEqual([expect.stringMatching(/^OOMKilled .*thousandths.*"512Mi"/)]);
   });

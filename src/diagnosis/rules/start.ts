@@ -280,7 +280,21 @@ export function setUpCause(pod: Pod, waiting: ContainerStatus | undefined, clust
       template.byHand('Install the driver, or use another kind of volume.'),
       SETTLE_MS,
     );
-  if (/^Failed(Mount|AttachVolume|MapVolume)$/.test(event?.reason ?? ''))
+  // Each runtime and cgroup version has its own words for a limit that nothing fits into.
+  const bound = /memory limit too low|OOM-killed|cannot allocate memory/i.test(message)
+    ? Number.POSITIVE_INFINITY
+    : event
+      ? 2 ** 20
+      : 0;
+  const tooSmall = containersOf(pod.spec).find(
+    ({ resources }) =>
+      resources?.limits?.memory &&
+      quantityNumber(resources.limits.memory) > 0 &&
+      quantityNumber(resources.limits.memory) < bound,
+  );
+  // The token's tmpfs is no larger than the memory limit.
+  const isOutOfSpace = tooSmall && /no space left/.test(message);
+  if (!isOutOfSpace && /^Failed(Mount|AttachVolume|MapVolume)$/.test(event?.reason ?? ''))
     return found(
       'VolumeMountFailed',
       `${volume ? `Volume ${volume.name}` : 'A volume'} cannot be mounted on node ${pod.spec.nodeName}.`,
@@ -308,18 +322,6 @@ export function setUpCause(pod: Pod, waiting: ContainerStatus | undefined, clust
       }),
       key: `addresses ${pod.spec.nodeName}`,
     };
-  // Each runtime and cgroup version has its own words for a limit that nothing fits into.
-  const bound = /memory limit too low|OOM-killed|cannot allocate memory/i.test(message)
-    ? Number.POSITIVE_INFINITY
-    : event
-      ? 2 ** 20
-      : 0;
-  const tooSmall = containersOf(pod.spec).find(
-    ({ resources }) =>
-      resources?.limits?.memory &&
-      quantityNumber(resources.limits.memory) > 0 &&
-      quantityNumber(resources.limits.memory) < bound,
-  );
   if (tooSmall) return { ...outOfMemory(pod, tooSmall, template), evidence: [message] };
   if (/^(FailedCreatePodSandBox|NetworkNotReady)$/.test(event?.reason ?? ''))
     return found('SandboxFailed', `Node ${pod.spec.nodeName} cannot set up the pod's sandbox or network.`, {
