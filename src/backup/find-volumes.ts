@@ -12,9 +12,8 @@ import { findInstallation, nodeIdentity } from '../supervisor/installation.ts';
 import { messageOf } from '../utils/errors/message-of.ts';
 import { type ClusterVolume, clusterVolumesOf, listClusterVolumes } from '../volumes/cluster-volumes.ts';
 import { listVolumes } from './pack-volumes.ts';
-import { CONTENT_PREFIX, storedObject, VOLUME_PREFIX } from './stored-volumes.ts';
+import { CONTENT_PREFIX, NODE_PREFIX, storedObject, VOLUME_PREFIX } from './stored-volumes.ts';
 
-const NODE_PREFIX = '/registry/minions/';
 const API_TIMEOUT_MS = 30_000;
 
 export interface RemoteVolumes {

@@ -1,11 +1,12 @@
 import { existsSync, rmSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
-import type { EtcdFlags } from '../cluster-state/open-etcd.ts';
-import { etcdLocationFlags, writeStoreRecord } from '../cluster-state/store-record.ts';
+import { type EtcdFlags, usesEtcd } from '../cluster-state/open-etcd.ts';
+import { etcdLocationFlags, readStoreRecord, writeStoreRecord } from '../cluster-state/store-record.ts';
 import { commandFor } from '../data-dir/invocation.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
 import { componentArgs, readSettings, storeSettings } from '../data-dir/settings.ts';
 import { memberFiles } from '../etcd/record.ts';
+import { read } from '../pki/key-pairs.ts';
 import { flagValue } from '../supervisor/component-processes.ts';
 import { type Launch, readLaunch, writeLaunch } from '../supervisor/launch-record.ts';
 import { hasUnit } from '../supervisor/systemd.ts';
@@ -13,18 +14,29 @@ import { ConfigurationError } from '../utils/errors/configuration-error.ts';
 import { replaceFile } from '../utils/fs/replace-file.ts';
 import { restoredArgs } from './restore-plan.ts';
 import type { Staging } from './staging.ts';
+import type { Machines } from './volume-placement.ts';
 
-/** Stages the keys and the settings, pointed at the target store. Returns what the operator should check. */
+export interface StagedFiles {
+  /** What the operator should check. */
+  readonly notes: readonly string[];
+  /** Set if this machine keeps its own nodes, and does not take those of the backup's. */
+  readonly machines: Machines | undefined;
+}
+
+/** Stages the keys and the settings, pointed at the target store. */
 export function stageFiles(
   files: ReadonlyMap<string, string>,
   target: EtcdFlags,
   paths: ClusterPaths,
   staging: Staging,
-): string[] {
+): StagedFiles {
   const top = staging.directory('.');
   for (const [name, text] of files)
     replaceFile(join(name.startsWith('pki/') ? staging.directory('pki') : top, basename(name)), text);
   const notes = dropDamagedSettings(top);
+  // One of several servers must not take the node name and address of the one that wrote the backup.
+  const ownNodes = isOneOfSeveral(paths, files) ? nodesOf(paths.dataDir) : undefined;
+  const machines = ownNodes && { source: nodesOf(top) ?? [], target: ownNodes };
   writeStoreRecord(top, target);
   const location = etcdLocationFlags(target);
   // Flags name addresses and files of one host, so a server that has run here keeps its own.
@@ -33,10 +45,8 @@ export function stageFiles(
     launch = { ...launch, args: restoredArgs(launch.args, location) };
     writeLaunch(top, 'server', launch);
   }
-  // One of several servers must not take the node name and address of the one that wrote the backup.
-  const isOneOfSeveral = existsSync(join(paths.dataDir, 'join')) || existsSync(memberFiles(paths).dir);
-  const [first, second] = isOneOfSeveral ? [paths.dataDir, top] : [top, paths.dataDir];
-  const settings = readSettings(first) ?? readSettings(second);
+  const settings = (machines ? undefined : readSettings(top)) ?? readSettings(paths.dataDir);
+  if (!settings) rmSync(join(top, 'cluster.json'), { force: true });
   if (settings) {
     const args = restoredArgs(
       (settings.serverFlags ?? []).map((flag) => `--${flag}`),
@@ -49,7 +59,29 @@ export function stageFiles(
   if (launch) notes.push(...hostSpecificFlags(launch));
   if (hasUnit(paths, 'server'))
     notes.push(`If the flags changed, update the systemd unit: ${commandFor(paths, 'service install')}`);
-  return notes;
+  return { notes, machines };
+}
+
+function isOneOfSeveral(paths: ClusterPaths, files: ReadonlyMap<string, string>): boolean {
+  if (existsSync(join(paths.dataDir, 'join')) || existsSync(memberFiles(paths).dir)) return true;
+  // The first server of a cluster in etcd has not joined.
+  const isSameCluster = read(join(paths.certificates, 'sa.pub')) === files.get('pki/sa.pub');
+  try {
+    return isSameCluster && usesEtcd(readStoreRecord(paths.dataDir) ?? {});
+  } catch (error) {
+    // The restore replaces a damaged record.
+    if (error instanceof ConfigurationError) return false;
+    throw error;
+  }
+}
+
+/** The nodes that the settings in `dir` name, the first node first. Undefined if no server has run there. */
+function nodesOf(dir: string): string[] | undefined {
+  const settings = readSettings(dir);
+  if (settings) return [settings.nodeName, ...(settings.workers ?? []).map(({ name }) => name)];
+  const server = readLaunch(dir, 'server');
+  const name = flagValue([...(server?.args ?? []), ...(readLaunch(dir, 'agent')?.args ?? [])], '--node-name');
+  return server && (name === undefined ? [] : [name]);
 }
 
 /** Settings that were already damaged when the backup was taken must not keep its objects and keys from being restored. */

@@ -30,17 +30,21 @@ export const memberEntry: readonly [Area, string] = ['.', MEMBER_RECORD];
 
 /**
  * The old etcd may be beyond repair, so the backup goes into the embedded store, and the next `skiff up` moves it into
- * a new etcd. Throws while other members run. Returns notes for the user.
+ * a new etcd.
  */
-export async function retireMember(paths: ClusterPaths, target: Target): Promise<string[]> {
+export function recordReplacement(paths: ClusterPaths, target: Target): void {
   const { replaces } = memberFiles(paths);
   const member = readMember(paths);
-  const staysSupervised = !usesEtcd(target) && !target.embedded;
+  if (usesEtcd(target) || target.embedded) rmSync(replaces, { force: true });
+  else if (member) replaceFile(replaces, member.clusterId);
+}
+
+/** Throws while other members run. Returns notes for the user. */
+export async function stopMemberForRestore(paths: ClusterPaths): Promise<string[]> {
+  const member = readMember(paths);
   if (member?.peers.length) await requireAlone(paths, member.peers);
-  if (!staysSupervised) rmSync(replaces, { force: true });
   if (!member) return [];
   await stopEtcd(paths);
-  if (staysSupervised) replaceFile(replaces, member.clusterId);
   if (member.peers.length === 0) return [];
   return [
     'This is now the only server. Join each of the others again, with "skiff token create --role server".',

@@ -1,11 +1,13 @@
 import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { PENDING_VOLUMES_KEY } from '../cluster-state/keys.ts';
 import { usesEtcd } from '../cluster-state/open-etcd.ts';
 import { commandFor } from '../data-dir/invocation.ts';
 import { withLock } from '../data-dir/lock.ts';
 import { claimDataDir } from '../data-dir/ownership.ts';
 import type { OwnershipRecord } from '../data-dir/ownership-record.ts';
-import { type ClusterPaths, clusterPaths } from '../data-dir/paths.ts';
+import { clusterPaths } from '../data-dir/paths.ts';
+import { compareKeys } from '../store/keys.ts';
 import { importFile } from '../store/lmdb/build.ts';
 import type { RestoredRecord } from '../store/snapshot.ts';
 import { findInstallation, startCommand } from '../supervisor/installation.ts';
@@ -14,10 +16,10 @@ import { addonAreas, filesIn, listAddonFiles, unpackAddonFiles } from './addon-f
 import { type DecryptionFlags, readDecryptionKeys } from './age-keys.ts';
 import type { CommandOptions } from './backup.ts';
 import { describeGaps } from './partial.ts';
-import { type BackupContents, BackupReader, describeContents } from './reader.ts';
+import { BackupReader, describeContents } from './reader.ts';
 import { restoreIntoEtcd } from './restore-etcd.ts';
 import { stageFiles } from './restore-files.ts';
-import { isSupervised, memberEntry, retireMember, withRecordedEtcd } from './restore-member.ts';
+import { isSupervised, memberEntry, recordReplacement, stopMemberForRestore, withRecordedEtcd } from './restore-member.ts';
 import { restoredRecord, restoredRevision, type VolumePlacement } from './restore-plan.ts';
 import {
   embeddedRevision,
@@ -26,9 +28,8 @@ import {
   requireReplaceable,
   requireStopped,
 } from './restore-target.ts';
+import { type StagedVolumes, stageVolumes, type VolumeRestore } from './restore-volumes.ts';
 import { finishInterruptedRestore, Staging } from './staging.ts';
-import { unpackVolumes } from './unpack-volumes.ts';
-import { unpackStreams } from './volume-streams.ts';
 import { fileTimestamp } from './writer.ts';
 
 export interface RestoreOptions extends CommandOptions, DecryptionFlags {
@@ -37,14 +38,8 @@ export interface RestoreOptions extends CommandOptions, DecryptionFlags {
   readonly verifyOnly?: boolean;
 }
 
-interface Restore {
+interface Restore extends VolumeRestore {
   readonly options: RestoreOptions;
-  readonly paths: ClusterPaths;
-  readonly reader: BackupReader;
-  readonly contents: BackupContents;
-  readonly staging: Staging;
-  /** Printed at the end. */
-  readonly notes: string[];
 }
 
 /** `skiff restore`: verify the archive, stage everything beside the current state, then switch. */
@@ -64,7 +59,7 @@ export async function restore(given: RestoreOptions): Promise<void> {
     finishInterruptedRestore(paths);
     if (!isSupervised(paths)) requireDriverChoice(options, paths);
     await requireReplaceable(paths, ownership, contents);
-    notes.push(...(await retireMember(paths, options)));
+    notes.push(...(await stopMemberForRestore(paths)));
     const staging = new Staging(paths.dataDir, `pre-restore-${fileTimestamp(options.clock.now())}`);
     await staging.clean();
     await replaceState({ options, paths, reader, contents, staging, notes }, ownership).finally(() => staging.clean());
@@ -80,26 +75,9 @@ async function replaceState(restore: Restore, ownership: OwnershipRecord): Promi
   const { options, paths, reader, contents, staging, notes } = restore;
   const { progress, clock, signal } = options;
   const revision = Math.max(restoredRevision(contents.manifest, clock.now()), await embeddedRevision(paths));
-  notes.push(...stageFiles(contents.files, options, paths, staging));
-  if (contents.volumes.length > 0) {
-    let count = 0;
-    await progress.step('Restore local volumes', (detail) =>
-      unpackVolumes(reader.volumeEntries(), staging.directory('volumes'), () => detail(`${++count} files`)),
-    );
-  }
-  if (contents.hasStreams) {
-    const local = () => staging.directory('volumes');
-    const targets = { local, pending: () => join(local(), PENDING_DIR) };
-    await progress.step('Restore sized volumes and those of other machines', (detail) =>
-      unpackStreams(reader.streamEntries(), contents.truncated, targets, detail),
-    );
-  }
-  if (contents.remoteVolumes.size > 0) {
-    const nodes = [...new Set(contents.remoteVolumes.values())].join(', ');
-    notes.push(
-      `Once it runs, the server sends their volumes to ${nodes}, and restarts the pods that use them. Follow that with: ${commandFor(paths, 'volume list')}`,
-    );
-  }
+  const files = stageFiles(contents.files, options, paths, staging);
+  notes.push(...files.notes);
+  const volumes = await stageVolumes(restore, files.machines, progress);
   for (const area of addonAreas.filter((one) => filesIn(one, contents.addonFiles).length > 0)) {
     await progress.step(`Restore ${area.title}`, () =>
       unpackAddonFiles(area, reader.addonEntries(area), staging.directory(area.directory)),
@@ -113,6 +91,7 @@ async function replaceState(restore: Restore, ownership: OwnershipRecord): Promi
   const commit = () => {
     signal?.throwIfAborted();
     requireStopped(paths, contents);
+    recordReplacement(paths, options);
     const kept = staging.commit([
       ...obsoleteEntries(paths, ownership),
       ...addonFiles,
@@ -124,7 +103,7 @@ async function replaceState(restore: Restore, ownership: OwnershipRecord): Promi
       notes.push(`The replaced files are kept in ${kept.join(' and ')}; delete them when the cluster works.`);
   };
   await progress.step(`Restore into ${usesEtcd(options) ? 'etcd' : 'the embedded store'}`, async (onProgress) => {
-    const records = restoredRecords(restore, onProgress);
+    const records = restoredRecords(restore, volumes, onProgress);
     if (!usesEtcd(options)) {
       await importFile(staging.directory('db'), records, { after: revision, now: clock.now() });
       return commit();
@@ -147,11 +126,12 @@ async function replaceState(restore: Restore, ownership: OwnershipRecord): Promi
 
 async function* restoredRecords(
   { paths, reader, contents, notes }: Restore,
+  { here, pending, pendingId }: StagedVolumes,
   onProgress: (text: string) => void,
 ): AsyncIterable<RestoredRecord> {
   const volumes: VolumePlacement = {
-    names: new Set(contents.volumes),
-    pending: new Set(contents.remoteVolumes.keys()),
+    names: here,
+    pending,
     dir: paths.localVolumes,
     onNotIncluded: (name, path) =>
       notes.push(`PersistentVolume ${name} has no data in the backup; it still uses ${path} on its node.`),
@@ -161,9 +141,12 @@ async function* restoredRecords(
       ),
   };
   let count = 0;
+  const marker = pendingId ? [{ key: PENDING_VOLUMES_KEY, value: Buffer.from(pendingId) }] : [];
   for await (const record of reader.records()) {
     if (++count % 100 === 0) onProgress(`${count} of ${contents.records} records`);
-    yield restoredRecord(record, volumes);
+    if (compareKeys(record.key, PENDING_VOLUMES_KEY) > 0) yield* marker.splice(0);
+    if (record.key !== PENDING_VOLUMES_KEY) yield restoredRecord(record, volumes);
   }
+  yield* marker;
   if (count !== contents.records) throw new Error('the backup file changed during the restore');
 }

@@ -11,7 +11,9 @@ import {
 } from '../api/helpers/local-volumes.ts';
 import { isJsonObject, parseExactJson } from '../schema/json/json.ts';
 import type { SnapshotRecord } from '../store/snapshot.ts';
+import { type ClusterVolume, clusterVolumesOf } from '../volumes/cluster-volumes.ts';
 
+export const NODE_PREFIX = '/registry/minions/';
 export const VOLUME_PREFIX = '/registry/persistentvolumes/';
 export const CONTENT_PREFIX = `/registry/${SNAPSHOT_GROUP}/volumesnapshotcontents/`;
 
@@ -22,6 +24,36 @@ const isStored = <T>(value: unknown): value is T => isJsonObject(value) && isJso
 export function storedObject<T>(value: Buffer): T | undefined {
   const object = value.toString('latin1', 0, 1) === '{' ? parseExactJson(value.toString()) : undefined;
   return isStored<T>(object) ? object : undefined;
+}
+
+export interface StoredVolumes {
+  /** Those that Skiff provisioned. */
+  readonly volumes: readonly Pick<ClusterVolume, 'directory' | 'node'>[];
+  /** Of every `local` and `hostPath` PersistentVolume. */
+  readonly paths: readonly string[];
+  readonly nodes: ReadonlySet<string>;
+  /** Some objects are encrypted or protobuf. */
+  readonly hasUnreadable: boolean;
+}
+
+export async function readStoredVolumes(records: AsyncIterable<SnapshotRecord>): Promise<StoredVolumes> {
+  const volumes: (PersistentVolume | undefined)[] = [];
+  const contents: (VolumeSnapshotContent | undefined)[] = [];
+  const nodes = new Set<string>();
+  for await (const { key, value } of records) {
+    if (key.startsWith(NODE_PREFIX)) nodes.add(key.slice(NODE_PREFIX.length));
+    else if (key.startsWith(VOLUME_PREFIX)) volumes.push(storedObject(value));
+    else if (key.startsWith(CONTENT_PREFIX)) contents.push(storedObject(value));
+  }
+  return {
+    volumes: clusterVolumesOf(
+      volumes.flatMap((one) => one ?? []),
+      contents.flatMap((one) => one ?? []),
+    ),
+    paths: volumes.flatMap((one) => (one?.spec.local ?? one?.spec.hostPath)?.path ?? []),
+    nodes,
+    hasUnreadable: [...volumes, ...contents].includes(undefined),
+  };
 }
 
 /** Keeps pods off the volumes whose data is `pending`, and frees the others from the holds of unfinished commands. */

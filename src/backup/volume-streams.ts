@@ -41,14 +41,15 @@ export class StreamIndex {
 export interface StreamTargets {
   /** Returns the empty directory for the volumes of this machine. */
   readonly local: () => string;
-  /** Returns the path of one for those that the server will send to their nodes. */
+  /** Returns the one for those that the server will send to their nodes. */
   readonly pending: () => string;
+  readonly isPending: (name: string) => boolean;
 }
 
-/** Extracts verified stream entries, except those of the `truncated` volumes, and syncs them. */
+/** Extracts verified stream entries, except those of the `skipped` volumes, and syncs them. */
 export async function unpackStreams(
   entries: AsyncIterable<Entry>,
-  truncated: readonly string[],
+  skipped: readonly string[],
   targets: StreamTargets,
   onVolume: (name: string) => void,
 ): Promise<void> {
@@ -59,19 +60,18 @@ export async function unpackStreams(
   }
   try {
     while (!step.done) {
-      const { place, name } = parse(step.value);
-      if (truncated.includes(name)) {
+      const { name } = parse(step.value);
+      if (skipped.includes(name)) {
         step = await iterator.next();
         continue;
       }
       onVolume(name);
-      if (place === LOCAL) {
+      if (!targets.isPending(name)) {
         const volumes = new VolumeDirectory({ path: targets.local(), owner: 'restore' });
         await mkdir(volumes.pathOf(name), 0o700);
         await decodeImage(volumes, name, volumes.pathOf(name), chunksOf(name));
         fsyncPath(volumes.pathOf(name));
       } else {
-        await mkdir(targets.pending(), { recursive: true, mode: 0o700 });
         await using file = await open(join(targets.pending(), name), 'wx', 0o600);
         await writeFile(file, chunksOf(name));
         await file.sync();

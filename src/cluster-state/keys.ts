@@ -7,6 +7,8 @@ export const KEY_PREFIXES = ['/registry/', '/skiff/'];
 export const SERVER_PREFIXES = ['/registry/masterleases/', '/skiff/servers/'];
 /** Present while a restore into etcd is incomplete. */
 export const RESTORE_MARKER = '/skiff/restore';
+/** The ID of the last restore, if it left volumes to be sent to their nodes. */
+export const PENDING_VOLUMES_KEY = '/skiff/pending-volumes';
 /** Written by every Skiff server (apiserver/stored-defaults.ts). */
 export const MODEL_KEY = '/skiff/model';
 /** The cluster's Kubernetes version, such as "1.35". Absent for the baseline, unless the version was ever changed. */

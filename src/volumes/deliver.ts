@@ -1,6 +1,6 @@
 // Sends the volumes that `skiff restore` has left in the server's data directory to their nodes.
 import { createReadStream } from 'node:fs';
-import { readdir, rename, rm, rmdir } from 'node:fs/promises';
+import { readdir, rename, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pods } from '../api/core/v1.gen.ts';
 import { HOLD_ANNOTATION, HOLD_FOR_RESTORE, holdOf } from '../api/helpers/local-volumes.ts';
@@ -13,9 +13,12 @@ import type { Running } from '../component-base/component.ts';
 import type { Clock } from '../utils/async/clock.ts';
 import { messageOf } from '../utils/errors/message-of.ts';
 import { fsyncPath } from '../utils/fs/fsync.ts';
+import { removeTree } from '../utils/fs/remove-tree.ts';
 import type { Logger } from '../utils/log.ts';
 import { type ClusterVolume, listClusterVolumes, podsUsing, reread, titleOf, updateVolume } from './cluster-volumes.ts';
+import { PENDING_ID_FILE } from './images/volume-directory.ts';
 import { NodeVolumes } from './transfer/node-volumes.ts';
+import { packTree } from './transfer/tree-stream.ts';
 
 const RETRY_MS = 3000;
 /** After a transfer that the node refused, as for lack of space. */
@@ -24,7 +27,7 @@ const TRANSFER_RETRY_MS = 60_000;
 const DELIVERED = '.delivered';
 
 export interface DeliveryOptions {
-  /** Has one exported volume per file, named as its directory. Removed once it is empty. */
+  /** Has each volume under the name of its directory, exported or unpacked. Removed once all are sent. */
   readonly dir: string;
   readonly client: Client;
   readonly config: () => ClientConfig;
@@ -45,7 +48,7 @@ export function startVolumeDelivery({ dir, client, config, clock, log }: Deliver
     if (user) return stopPods(client, volume, user);
     // A snapshot never changes.
     if (exists && volume.kind === 'snapshot') return undefined;
-    const kept = await node.import(volume.directory, chunksOf(file)).catch((error: unknown) => {
+    const kept = await node.import(volume.directory, chunksOf(file, log)).catch((error: unknown) => {
       notBefore.set(volume.directory, clock.now() + TRANSFER_RETRY_MS);
       throw error;
     });
@@ -69,7 +72,7 @@ export function startVolumeDelivery({ dir, client, config, clock, log }: Deliver
       fsyncPath(dir);
     }
     await updateVolume(client, await reread(client, volume), { [HOLD_ANNOTATION]: null });
-    await rm(done);
+    await removeTree(done);
     return undefined;
   }
 
@@ -85,15 +88,15 @@ export function startVolumeDelivery({ dir, client, config, clock, log }: Deliver
   }
 
   const loop = new SyncLoop('restored volumes', { clock, log }, async () => {
-    const names = await readdir(dir);
+    const names = (await readdir(dir)).filter((name) => name !== PENDING_ID_FILE);
     if (names.length === 0) {
-      await rmdir(dir);
+      await removeTree(dir);
       return undefined;
     }
     const volumes = await listClusterVolumes(client);
     // The user has deleted the others since. The backup still has their data.
     for (const name of names)
-      if (!volumes.some(({ directory }) => name.startsWith(directory))) await rm(join(dir, name));
+      if (!volumes.some(({ directory }) => name.startsWith(directory))) await removeTree(join(dir, name));
     // A node that is down does not hold up the others.
     await Promise.all([...Map.groupBy(volumes, ({ node }) => node).values()].map((some) => deliverAll(names, some)));
     return RETRY_MS;
@@ -109,8 +112,8 @@ export function startVolumeDelivery({ dir, client, config, clock, log }: Deliver
 }
 
 /** Opens the file only once it is read. */
-async function* chunksOf(file: string): AsyncIterable<Buffer> {
-  yield* createReadStream(file);
+async function* chunksOf(file: string, log: Logger): AsyncIterable<Buffer> {
+  yield* (await stat(file)).isDirectory() ? packTree(file, (text) => log.warn(text)) : createReadStream(file);
 }
 
 /** Pods kept running on their nodes during the restore. Those that a controller replaces are deleted; the others are the user's. */

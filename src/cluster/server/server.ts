@@ -115,7 +115,7 @@ async function startOnce(config: ServerConfig, runtime: Runtime, ownsProcess: bo
   if (ownsProcess) manager.add('memory-guard', startMemoryGuard(api.plane.core, runtime));
   if (ownsProcess) manager.add('crash-guard', startCrashGuard({ paths, client, clock, log }));
   const { informers } = await startComponents(manager, { ...runtime, ...components, kubernetesService });
-  await deliverRestoredVolumes(paths, client, runtime);
+  await deliverRestoredVolumes(paths, storage.store, client, runtime);
   manager.defer('shutdown-delay', async () => {
     health.stopping = true;
     if (shutdownDelayMs > 0) await clock.sleep(shutdownDelayMs);

@@ -1,18 +1,25 @@
-import { existsSync } from 'node:fs';
+import { existsSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Client } from '../../client/client.ts';
+import { PENDING_VOLUMES_KEY } from '../../cluster-state/keys.ts';
+import { readIfPresent } from '../../data-dir/files.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
-import { PENDING_DIR } from '../../volumes/images/volume-directory.ts';
+import type { Store } from '../../store/store.ts';
+import { makeDirectorySync } from '../../utils/fs/make-directory.ts';
+import { PENDING_DIR, PENDING_ID_FILE } from '../../volumes/images/volume-directory.ts';
 import type { Runtime } from './runtime.ts';
 
 /** After a restore, sends the volumes of other machines to them. */
 export async function deliverRestoredVolumes(
   paths: ClusterPaths,
+  store: Store,
   client: Client,
   { manager, clock, log }: Runtime,
 ): Promise<void> {
   const dir = join(paths.localVolumes, PENDING_DIR);
   if (!existsSync(dir)) return;
+  const kept = await setAsideIfOutdated(paths, store);
+  if (kept) return log.warn({ kept }, 'not sending the volumes of an earlier restore: another one has replaced it');
   const { loadKubeconfig } = await import('../../client/http/kubeconfig.ts');
   const { startVolumeDelivery } = await import('../../volumes/deliver.ts');
   const config = () => loadKubeconfig(paths.adminKubeconfig);
@@ -20,4 +27,15 @@ export async function deliverRestoredVolumes(
     'volume delivery',
     startVolumeDelivery({ dir, client, config, clock, log: log.child({ component: 'volumes' }) }),
   );
+}
+
+/** After a later restore on another server, these volumes would overwrite that one's. Returns where they are kept. */
+export async function setAsideIfOutdated({ localVolumes }: ClusterPaths, store: Store): Promise<string | undefined> {
+  const id = readIfPresent(join(localVolumes, PENDING_DIR, PENDING_ID_FILE));
+  // Earlier releases wrote no ID.
+  if (id === undefined || id === (await store.get(PENDING_VOLUMES_KEY))?.value.toString()) return undefined;
+  const kept = join(localVolumes, '.rollback', `not-sent-${id}`);
+  makeDirectorySync(join(localVolumes, '.rollback'), 0o700);
+  renameSync(join(localVolumes, PENDING_DIR), kept);
+  return kept;
 }

@@ -15,6 +15,8 @@ const MARGIN_BYTES = 64 * 2 ** 20;
 
 /** In the server's directory: restored volumes that are still to be sent to their nodes. */
 export const PENDING_DIR = '.pending';
+/** In that directory: the ID of the restore that filled it. */
+export const PENDING_ID_FILE = '.restore';
 
 /** Whether Skiff generates such names for volumes and snapshots. No other name reaches the disk. */
 export const isGeneratedName = (name: string): boolean => NAME.test(name);
