@@ -49,7 +49,7 @@ const allowed: Readonly<Record<string, readonly string[]>> = {
   manifests: [...libraries, 'addon-manager', 'data-dir'],
   'crd-types': [...apiLibraries, 'manifests'],
   volumes: libraries,
-  backup: [...libraries, ...machine, 'addons', 'cluster-state', 'etcd', 'store', 'volumes'],
+  backup: [...libraries, ...machine, 'addons', 'cluster-state', 'etcd', 'membership', 'store', 'volumes'],
   host: [
     ...libraries,
     ...machine,

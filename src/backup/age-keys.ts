@@ -82,7 +82,7 @@ export async function readDecryptionKeys(flags: DecryptionFlags): Promise<Decryp
 }
 
 /** One key a line, with blank lines and # comments. */
-function readKeyFile(file: string, flag: string): Key[] {
+export function readKeyFile(file: string, flag: string): Key[] {
   const keys = readTextFile(file, flag, MAX_KEY_FILE_BYTES)
     .split('\n')
     .map((line, index) => ({ text: line.trim(), source: `${flag}: line ${index + 1} of ${file}` }))

@@ -6,24 +6,20 @@ import type { Snapshot } from '../store/snapshot.ts';
 import type { Clock } from '../utils/async/clock.ts';
 import { ConfigurationError } from '../utils/errors/configuration-error.ts';
 import type { Logger } from '../utils/log.ts';
+import type { RecipientFlags } from './recipients.ts';
 
 const DEFAULT_RETENTION = 7;
 
-/** The server's flags for scheduled backups. */
-export interface BackupFlags {
+/** The server's flags for automatic backups. */
+export interface BackupFlags extends RecipientFlags {
   /** Milliseconds; absent or 0: no scheduled backups. */
   readonly backupInterval?: number;
   readonly backupRetention?: number;
   readonly backupDir?: string;
-  readonly backupRecipient?: readonly string[];
-  readonly backupRecipientsFile?: readonly string[];
 }
 
 export function checkBackupFlags(flags: BackupFlags): void {
   const { backupInterval, backupRetention, backupDir } = flags;
-  if (backupInterval === undefined && (flags.backupRecipient?.length || flags.backupRecipientsFile?.length)) {
-    throw new ConfigurationError('--backup-recipient and --backup-recipients-file need --backup-interval');
-  }
   if (backupInterval === undefined && (backupRetention ?? backupDir) !== undefined) {
     throw new ConfigurationError('--backup-dir and --backup-retention need --backup-interval');
   }
@@ -36,13 +32,13 @@ export async function startScheduledBackups(
   paths: ClusterPaths,
   { snapshot, clock, log }: { readonly snapshot: () => Promise<Snapshot>; readonly clock: Clock; readonly log: Logger },
 ): Promise<{ stop(): Promise<void> } | undefined> {
+  if (!(flags.backupInterval || flags.backupRecipient?.length || flags.backupRecipientsFile?.length)) return undefined;
+  const { readRecipients } = await import('./recipients.ts');
+  // Also without a schedule: a wrong key must not first be noticed by an upgrade.
+  const encrypted = (await readRecipients(flags)) !== undefined;
   if (!flags.backupInterval) return undefined;
   const { scheduleBackups } = await import('./schedule.ts');
   const { readClusterFiles, writeBackup } = await import('./writer.ts');
-  const { readEncryptionKeys } = await import('./age-keys.ts');
-  // Read for each backup, so that an edited recipients file takes effect without a restart.
-  const readKeys = () =>
-    readEncryptionKeys({ recipient: flags.backupRecipient, recipientsFile: flags.backupRecipientsFile }, '--backup-');
   // A cluster that is created after a reset must not prune the backups of the one before it.
   const cluster = createHash('sha256')
     .update(readClusterFiles(paths).get('pki/sa.pub') ?? '')
@@ -51,7 +47,7 @@ export async function startScheduledBackups(
   return scheduleBackups({
     dir: resolve(flags.backupDir ?? paths.backups),
     prefix: `skiff-${hostname()}-${cluster}`,
-    encrypted: (await readKeys()) !== undefined,
+    encrypted,
     intervalMs: flags.backupInterval,
     retention: flags.backupRetention ?? DEFAULT_RETENTION,
     write: async (file, signal) =>
@@ -59,7 +55,8 @@ export async function startScheduledBackups(
         snapshot,
         files: readClusterFiles(paths),
         dataDir: paths.dataDir,
-        encryption: await readKeys(),
+        // Read for each backup, so that an edited recipients file takes effect without a restart.
+        encryption: await readRecipients(flags),
         now: clock.now(),
         signal,
       }),

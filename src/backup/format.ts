@@ -2,6 +2,7 @@
 // A partial backup ends with a second manifest.json, which adds `Gaps`. Earlier releases ignore that entry.
 
 import { Fields } from '../data-dir/files.ts';
+import { isJsonObject, type JsonObject } from '../schema/json/json.ts';
 import type { SnapshotRecord } from '../store/snapshot.ts';
 import { ConfigurationError } from '../utils/errors/configuration-error.ts';
 import { jsonParse } from '../utils/json-parse.ts';
@@ -17,6 +18,19 @@ export const SETTINGS_ENTRIES = ['cluster.json', 'skiff-server.json'];
 export const PKI_ENTRY =
   /^pki\/((front-proxy-)?ca(\.key|(-previous|-cross)?\.crt)|sa\.(key|pub)|secrets-encryption\.json)$/;
 export const STORE_ENTRY = /^store\/\d+$/;
+
+/**
+ * The settings of `skiff up` among a backup's files; undefined if they are missing or damaged. A backup adds
+ * `backupRecipients`, the public keys that its server's flags stood for.
+ */
+export function settingsIn(files: ReadonlyMap<string, string>): JsonObject | undefined {
+  try {
+    const settings: unknown = jsonParse(files.get('cluster.json') ?? '');
+    return isJsonObject(settings) ? settings : undefined;
+  } catch {
+    return undefined;
+  }
+}
 
 export interface Manifest {
   readonly skiffBackupFormat: number;

@@ -8,6 +8,7 @@ import { openSnapshot } from '../store/lmdb/snapshot.ts';
 import { realClock as clock } from '../utils/async/clock.ts';
 import { makeDirectorySync } from '../utils/fs/make-directory.ts';
 import { BackupReader } from './reader.ts';
+import { backupExtension, readRecipients, recipientFlagsOf } from './recipients.ts';
 import { restoreIntoEtcd } from './restore-etcd.ts';
 import { restoredRecord } from './restore-plan.ts';
 import { embeddedRevision } from './restore-target.ts';
@@ -27,29 +28,31 @@ export async function moveIntoEtcd(
 ): Promise<string> {
   const revision = await embeddedRevision(paths);
   const label = `pre-ha-${fileTimestamp(clock.now())}`;
-  const file = join(paths.backups, `${label}.tar.gz`);
+  const encryption = await readRecipients(recipientFlagsOf(paths));
+  const file = join(paths.backups, label + backupExtension(encryption));
   makeDirectorySync(paths.backups, 0o700);
   const contents = await writeBackup(file, {
     snapshot: () => openSnapshot(paths.database),
     files: readClusterFiles(paths),
     dataDir: paths.dataDir,
+    encryption,
     now: clock.now(),
     onProgress,
   });
-  await using reader = await BackupReader.open(file);
+  await using reader = await BackupReader.open(file, undefined, contents.keys);
   const volumes = { names: new Set<string>(), dir: paths.localVolumes, onNotIncluded() {}, onUnreadable() {} };
   async function* records() {
     for await (const record of reader.records()) yield restoredRecord(record, volumes);
   }
   const flags = storeFlags(paths, member);
   const staging = new Staging(paths.dataDir, label);
-  const previousFile = join(staging.keptDirectory, 'etcd.tar.gz');
   await restoreIntoEtcd({
     flags,
     contents,
     records: records(),
     revision,
-    previousFile,
+    previousFile: join(staging.keptDirectory, `etcd${backupExtension(encryption)}`),
+    encryption,
     commit() {},
     clock,
     onProgress,

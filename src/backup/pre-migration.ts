@@ -1,6 +1,7 @@
-import { copyFileSync } from 'node:fs';
+import { copyFileSync, createReadStream } from 'node:fs';
 import { join } from 'node:path';
 import type { ClusterPaths } from '../data-dir/paths.ts';
+import { ROLLBACK_DIR } from '../data-dir/rollback.ts';
 import { dataFile } from '../store/lmdb/environment.ts';
 import type { Snapshot } from '../store/snapshot.ts';
 import { ConfigurationError } from '../utils/errors/configuration-error.ts';
@@ -8,26 +9,37 @@ import { isErrno } from '../utils/errors/errno.ts';
 import { fsyncPath } from '../utils/fs/fsync.ts';
 import { makeDirectorySync } from '../utils/fs/make-directory.ts';
 import { removeTree } from '../utils/fs/remove-tree.ts';
-import { ROLLBACK_DIR } from './staging.ts';
-import { readClusterFiles, writeBackup } from './writer.ts';
+import { backupExtension, type RecipientFlags, readRecipients } from './recipients.ts';
+import { readClusterFiles, writeBackup, writeEncrypted } from './writer.ts';
 
 /**
  * Saves a backup, and a copy of the store file for going back to a version that has no `skiff restore`. Returns their
  * directory. It is named by revision, so a start that keeps failing does not fill the disk.
  */
-export async function backUpBeforeMigration(paths: ClusterPaths, snapshot: Snapshot, now: number): Promise<string> {
+export async function backUpBeforeMigration(
+  paths: ClusterPaths,
+  recipients: RecipientFlags,
+  snapshot: Snapshot,
+  now: number,
+): Promise<string> {
+  const encryption = await readRecipients(recipients);
   const files = readClusterFiles(paths);
   const dir = join(paths.dataDir, ROLLBACK_DIR, `pre-migration-${snapshot.revision}`);
   try {
+    // An earlier attempt may have had no recipients.
+    await removeTree(dir);
     makeDirectorySync(dir, 0o700);
-    await writeBackup(join(dir, 'backup.tar.gz'), {
+    await writeBackup(join(dir, `backup${backupExtension(encryption)}`), {
       snapshot: async () => snapshot,
       files,
       dataDir: paths.dataDir,
+      encryption,
       now,
     });
-    copyFileSync(dataFile(paths.database), dataFile(dir));
-    for (const path of [dataFile(dir), dir, join(paths.dataDir, ROLLBACK_DIR), paths.dataDir]) fsyncPath(path);
+    const copy = encryption ? `${dataFile(dir)}.age` : dataFile(dir);
+    if (encryption) await writeEncrypted(copy, createReadStream(dataFile(paths.database)), encryption);
+    else copyFileSync(dataFile(paths.database), copy);
+    for (const path of [copy, dir, join(paths.dataDir, ROLLBACK_DIR), paths.dataDir]) fsyncPath(path);
     return dir;
   } catch (error) {
     await removeTree(dir);

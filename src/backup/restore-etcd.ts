@@ -18,6 +18,7 @@ import { ConfigurationError } from '../utils/errors/configuration-error.ts';
 import { messageOf } from '../utils/errors/message-of.ts';
 import { makeDirectorySync } from '../utils/fs/make-directory.ts';
 import { silent } from '../utils/log.ts';
+import type { EncryptionKeys } from './age-keys.ts';
 import type { BackupContents } from './reader.ts';
 import { writeBackup } from './writer.ts';
 
@@ -37,6 +38,8 @@ export interface EtcdRestore {
   readonly revision: number;
   /** Where to back up what etcd holds now. */
   readonly previousFile: string;
+  /** For that file. */
+  readonly encryption: EncryptionKeys | undefined;
   /** Called when etcd is complete, before servers may start on it. */
   readonly commit: () => void;
   readonly clock: Clock;
@@ -79,7 +82,7 @@ const mark = async (store: Store): Promise<number> =>
 
 /** Checks that etcd may be overwritten and backs it up. Changes nothing in etcd. */
 async function prepare(store: Store, restore: EtcdRestore): Promise<void> {
-  const { contents, previousFile, clock, signal } = restore;
+  const { contents, previousFile, encryption, clock, signal } = restore;
   await checkRequestSize(store, contents.largestRecord);
   if ((await store.get(RESTORE_MARKER)) || !(await hasKeys(store, '/registry/'))) return;
   const uid = clusterUid((await store.get(SYSTEM_NAMESPACE_KEY))?.value);
@@ -94,6 +97,7 @@ async function prepare(store: Store, restore: EtcdRestore): Promise<void> {
   await writeBackup(previousFile, {
     snapshot: () => rangeSnapshot(store),
     files: contents.files,
+    encryption,
     now: clock.now(),
     signal,
   });

@@ -4,7 +4,7 @@ import { type EtcdFlags, usesEtcd } from '../cluster-state/open-etcd.ts';
 import { etcdLocationFlags, readStoreRecord, writeStoreRecord } from '../cluster-state/store-record.ts';
 import { commandFor } from '../data-dir/invocation.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
-import { componentArgs, readSettings, storeSettings } from '../data-dir/settings.ts';
+import { componentArgs, flagName, readSettings, storeSettings } from '../data-dir/settings.ts';
 import { memberFiles } from '../etcd/record.ts';
 import { read } from '../pki/key-pairs.ts';
 import { flagValue } from '../supervisor/component-processes.ts';
@@ -12,6 +12,8 @@ import { type Launch, readLaunch, writeLaunch } from '../supervisor/launch-recor
 import { hasUnit } from '../supervisor/systemd.ts';
 import { ConfigurationError } from '../utils/errors/configuration-error.ts';
 import { replaceFile } from '../utils/fs/replace-file.ts';
+import { settingsIn } from './format.ts';
+import { areAtHand, RECIPIENT_FLAG, RECIPIENTS_FILE_FLAG, unlessDamaged, withInherited } from './recipients.ts';
 import { restoredArgs } from './restore-plan.ts';
 import type { Staging } from './staging.ts';
 import type { Machines } from './volume-placement.ts';
@@ -49,7 +51,7 @@ export function stageFiles(
   if (!settings) rmSync(join(top, 'cluster.json'), { force: true });
   if (settings) {
     const args = restoredArgs(
-      (settings.serverFlags ?? []).map((flag) => `--${flag}`),
+      withRecipients(settings.serverFlags ?? [], files, paths, notes).map((flag) => `--${flag}`),
       location,
     );
     const restored = { ...settings, serverFlags: args.length > 0 ? args.map((arg) => arg.slice(2)) : undefined };
@@ -62,17 +64,32 @@ export function stageFiles(
   return { notes, machines };
 }
 
+/** The restored server goes on encrypting, also if it had no recipients itself or lacks their file. */
+function withRecipients(
+  flags: readonly string[],
+  files: ReadonlyMap<string, string>,
+  paths: ClusterPaths,
+  notes: string[],
+): readonly string[] {
+  const { backupRecipients: keys, serverFlags } = settingsIn(files) ?? {};
+  const isKey = (flag: string) => flagName(flag) === RECIPIENT_FLAG;
+  // Earlier releases recorded only the flags.
+  const recorded = Array.isArray(keys)
+    ? keys.map((key) => `${RECIPIENT_FLAG}=${key}`)
+    : (Array.isArray(serverFlags) ? serverFlags.map(String) : []).filter(isKey);
+  const args = flags.map((flag) => `--${flag}`);
+  if (recorded.length === 0 || areAtHand(withInherited(paths, args))) return flags;
+  notes.push(
+    `Automatic backups stay encrypted: the recipients of the backup's server are stored as --${RECIPIENT_FLAG}.`,
+  );
+  return [...flags.filter((flag) => !isKey(flag) && flagName(flag) !== RECIPIENTS_FILE_FLAG), ...recorded];
+}
+
 function isOneOfSeveral(paths: ClusterPaths, files: ReadonlyMap<string, string>): boolean {
   if (existsSync(join(paths.dataDir, 'join')) || existsSync(memberFiles(paths).dir)) return true;
   // The first server of a cluster in etcd has not joined.
   const isSameCluster = read(join(paths.certificates, 'sa.pub')) === files.get('pki/sa.pub');
-  try {
-    return isSameCluster && usesEtcd(readStoreRecord(paths.dataDir) ?? {});
-  } catch (error) {
-    // The restore replaces a damaged record.
-    if (error instanceof ConfigurationError) return false;
-    throw error;
-  }
+  return isSameCluster && usesEtcd(unlessDamaged(() => readStoreRecord(paths.dataDir)) ?? {});
 }
 
 /** The nodes that the settings in `dir` name, the first node first. Undefined if no server has run there. */

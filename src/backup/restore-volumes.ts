@@ -76,7 +76,8 @@ export async function stageVolumes(
 
 async function place({ reader, contents }: VolumeRestore, machines: Machines | undefined): Promise<Placement> {
   const { volumes, gaps } = contents;
-  if (!machines || isSameMachine(machines) || volumes.length === 0) return { here: volumes, sent: new Map(), stray: [] };
+  if (!machines || isSameMachine(machines) || volumes.length === 0)
+    return { here: volumes, sent: new Map(), stray: [] };
   return placeVolumes(volumes, await readStoredVolumes(reader.records()), machines, gaps.length > 0);
 }
 

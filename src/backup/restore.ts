@@ -6,7 +6,7 @@ import { commandFor } from '../data-dir/invocation.ts';
 import { withLock } from '../data-dir/lock.ts';
 import { claimDataDir } from '../data-dir/ownership.ts';
 import type { OwnershipRecord } from '../data-dir/ownership-record.ts';
-import { clusterPaths } from '../data-dir/paths.ts';
+import { type ClusterPaths, clusterPaths } from '../data-dir/paths.ts';
 import { compareKeys } from '../store/keys.ts';
 import { importFile } from '../store/lmdb/build.ts';
 import type { RestoredRecord } from '../store/snapshot.ts';
@@ -17,9 +17,23 @@ import { type DecryptionFlags, readDecryptionKeys } from './age-keys.ts';
 import type { CommandOptions } from './backup.ts';
 import { describeGaps } from './partial.ts';
 import { BackupReader, describeContents } from './reader.ts';
+import {
+  areAtHand,
+  backupExtension,
+  type RecipientFlags,
+  readRecipients,
+  recipientFlagsOf,
+  unlessDamaged,
+} from './recipients.ts';
 import { restoreIntoEtcd } from './restore-etcd.ts';
 import { stageFiles } from './restore-files.ts';
-import { isSupervised, memberEntry, recordReplacement, stopMemberForRestore, withRecordedEtcd } from './restore-member.ts';
+import {
+  isSupervised,
+  memberEntry,
+  recordReplacement,
+  stopMemberForRestore,
+  withRecordedEtcd,
+} from './restore-member.ts';
 import { restoredRecord, restoredRevision, type VolumePlacement } from './restore-plan.ts';
 import {
   embeddedRevision,
@@ -29,6 +43,7 @@ import {
   requireStopped,
 } from './restore-target.ts';
 import { type StagedVolumes, stageVolumes, type VolumeRestore } from './restore-volumes.ts';
+import { encryptRollbackCopies } from './rollback-copies.ts';
 import { finishInterruptedRestore, Staging } from './staging.ts';
 import { fileTimestamp } from './writer.ts';
 
@@ -77,6 +92,7 @@ async function replaceState(restore: Restore, ownership: OwnershipRecord): Promi
   const revision = Math.max(restoredRevision(contents.manifest, clock.now()), await embeddedRevision(paths));
   const files = stageFiles(contents.files, options, paths, staging);
   notes.push(...files.notes);
+  const recipients = recipientsForRestore(paths, clusterPaths(staging.directory('.')));
   const volumes = await stageVolumes(restore, files.machines, progress);
   for (const area of addonAreas.filter((one) => filesIn(one, contents.addonFiles).length > 0)) {
     await progress.step(`Restore ${area.title}`, () =>
@@ -108,13 +124,15 @@ async function replaceState(restore: Restore, ownership: OwnershipRecord): Promi
       await importFile(staging.directory('db'), records, { after: revision, now: clock.now() });
       return commit();
     }
-    const previousFile = join(staging.keptDirectory, 'etcd.tar.gz');
+    const encryption = await readRecipients(recipients);
+    const previousFile = join(staging.keptDirectory, `etcd${backupExtension(encryption)}`);
     await restoreIntoEtcd({
       flags: options,
       contents,
       records,
       revision,
       previousFile,
+      encryption,
       commit,
       clock,
       signal,
@@ -122,6 +140,15 @@ async function replaceState(restore: Restore, ownership: OwnershipRecord): Promi
     });
     if (existsSync(previousFile)) notes.push(`The previous contents of etcd are backed up in ${previousFile}.`);
   });
+  await encryptRollbackCopies(paths, (text) => notes.push(text), recipients);
+}
+
+/** For what a restore replaces: the recipients of the replaced cluster, else those of the staged one. */
+function recipientsForRestore(replaced: ClusterPaths, staged: ClusterPaths): RecipientFlags {
+  const [before, after] = [unlessDamaged(() => recipientFlagsOf(replaced)), recipientFlagsOf(staged)];
+  if (before && areAtHand(before)) return before;
+  // A missing file is then an error, and no reason to write in clear.
+  return before?.backupRecipientsFile.length && !areAtHand(after) ? before : after;
 }
 
 async function* restoredRecords(

@@ -2,6 +2,7 @@ import { existsSync, lstatSync, readdirSync, renameSync, rmSync } from 'node:fs'
 import { dirname, join } from 'node:path';
 import { readStateFile, removeIfEmpty, stateFileText } from '../data-dir/files.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
+import { markForEncryption, ROLLBACK_DIR } from '../data-dir/rollback.ts';
 import { isErrno } from '../utils/errors/errno.ts';
 import { fsyncPath } from '../utils/fs/fsync.ts';
 import { makeDirectorySync } from '../utils/fs/make-directory.ts';
@@ -9,12 +10,10 @@ import { removeTree } from '../utils/fs/remove-tree.ts';
 import { replaceFile } from '../utils/fs/replace-file.ts';
 import { addonAreas } from './addon-files.ts';
 
-/** In the data directory: what migrations and restores replaced. */
-export const ROLLBACK_DIR = 'rollback';
 const JOURNAL = join(ROLLBACK_DIR, 'journal.json');
 
 /** The directories that a restore changes. Each may be on a file system of its own. */
-const AREAS = ['.', 'db', 'pki', 'volumes', ...addonAreas.map(({ directory }) => directory)];
+const AREAS = ['.', 'db', 'pki', 'volumes', 'etcd-member', ...addonAreas.map(({ directory }) => directory)];
 /** One of `AREAS`. */
 export type Area = string;
 
@@ -23,6 +22,10 @@ interface Move {
   readonly from: string;
   readonly to: string;
 }
+
+/** DATA_DIR/rollback, and then the places that stand in for it on other mounts. */
+export const rollbackDirectories = (dataDir: string): string[] =>
+  AREAS.map((area) => join(dataDir, area === '.' ? ROLLBACK_DIR : join(area, `.${ROLLBACK_DIR}`)));
 
 const exists = (path: string): boolean => lstatSync(path, { throwIfNoEntry: false }) !== undefined;
 const makeDirectory = (path: string) => makeDirectorySync(path, 0o700);
@@ -41,7 +44,8 @@ export class Staging {
   constructor(dataDir: string, label: string) {
     this.#dataDir = dataDir;
     let unused = label;
-    for (let n = 2; this.#candidates().some((base) => exists(join(base, unused))); n++) unused = `${label}-${n}`;
+    for (let n = 2; rollbackDirectories(dataDir).some((base) => exists(join(base, unused))); n++)
+      unused = `${label}-${n}`;
     this.#label = unused;
   }
 
@@ -76,6 +80,7 @@ export class Staging {
       makeDirectory(directory);
       this.#syncParents(directory);
     }
+    if (outgoing.length > 0) markForEncryption(this.#dataDir, this.#label);
     replaceFile(join(this.#dataDir, JOURNAL), stateFileText({ moves }));
     return [...new Set(outgoing.map(([area]) => join(this.#dataDir, this.#base(area), this.#label)))];
   }
@@ -83,14 +88,10 @@ export class Staging {
   /** Removes staged files, including those of a killed restore, unless a journal still needs them. */
   async clean(): Promise<void> {
     if (existsSync(join(this.#dataDir, JOURNAL))) return;
-    for (const base of this.#candidates()) {
+    for (const base of rollbackDirectories(this.#dataDir)) {
       await removeTree(join(base, 'staging'));
       removeIfEmpty(base);
     }
-  }
-
-  #candidates(): string[] {
-    return AREAS.map((area) => join(this.#dataDir, area === '.' ? ROLLBACK_DIR : join(area, `.${ROLLBACK_DIR}`)));
   }
 
   #staged(area: Area): string {

@@ -31,7 +31,7 @@ export function placeVolumes(
   { source, target }: Machines,
   isPartial: boolean,
 ): Placement {
-  const [here, stray, sent] = [new Array<string>(), new Array<string>(), new Map<string, string>()];
+  const [here, stray, sent] = [[] as string[], [] as string[], new Map<string, string>()];
   const [sourceName] = source;
   const nodes = new Map(stored.volumes.map(({ directory, node }) => [directory, node]));
   const refuse = (name: string, why: string): never => {

@@ -1,5 +1,5 @@
 import { existsSync, readdirSync, unlinkSync } from 'node:fs';
-import { open, rename, rm, writeFile } from 'node:fs/promises';
+import { type FileHandle, open, rename, rm, writeFile } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { dirname, join } from 'node:path';
 import { PassThrough, Readable, type Writable } from 'node:stream';
@@ -9,6 +9,7 @@ import { stateFileText, unlessErrno } from '../data-dir/files.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
 import { read } from '../pki/key-pairs.ts';
 import { checkPki } from '../pki/pki-check.ts';
+import type { JsonObject } from '../schema/json/json.ts';
 import type { Snapshot, SnapshotRecord } from '../store/snapshot.ts';
 import { recordOf } from '../supervisor/process.ts';
 import { batches } from '../utils/collections/batches.ts';
@@ -26,8 +27,10 @@ import {
   type Manifest,
   PKI_ENTRY,
   SETTINGS_ENTRIES,
+  settingsIn,
 } from './format.ts';
 import { type BackupContents, BackupReader, verifyEntries } from './reader.ts';
+import { recipientKeysOf, unlessDamaged } from './recipients.ts';
 
 /** Small, because a scheduled backup reads each entry in one turn of the server's event loop. */
 const RECORDS_PER_ENTRY = { count: 1000, bytes: 2 ** 20, sizeOf: ({ value }: SnapshotRecord) => value.length };
@@ -57,7 +60,8 @@ export interface BackupSource {
 export const fileTimestamp = (now: number): string => new Date(now).toISOString().replace(/[-:]|\.\d+/g, '');
 
 /** Settings and signing keys. Throws PkiDamagedError rather than archive keys that could not start a cluster. */
-export function readClusterFiles({ dataDir, certificates }: ClusterPaths): Map<string, string> {
+export function readClusterFiles(paths: ClusterPaths): Map<string, string> {
+  const { dataDir, certificates } = paths;
   const pki = existsSync(certificates) ? readdirSync(certificates).map((name) => `pki/${name}`) : [];
   const files = new Map<string, string>();
   for (const name of [...SETTINGS_ENTRIES, ...pki.filter((name) => PKI_ENTRY.test(name))]) {
@@ -65,20 +69,29 @@ export function readClusterFiles({ dataDir, certificates }: ClusterPaths): Map<s
     if (text !== undefined) files.set(name, text);
   }
   checkPki(certificates, (name) => files.get(`pki/${name}`));
+  const backupRecipients = unlessDamaged(() => recipientKeysOf(paths)) ?? [];
+  if (backupRecipients.length > 0) editSettings(files, () => ({ backupRecipients }));
   return files;
 }
 
+/** Replaces fields in the settings of `skiff up`, unless those are missing or damaged. */
+export function editSettings(files: Map<string, string>, changes: (settings: JsonObject) => object): void {
+  const settings = settingsIn(files);
+  if (settings) files.set('cluster.json', stateFileText({ ...settings, ...changes(settings) }));
+}
+
+export interface WrittenBackup extends BackupContents {
+  /** Open this one file, if it is encrypted. */
+  readonly keys: DecryptionKeys | undefined;
+}
+
 /** Writes a backup with mode 0600. `path` changes only once the new file is synced and has been read back. */
-export async function writeBackup(
+export function writeBackup(
   path: string,
   source: BackupSource,
   install: (temporary: string, contents: BackupContents) => Promise<void> = (temporary) => rename(temporary, path),
-): Promise<BackupContents> {
-  removeAbandoned(dirname(path));
-  const partial = join(dirname(path), `.skiff-backup-${hostname()}-${process.pid}.partial`);
-  await rm(partial, { force: true });
-  await using file = await open(partial, 'wx', 0o600);
-  try {
+): Promise<WrittenBackup> {
+  return withPartialFile(path, async (file, partial) => {
     let keys: DecryptionKeys | undefined;
     const store = async (plain: Chunks) => {
       const sealed = await seal(plain, source);
@@ -91,8 +104,32 @@ export async function writeBackup(
     await using reader = await BackupReader.open(partial, source.signal, keys);
     const contents = await reader.verify();
     await install(partial, contents);
+    return { ...contents, keys };
+  });
+}
+
+/** The same for any data, which never reaches the disk in clear. */
+export function writeEncrypted(path: string, plain: Chunks, encryption: EncryptionKeys): Promise<void> {
+  return withPartialFile(path, async (file, partial) => {
+    const { chunks, keys } = await encrypt(plain, encryption, false);
+    await writeFile(file, chunks);
+    await file.sync();
+    await using reader = await BackupReader.open(partial, undefined, keys);
+    // Decryption authenticates every chunk, and the end.
+    for await (const _ of reader.plaintext());
+    await rename(partial, path);
+  });
+}
+
+async function withPartialFile<T>(path: string, write: (file: FileHandle, partial: string) => Promise<T>): Promise<T> {
+  removeAbandoned(dirname(path));
+  const partial = join(dirname(path), `.skiff-backup-${hostname()}-${process.pid}.partial`);
+  await rm(partial, { force: true });
+  await using file = await open(partial, 'wx', 0o600);
+  try {
+    const result = await write(file, partial);
     fsyncPath(dirname(path));
-    return contents;
+    return result;
   } finally {
     await rm(partial, { force: true });
   }

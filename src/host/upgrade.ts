@@ -1,3 +1,4 @@
+import { join } from 'node:path';
 import { driverHost } from '../data-dir/driver-host.ts';
 import { clusterSelector, commandFor, shellQuote } from '../data-dir/invocation.ts';
 import type { Component } from '../data-dir/layout.ts';
@@ -75,10 +76,13 @@ export async function startOwnBuild(
   const started = await (running.length > 0 && !options.isResumed ? resumedIfKilled(paths, script, change) : change());
   forgetUpgrade(paths);
   if (outdated.length > 0) progress.say(`Skiff ${skiffBuild} runs in place of ${from}.`);
-  if (backup) progress.say(`The backup from before is ${backup}. It contains the cluster's CA keys and Secrets.`);
+  const caution = backup?.endsWith('.age') ? NEEDS_IDENTITY : "It contains the cluster's CA keys and Secrets.";
+  if (backup) progress.say(`The backup from before is ${backup}. ${caution}`);
   pruneBackups(paths, backup, options);
   return { started, restarted: running.length > 0 };
 }
+
+const NEEDS_IDENTITY = "Restoring it needs a backup recipient's secret key, in --identity.";
 
 /** With more backups than this, an upgrade says how to delete them. */
 const MANY_BACKUPS = 3;
@@ -182,8 +186,11 @@ function manualWayBack({ installation: { paths }, startedAt }: Attempt, processe
   const [first] = processes;
   const saved = storeMigratedSince(paths, startedAt);
   const reinstall = `install Skiff ${first?.build} again and run "${commandFor(paths, 'up')}"`;
+  const putBack = saved?.endsWith('.age')
+    ? `decrypt the old store with a backup recipient's secret key (age -d -i KEY -o ${shellQuote(join(paths.database, 'data.mdb'))} ${shellQuote(saved)})`
+    : `copy ${saved} to ${paths.database}`;
   if (saved)
-    return `The store has a new format. To go back, which loses the writes since: run "${commandFor(paths, 'down')}", copy ${saved} to ${paths.database}, ${reinstall}.`;
+    return `The store has a new format. To go back, which loses the writes since: run "${commandFor(paths, 'down')}", ${putBack}, ${reinstall}.`;
   const server = processes.find(({ component }) => component === 'server');
   // The new server may have recorded its start, and the previous one would then refuse the data as a downgrade.
   if (server?.last) writeLaunch(paths.dataDir, 'server', server.last);
@@ -195,5 +202,6 @@ function manualWayBack({ installation: { paths }, startedAt }: Attempt, processe
 
 function restoreHint({ installation: { paths }, backup }: Attempt): string {
   const retry = `When the cause is fixed, run: ${commandFor(paths, 'up')}`;
-  return backup ? `${retry}\nThe backup from before the upgrade is ${backup}; see "skiff restore".` : retry;
+  const key = backup?.endsWith('.age') ? ` ${NEEDS_IDENTITY}` : '';
+  return backup ? `${retry}\nThe backup from before the upgrade is ${backup}; see "skiff restore".${key}` : retry;
 }

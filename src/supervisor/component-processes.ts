@@ -14,6 +14,10 @@ export interface ComponentProcess extends ProcessRecord {
 /** A process may exit at any moment, or belong to another user. */
 const inaccessible = ['ENOENT', 'ENOTDIR', 'ESRCH', 'EACCES', 'EPERM'];
 
+/** Every value of a repeatable flag. */
+export const flagValues = (args: readonly string[], flag: string): string[] =>
+  args.flatMap((arg, i) => flagValue(arg === flag ? args.slice(i, i + 2) : [arg], flag) ?? []);
+
 /** The last value of `--NAME VALUE` or `--NAME=VALUE`. */
 export function flagValue(args: readonly string[], flag: string): string | undefined {
   const at = args.findLastIndex((arg) => arg === flag || arg.startsWith(`${flag}=`));

@@ -15,6 +15,6 @@ export function addBackupFlags(command: Command): Command {
     .option('--backup-interval <duration>', 'Time between backups, such as 6h (default: 0, no backups)', parseWait)
     .option('--backup-retention <count>', 'Number of scheduled backups to keep (default: 7)', parseCount)
     .option('--backup-dir <dir>', 'Directory for scheduled backups (default: DATA_DIR/backups)')
-    .option('--backup-recipient <key>', 'Encrypt scheduled backups to this age public key (repeatable)', addRecipient)
+    .option('--backup-recipient <key>', 'Encrypt automatic backups to this age public key (repeatable)', addRecipient)
     .addOption(repeatedOption('--backup-recipients-file <file>', 'The same, with one key a line (repeatable)'));
 }

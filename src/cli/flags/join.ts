@@ -7,7 +7,7 @@ import { TOKEN_FILE_HELP, type TokenFlags, takeJoinToken } from './join-token.ts
 
 /** Flags that describe one machine, or whose effect is stored in the cluster. A joining server inherits all others. */
 const machineFlags =
-  /^(data-dir|(bind|advertise)-address|node-name|secrets-encryption|manifests-dir|registry-.*|log-.*|backup-.*|tls-(cert-file|private-key-file|sni-cert-key)|join|token(-file)?|ca-cert-hash)$/;
+  /^(data-dir|(bind|advertise)-address|node-name|secrets-encryption|manifests-dir|registry-.*|log-.*|backup-(interval|retention|dir)|tls-(cert-file|private-key-file|sni-cert-key)|join|token(-file)?|ca-cert-hash)$/;
 /** Names a file that the server writes. */
 const outputFlag = 'audit-log-path';
 

@@ -3,6 +3,7 @@
 import type { FeatureGates } from '../../api/feature-gates.ts';
 import type { Encryption } from '../../apiserver/encryption/encryption.ts';
 import type { Loss } from '../../apiserver/kube-storage/version-losses.ts';
+import type { BackupFlags } from '../../backup/flags.ts';
 import { SERVER_PREFIXES } from '../../cluster-state/keys.ts';
 import { readVersion, type StoredVersion, writeVersion } from '../../cluster-state/kubernetes-version.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
@@ -53,6 +54,7 @@ export async function planVersion(
 
 interface Target extends Pick<OpenedStore, 'store' | 'shared' | 'snapshot'> {
   readonly paths: ClusterPaths;
+  readonly flags: BackupFlags;
   readonly encryption: Encryption | undefined;
   /** Those of the new version. */
   readonly gates: FeatureGates;
@@ -61,7 +63,7 @@ interface Target extends Pick<OpenedStore, 'store' | 'shared' | 'snapshot'> {
 /** Records a new cluster's version, or checks, backs up and changes that of an existing one. */
 export async function applyVersion(
   { from, to, stored }: VersionPlan,
-  { store, shared, snapshot, paths, encryption, gates }: Target,
+  { store, shared, snapshot, paths, flags, encryption, gates }: Target,
   { clock, log }: Pick<Runtime, 'clock' | 'log'>,
 ): Promise<void> {
   if (from === to) return;
@@ -79,7 +81,7 @@ export async function applyVersion(
     throw refusal(from, to, `it would lose ${describeLosses(losses)}. ${remedy}`);
   }
   const { backUpBeforeVersionChange } = await import('../../backup/pre-version-change.ts');
-  const backup = await backUpBeforeVersionChange(paths, snapshot, from, clock.now()).catch((error: unknown) => {
+  const backup = await backUpBeforeVersionChange(paths, flags, snapshot, from, clock.now()).catch((error: unknown) => {
     throw refusal(from, to, `the backup failed (${messageOf(error)})`);
   });
   await writeVersion(store, to, stored);

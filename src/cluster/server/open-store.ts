@@ -44,7 +44,7 @@ export async function openStore(flags: StoreFlags, paths: ClusterPaths, context:
   checkBackupFlags(flags);
   finishInterruptedRestore(paths);
   checkDriver(flags, paths);
-  const driver = await (usesEtcd(flags) ? etcdDriver(flags, context) : embeddedDriver(paths, context));
+  const driver = await (usesEtcd(flags) ? etcdDriver(flags, context) : embeddedDriver(flags, paths, context));
   try {
     await checkStore(driver.store, flags, paths);
   } catch (error) {
@@ -65,10 +65,10 @@ export async function openStore(flags: StoreFlags, paths: ClusterPaths, context:
   };
 }
 
-async function embeddedDriver(paths: ClusterPaths, { clock, log }: Context): Promise<Driver> {
+async function embeddedDriver(flags: BackupFlags, paths: ClusterPaths, { clock, log }: Context): Promise<Driver> {
   const beforeMigration = async (snapshot: Snapshot) => {
     const { backUpBeforeMigration } = await import('../../backup/pre-migration.ts');
-    const backup = await backUpBeforeMigration(paths, snapshot, clock.now());
+    const backup = await backUpBeforeMigration(paths, flags, snapshot, clock.now());
     log.info({ backup }, 'migrating the store to a new format');
   };
   const store = await LmdbStore.open({ path: paths.database, clock, log, beforeMigration }).catch(explainDamage(paths));

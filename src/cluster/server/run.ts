@@ -1,4 +1,7 @@
+import { finishInterruptedRestore } from '../../backup/staging.ts';
+import { isLocked } from '../../data-dir/lock.ts';
 import { clusterPaths } from '../../data-dir/paths.ts';
+import { markedLabels } from '../../data-dir/rollback.ts';
 import { isInvited, readMember } from '../../etcd/record.ts';
 import { startInDataDir } from '../../host/setup/component-setup.ts';
 import { runComponent, STOP_MS } from '../../supervisor/run-component.ts';
@@ -24,9 +27,15 @@ export async function runServer(options: ServerOptions & { readonly logLevel: st
 /** Starts the data directory's etcd member first, if it has one. */
 async function startWithEtcd(options: ServerOptions, log: Logger): Promise<RunningServer> {
   const paths = clusterPaths(options.dataDir);
+  finishInterruptedRestore(paths);
   if (!readMember(paths) && !isInvited(paths)) return startServer({ ...options, log, ownsProcess: true });
   const { EtcdKeeper } = await import('../../etcd/keeper.ts');
   const keeper = await EtcdKeeper.start(paths, options, log.child({ component: 'etcd' }));
+  // Joining again sets etcd's old data aside. A command that holds the lock encrypts that itself.
+  if (markedLabels(paths.dataDir).length > 0 && !(await isLocked(paths.dataDir))) {
+    const { encryptRollbackCopies } = await import('../../backup/rollback-copies.ts');
+    await encryptRollbackCopies(paths, (text) => log.warn(text), options);
+  }
   const server = await startServer({ ...options, ...keeper.storeFlags, log, ownsProcess: true });
   keeper.run().catch(async (error: unknown) => {
     await within(realClock, STOP_MS, server.stop());

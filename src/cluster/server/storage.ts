@@ -37,7 +37,7 @@ export async function startStorage(config: ServerConfig, runtime: Runtime): Prom
   warnOfUnsupportedGates(features.unsupported, log);
   await checkStoredObjects(opened.store, encryption, version.from ?? version.to);
   if (opened.shared) await requireClusterPki(opened.store, paths.certificates);
-  await applyVersion(version, { ...opened, encryption, paths, gates: features.gates }, runtime);
+  await applyVersion(version, { ...opened, encryption, paths, flags, gates: features.gates }, runtime);
   if (!opened.shared) return { ...opened, encryption, features };
   const watch = manager.add('version-watch', watchVersion(opened.store, version.to));
   const invalidated = Promise.race([opened.invalidated ?? [], watch.changed].flat());

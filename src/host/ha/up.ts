@@ -7,6 +7,7 @@ import { isInvited, memberFiles } from '../../etcd/record.ts';
 import { installService, requireSystemd } from '../service.ts';
 import type { UpOptions } from '../setup/prepare.ts';
 import { up } from '../up.ts';
+import { secureLeftovers } from './leftovers.ts';
 import type { MachineRequest } from './request.ts';
 
 export async function upMachine(options: UpOptions, request: MachineRequest): Promise<void> {
@@ -23,8 +24,14 @@ async function start(options: UpOptions, request: MachineRequest): Promise<void>
   const { record, replaces } = memberFiles(paths);
   const hasEtcd = existsSync(record) || existsSync(replaces) || isInvited(paths);
   if (!hasEtcd && !request.ha && !join && request.etcdPort === undefined && request.etcdFlags.length === 0)
-    // A conversion that was killed left its etcd running.
-    return up({ ...options, around: (_, work) => (existsSync(record) ? work() : stopEtcd(paths).then(work)) });
+    return up({
+      ...options,
+      async around(_, work) {
+        // A conversion that was killed left its etcd running.
+        if (!existsSync(record)) await stopEtcd(paths);
+        await work().finally(() => secureLeftovers(paths, options.progress));
+      },
+    });
   const { withEtcd } = await import('./with-etcd.ts');
   const { joinAsServer } = await import('./join-server.ts');
   return up(await withEtcd(join ? await joinAsServer(options, join) : options, request));

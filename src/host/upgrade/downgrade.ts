@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { minorsAhead } from '../../api/contracts/version-skew.ts';
-import { ROLLBACK_DIR } from '../../backup/staging.ts';
 import { commandFor } from '../../data-dir/invocation.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
+import { ROLLBACK_DIR } from '../../data-dir/rollback.ts';
 import { readLastStart } from '../../supervisor/launch-record.ts';
 import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
 import { skiffBuild } from '../../utils/version.ts';

@@ -1,30 +1,37 @@
 import { existsSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { ROLLBACK_DIR } from '../../backup/staging.ts';
 import { usesEtcd } from '../../cluster-state/open-etcd.ts';
 import { readStoreRecord } from '../../cluster-state/store-record.ts';
 import { subdirectories } from '../../data-dir/files.ts';
 import { commandFor } from '../../data-dir/invocation.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
+import { ROLLBACK_DIR } from '../../data-dir/rollback.ts';
 import { realClock } from '../../utils/async/clock.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
 import { type Progress, silentProgress } from '../../utils/progress.ts';
 import type { SkiffProcess } from './processes.ts';
 
-const BACKUP_NAME = /^pre-upgrade-\d{8}T\d{6}Z-[\w.+-]+\.tar\.gz$/;
+const BACKUP_NAME = /^pre-upgrade-\d{8}T\d{6}Z-[\w.+-]+\.tar\.gz(\.age)?$/;
 
 /** Returns the file. Throws if it cannot be written, unless the store is an etcd that may have stopped with the server. */
-export async function backUpBeforeUpgrade(server: SkiffProcess, progress: Progress): Promise<string | undefined> {
+export async function backUpBeforeUpgrade(
+  server: Pick<SkiffProcess, 'paths' | 'build' | 'mode'>,
+  progress: Progress,
+): Promise<string | undefined> {
   const { paths } = server;
   const { backup } = await import('../../backup/backup.ts');
   const { fileTimestamp } = await import('../../backup/writer.ts');
+  const { backupExtension, readRecipients, recipientFlagsOf } = await import('../../backup/recipients.ts');
   const dir = join(paths.dataDir, ROLLBACK_DIR);
-  const name = `pre-upgrade-${fileTimestamp(realClock.now())}-${server.build.replace(/[^\w.+-]/g, '-')}.tar.gz`;
-  const file = join(dir, name);
+  const name = `pre-upgrade-${fileTimestamp(realClock.now())}-${server.build.replace(/[^\w.+-]/g, '-')}`;
   try {
+    const flags = recipientFlagsOf(paths);
+    const file = join(dir, name + backupExtension(await readRecipients(flags)));
+    const recipients = { recipient: flags.backupRecipient, recipientsFile: flags.backupRecipientsFile };
     await progress.step('Backup', () =>
-      backup({ file, dataDir: paths.dataDir, progress: silentProgress, clock: realClock }),
+      backup({ file, dataDir: paths.dataDir, progress: silentProgress, clock: realClock, ...recipients }),
     );
+    return file;
   } catch (error) {
     if (server.mode === 'stopped' && usesEtcd(readStoreRecord(paths.dataDir) ?? {})) {
       progress.say(`Warning: the stopped server starts without a backup: ${messageOf(error)}`);
@@ -34,7 +41,6 @@ export async function backUpBeforeUpgrade(server: SkiffProcess, progress: Progre
       `Cannot back up the cluster before the upgrade: ${messageOf(error).replace(/\.$/, '')}. Nothing was changed. To upgrade without a backup: ${commandFor(paths, 'up --skip-backup')}`,
     );
   }
-  return file;
 }
 
 /** The files, newest first. */
@@ -59,5 +65,5 @@ export function pruneUpgradeBackups(dataDir: string, count: number, fresh: strin
 export const storeMigratedSince = ({ dataDir }: ClusterPaths, time: number): string | undefined =>
   subdirectories(join(dataDir, ROLLBACK_DIR))
     .filter((dir) => basename(dir).startsWith('pre-migration-'))
-    .map((dir) => join(dir, 'data.mdb'))
+    .flatMap((dir) => [join(dir, 'data.mdb'), join(dir, 'data.mdb.age')])
     .find((file) => (statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? 0) >= time);
