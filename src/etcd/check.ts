@@ -2,9 +2,12 @@ import { commandFor } from '../data-dir/invocation.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
 import type { CheckResult } from '../utils/check-result.ts';
 import { messageOf } from '../utils/errors/message-of.ts';
+import { readDataVersions } from './data.ts';
+import { installedEtcd } from './programs.ts';
 import { alarmsOf, describeTolerance, isHealthy, nameOf, spareVoters, votersOf } from './quorum.ts';
 import type { MemberRecord } from './record.ts';
-import { noQuorumRemedy, openSession, REJOIN_HINT, type Survey, survey } from './survey.ts';
+import { noQuorumRemedy, openSession, REJOIN_HINT, type Session, type Survey, survey } from './survey.ts';
+import { whyNotBeside, whyNotOpened } from './versions.ts';
 
 const name = 'etcd';
 const failed = (message: string, remedy: string): CheckResult => ({ name, healthy: false, message, remedy });
@@ -42,10 +45,24 @@ export function judge(paths: ClusterPaths, state: MemberRecord['state'], { membe
   return [{ name, healthy: true, message: describeTolerance(members), warning }, ...failures, ...alarms];
 }
 
+/** Skiff runs its own copy of etcd, so a package upgrade alone changes nothing. */
+async function checkVersion({ paths, member }: Session, { members }: Survey): Promise<CheckResult[]> {
+  const running = members.find(({ id }) => id === member.id)?.status?.version;
+  const installed = await installedEtcd(member.program).catch(() => undefined);
+  if (!running || !installed || installed.version === running) return [];
+  const problem = whyNotOpened(installed.version, readDataVersions(paths)) ?? whyNotBeside(installed.version, members);
+  const warning = problem
+    ? `Skiff cannot change to it: ${problem}.`
+    : `To change to it, run on one server at a time: ${commandFor(paths, 'down')} && ${commandFor(paths, 'up')}`;
+  const message = `${running} runs, and ${installed.version} is installed`;
+  return [{ name: 'etcd version', healthy: true, message, warning }];
+}
+
 export async function checkEtcd(paths: ClusterPaths): Promise<CheckResult[]> {
   try {
     using session = openSession(paths);
-    return judge(paths, session.member.state, await survey(session));
+    const found = await survey(session);
+    return [...judge(paths, session.member.state, found), ...(await checkVersion(session, found))];
   } catch (error) {
     return [failed('cannot be checked', messageOf(error))];
   }

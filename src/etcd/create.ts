@@ -6,8 +6,8 @@ import { commandFor } from '../data-dir/invocation.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
 import type { EtcdStatus } from '../store/etcd/admin.ts';
 import { ConfigurationError } from '../utils/errors/configuration-error.ts';
-import { makeDirectorySync } from '../utils/fs/make-directory.ts';
 import { createEtcdCa } from './certificates.ts';
+import { keptDirectory } from './data.ts';
 import { etcdState, lastEtcdError, startEtcd, stopEtcd } from './process.ts';
 import { clientUrl, type MemberRecord, type MemberSettings, memberFiles } from './record.ts';
 import { openSession, REPLACES_KEY, repeatFor, type Session } from './survey.ts';
@@ -30,13 +30,6 @@ export function awaitLocalMember(session: Session, ms = START_TIMEOUT_MS): Promi
     const status = await admin.status(clientUrl(member)).catch(() => undefined);
     return status?.leader === '0' ? undefined : status;
   });
-}
-
-/** A new directory in DATA_DIR/rollback for etcd data that is no longer used. */
-export function keptDirectory({ dataDir }: ClusterPaths): string {
-  const dir = join(dataDir, 'rollback', `etcd-${new Date().toISOString().replace(/[-:.]/g, '')}`);
-  makeDirectorySync(dir, 0o700);
-  return dir;
 }
 
 /** Stops etcd and moves its data away. It may be the last copy of a cluster, so it is not deleted. */

@@ -4,7 +4,7 @@ import { memberFiles } from './record.ts';
 
 const member = { name: 'a', address: 'fd00::1', port: 2479, program: '/usr/bin/etcd', flags: ['snapshot-count=5'] };
 const args = (bootstrap: Bootstrap = { kind: 'restart' }) =>
-  etcdArgs(member, memberFiles({ dataDir: '/d' }), bootstrap, 'etcd Version: 3.4.23');
+  etcdArgs(member, memberFiles({ dataDir: '/d' }), bootstrap, '3.4.23');
 
 test('only the first start can create a cluster, and only a recovery drops members', () => {
   const risky = (bootstrap: Bootstrap) => args(bootstrap).filter((arg) => /state=new|force-new-cluster/.test(arg));

@@ -27,14 +27,15 @@ export type Bootstrap =
   | { readonly kind: 'restart' }
   | { readonly kind: 'recover' };
 
-/** etcd's arguments. `version` is the output of `etcd --version`. */
+/** etcd's arguments. `version` is the program's, such as "3.5.16". */
 export function etcdArgs(
   member: MemberSettings,
   files: ReturnType<typeof memberFiles>,
   bootstrap: Bootstrap,
   version: string,
+  listen = { client: clientUrl(member), peer: peerUrl(member) },
 ): string[] {
-  const experimental = /^etcd Version: 3\.[45]\./.test(version) ? 'experimental-' : '';
+  const experimental = /^3\.[45]\./.test(version) ? 'experimental-' : '';
   const tls = [
     `cert-file=${files.keyPair}`,
     `key-file=${files.keyPair}`,
@@ -60,9 +61,9 @@ export function etcdArgs(
   return [
     `name=${member.name}`,
     `data-dir=${files.data}`,
-    `listen-client-urls=${clientUrl(member)}`,
+    `listen-client-urls=${listen.client}`,
     `advertise-client-urls=${clientUrl(member)}`,
-    `listen-peer-urls=${peerUrl(member)}`,
+    `listen-peer-urls=${listen.peer}`,
     `initial-advertise-peer-urls=${peerUrl(member)}`,
     `initial-cluster=${bootstrap.kind === 'join' ? bootstrap.initialCluster : `${member.name}=${peerUrl(member)}`}`,
     // With "existing", a member that has lost its data cannot become an empty cluster.

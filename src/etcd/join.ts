@@ -9,6 +9,7 @@ import { awaitLocalMember, retireData } from './create.ts';
 import { mergeEtcdFlags } from './flags.ts';
 import { readInvitation } from './invitation.ts';
 import { startEtcd, stopEtcd } from './process.ts';
+import { installedEtcd } from './programs.ts';
 import { isHealthy, type MemberView, nameOf, whyNotRemovable } from './quorum.ts';
 import {
   clientUrl,
@@ -20,6 +21,7 @@ import {
   writeMember,
 } from './record.ts';
 import { awaitQuorum, repeatFor, type Session, survey } from './survey.ts';
+import { whyNotBeside } from './versions.ts';
 
 /** Covers the joins of several machines at once: etcd takes one learner at a time. */
 const TURN_TIMEOUT_MS = 180_000;
@@ -55,6 +57,7 @@ export async function joinAsLearner(session: Session, detail: Detail): Promise<v
   if (canContinue) await startEtcd(paths, member, { kind: 'restart' });
   const { members } = await reachCluster(session);
   if (!canContinue || !members.some(({ id }) => id === member.id)) {
+    await requireCompatible(member, members);
     await stopEtcd(paths);
     // Only ever a learner's copy.
     await removeTree(memberFiles(paths).data);
@@ -65,6 +68,12 @@ export async function joinAsLearner(session: Session, detail: Detail): Promise<v
   throw new Error(
     `The other servers do not reach this etcd member: open TCP ports ${member.port} and ${member.port + 1} of ${member.address}. Log: ${commandFor(paths, 'logs etcd')}`,
   );
+}
+
+async function requireCompatible(member: MemberSettings, members: readonly MemberView[]): Promise<void> {
+  const { path, version } = await installedEtcd(member.program);
+  const problem = whyNotBeside(version, members);
+  if (problem) throw new ConfigurationError(`Cannot join with etcd ${version} (${path}): ${problem}.`);
 }
 
 /** Returns etcd's --initial-cluster. */

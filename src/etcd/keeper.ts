@@ -9,13 +9,15 @@ import { messageOf } from '../utils/errors/message-of.ts';
 import type { Logger } from '../utils/log.ts';
 import { type AddressFlags, memberAddress } from './address.ts';
 import { followCaRotation } from './ca-rotation.ts';
+import { storedLearners } from './data.ts';
 import { defragment } from './defragment.ts';
 import { acceptInvitation, promote } from './join.ts';
-import { findEtcd } from './process.ts';
+import { findEtcd } from './programs.ts';
 import { isFragmented, isFull, isHealthy, isLeader, type MemberView, nameOf } from './quorum.ts';
-import { clientUrl, DEFAULT_ETCD_PORT, isInvited, peerUrl, storeFlags, updateMember } from './record.ts';
+import { clientUrl, DEFAULT_ETCD_PORT, isInvited, memberFiles, peerUrl, storeFlags, updateMember } from './record.ts';
 import { RemovedError, startMember } from './start.ts';
 import { openSession, type Session, survey } from './survey.ts';
+import { canStorePromotions } from './versions.ts';
 
 const INTERVAL_MS = 2_000;
 const DEFRAGMENT_INTERVAL_MS = 600_000;
@@ -28,6 +30,7 @@ export class EtcdKeeper {
   readonly #flags: KeeperFlags;
   readonly #log: Logger;
   readonly #stopped = new AbortController();
+  #hasStoredPromotions = false;
   #defragmented = Number.NEGATIVE_INFINITY;
 
   private constructor(session: Session, flags: KeeperFlags, log: Logger) {
@@ -96,9 +99,20 @@ export class EtcdKeeper {
     if (!via || !own) return;
     session.member = updateMember(paths, { peers: members.filter((one) => one !== own).map(({ url }) => url) });
     if (!own.peerUrls.includes(peerUrl(session.member))) await admin.setPeerUrl(via, own.id, peerUrl(session.member));
+    await this.#storePromotions(via, own, members);
     // The leader's server does it for all, which needs no lock: with NOSPACE none could be written.
     if (isLeader(own)) await this.#defragmentIfDue(members);
     await followCaRotation(session, via, members, this.#log);
+  }
+
+  /** Earlier etcd 3.5 left promoted members as learners in the database, where 3.6 reads them. An update rewrites them. */
+  async #storePromotions(via: string, own: MemberView, members: readonly MemberView[]): Promise<void> {
+    if (this.#hasStoredPromotions || !canStorePromotions(own.status?.version ?? '')) return;
+    const { paths, admin } = this.#session;
+    const stored = storedLearners(memberFiles(paths).data);
+    for (const { id, isLearner, peerUrls } of members)
+      if (!isLearner && stored.includes(id) && peerUrls[0]) await admin.setPeerUrl(via, id, peerUrls[0]);
+    this.#hasStoredPromotions = true;
   }
 
   async #defragmentIfDue(members: readonly MemberView[]): Promise<void> {

@@ -17,7 +17,7 @@ export interface MemberSettings {
   readonly address: string;
   /** For clients. Peers use the next one. */
   readonly port: number;
-  /** Absolute, because a systemd unit has another PATH. */
+  /** The installed etcd. Absolute, because a systemd unit has another PATH. */
   readonly program: string;
   /** From --etcd-flag, each "NAME=VALUE". */
   readonly flags: readonly string[];
@@ -44,6 +44,8 @@ export function memberFiles({ dataDir }: DataDir) {
     /** Its presence makes the data directory a member. */
     record: join(dataDir, MEMBER_RECORD),
     data: join(dir, 'data'),
+    /** Copies of the etcd programs that ran on the data, in a directory for each version. */
+    programs: join(dir, 'programs'),
     ca: join(dir, 'ca.crt'),
     caKey: join(dir, 'ca.key'),
     /** During a rotation: the CA, signed by the previous one. */

@@ -1,17 +1,20 @@
-import { cpSync } from 'node:fs';
-import { join } from 'node:path';
+import { once } from 'node:events';
+import { createServer } from 'node:net';
 import { etcdOptions } from '../cluster-state/open-etcd.ts';
 import { commandFor } from '../data-dir/invocation.ts';
 import { RESTORE_MARGIN, raiseEtcdRevision } from '../store/etcd/etcd-store.ts';
 import { realClock } from '../utils/async/clock.ts';
 import { ConfigurationError } from '../utils/errors/configuration-error.ts';
 import { silent } from '../utils/log.ts';
-import { runProgram } from '../utils/process/run.ts';
-import { keptDirectory } from './create.ts';
-import { etcdCommand, startEtcd, stopEtcd } from './process.ts';
+import { runProgram, systemEnv } from '../utils/process/run.ts';
+import { chooseProgram } from './choose-program.ts';
+import { copyData } from './data.ts';
+import { type Bootstrap, etcdArgs } from './flags.ts';
+import { errorIn, startEtcd } from './process.ts';
+import { type EtcdProgram, guardedCommand } from './programs.ts';
 import { isHealthy, namesOf, spareVoters } from './quorum.ts';
-import { clientUrl, hasMemberData, memberFiles, storeFlags, updateMember } from './record.ts';
-import { awaitQuorum, isSuperseded, REJOIN_HINT, repeatFor, requireQuorum, type Session, survey } from './survey.ts';
+import { clientUrl, hasMemberData, memberFiles, storeFlags } from './record.ts';
+import { awaitQuorum, isSuperseded, REJOIN_HINT, repeatFor, type Session, survey } from './survey.ts';
 
 const REWRITE_TIMEOUT_MS = 120_000;
 
@@ -41,42 +44,66 @@ export async function requireRecoverable(session: Session): Promise<void> {
   }
 }
 
-/** Makes this member the only one. The server must be stopped. Returns the directory with a copy of the old data. */
-export async function forceNewCluster(session: Session): Promise<string> {
+/**
+ * Writes a copy of the stopped member's data to `copy`, in which it is the only member. The data itself is only read, and
+ * no server or member can reach the etcd that rewrites the copy.
+ */
+export async function rewriteCopy(session: Session, copy: string): Promise<void> {
   const { paths, admin, member } = session;
-  await stopEtcd(paths);
-  const kept = keptDirectory(paths);
-  cpSync(memberFiles(paths).data, join(kept, 'data'), { recursive: true });
-  // Not under the restart loop, where the flag would later drop the members that have joined since.
-  const [program, ...args] = await etcdCommand(paths, member, { kind: 'recover' });
+  const program = await chooseProgram(paths, member);
+  await copyData(paths, copy);
+  await withEtcdOn(copy, program, session, { kind: 'recover' }, async (url) => {
+    // Clients may have seen revisions that this member never received. They now relist.
+    const flags = { ...storeFlags(paths, member), etcdServers: [url] };
+    await raiseEtcdRevision(etcdOptions(flags, { clock: realClock, log: silent }), 0, { by: RESTORE_MARGIN });
+  });
+  // The result must also start in the usual way.
+  await withEtcdOn(copy, program, session, { kind: 'restart' }, async (url) => {
+    const { members } = await admin.members(url);
+    if (members.length !== 1) throw new Error(`etcd still lists ${members.length} members`);
+  });
+}
+
+async function withEtcdOn(
+  data: string,
+  program: EtcdProgram,
+  { paths, admin, member }: Session,
+  bootstrap: Bootstrap,
+  use: (url: string) => Promise<void>,
+): Promise<void> {
+  const urlOf = (port: number) => clientUrl({ address: member.address, port });
+  const listen = { client: urlOf(await unusedPort(member.address)), peer: urlOf(0) };
+  const args = etcdArgs(member, { ...memberFiles(paths), data }, bootstrap, program.version, listen);
   const done = new AbortController();
   const options = {
     signal: done.signal,
     timeoutMs: REWRITE_TIMEOUT_MS,
     gracePeriodMs: 10_000,
     maxStderrBytes: 1 << 20,
+    env: systemEnv(),
   };
-  const exited = runProgram(program, args, options).finally(() => done.abort());
+  // It must not outlive a command that is killed.
+  const command = ['--pdeathsig', 'KILL', ...guardedCommand(program, args)];
+  const exited = runProgram('setpriv', command, options).finally(() => done.abort());
+  exited.catch(() => {}); // awaited below
   try {
     const serves = await repeatFor(REWRITE_TIMEOUT_MS, async () =>
-      done.signal.aborted ? 0 : admin.revision(clientUrl(member)).catch(() => undefined),
+      done.signal.aborted ? 0 : admin.revision(listen.client).catch(() => undefined),
     );
-    if (!serves) {
-      done.abort();
-      const cause = (await exited).stderr.split('\n').findLast((line) => /fatal|panic|error/.test(line));
-      throw new Error(
-        `etcd cannot continue from this member's data (${cause}): use another server, or restore a backup.`,
-      );
-    }
-    // Clients may have seen revisions that this member never received. They now relist.
-    const flags = storeFlags(paths, member);
-    await raiseEtcdRevision(etcdOptions(flags, { clock: realClock, log: silent }), 0, { by: RESTORE_MARGIN });
+    if (serves) return await use(listen.client);
+    done.abort();
+    const cause = errorIn((await exited).stderr);
+    throw new Error(`etcd cannot continue from this member's data (${cause}): use another server, or restore a backup`);
   } finally {
     done.abort();
     await exited;
   }
-  session.member = updateMember(paths, { peers: [] });
-  await startEtcd(paths, member, { kind: 'restart' });
-  await requireQuorum(session);
-  return kept;
+}
+
+async function unusedPort(host: string): Promise<number> {
+  const server = createServer().listen(0, host);
+  await once(server, 'listening');
+  const address = server.address();
+  await once(server.close(), 'close');
+  return typeof address === 'object' && address ? address.port : 0;
 }

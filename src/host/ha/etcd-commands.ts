@@ -1,24 +1,30 @@
 // The subcommands of `skiff etcd`.
 
+import { join } from 'node:path';
+import { finishInterruptedRestore, Staging } from '../../backup/staging.ts';
 import { table } from '../../component-base/cli/table.ts';
 import { commandFor } from '../../data-dir/invocation.ts';
 import { withLock } from '../../data-dir/lock.ts';
 import { noClusterError } from '../../data-dir/no-cluster.ts';
 import { clusterPaths } from '../../data-dir/paths.ts';
+import { keptLabel } from '../../etcd/data.ts';
 import { defragment } from '../../etcd/defragment.ts';
 import { stopUnusedMember } from '../../etcd/lifecycle.ts';
-import { etcdState } from '../../etcd/process.ts';
+import { etcdState, startEtcd, stopEtcd } from '../../etcd/process.ts';
 import { alarmsOf, describeTolerance, isHealthy, isLeader, nameOf } from '../../etcd/quorum.ts';
-import { forceNewCluster, requireRecoverable } from '../../etcd/recover.ts';
+import { updateMember } from '../../etcd/record.ts';
+import { requireRecoverable, rewriteCopy } from '../../etcd/recover.ts';
 import { removeMember } from '../../etcd/remove.ts';
 import { followAddress } from '../../etcd/start.ts';
-import { noQuorumRemedy, openSession, type Session, survey } from '../../etcd/survey.ts';
-import { findInstallation } from '../../supervisor/installation.ts';
-import { stopComponent } from '../../supervisor/supervision.ts';
+import { noQuorumRemedy, openSession, requireQuorum, type Session, survey } from '../../etcd/survey.ts';
+import { findInstallation, launchOf } from '../../supervisor/installation.ts';
+import { componentState, startComponent, stopComponent } from '../../supervisor/supervision.ts';
 import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
+import { messageOf } from '../../utils/errors/message-of.ts';
 import type { Progress } from '../../utils/progress.ts';
 import { startComponents } from '../up.ts';
 import { uninterrupted } from '../upgrade/uninterrupted.ts';
+import { secureLeftovers } from './leftovers.ts';
 import { addressFlags } from './member-settings.ts';
 
 /** One entry of `skiff etcd members -o json`. */
@@ -90,6 +96,7 @@ export async function recover(dataDir: string, confirmed: boolean, progress: Pro
   using session = open(dataDir);
   const { paths } = session;
   await withLock(paths.dataDir, progress, async () => {
+    finishInterruptedRestore(paths);
     const installation = findInstallation(paths);
     const wasRunning = etcdState(paths).supervised;
     try {
@@ -101,13 +108,46 @@ export async function recover(dataDir: string, confirmed: boolean, progress: Pro
       if (!wasRunning) await stopUnusedMember(paths);
       throw error;
     }
+    const hadServer = (await componentState(paths, 'server')).mode !== 'stopped';
+    const resume = async () => {
+      if (wasRunning) await startEtcd(paths, session.member, { kind: 'restart' });
+      if (hadServer && installation) await startComponent(paths, 'server', launchOf(installation, 'server'));
+    };
     await stopComponent(paths, 'server');
-    const kept = await progress.step('Recover etcd', () => uninterrupted(progress, () => forceNewCluster(session)));
-    if (installation)
-      await startComponents({ ...installation, previous: installation.settings, wasDown: false }, progress);
-    progress.say(`${session.member.name} is the only member now. etcd's previous data is kept in ${kept}.`);
+    try {
+      const recovery = () => forceNewCluster(session, resume);
+      const kept = await progress.step('Recover etcd', () => uninterrupted(progress, recovery));
+      if (installation)
+        await startComponents({ ...installation, previous: installation.settings, wasDown: false }, progress);
+      progress.say(`${session.member.name} is the only member now. etcd's previous data is kept in ${kept}.`);
+    } finally {
+      await secureLeftovers(paths, progress);
+    }
     progress.say(`To add servers: ${commandFor(paths, 'token create --role server')}`);
   });
+}
+
+/** Rewrites a copy of the data, and then switches to it in one step. Returns the directory with the old data. */
+async function forceNewCluster(session: Session, afterFailure: () => Promise<void>): Promise<string> {
+  const { paths } = session;
+  const staging = new Staging(paths.dataDir, keptLabel());
+  await stopEtcd(paths);
+  await staging.clean();
+  try {
+    await rewriteCopy(session, join(staging.directory('etcd-member'), 'data'));
+  } catch (error) {
+    await staging.clean();
+    await afterFailure();
+    throw new Error(`${messageOf(error).replace(/\.$/, '')}. Nothing was changed.`);
+  }
+  // `skiff backup` takes no lock, and may have started it.
+  await stopEtcd(paths);
+  const kept = staging.commit([]);
+  finishInterruptedRestore(paths);
+  session.member = updateMember(paths, { peers: [] });
+  await startEtcd(paths, session.member, { kind: 'restart' });
+  await requireQuorum(session);
+  return kept.join();
 }
 
 function confirmationNeeded({ paths, member }: Session): ConfigurationError {

@@ -3,7 +3,8 @@ import { commandFor } from '../../data-dir/invocation.ts';
 import { defaultSettings } from '../../data-dir/settings.ts';
 import { type AddressFlags, memberAddress } from '../../etcd/address.ts';
 import { mergeEtcdFlags } from '../../etcd/flags.ts';
-import { etcdState, findEtcd } from '../../etcd/process.ts';
+import { etcdState } from '../../etcd/process.ts';
+import { findEtcd, keptPrograms } from '../../etcd/programs.ts';
 import { DEFAULT_ETCD_PORT, type MemberSettings, readMember } from '../../etcd/record.ts';
 import { flagValue } from '../../supervisor/component-processes.ts';
 import type { Installation } from '../../supervisor/installation.ts';
@@ -45,7 +46,7 @@ export async function memberSettings(installation: Installation, request: Machin
     name: flagValue(launches.server?.args ?? [], '--node-name') ?? hostname().toLowerCase(),
     address: memberAddress(addressFlags(installation), stored?.address),
     port,
-    program: await findEtcd(stored?.program),
+    program: await findEtcd(stored?.program, ...keptPrograms(paths)),
     flags,
   };
 }

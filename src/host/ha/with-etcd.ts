@@ -8,11 +8,21 @@ import { commandFor } from '../../data-dir/invocation.ts';
 import { type ClusterPaths, clusterPaths } from '../../data-dir/paths.ts';
 import { defaultSettings, flagName, readSettings } from '../../data-dir/settings.ts';
 import { memberAddress } from '../../etcd/address.ts';
+import { changeVersion } from '../../etcd/choose-program.ts';
 import { awaitLocalMember } from '../../etcd/create.ts';
 import { acceptInvitation, promote } from '../../etcd/join.ts';
-import { findEtcd, stopEtcd } from '../../etcd/process.ts';
+import { etcdState, stopEtcd } from '../../etcd/process.ts';
+import { findEtcd, keptPrograms } from '../../etcd/programs.ts';
 import { describeTolerance, spareVoters } from '../../etcd/quorum.ts';
-import { clientUrl, isInvited, type MemberSettings, memberFiles, readMember, updateMember } from '../../etcd/record.ts';
+import {
+  clientUrl,
+  hasMemberData,
+  isInvited,
+  type MemberSettings,
+  memberFiles,
+  readMember,
+  updateMember,
+} from '../../etcd/record.ts';
 import { leave } from '../../etcd/remove.ts';
 import { startMember } from '../../etcd/start.ts';
 import { noQuorumRemedy, openSession, type Session, survey } from '../../etcd/survey.ts';
@@ -28,6 +38,7 @@ import type { Prepared, UpOptions } from '../setup/prepare.ts';
 import { startOrUpgrade } from '../up.ts';
 import { uninterrupted } from '../upgrade/uninterrupted.ts';
 import { createStore } from './convert.ts';
+import { secureLeftovers } from './leftovers.ts';
 import { addressFlags, memberSettings } from './member-settings.ts';
 import type { MachineRequest } from './request.ts';
 
@@ -44,7 +55,7 @@ export async function withEtcd(options: UpOptions, request: MachineRequest): Pro
     throw new ConfigurationError('--etcd-port and --etcd-flag are for the etcd that Skiff runs: add --ha.');
   }
   refuseOwnEtcd(paths, options, isMember);
-  await findEtcd(member?.program);
+  await findEtcd(member?.program, ...keptPrograms(paths));
   const stored = readSettings(paths.dataDir);
   const { nodes = 1, nodeCidr, clusterCidr = defaultSettings.clusterCidr } = options.settings;
   // These would get an address that only this host reaches.
@@ -56,7 +67,8 @@ export async function withEtcd(options: UpOptions, request: MachineRequest): Pro
     async around(prepared, start) {
       // Before the conversion, so that a refused or failed upgrade leaves a store that the previous build can run.
       if (isOfOtherBuild(paths)) await startOrUpgrade(prepared, options.progress, options.upgrade);
-      const run = () => runMember(prepared, request, options.progress, start);
+      const run = () =>
+        runMember(prepared, request, options.progress, start).finally(() => secureLeftovers(paths, options.progress));
       // A conversion stops the server, and must also start it again.
       return hasEmbeddedStore(paths) ? uninterrupted(options.progress, run) : run();
     },
@@ -123,12 +135,22 @@ async function finishJoin(session: Session, prepared: Prepared, progress: Progre
   }
 }
 
+/** Only `skiff up` changes etcd's version, and only while the member is stopped. */
+async function takeInstalledEtcd(session: Session, progress: Progress) {
+  const { paths, member } = session;
+  const { supervised, pid } = etcdState(paths);
+  if (supervised || pid !== undefined || member.state !== 'member' || !hasMemberData(paths)) return undefined;
+  const { members } = await survey(session);
+  return changeVersion(paths, member, members, (text) => progress.say(text));
+}
+
 async function restartMember(session: Session, prepared: Prepared, settings: MemberSettings, progress: Progress) {
   const { paths } = prepared;
   const { address: _, ...changes } = settings;
   const previous = session.member;
   session.member = updateMember(paths, changes);
-  const hasQuorum = await progress.step('etcd', async (detail) => {
+  const change = await takeInstalledEtcd(session, progress);
+  const start = async (detail: (text: string) => void): Promise<unknown> => {
     await startMember(session, addressFlags(prepared), detail);
     detail('waiting for a quorum');
     // The others reach a member at a new address or port only once its server has told them.
@@ -137,10 +159,15 @@ async function restartMember(session: Session, prepared: Prepared, settings: Mem
       return (await awaitLocalMember(session, awaitsServer ? 0 : QUORUM_WAIT_MS)) ?? (await survey(session)).via;
     } catch (error) {
       await stopEtcd(paths);
-      updateMember(paths, { port: previous.port, flags: previous.flags, program: previous.program });
-      throw error;
+      if (!change?.undo()) {
+        updateMember(paths, { port: previous.port, flags: previous.flags, program: previous.program });
+        throw error;
+      }
+      progress.say(`Warning: going back to etcd ${change.from}. ${messageOf(error)}`);
+      return start(detail);
     }
-  });
+  };
+  const hasQuorum = await progress.step('etcd', start);
   if (hasQuorum) return;
   // The other servers need this member's vote to start.
   for (const component of prepared.components) {
