@@ -6,6 +6,7 @@ import { getOrCreate } from '../utils/collections/get-or-create.ts';
 import type { Cause } from './model/cause.ts';
 import { Cluster, hasLabels, templateLabels, templateOf } from './model/cluster.ts';
 import { renderFix } from './model/command.ts';
+import { conditionsOf } from './model/conditions.ts';
 import { routeKinds } from './model/kinds.ts';
 import { type Diagnosis, LAYERS, MAX_AFFECTED, type Problem } from './model/problem.ts';
 import type { Source } from './model/source.ts';
@@ -28,7 +29,7 @@ export interface Question {
 
 const MAX_PROBLEMS = 1000;
 const MAX_TEXT = 600;
-const MAX_EVIDENCE = 6;
+const MAX_EVIDENCE = 10;
 const MAX_NEIGHBOURS = 50;
 /** Intended or recent, but a request fails all the same. */
 const FAILS_A_REQUEST =
@@ -98,6 +99,8 @@ function objectCauses(given: KubeObject, cluster: Cluster): Cause[] {
   const owner = isKind(object, pods) && object.status.phase === 'Failed' ? cluster.ownerOf(object) : undefined;
   if (owner) causes.push(...cluster.causesOf(owner));
   const isOwn = ({ subject }: Cause) => refKey(subject) === refKey(refOf(object));
+  if (!type && !HOLDS_UP.test(object.kind) && causes.length === 0 && conditionsOf(object).length === 0)
+    cluster.gaps.add(`Skiff has no rules for the kind ${object.kind}, and the object has no conditions.`);
   if (namespace && HOLDS_UP.test(object.kind)) return [...causes, ...scopeCauses(namespace, cluster).filter(isOwn)];
   if (!templateOf(object) && !isKind(object, services)) return causes;
   // The Services and routes in front show what the causes affect, and a fault of theirs makes the workload unreachable.

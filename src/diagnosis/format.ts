@@ -47,7 +47,7 @@ export function formatDiagnosis(
   const summary =
     !healthy && errors === 0
       ? `The diagnosis ${scope} is incomplete.`
-      : `${counts.filter(Boolean).join(' and ') || 'No problems found'} ${scope}.`;
+      : `${counts.filter(Boolean).join(' and ') || (gaps.length > 0 ? 'Nothing is wrong in what could be checked' : 'No problems found')} ${scope}.`;
   const noted = withNotes
     ? notes.slice(0, MAX_NOTES).map((note) => ['Intended, or too early to be a problem:', ...problemLines(note, '·')])
     : [];

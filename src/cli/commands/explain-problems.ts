@@ -97,7 +97,7 @@ export async function printPod(name: string, flags: PodFlags): Promise<void> {
       if (text !== undefined) console.log(`${text}\n`);
       isHeld ||= text !== undefined;
     }
-    if (!isHeld && diagnosis.problems.length + diagnosis.notes.length > 0)
+    if (!isHeld && diagnosis.problems.length + diagnosis.notes.length + diagnosis.gaps.length > 0)
       console.log(`${formatDiagnosis(diagnosis, `for ${objectText(refOf(object))}`, true)}\n`);
     for (const line of await explainPod(client, realClock, namespace, name, { ...flags, configuration }))
       console.log(line);

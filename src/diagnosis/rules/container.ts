@@ -1,11 +1,14 @@
 // Containers that have started: they exit, are killed, or do not become ready.
 
 import type { Container, ContainerStateTerminated, ContainerStatus, Pod } from '../../api/core/v1.gen.ts';
+import { refKey } from '../../api/machinery/object-ref.ts';
 import { type Cause, SETTLE_MS, SLOW_MS, START_MS, since, timeOf } from '../model/cause.ts';
 import { type Cluster, eventText, eventTime } from '../model/cluster.ts';
 import { inNamespace, kubectl } from '../model/command.ts';
+import { lastWords } from '../model/last-words.ts';
 import { SAFE } from '../model/risk.ts';
 import type { LogKind } from '../model/source.ts';
+import { deadlockCauses } from './deadlock.ts';
 import { configuredCauses, dependencyCauses } from './dependency.ts';
 import { forbiddenCause } from './forbidden.ts';
 import { logCause } from './log-causes.ts';
@@ -24,15 +27,17 @@ const SIGNALS = new Map([
 
 const quoted = (lines: readonly string[]) => lines.slice(-QUOTED_LINES).map((line) => `Log: ${line}`);
 
-/** What the lines say, if it is a cause. */
-function fromLog(pod: Pod, container: Container, lines: readonly string[], cluster: Cluster): readonly Cause[] {
+/** What the log's last error says, if it is a cause. */
+function fromLog(pod: Pod, container: Container, log: readonly string[], cluster: Cluster): readonly Cause[] {
   // The runtime's own last words, when it could not execute the command.
-  const exec = lines.findLast((line) => /^exec \S+: (permission denied|no such file)/.test(line));
+  const exec = log.slice(-1).find((line) => /^exec \S+: (permission denied|no such file)/.test(line));
   if (exec) return [startCause(pod, container, exec, cluster)];
+  const words = lastWords(log);
+  const lines = words.toReversed();
   const forbidden = forbiddenCause(pod, lines, cluster);
   if (forbidden) return [forbidden];
   const dependencies = dependencyCauses(pod, container, lines, true, cluster);
-  const own = dependencies.length === 0 ? logCause(pod, container, lines, cluster) : undefined;
+  const own = dependencies.length === 0 ? logCause(pod, container, words, log, cluster) : undefined;
   return own ? [own] : dependencies;
 }
 
@@ -45,6 +50,9 @@ function silentCauses(pod: Pod, container: Container, lines: readonly string[], 
     : [];
 }
 
+const logKind = ({ state }: ContainerStatus): LogKind => (state?.terminated ? 'current' : 'previous');
+
+/** Whatever the cause, the evidence ends with the log's last error and its last lines. */
 export function exitCauses(
   pod: Pod,
   container: Container,
@@ -52,22 +60,48 @@ export function exitCauses(
   exit: ContainerStateTerminated,
   cluster: Cluster,
 ): readonly Cause[] {
-  const template = new Template(cluster, pod);
-  const { name } = container;
-  const { exitCode, reason = '', message = '' } = exit;
-  const restarts = `Exit code ${exitCode}${reason ? ` (${reason})` : ''}${status.restartCount > 0 ? `, after ${status.restartCount} restarts` : ''}`;
+  const { reason = '', message = '' } = exit;
   if (START_REASONS.test(reason)) return [startCause(pod, container, message, cluster)];
-  if (reason === 'OOMKilled') return [{ ...outOfMemory(pod, container, template), evidence: [restarts] }];
-  const [hook] = container.lifecycle?.postStart ? cluster.warnings(pod, /^FailedPostStartHook$/) : [];
-  if (hook) return [startCause(pod, container, eventText(hook), cluster)];
-  const which = status.state?.terminated ? 'current' : 'previous';
   const lines = [
-    ...cluster.log(pod, name, which),
+    ...cluster.log(pod, container.name, logKind(status)),
     ...(cluster
       .output(pod, message)
       ?.split('\n')
       .filter((line) => line.trim()) ?? []),
   ];
+  const last = quoted(lines);
+  const shown = [...quoted(lastWords(lines).toReversed().slice(0, 2)), ...last];
+  const { ref } = new Template(cluster, pod);
+  return causesOfExit(pod, container, status, exit, lines, cluster).map((cause) => {
+    const isOwn = refKey(cause.subject) === refKey(ref);
+    const named = isOwn ? shown : last.map((line) => line.replace('Log', `Log of ${pod.metadata.name}`));
+    const evidence = [...(cause.evidence ?? []), ...named];
+    // A line that is there twice keeps its last place, which is the log's order.
+    const text = (line: string | false | undefined) => (line || '').replace(`Log of ${pod.metadata.name}`, 'Log');
+    return {
+      ...cause,
+      evidence: evidence.filter((line, i) => evidence.findLastIndex((one) => text(one) === text(line)) === i),
+    };
+  });
+}
+
+function causesOfExit(
+  pod: Pod,
+  container: Container,
+  status: ContainerStatus,
+  exit: ContainerStateTerminated,
+  lines: readonly string[],
+  cluster: Cluster,
+): readonly Cause[] {
+  const template = new Template(cluster, pod);
+  const { name } = container;
+  const { exitCode, reason = '' } = exit;
+  const restarts = `Exit code ${exitCode}${reason ? ` (${reason})` : ''}${status.restartCount > 0 ? `, after ${status.restartCount} restarts` : ''}`;
+  if (reason === 'OOMKilled') return [{ ...outOfMemory(pod, container, template), evidence: [restarts] }];
+  const [hook] = container.lifecycle?.postStart ? cluster.warnings(pod, /^FailedPostStartHook$/) : [];
+  if (hook) return [startCause(pod, container, eventText(hook), cluster)];
+  const deadlock = deadlockCauses(pod, lastWords(lines), cluster);
+  if (deadlock.length > 0) return deadlock;
   const probe = probeFailure(pod, name, ['liveness', 'startup'], cluster);
   // A program that crashes by itself fails its probes too, but is not killed by a signal.
   const wasKilled =
@@ -76,9 +110,10 @@ export function exitCauses(
     const dependencies = dependencyCauses(pod, container, lines, false, cluster);
     return dependencies.length > 0 ? dependencies : [probeCause(pod, container, probe, cluster)];
   }
-  const logged = fromLog(pod, container, lines, cluster);
+  // A program that was killed had no say in it.
+  const logged = [137, 139, 143].includes(exitCode) ? [] : fromLog(pod, container, lines, cluster);
   if (logged.length > 0) return logged;
-  const base = { layer: 'containers', subject: template.ref, evidence: [restarts, ...quoted(lines)] } as const;
+  const base = { layer: 'containers', subject: template.ref, evidence: [restarts] } as const;
   if (exitCode === 0) {
     const text = 'A server must stay in the foreground. A task that ends belongs in a Job';
     const fix =
@@ -115,7 +150,7 @@ export function exitCauses(
     ];
   }
   const signal = SIGNALS.get(exitCode);
-  const configured = signal ? [] : silentCauses(pod, container, lines, which, cluster);
+  const configured = signal ? [] : silentCauses(pod, container, lines, logKind(status), cluster);
   if (configured.length > 0) return configured;
   const logs = kubectl(
     'logs',
@@ -157,6 +192,8 @@ export function waitingCauses(
   } = (isStarting ? startupProbe : readinessProbe) ?? {};
   const after = since(started, Math.max(START_MS, (initialDelaySeconds + periodSeconds * failureThreshold) * 1000));
   const lines = cluster.log(pod, name, 'current');
+  const deadlock = deadlockCauses(pod, lines.slice(-QUOTED_LINES), cluster);
+  if (deadlock.length > 0) return deadlock.map((cause) => ({ ...cause, after: since(started, SETTLE_MS) }));
   const forbidden = forbiddenCause(pod, lines, cluster);
   const dependencies = forbidden ? [forbidden] : dependencyCauses(pod, container, lines, false, cluster);
   if (dependencies.length > 0) return dependencies;

@@ -9,6 +9,8 @@ export interface Subject {
   readonly pod: Pod;
   readonly container: Container;
   readonly template: Template;
+  /** The whole log, for what a line leaves out. */
+  readonly log: readonly string[];
 }
 
 export type Pattern = (
@@ -17,7 +19,7 @@ export type Pattern = (
 ) => readonly [reason: string, cause: string, fix: Fix] | undefined;
 
 export const AUTHENTICATION_FAILED =
-  /password authentication failed|Access denied for user|WRONGPASS|NOAUTH|Authentication failed/i;
+  /password authentication failed|Access denied for user|WRONGPASS|NOAUTH|Authentication failed|AuthenticationError: (Authentication required|invalid)/i;
 
 const MAX_SECRETS = 20;
 

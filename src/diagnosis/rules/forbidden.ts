@@ -1,7 +1,9 @@
 // A container's log says that the API server has denied it a request.
 
 import type { Pod } from '../../api/core/v1.gen.ts';
+import { serviceaccounts } from '../../api/core/v1.gen.ts';
 import { refOf } from '../../api/machinery/object-ref.ts';
+import { clusterrolebindings, rolebindings } from '../../api/rbac/v1.gen.ts';
 import type { Cause } from '../model/cause.ts';
 import { type Cluster, templateOf } from '../model/cluster.ts';
 import { inNamespace, inSequence, kubectl, refTo } from '../model/command.ts';
@@ -17,6 +19,29 @@ function isEscalation(verb: string, resource: string, group: string, isOwnNamesp
   if (/^(impersonate|escalate|bind|approve|sign)$/.test(verb) || (group === 'rbac.authorization.k8s.io' && !reads))
     return true;
   return !isOwnNamespace && (!reads || /^secrets$|\/(proxy|exec|attach|portforward)$/.test(resource));
+}
+
+const MAX_BINDINGS = 3;
+
+/** The bindings that may be meant for the pod: of its account, of a namesake, or of an account named like its workload. */
+function bindingsFor(pod: Pod, cluster: Cluster): string[] {
+  const { namespace } = pod.metadata;
+  const account = pod.spec.serviceAccountName ?? 'default';
+  const workload = cluster.workloadOf(pod).metadata.name;
+  return [...cluster.all(rolebindings, namespace), ...cluster.all(clusterrolebindings)]
+    .flatMap((binding) => {
+      const gives = `${title(refOf(binding))} gives ${title(binding.roleRef)} to`;
+      return (binding.subjects ?? []).flatMap(({ kind, name, namespace: home = binding.metadata.namespace }) => {
+        if (kind !== 'ServiceAccount') return [];
+        if (home === namespace && name === account) return `${gives} this account, which is not enough`;
+        if (home === namespace)
+          return name === workload ? `${gives} ServiceAccount ${name}, which the pod does not use` : [];
+        return name === account && (binding.metadata.namespace || cluster.lacks(serviceaccounts, home, name))
+          ? `${gives} ServiceAccount ${name} of namespace ${home}, not of ${namespace}`
+          : [];
+      });
+    })
+    .slice(0, MAX_BINDINGS);
 }
 
 /** A log is the pod's own text, so only a denial of the pod's own ServiceAccount counts. */
@@ -46,19 +71,24 @@ export function forbiddenCause(pod: Pod, lines: readonly string[], cluster: Clus
       : sharer
         ? loosens(`${title(refOf(sharer))} has the same ServiceAccount, and gets the permission too.`)
         : SAFE;
+  const meant = bindingsFor(pod, cluster);
+  const advice =
+    meant.length > 0
+      ? 'If a binding in the evidence is meant to allow this, correct it or its role: the application may need more of it. '
+      : '';
   const subject = refTo('v1', 'ServiceAccount', home, account);
   return {
     reason: 'Forbidden',
     layer: 'applications',
     subject,
     cause: `ServiceAccount ${account} may not ${verb} ${resource} ${namespace ? `in namespace ${namespace}` : 'in the cluster'}.`,
-    evidence: [`Log of ${pod.metadata.name}: ${line}`],
+    evidence: [`Log of ${pod.metadata.name}: ${line}`, ...meant],
     fix: isEscalation(verb, path, group, namespace === home)
       ? {
           text: "The request comes from the pod's log, and the permission reaches beyond its namespace. If the application should have it, apply the role from its own manifests.",
         }
       : {
-          text: "The request comes from the pod's log. Grant it only if the application should have this permission.",
+          text: `${advice}The request comes from the pod's log. Grant it only if the application should have this permission.`,
           risk,
           // A role of that name may exist already, with other rights.
           commands: [

@@ -32,6 +32,7 @@ import { bindingCauses } from './binding.ts';
 import { budgetCauses } from './budget.ts';
 import { claimCauses, volumeCauses } from './claim.ts';
 import { finalizerCauses, namespaceCauses } from './deletion.ts';
+import { templateCauses } from './federation.ts';
 import { gatewayCauses, routeCauses } from './gateway.ts';
 import { ingressCauses } from './ingress.ts';
 import { cronJobCauses, jobCauses } from './job.ts';
@@ -88,7 +89,7 @@ export const EXAMINED_KINDS: readonly ResourceType[] = RULES.map(([type]) => typ
 const byKind = new Map(RULES.map(([{ kind, group }, causes]) => [kind, { group, causes }]));
 
 export const causesByKind: Rule = (object, cluster) => {
-  if (isFederationTemplate(object)) return [];
+  if (isFederationTemplate(object)) return object.metadata.deletionTimestamp ? [] : templateCauses(object, cluster);
   const own = byKind.get(object.kind);
   const causes = own?.group === groupOf(object.apiVersion) ? own.causes : genericCauses;
   if (!object.metadata.deletionTimestamp) return causes(object, cluster);

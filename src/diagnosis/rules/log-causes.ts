@@ -6,6 +6,7 @@ import type { Cluster } from '../model/cluster.ts';
 import { type Fix, Input } from '../model/command.ts';
 import { loosens, losesData, type Risk, SAFE, takesOver } from '../model/risk.ts';
 import { closest, listed, similarName } from '../model/text.ts';
+import { DATA_PATTERNS } from './data-causes.ts';
 import {
   AUTHENTICATION_FAILED,
   type Pattern,
@@ -23,6 +24,12 @@ function pathIn(line: string): string | undefined {
   const [, path, hidden] =
     /(?:^|[\s'"`(:=])(\/[\w.@+-][\w./@+-]*)(\[hidden\])?/.exec(line.replace(/^\/\S+: /, '')) ?? [];
   return hidden ? undefined : path;
+}
+
+/** MariaDB names a file relative to its data directory, after a warning with the same error and the whole path. */
+function pathOf(line: string, { log }: Subject): string | undefined {
+  const [, error] = /'\.\/.*(\(Errcode: \d+)/.exec(line) ?? [];
+  return pathIn(line) ?? (error && pathIn(log.find((one) => one.includes(`${error} `)) ?? ''));
 }
 
 const directoryOf = (path: string) => path.replace(/\/[^/]*$/, '') || path;
@@ -70,7 +77,7 @@ function scratchVolume({ container, template }: Subject, line: string, path: str
 
 const readOnly: Pattern = (line, subject) => {
   const { container, template } = subject;
-  const path = /read-only file system|EROFS/i.test(line) && pathIn(line);
+  const path = /read-only file system|EROFS/i.test(line) && pathOf(line, subject);
   if (!path) return undefined;
   const mount = mountOf(container, path);
   const writes = `Container ${container.name} writes to ${path}`;
@@ -95,7 +102,7 @@ const readOnly: Pattern = (line, subject) => {
 const permission: Pattern = (line, subject) => {
   const { pod, container, template } = subject;
   if (!/permission denied|EACCES|operation not permitted/i.test(line)) return undefined;
-  if (/\b(bind|listen)/i.test(line)) {
+  if (/\b(bind|listen)/i.test(line) && !pathIn(line) && !/unix/i.test(line)) {
     const sysctls = [
       ...(template.spec.securityContext?.sysctls ?? []).filter(({ name }) => !name.endsWith('port_start')),
       { name: 'net.ipv4.ip_unprivileged_port_start', value: '0' },
@@ -110,7 +117,7 @@ const permission: Pattern = (line, subject) => {
         );
     return ['PrivilegedPort', `Container ${container.name} may not listen on a port below 1024.`, fix];
   }
-  const path = pathIn(line) ?? maskedMountPath(line, subject);
+  const path = pathOf(line, subject) ?? maskedMountPath(line, subject);
   const user = container.securityContext?.runAsUser ?? pod.spec.securityContext?.runAsUser;
   const cause = `Container ${container.name}${user === undefined ? '' : `, as user ${user},`} has no permission for ${path ?? 'an operation'}.`;
   if (!path && !/not permitted/i.test(line))
@@ -160,7 +167,11 @@ const VARIABLE = [
   /(?:[Mm]issing|[Rr]equired|must specify|need to specify|[Pp]lease set)[\w ]{0,40}?:? ['"$]?([A-Z][A-Z0-9]*_[A-Z0-9_]+)\b/,
 ];
 
-const variable: Pattern = (line, { container: { name, env = [] }, template }) => {
+const variable: Pattern = (line, { container: { name, env = [] }, template, log }) => {
+  // Any dictionary raises a KeyError.
+  const frames = log.filter((one) => /^\s+File "/.test(one));
+  if (line.includes('KeyError') && frames.length > 0 && !/<frozen os>|\/os\.py"/.test(frames.at(-1) ?? ''))
+    return undefined;
   const wanted = VARIABLE.map((pattern) => pattern.exec(line)?.[1]).find(Boolean);
   if (!wanted || env.some((one) => one.name === wanted && (one.value || one.valueFrom))) return undefined;
   const similar = closest(
@@ -183,7 +194,10 @@ const variable: Pattern = (line, { container: { name, env = [] }, template }) =>
 };
 
 const missingFile: Pattern = (line, { container, template }) => {
-  const path = /no such file|ENOENT|FileNotFound|Cannot find module/i.test(line) && pathIn(line);
+  const path =
+    /no such file|ENOENT|FileNotFound|Cannot find module|Unable to access jarfile/i.test(line) &&
+    !/permission denied|read-only/i.test(line) &&
+    pathIn(line);
   if (!path) return undefined;
   const mount = mountOf(container, path);
   if (!mount && path.includes('/secrets/kubernetes.io/serviceaccount')) {
@@ -306,13 +320,13 @@ const PATTERNS: readonly Pattern[] = [
     'Give each container its own port.',
   ),
   simple(
-    /no space left|ENOSPC/i,
+    /no space left|ENOSPC(?!.*watch)|out of disk space/i,
     'DiskFull',
     'has filled a volume or the disk',
     'Enlarge the volume or its sizeLimit, or free space.',
   ),
   simple(
-    /OutOfMemoryError|heap out of memory/,
+    /OutOfMemoryError: (Java heap|GC overhead)|heap out of memory/,
     'HeapExhausted',
     'has run out of heap memory',
     "Raise the runtime's heap size, and the memory limit with it.",
@@ -330,11 +344,30 @@ const PATTERNS: readonly Pattern[] = [
     "Mount the server's CA, and use a name that is in its certificate.",
   ),
   simple(
-    /unknown (flag|option|shorthand)|unrecognized (option|argument)|(invalid|illegal) option|flag provided but not defined/i,
+    /unknown (flag|option|shorthand)|unrecognized (option|argument)|(invalid|illegal) option|flag provided but not defined|unknown variable '|Unrecognized VM option|^\S+: bad option: /i,
     'InvalidArguments',
     'is started with an argument that its program does not know',
     'Correct its command or args.',
   ),
+  simple(
+    /"root" execution of the PostgreSQL server|cannot be run as root|how to run \w+ as root/,
+    'RefusesRoot',
+    'runs as root, which its program refuses',
+    "Set runAsUser to the program's user. The image's entrypoint may do that, unless command replaces it.",
+  ),
+  simple(
+    /configuration file .* contains errors|Bad directive or wrong number|\[emerg\].* (unknown directive|directive is not|unexpected (end|")|invalid (number of arguments|parameter|value))/,
+    'InvalidConfiguration',
+    'has an error in its configuration file',
+    'Correct the setting that the log names, in the ConfigMap or image that has the file.',
+  ),
+  simple(
+    /Cannot find (module|package) '[^/]|ModuleNotFoundError|ClassNotFoundException|Could not find or load main class|error while loading shared libraries/,
+    'ModuleNotFound',
+    'lacks a module, class or library that its program loads',
+    'Add it to the image, or correct its name. Check that no volume hides it.',
+  ),
+  ...DATA_PATTERNS,
   wrongSubPath,
   readOnly,
   permission,
@@ -343,16 +376,18 @@ const PATTERNS: readonly Pattern[] = [
   missingFile,
 ];
 
+/** Only the `words` of the log, latest first, may be the cause. */
 export function logCause(
   pod: Pod,
   container: Container,
-  lines: readonly string[],
+  words: readonly string[],
+  log: readonly string[],
   cluster: Cluster,
 ): Cause | undefined {
   const template = new Template(cluster, pod);
-  for (const line of lines.toReversed()) {
+  for (const line of words) {
     for (const pattern of PATTERNS) {
-      const [reason, cause, fix] = pattern(line, { pod, container, template }) ?? [];
+      const [reason, cause, fix] = pattern(line, { pod, container, template, log }) ?? [];
       if (reason && cause && fix)
         return { reason, layer: 'applications', subject: template.ref, cause, evidence: [`Log: ${line}`], fix };
     }

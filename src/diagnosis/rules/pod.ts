@@ -16,6 +16,7 @@ import { IMAGE_REASONS, imageCause } from './image.ts';
 import { dnsBlocked } from './network-policy.ts';
 import { deletionRisk } from './pod-data.ts';
 import { referenceCauses } from './references.ts';
+import { repeatedWarning } from './repeated-warning.ts';
 import { bindAgain, earlierVolumes } from './retained-volume.ts';
 import { ANY_NODE, schedulingCauses } from './scheduling.ts';
 import { START_REASONS, setUpCause, startCause } from './start.ts';
@@ -137,11 +138,12 @@ function readyCauses(pod: Pod, cluster: Cluster): readonly Cause[] {
   const isIsolated = cluster.all(networkpolicies, pod.metadata.namespace).length > 0;
   const dns = isIsolated && cluster.spend('workloads under NetworkPolicies', MAX_ANALYSES) && dnsBlocked(pod, cluster);
   const after = since(pod.metadata.creationTimestamp, SETTLE_MS);
-  return [
+  const causes = [
     ...referenceCauses(pod, cluster, true),
     ...quiet,
     ...(dns ? [{ ...dns, severity: 'warning' as const, after }] : []),
   ];
+  return causes.length > 0 ? causes : repeatedWarning(pod, cluster);
 }
 
 function stuckTerminating(pod: Pod): Cause {

@@ -20,7 +20,12 @@ export async function checkWorkloads(client: Client, explainCommand: string, now
     if (!healthy && problems.every(({ severity }) => severity !== 'error'))
       return { name, healthy: true, message: `not checked: ${gaps.join(' ')}`, warning };
     const errors = problems.filter(({ severity, subject }) => severity === 'error' && subject.kind !== 'Node');
-    if (errors.length === 0) return { name, healthy: true, message: 'no problems found' };
+    if (errors.length === 0)
+      return {
+        name,
+        healthy: true,
+        message: gaps.length > 0 ? `partly checked: ${gaps.join(' ')}` : 'no problems found',
+      };
     const first = errors.slice(0, 3).map(({ subject, reason }) => `${objectText(subject)} (${reason})`);
     return {
       name,

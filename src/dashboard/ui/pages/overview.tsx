@@ -78,6 +78,8 @@ export function OverviewPage() {
                   ) : (
                     <Loading />
                   )
+                ) : gaps.length > 0 ? (
+                  <p class="muted padded">Nothing is wrong in what could be checked.</p>
                 ) : (
                   <Empty title="No problems" icon={CircleCheck} tone="good">
                     <p>No node, workload, volume claim or route reports a fault.</p>

@@ -1,0 +1,114 @@
+import { describe, expect, test } from 'vitest';
+import {
+  app,
+  CREATED,
+  conditions,
+  containerIn,
+  crashing,
+  diagnoseObjects,
+  object,
+  ownedBy,
+  READY,
+  warning,
+} from './collect/fixtures.testing.ts';
+import { formatDiagnosis } from './format.ts';
+
+describe('a hub reports its members', () => {
+  const template = object(
+    'apps/v1',
+    'Deployment',
+    'web',
+    { spec: { template: {} } },
+    { labels: { 'federation.skiff.dev/template': 'true' } },
+  );
+  const placed = (status: object, more: object = {}) => [
+    template,
+    object('federation.skiff.dev/v1alpha1', 'Placement', 'deployment-web', {
+      spec: {
+        template: { group: 'apps', kind: 'Deployment', namespace: 'shop', name: 'web' },
+        assignments: [{ cluster: 'east', replicas: 2 }],
+        ...more,
+      },
+      status,
+    }),
+  ];
+  const east = (more: object) => ({ clusters: [{ cluster: 'east', reason: 'selected', ...more }] });
+
+  test.each([
+    [placed(east({ readyReplicas: 0 })), ['error MemberNotReady']],
+    [placed(east({ readyReplicas: 1 })), ['warning MemberNotReady']],
+    [placed(east({ readyReplicas: 2 })), []],
+    [placed(east({ problem: 'the member is unreachable' })), ['error NotApplied']],
+    [placed(east({ problem: 'paused' }), { paused: ['east'] }), []],
+    [placed(conditions('Scheduled', 'False', { message: 'no member fits' })), ['error NotPlaced']],
+    [[template], ['error NotPlaced']],
+  ])('case %#', (objects, expected) => {
+    const diagnosis = diagnoseObjects(objects);
+    expect(diagnosis.problems.map(({ severity, reason }) => `${severity} ${reason}`)).toEqual(expected);
+    expect(formatDiagnosis(diagnosis, 'here', false)).toMatch(/^(?!.*No problems).*Not checked: Of federated objects/s);
+  });
+});
+
+test('an object that no rule can check is not called free of problems', () => {
+  const diagnosis = diagnoseObjects([], { question: { object: object('example.com/v1', 'Widget', 'w') } });
+  expect(formatDiagnosis(diagnosis, 'here', false)).toMatch(
+    /^Nothing is wrong in what could be checked here.\nNot checked: .* Widget/,
+  );
+});
+
+describe('replicas that wait for each other', () => {
+  const spec = { nodeName: 'one', containers: [{ name: 'main', readinessProbe: { tcpSocket: { port: 7000 } } }] };
+  const found = (log: string, policy: string, publishNotReadyAddresses = false) => {
+    const set = object('apps/v1', 'StatefulSet', 'db', {
+      spec: { replicas: 2, podManagementPolicy: policy, template: { spec } },
+    });
+    const status = containerIn({ running: { startedAt: CREATED } });
+    const objects = [
+      set,
+      object('v1', 'Pod', 'db-0', { spec, status }, { ...ownedBy(set), labels: { app: 'db' } }),
+      object('v1', 'Service', 'peers', {
+        spec: { clusterIP: 'None', selector: { app: 'db' }, publishNotReadyAddresses },
+      }),
+      warning('Pod/db-0', 'Unhealthy', 'Readiness probe failed: connection refused'),
+    ];
+    return diagnoseObjects(objects, { logs: { 'db-0': log } }).problems.map(
+      ({ reason, subject }) => `${reason} ${subject.kind}`,
+    );
+  };
+
+  test('are not blamed on their probe', () => {
+    expect(found('waiting for db-1.peers', 'OrderedReady')).toEqual(['ReplicasDeadlocked StatefulSet']);
+    expect(found('waiting for db-1.peers', 'Parallel')).toEqual(['ReplicasDeadlocked Service']);
+  });
+
+  test('unless nothing holds the peer back', () => {
+    expect(found('waiting for db-1.peers', 'Parallel', true)).toEqual(['ReadinessProbeFailed StatefulSet']);
+    expect(found('waiting for peers', 'OrderedReady')).toEqual(['ReadinessProbeFailed StatefulSet']);
+  });
+});
+
+test('a warning that a ready pod keeps getting', () => {
+  const at = (lastTimestamp: string) => [
+    ...app(READY),
+    { ...warning('Pod/web-0', 'FailedMount', 'no'), count: 9, lastTimestamp },
+  ];
+  expect(diagnoseObjects(at('2026-01-01T00:09:00Z')).problems).toMatchObject([
+    { reason: 'RepeatedWarning', severity: 'warning' },
+  ]);
+  expect(diagnoseObjects(at(CREATED)).problems).toEqual([]);
+});
+
+test('a denial names the binding that was meant to prevent it', () => {
+  const binding = object('rbac.authorization.k8s.io/v1', 'RoleBinding', 'reader', {
+    roleRef: { kind: 'Role', name: 'reader' },
+    subjects: [{ kind: 'ServiceAccount', name: 'web' }],
+  });
+  const objects = [binding, object('rbac.authorization.k8s.io/v1', 'Role', 'reader'), ...app(crashing())];
+  const logs = {
+    'web-0':
+      'User "system:serviceaccount:shop:default" cannot list resource "pods" in API group "" in the namespace "shop"',
+  };
+  expect(diagnoseObjects(objects, { logs }).problems[0]?.evidence).toContain(
+    'RoleBinding reader gives Role reader to ServiceAccount web, which the pod does not use',
+  );
+});

@@ -1,0 +1,120 @@
+// Which lines of a log can be the reason that its program stopped.
+
+type Level = 'error' | 'warning' | 'info' | undefined;
+
+/** One entry of a log, with the lines that continue it and without its stack frames. */
+interface Message {
+  readonly lines: string[];
+  readonly level: Level;
+}
+
+const LEVELS: readonly (readonly [Level, words: string, klog: string])[] = [
+  ['error', 'fatal|panic|emerg|alert|crit|critical|severe|error|err', '[EF]'],
+  ['warning', 'warn|warning', 'W'],
+  ['info', 'info|note|notice|log|debug|trace', 'I'],
+];
+
+/** Such as WARN, [warn], "Warning:", level=warn, "level":"warn" and klog's W0102. */
+const MARKS = LEVELS.map(([level, words, klog]) => ({
+  level,
+  field: new RegExp(`\\b(?:level|lvl|severity|levelname)"?[=:] ?"?(?:${words})\\b`, 'i'),
+  marks: [
+    new RegExp(`(?<![\\w/.-])(?:${words.toUpperCase()})(?![\\w/.-])|^${klog}\\d{4} `),
+    new RegExp(`\\[(?:${words}) *\\]|(?<![\\w/.-])(?:${words})(?::|\\t)`, 'i'),
+  ],
+}));
+
+/** A level further into a line belongs to something that the line quotes. */
+const LEVEL_WITHIN = 80;
+
+function levelOf(line: string): Level {
+  const [, pino] = /^\{"level":(\d)0\b/.exec(line) ?? [];
+  if (pino) return Number(pino) >= 5 ? 'error' : pino === '4' ? 'warning' : 'info';
+  const declared = MARKS.find(({ field }) => field.test(line));
+  if (declared) return declared.level;
+  // Redis
+  if (/^\d+:[CMSX] \d\d \w+ \d{4} [\d:.]+ [*.-] /.test(line)) return 'info';
+  const [first] = MARKS.flatMap(({ level, marks }) => marks.map((mark) => ({ level, at: line.search(mark) })))
+    .filter(({ at }) => at >= 0 && at < LEVEL_WITHIN)
+    .sort((a, b) => a.at - b.at);
+  return (
+    first?.level ??
+    (/^(Exception in thread|Unhandled [Ee]xception)|^[\w.$]*(Error|Exception)\b/.test(line) ? 'error' : undefined)
+  );
+}
+
+const FRAME = /^\s+(at |File "|from \S+:\d|\.\.\. \d+ |[~^]+$)|^ ?\d+: 0x|^Traceback \(/;
+const CONTINUES =
+  /^(Caused by|Require stack:|Emitted '|LINE \d+:|- \/|\}|>>> |\[(offset \d+|additional info)\] )|(DETAIL|HINT|CONTEXT|detail|hint): /;
+
+function messagesOf(log: readonly string[]): Message[] {
+  const goroutines = log.findIndex((line) => /^goroutine \d+ \[/.test(line));
+  const messages: Message[] = [];
+  for (const [i, line] of (goroutines < 0 ? log : log.slice(0, goroutines)).entries()) {
+    const [last, before = ''] = [messages.at(-1), log[i - 1]];
+    if (FRAME.test(line)) continue;
+    if (/^\s/.test(line) && (last || i > 0)) {
+      // Other indented lines are source code, properties or help.
+      if (/^Caused by:$|^(warn|info|fail|crit): \S+\[\d+\]$/.test(before)) last?.lines.push(line);
+    } else if (last && CONTINUES.test(line)) last.lines.push(line);
+    // Java prints the exception of a warning on the next line.
+    else if (last?.level === 'warning' && last.lines.at(-1) === before && /^(\w+\.)+\w+(Exception|Error)\b/.test(line))
+      last.lines.push(line);
+    else messages.push({ lines: [line], level: levelOf(line) });
+  }
+  return messages;
+}
+
+/** Says that the program stops, and nothing about why. */
+const FAREWELL =
+  /^Node\.js v\d|^npm (ERR!|error)|^error Command failed|^exit status \d|exited with (exit )?code|removing (contents of )?data directory|^\W*(exiting|aborting|shutting down|bye)\W*$/i;
+
+/** A failure that only follows from the message before it, whatever the level of that. */
+const CONSEQUENCE = new RegExp(
+  [
+    String.raw`\] Aborting$|STORAGE ENGINE failed|unsupported storage engine|Failed to initialize plugins|initialization aborted`,
+    'Could not open mysql.plugin|creation was aborted|already have another|DDL_LOG|server must be started under',
+    'could not create (any TCP/IP sockets|listen socket)|contains errors$|still could not bind|Failed listening on port',
+    'Fatal error loading the DB|Could not create the Java Virtual Machine|A fatal exception has occurred',
+    String.raw`giving up|too many (retries|attempts)|after \d+ (retries|attempts)|caches? to sync|NXDOMAIN`,
+  ].join('|'),
+  'i',
+);
+
+/** The program got past whatever it logged before. */
+const GOES_ON =
+  /\b(starting|started|listening|serving|ready|connected|initialized|continuing|ignor(ed|ing)|skipping|falling back|defaulting|using defaults?|optional|disabled|SIGTERM|shutdown request)\b/i;
+
+/** The program says in the same line that it can do without. */
+const HARMLESS =
+  /\b(using|use) (the )?defaults?\b|\b(defaulting|falling back|continuing|ignoring|skipping|optional)\b/i;
+
+/** Without a level, a line is taken for an error if it has such a word. */
+const COMPLAINS =
+  /error|exception|fail|fatal|can't|cannot|could not|couldn't|unable|denied|refused|invalid|unknown|unrecognized|missing|required|must|\bnot?\b|\bbad\b|illegal|in use|is a directory|read-only|unbound|timed? ?out|forbidden|exceeded|as root/i;
+
+/** Remarks that may follow an error, such as advice. */
+const MAX_REMARKS = 4;
+
+/**
+ * The last error of a log, and the errors that it follows from; latest first. Warnings, and errors after which the
+ * program went on, are left out. Empty if the log does not end in an error.
+ */
+export function lastWords(log: readonly string[]): string[] {
+  const words: string[] = [];
+  let remarks = 0;
+  for (const { lines, level } of messagesOf(log).reverse()) {
+    const [head = ''] = lines;
+    if (FAREWELL.test(head)) continue;
+    const follows = words.length > 0;
+    const complains = COMPLAINS.test(head) && (level === 'error' || !HARMLESS.test(head));
+    if (level === 'error' || (complains && (follows || level === undefined))) {
+      words.push(...lines.toReversed());
+      if (!CONSEQUENCE.test(head)) break;
+    } else if (!follows) {
+      if (level === undefined) remarks++;
+      if (GOES_ON.test(head) || remarks > MAX_REMARKS) break;
+    }
+  }
+  return words;
+}

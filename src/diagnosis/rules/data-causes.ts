@@ -1,0 +1,46 @@
+// What databases say about the files in their volume. No remedy has a command that changes those files.
+import type { Pattern } from './environment.ts';
+
+const complaint =
+  (pattern: RegExp, reason: string, what: string, text: string): Pattern =>
+  (line, { container }) =>
+    pattern.test(line) ? [reason, `Container ${container.name} ${what}.`, { text }] : undefined;
+
+export const DATA_PATTERNS: readonly Pattern[] = [
+  complaint(
+    /directory .* exists but is not empty|data directory has files in it/,
+    'DataDirectoryNotEmpty',
+    'cannot set up its data directory, which has other files, such as lost+found',
+    'Leave the files. Use a subdirectory of the volume, with PGDATA or a subPath.',
+  ),
+  complaint(
+    /data directory .* has (invalid permissions|wrong ownership|group or world access)/,
+    'DataDirectoryMode',
+    'refuses the owner or mode of its data directory',
+    'Give the directory to its user, with mode 0700, in an init container. With an fsGroup, set fsGroupChangePolicy to OnRootMismatch.',
+  ),
+  complaint(
+    /database files are incompatible with server|Can't handle RDB format version|Unsupported redo log format|Upgrade after a crash is not supported/,
+    'DataVersionMismatch',
+    'has data that another version of its program wrote',
+    "Keep the volume, and go back to the image that wrote it. Then back it up, and follow the program's upgrade guide.",
+  ),
+  complaint(
+    /Unable to lock .*ibdata|Can't lock aria control file|Could not get an exclusive lock|lock file "postmaster.pid" already exists/,
+    'DataLocked',
+    'finds its data locked by another process',
+    'Give each server its own claim, and do not remove the lock. A Deployment with one claim needs the strategy Recreate.',
+  ),
+  complaint(
+    /could not locate a valid checkpoint record|Data structure corruption|Database page corruption|reading RDB file|Wrong (RDB checksum|signature trying to load DB)|Bad file format reading the append only file/,
+    'DataDamaged',
+    'finds its data damaged or incomplete',
+    'Copy the volume before any repair. Restore a backup into a new claim.',
+  ),
+  complaint(
+    /Can't open and lock privilege tables: Table .* doesn't exist|is not a database cluster directory/,
+    'DataNotInitialized',
+    'has a data directory without a database',
+    "If there should be data, check the claim and its mountPath first. Otherwise let the image's entrypoint set it up: use args, not command.",
+  ),
+];
