@@ -1,12 +1,13 @@
-import { namespaces, nodes, pods, services } from '../api/core/v1.gen.ts';
+import { namespaces, nodes, pods, resourcequotas, serviceaccounts, services } from '../api/core/v1.gen.ts';
 import { isKind, type ObjectRef, refKey, refOf } from '../api/machinery/object-ref.ts';
 import type { KubeObject } from '../api/machinery/resource.ts';
 import { ingresses } from '../api/networking/v1.gen.ts';
 import { getOrCreate } from '../utils/collections/get-or-create.ts';
-import type { Cause } from './model/cause.ts';
+import { type Cause, NEVER, needed } from './model/cause.ts';
 import { Cluster, hasLabels, templateLabels, templateOf } from './model/cluster.ts';
 import { renderFix } from './model/command.ts';
 import { conditionsOf } from './model/conditions.ts';
+import { isIntended } from './model/intended.ts';
 import { routeKinds } from './model/kinds.ts';
 import { type Diagnosis, LAYERS, MAX_AFFECTED, type Problem } from './model/problem.ts';
 import type { Source } from './model/source.ts';
@@ -47,9 +48,13 @@ export function diagnose(source: Source, question: Question, now: number): Diagn
   const { namespace, object, url } = question;
   const cluster = new Cluster(source, now, !!(object ?? url), causesByKind);
   const served = url && urlCauses(url, namespace, cluster);
-  const asked =
-    served?.causes.map((cause) => (FAILS_A_REQUEST.test(cause.reason) ? { ...cause, after: 0 } : cause)) ??
-    (object ? objectCauses(object, cluster) : scopeCauses(namespace, cluster));
+  const excused = (cause: Cause) =>
+    isIntended(subjectOf(cause, cluster, object), cause.reason) ? { ...cause, after: NEVER } : cause;
+  const asked = served
+    ? needed(served.causes).map((cause) =>
+        FAILS_A_REQUEST.test(cause.reason) ? { ...cause, after: 0 } : excused(cause),
+      )
+    : [...new Set(object ? objectCauses(object, cluster) : scopeCauses(namespace, cluster))].map(excused);
   const chosen = new Map<string, Cause>();
   const weight = (cause: Cause) =>
     4 * Number((cause.after ?? 0) <= now) + 2 * Number(cause.severity !== 'warning') + Number(cause.known !== false);
@@ -79,6 +84,14 @@ export function diagnose(source: Source, question: Question, now: number): Diagn
 
 const keyOf = ({ key, reason, subject, cause }: Cause) => key ?? `${reason} ${refKey(subject)} ${cause}`;
 
+const SUBJECT_KINDS = [...EXAMINED_KINDS, resourcequotas, serviceaccounts];
+
+function subjectOf({ subject }: Cause, cluster: Cluster, asked: KubeObject | undefined): KubeObject | undefined {
+  if (asked && refKey(refOf(asked)) === refKey(subject)) return asked;
+  const type = SUBJECT_KINDS.find(({ kind, group }) => kind === subject.kind && group === subject.group);
+  return type && cluster.get(type, subject.namespace, subject.name);
+}
+
 function scopeCauses(namespace: string, cluster: Cluster): Cause[] {
   const objects = EXAMINED_KINDS.flatMap((type) => (type.namespaced || !namespace ? cluster.all(type, namespace) : []));
   const own = namespace ? cluster.get(namespaces, '', namespace) : undefined;
@@ -91,7 +104,7 @@ function objectCauses(given: KubeObject, cluster: Cluster): Cause[] {
   const type = EXAMINED_KINDS.find((one) => isKind(given, one));
   // The listed copy is the one that other objects lead to.
   const object = (type && cluster.get(type, namespace, name)) ?? given;
-  const causes = [...cluster.causesOf(object)];
+  const causes = needed(cluster.causesOf(object));
   if (isKind(object, nodes)) {
     for (const pod of causes.length > 0 ? (cluster.podsOn(name) ?? []) : []) cluster.causesOf(pod);
     return causes;

@@ -54,7 +54,7 @@ export function formatDiagnosis(
   const waiting =
     !withNotes &&
     notes.length > 0 &&
-    `Starting, suspended or scaled to zero: ${listed([...new Set(notes.map(({ subject }) => objectText(subject)))])}.`;
+    `Starting, suspended, scaled to zero or intended: ${listed([...new Set(notes.map(({ subject }) => objectText(subject)))])}.`;
   const closing = [summary, waiting, ...gaps.map((gap) => `Not checked: ${gap}`)].flatMap((line) => line || []);
   return [...problems.map((problem) => problemLines(problem)), ...noted, closing]
     .map((lines) => lines.join('\n'))

@@ -10,6 +10,7 @@ import { inParallel } from '../../utils/async/in-parallel.ts';
 import { getOrCreate } from '../../utils/collections/get-or-create.ts';
 import type { LruMap } from '../../utils/collections/lru-map.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
+import { INTENDED } from '../model/intended.ts';
 import type { Flow, LogKind, Source } from '../model/source.ts';
 import { listed } from '../model/text.ts';
 import { denialsOf } from './denials.ts';
@@ -163,11 +164,12 @@ export class ApiSource implements Source {
         .list(namespace, { ...options, continue: token })
         .catch(unlessNotFound);
       for (const item of page?.items ?? []) {
+        const intended = item.metadata.annotations?.[INTENDED];
         // An annotation of kubectl repeats a Secret's values.
         const metadata = {
           ...item.metadata,
           managedFields: undefined,
-          ...(metadataOnly && { annotations: undefined }),
+          ...(metadataOnly && { annotations: intended ? { [INTENDED]: intended } : undefined }),
         };
         items.push({ ...(metadataOnly ? {} : item), apiVersion, kind, metadata });
       }

@@ -15,6 +15,10 @@ export interface Cause {
   readonly evidence?: readonly (string | false | undefined)[];
   /** Until this time, the state is normal and only a note. */
   readonly after?: number;
+  /** Empty or unused, perhaps by design: a warning, until something is seen to need it. */
+  readonly idle?: boolean;
+  /** The port of a Service, if only that is idle. */
+  readonly port?: number;
   /** Default: the reason, the subject and the cause. */
   readonly key?: string;
 }
@@ -33,3 +37,9 @@ export const NEVER = Number.POSITIVE_INFINITY;
 export const timeOf = (time: string | null | undefined): number => Date.parse(time ?? '') || 0;
 
 export const since = (time: string | null | undefined, ms: number): number => timeOf(time) + ms;
+
+export const IDLE = { idle: true, severity: 'warning' } as const;
+
+/** The causes of an object that a route, client or webhook depends on, or that the user asks about. Of idle ports, only `port` is needed. */
+export const needed = (causes: readonly Cause[], port?: number): Cause[] =>
+  causes.map((cause) => (cause.idle && (cause.port ?? port) === port ? { ...cause, severity: 'error' } : cause));

@@ -5,7 +5,7 @@ import { isPodReady } from '../../api/helpers/pod-status.ts';
 import { refOf } from '../../api/machinery/object-ref.ts';
 import type { KubeObject } from '../../api/machinery/resource.ts';
 import { networkpolicies } from '../../api/networking/v1.gen.ts';
-import { APPLY_MS, type Cause, since } from '../model/cause.ts';
+import { APPLY_MS, type Cause, needed, since } from '../model/cause.ts';
 import type { Cluster } from '../model/cluster.ts';
 import { byEditing, type Command, type Fix, Input, inNamespace, kubectl, patch } from '../model/command.ts';
 import { loosens, SAFE } from '../model/risk.ts';
@@ -37,7 +37,8 @@ export function backendCauses(
     cluster.gaps.add(`Only the first ${MAX_BACKENDS} backends of ${title(refOf(route))} were checked.`);
   return groups.slice(0, MAX_BACKENDS).flatMap((uses) => {
     const [backend] = uses;
-    if (!backend) return [];
+    // The AWS load balancer controller takes such a backend from an annotation.
+    if (!backend || backend.port === 'use-annotation') return [];
     const subject = refOf(route);
     const { namespace, name, port } = backend;
     const set = (field: string, value: unknown): Command =>
@@ -92,7 +93,7 @@ export function backendCauses(
       const closed = servicePort && portCause(service, servicePort, pod, samples, true, cluster);
       return closed ?? (target ? proxyBlocked(pod, target, service, controller, cluster) : undefined) ?? [];
     });
-    return [...direct, ...cluster.causesOf(service)];
+    return [...direct, ...needed(cluster.causesOf(service), servicePort?.port)];
   });
 }
 

@@ -1,11 +1,11 @@
 import { statefulsets } from '../../api/apps/v1.gen.ts';
-import { type PersistentVolume, type PersistentVolumeClaim, persistentvolumes } from '../../api/core/v1.gen.ts';
+import { type PersistentVolume, type PersistentVolumeClaim, persistentvolumes, pods } from '../../api/core/v1.gen.ts';
 import { defaultClass } from '../../api/helpers/default-class.ts';
 import { storageClassOf } from '../../api/helpers/storage-class.ts';
 import { refOf } from '../../api/machinery/object-ref.ts';
 import { storageclasses } from '../../api/storage/v1.gen.ts';
 import { compareQuantities } from '../../schema/scalars/quantity.ts';
-import { APPLY_MS, type Cause, SETTLE_MS, START_MS, since } from '../model/cause.ts';
+import { APPLY_MS, type Cause, IDLE, SETTLE_MS, START_MS, since } from '../model/cause.ts';
 import { type Cluster, eventText, selects } from '../model/cluster.ts';
 import { copy, type Fix, recreatePendingClaim } from '../model/command.ts';
 import { conditionsOf, conditionText } from '../model/conditions.ts';
@@ -29,6 +29,11 @@ export function claimCauses(claim: PersistentVolumeClaim, users: () => readonly 
       evidence: [event && eventText(event)],
       fix,
       after: since(creationTimestamp, APPLY_MS),
+      ...(claim.status.phase !== 'Lost' &&
+        claim.status.phase !== 'Bound' &&
+        cluster.list(pods, subject.namespace) &&
+        users().length === 0 &&
+        IDLE),
       ...more,
     },
   ];

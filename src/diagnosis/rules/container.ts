@@ -1,6 +1,8 @@
 // Containers that have started: they exit, are killed, or do not become ready.
 
 import type { Container, ContainerStateTerminated, ContainerStatus, Pod } from '../../api/core/v1.gen.ts';
+import { pods } from '../../api/core/v1.gen.ts';
+import { isPodReady } from '../../api/helpers/pod-status.ts';
 import { refKey } from '../../api/machinery/object-ref.ts';
 import { type Cause, SETTLE_MS, SLOW_MS, START_MS, since, timeOf } from '../model/cause.ts';
 import { type Cluster, eventText, eventTime } from '../model/cluster.ts';
@@ -124,6 +126,8 @@ function causesOfExit(
       {
         ...base,
         reason: 'ContainerExits',
+        // Some containers work, sleep and leave the next round to the kubelet.
+        severity: exit.startedAt && timeOf(exit.finishedAt) - timeOf(exit.startedAt) >= START_MS ? 'warning' : 'error',
         cause: `The command of container ${name} ends with code 0, and the container is restarted each time.`,
         fix,
       },
@@ -174,6 +178,17 @@ function causesOfExit(
   ];
 }
 
+/** With one leader, the other replicas may fail their readiness probe on purpose. */
+function mayBeStandby(pod: Pod, cluster: Cluster): boolean {
+  const owner = cluster.ownerOf(pod);
+  const revision = ({ metadata }: Pod) => metadata.labels?.['controller-revision-hash'];
+  return (
+    !!owner &&
+    owner.kind !== 'DaemonSet' &&
+    cluster.children(pods, owner).some((one) => isPodReady(one) && revision(one) === revision(pod))
+  );
+}
+
 /** A container that runs, but is not ready or, as an init container, does not finish. */
 export function waitingCauses(
   pod: Pod,
@@ -197,8 +212,9 @@ export function waitingCauses(
   const forbidden = forbiddenCause(pod, lines, cluster);
   const dependencies = forbidden ? [forbidden] : dependencyCauses(pod, container, lines, false, cluster);
   if (dependencies.length > 0) return dependencies;
+  const standby = !isStarting && mayBeStandby(pod, cluster) && { severity: 'warning' as const };
   const probe = probeFailure(pod, name, isStarting ? ['startup'] : ['readiness'], cluster);
-  if (probe && !blocksStart) return [{ ...probeCause(pod, container, probe, cluster), after }];
+  if (probe && !blocksStart) return [{ ...probeCause(pod, container, probe, cluster), after, ...standby }];
   const [logged] = fromLog(pod, container, lines, cluster);
   if (logged) return [{ ...logged, after }];
   // An init container that polls a Service logs nothing, or words of its own.
@@ -224,6 +240,7 @@ export function waitingCauses(
       cause: `Container ${name} runs, but is not ready.`,
       fix,
       after: after + periodSeconds * 1000,
+      ...standby,
     },
   ];
 }

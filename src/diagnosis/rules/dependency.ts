@@ -2,7 +2,7 @@
 
 import { type Container, namespaces, type Pod, type Service, services } from '../../api/core/v1.gen.ts';
 import { isPodReady } from '../../api/helpers/pod-status.ts';
-import { APPLY_MS, type Cause, NEVER, SETTLE_MS, since } from '../model/cause.ts';
+import { APPLY_MS, type Cause, NEVER, needed, SETTLE_MS, since } from '../model/cause.ts';
 import type { Cluster } from '../model/cluster.ts';
 import { type Fix, Input, inNamespace, kubectl } from '../model/command.ts';
 import { type Risk, SAFE, takesOver } from '../model/risk.ts';
@@ -222,7 +222,11 @@ function lookupCauses(
   if (service) {
     const { dnsPolicy = 'ClusterFirst', hostNetwork } = pod.spec;
     if (dnsPolicy === 'ClusterFirstWithHostNet' || (dnsPolicy === 'ClusterFirst' && !hostNetwork))
-      return service.spec.clusterIP === 'None' || service.spec.externalName ? cluster.faultsOf(service) : [];
+      return service.spec.clusterIP === 'None' || service.spec.externalName
+        ? needed(cluster.causesOf(service)).filter(
+            ({ after = 0, severity }) => after <= cluster.now && severity !== 'warning',
+          )
+        : [];
     const cause = `The pod cannot resolve Service ${wanted.name}: with dnsPolicy ${dnsPolicy}${hostNetwork ? ' and hostNetwork' : ''} it does not use the cluster's DNS.`;
     const change = {
       dnsPolicy: hostNetwork ? 'ClusterFirstWithHostNet' : 'ClusterFirst',
@@ -260,17 +264,18 @@ function lookupCauses(
         })
       : template.byHand('Deploy what the name stands for, with its Service, or correct the name.');
   // Libraries look up optional hosts by default, such as a tracing agent.
-  const isOptional =
+  const isUnasked =
     !failing &&
-    container.readinessProbe &&
     isPodReady(pod) &&
     !meant &&
     !workload &&
     !configuredTargets(container).some((one) => one.host === host);
+  const isOptional = isUnasked && container.readinessProbe;
   return [
     {
       ...base,
       after: isOptional ? NEVER : base.after,
+      severity: isUnasked ? 'warning' : 'error',
       reason: 'ServiceNotFound',
       cause: `Container ${container.name} looks up ${host}, and namespace ${wanted.namespace} has no Service ${wanted.name}.`,
       evidence: [
@@ -330,7 +335,7 @@ function connectionCauses(
   }
   const backends = selector ? cluster.podsWith(namespace, selector) : [];
   if (backends.includes(pod)) return [];
-  const own = cluster.causesOf(service).filter(({ severity }) => severity !== 'warning');
+  const own = needed(cluster.causesOf(service), servicePort?.port).filter(({ severity }) => severity !== 'warning');
   // A workload at zero replicas is a fault once something needs it.
   if (own.length > 0) return own.map((cause) => (cause.reason === 'ScaledToZero' ? { ...cause, after: 0 } : cause));
   const backend = backends.find(isPodReady);

@@ -2,7 +2,7 @@ import type { APIService } from '../../api/apiregistration/v1.gen.ts';
 import { services } from '../../api/core/v1.gen.ts';
 import { refOf } from '../../api/machinery/object-ref.ts';
 import type { KubeObject } from '../../api/machinery/resource.ts';
-import { type Cause, SETTLE_MS, since } from '../model/cause.ts';
+import { type Cause, needed, SETTLE_MS, since } from '../model/cause.ts';
 import { type Cluster, controllerOf, eventText } from '../model/cluster.ts';
 import { kubectl, named } from '../model/command.ts';
 import { badCondition, conditionText } from '../model/conditions.ts';
@@ -13,7 +13,9 @@ export function apiServiceCauses(apiService: APIService, cluster: Cluster): read
   const ref = apiService.spec?.service;
   if (!condition || !ref) return [];
   const service = cluster.get(services, ref.namespace, ref.name ?? '');
-  const behind = service ? cluster.causesOf(service).filter(({ reason }) => reason !== 'ScaledToZero') : [];
+  const behind = service
+    ? needed(cluster.causesOf(service), ref.port).filter(({ reason }) => reason !== 'ScaledToZero')
+    : [];
   if (behind.length > 0) return behind;
   const subject = refOf(apiService);
   return [

@@ -51,7 +51,15 @@ export function schedulingCauses(pod: Pod, cluster: Cluster): readonly Cause[] {
   const usable = selected?.filter((node) => barriers(node, pod).length === 0 && !isCordoned(node, pod));
   if (selected && usable?.length === 0) return unusableNodes(selected, pod, template, toCause);
   const obstacle = fromMessage(message, pod, template, usable);
-  return [toCause({ after: Math.max(after, cluster.settledAt(pod.metadata.namespace)), ...obstacle })];
+  // A pod below the default priority is meant to give way, and placeholders exist to wait for a new node.
+  const yields = (pod.spec.priority ?? 0) < 0 && obstacle.reason === 'InsufficientResources';
+  return [
+    toCause({
+      severity: yields ? 'warning' : undefined,
+      after: Math.max(after, cluster.settledAt(pod.metadata.namespace)),
+      ...obstacle,
+    }),
+  ];
 }
 
 const barriers = ({ spec }: Node, pod: Pod) =>

@@ -2,12 +2,13 @@ import { type Pod, pods, type Service, type ServicePort, services } from '../../
 import { endpointslices } from '../../api/discovery/v1.gen.ts';
 import { isPodReady, readySince } from '../../api/helpers/pod-status.ts';
 import { refOf } from '../../api/machinery/object-ref.ts';
-import { APPLY_MS, type Cause, SETTLE_MS, START_MS, since } from '../model/cause.ts';
+import { APPLY_MS, type Cause, IDLE, SETTLE_MS, START_MS, since } from '../model/cause.ts';
 import { type Cluster, controllerOf, eventText, hasLabels, templateLabels } from '../model/cluster.ts';
 import { byEditing, type Fix, Input, patch, setField } from '../model/command.ts';
 import { disrupts, loosens, SAFE, takesOver } from '../model/risk.ts';
 import { closest, correctedLabels, type Labels, labelText, listed, similarName, title } from '../model/text.ts';
 import { serviceName } from './dependency.ts';
+import { hasOtherService, isMistake } from './empty-service.ts';
 import { MAX_SELECTOR_SEARCHES, portIsolated, stableLabels } from './network-policy.ts';
 import { declaredPorts, loopbackCause, otherOpenPort, probedPorts } from './ports.ts';
 
@@ -104,6 +105,7 @@ function emptyCauses(service: Service, selector: Labels, cluster: Cluster): read
       fix,
       {
         evidence: [meant && `${title(refOf(meant.workload))} has ${labelText(templateLabels(meant.workload))}`],
+        ...(meant && isMistake(service, selector, meant.workload, cluster) ? {} : IDLE),
         after: since(creationTimestamp, SETTLE_MS),
       },
     ),
@@ -147,20 +149,28 @@ export function portCause(
         ? loosens(`Port ${to} is a guess. It may be private, or lack the login or TLS of the intended port.`)
         : SAFE,
   });
+  // Charts often publish ports of features that are turned off.
+  const isExtra = () =>
+    !isRouted &&
+    ((service.spec.ports ?? []).some(
+      (one) => one !== servicePort && declared.some(({ containerPort }) => containerPort === targetPortOf(one, pod)),
+    ) ||
+      hasOtherService(service, pod.metadata.labels, cluster));
+  const idle = { ...IDLE, port };
   const target = targetPortOf(servicePort, pod);
   if (target === undefined) {
     // A named port may be meant for some of the pods only.
     if (samples.some((other) => targetPortOf(servicePort, other))) return undefined;
-    const meant =
-      closest(
-        String(targetPort),
-        declared.flatMap(({ name }) => name ?? []),
-      ) ?? (declared.length === 1 ? declared[0]?.containerPort : otherOpenPort(pod, 0, cluster));
+    const similar = closest(
+      String(targetPort),
+      declared.flatMap(({ name }) => name ?? []),
+    );
+    const meant = similar ?? (declared.length === 1 ? declared[0]?.containerPort : otherOpenPort(pod, 0, cluster));
     return found(
       'TargetPortNotFound',
       `Port ${port} goes to the port named ${targetPort}, which ${owner} does not have.`,
       retarget(meant),
-      { evidence },
+      { evidence, ...(isExtra() && idle) },
     );
   }
   const sameNumber = declared.filter(({ containerPort }) => containerPort === target);
@@ -225,8 +235,7 @@ export function portCause(
   const open = otherOpenPort(pod, target, cluster);
   const cause = `Port ${port} goes to port ${target} of ${owner}, where nothing listens${open ? `; port ${open} is open` : ', or only on 127.0.0.1'}.`;
   return found('PortClosed', cause, retarget(open), {
-    // Charts often publish ports of features that are turned off.
-    severity: isRouted || isSuspect || service.spec.ports?.length === 1 ? 'error' : 'warning',
+    ...((isExtra() || (!isRouted && !isSuspect && service.spec.ports?.length !== 1)) && idle),
     evidence: refused,
     after: open ? Math.min(after, (readySince(pod) ?? 0) + SETTLE_MS) : after,
   });
@@ -286,7 +295,8 @@ function manualEndpointCauses(service: Service, cluster: Cluster): Cause[] {
       'NoSelector',
       'The Service has neither a selector nor an EndpointSlice, so it has no endpoints.',
       fix,
-      { after: since(creationTimestamp, SETTLE_MS) },
+      // Programs also use a Service as a lock, or fill it themselves.
+      { after: since(creationTimestamp, SETTLE_MS), ...((!workload || service.spec.clusterIP === 'None') && IDLE) },
     ),
   ];
 }

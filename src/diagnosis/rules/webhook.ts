@@ -7,7 +7,7 @@ import {
 import { services } from '../../api/core/v1.gen.ts';
 import { isPodReady } from '../../api/helpers/pod-status.ts';
 import { refOf } from '../../api/machinery/object-ref.ts';
-import { type Cause, SETTLE_MS, since } from '../model/cause.ts';
+import { type Cause, needed, SETTLE_MS, since } from '../model/cause.ts';
 import type { Cluster } from '../model/cluster.ts';
 import { patch } from '../model/command.ts';
 import { loosens } from '../model/risk.ts';
@@ -39,7 +39,7 @@ export function webhookCauses(configuration: Configuration, cluster: Cluster): C
       return [unreachable(configuration, name, `calls ${where}, which does not exist`)];
     const service = cluster.get(services, ref.namespace, ref.name);
     if (!service?.spec.selector || cluster.podsWith(ref.namespace, service.spec.selector).some(isPodReady)) return [];
-    const behind = cluster.causesOf(service);
+    const behind = needed(cluster.causesOf(service));
     // The webhook may be what keeps its own pods from being created.
     const isOwnFault = behind.every(({ reason }) => /^(ScaledToZero|Webhook)/.test(reason));
     return behind.length > 0 && isOwnFault
