@@ -1,6 +1,6 @@
 // Which lines of a log can be the reason that its program stopped.
 
-type Level = 'error' | 'warning' | 'info' | undefined;
+type Level = 'fatal' | 'error' | 'warning' | 'info' | undefined;
 
 /** One entry of a log, with the lines that continue it and without its stack frames. */
 interface Message {
@@ -9,7 +9,8 @@ interface Message {
 }
 
 const LEVELS: readonly (readonly [Level, words: string, klog: string])[] = [
-  ['error', 'fatal|panic|emerg|alert|crit|critical|severe|error|err', '[EF]'],
+  ['fatal', 'fatal|panic|emerg|crit|critical', 'F'],
+  ['error', 'alert|severe|error|err', 'E'],
   ['warning', 'warn|warning', 'W'],
   ['info', 'info|note|notice|log|debug|trace', 'I'],
 ];
@@ -29,34 +30,55 @@ const LEVEL_WITHIN = 80;
 
 function levelOf(line: string): Level {
   const [, pino] = /^\{"level":(\d)0\b/.exec(line) ?? [];
-  if (pino) return Number(pino) >= 5 ? 'error' : pino === '4' ? 'warning' : 'info';
+  if (pino) return Number(pino) > 5 ? 'fatal' : pino === '5' ? 'error' : pino === '4' ? 'warning' : 'info';
   const declared = MARKS.find(({ field }) => field.test(line));
   if (declared) return declared.level;
+  // Python and Node
+  if (/^(\S+:\d+:|\(node:\d+\)( \[\w+\])?) \w*Warning: /.test(line)) return 'warning';
+  if (/^(Exception in thread "main"|Unhandled [Ee]xception)/.test(line)) return 'fatal';
   // Redis
+
   if (/^\d+:[CMSX] \d\d \w+ \d{4} [\d:.]+ [*.-] /.test(line)) return 'info';
   const [first] = MARKS.flatMap(({ level, marks }) => marks.map((mark) => ({ level, at: line.search(mark) })))
     .filter(({ at }) => at >= 0 && at < LEVEL_WITHIN)
     .sort((a, b) => a.at - b.at);
-  return (
-    first?.level ??
-    (/^(Exception in thread|Unhandled [Ee]xception)|^[\w.$]*(Error|Exception)\b/.test(line) ? 'error' : undefined)
-  );
+  return first?.level ?? (/^[\w.$]*(Error|Exception)\b/.test(line) ? 'error' : undefined);
 }
 
+const CHAINED = 'The above exception was the direct cause of the following exception:';
 const FRAME = /^\s+(at |File "|from \S+:\d|\.\.\. \d+ |[~^]+$)|^ ?\d+: 0x|^Traceback \(/;
 const CONTINUES =
-  /^(Caused by|Require stack:|Emitted '|LINE \d+:|- \/|\}|>>> |\[(offset \d+|additional info)\] )|(DETAIL|HINT|CONTEXT|detail|hint): /;
+  /^(Caused by|Require stack:|Emitted '|LINE \d+:|- \/|\}|>>> |\[(offset \d+|additional info)\] |\[info\] \d+ )|(DETAIL|HINT|CONTEXT|detail|hint): /;
+
+/** Without a Go program's stacks, and without help text that no error follows. */
+function withoutTail(log: readonly string[]): readonly string[] {
+  const stacks = log.findIndex((line) => /^goroutine \d+ \[/.test(line));
+  if (stacks >= 0) return log.slice(0, stacks);
+  const help = log.findIndex((line) => /^(usage\b|BusyBox v)/i.test(line));
+  return help < 0 || log.slice(help).some((line) => /^\S/.test(line) && isError(levelOf(line)))
+    ? log
+    : log.slice(0, help);
+}
+
+const isError = (level: Level) => level === 'error' || level === 'fatal';
 
 function messagesOf(log: readonly string[]): Message[] {
-  const goroutines = log.findIndex((line) => /^goroutine \d+ \[/.test(line));
   const messages: Message[] = [];
-  for (const [i, line] of (goroutines < 0 ? log : log.slice(0, goroutines)).entries()) {
+  for (const [i, line] of withoutTail(log).entries()) {
     const [last, before = ''] = [messages.at(-1), log[i - 1]];
     if (FRAME.test(line)) continue;
     if (/^\s/.test(line) && (last || i > 0)) {
       // Other indented lines are source code, properties or help.
-      if (/^Caused by:$|^(warn|info|fail|crit): \S+\[\d+\]$/.test(before)) last?.lines.push(line);
-    } else if (last && CONTINUES.test(line)) last.lines.push(line);
+      if (/^Caused by:$|^(warn|info|fail|crit): \S+\[\d+\]$/.test(before) || /^\s+(\[?cause\]?:|--->) /.test(line))
+        last?.lines.push(line);
+    } else if (
+      last &&
+      (CONTINUES.test(line) ||
+        (/hint: .*\.$/.test(before) && /^[A-Z][a-z]+ .*\.$/.test(line)) ||
+        last.lines.at(-1) === CHAINED ||
+        line === CHAINED)
+    )
+      last.lines.push(line);
     // Java prints the exception of a warning on the next line.
     else if (last?.level === 'warning' && last.lines.at(-1) === before && /^(\w+\.)+\w+(Exception|Error)\b/.test(line))
       last.lines.push(line);
@@ -65,9 +87,13 @@ function messagesOf(log: readonly string[]): Message[] {
   return messages;
 }
 
-/** Says that the program stops, and nothing about why. */
+/** A launcher says that the program has stopped, and nothing about why. */
+const EXIT_NOTICE =
+  /^Node\.js v\d|^npm (ERR!|error)|^error Command failed|^exit status \d|exited with (exit )?code|removing (contents of )?data directory/;
+
+/** The program cleans up after its error, or says where to read on. */
 const FAREWELL =
-  /^Node\.js v\d|^npm (ERR!|error)|^error Command failed|^exit status \d|exited with (exit )?code|removing (contents of )?data directory|^\W*(exiting|aborting|shutting down|bye)\W*$/i;
+  /shut(ting)? ?down(?! request)|clos(ing|ed)|stopp(ing|ed)|exiting|aborting|terminat|--help|more information|see the documentation/i;
 
 /** A failure that only follows from the message before it, whatever the level of that. */
 const CONSEQUENCE = new RegExp(
@@ -93,7 +119,7 @@ const HARMLESS =
 const COMPLAINS =
   /error|exception|fail|fatal|can't|cannot|could not|couldn't|unable|denied|refused|invalid|unknown|unrecognized|missing|required|must|\bnot?\b|\bbad\b|illegal|in use|is a directory|read-only|unbound|timed? ?out|forbidden|exceeded|as root/i;
 
-/** Remarks that may follow an error, such as advice. */
+/** Remarks that may follow a fatal error. */
 const MAX_REMARKS = 4;
 
 /**
@@ -105,16 +131,16 @@ export function lastWords(log: readonly string[]): string[] {
   let remarks = 0;
   for (const { lines, level } of messagesOf(log).reverse()) {
     const [head = ''] = lines;
-    if (FAREWELL.test(head)) continue;
     const follows = words.length > 0;
-    const complains = COMPLAINS.test(head) && (level === 'error' || !HARMLESS.test(head));
-    if (level === 'error' || (complains && (follows || level === undefined))) {
+    const complains = COMPLAINS.test(head) && !HARMLESS.test(head);
+    const isFarewell = FAREWELL.test(head) && (level === 'info' ? !follows : !complains && !isError(level));
+    if (EXIT_NOTICE.test(head) || isFarewell) continue;
+    if (isError(level) || (complains && (follows || level === undefined))) {
+      // Any remark may be the real complaint, so only a fatal error outweighs it.
+      if (remarks > 0 && !follows && level !== 'fatal') break;
       words.push(...lines.toReversed());
       if (!CONSEQUENCE.test(head)) break;
-    } else if (!follows) {
-      if (level === undefined) remarks++;
-      if (GOES_ON.test(head) || remarks > MAX_REMARKS) break;
-    }
+    } else if (!follows && (GOES_ON.test(head) || ++remarks > MAX_REMARKS)) break;
   }
   return words;
 }

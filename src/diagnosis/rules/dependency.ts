@@ -28,7 +28,7 @@ const UNRESOLVED = [
 const NO_DNS =
   /no servers could be reached|Temporary failure in name resolution|Name or service not known|Name does not resolve/i;
 const NO_CONNECTION =
-  /connection refused|ECONNREFUSED|ETIMEDOUT|EHOSTUNREACH|timed out|i\/o timeout|deadline exceeded|connect(?:ion)? ?timeout|no route to host|(?:can't|cannot|could not|couldn't|failed to|unable to) connect|waiting for /i;
+  /connection (to \S+ )?refused|ECONNREFUSED|ETIMEDOUT|EHOSTUNREACH|timed out|i\/o timeout|deadline exceeded|connect(?:ion)? ?timeout|no route to host|(?:can't|cannot|could not|couldn't|failed to|unable to) connect|waiting for /i;
 
 interface Target {
   readonly host: string;
@@ -66,7 +66,9 @@ export function dependencyCauses(
     const causes = lookupCauses(pod, container, lookup.host, failing, template);
     if (causes.length > 0) return withLine(causes, lookup.line);
   }
-  const line = lines.findLast((one) => NO_CONNECTION.test(one));
+  const failures = lines.filter((one) => NO_CONNECTION.test(one));
+  // Of a crash's errors, the one that wraps another often has the address.
+  const line = (failing && failures.findLast((one) => targetsIn(one).length > 0)) || failures.at(-1);
   if (!line) return [];
   const logged = targetsIn(line).flatMap((target) => {
     const service = serviceAt(target.host, pod, cluster);

@@ -77,8 +77,14 @@ function scratchVolume({ container, template }: Subject, line: string, path: str
 
 const readOnly: Pattern = (line, subject) => {
   const { container, template } = subject;
-  const path = /read-only file system|EROFS/i.test(line) && pathOf(line, subject);
-  if (!path) return undefined;
+  if (!/read-only file system|EROFS/i.test(line)) return undefined;
+  const path = pathOf(line, subject);
+  if (!path)
+    return [
+      'ReadOnlyFilesystem',
+      `Container ${container.name} writes to a read-only file system.`,
+      template.byHand('Mount a volume where it writes: a claim for data, or an emptyDir for files that may be lost.'),
+    ];
   const mount = mountOf(container, path);
   const writes = `Container ${container.name} writes to ${path}`;
   if (!mount)
@@ -101,8 +107,11 @@ const readOnly: Pattern = (line, subject) => {
 
 const permission: Pattern = (line, subject) => {
   const { pod, container, template } = subject;
-  if (!/permission denied|EACCES|operation not permitted/i.test(line)) return undefined;
-  if (/\b(bind|listen)/i.test(line) && !pathIn(line) && !/unix/i.test(line)) {
+  if (!/permission denied|EACCES|operation not permitted|nio\.file\.AccessDeniedException/i.test(line))
+    return undefined;
+  // Python has the call only in the source line above its error.
+  const call = line.startsWith('PermissionError') ? subject.log[subject.log.lastIndexOf(line) - 1] : undefined;
+  if ((/\b(bind|listen)/i.test(line) || call?.includes('.bind(')) && !pathIn(line) && !/unix/i.test(line)) {
     const sysctls = [
       ...(template.spec.securityContext?.sysctls ?? []).filter(({ name }) => !name.endsWith('port_start')),
       { name: 'net.ipv4.ip_unprivileged_port_start', value: '0' },
@@ -194,11 +203,21 @@ const variable: Pattern = (line, { container: { name, env = [] }, template, log 
 };
 
 const missingFile: Pattern = (line, { container, template }) => {
-  const path =
-    /no such file|ENOENT|FileNotFound|Cannot find module|Unable to access jarfile/i.test(line) &&
-    !/permission denied|read-only/i.test(line) &&
-    pathIn(line);
-  if (!path) return undefined;
+  if (!/no such file|ENOENT|FileNotFound|NoSuchFileException|Cannot find module|Unable to access jarfile/i.test(line))
+    return undefined;
+  if (/permission denied|read-only/i.test(line)) return undefined;
+  const path = pathIn(line);
+  if (!path) {
+    const [, relative] = /(?:No such file or directory:|, open) '([\w.][\w./-]*)'/.exec(line) ?? [];
+    const fix = template.rollBackOr(template.byHand('Correct the path or the workingDir, or mount the file there.'));
+    return relative
+      ? [
+          'FileNotFound',
+          `Container ${container.name} needs the file ${relative}, which is not in its working directory.`,
+          fix,
+        ]
+      : undefined;
+  }
   const mount = mountOf(container, path);
   if (!mount && path.includes('/secrets/kubernetes.io/serviceaccount')) {
     const fix = template.change(
@@ -344,7 +363,7 @@ const PATTERNS: readonly Pattern[] = [
     "Mount the server's CA, and use a name that is in its certificate.",
   ),
   simple(
-    /unknown (flag|option|shorthand)|unrecognized (option|argument)|(invalid|illegal) option|flag provided but not defined|unknown variable '|Unrecognized VM option|^\S+: bad option: /i,
+    /unknown (flag|option|shorthand)|unrecognized (option|argument)|(invalid|illegal) option|flag provided but not defined|unknown variable '|FATAL: +unrecognized configuration parameter|Unrecognized VM option|^\S+: bad option: /i,
     'InvalidArguments',
     'is started with an argument that its program does not know',
     'Correct its command or args.',
@@ -356,7 +375,7 @@ const PATTERNS: readonly Pattern[] = [
     "Set runAsUser to the program's user. The image's entrypoint may do that, unless command replaces it.",
   ),
   simple(
-    /configuration file .* contains errors|Bad directive or wrong number|\[emerg\].* (unknown directive|directive is not|unexpected (end|")|invalid (number of arguments|parameter|value))/,
+    /configuration file .* contains errors|could not load pg_hba|Bad directive or wrong number|\[emerg\].* (unknown directive|directive is (not|duplicate)|unexpected (end|")|invalid (number of arguments|parameter|value))/,
     'InvalidConfiguration',
     'has an error in its configuration file',
     'Correct the setting that the log names, in the ConfigMap or image that has the file.',
