@@ -203,7 +203,7 @@ describe.skipIf(reason)('a server behind firewalld, and a node behind ufw whose 
 
   test('`status` and `explain` report the closed ingress port', async () => {
     await server.apply(ingress);
-    const explain = async () => (await server.skiff('explain', `http://${A}/`)).stdout;
+    const explain = async () => (await server.skiff('explain', `http://${A}/`, '--show-risky')).stdout;
     await expect.poll(explain, patiently).toMatch(/firewalld closes TCP 80 .*--add-port=80\/tcp.*1 warning/s);
     await openAsAdvised(server, A, 80);
     await openAsAdvised(worker, B, 80);

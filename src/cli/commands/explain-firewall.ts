@@ -1,11 +1,15 @@
 import { clusterPaths } from '../../data-dir/paths.ts';
-import type { Diagnosis, Problem } from '../../diagnosis/model/problem.ts';
+import { advice, type Diagnosis, type Problem } from '../../diagnosis/model/problem.ts';
 import { findClosedPorts } from '../../host/checks/firewall-check.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
 import { isHostLocal, looseAddress } from '../../utils/net/ip.ts';
 
 /** Adds a warning if this machine's firewall keeps other machines from the ingress port of `url`. */
-export async function withFirewall(diagnosis: Diagnosis, url: URL, dataDir: string): Promise<Diagnosis> {
+export async function withFirewall(
+  diagnosis: Diagnosis,
+  url: URL,
+  { dataDir, showRisky }: { readonly dataDir: string; readonly showRisky?: boolean },
+): Promise<Diagnosis> {
   const address = looseAddress(url.hostname.replace(/[[\]]/g, ''));
   const isInternal = address ? isHostLocal(address) : /(^|\.)(localhost|svc|cluster\.local)$/.test(url.hostname);
   if (isInternal || process.platform !== 'linux' || process.getuid?.() !== 0) return diagnosis;
@@ -23,7 +27,12 @@ export async function withFirewall(diagnosis: Diagnosis, url: URL, dataDir: stri
         cause: `On this machine, ${problem}.`,
         known: true,
         evidence: [],
-        remedy: { text: 'Open the port, as root.', commands: [command], inputs: {} },
+        remedy: {
+          ...advice('If other machines should reach it, open the port as root.'),
+          risk: 'loosening',
+          cost: 'Every machine that reaches this one can then use all routes on that port.',
+          riskyCommands: showRisky ? [command] : [],
+        },
         affects: [],
         affectedPods: 0,
       }),

@@ -66,7 +66,7 @@ export async function printProblems(operand: string | undefined, flags: ProblemF
     const url = operand?.includes('://') && isServedBy(flags.dataDir, target.config) && new URL(operand);
     if (!url) return { scope, diagnosis: found };
     const { withFirewall } = await import('./explain-firewall.ts');
-    return { scope, diagnosis: await withFirewall(found, url, flags.dataDir) };
+    return { scope, diagnosis: await withFirewall(found, url, flags) };
   });
   console.log(
     flags.output === 'json'
