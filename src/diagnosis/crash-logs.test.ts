@@ -16,8 +16,8 @@ function crash(lines: readonly string[], code = 1, state = 'Error') {
   return { ...problem, reason: problem?.known ? problem.reason : 'unknown' };
 }
 
-/** Its error has no path, and the line before it is not read. */
-const NOT_KNOWN = ['redis-directory'];
+/** The log does not say which address was refused. */
+const NOT_KNOWN = ['python-urllib'];
 
 test.each(recorded)('the real log of $name: $expected', ({ name = '', code, expected, lines }) => {
   const { reason, evidence } = crash(lines, code);

@@ -48,7 +48,7 @@ function levelOf(line: string): Level {
 const CHAINED = 'The above exception was the direct cause of the following exception:';
 const FRAME = /^\s+(at |File "|from \S+:\d|\.\.\. \d+ |[~^]+$)|^ ?\d+: 0x|^Traceback \(/;
 const CONTINUES =
-  /^(Caused by|Require stack:|Emitted '|LINE \d+:|- \/|\}|>>> |\[(offset \d+|additional info)\] |\[info\] \d+ )|(DETAIL|HINT|CONTEXT|detail|hint): /;
+  /^(Caused by|Require stack:|Emitted '|LINE \d+:|- \/|\}|\[(offset \d+|additional info)\] |\[info\] \d+ )|(DETAIL|HINT|CONTEXT|detail|hint): /;
 
 /** Without a Go program's stacks, and without help text that no error follows. */
 function withoutTail(log: readonly string[]): readonly string[] {
@@ -62,27 +62,32 @@ function withoutTail(log: readonly string[]): readonly string[] {
 
 const isError = (level: Level) => level === 'error' || level === 'fatal';
 
-function messagesOf(log: readonly string[]): Message[] {
+function continues({ lines, level }: Message, line: string, before: string): boolean {
+  if (CONTINUES.test(line) || line === CHAINED || lines.at(-1) === CHAINED) return true;
+  // Redis and initdb go on in plain sentences.
+  if (lines[0]?.includes('FATAL CONFIG FILE ERROR') || (/hint: .*\.$/.test(before) && /^[A-Z][a-z]+ .*\.$/.test(line)))
+    return true;
+  // Java prints the exception of a warning on the next line.
+  return level === 'warning' && lines.at(-1) === before && /^(\w+\.)+\w+(Exception|Error)\b/.test(line);
+}
+
+function messagesOf(log: readonly string[], exitCode: number): Message[] {
   const messages: Message[] = [];
+  let isHandled = false;
   for (const [i, line] of withoutTail(log).entries()) {
     const [last, before = ''] = [messages.at(-1), log[i - 1]];
+    // Python ends with code 1 after an exception that nothing handles. Otherwise this one belongs to the warning.
+    if (exitCode !== 1 && line.startsWith('Traceback (') && last?.level === 'warning') isHandled = true;
     if (FRAME.test(line)) continue;
     if (/^\s/.test(line) && (last || i > 0)) {
       // Other indented lines are source code, properties or help.
       if (/^Caused by:$|^(warn|info|fail|crit): \S+\[\d+\]$/.test(before) || /^\s+(\[?cause\]?:|--->) /.test(line))
         last?.lines.push(line);
-    } else if (
-      last &&
-      (CONTINUES.test(line) ||
-        (/hint: .*\.$/.test(before) && /^[A-Z][a-z]+ .*\.$/.test(line)) ||
-        last.lines.at(-1) === CHAINED ||
-        line === CHAINED)
-    )
-      last.lines.push(line);
-    // Java prints the exception of a warning on the next line.
-    else if (last?.level === 'warning' && last.lines.at(-1) === before && /^(\w+\.)+\w+(Exception|Error)\b/.test(line))
-      last.lines.push(line);
-    else messages.push({ lines: [line], level: levelOf(line) });
+    } else if (last && continues(last, line, before)) last.lines.push(line);
+    else {
+      messages.push({ lines: [line], level: isHandled ? 'warning' : levelOf(line) });
+      isHandled = false;
+    }
   }
   return messages;
 }
@@ -99,7 +104,7 @@ const FAREWELL =
 const CONSEQUENCE = new RegExp(
   [
     String.raw`\] Aborting$|STORAGE ENGINE failed|unsupported storage engine|Failed to initialize plugins|initialization aborted`,
-    'Could not open mysql.plugin|creation was aborted|already have another|DDL_LOG|server must be started under',
+    'Could not open mysql.plugin|creation was aborted|already have another|DDL_LOG|Unable to create temporary file|server must be started under',
     'could not create (any TCP/IP sockets|listen socket)|contains errors$|still could not bind|Failed listening on port',
     'Fatal error loading the DB|Could not create the Java Virtual Machine|A fatal exception has occurred',
     String.raw`giving up|too many (retries|attempts)|after \d+ (retries|attempts)|caches? to sync|NXDOMAIN`,
@@ -126,10 +131,10 @@ const MAX_REMARKS = 4;
  * The last error of a log, and the errors that it follows from; latest first. Warnings, and errors after which the
  * program went on, are left out. Empty if the log does not end in an error.
  */
-export function lastWords(log: readonly string[]): string[] {
+export function lastWords(log: readonly string[], exitCode = 1): string[] {
   const words: string[] = [];
   let remarks = 0;
-  for (const { lines, level } of messagesOf(log).reverse()) {
+  for (const { lines, level } of messagesOf(log, exitCode).reverse()) {
     const [head = ''] = lines;
     const follows = words.length > 0;
     const complains = COMPLAINS.test(head) && !HARMLESS.test(head);

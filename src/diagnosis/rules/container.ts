@@ -30,11 +30,17 @@ const SIGNALS = new Map([
 const quoted = (lines: readonly string[]) => lines.slice(-QUOTED_LINES).map((line) => `Log: ${line}`);
 
 /** What the log's last error says, if it is a cause. */
-function fromLog(pod: Pod, container: Container, log: readonly string[], cluster: Cluster): readonly Cause[] {
+function fromLog(
+  pod: Pod,
+  container: Container,
+  log: readonly string[],
+  cluster: Cluster,
+  exitCode?: number,
+): readonly Cause[] {
   // The runtime's own last words, when it could not execute the command.
   const exec = log.slice(-1).find((line) => /^exec \S+: (permission denied|no such file)/.test(line));
   if (exec) return [startCause(pod, container, exec, cluster)];
-  const words = lastWords(log);
+  const words = lastWords(log, exitCode);
   const lines = words.toReversed();
   const forbidden = forbiddenCause(pod, lines, cluster);
   if (forbidden) return [forbidden];
@@ -113,7 +119,7 @@ function causesOfExit(
     return dependencies.length > 0 ? dependencies : [probeCause(pod, container, probe, cluster)];
   }
   // A program that was killed had no say in it.
-  const logged = [137, 139, 143].includes(exitCode) ? [] : fromLog(pod, container, lines, cluster);
+  const logged = [137, 139, 143].includes(exitCode) ? [] : fromLog(pod, container, lines, cluster, exitCode);
   if (logged.length > 0) return logged;
   const base = { layer: 'containers', subject: template.ref, evidence: [restarts] } as const;
   if (exitCode === 0) {

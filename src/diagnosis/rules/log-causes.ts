@@ -363,10 +363,10 @@ const PATTERNS: readonly Pattern[] = [
     "Mount the server's CA, and use a name that is in its certificate.",
   ),
   simple(
-    /unknown (flag|option|shorthand)|unrecognized (option|argument)|(invalid|illegal) option|flag provided but not defined|unknown variable '|FATAL: +unrecognized configuration parameter|Unrecognized VM option|^\S+: bad option: /i,
+    /unknown (flag|option|shorthand)|unrecognized (option|argument)|(invalid|illegal) option|flag provided but not defined|unknown variable '|FATAL: +unrecognized configuration parameter|Unrecognized VM option|Invalid (maximum|initial) heap size|^\S+: bad option: /i,
     'InvalidArguments',
-    'is started with an argument that its program does not know',
-    'Correct its command or args.',
+    'is started with an argument or option that its program does not accept',
+    'Correct its command or args, or the configuration file that has the option.',
   ),
   simple(
     /"root" execution of the PostgreSQL server|cannot be run as root|how to run \w+ as root/,
@@ -375,7 +375,7 @@ const PATTERNS: readonly Pattern[] = [
     "Set runAsUser to the program's user. The image's entrypoint may do that, unless command replaces it.",
   ),
   simple(
-    /configuration file .* contains errors|could not load pg_hba|Bad directive or wrong number|\[emerg\].* (unknown directive|directive is (not|duplicate)|unexpected (end|")|invalid (number of arguments|parameter|value))/,
+    /configuration file .* contains errors|could not load pg_hba|FATAL CONFIG FILE ERROR|\[emerg\].* (unknown (directive|"\w+" variable)|directive is (not|duplicate)|unexpected (end|")|invalid (number of arguments|parameter|value))/,
     'InvalidConfiguration',
     'has an error in its configuration file',
     'Correct the setting that the log names, in the ConfigMap or image that has the file.',
