@@ -1,11 +1,14 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { HUB_LABEL, OPEN_LABEL } from '../../src/addons/federation/api/names.ts';
+import { ADOPTION_MANAGER, HUB_LABEL, OPEN_LABEL } from '../../src/addons/federation/api/names.ts';
 import { adoptCopies } from '../../src/addons/federation/commands/adopt.ts';
+import { explainPlacement, findPlacements } from '../../src/addons/federation/commands/explain.ts';
+import { valueAt } from '../../src/addons/federation/templates/json-path.ts';
 import { deployments, statefulsets } from '../../src/api/apps/v1.gen.ts';
+import { placements } from '../../src/api/contracts/federation/placement.ts';
 import { overridepolicies, propagationpolicies } from '../../src/api/contracts/federation/policies.ts';
 import { namespaces, persistentvolumeclaims, pods, secrets } from '../../src/api/core/v1.gen.ts';
 import { findCondition } from '../../src/api/machinery/conditions.ts';
-import type { ResourceType } from '../../src/api/machinery/resource.ts';
+import type { KubeObject, ResourceType } from '../../src/api/machinery/resource.ts';
 import { createPolicy, find, placementOf, selectorFor, workload } from '../support/federation.ts';
 import { database, Site } from '../support/federation-site.ts';
 import { RestorableHub } from '../support/restorable-hub.ts';
@@ -133,12 +136,96 @@ describe('conflictResolution: Overwrite', () => {
 });
 
 describe('skiff federation adopt', () => {
-  test('refuses a standby without replicas, which would be deleted', async () => {
-    const ns = 'standby';
+  const stateOf = (type: ResourceType, ns: string, name: string) =>
+    Promise.all([a, b].map(async (site) => valueAt(await find(site, type, ns, name), 'spec')));
+  /** The hub has carried out this version of the template. */
+  async function settled(type: ResourceType, ns: string, { metadata: { name, generation } }: KubeObject) {
+    await expect
+      .poll(async () => valueAt(await find(hub, type, ns, name), 'status', 'observedGeneration'))
+      .toBe(generation);
+  }
+  const replace = async (type: ResourceType, ns: string, body: { metadata: { name: string } }) =>
+    settled(type, ns, await hub.client.resource(type).patch(ns, body.metadata.name, { type: 'merge', body }));
+
+  test.each([0, 2])("either member's manifest keeps 3 and %i replicas, and scaling applies to each", async (count) => {
+    const ns = `unequal-${count}`;
     await openNamespace(ns, a, b);
-    await a.client.resource(deployments).create(ns, workload('web', 1));
-    await b.client.resource(deployments).create(ns, workload('web', 0));
-    expect(await adopt(ns, 'deploy/web')).toEqual([expect.stringContaining('no replicas in b')]);
+    await a.client.resource(deployments).create(ns, withEnv(3, 'a'));
+    await b.client.resource(deployments).create(ns, withEnv(count, 'b'));
+    const before = await stateOf(deployments, ns, 'web');
+    const lines: string[] = [];
+    await adoptCopies(hub.client, { namespace: ns, objects: ['deploy/web'], report: (line) => lines.push(line) });
+    const pinned = 'spec.template.spec.containers[name=main].env[name=SITE].value';
+    expect(lines).toContain(`  ${pinned}`);
+    for (const manifest of [withEnv(count, 'b'), withEnv(3, 'a'), withEnv(3, 'new')]) {
+      await replace(deployments, ns, manifest);
+      expect(await stateOf(deployments, ns, 'web')).toEqual(before);
+    }
+    expect((await findPlacements(hub.client, ns, 'web')).flatMap((one) => explainPlacement(one).notes)).toEqual([
+      `Pinned in a: ${pinned}.`,
+      `Pinned in b: ${pinned}.`,
+      expect.stringContaining(`keep their replicas (a=3 b=${count})`),
+      expect.stringContaining(`Not effective: every member has its own ${pinned}`),
+    ]);
+    const body = { spec: { replicas: count } };
+    await hub.client.resource(deployments).patch(ns, 'web', { type: 'merge', body }, { subresource: 'scale' });
+    await expect.poll(() => stateOf(deployments, ns, 'web')).toMatchObject([body.spec, body.spec]);
+  });
+
+  test('under a policy that divides replicas, the manifest does not scale the members down', async () => {
+    const ns = 'divided';
+    await openNamespace(ns, a, b);
+    for (const { client } of [a, b]) await client.resource(statefulsets).create(ns, database('db', 2));
+    await hub.client.resource(namespaces).create('', { metadata: { name: ns } });
+    await createPolicy(hub.client, ns, {
+      resourceSelectors: [selectorFor(statefulsets)],
+      placement: { replicaScheduling: {} },
+    });
+    expect(await adopt(ns, 'sts/db')).toEqual([]);
+    await replace(statefulsets, ns, database('db', 2));
+    expect(await stateOf(statefulsets, ns, 'db')).toMatchObject([{ replicas: 2 }, { replicas: 2 }]);
+  });
+
+  test('what an earlier release adopted follows merge keys, and keeps its replicas', async () => {
+    const ns = 'earlier';
+    await openNamespace(ns, a, b);
+    await a.client.resource(deployments).create(ns, withEnv(2, 'a'));
+    await b.client.resource(deployments).create(ns, withEnv(1, 'b'));
+    await hub.crash();
+    expect(await adopt(ns, 'deploy/web')).toEqual([]);
+    const merge = (type: ResourceType, name: string, spec: object) =>
+      hub.client.resource(type).patch(ns, name, { type: 'merge', body: { spec } }, { fieldManager: ADOPTION_MANAGER });
+    const only = (name: string) => ({ targetCluster: { clusterNames: [name] } });
+    const plaintext = [{ path: '/spec/template/spec/containers/0/env/0/value', operator: 'replace', value: 'b' }];
+    await merge(overridepolicies, 'adopted-deployment-web', {
+      overrideRules: [{ ...only('b'), overriders: { plaintext } }],
+    });
+    const staticWeightList = [
+      { ...only('a'), weight: 2 },
+      { ...only('b'), weight: 1 },
+    ];
+    const rules = { replicaScheduling: { weightPreference: { staticWeightList } } };
+    await merge(placements, 'deployment-web', { keptReplicas: null, claim: { rules } });
+    const template = await merge(deployments, 'web', { replicas: 3 });
+    await hub.resume();
+    await settled(deployments, ns, template);
+    const changed = (replicas: number, value: string) =>
+      workload('web', replicas, {
+        containers: [
+          {
+            name: 'main',
+            image: 'app:1',
+            env: [
+              { name: 'TTL', value: '5' },
+              { name: 'SITE', value },
+            ],
+          },
+        ],
+      });
+    await replace(deployments, ns, changed(2, 'a'));
+    expect(await stateOf(deployments, ns, 'web')).toMatchObject([changed(2, 'a').spec, changed(1, 'b').spec]);
+    await replace(deployments, ns, changed(6, 'a'));
+    expect(await stateOf(deployments, ns, 'web')).toMatchObject([{ replicas: 4 }, { replicas: 2 }]);
   });
 
   test("does not copy the members' Secrets into an override policy", async () => {
@@ -209,7 +296,7 @@ describe('skiff federation adopt', () => {
     const before = [await running(a, ns, 3), await running(b, ns, 1)];
     const isManaged = async () => {
       await expect.poll(async () => (await applied(deployments, ns, 'web'))?.status).toBe('True');
-      await expect.poll(async () => (await find(hub, deployments, ns, 'web'))?.status.readyReplicas).toBe(4);
+      await expect.poll(async () => (await find(hub, deployments, ns, 'web'))?.status.readyReplicas).toBe(3);
       expect((await hub.client.resource(overridepolicies).list(ns)).items).toHaveLength(1);
       expect([await podUids(a, ns), await podUids(b, ns)]).toEqual(before);
     };

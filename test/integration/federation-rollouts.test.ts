@@ -52,7 +52,53 @@ async function scenario(ns: string, spec: Partial<PropagationPolicy['spec']> = {
   };
 }
 
+const held = async (ns: string) =>
+  (await federationStatus(hub.client)).held
+    .filter(({ template }) => template.includes(`/${ns}/`))
+    .map(({ member, change, template }) => `${member} ${change} ${template}`);
+
 describe('pausing', () => {
+  test.each(['member', 'policy'])('a paused %s holds a release that deletes and recreates objects', async (what) => {
+    const { ns, editPolicy } = await scenario(`release-${what}`);
+    const pause = (paused: boolean) =>
+      what === 'member'
+        ? setPaused(hub.client, 'b', paused)
+        : editPolicy({ suspension: paused ? { dispatchingOnClusters: { clusterNames: ['b'] } } : null });
+    const release = async (name: string) => {
+      await hub.client.resource(configmaps).create(ns, { metadata: { name } });
+      await hub.client
+        .resource(deployments)
+        .create(ns, workload('web', 0, { volumes: [{ name: 's', configMap: { name } }] }));
+    };
+    const contents = async (site: Site) => [
+      (await find(site, deployments, ns, 'web'))?.spec.template.spec?.volumes?.[0]?.configMap?.name,
+      ...(await site.names(configmaps, ns)).filter((name) => name.startsWith('v')),
+    ];
+    await release('v1');
+    await expect.poll(() => contents(b)).toEqual(['v1', 'v1']);
+    await pause(true);
+    await expect.poll(async () => (await placementOf(hub, configmaps, ns, 'v1'))?.spec.paused).toEqual(['b']);
+    await hub.client.resource(deployments).delete(ns, 'web', { propagationPolicy: 'Foreground' });
+    await expect.poll(() => find(hub, deployments, ns, 'web')).toBeUndefined();
+    await hub.client.resource(configmaps).delete(ns, 'v1');
+    await hub.crash();
+    await release('v2');
+    await hub.resume();
+    await expect.poll(() => contents(a)).toEqual(['v2', 'v2']);
+    await expect
+      .poll(() => held(ns))
+      .toEqual([
+        `b Delete ConfigMap/${ns}/v1`,
+        `b Apply ConfigMap/${ns}/v2`,
+        `b Delete Deployment/${ns}/web`,
+        `b Apply Deployment/${ns}/web`,
+      ]);
+    expect(await contents(b)).toEqual(['v1', 'v1']);
+    await pause(false);
+    await expect.poll(() => contents(b)).toEqual(['v2', 'v2']);
+    await expect.poll(() => held(ns)).toEqual([]);
+  });
+
   test('a policy holds back a workload and its ConfigMap in one member, also through a restart', async () => {
     const { ns, patch, condition, editPolicy, replicas } = await scenario('canary');
     await hub.client.resource(configmaps).create(ns, { metadata: { name: 'settings' }, data: { v: '1' } });
@@ -86,7 +132,7 @@ describe('pausing', () => {
       ]);
   });
 
-  test('a paused member loses no copy to a move, but follows a deletion', async () => {
+  test('a paused member loses no copy to a move or a deletion', async () => {
     const { ns, editPolicy, replicas } = await scenario('frozen', { placement: only('a') });
     for (const name of ['web', 'old']) await hub.client.resource(deployments).create(ns, workload(name, 0));
     await expect.poll(() => a.names(deployments, ns)).toEqual(['old', 'web']);
@@ -96,8 +142,10 @@ describe('pausing', () => {
     await editPolicy({ placement: only('b') });
     await expect.poll(() => replicas()).toEqual([0, 0]);
     await hub.client.resource(deployments).delete(ns, 'old');
-    await expect.poll(() => a.names(deployments, ns)).toEqual(['web']);
+    await expect.poll(() => held(ns)).toEqual([`a Delete Deployment/${ns}/old`, `a Remove Deployment/${ns}/web`]);
+    expect(await a.names(deployments, ns)).toEqual(['old', 'web']);
     await setPaused(hub.client, 'a', false);
+    await expect.poll(() => a.names(deployments, ns)).toEqual([]);
     await expect.poll(() => replicas()).toEqual([undefined, 0]);
     await expect(setPaused(hub.client, 'c', true)).rejects.toThrow('there is no member "c"');
   });

@@ -1,4 +1,5 @@
-import { statefulsets } from '../../../src/api/apps/v1.gen.ts';
+import { type StatefulSet, statefulsets } from '../../../src/api/apps/v1.gen.ts';
+import { clusterprofiles, isPaused } from '../../../src/api/contracts/federation/cluster-profile.ts';
 import { placements } from '../../../src/api/contracts/federation/placement.ts';
 import type { KubeObject } from '../../../src/api/machinery/resource.ts';
 import { deepEqual } from '../../../src/schema/json/equal.ts';
@@ -12,6 +13,9 @@ import { beginsDeletion, isOrphaning, NO_DATA_LOSS } from './data.ts';
 export const FLEET = 'fleet';
 /** A StatefulSet that a member has created, and the hub adopts. */
 export const ADOPTED = 'legacy';
+/** A StatefulSet that differs between the members, which `skiff federation adopt` takes over. */
+export const REGIONAL = 'regional';
+const UNCHANGED = "a member's manifest changes no adopted workload";
 const PAUSED = 'a paused copy does not change';
 /** For the writes of a leader that has yet to notice that it was replaced. */
 const PAUSE_DELAY_MS = 20_000;
@@ -31,10 +35,10 @@ export function federationInvariants(hub: SimulatedCluster, members: readonly Si
   /** By template name: the member of each creation of a copy. */
   const starts = new Map<string, string[]>();
   /** Templates that may have copies in several members. */
-  const free = new Set(['mobile']);
+  const free = new Set(['mobile', REGIONAL]);
   /** Templates whose copies a restored hub has no record of. It cannot find them in a member that has left. */
   const forgotten = new Set([ADOPTED]);
-  /** By "MEMBER/KIND/NAME": since when its Placement has been paused there. */
+  /** By "MEMBER/KIND/NAME": since when its Placement has been paused there. By "MEMBER": since when all are. */
   const pausedAt = new Map<string, number>();
   let hasMemberLeft = false;
   const permit = (name: string, count: number) => deletable.set(name, (deletable.get(name) ?? 0) + count);
@@ -53,6 +57,10 @@ export function federationInvariants(hub: SimulatedCluster, members: readonly Si
       const { object, actor } = write;
       const { name, namespace } = object.metadata;
       if (object.kind === 'ClusterProfile' && !write.after) hasMemberLeft = true;
+      if (isOfType(clusterprofiles, object)) {
+        if (write.after && isPaused(object)) getOrCreate(pausedAt, name, () => world.time.now());
+        else pausedAt.delete(name);
+      }
       if (isOfType(placements, object))
         for (const member of members) {
           const key = `${member.name}/${object.spec.template.kind}/${object.spec.template.name}`;
@@ -60,7 +68,7 @@ export function federationInvariants(hub: SimulatedCluster, members: readonly Si
             getOrCreate(pausedAt, key, () => world.time.now());
           else pausedAt.delete(key);
         }
-      if (namespace !== FLEET || actor !== 'user') return;
+      if (namespace !== FLEET || actor !== 'user' || name === REGIONAL) return;
       observeReplicas(object);
       // A StatefulSet that is created again returns to its orphaned pods.
       const isNew = cascaded.has(name) || (deleted.has(name) && object.kind !== 'StatefulSet');
@@ -86,20 +94,25 @@ export function federationInvariants(hub: SimulatedCluster, members: readonly Si
       onWrite(write) {
         const { object } = write;
         const { name, namespace } = object.metadata;
-        if (namespace !== FLEET) return;
+        if (namespace !== FLEET && name !== FLEET) return;
+        const hasLasted = (key: string) => world.time.now() - (pausedAt.get(key) ?? Number.NaN) > PAUSE_DELAY_MS;
+        if (write.actor === 'hub' && [member.name, `${member.name}/${object.kind}/${name}`].some(hasLasted))
+          world.fail(PAUSED, `the hub wrote ${nameOf(object)} in ${member.name}`);
         const lost = () => world.fail(NO_DATA_LOSS, `${member.name} lost ${nameOf(object)}`);
         if (object.kind === 'PersistentVolumeClaim' && beginsDeletion(write)) {
           if ((deletable.get(ownerOf(name)) ?? 0) < 1) lost();
           permit(ownerOf(name), -1);
         }
-        const since = pausedAt.get(`${member.name}/${object.kind}/${name}`) ?? Number.POSITIVE_INFINITY;
         if (
-          write.actor === 'hub' &&
-          write.after &&
-          !write.after.metadata.deletionTimestamp &&
-          world.time.now() - since > PAUSE_DELAY_MS
-        )
-          world.fail(PAUSED, `the hub wrote ${nameOf(object)} in ${member.name}`);
+          name === REGIONAL &&
+          write.before &&
+          isOfType(statefulsets, write.before) &&
+          isOfType(statefulsets, object)
+        ) {
+          const running = ({ spec }: StatefulSet) => [spec.replicas, spec.template];
+          if (beginsDeletion(write) || !deepEqual(running(write.before), running(object)))
+            world.fail(UNCHANGED, `${nameOf(object)} changed in ${member.name}`);
+        }
         if (
           name === ADOPTED &&
           write.before &&

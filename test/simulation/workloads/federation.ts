@@ -2,17 +2,20 @@ import { setAddon } from '../../../src/addon-manager/commands.ts';
 import { federation as addon } from '../../../src/addons/federation/addon.ts';
 import { HUB_NAMESPACE, MOVE_VOLUMES_ANNOTATION, OPEN_LABEL } from '../../../src/addons/federation/api/names.ts';
 import { templatedeletions } from '../../../src/addons/federation/api/template-deletion.ts';
+import { adoptCopies } from '../../../src/addons/federation/commands/adopt.ts';
 import { joinFederation } from '../../../src/addons/federation/commands/join.ts';
 import { leaveFederation } from '../../../src/addons/federation/commands/leave.ts';
 import { setPaused } from '../../../src/addons/federation/commands/pause.ts';
 import { taintMember } from '../../../src/addons/federation/commands/taint.ts';
 import { startHub } from '../../../src/addons/federation/hub/hub.ts';
 import { detachPlacements } from '../../../src/addons/federation/hub/placements.ts';
+import { endpointOf } from '../../../src/addons/federation/members/credentials.ts';
 import { removeAdmissionPolicies } from '../../../src/addons/federation/templates/admission-policy.ts';
 import { deployments, statefulsets } from '../../../src/api/apps/v1.gen.ts';
 import { horizontalpodautoscalers } from '../../../src/api/autoscaling/v2.gen.ts';
 import { cronjobs, jobs } from '../../../src/api/batch/v1.gen.ts';
 import { clusterprofiles } from '../../../src/api/contracts/federation/cluster-profile.ts';
+import { placements } from '../../../src/api/contracts/federation/placement.ts';
 import { propagationpolicies } from '../../../src/api/contracts/federation/policies.ts';
 import { namespaces, persistentvolumeclaims, pods } from '../../../src/api/core/v1.gen.ts';
 import { newControllerRef } from '../../../src/api/machinery/owner-references.ts';
@@ -36,7 +39,7 @@ import {
   scaleStep,
   step,
 } from '../feature.ts';
-import { ADOPTED, FLEET, federationInvariants } from '../invariants/federation.ts';
+import { ADOPTED, FLEET, federationInvariants, REGIONAL } from '../invariants/federation.ts';
 
 /** A member, and the network between it and the hub. */
 export class Site {
@@ -80,6 +83,20 @@ const database = (name: string) => ({
   },
 });
 
+/** A member's own manifest. No policy selects it. */
+function regional(member: string, replicas: number) {
+  const env = [
+    { name: 'SITE', value: member },
+    { name: 'MODE', value: 'main' },
+  ];
+  const containers = [{ name: 'main', image: 'app:v1', env: replicas % 2 ? env : env.toReversed() }];
+  const { metadata, spec } = database(REGIONAL);
+  return {
+    metadata: { ...metadata, labels: { own: '' } },
+    spec: { ...spec, ...workload(REGIONAL, replicas, { containers }) },
+  };
+}
+
 const types: Readonly<Record<string, ResourceType>> = {
   db: statefulsets,
   mobile: statefulsets,
@@ -106,7 +123,10 @@ export async function federation(hub: SimulatedCluster, sites: readonly Site[], 
     });
   const applyPolicy = (name: string, rules: object = {}, more: object = {}) => {
     const labelSelector = {
-      matchExpressions: [{ key: 'mobile', operator: name === 'mobile' ? 'Exists' : 'DoesNotExist' }],
+      matchExpressions: [
+        { key: 'mobile', operator: name === 'mobile' ? 'Exists' : 'DoesNotExist' },
+        { key: 'own', operator: 'DoesNotExist' },
+      ],
     };
     const spec = {
       resourceSelectors: [statefulsets, deployments, jobs, cronjobs].map(({ group, kind }) => ({
@@ -131,6 +151,13 @@ export async function federation(hub: SimulatedCluster, sites: readonly Site[], 
   await Promise.all(sites.map(join));
   for (const name of ['all', 'mobile']) await applyPolicy(name);
   await clock.sleep(3000);
+  const manifests: ReturnType<typeof regional>[] = [];
+  for (const { cluster } of sites) {
+    const manifest = regional(cluster.name, choices.int(0, 2));
+    manifests.push(manifest);
+    await apply(cluster.client, namespaces, '', { metadata: { name: FLEET, labels: { [OPEN_LABEL]: 'true' } } });
+    await apply(cluster.client, statefulsets, FLEET, manifest);
+  }
   federationInvariants(
     hub,
     sites.map(({ cluster }) => cluster),
@@ -150,7 +177,6 @@ export async function federation(hub: SimulatedCluster, sites: readonly Site[], 
     });
   const adopt = ({ cluster }: Site) =>
     step(`create StatefulSet ${ADOPTED} in ${cluster.name}, and adopt it`, async () => {
-      await apply(cluster.client, namespaces, '', { metadata: { name: FLEET, labels: { [OPEN_LABEL]: 'true' } } });
       await apply(cluster.client, statefulsets, FLEET, database(ADOPTED));
       const resourceSelectors = [{ apiVersion: 'apps/v1', kind: 'StatefulSet', name: ADOPTED }];
       const spec = {
@@ -162,6 +188,30 @@ export async function federation(hub: SimulatedCluster, sites: readonly Site[], 
       await apply(client, propagationpolicies, FLEET, { metadata: { name: ADOPTED }, spec });
       await apply(client, statefulsets, FLEET, database(ADOPTED));
     });
+  const adoptByCommand = () =>
+    step(`skiff federation adopt statefulset/${REGIONAL}`, () =>
+      command(
+        adoptCopies(client, {
+          namespace: FLEET,
+          objects: [`statefulset/${REGIONAL}`],
+          clock,
+          connect(secret) {
+            const site = sites.find(({ server }) => server === endpointOf(secret).server);
+            if (!site) throw new Error('no site has the address of a member');
+            return site.cluster.client.as('adopt');
+          },
+          report() {},
+        }),
+      ),
+    );
+  const applyManifest = (random: Random) => {
+    const manifest = random.pick(manifests);
+    return step(`apply the manifest of ${REGIONAL} with ${manifest.spec.replicas} replicas`, async () => {
+      // A fault may have cut the command short.
+      const { assignments = [] } = state.get(placements, FLEET, `statefulset-${REGIONAL}`)?.spec ?? {};
+      if (assignments.length === sites.length) await apply(client, statefulsets, FLEET, manifest);
+    });
+  };
   const runCronJob = () =>
     step('create Job manual from CronJob report', async () => {
       const spec = { template: podTemplate('report', 'v1', { restartPolicy: 'Never' }) };
@@ -181,8 +231,9 @@ export async function federation(hub: SimulatedCluster, sites: readonly Site[], 
   const enable = () => setAddon(client, addon.name, 'enabled', clock);
   let wasDisabled = false;
   return {
-    first: [...names.map((name) => () => create(name)), onSite(adopt)],
+    first: [adoptByCommand, ...names.map((name) => () => create(name)), onSite(adopt), applyManifest],
     actions: [
+      applyManifest,
       (random) => create(random.pick(Object.keys(types))),
       (random) => scaleStep(client, statefulsets, random.pick(['db', 'db', 'mobile']), random.int(0, 3), FLEET),
       (random) => {
@@ -263,6 +314,11 @@ export async function federation(hub: SimulatedCluster, sites: readonly Site[], 
           await one.client.resource(pods).deleteCollection(FLEET, { labelSelector: 'app=app' });
       for (const site of sites)
         if (!state.get(clusterprofiles, HUB_NAMESPACE, site.cluster.name)) await command(join(site));
+      // Held deletions must then be carried out.
+      for (const { cluster } of sites) await command(setPaused(client, cluster.name, false));
+      for (const { metadata, spec } of state.list(propagationpolicies, FLEET))
+        if (spec.suspension)
+          await merge(client, propagationpolicies, FLEET, metadata.name, { spec: { suspension: null } });
     },
     *pending() {
       for (const { metadata, spec } of state.list(templatedeletions))

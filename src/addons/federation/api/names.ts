@@ -9,6 +9,9 @@ export const POLICY_GROUP = FEDERATION_POLICY_GROUP;
 /** Holds ClusterProfiles, member credentials, and the Placements of cluster-scoped templates. */
 export const HUB_NAMESPACE = 'kube-system';
 export const FIELD_MANAGER = 'skiff-federation';
+/** Begins the names of the override policies that `skiff federation adopt` writes. */
+export const ADOPTION_POLICY_PREFIX = 'adopted-';
+export const ADOPTION_MANAGER = `${FIELD_MANAGER}-adopt`;
 
 /** On every object that the hub creates in a member: the hub's cluster ID. */
 export const HUB_LABEL = `${GROUP}/hub`;

@@ -168,7 +168,7 @@ const placement = s.object(
 );
 
 const suspension = s.object(
-  'Pauses propagation: copies are not created, updated or moved. Deleting a template still deletes them.',
+  'Pauses propagation: copies are not created, updated, moved or deleted.',
   {
     dispatching: s.boolean('Pauses it for every cluster.'),
     dispatchingOnClusters: s.object('Pauses it for some clusters.', { clusterNames: strings('') }),
@@ -252,40 +252,60 @@ const mapOverriders = (description: string) =>
     bounded,
   );
 
-const overriders = s.object('Applied in the order image, command, args, labels, annotations, plaintext.', {
-  imageOverrider: s.list(
-    'Changes a part of image names.',
-    s.object(
-      '',
-      {
-        predicate: s.object(
-          'Default: all containers.',
-          { path: s.string('JSON pointer to an image name.') },
-          { required: ['path'] },
-        ),
-        component: s.enum('', ['Registry', 'Repository', 'Tag']),
-        operator: operator('add', 'remove', 'replace'),
-        value: s.string(),
-      },
-      { required: ['component', 'operator'] },
+const overriders = s.object(
+  'Applied in the order image, command, args, labels, annotations, pinnedFields, plaintext.',
+  {
+    imageOverrider: s.list(
+      'Changes a part of image names.',
+      s.object(
+        '',
+        {
+          predicate: s.object(
+            'Default: all containers.',
+            { path: s.string('JSON pointer to an image name.') },
+            { required: ['path'] },
+          ),
+          component: s.enum('', ['Registry', 'Repository', 'Tag']),
+          operator: operator('add', 'remove', 'replace'),
+          value: s.string(),
+        },
+        { required: ['component', 'operator'] },
+      ),
+      bounded,
     ),
-    bounded,
-  ),
-  commandOverrider: listOverriders("Appends to, or removes from, a container's command."),
-  argsOverrider: listOverriders("Appends to, or removes from, a container's arguments."),
-  labelsOverrider: mapOverriders("Changes the object's labels."),
-  annotationsOverrider: mapOverriders("Changes the object's annotations."),
-  plaintext: s.list(
-    'JSON patch operations.',
-    s.object(
-      '',
-      { path: s.string('', { pattern: '^/' }), operator: operator('add', 'remove', 'replace'), value: s.any() },
-      { required: ['path', 'operator'] },
+    commandOverrider: listOverriders("Appends to, or removes from, a container's command."),
+    argsOverrider: listOverriders("Appends to, or removes from, a container's arguments."),
+    labelsOverrider: mapOverriders("Changes the object's labels."),
+    annotationsOverrider: mapOverriders("Changes the object's annotations."),
+    pinnedFields: s.list(
+      'Fields that have their own value, whatever the template says. Lists are matched by key.',
+      s.object(
+        '',
+        {
+          path: s.list('Field names, and keys of list entries such as {name: main}.', s.any(), {
+            minItems: 1,
+            maxItems: 64,
+          }),
+          value: s.any('Without value and order, the field is absent.'),
+          after: s.any('For a list entry: the key of the entry that it follows, or {} for the first.'),
+          order: s.list('For a list: the keys of entries, in their order.', s.any()),
+        },
+        { required: ['path'] },
+      ),
+      { maxItems: 1024 },
     ),
-    bounded,
-  ),
-  fieldOverrider: s.unsupported('objects', 'replace the whole field with plaintext'),
-});
+    plaintext: s.list(
+      'JSON patch operations.',
+      s.object(
+        '',
+        { path: s.string('', { pattern: '^/' }), operator: operator('add', 'remove', 'replace'), value: s.any() },
+        { required: ['path', 'operator'] },
+      ),
+      bounded,
+    ),
+    fieldOverrider: s.unsupported('objects', 'replace the whole field with plaintext'),
+  },
+);
 
 const override = {
   description: 'Changes the copies of templates in some member clusters.',

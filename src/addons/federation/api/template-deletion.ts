@@ -11,6 +11,8 @@ export interface TemplateDeletion extends KubeObject {
     readonly propagationPolicy: Cascade;
     /** `preserveResourcesOnDeletion`: the copies are released instead of deleted. */
     readonly preserve?: boolean;
+    /** The policy that selected the template, whose `suspension` delays the deletion. */
+    readonly policy?: string;
     /** Members that have yet to confirm that their copy is gone. */
     readonly pending: readonly string[];
     /** Where a workload with volumes ran, so that a new template of the same name finds its data. */

@@ -1,5 +1,10 @@
 import { clusterprofiles } from '../../../api/contracts/federation/cluster-profile.ts';
-import { type Assignment, type Claim, placements } from '../../../api/contracts/federation/placement.ts';
+import {
+  type Assignment,
+  type Claim,
+  type KeptReplicas,
+  placements,
+} from '../../../api/contracts/federation/placement.ts';
 import {
   clusteroverridepolicies,
   clusterpropagationpolicies,
@@ -14,10 +19,10 @@ import { labelPrefix } from '../../../api/pod-security/policy.ts';
 import type { Client } from '../../../client/client.ts';
 import { retryOnConflict } from '../../../client/retry.ts';
 import { deepEqual } from '../../../schema/json/equal.ts';
-import type { JsonObject } from '../../../schema/json/json.ts';
 import { messageOf } from '../../../utils/errors/message-of.ts';
 import { clusterId } from '../api/cluster-id.ts';
 import {
+  ADOPTION_MANAGER,
   HUB_LABEL,
   HUB_NAMESPACE,
   keyOfRef,
@@ -29,18 +34,19 @@ import { placementName } from '../api/placement-name.ts';
 import { sharedEntries } from '../hub/namespace-metadata.ts';
 import { foreignNamespaceProblem } from '../members/namespaces.ts';
 import { dataProblem, takeOver, takeoverProblem } from '../members/takeover.ts';
+import { strategyOf } from '../scheduling/divide.ts';
 import { affinityMismatch, isSelected } from '../scheduling/eligibility.ts';
+import { isAdoptionClaim, keepReplicas, keptReplicasNote } from '../scheduling/kept-replicas.ts';
 import { objectAt } from '../templates/json-path.ts';
 import { override } from '../templates/overrides.ts';
 import { portable } from '../templates/portable.ts';
 import { enforcedLevel, podSecurityProblem } from '../templates/render.ts';
-import { claimOf, isInEveryNamespace, isRestriction, overridesOf } from '../templates/select.ts';
-import { dependenciesOf, hasVolumes, podTemplateOf, replicasOf, runsOnce, runsPods } from '../templates/workload.ts';
-import { adoptionClaim, differences, isAdoptionClaim, templateFrom, totalReplicas } from './adoption-template.ts';
-import { type CopySelection, describeCopy, type FoundCopy, withUnmanagedCopies } from './copies.ts';
+import { claimOf, isInEveryNamespace, overridesOf } from '../templates/select.ts';
+import { dependenciesOf, podTemplateOf, replicasOf, runsOnce, runsPods } from '../templates/workload.ts';
+import { adoptionPolicyName, type Found, keepDifferences } from './adoption-policy.ts';
+import { adoptionClaim, templateFrom, totalReplicas } from './adoption-template.ts';
+import { type CopySelection, describeCopy, type FoundCopy, pausedProblem, withUnmanagedCopies } from './copies.ts';
 import { asSubmitted } from './queued-objects.ts';
-
-type Found = FoundCopy & { readonly object: KubeObject };
 
 export interface AdoptOptions extends CopySelection {
   /** Called with an output line for each adopted copy. */
@@ -81,6 +87,8 @@ async function adopt(
   copies: readonly FoundCopy[],
   batch: ReadonlyMap<string, unknown>,
 ): Promise<readonly string[]> {
+  const paused = copies.find((copy) => copy.paused);
+  if (paused) throw new Error(pausedProblem(paused));
   // Adoption resolves a conflict only for a Job or Pod, where the template's UID is the only obstacle.
   if (copies.some((copy) => copy.state === 'Conflict' && !runsOnce(kindKey(copy))))
     throw new Error('it cannot be updated to its template; change the template, or prune the copy');
@@ -109,17 +117,19 @@ async function adopt(
 
   const draft = templateFrom(kindKey(type), source, totalReplicas(claim, assignments));
   for (const one of existing ? own : found) await checkPods(hub, one, existing, claim);
-  if (!existing && own.length > 0) checkDifferences(found, selected);
+  if (!existing && own.length > 0) checkDifferences(found);
   const create = (dryRun: boolean) =>
     hub
       .resource(type)
-      .create(namespace, { ...draft, apiVersion: apiVersionOf(type), kind }, { dryRun })
+      .create(namespace, { ...draft, apiVersion: apiVersionOf(type), kind }, { dryRun, fieldManager: ADOPTION_MANAGER })
       .catch((error: unknown) => {
         throw isNotFound(error) ? new Error(`the hub has no kind ${kind}; install its CRD on the hub`) : error;
       });
   if (!existing) await ensureNamespace(hub, first).then(() => create(true));
   for (const one of own) await checkPodSecurity(hub, one);
-  const notes = existing ? [] : await keepDifferences(hub, first, draft, found, totalReplicas(claim, assignments));
+  const notes = existing
+    ? []
+    : [...(await keepDifferences(hub, first, found, strategyOf(claim.rules) === 'duplicated'))];
   // Before the template exists, or the hub could place a workload with volumes somewhere else.
   for (const { client, type, object } of own)
     await takeOver(client.resource(type), object, hubId, existing?.metadata.uid);
@@ -128,7 +138,9 @@ async function adopt(
     const metadata = { uid, annotations: { [TEMPLATE_UID_ANNOTATION]: template.metadata.uid } };
     await client.resource(type).patch(namespace, name, { type: 'merge', body: { metadata } });
   }
-  await assign(hub, first, template, claim, assignments);
+  // A copy's count may be only a share, and the manifest of an existing template is the hub's.
+  const kept = await assign(hub, first, template, claim, assignments, !selected || (!existing && own.length > 0));
+  if (kept) notes.push(keptReplicasNote(kept));
   const references =
     own.length > 0
       ? dependenciesOf(kindKey(type), source)
@@ -218,7 +230,7 @@ async function checkPodSecurity(hub: Client, one: Found): Promise<void> {
 }
 
 /** Throws if one template cannot stand for the objects of all these members. */
-function checkDifferences(found: readonly Found[], selected: Claim | undefined): void {
+function checkDifferences(found: readonly Found[]): void {
   const [first] = found;
   if (!first) return;
   const kind = kindKey(first);
@@ -226,11 +238,6 @@ function checkDifferences(found: readonly Found[], selected: Claim | undefined):
   // An override policy is not encrypted at rest, nor kept out of audit logs.
   if (kind === '/Secret' && found.some((one) => !deepEqual(dataOf(one), dataOf(first))))
     throw new Error('the members have different values; leave it to them, since their pods can use it as it is');
-  const idle = found.filter(({ object }) => replicasOf(object) === 0).map(({ member }) => member);
-  if (!selected && idle.length > 0 && idle.length < found.length && !hasVolumes(kind, first.object))
-    throw new Error(
-      `it has no replicas in ${idle.join(', ')}, where it would get no share and be deleted; adopt the others with --member`,
-    );
 }
 
 /** A new namespace gets the member's labels. Without them, the hub would remove those that a lost hub had propagated. */
@@ -244,51 +251,15 @@ async function ensureNamespace(hub: Client, { client, namespace: name }: FoundCo
   await hub.resource(namespaces).create('', { metadata: { name, labels: Object.fromEntries(kept) } });
 }
 
-const adoptionPolicyType = (copy: FoundCopy) =>
-  copy.namespace && !isRestriction(kindKey(copy)) ? overridepolicies : clusteroverridepolicies;
-
-function adoptionPolicyName(copy: FoundCopy): string {
-  const qualified = { ...copy, namespace: '', name: `${copy.namespace}-${copy.name}` };
-  return `adopted-${placementName(adoptionPolicyType(copy).namespaced ? copy : qualified).name}`;
-}
-
-/** The template is made from one member's object. An override policy keeps the others as they are. */
-async function keepDifferences(
-  hub: Client,
-  first: FoundCopy,
-  draft: JsonObject,
-  found: readonly Found[],
-  replicas: number,
-): Promise<readonly string[]> {
-  const { type, kind, namespace, name } = first;
-  const overrideRules = found.flatMap(({ member, object }) => {
-    const plaintext = differences(draft, templateFrom(kindKey(type), object, replicas));
-    return plaintext.length > 0 ? [{ targetCluster: { clusterNames: [member] }, overriders: { plaintext } }] : [];
-  });
-  if (overrideRules.length === 0) return [];
-  const policyType = adoptionPolicyType(first);
-  const metadata = { name: adoptionPolicyName(first) };
-  const resourceSelectors = [{ apiVersion: apiVersionOf(type), kind, name, ...(namespace && { namespace }) }];
-  const body = { metadata, spec: { resourceSelectors, overrideRules } };
-  await hub
-    .resource(policyType)
-    .patch(
-      policyType.namespaced ? namespace : '',
-      metadata.name,
-      { type: 'apply', body },
-      { fieldManager: 'skiff-federation-adopt', force: true },
-    );
-  return [`The members' objects differ; ${policyType.kind} ${metadata.name} keeps the differences.`];
-}
-
-/** Adds the members to the template's Placement. */
+/** Adds the members to the template's Placement. With `keepsCounts`, their replica counts may be applied to the template. */
 async function assign(
   hub: Client,
   { group, kind, namespace, name }: FoundCopy,
   template: KubeObject,
   claim: Claim,
   assignments: readonly Assignment[],
-): Promise<void> {
+  keepsCounts: boolean,
+): Promise<KeptReplicas | undefined> {
   const ref = { group, kind, namespace, name };
   const location = placementName(ref);
   const api = hub.resource(placements);
@@ -296,21 +267,27 @@ async function assign(
     const old = await api.get(location.namespace, location.name).catch(unlessNotFound);
     const known = old?.spec.assignments ?? [];
     const added = assignments.filter(({ cluster }) => !known.some((one) => one.cluster === cluster));
-    if (added.length === 0 && old?.spec.claim) return;
     const all = [...known, ...added];
     const previous = old?.spec.claim;
+    const isOwnRule = isAdoptionClaim(previous ?? claim);
+    const isNew = added.length > 0 || !previous;
+    const keptReplicas =
+      keepsCounts && (isOwnRule ? isNew : !isAdoptionClaim(claim))
+        ? keepReplicas(template, isOwnRule ? all : assignments, isOwnRule || strategyOf(claim.rules) === 'duplicated')
+        : undefined;
+    if (!isNew && !keptReplicas) return undefined;
     const spec = {
       ...old?.spec,
       template: ref,
       templateUid: template.metadata.uid,
       // The rules of an earlier adoption would move the object out of the added members.
-      claim: isAdoptionClaim(previous ?? claim)
-        ? { ...(previous ?? claim), rules: adoptionClaim(template, all).rules }
-        : (previous ?? claim),
+      claim: isOwnRule ? { ...(previous ?? claim), rules: adoptionClaim(template, all).rules } : (previous ?? claim),
       assignments: all,
+      keptReplicas: keptReplicas ?? old?.spec.keptReplicas,
       formerClusters: old?.spec.formerClusters?.filter(({ cluster }) => !added.some((one) => one.cluster === cluster)),
     };
     await (old ? api.update({ ...old, spec }) : api.create(location.namespace, { metadata: location, spec }));
+    return keptReplicas;
   };
-  await retryOnConflict(write, { attempts: MAX_CONFLICTS, retryIf: isWriteRace });
+  return retryOnConflict(write, { attempts: MAX_CONFLICTS, retryIf: isWriteRace });
 }

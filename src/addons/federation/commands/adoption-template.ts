@@ -1,32 +1,18 @@
 import type { Assignment, Claim } from '../../../api/contracts/federation/placement.ts';
-import type { Overriders } from '../../../api/contracts/federation/policies.ts';
 import { runnableKinds, TEMPLATE_LABEL } from '../../../api/contracts/federation-template.ts';
 import type { KubeObject } from '../../../api/machinery/resource.ts';
-import { deepEqual } from '../../../schema/json/equal.ts';
-import { isJsonObject, type JsonObject } from '../../../schema/json/json.ts';
+import type { JsonObject } from '../../../schema/json/json.ts';
 import { HUB_LABEL, PRESERVE_ANNOTATION, withoutHubAnnotations } from '../api/names.ts';
 import { strategyOf } from '../scheduling/divide.ts';
 import { objectAt } from '../templates/json-path.ts';
 import { portable } from '../templates/portable.ts';
 import { replicasOf } from '../templates/workload.ts';
 
-type Operations = NonNullable<Overriders['plaintext']>;
-
-export const isAdoptionClaim = (claim: Claim | undefined): boolean => claim?.policy.startsWith('Adoption/') ?? false;
-
-/** For a template that no policy selects: placement rules that keep its current clusters and replica counts. */
+/** For a template that no policy selects: placement rules that keep its current clusters. */
 export function adoptionClaim(source: KubeObject, assignments: readonly Assignment[]): Claim {
-  const staticWeightList = assignments.map(({ cluster, replicas }) => ({
-    targetCluster: { clusterNames: [cluster] },
-    weight: replicas,
-  }));
-  const isDivided = new Set(assignments.map(({ replicas }) => replicas)).size > 1;
   return {
     policy: `Adoption/${source.kind.toLowerCase()}-${source.metadata.name}`,
-    rules: {
-      clusterAffinity: { clusterNames: assignments.map(({ cluster }) => cluster) },
-      ...(isDivided && { replicaScheduling: { weightPreference: { staticWeightList } } }),
-    },
+    rules: { clusterAffinity: { clusterNames: assignments.map(({ cluster }) => cluster) } },
     propagateDeps: true,
     preserve: source.metadata.annotations?.[PRESERVE_ANNOTATION] === 'true',
     moveVolumes: false,
@@ -52,19 +38,4 @@ export function templateFrom(kind: string, source: KubeObject, replicas: number)
   // The hub would delete a pod that is bound to a node which it does not have.
   if (kind === '/Pod') delete spec?.nodeName;
   return { ...manifest, metadata, ...(replicasOf(source) !== undefined && { spec: { ...spec, replicas } }) };
-}
-
-/** The `plaintext` overriders that turn one value into another. */
-export function differences(from: unknown, to: unknown, path = ''): Operations {
-  if (deepEqual(from, to)) return [];
-  if (Array.isArray(from) && Array.isArray(to) && from.length === to.length)
-    return from.flatMap((item, i) => differences(item, to[i], `${path}/${i}`));
-  if (!isJsonObject(from) || !isJsonObject(to)) return [{ path, operator: 'replace', value: to }];
-  return [...new Set([...Object.keys(from), ...Object.keys(to)])].flatMap((key): Operations => {
-    const child = `${path}/${key.replaceAll('~', '~0').replaceAll('/', '~1')}`;
-    if (!Object.hasOwn(to, key)) return [{ path: child, operator: 'remove' }];
-    return Object.hasOwn(from, key)
-      ? differences(from[key], to[key], child)
-      : [{ path: child, operator: 'add', value: to[key] }];
-  });
 }

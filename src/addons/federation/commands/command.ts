@@ -86,6 +86,8 @@ async function status(host: CommandHost, flags: HubFlags & { readonly output: st
     ({ message }) => message,
   );
   if (notes.length > 0) console.log(`\n${notes.map(({ template, message }) => `${template}: ${message}`).join('\n')}`);
+  const held = result.held.map(({ member, template, change }) => [member, template, change]);
+  if (held.length > 0) console.log(`\n${table([['MEMBER', 'HELD UNTIL RESUMED', 'CHANGE'], ...held])}`);
   if (unmanaged.copies.length > 0) console.log(`\n${copiesText(unmanaged.copies)}`);
   if (unmanaged.problems.length > 0) console.log(`\n${unmanaged.problems.join('\n')}`);
 }
@@ -126,7 +128,7 @@ export function defineFederation(federation: Command, host: CommandHost): void {
       console.log(`Updated the taints of ${name}.`);
     });
   for (const [verb, description] of [
-    ['pause', 'Stop creating, updating and moving copies in a member'],
+    ['pause', 'Stop creating, updating, moving and deleting copies in a member'],
     ['resume', 'Resume propagation to a paused member'],
   ] as const)
     withHubFlags(host, federation.command(verb))

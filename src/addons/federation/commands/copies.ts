@@ -1,4 +1,4 @@
-import { clusterprofiles, MEMBER_SELECTOR } from '../../../api/contracts/federation/cluster-profile.ts';
+import { clusterprofiles, isPaused, MEMBER_SELECTOR } from '../../../api/contracts/federation/cluster-profile.ts';
 import { type Placement, placements } from '../../../api/contracts/federation/placement.ts';
 import { secrets } from '../../../api/core/v1.gen.ts';
 import { unlessNotFound } from '../../../api/machinery/errors.ts';
@@ -41,6 +41,8 @@ export interface FoundCopy extends UnmanagedCopy {
   readonly uid: string;
   /** The member's own object, which is no copy yet. */
   readonly own?: boolean;
+  /** Its member is paused. */
+  readonly paused: boolean;
 }
 
 export interface CopySelection {
@@ -52,6 +54,8 @@ export interface CopySelection {
   /** A "KIND/NAME" also matches the members' own objects. */
   readonly includeOwn?: boolean;
   readonly clock?: Clock;
+  /** Opens a connection to a member. Default: HTTPS. */
+  readonly connect?: typeof memberClient;
 }
 
 export interface Inventory<T> {
@@ -62,6 +66,9 @@ export interface Inventory<T> {
 
 export const describeCopy = ({ kind, namespace, name, member }: UnmanagedCopy): string =>
   `${kind} ${namespace ? `${namespace}/` : ''}${name} in ${member}`;
+
+export const pausedProblem = ({ member }: UnmanagedCopy): string =>
+  `${member} is paused; run "skiff federation resume ${member}" first`;
 
 export function stateOf(
   member: string,
@@ -86,7 +93,7 @@ export async function withUnmanagedCopies<T>(
   selection: CopySelection,
   work: (inventory: Inventory<FoundCopy>) => Promise<T> | T,
 ): Promise<T> {
-  const { objects = [], member: only, clock = realClock } = selection;
+  const { objects = [], member: only, clock = realClock, connect = memberClient } = selection;
   const hubId = await clusterId(hub);
   const profiles = await hub
     .resource(clusterprofiles)
@@ -99,7 +106,7 @@ export async function withUnmanagedCopies<T>(
   const problems: string[] = [];
   const listMember = async (member: string) => {
     const secret = await hub.resource(secrets).get(HUB_NAMESPACE, secretName(member));
-    const client = memberClient(secret, clock);
+    const client = connect(secret, clock);
     clients.push(client);
     const problem = await connectionProblem(client, clock, CONNECT_TIMEOUT_MS);
     if (problem) throw new Error(problem);
@@ -135,13 +142,12 @@ export async function withUnmanagedCopies<T>(
       const { namespace = '', name, uid } = object.metadata;
       const key = templateKey(type, namespace, name);
       const copy = copyOf(type, object, hubId);
-      if (own)
-        return [
-          { member, group: type.group, kind: type.kind, namespace, name, state: 'Unknown', client, type, uid, own },
-        ];
+      const paused = profiles?.items.some((one) => one.metadata.name === member && isPaused(one)) ?? false;
+      const found = { member, group: type.group, kind: type.kind, namespace, name, client, type, uid, paused };
+      if (own) return [{ ...found, state: 'Unknown', own }];
       if (!copy.owned || copy.deleting || isDerived(key, hubId) || deleting.has(`${member}/${key}`)) return [];
       const state = stateOf(member, copy, byKey.get(key));
-      return state ? [{ member, group: type.group, kind: type.kind, namespace, name, state, client, type, uid }] : [];
+      return state ? [{ ...found, state }] : [];
     });
     const namespace = selection.namespace ?? (objects.length > 0 ? 'default' : undefined);
     const inScope = copies
@@ -163,6 +169,6 @@ export async function withUnmanagedCopies<T>(
 /** Asks every member for the copies that no Placement accounts for. */
 export const unmanagedCopies = (hub: Client, selection: CopySelection = {}): Promise<Inventory<UnmanagedCopy>> =>
   withUnmanagedCopies(hub, selection, ({ copies, problems }) => ({
-    copies: copies.map(({ client: _, type: __, uid: ___, own: ____, ...copy }) => copy),
+    copies: copies.map(({ client: _, type: __, uid: ___, own: ____, paused: _____, ...copy }) => copy),
     problems,
   }));

@@ -2,6 +2,7 @@ import type { TemplateRef } from '../../../api/contracts/federation/placement.ts
 import { type Placement, placements } from '../../../api/contracts/federation/placement.ts';
 import { unlessNotFound } from '../../../api/machinery/errors.ts';
 import type { Client } from '../../../client/client.ts';
+import { keptReplicasNote } from '../scheduling/kept-replicas.ts';
 
 /** The Placements of "NAME" or "KIND/NAME" in a namespace, or cluster-scoped. The kind may be plural or abbreviated. */
 export async function findPlacements(hub: Client, namespace: string, operand: string): Promise<readonly Placement[]> {
@@ -75,6 +76,11 @@ export function explainPlacement({ spec, status }: Placement): PlacementExplanat
     notes: [
       ...(status?.conditions ?? []).flatMap(({ type, message }) =>
         type === 'QuotaEnforced' ? `Not limited: ${message}.` : [],
+      ),
+      ...clusters.flatMap(({ cluster, pinned }) => (pinned ? [`Pinned in ${cluster}: ${pinned.join(', ')}.`] : [])),
+      ...(spec.keptReplicas ? [keptReplicasNote(spec.keptReplicas)] : []),
+      ...(status?.conditions ?? []).flatMap(({ type, message }) =>
+        type === 'Effective' ? `Not effective: ${message}.` : [],
       ),
       ...(unscheduled ? [`Not scheduled: ${unscheduled.message}.`] : []),
       ...clusters.flatMap(({ cluster, problem }) => (problem ? [`Not applied in ${cluster}: ${problem}.`] : [])),

@@ -3,7 +3,7 @@ import type { Client } from '../../../client/client.ts';
 import { kindKey } from '../api/names.ts';
 import type { Cascade } from '../api/template-deletion.ts';
 import { isBuiltIn, volumeKinds } from '../templates/data-kinds.ts';
-import { type CopySelection, describeCopy, withUnmanagedCopies } from './copies.ts';
+import { type CopySelection, describeCopy, pausedProblem, withUnmanagedCopies } from './copies.ts';
 
 export interface PruneOptions extends CopySelection {
   /** Without `objects`: include the copies whose deletion can delete a volume. */
@@ -16,11 +16,11 @@ export interface PruneOptions extends CopySelection {
 
 const mayDeleteVolumes = (kind: string) => volumeKinds.has(kind) || kind === 'apps/StatefulSet' || !isBuiltIn(kind);
 
-/** Deletes unmanaged copies. Returns what could not be listed. */
+/** Deletes unmanaged copies. Returns what could not be listed or deleted. */
 export function pruneCopies(hub: Client, options: PruneOptions): Promise<readonly string[]> {
   const { objects = [], deleteVolumes, propagationPolicy = 'Background', report } = options;
   return withUnmanagedCopies(hub, options, async ({ copies, problems }) => {
-    for (const copy of copies) {
+    for (const copy of copies.filter(({ paused }) => !paused)) {
       const { client, type, namespace, name, uid } = copy;
       if (objects.length === 0 && !deleteVolumes && mayDeleteVolumes(kindKey(type))) {
         report(`Kept ${describeCopy(copy)}, which may hold data; name it, or add --delete-volumes.`);
@@ -33,6 +33,7 @@ export function pruneCopies(hub: Client, options: PruneOptions): Promise<readonl
       report(`Deleted ${describeCopy(copy)}.`);
     }
     if (copies.length === 0) report('There is nothing to prune.');
-    return problems;
+    const held = copies.filter(({ paused }) => paused);
+    return [...problems, ...held.map((copy) => `cannot prune ${describeCopy(copy)}: ${pausedProblem(copy)}`)];
   });
 }

@@ -68,13 +68,13 @@ export class Deletions {
 
   pending(key: string, cluster: string): Removal | undefined {
     for (const [templateUid, { stored, confirmed }] of this.#byKey.get(key) ?? []) {
-      const { pending, propagationPolicy, preserve } = stored.spec;
+      const { pending, propagationPolicy, preserve, policy } = stored.spec;
       if (!pending.includes(cluster) || confirmed.has(cluster)) continue;
       const done = () => {
         confirmed.add(cluster);
         this.#requeue(key);
       };
-      return { action: 'Delete', templateUid, propagationPolicy, preserve, done };
+      return { action: 'Delete', templateUid, propagationPolicy, preserve, policy, done };
     }
     return undefined;
   }

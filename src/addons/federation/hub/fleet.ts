@@ -72,6 +72,11 @@ export class Fleet implements Running {
     await Promise.all([this.#profiles.hasSynced, this.#secrets.hasSynced]);
     const on = (enqueue: (object: KubeObject) => void) => ({ onAdd: enqueue, onUpdate: enqueue, onDelete: enqueue });
     this.#profiles.addHandler(on(({ metadata }) => this.#queue.add(metadata.name)));
+    // A short pause may never reach `clusters`.
+    this.#profiles.addHandler({
+      onUpdate: (before, after) =>
+        isPaused(before) && !isPaused(after) && this.members.get(after.metadata.name)?.resync(),
+    });
     this.#secrets.addHandler(on(({ metadata }) => this.#queue.add(metadata.name.slice(secretName('').length))));
     for (const { metadata } of this.#profiles.store.list()) await this.#connect(metadata.name);
     this.#publish();
@@ -90,6 +95,12 @@ export class Fleet implements Running {
   watch(type: ResourceType): void {
     this.#types.set(kindKey(type), type);
     for (const member of this.members.values()) member.copies.watch(type);
+  }
+
+  /** Reads the cache, because `clusters` follows it through a queue, which a deletion could overtake. */
+  isPaused(name: string): boolean {
+    const profile = this.#profiles.store.get(HUB_NAMESPACE, name);
+    return profile !== undefined && isPaused(profile);
   }
 
   watches(kind: string): boolean {
@@ -132,6 +143,7 @@ export class Fleet implements Running {
       connect,
       clock,
       log,
+      isPaused: () => this.isPaused(name),
       wanted: (key) => this.#listener.wanted(key, name),
       namespaceMetadata: (namespace) => this.#listener.namespaceMetadata(namespace, name),
       plannedKeys: () => this.#listener.plannedKeys(name),

@@ -2,12 +2,10 @@ import type { Claim, Placement } from '../../../api/contracts/federation/placeme
 import type { PropagationPolicy } from '../../../api/contracts/federation/policies.ts';
 import { policyName } from '../templates/select.ts';
 import { Demand } from './demand.ts';
+import { suspends } from './suspension.ts';
 
 /** In a Demand that does not depend on the cluster. */
 const EVERYWHERE = [''];
-
-const suspends = ({ dispatching, dispatchingOnClusters }: Claim['suspension'] = {}, cluster: string): boolean =>
-  Boolean(dispatching || dispatchingOnClusters?.clusterNames?.includes(cluster));
 
 /** The policy settings that workloads pass on to the objects they reference. */
 export class Inherited {

@@ -22,6 +22,12 @@ export interface FinalizerOptions {
   readonly deletions: Deletions;
 }
 
+interface Inheritance {
+  readonly preserve: boolean;
+  /** Whether a pause keeps the copy in a cluster for now. */
+  isHeld(policy: string | undefined, cluster: string): boolean;
+}
+
 export type Finalized =
   /** The Placement stays for now; a later event requeues its key. */
   | { readonly outcome: 'waiting' }
@@ -48,7 +54,7 @@ export async function finalizePlacement(
   { client, informers, fleet, templates, placements, deletions }: FinalizerOptions,
   key: string,
   type: ResourceType | undefined,
-  preserve: boolean,
+  { preserve, isHeld }: Inheritance,
 ): Promise<Finalized> {
   const ref = parseTemplateKey(key);
   const { namespace, name } = ref;
@@ -83,15 +89,17 @@ export async function finalizePlacement(
     template: spec.template,
     propagationPolicy: fate,
     preserve: preserve || spec.claim?.preserve || undefined,
+    policy: spec.claim?.policy,
     pending: fleet.clusters
       .map((cluster) => cluster.name)
       .filter((cluster) => placed.includes(cluster) || fleet.members.get(cluster)?.copies.get(key)),
     assignments: spec.hasVolumes ? spec.assignments : undefined,
   });
-  const { pending, propagationPolicy } = deletion.spec;
+  const { propagationPolicy, policy } = deletion.spec;
+  const pending = deletion.spec.pending.filter((cluster) => !isHeld(policy, cluster));
   const awaited = pending.flatMap((cluster) => (deletions.pending(key, cluster) && fleet.members.get(cluster)) || []);
   for (const { applier } of awaited) applier.queue.add(key);
-  // A member that cannot be reached or listed gets the deletion later.
+  // A member that is paused, or cannot be reached or listed, gets the deletion later.
   if (
     propagationPolicy === 'Foreground' &&
     awaited.some(({ reachable, copies }) => reachable && !copies.state(kindKey(spec.template)).problem)

@@ -4,6 +4,7 @@ import { kindKey, parseTemplateKey } from '../api/names.ts';
 import { strategyOf } from '../scheduling/divide.ts';
 import { withDraining } from '../scheduling/drain.ts';
 import type { Cluster } from '../scheduling/eligibility.ts';
+import { keptReplicasOf, withKeptShares } from '../scheduling/kept-replicas.ts';
 import { type Decision, schedule } from '../scheduling/schedule.ts';
 import { configKinds, isBuiltIn, volumeKinds } from '../templates/data-kinds.ts';
 import { dependenciesOf, hasVolumes, isWorkload, podOf, replicasOf, runsOnce } from '../templates/workload.ts';
@@ -82,11 +83,15 @@ export function plan(input: PlanInput): Plan {
     before.some(({ cluster }) => cluster === name) || Object.hasOwn(previous?.home ?? {}, name);
   const candidates = withData.filter(({ name }) => isHeld(name) || !input.groupMismatch(name));
   const isSingle = runsOnce(kind) || kind === 'batch/CronJob';
+  const keptReplicas = keptReplicasOf(previous, template);
   const decision =
     claim && !follows && !waits
       ? schedule({
           rules,
-          replicas: replicasOf(template) ?? (isSingle && strategyOf(rules) !== 'duplicated' ? 1 : undefined),
+          replicas:
+            keptReplicas?.replicas ??
+            replicasOf(template) ??
+            (isSingle && strategyOf(rules) !== 'duplicated' ? 1 : undefined),
           pinned,
           runsOnce: runsOnce(kind),
           seeds: {
@@ -109,7 +114,8 @@ export function plan(input: PlanInput): Plan {
       : undefined;
 
   const isServing = (name: string) => clusters.some((cluster) => cluster.name === name && !cluster.outage);
-  const drained = withDraining(decision?.shares ?? {}, workload && !runsOnce(kind) ? before : [], {
+  const wanted = withKeptShares(decision?.shares ?? {}, keptReplicas, claim);
+  const drained = withDraining(wanted, workload && !runsOnce(kind) ? before : [], {
     ready: input.ready,
     isServing,
   });
@@ -153,6 +159,7 @@ export function plan(input: PlanInput): Plan {
       template: ref,
       templateUid: template.metadata.uid,
       replicas: replicasOf(template),
+      keptReplicas,
       hasVolumes: (withVolumes && !runsOnce(kind)) || undefined,
       templateVersion: pinned ? templateVersion : undefined,
       claim,

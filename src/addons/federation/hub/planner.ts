@@ -1,3 +1,4 @@
+import { customresourcedefinitions } from '../../../api/apiextensions/v1.gen.ts';
 import type { Claim, Placement } from '../../../api/contracts/federation/placement.ts';
 import { isFederationTemplate, runnableKinds } from '../../../api/contracts/federation-template.ts';
 import { type Namespace, namespaces } from '../../../api/core/v1.gen.ts';
@@ -6,14 +7,16 @@ import type { Informer } from '../../../client/informer.ts';
 import type { AddonContext } from '../../../component-base/addon.ts';
 import { within } from '../../../utils/async/hedge.ts';
 import { getOrCreate } from '../../../utils/collections/get-or-create.ts';
-import { kindKey, parseTemplateKey } from '../api/names.ts';
+import { ADOPTION_MANAGER, kindKey, parseTemplateKey } from '../api/names.ts';
 import type { Wanted } from '../members/applier.ts';
 import { PROBE_TIMEOUT_MS } from '../members/member.ts';
 import { strategyOf } from '../scheduling/divide.ts';
 import { isSelected } from '../scheduling/eligibility.ts';
+import { anchorsOf, pinsPositionsOf } from '../templates/anchors.ts';
 import { valueAt } from '../templates/json-path.ts';
 import { type Rendered, renderer } from '../templates/render.ts';
 import { isClusterWide, isLocal, overridesOf } from '../templates/select.ts';
+import { shapeOf } from '../templates/shape.ts';
 import { aggregateStatus } from '../templates/status.ts';
 import { hasVolumes, isWorkload, replicasOf, runsOnce } from '../templates/workload.ts';
 import { contentHash } from './activation.ts';
@@ -32,6 +35,7 @@ import type { Policies } from './policies.ts';
 import type { Quotas } from './quotas.ts';
 import { Removals } from './removals.ts';
 import { targetFor } from './report.ts';
+import { holdsRemoval } from './suspension.ts';
 import type { TemplateStatus } from './template-status.ts';
 import type { Templates } from './templates.ts';
 import { groupsOf, WorkloadGroups } from './workload-groups.ts';
@@ -51,6 +55,8 @@ const UNLISTED_RECHECK_MS = 200;
 const CRON_JOB_RECHECK_MS = 2_000;
 /** How often a template that waits for the policy cache is planned again. */
 const STALE_POLICY_RECHECK_MS = 2_000;
+/** How long `skiff federation adopt` gets to store the Placement of a template that it has created. */
+const ADOPTION_WAIT_MS = 30_000;
 /** For this long after a start, a new template may be a manifest that is applied again after a restore. */
 const REAPPLY_WINDOW_MS = 300_000;
 
@@ -97,13 +103,24 @@ export class Planner {
 
   wanted(key: string, cluster: string): Wanted {
     const { deletions, fleet } = this.#options;
-    const wanted = deletions.pending(key, cluster) ?? this.#targets.get(key)?.get(cluster);
-    if (wanted) return wanted;
-    if (this.#options.placements.get(key)?.spec.paused?.includes(cluster)) return 'unknown';
+    if (fleet.isPaused(cluster)) return 'unknown';
+    const deletion = deletions.pending(key, cluster);
+    if (deletion) return this.#isHeld(key, deletion.policy, cluster) ? 'unknown' : deletion;
+    const target = this.#targets.get(key)?.get(cluster);
+    if (target) return target;
+    const { paused, claim } = this.#options.placements.get(key)?.spec ?? {};
     const removal = this.#removals.pending(key, cluster);
+    if (removal && (paused?.includes(cluster) || this.#isHeld(key, claim?.policy, cluster))) return 'unknown';
     // A returning member answers before its nodes are Ready, and is about to get its share back.
     const isRecovering = fleet.clusters.some(({ name, outage }) => name === cluster && outage);
     return removal && !(removal.action === 'Move' && isRecovering) ? removal : 'unknown';
+  }
+
+  /** Whether a copy may not be removed for now. */
+  #isHeld(key: string, policy: string | undefined, cluster: string): boolean {
+    const { fleet, policies } = this.#options;
+    const { namespace } = parseTemplateKey(key);
+    return fleet.isPaused(cluster) || holdsRemoval(policies.propagation(namespace), namespace, policy, cluster);
   }
 
   async reconcile(key: string): Promise<void> {
@@ -130,7 +147,10 @@ export class Planner {
   async #finalize(key: string, type: ResourceType | undefined): Promise<boolean> {
     // A member can confirm the deletion before the Placement is gone, and must not get the copy back.
     this.#targets.delete(key);
-    const result = await finalizePlacement(this.#options, key, type, this.#inherited.preserves(key));
+    const result = await finalizePlacement(this.#options, key, type, {
+      preserve: this.#inherited.preserves(key),
+      isHeld: (policy, cluster) => this.#isHeld(key, policy, cluster),
+    });
     if (result.outcome === 'waiting') return false;
     if (result.outcome === 'reset') {
       const {
@@ -141,13 +161,24 @@ export class Planner {
         assignments = [],
         formerClusters,
         dependencies,
+        keptReplicas,
+        anchors,
       } = result.spec;
       const { clusters } = this.#options.fleet;
       const kept = runsOnce(kindKey(template))
         ? { claim, assignments }
         : { assignments: assignments.filter((one) => memberOf(one, clusters)) };
       if (claim && isClusterWide(claim.policy)) this.#resetPolicies.set(key, claim.policy);
-      this.#resets.set(key, { template, templateUid, templateVersion, formerClusters, dependencies, ...kept });
+      this.#resets.set(key, {
+        template,
+        templateUid,
+        templateVersion,
+        formerClusters,
+        dependencies,
+        keptReplicas,
+        anchors,
+        ...kept,
+      });
       return true;
     }
     if (result.outcome === 'cascaded')
@@ -178,6 +209,10 @@ export class Planner {
     if (isLocal(kind, object)) return;
     const stored = placements.get(key);
     const previous = this.#previous(key, object);
+    const { managedFields, creationTimestamp } = object.metadata;
+    const adoptionWait = Date.parse(creationTimestamp) + ADOPTION_WAIT_MS - this.#options.clock.now();
+    if (!previous && adoptionWait > 0 && managedFields?.some(({ manager }) => manager === ADOPTION_MANAGER))
+      return requeue(key, adoptionWait);
     // A bound claim has data on the hub, so the hub's controllers must go on looking after it.
     const runsOnHub =
       runnableKinds.has(kind) && !isFederationTemplate(object) && !valueAt(object, 'spec', 'volumeName');
@@ -234,7 +269,10 @@ export class Planner {
     const stored = placements.get(key);
     const previous = this.#previous(key, template);
     const group = claim && siblingGroup(claim, namespace);
-    const { decided, unlisted } = this.#decide(key, kind, template, claim, group, adoptable);
+    const { decided: placed, unlisted } = this.#decide(key, kind, template, claim, group, adoptable);
+    const overrides = this.#options.policies.override(namespace).filter((one) => pinsPositionsOf(one, kind, template));
+    const anchors = anchorsOf(overrides, template, previous?.anchors, () => shapeOf(template, this.#definition(type)));
+    const decided = { ...placed, spec: { ...placed.spec, anchors } };
     // Before any await, so that templates which are planned concurrently see this decision.
     this.#share(key, decided.spec);
     const { assignments, formerClusters = [], dependencies = [] } = decided.spec;
@@ -278,6 +316,10 @@ export class Planner {
     if (runnableKinds.has(kind) && !isFederationTemplate(template)) return;
     const status = aggregateStatus(kind, template, reports, strategy === 'duplicated');
     if (status && !(await this.#options.status.write(key, type, template, status, !runningOnHub))) requeue(key, 20);
+  }
+
+  #definition({ resource, group }: ResourceType) {
+    return this.#options.informers.informer(customresourcedefinitions).store.get('', `${resource}.${group}`);
   }
 
   /** Passes a decision on to the template's dependencies and its `workloadAffinity` groups. */
@@ -336,9 +378,10 @@ export class Planner {
     ];
     const groups = groupsOf(claim?.rules ?? {}, template);
     const policies = claim ? [] : this.#options.policies.propagation(template.metadata.namespace ?? '');
-    const clusters = fleet.clusters.map((one) =>
-      this.#inherited.pauses(key, claim, one.name, policies) ? { ...one, paused: true } : one,
-    );
+    const isPaused = (name: string) =>
+      this.#inherited.pauses(key, claim, name, policies) ||
+      (deletions.pending(key, name) !== undefined && this.wanted(key, name) === 'unknown');
+    const clusters = fleet.clusters.map((one) => (isPaused(one.name) ? { ...one, paused: true } : one));
     const planned = plan({
       key,
       kind,
@@ -405,6 +448,7 @@ export class Planner {
       },
       refusal: (manifest, hash) => this.#admission.refusal(key, type, manifest, hash),
       preserve: claim?.preserve || this.#inherited.preserves(key),
+      anchors: decided.spec.anchors,
     });
     const hasReplicas = replicasOf(template) !== undefined;
     const targets = new Map<string, Rendered>();

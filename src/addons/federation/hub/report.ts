@@ -14,6 +14,8 @@ export interface CopyReport extends Report {
   readonly applied: boolean;
   readonly paused?: boolean;
   readonly autoscaled?: boolean;
+  readonly pinned?: readonly string[];
+  readonly overruled?: readonly string[];
   readonly problem: string | undefined;
 }
 
@@ -55,9 +57,26 @@ export function reportOf(
     applied: applied || (target.finished && !copy),
     status,
     paused: target.paused,
+    pinned: target.pinned,
+    overruled: target.overruled,
     autoscaled: member?.autoscalers.scales(key),
     problem: applied ? undefined : target.paused ? notTried.paused : member?.reachable ? problem : notTried.unreachable,
   };
+}
+
+const MAX_LISTED = 50;
+const MAX_PATH_LENGTH = 300;
+
+const abridged = (paths: readonly string[]) => [
+  ...paths.slice(0, MAX_LISTED).map((path) => path.slice(0, MAX_PATH_LENGTH)),
+  ...(paths.length > MAX_LISTED ? [`and ${paths.length - MAX_LISTED} more`] : []),
+];
+
+/** Names the fields whose value in the template reaches no member. */
+function overruledProblem([first, ...others]: readonly CopyReport[]): string | undefined {
+  const paths = first?.overruled?.filter((path) => others.every(({ overruled }) => overruled?.includes(path))) ?? [];
+  if (paths.length === 0) return undefined;
+  return `every member has its own ${abridged(paths).join(', ')}, so the template's has no effect; change or remove the override policy's pinnedFields`;
 }
 
 export function placementStatus(
@@ -79,6 +98,7 @@ export function placementStatus(
       cluster,
       reason: [reason, ...notes].filter(Boolean).join('; '),
       readyReplicas: report && hasReplicas ? readyReplicas(kind, report.status) : undefined,
+      pinned: report?.pinned?.length ? abridged(report.pinned) : undefined,
       problem: report?.problem,
     };
   });
@@ -94,19 +114,19 @@ export function placementStatus(
         reason: pending.length === 0 && reports.length > 0 ? 'Applied' : 'Pending',
         message: '',
       };
-  const conditions = setCondition(
+  let conditions = setCondition(
     setCondition(old?.conditions, { type: 'Scheduled', ...scheduled }, now),
     { type: 'Applied', ...applied },
     now,
   );
-  const quota = { type: 'QuotaEnforced', status: 'False', reason: 'QuotaNotPropagated' };
-  return {
-    summary: summaryOf(plan.spec, hasReplicas),
-    clusters,
-    conditions: plan.quotaProblem
-      ? setCondition(conditions, { ...quota, message: plan.quotaProblem }, now)
-      : conditions.filter(({ type }) => type !== quota.type),
-  };
+  for (const [type, reason, message] of [
+    ['QuotaEnforced', 'QuotaNotPropagated', plan.quotaProblem],
+    ['Effective', 'Pinned', overruledProblem(reports)],
+  ] as const)
+    conditions = message
+      ? setCondition(conditions, { type, status: 'False', reason, message }, now)
+      : conditions.filter((one) => one.type !== type);
+  return { summary: summaryOf(plan.spec, hasReplicas), clusters, conditions };
 }
 
 export const summaryOf = ({ assignments = [] }: Placement['spec'], hasReplicas: boolean): string =>

@@ -36,6 +36,7 @@ export interface MemberOptions extends Pick<HubContext, 'clock' | 'log' | 'conne
   readonly hub: Client;
   readonly secret: Secret;
   readonly namespaceMetadata: MetadataOf;
+  isPaused(): boolean;
   wanted(key: string): Wanted;
   /** The keys that have a target. */
   plannedKeys(): Iterable<string>;
@@ -111,6 +112,10 @@ export class Member implements Running {
 
   get reachable(): boolean {
     return this.#reachable;
+  }
+
+  get paused(): boolean {
+    return this.#options.isPaused();
   }
 
   /** Takes a newer token. Returns false if the Secret points elsewhere, which needs a new connection. */

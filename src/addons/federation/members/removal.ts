@@ -11,6 +11,8 @@ export interface Removal {
   readonly propagationPolicy?: Cascade;
   readonly preserve?: boolean;
   readonly moveVolumes?: boolean;
+  /** The policy that selected the template. */
+  readonly policy?: string;
   /** Called once the removal is confirmed complete in the member. */
   done?(): void;
 }

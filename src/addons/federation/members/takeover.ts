@@ -4,6 +4,7 @@ import type { ResourceClient } from '../../../client/client.ts';
 import type { JsonObject } from '../../../schema/json/json.ts';
 import {
   ADOPTING_ANNOTATION,
+  ADOPTION_MANAGER,
   FIELD_MANAGER,
   HUB_LABEL,
   kindKey,
@@ -54,7 +55,7 @@ export function takeOver(
     [ADOPTING_ANNOTATION]: 'true',
   };
   const metadata = { uid, labels: { [HUB_LABEL]: hubId }, annotations };
-  return api.patch(namespace, name, { type: 'merge', body: { metadata } }, { fieldManager: `${FIELD_MANAGER}-adopt` });
+  return api.patch(namespace, name, { type: 'merge', body: { metadata } }, { fieldManager: ADOPTION_MANAGER });
 }
 
 /** The members of a managedFields set that are not in `other`. */

@@ -112,6 +112,8 @@ export class ServicesController implements Running {
   wanted(key: string, cluster: string): Wanted | undefined {
     const id = this.#planOf(key);
     if (!id) return undefined;
+    const member = this.#participants.get(cluster)?.member;
+    if (member?.paused && !isSliceOfImport(key, member)) return 'unknown';
     const plan = this.#plans.get(id);
     if (plan) return plan.targets.get(cluster)?.get(key) ?? OBSOLETE;
     // After a restart, the exporter may be a member that has not answered yet.
@@ -307,6 +309,14 @@ export class ServicesController implements Running {
         if (before?.get(key)?.hash !== after?.get(key)?.hash) member.applier.queue.add(key);
     }
   }
+}
+
+/** These stay current in a paused member, since its traffic would otherwise go to pods that are gone. */
+function isSliceOfImport(key: string, { copies }: Member): boolean {
+  const { kind, namespace, name } = parseTemplateKey(key);
+  if (kind !== endpointslices.kind) return false;
+  const prefix = templateKey(services, namespace, DERIVED_NAME.exec(name)?.[0] ?? name);
+  return copies.keys().some((one) => one.startsWith(prefix));
 }
 
 function planId(service: string): string {

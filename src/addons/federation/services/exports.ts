@@ -155,7 +155,10 @@ export class MemberExports implements Running {
     while (!signal.aborted) {
       try {
         if (this.#member.reachable) {
-          await installCrds(client, clock, { addon: 'federation', crds: [], shared: serviceCrds });
+          // A paused member keeps its version of the CRDs.
+          const isHeld =
+            this.#member.paused && (await client.resource(serviceexports).list('', { limit: 1 }).catch(unlessNotFound));
+          if (!isHeld) await installCrds(client, clock, { addon: 'federation', crds: [], shared: serviceCrds });
           this.isSkiff = await client
             .resource(configmaps)
             .get('kube-system', 'skiff-addon-status')

@@ -19,3 +19,9 @@ export function numberAt(root: unknown, ...path: readonly string[]): number | un
   const value = valueAt(root, ...path);
   return typeof value === 'number' ? value : undefined;
 }
+
+export const pointerSteps = (pointer: string): string[] =>
+  pointer
+    .split('/')
+    .slice(1)
+    .map((step) => step.replaceAll('~1', '/').replaceAll('~0', '~'));

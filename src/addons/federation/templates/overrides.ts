@@ -7,7 +7,8 @@ import type {
 import type { KubeObject } from '../../../api/machinery/resource.ts';
 import { cloneJson, isJsonObject, type JsonObject, setOwn } from '../../../schema/json/json.ts';
 import { applyJsonPatch } from '../../../schema/patch/json-patch.ts';
-import { objectAt, objectsAt } from './json-path.ts';
+import { objectAt, objectsAt, pointerSteps } from './json-path.ts';
+import { applyPin } from './pins.ts';
 import { portable } from './portable.ts';
 import { podTemplateOf } from './workload.ts';
 
@@ -44,6 +45,7 @@ export function override(kind: string, original: JsonObject, overriders: Overrid
   for (const overrider of overriders.argsOverrider ?? []) changeList(containers, 'args', overrider, spend);
   for (const overrider of overriders.labelsOverrider ?? []) changeMap(manifest, 'labels', overrider);
   for (const overrider of overriders.annotationsOverrider ?? []) changeMap(manifest, 'annotations', overrider);
+  for (const pin of overriders.pinnedFields ?? []) applyPin(manifest, pin, spend);
   const patch = plaintext.map(({ operator: op, path, value }) => ({
     op,
     path,
@@ -68,10 +70,7 @@ function asObject(value: unknown): JsonObject {
 
 /** The object that holds the field at a JSON pointer, and the field's name. */
 function resolve(root: JsonObject, pointer: string): readonly [JsonObject, string] {
-  const steps = pointer
-    .split('/')
-    .slice(1)
-    .map((step) => step.replaceAll('~1', '/').replaceAll('~0', '~'));
+  const steps = pointerSteps(pointer);
   const field = steps.pop() ?? '';
   let holder: unknown = root;
   for (const step of steps)

@@ -4,6 +4,7 @@ import type { Labels } from '../../../api/machinery/labels.ts';
 import type { KubeObject } from '../../../api/machinery/resource.ts';
 import { describeViolations, violations } from '../../../api/pod-security/levels.ts';
 import { describe, type Policy, policyOf } from '../../../api/pod-security/policy.ts';
+import { deepEqual } from '../../../schema/json/equal.ts';
 import type { JsonObject } from '../../../schema/json/json.ts';
 import { ValueCounter } from '../../../schema/json/json-limits.ts';
 import { timeSlices } from '../../../utils/async/time-slices.ts';
@@ -18,8 +19,10 @@ import {
   withoutHubAnnotations,
 } from '../api/names.ts';
 import { affinityMismatch, type Cluster } from '../scheduling/eligibility.ts';
+import { type Anchors, followAnchors, hasPositionalPins } from './anchors.ts';
 import { objectAt, valueAt } from './json-path.ts';
 import { override, overrideAsCronJob } from './overrides.ts';
+import { describePin, valueAtPath } from './pins.ts';
 import { portable } from './portable.ts';
 import { isLocalSecret, isRbacKind } from './select.ts';
 import { isFinished, podTemplateOf, runsOnce } from './workload.ts';
@@ -33,6 +36,10 @@ export interface Target {
   readonly status?: JsonObject;
   /** A hash of the fields above. */
   readonly hash: string;
+  /** The fields that overrides set by their path. */
+  readonly pinned?: readonly string[];
+  /** Those of `pinnedFields` in which the copy differs from the template. */
+  readonly overruled?: readonly string[];
   /** A Job or Pod that has run: a missing copy is not created again. */
   readonly finished: boolean;
   /** The hub's own object, which is deleted and created again when its UID annotation changes. */
@@ -57,6 +64,7 @@ export interface RenderOptions {
   /** For a Job that was made from a CronJob template. That one's overrides apply first. */
   readonly cronJob?: { readonly template: KubeObject; readonly overrides: readonly OverridePolicy[] };
   readonly preserve: boolean;
+  readonly anchors?: Anchors;
   /** Why the hub's admission would refuse a copy. */
   refusal(manifest: JsonObject, hash: string): Promise<string | undefined>;
 }
@@ -120,17 +128,30 @@ export function renderer(
   async function render(matching: readonly Rule[], replicas: number | undefined): Promise<Rendered> {
     let manifest = replicas === undefined ? base : { ...base, spec: { ...objectAt(base, 'spec'), replicas } };
     let read = 0;
+    const [pinned, overruled] = [new Set<string>(), new Set<string>()];
     for (const { policy, overriders, cronJob } of matching) {
       const source = sourceOf(policy);
       // RBAC objects need the API server's escalation check, which permission to write them does not replace.
       if (policy.metadata.namespace && isRbacKind(kind))
         return { problem: `${source} may not change a ${template.kind}; use a ClusterOverridePolicy` };
       // Each pass over a large object may yield to the event loop.
-      const { plaintext, ...others } = overriders;
+      const { plaintext: operations = [], pinnedFields = [], ...others } = overriders;
       try {
-        for (const part of [others, { plaintext }]) {
+        const anchors = hasPositionalPins(policy) && !cronJob ? options.anchors : undefined;
+        const plaintext = operations.map((one) => {
+          const { pointer, text } = followAnchors(base, one.path, anchors);
+          pinned.add(text);
+          return { ...one, path: pointer };
+        });
+        const before = manifest;
+        for (const part of [others, ...(pinnedFields.length > 0 ? [{ pinnedFields }] : []), { plaintext }]) {
           if (timeSlices.over) await timeSlices.enter();
           manifest = cronJob ? overrideAsCronJob(cronJob, manifest, part) : override(kind, manifest, part);
+        }
+        for (const pin of pinnedFields) {
+          pinned.add(describePin(pin));
+          if (!cronJob && !pin.order && !deepEqual(valueAtPath(before, pin.path), pin.value))
+            overruled.add(describePin(pin));
         }
       } catch (error) {
         return { problem: `${source}: ${messageOf(error)}` };
@@ -164,7 +185,7 @@ export function renderer(
     const refusal = namespaced && (await options.refusal(result, digest));
     if (refusal)
       return { problem: `${sourceOf(namespaced.policy)} makes a copy that the hub would not admit: ${refusal}` };
-    return { manifest: result, podSecurity, finished, hash: digest };
+    return { manifest: result, podSecurity, finished, hash: digest, pinned: [...pinned], overruled: [...overruled] };
   }
 
   const sources = [

@@ -33,6 +33,16 @@ export interface Claim {
   readonly lazy?: boolean;
 }
 
+/** After an adoption: the members' manifests have different replica counts, and applying any of them changes nothing. */
+export interface KeptReplicas {
+  /** The counts that the template may have. Another one, or `kubectl scale`, ends this. */
+  readonly counts: readonly number[];
+  /** The count that is scheduled in their place. */
+  readonly replicas: number;
+  /** Each member's own count, which applies unless a policy divides the replicas. */
+  readonly shares?: Shares;
+}
+
 export interface Assignment {
   readonly cluster: string;
   readonly replicas: number;
@@ -63,6 +73,8 @@ export interface ClusterStatus {
   /** Why the cluster was assigned its replicas, or none. */
   readonly reason: string;
   readonly readyReplicas?: number;
+  /** The fields that overrides set there by their path. */
+  readonly pinned?: readonly string[];
   /** Why the copy is not current. */
   readonly problem?: string;
 }
@@ -75,6 +87,9 @@ export interface Placement extends KubeObject {
     readonly templateUid?: string;
     /** The template's `spec.replicas`. */
     readonly replicas?: number;
+    readonly keptReplicas?: KeptReplicas;
+    /** By the JSON pointers in an earlier release's adoption policy: the list entry that each step meant. */
+    readonly anchors?: Readonly<Record<string, readonly unknown[]>>;
     readonly hasVolumes?: boolean;
     /** For a workload that does not move: an earlier resourceVersion of the template, by which a restore is detected. */
     readonly templateVersion?: string;

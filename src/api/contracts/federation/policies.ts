@@ -88,6 +88,21 @@ export interface MapOverrider {
   readonly value: Readonly<Record<string, string>>;
 }
 
+/** The values of the key fields of an entry in a list, such as `{name: 'DB_HOST'}`. */
+export type EntryKey = Readonly<Record<string, unknown>>;
+
+/** A field that has its own value in a member, whatever the template says. */
+export interface PinnedField {
+  /** Field names, and the keys of list entries. */
+  readonly path: readonly (string | EntryKey)[];
+  /** Without this and `order`, the field is absent. */
+  readonly value?: unknown;
+  /** For a list entry: the one that it follows, or `{}` for the first. */
+  readonly after?: EntryKey;
+  /** For a list: the order of these entries. */
+  readonly order?: readonly EntryKey[];
+}
+
 export interface Overriders {
   readonly imageOverrider?: readonly ImageOverrider[];
   readonly commandOverrider?: readonly ListOverrider[];
@@ -95,6 +110,7 @@ export interface Overriders {
   readonly labelsOverrider?: readonly MapOverrider[];
   readonly annotationsOverrider?: readonly MapOverrider[];
   readonly plaintext?: readonly { readonly path: string; readonly operator: Operator; readonly value?: unknown }[];
+  readonly pinnedFields?: readonly PinnedField[];
 }
 
 export interface OverridePolicy extends FederationPolicy {
