@@ -5,6 +5,7 @@ import type { Ingress, IngressClass } from '../../../api/networking/v1.gen.ts';
 import { atOnce } from '../../../utils/async/turns.ts';
 import { readSettings } from '../model/settings.ts';
 import type { Warning } from '../v1/annotations/annotation-reader.ts';
+import { bindingLookups } from '../v1/bindings.ts';
 import { classNameOf, type Dialect, dialectNamed, dialectOf, ORIGINAL_CONTROLLERS } from '../v1/classes/class.ts';
 import { CLASS_ALLOWLIST } from '../v1/classes/class-allowlist.ts';
 import { IGNORED, NGINX_PREFIX, TRAEFIK_PREFIX } from '../v1/classes/class-annotations.ts';
@@ -97,6 +98,7 @@ export function judge(inventory: Inventory, override?: Dialect): CheckReport {
   const { classes, rejected, places } = inventory;
   const shared = referencesFor(inventory);
   const settings = readSettings(shared);
+  const lookups = bindingLookups(shared, inventory.ingresses);
   const traefik = new TraefikObjects(inventory.traefik);
   const steps = new Set<string>();
   const withDefaultBodySize = new Set<string>();
@@ -119,7 +121,9 @@ export function judge(inventory: Inventory, override?: Dialect): CheckReport {
     if (dialect === 'nginx' && ![ingress, found].some((one) => setsBodySize(one?.metadata.annotations)))
       withDefaultBodySize.add(name ?? dialect);
     const served = { dialect, traefik, annotations: found?.metadata.annotations };
-    const translated = atOnce(translateIngress(ingress, referencesFor(inventory, ingress, assumed), settings, served));
+    const translated = atOnce(
+      translateIngress(ingress, { ...referencesFor(inventory, ingress, assumed), ...lookups }, settings, served),
+    );
     return { ingress, name, dialect, assumed, translated, findings: classFindings(name, found, like) };
   });
   const all = translations.flatMap(({ translated }): TranslatedIngress[] => (translated ? [translated] : []));

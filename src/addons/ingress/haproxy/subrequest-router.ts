@@ -57,7 +57,8 @@ export class SubrequestRouter {
       targets.set(name, backend);
       if (!backend.destination) continue;
       const { self, allowed, message } = chooseServers(backend.destination, target.isSecure, input, view);
-      paths.set(`${name}@`, self ?? name);
+      // Nothing has checked whose routes would now answer the subrequest of an earlier plan.
+      paths.set(`${name}@`, (plan.subrequests.has(name) && self) || name);
       if (!self) endpoints.set(keyOf(backend.destination), allowed);
       if (message && plan.subrequests.has(name))
         problems.set(name, { object: backend.source, reason: 'Invalid', message });
@@ -104,7 +105,13 @@ function chooseServers(destination: Destination, isSecure: boolean, input: Input
     return { allowed: [], message: `the node cannot resolve ${hostname}; check the authentication URL` };
   // DNS decides this, not the routes: any namespace can create a route for another party's name.
   const socket = matching.find((one) => port === one.port || port === (isSecure ? 443 : 80));
-  if (socket && addresses?.some((address) => view.isOwn(address))) return { self: selfBackendOf(socket), allowed: [] };
+  const ownAddress = addresses?.find((address) => view.isOwn(address));
+  if (socket && ownAddress) {
+    if (destination.ownRoutesRefusal) return { allowed: [], message: destination.ownRoutesRefusal };
+    // The internal socket has no TLS, so only the public one can show a certificate.
+    if (destination.isVerified) return { allowed: [{ address: socket.address ?? ownAddress, port: socket.port }] };
+    return { self: selfBackendOf(socket), allowed: [] };
+  }
   return withoutRefused(
     (addresses ?? []).map((address) => ({ address, port })),
     hostname,

@@ -306,7 +306,15 @@ export type RequestVariable =
 export type Destination =
   | { readonly type: 'Service'; readonly service: ServicePort }
   /** A DNS name or IP address outside the cluster. */
-  | { readonly type: 'Remote'; readonly hostname: string; readonly port: number }
+  | {
+      readonly type: 'Remote';
+      readonly hostname: string;
+      readonly port: number;
+      /** Why the proxy's own routes must not answer, if the name resolves to the node. */
+      readonly ownRoutesRefusal?: string;
+      /** Its certificate is verified, also if the name resolves to the node. */
+      readonly isVerified?: boolean;
+    }
   /** The proxy's own route for the subrequest's Host header. */
   | { readonly type: 'Self' };
 

@@ -17,8 +17,8 @@ export function routeRequest(socket: Socket, request: RouteRequest): { host?: Ho
   return { host, rule: host?.rules.find(({ match }) => !matchProblem(match) && matches(match, request)) };
 }
 
-function matches({ path, method, headers = [], query = [] }: HttpMatch, request: RouteRequest): boolean {
-  const actual = normalizePath(request.url.pathname);
+function matches(match: HttpMatch, request: RouteRequest): boolean {
+  const { method, headers = [], query = [] } = match;
   const equals = ({ type, value }: ValueMatch, text: string) =>
     type === 'Regex' ? matchesRegex(value, text) : value === text;
   const hasHeader = (match: ValueMatch) =>
@@ -27,6 +27,11 @@ function matches({ path, method, headers = [], query = [] }: HttpMatch, request:
     request.url.searchParams.getAll(match.name).some((value) => equals(match, value));
   if ((method ?? request.method) !== request.method || !headers.every(hasHeader) || !query.every(hasParameter))
     return false;
+  return matchesPath(match, request.url.pathname);
+}
+
+export function matchesPath(match: HttpMatch, requested: string): boolean {
+  const [{ path }, actual] = [match, normalizePath(requested)];
   if (path.type === 'Regex') return matchesRegex(path.value, actual);
   if (path.partial) return actual.startsWith(prefixOf(path.value));
   return path.type === 'Exact'

@@ -23,6 +23,7 @@ export interface SourceDefinition {
 export interface SourceContext extends AddonContext {
   /** Asks for a new translation. Changes to what `translate` read from `References` do so by themselves. */
   changed(): void;
+  readonly clusterDomain?: string;
 }
 
 export interface RouteSource extends Running {
@@ -49,6 +50,12 @@ export interface References {
   configMap(namespace: string, name: string): ConfigMap | undefined;
   /** Whether the namespace has a NetworkPolicy for incoming traffic. Only the Ingress source knows. */
   isIsolated?(namespace: string): boolean;
+  /** Default cluster.local. */
+  clusterDomain?(): string | undefined;
+  /** Whether a Service is so old that an earlier release sent NAME.NAMESPACE in an authentication URL to it. */
+  predatesUpgrade?(namespace: string, name: string): boolean;
+  /** The namespace that a reference first led to. `found` is the one that it leads to now, or "". */
+  boundNamespace?(key: string, found: string): string | undefined;
 }
 
 /** What the proxy of a ready node does. */

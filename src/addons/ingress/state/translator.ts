@@ -53,8 +53,13 @@ export class Translator {
     this.services = context.informers.informer(services);
     const onService = (service: Service) => {
       const { namespace = '', name } = service.metadata;
-      // A load balancer may take a listener's port.
-      if (service.spec.type === 'LoadBalancer' || this.#usedServices.get(namespace)?.has(name)) changed();
+      // A load balancer may take a listener's port, and an external IP the address of a login server.
+      if (
+        service.spec.type === 'LoadBalancer' ||
+        service.spec.externalIPs?.length ||
+        this.#usedServices.get(namespace)?.has(name)
+      )
+        changed();
     };
     this.#removeHandler = this.services.addHandler({
       onAdd: onService,
@@ -119,7 +124,7 @@ export class Translator {
   }
 
   #start({ name, start }: SourceDefinition): void {
-    const { client, clock, log, changed } = this.#context;
+    const { client, clock, log, changed, clusterDomain } = this.#context;
     const shared = this.#context.informers;
     const informers = new InformerFactory(client, {
       clock,
@@ -142,7 +147,7 @@ export class Translator {
         changed();
       });
     };
-    start({ client, clock, log, informers, changed: () => changed() })
+    start({ client, clock, log, informers, clusterDomain, changed: () => changed() })
       .then(onStarted)
       .catch(onFailed);
   }

@@ -13,6 +13,7 @@ import type { Settings } from '../model/settings.ts';
 import type { References } from '../model/source.ts';
 import { isSolver, isTrustedSolver } from './acme.ts';
 import type { Warning } from './annotations/annotation-reader.ts';
+import { type Bindings, recordedBindings } from './bindings.ts';
 import { OWNER } from './classes/class.ts';
 import { type Report, reportHiddenRoutes } from './hidden-paths.ts';
 import { shareAliases } from './host-aliases.ts';
@@ -22,6 +23,7 @@ import { HostFeatures } from './host-features.ts';
 import { GATEWAY, type HostOwners } from './host-owners.ts';
 import { type HostEntries, type HostUse, orderEntries, sharesWith } from './host-rules.ts';
 import { HostVariants } from './host-variants.ts';
+import { LoginRoutes } from './login-routes.ts';
 import { OutrankingRules } from './outranking-rules.ts';
 import { routeHosts, sharedListeners } from './route-hosts.ts';
 import type { IngressEntry, TranslatedIngress } from './translate-ingress.ts';
@@ -34,6 +36,8 @@ export interface MergedIngresses {
   /** Warnings that come from the Ingresses together, by their `source`. */
   readonly conflicts: ReadonlyMap<ObjectRef, readonly Warning[]>;
   readonly owners: HostOwners;
+  /** The hosts of authentication URLs, as keys of the bindings, with their owners. */
+  readonly loginHosts: Bindings;
 }
 
 interface MergedHost extends HostEntries {
@@ -61,7 +65,7 @@ export function mergeIngresses(
   const routes = routeHosts(gateways);
   const ownership = decideOwners(givenUses, routes, gateways, recorded, settings);
   const { owners, reserved } = ownership;
-  if (given.length === 0) return { listeners: [], conflicts, owners };
+  if (given.length === 0) return { listeners: [], conflicts, owners, loginHosts: new Map() };
   const report: Report = (source, warning) => {
     const warnings = getOrCreate(conflicts, source, () => []);
     if (warnings.length < MAX_CONFLICTS) warnings.push(warning);
@@ -159,7 +163,10 @@ export function mergeIngresses(
       },
     ];
   };
-  return { listeners: [...listener('http', httpPort), ...listener('https', httpsPort)], conflicts, owners };
+  const listeners = [...listener('http', httpPort), ...listener('https', httpsPort)];
+  const bindings = recordedBindings(references);
+  const logins = new LoginRoutes({ listeners, gateways, uses, routes, owners, bindings, report });
+  return { listeners: settings.shareHosts ? listeners : logins.guard(), conflicts, owners, loginHosts: logins.used };
 }
 
 const httpsTaken = (hostname: Hostname | undefined, { kind, namespace, name }: ObjectRef) =>

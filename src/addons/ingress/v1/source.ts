@@ -2,6 +2,7 @@ import { type Ingress, ingressclasses, ingresses, networkpolicies } from '../../
 import { ObjectGuard } from '../../../client/object-guard.ts';
 import { readSettings } from '../model/settings.ts';
 import type { RouteSource, SourceContext } from '../model/source.ts';
+import { bindingLookups, currentBindings, recordedBindings } from './bindings.ts';
 import { dialectOf, ownClassLookup } from './classes/class.ts';
 import { ServedClasses } from './classes/served-class.ts';
 import { recordedOwners, recordOwners } from './host-owners.ts';
@@ -17,7 +18,7 @@ import { guardUnserved } from './unserved-guards.ts';
 const POLICY_WAIT_MS = 5000;
 
 export async function startIngressSource(context: SourceContext): Promise<RouteSource> {
-  const { informers, changed } = context;
+  const { informers, changed, clusterDomain } = context;
   const [ingressInformer, classInformer] = [informers.informer(ingresses), informers.informer(ingressclasses)];
   await Promise.all([ingressInformer.hasSynced, classInformer.hasSynced]);
   const policyInformer = informers.informer(networkpolicies);
@@ -72,7 +73,8 @@ export async function startIngressSource(context: SourceContext): Promise<RouteS
       );
       const own = ingressInformer.store.list().filter(classOf).sort(oldestFirst);
       const { objects } = traefik;
-      const alone = yield* cache.translate(own, { ...references, isIsolated }, settings, (one) =>
+      const lookups = bindingLookups(references, own, clusterDomain);
+      const alone = yield* cache.translate(own, { ...references, ...lookups, isIsolated }, settings, (one) =>
         servedClasses.get(classOf(one), objects),
       );
       const classes = classInformer.store.list();
@@ -80,14 +82,18 @@ export async function startIngressSource(context: SourceContext): Promise<RouteS
       const translated = guardUnserved(alone, unserved.sort(oldestFirst));
       const recorded = recordedOwners(references);
       const merged = mergeIngresses(translated, references, settings, recorded, later);
+      const used = [...cache.usedBindings(), ...merged.loginHosts];
+      const bindings = currentBindings(references, own, used, { clusterDomain, now: context.clock.now() });
+      const bound = recordedBindings(references);
       return {
         listeners: merged.listeners,
         async writeStatus(nodes) {
           writer ??= new StatusWriter(context);
           const status = writer;
-          await recordOwners(context.client, recorded, merged.owners).finally(() =>
-            status.write(translated, merged, nodes),
-          );
+          // The bindings come first: owners or statuses without them mark an upgraded cluster.
+          await recordOwners(context.client, bound, bindings, 'bindings')
+            .then(() => recordOwners(context.client, recorded, merged.owners))
+            .finally(() => status.write(translated, merged, nodes));
         },
       };
     },

@@ -31,6 +31,13 @@ export class TranslationCache {
     return a === b || (deepEqual(a.spec, b.spec) && deepEqual(a.metadata.annotations, b.metadata.annotations));
   }
 
+  /** The arguments with which the last translation called `boundNamespace`. */
+  usedBindings(): (readonly [key: string, found: string])[] {
+    return [...this.#entries.values()].flatMap(({ lookups }) =>
+      lookups.flatMap(([kind, key, found]) => (kind === 'boundNamespace' ? [[key, found] as const] : [])),
+    );
+  }
+
   *translate(
     ingresses: readonly Ingress[],
     references: References,
@@ -83,8 +90,14 @@ function* translateRecording(
       return result;
     };
   const isIsolated = recording('isIsolated', (namespace) => references.isIsolated?.(namespace));
+  const predatesUpgrade = recording('predatesUpgrade', (namespace, name) =>
+    references.predatesUpgrade?.(namespace, name),
+  );
   const recorder: References = {
     isIsolated: (namespace) => isIsolated(namespace, '') ?? false,
+    clusterDomain: () => recording('clusterDomain', () => references.clusterDomain?.())('', ''),
+    predatesUpgrade: (namespace, name) => predatesUpgrade(namespace, name) ?? false,
+    boundNamespace: recording('boundNamespace', (key, found) => references.boundNamespace?.(key, found)),
     service: recording('service', references.service),
     secret: recording('secret', references.secret),
     configMap: recording('configMap', references.configMap),

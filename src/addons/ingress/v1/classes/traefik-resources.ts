@@ -1,4 +1,5 @@
 import type { KubeObject, ResourceType } from '../../../../api/machinery/resource.ts';
+import type { References } from '../../model/source.ts';
 
 /** Its CRD may have no schema, so `spec` can hold anything. */
 export interface TraefikObject extends KubeObject {
@@ -35,14 +36,30 @@ export class TraefikObjects {
     );
   }
 
-  /** Returns the object, or why there is none. Of objects with one id, only the one in `namespace` is safe to use. */
-  find(kind: string, reference: string, namespace: string): TraefikObject | string {
+  /**
+   * Returns the object, or why there is none. `namespace` has written the reference, or is "" for a class. Of objects with
+   * one id, only the one in that namespace is safe to use. NAMESPACE/NAME is Skiff's form, which has only one meaning.
+   */
+  find(
+    kind: string,
+    reference: string,
+    namespace: string,
+    references: Pick<References, 'boundNamespace'>,
+  ): TraefikObject | string {
     const [id = '', provider] = reference.split('@');
     if (provider !== 'kubernetescrd') return `${kind} ${reference} is not of the form NAMESPACE-NAME@kubernetescrd`;
+    const missing = `no ${kind} of traefik.io/v1alpha1 matches ${reference}`;
     const all = this.#byId.get(`${kind} ${normalize(id)}`) ?? [];
+    if (id.includes('/')) return all.find(({ metadata }) => `${metadata.namespace}/${metadata.name}` === id) ?? missing;
     const own = all.filter(({ metadata }) => metadata.namespace === namespace);
     const [found, other] = own.length > 0 ? own : all;
-    if (other) return `several objects match ${kind} ${reference}; rename one`;
-    return found ?? `no ${kind} of traefik.io/v1alpha1 matches ${reference}`;
+    const current = other ? '' : (found?.metadata.namespace ?? '');
+    const first = references.boundNamespace?.(`${kind}:${namespace}:${normalize(id)}`, current) ?? current;
+    const remedy = 'write NAMESPACE/NAME@kubernetescrd';
+    if (other) return `several objects match ${kind} ${reference}; ${remedy}, or rename one`;
+    if (!found) return missing;
+    return first === current || current === namespace
+      ? found
+      : `${kind} ${reference} was in the namespace ${first}, and now matches one in ${current}; ${remedy}`;
   }
 }

@@ -1,3 +1,4 @@
+import { DEFAULT_CLUSTER_DOMAIN } from '../../../../component-base/cluster-domain.ts';
 import { familyOf, isHostLocal } from '../../../../utils/net/ip.ts';
 import type { Parsed } from '../../model/key-pair.ts';
 import type { Destination, Subrequest, Template } from '../../model/model.ts';
@@ -11,14 +12,14 @@ export interface AuthServer extends Pick<Subrequest, 'destination' | 'tls'> {
   readonly host: Template;
   /** Path and query, as written. */
   readonly path: string;
+  /** The URL leads outside the cluster, although it may have been meant for a Service. */
+  readonly warning?: string;
 }
 
+type Lookups = Pick<References, 'service' | 'isIsolated' | 'clusterDomain' | 'predatesUpgrade'>;
+
 /** Where an authentication URL leads. The node checks the addresses again, because DNS and endpoints change. */
-export function readAuthUrl(
-  text: string,
-  namespace: string,
-  references: Pick<References, 'service' | 'isIsolated'>,
-): Parsed<AuthServer> {
+export function readAuthUrl(text: string, namespace: string, references: Lookups): Parsed<AuthServer> {
   const [, scheme, authority = '', rest = ''] = /^(https?):\/\/([^/?#\s]+)([^#\s]*)$/i.exec(text) ?? [];
   if (!scheme) return { error: 'it must be an http or https URL without a fragment' };
   const isSecure = scheme.toLowerCase() === 'https';
@@ -31,25 +32,56 @@ export function readAuthUrl(
   if (!url || /[@\\]/.test(authority)) return { error: 'its host is invalid, or has a user name' };
   const hostname = url.hostname.replace(/^\[|\]$|\.$/g, '');
   const port = Number(url.port || (isSecure ? 443 : 80));
-  const { value: destination, error } = destinationOf(hostname, port, namespace, references);
+  const meaning = meaningOf(hostname, url.hostname.endsWith('.'), namespace, references);
+  const { service, warning } = meaning;
+  if (meaning.error) return { error: meaning.error };
+  const { value: destination, error } = service
+    ? serviceDestination(service, port, namespace, references)
+    : remote(hostname, port);
   if (!destination) return { error };
   const tls = isSecure && !familyOf(hostname) ? { serverName: hostname } : common.tls;
-  return { value: { ...common, tls, destination, host: [url.hostname.replace(/\.$/, '')] } };
+  return { value: { ...common, tls, destination, warning, host: [url.hostname.replace(/\.$/, '')] } };
 }
 
-function destinationOf(
+interface ServiceName {
+  readonly namespace: string;
+  readonly name: string;
+}
+
+/** The name alone decides whether it is a Service's, since other namespaces' users can create Services of any name. */
+function meaningOf(
   hostname: string,
+  isAbsolute: boolean,
+  own: string,
+  references: Lookups,
+): { readonly service?: ServiceName; readonly warning?: string; readonly error?: string } {
+  if (familyOf(hostname) || hostname === 'localhost') return {};
+  const [name = '', namespace = own, zone, ...rest] = hostname.split('.');
+  const domains = ['', DEFAULT_CLUSTER_DOMAIN, references.clusterDomain?.()?.toLowerCase().replace(/\.$/, '')];
+  const isService =
+    zone === undefined
+      ? hostname === name || (namespace === own && !isAbsolute)
+      : zone === 'svc' && domains.includes(rest.join('.'));
+  if (isService) return { service: { namespace, name } };
+  if (isAbsolute || (zone ?? 'svc') !== 'svc' || !references.service(namespace, name)) return {};
+  const remedy = `write "${name}.${namespace}.svc" for the Service ${namespace}/${name}, or "${hostname}." for a server outside the cluster`;
+  // Such a URL has led to the Service until now, and the outside name may belong to anybody.
+  return references.predatesUpgrade?.(namespace, name)
+    ? { error: `${hostname} is ambiguous; ${remedy}` }
+    : { warning: `${hostname} is looked up in the node's DNS, and never leads to a Service; ${remedy}` };
+}
+
+function serviceDestination(
+  { namespace, name }: ServiceName,
   port: number,
   own: string,
-  references: Pick<References, 'service' | 'isIsolated'>,
+  references: Lookups,
 ): Parsed<Destination> {
-  const [name = '', namespace = own, zone] = hostname.split('.');
-  const mayBeService = !familyOf(hostname) && hostname !== 'localhost' && (zone ?? 'svc') === 'svc';
-  const service = mayBeService ? references.service(namespace, name) : undefined;
-  if (!service) {
-    const isInternal = mayBeService && (hostname === name || /^[^.]+\.[^.]+\.svc(\.cluster\.local)?$/.test(hostname));
-    return isInternal ? { error: `namespace ${namespace} has no Service ${name}` } : remote(hostname, port);
-  }
+  const service = references.service(namespace, name);
+  if (!service)
+    return {
+      error: `namespace ${namespace} has no Service ${name}; end a name of two labels with a dot if it is outside the cluster`,
+    };
   const { type, externalName = '', clusterIP, ports = [] } = service.spec;
   if (type === 'ExternalName') return remote(externalName.replace(/\.$/, ''), port);
   // The request comes from the node, which no NetworkPolicy keeps from its own pods.

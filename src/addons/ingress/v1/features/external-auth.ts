@@ -16,6 +16,7 @@ export function externalAuth(input: FeatureInput): Filter[] {
   };
   const { value: server, error } = readAuthUrl(url, namespace, references);
   if (error) read.invalid('auth-url', error);
+  if (server?.warning) read.differs('auth-url', server.warning);
   const method = read.oneOf('auth-method', METHODS);
   const headers = new Map<string, Template>([
     ['host', server?.host ?? []],

@@ -70,7 +70,10 @@ export function traefikDialect(
     return value;
   };
   const chain = new MiddlewareChain({ namespace, objects, references, settings });
-  take('middlewares', (text) => listOf(text).map((reference) => chain.add(reference)));
+  // A tenant's object must not take the place of one that the class names.
+  const ofClass = ['middlewares', 'tls.options'].flatMap((name) => listOf(served.annotations?.[ROUTER + name] ?? ''));
+  const authorOf = (reference: string) => (ofClass.includes(reference) ? '' : namespace);
+  take('middlewares', (text) => listOf(text).map((reference) => chain.add(reference, authorOf(reference))));
   const entryPoints = take('entrypoints', (text) => readEntryPoints(text, served)) ?? ENTRY_POINTS;
   const hasTlsField = Object.keys(annotations).some((key) => key.startsWith(`${ROUTER}tls.`));
   const isTlsOnly =
@@ -78,7 +81,9 @@ export function traefikDialect(
   const { rules = [], defaultBackend } = ingress.spec;
   const tlsOptions = take('tls.options', (text) => text);
   const clientCertificate = orRefuse('The TLS options', 'hosts', () => {
-    const found = findTlsOption(tlsOptions, namespace, objects, warnings);
+    const found = findTlsOption(tlsOptions, namespace, objects, warnings, (reference) =>
+      objects.find('TLSOption', reference, authorOf(reference), references),
+    );
     const filter = found && entryPoints.includes('websecure') ? readTlsOption(found, references, warnings) : undefined;
     if (filter && (rules.length === 0 || rules.some(({ host }) => !host)))
       throw new Refusal('client certificates need a host in every rule');

@@ -47,7 +47,7 @@ export class MiddlewareChain {
   add(reference: string, from = this.#context.namespace): void {
     if (++this.#count > MAX_MIDDLEWARES)
       throw new Refusal(`there are more than ${MAX_MIDDLEWARES} Middlewares, or a chain contains itself`);
-    const found = this.#context.objects.find('Middleware', reference, from);
+    const found = this.#context.objects.find('Middleware', reference, from, this.#context.references);
     if (typeof found === 'string') throw new Refusal(found);
     const { namespace = '', name } = found.metadata;
     const title = `Middleware ${namespace}/${name}`;
@@ -71,7 +71,7 @@ export class MiddlewareChain {
     if (kind === 'chain') {
       const members = spec.objects('middlewares').map((member) => {
         const [name, from = namespace] = [member.required('name'), member.text('namespace')];
-        return name.includes('@') ? name : `${from}-${name}@kubernetescrd`;
+        return name.includes('@') ? name : `${from}/${name}@kubernetescrd`;
       });
       const [unknown] = spec.unread;
       if (unknown) throw new Refusal(`${unknown} is not supported`);

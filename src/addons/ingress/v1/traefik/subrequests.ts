@@ -14,6 +14,7 @@ export function forwardAuth(
 ): Filter {
   const { value: server, error } = readAuthUrl(spec.required('address'), namespace, references);
   if (!server) return spec.refuse('address', `is invalid: ${error}`);
+  if (server.warning) warn(`spec.forwardAuth.address: ${server.warning}`);
   const options = spec.object('tls');
   const caSecret = options?.text('caSecret');
   const trust: BackendTls['trust'] = options?.flag('insecureSkipVerify')
@@ -35,7 +36,10 @@ export function forwardAuth(
   return {
     type: 'ForwardAuth',
     request: {
-      destination: server.destination,
+      destination:
+        server.destination.type === 'Remote' && server.tls && trust
+          ? { ...server.destination, isVerified: true }
+          : server.destination,
       tls: server.tls && { ...server.tls, trust },
       method: spec.flag('preserveRequestMethod') ? [{ variable: 'method' }] : undefined,
       uri: [server.path],

@@ -25,9 +25,10 @@ export function findTlsOption(
   namespace: string,
   objects: TraefikObjects,
   warnings: Warning[],
+  find: (reference: string) => TraefikObject | string,
 ): TraefikObject | undefined {
   if (reference && reference !== 'default') {
-    const found = objects.find('TLSOption', reference, namespace);
+    const found = find(reference);
     if (typeof found === 'string') throw new Refusal(found);
     return found;
   }
