@@ -2,6 +2,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { TYPE } from '../../src/addons/dns/wire.ts';
 import { ClusterZone } from '../../src/addons/dns/zone.ts';
 import { serviceexports, serviceimports } from '../../src/addons/federation/api/services.ts';
+import { setPaused } from '../../src/addons/federation/commands/pause.ts';
 import { findCondition } from '../../src/api/machinery/conditions.ts';
 import {
   endpointslices,
@@ -87,6 +88,20 @@ test('a policy for a ServiceImport limits the members that get it', async () => 
   await expect.poll(importers).toEqual([false, true]);
   await a.client.resource(serviceexports).delete('default', 'limited');
   await expect.poll(importers).toEqual([false, false]);
+});
+
+test('a paused member gets no new import, but the endpoints of those that it has', async () => {
+  await exportService(a, 'known', '10.1.0.7');
+  await expect.poll(async () => (await find(b, serviceimports, 'default', 'known'))?.spec.ips).toHaveLength(1);
+  await setPaused(hub.client, 'b', true);
+  await exportService(a, 'held', '10.1.0.8');
+  await expect.poll(() => imported(a, 'held')).toHaveLength(1);
+  const body = { endpoints: [{ addresses: ['10.1.0.6'] }] };
+  await a.client.resource(endpointslices).patch('default', 'known', { type: 'merge', body });
+  await expect.poll(() => imported(b, 'known')).toEqual(['a 10.1.0.6 1']);
+  expect([await find(b, serviceimports, 'default', 'held'), await imported(b, 'held')]).toEqual([undefined, []]);
+  await setPaused(hub.client, 'b', false);
+  await expect.poll(() => imported(b, 'held')).toEqual(['a 10.1.0.8 1']);
 });
 
 test('imports a Service from both clusters under one address, until nobody exports it', async () => {

@@ -316,7 +316,7 @@ function isSliceOfImport(key: string, { copies }: Member): boolean {
   const { kind, namespace, name } = parseTemplateKey(key);
   if (kind !== endpointslices.kind) return false;
   const prefix = templateKey(services, namespace, DERIVED_NAME.exec(name)?.[0] ?? name);
-  return copies.keys().some((one) => one.startsWith(prefix));
+  return [prefix, `${prefix}-headless`].some((one) => copies.get(one));
 }
 
 function planId(service: string): string {
