@@ -182,7 +182,12 @@ describe('skiff federation adopt', () => {
       placement: { replicaScheduling: {} },
     });
     expect(await adopt(ns, 'sts/db')).toEqual([]);
-    await replace(statefulsets, ns, database('db', 2));
+    const manifest = { type: 'apply', body: database('db', 2) } as const;
+    await settled(
+      statefulsets,
+      ns,
+      await hub.client.resource(statefulsets).patch(ns, 'db', manifest, { fieldManager: 'helm' }),
+    );
     expect(await stateOf(statefulsets, ns, 'db')).toMatchObject([{ replicas: 2 }, { replicas: 2 }]);
   });
 

@@ -90,20 +90,6 @@ test('a policy for a ServiceImport limits the members that get it', async () => 
   await expect.poll(importers).toEqual([false, false]);
 });
 
-test('a paused member gets no new import, but the endpoints of those that it has', async () => {
-  await exportService(a, 'known', '10.1.0.7');
-  await expect.poll(async () => (await find(b, serviceimports, 'default', 'known'))?.spec.ips).toHaveLength(1);
-  await setPaused(hub.client, 'b', true);
-  await exportService(a, 'held', '10.1.0.8');
-  await expect.poll(() => imported(a, 'held')).toHaveLength(1);
-  const body = { endpoints: [{ addresses: ['10.1.0.6'] }] };
-  await a.client.resource(endpointslices).patch('default', 'known', { type: 'merge', body });
-  await expect.poll(() => imported(b, 'known')).toEqual(['a 10.1.0.6 1']);
-  expect([await find(b, serviceimports, 'default', 'held'), await imported(b, 'held')]).toEqual([undefined, []]);
-  await setPaused(hub.client, 'b', false);
-  await expect.poll(() => imported(b, 'held')).toEqual(['a 10.1.0.8 1']);
-});
-
 test('imports a Service from both clusters under one address, until nobody exports it', async () => {
   expect(await resolve(b, 'web')).toBeUndefined();
   await exportService(a, 'web', '10.1.0.1');
@@ -146,6 +132,20 @@ test('names the pods of a headless Service by cluster, and lets the oldest expor
     ['10.2.0.2'],
     [],
   ]);
+});
+
+test('a paused member gets no new import, but the endpoints of those that it has', async () => {
+  await exportService(a, 'known', '10.1.0.7');
+  await expect.poll(() => resolve(b, 'known')).toHaveLength(1);
+  await setPaused(hub.client, 'b', true);
+  await exportService(a, 'held', '10.1.0.8');
+  await expect.poll(() => imported(a, 'held')).toHaveLength(1);
+  const body = { endpoints: [{ addresses: ['10.1.0.6'] }] };
+  await a.client.resource(endpointslices).patch('default', 'known', { type: 'merge', body });
+  await expect.poll(() => imported(b, 'known')).toEqual(['a 10.1.0.6 1']);
+  expect([await find(b, serviceimports, 'default', 'held'), await imported(b, 'held')]).toEqual([undefined, []]);
+  await setPaused(hub.client, 'b', false);
+  await expect.poll(() => imported(b, 'held')).toEqual(['a 10.1.0.8 1']);
 });
 
 test('imports into a namespace once it exists, and creates none', async () => {

@@ -25,6 +25,7 @@ test('a seed gives the same trace in a fresh process as after other seeds', asyn
     },
   });
   // The seed must keep using both add-ons.
-  for (const line of ['creates Workload', 'hub creates StatefulSet']) expect(trace.includes(line), line).toBe(true);
+  for (const line of ['creates Workload', 'hub creates StatefulSet', 'hub updates StatefulSet fleet/regional'])
+    expect(trace.includes(line), line).toBe(true);
   expect((await other).stdout.split('\n')).toEqual(trace.split('\n'));
 });

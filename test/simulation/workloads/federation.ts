@@ -97,6 +97,16 @@ function regional(member: string, replicas: number) {
   };
 }
 
+/** What `adopt` needs of a member's discovery, which the simulator does not serve. */
+const discovery = new Map<string, object>([
+  ['/api/v1', { resources: [] }],
+  ['/apis', { groups: [{ preferredVersion: { groupVersion: 'apps/v1' } }] }],
+  [
+    '/apis/apps/v1',
+    { resources: [{ name: 'statefulsets', kind: 'StatefulSet', namespaced: true, verbs: ['watch', 'delete'] }] },
+  ],
+]);
+
 const types: Readonly<Record<string, ResourceType>> = {
   db: statefulsets,
   mobile: statefulsets,
@@ -198,7 +208,9 @@ export async function federation(hub: SimulatedCluster, sites: readonly Site[], 
           connect(secret) {
             const site = sites.find(({ server }) => server === endpointOf(secret).server);
             if (!site) throw new Error('no site has the address of a member');
-            return site.cluster.client.as('adopt');
+            const member = site.cluster.client.as('adopt');
+            const raw = member.raw.bind(member);
+            return Object.assign(member, { raw: async (path: string) => discovery.get(path) ?? raw(path) });
           },
           report() {},
         }),

@@ -14,7 +14,7 @@ import {
 import { isFederationTemplate, runnableKinds } from '../../../api/contracts/federation-template.ts';
 import { namespaces } from '../../../api/core/v1.gen.ts';
 import { isNotFound, isWriteRace, unlessNotFound } from '../../../api/machinery/errors.ts';
-import { apiVersionOf, type KubeObject } from '../../../api/machinery/resource.ts';
+import { apiVersionOf, type KubeObject, type ResourceType } from '../../../api/machinery/resource.ts';
 import { labelPrefix } from '../../../api/pod-security/policy.ts';
 import type { Client } from '../../../client/client.ts';
 import { retryOnConflict } from '../../../client/retry.ts';
@@ -36,8 +36,8 @@ import { foreignNamespaceProblem } from '../members/namespaces.ts';
 import { dataProblem, takeOver, takeoverProblem } from '../members/takeover.ts';
 import { strategyOf } from '../scheduling/divide.ts';
 import { affinityMismatch, isSelected } from '../scheduling/eligibility.ts';
-import { isAdoptionClaim, keepReplicas, keptReplicasNote } from '../scheduling/kept-replicas.ts';
-import { objectAt } from '../templates/json-path.ts';
+import { isAdoptionClaim, keepReplicas } from '../scheduling/kept-replicas.ts';
+import { objectAt, valueAt } from '../templates/json-path.ts';
 import { override } from '../templates/overrides.ts';
 import { portable } from '../templates/portable.ts';
 import { enforcedLevel, podSecurityProblem } from '../templates/render.ts';
@@ -46,6 +46,7 @@ import { dependenciesOf, podTemplateOf, replicasOf, runsOnce, runsPods } from '.
 import { adoptionPolicyName, type Found, keepDifferences } from './adoption-policy.ts';
 import { adoptionClaim, templateFrom, totalReplicas } from './adoption-template.ts';
 import { type CopySelection, describeCopy, type FoundCopy, pausedProblem, withUnmanagedCopies } from './copies.ts';
+import { keptReplicasNote } from './explain.ts';
 import { asSubmitted } from './queued-objects.ts';
 
 export interface AdoptOptions extends CopySelection {
@@ -134,6 +135,7 @@ async function adopt(
   for (const { client, type, object } of own)
     await takeOver(client.resource(type), object, hubId, existing?.metadata.uid);
   const template = existing ?? (await create(false));
+  if (!existing) await disownSpec(hub, type, template);
   for (const { client, type, uid } of copies) {
     const metadata = { uid, annotations: { [TEMPLATE_UID_ANNOTATION]: template.metadata.uid } };
     await client.resource(type).patch(namespace, name, { type: 'merge', body: { metadata } });
@@ -249,6 +251,18 @@ async function ensureNamespace(hub: Client, { client, namespace: name }: FoundCo
     ([key, value]) => !key.startsWith(labelPrefix) || value !== 'privileged',
   );
   await hub.resource(namespaces).create('', { metadata: { name, labels: Object.fromEntries(kept) } });
+}
+
+/** Otherwise the first server-side apply of the manifest, as by Helm, would conflict with this command. */
+async function disownSpec(hub: Client, type: ResourceType, template: KubeObject): Promise<void> {
+  // For other kinds, managed fields tell what the hub has allocated. A pod's tell what admission has added.
+  if (!runsPods(kindKey(type)) || type.kind === 'Pod') return;
+  const { namespace = '', name, managedFields: entries = [] } = template.metadata;
+  const managedFields = entries.map((entry) => ({
+    ...entry,
+    fieldsV1: { 'f:metadata': valueAt(entry.fieldsV1, 'f:metadata') },
+  }));
+  await hub.resource(type).patch(namespace, name, { type: 'merge', body: { metadata: { managedFields } } });
 }
 
 /** Adds the members to the template's Placement. With `keepsCounts`, their replica counts may be applied to the template. */

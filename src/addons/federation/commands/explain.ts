@@ -1,8 +1,7 @@
 import type { TemplateRef } from '../../../api/contracts/federation/placement.ts';
-import { type Placement, placements } from '../../../api/contracts/federation/placement.ts';
+import { type KeptReplicas, type Placement, placements } from '../../../api/contracts/federation/placement.ts';
 import { unlessNotFound } from '../../../api/machinery/errors.ts';
 import type { Client } from '../../../client/client.ts';
-import { keptReplicasNote } from '../scheduling/kept-replicas.ts';
 
 /** The Placements of "NAME" or "KIND/NAME" in a namespace, or cluster-scoped. The kind may be plural or abbreviated. */
 export async function findPlacements(hub: Client, namespace: string, operand: string): Promise<readonly Placement[]> {
@@ -87,4 +86,12 @@ export function explainPlacement({ spec, status }: Placement): PlacementExplanat
       ...(spec.runningOnHub ? ['Its pods on the hub stay until those in the members are Ready.'] : []),
     ],
   };
+}
+
+export function keptReplicasNote({ counts, replicas, shares }: KeptReplicas): string {
+  const condition = `while the template has ${counts.join(' or ')}`;
+  if (!shares)
+    return `It is placed with ${replicas} replicas ${condition}. Another count, or "kubectl scale", is placed as it is.`;
+  const own = Object.entries(shares).map(([cluster, count]) => `${cluster}=${count}`);
+  return `The members keep their replicas (${own.join(' ')}) ${condition}. Another count, or "kubectl scale", applies to each member.`;
 }

@@ -62,11 +62,3 @@ export function withKeptShares(shares: Shares, kept: KeptReplicas | undefined, c
     Object.entries(shares).map(([cluster, share]) => [cluster, shareOf(own, cluster) ?? share]),
   );
 }
-
-export function keptReplicasNote({ counts, replicas, shares }: KeptReplicas): string {
-  const condition = `while the template has ${counts.join(' or ')}`;
-  if (!shares)
-    return `It is placed with ${replicas} replicas ${condition}. Another count, or "kubectl scale", is placed as it is.`;
-  const own = Object.entries(shares).map(([cluster, count]) => `${cluster}=${count}`);
-  return `The members keep their replicas (${own.join(' ')}) ${condition}. Another count, or "kubectl scale", applies to each member.`;
-}

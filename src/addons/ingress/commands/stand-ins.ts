@@ -20,14 +20,17 @@ function anySecretData(): Record<string, string> {
   return { 'tls.crt': cert, 'ca.crt': cert, 'tls.key': base64(privateKeyPem(privateKey)), auth: users, users };
 }
 
+const urlsOf = ({ metadata }: Ingress, { traefik }: Inventory) => [
+  ...Object.values(metadata.annotations ?? {}),
+  ...traefik.map(({ spec }) => textAt(spec, 'forwardAuth', 'address') ?? ''),
+];
+
 /** Every port that the Ingress could mean. */
-function portsOf({ metadata, spec: { rules = [], defaultBackend } }: Ingress, { traefik }: Inventory) {
+function portsOf(ingress: Ingress, inventory: Inventory) {
+  const { rules = [], defaultBackend } = ingress.spec;
   const backends = [defaultBackend, ...rules.flatMap(({ http }) => http?.paths.map(({ backend }) => backend) ?? [])];
-  const inUrls = [
-    ...Object.values(metadata.annotations ?? {}),
-    ...traefik.map(({ spec }) => textAt(spec, 'forwardAuth', 'address') ?? ''),
-  ].flatMap((text) => /^\w+:\/\/[^/]*:(\d+)/.exec(text)?.[1] ?? []);
-  const ofPages = traefik
+  const inUrls = urlsOf(ingress, inventory).flatMap((text) => /^\w+:\/\/[^/]*:(\d+)/.exec(text)?.[1] ?? []);
+  const ofPages = inventory.traefik
     .map(({ spec }) => fieldOf(spec, 'errors', 'service', 'port'))
     .map((port) => ({ name: typeof port === 'string' ? port : undefined, number: Number(port) || undefined }));
   const given = [...backends.flatMap((backend) => backend?.service?.port ?? []), ...ofPages];
@@ -59,9 +62,18 @@ export function referencesFor(inventory: Inventory, ingress?: Ingress, assumed =
     const values = Object.values(ingress?.metadata.annotations ?? {});
     return values.includes('auth-map') && values.some((value) => value.split('/').at(-1) === name);
   };
+  // https://example.com is hardly meant for the Service "example" in the namespace "com".
+  const isPublicName = (namespace: string, name: string) =>
+    ingress &&
+    namespace !== ingress.metadata.namespace &&
+    urlsOf(ingress, inventory).some((url) => `${url}/`.startsWith(`https://${name}.${namespace}/`));
+  const service: typeof lookups.service = (namespace, name) => {
+    const found = lookups.service(namespace, name);
+    return found === 'unknown' && isPublicName(namespace, name) ? undefined : found;
+  };
   return {
     isIsolated: (namespace) => inventory.isolated.has(namespace),
-    service: orElse<Referenced['service']>('Service', lookups.service, (base) => ({
+    service: orElse<Referenced['service']>('Service', service, (base) => ({
       ...base,
       kind: 'Service',
       spec: { type: 'ClusterIP', sessionAffinity: 'None', ports: ingress && portsOf(ingress, inventory) },

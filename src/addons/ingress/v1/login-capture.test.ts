@@ -44,7 +44,7 @@ describe('the host of an authentication URL', () => {
     const created = { ...sso, metadata: { ...sso.metadata, creationTimestamp: '2026-02-01T00:00:00Z' } };
     const service = (namespace: string) => (namespace === 'auth' ? created : 'unknown');
     expect(judge({ ...inventory, lookups: { ...inventory.lookups, service } }).ingresses[0]?.findings).toMatchObject([
-      { verdict, message: expect.stringContaining('write "sso.auth.svc"') },
+      { verdict, message: expect.stringContaining('"sso.auth.svc"') },
     ]);
   });
 });

@@ -64,7 +64,7 @@ function meaningOf(
       : zone === 'svc' && domains.includes(rest.join('.'));
   if (isService) return { service: { namespace, name } };
   if (isAbsolute || (zone ?? 'svc') !== 'svc' || !references.service(namespace, name)) return {};
-  const remedy = `write "${name}.${namespace}.svc" for the Service ${namespace}/${name}, or "${hostname}." for a server outside the cluster`;
+  const remedy = `write "${hostname}." for a server outside the cluster, or, only if the login is the Service ${namespace}/${name}, write "${name}.${namespace}.svc"`;
   // Such a URL has led to the Service until now, and the outside name may belong to anybody.
   return references.predatesUpgrade?.(namespace, name)
     ? { error: `${hostname} is ambiguous; ${remedy}` }
