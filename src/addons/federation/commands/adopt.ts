@@ -31,12 +31,12 @@ import {
   TEMPLATE_UID_ANNOTATION,
 } from '../api/names.ts';
 import { placementName } from '../api/placement-name.ts';
+import { isAdoptionClaim, keepReplicas } from '../hub/kept-replicas.ts';
 import { sharedEntries } from '../hub/namespace-metadata.ts';
 import { foreignNamespaceProblem } from '../members/namespaces.ts';
 import { dataProblem, takeOver, takeoverProblem } from '../members/takeover.ts';
 import { strategyOf } from '../scheduling/divide.ts';
 import { affinityMismatch, isSelected } from '../scheduling/eligibility.ts';
-import { isAdoptionClaim, keepReplicas } from '../scheduling/kept-replicas.ts';
 import { objectAt, valueAt } from '../templates/json-path.ts';
 import { override } from '../templates/overrides.ts';
 import { portable } from '../templates/portable.ts';

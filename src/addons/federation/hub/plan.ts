@@ -4,13 +4,13 @@ import { kindKey, parseTemplateKey } from '../api/names.ts';
 import { strategyOf } from '../scheduling/divide.ts';
 import { withDraining } from '../scheduling/drain.ts';
 import type { Cluster } from '../scheduling/eligibility.ts';
-import { keptReplicasOf, withKeptShares } from '../scheduling/kept-replicas.ts';
 import { type Decision, schedule } from '../scheduling/schedule.ts';
 import { configKinds, isBuiltIn, volumeKinds } from '../templates/data-kinds.ts';
 import { dependenciesOf, hasVolumes, isWorkload, podOf, replicasOf, runsOnce } from '../templates/workload.ts';
 import { clustersWithData } from './claim-affinity.ts';
 import { formerClusters } from './former-clusters.ts';
 import { type History, heldAssignments, isRestored, isUnconfirmed, recordedAssignments } from './held-assignments.ts';
+import { keptReplicasOf, withKeptShares } from './kept-replicas.ts';
 
 export interface PlanInput extends History {
   readonly key: string;

@@ -13,7 +13,7 @@ import { type Objects, useObjects } from '../../../dashboard/ui/data/use-watch.t
 import { quantityNumber } from '../../../schema/scalars/quantity.ts';
 import { HUB_NAMESPACE } from '../api/names.ts';
 import { explainPlacement } from '../commands/explain.ts';
-import { describeMembers } from '../commands/status.ts';
+import { describeMembers } from '../commands/member-status.ts';
 
 const MAX_ROWS = 200;
 

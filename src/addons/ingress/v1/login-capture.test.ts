@@ -66,7 +66,8 @@ describe("a login on the proxy's own routes", () => {
   }
   const self = 'http://$host/oauth2/auth';
   const named = guarded('https://login.b.test/oauth2/auth');
-  const login = (namespace: string, host = 'login.b.test', path = '/oauth2') => ingress(namespace, { host, paths: [path] });
+  const login = (namespace: string, host = 'login.b.test', path = '/oauth2') =>
+    ingress(namespace, { host, paths: [path] });
   const sharing = guarded(self);
   const annotations = { ...sharing.metadata.annotations, 'skiff.dev/share-hosts-with': 'auth' };
 

@@ -7,10 +7,10 @@ import type {
   Shares,
 } from '../../../api/contracts/federation/placement.ts';
 import type { KubeObject } from '../../../api/machinery/resource.ts';
+import { strategyOf } from '../scheduling/divide.ts';
+import { shareOf } from '../scheduling/schedule.ts';
 import { valueAt } from '../templates/json-path.ts';
 import { replicasOf } from '../templates/workload.ts';
-import { strategyOf } from './divide.ts';
-import { shareOf } from './schedule.ts';
 
 export const isAdoptionClaim = (claim: Claim | undefined): boolean => claim?.policy.startsWith('Adoption/') ?? false;
 
