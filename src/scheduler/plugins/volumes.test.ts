@@ -283,3 +283,19 @@ test('pods on one node do not share a single-writer disk', async () => {
     "FailedScheduling: 0/2 nodes are available: 1 node(s) didn't match Pod's node affinity/selector, 1 node(s) had no available disk.",
   );
 });
+
+test('a waiting pod does not get the recreated volume of a lost claim', async () => {
+  await lazyClass('kubernetes.io/no-provisioner');
+  await volume('disk', { storageClassName: 'lazy' });
+  for (const name of ['owner', 'stranger']) {
+    await claim(name, 'lazy');
+    await pod(name, name);
+  }
+  await cluster.client.resource(persistentvolumes).delete('', 'disk');
+  await cluster.quiet();
+  expect((await cluster.get(persistentvolumeclaims, 'owner')).status.phase).toBe('Lost');
+  await volume('disk', { storageClassName: 'lazy' });
+  await cluster.advance(15_000);
+  expect((await cluster.get(persistentvolumes, 'disk')).spec.claimRef?.name).toBe('owner');
+  expect(await nodeOf('stranger')).toBeUndefined();
+});
