@@ -46,7 +46,7 @@ describe('cluster IPs', () => {
 
   test('picks among several endpoints with equal probability', () => {
     expect(lead(make({}, [there, here]), 'service-ips', CLUSTER)).toEqual([
-      'meta l4proto tcp dnat ip to numgen random mod 2 map { 0 : 10.244.0.5 . 8080, 1 : 10.244.1.5 . 8080 }',
+      'meta l4proto tcp dnat ip addr . port to numgen random mod 2 map { 0 : 10.244.0.5 . 8080, 1 : 10.244.1.5 . 8080 }',
     ]);
   });
 

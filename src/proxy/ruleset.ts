@@ -196,7 +196,8 @@ class FragmentBuilder implements ServiceFragment {
     const [only] = endpoints;
     if (endpoints.length === 1 && only) return `dnat to ${joinHostPort(only.ip, only.port)}`;
     const targets = endpoints.map((endpoint) => `${endpoint.ip} . ${endpoint.port}`);
-    return `dnat ${this.#syntax.ip} to ${randomChoice('map', targets, this.#node)}`;
+    // nft 0.9.8 needs "addr . port" to know the type of the map's values.
+    return `dnat ${this.#syntax.ip} addr . port to ${randomChoice('map', targets, this.#node)}`;
   }
 }
 
