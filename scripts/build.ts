@@ -110,7 +110,8 @@ const programs = await Promise.all([
     ),
     outdir: 'dist/node_modules',
     format: 'cjs',
-    minifyWhitespace: true,
+    minify: true,
+    keepNames: true,
     lineLimit: 200,
   }),
 ]);

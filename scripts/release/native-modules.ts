@@ -54,6 +54,8 @@ export async function addNativeModules(modules: string, cpus: readonly string[],
       // msgpackr-extract only speeds up an encoding that Skiff does not use.
       external: ['@koromix/*', 'msgpackr-extract', 'bun:ffi'],
       plugins: [explainMissingAddon],
+      minifyWhitespace: true,
+      lineLimit: 200,
       legalComments: 'none',
       metafile: true,
       logLevel: 'error',
