@@ -29,7 +29,9 @@ const CORE = `add delete flush table chain set map vmap type typeof hook priorit
   prerouting input forward output postrouting accept drop return jump goto update dynamic timeout verdict and or xor to
   ipv4_addr ipv6_addr inet_proto inet_service ifname meta mark l4proto nfproto ipv4 ipv6 random skuid iif oif iifname oifname
   saddr daddr sport dport th tcp udp sctp icmp icmpv6 redirect nd-redirect syn option maxseg size rt mtu
-  state status direction original reply new established related proto-dst fully-random mod local exists addr port`.split(/\s+/);
+  state status direction original reply new established related proto-dst fully-random mod local exists addr port`.split(
+  /\s+/,
+);
 
 /** Sources that write rules. Each is exercised below. */
 const GENERATORS =
