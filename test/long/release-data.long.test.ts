@@ -1,0 +1,88 @@
+// What release 0.2.0 added to a data directory: a compressed store, a supervised etcd, sized volumes and snapshots.
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { busyboxImageName } from '../e2e/busybox-image.ts';
+import { copyBusybox } from '../e2e/multi-node.ts';
+import { checkOutRelease } from '../e2e/package.ts';
+import { PrivateHost } from '../e2e/private-host.ts';
+import { whyNoContainers, whyNoKubectl, whyNoProgram, whyNoRelease } from '../e2e/requirements.ts';
+import { eventually } from '../e2e/skiff-cluster.ts';
+import { install } from './upgrade-hosts.ts';
+
+const reason = whyNoContainers() ?? whyNoKubectl() ?? whyNoRelease() ?? whyNoProgram('etcd', 'etcdctl');
+if (reason) console.log(`the tests of a release's data are skipped: ${reason}`);
+
+const podWithClaim = (name: string, storageClass: string, more = '') => `
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: {name: ${name}}
+spec: {storageClassName: ${storageClass}, accessModes: [ReadWriteOnce], resources: {requests: {storage: 64Mi}}, ${more}}
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: ${name}}
+spec:
+  terminationGracePeriodSeconds: 1
+  containers: [{name: main, image: "${busyboxImageName}", command: [sleep, "9999"], volumeMounts: [{name: data, mountPath: /data}]}]
+  volumes: [{name: data, persistentVolumeClaim: {claimName: ${name}}}]`;
+
+const snapshot = `
+apiVersion: snapshot.storage.k8s.io/v1
+kind: VolumeSnapshot
+metadata: {name: saved}
+spec: {source: {persistentVolumeClaimName: sized}}`;
+const fromSnapshot = 'dataSource: {apiGroup: snapshot.storage.k8s.io, kind: VolumeSnapshot, name: saved}';
+
+describe.skipIf(reason !== undefined)('data of release 0.2.0', () => {
+  it.for([
+    { store: 'the embedded store', flags: '' },
+    { store: 'a supervised etcd', flags: '--ha' },
+  ])('opens whole with $store, and so does its backup', async ({ flags }, context) => {
+    const host = await PrivateHost.create();
+    context.onTestFinished(() => host.remove());
+    const write = (pod: string, text: string) => host.sh(`kubectl exec ${pod} -- sh -c 'echo ${text} >/data/f; sync'`);
+    const expectFile = (pod: string, text: string) =>
+      eventually(async () => expect(await host.sh(`kubectl exec ${pod} -- cat /data/f`)).toBe(text), {
+        withinMs: 180_000,
+      });
+    const run = (name: string, storageClass: string, more?: string) =>
+      eventually(() =>
+        host.sh(
+          `kubectl apply -f -; kubectl wait --for=condition=Ready pod/${name} --timeout=120s`,
+          podWithClaim(name, storageClass, more),
+        ),
+      );
+    const objects = () =>
+      host.sh(`kubectl get configmap/large secret/password pvc/standard pvc/sized volumesnapshot/saved \\
+        -o jsonpath='{range .items[*]}{.metadata.uid} {.data} {.spec}{end}' | sha256sum`);
+
+    install(host, { command: await checkOutRelease('5854a4e4', join(host.dir, 'release')) });
+    await copyBusybox(host);
+    await host.sh(`skiff up --secrets-encryption ${flags}; skiff image load busybox.tar; skiff addon enable snapshots
+      seq 20000 >numbers; kubectl create configmap large --from-file numbers
+      kubectl create secret generic password --from-literal a=b`);
+    for (const name of ['standard', 'sized']) {
+      await run(name, name);
+      await write(name, 'first');
+    }
+    await eventually(() => host.sh('kubectl apply -f -', snapshot));
+    await host.sh('kubectl wait --for=jsonpath={.status.readyToUse}=true volumesnapshot/saved --timeout=120s');
+    await write('sized', 'second');
+    const before = await objects();
+    await host.sh('skiff backup --volumes --strict old.tar.gz; skiff down');
+
+    install(host);
+    for (const [copy, start] of [
+      ['upgraded', 'skiff up'],
+      ['restored', 'skiff down; skiff restore old.tar.gz; skiff up'],
+    ] as const) {
+      await host.sh(start);
+      expect(await eventually(objects)).toBe(before);
+      await expectFile('standard', 'first');
+      await expectFile('sized', 'second');
+      await run(copy, 'sized', fromSnapshot);
+      await expectFile(copy, 'first');
+      for (const name of ['standard', 'sized']) await write(name, 'later');
+    }
+  });
+});
