@@ -247,7 +247,7 @@ describe.skipIf(reason !== undefined)('the dashboard of the installed package', 
     await kubectl('create quota none --hard=pods=0 -n kube-public');
     await kubectl('create deployment over --image=x -n kube-public');
     await open('r/deployments.apps/kube-public/over');
-    await see(page, 'kubectl patch resourcequota none --namespace=kube-public');
+    await see(page, 'Risk: A higher quota lets every workload of the namespace use more.');
   });
 
   it('draws history with its rollouts, and live metrics without it', async () => {
