@@ -1,31 +1,26 @@
 // How pods stop when the container of the driver does.
-import { execFileSync } from 'node:child_process';
 import { chmodSync, cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { busyboxImage } from '../e2e/busybox-image.ts';
 import { BASE_IMAGE, EngineHost } from '../e2e/engine-host.ts';
-import { checkOutRelease } from '../e2e/package.ts';
+import { checkOutRelease, installTarball, npm, packTarball } from '../e2e/package.ts';
 import { whyNoContainers, whyNoKubectl } from '../e2e/requirements.ts';
-import { checkoutCommand } from '../e2e/skiff-cluster.ts';
 import { engineFiles } from './engine-files.ts';
 import { runAll, SAVED, savingPod } from './saving-pods.ts';
 
 describe.skipIf(whyNoContainers() ?? whyNoKubectl())('pods of the container driver', () => {
   const dir = mkdtempSync(join(tmpdir(), 'skiff-driver-stop-'));
-  const [command, earlier] = [join(dir, 'new/skiff.mjs'), join(dir, 'old/skiff.mjs')];
+  let command: string;
+  let earlier: string;
   const busybox = join(dir, 'busybox.tar');
   beforeAll(async () => {
-    const release = await checkOutRelease('5854a4e4', join(dir, 'release'));
-    for (const [source, copy] of [
-      [checkoutCommand, command],
-      [release, earlier],
-    ] as const) {
-      // This builds it.
-      execFileSync(source, ['version']);
-      cpSync(join(dirname(source), 'dist'), dirname(copy), { recursive: true });
-    }
+    // The node image is made of the packed files.
+    command = await installTarball(await packTarball(dir), join(dir, 'new'));
+    const release = dirname(await checkOutRelease('5854a4e4', join(dir, 'release')));
+    const tarball = join(dir, await npm(release, 'pack', '--silent', '--pack-destination', dir));
+    earlier = await installTarball(tarball, join(dir, 'old'));
     const archive = await busyboxImage();
     cpSync(archive, busybox);
     rmSync(dirname(archive), { recursive: true });
