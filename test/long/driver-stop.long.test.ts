@@ -19,7 +19,10 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('pods of the container driv
     // The node image is made of the packed files.
     command = await installTarball(await packTarball(dir), join(dir, 'new'));
     const release = dirname(await checkOutRelease('5854a4e4', join(dir, 'release')));
-    const tarball = join(dir, await npm(release, 'pack', '--silent', '--pack-destination', dir));
+    const tarball = join(
+      dir,
+      await npm(release, 'pack', '--silent', '--ignore-scripts=false', '--pack-destination', dir),
+    );
     earlier = await installTarball(tarball, join(dir, 'old'));
     const archive = await busyboxImage();
     cpSync(archive, busybox);
