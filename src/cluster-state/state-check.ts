@@ -1,8 +1,10 @@
 // Start-up checks that the store, the keys and the flags of a data directory belong to the same cluster.
+
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { commandFor } from '../data-dir/invocation.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
+import { CLUSTER_RESET_COST } from '../data-dir/reset-cost.ts';
 import { pkiReader, read } from '../pki/key-pairs.ts';
 import { checkPki, PkiDamagedError, SIGNING_FILES } from '../pki/pki-check.ts';
 import { StoreDamagedError } from '../store/lmdb/checksum.ts';
@@ -15,7 +17,7 @@ import { type EtcdFlags, usesEtcd } from './open-etcd.ts';
 import { etcdLocationFlags, isInitialized, readStoreRecord } from './store-record.ts';
 
 const remedy = (paths: ClusterPaths): string =>
-  `Restore a backup with "${commandFor(paths, 'restore FILE')}", or discard the cluster with "${commandFor(paths, 'reset')}".`;
+  `Restore a backup with "${commandFor(paths, 'restore FILE')}". Without one, the cluster can only be reset. ${CLUSTER_RESET_COST}`;
 
 /** For `.catch()`: makes store damage a permanent error that names the way out. */
 export const explainDamage =

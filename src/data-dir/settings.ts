@@ -155,7 +155,7 @@ export function resolveSettings(
     if (settings[key] === stored[key]) continue;
     throw new ConfigurationError(
       `This cluster was made with the ${label} ${stored[key]}, and its objects have addresses in that range. ` +
-        `To use ${settings[key]}, delete the cluster with "skiff reset".`,
+        `To use ${settings[key]}, create another cluster with --name.`,
     );
   }
   const changes = options.running ? describeChanges(stored, settings) : [];

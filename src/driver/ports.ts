@@ -1,5 +1,7 @@
 // The ports that the engine publishes. They are fixed while the container runs; forwarder.ts serves the others.
+
 import { connect, createServer, isIP } from 'node:net';
+import { CLUSTER_RESET_COST } from '../data-dir/reset-cost.ts';
 import { defaultSettings, MAX_ORDINAL } from '../data-dir/settings.ts';
 import { ConfigurationError } from '../utils/errors/configuration-error.ts';
 import { isErrno } from '../utils/errors/errno.ts';
@@ -66,7 +68,9 @@ function accepts(port: number): Promise<boolean> {
 export async function chooseOrdinal(named: boolean, taken: readonly number[], probe: Probe): Promise<number> {
   for (let ordinal = named ? 1 : 0; ordinal <= MAX_ORDINAL; ordinal++)
     if (!taken.includes(ordinal) && (await probe(defaultSettings.securePort + ordinal)) === 'free') return ordinal;
-  throw new ConfigurationError('No port is free for another API server: delete a cluster with "skiff reset".');
+  throw new ConfigurationError(
+    `No port is free for another API server. Use a cluster that "skiff list" shows, or reset one. ${CLUSTER_RESET_COST}`,
+  );
 }
 
 const fallbackPort = (nodePort: number, ordinal: number) => 18_000 + nodePort + ordinal;

@@ -129,7 +129,7 @@ async function requireOwnName(
   const node = await admin.get(via, `/registry/minions/${name}`);
   if (node === undefined || node.includes(`"address":"${address}"`)) return;
   throw new ConfigurationError(
-    `The cluster has a node ${name} at another address. ${other} If that machine is gone: kubectl delete node ${name}`,
+    `The cluster has a node ${name} at another address. ${other} If that machine is gone, delete its Node instead, which also deletes its pods.`,
   );
 }
 

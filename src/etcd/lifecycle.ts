@@ -45,7 +45,10 @@ export async function leaveCluster(paths: ClusterPaths, force: boolean, progress
     const member = readMember(paths);
     return member?.peers.length ? member.name : '';
   } catch (error) {
-    if (!force) throw new Error(`${messageOf(error)} To delete this server anyway, add --force.`);
+    if (!force)
+      throw new Error(
+        `${messageOf(error)} With --force it is deleted anyway, but stays a member of etcd, which can cost the others their quorum.`,
+      );
     progress.say('Warning: other servers may still count this one as a member. Run "skiff etcd members" there.');
     return '';
   }

@@ -1,4 +1,4 @@
-import { commandFor } from '../data-dir/invocation.ts';
+import { MACHINE_RESET_COST } from '../data-dir/reset-cost.ts';
 import { ConfigurationError } from '../utils/errors/configuration-error.ts';
 import { localAddresses } from '../utils/net/local-addresses.ts';
 import { type AddressFlags, memberAddress, nextAddresses } from './address.ts';
@@ -32,7 +32,7 @@ export async function startMember(
   if (session.member.state === 'removed') {
     await stopEtcd(paths);
     throw new RemovedError(
-      `This server is no longer a member of its cluster. ${REJOIN_HINT} To retire it: ${commandFor(paths, 'reset')}`,
+      `This server is no longer a member of its cluster. ${REJOIN_HINT} To retire it, reset it. ${MACHINE_RESET_COST}`,
     );
   }
   await followAddress(session, flags);

@@ -47,7 +47,7 @@ test.skipIf(process.getuid?.() !== 0)(
     const agent = machine('agent');
     const output = await agent.reset();
     for (const name of volumes) expect(output).toContain(join(agent.paths.localVolumes, name));
-    expect(output).toMatch(/To delete them: .* reset --delete-volumes --data-dir /);
+    expect(output).toContain('A reset with --delete-volumes erases them for good.');
     expect([lastWait(), existsSync(agent.paths.agentDir)]).toEqual([{ command: 'reset --yes' }, false]);
     await agent.reset();
     expect(agent.contents()).toEqual(volumes);

@@ -1,6 +1,5 @@
 import { usesEtcd } from '../cluster-state/open-etcd.ts';
 import { readStoreRecord } from '../cluster-state/store-record.ts';
-import { commandFor } from '../data-dir/invocation.ts';
 import { writeOwnership } from '../data-dir/ownership-record.ts';
 import { type ClusterPaths, clusterPaths } from '../data-dir/paths.ts';
 import { isMember, leaveCluster } from '../etcd/lifecycle.ts';
@@ -94,13 +93,13 @@ async function deleteInstallation(installation: Installation, options: ResetOpti
     throw new Error(`Cannot remove the cluster's context from the kubeconfig: ${kubeconfigProblem}.`);
 }
 
-function aboutVolumes(paths: ClusterPaths, volumes: readonly string[]): string[] {
+function aboutVolumes(_paths: ClusterPaths, volumes: readonly string[]): string[] {
   if (volumes.length === 0) return [];
   return [
     'Kept these volumes, which claims may still be bound to ("kubectl get pv" shows them):',
     ...volumes,
     'Pods get them back when this machine joins again with the same node name.',
-    `To delete them: ${commandFor(paths, 'reset --delete-volumes')}`,
+    'A reset with --delete-volumes erases them for good.',
   ];
 }
 

@@ -170,7 +170,7 @@ describe.skipIf(reason !== undefined)('skiff up, down, status and reset', () => 
       expect(range.code).toBe(1);
       expect(range.stderr).toMatch(/^skiff: [^\n]+\n$/);
       expect(range.stderr).toContain(`This cluster was made with ${made}`);
-      expect(range.stderr).toContain('"skiff reset"');
+      expect(range.stderr).toContain('create another cluster with --name');
     }
     expect(await cluster.skiff('status')).toMatchObject({ code: 0, stderr: '' });
   });

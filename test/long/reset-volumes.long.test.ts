@@ -54,7 +54,7 @@ test.skipIf(skip)('an agent keeps its volumes and snapshots, gets them back, and
   expect(output).toMatch(
     /pvc-\S+: the volume default\/standard, 64Mi\n.*sized-\S+: the volume default\/sized, 64Mi\n.*snapshot-/,
   );
-  expect(output).toContain('To delete them: skiff reset --delete-volumes');
+  expect(output).toContain('A reset with --delete-volumes erases them for good.');
   expect(output).not.toContain('did not create');
   expect(await two.sh('skiff reset --yes')).toContain('To delete them');
   expect(stored(two)).toEqual(['pvc', 'sized', 'snapshot']);

@@ -155,7 +155,8 @@ async function deleteClaims(session: Session, claims: readonly Found[], use: Vol
   await Promise.all(deleted.map((claim) => remove(session, claim)));
   if (deleted.length > 0) report(`Deleted volumes: ${namesOf(deleted)}`);
   for (const { claim, reason } of fates) if (reason) report(`Kept the volume ${claim.name}: ${reason}`);
-  if (deleted.length < claims.length) report(`To delete one: kubectl delete pvc -n ${objectName(project)} NAME`);
+  if (deleted.length < claims.length)
+    report(`They are claims in the namespace ${objectName(project)}; deleting one erases its data.`);
 }
 
 const namesOf = (claims: readonly Found[]) => claims.map(({ name }) => name).join(', ');
@@ -200,6 +201,6 @@ function reportKept({ report, project }: Session, claims: readonly Found[]): voi
   if (named) report(`Kept volumes: ${namesOf(named)} (--volumes deletes them)`);
   if (anonymous)
     report(
-      `Kept anonymous volumes, which "up" mounts again: ${namesOf(anonymous)} ("kubectl delete pvc -n ${objectName(project)} NAME" deletes one)`,
+      `Kept anonymous volumes, which "up" mounts again: ${namesOf(anonymous)} (claims in the namespace ${objectName(project)})`,
     );
 }

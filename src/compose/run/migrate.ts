@@ -91,8 +91,8 @@ async function mayHoldData({ readMountInfo }: Connection, pod: Pod): Promise<boo
 
 const unreachable = (project: string, service: string, { spec }: Pod): string =>
   `${service}: was started by Skiff 0.1.0, whose anonymous volumes are deleted with their pod, and this command cannot read the disk of the node ${spec.nodeName}. ` +
-  'Run it as root on that machine, with its --data-dir. If the service has no data to keep, first run ' +
-  `"kubectl delete deploy,ds,job -n ${objectName(project)} -l compose.skiff.dev/service=${service}"`;
+  'Run it as root on that machine, with its --data-dir. If the service has no data to keep, first delete its workload, which ' +
+  `"kubectl get deploy,ds,job -n ${objectName(project)} -l compose.skiff.dev/service=${service}" shows`;
 
 /** Returns the migrations with the claims that got the data. A repeat after an interruption overwrites nothing. */
 export async function migrate(session: Session, migrations: readonly Migration[]): Promise<Migration[]> {

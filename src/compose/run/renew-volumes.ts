@@ -19,9 +19,7 @@ export async function markReplaced(session: Session, services: readonly string[]
     if (!containers.has(container) || isReplaced(claim)) continue;
     const body = { metadata: { annotations: { [claimAnnotations.replaced]: 'true' } } };
     await session.client.resource(persistentvolumeclaims).patch(namespace, name, { type: 'merge', body });
-    session.report(
-      `${container}: gets a new anonymous volume; "kubectl delete pvc -n ${namespace} ${name}" deletes the old one`,
-    );
+    session.report(`${container}: gets a new anonymous volume; the old one stays as the claim ${namespace}/${name}`);
   }
 }
 

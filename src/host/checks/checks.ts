@@ -67,7 +67,8 @@ export function checkNodeStatus(
   const title = `node ${name}`;
   const conditions = node.status.conditions ?? [];
   const ready = findCondition(conditions, 'Ready');
-  const remedy = `See "skiff logs agent" on that node. If it is gone for good: kubectl delete node ${name}`;
+  const remedy =
+    'See "skiff logs agent" on that node. If it is gone for good, delete its Node, which also deletes its pods.';
   if (ready?.status !== 'True') return failed(title, `not ready: ${ready?.message ?? 'no status posted'}`, remedy);
   if (leaseAgeMs > MAX_LEASE_AGE_MS)
     return failed(title, `no heartbeat for ${Math.round(leaseAgeMs / 1000)} s`, 'See "skiff logs agent".');

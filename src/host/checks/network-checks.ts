@@ -57,7 +57,7 @@ function checkRanges(paths: NetworkPaths, { clusterCIDRs, serviceCIDRs }: Networ
       healthy: false,
       message: `${cidr} overlaps ${conflict.usedBy}: an address in both reaches only one of them`,
       remedy:
-        'Disconnect from that network, or recreate the cluster while connected so that it gets free ranges ("skiff reset" deletes its data).',
+        'Disconnect from that network, or create another cluster with --name while connected, so that it gets free ranges.',
     };
   }
   const wider = findConflict([...clusterCIDRs, ...serviceCIDRs].join(), used);

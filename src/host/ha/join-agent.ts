@@ -2,7 +2,6 @@ import { hostname } from 'node:os';
 import { followHostAddress } from '../../addressing/addresses.ts';
 import { createHttpClient } from '../../client/http/http-client.ts';
 import { readIfPresent } from '../../data-dir/files.ts';
-import { commandFor } from '../../data-dir/invocation.ts';
 import { withLock } from '../../data-dir/lock.ts';
 import { claimDataDir, findOwnership } from '../../data-dir/ownership.ts';
 import { type ClusterPaths, clusterPaths } from '../../data-dir/paths.ts';
@@ -45,7 +44,7 @@ export async function joinAsAgent(options: UpOptions, request: JoinRequest): Pro
   const found = findInstallation(paths);
   if (found?.components.includes('server') || isInvited(paths)) {
     throw new ConfigurationError(
-      `${paths.dataDir} holds a server. To join as an agent, first delete it: ${commandFor(paths, 'reset')}`,
+      `${paths.dataDir} holds a server. Join from another machine, or with another --data-dir. To reuse this one, the server must be reset first, which erases its cluster's objects and volumes unless other servers remain.`,
     );
   }
   const previous = found?.launches.agent ?? { args: ['--node-name', hostname().toLowerCase()], cwd: '/' };

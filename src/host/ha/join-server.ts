@@ -2,8 +2,8 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { hasEmbeddedStore } from '../../backup/move-into-etcd.ts';
 import { isInitialized } from '../../cluster-state/store-record.ts';
-import { commandFor } from '../../data-dir/invocation.ts';
 import { type ClusterPaths, clusterPaths } from '../../data-dir/paths.ts';
+import { CLUSTER_RESET_COST, MACHINE_RESET_COST } from '../../data-dir/reset-cost.ts';
 import { defaultSettings, type RequestedSettings, rangeSettings } from '../../data-dir/settings.ts';
 import { readEtcdCa } from '../../etcd/certificates.ts';
 import { hasMemberData, isInvited, memberFiles, readMember } from '../../etcd/record.ts';
@@ -21,6 +21,8 @@ import { checkNode } from '../checks/preflight.ts';
 import type { UpOptions } from '../setup/prepare.ts';
 import type { JoinRequest } from './request.ts';
 
+const ELSEWHERE = `Join from another machine, or with another --data-dir. To reuse this one, back its cluster up with --volumes and reset it. ${CLUSTER_RESET_COST}`;
+
 /** `skiff up --join`: fetches the cluster's credentials and flags, and returns the options with which to start. */
 export async function joinAsServer(options: UpOptions, request: JoinRequest): Promise<UpOptions> {
   const { url, token, caCertHash } = request;
@@ -30,7 +32,9 @@ export async function joinAsServer(options: UpOptions, request: JoinRequest): Pr
   const isUsed = isAgent || isInitialized(paths);
   if (isUsed && (isAgent || !(await hasSameCa(paths, request)))) {
     throw new ConfigurationError(
-      `${paths.dataDir} holds ${isAgent ? 'an agent' : 'another cluster'}. To join as a server, first delete it: ${commandFor(paths, 'reset')}`,
+      isAgent
+        ? `${paths.dataDir} holds an agent. To join as a server, this machine must be reset first. ${MACHINE_RESET_COST}`
+        : `${paths.dataDir} holds another cluster. ${ELSEWHERE}`,
     );
   }
   if (isUsed && (await isStillJoined(paths, request, options.progress))) return options;
@@ -53,9 +57,7 @@ async function isStillJoined(paths: ClusterPaths, request: JoinRequest, progress
   if (isInvited(paths)) return false;
   if (!member) {
     if (hasEmbeddedStore(paths)) {
-      throw new ConfigurationError(
-        `${paths.dataDir} holds its own copy of the cluster. Run this on another machine, or first: ${commandFor(paths, 'reset')}`,
-      );
+      throw new ConfigurationError(`${paths.dataDir} holds its own copy of the cluster. ${ELSEWHERE}`);
     }
     return !existsSync(memberFiles(paths).ca);
   }

@@ -1,5 +1,6 @@
 // Chooses the ports and address ranges of a cluster so that it fits beside the others on its host.
 
+import { CLUSTER_RESET_COST } from '../../data-dir/reset-cost.ts';
 import { type ClusterSettings, defaultSettings, MAX_ORDINAL } from '../../data-dir/settings.ts';
 import { type ClusterRanges, findConflict, pickRanges, type UsedRange } from '../../network/range-conflicts.ts';
 import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
@@ -79,6 +80,6 @@ export async function allocateOrdinal(
     if (!isTaken && (ordinal === 0 || (await isFree(ordinal)))) return ordinal;
   }
   throw new ConfigurationError(
-    `This host has ${others.length} clusters and no free ports for another. Delete one with "skiff reset".`,
+    `This host has ${others.length} clusters and no free ports for another. Use one of those that "skiff list" shows, or reset one. ${CLUSTER_RESET_COST}`,
   );
 }

@@ -8,6 +8,7 @@ import { components } from '../../data-dir/layout.ts';
 import { withLock } from '../../data-dir/lock.ts';
 import { claimDataDir, findOwnership } from '../../data-dir/ownership.ts';
 import { type ClusterPaths, clusterPaths } from '../../data-dir/paths.ts';
+import { MACHINE_RESET_COST } from '../../data-dir/reset-cost.ts';
 import { claimRunDir, requireOwnInstance } from '../../data-dir/run-dir.ts';
 import {
   type ClusterSettings,
@@ -133,7 +134,9 @@ async function withAgentFlags(installation: Installation, asked: RequestedSettin
   const args = agentArgs(launch.args, asked);
   if (args === launch.args) return installation;
   if (flagValue(args, '--node-name') !== flagValue(launch.args, '--node-name'))
-    throw new ConfigurationError(`To rename this node, join it anew after: ${commandFor(paths, 'reset')}`);
+    throw new ConfigurationError(
+      `To rename this node, move its volumes to another, reset it and join it again. ${MACHINE_RESET_COST}`,
+    );
   if ((await componentState(paths, 'agent')).mode !== 'stopped')
     throw new ConfigurationError(
       `The node runs with other flags. To change them, stop it first: ${commandFor(paths, 'down')}`,

@@ -21,11 +21,11 @@ export function describeSuspect(suspect: Suspect): { message: string; remedy: st
   if (!object) return { message, remedy: `Undo the last change to the objects of ${worker}. ${retry}` };
   const { namespace, name } = splitKey(key);
   const resource = [object.type.resource, object.type.group].filter(Boolean).join('.');
-  const command = (verb: string) =>
+  const command = (verb: 'describe' | 'edit') =>
     isPlain(key) ? `: kubectl ${verb} ${resource} ${name}${namespace && ` -n ${namespace}`}` : '';
   const action = coversTemplate(suspect)
     ? `To release it and the other pods of its owner, correct or delete their workload. See "Controlled By"${command('describe')}`
-    : `To release it, correct it or delete it${command('delete')}`;
+    : `To release it, correct it${command('edit')}`;
   return { message, remedy: isConfirmed ? action : `${retry} ${action}` };
 }
 

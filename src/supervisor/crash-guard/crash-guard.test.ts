@@ -54,7 +54,7 @@ describe.skipIf(process.platform !== 'linux')('a real process', { timeout: 180_0
         name: 'quarantine',
         healthy: false,
         message: 'ConfigMap default/hangs is skipped by test: the server crashed or hung while working on it',
-        remedy: 'To release it, correct it or delete it: kubectl delete configmaps hangs -n default',
+        remedy: 'To release it, correct it: kubectl edit configmaps hangs -n default',
       },
     ]);
     const event = await cluster.waitFor(

@@ -57,6 +57,6 @@ export function cancel(host: CommandHost, name: string, flags: GridFlags): Promi
       await deleteWorkers(client, batch).catch((error: unknown) => {
         if (!isReason(error, 'NotFound', 'Forbidden')) throw error;
       });
-    console.log(`Cancelled ${name}. Its validated results stay until "kubectl delete batch ${name} -n ${namespace}".`);
+    console.log(`Cancelled ${name}. Its validated results stay until the batch is deleted.`);
   });
 }

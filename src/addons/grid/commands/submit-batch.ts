@@ -63,9 +63,7 @@ export async function submitBatch(client: Client, submission: Submission): Promi
   };
   const batch = await api.create(namespace, { metadata: { name }, spec }).catch((error: unknown) => {
     if (!isAlreadyExists(error)) throw error;
-    throw new Error(
-      `the batch ${name} exists; choose another name, or run "kubectl delete batch ${name} -n ${namespace}"`,
-    );
+    throw new Error(`the batch ${name} exists; choose another name, since deleting it erases its results`);
   });
   try {
     // Find a missing permission before the upload, not after it.
