@@ -134,7 +134,7 @@ describe.skipIf(reason !== undefined)('skiff explain', () => {
     expect(faults.length).toBeGreaterThanOrEqual(60);
     await plant(faults.map(({ name, objects }) => [name, [...siblings, ...objects]]));
     await inParallel(faults, async ({ name, later = [] }) => {
-      const kubectl = (line: string) => cluster.kubectl([...line.split(' '), '-n', name]);
+      const kubectl = (line: string) => cluster.kubectl(['-n', name, ...line.split(' ')]);
       if (later.some((line) => line.includes('deployment/')))
         await eventually(() => kubectl('rollout status deployment/web'), { withinMs: PHASE_MS });
       for (const line of later) await kubectl(line);
