@@ -220,7 +220,8 @@ export class Executor {
     const logs = join(podLogDir(settings.logDir, pod), container.name);
     const env = await resolveEnv(pod, container.name, { podIPs, hostIPs: hostIPs(), readFile: volumes.readFile });
     const edits = await untilAborted(deviceEdits(pod, container.name, signal), signal);
-    const { mounts, devices } = await volumes.mountsFor(container.name, env);
+    const { mounts, devices, warnings = [] } = await volumes.mountsFor(container.name, env);
+    for (const warning of warnings) this.#recordEvent(pod, container.name, 'Warning', 'MountPointMissing', warning);
     const directory = join(podsDir, podUid(pod));
     const hosts = podFileMount(hostsFile(podsDir, podUid(pod)), '/etc/hosts');
     await mkdir(directory, { recursive: true, mode: 0o750 });

@@ -52,6 +52,17 @@ describe('an atomic write', () => {
     expect(await readlink(join(dir, '..data'))).toBe(before);
   });
 
+  it.each([
+    ['d//a', 0o644],
+    ['./d/./a', 0o644],
+    ['d/a', 0o040],
+  ])('keeps the directory of an unchanged %s with mode %o, which a subPath may have mounted', async (path, mode) => {
+    const addGroup = (fresh: string) => chmod(join(fresh, 'd/a'), mode | 0o440);
+    await writeAtomically(dir, payload({ [path]: '1' }, mode), now, addGroup);
+    expect(await writeAtomically(dir, payload({ [path]: '1' }, mode), now, addGroup)).toBe(false);
+    expect(await names()).toEqual(['..data', 'd']);
+  });
+
   it.each<[string, () => Promise<void>]>([
     ['contents', () => writeFile(join(dir, 'a'), 'changed')],
     ['a mode', () => chmod(join(dir, 'a'), 0o600)],

@@ -10,12 +10,13 @@ import {
   rename,
   rm,
   symlink,
-  unlink,
   writeFile,
 } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { namesOf } from '../../utils/fs/in-root.ts';
 import { removeTree } from '../../utils/fs/remove-tree.ts';
 import { makeDirectories } from '../util/make-directories.ts';
+import { DATA, linkItems } from './item-links.ts';
 
 /** One file of a volume. */
 export interface FileProjection {
@@ -29,9 +30,10 @@ export interface FileProjection {
 /** Files by path within the volume. */
 export type Payload = ReadonlyMap<string, FileProjection>;
 
-const DATA = '..data';
 const NEW_DATA = '..data_tmp';
 const MAX_PATH_LENGTH = 4096;
+/** fsGroup adds these to a file's mode. */
+const FS_GROUP_BITS = 0o460;
 
 /**
  * Replaces a volume's files with the payload. They are written to a new directory and the `..data` symlink is swapped
@@ -46,14 +48,14 @@ const MAX_PATH_LENGTH = 4096;
  */
 export async function writeAtomically(
   dir: string,
-  payload: Payload,
+  files: Payload,
   now: Date,
   prepare: (directory: string) => Promise<void> = async () => {},
 ): Promise<boolean> {
-  for (const path of payload.keys()) checkPath(path);
+  const payload = new Map([...files].map(([path, file]) => [cleanPath(path), file]));
   const current = await readlink(join(dir, DATA)).catch(() => undefined);
   if (current !== undefined && (await holds(join(dir, current), payload))) {
-    await linkNames(dir, payload);
+    await linkItems(dir);
     return false;
   }
   const name = `..${timestamp(now)}.${randomInt(1_000_000_000, 10_000_000_000)}`;
@@ -76,18 +78,20 @@ export async function writeAtomically(
     await removeTree(fresh);
     throw error;
   }
-  await linkNames(dir, payload);
-  await removeOthers(dir, payload, name);
+  await linkItems(dir);
+  await removeOthers(dir, name);
   return true;
 }
 
-function checkPath(path: string): void {
-  const parts = path.split('/');
-  if (path === '' || path.startsWith('/')) throw new Error(`invalid path: must be relative path: ${path}`);
+/** Checks a path, and spells it as a directory listing does. */
+function cleanPath(path: string): string {
+  const parts = namesOf(path);
+  if (parts.length === 0 || path.startsWith('/')) throw new Error(`invalid path: must be relative path: ${path}`);
   if (path.length > MAX_PATH_LENGTH)
     throw new Error(`invalid path: must be less than or equal to ${MAX_PATH_LENGTH} characters`);
   if (parts.includes('..')) throw new Error(`invalid path: must not contain '..': ${path}`);
-  if (path.startsWith('..')) throw new Error(`invalid path: must not start with '..': ${path}`);
+  if (parts[0]?.startsWith('..')) throw new Error(`invalid path: must not start with '..': ${path}`);
+  return parts.join('/');
 }
 
 /** Go's layout "2006_01_02_15_04_05". */
@@ -105,8 +109,7 @@ async function holds(dir: string, payload: Payload): Promise<boolean> {
     const data = await readFile(join(dir, path)).catch(() => undefined);
     if (!data?.equals(file.data)) return false;
     const { mode } = await lstat(join(dir, path));
-    // Ignores the group bits that fsGroup adds later.
-    if ((mode & 0o777 & ~0o060) !== (file.mode & 0o777 & ~0o060)) return false;
+    if (((mode ^ file.mode) & 0o777 & ~FS_GROUP_BITS) !== 0) return false;
   }
   return true;
 }
@@ -116,29 +119,8 @@ async function filesIn(dir: string): Promise<string[]> {
   return entries.filter((e) => !e.isDirectory()).map((e) => join(e.parentPath, e.name).slice(dir.length + 1));
 }
 
-const firstParts = (payload: Payload): Set<string> => new Set([...payload.keys()].map((p) => p.split('/', 1)[0] ?? p));
-
-async function linkNames(dir: string, payload: Payload): Promise<void> {
-  for (const name of firstParts(payload)) {
-    const link = join(dir, name);
-    const target = `${DATA}/${name}`;
-    if ((await readlink(link).catch(() => undefined)) === target) continue;
-    await symlink(target, link).catch((error: NodeJS.ErrnoException) => {
-      if (error.code !== 'EEXIST') throw error;
-    });
-  }
-}
-
-/** Removes obsolete symlinks and data directories. */
-async function removeOthers(dir: string, payload: Payload, current: string): Promise<void> {
-  const names = firstParts(payload);
-  for (const entry of await readdir(dir, { withFileTypes: true })) {
-    const path = join(dir, entry.name);
-    if (entry.name === DATA || entry.name === current) continue;
-    if (entry.name.startsWith('..')) await removeTree(path);
-    else if (entry.isSymbolicLink() && !names.has(entry.name)) {
-      // Remove only this writer's own symlinks.
-      if ((await readlink(path)).startsWith(`${DATA}/`)) await unlink(path);
-    }
-  }
+/** Removes obsolete data directories. */
+async function removeOthers(dir: string, current: string): Promise<void> {
+  for (const name of await readdir(dir))
+    if (name.startsWith('..') && name !== DATA && name !== current) await removeTree(join(dir, name));
 }

@@ -3,7 +3,7 @@ import type { VolumeMount } from '../../api/core/v1.gen.ts';
 import { pod } from '../container/fixtures.testing.ts';
 import { containerMounts } from './container-mounts.ts';
 import { mounted } from './set-up.ts';
-import { systemMounter } from './util/mounter.ts';
+import { fakeMounter } from './util/fake-mounter.testing.ts';
 
 async function mountsOf(...volumeMounts: VolumeMount[]): Promise<string[]> {
   const host = { companions: [{ hostPath: '/own/pods', containerPath: 'pods' }], ensurePropagation: async () => {} };
@@ -16,7 +16,7 @@ async function mountsOf(...volumeMounts: VolumeMount[]): Promise<string[]> {
       ['log', { ...mounted('/var/log'), host }],
       ['other', mounted('/other')],
     ]),
-    mounter: systemMounter,
+    mounter: fakeMounter(),
   });
   return mounts.map(({ hostPath, containerPath, readonly }) => `${hostPath}:${containerPath}${readonly ? ':ro' : ''}`);
 }

@@ -4,14 +4,17 @@ import type { Pod, VolumeMount } from '../../api/core/v1.gen.ts';
 import type { AnyContainer } from '../../api/helpers/pod-containers.ts';
 import { quote } from '../../schema/messages/quote.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
+import { namesOf } from '../../utils/fs/in-root.ts';
 import { isWithin } from '../../utils/fs/mount-table.ts';
 import { containerSpec, podUid } from '../container/pod.ts';
 import { ContainerConfigError } from '../env/types.ts';
-import { expand } from '../util/expand.ts';
 import type { CompanionMount } from './host-path.ts';
+import { itemPath } from './item-links.ts';
+import { type OuterMount, provideMountPoints } from './nested-mounts.ts';
 import type { MountedVolume } from './set-up.ts';
 import { bindWithin, makeDirectoryWithin } from './sub-path.ts';
-import type { ContainerDevice, ContainerMount } from './types.ts';
+import { expandSubPath } from './sub-path-expr.ts';
+import type { ContainerDevice, ContainerMount, ContainerVolumes } from './types.ts';
 import type { Mounter } from './util/mounter.ts';
 
 const propagations = {
@@ -30,25 +33,34 @@ export interface ContainerMountsInput {
 }
 
 /** A container's mounts and devices. Creates and mounts its subPaths. Rejects with ContainerConfigError. */
-export async function containerMounts(
-  input: ContainerMountsInput,
-): Promise<{ mounts: ContainerMount[]; devices: ContainerDevice[] }> {
+export async function containerMounts(input: ContainerMountsInput): Promise<ContainerVolumes> {
   const spec = containerSpec(input.pod, input.container);
   if (!spec) throw new ContainerConfigError(`container ${input.container} not found`);
-  const mounts: ContainerMount[] = [];
-  for (const [i, mount] of (spec.volumeMounts ?? []).entries()) mounts.push(await oneMount(input, spec, mount, i));
-  for (const [i, { name, subPath, subPathExpr }] of (spec.volumeMounts ?? []).entries()) {
-    const parent = mounts[i];
-    if (!parent || subPath || subPathExpr) continue;
-    for (const companion of input.volumes.get(name)?.host?.companions ?? []) addCompanion(mounts, parent, companion);
+  const own: OuterMount[] = [];
+  for (const [i, mount] of (spec.volumeMounts ?? []).entries()) own.push(await oneMount(input, spec, mount, i));
+  const all = own.map(({ mount }) => mount);
+  for (const { mount, volume, hasSubPath } of own)
+    for (const companion of hasSubPath ? [] : (volume.host?.companions ?? [])) addCompanion(all, mount, companion);
+  const [mounts, warnings]: [ContainerMount[], string[]] = [[], []];
+  const taken = new Set(all.map((mount) => resolve(mount.containerPath)));
+  for (const outer of own) {
+    const nested = await provideMountPoints(outer, all.slice(0, own.length), input.mounter).catch((error: unknown) => {
+      throw new ContainerConfigError(
+        `failed to provide a mount point inside ${outer.mount.containerPath}: ${messageOf(error)}; create it in the volume`,
+      );
+    });
+    // The container's own mounts take the place of a view's entries.
+    mounts.push(...nested.mounts.filter((mount, i) => i === 0 || !taken.has(resolve(mount.containerPath))));
+    if (nested.warning) warnings.push(nested.warning);
   }
+  mounts.push(...all.slice(own.length));
   const devices = (spec.volumeDevices ?? []).map(({ name, devicePath }): ContainerDevice => {
     const volume = input.volumes.get(name);
     if (!volume?.isBlock)
       throw new ContainerConfigError(`cannot find volume ${quote(name)} to pass into container ${quote(spec.name)}`);
     return { hostPath: volume.path, containerPath: devicePath, permissions: volume.readOnly ? 'r' : 'mrw' };
   });
-  return { mounts, devices };
+  return { mounts, devices, ...(warnings.length > 0 && { warnings }) };
 }
 
 /** The container's own mounts take precedence. */
@@ -67,22 +79,23 @@ async function oneMount(
   container: AnyContainer,
   mount: VolumeMount,
   index: number,
-): Promise<ContainerMount> {
+): Promise<OuterMount> {
   const volume = input.volumes.get(mount.name);
   if (!volume || volume.isBlock) {
     throw new ContainerConfigError(
       `cannot find volume ${quote(mount.name)} to mount into container ${quote(container.name)}`,
     );
   }
-  const subPath = mount.subPathExpr ? expandStrictly(mount.subPathExpr, input.env) : (mount.subPath ?? '');
-  const hostPath = subPath ? await mountSubPath(input, container, mount, volume, subPath, index) : volume.path;
+  const subPath = mount.subPathExpr ? expandSubPath(mount.subPathExpr, input.env) : (mount.subPath ?? '');
+  const target = join(input.podsDir, podUid(input.pod), 'volume-subpaths', mount.name, container.name, String(index));
+  const hostPath = subPath ? await mountSubPath(input.mounter, container, mount, volume, subPath, target) : volume.path;
   const { mountPropagation: mode = 'None' } = mount;
   if (mode !== 'None') {
     await volume.host?.ensurePropagation(hostPath, mode).catch((error: unknown) => {
       throw new ContainerConfigError(messageOf(error));
     });
   }
-  return {
+  const resolved: ContainerMount = {
     hostPath,
     containerPath: containerPath(mount),
     readonly: (mount.readOnly ?? false) || volume.readOnly,
@@ -91,25 +104,28 @@ async function oneMount(
     ...(volume.keepsHostIds && { keepsHostIds: true }),
     ...(volume.relabel && { relabel: true }),
   };
+  return { mount: resolved, volume, hasSubPath: subPath !== '', viewDir: `${target}.view` };
 }
 
 export const containerPath = ({ mountPath }: VolumeMount): string =>
   isAbsolute(mountPath) ? mountPath : `/${mountPath}`;
 
 async function mountSubPath(
-  { podsDir, pod, mounter }: ContainerMountsInput,
+  mounter: Mounter,
   container: AnyContainer,
   mount: VolumeMount,
   volume: MountedVolume,
   subPath: string,
-  index: number,
+  target: string,
 ): Promise<string> {
   if (isAbsolute(subPath)) throw new ContainerConfigError(`error SubPath \`${subPath}\` must not be an absolute path`);
   if (subPath.split('/').includes('..')) {
     throw new ContainerConfigError(`unable to provision SubPath \`${subPath}\`: must not contain '..'`);
   }
   const nested = volume.host?.companions.find((one) => isWithin(one.containerPath, normalize(subPath)));
-  const [root, path] = nested ? [nested.hostPath, relative(nested.containerPath, subPath)] : [volume.path, subPath];
+  const inVolume =
+    volume.writer === 'kubelet' && namesOf(subPath).length > 0 ? await itemPath(volume.path, subPath) : subPath;
+  const [root, path] = nested ? [nested.hostPath, relative(nested.containerPath, subPath)] : [volume.path, inVolume];
   if (path === '') return root;
   const subject = `for volumeMount ${quote(mount.name)} of container ${quote(container.name)}`;
   try {
@@ -120,27 +136,10 @@ async function mountSubPath(
     // Omit the cause, which would leak details of the node's files.
     throw new ContainerConfigError(`failed to create subPath directory ${subject}`);
   }
-  const target = join(podsDir, podUid(pod), 'volume-subpaths', mount.name, container.name, String(index));
   try {
     await bindWithin(mounter, root, path, target);
   } catch {
     throw new ContainerConfigError(`failed to prepare subPath ${subject}`);
   }
   return target;
-}
-
-/** Expands `$(NAME)`; an undefined name is an error. */
-function expandStrictly(text: string, env: ReadonlyMap<string, string>): string {
-  const missing = new Set<string>();
-  class Recording extends Map<string, string> {
-    override get(name: string): string | undefined {
-      const value = env.get(name);
-      if (value === undefined) missing.add(name);
-      return value;
-    }
-  }
-  const expanded = expand(text, new Recording());
-  if (missing.size === 0) return expanded;
-  const errors = [...missing].map((name) => `missing value for ${quote(name)}`);
-  throw new ContainerConfigError(errors.length === 1 ? (errors[0] ?? '') : `[${errors.join(', ')}]`);
 }

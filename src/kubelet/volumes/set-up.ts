@@ -47,6 +47,8 @@ export interface MountedVolume {
   /** Whether it may get the pod's SELinux label. Host files and shared file systems may not. */
   readonly relabel?: boolean;
   readonly keepsHostIds?: boolean;
+  /** Who fills a volume that belongs to the pod: its containers, or the atomic writer. */
+  readonly writer?: 'pod' | 'kubelet';
   /** Set for a hostPath volume. */
   readonly host?: { readonly companions: readonly CompanionMount[] } & Pick<HostPathHooks, 'ensurePropagation'>;
   readonly unenforcedOptions?: readonly string[];
@@ -114,7 +116,7 @@ export class VolumeSetUp {
       const dir = isHugePagesMedium(medium)
         ? await this.#hugePages(pod, volume.name, hugePagesFileSystem(pod, medium, sizeLimit), signal)
         : await this.#directory(pod, 'empty-dir', volume.name, medium === 'Memory', sizeLimit);
-      return { ...mounted(dir), relabel: true };
+      return { ...mounted(dir), relabel: true, writer: 'pod' };
     }
     if (volume.configMap) {
       const dir = await this.#directory(pod, 'configmap', volume.name, false);
@@ -242,7 +244,7 @@ export class VolumeSetUp {
       if (group !== undefined) await setGroup(fresh, group, true);
     };
     await writeAtomically(dir, payload, new Date(this.#options.clock.now()), prepare);
-    return { ...mounted(dir), readOnly: true, relabel: true };
+    return { ...mounted(dir), readOnly: true, relabel: true, writer: 'kubelet' };
   }
 }
 

@@ -1,6 +1,6 @@
 import { constants, createReadStream } from 'node:fs';
 import { chmod, type FileHandle, mkdir, open, realpath, writeFile } from 'node:fs/promises';
-import { dirname, join, relative, sep } from 'node:path';
+import { basename, dirname, join, relative, sep } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { ignoreErrno } from '../../utils/errors/errno.ts';
 import { isWithin } from '../../utils/fs/mount-table.ts';
@@ -40,6 +40,14 @@ export async function makeDirectoryWithin(volume: string, path: string, mode: nu
   } finally {
     await handle.close();
   }
+}
+
+/** Creates an empty file in a volume, with the same care. */
+export async function makeFileWithin(volume: string, path: string): Promise<void> {
+  await makeDirectoryWithin(volume, dirname(path), 0o755);
+  await using parent = await pinWithin(volume, dirname(path));
+  if (!parent) throw new Error(`${dirname(path)} is not a directory`);
+  await writeFile(`/proc/self/fd/${parent.fd}/${basename(path)}`, '', { mode: 0o644, flag: 'wx' });
 }
 
 /** Creates `target` and bind-mounts a volume's `path` on it. Symlinks are followed only inside the volume. */

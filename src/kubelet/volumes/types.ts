@@ -23,16 +23,20 @@ export interface ContainerDevice {
   readonly permissions: string;
 }
 
+export interface ContainerVolumes {
+  readonly mounts: readonly ContainerMount[];
+  readonly devices: readonly ContainerDevice[];
+  /** The messages of MountPointMissing events. */
+  readonly warnings?: readonly string[];
+}
+
 /** A pod's volumes, once all of them are set up on the node. */
 export interface PodVolumes {
   /**
    * The mounts of a container of any kind, in volumeMounts order. Call it for every start, since it resolves, checks
    * and creates subPaths. `env` is for `subPathExpr`. Rejects with `ContainerConfigError` (CreateContainerConfigError).
    */
-  mountsFor(
-    container: string,
-    env: ReadonlyMap<string, string>,
-  ): Promise<{ readonly mounts: readonly ContainerMount[]; readonly devices: readonly ContainerDevice[] }>;
+  mountsFor(container: string, env: ReadonlyMap<string, string>): Promise<ContainerVolumes>;
   /** A text file in a volume, for `fileKeyRef`; undefined if there is none. */
   readFile(volume: string, path: string): Promise<string | undefined>;
   /** Mount options of its volumes that the runtime may drop. */

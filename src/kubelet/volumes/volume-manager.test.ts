@@ -758,7 +758,7 @@ describe('mounts of a container', () => {
   });
 
   it.each<[string, Partial<VolumeMount>, string]>([
-    ['an undefined variable', { subPathExpr: '$(NO)' }, 'missing value for "NO"'],
+    ['an undefined variable', { subPathExpr: '$(NO)' }, 'missing value for NO'],
     ['an absolute subPath', { subPath: '/etc' }, 'error SubPath `/etc` must not be an absolute path'],
     ['a subPath with ..', { subPath: 'a/../..' }, "unable to provision SubPath `a/../..`: must not contain '..'"],
     ['an unknown volume', { name: 'no' }, 'cannot find volume "no" to mount into container "main"'],
