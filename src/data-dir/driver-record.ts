@@ -21,8 +21,12 @@ export interface DriverRecord {
   readonly registryPort?: number;
   readonly image?: string;
   readonly baseImage?: string;
-  /** Directories of the host. */
+  /** Directories of the host that all pods can mount. */
   readonly mounts: readonly string[];
+  /** Directories of the host for Compose, builds and the files in flags. Earlier releases had them in `mounts`. */
+  readonly projectDirs?: readonly string[];
+  /** The workloads have yet to be granted the paths that they name in `projectDirs`. */
+  readonly adoptsPaths?: true;
   /** "ADDRESS:HOST_PORT:NODE_PORT/PROTOCOL" */
   readonly publish: readonly string[];
   /** Whether the volume was created. A volume that is missing after that is an error, not a new cluster. */
@@ -49,6 +53,8 @@ function decode(fields: Fields): DriverRecord {
     ...(fields.has('image') && { image: fields.string('image') }),
     ...(fields.has('baseImage') && { baseImage: fields.string('baseImage') }),
     mounts: fields.strings('mounts'),
+    ...(fields.has('projectDirs') && { projectDirs: fields.strings('projectDirs') }),
+    ...(fields.has('adoptsPaths') && { adoptsPaths: true }),
     publish: fields.strings('publish'),
     hasVolume: fields.has('hasVolume'),
   };

@@ -1,8 +1,19 @@
+import { COVERED_DIR } from '../data-dir/driver-shares.ts';
 import { ConfigurationError } from '../utils/errors/configuration-error.ts';
 import { isWithin } from './shared-paths.ts';
 
 /** Written by the engine or by Skiff, which make them again. */
-const transient = ['/dev', '/proc', '/run', '/sys', '/etc/mtab', '/var/cache/skiff', '/var/lib/cni', '/var/lib/skiff'];
+const transient = [
+  '/dev',
+  '/proc',
+  '/run',
+  '/sys',
+  '/etc/mtab',
+  '/var/cache/skiff',
+  '/var/lib/cni',
+  '/var/lib/skiff',
+  COVERED_DIR,
+];
 
 /**
  * The files that pods have added to a container through hostPath volumes, as the outermost paths to copy into its

@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import { DRIVER_HOST_VARIABLE, REGISTRY_PORT_VARIABLE } from '../data-dir/driver-host.ts';
 import type { DriverRecord } from '../data-dir/driver-record.ts';
+import { COVERED_DIR, type DriverShares, SHARES_VARIABLE } from '../data-dir/driver-shares.ts';
 import { systemDataDir } from '../data-dir/paths.ts';
 import { formatPort, type PublishedPort } from './ports.ts';
 import { nodePath } from './shared-paths.ts';
@@ -22,6 +23,8 @@ export interface ContainerSpec {
   readonly isPodman: boolean;
   readonly image: { readonly name: string; readonly id: string };
   readonly mounts: readonly string[];
+  /** Those that are kept from pods, and the user's home directory. */
+  readonly projectDirs?: { readonly dirs: readonly string[]; readonly home: string };
   readonly ports: readonly PublishedPort[];
   /** The client passes the values from its own environment, so a proxy's password is in no command line. */
   readonly variables: Readonly<Record<string, string>>;
@@ -30,12 +33,29 @@ export interface ContainerSpec {
 /** --mount is a line of CSV. */
 const csvField = (text: string) => (/[",\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text);
 
+const mountFlag = (...fields: string[]) => `--mount=${fields.map(csvField).join()}`;
+
+/** src/host/project-dirs has the layout. */
+function projectDirFlags({ projectDirs, mounts }: ContainerSpec): string[] {
+  if (!projectDirs?.dirs.length) return [];
+  const { dirs, home } = projectDirs;
+  const shares: DriverShares = { projectDirs: dirs.map(nodePath), mounts: mounts.map(nodePath), home: nodePath(home) };
+  return [
+    ...dirs.flatMap((dir) => [
+      mountFlag('type=bind', `source=${dir}`, `target=${COVERED_DIR}${nodePath(dir)}`),
+      mountFlag('type=tmpfs', `target=${nodePath(dir)}`),
+    ]),
+    `--env=${SHARES_VARIABLE}=${JSON.stringify(shares)}`,
+  ];
+}
+
 /** Podman mounts volumes with nosuid and nodev, which would apply to the images in it. */
 export const volumeFlag = ({ container }: DriverRecord, isPodman: boolean): string =>
   `--volume=${container}:${systemDataDir}${isPodman ? ':suid,exec,dev' : ''}`;
 
 /** For `create`, without the name. */
-export function containerArgs({ record, isPodman, image, mounts, ports, variables }: ContainerSpec) {
+export function containerArgs(spec: ContainerSpec) {
+  const { record, isPodman, image, mounts, ports, variables } = spec;
   const flags = [
     `--label=${CLUSTER_LABEL}=${record.id}`,
     `--label=${PORTS_LABEL}=${ports.map(formatPort).join(' ')}`,
@@ -51,7 +71,8 @@ export function containerArgs({ record, isPodman, image, mounts, ports, variable
     volumeFlag(record, isPodman),
     // Rootless Podman's default, pasta, would copy the host's address.
     ...(isPodman ? ['--network=bridge', '--http-proxy=false', '--systemd=false'] : []),
-    ...mounts.map((dir) => `--mount=${['type=bind', `source=${dir}`, `target=${nodePath(dir)}`].map(csvField).join()}`),
+    ...projectDirFlags(spec),
+    ...mounts.map((dir) => mountFlag('type=bind', `source=${dir}`, `target=${nodePath(dir)}`)),
     ...ports.map((port) => `--publish=${formatPort(port)}`),
     ...Object.keys(variables).map((name) => `--env=${name}`),
     ...(record.registryPort ? [`--env=${REGISTRY_PORT_VARIABLE}=${record.registryPort}`] : []),

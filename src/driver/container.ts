@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type DriverRecord, writeDriverRecord } from '../data-dir/driver-record.ts';
+import { COVERED_DIR } from '../data-dir/driver-shares.ts';
 import { Fields } from '../data-dir/files.ts';
 import { commandFor } from '../data-dir/invocation.ts';
 import { ConfigurationError } from '../utils/errors/configuration-error.ts';
@@ -21,7 +22,7 @@ import {
 import { Engine } from './engine.ts';
 import { CACHE_DIR, EXTRA_CA_FILE } from './extra-ca.ts';
 import { type PublishedPort, parsePublish } from './ports.ts';
-import { nodePath } from './shared-paths.ts';
+import { isWithin, nodePath } from './shared-paths.ts';
 
 export interface DriverCluster {
   /** On the host. It holds the record and a kubeconfig. */
@@ -74,9 +75,12 @@ export async function findContainer(
     image: { name: labels.string(IMAGE_LABEL), id: fields.string('Image') },
     digest: labels.string(SPEC_LABEL),
     ports: labels.string(PORTS_LABEL).split(' ').map(parsePublish),
-    mounts: fields.objects('Mounts').map((mount) => mount.string('Destination')),
+    // Podman does not list the tmpfs at a project directory's own path.
+    mounts: fields.objects('Mounts').map((mount) => uncovered(mount.string('Destination'))),
   };
 }
+
+const uncovered = (path: string) => (isWithin(path, COVERED_DIR) ? path.slice(COVERED_DIR.length) : path);
 
 export const hasVolume = async (cluster: DriverCluster): Promise<boolean> =>
   (await inspect(cluster, 'volume', cluster.record.container)) !== undefined;
@@ -118,7 +122,8 @@ export async function startContainer(
     }
     if (leftover) await engine.run(['rm', leftover.id]);
     if (old) {
-      const paths = pathsToCarryOver(await engine.run(['diff', old.id]), old.mounts, spec.mounts.map(nodePath));
+      const mounts = [...spec.mounts, ...(spec.projectDirs?.dirs ?? [])].map(nodePath);
+      const paths = pathsToCarryOver(await engine.run(['diff', old.id]), old.mounts, mounts);
       const id = (await create(nextName(cluster))).trim();
       if (paths.length > 0) await copyPaths(engine, old.id, id, paths);
       await engine.run(['rm', old.id]);

@@ -8,6 +8,7 @@ import { clusterSelector, commandFor, skiffCommand } from '../data-dir/invocatio
 import { ConfigurationError } from '../utils/errors/configuration-error.ts';
 import { type DriverCluster, findContainer } from './container.ts';
 import { CLUSTER_LABEL, volumeFlag } from './container-spec.ts';
+import { hiddenDirs, readableDirs } from './project-dirs.ts';
 import { mountFlags, nodePath } from './shared-paths.ts';
 
 const MAX_CAPTURED_BYTES = 4 << 20;
@@ -21,6 +22,8 @@ export interface ExecOptions {
   readonly output?: number | 'capture';
   readonly errors?: 'capture';
   readonly workdir?: string;
+  /** It sees the project directories, in a mount namespace of its own. It must not start a node. */
+  readonly readsFiles?: boolean;
   /** Runs in place of skiff-node, in the cluster's container. */
   readonly program?: readonly string[] | undefined;
   /** The user's variables, for Compose files and builds. */
@@ -58,14 +61,16 @@ export async function execInNode(
   const host: DriverHost = {
     command: skiffCommand(),
     selector: clusterSelector(cluster),
-    shared: mounts.map(nodePath),
+    shared: readableDirs(cluster.record).map(nodePath),
     mountFlags: mountFlags(mounts),
     home: nodePath(resolveSymlinks(homedir())),
     env,
     onInputEnd: tty || input !== undefined ? '' : 'SIGTERM',
   };
-  const flags = [...(tty ? ['--tty'] : []), ...(workdir ? [`--workdir=${workdir}`] : [])];
-  const child = cluster.engine.spawn([...execArgs(cluster, target, flags, options.program), ...args], {
+  const hidden = options.readsFiles && 'container' in target ? hiddenDirs(cluster.record).map(nodePath) : [];
+  const wrapper = hidden.length > 0 ? ['with-project-dirs', ...hidden, '--', workdir ?? '/'] : [];
+  const flags = [...(tty ? ['--tty'] : []), ...(workdir && hidden.length === 0 ? [`--workdir=${workdir}`] : [])];
+  const child = cluster.engine.spawn([...execArgs(cluster, target, flags, options.program), ...wrapper, ...args], {
     stdio: [tty ? 0 : (input ?? 'pipe'), output === 'capture' ? 'pipe' : (output ?? 1), errors ? 'pipe' : 2],
     env: { ...process.env, [DRIVER_HOST_VARIABLE]: JSON.stringify(host), DOCKER_CLI_HINTS: 'false' },
   });

@@ -29,13 +29,18 @@ export const isNamed = ({ hostname }: DriverRecord): boolean => hostname !== 'sk
 /** The user's default and named clusters of the container driver. */
 export const driverDataDirs = () => namedDataDirs().filter(({ dataDir }) => existsSync(driverRecordFile(dataDir)));
 
-/** Writes nothing. */
-export async function newRecord(driver: EngineName, name: string | undefined): Promise<DriverRecord> {
+/** Writes nothing. With `hasMounts`, the user has chosen what to share. */
+export async function newRecord(
+  driver: EngineName,
+  name: string | undefined,
+  hasMounts = false,
+): Promise<DriverRecord> {
   const named = name !== undefined && name !== DEFAULT_CLUSTER;
   const taken = driverDataDirs().flatMap(({ dataDir }) => readDriverRecord(dataDir)?.ordinal ?? []);
   const ordinal = await chooseOrdinal(named, taken, probePort);
   const id = randomBytes(16).toString('hex');
   const hostname = named ? `skiff-${name}` : 'skiff';
+  const defaults = defaultMounts(resolveSymlinks(homedir()), resolveSymlinks(process.cwd()));
   return {
     driver,
     id,
@@ -43,7 +48,8 @@ export async function newRecord(driver: EngineName, name: string | undefined): P
     hostname,
     ordinal,
     securePort: defaultSettings.securePort + ordinal,
-    mounts: defaultMounts(resolveSymlinks(homedir()), resolveSymlinks(process.cwd())).filter((dir) => existsSync(dir)),
+    mounts: [],
+    projectDirs: hasMounts ? [] : defaults.filter((dir) => existsSync(dir)),
     publish: [],
     hasVolume: false,
   };

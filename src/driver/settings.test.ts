@@ -41,6 +41,10 @@ describe('withFlags', () => {
       mounts: ['/srv/a'],
       publish: stored.publish,
     });
+    const hidden = { ...stored, mounts: [], projectDirs: ['/home/dev'] };
+    expect(withFlags(hidden, { mounts: ['/srv/a'] }, false).projectDirs).toEqual(['/home/dev']);
+    expect(withFlags(hidden, { mounts: [''] }, false).projectDirs).toEqual([]);
+    expect(() => withFlags(hidden, { mounts: [''] }, true)).toThrow('stop it first');
     expect(withFlags(stored, { mounts: [''], publish: [''] }, false)).toMatchObject({ mounts: [], publish: [] });
   });
 

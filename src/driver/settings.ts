@@ -65,11 +65,14 @@ export function withFlags(stored: DriverRecord, flags: DriverFlags, running: boo
     );
   const mounts = flags.mounts?.filter(Boolean);
   mounts?.forEach(checkMount);
+  // A stopped cluster of an earlier release has its defaults in `mounts`, which the flag replaces.
+  const projectDirs = flags.mounts?.includes('') ? [] : (stored.projectDirs ?? (running ? undefined : []));
   const record = {
     ...stored,
     image: (flags.image ?? stored.image) || undefined,
     baseImage: (flags.baseImage ?? stored.baseImage) || undefined,
     mounts: mounts ? outermost(mounts) : stored.mounts,
+    ...(mounts && { projectDirs }),
     publish: flags.publish?.filter(Boolean).map(parsePublish).map(formatPort) ?? stored.publish,
     securePort: flags.securePort ?? stored.securePort,
     registryPort: flags.serverFlags?.some(isRegistryPort)
@@ -78,7 +81,9 @@ export function withFlags(stored: DriverRecord, flags: DriverFlags, running: boo
   };
   if (record.image && flags.baseImage)
     throw new ConfigurationError('--base-image is for building the node image, but --image names one: add --image="".');
-  const changed = settingFlags.filter(([key]) => JSON.stringify(record[key]) !== JSON.stringify(stored[key]));
+  const textOf = (one: DriverRecord, key: keyof DriverRecord) =>
+    JSON.stringify(key === 'mounts' ? [one.mounts, one.projectDirs ?? []] : one[key]);
+  const changed = settingFlags.filter(([key]) => textOf(record, key) !== textOf(stored, key));
   if (running && changed.length > 0)
     throw new ConfigurationError(
       `The cluster runs with another ${changed.map(([, flag]) => flag).join(' and ')}. To change that, stop it first: skiff down.`,

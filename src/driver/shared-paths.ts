@@ -1,12 +1,13 @@
 // The host's directories that the container sees, and the paths under which it sees them.
 import { posix } from 'node:path';
+import { COVERED_DIR } from '../data-dir/driver-shares.ts';
 import { shellQuote } from '../data-dir/invocation.ts';
 import { ConfigurationError } from '../utils/errors/configuration-error.ts';
 
 /** A directory of the host at, above or below one of these would hide the node's own files. */
 const nodeDirectories = [
   ...['/bin', '/dev', '/etc', '/lib', '/lib64', '/proc', '/run', '/sbin', '/sys', '/usr'],
-  ...['/var/cache/skiff', '/var/lib/skiff', '/var/run'],
+  ...['/var/cache/skiff', '/var/lib/skiff', '/var/run', COVERED_DIR],
 ];
 
 export const isWithin = (path: string, dir: string): boolean =>

@@ -1,4 +1,5 @@
 import { existsSync, statSync } from 'node:fs';
+import { homedir } from 'node:os';
 import { type EngineName, readDriverRecord, writeDriverRecord } from '../data-dir/driver-record.ts';
 import { resolveSymlinks } from '../data-dir/files.ts';
 import { commandFor, shellQuote } from '../data-dir/invocation.ts';
@@ -28,6 +29,7 @@ import { forwarderStatus, startForwarder, stopForwarder } from './forwarder-cont
 import { copyKubeconfig, createHostDir, isNamed, newRecord } from './host-dir.ts';
 import { ensureNodeImage, nodeImageName } from './node-image.ts';
 import { LOOPBACK, planPorts, probePort } from './ports.ts';
+import { hiddenDirs, PROJECT_DIRS_LABEL, readableDirs, withProjectDirs } from './project-dirs.ts';
 import { type DriverFlags, portFlags, withFlags } from './settings.ts';
 
 export interface DriverRequest {
@@ -49,7 +51,11 @@ export async function planCluster({ dataDir, name, driver, flags, info: known }:
     if (!statSync(dir, { throwIfNoEntry: false })) throw new ConfigurationError(`--mount ${dir}: it does not exist.`);
   const stored = readDriverRecord(dataDir);
   const container = stored && (await findContainer(driverCluster(dataDir, stored)));
-  const record = withFlags(stored ?? (await newRecord(driver, name)), flags, isActive(container));
+  const record = withFlags(
+    stored ?? (await newRecord(driver, name, flags.mounts !== undefined)),
+    flags,
+    isActive(container),
+  );
   return { cluster: driverCluster(dataDir, record), stored, container, info };
 }
 
@@ -69,8 +75,10 @@ export async function up(
   const cluster = started ? await start(request, plan) : plan.cluster;
   const target = { container: cluster.record.container };
   const { code } = await execInNode(cluster, target, ['up', ...portFlags(cluster.record), ...args]);
+  // A workload that cannot start without its files may be why `up` has failed.
+  const adoption = cluster.record.adoptsPaths ? await adoptPaths(cluster) : 0;
   // The container keeps running: its logs tell why, and what did start may be of use.
-  if (code !== 0) return code;
+  if (code !== 0 || adoption !== 0) return code || adoption;
   const paths = clusterPaths(dataDir);
   // The first `up` may have been interrupted after the container had started.
   const isFresh = started || !existsSync(paths.adminKubeconfig);
@@ -92,35 +100,55 @@ export async function up(
 
 async function start({ name, progress }: DriverRequest, plan: Awaited<ReturnType<typeof planCluster>>) {
   const { info, stored, container } = plan;
-  const { dataDir, record, engine } = plan.cluster;
+  const { dataDir, record: asked, engine } = plan.cluster;
   // It would know the previous container's ports.
   await stopForwarder(dataDir);
-  const { ports, notes } = await planPorts({ ...record, named: isNamed(record), rootless: info.rootless }, probePort);
-  const image = await ensureNodeImage(engine, record, progress);
-  const mounts = record.mounts.filter((dir) => existsSync(dir));
-  const gone = record.mounts
-    .filter((dir) => !mounts.includes(dir))
-    .map((dir) => `${dir} is gone, and no longer shared.`);
+  const { ports, notes } = await planPorts({ ...asked, named: isNamed(asked), rootless: info.rootless }, probePort);
+  const image = await ensureNodeImage(engine, asked, progress);
+  const home = resolveSymlinks(homedir());
+  const { record, notes: shareNotes } = await planShares(plan.cluster, image.id, home);
   const { variables: proxies, notes: proxyNotes } = proxyVariables(process.env);
   const { SKIFF_HELM_MIRROR } = process.env;
   const ca = extraCa(process.env);
   const variables = { ...proxies, ...ca.variables, ...(SKIFF_HELM_MIRROR && { SKIFF_HELM_MIRROR }) };
-  for (const note of [...notes, ...gone, ...proxyNotes, ...ca.notes]) progress.say(`Warning: ${note}`);
+  for (const note of [...notes, ...shareNotes, ...proxyNotes, ...ca.notes]) progress.say(`Warning: ${note}`);
   const previous = driverCluster(dataDir, stored ?? { ...record, publish: [] });
   if (!stored) createHostDir(previous, name);
   return progress.step(`Container ${record.container} (${engine.name})`, async () => {
     const { record: before } = await ensureVolume(previous);
-    const cluster = driverCluster(dataDir, { ...record, mounts, hasVolume: before.hasVolume });
+    const cluster = driverCluster(dataDir, { ...record, hasVolume: before.hasVolume });
+    const projectDirs = { dirs: hiddenDirs(record), home };
     await startContainer(
       cluster,
       container,
-      { record, isPodman: info.isPodman, image, mounts, ports, variables },
+      { record, isPodman: info.isPodman, image, mounts: record.mounts, projectDirs, ports, variables },
       ca.certificates,
     );
     // Only now, so that a flag with which the container cannot start is not stored.
     writeDriverRecord(dataDir, cluster.record);
     return cluster;
   });
+}
+
+/** The record with the directories that a container of this image gets. */
+async function planShares({ engine, record: asked }: DriverCluster, image: string, home: string) {
+  const format = `--format={{index .Config.Labels "${PROJECT_DIRS_LABEL}"}}`;
+  const imageHides = (await engine.run(['image', 'inspect', format, image])).trim() === 'hidden';
+  const notes = readableDirs(asked)
+    .filter((dir) => !existsSync(dir))
+    .map((dir) => `${dir} is gone, and no longer shared.`);
+  if (!imageHides && hiddenDirs(asked).length > 0)
+    notes.push(`The node image is of an earlier release, so pods can reach ${hiddenDirs(asked).join(' and ')}.`);
+  const present = { mounts: asked.mounts.filter(existsSync), projectDirs: asked.projectDirs?.filter(existsSync) };
+  return { record: withProjectDirs({ ...asked, ...present }, home, imageHides), notes };
+}
+
+/** Until this has run, the pods that name such a path wait. */
+async function adoptPaths(cluster: DriverCluster): Promise<number> {
+  const target = { container: cluster.record.container };
+  const { code } = await execInNode(cluster, target, ['skiff', 'driver', 'adopt'], { readsFiles: true });
+  if (code === 0) writeDriverRecord(cluster.dataDir, { ...cluster.record, adoptsPaths: undefined });
+  return code;
 }
 
 async function requireReachable({ engine, record }: DriverCluster, kubeconfig: string): Promise<void> {
@@ -156,6 +184,9 @@ function describe(cluster: DriverCluster, container: Container | undefined): str
       .map(({ hostPort }) => `${scheme}://localhost${hostPort === nodePort ? '' : `:${hostPort}`}`);
   return [
     `Ingress: ${[...url('http', 80), ...url('https', 443)].join(' and ')}.`,
+    ...(hiddenDirs(record).length > 0
+      ? [`Compose and builds can use ${hiddenDirs(record).join(', ')}. Pods get only the paths that a project names.`]
+      : []),
     record.mounts.length > 0
       ? `Shared with the nodes, read-write: ${record.mounts.join(', ')}. To share less: ${commandFor(cluster, 'down')} && ${commandFor(cluster, 'up --mount DIR')} (--mount= for nothing).`
       : 'No directory is shared with the nodes (see --mount).',

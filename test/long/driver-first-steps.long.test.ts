@@ -28,7 +28,7 @@ test.skipIf(reason)(
 
     const output = await host.sh(`skiff up --driver podman --base-image ${BASE_IMAGE}`);
     expect(output).toContain('✓ Node image');
-    expect(output).toMatch(/Shared with the nodes, read-write: \S+\/home\. To share less: .* up --mount DIR/);
+    expect(output).toMatch(/Compose and builds can use \S+\/home\. Pods get only the paths that a project names/);
     await host.sh(`skiff image load ${busybox}
     kubectl create deployment web --image=busybox:1.36 -- httpd -f -p 8080 -h /etc
     kubectl expose deployment web --type=LoadBalancer --port=8080

@@ -100,9 +100,7 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl() ?? whyNoHelm())('the contain
       const output = await sh(`skiff up --registry ${host.user === 'root' ? create : `--base-image ${BASE_IMAGE}`}`);
       expect(output).toContain('✓ Node image');
       expect(output).toContain('https://127.0.0.1:6443, context "skiff"');
-      expect(output).toMatch(
-        /Shared with the nodes, read-write: \/\S+\. To share less: skiff down && skiff up --mount DIR/,
-      );
+      expect(output).toMatch(/Compose and builds can use \/\S+\. Pods get only the paths that a project names/);
       await sh(`skiff image load ${busybox} --tag busybox:1.36
         skiff kubectl create deployment web --image=busybox:1.36 --replicas=3 -- httpd -f -p 8080 -h /etc
         skiff kubectl expose deployment web --port=8080
@@ -152,7 +150,8 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl() ?? whyNoHelm())('the contain
       const serve = `http.createServer(({ url }, out) => fs.createReadStream("." + url).pipe(out)).listen(${HELM_MIRROR_PORT}, "127.0.0.1")`;
       await sh(`mkdir ${target}; cp ${findProgram(helmProgram)} ${target}/helm; tar -c ${target} | gzip -1 >${archive}
         sha256sum ${archive} >${archive}.sha256sum
-        ${engine} exec --detach --workdir "$PWD" $(${engine} ps -q) node -e '${serve}'
+        for file in ${archive}*; do ${engine} cp $file $(${engine} ps -q):/var/cache/skiff/tmp/; done
+        ${engine} exec --detach --workdir /var/cache/skiff/tmp $(${engine} ps -q) node -e '${serve}'
         skiff addon enable helm`);
       const chart = await chartArchive('made', '1.0.0', {
         'templates/a.yaml': '{apiVersion: v1, kind: ConfigMap, metadata: {name: made}}',

@@ -117,10 +117,19 @@ describe.skipIf(skip)("Debian 12's containerd 1.6 and crun", () => {
     expect(JSON.parse(stdout).Runtime.Name).toBe('io.containerd.other.v2');
   });
 
+  it('refuses a read-only mount whose submounts a handler would leave writable', async () => {
+    const [mounts, volumes] = mountOf({ hostPath: { path: nestedMount() } }, { readOnly: true });
+    await createPod(cluster, 'submounts', { image, ...mounts }, { ...volumes, runtimeClassName: 'other' });
+    await eventually(async () =>
+      expect(await get('pod/submounts', '..waiting.message')).toContain('would be writable'),
+    );
+    await kubectl('delete pod/submounts');
+  });
+
   it('refuses what this runtime would ignore', async () => {
     const [mounts, volumes] = mountOf({ emptyDir: {} }, { readOnly: true, recursiveReadOnly: 'Enabled' });
     await createPod(cluster, 'a', { image }, { hostUsers: false });
-    await createPod(cluster, 'b', { image, ...mounts }, volumes);
+    await createPod(cluster, 'b', { image, ...mounts }, { ...volumes, runtimeClassName: 'other' });
     await createPod(cluster, 'c', { image }, { securityContext: { supplementalGroupsPolicy: 'Strict' } });
     await kubectl('wait pods a b c --for=jsonpath={.status.phase}=Failed');
     expect(await get('pods a b c', '.items[*].status.reason')).toBe(

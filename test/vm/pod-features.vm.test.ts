@@ -150,7 +150,7 @@ test("a corrupted record of a pod's host IDs is restored from its sandbox", asyn
 test('a recursive read-only mount covers the mounts below it', async () => {
   await cluster.sh('mkdir -p /srv/tree/below; mount -t tmpfs tmpfs /srv/tree/below');
   const volumeMounts = [
-    { name: 'data', mountPath: '/plain', readOnly: true },
+    { name: 'data', mountPath: '/plain', readOnly: true, recursiveReadOnly: 'Disabled' },
     { name: 'data', mountPath: '/recursive', readOnly: true, recursiveReadOnly: 'Enabled' },
   ];
   await cluster.run(mounting('rro', { hostPath: { path: '/srv/tree' } }, { volumeMounts }));

@@ -3,7 +3,7 @@ import { readDriverRecord } from '../../data-dir/driver-record.ts';
 import { realClock } from '../../utils/async/clock.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
 
-/** The two ends of the container driver's port forwarding. `skiff up` starts them. */
+/** The container driver's own processes. `skiff up` starts them. */
 export function driverCommand(): Command {
   const driver = new Command('driver').description('Processes of the container driver');
   driver
@@ -35,5 +35,14 @@ export function driverCommand(): Command {
       await serveTunnel(process.stdin, process.stdout, await nodeAddresses());
       process.exit(0);
     });
+  const projectDirs = () => import('./driver-project-dirs.ts');
+  driver
+    .command('hide [up-flags...]')
+    .description('Keep the project directories from pods')
+    .action(async (flags: string[]) => (await projectDirs()).hide(flags));
+  driver
+    .command('adopt')
+    .description('Grant the workloads the paths that they name in project directories')
+    .action(async () => (await projectDirs()).adopt());
   return driver;
 }

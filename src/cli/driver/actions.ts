@@ -76,6 +76,7 @@ async function composeUp(cluster: DriverCluster, command: Command): Promise<numb
     workdir: usesCwd ? sharedPath(cluster, '.') : undefined,
     input: readsInput || (command.name() === 'run' && !(process.stdin.isTTY && process.stdout.isTTY)) ? 0 : undefined,
     env: await composeEnvironment(command),
+    readsFiles: true,
   };
   const target = await runningTarget(cluster);
   if (!(await forwarderStatus(cluster.dataDir))) await startForwarder(cluster.dataDir);
@@ -93,5 +94,6 @@ export async function runAction(name: string, route: 'node' | 'volume' | 'own', 
   if (own) return own(cluster, command);
   const target = await (route === 'volume' ? volumeTarget(cluster, consoleProgress()) : runningTarget(cluster));
   const input = name === 'node exec' && !process.stdin.isTTY ? 0 : undefined;
-  return (await execInNode(cluster, target, inNode(cluster, command), { input })).code;
+  return (await execInNode(cluster, target, inNode(cluster, command), { input, readsFiles: name === 'explain denied' }))
+    .code;
 }

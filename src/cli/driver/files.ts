@@ -24,6 +24,7 @@ import { type DriverCluster, ensureVolume } from '../../driver/container.ts';
 import { withImageArchive } from '../../driver/engine-images.ts';
 import { execInNode, runningTarget, scratchPath } from '../../driver/exec.ts';
 import { createHostDir } from '../../driver/host-dir.ts';
+import { readableDirs } from '../../driver/project-dirs.ts';
 import { isShared, mountFlags, nodePath, notSharedMessage } from '../../driver/shared-paths.ts';
 import { type DriverRequest, planCluster } from '../../driver/up.ts';
 import { volumeTarget } from '../../driver/volume-target.ts';
@@ -40,7 +41,7 @@ import { buildEnvironment } from './logins.ts';
 export function sharedPath(cluster: DriverCluster, given: string): string {
   const path = resolveSymlinks(given);
   const { mounts } = cluster.record;
-  if (isShared(path, mounts)) return nodePath(path);
+  if (isShared(path, readableDirs(cluster.record))) return nodePath(path);
   const dir = statSync(path, { throwIfNoEntry: false })?.isDirectory() ? path : dirname(path);
   throw new ConfigurationError(
     notSharedMessage(dir, mountFlags(mounts), (subcommand) => commandFor(cluster, subcommand)),
@@ -169,7 +170,7 @@ export async function buildImage(cluster: DriverCluster, command: Command): Prom
   const copies = new Map<string, string>();
   const path = (given: string): string => {
     const file = resolveSymlinks(given);
-    if (isShared(file, record.mounts)) return nodePath(file);
+    if (isShared(file, readableDirs(record))) return nodePath(file);
     const inContext = relative(context, file).split(sep);
     if (file !== context && inContext[0] !== '..' && resolve(context, ...inContext) === file)
       return posix.join(path(context), ...inContext);
@@ -190,7 +191,7 @@ export async function buildImage(cluster: DriverCluster, command: Command): Prom
   const env = await buildEnvironment(command, context);
   try {
     for (const [file, copy] of copies) await engine.run(['cp', file, `${target.container}:${copy}`]);
-    return (await execInNode(cluster, target, ['skiff', ...args], { env })).code;
+    return (await execInNode(cluster, target, ['skiff', ...args], { env, readsFiles: true })).code;
   } finally {
     if (copies.size > 0)
       await engine.run(['exec', target.container, 'rm', '-rf', '--one-file-system', ...copies.values()]);

@@ -15,7 +15,7 @@ export function addDriverFlags(command: Command, defaultDriver: string): Command
     new Option('--base-image <name>', 'Debian image with Node.js to build it from (default: node:24-trixie-slim)'),
     repeatedOption(
       '--mount <dir>',
-      'Share a directory with the nodes, instead of the home and working directories (repeatable)',
+      'Share a directory with all pods; a new cluster then leaves out the home and working directories (repeatable)',
     ),
     repeatedOption(
       '--publish <port>',

@@ -12,6 +12,7 @@ import {
   pluginStateDirs,
   standardPaths,
 } from '../../host/node-paths/standard-paths.ts';
+import { projectDirHook } from '../../host/project-dirs/host-paths.ts';
 import { recordExternalRuntime } from '../../host/teardown/external-runtime.ts';
 import { runtimeDirs } from '../../host/teardown/runtime-dirs.ts';
 import type { LoadedKubeletConfig } from '../../kubelet/config/load.ts';
@@ -129,7 +130,11 @@ export async function startNodeKubelet(
       csi: csi.volumes,
       sized: sized.pods,
       places: hostPaths,
-      hostPathHooks: { companions: (path) => companionMounts(paths, hostPaths, path), ensurePropagation },
+      hostPathHooks: {
+        companions: (path) => companionMounts(paths, hostPaths, path),
+        reach: projectDirHook(),
+        ensurePropagation,
+      },
       localVolumesDir: paths.localVolumes,
     }),
     devices: { plugins, runDir: paths.containerd.runDir, cdiDir, hostPaths },

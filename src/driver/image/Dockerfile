@@ -20,5 +20,7 @@ RUN chmod -R a+rX . \
 # /root and /tmp may be directories of the host.
 ENV HOME=/var/cache/skiff TMPDIR=/var/cache/skiff/tmp
 WORKDIR /
+# The entry point keeps the project directories from pods.
+LABEL dev.skiff.project-dirs=hidden
 ENTRYPOINT ["tini", "--", "skiff-node"]
 CMD ["boot"]

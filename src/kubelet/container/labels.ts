@@ -22,6 +22,8 @@ export const annotations = {
   hostIds: 'skiff.dev/host-ids',
   /** Where on the node the container's termination message is written. */
   terminationMessageFile: 'skiff.dev/termination-message-file',
+  /** The paths of the mounts that are recursively read-only without the CRI knowing, as a JSON list. */
+  recursiveReadOnly: 'skiff.dev/recursive-read-only',
   stopSignal: 'skiff.dev/stop-signal',
   logLimit: 'skiff.dev/log-limit',
 } as const;

@@ -6,26 +6,34 @@ export interface RuntimeFeatures {
   /** Sorted by name; "" is the default handler. */
   readonly handlers: readonly NodeRuntimeHandler[];
   readonly supplementalGroupsPolicy: boolean;
+  /** It ignores CRI's field for recursive read-only mounts, so they go into the OCI spec. */
+  readonly needsRroOption?: boolean;
 }
 
-/** `configured` names the handlers of Skiff's own containerd, because containerd 1.x reports none. */
+/**
+ * containerd 1.x reports no handlers. `configured` names those of Skiff's own containerd, and `withRro` those whose OCI
+ * runtime has recursive read-only mounts.
+ */
 export function runtimeFeatures(
   { runtimeHandlers, features }: ReportedFeatures,
   configured: readonly string[],
+  withRro: readonly string[] = [],
 ): RuntimeFeatures {
-  const handlers = runtimeHandlers.length > 0 ? runtimeHandlers : configured.map((name) => ({ name, features: null }));
+  const names = [...new Set([...configured, ...withRro])];
+  const handlers = runtimeHandlers.length > 0 ? runtimeHandlers : names.map((name) => ({ name, features: null }));
   return {
     handlers: handlers
       .map(({ name, features }) => ({
         name,
         features: {
-          recursiveReadOnlyMounts: features?.recursiveReadOnlyMounts ?? false,
+          recursiveReadOnlyMounts: features?.recursiveReadOnlyMounts ?? withRro.includes(name),
           // crun looks up mount sources as the pod's user, who may not enter the data directory.
           userNamespaces: (features?.userNamespaces ?? false) && !(name === 'crun' && configured.includes(name)),
         },
       }))
       .sort((a, b) => (a.name < b.name ? -1 : 1)),
     supplementalGroupsPolicy: features?.supplementalGroupsPolicy ?? false,
+    ...(withRro.length > 0 && { needsRroOption: true }),
   };
 }
 

@@ -1,6 +1,7 @@
 import { open } from 'node:fs/promises';
 import type { Backoff } from '../../client/backoff.ts';
 import type { Clock, Timer } from '../../utils/async/clock.ts';
+import { jsonParse } from '../../utils/json-parse.ts';
 import type { Logger } from '../../utils/log.ts';
 import { familyOf, type IPFamily } from '../../utils/net/ip.ts';
 import { milliCpuOfQuota, milliCpuOfShares } from '../cgroups/resources.ts';
@@ -396,8 +397,13 @@ function resourcesOf({ resources }: ContainerStatus): RuntimeContainer['resource
   return cpuRequest || cpuLimit || memoryLimit ? { cpuRequest, cpuLimit, memoryLimit } : undefined;
 }
 
-function isolationOf({ mounts, user }: ContainerStatus): Pick<RuntimeContainer, 'user' | 'recursiveReadOnly'> {
-  const recursiveReadOnly = mounts.filter((mount) => mount.recursiveReadOnly).map((mount) => mount.containerPath);
+function isolationOf(status: ContainerStatus): Pick<RuntimeContainer, 'user' | 'recursiveReadOnly'> {
+  const { mounts, user } = status;
+  const edited: string[] = jsonParse(status.annotations[annotations.recursiveReadOnly] ?? '[]');
+  const recursiveReadOnly = [
+    ...mounts.filter((mount) => mount.recursiveReadOnly).map((mount) => mount.containerPath),
+    ...edited,
+  ];
   if (!user?.linux) return { recursiveReadOnly };
   const { uid, gid, supplementalGroups } = user.linux;
   const groups = supplementalGroups.length > 0 && { supplementalGroups: supplementalGroups.map(Number) };

@@ -1,21 +1,24 @@
 import { statSync } from 'node:fs';
 import { chmod, stat } from 'node:fs/promises';
+import { release } from 'node:os';
 import { dirname } from 'node:path';
 import { Readable } from 'node:stream';
 import { pauseImage } from '../../api/contracts/pause-image.ts';
 import type { Clock } from '../../utils/async/clock.ts';
 import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
+import { jsonParse } from '../../utils/json-parse.ts';
 import type { Logger } from '../../utils/log.ts';
 import type { CgroupDriverName } from '../cgroups/driver.ts';
 import { type Containerd, type ContainerdOptions, startContainerd } from '../containerd/containerd.ts';
 import { fillReserve } from '../containerd/disk-reserve.ts';
-import { inspectRuntime, shareCniConfig, socketPath } from '../containerd/external.ts';
+import { inspectRuntime, runtimeConfigText, shareCniConfig, socketPath } from '../containerd/external.ts';
 import { ImageStore } from '../containerd/image-store.ts';
 import { RecoveryGuard } from '../containerd/recovery-guard.ts';
 import { configuredSnapshotter } from '../containerd/snapshotter.ts';
 import { podsWithUnloadedContainers } from '../containerd/unloaded-containers.ts';
 import { CriClient } from '../cri/client.ts';
 import { type RuntimeFeatures, runtimeFeatures } from '../cri/features.ts';
+import { handlersWithRro } from '../cri/rro-option.ts';
 import { hostMachine, packPauseImage } from '../pause/image.ts';
 import { rpcMessage } from '../util/grpc.ts';
 import { hostHasSeLinux } from '../util/selinux.ts';
@@ -96,7 +99,7 @@ async function connectManaged(options: ManagedOptions, clock: Clock, log: Logger
     containerd.detach();
     clients.close();
   };
-  const readFeatures = async () => runtimeFeatures(await clients.cri.features(), ['', ...containerd.handlers]);
+  const readFeatures = () => featuresOf(clients, ['', ...containerd.handlers]);
   const features = await readFeatures();
   // A drop-in may have added handlers. Update the object in place, because its users keep a reference.
   containerd.onRestart(() => {
@@ -134,7 +137,7 @@ async function connectExternal(options: ExternalOptions, clock: Clock, log: Logg
     );
   const clients = await openClients(socketPath(options.socket), clock);
   const { cniConfDir, ...settings } = await inspectRuntime(clients.socket);
-  const features = runtimeFeatures(await clients.cri.features(), []);
+  const features = await featuresOf(clients, []);
   const unshare = options.cniConfDir ? shareCniConfig(options.cniConfDir, cniConfDir, log) : undefined;
   const close = () => {
     unshare?.();
@@ -165,4 +168,11 @@ export async function criReady(cri: CriClient, clock: Clock): Promise<string> {
       await clock.sleep(RETRY);
     }
   }
+}
+
+async function featuresOf({ cri, socket }: { cri: CriClient; socket: string }, configured: readonly string[]) {
+  const reported = await cri.features();
+  if (reported.runtimeHandlers.length > 0) return runtimeFeatures(reported, configured);
+  const config: unknown = jsonParse((await runtimeConfigText(socket)) ?? '{}');
+  return runtimeFeatures(reported, configured, await handlersWithRro(config, release()));
 }

@@ -32,6 +32,7 @@ import { writeHostsFile } from './hosts-file.ts';
 import type { PodIsolation } from './isolation.ts';
 import type { NetworkPolicyHooks } from './network-policy-hooks.ts';
 import { applyProcessLimits, type ProcessLimits, processLimits } from './process-limits.ts';
+import { rroMounts, withRroOption } from './recursive-read-only.ts';
 import { checkRequiredMounts } from './required-mounts.ts';
 import { recordResolvConf } from './resolv-conf-sync.ts';
 import { podLogDir, type SandboxSettings, sandboxConfig } from './sandbox-config.ts';
@@ -138,7 +139,9 @@ export class Executor {
     }
     const limits = await step('CreateContainerConfigError', async () => processLimits(pod, container));
     const unset = await step('CreateContainerConfigError', async () => variablesToUnset(pod, container.name));
-    const config = await step('CreateContainerConfigError', () => this.#containerConfig(request, image, isolation));
+    const { config, rroPaths } = await step('CreateContainerConfigError', () =>
+      this.#containerConfig(request, image, isolation),
+    );
     if (signal.aborted) throw signal.reason;
 
     const id = await step('CreateContainerError', async () => {
@@ -150,6 +153,7 @@ export class Executor {
       );
       if (limits) await this.#limit(request, created, limits);
       if (unset.length > 0) await this.#unset(created, unset);
+      if (rroPaths.length > 0) await this.#makeRecursive(created, rroPaths);
       return created;
     }).catch(async (error: unknown) => {
       const file = config.annotations[annotations.terminationMessageFile];
@@ -201,18 +205,26 @@ export class Executor {
     }
   }
 
-  async #unset(id: string, names: readonly string[]): Promise<void> {
+  #unset(id: string, names: readonly string[]): Promise<void> {
+    return this.#editSpec(id, 'unset environment variables', (spec) => withoutVariables(spec, names));
+  }
+
+  #makeRecursive(id: string, paths: readonly string[]): Promise<void> {
+    return this.#editSpec(id, 'make submounts read-only', (spec) => withRroOption(spec, paths));
+  }
+
+  async #editSpec(id: string, purpose: string, edit: (spec: string) => string): Promise<void> {
     const { cri } = this.#options;
     try {
-      await cri.editSpec(id, (spec) => withoutVariables(spec, names));
+      await cri.editSpec(id, edit);
     } catch (error) {
       await cri.removeContainer(id).catch(ignoreNotFound);
-      throw new Error(`cannot unset environment variables, which needs containerd: ${messageOf(error)}`);
+      throw new Error(`cannot ${purpose}, which needs containerd: ${messageOf(error)}`);
     }
   }
 
   /** Also creates the files and directories that the configuration names. */
-  async #containerConfig(request: ContainerStart, image: Image, isolation: PodIsolation): Promise<ContainerConfig> {
+  async #containerConfig(request: ContainerStart, image: Image, isolation: PodIsolation) {
     const { pod, container, runtime, podIPs, volumes, signal } = request;
     const { deviceEdits, hostIPs, memory, podsDir, resolveEnv, settings } = this.#options;
     await checkRequiredMounts(pod, container, () => this.#options.cri.imageConfiguration(image.id));
@@ -249,7 +261,9 @@ export class Executor {
     await mkdir(logs, { recursive: true });
     const deferred =
       control?.deferCommand && deferredCommand(config, await this.#options.cri.imageConfiguration(image.id));
-    return applyEdits({ ...config, ...deferred }, edits);
+    const rro = rroMounts(mounts, isolation);
+    const annotated = { ...config, annotations: { ...config.annotations, ...rro.annotations } };
+    return { config: applyEdits({ ...annotated, ...deferred }, edits), rroPaths: rro.paths };
   }
 
   async #postStart({ pod, container, podIPs, signal }: ContainerStart, id: string): Promise<void> {

@@ -4,14 +4,13 @@ import { handlerSupports } from '../cri/features.ts';
 import type { IdMapping, Mount } from '../cri/types.ts';
 import type { NodeSupport } from '../support/node-support.ts';
 import type { ContainerMount } from '../volumes/types.ts';
+import { type RecursionSupport, recursionOf } from './recursive-read-only.ts';
 import type { UserNamespaces } from './user-namespaces.ts';
 
 /** How this node isolates one pod, beyond what the pod's spec says. */
-export interface PodIsolation {
+export interface PodIsolation extends RecursionSupport {
   /** Set for `hostUsers: false`. */
   readonly idMapping: IdMapping | undefined;
-  /** The pod's runtime handler has recursive read-only mounts. */
-  readonly recursiveReadOnly: boolean;
   /** Containers get SELinux labels. */
   readonly seLinux: boolean;
   /** Localhost seccomp profiles are named relative to it. */
@@ -36,6 +35,7 @@ export async function podIsolation(options: IsolationOptions, pod: Pod, handler:
   return {
     idMapping: isUserNamespaced ? await userNamespaces.mapping(podUid(pod)) : undefined,
     recursiveReadOnly: handlerSupports(support.runtime, handler, 'recursiveReadOnlyMounts'),
+    needsRroOption: support.runtime.needsRroOption,
     seLinux: support.seLinux === 'applied',
     seccompDir,
     seccompDefault,
@@ -43,11 +43,12 @@ export async function podIsolation(options: IsolationOptions, pod: Pod, handler:
 }
 
 /** In a user namespace, an idmapped mount shows files with the owners that they have on the host. */
-export function criMount(mount: ContainerMount, { idMapping, recursiveReadOnly, seLinux }: PodIsolation): Mount {
-  const { recursiveReadOnly: mode, relabel, keepsHostIds, ...rest } = mount;
+export function criMount(mount: ContainerMount, isolation: PodIsolation): Mount {
+  const { idMapping, seLinux } = isolation;
+  const { recursiveReadOnly: _mode, hasSubmounts: _hasSubmounts, relabel, keepsHostIds, ...rest } = mount;
   return {
     ...rest,
-    ...((mode === 'Enabled' || (mode === 'IfPossible' && recursiveReadOnly)) && { recursiveReadOnly: true }),
+    ...(recursionOf(mount, isolation) === 'CRI' && { recursiveReadOnly: true }),
     ...(seLinux && relabel && { selinuxRelabel: true }),
     ...(idMapping && !keepsHostIds && { uidMappings: [idMapping], gidMappings: [idMapping] }),
   };

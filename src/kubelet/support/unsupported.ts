@@ -65,7 +65,7 @@ export function checkContainerSupport(
     return unsupported(
       'RecursiveReadOnly',
       of('recursiveReadOnly: Enabled'),
-      'it needs containerd 2.0 with runc 1.1 or crun 1.8.6, or use IfPossible',
+      'it needs Linux 5.12 with runc 1.1 or crun 1.8.6, or use IfPossible',
     );
   if (container.lifecycle?.stopSignal)
     return unsupported('StopSignal', of('lifecycle.stopSignal'), 'set STOPSIGNAL in the image');

@@ -1,5 +1,5 @@
 import { lstat, stat } from 'node:fs/promises';
-import { isAbsolute, join, normalize, relative, resolve } from 'node:path';
+import { dirname, isAbsolute, join, normalize, relative, resolve } from 'node:path';
 import type { Pod, VolumeMount } from '../../api/core/v1.gen.ts';
 import type { AnyContainer } from '../../api/helpers/pod-containers.ts';
 import { quote } from '../../schema/messages/quote.ts';
@@ -54,6 +54,7 @@ export async function containerMounts(input: ContainerMountsInput): Promise<Cont
     if (nested.warning) warnings.push(nested.warning);
   }
   mounts.push(...all.slice(own.length));
+  for (const [i, mount] of mounts.entries()) mounts[i] = await withSubmounts(input, mount);
   const devices = (spec.volumeDevices ?? []).map(({ name, devicePath }): ContainerDevice => {
     const volume = input.volumes.get(name);
     if (!volume?.isBlock)
@@ -61,6 +62,22 @@ export async function containerMounts(input: ContainerMountsInput): Promise<Cont
     return { hostPath: volume.path, containerPath: devicePath, permissions: volume.readOnly ? 'r' : 'mrw' };
   });
   return { mounts, devices, ...(warnings.length > 0 && { warnings }) };
+}
+
+function asConfigError(error: unknown): never {
+  throw new ContainerConfigError(messageOf(error));
+}
+
+async function withSubmounts({ mounter, podsDir, volumes }: ContainerMountsInput, mount: ContainerMount) {
+  const { hostPath, readonly } = mount;
+  // The atomic writer's volumes have none, and nearly every pod has one of those.
+  const isWritten = [...volumes.values()].some(({ path, writer }) => path === hostPath && writer === 'kubelet');
+  if (!readonly || isWritten) return mount;
+  // A stat of a volume's own mount point would block while its file server is down.
+  const points = isWithin(podsDir, hostPath)
+    ? (await mounter.mountsBelow(dirname(hostPath))).filter((point) => isWithin(hostPath, point))
+    : await mounter.mountsBelow(hostPath);
+  return points.some((point) => point !== hostPath) ? { ...mount, hasSubmounts: true } : mount;
 }
 
 /** The container's own mounts take precedence. */
@@ -86,15 +103,12 @@ async function oneMount(
       `cannot find volume ${quote(mount.name)} to mount into container ${quote(container.name)}`,
     );
   }
+  await volume.reach?.().catch(asConfigError);
   const subPath = mount.subPathExpr ? expandSubPath(mount.subPathExpr, input.env) : (mount.subPath ?? '');
   const target = join(input.podsDir, podUid(input.pod), 'volume-subpaths', mount.name, container.name, String(index));
   const hostPath = subPath ? await mountSubPath(input.mounter, container, mount, volume, subPath, target) : volume.path;
   const { mountPropagation: mode = 'None' } = mount;
-  if (mode !== 'None') {
-    await volume.host?.ensurePropagation(hostPath, mode).catch((error: unknown) => {
-      throw new ContainerConfigError(messageOf(error));
-    });
-  }
+  if (mode !== 'None') await volume.host?.ensurePropagation(hostPath, mode).catch(asConfigError);
   const resolved: ContainerMount = {
     hostPath,
     containerPath: containerPath(mount),

@@ -51,6 +51,11 @@ export interface CompanionMount {
 export interface HostPathHooks {
   /** `path` is as the pod wrote it. */
   companions(path: string): readonly CompanionMount[];
+  /**
+   * Where the node has `path` for a pod of this namespace; also for PersistentVolumes. Called before each container's
+   * start. `create`: a missing directory may be created. Rejects with the remedy if the pod may not have it.
+   */
+  readonly reach?: ((path: string, namespace: string, create: boolean) => Promise<string>) | undefined;
   /** `path` is resolved. Rejects with the remedy if that propagation is impossible. */
   ensurePropagation(path: string, mode: 'HostToContainer' | 'Bidirectional'): Promise<void>;
 }

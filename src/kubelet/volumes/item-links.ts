@@ -19,8 +19,8 @@ export async function linkItems(volume: string, parents: readonly string[] = [])
   const items = new Set(await readdir(join(volume, DATA, ...parents)).catch(ignoreErrno('ENOENT', 'ENOTDIR')));
   const targetOf = (name: string) => join(...parents.map(() => '..'), DATA, ...parents, name);
   const entries = await readdir(dir, { withFileTypes: true });
-  for (const name of items.difference(new Set(entries.map((entry) => entry.name))))
-    await symlink(targetOf(name), join(dir, name));
+  const present = new Set(entries.map((entry) => entry.name));
+  for (const name of items) if (!present.has(name)) await symlink(targetOf(name), join(dir, name));
   for (const entry of entries) {
     const { name } = entry;
     if (parents.length === 0 && name.startsWith('..')) continue;

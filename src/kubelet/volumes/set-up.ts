@@ -1,6 +1,6 @@
 import { chmod, mkdir, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import type { Pod, Volume } from '../../api/core/v1.gen.ts';
+import type { HostPathVolumeSource, PersistentVolume, Pod, Volume } from '../../api/core/v1.gen.ts';
 import { sizedHandleOf } from '../../api/helpers/sized-volumes.ts';
 import type { Client } from '../../client/client.ts';
 import { quote } from '../../schema/messages/quote.ts';
@@ -51,6 +51,8 @@ export interface MountedVolume {
   readonly writer?: 'pod' | 'kubelet';
   /** Set for a hostPath volume. */
   readonly host?: { readonly companions: readonly CompanionMount[] } & Pick<HostPathHooks, 'ensurePropagation'>;
+  /** Call it before a container starts: the host may have replaced the file. */
+  readonly reach?: () => Promise<unknown>;
   readonly unenforcedOptions?: readonly string[];
 }
 
@@ -101,10 +103,15 @@ export class VolumeSetUp {
     const { objects, allocatable } = this.#options;
     const namespace = pod.metadata.namespace ?? '';
     if (volume.hostPath) {
-      const path = resolveHostPath(volume.hostPath.path, this.#options.places);
+      const reach = this.#reacher(pod, resolveHostPath(volume.hostPath.path, this.#options.places), volume.hostPath);
+      const path = await reach();
       await checkHostPath({ ...volume.hostPath, path });
       const hooks = this.#options.hostPathHooks;
-      return { ...mounted(path), host: hooks && { ...hooks, companions: hooks.companions(volume.hostPath.path) } };
+      return {
+        ...mounted(path),
+        reach,
+        host: hooks && { ...hooks, companions: hooks.companions(volume.hostPath.path) },
+      };
     }
     if (volume.nfs) {
       const { readOnly = false } = volume.nfs;
@@ -159,7 +166,10 @@ export class VolumeSetUp {
       throw new VolumeError(SET_UP, name, error);
     };
     const { localVolumesDir } = this.#options;
-    const spec = localVolumesDir ? await withCurrentPath(persistent, localVolumesDir).catch(failed) : persistent.spec;
+    const stored = localVolumesDir ? await withCurrentPath(persistent, localVolumesDir).catch(failed) : persistent.spec;
+    const source = stored.local ?? stored.hostPath;
+    const reach = source && this.#reacher(pod, source.path, stored.hostPath);
+    const spec = reach ? withPath(stored, await reach().catch(failed)) : stored;
     const { local, mountOptions = [], nfs, volumeMode } = spec;
     const isClaimReadOnly = volume.persistentVolumeClaim?.readOnly ?? false;
     const gid = annotations?.['pv.beta.kubernetes.io/gid'] ?? '';
@@ -187,7 +197,14 @@ export class VolumeSetUp {
       group,
       unenforcedOptions,
       relabel: local !== undefined || handle !== undefined,
+      reach,
     };
+  }
+
+  #reacher(pod: Pod, path: string, hostPath: HostPathVolumeSource | undefined): () => Promise<string> {
+    // Without a type, the runtime would create the directory.
+    const create = hostPath !== undefined && (!hostPath.type || hostPath.type === 'DirectoryOrCreate');
+    return async () => this.#options.hostPathHooks?.reach?.(path, pod.metadata.namespace ?? '', create) ?? path;
   }
 
   async #sized({ pod, mountOptions, readOnly }: HostVolumeRequest, handle: string, isBlock: boolean) {
@@ -247,6 +264,11 @@ export class VolumeSetUp {
     return { ...mounted(dir), readOnly: true, relabel: true, writer: 'kubelet' };
   }
 }
+
+const withPath = (spec: PersistentVolume['spec'], path: string): PersistentVolume['spec'] => ({
+  ...spec,
+  ...(spec.local ? { local: { ...spec.local, path } } : { hostPath: { ...spec.hostPath, path } }),
+});
 
 /** Queries the parent, because a stat of a mount blocks while its file server is down. */
 const hasSeLinuxLabels = async (mountPoint: string): Promise<boolean> =>

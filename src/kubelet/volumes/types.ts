@@ -9,6 +9,8 @@ export interface ContainerMount {
   readonly propagation: 'PROPAGATION_PRIVATE' | 'PROPAGATION_HOST_TO_CONTAINER' | 'PROPAGATION_BIDIRECTIONAL';
   /** As in the pod's volumeMount. */
   readonly recursiveReadOnly?: string;
+  /** Set on a read-only mount with mounts below it. */
+  readonly hasSubmounts?: boolean;
   /** Whether to apply the pod's SELinux label to its files. */
   readonly relabel?: boolean;
   /** It cannot be an idmapped mount. */

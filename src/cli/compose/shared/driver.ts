@@ -29,8 +29,12 @@ export function withDriverHost(host: Host, driver: DriverHost): Host {
   };
 }
 
-/** Refuses bind mounts and build contexts that are not shared. What a service wrote there would not reach the user. */
-export function checkSharedPaths(services: readonly Service[], host: Host, driver: DriverHost, warn: Warn): void {
+/**
+ * Refuses bind mounts and build contexts that are not shared. What a service wrote there would not reach the user.
+ * Returns the shared paths that the services mount.
+ */
+export function checkSharedPaths(services: readonly Service[], host: Host, driver: DriverHost, warn: Warn): string[] {
+  const mounted: string[] = [];
   for (const { at, mounts, build } of services) {
     const contexts = [build?.context ?? '', ...(build?.contexts?.values() ?? [])].filter((path) =>
       path.startsWith('/'),
@@ -39,7 +43,11 @@ export function checkSharedPaths(services: readonly Service[], host: Host, drive
     for (const mount of mounts) {
       const device = mount.type === 'volume' ? mount.volume?.device : undefined;
       const path = mount.type === 'bind' ? mount.source : device?.type === 'bind' ? device.path : undefined;
-      if (path === undefined || sees(driver, path)) continue;
+      if (path === undefined) continue;
+      if (sees(driver, path)) {
+        mounted.push(path);
+        continue;
+      }
       if (mount.type === 'bind' && (mount.dispensable || mount.sourceIs === 'device')) continue;
       // Such as /etc/localtime, or /proc for a monitoring agent.
       if (mount.readOnly && host.kindOf(path))
@@ -47,4 +55,5 @@ export function checkSharedPaths(services: readonly Service[], host: Host, drive
       else refuse(at, notShared(driver, path));
     }
   }
+  return mounted;
 }

@@ -5,6 +5,8 @@ import { located, type Place, refuse, type Tree, type Warn } from '../../../comp
 import { type LoadOptions, loadProject } from '../../../compose/model/project.ts';
 import type { Project, Service } from '../../../compose/model/types.ts';
 import { driverHost } from '../../../data-dir/driver-host.ts';
+import { systemDataDir } from '../../../data-dir/paths.ts';
+import { grantPath } from '../../../host/project-dirs/grants.ts';
 import { parseImageName } from '../../../kubelet/oci/image-name.ts';
 import { messageOf } from '../../../utils/errors/message-of.ts';
 import type { ProjectFlags } from '../commands/flags.ts';
@@ -46,12 +48,13 @@ export function load(
     const driver = driverHost();
     const host = projectHost();
     const project = loadProject({ ...loadOptions(flags), services, overrides }, host, warn, blocked);
-    if (driver) checkSharedPaths(project.services, host, driver, warn);
+    const mounted = driver ? checkSharedPaths(project.services, host, driver, warn) : [];
     checkImageNames(project.services, blocked);
     if (purpose === 'convert')
       for (const { at } of project.services.flatMap(({ networking }) => networking.gatewayHosts))
         warn(at, 'only "skiff compose up" knows the address of host-gateway, so it is left out');
     application = convertProject(project, warn, blocked);
+    for (const path of purpose === 'up' ? mounted : []) grantPath(systemDataDir, application.namespace.name, path);
     for (const { service, replica } of purpose === 'convert' ? application.workloads : [])
       if (replica === undefined)
         warn(

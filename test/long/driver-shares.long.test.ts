@@ -1,0 +1,161 @@
+// What pods, Compose and builds see of the user's home directory in the container driver.
+
+import { execFileSync } from 'node:child_process';
+import { chmodSync, copyFileSync, cpSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { busyboxImage } from '../e2e/busybox-image.ts';
+import { BASE_IMAGE, EngineHost } from '../e2e/engine-host.ts';
+import { checkOutRelease } from '../e2e/package.ts';
+import { whyNoContainers, whyNoKubectl } from '../e2e/requirements.ts';
+import { engineFiles } from './engine-files.ts';
+import { type Mounted, mountPods } from './mount-pods.ts';
+
+const POLL = { timeout: 120_000, interval: 1000 };
+
+const composeFile = `services:
+  site:
+    build: .
+    command: sleep 9999
+    stop_grace_period: 0s
+    restart: always
+    volumes: ["./html:/html", "./site.conf:/site.conf:ro", "./current:/current", "./made:/made"]
+    develop: { watch: [{ action: sync, path: ./src, target: /src }] }`;
+
+describe.skipIf(whyNoContainers() ?? whyNoKubectl())("the driver's home directory", { timeout: 600_000 }, () => {
+  const dir = mkdtempSync(join(tmpdir(), 'skiff-driver-'));
+  const busybox = join(dir, 'busybox.tar');
+  const earlier = join(dir, 'earlier/dist/skiff.mjs');
+  beforeAll(async () => {
+    chmodSync(dir, 0o755);
+    const archive = await busyboxImage();
+    copyFileSync(archive, busybox);
+    rmSync(dirname(archive), { recursive: true });
+    chmodSync(busybox, 0o644);
+    cpSync(join(import.meta.dirname, '../../dist'), join(dir, 'dist'), { recursive: true });
+    execFileSync(await checkOutRelease('5854a4e4', join(dir, 'earlier')), ['--version']);
+    execFileSync(process.execPath, ['scripts/release/bundle-native.ts'], { cwd: join(dir, 'earlier') });
+  }, 600_000);
+  afterAll(() => rmSync(dir, { recursive: true, force: true }));
+
+  describe.each([
+    ['docker', 'a new cluster'],
+    ['podman', 'a cluster of an earlier release'],
+  ] as const)('with %s and %s', (engine, origin) => {
+    let host: EngineHost;
+    let home: string;
+    const sh = (script: string) => host.sh(script);
+    const { create, run, exec, events, localClaim } = mountPods(sh);
+    const inSite = (script: string) => sh(`cd app; skiff compose exec -T site sh -c '${script}' </dev/null`);
+    const siteFiles = () => inSite('cat /built /html/index /site.conf /current/index');
+    const maxPods = () => sh('kubectl get node skiff -o jsonpath={.status.capacity.pods}');
+    const isNew = origin === 'a new cluster';
+
+    beforeAll(async () => {
+      host = await EngineHost.create(engine, engineFiles(engine), join(dir, 'dist/skiff.mjs'));
+      home = await sh('pwd');
+      await sh(`mkdir -p .ssh data config/data app/html app/release app/src; echo private >.ssh/id_key; printf data >data/file
+        printf 'apiVersion: kubelet.config.k8s.io/v1beta1\\nkind: KubeletConfiguration\\nmaxPods: 77\\n' >config/kubelet.yaml
+        cd app; printf a >built; printf b >html/index; printf c >site.conf; printf d >release/index; ln -s release current
+        printf 'FROM busybox:1.36\\nCOPY built /built\\n' >Dockerfile
+        cat >compose.yaml <<'END'\n${composeFile}\nEND`);
+      const skiff = isNew ? 'skiff' : earlier;
+      await sh(`${skiff} up --base-image ${BASE_IMAGE} --driver ${engine} --kubelet-config config/kubelet.yaml
+        ${skiff} image load ${busybox}; cd app; ${skiff} compose up --wait`);
+      if (isNew) return;
+      await run('old', [[{ hostPath: { path: `${home}/data` } }, { mountPath: '/data' }]]);
+      // The container of the earlier release still runs.
+      await sh('cd app; skiff compose up --wait');
+      expect(await sh('skiff down; skiff up')).toContain(`The pods of namespace app keep ${home}/app/html.`);
+    }, 1_200_000);
+    afterAll(() => host?.machine.remove());
+
+    it.runIf(!isNew)('keeps the path that an existing pod names', async () => {
+      await expect.poll(() => exec('old', 'cat /data/file'), POLL).toBe('data');
+    });
+
+    it("runs a project's build and bind mounts, and reads the files in flags", async () => {
+      await expect.poll(siteFiles, POLL).toBe('abcd');
+      await inSite('printf written >/made/file');
+      expect([await sh('cat app/made/file'), await maxPods()]).toEqual(['written', '77']);
+      expect(await sh('skiff image build -t built:1 app 2>&1')).toContain('built:1');
+    });
+
+    it('shows nothing of it through a parent directory', async () => {
+      const at = (path: string, name: string, more = {}): Mounted => [
+        { hostPath: { path } },
+        { mountPath: `/m/${name}`, ...more },
+      ];
+      await sh(`${engine} exec $(${engine} ps -q) ln -s / /mnt/root-link`);
+      const mounts = [
+        at('/', 'root', { readOnly: true }),
+        at('/', 'slave', { readOnly: true, mountPropagation: 'HostToContainer' }),
+        at(dirname(home), 'parent'),
+        at('/.host', 'covered'),
+        at('/mnt/root-link', 'link'),
+        at('/proc/1/root', 'proc'),
+        at('/', 'sub-path', { subPath: home.slice(1) }),
+        at('/', 'covered-sub-path', { subPath: '.host' }),
+        [await localClaim('parent', dirname(home)), { mountPath: '/m/claim' }] as const,
+      ];
+      await run('parents', mounts);
+      const shared = [at('/', 'shared', { mountPropagation: 'Bidirectional' })];
+      await run('privileged', shared, { securityContext: { privileged: true } });
+      // A project's paths that are mounted later must not propagate either.
+      await sh('cd app; rm -r html; mkdir html; printf B >html/index; skiff compose restart');
+      const find = (names: string) =>
+        `find /m \\( -path '/m/*/proc' -o -name sys -o -name usr \\) -prune -o \\( ${names} \\) -print 2>/dev/null; true`;
+      expect(await exec('parents', find('-name id_key -o -name compose.yaml -o -name kubelet.yaml'))).toBe('');
+      expect(await exec('parents', 'grep /app/html /proc/self/mountinfo; true')).toBe('');
+      expect(await exec('privileged', find('-name id_key -o -name compose.yaml'))).toBe('');
+      expect(await exec('parents', 'touch /m/root/run/probe /m/slave/var/lib/skiff/probe 2>&1; true')).toMatch(
+        /^.*Read-only file system\n.*Read-only file system$/,
+      );
+      await sh('kubectl delete pod parents privileged');
+    });
+
+    it('refuses a path in it that no project names, and creates nothing there', async () => {
+      const sources = {
+        home: { hostPath: { path: home } },
+        project: { hostPath: { path: `${home}/app/html` } },
+        created: { hostPath: { path: `/proc/1/root${home}/created`, type: 'DirectoryOrCreate' } },
+        claim: await localClaim('keys', `${home}/.ssh`),
+      };
+      for (const [name, source] of Object.entries(sources)) {
+        await create(name, [[source, { mountPath: '/m' }]]);
+        await expect.poll(() => events(name), POLL).toMatch(/FailedMount.*only what their Compose project names/);
+      }
+      expect(await sh('ls -d created 2>/dev/null || true')).toBe('');
+    });
+
+    it('gives a restarted service the files that were replaced, and syncs watched ones', async () => {
+      await sh('cd app; printf C >new; mv new site.conf; skiff compose restart');
+      await expect.poll(siteFiles, POLL).toBe('aBCd');
+      await sh(
+        `cd app; timeout 100 skiff compose watch --no-up >"$HOME/watch.log" 2>&1 </dev/null & echo $! >watch.pid`,
+      );
+      await expect.poll(() => sh('date >app/src/file').then(() => inSite('ls /src')), POLL).toBe('file');
+      await sh('kill $(cat app/watch.pid)');
+    });
+
+    it('keeps that through a restart of the container', async () => {
+      await sh(`${engine} restart $(${engine} ps -q)`);
+      await expect.poll(siteFiles, POLL).toBe('aBCd');
+      expect(await maxPods()).toBe('77');
+    });
+
+    it('shares a directory of --mount with all pods, and keeps the rest for projects', async () => {
+      await sh('skiff down; skiff up --mount data --mount config/data');
+      await run('explicit', [
+        [{ hostPath: { path: `${home}/data` } }, { mountPath: '/data' }],
+        [{ hostPath: { path: `${home}/config/data` } }, { mountPath: '/beside-a-flag' }],
+        [{ hostPath: { path: dirname(home) } }, { mountPath: '/parent' }],
+      ]);
+      expect(await exec('explicit', 'cat /data/file; find /parent -name id_key')).toBe('data');
+      await expect.poll(siteFiles, POLL).toBe('aBCd');
+      await sh('skiff reset --yes');
+      expect(await sh('cat .ssh/id_key app/html/index app/made/file')).toBe('private\nBwritten');
+    });
+  });
+});
