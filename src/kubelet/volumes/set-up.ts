@@ -4,7 +4,7 @@ import type { HostPathVolumeSource, PersistentVolume, Pod, Volume } from '../../
 import { sizedHandleOf } from '../../api/helpers/sized-volumes.ts';
 import type { Client } from '../../client/client.ts';
 import { quote } from '../../schema/messages/quote.ts';
-import { quantityNumber } from '../../schema/scalars/quantity.ts';
+import { quantityUnits } from '../../schema/scalars/quantity.ts';
 import type { Clock } from '../../utils/async/clock.ts';
 import { mountsBelow } from '../../utils/fs/mount-table.ts';
 import { podResources } from '../cgroups/resources.ts';
@@ -247,12 +247,12 @@ export class VolumeSetUp {
 
   /** A tmpfs volume's size in bytes: the smallest of sizeLimit, the pod's memory limit and node allocatable. */
   #memorySize(pod: Pod, sizeLimit: string | undefined): number {
-    const sizes = [quantityNumber(this.#options.allocatable.memory)];
+    const sizes = [quantityUnits(this.#options.allocatable.memory)];
     const { memoryLimit } = podResources(pod);
     if (memoryLimit) sizes.push(memoryLimit);
-    const asked = sizeLimit === undefined ? 0 : quantityNumber(sizeLimit);
+    const asked = quantityUnits(sizeLimit);
     if (asked > 0) sizes.push(asked);
-    return Math.floor(Math.min(...sizes));
+    return Math.min(...sizes);
   }
 
   async #write(pod: Pod, dir: string, payload: Payload): Promise<MountedVolume> {
