@@ -2,11 +2,12 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { ADOPTION_MANAGER, HUB_LABEL, OPEN_LABEL } from '../../src/addons/federation/api/names.ts';
 import { adoptCopies } from '../../src/addons/federation/commands/adopt.ts';
 import { explainPlacement, findPlacements } from '../../src/addons/federation/commands/explain.ts';
-import { valueAt } from '../../src/addons/federation/templates/json-path.ts';
+import { objectsAt, valueAt } from '../../src/addons/federation/templates/json-path.ts';
+import { portable } from '../../src/addons/federation/templates/portable.ts';
 import { deployments, statefulsets } from '../../src/api/apps/v1.gen.ts';
 import { placements } from '../../src/api/contracts/federation/placement.ts';
 import { overridepolicies, propagationpolicies } from '../../src/api/contracts/federation/policies.ts';
-import { namespaces, persistentvolumeclaims, pods, secrets } from '../../src/api/core/v1.gen.ts';
+import { configmaps, namespaces, persistentvolumeclaims, pods, secrets, services } from '../../src/api/core/v1.gen.ts';
 import { findCondition } from '../../src/api/machinery/conditions.ts';
 import type { KubeObject, ResourceType } from '../../src/api/machinery/resource.ts';
 import { createPolicy, find, placementOf, selectorFor, workload } from '../support/federation.ts';
@@ -189,6 +190,44 @@ describe('skiff federation adopt', () => {
       await hub.client.resource(statefulsets).patch(ns, 'db', manifest, { fieldManager: 'helm' }),
     );
     expect(await stateOf(statefulsets, ns, 'db')).toMatchObject([{ replicas: 2 }, { replicas: 2 }]);
+  });
+
+  test('a server-side apply changes and removes fields of every kind, and allocated fields stay local', async () => {
+    const ns = 'helm';
+    await openNamespace(ns, a);
+    const release = (version: string, extra?: object) => {
+      const metadata = { name: 'web', labels: { 'helm.sh/chart': `web-${version}` } };
+      const ports = [
+        { name: 'fixed', port: 80, nodePort: 30777, targetPort: `http-${version}` },
+        { name: 'free', port: 81 },
+      ];
+      return [
+        [configmaps, { metadata, data: { version, ...extra } }],
+        [services, { metadata, spec: { type: 'NodePort', ports } }],
+        [deployments, { ...withEnv(0, version), metadata }],
+      ] as const;
+    };
+    const install = async ({ client }: Site | RestorableHub, objects: readonly (readonly [ResourceType, object])[]) => {
+      for (const [type, body] of objects)
+        await client.resource(type).patch(ns, 'web', { type: 'apply', body }, { fieldManager: 'helm' });
+    };
+    await install(a, release('1', { old: 'x' }));
+    const { clusterIP, ports } = (await a.client.resource(services).get(ns, 'web')).spec;
+    expect(await adopt(ns, 'cm/web', 'svc/web', 'deploy/web')).toEqual([]);
+    const template = await hub.client.resource(services).get(ns, 'web');
+    expect(objectsAt(portable('/Service', template), 'spec', 'ports').map(({ nodePort }) => nodePort)).toEqual([
+      30777,
+      undefined,
+    ]);
+    await install(hub, release('1', { old: 'x' }));
+    await install(hub, release('2'));
+    await expect.poll(async () => (await find(a, configmaps, ns, 'web'))?.data).toEqual({ version: '2' });
+    await expect
+      .poll(async () => (await find(a, services, ns, 'web'))?.spec)
+      .toMatchObject({ clusterIP, ports: [{ ...ports?.[0], targetPort: 'http-2' }, ports?.[1]] });
+    await expect
+      .poll(async () => (await find(a, deployments, ns, 'web'))?.metadata.labels?.['helm.sh/chart'])
+      .toBe('web-2');
   });
 
   test('what an earlier release adopted follows merge keys, and keeps its replicas', async () => {

@@ -99,6 +99,36 @@ describe('pausing', () => {
     await expect.poll(() => held(ns)).toEqual([]);
   });
 
+  test("a restarted hub lists only a paused member's changed copies as held", async () => {
+    const { ns, patch, condition } = await scenario('unchanged');
+    await hub.client.resource(configmaps).create(ns, { metadata: { name: 'settings' }, data: { b: '1', a: '1' } });
+    for (const name of ['same', 'drifted', 'scaled', 'updated'])
+      await hub.client
+        .resource(deployments)
+        .create(ns, workload(name, 0, { volumes: [{ name: 's', configMap: { name: 'settings' } }] }));
+    const applied = async (name: string) => (await condition(deployments, name))?.status;
+    await expect.poll(() => applied('updated')).toBe('True');
+    const scaleTargetRef = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'scaled' };
+    await b.client
+      .resource(horizontalpodautoscalers)
+      .create(ns, { metadata: { name: 'scaled' }, spec: { scaleTargetRef, maxReplicas: 3 } });
+    const inB = async (name: string) =>
+      (await placementOf(hub, deployments, ns, name))?.status?.clusters?.find(({ cluster }) => cluster === 'b');
+    await expect.poll(async () => (await inB('scaled'))?.reason).toContain('autoscaler');
+    await setPaused(hub.client, 'b', true);
+    for (const name of ['same', 'drifted', 'scaled', 'updated'])
+      await expect.poll(async () => (await inB(name))?.appliedHash).toBeDefined();
+    await hub.crash();
+    await patch(deployments, 'scaled', { spec: { replicas: 1 } }, b);
+    await patch(deployments, 'drifted', { spec: { minReadySeconds: 1 } }, b);
+    await patch(deployments, 'updated', { spec: { minReadySeconds: 1 } });
+    await hub.resume();
+    await expect.poll(() => held(ns)).toEqual([`b Apply Deployment/${ns}/drifted`, `b Apply Deployment/${ns}/updated`]);
+    await expect.poll(() => applied('same')).toBe('True');
+    await setPaused(hub.client, 'b', false);
+    await expect.poll(() => held(ns)).toEqual([]);
+  });
+
   test('a policy holds back a workload and its ConfigMap in one member, also through a restart', async () => {
     const { ns, patch, condition, editPolicy, replicas } = await scenario('canary');
     await hub.client.resource(configmaps).create(ns, { metadata: { name: 'settings' }, data: { v: '1' } });

@@ -135,6 +135,7 @@ export const placementCrd = defineCrd(placements, {
           reason: s.string('Why the cluster has its share, or none.'),
           readyReplicas: s.integer(),
           pinned: s.list('The fields that overrides set there by their path.', s.string()),
+          appliedHash: s.string('While paused: a hash of the copy and its target, from when they last agreed.'),
           problem: s.string('Why the copy is not current.'),
         }),
       ),

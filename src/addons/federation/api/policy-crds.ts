@@ -289,6 +289,7 @@ const overriders = s.object(
           value: s.any('Without value and order, the field is absent.'),
           after: s.any('For a list entry: the key of the entry that it follows, or {} for the first.'),
           order: s.list('For a list: the keys of entries, in their order.', s.any()),
+          insteadOf: s.list('The pin holds only while the template has one of these values, or none.', s.string()),
         },
         { required: ['path'] },
       ),

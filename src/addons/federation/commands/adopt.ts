@@ -11,7 +11,7 @@ import {
   overridepolicies,
   propagationpolicies,
 } from '../../../api/contracts/federation/policies.ts';
-import { isFederationTemplate, runnableKinds } from '../../../api/contracts/federation-template.ts';
+import { isFederationTemplate, runnableKinds, TEMPLATE_LABEL } from '../../../api/contracts/federation-template.ts';
 import { namespaces } from '../../../api/core/v1.gen.ts';
 import { isNotFound, isWriteRace, unlessNotFound } from '../../../api/machinery/errors.ts';
 import { apiVersionOf, type KubeObject, type ResourceType } from '../../../api/machinery/resource.ts';
@@ -37,9 +37,9 @@ import { foreignNamespaceProblem } from '../members/namespaces.ts';
 import { dataProblem, takeOver, takeoverProblem } from '../members/takeover.ts';
 import { strategyOf } from '../scheduling/divide.ts';
 import { affinityMismatch, isSelected } from '../scheduling/eligibility.ts';
-import { objectAt, valueAt } from '../templates/json-path.ts';
+import { objectAt } from '../templates/json-path.ts';
 import { override } from '../templates/overrides.ts';
-import { portable } from '../templates/portable.ts';
+import { decisiveFields, portable } from '../templates/portable.ts';
 import { enforcedLevel, podSecurityProblem } from '../templates/render.ts';
 import { claimOf, isInEveryNamespace, overridesOf } from '../templates/select.ts';
 import { dependenciesOf, podTemplateOf, replicasOf, runsOnce, runsPods } from '../templates/workload.ts';
@@ -135,7 +135,7 @@ async function adopt(
   for (const { client, type, object } of own)
     await takeOver(client.resource(type), object, hubId, existing?.metadata.uid);
   const template = existing ?? (await create(false));
-  if (!existing) await disownSpec(hub, type, template);
+  if (!existing) await disown(hub, type, template);
   for (const { client, type, uid } of copies) {
     const metadata = { uid, annotations: { [TEMPLATE_UID_ANNOTATION]: template.metadata.uid } };
     await client.resource(type).patch(namespace, name, { type: 'merge', body: { metadata } });
@@ -143,6 +143,8 @@ async function adopt(
   // A copy's count may be only a share, and the manifest of an existing template is the hub's.
   const kept = await assign(hub, first, template, claim, assignments, !selected || (!existing && own.length > 0));
   if (kept) notes.push(keptReplicasNote(kept));
+  if (!selected && own.length > 0 && runsPods(kindKey(type)))
+    notes.push('No PropagationPolicy selects it, so if it is deleted and created again, it runs on the hub instead.');
   const references =
     own.length > 0
       ? dependenciesOf(kindKey(type), source)
@@ -253,15 +255,15 @@ async function ensureNamespace(hub: Client, { client, namespace: name }: FoundCo
   await hub.resource(namespaces).create('', { metadata: { name, labels: Object.fromEntries(kept) } });
 }
 
-/** Otherwise the first server-side apply of the manifest, as by Helm, would conflict with this command. */
-async function disownSpec(hub: Client, type: ResourceType, template: KubeObject): Promise<void> {
-  // For other kinds, managed fields tell what the hub has allocated. A pod's tell what admission has added.
-  if (!runsPods(kindKey(type)) || type.kind === 'Pod') return;
+/** Otherwise a server-side apply, as by Helm, would conflict with this command, and could not remove a field. */
+async function disown(hub: Client, type: ResourceType, template: KubeObject): Promise<void> {
   const { namespace = '', name, managedFields: entries = [] } = template.metadata;
-  const managedFields = entries.map((entry) => ({
-    ...entry,
-    fieldsV1: { 'f:metadata': valueAt(entry.fieldsV1, 'f:metadata') },
-  }));
+  const managedFields = entries.map((entry) => {
+    const fields = decisiveFields(kindKey(type), entry.fieldsV1);
+    // Without any entry, the first apply would give every field to "before-first-apply".
+    const metadata = { ...objectAt(fields, 'f:metadata'), 'f:labels': { [`f:${TEMPLATE_LABEL}`]: {} } };
+    return { ...entry, fieldsV1: { ...fields, 'f:metadata': metadata } };
+  });
   await hub.resource(type).patch(namespace, name, { type: 'merge', body: { metadata: { managedFields } } });
 }
 

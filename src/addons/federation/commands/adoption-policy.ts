@@ -1,7 +1,11 @@
 // The override policy that keeps the differences between the members' adopted objects.
 import { customresourcedefinitions } from '../../../api/apiextensions/v1.gen.ts';
 import { horizontalpodautoscalers } from '../../../api/autoscaling/v2.gen.ts';
-import { clusteroverridepolicies, overridepolicies } from '../../../api/contracts/federation/policies.ts';
+import {
+  clusteroverridepolicies,
+  overridepolicies,
+  type PinnedField,
+} from '../../../api/contracts/federation/policies.ts';
 import { isReason, unlessNotFound } from '../../../api/machinery/errors.ts';
 import { apiVersionOf, type KubeObject } from '../../../api/machinery/resource.ts';
 import type { Client } from '../../../client/client.ts';
@@ -75,9 +79,14 @@ export async function keepDifferences(
       { type: 'apply', body },
       { fieldManager: ADOPTION_MANAGER, force: true },
     );
-  const paths = new Set(overrideRules.flatMap(({ overriders }) => overriders.pinnedFields.map(describePin)));
+  const describe = (pin: PinnedField) =>
+    describePin(pin) + (pin.insteadOf ? ' (until the template has a new value)' : '');
+  const paths = new Set(overrideRules.flatMap(({ overriders }) => overriders.pinnedFields.map(describe)));
   return [
     `The members' objects differ. ${policyType.kind} ${metadata.name} pins these fields, so change them there and not in the template:`,
     ...[...paths].map((path) => `  ${path}`),
+    ...(kindKey(type) === '/ConfigMap'
+      ? ["Before a release renames this ConfigMap, add the new name to that policy's resourceSelectors."]
+      : []),
   ];
 }

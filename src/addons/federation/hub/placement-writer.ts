@@ -51,9 +51,12 @@ export class PlacementWriter {
   }
 
   #reports(key: string, { spec }: Plan, targets: ReadonlyMap<string, Rendered>) {
+    const { fleet, placements } = this.#options;
+    const stored = placements.get(key)?.status?.clusters;
     return spec.assignments.flatMap(({ cluster, draining = 0 }) => {
       const target = targets.get(cluster);
-      return target ? [reportOf(key, cluster, this.#options.fleet.members.get(cluster), target, draining)] : [];
+      const recorded = stored?.find((one) => one.cluster === cluster)?.appliedHash;
+      return target ? [reportOf(key, cluster, fleet.members.get(cluster), target, draining, recorded)] : [];
     });
   }
 

@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto';
 import type { Assignment, ClusterStatus, Placement } from '../../../api/contracts/federation/placement.ts';
 import { setCondition } from '../../../api/machinery/conditions.ts';
 import type { Member } from '../members/member.ts';
@@ -13,6 +14,7 @@ export const notTried = { paused: 'propagation is paused', unreachable: 'the clu
 export interface CopyReport extends Report {
   readonly applied: boolean;
   readonly paused?: boolean;
+  readonly appliedHash?: string;
   readonly autoscaled?: boolean;
   readonly pinned?: readonly string[];
   readonly overruled?: readonly string[];
@@ -34,19 +36,30 @@ export function targetFor(
   return { ...rendered, scaledFrom, finished: rendered.finished || Boolean(created) };
 }
 
-/** The state of a template's copy in one member. Replicas that are only `draining` are not wanted. */
+/**
+ * The state of a template's copy in one member. Replicas that are only `draining` are not wanted. `recorded` is the
+ * Placement's `appliedHash`: a restarted hub cannot apply to a paused member to learn that its copy is current.
+ */
 export function reportOf(
   key: string,
   cluster: string,
   member: Member | undefined,
   target: Rendered,
   draining: number,
+  recorded?: string,
 ): CopyReport {
   const copy = member?.copies.get(key);
   const status = copy?.status;
   if ('problem' in target)
     return { cluster, wanted: copy?.replicas ?? 1, current: false, applied: false, status, problem: target.problem };
-  const { applied = false, problem } = member?.applier.progress(key, target) ?? {};
+  const { applied: isWritten = false, problem } = member?.applier.progress(key, target) ?? {};
+  const autoscaled = member?.autoscalers.scales(key);
+  // A member's autoscaler goes on changing the copy during a pause.
+  const state =
+    target.paused && copy
+      ? hash('sha1', `${target.hash} ${copy.uid} ${autoscaled || copy.content}`, 'base64')
+      : undefined;
+  const applied = isWritten || (state !== undefined && state === recorded);
   const observed = numberAt(status, 'observedGeneration');
   const replicas = (applied ? copy?.replicas : undefined) ?? replicasOf(target.manifest);
   return {
@@ -59,7 +72,8 @@ export function reportOf(
     paused: target.paused,
     pinned: target.pinned,
     overruled: target.overruled,
-    autoscaled: member?.autoscalers.scales(key),
+    appliedHash: target.paused ? (applied ? state : recorded) : undefined,
+    autoscaled,
     problem: applied ? undefined : target.paused ? notTried.paused : member?.reachable ? problem : notTried.unreachable,
   };
 }
@@ -99,6 +113,7 @@ export function placementStatus(
       reason: [reason, ...notes].filter(Boolean).join('; '),
       readyReplicas: report && hasReplicas ? readyReplicas(kind, report.status) : undefined,
       pinned: report?.pinned?.length ? abridged(report.pinned) : undefined,
+      appliedHash: report?.appliedHash,
       problem: report?.problem,
     };
   });

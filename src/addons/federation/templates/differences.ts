@@ -14,6 +14,12 @@ export function entriesByKey(list: unknown, keys: readonly string[]): ReadonlyMa
   return isComplete && entries.size === list.length ? entries : undefined;
 }
 
+/** The annotations that `kubectl rollout restart` and Helm charts change in order to restart pods. */
+const RESTART_ANNOTATION = /restartedAt$|checksum|^rollme$/i;
+
+const restartsPods = (path: Path) =>
+  path.length > 3 && path.at(-2) === 'annotations' && RESTART_ANNOTATION.test(String(path.at(-1)));
+
 /**
  * For each of the values, the pins that make it from any of the others. Every member gets pins, since the template may
  * later be replaced by the manifest of any of them.
@@ -33,7 +39,10 @@ export function differences(values: readonly unknown[], shape: Shape): readonly 
           at?.child(name),
           [...path, name],
         );
-    else for (const [i, value] of all.entries()) pins[i]?.push({ path, ...(value !== undefined && { value }) });
+    else {
+      const lapse = restartsPods(path) && { insteadOf: [...new Set(all.filter((value) => typeof value === 'string'))] };
+      for (const [i, value] of all.entries()) pins[i]?.push({ path, ...(value !== undefined && { value }), ...lapse });
+    }
   }
 
   function compareLists(

@@ -53,6 +53,19 @@ test("every member's manifest gives every member its own object", () => {
   );
 });
 
+test.each(['kubectl.kubernetes.io/restartedAt', 'checksum/config'])('a new %s restarts every member', (key) => {
+  const deployment = (value?: string) => ({
+    apiVersion: 'apps/v1',
+    kind: 'Deployment',
+    metadata,
+    spec: { template: { metadata: { annotations: { owner: 'shop', ...(value && { [key]: value }) } } } },
+  });
+  const members = [deployment('east'), deployment('west'), deployment()];
+  const pins = differences(members, shapeOf(deployment(), undefined));
+  for (const template of members) expect(pins.map((own) => render(template, own))).toEqual(members);
+  for (const own of pins) expect(render(deployment('new'), own)).toEqual(deployment('new'));
+});
+
 describe('after a change of the template', () => {
   test.each([
     ['an insertion', 'A=1 DB=east', 'A=1 DB=west', 'TTL=5 A=1 DB=east', 'TTL=5 A=1 DB=west'],

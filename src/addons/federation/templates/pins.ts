@@ -39,6 +39,10 @@ function childAt(parent: unknown, step: Path[number], spend?: Spend): unknown {
 export const valueAtPath = (root: unknown, path: Path, spend?: Spend): unknown =>
   path.reduce((parent, step) => childAt(parent, step, spend), root);
 
+/** Whether a pin with `insteadOf` has given way to the template's `current` value. */
+export const hasLapsed = ({ insteadOf }: PinnedField, current: unknown): boolean =>
+  insteadOf !== undefined && current !== undefined && !insteadOf.some((one) => one === current);
+
 /** Changes `manifest`. Throws if the template no longer has the place for a value. */
 export function applyPin(manifest: JsonObject, pin: PinnedField, spend: Spend): void {
   const { path, value, after, order } = pin;
@@ -53,6 +57,8 @@ export function applyPin(manifest: JsonObject, pin: PinnedField, spend: Spend): 
       `${describePath(path)} needs either "order" with keys, or "value"; "after" is for a list entry's value`,
     );
   const current = valueAtPath(manifest, path, spend);
+  spend(pin.insteadOf?.length ?? 0);
+  if (hasLapsed(pin, current)) return;
   if (order && Array.isArray(current)) reorder(current, order, spend);
   if (order || (value === undefined && current === undefined)) return;
 

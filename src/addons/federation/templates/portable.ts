@@ -79,6 +79,35 @@ const localFields: Readonly<Record<string, (spec: JsonObject, template: KubeObje
   },
 };
 
+/** The entries of `f:spec` in managed fields that `localFields` reads. */
+const specifiedFields: Readonly<Record<string, readonly string[]>> = {
+  '/Service': ['clusterIP', 'clusterIPs', 'ipFamilies', 'ipFamilyPolicy', 'healthCheckNodePort'],
+  '/PersistentVolumeClaim': ['storageClassName'],
+  'networking.k8s.io/Ingress': ['ingressClassName'],
+  '/Pod': ['priority', 'preemptionPolicy', 'overhead', 'volumes'],
+};
+
+/** The part of a set of managed fields without which `portable` would give another result. */
+export function decisiveFields(kind: string, fieldsV1: unknown): JsonObject {
+  const paths = (specifiedFields[kind] ?? []).map((name) => ['f:spec', `f:${name}`]);
+  if (kind === '/Service')
+    for (const key of Object.keys(objectAt(fieldsV1, 'f:spec', 'f:ports') ?? {}))
+      paths.push(['f:spec', 'f:ports', key, 'f:nodePort']);
+  paths.push(['f:metadata', 'f:annotations', `f:${volumeAnnotations.selectedNode}`]);
+  const fields: JsonObject = {};
+  for (const path of paths) {
+    const found = objectAt(fieldsV1, ...path);
+    if (!found) continue;
+    const leaf = path.reduce((parent, name) => {
+      const child = objectAt(parent, name) ?? {};
+      parent[name] = child;
+      return child;
+    }, fields);
+    Object.assign(leaf, found);
+  }
+  return fields;
+}
+
 /** A mutable copy of a template, without status and without anything that is true only on the hub. */
 export function portable(kind: string, template: KubeObject): JsonObject {
   const { name, namespace, labels = {}, annotations = {} } = template.metadata;

@@ -22,7 +22,7 @@ import { affinityMismatch, type Cluster } from '../scheduling/eligibility.ts';
 import { type Anchors, followAnchors, hasPositionalPins } from './anchors.ts';
 import { objectAt, valueAt } from './json-path.ts';
 import { override, overrideAsCronJob } from './overrides.ts';
-import { describePin, valueAtPath } from './pins.ts';
+import { describePin, hasLapsed, valueAtPath } from './pins.ts';
 import { portable } from './portable.ts';
 import { isLocalSecret, isRbacKind } from './select.ts';
 import { isFinished, podTemplateOf, runsOnce } from './workload.ts';
@@ -149,8 +149,10 @@ export function renderer(
           manifest = cronJob ? overrideAsCronJob(cronJob, manifest, part) : override(kind, manifest, part);
         }
         for (const pin of pinnedFields) {
+          const current = cronJob ? undefined : valueAtPath(before, pin.path);
+          if (hasLapsed(pin, current)) continue;
           pinned.add(describePin(pin));
-          if (!cronJob && !pin.order && !deepEqual(valueAtPath(before, pin.path), pin.value))
+          if (!cronJob && !pin.order && !pin.insteadOf && !deepEqual(current, pin.value))
             overruled.add(describePin(pin));
         }
       } catch (error) {

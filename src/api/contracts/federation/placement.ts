@@ -75,6 +75,8 @@ export interface ClusterStatus {
   readonly readyReplicas?: number;
   /** The fields that overrides set there by their path. */
   readonly pinned?: readonly string[];
+  /** While paused: a hash of the copy and its target, from when they last agreed. */
+  readonly appliedHash?: string;
   /** Why the copy is not current. */
   readonly problem?: string;
 }

@@ -101,6 +101,8 @@ export interface PinnedField {
   readonly after?: EntryKey;
   /** For a list: the order of these entries. */
   readonly order?: readonly EntryKey[];
+  /** The pin holds only while the template has one of these values, or none. */
+  readonly insteadOf?: readonly string[];
 }
 
 export interface Overriders {
