@@ -104,6 +104,23 @@ test('nodes may read only the Secrets that routes refer to', async () => {
   await expect.poll(() => getStatus(client)).toBeUndefined();
 });
 
+test('a login that has moved to another namespace gets an event with the reason in the status', async () => {
+  const { client, enable, create, report, addresses } = await start();
+  const data = { bindings: 'host:login.test old\n' };
+  const { spec } = ingressOf('login', { host: 'login.test' });
+  await client.resource(ingresses).create('kube-public', { metadata: { name: 'login' }, spec });
+  await create('web', { annotations: { 'auth-url': 'http://login.test/' } });
+  await client.resource(configmaps).create(OWNERS.namespace, { metadata: { name: OWNERS.name }, data });
+  await enable();
+  const eventOf = async (reason: string) =>
+    (await client.resource(events).list('default')).items.find((event) => event.reason === reason)?.message;
+  await expect.poll(() => eventOf('ForeignLogin')).toContain('took the host after old');
+  const message = (await eventOf('ForeignLogin')) ?? '';
+  await report([{ object: { kind: 'Ingress', namespace: 'default', name: 'web' }, reason: 'Invalid', message }]);
+  await expect.poll(async () => (await addresses('web'))?.[0]?.ports?.[0]?.error).toBe('InvalidRule');
+  await expect.poll(() => eventOf('InvalidRule')).toBe(message);
+});
+
 test('a taken port and a bad certificate are reported on the object', async () => {
   const { client, enable, create, report, addresses } = await start();
   await enable();

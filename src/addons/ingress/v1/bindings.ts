@@ -1,8 +1,10 @@
 // Some references do not name a namespace: a login's host name, or Traefik's NAMESPACE-NAME. The leader records the
 // namespace that each first led to, so that another cannot step in while the object is missing.
 import type { Ingress } from '../../../api/networking/v1.gen.ts';
+import { getOrCreate } from '../../../utils/collections/get-or-create.ts';
 import type { References } from '../model/source.ts';
 import { recordedOwners } from './host-owners.ts';
+import { lineSize, RecordSpace } from './record-space.ts';
 
 export type Bindings = ReadonlyMap<string, string>;
 
@@ -10,6 +12,9 @@ const DOMAIN = 'cluster-domain';
 /** When this cluster stopped taking NAME.NAMESPACE in a URL for a Service, or `NEVER` if it never did. */
 const UPGRADED = 'upgraded-at';
 const NEVER = 'never';
+const MAX_BYTES = 100_000;
+/** The part of that for bindings without a known reference. */
+const MAX_SPARE_BYTES = 10_000;
 
 export const recordedBindings = (references: References): Bindings => recordedOwners(references, 'bindings');
 
@@ -35,20 +40,61 @@ export function bindingLookups(
   };
 }
 
-/** What to record. `used` has each reference that is in use, with the namespace that it leads to now, or "". */
+/** Decides which bindings the record has room for. A reference whose binding is refused must not be followed. */
+export class BindingRecord {
+  readonly #recorded: Bindings;
+  readonly #space = new RecordSpace(MAX_BYTES - MAX_SPARE_BYTES);
+  readonly #used = new Map<string, string>();
+
+  /** `uses` has every reference, with the namespace of its Ingress. */
+  constructor(recorded: Bindings, uses: Iterable<readonly [key: string, user: string]>) {
+    this.#recorded = recorded;
+    const users = new Map<string, Set<string>>();
+    for (const [key, user] of uses) if (recorded.has(key)) getOrCreate(users, key, () => new Set()).add(user);
+    for (const [key, namespace] of recorded) {
+      const needing = users.get(key);
+      if (!needing) continue;
+      this.#used.set(key, namespace);
+      this.#space.hold(lineSize(key, namespace), needing);
+    }
+  }
+
+  /** The namespace that a reference first led to, or undefined without room. `found` is the present one, or "". */
+  bind(key: string, found: string, user: string): string | undefined {
+    const first = this.#used.get(key);
+    if (first !== undefined || !found) return first ?? found;
+    if (!this.#space.take(lineSize(key, found), user)) return undefined;
+    this.#used.set(key, found);
+    return found;
+  }
+
+  /**
+   * With `keepSpare`, also bindings that nothing is known to use. A closed Ingress does not show its login: reinstalling
+   * a login server removes both its host and the Middleware that names the host.
+   */
+  bindings(keepSpare: boolean): Bindings {
+    if (!keepSpare) return this.#used;
+    const size = this.#used.entries().reduce((sum, [key, namespace]) => sum + lineSize(key, namespace), 0);
+    let room = Math.min(MAX_SPARE_BYTES, MAX_BYTES - size);
+    const kept = new Map<string, string>();
+    for (const [key, namespace] of this.#recorded) {
+      const bytes = this.#used.has(key) ? 0 : lineSize(key, namespace);
+      if (key === UPGRADED || key === DOMAIN || bytes > room) continue;
+      room -= bytes;
+      kept.set(key, namespace);
+    }
+    return new Map([...kept, ...this.#used]);
+  }
+}
+
+/** What to record: the bindings, and the facts that `bindingLookups` needs. */
 export function currentBindings(
   references: References,
   ingresses: readonly Ingress[],
-  used: Iterable<readonly [key: string, namespace: string]>,
+  bindings: Bindings,
   { clusterDomain, now }: { readonly clusterDomain?: string; readonly now: number },
 ): Bindings {
   const recorded = recordedBindings(references);
   const upgraded = recorded.get(UPGRADED) ?? (wasServed(references, ingresses) ? new Date(now).toISOString() : NEVER);
-  const current = new Map([[UPGRADED, upgraded]]);
-  if (clusterDomain) current.set(DOMAIN, clusterDomain);
-  for (const [key, found] of used) {
-    const namespace = recorded.get(key) ?? found;
-    if (namespace) current.set(key, namespace);
-  }
-  return current;
+  return new Map([[UPGRADED, upgraded], ...(clusterDomain ? [[DOMAIN, clusterDomain] as const] : []), ...bindings]);
 }

@@ -5,15 +5,16 @@ import { isNotFound } from '../../../api/machinery/errors.ts';
 import type { Client } from '../../../client/client.ts';
 import type { Hostname } from '../model/model.ts';
 import type { References } from '../model/source.ts';
+import { lineSize, RecordSpace } from './record-space.ts';
 
 export const SHARE_ANNOTATION = 'skiff.dev/share-hosts-with';
 export const RESERVE_ANNOTATION = 'skiff.dev/reserve-hosts';
 /** The owner of a host that a Gateway's route had first. No namespace can have this name. */
 export const GATEWAY = 'Gateway';
 export const OWNERS = { namespace: 'kube-system', name: 'skiff-ingress-hosts' } as const;
-/** The ConfigMap's keys, which together stay below its size limit. Further hosts go by age. */
-const MAX_LENGTH = { owners: 900_000, bindings: 100_000 };
-type RecordKey = keyof typeof MAX_LENGTH;
+/** With the bindings, this stays below the size limit of a ConfigMap. Further hosts go by age. */
+const MAX_OWNERS_BYTES = 900_000;
+type RecordKey = 'owners' | 'bindings';
 
 /** The namespace of each host, or `GATEWAY`. */
 export type HostOwners = ReadonlyMap<Hostname, string>;
@@ -23,22 +24,26 @@ export function recordedOwners(references: References, key: RecordKey = 'owners'
   return new Map(Array.from(text.matchAll(/^(\S+) (\S+)$/gm), ([, host = '', namespace = '']) => [host, namespace]));
 }
 
-/** Writes the owners if they have changed. Recorded hosts come first, so that new ones cannot push them out. */
+/** The owners that fit the record. Recorded hosts come first, so that new ones cannot push them out. */
+export function ownersToRecord(recorded: HostOwners, current: HostOwners): HostOwners {
+  const space = new RecordSpace(MAX_OWNERS_BYTES);
+  const kept = new Map(current.entries().filter(([host, owner]) => recorded.get(host) === owner));
+  for (const [host, owner] of kept) space.hold(lineSize(host, owner), [owner]);
+  for (const [host, owner] of current)
+    if (host && !kept.has(host) && space.take(lineSize(host, owner), owner)) kept.set(host, owner);
+  return kept;
+}
+
+/** Writes a key of the record if it has changed. */
 export async function recordOwners(
   client: Client,
   recorded: HostOwners,
   current: HostOwners,
   key: RecordKey = 'owners',
 ): Promise<void> {
-  const kept = new Map<Hostname, string>();
-  let owners = '';
-  for (const host of [...recorded.keys(), ...current.keys()]) {
-    const namespace = current.get(host);
-    if (!host || namespace === undefined || kept.has(host) || owners.length > MAX_LENGTH[key]) continue;
-    kept.set(host, namespace);
-    owners += `${host} ${namespace}\n`;
-  }
-  if (kept.size === recorded.size && kept.entries().every(([host, owner]) => recorded.get(host) === owner)) return;
+  if (current.size === recorded.size && current.entries().every(([host, owner]) => recorded.get(host) === owner))
+    return;
+  const owners = Array.from(current, ([host, namespace]) => `${host} ${namespace}\n`).join('');
   const api = client.resource(configmaps);
   const { namespace, name } = OWNERS;
   await api.patch(namespace, name, { type: 'merge', body: { data: { [key]: owners } } }).catch((error: unknown) => {

@@ -2,8 +2,6 @@ import { describe, expect, test } from 'vitest';
 import { type IngressOptions, ingressOf, serviceOf } from '../../../../test/support/ingress-fixtures.ts';
 import { inventoryFrom, traefikObject, translateManifests } from '../../../../test/support/ingress-manifests.ts';
 import { judge } from '../commands/judge.ts';
-import { referencesFor } from '../commands/stand-ins.ts';
-import { currentBindings } from './bindings.ts';
 import { TraefikObjects } from './classes/traefik-resources.ts';
 import { readAuthUrl } from './features/auth-url.ts';
 import { OWNERS } from './host-owners.ts';
@@ -62,7 +60,9 @@ describe("a login on the proxy's own routes", () => {
         if (filter.type !== 'ForwardAuth') return [];
         return 'ownRoutesRefusal' in filter.request.destination ? 'outside only' : 'asked';
       });
-    return [...new Set(states), ...warnings.flatMap(({ reason }) => (reason === 'ForeignLogin' ? 'reported' : []))];
+    // Only the node knows whether a named host is an error.
+    const expected = states.includes('503') ? 'InvalidRule' : 'ForeignLogin';
+    return [...new Set(states), ...warnings.flatMap(({ reason }) => (reason === expected ? 'reported' : []))];
   }
   const self = 'http://$host/oauth2/auth';
   const named = guarded('https://login.b.test/oauth2/auth');
@@ -84,6 +84,21 @@ describe("a login on the proxy's own routes", () => {
       ['asked'],
     ],
     ["the host's owner", [login('auth', 'a.test'), guarded(self), login('dev', 'a.test', '/oauth2/auth')], ['asked']],
+    [
+      'an owner that hides the own login',
+      [login('dev', 'a.test'), guarded(self), login('shop', 'a.test')],
+      ['503', 'reported'],
+    ],
+    [
+      "the host's owner, and an open path of the own namespace",
+      [login('auth', 'a.test'), guarded(self), login('shop', 'a.test', '/')],
+      ['asked'],
+    ],
+    [
+      'a later owner of the host',
+      [login('dev', 'a.test'), guarded(self), record({ bindings: 'host:a.test auth\n' })],
+      ['503', 'reported'],
+    ],
     ["another host's owner", [named, login('auth'), login('dev')], ['asked']],
     [
       'a stranger on that host',
@@ -98,17 +113,6 @@ describe("a login on the proxy's own routes", () => {
     ],
   ])('with %s', (_, objects, expected) => {
     expect(outcome(...objects)).toEqual(expected);
-  });
-
-  test('a binding outlives its object, but not its reference', () => {
-    const references = referencesFor(inventoryFrom([record({ bindings: 'host:a auth\nhost:b auth\nhost:c auth\n' })]));
-    const used = Object.entries({ 'host:a': '', 'host:b': 'dev', 'host:d': 'dev', 'host:e': '' });
-    expect(Object.fromEntries(currentBindings(references, [], used, { now: 0 }))).toEqual({
-      'upgraded-at': 'never',
-      'host:a': 'auth',
-      'host:b': 'auth',
-      'host:d': 'dev',
-    });
   });
 });
 

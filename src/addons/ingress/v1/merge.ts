@@ -13,7 +13,7 @@ import type { Settings } from '../model/settings.ts';
 import type { References } from '../model/source.ts';
 import { isSolver, isTrustedSolver } from './acme.ts';
 import type { Warning } from './annotations/annotation-reader.ts';
-import { type Bindings, recordedBindings } from './bindings.ts';
+import { BindingRecord, type Bindings, recordedBindings } from './bindings.ts';
 import { OWNER } from './classes/class.ts';
 import { type Report, reportHiddenRoutes } from './hidden-paths.ts';
 import { shareAliases } from './host-aliases.ts';
@@ -23,10 +23,12 @@ import { HostFeatures } from './host-features.ts';
 import { GATEWAY, type HostOwners } from './host-owners.ts';
 import { type HostEntries, type HostUse, orderEntries, sharesWith } from './host-rules.ts';
 import { HostVariants } from './host-variants.ts';
-import { LoginRoutes } from './login-routes.ts';
+import { hasClosedRule } from './listener-rules.ts';
+import { LoginRoutes, loginKeys } from './login-routes.ts';
 import { OutrankingRules } from './outranking-rules.ts';
 import { routeHosts, sharedListeners } from './route-hosts.ts';
 import type { IngressEntry, TranslatedIngress } from './translate-ingress.ts';
+import { closeUnrecorded } from './unrecorded-references.ts';
 
 /** Maximum number of conflict warnings per Ingress. */
 const MAX_CONFLICTS = 20;
@@ -36,8 +38,8 @@ export interface MergedIngresses {
   /** Warnings that come from the Ingresses together, by their `source`. */
   readonly conflicts: ReadonlyMap<ObjectRef, readonly Warning[]>;
   readonly owners: HostOwners;
-  /** The hosts of authentication URLs, as keys of the bindings, with their owners. */
-  readonly loginHosts: Bindings;
+  /** The bindings to record. */
+  readonly bindings: Bindings;
 }
 
 interface MergedHost extends HostEntries {
@@ -65,7 +67,7 @@ export function mergeIngresses(
   const routes = routeHosts(gateways);
   const ownership = decideOwners(givenUses, routes, gateways, recorded, settings);
   const { owners, reserved } = ownership;
-  if (given.length === 0) return { listeners: [], conflicts, owners, loginHosts: new Map() };
+  if (given.length === 0) return { listeners: [], conflicts, owners, bindings: new Map() };
   const report: Report = (source, warning) => {
     const warnings = getOrCreate(conflicts, source, () => []);
     if (warnings.length < MAX_CONFLICTS) warnings.push(warning);
@@ -164,9 +166,15 @@ export function mergeIngresses(
     ];
   };
   const listeners = [...listener('http', httpPort), ...listener('https', httpsPort)];
-  const bindings = recordedBindings(references);
-  const logins = new LoginRoutes({ listeners, gateways, uses, routes, owners, bindings, report });
-  return { listeners: settings.shareHosts ? listeners : logins.guard(), conflicts, owners, loginHosts: logins.used };
+  const record = new BindingRecord(recordedBindings(references), [
+    ...given.flatMap(({ source, bindings = [] }) => bindings.map(([key]) => [key, source.namespace] as const)),
+    ...(settings.shareHosts ? [] : loginKeys(listeners)),
+  ]);
+  const bound = closeUnrecorded(listeners, given, record, report);
+  const guarded = settings.shareHosts
+    ? bound
+    : new LoginRoutes({ listeners: bound, gateways, uses, routes, owners, record, report }).guard();
+  return { listeners: guarded, conflicts, owners, bindings: record.bindings(hasClosedRule(listeners)) };
 }
 
 const httpsTaken = (hostname: Hostname | undefined, { kind, namespace, name }: ObjectRef) =>

@@ -5,7 +5,7 @@ import type { RouteSource, SourceContext } from '../model/source.ts';
 import { bindingLookups, currentBindings, recordedBindings } from './bindings.ts';
 import { dialectOf, ownClassLookup } from './classes/class.ts';
 import { ServedClasses } from './classes/served-class.ts';
-import { recordedOwners, recordOwners } from './host-owners.ts';
+import { ownersToRecord, recordedOwners, recordOwners } from './host-owners.ts';
 import { isolatedNamespaces } from './isolated-namespaces.ts';
 import { mergeIngresses, oldestFirst } from './merge.ts';
 import { StatusWriter } from './status-writer.ts';
@@ -82,8 +82,7 @@ export async function startIngressSource(context: SourceContext): Promise<RouteS
       const translated = guardUnserved(alone, unserved.sort(oldestFirst));
       const recorded = recordedOwners(references);
       const merged = mergeIngresses(translated, references, settings, recorded, later);
-      const used = [...cache.usedBindings(), ...merged.loginHosts];
-      const bindings = currentBindings(references, own, used, { clusterDomain, now: context.clock.now() });
+      const bindings = currentBindings(references, own, merged.bindings, { clusterDomain, now: context.clock.now() });
       const bound = recordedBindings(references);
       return {
         listeners: merged.listeners,
@@ -92,7 +91,7 @@ export async function startIngressSource(context: SourceContext): Promise<RouteS
           const status = writer;
           // The bindings come first: owners or statuses without them mark an upgraded cluster.
           await recordOwners(context.client, bound, bindings, 'bindings')
-            .then(() => recordOwners(context.client, recorded, merged.owners))
+            .then(() => recordOwners(context.client, recorded, ownersToRecord(recorded, merged.owners)))
             .finally(() => status.write(translated, merged, nodes));
         },
       };

@@ -55,17 +55,19 @@ export class StatusWriter {
     for (const { source, warnings: own, certificates } of served) {
       const ingress = store.get(source.namespace, source.name);
       if (!ingress) continue;
+      const conflicts = merged.conflicts.get(source) ?? [];
       const refusals = [source, ...certificates.map(({ keyPair }) => keyPair.source)]
         .flatMap((object) => refused.get(refKey(object)) ?? [])
         .map(
           ({ object, message }): Warning => ({
             reason: object.kind === 'Secret' ? 'InvalidCertificate' : 'InvalidRule',
-            message,
+            // A node's report may have only the start of a message that the leader knows.
+            message: conflicts.find((one) => one.message.startsWith(message))?.message ?? message,
           }),
         );
-      const warnings = [...own, ...(merged.conflicts.get(source) ?? []), ...refusals, ...common];
+      const warnings = [...own, ...conflicts, ...refusals, ...common];
       for (const { reason, message } of warnings) {
-        const key = `${ingress.metadata.uid} ${message}`;
+        const key = `${ingress.metadata.uid} ${reason} ${message}`;
         if (!this.#recorded.has(key) && !recorded.has(key)) this.#recorder.event(ingress, 'Warning', reason, message);
         recorded.add(key);
       }

@@ -64,6 +64,8 @@ export interface TranslatedIngress {
   readonly features?: SharedFeatures;
   readonly certificates: readonly Certificate[];
   readonly warnings: readonly Warning[];
+  /** The arguments with which its translation called `boundNamespace`. */
+  readonly bindings?: readonly (readonly [key: string, found: string])[];
 }
 
 const NONE: readonly never[] = [];

@@ -31,13 +31,6 @@ export class TranslationCache {
     return a === b || (deepEqual(a.spec, b.spec) && deepEqual(a.metadata.annotations, b.metadata.annotations));
   }
 
-  /** The arguments with which the last translation called `boundNamespace`. */
-  usedBindings(): (readonly [key: string, found: string])[] {
-    return [...this.#entries.values()].flatMap(({ lookups }) =>
-      lookups.flatMap(([kind, key, found]) => (kind === 'boundNamespace' ? [[key, found] as const] : [])),
-    );
-  }
-
   *translate(
     ingresses: readonly Ingress[],
     references: References,
@@ -102,11 +95,13 @@ function* translateRecording(
     secret: recording('secret', references.secret),
     configMap: recording('configMap', references.configMap),
   };
+  const translated = yield* translateIngress(ingress, recorder, settings, served);
+  const bindings = lookups.flatMap(([kind, key, found]) => (kind === 'boundNamespace' ? [[key, found] as const] : []));
   // The copy drops the array's spare capacity.
   return {
     ingress,
     served,
-    translated: yield* translateIngress(ingress, recorder, settings, served),
+    translated: bindings.length > 0 ? { ...translated, bindings } : translated,
     lookups: lookups.slice(),
   };
 }

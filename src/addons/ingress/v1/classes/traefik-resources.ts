@@ -54,7 +54,9 @@ export class TraefikObjects {
     const own = all.filter(({ metadata }) => metadata.namespace === namespace);
     const [found, other] = own.length > 0 ? own : all;
     const current = other ? '' : (found?.metadata.namespace ?? '');
-    const first = references.boundNamespace?.(`${kind}:${namespace}:${normalize(id)}`, current) ?? current;
+    // With one dash, only one namespace can match.
+    const key = /-.*-/.test(normalize(id)) && `${kind}:${namespace}:${normalize(id)}`;
+    const first = (key && references.boundNamespace?.(key, current)) || current;
     const remedy = 'write NAMESPACE/NAME@kubernetescrd';
     if (other) return `several objects match ${kind} ${reference}; ${remedy}, or rename one`;
     if (!found) return missing;
