@@ -24,13 +24,15 @@ export async function pauseKubelet(socket: string, timeout: AbortSignal): Promis
     });
   try {
     const listed = new Fields(jsonParse(await untilAborted(post('/pause'), timeout))).objects('pods');
+    const action = (name: 'hooks' | 'stop', pod: Fields) => async (seconds: number) => {
+      await post(`/${name}?pod=${pod.string('key')}&seconds=${seconds}`);
+    };
     const pods = listed.map((pod) => ({
       name: pod.string('name'),
       stage: pod.number('stage'),
       graceSeconds: pod.number('graceSeconds'),
-      async stop(seconds: number) {
-        await post(`/stop?pod=${pod.string('key')}&seconds=${seconds}`);
-      },
+      ...(pod.isTrue('hasEarlyHooks') && { runHooks: action('hooks', pod) }),
+      stop: action('stop', pod),
     }));
     return { pods, resume: () => closing.abort() };
   } catch (error) {

@@ -108,7 +108,7 @@ function amounts(value: unknown): Amounts {
   const read = record(value);
   const of = (name: keyof Amounts): number => {
     const amount = Number(read[name] ?? noAmounts[name]);
-    if (!Number.isSafeInteger(amount) || amount < 0) throw new Error(`${name} is not a valid amount`);
+    if (!Number.isInteger(amount) || amount < 0) throw new Error(`${name} is not a valid amount`);
     return amount;
   };
   return {

@@ -1,6 +1,9 @@
 import type { Pod } from '../../api/core/v1.gen.ts';
 import type { RuntimePod } from './state.ts';
 
+/** Seconds between the stop signal and SIGKILL that a container gets even if the grace period is used up. */
+export const MINIMUM_GRACE = 2;
+
 /** Why the node ends a pod that nobody has deleted. The pod's phase becomes Failed. */
 export interface Termination {
   readonly reason: string;
@@ -14,7 +17,7 @@ export interface Termination {
 /** Seconds that a terminating pod gets. An orphaned pod has no spec, so its containers' annotations tell. */
 export function gracePeriod(pod: Pod, runtime: RuntimePod | undefined, evicted?: Termination): number {
   const asked = pod.metadata.deletionGracePeriodSeconds ?? pod.spec.terminationGracePeriodSeconds;
-  const own = asked ?? Math.max(2, ...(runtime?.containers ?? []).map((c) => c.graceSeconds ?? 0));
+  const own = asked ?? Math.max(MINIMUM_GRACE, ...(runtime?.containers ?? []).map((c) => c.graceSeconds ?? 0));
   return Math.min(own, evicted?.maxGraceSeconds ?? own);
 }
 

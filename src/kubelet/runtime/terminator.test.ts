@@ -74,3 +74,20 @@ it.each([
   await clock.advance(60_000);
   expect(calls).toEqual([`0s main signal ${number}`, '8s main grace 0', '8s s0']);
 });
+
+it('runs the hooks ahead of the kill, once for each instance', async () => {
+  const { clock, calls, terminator } = setUp(0);
+  const main = container('main', { lifecycle: { preStop: { sleep: { seconds: 3 } } } });
+  const hooked = pod({ containers: [main], terminationGracePeriodSeconds: 8 });
+  const [first, next] = [runtime([instance(main, 'running', { id: 'a' })]), runtime([instance(main, 'running')])];
+  void terminator.runHooks(hooked, first, 8);
+  await clock.advance(1000);
+  void terminator.runHooks(hooked, first, 8).then(() => terminator.killPod(hooked, first, 5));
+  await clock.advance(9000);
+  void terminator.killPod(hooked, next);
+  await clock.advance(9000);
+  expect(calls.filter((call) => call.includes('grace'))).toEqual([
+    '3s a grace 5',
+    `13s ${next.containers[0]?.id} grace 5`,
+  ]);
+});

@@ -8,8 +8,9 @@ import type { Clock } from '../../utils/async/clock.ts';
 import { getOrCreate } from '../../utils/collections/get-or-create.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
 import type { ContainerToKill } from '../container/actions.ts';
-import { containerReference, containerSpec } from '../container/pod.ts';
+import { containerReference, containerSpec, podUid } from '../container/pod.ts';
 import type { RuntimeContainer, RuntimePod } from '../container/state.ts';
+import { MINIMUM_GRACE } from '../container/termination.ts';
 import { type CriClient, isCriNotFound } from '../cri/client.ts';
 import { runHook } from './hooks.ts';
 
@@ -21,9 +22,6 @@ export interface TerminatorOptions {
   readonly hostIPs: () => readonly string[];
 }
 
-/** Seconds between the stop signal and SIGKILL that a container gets even if the grace period is used up. */
-const MINIMUM_GRACE = 2;
-
 /** Stops containers and sandboxes. https://kubernetes.io/docs/concepts/workloads/pods/pod-lifecycle/#pod-termination */
 export class Terminator {
   readonly #options: TerminatorOptions;
@@ -31,6 +29,8 @@ export class Terminator {
    * Sandboxes that this process has stopped, by pod UID. CRI does not distinguish a stopped sandbox from a dead one.
    */
   readonly #stopped = new Map<string, Set<string>>();
+  /** The latest `runHooks` by pod UID, with the IDs of its containers. */
+  readonly #earlyHooks = new Map<string, { readonly ids: ReadonlySet<string>; readonly ended: Promise<void> }>();
 
   constructor(options: TerminatorOptions) {
     this.#options = options;
@@ -55,32 +55,52 @@ export class Terminator {
     const grace = override ?? graceSeconds(pod, container, kill.reason);
     const started = clock.now();
     const prepare = async (signal: AbortSignal) => {
-      if (container?.lifecycle?.preStop && controlOf(pod, name)?.preStopDone !== id) {
-        const context = {
-          cri,
-          clock,
-          pod,
-          container,
-          containerId: id,
-          podIP: podIPs[0] ?? '',
-          signal,
-          version: this.#options.version,
-        };
-        await runHook(container.lifecycle.preStop, context).catch((error: unknown) => {
-          if (!signal.aborted) recorder.event(subject, 'Warning', 'FailedPreStopHook', messageOf(error));
-        });
-      }
+      if (!this.#earlyHooks.get(podUid(pod))?.ids.has(id)) await this.#preStop(pod, container, id, podIPs, signal);
       await turn;
     };
-    if (grace > 0) {
-      const over = new AbortController();
-      await Promise.race([prepare(over.signal), clock.sleep(grace * 1000, over.signal)]);
-      over.abort();
-    }
+    if (grace > 0) await this.#within(grace, prepare);
     const left = grace - Math.max(0, Math.floor((clock.now() - started) / 1000));
     const seconds = override === 0 ? 0 : Math.max(left, MINIMUM_GRACE);
     const isSignalled = seconds > 0 && (await this.#sendStopSignal(pod, name, id, seconds));
     await cri.stopContainer(id, isSignalled ? 0 : seconds).catch(ignoreNotFound);
+  }
+
+  /** Runs the pod's preStop hooks for at most `seconds`. A later kill does not repeat them. */
+  async runHooks(pod: Pod, runtime: RuntimePod, seconds: number): Promise<void> {
+    const running = runtime.containers.filter(mayRun);
+    const earlier = this.#earlyHooks.get(podUid(pod));
+    const podIPs = this.#podIPs(pod, runtime);
+    const run = ({ id, name }: RuntimeContainer, signal: AbortSignal) =>
+      earlier?.ids.has(id) ? earlier.ended : this.#preStop(pod, containerSpec(pod, name), id, podIPs, signal);
+    const ended = this.#within(seconds, (signal) => Promise.all(running.map((one) => run(one, signal))));
+    this.#earlyHooks.set(podUid(pod), { ids: new Set(running.map(({ id }) => id)), ended });
+    await ended;
+  }
+
+  async #preStop(
+    pod: Pod,
+    container: AnyContainer | undefined,
+    containerId: string,
+    [podIP = '']: readonly string[],
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { clock, cri, recorder, version } = this.#options;
+    if (!container?.lifecycle?.preStop || controlOf(pod, container.name)?.preStopDone === containerId) return;
+    const context = { cri, clock, pod, container, containerId, podIP, signal, version };
+    await runHook(container.lifecycle.preStop, context).catch((error: unknown) => {
+      if (!signal.aborted)
+        recorder.event(containerReference(pod, container.name), 'Warning', 'FailedPreStopHook', messageOf(error));
+    });
+  }
+
+  async #within(seconds: number, work: (signal: AbortSignal) => Promise<unknown>): Promise<void> {
+    const over = new AbortController();
+    await Promise.race([work(over.signal), this.#options.clock.sleep(seconds * 1000, over.signal)]);
+    over.abort();
+  }
+
+  #podIPs(pod: Pod, runtime: RuntimePod): readonly string[] {
+    return pod.spec.hostNetwork ? this.#options.hostIPs() : (runtime.sandboxes[0]?.ips ?? []);
   }
 
   /** Sends the signal of the pod's annotation, and waits for the exit. False if the image's signal must do. */
@@ -100,7 +120,7 @@ export class Terminator {
 
   /** Stops every running container within the pod's grace period, sidecars last and in reverse order, then the sandboxes. */
   async killPod(pod: Pod, runtime: RuntimePod, override?: number): Promise<void> {
-    const podIPs = pod.spec.hostNetwork ? this.#options.hostIPs() : (runtime.sandboxes[0]?.ips ?? []);
+    const podIPs = this.#podIPs(pod, runtime);
     const running = runtime.containers.filter(mayRun);
     const sidecars = (pod.spec.initContainers ?? [])
       .filter(isSidecar)
@@ -129,6 +149,7 @@ export class Terminator {
 
   forget(uid: string): void {
     this.#stopped.delete(uid);
+    this.#earlyHooks.delete(uid);
   }
 
   async #stopSandbox(uid: string, id: string): Promise<void> {

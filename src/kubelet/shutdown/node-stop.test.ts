@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest';
-import type { Pod } from '../../api/core/v1.gen.ts';
+import type { Pod, Service } from '../../api/core/v1.gen.ts';
 import { FakeClock } from '../../utils/async/clock.ts';
 import { silent as log } from '../../utils/log.ts';
 import { container, instance, pod, runtime, sandbox } from '../container/fixtures.testing.ts';
@@ -7,7 +7,7 @@ import { NodeStop } from './node-stop.ts';
 import { ShutdownStop } from './shutdown-stop.ts';
 
 /** A node with one pod, which needs 8 s to stop. */
-function node(only: Pod) {
+function node(only: Pod, services: readonly Service[] = []) {
   const clock = new FakeClock();
   const events: string[] = [];
   let state = runtime([instance(container('a'), 'running')]);
@@ -16,13 +16,13 @@ function node(only: Pod) {
     await clock.sleep(8000);
     state = runtime([instance(container('a'), 'exited')], [sandbox({ ready: false })]);
   };
-  const worker = { pod: only, active: true, halt };
+  const worker = { pod: only, active: true, ending: false, halt };
   const stop = new NodeStop({
     workers: { list: () => [worker], pause: () => events.push('pause'), resume: () => events.push('resume') },
     cache: { get: () => state, pods: () => [state], refresh: async () => state },
-    terminator: { killPod: () => expect.unreachable() },
+    terminator: { killPod: () => expect.unreachable(), runHooks: () => clock.sleep(3000) },
     remove: async () => void events.push('remove'),
-    services: () => [],
+    services: () => services,
     log,
   });
   const pass = async (seconds: number) => {
@@ -48,6 +48,23 @@ test.each([
     expect(events).toEqual(rest);
   },
 );
+
+test('after a cancellation, a pod whose hook has begun is stopped before the node resumes', async () => {
+  const containers = [container('a', { lifecycle: { preStop: { sleep: { seconds: 3 } } } })];
+  const served = pod({ containers, terminationGracePeriodSeconds: 30 }, { labels: { app: 'a' } });
+  const spec = { selector: { app: 'a' } };
+  const status = { loadBalancer: {} };
+  const { events, stop, pass } = node(served, [
+    { apiVersion: 'v1', kind: 'Service', metadata: served.metadata, spec, status },
+  ]);
+  const { pods, resume } = stop.pause();
+  void pods[0]?.runHooks?.(30);
+  resume();
+  await pass(2);
+  expect(events).toEqual(['pause']);
+  await pass(10);
+  expect(events).toEqual(['pause', 'halt 30', 'resume']);
+});
 
 test('the node stays paused for a second command, and when the kubelet stops', async () => {
   const { events, stop, pass } = node(pod());

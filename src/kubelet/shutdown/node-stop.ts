@@ -8,7 +8,7 @@ import type { Terminator } from '../runtime/terminator.ts';
 import { describeStop, runtimePodToStop } from './runtime-pod.ts';
 import type { PausedPods, PodToStop } from './stop-order.ts';
 
-type Worker = Pick<PodWorker, 'pod' | 'active' | 'halt'>;
+type Worker = Pick<PodWorker, 'pod' | 'active' | 'ending' | 'halt'>;
 
 export interface NodeStopOptions {
   readonly workers: {
@@ -18,7 +18,7 @@ export interface NodeStopOptions {
     resume(): void;
   };
   readonly cache: Pick<RuntimeCache, 'get' | 'pods' | 'refresh'>;
-  readonly terminator: Pick<Terminator, 'killPod'>;
+  readonly terminator: Pick<Terminator, 'killPod' | 'runHooks'>;
   /** Removes a stopped pod's containers and sandboxes. */
   readonly remove: (runtime: RuntimePod) => Promise<void>;
   readonly services: () => readonly Service[];
@@ -49,7 +49,11 @@ export class NodeStop {
     const running = workers.list().filter(({ active, pod }) => active || !isStopped(cache.get(podUid(pod))));
     return [
       ...running.map((worker) => ({
-        ...describeStop(worker.pod, cache.get(podUid(worker.pod)), services),
+        ...describeStop(worker.pod, cache.get(podUid(worker.pod)), services, async (seconds) => {
+          const runtime = await cache.refresh(podUid(worker.pod));
+          // A terminating pod runs its hooks already.
+          if (runtime && !worker.ending) await terminator.runHooks(worker.pod, runtime, seconds);
+        }),
         stop: (seconds: number) => {
           this.#halted.set(podUid(worker.pod), worker.pod);
           return worker.halt(seconds);
@@ -63,8 +67,31 @@ export class NodeStop {
     this.#pauses++;
     this.#options.workers.pause();
     this.#options.log.info('the node is stopping: no container is started');
-    const pods = this.pods().map((pod) => ({ ...pod, stop: (seconds: number) => this.#track(pod.stop(seconds)) }));
-    return { pods, resume: () => void this.#resume() };
+    // A hook may have told the application to end, so a cancellation must still stop its pod and start it again.
+    const unfinished = new Map<PodToStop, Promise<unknown>>();
+    const pods = this.pods().map((pod): PodToStop => {
+      const { runHooks } = pod;
+      return {
+        ...pod,
+        runHooks:
+          runHooks &&
+          ((seconds) => {
+            const hooks = runHooks(seconds);
+            unfinished.set(pod, Promise.allSettled([hooks]));
+            return hooks;
+          }),
+        stop: (seconds) => {
+          unfinished.delete(pod);
+          return this.#track(pod.stop(seconds));
+        },
+      };
+    });
+    const resume = () => {
+      for (const [pod, hooks] of this.#isFinal ? [] : unfinished)
+        void this.#track(hooks.then(() => pod.stop(pod.graceSeconds)));
+      void this.#resume();
+    };
+    return { pods, resume };
   }
 
   /** The kubelet is stopping, which must not start the pods again. */

@@ -1,5 +1,6 @@
 // How a command on the node's machine has the kubelet stop its pods: HTTP on a socket that only root may use.
 //   POST /pause                     one line of JSON with the pods; the node resumes when this connection closes
+//   POST /hooks?pod=KEY&seconds=N   responds once its preStop hooks have run; for a pod with `hasEarlyHooks`
 //   POST /stop?pod=KEY&seconds=N    responds once the pod has stopped
 import { once } from 'node:events';
 import { chmod, rm } from 'node:fs/promises';
@@ -12,7 +13,7 @@ export async function serveStopSocket(socket: string, pause: () => PausedPods): 
   let nextKey = 0;
   const offer = (response: ServerResponse) => {
     const paused = pause();
-    const pods = paused.pods.map((pod) => ({ ...pod, key: String(nextKey++) }));
+    const pods = paused.pods.map((pod) => ({ ...pod, key: String(nextKey++), hasEarlyHooks: !!pod.runHooks }));
     for (const pod of pods) offered.set(pod.key, pod);
     response.once('close', () => {
       for (const { key } of pods) offered.delete(key);
@@ -22,10 +23,11 @@ export async function serveStopSocket(socket: string, pause: () => PausedPods): 
   };
   const server = createServer(({ method, url = '' }, response) => {
     if (method === 'POST' && url === '/pause') return offer(response);
-    const [, key = '', seconds] = /^\/stop\?pod=(\d+)&seconds=(\d+)$/.exec(url) ?? [];
+    const [, action, key = '', seconds] = /^\/(hooks|stop)\?pod=(\d+)&seconds=(\d+)$/.exec(url) ?? [];
     const pod = method === 'POST' ? offered.get(key) : undefined;
-    if (!pod) return void response.writeHead(404).end('the node is not paused\n');
-    pod.stop(Number(seconds)).then(
+    const run = action === 'hooks' ? pod?.runHooks : pod?.stop;
+    if (!run) return void response.writeHead(404).end('the node is not paused\n');
+    run(Number(seconds)).then(
       () => response.end('\n'),
       (error: unknown) => response.writeHead(500).end(`${messageOf(error)}\n`),
     );
