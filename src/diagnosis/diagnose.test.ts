@@ -579,3 +579,15 @@ test('the module bundles for a browser', async () => {
   });
   expect(outputFiles[0]?.text).not.toMatch(/\b(Buffer|process)\.\w/);
 });
+
+test('a pod that was stopped with its node is not blamed on its application', () => {
+  const status = {
+    ...containerIn({ terminated: { exitCode: 137, reason: 'ContainerStatusUnknown' } }),
+    ...conditions('DisruptionTarget', 'True', { reason: 'NodeStopped' }),
+    phase: 'Failed',
+  };
+  const spec = { nodeName: 'one', restartPolicy: 'Never', containers: [{ name: 'main', image: 'shop:1' }] };
+  expect(found([object('v1', 'Pod', 'task', { spec, status })])).toEqual([
+    expect.stringMatching(/^NodeStopped .* was running when node \S+ was stopped/),
+  ]);
+});

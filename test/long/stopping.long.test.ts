@@ -126,7 +126,27 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('stopping pods', () => {
     ]);
     await host.sh('skiff up; kubectl wait --for=condition=Ready pod web caller sidecars on-failure --timeout=180s');
     await expect.poll(() => field('never', '.status.phase'), POLL).toBe('Failed');
+    expect(await field('never', '.status.conditions[?(@.type=="DisruptionTarget")].reason')).toBe('NodeStopped');
     expect(await field('on-failure', '.status.containerStatuses[0].restartCount')).toBe('1');
+  });
+
+  test('pods of Services reach each other in hooks, and one with a claim outlasts its clients', async () => {
+    const serve = (then: string) => `echo up >/tmp/index.html; httpd -p 8080 -h /tmp; ${untilSigterm(then)}`;
+    const call = (name: string) => `sleep 3; ${note(`${name} $(wget -qO- http://${name}:8080)`)}`;
+    const volumes = [
+      ...notingPod('', {}).spec.volumes,
+      { name: 'data', persistentVolumeClaim: { claimName: 'store' } },
+    ];
+    await host.sh(
+      runAll(
+        claimOf('store'),
+        ...['app', 'store'].map((name) => serviceOf(name, 8080)),
+        notingPod('app', { containers: [shell('main', serve(call('store')), preStop(note('hook')))] }),
+        notingPod('store', { containers: [shell('main', serve(':'), preStop(call('app')))], volumes }),
+      ),
+    );
+    expect(await host.sh('skiff down')).not.toContain('Warning');
+    expect([await notes('app'), await notes('store')]).toEqual(['hook\nstore up', 'app up']);
   });
 
   test('Ctrl-C kills nothing and the pods run again, and --timeout ends any grace period', async () => {

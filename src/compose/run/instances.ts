@@ -1,6 +1,7 @@
 // A project's pods as Docker's containers: their names, replica numbers and states.
 import { createHash } from 'node:crypto';
 import { controlOf, hasUsedRestarts, stopsOnFailure } from '../../api/contracts/container-control.ts';
+import { failedWithNode } from '../../api/contracts/node-stopped.ts';
 import type { Container, ContainerStatus, Pod } from '../../api/core/v1.gen.ts';
 import { isPodTerminal, isPodTerminating, podCondition } from '../../api/helpers/pod-status.ts';
 import { objectName, PROJECT_LABEL } from '../convert/manifest.ts';
@@ -39,7 +40,8 @@ export const isOutOfRestarts = ({ pod, container, status }: Instance): boolean =
 
 /** An evicted pod stays as Failed beside its replacement. */
 export const isLeaving = (pod: Pod): boolean =>
-  isPodTerminating(pod) || (pod.status.phase === 'Failed' && podCondition(pod, 'DisruptionTarget')?.status === 'True');
+  isPodTerminating(pod) ||
+  (pod.status.phase === 'Failed' && podCondition(pod, 'DisruptionTarget')?.status === 'True' && !failedWithNode(pod));
 
 export const isOneOff = ({ metadata }: Pick<Pod, 'metadata'>): boolean =>
   metadata.labels?.[ONE_OFF_LABEL] !== undefined;

@@ -1,5 +1,6 @@
 // Containers that have started: they exit, are killed, or do not become ready.
 
+import { failedWithNode } from '../../api/contracts/node-stopped.ts';
 import type { Container, ContainerStateTerminated, ContainerStatus, Pod } from '../../api/core/v1.gen.ts';
 import { pods } from '../../api/core/v1.gen.ts';
 import { isPodReady } from '../../api/helpers/pod-status.ts';
@@ -106,6 +107,12 @@ function causesOfExit(
   const { exitCode, reason = '' } = exit;
   const restarts = `Exit code ${exitCode}${reason ? ` (${reason})` : ''}${status.restartCount > 0 ? `, after ${status.restartCount} restarts` : ''}`;
   if (reason === 'OOMKilled') return [{ ...outOfMemory(pod, container, template), evidence: [restarts] }];
+  if (failedWithNode(pod)) {
+    const text = 'Run it again. A Job retries if its podFailurePolicy ignores the condition DisruptionTarget.';
+    const cause = `Container ${name} was running when node ${pod.spec.nodeName} was stopped, and may not restart.`;
+    const fix = template.thenRetry({ text });
+    return [{ layer: 'containers', subject: template.ref, reason: 'NodeStopped', cause, fix }];
+  }
   const [hook] = container.lifecycle?.postStart ? cluster.warnings(pod, /^FailedPostStartHook$/) : [];
   if (hook) return [startCause(pod, container, eventText(hook), cluster)];
   const deadlock = deadlockCauses(pod, lastWords(lines), cluster);

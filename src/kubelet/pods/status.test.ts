@@ -204,3 +204,25 @@ it('keeps the status of a rejected pod after an agent restart', () => {
   expect(rejected).toMatchObject({ phase: 'Failed', ...failed });
   expect(status({ ...p, status: rejected }, undefined, { terminal: true })).toEqual(rejected);
 });
+
+describe('a pod that was running when its node was stopped', () => {
+  const restarted = (p: Pod, before: RuntimeContainer[], now?: RuntimeContainer[]) =>
+    status({ ...p, status: status(p, before) }, now);
+  const never = pod({ restartPolicy: 'Never', initContainers: [one] });
+
+  it.each([
+    ['init', [instance(one, 'running')]],
+    ['main', [instance(a, 'running'), exited(one, 0)]],
+  ])('is a DisruptionTarget if its %s container may not run again', (_, before) => {
+    const first = restarted(never, before);
+    const last = status({ ...never, status: first }, undefined, { terminal: true });
+    for (const s of [first, last])
+      expect([s.phase, conditions(s).DisruptionTarget]).toEqual(['Failed', expect.stringMatching(/^True NodeStopped/)]);
+  });
+
+  it('is none if it runs again, or has failed by itself', () => {
+    const running = [instance(a, 'running'), exited(one, 0)];
+    for (const s of [restarted(pod(), running), restarted(never, running, [exited(a, 1), exited(one, 0)])])
+      expect(conditions(s)).not.toHaveProperty('DisruptionTarget');
+  });
+});

@@ -1,3 +1,4 @@
+import { failedWithNode, NODE_STOPPED } from '../../api/contracts/node-stopped.ts';
 import type { ContainerState, ContainerStatus, Pod, PodCondition, PodStatus } from '../../api/core/v1.gen.ts';
 import { type AnyContainer, isSidecar } from '../../api/helpers/pod-containers.ts';
 import { qosClass } from '../../api/helpers/pod-qos.ts';
@@ -350,6 +351,16 @@ function podConditions(input: StatusInput, status: PodStatus): PodCondition[] {
     ...(hasRestartAllRule(pod) ? [restarting()] : []),
     ...(input.disruption && input.terminal
       ? [condition('DisruptionTarget', true, 'TerminationByKubelet', input.disruption)]
-      : []),
+      : status.phase === 'Failed' && wasInterrupted(input)
+        ? [condition('DisruptionTarget', true, NODE_STOPPED, 'The node was stopped while the pod was running')]
+        : []),
   ];
+}
+
+/** A stop of the node removes the containers, while the stored status still has them running. */
+function wasInterrupted({ pod, runtime, failed }: StatusInput): boolean {
+  if (failedWithNode(pod)) return true;
+  const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
+  const wasRunning = [...initContainerStatuses, ...containerStatuses].some(({ state }) => state.running);
+  return wasRunning && !runtime?.containers.length && !failed && !pod.metadata.deletionTimestamp;
 }

@@ -77,7 +77,7 @@ test('the node stays paused for a second command, and when the kubelet stops', a
   expect(events).toEqual(['pause', 'pause']);
 });
 
-test('a shutdown waits for the pods, for as long as they may need and at most ten minutes', async () => {
+test('a shutdown waits for the pods, for as long as they may need and at most ten minutes, and completes none', async () => {
   const { clock, events, stop, worker, pass } = node(pod({ terminationGracePeriodSeconds: 60 }));
   const logind = { isShuttingDown: false, isLocked: false, delay: 0, changed() {} };
   const shutdown = new ShutdownStop({
@@ -96,7 +96,7 @@ test('a shutdown waits for the pods, for as long as they may need and at most te
   shutdown.start();
   await pass(1);
   expect(logind).toMatchObject({ isLocked: true, delay: 70 });
-  worker.pod = pod({ terminationGracePeriodSeconds: 86_400 });
+  worker.pod = pod({ terminationGracePeriodSeconds: 86_400, restartPolicy: 'Never' });
   shutdown.podsChanged();
   await pass(2);
   expect(logind.delay).toBe(610);
@@ -105,7 +105,7 @@ test('a shutdown waits for the pods, for as long as they may need and at most te
   await pass(7);
   expect([events, logind.isLocked]).toEqual([['pause', 'halt 600'], true]);
   await pass(2);
-  expect([events, logind.isLocked]).toEqual([['pause', 'halt 600'], false]);
+  expect([events, logind.isLocked]).toEqual([['pause', 'halt 600', 'remove'], false]);
 
   Object.assign(logind, { isShuttingDown: false }).changed();
   await pass(1);

@@ -109,14 +109,14 @@ export class NodeStop {
   async #resume(): Promise<void> {
     const { log, workers } = this.#options;
     while (this.#stops.size > 0) await Promise.all(this.#stops);
-    if (this.#pauses === 1 && !this.#isFinal) await this.#discardExits();
+    if (this.#pauses === 1 && !this.#isFinal) await this.discardExits();
     if (--this.#pauses > 0 || this.#isFinal) return;
     log.info('the stop of the node was cancelled: starting its pods again');
     workers.resume();
   }
 
   /** A container that exits with 0 on SIGTERM has not completed. Without it in the runtime, it counts as killed. */
-  async #discardExits(): Promise<void> {
+  async discardExits(): Promise<void> {
     const { cache, remove, log } = this.#options;
     for (const [uid, pod] of this.#halted) {
       this.#halted.delete(uid);

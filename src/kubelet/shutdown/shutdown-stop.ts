@@ -8,7 +8,7 @@ import { longestStop, OVERRUN_SECONDS, stopInOrder, UNATTENDED_STOP_SECONDS } fr
 
 export interface ShutdownStopOptions {
   readonly host: ShutdownHost;
-  readonly node: Pick<NodeStop, 'pods' | 'pause'>;
+  readonly node: Pick<NodeStop, 'pods' | 'pause' | 'discardExits'>;
   readonly clock: Clock;
   readonly log: Logger;
 }
@@ -86,7 +86,11 @@ export class ShutdownStop {
           else if (outcome !== 'stopped') log.warn({ pod: name, err: outcome.error }, 'cannot stop a pod');
         },
       },
-    ).then(() => cancel.signal.aborted || host.release());
+    ).then(async () => {
+      // The runtime keeps exit codes through the reboot.
+      if (!cancel.signal.aborted) await node.discardExits();
+      if (!cancel.signal.aborted) host.release();
+    });
     return () => {
       cancel.abort();
       resume();

@@ -33,7 +33,11 @@ test('the longest stop is the sum of the longest grace period of each stage', ()
 });
 
 /** Each pod is its stage, its grace period, and the seconds that it and its early hooks need. Returns a log. */
-async function timeline(timeoutSeconds: number, pods: Record<string, [number, number, number, number?]>, cancelAt?: number) {
+async function timeline(
+  timeoutSeconds: number,
+  pods: Record<string, [number, number, number, number?]>,
+  cancelAt?: number,
+) {
   const clock = new FakeClock(0);
   const events: string[] = [];
   const cancel = new AbortController();

@@ -1,0 +1,7 @@
+import type { Pod } from '../core/v1.gen.ts';
+import { podCondition } from '../helpers/pod-status.ts';
+
+/** The reason of the DisruptionTarget condition of a pod that failed because its node was stopped. */
+export const NODE_STOPPED = 'NodeStopped';
+
+export const failedWithNode = (pod: Pod): boolean => podCondition(pod, 'DisruptionTarget')?.reason === NODE_STOPPED;
