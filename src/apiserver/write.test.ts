@@ -415,13 +415,14 @@ describe('subresources of pods', () => {
     const bind = (node: string) =>
       all.createSubresource('one', 'p', 'binding', { metadata: { name: 'p' }, target: { kind: 'Node', name: node } });
     const done = await Promise.allSettled([bind('n1'), bind('n2')]);
-    expect(done.map((d) => d.status)).toEqual(['fulfilled', 'rejected']);
-    expect((done[1] as PromiseRejectedResult).reason.message).toBe(
-      'Operation cannot be fulfilled on pods/binding "p": pod p is already assigned to node "n1"',
-    );
+    // The second wins if the first has to wait for a time slice.
+    const winner = done[0].status === 'fulfilled' ? 'n1' : 'n2';
+    expect(done.flatMap((d) => (d.status === 'rejected' ? d.reason.message : []))).toEqual([
+      `Operation cannot be fulfilled on pods/binding "p": pod p is already assigned to node "${winner}"`,
+    ]);
     expect(await message(post(f, 'bindings', 'one', { target: { name: 'n1' } }))).toBe('Name parameter required.');
     const bound = await all.get('one', 'p');
-    expect(bound.spec.nodeName).toBe('n1');
+    expect(bound.spec.nodeName).toBe(winner);
     expect(bound.status.conditions).toMatchObject([{ type: 'PodScheduled', status: 'True' }]);
   });
 

@@ -5,7 +5,6 @@ import { join } from 'node:path';
 import { type DriverRecord, writeDriverRecord } from '../data-dir/driver-record.ts';
 import { COVERED_DIR } from '../data-dir/driver-shares.ts';
 import { Fields } from '../data-dir/files.ts';
-import { commandFor } from '../data-dir/invocation.ts';
 import { ConfigurationError } from '../utils/errors/configuration-error.ts';
 import { messageOf } from '../utils/errors/message-of.ts';
 import { jsonParse } from '../utils/json-parse.ts';
@@ -91,7 +90,7 @@ export async function ensureVolume(cluster: DriverCluster): Promise<DriverCluste
   if (!(await hasVolume(cluster))) {
     if (record.hasVolume)
       throw new ConfigurationError(
-        `${engine.name} has no volume ${record.container}, which holds this cluster. If ${engine.name} is connected to another engine now, switch back. If the volume was removed, start anew: ${commandFor(cluster, 'reset')}`,
+        `${engine.name} has no volume ${record.container}, which holds this cluster. If ${engine.name} is connected to another engine now, switch back. If the volume was removed, reset the cluster; see "skiff help reset".`,
       );
     await engine.run(['volume', 'create', `--label=${CLUSTER_LABEL}=${record.id}`, record.container]);
   }

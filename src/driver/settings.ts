@@ -38,7 +38,7 @@ export function chooseDriver(facts: DriverFacts): EngineName | 'native' | 'detec
   const existing = facts.stored ?? (facts.hasNativeCluster ? 'native' : undefined);
   if (existing && asked && asked !== existing)
     throw new ConfigurationError(
-      `The cluster in ${dataDir} uses the ${existing} driver, not ${asked}. Create another one with --name, or delete it with "skiff reset".`,
+      `The cluster in ${dataDir} uses the ${existing} driver, not ${asked}. Create another one with --name.`,
     );
   return existing ?? asked ?? facts.preferred ?? (facts.canRunNatively || facts.hasSystemCluster ? 'native' : 'detect');
 }

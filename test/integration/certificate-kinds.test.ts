@@ -86,7 +86,7 @@ describe('ClusterTrustBundle', () => {
     ['b', { trustBundle: 'text' }, 'at least one trust anchor'],
     ['b', { trustBundle: ca + ca }, 'duplicate trust anchor (indices [0 1])'],
     ['b', { trustBundle: certificate('leaf', { isCa: false }) }, 'entry 0 does not have the CA bit set'],
-    ['b', { trustBundle: ca + privateKeyPem(generateKey().privateKey) }, 'entry 1 has bad block type: PRIVATE KEY'],
+    ['b', { trustBundle: ca + privateKeyPem(generateKey().privateKey) }, 'entry 1 has bad block type: EC PRIVATE KEY'],
     ['b', { trustBundle: ca.replace('MII', 'AAA') }, 'entry 0 does not parse as X.509'],
     ['b', { trustBundle: ca.padEnd(2 ** 20 + 1) }, 'Too long'],
   ])('invalid bundle %#', async (name, spec, problem) => {
