@@ -153,11 +153,12 @@ export const LINK_FEATURES = {
   },
 } as const satisfies Record<string, CommandFeature>;
 
-export const CONNMARK_MATCH: KernelFeature = {
-  options: ['NETFILTER_XT_CONNMARK'],
-  modules: ['xt_connmark'],
-  use: 'its accept rule in an iptables firewall',
-};
+const ACCEPT_RULE = 'its accept rule in an iptables firewall';
+
+export const IPTABLES_MATCHES = {
+  connmark: { options: ['NETFILTER_XT_CONNMARK'], modules: ['xt_connmark'], use: ACCEPT_RULE },
+  comment: { options: ['NETFILTER_XT_MATCH_COMMENT'], modules: ['xt_comment'], use: ACCEPT_RULE },
+} as const satisfies Record<string, KernelFeature>;
 
 /** The cause and the remedy, as whole sentences. */
 export function missingFeatureText({ options, modules, use }: KernelFeature): string {

@@ -6,6 +6,7 @@ import { skiffCommand } from '../../data-dir/invocation.ts';
 import { requireKernelFeatures } from '../../dataplane/kernel-probe.ts';
 import { CGROUP_MOUNT } from '../../kubelet/cgroups/cgroup-fs.ts';
 import { requireCgroupControllers } from '../../kubelet/cgroups/required-controllers.ts';
+import { acceptRuleWarnings, readFirewall } from '../../network/firewall/host-firewall.ts';
 import { cniPackage, installHint, programPackages } from '../../supervisor/packages.ts';
 import { ConfigurationError } from '../../utils/errors/configuration-error.ts';
 import { isErrno } from '../../utils/errors/errno.ts';
@@ -53,11 +54,13 @@ export function checkHostsFile(exists: (file: string) => boolean = existsSync): 
 export async function checkInstalledPrograms(): Promise<string[]> {
   const programs = checkPrograms({ run, findProgram, cniBinDir: findCniBinDir() ?? '', osRelease: readOsRelease() });
   const kernel = Promise.all([requireKernelFeatures(run), requireCgroupControllers(CGROUP_MOUNT)]);
-  await Promise.allSettled([programs, kernel]);
+  // The agent and `skiff status` report a firewall that cannot be read.
+  const firewall = readFirewall(run, ['IPv4', 'IPv6']).then(acceptRuleWarnings, () => []);
+  await Promise.allSettled([programs, kernel, firewall]);
   // A broken program comes first, because it also fails the kernel's probes.
   const warnings = await programs;
   await kernel;
-  return warnings;
+  return [...warnings, ...(await firewall)];
 }
 
 const readOsRelease = () => readIfPresent('/etc/os-release') ?? readIfPresent('/usr/lib/os-release') ?? '';

@@ -1,10 +1,11 @@
-import { CONNMARK_MATCH, missingFeatureText } from '../../dataplane/kernel-features.ts';
+import { IPTABLES_MATCHES, type KernelFeature, missingFeatureText } from '../../dataplane/kernel-features.ts';
 import { CLUSTER_TRAFFIC_MARK } from '../../dataplane/names.ts';
 import { messageOf } from '../../utils/errors/message-of.ts';
 import type { IPFamily } from '../../utils/net/ip.ts';
 import type { Run } from '../../utils/process/run.ts';
 import {
   type ChainChange,
+  defaultDenial,
   FILTER_HOOK,
   type FirewallChain,
   parseIptablesChains,
@@ -12,7 +13,7 @@ import {
   planAcceptRules,
   ruleComment,
 } from './chains.ts';
-import { applyIptables, deletion, type IptablesProgram, listIptables } from './iptables.ts';
+import { applyIptables, deletion, type IptablesProgram, isRuleAccepted, listIptables } from './iptables.ts';
 
 /** A table of the host's firewall that can drop the cluster's packets. */
 export interface FirewallTable {
@@ -24,6 +25,8 @@ export interface FirewallTable {
   /** Only firewalld itself may change it, as is the default since firewalld 2.2. */
   readonly isLockedFirewalld?: boolean;
   apply(changes: readonly ChainChange[], owner: string): Promise<void>;
+  /** What the kernel lacks for the accept rule. Absent if it needs only what every node needs. */
+  lackingFeatures?(): Promise<KernelFeature[]>;
 }
 
 /**
@@ -72,25 +75,49 @@ export async function syncAcceptRules(
   if (failures.length > 0) throw new Error(`cannot update the host firewall: ${failures.join('; ')}`);
 }
 
+/** Warnings for a firewall that denies by default, and to which the kernel cannot add the accept rule. */
+export async function acceptRuleWarnings(tables: readonly FirewallTable[]): Promise<string[]> {
+  for (const { name, chains, lackingFeatures } of tables) {
+    const denying = chains.filter((chain) => chain.policy && defaultDenial(chain, chains) !== undefined);
+    const lacking = (denying.length > 0 && (await lackingFeatures?.())) || [];
+    if (lacking.length === 0) continue;
+    const where = denying.map((chain) => chain.name).join(' and ');
+    return [
+      `${name} denies by default in ${where}, so it blocks pod traffic that your own rules do not accept. ${lacking.map(missingFeatureText).join(' ')}`,
+    ];
+  }
+  return [];
+}
+
+const MARK_MATCH = `-m connmark --mark ${CLUSTER_TRAFFIC_MARK}/${CLUSTER_TRAFFIC_MARK}`;
+
+/** Tries each match, because iptables' message for a missing one differs by version and backend. */
+async function lackingMatches(run: Run, program: IptablesProgram): Promise<KernelFeature[]> {
+  const accepts = (match: string) => isRuleAccepted(run, program, `${match} -j ACCEPT`);
+  const [hasConnmark, hasComment] = await Promise.all([accepts(MARK_MATCH), accepts('-m comment --comment check')]);
+  if (!hasConnmark && !hasComment && !(await accepts(''))) return [];
+  return [...(hasConnmark ? [] : [IPTABLES_MATCHES.connmark]), ...(hasComment ? [] : [IPTABLES_MATCHES.comment])];
+}
+
 async function readIptables(run: Run, program: IptablesProgram): Promise<FirewallTable | undefined> {
   const listing = await listIptables(run, program, 'filter');
   if (!listing?.length) return undefined;
-  const match = `-m connmark --mark ${CLUSTER_TRAFFIC_MARK}/${CLUSTER_TRAFFIC_MARK}`;
   return {
     name: program,
     family: program.startsWith('ip6') ? 'IPv6' : 'IPv4',
     chains: parseIptablesChains(listing),
+    lackingFeatures: () => lackingMatches(run, program),
     async apply(changes, owner) {
       const commands = changes.flatMap(({ chain, insertAt, remove }) => {
         const deletions = remove.map(({ id }) => deletion(id));
         if (insertAt === undefined) return deletions;
         const number = chain.rules.slice(0, insertAt).filter((rule) => !remove.includes(rule)).length + 1;
         const where = insertAt === chain.rules.length ? `-A ${chain.name}` : `-I ${chain.name} ${number}`;
-        return [...deletions, `${where} ${match} -m comment --comment "${ruleComment(owner)}" -j ACCEPT`];
+        return [...deletions, `${where} ${MARK_MATCH} -m comment --comment "${ruleComment(owner)}" -j ACCEPT`];
       });
-      await applyIptables(run, program, 'filter', commands).catch((error: unknown) => {
-        if (!/connmark.*missing kernel module/.test(messageOf(error))) throw error;
-        throw new Error(missingFeatureText(CONNMARK_MATCH), { cause: error });
+      await applyIptables(run, program, 'filter', commands).catch(async (error: unknown) => {
+        const lacking = await lackingMatches(run, program);
+        throw lacking.length > 0 ? new Error(lacking.map(missingFeatureText).join(' '), { cause: error }) : error;
       });
     },
   };

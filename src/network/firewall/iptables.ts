@@ -29,5 +29,17 @@ export async function applyIptables(
   await run(`${program}-restore`, ['--wait=5', '--noflush'], `*${table}\n${commands.join('\n')}\nCOMMIT\n`);
 }
 
+/** Tries a filter rule in a network namespace that ends with the command. */
+export async function isRuleAccepted(run: Run, program: IptablesProgram, rule: string): Promise<boolean> {
+  const isolated: Run = (command, args, input) => run('unshare', ['--net', command, ...args], input);
+  try {
+    await applyIptables(isolated, program, 'filter', [`-A FORWARD ${rule}`]);
+    return true;
+  } catch (error) {
+    if (error instanceof CommandError) return false;
+    throw error;
+  }
+}
+
 /** The command that deletes a listed rule. */
 export const deletion = (rule: string): string => rule.replace(/^-A/, '-D');
