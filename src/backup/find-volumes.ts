@@ -22,6 +22,8 @@ export interface RemoteVolumes {
   readonly orphaned: readonly ClusterVolume[];
   /** Those of this machine whose data is not there. */
   readonly missing: readonly ClusterVolume[];
+  /** What their nodes have is the data from before the restore. They are also in one of the lists above. */
+  readonly beingRestored: readonly ClusterVolume[];
   /** Why there may be others. */
   readonly unknown?: string;
 }
@@ -53,18 +55,21 @@ export async function findRemoteVolumes(snapshot: Snapshot, paths: ClusterPaths)
     }
   }
   const here = new Set(await listVolumes(paths.localVolumes));
-  const remote = all.filter(({ node, directory }) => {
+  const isHeld = ({ object }: ClusterVolume) => holdOf(object) === HOLD_FOR_RESTORE;
+  const remote = all.filter((volume) => {
+    const { node, directory } = volume;
     const object = nodes.get(node);
     // `skiff node remove` keeps a node's volumes here.
-    const isHere = (localNodes.has(node) || !nodes.has(node)) && here.has(directory);
+    const isHere = (localNodes.has(node) || !nodes.has(node)) && here.has(directory) && !isHeld(volume);
     return !isHere && !(object && isSimulated(object));
   });
-  const isMissing = ({ node, object }: ClusterVolume) => localNodes.has(node) && holdOf(object) !== HOLD_FOR_RESTORE;
+  const isMissing = (volume: ClusterVolume) => localNodes.has(volume.node) && !isHeld(volume);
   const joined = remote.filter(({ node }) => nodes.has(node));
   return {
     volumes: joined.filter((one) => !isMissing(one)),
     missing: joined.filter(isMissing),
     orphaned: remote.filter(({ node }) => !nodes.has(node)),
+    beingRestored: all.filter(isHeld),
     unknown,
   };
 }

@@ -54,9 +54,11 @@ export async function planVolumes(snapshot: Snapshot, options: VolumeBackupOptio
   const answers = await Promise.all(byNode.map(([name, volumes]) => findReadable(name, volumes, options)));
   for (const text of answers.flatMap(({ problems }) => problems)) omit(text);
   const readable = answers.flatMap((answer) => answer.readable);
-  // This directory may have an outdated copy of a volume that is elsewhere now.
-  const isElsewhere = (name: string) => readable.some(({ volume }) => volume.directory === name);
-  const images = (await listVolumes(paths.localVolumes)).filter((name) => isImageName(name) && !isElsewhere(name));
+  // This directory may have an outdated copy of a volume that is elsewhere now, or that a restore is replacing.
+  const outdated = new Set(
+    [...readable.map(({ volume }) => volume), ...remote.beingRestored].map(({ directory }) => directory),
+  );
+  const images = (await listVolumes(paths.localVolumes)).filter((name) => isImageName(name) && !outdated.has(name));
   const local = new VolumeDirectory({ path: paths.localVolumes, owner: 'backup', reserve: (total) => total * RESERVE });
 
   /** Ends early if the source fails. A failure to write the backup is not caught here. */
@@ -87,7 +89,7 @@ export async function planVolumes(snapshot: Snapshot, options: VolumeBackupOptio
     }
     for (const name of images)
       if (local.has(name)) await addStream(local.pathOf(name), LOCAL, name, exportVolume(local, name, warn, signal));
-    await packVolumes(paths.localVolumes, add, warn, (name) => !isImageName(name) && !isElsewhere(name), omit);
+    await packVolumes(paths.localVolumes, add, warn, (name) => !isImageName(name) && !outdated.has(name), omit);
     return { gaps: gapCount > MAX_GAPS ? [...gaps, `${gapCount - MAX_GAPS} more`] : gaps, truncated };
   }
   return { hasStreams: images.length + readable.length > 0, pack };

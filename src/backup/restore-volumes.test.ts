@@ -49,6 +49,18 @@ test("another server holds the first one's volume for it, and that server restor
   expect([existsSync(two.path('volumes/.pending')), existsSync(`${kept}/${VOLUME}/file`)]).toEqual([false, true]);
 });
 
+test("a backup does not take the data that a restore is replacing for the volume's", async () => {
+  const [one, two] = [await server('one'), await server('two')];
+  write(one.path(`volumes/${VOLUME}/file`), 'good');
+  await two.restore(await one.backup({ volumes: true }));
+  // As if the waiting volume were this server's own.
+  storeSettings(two.paths.dataDir, { ...defaultSettings, nodeName: 'one' });
+  write(two.path(`volumes/${VOLUME}/file`), 'ruined');
+  await expect(two.backup({ volumes: true, strict: true })).rejects.toThrow(`it is still ${HOLD_FOR_RESTORE}`);
+  await one.restore(await two.backup({ volumes: true }));
+  expect(readFileSync(one.path(`volumes/${VOLUME}/file`), 'utf8')).toBe('good');
+});
+
 test('a volume that cannot be sent to its node fails the restore, which changes nothing', async () => {
   const [one, two] = [await server('one', '/var/lib/skiff/volumes/mine'), await server('two')];
   write(one.path('volumes/mine/file'), 'good');
