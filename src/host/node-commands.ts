@@ -181,7 +181,7 @@ async function listVolumesOf(paths: ClusterPaths, removed: readonly WorkerNode[]
     const directories = all.filter(({ node }) => node === name).map(({ directory }) => directory);
     if (directories.length === 0) continue;
     progress.say(`Kept the volumes of ${name}:`);
-    for (const line of describeVolumes(paths, directories, all)) progress.say(line);
+    for (const line of describeVolumes(paths.localVolumes, directories, all)) progress.say(line);
     progress.say(`Pods get them back with: ${commandFor(paths, `node add ${name}`)}`);
   }
 }

@@ -1,10 +1,11 @@
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { writeStoreRecord } from '../cluster-state/store-record.ts';
 import { claimDataDir } from '../data-dir/ownership.ts';
 import { clusterPaths } from '../data-dir/paths.ts';
+import { markWorkerDir, workersDir } from '../data-dir/worker-dirs.ts';
 import { writeLaunch } from '../supervisor/launch-record.ts';
 import { silentProgress } from '../utils/progress.ts';
 import { stopInstallation } from './down.ts';
@@ -61,6 +62,30 @@ test.skipIf(process.getuid?.() !== 0)('a server keeps them only if the cluster i
   expect([await alone.reset(), lastWait()]).toEqual(['The cluster is deleted.', 'skip']);
   expect(existsSync(alone.paths.dataDir)).toBe(false);
   writeStoreRecord(external.paths.dataDir, { etcdServers: ['http://127.0.0.1:1'] });
-  await external.reset();
+  expect(await external.reset()).toMatch(/^This machine's part of the cluster is deleted/);
   expect(external.contents()).toEqual(volumes);
+});
+
+test.skipIf(process.getuid?.() !== 0)('a server keeps the restored volumes that it has not sent', async () => {
+  const server = machine('server');
+  const { dataDir, localVolumes } = server.paths;
+  writeStoreRecord(dataDir, { etcdServers: ['http://127.0.0.1:1'] });
+  const unsent = join(localVolumes, '.pending', 'sized-00000000-0000-0000-0000-000000000001');
+  mkdirSync(dirname(unsent));
+  writeFileSync(unsent, 'restored');
+  expect(await server.reset()).toContain(unsent);
+  await server.reset();
+  expect(readFileSync(unsent, 'utf8')).toBe('restored');
+  await server.reset(true);
+  expect(existsSync(dataDir)).toBe(false);
+});
+
+test.skipIf(process.getuid?.() !== 0)("says how a local worker's volumes come back", async () => {
+  const agent = machine('agent');
+  const worker = join(workersDir(agent.paths.dataDir), 'two-2');
+  mkdirSync(worker, { recursive: true });
+  markWorkerDir(worker);
+  const output = await agent.reset();
+  expect(output).toContain('kubectl delete node two two-2\n');
+  expect(output).toContain('skiff volume move --from two-2 --to two\n');
 });

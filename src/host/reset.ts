@@ -1,3 +1,4 @@
+import { join } from 'node:path';
 import { usesEtcd } from '../cluster-state/open-etcd.ts';
 import { readStoreRecord } from '../cluster-state/store-record.ts';
 import { writeOwnership } from '../data-dir/ownership-record.ts';
@@ -7,12 +8,13 @@ import { readMember } from '../etcd/record.ts';
 import { findInstallation, type Installation, localKubeconfig, nodeIdentity } from '../supervisor/installation.ts';
 import { removeUnits } from '../supervisor/systemd.ts';
 import { messageOf } from '../utils/errors/message-of.ts';
+import { PENDING_DIR } from '../volumes/images/volume-directory.ts';
 import { type StopOptions, stopInstallation, withInstallation } from './down.ts';
 import { removeUserContexts } from './kubeconfig/user-kubeconfig.ts';
 import { refuseWorkerDataDir } from './nodes/topology.ts';
 import { abbreviate } from './teardown/abbreviate.ts';
 import { confirmReset } from './teardown/confirm-reset.ts';
-import { describeVolumes, findVolumes, volumeDirectories } from './teardown/kept-volumes.ts';
+import { describeVolumes, findVolumes, unsentVolumes, volumeDirectories } from './teardown/kept-volumes.ts';
 import { removeDataDir } from './teardown/remove-data-dir.ts';
 import { allWorkers } from './workers.ts';
 
@@ -60,12 +62,12 @@ async function deleteInstallation(installation: Installation, options: ResetOpti
   const { paths, ownership, components } = installation;
   const { progress, deleteVolumes = false, force = false, timeoutSeconds } = options;
   // Before this server leaves etcd, and its API with it.
-  const named = livesOn(installation) && !deleteVolumes ? volumeDirectories(paths) : [];
+  const named = livesOn(installation) && !deleteVolumes ? [...volumeDirectories(paths), ...unsentVolumes(paths)] : [];
   const known = await findVolumes(localKubeconfig(installation), named);
-  const node =
-    components.join() === 'agent' ? nodeIdentity(installation).name : await leaveCluster(paths, force, progress);
+  const member = components.join() === 'agent' ? '' : await leaveCluster(paths, force, progress);
   // Only now: leaving has updated the list of peers.
   const isPart = livesOn(installation);
+  const node = member || (isPart && components.includes('agent') ? nodeIdentity(installation).name : '');
   const command = `reset --yes${deleteVolumes ? ' --delete-volumes' : ''}`;
   const waits = isPart || timeoutSeconds !== undefined;
   await stopInstallation(installation, progress, waits ? { command, timeoutSeconds } : 'skip');
@@ -73,10 +75,13 @@ async function deleteInstallation(installation: Installation, options: ResetOpti
   const volumes = volumeDirectories(paths).filter(
     (name) => keeps(name) && !ownership.preexisting.includes(`volumes/${name}`),
   );
-  const record = { ...ownership, keptVolumes: volumes.length > 0 ? volumes : undefined };
+  const unsent = keeps(PENDING_DIR) ? unsentVolumes(paths) : [];
+  const kept = [...volumes, ...(unsent.length > 0 ? [PENDING_DIR] : [])];
+  const record = { ...ownership, keptVolumes: kept.length > 0 ? kept : undefined };
   // Before anything is deleted: a repeated reset could no longer tell that this machine was part of a cluster.
   if (record.keptVolumes) writeOwnership(record);
-  for (const { paths } of [...allWorkers(installation), installation]) await removeUnits(paths);
+  const workers = allWorkers(installation);
+  for (const { paths } of [...workers, installation]) await removeUnits(paths);
   let kubeconfigProblem: string | undefined;
   try {
     removeUserContexts(paths, ownership, process.env);
@@ -84,22 +89,44 @@ async function deleteInstallation(installation: Installation, options: ResetOpti
     kubeconfigProblem = messageOf(error);
   }
   const left = await progress.step('Data', () => removeDataDir(record));
-  if (node) progress.say(`The node's data is deleted. To remove it from its cluster: kubectl delete node ${node}`);
+  const others = node ? workers.map(({ name }) => name) : [];
+  if (node)
+    progress.say(
+      `The node's data is deleted. To remove it from its cluster: kubectl delete node ${[node, ...others].join(' ')}`,
+    );
+  else if (isPart) progress.say("This machine's part of the cluster is deleted.");
   else if (!ownership.keptVolumes || components.length > 0) progress.say('The cluster is deleted.');
-  else if (volumes.length === 0) progress.say('The volumes are deleted.');
-  for (const line of [...aboutVolumes(paths, describeVolumes(paths, volumes, known)), ...aboutFiles(paths, left)])
-    progress.say(line);
+  else if (kept.length === 0) progress.say('The volumes are deleted.');
+  const lines = [
+    ...aboutVolumes(describeVolumes(paths.localVolumes, volumes, known), others, node),
+    ...aboutUnsent(describeVolumes(join(paths.localVolumes, PENDING_DIR), unsent, known)),
+    ...(kept.length > 0 ? ['A reset with --delete-volumes erases them for good.'] : []),
+    ...aboutFiles(paths, left),
+  ];
+  for (const line of lines) progress.say(line);
   if (kubeconfigProblem)
     throw new Error(`Cannot remove the cluster's context from the kubeconfig: ${kubeconfigProblem}.`);
 }
 
-function aboutVolumes(_paths: ClusterPaths, volumes: readonly string[]): string[] {
+function aboutVolumes(volumes: readonly string[], workers: readonly string[], node: string): string[] {
   if (volumes.length === 0) return [];
   return [
     'Kept these volumes, which claims may still be bound to ("kubectl get pv" shows them):',
     ...volumes,
     'Pods get them back when this machine joins again with the same node name.',
-    'A reset with --delete-volumes erases them for good.',
+    // A join brings back only the first node.
+    ...workers.map(
+      (name) => `For those of ${name}, then run on a server: skiff volume move --from ${name} --to ${node}`,
+    ),
+  ];
+}
+
+function aboutUnsent(volumes: readonly string[]): string[] {
+  if (volumes.length === 0) return [];
+  return [
+    'Kept these restored volumes, which have not reached their nodes yet:',
+    ...volumes,
+    'Their pods wait until this machine joins again as a server, or the backup is restored again.',
   ];
 }
 

@@ -7,11 +7,16 @@ import { unlessErrno } from '../../data-dir/files.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
 import { withClient } from '../../pki/connect.ts';
 import { type ClusterVolume, clusterVolumesOf, listClusterVolumes, titleOf } from '../../volumes/cluster-volumes.ts';
-import { isGeneratedName } from '../../volumes/images/volume-directory.ts';
+import { isGeneratedName, PENDING_DIR } from '../../volumes/images/volume-directory.ts';
+
+const volumesIn = (dir: string) =>
+  (unlessErrno(['ENOENT', 'ENOTDIR'], () => readdirSync(dir)) ?? []).filter(isGeneratedName).sort();
 
 /** The directories of this machine's volumes and snapshots. */
-export const volumeDirectories = ({ localVolumes }: ClusterPaths): string[] =>
-  (unlessErrno(['ENOENT', 'ENOTDIR'], () => readdirSync(localVolumes)) ?? []).filter(isGeneratedName).sort();
+export const volumeDirectories = ({ localVolumes }: ClusterPaths): string[] => volumesIn(localVolumes);
+
+/** Restored volumes that this server has yet to send. No other machine has their data. */
+export const unsentVolumes = ({ localVolumes }: ClusterPaths): string[] => volumesIn(join(localVolumes, PENDING_DIR));
 
 /** Only for naming volumes, so a failure is no error. What is kept never depends on the API. */
 export async function findVolumes(
@@ -35,12 +40,12 @@ async function readAsNode(client: Client, directories: readonly string[]): Promi
 
 /** One line for each directory. */
 export function describeVolumes(
-  { localVolumes }: Pick<ClusterPaths, 'localVolumes'>,
+  parent: string,
   directories: readonly string[],
   known: readonly ClusterVolume[],
 ): string[] {
   return directories.map((name) => {
     const volume = known.find(({ directory }) => directory === name);
-    return `  ${join(localVolumes, name)}${volume ? `: ${titleOf(volume)}, ${volume.size}` : ''}`;
+    return `  ${join(parent, name)}${volume ? `: ${titleOf(volume)}, ${volume.size}` : ''}`;
   });
 }
