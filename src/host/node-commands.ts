@@ -54,6 +54,8 @@ function requireCluster(dataDir: string): Cluster {
   const paths = clusterPaths(dataDir);
   const installation = findInstallation(paths);
   if (!installation) throw noClusterError(paths);
+  if (installation.components.join() === 'agent')
+    throw new ConfigurationError(`${paths.dataDir} holds an agent, which has no local workers: run this on a server.`);
   if (!installation.settings)
     throw new ConfigurationError(
       `No cluster of "skiff up" in ${paths.dataDir}. Create one: ${commandFor(paths, 'up')}`,
