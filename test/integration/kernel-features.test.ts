@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { renderUdpTable } from '../../src/addons/ingress/node/udp-rules.ts';
 import type { Fragment } from '../../src/dataplane/fragment.ts';
-import { CONNMARK_MATCH, LINK_FEATURES, NFT_FEATURES } from '../../src/dataplane/kernel-features.ts';
+import { IPTABLES_MATCHES, LINK_FEATURES, NFT_FEATURES } from '../../src/dataplane/kernel-features.ts';
 import { kernelNames } from '../../src/dataplane/names.ts';
 import { renderNodeTable } from '../../src/host/nodes/network-plan.ts';
 import { redirectScript } from '../../src/kubelet/runtime/docker-dns.ts';
@@ -176,6 +176,8 @@ test('every source that declares a base chain is checked here', () => {
 
 test('the manual lists every option', () => {
   const manual = read('docs/reference/hosts.md');
-  const options = [...features, ...Object.values(LINK_FEATURES), CONNMARK_MATCH].flatMap((one) => one.options);
+  const options = [...features, ...Object.values(LINK_FEATURES), ...Object.values(IPTABLES_MATCHES)].flatMap(
+    (one) => one.options,
+  );
   expect(options.filter((option) => !manual.includes(`\`${option}\``))).toEqual([]);
 });
