@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { testCluster } from '../../test/support/controller-cluster.ts';
 import { serveNodeVolumes } from '../../test/support/node-volumes.ts';
-import { nodes, persistentvolumes } from '../api/core/v1.gen.ts';
+import { nodes, persistentvolumes, pods } from '../api/core/v1.gen.ts';
 import { nodeTerm } from '../api/helpers/local-volumes.ts';
 import { CAPACITY_ANNOTATION, SIZED_DRIVER } from '../api/helpers/sized-volumes.ts';
 import { realClock as clock } from '../utils/async/clock.ts';
@@ -107,4 +107,16 @@ test('the copy of an abandoned move stays, and is listed, while it is the only o
   expect(copies()).toEqual(['b data']);
   expect(output.join()).toContain('node b may still have a copy');
   expect(await describeVolumes(client)).toMatchObject([{ node: 'a', state: 'old copy on b' }]);
+});
+
+test('does not advise draining a node that was deleted', async () => {
+  const { client, move } = await setUp();
+  const body = { spec: { claimRef: { namespace: 'default', name: 'data' } } };
+  await client.resource(persistentvolumes).patch('', 'pv', { type: 'merge', body });
+  const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }];
+  const spec = { nodeName: 'a', volumes, containers: [{ name: 'db', image: 'db' }] };
+  await client.resource(pods).create('default', { metadata: { name: 'db' }, spec });
+  await expect(move('b')).rejects.toThrow('kubectl drain a');
+  await client.resource(nodes).delete('', 'a');
+  await expect(move('b')).rejects.toThrow(/in use by the pod db: the pods of the deleted node a are removed/);
 });

@@ -81,12 +81,13 @@ function requireSuitable({ directory }: ClusterVolume, target: Node): void {
   if (SIZED_NAME.test(directory) && typeof capacity === 'string') throw new Error(`node ${name}: ${capacity}`);
 }
 
-async function requireStopped({ client }: MoveContext, volume: ClusterVolume): Promise<void> {
-  const names = (await podsUsing(client, volume)).map(({ metadata }) => metadata.name);
+async function requireStopped(context: MoveContext, volume: ClusterVolume): Promise<void> {
+  const names = (await podsUsing(context.client, volume)).map(({ metadata }) => metadata.name);
   if (names.length === 0) return;
-  throw new Error(
-    `${titleOf(volume)} is in use by the pod ${names.join(', ')}: scale its workload to 0, or run "kubectl drain ${volume.node}"`,
-  );
+  const remedy = (await findNode(context, volume.node))
+    ? `scale its workload to 0, or run "kubectl drain ${volume.node}"`
+    : `the pods of the deleted node ${volume.node} are removed in about a minute; run the command again then`;
+  throw new Error(`${titleOf(volume)} is in use by the pod ${names.join(', ')}: ${remedy}`);
 }
 
 /**
