@@ -111,3 +111,36 @@ test('a shutdown waits for the pods, for as long as they may need and at most te
   await pass(1);
   expect([events.at(-1), logind.isLocked]).toEqual(['resume', true]);
 });
+
+test("a cancellation signals no pod during another's hook, and one with a claim last", async () => {
+  const clock = new FakeClock(0);
+  const events: string[] = [];
+  const containers = [container('a', { lifecycle: { preStop: { sleep: { seconds: 1 } } } })];
+  const worker = (uid: string, volumes?: Pod['spec']['volumes']) => ({
+    pod: pod({ containers, volumes }, { uid, labels: { app: 'a' } }),
+    active: true,
+    ending: false,
+    async halt() {
+      events.push(`${clock.now() / 1000}: ${uid}`);
+      await clock.sleep(1000);
+    },
+  });
+  const [db, app] = [worker('db', [{ name: 'v', persistentVolumeClaim: { claimName: 'c' } }]), worker('app')];
+  const state = runtime([]);
+  const { metadata } = db.pod;
+  const stop = new NodeStop({
+    workers: { list: () => [db, app], pause() {}, resume: () => events.push('resume') },
+    cache: { get: () => state, pods: () => [], refresh: async () => state },
+    terminator: { killPod: () => expect.unreachable(), runHooks: (one) => clock.sleep(one === db.pod ? 5000 : 1000) },
+    remove: () => expect.unreachable(),
+    services: () => [
+      { apiVersion: 'v1', kind: 'Service', metadata, spec: { selector: { app: 'a' } }, status: { loadBalancer: {} } },
+    ],
+    log,
+  });
+  const { pods, resume } = stop.pause();
+  for (const one of pods) void one.runHooks?.(30);
+  resume();
+  for (let second = 0; second < 10; second++) await clock.advance(second === 0 ? 0 : 1000);
+  expect(events).toEqual(['5: app', '6: db', 'resume']);
+});

@@ -25,6 +25,13 @@ export interface NodeStopOptions {
   readonly log: Logger;
 }
 
+/** Finishes a cancelled stop, in the order that it would have had. */
+async function stopAfterHooks(hooks: ReadonlyMap<PodToStop, Promise<unknown>>): Promise<void> {
+  await Promise.all(hooks.values());
+  for (const [, pods] of [...Map.groupBy(hooks.keys(), ({ stage }) => stage)].sort(([a], [b]) => a - b))
+    await Promise.allSettled(pods.map((pod) => pod.stop(pod.graceSeconds)));
+}
+
 /**
  * Stops the node's pods without ending them: their phase stays, and they run again when the node does. The rest of the
  * agent keeps running meanwhile, and with it DNS and Services.
@@ -87,8 +94,7 @@ export class NodeStop {
       };
     });
     const resume = () => {
-      for (const [pod, hooks] of this.#isFinal ? [] : unfinished)
-        void this.#track(hooks.then(() => pod.stop(pod.graceSeconds)));
+      if (!this.#isFinal && unfinished.size > 0) void this.#track(stopAfterHooks(unfinished));
       void this.#resume();
     };
     return { pods, resume };
