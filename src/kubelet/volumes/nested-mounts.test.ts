@@ -133,6 +133,15 @@ describe("a user's volume", () => {
     expect(warnings).toEqual([expect.stringContaining('no mount point for /app/a/b/c')]);
   });
 
+  it('gets no view if it is hidden from other pods, which could read that through a hostPath', async () => {
+    await mkdir(join(outer, 'there'));
+    await mountsOf({ isHidden: true }, { '/app/there': 'directory' });
+    await expect(mountsOf({ isHidden: true }, { '/app/new': 'directory' })).rejects.toThrow(
+      "the host's directory lacks new; create it in the volume",
+    );
+    expect(mounter.log).toEqual([]);
+  });
+
   it('is refused if the view would need too many mounts', async () => {
     await Promise.all(Array.from({ length: 501 }, (_, i) => symlink('none', join(outer, `link-${i}`))));
     await expect(mountsOf({}, { '/app/new': 'directory' })).rejects.toThrow(

@@ -76,6 +76,8 @@ export async function provideMountPoints(
         : makeFileWithin(mount.hostPath, join(...point.names)));
     return unchanged;
   }
+  if (volume.isHidden)
+    throw new Error(`the host's directory lacks ${missing.map(({ names }) => join(...names)).join(', ')}`);
   const mounts = await viewWithMountPoints({ ...view, points: missing, bindsEachFile: false });
   // An image never changes.
   if (volume.keepsHostIds) return { mounts };

@@ -53,6 +53,8 @@ export interface MountedVolume {
   readonly host?: { readonly companions: readonly CompanionMount[] } & Pick<HostPathHooks, 'ensurePropagation'>;
   /** Call it before a container starts: the host may have replaced the file. */
   readonly reach?: () => Promise<unknown>;
+  /** The host keeps it from other pods, which could see a bind mount of it in the pod's directory. */
+  readonly isHidden?: boolean;
   readonly unenforcedOptions?: readonly string[];
 }
 
@@ -103,13 +105,15 @@ export class VolumeSetUp {
     const { objects, allocatable } = this.#options;
     const namespace = pod.metadata.namespace ?? '';
     if (volume.hostPath) {
-      const reach = this.#reacher(pod, resolveHostPath(volume.hostPath.path, this.#options.places), volume.hostPath);
+      const given = resolveHostPath(volume.hostPath.path, this.#options.places);
+      const reach = this.#reacher(pod, given, volume.hostPath);
       const path = await reach();
       await checkHostPath({ ...volume.hostPath, path });
       const hooks = this.#options.hostPathHooks;
       return {
         ...mounted(path),
         reach,
+        isHidden: path !== given,
         host: hooks && { ...hooks, companions: hooks.companions(volume.hostPath.path) },
       };
     }
@@ -198,6 +202,7 @@ export class VolumeSetUp {
       unenforcedOptions,
       relabel: local !== undefined || handle !== undefined,
       reach,
+      isHidden: (spec.local ?? spec.hostPath)?.path !== source?.path,
     };
   }
 
