@@ -106,7 +106,7 @@ describe.skipIf(skip).each(['npm@10', 'npm@11', 'npm@12'])('%s', (spec) => {
     const script = 'npm pack --allow-git=all --ignore-scripts=false "$GIT_URL" && npm install -g ./skiff-*.tgz';
     await sh(project, script, { npm_config_ignore_scripts: 'true', NODE_ENV: 'production' });
     await expectCommand(project, 'skiff');
-    expect(await bytesIn('"$(npm prefix -g)"')).toBeLessThan(30e6);
+    expect(await bytesIn('"$npm_config_prefix"')).toBeLessThan(30e6);
   });
 
   test('"make install" repairs a stamped checkout, whatever npm is set to leave out', async () => {
