@@ -11,7 +11,7 @@ const [kubeconfig = '', etcdUrl = '', ...servers] = process.argv.slice(2);
 const clients = servers.map((server) =>
   createHttpClient({ config: { ...loadKubeconfig(kubeconfig), server }, userAgent: 'writes', clock: realClock }),
 );
-const workload = new Workload({ namespace: 'writes', clients, random: Math.random, bugs: [] });
+const workload = new Workload({ namespace: `writes-${process.pid}`, clients, random: Math.random, bugs: [] });
 const keepAlive = setInterval(() => {}, 1000);
 await workload.start();
 console.log('ready');

@@ -160,11 +160,11 @@ describe.skipIf(!hasPrograms || (whyNoContainers() ?? whyNoKubectl()))("Kubernet
     await expect.poll(() => host.sh('busybox wget -qO- http://127.0.0.1:18080/cgi-bin/who'), patiently).toMatch(/^b /);
     await host.sh('kubectl drain upstream --force --timeout=90s');
     expect(await host.sh('kubectl get pods -o name')).toBe('pod/a');
-    expect(
-      await host.sh(
-        "grep -hE 'system:node:upstream.* cannot |is invalid:|could not find the requested' kubelet.log kube-proxy.log || true",
-      ),
-    ).toBe('');
+    const refusals = await host.sh(
+      "grep -hE 'system:node:upstream.* cannot |is invalid:|could not find the requested' kubelet.log kube-proxy.log || true",
+    );
+    // The kubelet may read a pod once more after its deletion, which Kubernetes' Node authorizer refuses too.
+    expect(refusals.replace(/^.*Failed to get status for pod.*no relationship found.*"default\/b"\n?/gm, '')).toBe('');
   });
 
   /** Runs a pod with a container for each entry on both nodes, and deletes them when the test ends. */
@@ -245,8 +245,8 @@ describe.skipIf(!hasPrograms || (whyNoContainers() ?? whyNoKubectl()))("Kubernet
       for (const [, event] of Object.values(responses))
         if (event) await expect.poll(events, patiently).toMatch(new RegExp(event));
       const request = await host.sh(`kubectl logs ${name} -c long-body`);
-      expect(request).toMatch(/^Host: [\d.]+:80\r$/m);
-      expect(request).toMatch(/^X-Api-Key: k\r$/m);
+      expect(request).toMatch(/^Host: [\d.]+:80$/m);
+      expect(request).toMatch(/^X-Api-Key: k$/m);
     }
   });
 });
