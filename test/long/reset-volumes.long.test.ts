@@ -56,7 +56,7 @@ test.skipIf(skip)('an agent keeps its volumes and snapshots, gets them back, and
   );
   expect(output).toContain('A reset with --delete-volumes erases them for good.');
   expect(output).not.toContain('did not create');
-  expect(await two.sh('skiff reset --yes')).toContain('To delete them');
+  expect(await two.sh('skiff reset --yes')).toContain('A reset with --delete-volumes erases them');
   expect(stored(two)).toEqual(['pvc', 'sized', 'snapshot']);
 
   await one.sh('kubectl delete node two; kubectl delete pod db --force --ignore-not-found');
@@ -68,7 +68,7 @@ test.skipIf(skip)('an agent keeps its volumes and snapshots, gets them back, and
   expect(await one.sh('kubectl exec db -- cat /standard/file /sized/file /copy/file')).toBe('saved\nsaved\nearly');
 
   await one.powerOff();
-  expect(await two.sh('skiff reset --yes --timeout=0')).toContain('To delete them');
+  expect(await two.sh('skiff reset --yes --timeout=0')).toContain('A reset with --delete-volumes erases them');
   expect(stored(two)).toEqual(['pvc', 'sized', 'sized', 'snapshot']);
   expect(await two.sh('skiff reset --yes --delete-volumes')).toContain('The volumes are deleted.');
   expect(existsSync(two.dataDir)).toBe(false);
