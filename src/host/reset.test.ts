@@ -8,11 +8,9 @@ import { clusterPaths } from '../data-dir/paths.ts';
 import { markWorkerDir, workersDir } from '../data-dir/worker-dirs.ts';
 import { writeLaunch } from '../supervisor/launch-record.ts';
 import { silentProgress } from '../utils/progress.ts';
-import { stopInstallation } from './down.ts';
 import { reset } from './reset.ts';
 
-// Stopping a node changes the host's kernel state.
-vi.mock(import('./down.ts'), async (original) => ({ ...(await original()), stopInstallation: vi.fn() }));
+const stop = vi.fn();
 
 const volumes = ['pvc', 'sized', 'snapshot'].map((kind) => `${kind}-0b0c8a52-6a53-4d0e-9a41-6f1f2f6f7c11`);
 
@@ -34,13 +32,13 @@ function machine(component: 'agent' | 'server') {
     async reset(deleteVolumes = false) {
       const lines: string[] = [];
       const progress = { ...silentProgress, say: (text: string) => lines.push(text) };
-      await reset({ dataDir, confirmed: true, deleteVolumes, progress });
+      await reset({ dataDir, confirmed: true, deleteVolumes, progress, stop });
       return lines.join('\n');
     },
   };
 }
 
-const lastWait = () => vi.mocked(stopInstallation).mock.lastCall?.[2];
+const lastWait = () => stop.mock.lastCall?.[2];
 
 test.skipIf(process.getuid?.() !== 0)(
   'an agent keeps its volumes without an API, until the flag is given',

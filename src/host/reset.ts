@@ -22,6 +22,8 @@ export interface ResetOptions extends StopOptions {
   readonly confirmed: boolean;
   readonly force?: boolean;
   readonly deleteVolumes?: boolean;
+  /** For tests: stopping a node changes the host's kernel state. */
+  readonly stop?: typeof stopInstallation;
 }
 
 /**
@@ -70,7 +72,7 @@ async function deleteInstallation(installation: Installation, options: ResetOpti
   const node = member || (isPart && components.includes('agent') ? nodeIdentity(installation).name : '');
   const command = `reset --yes${deleteVolumes ? ' --delete-volumes' : ''}`;
   const waits = isPart || timeoutSeconds !== undefined;
-  await stopInstallation(installation, progress, waits ? { command, timeoutSeconds } : 'skip');
+  await (options.stop ?? stopInstallation)(installation, progress, waits ? { command, timeoutSeconds } : 'skip');
   const keeps = (name: string) => !deleteVolumes && (isPart || (ownership.keptVolumes?.includes(name) ?? false));
   const volumes = volumeDirectories(paths).filter(
     (name) => keeps(name) && !ownership.preexisting.includes(`volumes/${name}`),
