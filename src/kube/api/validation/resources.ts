@@ -50,7 +50,7 @@ const standard: ReadonlySet<string> = new Set([
 ]);
 const quotaResources: ReadonlySet<string> = new Set([...standard].filter((name) => name !== 'storage'));
 
-const isHugePages = (name: string): boolean => name.startsWith('hugepages-');
+export const isHugePages = (name: string): boolean => name.startsWith('hugepages-');
 export const isNative = (name: string): boolean => !name.includes('/') || name.includes('kubernetes.io/');
 const isStandard = (name: string): boolean => standard.has(name) || isHugePages(name);
 /** Whether a request may be lower than its limit. */

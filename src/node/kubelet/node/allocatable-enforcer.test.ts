@@ -59,7 +59,10 @@ test('reports and retries a limit that the kernel refuses', async () => {
   limitPods.mockResolvedValue().mockRejectedValueOnce(new Error('EBUSY'));
   enforcer.apply();
   await clock.advance(200_000);
-  expect(event.mock.calls).toEqual([[expect.anything(), 'Warning', 'FailedNodeAllocatableEnforcement', 'EBUSY']]);
+  expect(event.mock.calls).toEqual([
+    [expect.anything(), 'Warning', 'FailedNodeAllocatableEnforcement', 'EBUSY'],
+    [expect.anything(), 'Normal', 'NodeAllocatableEnforced', 'Updated Node Allocatable limit across pods'],
+  ]);
   expect(limitPods).toHaveBeenCalledTimes(2);
 });
 

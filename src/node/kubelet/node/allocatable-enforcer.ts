@@ -69,15 +69,20 @@ export class AllocatableEnforcer {
   }
 
   async #sync(): Promise<number> {
-    const { fs, limitPods, nodeName, recorder } = this.#options;
+    const { config, fs, limitPods, nodeName, recorder } = this.#options;
     const limits = this.podLimits();
+    const isNew = this.#applied !== JSON.stringify(limits);
     try {
-      if (this.#applied !== JSON.stringify(limits)) await limitPods(limits);
+      if (isNew) await limitPods(limits);
       this.#applied = JSON.stringify(limits);
       for (const [path, values] of this.#reserved) await fs.write(path, values);
     } catch (error) {
       recorder.event(nodeReference(nodeName), 'Warning', 'FailedNodeAllocatableEnforcement', messageOf(error));
       throw error;
+    }
+    if (isNew && config.enforceNodeAllocatable.includes('pods')) {
+      const message = 'Updated Node Allocatable limit across pods';
+      recorder.event(nodeReference(nodeName), 'Normal', 'NodeAllocatableEnforced', message);
     }
     return RESYNC_MS;
   }

@@ -21,12 +21,14 @@ async function nodeAfter(seconds: number) {
   return api().get('', 'n');
 }
 
+let events: string[];
 let stop: () => Promise<void>;
 beforeEach(() => start());
 afterEach(() => stop());
 
 async function start(fields: object = {}) {
   host = { addresses: ['192.0.2.1'] };
+  events = [];
   fixture = coreFixture({ strategies });
   const { clock } = fixture;
   const client: typeof fixture.client = {
@@ -56,8 +58,17 @@ async function start(fields: object = {}) {
     informer,
     clock,
     log,
-    recorder: { event() {} },
-    node: () => ({ nodeName: 'n', hostname: 'n', labels: {}, port: 1, config, machine, runtime: features, ...host }),
+    recorder: { event: (_, type, reason) => void events.push(`${type} ${reason}`) },
+    node: () => ({
+      nodeName: 'n',
+      hostname: 'n',
+      labels: {},
+      port: 1,
+      config,
+      machine: { ...machine, ...host },
+      runtime: features,
+      ...host,
+    }),
     observe: async () => ({
       now: clock.now(),
       pressure: () => false,
@@ -104,8 +115,46 @@ it('with registerNode: false, waits for its Node to be created and then keeps it
 
 it('does not write an unchanged status, whatever others add to it', async () => {
   const status = { capacity: { 'example.com/gpu': '1' }, conditions: [{ type: 'Custom', status: 'True' }] };
-  const patched = await patch({ status }, 'status');
+  const patched = await patch({ status: { ...status, allocatable: status.capacity } }, 'status');
   expect(await nodeAfter(200)).toEqual(patched);
+});
+
+it('makes advertised capacity allocatable, until an extended resource is withdrawn', async () => {
+  const allocatableAfter = async (capacity: object) => {
+    await patch({ status: { capacity } }, 'status');
+    const { allocatable } = (await nodeAfter(1)).status;
+    return [allocatable?.['example.com/gpu'], allocatable?.['kubernetes.io/batch-cpu']];
+  };
+  expect(await allocatableAfter({ 'example.com/gpu': '3', 'kubernetes.io/batch-cpu': '1k' })).toEqual(['3', '1k']);
+  expect(await allocatableAfter({ 'example.com/gpu': '2' })).toEqual(['2', '1k']);
+  expect(await allocatableAfter({ 'example.com/gpu': null })).toEqual([undefined, '1k']);
+});
+
+it("keeps a device plugin's unhealthy devices out of allocatable", async () => {
+  Object.assign(host, { devices: { capacity: { 'example.com/gpu': '3' }, allocatable: { 'example.com/gpu': '1' } } });
+  const node = await nodeAfter(20);
+  expect(node.status).toMatchObject({ capacity: { 'example.com/gpu': '3' }, allocatable: { 'example.com/gpu': '1' } });
+  expect(await nodeAfter(100)).toEqual(node);
+});
+
+it('removes swap and huge page sizes that the machine no longer has, and then stops writing', async () => {
+  Object.assign(host, { hugePages: [{ resource: 'hugepages-32Mi', totalBytes: 2 ** 25 }] });
+  expect((await nodeAfter(20)).status.allocatable).toHaveProperty('hugepages-32Mi', '32Mi');
+  Object.assign(host, { hugePages: [], swapBytes: 0 });
+  const node = await nodeAfter(20);
+  expect(JSON.stringify(node.status)).not.toMatch(/swap|32Mi/);
+  expect(await nodeAfter(100)).toEqual(node);
+});
+
+it('records a cordon, an uncordon and a reboot, once each', async () => {
+  events = [];
+  for (const unschedulable of [true, true, false]) {
+    await patch({ spec: { unschedulable } });
+    await nodeAfter(20);
+  }
+  await patch({ status: { nodeInfo: { bootID: 'earlier' } } }, 'status');
+  await nodeAfter(20);
+  expect(events).toEqual(['Normal NodeNotSchedulable', 'Normal NodeSchedulable', 'Warning Rebooted']);
 });
 
 it('repairs an overwritten status and removed labels', async () => {

@@ -20,8 +20,8 @@ import {
   nodeLabels,
   nodeReference,
   nodeStatus,
-  nodeStatusChanged,
 } from './node-status.ts';
+import { statusChanged, statusPatch } from './status-patch.ts';
 
 export interface NodeAgentOptions {
   readonly client: Client;
@@ -56,6 +56,7 @@ export class NodeAgent {
   #node: Node | undefined;
   #reportedAt = Number.NEGATIVE_INFINITY;
   #unreadyChecks = 0;
+  #isCordoned = false;
 
   constructor(options: NodeAgentOptions) {
     this.#options = options;
@@ -110,6 +111,7 @@ export class NodeAgent {
     const uid = this.#node?.metadata.uid;
     this.#node = isCurrent ? cached : await this.#reconcile(seen);
     if (this.#node.metadata.uid !== uid) this.#lease.trigger();
+    this.#reportCordon(this.#node);
     const isReady = isConditionTrue(status.conditions, 'Ready');
     this.#unreadyChecks = isReady ? 0 : this.#unreadyChecks + 1;
     if (!isReady && this.#unreadyChecks <= FAST_CHECKS) return UNREADY_STATUS_INTERVAL_MS;
@@ -119,7 +121,7 @@ export class NodeAgent {
   #isStale(node: Node, status: NodeStatus): boolean {
     const { clock, config } = this.#options;
     const isDue = Math.abs(clock.now() - this.#reportedAt) >= milliseconds(config.nodeStatusReportFrequency);
-    return isDue || nodeStatusChanged(status, node.status);
+    return isDue || statusChanged(status, node.status);
   }
 
   async #reconcile(seen: NodeObservation): Promise<Node> {
@@ -137,7 +139,7 @@ export class NodeAgent {
       await api.patch('', input.nodeName, { type: 'merge', body: { spec: { providerID } } });
     const status = nodeStatus(input, seen, existing.status);
     if (!this.#isStale(existing, status)) return existing;
-    const body = { status: { ...status, addresses: [...(status.addresses ?? []), { $patch: 'replace' }] } };
+    const body = { status: statusPatch(status, existing.status) };
     return this.#reported(
       existing,
       await api.patch('', input.nodeName, { type: 'strategic', body }, { subresource: 'status' }),
@@ -171,8 +173,21 @@ export class NodeAgent {
     const { clock, recorder } = this.#options;
     const { name } = node.metadata;
     this.#reportedAt = clock.now();
+    const [bootBefore, boot] = [before?.status.nodeInfo?.bootID, node.status.nodeInfo?.bootID];
+    if (bootBefore && bootBefore !== boot)
+      recorder.event(nodeReference(name), 'Warning', 'Rebooted', `Node ${name} has been rebooted, boot id: ${boot}`);
     for (const reason of conditionEvents(before?.status.conditions ?? [], node.status.conditions ?? []))
-      recorder.event(nodeReference(name), 'Normal', reason, `Node ${name} status is now: ${reason}`);
+      this.#statusEvent(name, reason);
     return node;
+  }
+
+  #reportCordon({ metadata, spec: { unschedulable = false } }: Node): void {
+    if (unschedulable === this.#isCordoned) return;
+    this.#isCordoned = unschedulable;
+    this.#statusEvent(metadata.name, unschedulable ? 'NodeNotSchedulable' : 'NodeSchedulable');
+  }
+
+  #statusEvent(name: string, reason: string): void {
+    this.#options.recorder.event(nodeReference(name), 'Normal', reason, `Node ${name} status is now: ${reason}`);
   }
 }

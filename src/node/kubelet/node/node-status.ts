@@ -1,10 +1,7 @@
 import { AGENT_VERSION_ANNOTATION } from '../../../kube/api/contracts/node-agent.ts';
 import type { Node, NodeCondition, NodeStatus } from '../../../kube/api/core/v1.gen.ts';
 import { isOnByDefault } from '../../../kube/api/feature-gates.ts';
-import { findCondition } from '../../../kube/api/machinery/conditions.ts';
 import type { Draft } from '../../../kube/api/machinery/resource.ts';
-import { deepEqual } from '../../../kube/schema/json/equal.ts';
-import { compareQuantities } from '../../../kube/schema/scalars/quantity.ts';
 import { formatTime } from '../../../kube/schema/scalars/time.ts';
 import { baselineMinor, type Minor } from '../../../lib/kubernetes-version.ts';
 import { skiffBuild } from '../../../lib/version.ts';
@@ -70,9 +67,8 @@ export function missingMetadata(input: NodeInput, { metadata }: Node): Draft<Nod
 
 type Strings = Readonly<Record<string, string | undefined>>;
 
-function includes(all: Strings = {}, wanted: Strings = {}, equal = (a: string, b: string) => a === b): boolean {
-  return Object.entries(wanted).every(([key, value = '']) => all[key] !== undefined && equal(all[key], value));
-}
+const includes = (all: Strings = {}, wanted: Strings = {}): boolean =>
+  Object.entries(wanted).every(([key, value = '']) => all[key] === value);
 
 /** The subject of node events. As in Kubernetes, the name stands in for the UID. */
 export const nodeReference = (name: string) => ({ kind: 'Node', name, uid: name });
@@ -102,7 +98,7 @@ const DECLARES_FEATURES_SINCE: Minor = 36;
 
 const MAX_NAMES_PER_IMAGE = 5;
 
-/** Keeps the transition times of unchanged conditions from `old`. Pure, except for nodeInfo. */
+/** The kubelet's part of the status. Unchanged conditions keep their transition times from `old`. Pure, except for nodeInfo. */
 export function nodeStatus(input: NodeInput, seen: NodeObservation, old: NodeStatus | undefined): NodeStatus {
   const { machine, config, minor = baselineMinor } = input;
   const amounts = ({ cpu, memory, ephemeralStorage }: MachineResources) => ({
@@ -199,26 +195,3 @@ function notReady(seen: Omit<NodeObservation, 'images' | 'runtimeVersion'>): str
 export function networkNotReady(found: RuntimeCondition | undefined): string {
   return `container runtime network not ready: NetworkReady=false reason:${found?.reason ?? ''} message:${found?.message ?? ''}`;
 }
-
-/** Whether the stored status differs in a field of the kubelet's. Timestamps and other writers' entries do not count. */
-export function nodeStatusChanged(wanted: NodeStatus, stored: NodeStatus): boolean {
-  const comparable = (status: NodeStatus) => [
-    status.addresses,
-    status.daemonEndpoints,
-    status.nodeInfo,
-    // An API server whose feature gate is off drops them.
-    stored.declaredFeatures && wanted.declaredFeatures && status.declaredFeatures,
-    status.runtimeHandlers ?? [],
-    status.features,
-    (status.images ?? []).map((i) => [i.names ?? [], i.sizeBytes ?? 0]),
-    OWN_CONDITIONS.map((type) => findCondition(status.conditions, type)).map((c) => [c?.status, c?.reason, c?.message]),
-  ];
-  const sameAmount = (a: string, b: string) => compareQuantities(a, b) === 0;
-  return !(
-    includes(stored.capacity, wanted.capacity, sameAmount) &&
-    includes(stored.allocatable, wanted.allocatable, sameAmount) &&
-    deepEqual(comparable(wanted), comparable(stored))
-  );
-}
-
-const OWN_CONDITIONS = ['MemoryPressure', 'DiskPressure', 'PIDPressure', 'Ready'];

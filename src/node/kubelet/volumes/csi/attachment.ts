@@ -64,10 +64,10 @@ export class Attachments {
     return this.#write();
   }
 
-  /** Restores status.volumesInUse if the Node was overwritten or re-created: the volumes could be detached otherwise. */
+  /** Corrects status.volumesInUse: a missing entry lets a mounted volume be detached, and a stale one blocks a detach. */
   async repair({ metadata, status }: Node): Promise<void> {
     if (metadata.name !== this.#nodeName) return;
-    if ([...this.#inUse].some((name) => !status.volumesInUse?.includes(name))) await this.#write();
+    if (new Set(status.volumesInUse).symmetricDifference(this.#inUse).size > 0) await this.#write();
   }
 
   #write(): Promise<void> {

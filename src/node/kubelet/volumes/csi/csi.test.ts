@@ -297,8 +297,10 @@ describe('a persistent volume', () => {
     await api.patch('', 'node', { type: 'merge', body }, { subresource: 'status' });
     await mounted;
     expect(driver.calls[0]?.request.publishContext).toEqual({ device: '/dev/sdx' });
-    await api.patch('', 'node', { type: 'merge', body: { status: { volumesInUse: null } } }, { subresource: 'status' });
-    await eventually(async () => expect((await api.get('', 'node')).status.volumesInUse).toEqual([volumeName]));
+    for (const volumesInUse of [null, [volumeName, 'kubernetes.io/csi/other^stale']]) {
+      await api.patch('', 'node', { type: 'merge', body: { status: { volumesInUse } } }, { subresource: 'status' });
+      await eventually(async () => expect((await api.get('', 'node')).status.volumesInUse).toEqual([volumeName]));
+    }
     await manager.unmount('a');
     expect((await api.get('', 'node')).status.volumesInUse ?? []).toEqual([]);
   });
