@@ -67,7 +67,9 @@ export class Attachments {
   /** Corrects status.volumesInUse: a missing entry lets a mounted volume be detached, and a stale one blocks a detach. */
   async repair({ metadata, status }: Node): Promise<void> {
     if (metadata.name !== this.#nodeName) return;
-    if (new Set(status.volumesInUse).symmetricDifference(this.#inUse).size > 0) await this.#write();
+    const listed = status.volumesInUse ?? [];
+    if (listed.length !== this.#inUse.size || [...this.#inUse].some((name) => !listed.includes(name)))
+      await this.#write();
   }
 
   #write(): Promise<void> {
