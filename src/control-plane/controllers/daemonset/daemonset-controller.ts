@@ -24,7 +24,6 @@ import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { EXPECTATION_TIMEOUT_MS, Expectations } from '../shared/expectations.ts';
 import { ExpectedPods } from '../shared/expected-pods.ts';
 import { observePods } from '../shared/observe-pods.ts';
-import { observeRefusals } from '../shared/observe-refusals.ts';
 import { observeRevisions } from '../shared/observe-revisions.ts';
 import { reportUnselected, requireSelected } from '../shared/own-selector.ts';
 import { PodControl } from '../shared/pod-control.ts';
@@ -113,8 +112,8 @@ class DaemonSetController {
         onDelete: () => wakeAll(() => true),
       }),
       observeRevisions(this.revisions, this.sets, wake),
-      ...observeRefusals(this.#context, this.sets, queue),
-      observePods({
+      ...observePods({
+        informers: this.#context.informers,
         pods: this.pods,
         owners: this.sets,
         queue,

@@ -15,7 +15,6 @@ import { defaultFeatures } from '../../../kube/component-base/features.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { EXPECTATION_TIMEOUT_MS, Expectations } from '../shared/expectations.ts';
 import { observePods } from '../shared/observe-pods.ts';
-import { observeRefusals } from '../shared/observe-refusals.ts';
 import { PodControl } from '../shared/pod-control.ts';
 import { startReconciler } from '../shared/start.ts';
 import { statusSyncInterval } from '../shared/sync-intervals.ts';
@@ -110,8 +109,8 @@ class JobController {
           if (job) this.#released.get(keyOf(job))?.delete(pod.metadata.uid);
         },
       }),
-      ...observeRefusals(this.#context, this.jobs, queue),
-      observePods({
+      ...observePods({
+        informers: this.#context.informers,
         pods: this.pods,
         owners: this.jobs,
         queue,

@@ -18,7 +18,6 @@ import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { EXPECTATION_TIMEOUT_MS, Expectations } from '../shared/expectations.ts';
 import { ExpectedPods } from '../shared/expected-pods.ts';
 import { observePods } from '../shared/observe-pods.ts';
-import { observeRefusals } from '../shared/observe-refusals.ts';
 import { PodControl, podFromTemplate } from '../shared/pod-control.ts';
 import { hasSameTallyKey, orphanTallyOf, podTallyOf, tallyByController } from '../shared/pod-tally.ts';
 import { podsToDelete } from '../shared/ranking.ts';
@@ -104,8 +103,8 @@ class ReplicaController<T extends KubeObject> {
           queue.add(keyOf(set));
         },
       }),
-      ...observeRefusals(this.#context, this.sets, queue),
-      observePods({
+      ...observePods({
+        informers: this.#context.informers,
         pods: this.pods,
         owners: this.sets,
         queue,

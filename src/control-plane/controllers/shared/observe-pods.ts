@@ -9,7 +9,9 @@ import type { Informer } from '../../../kube/client/informer.ts';
 import { keyOf } from '../../../kube/client/store.ts';
 import type { WorkQueue } from '../../../kube/client/work-queue.ts';
 import { deepEqual } from '../../../kube/schema/json/equal.ts';
+import type { ControllerContext } from './context.ts';
 import type { Expectations } from './expectations.ts';
+import { observeRefusals } from './observe-refusals.ts';
 import { statusSyncInterval } from './sync-intervals.ts';
 
 /** Delay in milliseconds for an owner's non-urgent reconciles. */
@@ -17,6 +19,7 @@ export const reconcileInterval = (pods: Informer<Pod>, owner: KubeObject): numbe
   statusSyncInterval(countControlledBy(pods, owner));
 
 export interface ObservePodsOptions<O extends KubeObject> {
+  readonly informers: ControllerContext['informers'];
   readonly pods: Informer<Pod>;
   readonly owners: Informer<O>;
   readonly queue: WorkQueue;
@@ -31,10 +34,10 @@ export interface ObservePodsOptions<O extends KubeObject> {
 }
 
 /**
- * Handles pod events: queues owners and potential adopters of orphans, and updates expectations. Returns a function
- * that removes the handler.
+ * Handles pod events: queues owners and potential adopters of orphans, and updates expectations. Also retries owners
+ * whose pods were refused. Returns functions that remove the handlers.
  */
-export function observePods<O extends KubeObject>(options: ObservePodsOptions<O>): () => void {
+export function observePods<O extends KubeObject>(options: ObservePodsOptions<O>): (() => void)[] {
   const { pods, owners, queue, expectations, selectorOf, isIrrelevantUpdate, isSettled, progressDelay } = options;
 
   const ownerOf = (pod: Pod) => resolveControllerRef(owners, pod.metadata.namespace ?? '', controllerOf(pod));
@@ -63,7 +66,7 @@ export function observePods<O extends KubeObject>(options: ObservePodsOptions<O>
     if (owner) observed(owner, (key) => expectations.deletionObserved(key, keyOf(pod)));
   };
 
-  return pods.addHandler({
+  const stop = pods.addHandler({
     onAdd: (pod) => {
       if (pod.metadata.deletionTimestamp) return onPodGone(pod);
       if (!controllerOf(pod)) return wakeAdopters(pod);
@@ -90,4 +93,5 @@ export function observePods<O extends KubeObject>(options: ObservePodsOptions<O>
     },
     onDelete: onPodGone,
   });
+  return [stop, ...observeRefusals(options.informers, owners, queue)];
 }

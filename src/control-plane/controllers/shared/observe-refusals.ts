@@ -11,7 +11,7 @@ import type { ControllerContext } from './context.ts';
  * usage is left out, because it changes with every pod. Returns functions that remove the handlers.
  */
 export function observeRefusals(
-  { informers }: ControllerContext,
+  informers: ControllerContext['informers'],
   owners: Pick<Informer<KubeObject>, 'store'>,
   queue: WorkQueue,
 ): (() => void)[] {

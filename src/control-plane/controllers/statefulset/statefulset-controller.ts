@@ -27,7 +27,6 @@ import { slowStart } from '../shared/batches.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { Expectations } from '../shared/expectations.ts';
 import { observePods } from '../shared/observe-pods.ts';
-import { observeRefusals } from '../shared/observe-refusals.ts';
 import { observeRevisions } from '../shared/observe-revisions.ts';
 import { reportUnselected } from '../shared/own-selector.ts';
 import { hasSameTallyKey } from '../shared/pod-tally.ts';
@@ -125,8 +124,8 @@ class StatefulSetController {
       this.#pods.addHandler({ onAdd: changed, onUpdate: (_, pod) => changed(pod), onDelete: deleted }),
       this.#sets.addHandler({ onAdd: wake, onUpdate: (_, set) => wake(set), onDelete: wake }),
       observeRevisions(this.#revisions, this.#sets, wake),
-      ...observeRefusals(this.#context, this.#sets, queue),
-      observePods({
+      ...observePods({
+        informers: this.#context.informers,
         pods: this.#pods,
         owners: this.#sets,
         queue,
