@@ -5,6 +5,7 @@ import { controllerOf } from '../../../kube/api/machinery/owner-references.ts';
 import type { KubeObject } from '../../../kube/api/machinery/resource.ts';
 import { deepEqual } from '../../../kube/schema/json/equal.ts';
 import type { JsonObject } from '../../../kube/schema/json/json.ts';
+import { getOrCreate } from '../../../lib/collections/get-or-create.ts';
 import { templateKey } from '../api/names.ts';
 import { objectAt } from '../templates/json-path.ts';
 import type { Activation } from './activation.ts';
@@ -14,6 +15,22 @@ export function cronJobKeyOf(kind: string, job: KubeObject): string | undefined 
   const owner = controllerOf(job);
   const isManual = kind === 'batch/Job' && isFederationTemplate(job) && owner?.kind === cronjobs.kind;
   return isManual ? templateKey(cronjobs, job.metadata.namespace, owner.name) : undefined;
+}
+
+/** The Jobs that were made from a CronJob by hand, and planned since its last reconcile. */
+export class WaitingJobs {
+  readonly #byCronJob = new Map<string, Set<string>>();
+
+  add(cronJobKey: string, jobKey: string): void {
+    getOrCreate(this.#byCronJob, cronJobKey, () => new Set()).add(jobKey);
+  }
+
+  /** Returns the keys of a CronJob's Jobs, and forgets them. */
+  take(cronJobKey: string): Iterable<string> {
+    const keys = this.#byCronJob.get(cronJobKey) ?? [];
+    this.#byCronJob.delete(cronJobKey);
+    return keys;
+  }
 }
 
 export interface ManualJob {

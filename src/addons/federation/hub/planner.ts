@@ -25,7 +25,7 @@ import type { Deletions } from './deletions.ts';
 import { Demand } from './demand.ts';
 import { handoverProblem, markAsTemplate } from './handover.ts';
 import { Inherited } from './inherited.ts';
-import { cronJobKeyOf } from './manual-jobs.ts';
+import { cronJobKeyOf, WaitingJobs } from './manual-jobs.ts';
 import { adoptableObjects, trustedReadiness, unlistedMembers } from './observations.ts';
 import { OverrideAdmission } from './override-admission.ts';
 import { finalizePlacement } from './placement-finalizer.ts';
@@ -67,8 +67,7 @@ export class Planner {
   readonly #demand = new Demand();
   readonly #inherited = new Inherited();
   readonly #groups = new WorkloadGroups();
-  /** By a CronJob's key: the Jobs that were made from it by hand, and planned since its last reconcile. */
-  readonly #manualJobs = new Map<string, Set<string>>();
+  readonly #manualJobs = new WaitingJobs();
   readonly #targets = new Map<string, ReadonlyMap<string, Rendered>>();
   readonly #writer: PlacementWriter;
   readonly #removals: Removals;
@@ -146,8 +145,7 @@ export class Planner {
     // The cache can lag behind a recorded deletion, and planning that template again would repeat a Job.
     if (found && object && !deletions.isRecorded(key, object.metadata.uid)) await this.#plan(key, found.type, object);
     else this.#forget(key);
-    for (const job of this.#manualJobs.get(key) ?? []) this.#options.requeue(job);
-    this.#manualJobs.delete(key);
+    for (const job of this.#manualJobs.take(key)) this.#options.requeue(job);
     if (!placements.get(key)) templates.forgetCascade(key);
     // The members' copies of a kind that the hub has lost cannot be deleted, and are listed as unmanaged instead.
     const members =
@@ -220,8 +218,7 @@ export class Planner {
     const kind = kindKey(type);
     if (isLocal(kind, object)) return;
     const cronJobKey = cronJobKeyOf(kind, object);
-    if (cronJobKey && this.#options.templates.get(cronJobKey)?.object)
-      getOrCreate(this.#manualJobs, cronJobKey, () => new Set()).add(key);
+    if (cronJobKey && this.#options.templates.get(cronJobKey)?.object) this.#manualJobs.add(cronJobKey, key);
     const stored = placements.get(key);
     const previous = this.#previous(key, object);
     const { managedFields, creationTimestamp } = object.metadata;
