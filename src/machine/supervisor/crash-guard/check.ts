@@ -17,16 +17,18 @@ export function describeSuspect(suspect: Suspect): { message: string; remedy: st
   const what = `${object?.type.kind ?? 'key'} ${isPlain(key) ? key : JSON.stringify(key)}`;
   const message = `${what} is skipped by ${worker}: the server crashed or hung while working on it`;
   const seconds = skipMs(strikes) / 1000;
-  const retry = `It is retried about ${seconds < 120 ? `${seconds} s` : `${seconds / 60} min`} after the server's start.`;
-  if (!object) return { message, remedy: `Undo the last change to the objects of ${worker}. ${retry}` };
+  const delay = seconds < 120 ? `${seconds} s` : `${seconds / 60} min`;
+  // A kill looks like a fast crash, so a healthy object can be a suspect.
+  const retry = `It is retried about ${delay} after the server's start. If the server was killed or lost power, just wait.`;
+  if (!object) return { message, remedy: `${retry} Otherwise, undo the last change to the objects of ${worker}.` };
   const { namespace, name } = splitKey(key);
   const resource = [object.type.resource, object.type.group].filter(Boolean).join('.');
   const command = (verb: 'describe' | 'edit') =>
     isPlain(key) ? `: kubectl ${verb} ${resource} ${name}${namespace && ` -n ${namespace}`}` : '';
   const action = coversTemplate(suspect)
-    ? `To release it and the other pods of its owner, correct or delete their workload. See "Controlled By"${command('describe')}`
-    : `To release it, correct it${command('edit')}`;
-  return { message, remedy: isConfirmed ? action : `${retry} ${action}` };
+    ? `release it and the other pods of its owner, correct or delete their workload. See "Controlled By"${command('describe')}`
+    : `release it, correct it${command('edit')}`;
+  return { message, remedy: isConfirmed ? `To ${action}` : `${retry} Otherwise, to ${action}` };
 }
 
 /** One failing check for each item that the running server skips. */
