@@ -2,6 +2,7 @@ import { parseSchedulerConfiguration } from '../../src/control-plane/scheduler/c
 import { startWithOwnInformers } from '../../src/daemons/scheduler/scheduler.ts';
 import { type Pod, pods } from '../../src/kube/api/core/v1.gen.ts';
 import { isReason } from '../../src/kube/api/machinery/errors.ts';
+import { isKind } from '../../src/kube/api/machinery/object-ref.ts';
 import type { Draft } from '../../src/kube/api/machinery/resource.ts';
 import { priorityclasses } from '../../src/kube/api/scheduling/v1.gen.ts';
 import { runWhileLeading } from '../../src/kube/client/leader-election.ts';
@@ -11,7 +12,6 @@ import { pause } from '../../src/testing/fault-simulator/faults.ts';
 import { Machine, SimulatedProcess } from '../../src/testing/fault-simulator/process.ts';
 import { isFailedRequest } from '../../src/testing/fault-simulator/run.ts';
 import type { Scenario, Step } from '../../src/testing/fault-simulator/scenario.ts';
-import { isOfType } from '../../src/testing/fault-simulator/stored-objects.ts';
 import { podDraft } from '../support/pods.ts';
 import { configurationText } from '../support/test-scheduler.ts';
 import { bindingFaults, type Fault } from './binding-faults.ts';
@@ -59,7 +59,7 @@ export const schedulerScenario =
       },
     });
     cluster.observers.push({
-      onWrite: ({ object, after }) => isOfType(pods, object) && outcome.versions.push(versionOf(object, !after)),
+      onWrite: ({ object, after }) => isKind(object, pods) && outcome.versions.push(versionOf(object, !after)),
     });
     for (const [name, value] of Object.entries(PRIORITIES))
       await cluster.client.resource(priorityclasses).create('', { metadata: { name }, value });

@@ -1,12 +1,12 @@
 import { deployments } from '../../src/kube/api/apps/v1.gen.ts';
 import { horizontalpodautoscalers } from '../../src/kube/api/autoscaling/v2.gen.ts';
 import { type Pod, pods } from '../../src/kube/api/core/v1.gen.ts';
+import { isKind } from '../../src/kube/api/machinery/object-ref.ts';
 import type { KubeObject } from '../../src/kube/api/machinery/resource.ts';
 import { auditWakeUps } from '../../src/kube/client/resync.ts';
 import { deepEqual } from '../../src/kube/schema/json/equal.ts';
 import type { SimulatedCluster } from '../../src/testing/fault-simulator/cluster.ts';
 import type { Incarnation, SimulatedProcess } from '../../src/testing/fault-simulator/process.ts';
-import { isOfType } from '../../src/testing/fault-simulator/stored-objects.ts';
 import { describeWrite, type Write } from '../../src/testing/fault-simulator/trace.ts';
 import type { World } from '../../src/testing/fault-simulator/world.ts';
 import type { Knowledge } from './invariants/knowledge.ts';
@@ -37,13 +37,13 @@ function onlyRewords({ before, after }: Write): boolean {
       conditions: status.conditions?.map((one) => ({ ...one, message: one.reason === 'Unschedulable' || one.message })),
     },
   ];
-  return isOfType(pods, before) && isOfType(pods, after) && deepEqual(facts(before), facts(after));
+  return isKind(before, pods) && isKind(after, pods) && deepEqual(facts(before), facts(after));
 }
 
 const isAutoscaling = ({ state }: SimulatedCluster, { before, object }: Write): boolean =>
-  isOfType(horizontalpodautoscalers, object) ||
-  (isOfType(deployments, before) &&
-    isOfType(deployments, object) &&
+  isKind(object, horizontalpodautoscalers) ||
+  (isKind(before, deployments) &&
+    isKind(object, deployments) &&
     before.spec.replicas !== object.spec.replicas &&
     state.get(horizontalpodautoscalers, object.metadata.namespace ?? '', object.metadata.name) !== undefined);
 

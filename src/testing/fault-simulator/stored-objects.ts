@@ -1,3 +1,4 @@
+import { isKind } from '../../kube/api/machinery/object-ref.ts';
 import type { KubeObject, ResourceType } from '../../kube/api/machinery/resource.ts';
 import { keyOf } from '../../kube/client/store.ts';
 import { getOrCreate } from '../../lib/collections/get-or-create.ts';
@@ -12,9 +13,6 @@ export interface ClusterState {
 
 const groupOf = ({ apiVersion = '' }: KubeObject): string => apiVersion.slice(0, Math.max(0, apiVersion.indexOf('/')));
 
-export const isOfType = <T extends KubeObject>(type: ResourceType<T>, object: KubeObject | undefined): object is T =>
-  object?.kind === type.kind && groupOf(object) === type.group;
-
 /** A copy of the store's content, by kind. */
 export class StoredObjects implements ClusterState {
   readonly #byKind = new Map<string | undefined, Map<string, KubeObject>>();
@@ -22,13 +20,13 @@ export class StoredObjects implements ClusterState {
 
   get<T extends KubeObject>(type: ResourceType<T>, namespace: string, name: string): T | undefined {
     const object = this.#byKind.get(type.kind)?.get(`${type.group} ${keyOf({ metadata: { namespace, name } })}`);
-    return isOfType(type, object) ? object : undefined;
+    return isKind(object, type) ? object : undefined;
   }
 
   list<T extends KubeObject>(type: ResourceType<T>, namespace?: string): T[] {
     const found: T[] = [];
     for (const object of this.#byKind.get(type.kind)?.values() ?? [])
-      if (isOfType(type, object) && (!namespace || object.metadata.namespace === namespace)) found.push(object);
+      if (isKind(object, type) && (!namespace || object.metadata.namespace === namespace)) found.push(object);
     return found;
   }
 

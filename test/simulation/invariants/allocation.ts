@@ -1,8 +1,8 @@
 import { nodes, type Pod, pods, services } from '../../../src/kube/api/core/v1.gen.ts';
 import { isPodTerminal } from '../../../src/kube/api/helpers/pod-status.ts';
+import { isKind } from '../../../src/kube/api/machinery/object-ref.ts';
 import type { KubeObject, ResourceType } from '../../../src/kube/api/machinery/resource.ts';
 import type { SimulatedCluster } from '../../../src/testing/fault-simulator/cluster.ts';
-import { isOfType } from '../../../src/testing/fault-simulator/stored-objects.ts';
 import { nameOf } from '../../../src/testing/fault-simulator/trace.ts';
 
 /** No two objects hold the same cluster IP, node port, pod IP or pod CIDR. */
@@ -10,8 +10,8 @@ export function addressInvariant({ observers, state, world }: SimulatedCluster):
   function unique<T extends KubeObject>(type: ResourceType<T>, addressesOf: (object: T) => readonly unknown[]): void {
     observers.push({
       onWrite({ before, after }) {
-        if (!isOfType(type, after)) return;
-        const old = isOfType(type, before) ? addressesOf(before) : [];
+        if (!isKind(after, type)) return;
+        const old = isKind(before, type) ? addressesOf(before) : [];
         for (const address of addressesOf(after).filter((one) => one && !old.includes(one))) {
           const other = state.list(type).find((one) => one !== after && addressesOf(one).includes(address));
           if (other)
@@ -31,14 +31,14 @@ export function addressInvariant({ observers, state, world }: SimulatedCluster):
  */
 export function capacityInvariant({ observers, state, world, controllers }: SimulatedCluster): void {
   const takesRoom = (pod: KubeObject | undefined): pod is Pod =>
-    isOfType(pods, pod) &&
+    isKind(pod, pods) &&
     pod.metadata.deletionGracePeriodSeconds !== 0 &&
     (controllers.length > 1 ? pod.status.phase === 'Running' : !!pod.spec.nodeName && !isPodTerminal(pod));
   observers.push({
     onWrite({ before, after }) {
-      if (!isOfType(pods, after)) return;
+      if (!isKind(after, pods)) return;
       const { nodeName = '' } = after.spec;
-      if (isOfType(pods, before) && before.spec.nodeName && before.spec.nodeName !== nodeName)
+      if (isKind(before, pods) && before.spec.nodeName && before.spec.nodeName !== nodeName)
         world.fail('node capacity holds', `${nameOf(after)} was bound twice`);
       if (takesRoom(before) || !takesRoom(after)) return;
       const used = state

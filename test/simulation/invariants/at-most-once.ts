@@ -1,9 +1,9 @@
 import { jobs } from '../../../src/kube/api/batch/v1.gen.ts';
 import { nodes, pods } from '../../../src/kube/api/core/v1.gen.ts';
+import { isKind } from '../../../src/kube/api/machinery/object-ref.ts';
 import { controllerOf } from '../../../src/kube/api/machinery/owner-references.ts';
 import { keyOf } from '../../../src/kube/client/store.ts';
 import type { SimulatedCluster } from '../../../src/testing/fault-simulator/cluster.ts';
-import { isOfType } from '../../../src/testing/fault-simulator/stored-objects.ts';
 
 /** The time that a healthy kubelet needs to stop a pod that has left the API. */
 const STOP_MS = 1000;
@@ -16,7 +16,7 @@ export function identityInvariant({ observers, lostNodes, state, world }: Simula
   const running = new Set<string>();
   observers.push({
     onWrite({ before, after, object, actor }) {
-      if (!isOfType(pods, object) || !object.metadata.labels?.['statefulset.kubernetes.io/pod-name']) return;
+      if (!isKind(object, pods) || !object.metadata.labels?.['statefulset.kubernetes.io/pod-name']) return;
       const key = keyOf(object);
       const { uid } = object.metadata;
       if (actor === 'kubelet') {
@@ -54,10 +54,10 @@ export function jobInvariant({ observers, state, world }: SimulatedCluster): voi
   const suspended = new Set<string>();
   observers.push({
     onWrite({ before, after }) {
-      if (isOfType(jobs, after) && after.spec.suspend) suspended.add(after.metadata.uid);
-      if (!isOfType(pods, after)) return;
+      if (isKind(after, jobs) && after.spec.suspend) suspended.add(after.metadata.uid);
+      if (!isKind(after, pods)) return;
       const job = state.byUid(controllerOf(after)?.uid ?? '');
-      if (!isOfType(jobs, job)) return;
+      if (!isKind(job, jobs)) return;
       const index = Number(after.metadata.annotations?.['batch.kubernetes.io/job-completion-index']);
       const key = `${job.metadata.uid} ${index}`;
       if (index >= 0 && after.status.phase === 'Succeeded' && !after.metadata.deletionTimestamp) succeeded.add(key);

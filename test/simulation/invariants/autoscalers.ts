@@ -1,8 +1,8 @@
 import { deployments } from '../../../src/kube/api/apps/v1.gen.ts';
 import { horizontalpodautoscalers } from '../../../src/kube/api/autoscaling/v2.gen.ts';
 import { configmaps } from '../../../src/kube/api/core/v1.gen.ts';
+import { isKind } from '../../../src/kube/api/machinery/object-ref.ts';
 import type { SimulatedCluster } from '../../../src/testing/fault-simulator/cluster.ts';
-import { isOfType } from '../../../src/testing/fault-simulator/stored-objects.ts';
 import { nameOf } from '../../../src/testing/fault-simulator/trace.ts';
 import { CONTROLLERS } from '../feature.ts';
 import type { Knowledge } from './knowledge.ts';
@@ -22,7 +22,7 @@ export function autoscalerInvariant({ observers, state, world }: SimulatedCluste
   };
   observers.push({
     onWrite({ before, after, actor }) {
-      if (actor !== CONTROLLERS || !isOfType(deployments, before) || !isOfType(deployments, after)) return;
+      if (actor !== CONTROLLERS || !isKind(before, deployments) || !isKind(after, deployments)) return;
       const [from, to] = [before.spec.replicas ?? 1, after.spec.replicas ?? 1];
       const scaler = state.get(horizontalpodautoscalers, after.metadata.namespace ?? '', after.metadata.name);
       const versions = scaler && from !== to && knowledge.versions(horizontalpodautoscalers, scaler);

@@ -2,10 +2,10 @@ import { daemonsets, replicasets, statefulsets } from '../../../src/kube/api/app
 import { namespaces, type Pod, pods } from '../../../src/kube/api/core/v1.gen.ts';
 import { isPodTerminal } from '../../../src/kube/api/helpers/pod-status.ts';
 import { findCondition, isConditionTrue } from '../../../src/kube/api/machinery/conditions.ts';
+import { isKind } from '../../../src/kube/api/machinery/object-ref.ts';
 import { controllerOf } from '../../../src/kube/api/machinery/owner-references.ts';
 import type { KubeObject } from '../../../src/kube/api/machinery/resource.ts';
 import type { SimulatedCluster } from '../../../src/testing/fault-simulator/cluster.ts';
-import { isOfType } from '../../../src/testing/fault-simulator/stored-objects.ts';
 import { nameOf, type Write } from '../../../src/testing/fault-simulator/trace.ts';
 import { CONTROLLERS, isLive } from '../feature.ts';
 import { beginsDeletion } from './data.ts';
@@ -13,7 +13,7 @@ import type { Knowledge } from './knowledge.ts';
 
 export const isActive = (pod: Pod): boolean => isLive(pod) && !isPodTerminal(pod);
 const isReady = (pod: KubeObject | undefined): pod is Pod =>
-  isOfType(pods, pod) && isActive(pod) && isConditionTrue(pod.status.conditions, 'Ready');
+  isKind(pod, pods) && isActive(pod) && isConditionTrue(pod.status.conditions, 'Ready');
 
 export const isOwnedBy = (owner: KubeObject) => (object: KubeObject) =>
   controllerOf(object)?.uid === owner.metadata.uid;
@@ -33,7 +33,7 @@ export interface Decision {
 /** Evictions, garbage collection and the deletion of a namespace come from the same process, but are no decisions. */
 export function decisionOf({ state }: SimulatedCluster, write: Write): Decision | undefined {
   const pod = write.before ?? write.object;
-  if (write.actor !== CONTROLLERS || !isOfType(pods, pod)) return undefined;
+  if (write.actor !== CONTROLLERS || !isKind(pod, pods)) return undefined;
   const owner = state.byUid(controllerOf(pod)?.uid ?? '');
   const namespace = state.get(namespaces, '', pod.metadata.namespace ?? '');
   if (!owner || !isLive(owner) || !namespace || !isLive(namespace)) return undefined;
@@ -100,8 +100,8 @@ export class Availability {
 }
 
 function reportOf(object: KubeObject | undefined): { available: number; minReadySeconds?: number } | undefined {
-  if (isOfType(daemonsets, object)) return { ...object.spec, available: object.status.numberAvailable ?? 0 };
-  if (isOfType(replicasets, object) || isOfType(statefulsets, object))
+  if (isKind(object, daemonsets)) return { ...object.spec, available: object.status.numberAvailable ?? 0 };
+  if (isKind(object, replicasets) || isKind(object, statefulsets))
     return { ...object.spec, available: object.status.availableReplicas ?? 0 };
   return undefined;
 }

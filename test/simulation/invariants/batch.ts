@@ -2,9 +2,9 @@ import { type CronJob, cronjobs, type Job, jobs } from '../../../src/kube/api/ba
 import { namespaces, type Pod, pods } from '../../../src/kube/api/core/v1.gen.ts';
 import { isPodTerminal } from '../../../src/kube/api/helpers/pod-status.ts';
 import { isConditionTrue } from '../../../src/kube/api/machinery/conditions.ts';
+import { isKind } from '../../../src/kube/api/machinery/object-ref.ts';
 import { controllerOf } from '../../../src/kube/api/machinery/owner-references.ts';
 import type { SimulatedCluster } from '../../../src/testing/fault-simulator/cluster.ts';
-import { isOfType } from '../../../src/testing/fault-simulator/stored-objects.ts';
 import { nameOf } from '../../../src/testing/fault-simulator/trace.ts';
 import { CONTROLLERS, isLive } from '../feature.ts';
 import { decisionOf, isActive, isOwnedBy } from './availability.ts';
@@ -26,7 +26,7 @@ export function parallelismInvariant(cluster: SimulatedCluster, knowledge: Knowl
   cluster.observers.push({
     onWrite(write) {
       const { is, pod, owner } = decisionOf(cluster, write) ?? {};
-      if (is !== 'creation' || !pod || !isOfType(jobs, owner)) return;
+      if (is !== 'creation' || !pod || !isKind(owner, jobs)) return;
       const versions = knowledge.versions(jobs, owner);
       if (!versions) return;
       const most = Math.max(...versions.map(({ spec }) => (spec.suspend ? 0 : (spec.parallelism ?? 1))));
@@ -55,9 +55,9 @@ export function cronJobInvariants(cluster: SimulatedCluster, knowledge: Knowledg
   const runs = new Set<string>();
   cluster.observers.push({
     onWrite({ before, after, actor }) {
-      if (before || actor !== CONTROLLERS || !isOfType(jobs, after)) return;
+      if (before || actor !== CONTROLLERS || !isKind(after, jobs)) return;
       const owner = state.byUid(controllerOf(after)?.uid ?? '');
-      if (!isOfType(cronjobs, owner)) return;
+      if (!isKind(owner, cronjobs)) return;
       const at = Date.parse(after.metadata.annotations?.['batch.kubernetes.io/cronjob-scheduled-timestamp'] ?? '');
       const isRepeated = runs.has(`${owner.metadata.uid} ${at}`);
       runs.add(`${owner.metadata.uid} ${at}`);

@@ -6,10 +6,10 @@ import {
   persistentvolumes,
   pods,
 } from '../../../src/kube/api/core/v1.gen.ts';
+import { isKind } from '../../../src/kube/api/machinery/object-ref.ts';
 import type { KubeObject } from '../../../src/kube/api/machinery/resource.ts';
 import { type ResourceClaim, resourceclaims } from '../../../src/kube/api/resource/v1.gen.ts';
 import type { SimulatedCluster } from '../../../src/testing/fault-simulator/cluster.ts';
-import { isOfType } from '../../../src/testing/fault-simulator/stored-objects.ts';
 import { nameOf, type Write } from '../../../src/testing/fault-simulator/trace.ts';
 import { isLive } from '../feature.ts';
 import { isActive } from './availability.ts';
@@ -18,12 +18,12 @@ import type { Knowledge } from './knowledge.ts';
 const DEVICES = 'a device serves one claim';
 
 const boundPod = ({ before, after }: Write): Pod | undefined =>
-  isOfType(pods, before) && isOfType(pods, after) && !before.spec.nodeName && after.spec.nodeName ? after : undefined;
+  isKind(before, pods) && isKind(after, pods) && !before.spec.nodeName && after.spec.nodeName ? after : undefined;
 
 /** A volume is not given to a claim while another claim is bound to it, or has lost it and waits for its return. */
 export function claimInvariant({ observers, state, world }: SimulatedCluster): void {
   const holds = (claim: KubeObject | undefined): claim is PersistentVolumeClaim =>
-    isOfType(persistentvolumeclaims, claim) && claim.status.phase !== 'Pending';
+    isKind(claim, persistentvolumeclaims) && claim.status.phase !== 'Pending';
   function check(volume: string | undefined, taker: KubeObject | undefined): void {
     const holder = state
       .list(persistentvolumeclaims)
@@ -34,7 +34,7 @@ export function claimInvariant({ observers, state, world }: SimulatedCluster): v
   observers.push({
     onWrite({ before, after, actor }) {
       if (holds(after) && !holds(before)) check(after.spec.volumeName, after);
-      if (actor === 'user' || !isOfType(persistentvolumes, before) || !isOfType(persistentvolumes, after)) return;
+      if (actor === 'user' || !isKind(before, persistentvolumes) || !isKind(after, persistentvolumes)) return;
       const uid = after.spec.claimRef?.uid;
       if (uid && uid !== before.spec.claimRef?.uid) check(after.metadata.name, state.byUid(uid));
     },
@@ -46,7 +46,7 @@ export function nodeInvariant({ observers, state, world }: SimulatedCluster, kno
   const deletedAt = new Map<string, number>();
   observers.push({
     onWrite(write) {
-      if (isOfType(nodes, write.object) && !write.after) deletedAt.set(write.object.metadata.name, world.time.now());
+      if (isKind(write.object, nodes) && !write.after) deletedAt.set(write.object.metadata.name, world.time.now());
       const pod = boundPod(write);
       const node = pod?.spec.nodeName ?? '';
       if (pod && !state.get(nodes, '', node) && (deletedAt.get(node) ?? 0) < knowledge.seen(nodes))
@@ -56,7 +56,7 @@ export function nodeInvariant({ observers, state, world }: SimulatedCluster, kno
 }
 
 const devicesOf = (claim: KubeObject | undefined) =>
-  (isOfType(resourceclaims, claim) ? (claim.status.allocation?.devices.results ?? []) : []).map(
+  (isKind(claim, resourceclaims) ? (claim.status.allocation?.devices.results ?? []) : []).map(
     ({ pool, device }) => `${pool}/${device}`,
   );
 
@@ -81,9 +81,9 @@ export function deviceInvariants({ observers, state, world }: SimulatedCluster):
         const other = state.list(resourceclaims).find((claim) => claim !== after && devicesOf(claim).includes(device));
         if (other) world.fail(DEVICES, `${nameOf(write.object)} and ${nameOf(other)} have ${device}`);
       }
-      if (!isOfType(resourceclaims, before)) return;
+      if (!isKind(before, resourceclaims)) return;
       for (const user of state.list(pods).filter((one) => isActive(one) && serves(before, one)))
-        if (!(isOfType(resourceclaims, after) && serves(after, user)))
+        if (!(isKind(after, resourceclaims) && serves(after, user)))
           world.fail(DEVICES, `${nameOf(before)} is released while ${nameOf(user)} runs`);
     },
   });

@@ -1,7 +1,7 @@
 import { type DaemonSet, daemonsets } from '../../../src/kube/api/apps/v1.gen.ts';
 import { nodes, type Pod, pods } from '../../../src/kube/api/core/v1.gen.ts';
+import { isKind } from '../../../src/kube/api/machinery/object-ref.ts';
 import type { SimulatedCluster } from '../../../src/testing/fault-simulator/cluster.ts';
-import { isOfType } from '../../../src/testing/fault-simulator/stored-objects.ts';
 import { nameOf } from '../../../src/testing/fault-simulator/trace.ts';
 import { type Availability, amount, decisionOf, isActive, isOwnedBy } from './availability.ts';
 import type { Knowledge } from './knowledge.ts';
@@ -38,10 +38,10 @@ export function daemonSetInvariants(cluster: SimulatedCluster, knowledge: Knowle
   cluster.observers.push({
     onWrite(write) {
       const { before, after, object } = write;
-      if (isOfType(nodes, object) && !(after && isOfType(nodes, before) && !before.spec.taints?.length))
+      if (isKind(object, nodes) && !(after && isKind(before, nodes) && !before.spec.taints?.length))
         unsettledAt.set(object.metadata.name, world.time.now());
       const { is, pod, owner } = decisionOf(cluster, write) ?? {};
-      if (!pod || !isOfType(daemonsets, owner)) return;
+      if (!pod || !isKind(owner, daemonsets)) return;
       const { minReadySeconds } = owner.spec;
       const versions = knowledge.versions(daemonsets, owner);
       const eligible = settledNodes();

@@ -8,9 +8,9 @@ import {
 } from '../../../src/kube/api/core/v1.gen.ts';
 import { claimNamesOf } from '../../../src/kube/api/helpers/persistent-volumes.ts';
 import { isPodTerminal } from '../../../src/kube/api/helpers/pod-status.ts';
+import { isKind } from '../../../src/kube/api/machinery/object-ref.ts';
 import type { KubeObject } from '../../../src/kube/api/machinery/resource.ts';
 import type { SimulatedCluster } from '../../../src/testing/fault-simulator/cluster.ts';
-import { isOfType } from '../../../src/testing/fault-simulator/stored-objects.ts';
 import { nameOf, type Write } from '../../../src/testing/fault-simulator/trace.ts';
 import { HOLD, isLive, NAMESPACE } from '../feature.ts';
 
@@ -33,7 +33,7 @@ export function dataInvariants({ observers, state, world }: SimulatedCluster): v
   const users = new Map<string, readonly string[]>();
 
   function noteRetention(set: KubeObject | undefined, isDeleted: boolean): void {
-    if (!isOfType(statefulsets, set)) return;
+    if (!isKind(set, statefulsets)) return;
     const { whenDeleted, whenScaled } = set.spec.persistentVolumeClaimRetentionPolicy ?? {};
     for (const { metadata } of state.list(persistentvolumeclaims, NAMESPACE)) {
       const ordinal = Number(new RegExp(`^data-${set.metadata.name}-(\\d+)$`).exec(metadata.name)?.[1]);
@@ -56,14 +56,14 @@ export function dataInvariants({ observers, state, world }: SimulatedCluster): v
     };
     if (object.metadata.name.startsWith('data-') && surplus.has(uid)) return true;
     // A claim that a stale controller created for a StatefulSet that was being deleted never held data.
-    if (object.metadata.name.startsWith('data-') && isOfType(persistentvolumeclaims, object) && object.spec.volumeName)
+    if (object.metadata.name.startsWith('data-') && isKind(object, persistentvolumeclaims) && object.spec.volumeName)
       return false;
     return ownerReferences.length > 0 && ownerReferences.every((owner) => isGivenUp(owner.uid));
   }
 
   function onDeletion({ object, after, actor }: Write): void {
     const { uid, name } = object.metadata;
-    const isData = isOfType(persistentvolumeclaims, object) || isOfType(configmaps, object);
+    const isData = isKind(object, persistentvolumeclaims) || isKind(object, configmaps);
     if (isData && actor !== 'user' && !isCovered(object)) world.fail(NO_DATA_LOSS, `${nameOf(object)} was deleted`);
     if (isOrphaning(after))
       for (const { metadata } of state.all())
@@ -93,7 +93,7 @@ export function dataInvariants({ observers, state, world }: SimulatedCluster): v
     onWrite(write) {
       const { before, after, object, actor } = write;
       const { uid, namespace } = object.metadata;
-      const isVolumeLost = isOfType(persistentvolumes, object) && beginsDeletion(write) && actor !== 'user';
+      const isVolumeLost = isKind(object, persistentvolumes) && beginsDeletion(write) && actor !== 'user';
       if (isVolumeLost && state.byUid(object.spec.claimRef?.uid ?? ''))
         world.fail(NO_DATA_LOSS, `${nameOf(object)} was deleted, but its claim exists`);
       if (namespace !== NAMESPACE) return;
@@ -116,7 +116,7 @@ export function dataInvariants({ observers, state, world }: SimulatedCluster): v
       )
         world.fail(NO_DATA_LOSS, `${nameOf(object)} lost a user's finalizer`);
       for (const pod of after ? [] : (users.get(uid) ?? []).map((one) => state.byUid(one)))
-        if (isOfType(pods, pod) && !isPodTerminal(pod) && pod.metadata.deletionGracePeriodSeconds !== 0)
+        if (isKind(pod, pods) && !isPodTerminal(pod) && pod.metadata.deletionGracePeriodSeconds !== 0)
           world.fail(NO_DATA_LOSS, `${nameOf(object)} is gone, but ${nameOf(pod)} uses it`);
     },
     onRestore() {

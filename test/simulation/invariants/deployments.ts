@@ -1,10 +1,10 @@
 import { type Deployment, deployments, replicasets } from '../../../src/kube/api/apps/v1.gen.ts';
 import { type Pod, pods } from '../../../src/kube/api/core/v1.gen.ts';
 import { isPodTerminal } from '../../../src/kube/api/helpers/pod-status.ts';
+import { isKind } from '../../../src/kube/api/machinery/object-ref.ts';
 import { controllerOf } from '../../../src/kube/api/machinery/owner-references.ts';
 import type { KubeObject } from '../../../src/kube/api/machinery/resource.ts';
 import type { SimulatedCluster } from '../../../src/testing/fault-simulator/cluster.ts';
-import { isOfType } from '../../../src/testing/fault-simulator/stored-objects.ts';
 import { nameOf } from '../../../src/testing/fault-simulator/trace.ts';
 import { isLive } from '../feature.ts';
 import { type Availability, amount, type Decision, decisionOf, isActive, isOwnedBy } from './availability.ts';
@@ -38,7 +38,7 @@ export function deploymentInvariants(
   const podsOf = (set: KubeObject) => state.list(pods).filter(isOwnedBy(set));
 
   function deploymentOf(object: KubeObject | undefined): Deployment | undefined {
-    if (!object || isOfType(deployments, object)) return object;
+    if (!object || isKind(object, deployments)) return object;
     return deploymentOf(state.byUid(controllerOf(object)?.uid ?? ''));
   }
 
@@ -86,12 +86,12 @@ export function deploymentInvariants(
   cluster.observers.push({
     onWrite(write) {
       const { object, after } = write;
-      if (isOfType(pods, after) && !availability.has(after) && isLive(after)) reported.delete(after.metadata.uid);
+      if (isKind(after, pods) && !availability.has(after) && isLive(after)) reported.delete(after.metadata.uid);
       const deployment = deploymentOf(object);
       if (!deployment || !isLive(deployment) || !state.byUid(deployment.metadata.uid)) return;
       const decision = decisionOf(cluster, write);
       if (decision) judge(deployment, decision);
-      if (isOfType(replicasets, after) && after.status.observedGeneration === after.metadata.generation) {
+      if (isKind(after, replicasets) && after.status.observedGeneration === after.metadata.generation) {
         const own = podsOf(after).filter(isActive);
         const available = own.filter((pod) => availability.has(pod, after.spec.minReadySeconds));
         if (own.length <= (after.spec.replicas ?? 1) && after.status.availableReplicas === available.length)

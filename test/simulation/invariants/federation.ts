@@ -1,11 +1,11 @@
 import { type StatefulSet, statefulsets } from '../../../src/kube/api/apps/v1.gen.ts';
 import { clusterprofiles, isPaused } from '../../../src/kube/api/contracts/federation/cluster-profile.ts';
 import { placements } from '../../../src/kube/api/contracts/federation/placement.ts';
+import { isKind } from '../../../src/kube/api/machinery/object-ref.ts';
 import type { KubeObject } from '../../../src/kube/api/machinery/resource.ts';
 import { deepEqual } from '../../../src/kube/schema/json/equal.ts';
 import { getOrCreate } from '../../../src/lib/collections/get-or-create.ts';
 import type { SimulatedCluster } from '../../../src/testing/fault-simulator/cluster.ts';
-import { isOfType } from '../../../src/testing/fault-simulator/stored-objects.ts';
 import { nameOf } from '../../../src/testing/fault-simulator/trace.ts';
 import { beginsDeletion, isOrphaning, NO_DATA_LOSS } from './data.ts';
 
@@ -44,7 +44,7 @@ export function federationInvariants(hub: SimulatedCluster, members: readonly Si
   const permit = (name: string, count: number) => deletable.set(name, (deletable.get(name) ?? 0) + count);
   const replicas = new Map<string, number>();
   const observeReplicas = (set: KubeObject) => {
-    if (!isOfType(statefulsets, set)) return;
+    if (!isKind(set, statefulsets)) return;
     const [name, count] = [set.metadata.name, set.spec.replicas ?? 1];
     permit(name, Math.max(0, (replicas.get(name) ?? 0) - count));
     replicas.set(name, count);
@@ -57,11 +57,11 @@ export function federationInvariants(hub: SimulatedCluster, members: readonly Si
       const { object, actor } = write;
       const { name, namespace } = object.metadata;
       if (object.kind === 'ClusterProfile' && !write.after) hasMemberLeft = true;
-      if (isOfType(clusterprofiles, object)) {
+      if (isKind(object, clusterprofiles)) {
         if (write.after && isPaused(object)) getOrCreate(pausedAt, name, () => world.time.now());
         else pausedAt.delete(name);
       }
-      if (isOfType(placements, object))
+      if (isKind(object, placements))
         for (const member of members) {
           const key = `${member.name}/${object.spec.template.kind}/${object.spec.template.name}`;
           if (write.after && object.spec.paused?.includes(member.name))
@@ -103,12 +103,7 @@ export function federationInvariants(hub: SimulatedCluster, members: readonly Si
           if ((deletable.get(ownerOf(name)) ?? 0) < 1) lost();
           permit(ownerOf(name), -1);
         }
-        if (
-          name === REGIONAL &&
-          write.before &&
-          isOfType(statefulsets, write.before) &&
-          isOfType(statefulsets, object)
-        ) {
+        if (name === REGIONAL && write.before && isKind(write.before, statefulsets) && isKind(object, statefulsets)) {
           const running = ({ spec }: StatefulSet) => [spec.replicas, spec.template];
           if (beginsDeletion(write) || !deepEqual(running(write.before), running(object)))
             world.fail(UNCHANGED, `${nameOf(object)} changed in ${member.name}`);
@@ -116,8 +111,8 @@ export function federationInvariants(hub: SimulatedCluster, members: readonly Si
         if (
           name === ADOPTED &&
           write.before &&
-          isOfType(statefulsets, write.before) &&
-          isOfType(statefulsets, object) &&
+          isKind(write.before, statefulsets) &&
+          isKind(object, statefulsets) &&
           !deepEqual(write.before.spec.template, object.spec.template)
         )
           world.fail(PINNED, `the adoption of ${nameOf(object)} restarted its pods`);

@@ -1,7 +1,7 @@
+import { isKind } from '../../../src/kube/api/machinery/object-ref.ts';
 import type { KubeObject, ResourceType } from '../../../src/kube/api/machinery/resource.ts';
 import { getOrCreate } from '../../../src/lib/collections/get-or-create.ts';
 import type { SimulatedCluster } from '../../../src/testing/fault-simulator/cluster.ts';
-import { isOfType } from '../../../src/testing/fault-simulator/stored-objects.ts';
 import { nameOf } from '../../../src/testing/fault-simulator/trace.ts';
 
 /** Shorter than any fault that it must notice, apart from those that REACTION_MS covers. */
@@ -101,7 +101,7 @@ export class Knowledge {
   versions<T extends KubeObject>(type: ResourceType<T>, object: T, since = this.seen(type)): T[] | undefined {
     const earlier = (this.#versions.get(nameOf(object)) ?? []).filter(({ until }) => until >= since);
     const all = [...earlier.map((one) => one.object), object];
-    return this.#restoredAt < since && all.every((one) => isOfType(type, one)) ? all : undefined;
+    return this.#restoredAt < since && all.every((one) => isKind(one, type)) ? all : undefined;
   }
 
   /** How many pods a controller may have created twice, because it got no answer and its cache did not show them. */

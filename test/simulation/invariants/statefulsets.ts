@@ -1,8 +1,8 @@
 import { type StatefulSet, statefulsets } from '../../../src/kube/api/apps/v1.gen.ts';
 import { type Pod, pods } from '../../../src/kube/api/core/v1.gen.ts';
 import { isPodTerminal } from '../../../src/kube/api/helpers/pod-status.ts';
+import { isKind } from '../../../src/kube/api/machinery/object-ref.ts';
 import type { SimulatedCluster } from '../../../src/testing/fault-simulator/cluster.ts';
-import { isOfType } from '../../../src/testing/fault-simulator/stored-objects.ts';
 import { nameOf } from '../../../src/testing/fault-simulator/trace.ts';
 import { type Availability, amount, type Decision, decisionOf, isOwnedBy } from './availability.ts';
 import type { Knowledge } from './knowledge.ts';
@@ -60,7 +60,7 @@ export function statefulSetInvariants(
   cluster.observers.push({
     onWrite(write) {
       const decision = decisionOf(cluster, write);
-      if (!decision || !isOfType(statefulsets, decision.owner)) return;
+      if (!decision || !isKind(decision.owner, statefulsets)) return;
       const { is, pod, owner } = decision;
       const verdicts = knowledge.versions(statefulsets, owner)?.map((set) => broken(set, decision));
       const verdict = verdicts?.every(Boolean) && verdicts.at(-1);

@@ -1,8 +1,8 @@
 import { type Node, nodes, type Pod, pods } from '../../../src/kube/api/core/v1.gen.ts';
 import { findCondition } from '../../../src/kube/api/machinery/conditions.ts';
+import { isKind } from '../../../src/kube/api/machinery/object-ref.ts';
 import type { KubeObject } from '../../../src/kube/api/machinery/resource.ts';
 import type { SimulatedCluster } from '../../../src/testing/fault-simulator/cluster.ts';
-import { isOfType } from '../../../src/testing/fault-simulator/stored-objects.ts';
 import { nameOf } from '../../../src/testing/fault-simulator/trace.ts';
 import { isActive } from './availability.ts';
 import type { Knowledge } from './knowledge.ts';
@@ -28,7 +28,7 @@ const keysOf = (node: Node | undefined) =>
 const causeOf = (key: string) => key.replace('node.kubernetes.io/unreachable', 'node.kubernetes.io/not-ready');
 
 const isEvicted = (pod: KubeObject | undefined) =>
-  isOfType(pods, pod) && findCondition(pod.status.conditions, 'DisruptionTarget')?.reason === 'DeletionByTaintManager';
+  isKind(pod, pods) && findCondition(pod.status.conditions, 'DisruptionTarget')?.reason === 'DeletionByTaintManager';
 
 function toleratedMs({ spec }: Pod, key: string): number {
   const toleration = spec.tolerations?.find((one) => one.key === key && one.effect !== 'NoSchedule');
@@ -58,10 +58,10 @@ export function tolerationInvariant({ observers, state, world }: SimulatedCluste
 
   observers.push({
     onWrite({ before, after, object }) {
-      if (isOfType(nodes, object)) track(object.metadata.name);
-      if (!isOfType(pods, after) || !after.spec.nodeName) return;
+      if (isKind(object, nodes)) track(object.metadata.name);
+      if (!isKind(after, pods) || !after.spec.nodeName) return;
       const now = world.time.now();
-      if (!(isOfType(pods, before) && before.spec.nodeName)) boundAt.set(after.metadata.uid, now);
+      if (!(isKind(before, pods) && before.spec.nodeName)) boundAt.set(after.metadata.uid, now);
       if (!isEvicted(after) || isEvicted(before) || !knowledge.areClocksSteady) return;
       const isDue = periods.some(
         ({ node, key, from, until }) =>

@@ -1,8 +1,8 @@
 import { nodes, type Pod, pods } from '../../../src/kube/api/core/v1.gen.ts';
 import { isPodReady } from '../../../src/kube/api/helpers/pod-status.ts';
+import { isKind } from '../../../src/kube/api/machinery/object-ref.ts';
 import type { KubeObject } from '../../../src/kube/api/machinery/resource.ts';
 import { poddisruptionbudgets } from '../../../src/kube/api/policy/v1.gen.ts';
-import { isOfType } from '../../../src/testing/fault-simulator/stored-objects.ts';
 import { isLive, merge, NAMESPACE, type StartFeature, type StepGenerator, step } from '../feature.ts';
 import { applyWeb } from './rollouts.ts';
 
@@ -10,7 +10,7 @@ import { applyWeb } from './rollouts.ts';
 const UNNOTICED_MS = 120_000;
 
 const isHealthy = (pod: KubeObject | undefined): pod is Pod =>
-  isOfType(pods, pod) && pod.metadata.labels?.app === 'web' && isLive(pod) && isPodReady(pod);
+  isKind(pod, pods) && pod.metadata.labels?.app === 'web' && isLive(pod) && isPodReady(pod);
 
 export const drains: StartFeature = async (cluster, choices) => {
   const { client, state, world } = cluster;

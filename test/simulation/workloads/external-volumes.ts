@@ -1,7 +1,7 @@
 import { persistentvolumeclaims, persistentvolumes } from '../../../src/kube/api/core/v1.gen.ts';
+import { isKind } from '../../../src/kube/api/machinery/object-ref.ts';
 import { referenceTo } from '../../../src/kube/client/recorder.ts';
 import type { SimulatedCluster } from '../../../src/testing/fault-simulator/cluster.ts';
-import { isOfType } from '../../../src/testing/fault-simulator/stored-objects.ts';
 import { claimSpec, deleteStep, isLive, NAMESPACE, type StepGenerator, step } from '../feature.ts';
 
 const names = ['share-1', 'share-2', 'share-3', 'share-4'];
@@ -41,7 +41,7 @@ export function externalVolumes({ client, state }: SimulatedCluster) {
   function* pending(): Iterable<string> {
     for (const { metadata, spec } of state.list(persistentvolumes)) {
       const claim = state.byUid(spec.claimRef?.uid ?? '');
-      if (spec.storageClassName !== storageClassName || !isOfType(persistentvolumeclaims, claim)) continue;
+      if (spec.storageClassName !== storageClassName || !isKind(claim, persistentvolumeclaims)) continue;
       if (isLive(claim) && (claim.status.phase !== 'Bound' || claim.spec.volumeName !== metadata.name))
         yield `PersistentVolumeClaim ${claim.metadata.name} is not bound to its volume`;
     }

@@ -1,9 +1,9 @@
 import { nodes, persistentvolumeclaims, persistentvolumes, pods } from '../../../src/kube/api/core/v1.gen.ts';
+import { isKind } from '../../../src/kube/api/machinery/object-ref.ts';
 import { storageclasses } from '../../../src/kube/api/storage/v1.gen.ts';
 import { referenceTo } from '../../../src/kube/client/recorder.ts';
 import type { SimulatedCluster } from '../../../src/testing/fault-simulator/cluster.ts';
 import { isFailedRequest } from '../../../src/testing/fault-simulator/run.ts';
-import { isOfType } from '../../../src/testing/fault-simulator/stored-objects.ts';
 import {
   apply,
   claimSpec,
@@ -44,8 +44,8 @@ function startProvisioner(cluster: SimulatedCluster): () => Promise<void> {
       });
     }
   };
-  const selected = (object: Parameters<typeof isOfType>[1]) =>
-    isOfType(persistentvolumeclaims, object) && object.spec.storageClassName === CLASS
+  const selected = (object: Parameters<typeof isKind>[0]) =>
+    isKind(object, persistentvolumeclaims) && object.spec.storageClassName === CLASS
       ? object.metadata.annotations?.[SELECTED_NODE]
       : undefined;
   const ignoreFailedRequest = (error: unknown) => (isFailedRequest(error) ? undefined : Promise.reject(error));

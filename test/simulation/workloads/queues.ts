@@ -14,9 +14,9 @@ import { statefulsets } from '../../../src/kube/api/apps/v1.gen.ts';
 import { jobs } from '../../../src/kube/api/batch/v1.gen.ts';
 import { namespaces, type Pod, pods } from '../../../src/kube/api/core/v1.gen.ts';
 import { isPodTerminal } from '../../../src/kube/api/helpers/pod-status.ts';
+import { isKind } from '../../../src/kube/api/machinery/object-ref.ts';
 import type { Addon } from '../../../src/kube/component-base/addon.ts';
 import { deepEqual } from '../../../src/kube/schema/json/equal.ts';
-import { isOfType } from '../../../src/testing/fault-simulator/stored-objects.ts';
 import { Team } from '../../support/queues.ts';
 import {
   apply,
@@ -77,10 +77,10 @@ export const queues: StartFeature = async (cluster) => {
     onWrite({ before, after }) {
       const running = after?.kind === 'Pod' ? queuedPods().filter(isUngated).filter(isCharged).length : 0;
       if (running > QUOTA) world.fail('queue quotas hold', `${running} pods use a quota of ${QUOTA} CPUs`);
-      if (!isOfType(workloads, after)) return;
+      if (!isKind(after, workloads)) return;
       const total = totalGranted();
       if (total > QUOTA) world.fail('queue quotas hold', `${total} of ${QUOTA} CPUs are granted`);
-      const old = isOfType(workloads, before) && before.status?.admission;
+      const old = isKind(before, workloads) && before.status?.admission;
       if (old && after.status?.admission && !deepEqual(old, after.status.admission))
         world.fail('queue quotas hold', `Workload ${after.metadata.name} was admitted twice`);
     },

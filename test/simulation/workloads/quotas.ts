@@ -1,7 +1,7 @@
 import { pods, resourcequotas } from '../../../src/kube/api/core/v1.gen.ts';
 import { isPodTerminal } from '../../../src/kube/api/helpers/pod-status.ts';
+import { isKind } from '../../../src/kube/api/machinery/object-ref.ts';
 import { priorityclasses } from '../../../src/kube/api/scheduling/v1.gen.ts';
-import { isOfType } from '../../../src/testing/fault-simulator/stored-objects.ts';
 import { isLive, merge, NAMESPACE, podTemplate, type StartFeature, type StepGenerator, step } from '../feature.ts';
 import { applyWeb, deleteSomePod } from './rollouts.ts';
 
@@ -20,7 +20,7 @@ export const quotas: StartFeature = async (cluster, choices) => {
   const quota = () => state.get(resourcequotas, NAMESPACE, 'quota');
   cluster.observers.push({
     onWrite({ before, after }) {
-      if (before || !isOfType(pods, after) || after.metadata.namespace !== NAMESPACE) return;
+      if (before || !isKind(after, pods) || after.metadata.namespace !== NAMESPACE) return;
       if (quota()?.spec.hard?.pods !== String(hard)) return;
       const count = state.list(pods, NAMESPACE).filter((pod) => isLive(pod) && !isPodTerminal(pod)).length;
       if (count > hard) world.fail('quotas hold', `${after.metadata.name} is pod ${count} under a quota of ${hard}`);

@@ -1,8 +1,8 @@
 import type { KubeObject, ResourceType } from './resource.ts';
 
 /** Narrows an object by its group and kind. */
-export const isKind = <T extends KubeObject>(object: KubeObject, type: ResourceType<T>): object is T =>
-  object.kind === type.kind && groupOf(object.apiVersion) === type.group;
+export const isKind = <T extends KubeObject>(object: KubeObject | undefined, type: ResourceType<T>): object is T =>
+  object?.kind === type.kind && groupOf(object.apiVersion) === type.group;
 
 export const groupOf = (apiVersion: string): string => apiVersion.slice(0, Math.max(apiVersion.indexOf('/'), 0));
 
