@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { SuspendableClock } from '../../../test/support/suspendable-clock.ts';
 import { FakeClock, settle } from '../../lib/async/clock.ts';
 import { silent } from '../../lib/log.ts';
 import { ExponentialLimiter } from './rate-limiter.ts';
@@ -63,4 +64,13 @@ test('an audit replaces the timer, and repeats finished keys too', async () => {
   repeat();
   await settle();
   expect(seen).toEqual(['a', 'b']);
+});
+
+test('a delayed key is reconciled right after a suspend', async () => {
+  const clock = new SuspendableClock();
+  const { seen, queue } = await start(clock, new Set());
+  queue.addAfter('a', 60_000);
+  clock.jump(120_000);
+  await clock.advance(2000);
+  expect(seen).toEqual(['a']);
 });

@@ -78,10 +78,14 @@ export interface ResyncedControllerOptions extends ControllerOptions {
   readonly isUnfinished?: (key: string) => boolean;
 }
 
-/** Like `runController`, and reconciles a key again every `RESYNC_MS` for as long as it is unfinished. */
+/**
+ * Like `runController`, and reconciles a key again every `RESYNC_MS` for as long as it is unfinished. After a suspend
+ * or a clock step it reconciles the delayed keys at once, because their delays were computed from dates.
+ */
 export function runResyncedController(options: ResyncedControllerOptions): RunningController {
   const { clock, queue, isUnfinished } = options;
   const resync = new Resync(clock, (key) => queue.add(key));
+  const jumps = clock.onJump?.(() => queue.addDelayed());
   const controller = runController({
     ...options,
     async reconcile(key, signal) {
@@ -97,6 +101,7 @@ export function runResyncedController(options: ResyncedControllerOptions): Runni
   return {
     stop() {
       resync.stop();
+      jumps?.stop();
       return controller.stop();
     },
   };

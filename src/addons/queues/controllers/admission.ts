@@ -71,7 +71,10 @@ export class AdmissionController {
     const { informers, clock, log, manager } = context;
     this.#context = context;
     this.#setup = context.setup;
-    this.#uptime = new Uptime(clock);
+    this.#uptime = new Uptime(clock, () => {
+      this.#timers.addDelayed();
+      this.#passes.addDelayed();
+    });
     manager.defer('queues-uptime', () => this.#uptime.stop());
     this.#resync = manager.add('queues-resync', new Resync(clock, () => this.#onConfiguration()));
     this.#timers = new WorkQueue({ name: 'queues-timeouts', clock });

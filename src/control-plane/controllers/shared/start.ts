@@ -35,7 +35,6 @@ export function startReconciler(context: ControllerContext, options: ReconcilerO
   const queue = new WorkQueue({ name, clock: context.clock, metrics: context.queueMetrics });
   const { log } = context;
   const remove = options.observe(queue);
-  const jumps = context.clock.onJump?.(() => queue.addDelayed());
   const skips = options.includeTemplates ? undefined : templateFilter(options.waitFor[0]);
   let stopped = false;
   let controller: RunningController | undefined;
@@ -60,7 +59,6 @@ export function startReconciler(context: ControllerContext, options: ReconcilerO
     async stop() {
       stopped = true;
       for (const off of remove) off();
-      jumps?.stop();
       queue.shutDown();
       await controller?.stop();
     },
