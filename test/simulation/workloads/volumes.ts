@@ -62,7 +62,9 @@ export const volumes: StartFeature = (cluster, choices) => {
   const deleteClaimOfUnseenPod: StepGenerator = (random) => {
     const nodeName = random.pick(cluster.nodeNames);
     const volume = { name: 'notes', persistentVolumeClaim: { claimName: 'notes' } };
-    const reader = { ...podTemplate('reader', 'v1', { nodeName, volumes: [volume] }), metadata: { name: 'reader' } };
+    // It bypasses the scheduler, so it must not request room that the node may lack.
+    const containers = [{ name: 'main', image: 'app:v1' }];
+    const reader = { metadata: { name: 'reader' }, spec: { nodeName, containers, volumes: [volume] } };
     return step(
       `delete claim notes while Pod reader, which the controllers do not see yet, runs on ${nodeName}`,
       async () => {
