@@ -1,5 +1,6 @@
 import { type Pod, pods } from '../../src/kube/api/core/v1.gen.ts';
 import { isPodTerminal } from '../../src/kube/api/helpers/pod-status.ts';
+import { ApiError } from '../../src/kube/api/machinery/errors.ts';
 import type { Draft, KubeObject, ResourceType } from '../../src/kube/api/machinery/resource.ts';
 import type { Client } from '../../src/kube/client/client.ts';
 import { InformerFactory } from '../../src/kube/client/informer.ts';
@@ -48,6 +49,21 @@ export class Mirror {
 
   get pending(): Pod[] {
     return this.list(pods, (pod) => !pod.spec.nodeName && !isPodTerminal(pod));
+  }
+
+  /** Whether the API server would create the pod, with all its fields. */
+  async accepts(pod: Draft<Pod>): Promise<boolean> {
+    const { namespace = '' } = pod.metadata ?? {};
+    try {
+      const options = { dryRun: true, fieldValidation: 'Strict' } as const;
+      await this.#client
+        .resource<KubeObject>(pods)
+        .create(namespace, this.#complete(pod, namespace, 'dry-run'), options);
+      return true;
+    } catch (error) {
+      if (error instanceof ApiError) return false;
+      throw error;
+    }
   }
 
   async write({ kind, key, create, patch, subresource, isGraceful }: Write): Promise<void> {

@@ -66,7 +66,7 @@ async function explore(peer: Peer, seed: number, profile: Profile, steps: Answer
   let isAlike = true;
   await using skiff = await Skiff.start(profile);
   const judge = new Judge(skiff);
-  for (const step of sequenceOf(new Chance(seed), peer.mirror, profile.schedulerName)) {
+  for await (const step of sequenceOf(new Chance(seed), peer.mirror, profile.schedulerName)) {
     if (isInterrupted) break;
     const answer = await peer.step(step).catch((error: unknown) => {
       if (!(error instanceof ApiError) || error.code !== 422) throw error;

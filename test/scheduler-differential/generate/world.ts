@@ -4,12 +4,12 @@ import { NAMESPACES, type Step } from '../steps.ts';
 
 const features = [
   ...['taints', 'cordons', 'images', 'extended', 'initContainers', 'podResources', 'ports', 'gates', 'priorities'],
-  ...['nodeAffinity', 'podAffinity', 'spread', 'owners', 'namespaces', 'volumes', 'disks', 'devices'],
+  ...['nodeAffinity', 'podAffinity', 'spread', 'owners', 'namespaces', 'volumes', 'disks', 'devices', 'randomFields'],
 ] as const;
 export type Feature = (typeof features)[number];
 
 /** kube-scheduler takes a second for each pod whose volumes it binds. */
-const odds: Partial<Record<Feature, number>> = { priorities: 2, volumes: 4 };
+const odds: Partial<Record<Feature, number>> = { priorities: 2, randomFields: 2, volumes: 4 };
 
 /** Later steps may read what earlier ones did from the mirror. */
 export type Steps = Generator<Step, void>;
