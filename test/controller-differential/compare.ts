@@ -3,11 +3,15 @@
 import { deepEqual } from '../../src/kube/schema/json/equal.ts';
 import { isJsonObject } from '../../src/kube/schema/json/json.ts';
 import { childKeys, valueAt } from '../differential/json-paths.ts';
-import { type Difference, knownDifferences } from './known.ts';
+import { deliberate } from './known/deliberate.ts';
+import { races } from './known/races.ts';
+import type { Difference } from './known/rule.ts';
 import { type Game, type Played, playAll } from './lockstep.ts';
 import type { Recording } from './recording.ts';
 import { startSkiff } from './skiff.ts';
 import type { Outcome } from './view.ts';
+
+const knownDifferences = [...deliberate, ...races];
 
 export interface Verdict {
   readonly recording: Recording;
@@ -56,6 +60,7 @@ function judge(recording: Recording, outcomes: Played['outcomes']): Verdict {
       skiff: skiff ?? peer,
       sinceTakeover: from ? sequence.rounds.slice(sequence.handover + 1, round).flat() : [],
       steps: sequence.rounds[round] ?? [],
+      history: sequence.rounds.slice(0, round + 1).flat(),
     };
     const rules = differences.map((one) => knownDifferences.find(({ matches }) => matches(one, context)));
     for (const rule of rules) if (rule) verdict.known.add(rule.reason);

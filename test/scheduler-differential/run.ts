@@ -9,6 +9,7 @@ import { ApiError } from '../../src/kube/api/machinery/errors.ts';
 import { messageOf } from '../../src/lib/errors/message-of.ts';
 import { Chance } from '../fuzz/chance.ts';
 import { type Profile, profilesOf } from './generate/profiles.ts';
+import type { IsValid } from './generate/random-fields.ts';
 import { sequenceOf } from './generate/sequence.ts';
 import { type AnsweredStep, Judge, type Recording, readRecordings } from './judge.ts';
 import { PEER_MINOR } from './known.ts';
@@ -66,7 +67,9 @@ async function explore(peer: Peer, seed: number, profile: Profile, steps: Answer
   let isAlike = true;
   await using skiff = await Skiff.start(profile);
   const judge = new Judge(skiff);
-  for await (const step of sequenceOf(new Chance(seed), peer.mirror, profile.schedulerName)) {
+  // The peer drops the fields of later versions, which Skiff validates.
+  const isValid: IsValid = async (pod) => (await skiff.mirror.accepts(pod)) && peer.mirror.accepts(pod);
+  for await (const step of sequenceOf(new Chance(seed), peer.mirror, profile.schedulerName, isValid)) {
     if (isInterrupted) break;
     const answer = await peer.step(step).catch((error: unknown) => {
       if (!(error instanceof ApiError) || error.code !== 422) throw error;

@@ -15,8 +15,9 @@ const focuses = [
   /^spec\.(volumes|overhead|resources|hostNetwork|\w*[cC]ontainers(\.\d+\.(resources|ports|restartPolicy).*)?$)/,
 ];
 
-/** The peer says in a dry run which edits are valid. */
-export async function withRandomFields(world: World, template: Draft<Pod>): Promise<Draft<Pod>> {
+export type IsValid = (pod: Draft<Pod>) => Promise<boolean>;
+
+export async function withRandomFields(world: World, template: Draft<Pod>, isValid: IsValid): Promise<Draft<Pod>> {
   if (!world.has('randomFields')) return template;
   const schema = modelOf(PEER_MINOR).type('core/v1.PodTemplateSpec');
   const editor = new Editor(world.chance, schema, new Map());
@@ -31,7 +32,7 @@ export async function withRandomFields(world: World, template: Draft<Pod>): Prom
     const edited = withoutEmpty(schema, editor.edit(pod, world.chance.pick(focuses)));
     if (!isJsonObject(edited) || !isJsonObject(edited.spec)) continue;
     const candidate = { metadata: template.metadata, spec: { ...edited.spec, ...fixed } };
-    if (await world.mirror.accepts(candidate)) pod = candidate;
+    if (await isValid(candidate)) pod = candidate;
   }
   return pod;
 }

@@ -7,7 +7,7 @@ import { create, NAMESPACES, remove, type Step } from '../steps.ts';
 import { changeDevices, deviceClaimsOf, setUpDevices } from './devices.ts';
 import { changeNodes, createNode, heartbeats } from './nodes.ts';
 import { changeBoundPod, changePendingPod, podTemplate, startPod } from './pods.ts';
-import { withRandomFields } from './random-fields.ts';
+import { type IsValid, withRandomFields } from './random-fields.ts';
 import { changeStorage, setUpStorage, volumesOf } from './storage.ts';
 import { changeOwners, createBudget, relabelNamespace } from './workloads.ts';
 import { type Steps, World } from './world.ts';
@@ -17,7 +17,12 @@ const PODS = 40;
 const MAX_PENDING = 2;
 
 /** A new cluster, then pods and ordinary changes in turn. */
-export async function* sequenceOf(chance: Chance, mirror: Mirror, schedulerName: string): AsyncGenerator<Step, void> {
+export async function* sequenceOf(
+  chance: Chance,
+  mirror: Mirror,
+  schedulerName: string,
+  isValid: IsValid,
+): AsyncGenerator<Step, void> {
   const world = new World(chance, mirror);
   yield* setUp(world);
   const templates: Draft<Pod>[] = [];
@@ -25,7 +30,7 @@ export async function* sequenceOf(chance: Chance, mirror: Mirror, schedulerName:
     // Pods of one template are served from Skiff's cached rankings.
     const template =
       (chance.oneIn(2) && world.any(templates.slice(-3))) ||
-      (await withRandomFields(world, podTemplate(world, world.namespace(), schedulerName)));
+      (await withRandomFields(world, podTemplate(world, world.namespace(), schedulerName), isValid));
     templates.push(template);
     yield* withKubelet(world, createPod(world, `p${i}`, template));
     const changes = mirror.pending.length > 0 ? chance.below(4) : Number(chance.oneIn(4));
