@@ -42,7 +42,18 @@ function claimsListedTwice(pod: Pod | undefined): string[] {
   return names.filter((name, i) => names.indexOf(name) < i).map((name) => `${pod?.metadata.namespace}/${name}`);
 }
 
+function overflows(pod: Pod | undefined): boolean {
+  const requests = pod && podRequests(pod);
+  const names = ['cpu', 'memory', 'ephemeral-storage', ...(requests?.scalar?.keys() ?? [])];
+  return requests !== undefined && names.some((name) => amountOf(requests, name) >= 2 ** 63);
+}
+
 export const known: readonly Known[] = [
+  {
+    reason: 'a request beyond 64 bits overflows in kube-scheduler, which then takes the pod to fit',
+    diverges: true,
+    matches: (difference, context) => overflows(podOf(difference, context)),
+  },
   {
     reason:
       "a failed attempt released an idle claim before another pod was bound, and the harness orders only the peer's decisions",
