@@ -42,10 +42,11 @@ function claimsListedTwice(pod: Pod | undefined): string[] {
   return names.filter((name, i) => names.indexOf(name) < i).map((name) => `${pod?.metadata.namespace}/${name}`);
 }
 
+/** Skiff's amounts stop at the largest safe integer. */
 function overflows(pod: Pod | undefined): boolean {
   const requests = pod && podRequests(pod);
   const names = ['cpu', 'memory', 'ephemeral-storage', ...(requests?.scalar?.keys() ?? [])];
-  return requests !== undefined && names.some((name) => amountOf(requests, name) >= 2 ** 63);
+  return requests !== undefined && names.some((name) => amountOf(requests, name) >= Number.MAX_SAFE_INTEGER);
 }
 
 export const known: readonly Known[] = [

@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { NAMESPACE, type TestCluster, testCluster } from '../../../../test/support/controller-cluster.ts';
 import { podDraft } from '../../../../test/support/pods.ts';
 import {
@@ -11,6 +11,8 @@ import {
 } from '../../../kube/api/core/v1.gen.ts';
 import { attachmentName, uniqueVolumeName } from '../../../kube/api/helpers/volume-attachments.ts';
 import { csidrivers, type VolumeAttachment, volumeattachments } from '../../../kube/api/storage/v1.gen.ts';
+import { RESYNC_MS } from '../../../kube/client/resync.ts';
+import { WorkQueue } from '../../../kube/client/work-queue.ts';
 import { startAttachDetachController } from './attach-detach-controller.ts';
 
 const DRIVER = 'disks.example.com';
@@ -200,4 +202,15 @@ test('a volume is attached although its PersistentVolume reaches the cache last'
   await pod('p', 'a', 'data');
   await cluster.advance(1000);
   expect(await attachments()).toEqual(['a data']);
+});
+
+test('the resync detaches a volume although the event of its pod was missed', async () => {
+  await volume('data');
+  await pod('user', 'a', 'data');
+  await cluster.quiet();
+  const add = vi.spyOn(WorkQueue.prototype, 'add').mockImplementation(() => {});
+  await removePod('user').finally(() => add.mockRestore());
+  expect(await attachments()).toEqual(['a data']);
+  await cluster.advance(RESYNC_MS);
+  expect(await attachments()).toEqual([]);
 });

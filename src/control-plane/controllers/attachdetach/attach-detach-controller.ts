@@ -64,6 +64,8 @@ class AttachDetach {
   readonly #requested = new Map<string, string>();
   /** The last event message per node, by attachment and pod. */
   readonly #reported = new Map<string, ReadonlyMap<string, string>>();
+  /** The nodes whose last reconcile left a volume to attach or to detach. */
+  readonly #unfinished = new Set<string>();
 
   constructor(context: ControllerContext) {
     const { informers, metrics } = context;
@@ -91,6 +93,7 @@ class AttachDetach {
       workers: 4,
       waitFor: [this.#pods, this.#nodes, this.#claims, this.#volumes, this.#drivers, this.#attachments],
       observe: (queue) => this.#observe(queue),
+      isUnfinished: (node) => this.#unfinished.delete(node),
       reconcile: (node, queue) => this.#reconcile(node, queue),
     });
   }
@@ -158,6 +161,8 @@ class AttachDetach {
       isAttachable: (driver) => this.#drivers.store.get('', driver)?.spec.attachRequired ?? true,
     });
     const there = this.#attachments.store.byIndex(BY_NODE, nodeName).filter((one) => this.#isOurs(one));
+    const isSettled = ({ metadata, status }: VolumeAttachment) => status.attached && wanted.has(metadata.name);
+    if (there.length !== wanted.size || !there.every(isSettled)) this.#unfinished.add(nodeName);
     const leaving = there.filter((one) => this.#mayLeave(one, wanted, node, queue));
     // Remove a volume from the node's status before detaching it.
     if (node) await this.#report(node, there, leaving, wanted);
