@@ -11,11 +11,13 @@ const hierarchies = parseMountTable(readFileSync('/proc/self/mountinfo', 'utf8')
   .filter(({ type, point }) => type.startsWith('cgroup') && point.startsWith('/sys/fs/cgroup'))
   .map(({ point }) => point);
 
-/** /etc and /var/lib persist in $T. The router has no route back to nodes or pods, and no way out. */
+/** /etc, /opt, /var/lib and /var/log persist in $T. The router has no route back to nodes or pods, and no way out. */
 const bootScript = `
-  mkdir -p "$T/etc" "$T/work" "$T/lib" "$T/bin" "$T/home" "$T/cgroup"
+  mkdir -p "$T/etc" "$T/work" "$T/lib" "$T/bin" "$T/home" "$T/cgroup" "$T/.opt/upper" "$T/.opt/work" "$T/.log"
   mount -t overlay overlay -o "lowerdir=/etc,upperdir=$T/etc,workdir=$T/work" /etc
+  mount -t overlay overlay -o "lowerdir=/opt,upperdir=$T/.opt/upper,workdir=$T/.opt/work" /opt
   mount --bind "$T/lib" /var/lib
+  mount --bind "$T/.log" /var/log
   mount -t tmpfs tmpfs /run
   rm -f /etc/resolv.conf; echo 'nameserver 127.0.0.53' >/etc/resolv.conf
   echo host >/proc/sys/kernel/hostname
