@@ -19,7 +19,7 @@ export interface HostVolumeRequest {
 }
 
 /** These need no mount of their own: `ro` is applied to the containers' mounts. */
-const TRIVIAL_OPTION = /^(ro|rw|defaults)$/;
+export const isTrivialOption = (option: string): boolean => /^(ro|rw|defaults)$/.test(option);
 /** A bind mount ignores all others. */
 const BIND_OPTION = /^((no)?(exec|suid|dev|atime|diratime|relatime|strictatime|symfollow))$/;
 
@@ -28,7 +28,7 @@ export async function setUpHostVolume(
   request: HostVolumeRequest,
   { hostPath, local, nfs, volumeMode }: PersistentVolume['spec'],
 ): Promise<string | undefined> {
-  if (volumeMode === 'Block' && (nfs || request.mountOptions.some((option) => !TRIVIAL_OPTION.test(option))))
+  if (volumeMode === 'Block' && (nfs || !request.mountOptions.every(isTrivialOption)))
     throw new Error(`volumeMode: Block cannot be combined with ${nfs ? 'nfs' : 'mountOptions'}`);
   if (nfs) return setUpNfs(request, nfs);
   if (local) return volumeMode === 'Block' ? local.path : setUpLocal(request, local);
@@ -62,7 +62,7 @@ async function mountDevice(request: HostVolumeRequest, { path, fsType = '' }: Lo
 
 async function withMountOptions(request: HostVolumeRequest, kind: string, source: string): Promise<string> {
   const { mounter, podsDir, pod, name, mountOptions, signal } = request;
-  const options = mountOptions.flatMap((list) => list.split(',')).filter((option) => !TRIVIAL_OPTION.test(option));
+  const options = mountOptions.flatMap((list) => list.split(',')).filter((option) => !isTrivialOption(option));
   if (options.length === 0) return source;
   const unsupported = options.find((option) => !BIND_OPTION.test(option));
   if (unsupported !== undefined) {

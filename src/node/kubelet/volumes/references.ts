@@ -34,4 +34,6 @@ export function referencedObjects(pod: Pod, volumes: readonly Volume[]): ObjectR
 export const needsRefresh = (volume: Volume): boolean =>
   !!(volume.configMap ?? volume.secret ?? volume.projected ?? volume.downwardAPI);
 
-export const mayBeCsi = (volume: Volume): boolean => !!(volume.csi ?? volume.persistentVolumeClaim ?? volume.ephemeral);
+export const isClaim = (volume: Volume): boolean => !!(volume.persistentVolumeClaim ?? volume.ephemeral);
+
+export const mayBeCsi = (volume: Volume): boolean => !!volume.csi || isClaim(volume);

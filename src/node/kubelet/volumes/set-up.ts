@@ -1,6 +1,8 @@
+import { existsSync } from 'node:fs';
 import { chmod, mkdir, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { HostPathVolumeSource, PersistentVolume, Pod, Volume } from '../../../kube/api/core/v1.gen.ts';
+import { holdOf } from '../../../kube/api/helpers/local-volumes.ts';
 import { sizedHandleOf } from '../../../kube/api/helpers/sized-volumes.ts';
 import type { Client } from '../../../kube/client/client.ts';
 import { quote } from '../../../kube/schema/messages/quote.ts';
@@ -11,6 +13,7 @@ import { podResources } from '../cgroups/resources.ts';
 import { podUid } from '../container/pod.ts';
 import { hostHasSeLinux } from '../util/selinux.ts';
 import { type Payload, writeAtomically } from './atomic-writer.ts';
+import { showInPodDirectory } from './claim-paths.ts';
 import { NotAttachedError } from './csi/attachment.ts';
 import { type CsiSource, inlineSource, persistentSource } from './csi/source.ts';
 import type { CsiVolumes } from './csi/volumes.ts';
@@ -22,7 +25,7 @@ import {
   type PathAliases,
   resolveHostPath,
 } from './host-path.ts';
-import { type HostVolumeRequest, setUpHostVolume, setUpNfs } from './host-volumes.ts';
+import { type HostVolumeRequest, isTrivialOption, setUpHostVolume, setUpNfs } from './host-volumes.ts';
 import { hugePagesFileSystem, isHugePagesMedium } from './huge-pages.ts';
 import { withCurrentPath } from './local-path-location.ts';
 import { configMapPayload, downwardPayload, type PayloadSources, projectedPayload, secretPayload } from './payload.ts';
@@ -182,18 +185,24 @@ export class VolumeSetUp {
     const unenforcedOptions = options.filter((option) => DROPPED_OPTIONS.includes(option));
     const handle = sizedHandleOf(persistent);
     const csi = handle === undefined && persistentSource(persistent, claim, isClaimReadOnly);
-    if (csi) return { ...(await this.#csi(pod, volume, csi, signal)), group, unenforcedOptions };
+    const readOnly = isClaimReadOnly || nfs?.readOnly === true || options.includes('ro');
+    const request = { ...this.#options, pod, name, mountOptions, readOnly, signal };
+    if (csi) {
+      const published = await this.#csi(pod, volume, csi, signal);
+      await showInPodDirectory(request, persistent, published.path).catch(failed);
+      return { ...published, group, unenforcedOptions };
+    }
     if (local && !(await stat(local.path).catch(() => undefined))) {
       throw new Error(
         `MountVolume.NewMounter initialization failed for volume ${quote(name)} : path ${quote(local.path)} does not exist`,
       );
     }
-    const readOnly = isClaimReadOnly || nfs?.readOnly === true || options.includes('ro');
-    const request = { ...this.#options, pod, name, mountOptions, readOnly, signal };
     const setUp =
       handle === undefined ? setUpHostVolume(request, spec) : this.#sized(request, handle, volumeMode === 'Block');
     const path = await setUp.catch(failed);
     if (path === undefined) throw noPlugin(volume.name);
+    const isHidden = (spec.local ?? spec.hostPath)?.path !== source?.path;
+    if (!isHidden) await showInPodDirectory(request, persistent, path).catch(failed);
     return {
       ...mounted(path),
       readOnly,
@@ -202,8 +211,25 @@ export class VolumeSetUp {
       unenforcedOptions,
       relabel: local !== undefined || handle !== undefined,
       reach,
-      isHidden: (spec.local ?? spec.hostPath)?.path !== source?.path,
+      isHidden,
     };
+  }
+
+  /** Adds a local or sized claim to the directory of a pod that an earlier release started. Changes nothing else. */
+  async adoptClaim(pod: Pod, volume: Volume, signal: AbortSignal): Promise<void> {
+    const { client, localVolumesDir, sized } = this.#options;
+    const { persistent } = await boundVolume(client, pod, volume, true);
+    if (holdOf(persistent)) return;
+    const handle = sizedHandleOf(persistent);
+    const spec = localVolumesDir ? await withCurrentPath(persistent, localVolumesDir) : persistent.spec;
+    const path = handle === undefined ? spec.local?.path : await sized?.published(podUid(pod), handle);
+    if (path === undefined || !existsSync(path)) return;
+    if (spec.local && (await this.#reacher(pod, path, undefined)()) !== path) return;
+    const options = spec.mountOptions?.flatMap((list) => list.split(',')) ?? [];
+    // With other options, the pod's own set-up mounts the directory there.
+    if (spec.local && !options.every(isTrivialOption)) return;
+    const readOnly = volume.persistentVolumeClaim?.readOnly === true || options.includes('ro');
+    await showInPodDirectory({ ...this.#options, pod, readOnly, signal }, persistent, path);
   }
 
   #reacher(pod: Pod, path: string, hostPath: HostPathVolumeSource | undefined): () => Promise<string> {

@@ -11,7 +11,7 @@ export async function tearDown(mounter: Mounter, podDir: string, everything: boo
   await mounter.unmount(podDir);
   const left = await mounter.mountsBelow(podDir);
   if (left.length > 0) throw new StillMountedError(podDir, left);
-  const parts = everything ? [''] : ['volumes', 'volume-subpaths', 'plugins'];
+  const parts = everything ? [''] : ['volumes', 'volumeDevices', 'volume-subpaths', 'plugins'];
   for (const part of parts) await removeTree(join(podDir, part));
   await rmdir(podDir).catch((error: NodeJS.ErrnoException) => {
     // Termination message files remain until the containers are removed.

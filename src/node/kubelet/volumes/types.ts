@@ -81,6 +81,8 @@ export interface SizedVolumes {
   /** Returns the mount point, or the device. Idempotent. */
   publish(podUid: string, handle: string, isBlock: boolean, mountOptions: readonly string[]): Promise<string>;
   unpublish(podUid: string): Promise<void>;
+  /** The mount point or the device, if the pod has the volume now. */
+  published(podUid: string, handle: string): Promise<string | undefined>;
   /** The mount point. */
   pathOf(podUid: string, handle: string): string;
 }

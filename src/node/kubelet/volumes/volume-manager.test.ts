@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { chmod, mkdir, mkdtemp, readdir, readFile, rm, stat, symlink, writeFile } from 'node:fs/promises';
+import { chmod, mkdir, mkdtemp, readdir, readFile, readlink, rm, stat, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pino } from 'pino';
@@ -561,6 +561,37 @@ describe('a claim', () => {
     await writeFile(join(podsDir, 'disk', 'keep'), '');
     await manager.unmount('uid-1');
     expect(await readdir(join(podsDir, 'disk'))).toEqual(['keep']);
+  });
+
+  describe("in the pod's directory", () => {
+    const disk = () => join(podsDir, 'disk');
+    beforeEach(() => mkdir(disk()));
+
+    it('is a private bind mount with the name of its PersistentVolume', async () => {
+      await create({ local: { path: disk() }, mountOptions: ['ro'] });
+      await mount(claimed);
+      expect(mounter.log).toEqual([`none ${disk()} bind,private,ro`]);
+      expect(await mounter.mountsBelow(podsDir)).toEqual([volumeDir('local-volume', 'pv-1')]);
+    });
+
+    it('is added for a pod that an earlier release started, without a new fsGroup', async () => {
+      await create({ local: { path: disk() } });
+      await mkdir(join(podsDir, 'uid-1', 'containers'), { recursive: true });
+      const before = await mode(disk());
+      manager.update({ ...claimed, spec: { ...claimed.spec, securityContext: { fsGroup: 2000 } } });
+      await updated(async () => mounter.log.length > 0);
+      expect(await mounter.mountsBelow(podsDir)).toEqual([volumeDir('local-volume', 'pv-1')]);
+      expect(await mode(disk())).toBe(before);
+    });
+
+    it('is a link in Block mode, which goes with the volumes', async () => {
+      await create({ local: { path: '/dev/null' }, volumeMode: 'Block' });
+      const containers = [{ name: 'main', resources: {}, volumeDevices: [{ name: 'v', devicePath: '/dev/x' }] }];
+      await mount({ ...claimed, spec: { ...claimed.spec, containers } });
+      expect(await readlink(join(podsDir, 'uid-1/volumeDevices/kubernetes.io~local-volume/pv-1'))).toBe('/dev/null');
+      await manager.unmount('uid-1');
+      expect(await manager.mountedPods()).not.toContain('uid-1');
+    });
   });
 
   describe('with ReadWriteOncePod', () => {

@@ -10,15 +10,17 @@ import { isError } from '../../../lib/errors/is-error.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import type { Logger } from '../../../lib/log.ts';
 import { podDescription, podUid } from '../container/pod.ts';
+import { terminationLogsDir } from '../container/pod-files.ts';
 import type { NodeAllocatable } from '../env/downward-api.ts';
 import { PodCertificates } from './certificates/pod-certificates.ts';
 import { TrustBundles } from './certificates/trust-bundles.ts';
+import { hasDriverVolumes, sizedClaimDirs } from './claim-paths.ts';
 import { containerMounts } from './container-mounts.ts';
 import type { CsiVolumes } from './csi/volumes.ts';
 import { ExclusiveVolumes } from './exclusive-volumes.ts';
 import type { HostPathHooks, PathAliases } from './host-path.ts';
 import { MissingObjectError, ObjectCache } from './object-cache.ts';
-import { mayBeCsi, needsRefresh, referencedObjects, usedVolumes } from './references.ts';
+import { isClaim, mayBeCsi, needsRefresh, referencedObjects, usedVolumes } from './references.ts';
 import { type MountedVolume, mounted, VolumeSetUp } from './set-up.ts';
 import { readFileWithin } from './sub-path.ts';
 import { podsOnDisk, tearDown } from './tear-down.ts';
@@ -60,6 +62,8 @@ interface PodState {
   readonly adopted: boolean;
   /** The pod has CSI volumes on disk. */
   readonly hasCsi: boolean;
+  /** The claims of an adopted pod that may be missing from its directory. */
+  readonly claimsToAdopt: Set<string>;
   readonly mounted: Map<string, MountedVolume>;
   /** Serializes operations on the pod's volumes. */
   work: Promise<void>;
@@ -220,6 +224,7 @@ class NodeVolumes implements VolumeManager {
     // subPath mounts refer to the volumes, so unmount them first.
     await this.#mounter.unmount(join(podDir, 'volume-subpaths'));
     await this.#csi?.unmount(podUid);
+    for (const dir of sizedClaimDirs(podDir)) await this.#mounter.unmount(dir);
     await this.#sized?.unpublish(podUid);
     await tearDown(this.#mounter, podDir, everything);
     this.#exclusive.release(podUid);
@@ -255,7 +260,8 @@ class NodeVolumes implements VolumeManager {
     const state: PodState = {
       pod,
       adopted,
-      hasCsi: adopted && existsSync(join(this.#podsDir, uid, 'volumes', 'kubernetes.io~csi')),
+      hasCsi: adopted && hasDriverVolumes(join(this.#podsDir, uid)),
+      claimsToAdopt: new Set(adopted ? usedVolumes(pod).flatMap((volume) => (isClaim(volume) ? volume.name : [])) : []),
       mounted: new Map(),
       work: Promise.resolve(),
       queued: false,
@@ -275,7 +281,7 @@ class NodeVolumes implements VolumeManager {
     if (isPodTerminal(pod) || pod.metadata.deletionTimestamp) return;
     const volumes = usedVolumes(pod);
     if (!volumes.some((volume) => needsRefresh(volume) || mayBeCsi(volume))) return;
-    if (!existsSync(join(this.#podsDir, uid, 'volumes'))) return;
+    if (![join(this.#podsDir, uid, 'volumes'), terminationLogsDir(this.#podsDir, uid)].some(existsSync)) return;
     this.#track(pod, true);
     this.#objects.use(uid, referencedObjects(pod, volumes));
     this.#refreshSoon(uid);
@@ -301,9 +307,12 @@ class NodeVolumes implements VolumeManager {
       let failed = false;
       for (const volume of usedVolumes(state.pod)) {
         if (signal.aborted) return;
-        if (!isDue(state, volume)) continue;
         try {
-          state.mounted.set(volume.name, await this.#setUp.setUp(state.pod, volume, signal, true));
+          if (isDue(state, volume))
+            state.mounted.set(volume.name, await this.#setUp.setUp(state.pod, volume, signal, true));
+          if (state.claimsToAdopt.has(volume.name) && !state.mounted.has(volume.name))
+            await this.#setUp.adoptClaim(state.pod, volume, signal);
+          state.claimsToAdopt.delete(volume.name);
         } catch (error) {
           failed = true;
           if (!signal.aborted) this.#logRefreshFailure(state.pod, error);

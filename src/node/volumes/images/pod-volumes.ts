@@ -76,6 +76,14 @@ export class SizedPodVolumes {
     return published;
   }
 
+  /** The mount point or the device, if the pod has the volume now. */
+  async published(podUid: string, name: string): Promise<string | undefined> {
+    const path = this.pathOf(podUid, name);
+    const image = SIZED_NAME.test(name) && existsSync(path) ? await findImage(this.#options.volumes, name) : undefined;
+    if (image?.format === 'block') return (await loopDevicesOf(image.file))[0];
+    return image && (await mountsBelow(path)).length > 0 ? path : undefined;
+  }
+
   /** Takes back all of a pod's sized volumes. Its containers must have stopped. */
   async unpublish(podUid: string): Promise<void> {
     const { podsDir, volumes, onChange } = this.#options;

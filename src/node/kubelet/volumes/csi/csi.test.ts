@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readlink, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { status } from '@grpc/grpc-js';
@@ -353,6 +353,9 @@ describe('a persistent volume', () => {
       targetPath: target,
       volumeCapability: { block: {}, mount: null },
     });
+    expect(await readlink(join(root, 'pods/a/volumeDevices/kubernetes.io~csi/pv'))).toBe(
+      '/var/lib/kubelet/plugins/kubernetes.io/csi/volumeDevices/publish/pv/a',
+    );
     await stop();
     driver.take();
     driver.registrations.length = 0;
