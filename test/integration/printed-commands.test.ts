@@ -45,6 +45,11 @@ const ALLOWED: readonly (readonly [file: string, text: string, reason: string])[
   ['addons/federation/hub/policies.ts', '"kubectl replace" it', 'names a verb; there is nothing to paste'],
   ['control-plane/apiserver/admission-plugins/federation-rights.ts', '"kubectl replace" the', 'names a verb'],
   ['addons/federation/commands/copy-commands.ts', 'As for "kubectl delete"', 'describes a flag'],
+  [
+    'control-plane/apiserver/admission-plugins/shared-crds.ts',
+    'has failed, the rest',
+    "deletes only Helm's records of the release, as its uninstall would",
+  ],
 ];
 
 const isComment = (line: string) => /^\s*(\/\/|\/\*|\*)/.test(line);

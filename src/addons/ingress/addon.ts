@@ -34,6 +34,7 @@ export const ingress: Addon = {
         { apiGroups: [''], resources: ['configmaps'], verbs: ['create'] },
         { ...status, verbs: ['patch', 'delete'] },
         { ...status, resourceNames: ['skiff-ingress-hosts'], verbs: ['patch'] },
+        { ...status, resourceNames: ['skiff-ingress-hand-over'], verbs: ['update', 'delete'] },
       ],
     },
     startOnLeader: async (context) => (await import('./leader/activation.ts')).startOnDemand(context, sources),

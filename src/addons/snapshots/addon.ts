@@ -16,7 +16,11 @@ export const snapshots: Addon = {
     permissions: {
       cluster: [
         { apiGroups: ['apiextensions.k8s.io'], resources: ['customresourcedefinitions'], verbs: ['list', 'watch'] },
-        { apiGroups: ['rbac.authorization.k8s.io'], resources: ['clusterrolebindings'], verbs: ['list', 'watch'] },
+        {
+          apiGroups: ['rbac.authorization.k8s.io'],
+          resources: ['clusterrolebindings', 'clusterroles'],
+          verbs: ['list', 'watch'],
+        },
         { apiGroups: [''], resources: ['persistentvolumes', 'persistentvolumeclaims', 'pods'], verbs: read },
         { apiGroups: [''], resources: ['nodes'], verbs: [...read, 'patch'] },
         { apiGroups: [''], resources: ['events'], verbs: ['create', 'patch'] },

@@ -162,13 +162,16 @@ test("leaves VolumeSnapshots to the user's snapshot-controller, and still serves
   await expect
     .poll(async () => (await api.get('default', 'controller')).status.phase, { interval: 10 })
     .toBe('Running');
+  const bind = (name: string) =>
+    client.resource(clusterrolebindings).create('', {
+      metadata: { name: `controller-${name}` },
+      roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name },
+      subjects: [{ kind: 'ServiceAccount', namespace: 'default', name: 'default' }],
+    });
+  await bind('view');
   await snapshot('unprivileged', { persistentVolumeClaimName: 'data' });
   await statusOf('unprivileged').toMatchObject({ readyToUse: true });
-  await client.resource(clusterrolebindings).create('', {
-    metadata: { name: 'controller' },
-    roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: 'view' },
-    subjects: [{ kind: 'ServiceAccount', namespace: 'default', name: 'default' }],
-  });
+  await bind('cluster-admin');
   const { metadata } = await snapshot('theirs', { persistentVolumeClaimName: 'data' });
   const { uid } = (await client.resource(persistentvolumeclaims).get('default', 'data')).metadata;
   const contents = client.resource(volumesnapshotcontents);

@@ -50,7 +50,7 @@ const userAt = (node: NodePorts, key: string, address: string) =>
 
 function refusal({ grants }: NodePorts, { namespace, protocol, port }: Claim, user: string | undefined) {
   if (user === undefined || isPortGranted(grants, namespace, protocol, port)) return undefined;
-  return `port ${port}/${protocol.toUpperCase()} is used by ${user}; ${grantAdvice(namespace, protocol, port)}`;
+  return `port ${port}/${protocol.toUpperCase()} is used by ${user}; ${grantAdvice(user, namespace, protocol, port)}`;
 }
 
 /** Whether the address is another node's. Its traffic gets no DNAT here: only that node knows its host's sockets. */

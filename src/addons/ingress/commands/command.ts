@@ -18,9 +18,20 @@ Examples:
   skiff ingress serve public --like nginx
   skiff ingress serve nginx-internal --allow-from 10.0.0.0/8`;
 
+const HAND_OVER_HELP = `
+The other controller gets the class skiff with its Ingresses, and Skiff frees ports 80 and 443.
+If Skiff serves the class in its place, run this before you install the controller.
+Uninstalling the controller, or "skiff ingress serve skiff", undoes it.
+
+Examples:
+  skiff ingress hand-over
+  skiff ingress hand-over traefik`;
+
 export function defineIngress(ingress: Command, host: CommandHost): void {
   const like = (description: string) => new Option('--like <controller>', description).choices(DIALECTS);
-  ingress.description('Check and serve Ingresses that were written for ingress-nginx or Traefik');
+  ingress.description(
+    'Check and serve Ingresses that were written for ingress-nginx or Traefik, or hand over to these',
+  );
   host
     .addClusterFlags(ingress.command('check'))
     .description('Show for each Ingress whether it works on Skiff, differs or is refused, and why')
@@ -47,4 +58,11 @@ export function defineIngress(ingress: Command, host: CommandHost): void {
     .option('--force', "Serve despite a removed controller's addresses or global restrictions")
     .addHelpText('after', SERVE_HELP)
     .action(async (name, flags) => (await import('./serve.ts')).serve(host, name, flags));
+  host
+    .addClusterFlags(ingress.command('hand-over'))
+    .description("Let another ingress controller serve Skiff's Ingresses on ports 80 and 443")
+    .argument('[class]', "The other controller's IngressClass (default: the only one)")
+    .option('--force', 'Hand over despite restrictions that the other controller would ignore')
+    .addHelpText('after', HAND_OVER_HELP)
+    .action(async (name, flags) => (await import('./hand-over.ts')).handOver(host, name, flags));
 }

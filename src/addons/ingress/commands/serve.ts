@@ -22,6 +22,7 @@ import { CLASS_ALLOWLIST, seemsInternal, sharedPortsCaution } from '../v1/classe
 import { traefikCrds } from '../v1/traefik/crds.ts';
 import { serveCommand } from '../v1/unserved.ts';
 import { lostRestrictions, lostRestrictionsMessage } from './global-settings.ts';
+import { takeBack } from './hand-over.ts';
 import { NGINX_LABEL } from './inventory.ts';
 
 interface ServeOptions {
@@ -49,6 +50,7 @@ export async function serveClass(
   const { allowFrom } = options;
   if (allowFrom?.split(',').some((cidr) => !isCidr(cidr.trim())))
     throw new UsageError(`--allow-from needs IP addresses or ranges such as 10.0.0.0/8, not "${allowFrom}".`);
+  await takeBack(client, name);
   const api = client.resource(ingressclasses);
   const [{ items: classes }, { items }] = await Promise.all([api.list(''), client.resource(ingresses).list('')]);
   const existing = classes.find(({ metadata }) => metadata.name === name);

@@ -7,10 +7,12 @@ import { configmaps, events, nodes, services } from '../../../kube/api/core/v1.g
 import type { ResourceType } from '../../../kube/api/machinery/resource.ts';
 import { ingressclasses, ingresses, networkpolicies } from '../../../kube/api/networking/v1.gen.ts';
 import { rolebindings, roles } from '../../../kube/api/rbac/v1.gen.ts';
+import type { Client } from '../../../kube/client/client.ts';
 import { installCrds } from '../../../kube/component-base/install-crds.ts';
 import { realClock } from '../../../lib/async/clock.ts';
 import { setAddon } from '../../manager/commands.ts';
 import { ingress } from '../addon.ts';
+import { handOverTo } from '../commands/hand-over.ts';
 import { judge } from '../commands/judge.ts';
 import { judgeCluster } from '../commands/read-cluster.ts';
 import { serveClass } from '../commands/serve.ts';
@@ -68,12 +70,79 @@ async function start() {
   };
 }
 
-test('the IngressClass is the default until another class is marked as default', async () => {
-  const { enable, isDefault, createClass } = await start();
+test('the IngressClass is the default while no other class is', async () => {
+  const { client, enable, isDefault, createClass } = await start();
   await enable();
   await expect.poll(isDefault).toBe(true);
   await createClass({ [DEFAULT_ANNOTATION]: 'true' });
   await expect.poll(isDefault).toBe(false);
+  await client.resource(ingressclasses).delete('', 'nginx');
+  await expect.poll(isDefault).toBe(true);
+});
+
+const controllersOf = async (client: Client) =>
+  Object.fromEntries(
+    (await client.resource(ingressclasses).list('')).items.map(({ metadata, spec }) => [
+      metadata.name,
+      spec.controller,
+    ]),
+  );
+
+test.each(['uninstalling it', 'serve'])("another controller gets Skiff's class and ports, until %s", async (end) => {
+  const { client, enable, isDefault, createClass, create, report } = await start();
+  await enable();
+  await expect.poll(isDefault).toBe(true);
+  const { spec } = await create('web', { annotations: { 'whitelist-source-range': '10.0.0.0/8' } });
+  await report();
+  await expect(handOverTo(client, undefined, {})).rejects.toThrow('Install the controller first');
+  await createClass();
+  expect(await handOverTo(client, undefined, {})).toContain('k8s.io/ingress-nginx now has the class skiff (1 Ingress)');
+  expect(await controllersOf(client)).toEqual({ nginx: 'k8s.io/ingress-nginx', skiff: 'k8s.io/ingress-nginx' });
+  expect(await isDefault()).toBe(true);
+  await expect.poll(() => getStatus(client)).toBeUndefined();
+  if (end === 'serve') await serveClass(client, 'skiff', {}, enable);
+  else await client.resource(ingressclasses).delete('', 'nginx');
+  await report();
+  expect((await controllersOf(client)).skiff).toBe('skiff.dev/ingress');
+  expect(await isDefault()).toBe(true);
+  expect((await client.resource(ingresses).get('default', 'web')).spec).toEqual(spec);
+});
+
+test('a hand-over that would drop a restriction needs --force, and a served class makes room for the original', async () => {
+  const { client, enable, isDefault, create } = await start();
+  await enable();
+  await expect.poll(isDefault).toBe(true);
+  await serveClass(client, 'traefik', { allowFrom: '10.0.0.0/8' }, enable);
+  await create('web', { annotations: { 'auth-url': 'http://login.test/' } });
+  const before = await controllersOf(client);
+  await expect(handOverTo(client, 'traefik', {})).rejects.toThrow(
+    'skiff.dev/allowlist-source-range of IngressClass traefik, nginx.ingress.kubernetes.io/auth-url of Ingress default/web',
+  );
+  expect(await controllersOf(client)).toEqual(before);
+  await handOverTo(client, 'traefik', { force: true });
+  expect(await controllersOf(client)).toEqual({ skiff: 'skiff.dev/ingress' });
+  expect(await serveClass(client, 'traefik', {}, enable)).toContain('to clients from 10.0.0.0/8');
+});
+
+test("stops writing an Ingress's addresses when another controller keeps replacing them", async () => {
+  const { client, enable, create, report, addresses, createClass } = await start();
+  await enable();
+  await create('web', { ingressClassName: 'skiff' });
+  await report();
+  const [ours, theirs] = [[{ ip: '192.0.2.1' }], [{ ip: '192.0.2.240' }]];
+  const body = { status: { loadBalancer: { ingress: theirs } } };
+  for (let i = 0; i < 2; i++) {
+    await expect.poll(() => addresses('web')).toEqual(ours);
+    await client
+      .resource(ingresses)
+      .patch('default', 'web', { type: 'merge', body }, { subresource: 'status', fieldManager: 'traefik' });
+  }
+  const warning = async () =>
+    (await client.resource(events).list('default')).items.find(({ reason }) => reason === 'OtherIngressController');
+  await expect.poll(async () => (await warning())?.message).toContain('"traefik"');
+  expect(await addresses('web')).toEqual(theirs);
+  await createClass();
+  await expect.poll(() => addresses('web')).toEqual(ours);
 });
 
 test('an existing ingress controller stays the default, and nodes run no proxy', async () => {

@@ -1,17 +1,12 @@
+import { configmaps } from '../../../kube/api/core/v1.gen.ts';
 import { ingressclasses, ingresses } from '../../../kube/api/networking/v1.gen.ts';
 import type { AddonContext } from '../../../kube/component-base/addon.ts';
 import type { Running } from '../../../kube/component-base/component.ts';
 import type { SourceDefinition } from '../model/source.ts';
 import { startLoop } from '../state/loop.ts';
-import {
-  CLASS_NAME,
-  CONTROLLER_NAME,
-  DEFAULT_ANNOTATION,
-  isOwnClass,
-  mayBecomeDefault,
-  mustYieldDefault,
-  ownClassLookup,
-} from './classes/class.ts';
+import { CLASS_NAME, isOwnClass, ownClassLookup } from './classes/class.ts';
+import { HAND_OVER } from './classes/hand-over.ts';
+import { keepClass } from './classes/keep-class.ts';
 import { traefikTypes } from './classes/traefik-resources.ts';
 import { watchUnserved } from './unserved.ts';
 
@@ -39,35 +34,29 @@ export const ingressSource: SourceDefinition = {
 function watch(context: AddonContext, setActive: (active: boolean) => void): Running {
   const classInformer = context.informers.informer(ingressclasses);
   const ingressInformer = context.informers.informer(ingresses);
-  const api = context.client.resource(ingressclasses);
+  const records = context.informers.informer(configmaps, {
+    namespace: HAND_OVER.namespace,
+    fieldSelector: `metadata.name=${HAND_OVER.name}`,
+  });
   // Once active the source stays active, so that it can clear the status of its last Ingress.
   let active = false;
   const loop = startLoop(context, 'ingress-class', async () => {
-    if (!classInformer.synced || !ingressInformer.synced) return;
+    if (!classInformer.synced || !ingressInformer.synced || !records.synced) return;
     const classes = classInformer.store.list();
     active ||= ingressInformer.store.list().some(ownClassLookup(classes));
     setActive(active);
-    const own = classInformer.store.get('', CLASS_NAME);
-    if (!own) {
-      const annotations = mayBecomeDefault(classes, ingressInformer.store.list())
-        ? { [DEFAULT_ANNOTATION]: 'true' }
-        : undefined;
-      await api.create('', { metadata: { name: CLASS_NAME, annotations }, spec: { controller: CONTROLLER_NAME } });
-    } else if (mustYieldDefault(own, classes)) {
-      await api.patch('', CLASS_NAME, {
-        type: 'merge',
-        body: { metadata: { annotations: { [DEFAULT_ANNOTATION]: null } } },
-      });
-    }
+    const handOver = records.store.get(HAND_OVER.namespace, HAND_OVER.name);
+    await keepClass(context.client, { classes, ingresses: ingressInformer.store.list(), handOver });
   });
   const unserved = watchUnserved(context);
   const onClass = () => loop.trigger();
   const onIngress = () => active || loop.trigger();
   const removers = [
     classInformer.addHandler({ onAdd: onClass, onUpdate: onClass, onDelete: onClass }),
+    records.addHandler({ onAdd: onClass, onUpdate: onClass, onDelete: onClass }),
     ingressInformer.addHandler({ onAdd: onIngress, onUpdate: onIngress }),
   ];
-  Promise.all([classInformer.hasSynced, ingressInformer.hasSynced]).then(onClass, () => {});
+  Promise.all([classInformer.hasSynced, ingressInformer.hasSynced, records.hasSynced]).then(onClass, () => {});
   return {
     async stop() {
       for (const remove of removers) remove();

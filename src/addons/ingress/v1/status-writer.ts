@@ -7,6 +7,7 @@ import {
 } from '../../../kube/api/networking/v1.gen.ts';
 import { createEventRecorder, type EventBroadcaster } from '../../../kube/client/recorder.ts';
 import { deepEqual } from '../../../kube/schema/json/equal.ts';
+import type { Timer } from '../../../lib/async/clock.ts';
 import { refKey } from '../model/model.ts';
 import { socketKey } from '../model/sockets.ts';
 import type { NodeReport, SourceContext } from '../model/source.ts';
@@ -15,9 +16,15 @@ import { dialectOf, OWNER } from './classes/class.ts';
 import type { MergedIngresses } from './merge.ts';
 import { defaultBodySizeMessage, setsBodySize } from './nginx/default-body-size.ts';
 import { addressesFor, listenerWarnings } from './status.ts';
+import { RETRY_MS, StatusContest } from './status-contest.ts';
 import type { TranslatedIngress } from './translate-ingress.ts';
 
 const CONCURRENT_WRITES = 16;
+
+const contested = (manager: string): Warning => ({
+  reason: 'OtherIngressController',
+  message: `Another controller (field manager "${manager}") also writes the addresses of this Ingress, so Skiff leaves them to it and goes on serving. Set spec.ingressClassName, and limit that controller to its own class.`,
+});
 
 /** Writes the addresses of Ingresses, and records each of their warnings once. */
 export class StatusWriter {
@@ -25,6 +32,8 @@ export class StatusWriter {
   readonly #recorder: EventBroadcaster;
   /** The UID and message of each warning that still holds. */
   #recorded = new Set<string>();
+  readonly #contest = new StatusContest();
+  #retry: Timer | undefined;
   #served: readonly TranslatedIngress[] = [];
 
   constructor(context: SourceContext) {
@@ -38,6 +47,9 @@ export class StatusWriter {
     reports: readonly NodeReport[],
   ): Promise<void> {
     const { store } = this.#context.informers.informer(ingresses);
+    const { clock, informers, changed } = this.#context;
+    const classes = informers.informer(ingressclasses).store.list();
+    this.#contest.begin(store.list(), classes, clock.now());
     const keys = merged.listeners.map(socketKey);
     // Ignore the reports of nodes that serve only Gateways so far.
     const nodes = reports.filter(
@@ -66,15 +78,23 @@ export class StatusWriter {
           }),
         );
       const warnings = [...own, ...conflicts, ...refusals, ...common];
-      for (const { reason, message } of warnings) {
+      const rival = this.#contest.rivalOf(ingress);
+      for (const { reason, message } of rival === undefined ? warnings : [...warnings, contested(rival)]) {
         const key = `${ingress.metadata.uid} ${reason} ${message}`;
         if (!this.#recorded.has(key) && !recorded.has(key)) this.#recorder.event(ingress, 'Warning', reason, message);
         recorded.add(key);
       }
+      if (rival !== undefined) {
+        this.#retry ??= clock.after(RETRY_MS, () => {
+          this.#retry = undefined;
+          changed();
+        });
+        continue;
+      }
       const addresses = warnings.length > 0 ? addressesFor(nodes, merged.listeners, warnings) : healthy;
       if (!deepEqual(ingress.status.loadBalancer.ingress ?? [], addresses)) writes.push([ingress, addresses]);
     }
-    for (const one of this.#context.informers.informer(ingressclasses).store.list()) {
+    for (const one of classes) {
       const { uid, name, annotations } = one.metadata;
       if (dialectOf(one) !== 'nginx' || setsBodySize(annotations)) continue;
       if (!this.#recorded.has(uid))
@@ -88,6 +108,7 @@ export class StatusWriter {
   }
 
   stop(): Promise<void> {
+    this.#retry?.stop();
     return this.#recorder.stop();
   }
 
@@ -110,9 +131,12 @@ export class StatusWriter {
     const work = async () => {
       for (const [ingress, addresses] of writes) {
         const loadBalancer = addresses.length > 0 ? { ingress: addresses } : {};
-        await api.updateStatus({ ...ingress, status: { loadBalancer } }).catch((error: unknown) => {
-          if (!isNotFound(error)) failures.push(error);
-        });
+        await api
+          .updateStatus({ ...ingress, status: { loadBalancer } })
+          .then((after) => this.#contest.wrote(ingress, after))
+          .catch((error: unknown) => {
+            if (!isNotFound(error)) failures.push(error);
+          });
       }
     };
     await Promise.all(Array.from({ length: CONCURRENT_WRITES }, work));

@@ -1,3 +1,4 @@
+import { HAND_OVER_COMMAND } from '../../../kube/api/contracts/port-grants.ts';
 import type { IngressLoadBalancerIngress, IngressPortStatus } from '../../../kube/api/networking/v1.gen.ts';
 import { type HttpListener, type Problem, refKey } from '../model/model.ts';
 import type { NodeReport } from '../model/source.ts';
@@ -28,7 +29,10 @@ export function listenerWarnings(nodes: readonly NodeReport[]): Warning[] {
         reason === 'ProxyUnavailable'
           ? ''
           : ` Free the port, or set ${listener}-port in ConfigMap kube-system/skiff-ingress.`;
-      return { reason, message: `On node ${node}, ${message}.${remedy}` };
+      const other = /LoadBalancer Service|\bpod\b/.test(message)
+        ? ` If that is an ingress controller, run "${HAND_OVER_COMMAND}".`
+        : '';
+      return { reason, message: `On node ${node}, ${message}.${remedy}${other}` };
     }),
   );
 }

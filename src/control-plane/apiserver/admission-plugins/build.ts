@@ -4,6 +4,7 @@ import { RemoteWebhook } from '../../../kube/component-base/webhook/remote-webho
 import type { Clock } from '../../../lib/async/clock.ts';
 import type { Registry } from '../../../lib/metrics.ts';
 import type { AdmissionReaders } from '../admission/readers.ts';
+import type { ObjectReader } from '../cache/object-reader.ts';
 import type { AdmissionPlugin } from '../interfaces/admission.ts';
 import type { Authorizer } from '../interfaces/authorizer.ts';
 import type { ResourceTable } from '../interfaces/core.ts';
@@ -25,13 +26,14 @@ import { federationRights } from './federation-rights.ts';
 import type { AdmissionSettings } from './flags.ts';
 import { imagePolicyWebhook } from './image-policy.ts';
 import { limitRanger } from './limit-ranger.ts';
+import { loadBalancerProtection } from './load-balancer.ts';
 import { localPathProtection } from './local-path.ts';
 import { allOrderedPlugins, type PluginName } from './names.ts';
 import { namespaceAutoProvision, namespaceExists } from './namespace-existence.ts';
 import { namespaceLifecycle } from './namespace-lifecycle.ts';
 import { nodeClientKeyProtection } from './node-client-key.ts';
 import { nodeDeclaredFeatureValidator } from './node-declared-features.ts';
-import { loadBalancerProtection, portGrantValidation } from './node-ports.ts';
+import { portGrantValidation } from './node-ports.ts';
 import { nodeRestriction } from './node-restriction/node-restriction.ts';
 import { ownerReferencesPermissionEnforcement } from './owner-references.ts';
 import { podGroupProtection, podGroupWorkloadExists } from './pod-groups.ts';
@@ -45,11 +47,13 @@ import { priority } from './priority.ts';
 import { type QuotaWriter, resourceQuota } from './quota/resource-quota.ts';
 import { runtimeClass } from './runtime-class.ts';
 import { type ServiceAccountPluginOptions, serviceAccount } from './service-account.ts';
+import { sharedCrdProtection } from './shared-crds.ts';
 import { defaultStorageClass, persistentVolumeClaimResize, storageObjectInUseProtection } from './storage.ts';
 import { taintNodesByCondition } from './taint-nodes-by-condition.ts';
 
 export interface PluginDependencies {
   readonly readers: AdmissionReaders;
+  readonly objects: ObjectReader;
   readonly settings: AdmissionSettings;
   readonly authorizer: Authorizer;
   readonly quotaWriter: QuotaWriter;
@@ -142,6 +146,7 @@ export function buildPlugins(parts: PluginDependencies): readonly AdmissionPlugi
     nodeClientKeyProtection(authorizer),
     loadBalancerProtection(),
     portGrantValidation(),
+    sharedCrdProtection(parts.objects),
     federationRights(authorizer, parts.resources),
     ...made(allOrderedPlugins.slice(validating)),
   ];

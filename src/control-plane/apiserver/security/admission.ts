@@ -64,6 +64,7 @@ export function setUpAdmission(options: SecurityOptions, parts: AdmissionParts):
     });
     return buildPlugins({
       readers,
+      objects,
       settings,
       authorizer,
       quotaWriter: loopback.quotaWriter,

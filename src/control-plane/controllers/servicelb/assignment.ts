@@ -27,6 +27,8 @@ export interface AssignmentContext {
   readonly endpointNodes: ReadonlySet<string>;
   /** The other Services with addresses from this controller. */
   readonly others: readonly Service[];
+  /** The LoadBalancer Services of other controllers, whose pools may overlap with the ranges. */
+  readonly foreign?: readonly Service[];
   /** Ports that the hosts need themselves: "TCP 22" to its use. */
   readonly reserved: ReadonlyMap<string, string>;
   /** Ports that the ingress serves on the nodes' addresses. A Service that had such a port first keeps it. */
@@ -125,7 +127,7 @@ function fromNodes(
     const user = context.reserved.get(key) ?? (isIngress ? 'the ingress' : undefined);
     const problem = `port ${port}/${protocol} of the nodes is taken by`;
     if (user && !isPortGranted(context.grants, namespace, protocol, port))
-      return `${problem} ${user}; ${grantAdvice(namespace, protocol, port)}`;
+      return `${problem} ${user}; ${grantAdvice(user, namespace, protocol, port)}`;
     if (taken.has(key)) return `${problem} ${taken.get(key)}`;
   }
   // Listed once, so that the status does not grow with ports times nodes.
@@ -142,6 +144,10 @@ function fromRanges(
   const { others } = context;
   const taken = new Map(others.flatMap((other) => addressesOf(other).map((ip) => [ip, nameOf(other)])));
   for (const { name, addresses } of context.nodes) for (const address of addresses) taken.set(address, `node ${name}`);
+  // What another controller writes does not cost a Service the address that it has.
+  const held = service.metadata.annotations?.[LOAD_BALANCER_NODE_ANNOTATION] ? addressesOf(service) : [];
+  for (const other of context.foreign ?? [])
+    for (const ip of addressesOf(other)) if (!held.includes(ip)) taken.set(ip, nameOf(other));
   const ingress: LoadBalancerIngress[] = [];
   for (const family of families) {
     const ranges = context.ranges.filter((range) => range.family === family);
@@ -157,11 +163,11 @@ function fromRanges(
   }
 
   const before = service.metadata.annotations?.[LOAD_BALANCER_NODE_ANNOTATION];
-  const held = (name: string) =>
+  const load = (name: string) =>
     others.filter((other) => other.metadata.annotations?.[LOAD_BALANCER_NODE_ANNOTATION] === name).length;
   const holder =
     nodes.find(({ name }) => name === before) ??
-    nodes.toSorted((a, b) => held(a.name) - held(b.name) || (a.name < b.name ? -1 : 1))[0];
+    nodes.toSorted((a, b) => load(a.name) - load(b.name) || (a.name < b.name ? -1 : 1))[0];
   return { ingress, holder: holder?.name ?? '' };
 }
 

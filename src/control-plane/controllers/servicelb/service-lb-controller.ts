@@ -1,9 +1,23 @@
-import { isFederationTemplate } from '../../../kube/api/contracts/federation-template.ts';
 import { INGRESS_STATUS, ingressPorts } from '../../../kube/api/contracts/ingress-status.ts';
-import { LOAD_BALANCER_NODE_ANNOTATION } from '../../../kube/api/contracts/load-balancer.ts';
+import {
+  balancerOwner,
+  LOAD_BALANCER_FINALIZER as FINALIZER,
+  LOAD_BALANCER_NODE_ANNOTATION,
+  LOAD_BALANCER_OWNER_ANNOTATION,
+  wantsLoadBalancer,
+} from '../../../kube/api/contracts/load-balancer.ts';
 import type { LoadBalancerAddresses } from '../../../kube/api/contracts/load-balancer-addresses.ts';
 import { PORT_GRANTS } from '../../../kube/api/contracts/port-grants.ts';
-import { type ConfigMap, configmaps, type Node, nodes, type Service, services } from '../../../kube/api/core/v1.gen.ts';
+import {
+  type ConfigMap,
+  configmaps,
+  type Node,
+  nodes,
+  type Service,
+  type ServiceAccount,
+  serviceaccounts,
+  services,
+} from '../../../kube/api/core/v1.gen.ts';
 import { type EndpointSlice, endpointslices } from '../../../kube/api/discovery/v1.gen.ts';
 import { isNotFound } from '../../../kube/api/machinery/errors.ts';
 import type { Client } from '../../../kube/client/client.ts';
@@ -15,10 +29,8 @@ import { deepEqual } from '../../../kube/schema/json/equal.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';
 import { type Assignment, type AssignmentContext, assign, loadBalancerNode, reservedPorts } from './assignment.ts';
+import { OtherBalancers, takenEvent } from './other-balancers.ts';
 
-const FINALIZER = 'service.kubernetes.io/load-balancer-cleanup';
-/** The loadBalancerClass that selects this controller. It also serves Services without a class. */
-const CLASS = 'skiff.dev/load-balancer';
 const SERVICE_NAME = 'kubernetes.io/service-name';
 const BALANCED = 'service-lb.balanced';
 
@@ -33,11 +45,18 @@ export function startServiceLbController(context: ControllerContext): Controller
     name: 'service',
     // Concurrent workers could assign the same address.
     workers: 1,
-    waitFor: [controller.services, controller.nodes, controller.slices, controller.ingressStatus, controller.grants],
+    waitFor: [
+      controller.services,
+      controller.nodes,
+      controller.slices,
+      controller.ingressStatus,
+      controller.grants,
+      controller.accounts,
+    ],
     // A Service that becomes a federation template must release its addresses.
     includeTemplates: true,
     observe: (queue) => controller.observe(queue),
-    reconcile: (key) => controller.reconcile(key),
+    reconcile: (key, queue) => controller.reconcile(key, queue),
   });
 }
 
@@ -47,6 +66,8 @@ class ServiceLbController {
   readonly slices: Informer<EndpointSlice>;
   readonly ingressStatus: Informer<ConfigMap>;
   readonly grants: Informer<ConfigMap>;
+  readonly accounts: Informer<ServiceAccount>;
+  readonly #others: OtherBalancers;
   readonly #ownPorts: ControllerContext['reservedPorts'];
   readonly #client: Client;
   readonly #recorder: EventRecorder;
@@ -55,6 +76,8 @@ class ServiceLbController {
   readonly #written = new Map<string, Service>();
   /** Services that wait for a free address or a node. */
   readonly #waiting = new Set<string>();
+  /** The last event of each Service that another load balancer has taken. */
+  readonly #reported = new Map<string, string>();
 
   constructor(context: ControllerContext) {
     this.#client = context.client;
@@ -62,13 +85,15 @@ class ServiceLbController {
     this.#addresses = context.loadBalancerAddresses ?? [];
     this.services = context.informers
       .informer(services)
-      .addIndex(BALANCED, (service) => (isAssigned(service) || wantsLoadBalancer(service) ? [''] : []));
+      .addIndex(BALANCED, (service) => (isAssigned(service) || service.spec.type === 'LoadBalancer' ? [''] : []));
     this.nodes = context.informers.informer(nodes);
     this.slices = context.informers.informer(endpointslices);
     const only = ({ namespace, name }: typeof INGRESS_STATUS | typeof PORT_GRANTS) =>
       context.informers.informer(configmaps, { namespace, fieldSelector: `metadata.name=${name}` });
     this.ingressStatus = only(INGRESS_STATUS);
     this.grants = only(PORT_GRANTS);
+    this.accounts = context.informers.informer(serviceaccounts);
+    this.#others = new OtherBalancers(this.services, this.accounts, context.clock);
     this.#ownPorts = context.reservedPorts;
   }
 
@@ -77,7 +102,7 @@ class ServiceLbController {
       if (isAssigned(service) || wantsLoadBalancer(service)) queue.add(keyOf(service));
     };
     const enqueueWaiting = (service: Service) => {
-      if (isAssigned(service)) waiting();
+      if (isAssigned(service) || service.status.loadBalancer.ingress) waiting();
     };
     const all = () => this.services.store.byIndex(BALANCED, '').forEach(enqueue);
     const endpointsChanged = ({ metadata }: EndpointSlice) => {
@@ -88,7 +113,9 @@ class ServiceLbController {
     const waiting = () => {
       for (const key of this.#waiting) queue.add(key);
     };
+    const onAccount = (account: ServiceAccount) => this.#others.takenBy(account).forEach(enqueue);
     return [
+      this.accounts.addHandler({ onAdd: onAccount, onDelete: onAccount }),
       this.ingressStatus.addHandler({ onUpdate: waiting, onDelete: waiting }),
       this.grants.addHandler({ onAdd: all, onUpdate: all, onDelete: all }),
       this.services.addHandler({
@@ -102,6 +129,8 @@ class ServiceLbController {
         onDelete: (service) => {
           this.#written.delete(keyOf(service));
           this.#waiting.delete(keyOf(service));
+          this.#reported.delete(keyOf(service));
+          this.#others.forget(keyOf(service));
           enqueueWaiting(service);
         },
       }),
@@ -120,7 +149,7 @@ class ServiceLbController {
     ];
   }
 
-  async reconcile(key: string): Promise<void> {
+  async reconcile(key: string, queue: WorkQueue): Promise<void> {
     const { namespace, name } = splitKey(key);
     const seen = this.services.store.get(namespace, name);
     if (!seen) return;
@@ -128,9 +157,15 @@ class ServiceLbController {
     this.#waiting.delete(key);
     const ours = this.#addresses !== 'none' && wantsLoadBalancer(service);
     if (!ours || service.metadata.deletionTimestamp !== undefined) {
-      if (isAssigned(service) || (ours && hasFinalizer(service))) await this.#release(service);
+      // A cloud provider's controller has the same finalizer.
+      const isLeftOver = ours && hasFinalizer(service) && balancerOwner(service) === undefined;
+      if (isAssigned(service) || isLeftOver) await this.#release(service);
       return;
     }
+    const wait = isAssigned(service) ? 0 : this.#others.wait(service);
+    if (wait === 'taken') return this.#reportTaken(service);
+    if (wait > 0) return queue.addAfter(key, wait);
+    this.#reported.delete(key);
     const context = this.#assignmentContext(service);
     if (context.nodes.length === 0) {
       // No event while a new cluster waits for its first node.
@@ -144,11 +179,19 @@ class ServiceLbController {
       const message = `Error syncing load balancer: failed to ensure load balancer: ${assignment}`;
       this.#recorder.event(service, 'Warning', 'SyncLoadBalancerFailed', message);
       this.#waiting.add(key);
-      // Its old address may belong to another Service by now.
-      if (isAssigned(service)) await this.#release(service);
+      // Its old address may belong to another Service by now, or be that of a load balancer that is gone.
+      if (isAssigned(service) || balancerOwner(service) !== undefined) await this.#release(service);
       return;
     }
     await this.#ensure(service, assignment);
+    this.#others.forget(key);
+  }
+
+  #reportTaken(service: Service): void {
+    const { type, message } = takenEvent(service);
+    if (this.#reported.get(keyOf(service)) !== message)
+      this.#recorder.event(service, type, 'OtherLoadBalancer', message);
+    this.#reported.set(keyOf(service), message);
   }
 
   async #ensure(service: Service, { ingress, holder }: Assignment): Promise<void> {
@@ -191,7 +234,7 @@ class ServiceLbController {
       uid,
       resourceVersion,
       finalizers: to.finalizers,
-      annotations: { [LOAD_BALANCER_NODE_ANNOTATION]: to.holder },
+      annotations: { [LOAD_BALANCER_NODE_ANNOTATION]: to.holder, [LOAD_BALANCER_OWNER_ANNOTATION]: null },
     };
     const body = { metadata, status: { loadBalancer: { ingress: to.ingress } } };
     try {
@@ -211,14 +254,16 @@ class ServiceLbController {
     const status = this.ingressStatus.store.get(INGRESS_STATUS.namespace, INGRESS_STATUS.name);
     const addresses = new Set(candidates.flatMap((node) => node.addresses));
     const retained = [...ingressPorts(status, addresses, 'retained')].map((port) => [port, 'the ingress'] as const);
+    const others = this.services.store
+      .byIndex(BALANCED, '')
+      .map((other) => this.#newest(other))
+      .filter((other) => keyOf(other) !== keyOf(service));
     return {
       ranges: this.#addresses === 'none' ? [] : this.#addresses,
       nodes: candidates,
       endpointNodes: new Set(service.spec.externalTrafficPolicy === 'Local' ? this.#endpointNodes(service) : []),
-      others: this.services.store
-        .byIndex(BALANCED, '')
-        .map((other) => this.#newest(other))
-        .filter((other) => isAssigned(other) && keyOf(other) !== keyOf(service)),
+      others: others.filter(isAssigned),
+      foreign: others.filter((other) => !isAssigned(other)),
       reserved: reservedPorts(all, apiServers?.ports ?? [], new Map([...retained, ...(this.#ownPorts ?? [])])),
       ingressPorts: ingressPorts(status, addresses, 'sockets'),
       grants: this.grants.store.get(PORT_GRANTS.namespace, PORT_GRANTS.name)?.data,
@@ -242,12 +287,6 @@ class ServiceLbController {
     return seen;
   }
 }
-
-/** Of type LoadBalancer, without another controller's class. */
-const wantsLoadBalancer = (service: Service): boolean =>
-  service.spec.type === 'LoadBalancer' &&
-  (service.spec.loadBalancerClass ?? CLASS) === CLASS &&
-  !isFederationTemplate(service);
 
 /** Has addresses from this controller. */
 const isAssigned = ({ metadata }: Service): boolean =>

@@ -21,6 +21,12 @@ export function portGrantProblem(key: string, value: string): string | undefined
   return isValid ? undefined : 'the value must be namespaces, separated by commas';
 }
 
-/** The remedy for a refused port. */
-export const grantAdvice = (namespace: string, protocol: string, port: number): string =>
-  `choose another, or have an administrator set ${protocol.toLowerCase()}-${port}=${namespace} in the ConfigMap ${PORT_GRANTS.namespace}/${PORT_GRANTS.name}`;
+/** The remedy for a port that `user` has. */
+export function grantAdvice(user: string, namespace: string, protocol: string, port: number): string {
+  const grant = `choose another, or have an administrator set ${protocol.toLowerCase()}-${port}=${namespace} in the ConfigMap ${PORT_GRANTS.namespace}/${PORT_GRANTS.name}`;
+  // With a grant alone, Skiff's Ingresses would reach a controller that does not serve them.
+  const isWeb = user === 'the ingress' && (port === 80 || port === 443);
+  return isWeb ? `for another ingress controller, run "${HAND_OVER_COMMAND}". Otherwise ${grant}` : grant;
+}
+
+export const HAND_OVER_COMMAND = 'skiff ingress hand-over';

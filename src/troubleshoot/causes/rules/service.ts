@@ -3,13 +3,14 @@ import { endpointslices } from '../../../kube/api/discovery/v1.gen.ts';
 import { isPodReady, readySince } from '../../../kube/api/helpers/pod-status.ts';
 import { refOf } from '../../../kube/api/machinery/object-ref.ts';
 import { APPLY_MS, type Cause, IDLE, SETTLE_MS, START_MS, since } from '../model/cause.ts';
-import { type Cluster, controllerOf, eventText, hasLabels, templateLabels } from '../model/cluster.ts';
+import { type Cluster, controllerOf, hasLabels, templateLabels } from '../model/cluster.ts';
 import { byEditing, type Fix, Input, patch, setField } from '../model/command.ts';
 import { disrupts, loosens, SAFE, takesOver } from '../model/risk.ts';
 import { closest, correctedLabels, type Labels, labelText, listed, similarName, title } from '../model/text.ts';
 import { serviceName } from './dependency.ts';
 import { hasOtherService, isMistake } from './empty-service.ts';
 import { guessedPort, portRisk, WEB_PORTS } from './exposure.ts';
+import { balancerCauses } from './load-balancer.ts';
 import { MAX_SELECTOR_SEARCHES, portIsolated, stableLabels } from './network-policy.ts';
 import { declaredPorts, loopbackCause, otherOpenPort, probedPorts } from './ports.ts';
 
@@ -302,61 +303,6 @@ function manualEndpointCauses(service: Service, cluster: Cluster): Cause[] {
       fix,
       // Programs also use a Service as a lock, or fill it themselves.
       { after: since(creationTimestamp, SETTLE_MS), ...((!workload || service.spec.clusterIP === 'None') && IDLE) },
-    ),
-  ];
-}
-
-function balancerCauses(service: Service, cluster: Cluster): Cause[] {
-  const { type, loadBalancerClass, loadBalancerIP, ports = [] } = service.spec;
-  if (type !== 'LoadBalancer' || service.status.loadBalancer?.ingress?.length) return [];
-  const subject = refOf(service);
-  const [event] = cluster.warnings(service);
-  const message = event?.message ?? '';
-  const taken = ports.findIndex(({ port }) => new RegExp(`\\bport (\\w+[ /])?${port}\\b`, 'i').test(message));
-  const nodePort = patch(subject, { spec: { type: 'NodePort', loadBalancerClass: null } });
-  const [why, text, command] =
-    taken >= 0
-      ? [
-          `its port ${ports[taken]?.port} is taken on the nodes`,
-          'Use another port.',
-          setField(subject, `/spec/ports/${taken}/port`, new Input('PORT', 'a free port', true)),
-        ]
-      : loadBalancerIP && message.includes(loadBalancerIP)
-        ? [
-            `the loadBalancerIP ${loadBalancerIP} is not available`,
-            'Let the load balancer choose.',
-            patch(subject, { spec: { loadBalancerIP: null } }),
-          ]
-        : event
-          ? [
-              'its load balancer reports an error',
-              'Correct what the event names, or use a node port instead.',
-              nodePort,
-            ]
-          : [
-              `no controller serves ${loadBalancerClass ? `the class ${loadBalancerClass}` : 'load balancers'}`,
-              'Install one, or use a node port instead.',
-              nodePort,
-            ];
-  return [
-    finder(service)(
-      'NoExternalAddress',
-      `The Service has no external address: ${why}.`,
-      {
-        text,
-        commands: [command],
-        risk:
-          taken >= 0
-            ? SAFE
-            : loosens('The Service may become reachable from networks that its load balancer would keep out.'),
-      },
-      {
-        layer: 'resources',
-        evidence: [event && eventText(event)],
-        // A cloud takes minutes to create a load balancer.
-        severity: event ? 'error' : 'warning',
-        after: since(service.metadata.creationTimestamp, event ? APPLY_MS : START_MS),
-      },
     ),
   ];
 }

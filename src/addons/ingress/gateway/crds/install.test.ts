@@ -58,6 +58,7 @@ test('downloads the missing CRDs and keeps the existing ones', async () => {
   await plane.client.resource(customresourcedefinitions).create('', smallCrd(gateways, 'v1.7.0'));
   expect(await install()).toEqual([
     'Installed 1 of the 2 CRDs of Gateway API v1.6.3.',
+    expect.stringContaining('--take-ownership'),
     'Kept the existing CRD gateways.gateway.networking.k8s.io (v1.7.0).',
   ]);
   expect((await plane.client.resource(gatewayclasses).list('')).items).toEqual([]);

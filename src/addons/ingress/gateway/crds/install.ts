@@ -1,9 +1,11 @@
 import { createHash } from 'node:crypto';
 import { customresourcedefinitions } from '../../../../kube/api/apiextensions/v1.gen.ts';
+import { SHARED_CRD_MANAGER } from '../../../../kube/api/contracts/shared-crds.ts';
 import { isAlreadyExists } from '../../../../kube/api/machinery/errors.ts';
 import type { Client } from '../../../../kube/client/client.ts';
 import type { InstallOptions } from '../../../../kube/component-base/addon.ts';
 import { waitUntilEstablished } from '../../../../kube/component-base/install-crds.ts';
+import { SHARED_CRD_NOTE, shareCrd } from '../../../../kube/component-base/share-crd.ts';
 import { isJsonObject } from '../../../../kube/schema/json/json.ts';
 import { parseYaml } from '../../../../kube/schema/yaml/parse.ts';
 import { readTextFile } from '../../../../lib/fs/text-file.ts';
@@ -18,7 +20,7 @@ const offlineRemedy = ({ version }: Bundle) =>
 
 /**
  * Creates the CRDs that are missing, after verifying all of them. Existing ones may be another controller's, or newer,
- * so they are never changed. Returns lines for the user.
+ * so they keep their schema. Returns lines for the user.
  */
 export async function installCrds(
   client: Client,
@@ -39,16 +41,18 @@ export async function installCrds(
   for (const document of documents) {
     const { value } = parseYaml(document);
     if (!isJsonObject(value)) throw new Error('a CRD of the bundle is not an object');
-    await api.create('', value).catch((error: unknown) => {
+    await api.create('', value, { fieldManager: SHARED_CRD_MANAGER }).catch((error: unknown) => {
       if (!isAlreadyExists(error)) throw error;
     });
   }
   for (const { name } of missing) await waitUntilEstablished(client, name, options.clock);
+  for (const { name } of names) await shareCrd(client, 'gateway', name);
   const kept = names.filter(({ name }) => versions.has(name) && versions.get(name) !== bundle.version);
   return [
     missing.length > 0
       ? `Installed ${missing.length} of the ${names.length} CRDs of Gateway API ${bundle.version}.`
       : 'The Gateway API CRDs exist already.',
+    ...(missing.length > 0 ? [SHARED_CRD_NOTE] : []),
     ...kept.map(({ name }) => `Kept the existing CRD ${name} (${versions.get(name) ?? 'no version'}).`),
   ];
 }

@@ -44,12 +44,33 @@ export function ownClassLookup(classes: readonly IngressClass[]): (ingress: Ingr
   };
 }
 
-/** A cluster with another class, or with an Ingress that has an address, already has a controller. */
-export const mayBecomeDefault = (classes: readonly IngressClass[], ingresses: readonly Ingress[]): boolean =>
-  classes.length === 0 && !ingresses.some(({ status }) => status.loadBalancer.ingress?.length);
+/** On Skiff's class: the class that is the default in its place. */
+const YIELDED_ANNOTATION = 'skiff.dev/default-yielded-to';
 
-export const mustYieldDefault = (own: IngressClass, classes: readonly IngressClass[]): boolean =>
-  isOwnClass(own) && isDefaultClass(own) && classes.some((other) => other !== own && isDefaultClass(other));
+/** For Skiff's class. A cluster with another class, or with an Ingress that has an address, already has a controller. */
+export function newClassAnnotations(
+  classes: readonly IngressClass[],
+  ingresses: readonly Ingress[],
+): Record<string, string> | undefined {
+  const other = defaultClass(classes);
+  if (other) return { [YIELDED_ANNOTATION]: other.metadata.name };
+  const isAlone = classes.length === 0 && !ingresses.some(({ status }) => status.loadBalancer.ingress?.length);
+  return isAlone ? { [DEFAULT_ANNOTATION]: 'true' } : undefined;
+}
+
+/** A patch of its annotations. Skiff's class stops being the default when another is, and is it again when that is deleted. */
+export function defaultChange(
+  own: IngressClass,
+  classes: readonly IngressClass[],
+): Record<string, string | null> | undefined {
+  if (!isOwnClass(own)) return undefined;
+  const other = defaultClass(classes.filter((one) => one !== own))?.metadata.name;
+  const yieldedTo = own.metadata.annotations?.[YIELDED_ANNOTATION];
+  const isDue = yieldedTo !== undefined && !classes.some(({ metadata }) => metadata.name === yieldedTo);
+  if (other)
+    return isDefaultClass(own) || isDue ? { [DEFAULT_ANNOTATION]: null, [YIELDED_ANNOTATION]: other } : undefined;
+  return isDue ? { [DEFAULT_ANNOTATION]: 'true', [YIELDED_ANNOTATION]: null } : undefined;
+}
 
 /** The owner of the listeners that serve Ingresses. */
 export const OWNER: ObjectRef = { kind: 'IngressClass', namespace: '', name: CLASS_NAME };

@@ -1,0 +1,155 @@
+import { configmaps } from '../../../kube/api/core/v1.gen.ts';
+import { unlessNotFound } from '../../../kube/api/machinery/errors.ts';
+import { type Ingress, type IngressClass, ingressclasses, ingresses } from '../../../kube/api/networking/v1.gen.ts';
+import type { Client } from '../../../kube/client/client.ts';
+import { keyOf } from '../../../kube/client/store.ts';
+import type { ClusterFlags, CommandHost } from '../../../kube/component-base/addon-cli.ts';
+import { UsageError } from '../../../kube/component-base/cli/usage-error.ts';
+import { shareCrd } from '../../../kube/component-base/share-crd.ts';
+import { realClock } from '../../../lib/async/clock.ts';
+import { restrictionOf } from '../v1/annotations/foreign-annotations.ts';
+import {
+  CLASS_NAME,
+  type Dialect,
+  dialectOf,
+  isOwnClass,
+  ORIGINAL_CONTROLLERS,
+  ownClassLookup,
+} from '../v1/classes/class.ts';
+import { CLASS_ALLOWLIST } from '../v1/classes/class-allowlist.ts';
+import { decodeHandOver, encodeHandOver, HAND_OVER, isHandedOver, saveClass } from '../v1/classes/hand-over.ts';
+import { traefikCrds } from '../v1/traefik/crds.ts';
+
+interface HandOverOptions {
+  readonly force?: boolean;
+}
+
+const TIMEOUT_MS = 120_000;
+const WAIT_MS = 30_000;
+const MAX_LISTED = 10;
+
+export async function handOver(
+  host: CommandHost,
+  name: string | undefined,
+  flags: ClusterFlags & HandOverOptions,
+): Promise<void> {
+  console.log(await host.withClient(flags, (client) => handOverTo(client, name, flags), TIMEOUT_MS));
+}
+
+const findRecord = (client: Client) =>
+  client.resource(configmaps).get(HAND_OVER.namespace, HAND_OVER.name).catch(unlessNotFound);
+
+/** Records the request, which the leader carries out. Returns text for the user. */
+export async function handOverTo(
+  client: Client,
+  name: string | undefined,
+  { force }: HandOverOptions,
+): Promise<string> {
+  const api = client.resource(ingressclasses);
+  const [{ items: classes }, { items }, record] = await Promise.all([
+    api.list(''),
+    client.resource(ingresses).list(''),
+    findRecord(client),
+  ]);
+  const classOf = ownClassLookup(classes);
+  const moves = (to: string, one: IngressClass | undefined) =>
+    one && isOwnClass(one) && [CLASS_NAME, to].includes(one.metadata.name);
+  const staying = (to: string) => items.filter((one) => classOf(one) && !moves(to, classOf(one)));
+  if (record) {
+    const { to } = decodeHandOver(record);
+    if ((name ?? to) === to)
+      return [`The ingress is handed over to the class ${to} already.`, ...cautions(staying(to))].join('\n');
+    throw new Error(
+      `The ingress is handed over to the class ${to}. To take it back first, run: skiff ingress serve ${CLASS_NAME}`,
+    );
+  }
+  if (!classes.some((one) => one.metadata.name === CLASS_NAME && isOwnClass(one)))
+    throw new Error(
+      `Skiff does not serve the class ${CLASS_NAME}, so there is nothing to hand over; see "skiff addon list".`,
+    );
+  const target = chooseTarget(classes, name);
+  const to = target.metadata.name;
+  const moving = items.filter((one) => moves(to, classOf(one)));
+  const like = dialectOf(target) ?? ORIGINAL_CONTROLLERS.get(target.spec.controller);
+  const lost = [
+    ...classes.filter((one) => moves(to, one)).flatMap((one) => lostRestrictions(one, undefined)),
+    ...moving.flatMap((one) => lostRestrictions(one, like)),
+  ];
+  if (lost.length > 0 && !force)
+    throw new Error(
+      `The other controller would ignore these restrictions, and admit everyone: ${listed(lost)}. Replace them with its own. With --force it serves the Ingresses without them.`,
+    );
+  for (const { metadata } of traefikCrds) await shareCrd(client, 'ingress', metadata.name);
+  const saved = isOwnClass(target) ? [saveClass(target)] : [];
+  const data = encodeHandOver({ to, state: 'requested', saved });
+  await client.resource(configmaps).create(HAND_OVER.namespace, { metadata: { name: HAND_OVER.name }, data });
+  const back = `Skiff takes over again when that controller is uninstalled with its IngressClass, or after: skiff ingress serve ${CLASS_NAME}`;
+  if (isOwnClass(target)) {
+    await api.delete('', to, { preconditions: { uid: target.metadata.uid } });
+    const done = `Skiff has removed its IngressClass ${to}, whose Ingresses are down until you install the controller. That then also serves the class ${CLASS_NAME}.`;
+    return [done, back, ...cautions(staying(to), moving)].join('\n');
+  }
+  await waitFor(async () => (await api.list('')).items.some(isHandedOver));
+  const count = `${moving.length} ${moving.length === 1 ? 'Ingress' : 'Ingresses'}`;
+  const done = `The controller ${target.spec.controller} now has the class ${CLASS_NAME} (${count}), and Skiff frees its ports unless a Gateway uses them.`;
+  return [done, back, ...cautions(staying(to), moving)].join('\n');
+}
+
+/** Ends a hand-over of the class, if there is one and no other controller has a class of that name. */
+export async function takeBack(client: Client, name: string): Promise<void> {
+  const record = await findRecord(client);
+  if (!record) return;
+  const current = decodeHandOver(record);
+  if (name !== CLASS_NAME && !(name === current.to && current.state === 'requested')) return;
+  await client.resource(configmaps).update({ ...record, data: encodeHandOver({ ...current, state: 'returning' }) });
+  await waitFor(async () => !(await findRecord(client)));
+}
+
+async function waitFor(isDone: () => Promise<boolean>): Promise<void> {
+  for (const deadline = realClock.now() + WAIT_MS; !(await isDone()); await realClock.sleep(100))
+    if (realClock.now() > deadline)
+      throw new Error(
+        'The request is stored, but the server has not carried it out; see "skiff addon list" and "skiff logs server".',
+      );
+}
+
+function chooseTarget(classes: readonly IngressClass[], name: string | undefined): IngressClass {
+  const foreign = classes.filter((one) => !isOwnClass(one));
+  const imitated = classes.filter((one) => isOwnClass(one) && dialectOf(one) !== 'skiff');
+  const candidates = name === undefined && foreign.length > 0 ? foreign : [...foreign, ...imitated];
+  const [found, second] = candidates.filter(({ metadata }) => (name ?? metadata.name) === metadata.name);
+  if (found && !second) return found;
+  if (candidates.length === 0)
+    throw new Error('No other ingress controller has an IngressClass. Install the controller first.');
+  throw new UsageError(
+    `Name the other controller's IngressClass: ${listed(candidates.map(({ metadata }) => metadata.name))}.`,
+  );
+}
+
+const PREFIXES: Partial<Record<Dialect, string>> = {
+  nginx: 'nginx.ingress.kubernetes.io/',
+  traefik: 'traefik.ingress.kubernetes.io/',
+};
+
+/** The annotations that restrict access, and that a controller of the dialect does not read. None reads a class's. */
+function lostRestrictions(object: Ingress | IngressClass, like: Dialect | undefined): string[] {
+  const { annotations = {} } = object.metadata;
+  const understood = like && PREFIXES[like];
+  return Object.keys(annotations)
+    .filter((key) => !(understood && key.startsWith(understood)))
+    .filter((key) => key === CLASS_ALLOWLIST || restrictionOf(key, annotations))
+    .map((key) => `${key} of ${object.kind} ${keyOf(object)}`);
+}
+
+function cautions(staying: readonly Ingress[], moving: readonly Ingress[] = []): string[] {
+  const unnamed = moving.filter(({ spec }) => spec.ingressClassName === undefined);
+  return [
+    staying.length > 0 &&
+      `Caution: Skiff keeps its ports while it serves Ingresses of its other classes: ${listed(staying.map(keyOf))}.`,
+    unnamed.length > 0 &&
+      `Caution: the other controller may ignore these Ingresses until you set spec.ingressClassName: ${listed(unnamed.map(keyOf))}.`,
+  ].filter((line) => line !== false);
+}
+
+const listed = (names: readonly string[]): string =>
+  names.slice(0, MAX_LISTED).join(', ') + (names.length > MAX_LISTED ? ` and ${names.length - MAX_LISTED} more` : '');

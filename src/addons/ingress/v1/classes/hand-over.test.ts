@@ -1,0 +1,38 @@
+import { expect, test } from 'vitest';
+import type { IngressClass } from '../../../../kube/api/networking/v1.gen.ts';
+import { decodeHandOver, encodeHandOver, type HandOver, nextStep, saveClass } from './hand-over.ts';
+
+const classOf = (name: string, controller: string, annotations = {}) =>
+  ({ kind: 'IngressClass', metadata: { name, labels: {}, annotations }, spec: { controller } }) as IngressClass;
+const own = classOf('skiff', 'skiff.dev/ingress', { 'ingressclass.kubernetes.io/is-default-class': 'true' });
+const imitation = classOf('nginx', 'skiff.dev/ingress-nginx', { 'skiff.dev/allowlist-source-range': '10.0.0.0/8' });
+const original = classOf('nginx', 'k8s.io/ingress-nginx');
+
+/** Takes up to `limit` steps, each from the stored record alone, as a new leader would. */
+function run(record: HandOver | undefined, start: IngressClass[], limit = 20) {
+  let classes = start;
+  for (let i = 0; i < limit && record; i++) {
+    const step = nextStep(decodeHandOver({ data: encodeHandOver(record) }), classes);
+    if (step?.type === 'record') record = step.handOver;
+    else if (step?.type === 'finish') record = undefined;
+    else if (step?.type === 'delete') classes = classes.filter((one) => one !== step.ingressClass);
+    else if (step) classes = [...classes, { kind: 'IngressClass', ...step.ingressClass } as IngressClass];
+  }
+  return { record, classes };
+}
+
+test.each([1, 2, 3, 20])('the classes return unchanged if the controller is uninstalled after %i steps', (steps) => {
+  const requested = { to: 'nginx', state: 'requested', saved: [saveClass(imitation)] } as const;
+  expect(run(requested, [own])).toEqual({ record: requested, classes: [own] });
+  const { record, classes } = run(requested, [own, original], steps);
+  const end = run(
+    record,
+    classes.filter((one) => one !== original),
+  );
+  expect(end.record).toBeUndefined();
+  expect(new Set(end.classes)).toEqual(new Set([own, imitation]));
+});
+
+test('a damaged record is refused', () => {
+  expect(() => decodeHandOver({ data: { to: 'nginx', state: 'active' } })).toThrow('damaged');
+});
