@@ -68,6 +68,11 @@ export const known: readonly Known[] = [
     matches: ({ about, key }, { asleep }) => about === 'fact pod' && asleep.includes(key),
   },
   {
+    reason: 'a preferred node affinity term that cannot be parsed matches no node, and is no error',
+    diverges: true,
+    matches: ({ peer }) => /PreScore plugin "NodeAffinity".* Invalid value/.test(peer),
+  },
+  {
     reason: '1.34 does not score nodes by the alternatives of firstAvailable',
     matches: ({ about, peer }) => about === 'score DynamicResources' && peer === 'undefined',
   },
@@ -95,10 +100,16 @@ export const known: readonly Known[] = [
     diverges: true,
     matches(difference, context) {
       const wanted = hostPortsOf(podOf(difference, context));
-      const there = context.mirror.list(pods, ({ spec }) => spec.nodeName === difference.peer);
+      // Preemption removes pods too, in its dry run.
+      const isInMessage = difference.peer.includes('preemption:');
+      const there = context.mirror.list(pods, ({ spec }) =>
+        isInMessage ? !!spec.nodeName : spec.nodeName === difference.peer,
+      );
       const isTaken = there.flatMap(hostPortsOf).some((port) => wanted.includes(port));
       const hadTwo = context.steps.some(({ title }) => title === 'create bound Pod');
-      return difference.skiff.includes('free ports') && isTaken && hadTwo;
+      return (
+        /free ports/.test(difference.skiff.split('preemption:').at(isInMessage ? -1 : 0) ?? '') && isTaken && hadTwo
+      );
     },
   },
   {

@@ -183,6 +183,21 @@ test('deleting a node requeues a pod that avoids a pod on it', async () => {
   await expectRequeued(cluster, 'anti-affinity', () => cluster.client.resource(nodes).delete('', 'b'));
 });
 
+test('relabelling a pod from one anti-affinity term to a narrower one requeues a pod that it kept out', async () => {
+  await using cluster = await testScheduler({}, { a: 1, b: 1 });
+  for (const host of ['a', 'b']) await cluster.client.resource(nodes).patch('', host, label({ zone: 'z', host }));
+  await addWebPod(cluster, 'other', { nodeName: 'b' });
+  const terms = [
+    { topologyKey: 'zone', labelSelector: { matchLabels: { app: 'web' } } },
+    { topologyKey: 'host', labelSelector: { matchLabels: { app: 'db' } } },
+  ];
+  await cluster.addPod('p', {
+    affinity: { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: terms } },
+  });
+  const change = () => cluster.client.resource(pods).patch(NAMESPACE, 'other', label({ app: 'db' }));
+  await expectRequeued(cluster, 'anti-affinity', change);
+});
+
 test('a pod whose bound volume is missing names it, and is requeued when it appears', async () => {
   await using cluster = await testScheduler({}, { a: 1 });
   const metadata = { name: 'data', annotations: { 'pv.kubernetes.io/bind-completed': 'yes' } };

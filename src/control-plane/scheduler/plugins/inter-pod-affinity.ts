@@ -144,11 +144,11 @@ export function interPodAffinity(
       const { affinity, antiAffinity } = affinityTerms(pod);
       const isWanted = (other?: Pod) =>
         other !== undefined && affinity.every(({ pods }) => counts.chooses(pods, other));
-      const isAvoided = (other?: Pod) =>
-        other !== undefined && antiAffinity.some(({ pods }) => counts.chooses(pods, other));
+      const isIn = (pods: PodSelector, other?: Pod) => other !== undefined && counts.chooses(pods, other);
       // Removing the last matching pod can help too: this one may then be the first of its group.
       if (affinity.length > 0 && isWanted(before) !== isWanted(after)) return true;
-      if (isAvoided(before) && !isAvoided(after)) return true;
+      // Each term has its own topology, so leaving one helps even if another now matches.
+      if (antiAffinity.some(({ pods }) => isIn(pods, before) && !isIn(pods, after))) return true;
       return (
         !after &&
         before !== undefined &&
