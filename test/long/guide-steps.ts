@@ -65,3 +65,7 @@ export function outputMatches(shown: string, actual: string): boolean {
   const lines = normalize(actual).map((line) => `${line}\n`);
   return new RegExp(`^${pattern.join('')}$`).test(lines.join(''));
 }
+
+/** The first YAML block of a page, given by its path below docs. */
+export const yamlIn = (page: string) =>
+  /```yaml\n(.*?)```/s.exec(readFileSync(join(import.meta.dirname, '../../docs', page), 'utf8'))?.[1] ?? '';

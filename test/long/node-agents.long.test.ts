@@ -1,4 +1,4 @@
-import { readFileSync, statfsSync, writeFileSync } from 'node:fs';
+import { statfsSync, writeFileSync } from 'node:fs';
 import { totalmem } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -8,15 +8,13 @@ import { unpackDebianPackage } from '../support/hosts/programs/containerd-packag
 import { whyNoContainers, whyNoKubectl, whyNoProgram } from '../support/hosts/requirements.ts';
 import { copyBusybox } from '../support/hosts/workloads/multi-node.ts';
 import { list } from '../support/hosts/workloads/network-pods.ts';
-import { fileOfGuide } from './guide-steps.ts';
+import { fileOfGuide, yamlIn } from './guide-steps.ts';
 import { portableCommand } from './portable-command.ts';
 import { containerHost, daemonSet, runPod, withHostMounts } from './standard-node.ts';
 
 const nodes = ['host', 'host-2'];
 const patiently = { timeout: 90_000, interval: 500 };
 const readOnly = { readOnly: true };
-const yamlIn = (page: string) =>
-  /```yaml\n(.*?)```/s.exec(readFileSync(join(import.meta.dirname, '../../docs', page), 'utf8'))?.[1] ?? '';
 
 /** With the mounts, namespaces and user of the chart prometheus-node-exporter. */
 const nodeExporter = (dir: string) =>

@@ -70,6 +70,7 @@ export { checkStoredObjects } from './kube-storage/check.ts';
 export { KubeStorage } from './kube-storage/kube-storage.ts';
 export type { Loss } from './kube-storage/version-losses.ts';
 export { meterAuthenticate, meterAuthorizer } from './metrics/access.ts';
+export { meterInProcessRequests } from './metrics/in-process-requests.ts';
 export { MeteredStore } from './metrics/metered-store.ts';
 export { type GrowthGuard, GrowthReserve, isEssential } from './registry/growth.ts';
 export { NodePortRepair } from './registry/services/node-port-repair.ts';

@@ -37,7 +37,7 @@ import { deepFreeze } from '../../kube/schema/json/freeze.ts';
 import { mapInSlices } from '../../lib/async/sliced-work.ts';
 import { timeSlices } from '../../lib/async/time-slices.ts';
 import { asError } from '../../lib/errors/is-error.ts';
-import type { ApiCore, RequestContext, Stored, Target, WatchEventType } from './interfaces/core.ts';
+import type { ClientCore, RequestContext, Stored, Target, WatchEventType } from './interfaces/core.ts';
 import { isStream } from './registry/targets.ts';
 
 export interface InProcessOptions {
@@ -54,16 +54,16 @@ export interface InProcessOptions {
  * A client whose requests are function calls: the same authorization and admission, the server's own frozen objects.
  * Requests for single objects wait for a time slice, because a failed or empty write would never yield by itself.
  */
-export function createInProcessClient(core: ApiCore, options: InProcessOptions): Client {
+export function createInProcessClient(core: ClientCore, options: InProcessOptions): Client {
   return new InProcessClient(core, options);
 }
 
 class InProcessClient implements Client {
-  readonly #core: ApiCore;
+  readonly #core: ClientCore;
   readonly #options: InProcessOptions;
   readonly #context: RequestContext;
 
-  constructor(core: ApiCore, options: InProcessOptions) {
+  constructor(core: ClientCore, options: InProcessOptions) {
     this.#core = core;
     this.#options = options;
     this.#context = {
@@ -96,10 +96,10 @@ const metadataOf = ({ kind, apiVersion, metadata }: KubeObject): KubeObject =>
 
 class InProcessResource<T extends KubeObject> implements ResourceClient<T> {
   readonly type: ResourceType<T>;
-  readonly #core: ApiCore;
+  readonly #core: ClientCore;
   readonly #context: RequestContext;
 
-  constructor(core: ApiCore, context: RequestContext, type: ResourceType<T>) {
+  constructor(core: ClientCore, context: RequestContext, type: ResourceType<T>) {
     this.#core = core;
     this.#context = context;
     this.type = type;

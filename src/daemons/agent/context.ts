@@ -1,7 +1,9 @@
 import { hostname } from 'node:os';
 import type { Client } from '../../kube/client/client.ts';
+import type { ClientConfig } from '../../kube/client/http/config.ts';
 import { createHttpClient } from '../../kube/client/http/http-client.ts';
 import { InformerFactory } from '../../kube/client/informer.ts';
+import { meterHttpRequests } from '../../kube/component-base/client-metrics.ts';
 import type { ComponentManager } from '../../kube/component-base/component.ts';
 import { type Clock, realClock } from '../../lib/async/clock.ts';
 import type { Logger } from '../../lib/log.ts';
@@ -14,6 +16,7 @@ import { type ClusterPaths, clusterPaths } from '../../machine/data-dir/paths.ts
 import { startNodeNetworkController } from '../../machine/host/exports.ts';
 import { hasJoined, KnownServers, loadNetworkConfig, requireSupportedSkew } from '../../machine/membership/exports.ts';
 import { readLastStart } from '../../machine/supervisor/launch-record.ts';
+import { certificateMetrics } from './certificate-metrics.ts';
 import { loadCredentials, type NodeCredentials } from './credentials.ts';
 import type { AgentFlags, AgentOptions } from './options.ts';
 
@@ -26,6 +29,8 @@ export interface AgentContext extends AgentOptions {
   readonly networkSettings: NetworkSettings;
   /** Served with the kubelet's /metrics. */
   readonly metrics: Registry;
+  /** Served with the proxy's /metrics. */
+  readonly proxyMetrics: Registry;
   readonly credentials: NodeCredentials;
   /** The API server runs on this host and wrote the node's credentials. */
   readonly serverIsLocal: boolean;
@@ -56,8 +61,12 @@ export async function connectAgent(options: AgentFlags, log: Logger, manager: Co
   const credentials = await loadCredentials(options, { paths, nodeName, nodeIPs: [likelyIP], clock, log });
   const servers = new KnownServers(paths.agentDir, log);
   const connection = { clock, fallbackServers: servers.urls };
-  const client = createHttpClient({ config: credentials.node, userAgent: 'kubelet', ...connection });
-  const proxyClient = createHttpClient({ config: credentials.proxy, userAgent: 'kube-proxy', ...connection });
+  const [metrics, proxyMetrics] = [new Registry(), new Registry()];
+  metrics.add(certificateMetrics(credentials, clock));
+  const meteredClient = (config: ClientConfig, userAgent: string, registry: Registry) =>
+    createHttpClient({ config, userAgent, observe: meterHttpRequests(registry, config.server), ...connection });
+  const client = meteredClient(credentials.node, 'kubelet', metrics);
+  const proxyClient = meteredClient(credentials.proxy, 'kube-proxy', proxyMetrics);
   manager.defer('clients', async () => void (await Promise.all([client.close(), proxyClient.close()])));
   manager.add('credentials', credentials);
   // At a join, and at the first start of a build. A node that has run must also start when its skew has become too large.
@@ -85,7 +94,8 @@ export async function connectAgent(options: AgentFlags, log: Logger, manager: Co
     serviceClusterIpRange,
     clusterDomain: network['cluster-domain'],
     networkSettings: parseNetworkSettings(network),
-    metrics: new Registry(),
+    metrics,
+    proxyMetrics,
     serverIsLocal,
     knownServers: servers,
     paths,

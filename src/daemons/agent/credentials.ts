@@ -20,6 +20,8 @@ export interface NodeCredentials {
   readonly serving: ServingIdentity | undefined;
   /** Only for a joined node: a local server reissues the serving certificate itself. */
   setNodeIPs?(ips: readonly string[]): void;
+  /** Only for a joined node: how many requests for each certificate have failed. */
+  renewalFailures?(): { readonly client: number; readonly server: number };
   /** Starts certificate rotation. */
   start(client: Client): void;
   stop(): Promise<void>;

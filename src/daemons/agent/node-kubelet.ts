@@ -131,6 +131,7 @@ export async function startNodeKubelet(
       allocatable,
       clock,
       log: volumesLog,
+      metrics: context.metrics,
       csi: csi.volumes,
       sized: sized.pods,
       places: hostPaths,

@@ -11,6 +11,7 @@ import { NODE_DNS_PORT } from '../../kube/component-base/service-addresses.ts';
 import type { Clock } from '../../lib/async/clock.ts';
 import { poll } from '../../lib/async/poll.ts';
 import type { Logger } from '../../lib/log.ts';
+import type { Family } from '../../lib/metrics.ts';
 import { familiesOf, type IPFamily } from '../../lib/net/ip.ts';
 import { run } from '../../lib/process/run.ts';
 import type { HostAddress } from '../../machine/addressing/addresses.ts';
@@ -64,6 +65,8 @@ export interface NodeNetworkOptions extends ProxyFlags {
   readonly client: Client;
   /** With kube-proxy's identity. The caller starts and stops them. */
   readonly informers: InformerFactory;
+  /** Of the requests of `informers`. */
+  readonly proxyMetrics?: Family;
   readonly clock: Clock;
   readonly log: Logger;
 }
@@ -219,7 +222,13 @@ export async function startNodeNetwork(options: NodeNetworkOptions): Promise<Nod
   const isNodeEligible = () => !view.isNodeLeaving();
   const status = externalProxy
     ? undefined
-    : startStatusServers(proxy.metrics, { ...bindAddresses, isNodeEligible, clock, log: proxyLog });
+    : startStatusServers(proxy.metrics, {
+        ...bindAddresses,
+        clientMetrics: options.proxyMetrics,
+        isNodeEligible,
+        clock,
+        log: proxyLog,
+      });
   const bandwidth = externalPodNetwork
     ? undefined
     : startBandwidthLimits({ ...common, pods, recorder: recorder.as('pod-network') });

@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import type { Client } from '../../kube/client/client.ts';
 import { secureOptions } from '../../kube/component-base/http/tls-options.ts';
+import { processMetrics } from '../../kube/component-base/process-metrics.ts';
 import type { Clock } from '../../lib/async/clock.ts';
 import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
 import { messageOf } from '../../lib/errors/message-of.ts';
@@ -35,7 +36,7 @@ export async function startSchedulerServer(options: SchedulerServerOptions): Pro
     if (path === '/healthz' || path === '/livez' || path === '/readyz') return 'ok';
     if (path !== '/metrics') throw new HttpError(404, '404 page not found\n');
     await auth.check(request, path);
-    return metricsText(options.metrics());
+    return metricsText(options.metrics(), processMetrics);
   }
 
   const server = createLimitedServer(

@@ -25,6 +25,7 @@ import {
   MeteredStore,
   meterAuthenticate,
   meterAuthorizer,
+  meterInProcessRequests,
   modelHash,
   type ObjectReader,
   registerCustomApiServices,
@@ -168,7 +169,8 @@ export async function createControlPlane(options: ControlPlaneOptions): Promise<
     random,
   });
   objects = core.objects;
-  const client = (userAgent: string) => createInProcessClient(core, { user: loopbackUser, userAgent });
+  const clientCore = registry ? meterInProcessRequests(core, registry) : core;
+  const client = (userAgent: string) => createInProcessClient(clientCore, { user: loopbackUser, userAgent });
   await core.preload(
     security.reads.map(([group, version, resource]) => {
       const served = resources.find(group, version, resource);
@@ -183,6 +185,7 @@ export async function createControlPlane(options: ControlPlaneOptions): Promise<
     log,
     resolve: serviceResolver(() => objects, random, options.podTunnel),
     client: options.frontProxyClient,
+    registry,
   });
   const { seats, trust } = options;
   let keepsTrust: { stop(): void } | undefined;
@@ -220,7 +223,7 @@ export async function createControlPlane(options: ControlPlaneOptions): Promise<
     client,
     clientAs: (name, userAgent) =>
       usesRbac
-        ? createInProcessClient(core, { user: { name, groups: ['system:authenticated'] }, userAgent })
+        ? createInProcessClient(clientCore, { user: { name, groups: ['system:authenticated'] }, userAgent })
         : client(userAgent),
     async close() {
       keepsFlowControl();

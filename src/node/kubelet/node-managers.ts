@@ -198,7 +198,7 @@ function createGarbageCollector(core: KubeletCore, pullRecords: PullRecords): Ga
 }
 
 function createEvictionManager(
-  { options, clock, log, recorder, cri, podsDir, imageDir, workers, cgroups, writableFiles }: KubeletCore,
+  { options, clock, log, metrics, recorder, cri, podsDir, imageDir, workers, cgroups, writableFiles }: KubeletCore,
   allocation: AllocationManager,
   garbage: GarbageCollector,
   enforcer: AllocatableEnforcer,
@@ -215,6 +215,7 @@ function createEvictionManager(
     clock,
     log,
     recorder,
+    metrics,
     node: nodeReference(options.nodeName),
     observe: () => observations(options.rootDir, imageDir),
     measure: (pods, disk) =>

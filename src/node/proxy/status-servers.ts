@@ -1,7 +1,8 @@
 import type { RequestListener, ServerResponse } from 'node:http';
+import { processMetrics } from '../../kube/component-base/process-metrics.ts';
 import type { Clock } from '../../lib/async/clock.ts';
 import type { Logger } from '../../lib/log.ts';
-import { METRICS_TYPE, metricsText } from '../../lib/metrics.ts';
+import { type Family, METRICS_TYPE, metricsText } from '../../lib/metrics.ts';
 import { joinHostPort } from '../../lib/net/ip.ts';
 import { type ListenAddress, listenHttp } from './http-listener.ts';
 import type { ProxyMetrics } from './metrics.ts';
@@ -11,6 +12,8 @@ export interface StatusServerOptions {
   readonly healthz?: ListenAddress;
   /** Serves /metrics, /proxyMode and /healthz. Absent: not served. */
   readonly metrics?: ListenAddress;
+  /** Of the proxy's requests to the API server. */
+  readonly clientMetrics?: Family;
   /** False while the node is being deleted, so that load balancers drain it (KEP-3836). */
   isNodeEligible(): boolean;
   readonly clock: Clock;
@@ -37,7 +40,7 @@ export function startStatusServers(proxy: ProxyMetrics, options: StatusServerOpt
     if (path === '/proxyMode') return send(response, 200, TEXT, 'nftables');
     if (path === '/healthz') return send(response, 200, TEXT, 'ok');
     if (path !== '/metrics') return notFound(response);
-    send(response, 200, METRICS_TYPE, metricsText(proxy.registry));
+    send(response, 200, METRICS_TYPE, metricsText(proxy.registry, options.clientMetrics, processMetrics));
   };
   const listen = (name: 'healthz' | 'metrics', handler: RequestListener) => {
     const address = options[name];

@@ -8,10 +8,12 @@ import type { ResolveService } from '../../../kube/component-base/webhook/client
 import { deepEqual } from '../../../kube/schema/json/equal.ts';
 import type { Clock, Timer } from '../../../lib/async/clock.ts';
 import type { Logger } from '../../../lib/log.ts';
+import type { Registry } from '../../../lib/metrics.ts';
 import type { KeyPair } from '../../../lib/x509/x509.ts';
 import type { Request } from '../http/request/request.ts';
 import { respondText } from '../http/request/response.ts';
 import type { ApiCore, RequestContext } from '../interfaces/core.ts';
+import { ApiServiceMetrics } from '../metrics/api-services.ts';
 import type { Json } from '../openapi/json.ts';
 import type { SwaggerPart } from '../openapi/merge.ts';
 import { feedObjects } from '../resources/object-feed.ts';
@@ -38,6 +40,7 @@ export interface AggregatorOptions {
   readonly resolve: ResolveService;
   /** The front-proxy client certificate. */
   readonly client: KeyPair | undefined;
+  readonly registry?: Registry;
 }
 
 /** State of a non-local APIService. */
@@ -78,13 +81,15 @@ export class Aggregator {
   readonly #services = new Map<string, Service>();
   readonly #slices = new Map<string, EndpointSlice>();
   readonly #feeds: { stop(): void }[] = [];
+  readonly #metrics: ApiServiceMetrics | undefined;
   #endpoints: Promise<unknown> | undefined;
   #generation = 0;
   #stopped = false;
 
   constructor(options: AggregatorOptions) {
     this.#options = options;
-    const { core, clock } = options;
+    const { core, clock, registry } = options;
+    this.#metrics = registry && new ApiServiceMetrics(registry);
     const sink = { set: (one: APIService) => this.#set(one), delete: (one: APIService) => this.#delete(one) };
     const feed = feedObjects(core, apiservices, sink, clock);
     this.#feeds.push(feed);
@@ -188,6 +193,7 @@ export class Aggregator {
     const { spec, metadata } = service;
     const before = this.#all.get(metadata.name);
     this.#all.set(metadata.name, service);
+    this.#metrics?.changed(before, service);
     const path = `apis/${spec.group}/${spec.version}`;
     const known = this.#remotes.get(path);
     if (!spec.service) {
@@ -220,6 +226,7 @@ export class Aggregator {
 
   #delete({ metadata, spec }: APIService): void {
     this.#all.delete(metadata.name);
+    this.#metrics?.deleted(metadata.name);
     const remote = this.#remotes.get(`apis/${spec.group}/${spec.version}`);
     if (remote?.server.service.metadata.name === metadata.name) this.#forget(remote);
   }

@@ -48,6 +48,9 @@ export interface ApiCore {
   close(): Promise<void>;
 }
 
+/** The part of the core that clients call. */
+export type ClientCore = Omit<ApiCore, 'exceedsLimits' | 'admitConnect' | 'close'>;
+
 /** The options of a CONNECT request, such as PodExecOptions. They have no metadata. */
 export interface ConnectOptions {
   readonly apiVersion: 'v1';

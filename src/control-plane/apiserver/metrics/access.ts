@@ -75,6 +75,14 @@ export function meterAuthenticate(authenticate: Authenticate, registry: Registry
   };
 }
 
+const lifetimeHours = [0, 0.5, 1, 2, 6, 12, ...[1, 2, 4, 7, 30, 90, 180, 360].map((days) => 24 * days)];
+
+export function certificateLifetimes(registry: Registry): Distribution {
+  const help = "[ALPHA] Seconds until the request's client certificate expires.";
+  const seconds = lifetimeHours.map((hours) => hours * 3600);
+  return registry.histogram('apiserver_client_certificate_expiration_seconds', help, seconds).of('');
+}
+
 function resultOf({ allowed, denied, error }: AuthorizerDecision): string {
   if (allowed) return 'allowed';
   if (error !== undefined) return 'error';

@@ -1,12 +1,20 @@
 import { expect, test } from 'vitest';
+import { coreFixture } from '../../../../test/support/core-fixture.ts';
+import type { APIService } from '../../../kube/api/apiregistration/v1.gen.ts';
+import { nodes } from '../../../kube/api/core/v1.gen.ts';
 import { errors } from '../../../kube/api/machinery/errors.ts';
 import { model } from '../../../kube/api/model.ts';
-import { type Family, Registry } from '../../../lib/metrics.ts';
+import { loopbackUser } from '../../../kube/component-base/authentication/user.ts';
+import { type Family, metricsText, Registry } from '../../../lib/metrics.ts';
 import { MemoryStore } from '../../store/memory.ts';
 import { AdmissionChain } from '../admission/chain.ts';
+import { createInProcessClient } from '../in-process-client.ts';
 import { buildResourceTable } from '../resources/resource-table.ts';
+import { strategies } from '../strategies/index.ts';
 import { meterAuthenticate, meterAuthorizer } from './access.ts';
 import { AdmissionMetrics } from './admission.ts';
+import { ApiServiceMetrics } from './api-services.ts';
+import { meterInProcessRequests } from './in-process-requests.ts';
 import { MeteredStore } from './metered-store.ts';
 
 const counts = (family: Family): string[] => {
@@ -103,4 +111,41 @@ test('times each plugin and labels the one that rejects', async () => {
     `${name}{name="Second",operation="CREATE",rejected="true",type="validate"} 1`,
     'apiserver_admission_step_admission_duration_seconds_count{operation="CREATE",rejected="true",type="validate"} 1',
   ]);
+});
+
+test("in-process requests are counted with HTTP's methods and codes", async () => {
+  await using fixture = coreFixture({ strategies });
+  const registry = new Registry();
+  const core = meterInProcessRequests(fixture.core, registry);
+  const api = createInProcessClient(core, { user: loopbackUser, userAgent: 'test' }).resource(nodes);
+  await api.create('', { metadata: { name: 'a' } });
+  await api.list('');
+  await expect(api.delete('', 'b')).rejects.toThrow('not found');
+  expect(counts(registry).filter((line) => !line.endsWith(' 0'))).toEqual([
+    'rest_client_requests_total{code="200",host="in-process",method="GET"} 1',
+    'rest_client_requests_total{code="201",host="in-process",method="POST"} 1',
+    'rest_client_requests_total{code="404",host="in-process",method="DELETE"} 1',
+  ]);
+});
+
+test('an APIService counts an outage when it ceases to be available, and has no gauge after its deletion', () => {
+  const registry = new Registry();
+  const metrics = new ApiServiceMetrics(registry);
+  const samples = () => metricsText(registry).match(/^aggregator.*/gm);
+  let before: APIService | undefined;
+  for (const status of ['False', 'True', 'False', 'False'] as const) {
+    const service: APIService = {
+      apiVersion: 'apiregistration.k8s.io/v1',
+      kind: 'APIService',
+      metadata: { name: 'v1.a', uid: '', resourceVersion: '', creationTimestamp: '' },
+      spec: { groupPriorityMinimum: 1, versionPriority: 1 },
+      status: { conditions: [{ type: 'Available', status, reason: 'Why' }] },
+    };
+    metrics.changed(before, service);
+    before = service;
+  }
+  const outages = 'aggregator_unavailable_apiservice_total{name="v1.a",reason="Why"} 1';
+  expect(samples()).toEqual(['aggregator_unavailable_apiservice{name="v1.a"} 1', outages]);
+  metrics.deleted('v1.a');
+  expect(samples()).toEqual([outages]);
 });

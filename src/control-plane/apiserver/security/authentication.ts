@@ -8,6 +8,7 @@ import type { Identity } from '../authentication/identity.ts';
 import { ServiceAccountTokens } from '../authentication/service-account-tokens.ts';
 import { createTokenAuthenticators } from '../authentication/token-authenticators.ts';
 import type { TokenAuthenticator } from '../interfaces/token-authenticator.ts';
+import { certificateLifetimes } from '../metrics/access.ts';
 import type { Loopback } from './loopback.ts';
 import type { SecurityOptions } from './options.ts';
 
@@ -43,7 +44,11 @@ export function setUpAuthentication(
       tokens: authenticators.all,
       audiences: serviceAccountTokens.audiences,
       refused: logAuthenticationFailures(log, clock),
-      certificates: new ClientCertificates({ clock, ...options.trust }),
+      certificates: new ClientCertificates({
+        clock,
+        ...options.trust,
+        lifetimes: registry && certificateLifetimes(registry),
+      }),
       anonymous: settings.anonymous,
     }),
     close: () => authenticators.close(),

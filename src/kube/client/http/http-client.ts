@@ -26,7 +26,7 @@ import type { ClientConfig } from './config.ts';
 import { ConnectionPool } from './connection-pool.ts';
 import { query, resourcePath, watchQuery, writeQuery } from './paths.ts';
 import { skipManagedFields } from './skip-managed-fields.ts';
-import { type RequestOptions, Transport } from './transport.ts';
+import { type RequestObserver, type RequestOptions, Transport } from './transport.ts';
 import { runWatch } from './watch.ts';
 
 export interface HttpClientOptions {
@@ -39,6 +39,8 @@ export interface HttpClientOptions {
   readonly fallbackServers?: () => readonly string[];
   /** Every response and watch event may come without `managedFields`. For a client that never reads them. */
   readonly skipManagedFields?: boolean;
+  /** For metrics. */
+  readonly observe?: RequestObserver;
 }
 
 const METADATA_ONLY = ';as=PartialObjectMetadata;g=meta.k8s.io;v=v1';
@@ -47,7 +49,7 @@ const METADATA_LIST_ONLY = ';as=PartialObjectMetadataList;g=meta.k8s.io;v=v1';
 /** A Client over HTTP/2. Connects on first use and reconnects automatically. */
 export function createHttpClient(options: HttpClientOptions): Client {
   const pool = new ConnectionPool(options.config, options.clock, options.fallbackServers);
-  const transport = new Transport(pool, options.config, options.clock, options.impersonate);
+  const transport = new Transport(pool, options.config, options.clock, options.impersonate, options.observe);
   const editJson = options.skipManagedFields ? skipManagedFields : undefined;
   const clientFor = (userAgent: string): Client => ({
     resource: (type) => new HttpResourceClient(type, transport, userAgent, editJson),

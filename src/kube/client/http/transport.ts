@@ -30,6 +30,10 @@ const MAX_RESPONSE_BYTES = constants.MAX_STRING_LENGTH;
 /** Maximum retries after Retry-After or, for GET only, a broken connection. */
 const RETRIES = 10;
 
+/** Gets each attempt, with the time until its response headers. `code` is undefined if there was no response. */
+export type RequestObserver = (method: string, code: number | undefined, ms: number) => void;
+
+type Receive<T> = (stream: http2.ClientHttp2Stream, status: number, headers: http2.IncomingHttpHeaders) => Promise<T>;
 type Pool = Pick<ConnectionPool, 'request'>;
 
 /** Sends requests and retries them where that is safe. */
@@ -38,8 +42,10 @@ export class Transport {
   readonly #config: ClientConfig;
   readonly #clock: Clock;
   readonly #impersonate: string | undefined;
+  readonly #observe: RequestObserver | undefined;
 
-  constructor(pool: Pool, config: ClientConfig, clock: Clock, impersonate?: string) {
+  constructor(pool: Pool, config: ClientConfig, clock: Clock, impersonate?: string, observe?: RequestObserver) {
+    this.#observe = observe;
     this.#pool = pool;
     this.#config = config;
     this.#clock = clock;
@@ -98,11 +104,22 @@ export class Transport {
     }
   }
 
+  #send<T>(options: RequestOptions, receive: Receive<T>): Promise<T> {
+    const observe = this.#observe;
+    if (!observe) return this.#exchange(options, receive);
+    const began = this.#clock.now();
+    let isAnswered = false;
+    const response = this.#exchange(options, (stream, status, headers) => {
+      isAnswered = true;
+      observe(options.method, status, this.#clock.now() - began);
+      return receive(stream, status, headers);
+    });
+    response.catch(() => isAnswered || observe(options.method, undefined, this.#clock.now() - began));
+    return response;
+  }
+
   /** `receive` runs inside the 'response' event, because an empty or reset stream can close before a promise resolves. */
-  async #send<T>(
-    options: RequestOptions,
-    receive: (stream: http2.ClientHttp2Stream, status: number, headers: http2.IncomingHttpHeaders) => Promise<T>,
-  ): Promise<T> {
+  async #exchange<T>(options: RequestOptions, receive: Receive<T>): Promise<T> {
     const { method, path, body: bytes, signal } = options;
     const token = typeof this.#config.token === 'function' ? await this.#config.token() : this.#config.token;
     signal?.throwIfAborted();

@@ -10,6 +10,8 @@ export interface ClientCertificatesOptions {
   /** --client-ca-file. If absent, every certificate that passed TLS verification is accepted. */
   readonly clients?: CaBundle;
   readonly frontProxies?: FrontProxies;
+  /** Gets the seconds until the certificate expires, for each request with one that TLS verified. */
+  readonly lifetimes?: { observe(seconds: number): void };
 }
 
 /** A handshake in progress during a CA rotation may have been verified against the old CAs. */
@@ -35,9 +37,11 @@ export class ClientCertificates {
   userOf({ headers, peerCertificate: shown, verified, connected }: Credentials): UserInfo | string | undefined {
     if (shown?.subject === undefined) return undefined;
     if (!verified) return UNTRUSTED;
-    const { clock, frontProxies } = this.#options;
+    const { clock, frontProxies, lifetimes } = this.#options;
     const now = clock.now();
-    if (now >= this.#endOf(shown)) return ENDED;
+    const end = this.#endOf(shown);
+    lifetimes?.observe((end - now) / 1000);
+    if (now >= end) return ENDED;
     const isProxy = frontProxies?.signed(shown, now) ?? false;
     const user = isProxy ? frontProxies?.user(headers, shown) : undefined;
     if (user) return user;

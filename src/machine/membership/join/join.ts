@@ -51,6 +51,8 @@ export interface JoinedNode {
   readonly serving: ServingIdentity;
   /** Requests a serving certificate for the node's new addresses. */
   setNodeIPs(ips: readonly string[]): void;
+  /** How many requests for each certificate have failed. */
+  renewalFailures(): { readonly client: number; readonly server: number };
   stop(): Promise<void>;
 }
 
@@ -211,6 +213,7 @@ export async function join(options: JoinOptions): Promise<JoinedNode> {
       },
     },
     setNodeIPs: (ips) => serving.setNames({ dns: [nodeName], ips }),
+    renewalFailures: () => ({ client: client.failures, server: serving.failures }),
     start(nodeClient) {
       asNode = nodeClient;
       serving.start();

@@ -115,6 +115,7 @@ test('retries with backoff after a denial', async () => {
   await clock.advance(2_000);
   expect(await answer('sign')).toBe(2);
   expect(manager.current).toBeDefined();
+  expect(manager.failures).toBe(1);
 });
 
 test('renew requests a new certificate at once', async () => {

@@ -72,6 +72,7 @@ export class CertificateManager {
   readonly #expired: KeyPair | undefined;
   #wake = new AbortController();
   #asked = false;
+  #failures = 0;
   #template: CertificateTemplate;
   /** Aborted when the names change. */
   #renamed = new AbortController();
@@ -98,6 +99,11 @@ export class CertificateManager {
   /** The latest certificate, even if it has expired. */
   get stored(): KeyPair | undefined {
     return this.#current ?? this.#expired;
+  }
+
+  /** How many requests have failed. */
+  get failures(): number {
+    return this.#failures;
   }
 
   /** Where certificate and key are stored, in PEM. */
@@ -182,6 +188,7 @@ export class CertificateManager {
         skewWait = Math.min(skewWait * 2, MAX_SLEEP_MS);
       } catch (error) {
         if (this.#stopped.signal.aborted) return;
+        this.#failures++;
         this.#log.warn({ err: error }, 'certificate request failed, retrying');
         if (!signal.aborted) await this.#sleep(pause);
         pause = Math.min(pause * 2, MAX_BACKOFF_MS);

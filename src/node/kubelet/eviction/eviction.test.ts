@@ -5,9 +5,11 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Pod, PodSpec } from '../../../kube/api/core/v1.gen.ts';
 import { FakeClock } from '../../../lib/async/clock.ts';
 import { silent } from '../../../lib/log.ts';
+import { metricsText } from '../../../lib/metrics.ts';
 import { kubeletConfig } from '../config/load.ts';
 import type { KubeletConfig } from '../config/settings.ts';
 import { container, pod } from '../container/fixtures.testing.ts';
+import { KubeletMetrics } from '../metrics/kubelet-metrics.ts';
 import { EvictionManager } from './manager.ts';
 import { evictionMessage, exceededStorageLimit, rank } from './ranking.ts';
 import { configuredThresholds, metThresholds, type Observations } from './thresholds.ts';
@@ -111,7 +113,7 @@ describe('ephemeral storage limits', () => {
       'Container c exceeded its local ephemeral storage limit "10Mi". ',
     ],
   ])('%s', (_, usage, volume, expected) => {
-    expect(exceededStorageLimit(limited, usage, new Map([['v', volume]]))).toBe(expected);
+    expect(exceededStorageLimit(limited, usage, new Map([['v', volume]]))?.message).toBe(expected);
   });
 
   it('are measured without following links', async () => {
@@ -137,6 +139,7 @@ describe('the manager', () => {
   let log: string[];
   let present: Set<string>;
   let manager: EvictionManager;
+  let metrics: KubeletMetrics;
   /** Bytes of disk by pod. Once it is set, reclaiming frees nothing. */
   let disk: Record<string, number> | undefined;
   const pods = [
@@ -148,7 +151,9 @@ describe('the manager', () => {
   function configure(fields: Partial<KubeletConfig>, whileMeasuring = () => {}) {
     clock = new FakeClock();
     [seen, log, present, disk] = [{}, [], new Set(['greedy']), undefined];
+    metrics = new KubeletMetrics(clock);
     manager = new EvictionManager({
+      metrics,
       config: kubeletConfig(fields),
       podsMemory: async () => seen['allocatableMemory.available'],
       clock,
@@ -187,6 +192,15 @@ describe('the manager', () => {
     present.clear();
     await clock.advance(10_000);
     expect(log.at(-1)).toBe('evict calm in 1 s');
+  });
+
+  it('counts evictions by signal, in series that exist before the first', async () => {
+    const series = 'kubelet_evictions{eviction_signal="memory.available"}';
+    expect(metricsText(metrics.kubelet)).toContain(`${series} 0\n`);
+    expect(metricsText(metrics.kubelet)).toContain('kubelet_evictions{eviction_signal="emptydirfs.limit"} 0\n');
+    seen = low;
+    await clock.advance(20_000);
+    expect(metricsText(metrics.kubelet)).toContain(`${series} 1\n`);
   });
 
   const available = (bytes: number) => ({ 'memory.available': { available: bytes, capacity: 4 * GIB } });

@@ -9,7 +9,16 @@ import { milliseconds } from '../config/setting.ts';
 import type { KubeletConfig } from '../config/settings.ts';
 import { isCritical, podDescription, podUid } from '../container/pod.ts';
 import type { Termination } from '../container/termination.ts';
-import { evictionMessage, exceededStorageLimit, freesDisk, hasStorageLimits, negligibleDisk, rank } from './ranking.ts';
+import type { KubeletMetrics } from '../metrics/kubelet-metrics.ts';
+import {
+  evictionMessage,
+  exceededStorageLimit,
+  freesDisk,
+  hasStorageLimits,
+  negligibleDisk,
+  rank,
+  storageLimitSignals,
+} from './ranking.ts';
 import {
   configuredThresholds,
   type MetThreshold,
@@ -26,6 +35,7 @@ export interface EvictionOptions {
   readonly clock: Clock;
   readonly log: Logger;
   readonly recorder: EventRecorder;
+  readonly metrics: Pick<KubeletMetrics, 'evicted'>;
   readonly node: { readonly kind: string; readonly name: string; readonly uid: string };
   readonly observe: () => Observations;
   /** Of all pods together; undefined unless they have a common limit. */
@@ -64,6 +74,9 @@ export class EvictionManager {
   constructor(options: EvictionOptions) {
     this.#options = options;
     this.#thresholds = configuredThresholds(options.config);
+    // rate() would miss an eviction that creates its series.
+    for (const signal of [...this.#thresholds.map(({ signal }) => signal), ...storageLimitSignals])
+      options.metrics.evicted(signal, 0);
   }
 
   start(): void {
@@ -135,7 +148,7 @@ export class EvictionManager {
     }
     this.#diskPeak = undefined;
     const message = evictionMessage(victim, usage.get(podUid(victim)), first);
-    this.#evict(victim, { message, disruption: message }, first.kind === 'soft');
+    this.#evict(victim, first.signal, { message, disruption: message }, first.kind === 'soft');
   }
 
   #isDiskFilling(shortage: MetThreshold): boolean {
@@ -162,20 +175,21 @@ export class EvictionManager {
       const used = usage.get(podUid(pod));
       const why = used && exceededStorageLimit(pod, used, used.emptyDirs);
       if (!why) continue;
-      this.#evict(pod, { message: why }, false);
+      this.#evict(pod, why.signal, { message: why.message }, false);
       evicted = true;
     }
     return evicted;
   }
 
-  #evict(pod: Pod, why: Pick<Termination, 'message' | 'disruption'>, isSoft: boolean): void {
-    const { clock, config, evict, log, recorder } = this.#options;
+  #evict(pod: Pod, signal: string, why: Pick<Termination, 'message' | 'disruption'>, isSoft: boolean): void {
+    const { clock, config, evict, log, metrics, recorder } = this.#options;
     const own = pod.spec.terminationGracePeriodSeconds ?? 0;
     const softGrace = config.evictionMaxPodGracePeriod < 0 ? own : Math.min(own, config.evictionMaxPodGracePeriod);
     const maxGraceSeconds = Math.max(HARD_GRACE_SECONDS, isSoft ? softGrace : 0);
     log.warn({ pod: podDescription(pod), message: why.message }, 'evicting a pod');
     recorder.event(pod, 'Warning', 'Evicted', why.message);
     this.#evicted = { uid: podUid(pod), isSoft, waitUntil: clock.now() + 1000 * maxGraceSeconds + CLEANUP_TIMEOUT_MS };
+    metrics.evicted(signal);
     evict(pod, { ...why, reason: 'Evicted', maxGraceSeconds });
   }
 }

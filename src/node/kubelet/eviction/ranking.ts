@@ -76,28 +76,34 @@ export function evictionMessage(pod: Pod, usage: PodUsage | undefined, shortage:
   return message;
 }
 
-/** The kubelet's message if a pod exceeds one of its storage limits. `emptyDirs` are bytes by volume. */
+/** The values of `eviction_signal` for a pod's own limits. */
+export const storageLimitSignals = ['emptydirfs.limit', 'ephemeralpodfs.limit', 'ephemeralcontainerfs.limit'] as const;
+
+/** The signal and the kubelet's message if a pod exceeds one of its storage limits. `emptyDirs` are bytes by volume. */
 export function exceededStorageLimit(
   pod: Pod,
   usage: PodUsage,
   emptyDirs: ReadonlyMap<string, number>,
-): string | undefined {
+): { readonly signal: (typeof storageLimitSignals)[number]; readonly message: string } | undefined {
   for (const { name, emptyDir } of pod.spec.volumes ?? []) {
     const limit = emptyDir?.sizeLimit;
     if (limit === undefined || quantityUnits(limit) <= 0) continue;
     if ((emptyDirs.get(name) ?? 0) > quantityUnits(limit)) {
-      return `Usage of EmptyDir volume ${JSON.stringify(name)} exceeds the limit ${JSON.stringify(limit)}. `;
+      const message = `Usage of EmptyDir volume ${JSON.stringify(name)} exceeds the limit ${JSON.stringify(limit)}. `;
+      return { signal: 'emptydirfs.limit', message };
     }
   }
   const whole = quantityOf(podTotals(pod.spec, 'limits'), 'ephemeral-storage');
   if (whole !== undefined && usage.disk > quantityUnits(whole)) {
-    return `Pod ephemeral local storage usage exceeds the total limit of containers ${whole}. `;
+    const message = `Pod ephemeral local storage usage exceeds the total limit of containers ${whole}. `;
+    return { signal: 'ephemeralpodfs.limit', message };
   }
   for (const { name, resources } of pod.spec.containers) {
     const limit = resources?.limits?.['ephemeral-storage'];
     const used = usage.containers.find((c) => c.name === name)?.disk ?? 0;
     if (limit === undefined || quantityUnits(limit) === 0 || used <= quantityUnits(limit)) continue;
-    return `Container ${name} exceeded its local ephemeral storage limit ${JSON.stringify(limit)}. `;
+    const message = `Container ${name} exceeded its local ephemeral storage limit ${JSON.stringify(limit)}. `;
+    return { signal: 'ephemeralcontainerfs.limit', message };
   }
   return undefined;
 }

@@ -62,6 +62,10 @@ export class KubeletMetrics {
     this.#count('started_user_namespaced_pods_errors_total', 'Failed starts with hostUsers: false.', '', times);
   }
 
+  evicted(signal: string, pods = 1): void {
+    this.#count('evictions', 'Evicted pods.', labelText({ eviction_signal: signal }), pods);
+  }
+
   relisted(startedAt: number): void {
     const now = this.#clock.now();
     this.#time('pleg_relist_duration_seconds', 'Duration of listing all pods in the runtime.', '', now - startedAt);

@@ -11,6 +11,7 @@ import type { Clock } from '../../../lib/async/clock.ts';
 import { mountsBelow } from '../../../lib/fs/mount-table.ts';
 import { podResources } from '../cgroups/resources.ts';
 import { podUid } from '../container/pod.ts';
+import { type VolumeMetrics, volumePlugin } from '../metrics/volume-metrics.ts';
 import { hostHasSeLinux } from '../util/selinux.ts';
 import { type Payload, writeAtomically } from './atomic-writer.ts';
 import { showInPodDirectory } from './claim-paths.ts';
@@ -59,6 +60,8 @@ export interface MountedVolume {
   /** The host keeps it from other pods, which could see a bind mount of it in the pod's directory. */
   readonly isHidden?: boolean;
   readonly unenforcedOptions?: readonly string[];
+  /** Kubernetes' name of its type, for metrics. */
+  readonly plugin?: string;
 }
 
 export interface SetUpOptions extends PayloadSources {
@@ -72,6 +75,7 @@ export interface SetUpOptions extends PayloadSources {
   readonly hostPathHooks: HostPathHooks | undefined;
   readonly localVolumesDir: string | undefined;
   readonly exclusive: ExclusiveVolumes;
+  readonly metrics: VolumeMetrics;
 }
 
 const PERMISSIONS = 0o777;
@@ -93,7 +97,15 @@ export class VolumeSetUp {
    * already uses it.
    */
   async setUp(pod: Pod, volume: Volume, signal: AbortSignal, isMounted: boolean): Promise<MountedVolume> {
-    if (volume.persistentVolumeClaim ?? volume.ephemeral) return this.#persistent(pod, volume, signal, isMounted);
+    const { client, metrics } = this.#options;
+    const bound =
+      (volume.persistentVolumeClaim ?? volume.ephemeral) && (await boundVolume(client, pod, volume, isMounted));
+    const plugin = volumePlugin(bound?.persistent.spec ?? volume);
+    const work = () => (bound ? this.#persistent(pod, volume, signal, bound) : this.#inline(pod, volume, signal));
+    return { ...(await metrics.time('mount', isMounted ? [] : [plugin], work)), plugin };
+  }
+
+  async #inline(pod: Pod, volume: Volume, signal: AbortSignal): Promise<MountedVolume> {
     const inline = inlineSource(pod, volume);
     if (inline) return this.#csi(pod, volume, inline, signal);
     try {
@@ -165,8 +177,12 @@ export class VolumeSetUp {
     return { path, readOnly: source.readOnly, isBlock: source.isBlock, refreshAt, group: undefined, relabel };
   }
 
-  async #persistent(pod: Pod, volume: Volume, signal: AbortSignal, isMounted: boolean): Promise<MountedVolume> {
-    const { claim, persistent } = await boundVolume(this.#options.client, pod, volume, isMounted);
+  async #persistent(
+    pod: Pod,
+    volume: Volume,
+    signal: AbortSignal,
+    { claim, persistent }: Awaited<ReturnType<typeof boundVolume>>,
+  ): Promise<MountedVolume> {
     await this.#options.exclusive.acquire(pod, claim, persistent);
     const { name, annotations } = persistent.metadata;
     const failed = (error: unknown): never => {

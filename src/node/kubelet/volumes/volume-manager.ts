@@ -9,9 +9,11 @@ import type { Clock, Timer } from '../../../lib/async/clock.ts';
 import { isError } from '../../../lib/errors/is-error.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import type { Logger } from '../../../lib/log.ts';
+import { Registry } from '../../../lib/metrics.ts';
 import { podDescription, podUid } from '../container/pod.ts';
 import { terminationLogsDir } from '../container/pod-files.ts';
 import type { NodeAllocatable } from '../env/downward-api.ts';
+import { VolumeMetrics } from '../metrics/volume-metrics.ts';
 import { PodCertificates } from './certificates/pod-certificates.ts';
 import { TrustBundles } from './certificates/trust-bundles.ts';
 import { hasDriverVolumes, sizedClaimDirs } from './claim-paths.ts';
@@ -39,6 +41,7 @@ export interface VolumeManagerOptions {
   readonly clock: Clock;
   readonly log: Logger;
   readonly random?: () => number;
+  readonly metrics?: Registry;
   /** Default: `systemMounter`. */
   readonly mounter?: Mounter;
   /** Absent if the node does not support CSI. */
@@ -98,6 +101,7 @@ class NodeVolumes implements VolumeManager {
   /** Pods whose teardown has begun. Nothing may be written to their directories. */
   readonly #tornDown = new Set<string>();
   readonly #exclusive: ExclusiveVolumes;
+  readonly #metrics: VolumeMetrics;
   #stopped = false;
 
   constructor(options: VolumeManagerOptions) {
@@ -126,7 +130,9 @@ class NodeVolumes implements VolumeManager {
     this.#sized = options.sized;
     this.#localVolumesDir = options.localVolumesDir;
     this.#exclusive = new ExclusiveVolumes(podsDir);
+    this.#metrics = new VolumeMetrics(options.metrics ?? new Registry(), clock);
     this.#setUp = new VolumeSetUp({
+      metrics: this.#metrics,
       client,
       podsDir,
       mounter,
@@ -221,12 +227,15 @@ class NodeVolumes implements VolumeManager {
     this.#trustBundles.forget(podUid);
     this.#certificates.forget(podUid);
     const podDir = join(this.#podsDir, podUid);
-    // subPath mounts refer to the volumes, so unmount them first.
-    await this.#mounter.unmount(join(podDir, 'volume-subpaths'));
-    await this.#csi?.unmount(podUid);
-    for (const dir of sizedClaimDirs(podDir)) await this.#mounter.unmount(dir);
-    await this.#sized?.unpublish(podUid);
-    await tearDown(this.#mounter, podDir, everything);
+    const plugins = [...(state?.mounted.values() ?? [])].flatMap(({ plugin }) => plugin ?? []);
+    await this.#metrics.time('unmount', plugins, async () => {
+      // subPath mounts refer to the volumes, so unmount them first.
+      await this.#mounter.unmount(join(podDir, 'volume-subpaths'));
+      await this.#csi?.unmount(podUid);
+      for (const dir of sizedClaimDirs(podDir)) await this.#mounter.unmount(dir);
+      await this.#sized?.unpublish(podUid);
+      await tearDown(this.#mounter, podDir, everything);
+    });
     this.#exclusive.release(podUid);
   }
 
