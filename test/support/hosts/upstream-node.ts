@@ -92,12 +92,12 @@ export class UpstreamNode {
   }
 
   /** Starts a containerd with the busybox image, and the kubelet. Returns when the node is ready and has routes to Skiff's pods. */
-  async join(): Promise<void> {
+  async join(config: object = {}, moreFlags = ''): Promise<void> {
     const host = this.#host;
     writeFileSync(join(host.dir, 'containerd.toml'), containerdConfig);
     await this.#start('containerd', 'containerd --config containerd.toml --log-level warn');
     await host.sh(`for image in busybox pause; do ctr -a ${SOCKET} -n k8s.io images import $image.tar; done`);
-    await this.startKubelet();
+    await this.startKubelet(config, moreFlags);
     await host.sh(
       'cat >/etc/upstream/cni/10-pods.conflist',
       JSON.stringify(cniConfig(await this.#podRange(this.name))),
@@ -108,7 +108,7 @@ export class UpstreamNode {
   }
 
   /** Starts only the kubelet, with a bootstrap token. `config` replaces fields of its KubeletConfiguration. */
-  async startKubelet(config: object = {}): Promise<void> {
+  async startKubelet(config: object = {}, moreFlags = ''): Promise<void> {
     const host = this.#host;
     writeFileSync(join(host.dir, 'kubelet.json'), JSON.stringify({ ...kubeletConfig, ...config }));
     const token = /--token (\S+)/.exec(await host.sh('skiff token create'))?.[1];
@@ -121,7 +121,14 @@ export class UpstreamNode {
     // Skiff's own node may use the standard directory.
     const directories = '--root-dir /var/lib/upstream/kubelet --cert-dir /var/lib/upstream/pki';
     const identity = `--hostname-override ${this.name} --node-ip ${this.address}`;
-    await this.#start('kubelet', `${bin}/kubelet --config kubelet.json ${credentials} ${directories} ${identity}`);
+    await this.#start(
+      'kubelet',
+      `${bin}/kubelet --config kubelet.json ${credentials} ${directories} ${identity} ${moreFlags}`,
+    );
+  }
+
+  async stopKubelet(): Promise<void> {
+    await this.#host.sh('pid=$(cat kubelet.pid); kill $pid; tail --pid=$pid --sleep-interval=0.1 -f /dev/null');
   }
 
   /** Starts kube-proxy in nftables mode, with the kubelet's credentials. */
@@ -133,7 +140,7 @@ export class UpstreamNode {
   }
 
   #start(name: string, command: string): Promise<string> {
-    return this.#host.sh(`setsid ${this.enter} ${command} >${name}.log 2>&1 &`);
+    return this.#host.sh(`setsid ${this.enter} ${command} >${name}.log 2>&1 & echo $! >${name}.pid`);
   }
 
   #podRange(node: string): Promise<string> {

@@ -87,7 +87,8 @@ export function nodeInfo(runtime: string, minor: Minor): NodeSystemInfo {
     bootID: readHostFile('/proc/sys/kernel/random/boot_id'),
     kernelVersion: release(),
     osImage: pretty ?? 'Unknown',
-    containerRuntimeVersion: runtime,
+    // Debian's suffix, as in 1.6.20~ds1, makes it no semantic version.
+    containerRuntimeVersion: runtime.replace(/~.*/, ''),
     kubeletVersion: gitVersion(minor),
     kubeProxyVersion: '',
     operatingSystem: 'linux',
