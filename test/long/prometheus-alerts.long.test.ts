@@ -58,6 +58,11 @@ describe.skipIf(unmet(whyNoChart, whyNoContainers(), whyNoKubectl()))("kube-prom
     const targets = [{ targets: addresses.map((ip) => `${ip}:10250`), labels: { metrics_path: '/metrics' } }];
     writeFileSync(join(dir, 'kubelets.json'), JSON.stringify(targets));
   };
+  function renewWorkerCertificates() {
+    for (const { paths } of cluster.workers)
+      for (const use of ['client', 'server'])
+        writeFileSync(join(paths.kubeletCertificates, `kubelet-${use}.rotate`), '');
+  }
   /** Makes the API server answer 500 to the creation of a resource. */
   const breakCreation = (group: string, resource: string) =>
     cluster.apply({
@@ -79,7 +84,7 @@ describe.skipIf(unmet(whyNoChart, whyNoContainers(), whyNoKubectl()))("kube-prom
     cluster = await SkiffCluster.create('alerts');
     dir = join(cluster.home, 'prometheus');
     unpackDebianPackage('prometheus', 'trixie', dir);
-    // Applies to nodes that join.
+    // Applies to a further node's certificates from their first renewal.
     await cluster.up('--server-flag', 'cluster-signing-duration=20h');
     await cluster.kubectl(['apply', '-f', '-'], fileOfGuide('monitoring.md', 'role.yaml'));
     await cluster.kubectl('create serviceaccount prometheus');
@@ -148,6 +153,7 @@ describe.skipIf(unmet(whyNoChart, whyNoContainers(), whyNoKubectl()))("kube-prom
 
   it("the expiry alerts notice a joined node's certificates of 20 hours", async () => {
     await cluster.skiffOutput('node', 'add', 'worker');
+    renewWorkerCertificates();
     const address = cluster.workers[0]?.addresses[0] ?? '';
     scrapeKubelets(cluster.namespace.address, address);
     for (const use of ['Client', 'Server'])
@@ -158,9 +164,7 @@ describe.skipIf(unmet(whyNoChart, whyNoContainers(), whyNoKubectl()))("kube-prom
 
   it('the renewal alerts notice failed certificate requests', async () => {
     await breakCreation('certificates.k8s.io', 'certificatesigningrequests');
-    for (const { paths } of cluster.workers)
-      for (const use of ['client', 'server'])
-        writeFileSync(join(paths.kubeletCertificates, `kubelet-${use}.rotate`), '');
+    renewWorkerCertificates();
     for (const use of ['Client', 'Server']) await expectAlert(`Kubelet${use}CertificateRenewalErrors`);
   });
 

@@ -21,7 +21,7 @@ const LABELS = '--node-labels disk=ssd';
 
 /** What differs between any two nodes, or between two versions. */
 const individual =
-  /^\.metadata\.(uid|resourceVersion|creationTimestamp|managedFields|generation)|^\.spec\.podCIDR|Time$|timeAdded$|kubeletVersion$|^\.status\.declaredFeatures/;
+  /^\.metadata\.(resourceVersion|creationTimestamp|managedFields|generation)|^\.spec\.podCIDR|\.uid$|Time$|timeAdded$|kubeletVersion$|^\.status\.declaredFeatures/;
 /** The built-in CSI driver, the server's role, and what Skiff detects where containerd 1 reports nothing. */
 const skiffOnly = /skiff\.dev\/|\/nodeid$|\/control-plane$|^\.status\.(runtimeHandlers|features)/;
 
