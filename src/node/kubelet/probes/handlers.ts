@@ -11,6 +11,7 @@ import { joinHostPort } from '../../../lib/net/ip.ts';
 import { loadProto } from '../../../lib/proto.ts';
 import { endpointOf, exchange, type RequestHeaders } from './http-exchange.ts';
 import type { HttpAnswer } from './http-response.ts';
+import { requestTarget } from './request-target.ts';
 
 /** `message` is for the Unhealthy event. */
 export interface ProbeOutcome {
@@ -78,8 +79,7 @@ export function httpGet(
   const host = action.host || podIP;
   if (!host) return Promise.resolve(NO_ADDRESS);
   const scheme = (action.scheme ?? 'HTTP').toLowerCase();
-  const path = action.path ?? '/';
-  const url = `${scheme}://${joinHostPort(host, port)}${path.startsWith('/') ? '' : '/'}${path}`;
+  const url = `${scheme}://${joinHostPort(host, port)}${requestTarget(action.path ?? '')}`;
   return fetchOnce(url, requestHeaders(action, userAgent), signal, 10);
 }
 
