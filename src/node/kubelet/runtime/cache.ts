@@ -1,4 +1,3 @@
-import { open } from 'node:fs/promises';
 import type { Backoff } from '../../../kube/client/backoff.ts';
 import type { Clock, Timer } from '../../../lib/async/clock.ts';
 import { jsonParse } from '../../../lib/json-parse.ts';
@@ -12,8 +11,8 @@ import { retryDelays } from '../../container-runtime/util/backoff.ts';
 import { milliCpuOfQuota, milliCpuOfShares } from '../cgroups/resources.ts';
 import { readStopAnnotations } from '../container/recorded-pod.ts';
 import type { RuntimeContainer, RuntimeContainerState, RuntimePod, RuntimeSandbox } from '../container/state.ts';
-import { readLogTail } from './log-tail.ts';
 import { OOM_KILLED } from './oom-kills.ts';
+import { terminationMessage } from './termination-message.ts';
 
 /** The relist is only a fallback; changes arrive as events. */
 const RELIST_INTERVAL_MS = 10_000;
@@ -21,10 +20,6 @@ const INITIAL_RESUBSCRIBE_MS = 500;
 const MAX_RESUBSCRIBE_MS = 4_000;
 /** Delays between polls of an exited container, until CRI reports the exit too. */
 const EXIT_POLL_DELAYS_MS = [5, 10, 20, 50, 100, 200, 400, 800, 1600];
-/** https://kubernetes.io/docs/tasks/debug/debug-application/determine-reason-pod-failure/ */
-const TERMINATION_MESSAGE_LENGTH = 4096;
-const FALLBACK_LENGTH = 2048;
-const FALLBACK_LINES = 80;
 
 export interface RuntimeCacheOptions {
   readonly cri: Pick<
@@ -412,30 +407,6 @@ function isolationOf(status: ContainerStatus): Pick<RuntimeContainer, 'user' | '
 
 function milliseconds(nanoseconds: string): number {
   return Number(BigInt(nanoseconds || '0') / 1_000_000n);
-}
-
-/** The termination log or, with FallbackToLogsOnError, the log tail of a failed container that wrote none. */
-async function terminationMessage(status: ContainerStatus): Promise<string> {
-  const file = status.annotations[annotations.terminationMessageFile];
-  const written = file ? await readHead(file, TERMINATION_MESSAGE_LENGTH) : '';
-  if (written) return written;
-  const policy = status.annotations[annotations.terminationMessagePolicy];
-  if (policy === 'FallbackToLogsOnError' && status.exitCode !== 0 && status.logPath) {
-    return readLogTail(status.logPath, FALLBACK_LINES, FALLBACK_LENGTH);
-  }
-  return status.message;
-}
-
-async function readHead(file: string, length: number): Promise<string> {
-  const handle = await open(file).catch(() => undefined);
-  if (!handle) return '';
-  try {
-    const buffer = Buffer.alloc(length);
-    const { bytesRead } = await handle.read(buffer, 0, length, 0);
-    return buffer.toString('utf8', 0, bytesRead);
-  } finally {
-    await handle.close();
-  }
 }
 
 /** Fields 1 (container_id) and 2 (id, in exits) of containerd's task events. */
