@@ -171,7 +171,8 @@ async function logs(options: ConnectorOptions, request: Request, located: Locate
   const path = located.server
     ? `${located.path}/log?${new URLSearchParams([...wanted, ['container', container]])}`
     : kubeletPath('containerLogs', pod, container, wanted);
-  const response = await sendUpstream(exchange, kubelet, 'GET', path, 0);
+  // Kubernetes' kubelet answers 406 to a client that accepts only JSON.
+  const response = await sendUpstream(exchange, kubelet, 'GET', path, 0, '*/*');
   // A member's error is a Status already.
   if (located.server && (response.statusCode ?? 0) >= 400)
     return relay(

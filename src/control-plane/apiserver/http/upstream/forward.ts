@@ -18,6 +18,7 @@ export async function sendUpstream(
   method: string,
   path: string,
   bodyLimit: number,
+  accept?: string,
 ): Promise<IncomingMessage> {
   const hasBody = method !== 'GET' && method !== 'HEAD';
   const body = hasBody ? await readBody(exchange, bodyLimit) : undefined;
@@ -25,6 +26,7 @@ export async function sendUpstream(
     Object.entries(forwardedHeaders(exchange, upstream)).filter(([name]) => !hopByHop.has(name)),
   );
   delete headers['content-length'];
+  if (accept) headers.accept = accept;
   if (body) headers['content-length'] = String(body.length);
   const { host, port, tls, tunnel } = upstream;
   const options = { host, port, tunnel, method, path, headers, signal: exchange.signal };
