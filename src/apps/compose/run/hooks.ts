@@ -1,4 +1,4 @@
-// A failed post_start hook kills its container, whose status then shows only an exit.
+// A failed post_start hook kills its container, which then looks like any other exit.
 import { events, type Pod } from '../../../kube/api/core/v1.gen.ts';
 import { objectName } from '../convert/manifest.ts';
 import type { Service } from '../model/types.ts';
@@ -15,7 +15,7 @@ export async function checkPostStart(
   const exits = pods.flatMap((pod) => {
     const status = process.postStart && containerStatusOf(pod, name);
     const exit = status && lastExit(status);
-    return exit ? { uid: pod.metadata.uid, startedAt: exit.startedAt ?? '' } : [];
+    return exit ? { uid: pod.metadata.uid, startedAt: exit.startedAt ?? '', message: exit.message } : [];
   });
   if (exits.length === 0) return;
   const { items } = await client
@@ -27,9 +27,10 @@ export async function checkPostStart(
       exits.some((exit) => exit.uid === uid && lastTimestamp >= exit.startedAt),
   );
   if (!failure) return;
-  const { message = '' } = failure;
-  const [, code, output] = /exited with (\d+): (.*?), message: /s.exec(message) ?? [];
+  // The event leaves out the hook's output.
+  const message = exits.find(({ uid }) => uid === failure.involvedObject.uid)?.message ?? failure.message ?? '';
+  const [, code, output] = /exited with (\d+)(?:: (.*?), message: |$)/s.exec(message) ?? [];
   throw new Error(
-    `${name} hook ${code ? `exited with status ${code}: ${output?.trim()}` : `failed: ${message}`}; correct its post_start`,
+    `${name} hook ${code ? `exited with status ${code}: ${output?.trim() ?? ''}` : `failed: ${message}`}; correct its post_start`,
   );
 }

@@ -20,7 +20,8 @@ const subscript = /^(metadata\.(?:labels|annotations))\['(.*)'\]$/s;
 export function metadataField(pod: Pod, fieldPath: string): string | undefined {
   const { name, namespace = '', uid = '', labels = {}, annotations = {} } = pod.metadata;
   const [, map, key = ''] = subscript.exec(fieldPath) ?? [];
-  if (map) return (map === 'metadata.labels' ? labels : annotations)[key] ?? '';
+  const entries = map === 'metadata.labels' ? labels : annotations;
+  if (map) return Object.hasOwn(entries, key) ? entries[key] : '';
   switch (fieldPath) {
     case 'metadata.name':
       return name;

@@ -64,13 +64,39 @@ beforeEach(async () => {
 afterEach(() => fixture[Symbol.asyncDispose]());
 
 const files: Record<string, string> = { 'v/good': "K='$(A)'", 'v/bad': 'K=secret' };
+const warnings: string[] = [];
 const addresses = {
   podIPs: ['10.1.0.5', 'fd00::5'],
   hostIPs: ['192.0.2.1'],
   readFile: async (volume: string, path: string) => files[`${volume}/${path}`],
+  warn: (message: string) => void warnings.push(message),
 };
 const run = async (container: Partial<Container>, spec: Partial<PodSpec> = {}) =>
   Object.fromEntries(await resolve(pod(container, { enableServiceLinks: false, ...spec }), 'main', addresses));
+
+describe('a Secret with binary data', () => {
+  beforeEach(async () => {
+    const data = { latin: Buffer.from([0x6b, 0xe9]).toString('base64'), nul: base64('a\0b'), text: base64('\ufeffé') };
+    await fixture.client.resource(secrets).create('shop', { metadata: { name: 'binary' }, data });
+  });
+
+  it.each(['latin', 'nul'])('refuses a reference to the key %s, without its value', (key) =>
+    expect(
+      run({ env: [{ name: 'X', valueFrom: { secretKeyRef: { name: 'binary', key, optional: true } } }] }),
+    ).rejects.toThrow(`couldn't use key ${key} in Secret shop/binary: a variable cannot hold binary data`),
+  );
+
+  it('gives envFrom only its text, and names the other keys', async () => {
+    expect(await run({ envFrom: [{ secretRef: { name: 'binary' } }] })).toEqual({ text: '\ufeffé' });
+    expect(warnings).toEqual([expect.stringContaining('envFrom skips keys latin, nul in Secret shop/binary')]);
+  });
+});
+
+it.each(["labels['constructor']", "annotations['toString']"])('gives an empty value for the missing %s', async (path) =>
+  expect(await run({ env: [{ name: 'X', valueFrom: { fieldRef: { fieldPath: `metadata.${path}` } } }] })).toEqual({
+    X: '',
+  }),
+);
 
 describe('fileKeyRef', () => {
   const from = (path: string, key: string, optional = false) => ({

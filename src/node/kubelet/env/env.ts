@@ -1,3 +1,4 @@
+import { isUtf8 } from 'node:buffer';
 import {
   type ConfigMap,
   configmaps,
@@ -29,6 +30,8 @@ export interface EnvOptions {
   readonly services: Pick<Informer<Service>, 'store' | 'synced'>;
   readonly allocatable: NodeAllocatable;
 }
+
+const MAX_NAMED_KEYS = 10;
 
 type Sources = Parameters<ResolveEnv>[2];
 
@@ -93,7 +96,14 @@ class Resolution {
         for (const [key, value] of Object.entries(found?.data ?? {})) env.set(prefix + key, value);
       } else if (secretRef) {
         const found = await this.#secret(secretRef.name ?? '', secretRef.optional ?? false);
-        for (const [key, value] of Object.entries(found?.data ?? {})) env.set(prefix + key, decode(value));
+        const skipped: string[] = [];
+        for (const [key, value] of Object.entries(found?.data ?? {})) {
+          const text = asVariable(value);
+          if (text === undefined) skipped.push(key);
+          else env.set(prefix + key, text);
+        }
+        // Secrets often hold a keystore beside their passwords, so this must not keep the container from starting.
+        if (skipped.length > 0) this.#sources.warn(`envFrom skips ${this.#binaryKeys(secretRef.name ?? '', skipped)}`);
       }
     }
     return env;
@@ -121,12 +131,19 @@ class Resolution {
       const { name = '', key, optional = false } = source.secretKeyRef;
       const found = await this.#secret(name, optional);
       const value = found?.data && Object.hasOwn(found.data, key) ? found.data[key] : undefined;
-      if (value !== undefined) return decode(value);
+      const text = value === undefined ? undefined : asVariable(value);
+      if (text !== undefined) return text;
+      if (value !== undefined) throw new ContainerConfigError(`couldn't use ${this.#binaryKeys(name, [key])}`);
       if (optional) return undefined;
       throw new ContainerConfigError(`couldn't find key ${key} in Secret ${namespace}/${name}`);
     }
     if (source.fileKeyRef) return this.#fromFile(source.fileKeyRef);
     throw new ContainerConfigError(`unsupported environment variable source: ${Object.keys(source).join(', ')}`);
+  }
+
+  #binaryKeys(secret: string, keys: readonly string[]): string {
+    const named = `${keys.length > 1 ? 'keys' : 'key'} ${keys.slice(0, MAX_NAMED_KEYS).join(', ')}`;
+    return `${named} in Secret ${this.#pod.metadata.namespace}/${secret}: a variable cannot hold binary data; mount it as a file, or store it in base64`;
   }
 
   async #fromFile({ volumeName, path, key, optional }: FileKeySelector): Promise<string | undefined> {
@@ -195,5 +212,8 @@ async function once<T>(
   return found;
 }
 
-/** Variables are strings, so bytes that are not UTF-8 are not preserved. */
-const decode = (base64: string): string => Buffer.from(base64, 'base64').toString('utf8');
+/** Undefined for bytes that would not arrive unchanged: the runtime's spec is JSON, and a NUL ends a variable. */
+function asVariable(base64: string): string | undefined {
+  const bytes = Buffer.from(base64, 'base64');
+  return isUtf8(bytes) && !bytes.includes(0) ? bytes.toString() : undefined;
+}

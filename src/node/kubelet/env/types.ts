@@ -10,6 +10,8 @@ export type ResolveEnv = (
     readonly hostIPs: readonly string[];
     /** Reads a file in one of the pod's volumes; undefined if there is none. */
     readonly readFile: (volume: string, path: string) => Promise<string | undefined>;
+    /** Reports variables that are left out. */
+    readonly warn: (message: string) => void;
   },
 ) => Promise<ReadonlyMap<string, string>>;
 

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { chmod, mkdir, readdir, rm, writeFile } from 'node:fs/promises';
+import { appendFile, chmod, mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ULIMIT_CAPPED_REASON } from '../../../kube/api/contracts/container-options.ts';
 import type { Pod } from '../../../kube/api/core/v1.gen.ts';
@@ -27,7 +27,7 @@ import { carryLayer, carryLog, layerOf } from './carry-over.ts';
 import { containerConfig, podFileMount } from './container-config.ts';
 import type { CpuPlacement, NodeMemory } from './container-resources.ts';
 import { deferredCommand, IDLE_PROGRAM, writeIdleProgram } from './deferred-command.ts';
-import { runHook } from './hooks.ts';
+import { hookEvent, runHook } from './hooks.ts';
 import { writeHostsFile } from './hosts-file.ts';
 import type { PodIsolation } from './isolation.ts';
 import type { NetworkPolicyHooks } from './network-policy-hooks.ts';
@@ -169,7 +169,7 @@ export class Executor {
       const message = `The container runtime may drop the mount options ${volumes.unenforcedOptions.join(', ')}; do not rely on them`;
       recorder.event(pod, 'Warning', 'MountOptionsNotEnforced', message);
     }
-    await this.#postStart(request, id);
+    await this.#postStart(request, id, config.annotations[annotations.terminationMessageFile]);
   }
 
   /** The status names the image by a digest, which a later load may have removed. The list has its ID. */
@@ -230,7 +230,9 @@ export class Executor {
     await checkRequiredMounts(pod, container, () => this.#options.cri.imageConfiguration(image.id));
     const earlier = findContainer(runtime, container.name);
     const logs = join(podLogDir(settings.logDir, pod), container.name);
-    const env = await resolveEnv(pod, container.name, { podIPs, hostIPs: hostIPs(), readFile: volumes.readFile });
+    const warn = (message: string) =>
+      this.#recordEvent(pod, container.name, 'Warning', 'InvalidEnvironmentVariable', message);
+    const env = await resolveEnv(pod, container.name, { podIPs, hostIPs: hostIPs(), readFile: volumes.readFile, warn });
     const edits = await untilAborted(deviceEdits(pod, container.name, signal), signal);
     const { mounts, devices, warnings = [] } = await volumes.mountsFor(container.name, env);
     for (const warning of warnings) this.#recordEvent(pod, container.name, 'Warning', 'MountPointMissing', warning);
@@ -266,7 +268,11 @@ export class Executor {
     return { config: applyEdits({ ...annotated, ...deferred }, edits), rroPaths: rro.paths };
   }
 
-  async #postStart({ pod, container, podIPs, signal }: ContainerStart, id: string): Promise<void> {
+  async #postStart(
+    { pod, container, podIPs, signal }: ContainerStart,
+    id: string,
+    messageFile: string | undefined,
+  ): Promise<void> {
     const { clock, cri, terminator } = this.#options;
     const hook = container.lifecycle?.postStart;
     if (!hook) return;
@@ -285,7 +291,9 @@ export class Executor {
     } catch (error) {
       if (signal.aborted) throw error;
       const [reason, message] = ['FailedPostStartHook', messageOf(error)] as const;
-      this.#recordEvent(pod, container.name, 'Warning', reason, message);
+      this.#recordEvent(pod, container.name, 'Warning', reason, hookEvent('PostStartHook', error));
+      // The waiting state has the hook's output only until the next start, and never if there is none.
+      if (messageFile) await appendFile(messageFile, message).catch(() => {});
       await terminator.kill(pod, { container, id, message: reason, reason }, podIPs);
       throw new StartError('PostStartHookError', message);
     }

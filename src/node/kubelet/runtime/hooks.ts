@@ -2,7 +2,6 @@ import type { HTTPGetAction, LifecycleHandler, Pod } from '../../../kube/api/cor
 import type { AnyContainer } from '../../../kube/api/helpers/pod-containers.ts';
 import type { ClusterVersion } from '../../../kube/client/cluster-version.ts';
 import type { Clock } from '../../../lib/async/clock.ts';
-import { isError } from '../../../lib/errors/is-error.ts';
 import { baselineMinor, minorVersion } from '../../../lib/kubernetes-version.ts';
 import type { CriClient } from '../../container-runtime/cri/client.ts';
 import { rpcMessage } from '../../container-runtime/util/grpc.ts';
@@ -25,37 +24,43 @@ const MAX_OUTPUT_BYTES = 2048;
 
 const tail = (output: Buffer) => output.subarray(-MAX_OUTPUT_BYTES).toString();
 
-/**
- * Runs a postStart or preStop handler. Rejects with the message for the FailedPostStartHook or FailedPreStopHook event.
- * https://kubernetes.io/docs/concepts/containers/container-lifecycle-hooks/
- */
+/** The message has the command and its output, or the URL. `summary` has nothing that could be a secret. */
+class HookError extends Error {
+  readonly summary: string;
+
+  constructor(summary: string, message = summary) {
+    super(message);
+    this.summary = summary;
+  }
+}
+
+/** The message of a failed hook's event. More people and log collectors read events than pods. */
+export const hookEvent = (hook: 'PostStartHook' | 'PreStopHook', error: unknown): string =>
+  `${hook} failed: ${error instanceof HookError ? error.summary : 'it did not end in time'}`;
+
+/** Runs a postStart or preStop handler. https://kubernetes.io/docs/concepts/containers/container-lifecycle-hooks/ */
 export async function runHook(handler: LifecycleHandler, context: HookContext): Promise<void> {
   const { cri, clock, pod, container, containerId } = context;
+  const failure = (summary: string, hook: string, error: string, output = '') => {
+    const where = `for Container ${JSON.stringify(container.name)} in Pod ${JSON.stringify(podDescription(pod))}`;
+    return new HookError(summary, `${hook} ${where} failed - error: ${error}, message: ${JSON.stringify(output)}`);
+  };
   if (handler.exec) {
     const command = handler.exec.command ?? [];
-    const quoted = `[${command.join(' ')}]`;
-    const where = `Exec lifecycle hook (${quoted}) for Container ${JSON.stringify(container.name)} in Pod ${JSON.stringify(podDescription(pod))} failed`;
-    try {
-      const { exitCode, stdout, stderr } = await cri.execSync(containerId, command, 0);
-      if (exitCode === 0) return;
-      const output = tail(Buffer.concat([stdout, stderr]));
-      throw new Error(
-        `${where} - error: command '${command.join(' ')}' exited with ${exitCode}: ${tail(stderr)}, message: ${JSON.stringify(output)}`,
-      );
-    } catch (error) {
-      if (isError(error) && error.message.startsWith(where)) throw error;
-      throw new Error(`${where} - error: ${rpcMessage(error)}, message: ""`);
-    }
+    const hook = `Exec lifecycle hook ([${command.join(' ')}])`;
+    const { exitCode, stdout, stderr } = await cri.execSync(containerId, command, 0).catch((error: unknown) => {
+      throw failure('its command could not be run', hook, rpcMessage(error));
+    });
+    if (exitCode === 0) return;
+    const error = `command '${command.join(' ')}' exited with ${exitCode}: ${tail(stderr)}`;
+    throw failure(`its command exited with ${exitCode}`, hook, error, tail(Buffer.concat([stdout, stderr])));
   }
   if (handler.httpGet) {
-    const failure = await httpHookFailure(handler.httpGet, context);
-    if (failure === undefined) return;
-    const path = handler.httpGet.path ?? '';
-    throw new Error(
-      `HTTP lifecycle hook (${path}) for Container ${JSON.stringify(container.name)} in Pod ${JSON.stringify(podDescription(pod))} failed - error: ${failure}, message: ""`,
-    );
+    const error = await httpHookFailure(handler.httpGet, context);
+    if (error === undefined) return;
+    throw failure('its request got no response', `HTTP lifecycle hook (${handler.httpGet.path ?? ''})`, error);
   }
-  if (handler.tcpSocket) throw new Error('tcpSocket lifecycle hooks are not supported; use exec, httpGet or sleep');
+  if (handler.tcpSocket) throw new HookError('tcpSocket lifecycle hooks are not supported; use exec, httpGet or sleep');
   if (handler.sleep) await clock.sleep(handler.sleep.seconds * 1000, context.signal);
 }
 

@@ -91,3 +91,32 @@ it('runs the hooks ahead of the kill, once for each instance', async () => {
     `13s ${next.containers[0]?.id} grace 5`,
   ]);
 });
+
+it.each([
+  [
+    'fails',
+    async () => ({ exitCode: 3, stdout: Buffer.from('secret'), stderr: Buffer.from('secret') }),
+    'its command exited with 3',
+  ],
+  ['cannot be run', () => Promise.reject(new Error('exec: "secret": not found')), 'its command could not be run'],
+  ['outlasts the grace period', () => new Promise<never>(() => {}), 'it did not end in time'],
+])('reports a preStop hook that %s, without its command or output', async (_, execSync, why) => {
+  const clock = new FakeClock(START);
+  const warnings: string[] = [];
+  const done = async () => {};
+  const terminator = new Terminator({
+    cri: { execSync, signalContainer: done, stopContainer: done, stopPodSandbox: done },
+    clock,
+    recorder: {
+      event: (_, type, reason, message) => void (type === 'Warning' && warnings.push(`${reason}: ${message}`)),
+    },
+    hostIPs: () => [],
+  });
+  const main = container('main', { lifecycle: { preStop: { exec: { command: ['login', 'secret'] } } } });
+  void terminator.killPod(
+    pod({ containers: [main], terminationGracePeriodSeconds: 8 }),
+    runtime([instance(main, 'running')]),
+  );
+  await clock.advance(60_000);
+  expect(warnings).toEqual([`FailedPreStopHook: PreStopHook failed: ${why}`]);
+});

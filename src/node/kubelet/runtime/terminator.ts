@@ -5,6 +5,7 @@ import { type AnyContainer, isSidecar } from '../../../kube/api/helpers/pod-cont
 import type { ClusterVersion } from '../../../kube/client/cluster-version.ts';
 import type { EventRecorder } from '../../../kube/client/recorder.ts';
 import type { Clock } from '../../../lib/async/clock.ts';
+import { untilAborted } from '../../../lib/async/until-aborted.ts';
 import { getOrCreate } from '../../../lib/collections/get-or-create.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import { type CriClient, isCriNotFound } from '../../container-runtime/cri/client.ts';
@@ -12,7 +13,7 @@ import type { ContainerToKill } from '../container/actions.ts';
 import { containerReference, containerSpec, podUid } from '../container/pod.ts';
 import type { RuntimeContainer, RuntimePod } from '../container/state.ts';
 import { MINIMUM_GRACE } from '../container/termination.ts';
-import { runHook } from './hooks.ts';
+import { hookEvent, runHook } from './hooks.ts';
 
 export interface TerminatorOptions {
   readonly cri: Pick<CriClient, 'execSync' | 'signalContainer' | 'stopContainer' | 'stopPodSandbox'>;
@@ -87,9 +88,16 @@ export class Terminator {
     const { clock, cri, recorder, version } = this.#options;
     if (!container?.lifecycle?.preStop || controlOf(pod, container.name)?.preStopDone === containerId) return;
     const context = { cri, clock, pod, container, containerId, podIP, signal, version };
-    await runHook(container.lifecycle.preStop, context).catch((error: unknown) => {
-      if (!signal.aborted)
-        recorder.event(containerReference(pod, container.name), 'Warning', 'FailedPreStopHook', messageOf(error));
+    const hook = container.lifecycle.preStop;
+    await untilAborted(runHook(hook, context), signal).catch((error: unknown) => {
+      // A sleep may be meant to take the whole grace period.
+      if (hook.sleep) return;
+      recorder.event(
+        containerReference(pod, container.name),
+        'Warning',
+        'FailedPreStopHook',
+        hookEvent('PreStopHook', error),
+      );
     });
   }
 

@@ -1,3 +1,4 @@
+import { isUtf8 } from 'node:buffer';
 import { constants, createReadStream } from 'node:fs';
 import { chmod, type FileHandle, mkdir, open, realpath, writeFile } from 'node:fs/promises';
 import { basename, dirname, join, relative, sep } from 'node:path';
@@ -86,6 +87,7 @@ export async function readFileWithin(volume: string, path: string, maxBytes: num
     if (!(await handle.stat()).isFile()) throw new Error('it is not a regular file');
     const content = await buffer(createReadStream(`/proc/self/fd/${handle.fd}`, { end: maxBytes }));
     if (content.length > maxBytes) throw new Error(`it is larger than ${maxBytes} bytes`);
+    if (!isUtf8(content)) throw new Error('it is not UTF-8 text');
     return content.toString();
   } finally {
     await handle.close();
