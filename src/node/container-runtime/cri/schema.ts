@@ -105,7 +105,7 @@ message PodSandbox {
 }
 message ListPodSandboxResponse { repeated PodSandbox items = 1; }
 
-message ImageSpec { string image = 1; map<string, string> annotations = 2; }
+message ImageSpec { string image = 1; map<string, string> annotations = 2; string user_specified_image = 18; }
 message Mount {
   string container_path = 1; string host_path = 2; bool readonly = 3; bool selinux_relabel = 4;
   MountPropagation propagation = 5; repeated IDMapping uid_mappings = 6; repeated IDMapping gid_mappings = 7;

@@ -131,7 +131,11 @@ export interface LinuxContainerResources {
 
 export interface ContainerConfig {
   readonly metadata: { readonly name: string; readonly attempt: number };
-  readonly image: { readonly image: string; readonly annotations?: Readonly<Record<string, string>> };
+  readonly image: {
+    readonly image: string;
+    readonly annotations?: Readonly<Record<string, string>>;
+    readonly userSpecifiedImage?: string | undefined;
+  };
   readonly command: readonly string[];
   readonly args: readonly string[];
   readonly workingDir: string;

@@ -8,6 +8,8 @@ export async function pullSecrets(client: Client, recorder: EventRecorder, pod: 
   const found: Secret[] = [];
   const missing: string[] = [];
   for (const { name = '' } of pod.spec.imagePullSecrets ?? []) {
+    // Charts often render an entry without a name.
+    if (name === '') continue;
     try {
       found.push(await client.resource(secrets).get(pod.metadata.namespace ?? '', name));
     } catch {

@@ -71,7 +71,7 @@ export function containerConfig(input: ContainerInput): ContainerConfig {
   return {
     metadata: { name: container.name, attempt: restartCount },
     // By ID, in case the tag moves meanwhile.
-    image: { image: image.id },
+    image: { image: image.id, userSpecifiedImage: container.image },
     command: (container.command ?? []).map(text),
     args: (container.args ?? []).map(text),
     workingDir: container.workingDir ?? '',

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import type { Pod, SeccompProfile } from '../../../kube/api/core/v1.gen.ts';
 import { isSidecar } from '../../../kube/api/helpers/pod-containers.ts';
+import { podTotals } from '../../../kube/api/helpers/pod-resources.ts';
 import { dottedSysctl } from '../../../kube/api/helpers/sysctls.ts';
 import { quantityMillis, quantityUnits } from '../../../kube/schema/scalars/quantity.ts';
 import { annotations, podLabels } from '../../container-runtime/cri/labels.ts';
@@ -11,12 +12,14 @@ import type {
   PodSandboxConfig,
   SecurityProfile,
 } from '../../container-runtime/cri/types.ts';
-import { cpuQuota, cpuShares, type PodResources, podResources } from '../cgroups/resources.ts';
+import { cpuQuota, cpuShares } from '../cgroups/resources.ts';
 import { podUid } from '../container/pod.ts';
 import { ContainerConfigError } from '../env/types.ts';
 import { type DnsSettings, dnsConfig } from './dns.ts';
 import { podHostname } from './hosts-file.ts';
 import type { PodIsolation } from './isolation.ts';
+
+type Amounts = Readonly<Record<string, string>>;
 
 export interface SandboxSettings extends DnsSettings {
   readonly logDir: string;
@@ -49,6 +52,7 @@ export async function sandboxConfig(
   const { hostname, domain } = podHostname(pod, settings.clusterDomain);
   const fqdn = pod.spec.setHostnameAsFQDN && domain ? `${hostname}.${domain}` : hostname;
   const uid = podUid(pod);
+  const { overhead, ...withoutOverhead } = pod.spec;
   return {
     metadata: { name: pod.metadata.name, namespace: pod.metadata.namespace ?? '', uid, attempt },
     // A hostNetwork pod shares the host's hostname, which must not be set.
@@ -84,26 +88,23 @@ export async function sandboxConfig(
         supplementalGroupsPolicy: security.supplementalGroupsPolicy,
         selinuxOptions: security.seLinuxOptions,
         privileged,
-        seccomp: privileged ? { profileType: 'Unconfined' } : { profileType: 'RuntimeDefault' },
+        seccomp: { profileType: 'RuntimeDefault' },
       },
-      resources: sandboxResources(podResources({ ...pod, spec: { ...pod.spec, overhead: undefined } })),
-      overhead: sandboxResources(overheadOf(pod)),
+      resources: sandboxResources(podTotals(withoutOverhead, 'requests'), podTotals(withoutOverhead, 'limits')),
+      overhead: overhead ? sandboxResources(overhead, overhead) : {},
       sysctls: Object.fromEntries((security.sysctls ?? []).map(({ name, value }) => [dottedSysctl(name), value])),
     },
   };
 }
 
-function overheadOf({ spec: { overhead = {} } }: Pod): PodResources {
-  const [cpu, memory] = [quantityMillis(overhead.cpu), quantityUnits(overhead.memory)];
-  return { cpuRequest: cpu, cpuLimit: cpu, memoryRequest: memory, memoryLimit: memory };
-}
-
-function sandboxResources({ cpuRequest, cpuLimit, memoryLimit }: PodResources): LinuxContainerResources {
-  const { quota, period } = cpuQuota(cpuLimit ?? 0);
+/** Runtimes such as Kata size a virtual machine by these. Unlike in the pod's cgroup, a limit need not be on every container. */
+function sandboxResources(requests: Amounts, limits: Amounts): LinuxContainerResources {
+  const cpuLimit = quantityMillis(limits.cpu);
+  const { quota, period } = cpuQuota(cpuLimit);
   return {
-    cpuShares: cpuShares(cpuRequest),
-    ...(cpuLimit && { cpuQuota: quota, cpuPeriod: period }),
-    memoryLimitInBytes: memoryLimit,
+    cpuShares: cpuShares(requests.cpu === undefined ? cpuLimit : quantityMillis(requests.cpu)),
+    ...(cpuLimit > 0 && { cpuQuota: quota, cpuPeriod: period }),
+    memoryLimitInBytes: quantityUnits(limits.memory),
   };
 }
 

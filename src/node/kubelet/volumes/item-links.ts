@@ -45,7 +45,8 @@ export async function makeMountPoint(volume: string, names: readonly string[], i
       return rename(join(volume, NEW_FILE), path);
     }
     if (found) await unlink(path);
-    await makeDirectories(path, 0o755);
+    // With an fsGroup, every directory of the volume is setgid.
+    await makeDirectories(path, 0o755 | ((await lstat(volume)).mode & 0o2000));
     await linkItems(volume, parts);
   }
 }
