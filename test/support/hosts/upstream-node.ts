@@ -7,14 +7,15 @@ import type { PrivateHost } from './private-host.ts';
 import { busyboxImage } from './workloads/busybox-image.ts';
 
 /** A directory with Kubernetes' kubelet and kube-proxy, such as the bin of conda-forge's kubernetes-node. */
-const bin = process.env.KUBERNETES_NODE_BIN ?? '';
+const bin = () => process.env.KUBERNETES_NODE_BIN ?? '';
 
 export function whyNoUpstreamNode(): string | undefined {
-  const found = bin !== '' && ['kubelet', 'kube-proxy'].every((name) => existsSync(join(bin, name)));
+  const found = bin() !== '' && ['kubelet', 'kube-proxy'].every((name) => existsSync(join(bin(), name)));
   return found ? undefined : 'no kubelet and kube-proxy in $KUBERNETES_NODE_BIN';
 }
 
 const HOST_IP = '192.168.77.2';
+const onRouter = { name: 'upstream', address: '192.168.77.1', enter: 'nsenter --net=/run/netns/router' };
 const SOCKET = '/run/upstream/containerd.sock';
 
 /** The kubelet insists on these, and they belong to the whole machine: it is shown files with the values instead. */
@@ -69,18 +70,21 @@ const cniConfig = (subnet: string) => ({
  * of the host's router, write kubelet.log and kube-proxy.log in its directory, and end with the host.
  */
 export class UpstreamNode {
-  readonly name = 'upstream';
-  readonly address = '192.168.77.1';
+  readonly name: string;
+  readonly address: string;
   /** Runs the command that follows it in the node's network namespace. */
-  readonly enter = 'nsenter --net=/run/netns/router';
+  readonly enter: string;
   readonly #host: PrivateHost;
 
-  private constructor(host: PrivateHost) {
+  private constructor(host: PrivateHost, { name, address, enter }: typeof onRouter) {
+    this.name = name;
+    this.address = address;
+    this.enter = enter;
     this.#host = host;
   }
 
   /** Call it before `skiff up`. It leaves busybox.tar in the host's directory, for `skiff image load`. */
-  static async prepare(host: PrivateHost): Promise<UpstreamNode> {
+  static async prepare(host: PrivateHost, place = onRouter): Promise<UpstreamNode> {
     const image = await busyboxImage();
     writeFileSync(join(host.dir, 'busybox.tar'), readFileSync(image));
     rmSync(dirname(image), { recursive: true });
@@ -88,7 +92,7 @@ export class UpstreamNode {
     for (const [name, value] of Object.entries(kernelSettings))
       await host.sh(`file=$(mktemp -p .); echo ${value} >$file; mount --bind $file /proc/sys/${name}`);
     await host.sh('mount -t tmpfs tmpfs /var/log; mkdir -p /etc/upstream/cni /var/lib/upstream/logs');
-    return new UpstreamNode(host);
+    return new UpstreamNode(host, place);
   }
 
   /** Starts a containerd with the busybox image, and the kubelet. Returns when the node is ready and has routes to Skiff's pods. */
@@ -123,7 +127,7 @@ export class UpstreamNode {
     const identity = `--hostname-override ${this.name} --node-ip ${this.address}`;
     await this.#start(
       'kubelet',
-      `${bin}/kubelet --config kubelet.json ${credentials} ${directories} ${identity} ${moreFlags}`,
+      `${bin()}/kubelet --config kubelet.json ${credentials} ${directories} ${identity} ${moreFlags}`,
     );
   }
 
@@ -136,7 +140,7 @@ export class UpstreamNode {
     // --conntrack-max-per-core would change a limit of the whole machine.
     const flags = '--proxy-mode=nftables --cluster-cidr=10.244.0.0/16 --conntrack-max-per-core=0 --oom-score-adj=0';
     const identity = `--kubeconfig kubelet.kubeconfig --hostname-override ${this.name}`;
-    await this.#start('kube-proxy', `${bin}/kube-proxy ${identity} ${flags} ${moreFlags}`);
+    await this.#start('kube-proxy', `${bin()}/kube-proxy ${identity} ${flags} ${moreFlags}`);
   }
 
   #start(name: string, command: string): Promise<string> {
