@@ -2,6 +2,7 @@
 
 import { type Pod, pods } from '../../src/kube/api/core/v1.gen.ts';
 import { amountOf, podRequests } from '../../src/kube/api/helpers/resource-amounts.ts';
+import { resourceclaims } from '../../src/kube/api/resource/v1.gen.ts';
 import type { Difference } from './compare.ts';
 import { REPUSHED_IMAGE } from './generate/nodes.ts';
 import { balancedResourcesOf, type Profile } from './generate/profiles.ts';
@@ -42,6 +43,14 @@ function claimsListedTwice(pod: Pod | undefined): string[] {
   return names.filter((name, i) => names.indexOf(name) < i).map((name) => `${pod?.metadata.namespace}/${name}`);
 }
 
+const hasLaterAlternativeForAll = (pod: Pod | undefined, mirror: Mirror): boolean =>
+  (pod?.spec.resourceClaims ?? [])
+    .flatMap(
+      ({ resourceClaimName }) => mirror.get(resourceclaims, `${pod?.metadata.namespace}/${resourceClaimName}`) ?? [],
+    )
+    .flatMap(({ spec }) => spec.devices.requests ?? [])
+    .some(({ firstAvailable = [] }) => firstAvailable.slice(1).some(({ allocationMode }) => allocationMode === 'All'));
+
 /** Skiff's amounts stop at the largest safe integer. */
 function overflows(pod: Pod | undefined): boolean {
   const requests = pod && podRequests(pod);
@@ -71,6 +80,12 @@ export const known: readonly Known[] = [
     reason: 'a preferred node affinity term that cannot be parsed matches no node, and is no error',
     diverges: true,
     matches: ({ peer }) => /PreScore plugin "NodeAffinity".* Invalid value/.test(peer),
+  },
+  {
+    reason: '1.34 returns to the first alternative after one device of a later one that asks for all',
+    diverges: true,
+    matches: (difference, context) =>
+      difference.about === 'fact pod' && hasLaterAlternativeForAll(podOf(difference, context), context.mirror),
   },
   {
     reason: '1.34 does not score nodes by the alternatives of firstAvailable',
