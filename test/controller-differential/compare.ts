@@ -58,7 +58,7 @@ function judge(recording: Recording, outcomes: Played['outcomes']): Verdict {
     const context = {
       peer,
       skiff: skiff ?? peer,
-      sinceTakeover: from ? sequence.rounds.slice(sequence.handover + 1, round).flat() : [],
+      sinceTakeover: from ? sequence.rounds.slice(sequence.handover + 1, round + 1).flat() : [],
       steps: sequence.rounds[round] ?? [],
       history: sequence.rounds.slice(0, round + 1).flat(),
     };

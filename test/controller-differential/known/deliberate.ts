@@ -32,6 +32,28 @@ export const deliberate: readonly KnownDifference[] = [
     },
   },
   {
+    reason:
+      "A parallel StatefulSet applies its Delete policy to each pod's claims, also while an orphan is in its way.",
+    diverges: true,
+    matches: ({ subject, path, peer: missing }, { peer }) =>
+      subject.startsWith('PersistentVolumeClaim/') &&
+      path === '.metadata.ownerReferences' &&
+      missing === undefined &&
+      mentions(peer, 'StatefulSet/web', '"whenDeleted":"Delete"') &&
+      mentions(peer, 'StatefulSet/web', '"Parallel"') &&
+      ofKind(peer, 'Pod').some((pod) => !mentions(peer, pod, 'ownerReferences')),
+  },
+  {
+    reason: "A StatefulSet replaces a pending pod's deleted claim at once, without waiting for another change.",
+    diverges: true,
+    matches: ({ subject, path, peer: missing }, { peer, steps }) =>
+      subject.startsWith('PersistentVolumeClaim/data-') &&
+      path === '' &&
+      missing === undefined &&
+      at(peer, `Pod/${subject.replace(/.*data-/, '')}`, 'status', 'phase') === 'Pending' &&
+      steps.some((step) => step.do === 'delete' && step.target.kind === 'PersistentVolumeClaim'),
+  },
+  {
     reason: 'A revision is reused if its template differs only in how an earlier version wrote it.',
     diverges: true,
     matches: ({ subject }, { peer, skiff }) =>
@@ -49,8 +71,9 @@ export const deliberate: readonly KnownDifference[] = [
   {
     reason: "A revision that Skiff creates again has another hash, which the peer's pods do not have.",
     diverges: true,
-    matches: ({ subject, skiff: missing }, { peer, steps, sinceTakeover }) =>
-      (steps.some((step) => step.do === 'create' && step.kind === 'DaemonSet') ||
+    matches: ({ subject, path, skiff: missing }, { peer, steps, sinceTakeover }) =>
+      (path === '.status.updatedNumberScheduled' ||
+        steps.some((step) => step.do === 'create' && step.kind === 'DaemonSet') ||
         (subject.startsWith('ControllerRevision/') && missing === undefined && 'DaemonSet/web' in peer.objects)) &&
       sinceTakeover.some((step) => step.do === 'delete' && step.target.kind === 'ControllerRevision'),
   },
@@ -78,8 +101,7 @@ export const deliberate: readonly KnownDifference[] = [
     reason: 'A Recreate rollout continues when its old pods have ended, although finalizers or their phase keep them.',
     diverges: true,
     matches: ({ subject, path, peer: missing }, { peer }) =>
-      path === '.status.unavailableReplicas' &&
-      missing === undefined &&
+      (path === '.status.unavailableReplicas' ? missing === undefined : path.endsWith('kubernetes.io/revision')) &&
       mentions(peer, subject, '"Recreate"') &&
       hasOnlyEndedPods(peer),
   },
