@@ -41,6 +41,7 @@ import {
 import { standardCniDirs } from '../../node/network/exports.ts';
 import { loadDiagnosticsNode } from '../../troubleshoot/support-bundle/exports.ts';
 import type { AgentContext } from './context.ts';
+import { guardPodNetwork } from './foreign-network.ts';
 import type { NodeNetwork } from './node-network.ts';
 import { sizedDriverOn, startSizedVolumes } from './sized-volumes.ts';
 
@@ -162,6 +163,7 @@ export async function startNodeKubelet(
         log,
       }),
     }),
+    podNetworkRefusal: guardPodNetwork(context, manager),
     networkPolicy,
     dockerDns: { runDir: paths.runDir, hasAllPorts: !context.networkSettings.disabled.includes('proxy') },
     clusterDns: config.clusterDNS,

@@ -1,9 +1,10 @@
 import { agentNodes } from '../../kube/client/agent-nodes.ts';
+import { startConditionReporter } from '../../kube/client/node-condition.ts';
 import { createEventRecorder } from '../../kube/client/recorder.ts';
 import type { ComponentManager } from '../../kube/component-base/component.ts';
 import { run } from '../../lib/process/run.ts';
 import { kernelNames } from '../../node/dataplane/names.ts';
-import { Enforcer, removePolicyTable, startConditionReporter } from '../../node/network-policy/exports.ts';
+import { Enforcer, POLICY_CONDITION, removePolicyTable } from '../../node/network-policy/exports.ts';
 import { deleteFlows } from '../../node/proxy/exports.ts';
 import type { AgentContext } from './context.ts';
 
@@ -20,7 +21,7 @@ export async function startNodePolicy(context: AgentContext, manager: ComponentM
     log: context.log.child({ component }),
   };
   const recorder = manager.add('network-policy-events', createEventRecorder({ ...common, component, host: nodeName }));
-  const { report } = manager.add('network-policy-condition', startConditionReporter(common));
+  const { report } = manager.add('network-policy-condition', startConditionReporter(POLICY_CONDITION, common));
   const names = kernelNames(context.paths.clusterId);
   if (context.networkSettings.disabled.includes(component)) {
     await removePolicyTable(names, run);

@@ -1,6 +1,7 @@
 // What other components may import from machine/host.
 export { failed, formatStatus, passed } from './checks/checks.ts';
 export { findClosedPorts } from './checks/firewall-check.ts';
+export { foreignNetworkProblem } from './checks/foreign-network.ts';
 export { checkNode, checkNodeIp, findCniBinDir, isPortFree } from './checks/preflight.ts';
 export { stopInstallation } from './down.ts';
 export { buildImage, readDockerfile } from './images/build/build-image.ts';

@@ -8,6 +8,7 @@ export interface UsedRange {
   readonly cidr: string;
   /** For messages: "the route to 10.0.0.0/8 on tun0". */
   readonly usedBy: string;
+  readonly link?: string | undefined;
 }
 
 /** In flag syntax: a CIDR, or one per IP family separated by a comma. */
@@ -35,12 +36,14 @@ export function usedRanges({ links, routes }: HostState, device: string): UsedRa
     if (running && route.skiff && (route.gateway || route.type === 'unreachable')) continue;
     const where = `${route.device ? ` on ${route.device}` : ''}${route.table === 'main' ? '' : ` in table ${route.table}`}`;
     const owner = route.skiff ? "another Skiff cluster's" : 'the';
-    if (!isDefaultRoute(route)) used.push({ cidr: route.cidr, usedBy: `${owner} route to ${route.cidr}${where}` });
-    if (route.gateway) used.push({ cidr: hostRange(route.gateway), usedBy: `the gateway ${route.gateway}${where}` });
+    if (!isDefaultRoute(route))
+      used.push({ cidr: route.cidr, usedBy: `${owner} route to ${route.cidr}${where}`, link: route.device });
+    if (route.gateway)
+      used.push({ cidr: hostRange(route.gateway), usedBy: `the gateway ${route.gateway}${where}`, link: route.device });
   }
   for (const { name, addresses } of links.filter((link) => !isOwnLink(link.name))) {
     for (const { address, prefix } of addresses) {
-      used.push({ cidr: `${address}/${prefix}`, usedBy: `the address ${address}/${prefix} on ${name}` });
+      used.push({ cidr: `${address}/${prefix}`, usedBy: `the address ${address}/${prefix} on ${name}`, link: name });
     }
   }
   return used;

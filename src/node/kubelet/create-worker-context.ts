@@ -133,6 +133,7 @@ async function createExecutor(
     terminator,
     podsDir,
     networkPolicy: options.networkPolicy,
+    podNetworkRefusal: options.podNetworkRefusal,
     setUpDockerDns: (pod, sandboxId, podIPs) => setUpDockerDns(dockerDns, pod, sandboxId, podIPs),
     settings: options,
     resolveEnv: options.resolveEnv,

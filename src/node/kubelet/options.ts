@@ -51,6 +51,8 @@ export interface KubeletOptions {
   readonly services?: () => readonly Service[];
   readonly resolveEnv: ResolveEnv;
   readonly networkPolicy?: NetworkPolicyHooks;
+  /** Why no pod may get an address now. Pods that have one are not affected. */
+  readonly podNetworkRefusal?: () => string | undefined;
   /** For DOCKER_DNS_ANNOTATION: the DNS server's run directory, and whether Skiff's proxy runs. Default: `rootDir`, and no. */
   readonly dockerDns?: { readonly runDir: string; readonly hasAllPorts: boolean };
   /** Starts the HTTPS server for logs and streams; its port goes into the Node. */

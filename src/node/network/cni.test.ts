@@ -1,8 +1,8 @@
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeEach, expect, onTestFinished, test } from 'vitest';
-import { removeCniConfig, writeCniConfig } from './cni.ts';
+import { findForeignCniConfig, removeCniConfig, writeCniConfig } from './cni.ts';
 
 const options = { name: 'net', podCIDRs: ['10.244.0.0/24'], mtu: 1500, leasesDir: '/leases' };
 let dir: string;
@@ -35,6 +35,19 @@ test('restores chained plugins after a teardown, but not after the file was dele
   rmSync(file);
   await writeCniConfig(dir, options);
   expect(read().plugins).toHaveLength(1);
+});
+
+test('names the list that takes precedence, and does not fight Cilium for the directory', async () => {
+  writeFileSync(join(dir, '00-notes.txt'), '');
+  expect(findForeignCniConfig(dir, options)).toBeUndefined();
+  const cilium = join(dir, '05-cilium.conflist');
+  writeFileSync(cilium, JSON.stringify({ name: 'cilium', plugins: [{ type: 'cilium-cni' }] }));
+  renameSync(file, `${file}.cilium_bak`);
+  await writeCniConfig(dir, options);
+  expect([findForeignCniConfig(dir, options), existsSync(file)]).toEqual([cilium, false]);
+  renameSync(cilium, `${cilium}.off`);
+  await writeCniConfig(dir, options);
+  expect([findForeignCniConfig(dir, options), existsSync(file)]).toEqual([undefined, true]);
 });
 
 test.each(['', '{"plugins": [', '{"plugins": [null]}'])(

@@ -8,6 +8,7 @@ import { stateFile } from '../../lib/fs/state-file.ts';
 import type { Fields } from '../../lib/json-fields.ts';
 import { familyOfRange } from '../../lib/net/ip.ts';
 import { lastAddress } from '../dataplane/host-state.ts';
+import { foreignConfigIn, type OwnNetwork, readCniConfigs } from './foreign-cni.ts';
 
 /** Where third-party plugins install themselves. Skiff changes no file of the host there. */
 export const standardCniDirs = { cniBinDir: '/opt/cni/bin', cniConfDir: '/etc/cni/net.d' } as const;
@@ -80,6 +81,13 @@ const listFile = stateFile({
   onDamage: 'discard',
 });
 
+/** The path of another pod network's configuration that the runtime prefers to Skiff's. */
+export function findForeignCniConfig(confDir: string, own: OwnNetwork): string | undefined {
+  const name = foreignConfigIn(readCniConfigs(confDir), own);
+  // Skiff's own file is repaired instead.
+  return name === undefined || name === FILE ? undefined : join(confDir, name);
+}
+
 /**
  * Writes Skiff's plugin into the list in containerd's configuration directory. Keeps plugins that others chained to it.
  */
@@ -88,6 +96,9 @@ export async function writeCniConfig(confDir: string, options: CniOptions, now =
   const current = listFile.read(file);
   const modified = current ? undefined : (await stat(file).catch(ignoreErrno('ENOENT')))?.mtimeMs;
   if (modified !== undefined && Math.abs(now - modified) < WRITE_GRACE_MS) return;
+  // Cilium renames every other file, as often as it reappears.
+  if (!current && modified === undefined && existsSync(`${file}.cilium_bak`) && findForeignCniConfig(confDir, options))
+    return;
   const own = cniConfigList(options);
   const base = current ?? listFile.read(savedFile) ?? own;
   const plugins = base.plugins.flatMap((plugin) => (isOwnPlugin(plugin) ? own.plugins : [plugin]));

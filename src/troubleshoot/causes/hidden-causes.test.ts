@@ -112,3 +112,40 @@ test('a denial names the binding that was meant to prevent it', () => {
     'RoleBinding reader gives Role reader to ServiceAccount web, which the pod does not use',
   );
 });
+
+test("a pod that its node refuses an address has the node's cause and remedy", () => {
+  const message =
+    'another CNI configuration, /etc/cni/net.d/10-flannel.conflist, takes precedence. To hand over, run "it". Or not.';
+  const status = {
+    conditions: [
+      { type: 'Ready', status: 'True' },
+      { type: 'PodNetworkUnavailable', status: 'True', message },
+    ],
+  };
+  const pod = object('v1', 'Pod', 'new', { spec: { nodeName: 'b', containers: [app] }, status: { phase: 'Pending' } });
+  const node = object('v1', 'Node', 'b', { spec: {}, status }, { namespace: undefined });
+  const { problems } = diagnoseObjects([node, pod, warning('Pod/new', 'FailedCreatePodSandBox', message)]);
+  expect(problems).toMatchObject([
+    {
+      reason: 'PodNetworkUnavailable',
+      cause: 'On node b, another CNI configuration, /etc/cni/net.d/10-flannel.conflist, takes precedence.',
+      remedy: { text: 'To hand over, run "it". Or not.' },
+    },
+  ]);
+});
+
+test.each([
+  ['system:serviceaccount:metallb-system:controller', 'Give that load balancer a pool'],
+  ['admin', 'Return the Service to Skiff'],
+])('a Service that %s has taken and left without an address', (owner, remedy) => {
+  const spec = { type: 'LoadBalancer', ports: [{ port: 80 }] };
+  const service = object(
+    'v1',
+    'Service',
+    'web',
+    { spec, status: {} },
+    { annotations: { 'skiff.dev/load-balancer-owner': owner } },
+  );
+  const found = diagnoseObjects([service]).problems.find(({ reason }) => reason === 'NoExternalAddress');
+  expect([found?.cause, found?.remedy.text]).toEqual([expect.stringContaining(owner), expect.stringContaining(remedy)]);
+});

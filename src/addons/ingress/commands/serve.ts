@@ -1,3 +1,4 @@
+import { HAND_OVER_COMMAND } from '../../../kube/api/contracts/port-grants.ts';
 import { configmaps } from '../../../kube/api/core/v1.gen.ts';
 import { isDefaultClass } from '../../../kube/api/helpers/default-class.ts';
 import { isReason } from '../../../kube/api/machinery/errors.ts';
@@ -38,6 +39,8 @@ const TITLES = { nginx: 'ingress-nginx', traefik: 'Traefik', skiff: "Skiff's own
 export async function serve(host: CommandHost, name: string, flags: ClusterFlags & ServeOptions): Promise<void> {
   const work = (client: Client) => serveClass(client, name, flags, () => host.enable(client));
   console.log(await host.withClient(flags, work, TIMEOUT_MS));
+  // Helm's refusal names only the IngressClass.
+  if (name !== CLASS_NAME) console.log(`Before you install the controller itself, run: ${HAND_OVER_COMMAND} ${name}`);
 }
 
 /** Creates the IngressClass, unless another controller has it. Returns text for the user. */

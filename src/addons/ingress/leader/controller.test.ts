@@ -80,6 +80,21 @@ test('the IngressClass is the default while no other class is', async () => {
   await expect.poll(isDefault).toBe(true);
 });
 
+test("an Ingress that keeps an uninstalled controller's address gets an event with the remedy", async () => {
+  const { client, enable, isDefault, createClass, create } = await start();
+  await createClass();
+  await enable();
+  await expect.poll(isDefault).toBe(false);
+  const theirs = await create('web', { ingressClassName: 'nginx' });
+  await client
+    .resource(ingresses)
+    .updateStatus({ ...theirs, status: { loadBalancer: { ingress: [{ ip: '192.0.2.9' }] } } });
+  await client.resource(ingressclasses).delete('', 'nginx');
+  await expect
+    .poll(async () => (await client.resource(events).list('default')).items[0]?.message)
+    .toContain('skiff ingress serve nginx');
+});
+
 const controllersOf = async (client: Client) =>
   Object.fromEntries(
     (await client.resource(ingressclasses).list('')).items.map(({ metadata, spec }) => [

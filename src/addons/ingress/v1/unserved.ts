@@ -38,8 +38,13 @@ export function lacksController(ingress: Ingress, classes: readonly IngressClass
 }
 
 /** Why nothing serves an Ingress, with the remedy. An address shows that some controller does, even without a class. */
-export function unservedWarning(ingress: Ingress, classes: readonly IngressClass[], now: number): Warning | undefined {
-  if (hasAddress(ingress) || isFederationTemplate(ingress)) return undefined;
+export function unservedWarning(
+  ingress: Ingress,
+  classes: readonly IngressClass[],
+  now: number,
+  isAddressStale = false,
+): Warning | undefined {
+  if ((hasAddress(ingress) && !isAddressStale) || isFederationTemplate(ingress)) return undefined;
   const name = classNameOf(ingress);
   const found = name === undefined ? defaultClass(classes) : classes.find(({ metadata }) => metadata.name === name);
   const useOwn = `set spec.ingressClassName to ${CLASS_NAME}`;
@@ -73,15 +78,21 @@ export function watchUnserved(context: AddonContext): Running {
   /** When each warning that still holds was recorded, by UID and message. */
   let recorded = new Map<string, number>();
   let timer: Timer | undefined;
+  /** Classes that were deleted under their Ingresses, as by an uninstall, which leaves the addresses. */
+  let deleted = new Set<string | undefined>();
   const loop = startLoop(context, 'ingress-unserved', async () => {
     const classes = classInformer.store.list();
     // Skiff's class is about to be created, and may become the default.
     if (!classInformer.synced || !ingressInformer.synced || !classInformer.store.get('', CLASS_NAME)) return;
     const [now, before] = [clock.now(), recorded];
-    const waiting = ingressInformer.store.list().filter((ingress) => !hasAddress(ingress));
+    const all = ingressInformer.store.list();
+    deleted = new Set(
+      all.map(classNameOf).filter((name) => deleted.has(name) && !classInformer.store.get('', name ?? '')),
+    );
+    const waiting = all.filter((ingress) => !hasAddress(ingress) || deleted.has(classNameOf(ingress)));
     recorded = new Map();
     for (const ingress of waiting) {
-      const warning = unservedWarning(ingress, classes, now);
+      const warning = unservedWarning(ingress, classes, now, deleted.has(classNameOf(ingress)));
       if (!warning) continue;
       const key = `${ingress.metadata.uid} ${warning.message}`;
       const last = before.get(key) ?? -REPEAT_MS;
@@ -96,8 +107,12 @@ export function watchUnserved(context: AddonContext): Running {
   const trigger = () => loop.trigger();
   const onIngress = (ingress: Ingress) =>
     hasAddress(ingress) || ownClassLookup(classInformer.store.list())(ingress) || trigger();
+  const onDelete = ({ metadata }: IngressClass) => {
+    deleted.add(metadata.name);
+    trigger();
+  };
   const removers = [
-    classInformer.addHandler({ onAdd: trigger, onUpdate: trigger, onDelete: trigger }),
+    classInformer.addHandler({ onAdd: trigger, onUpdate: trigger, onDelete }),
     ingressInformer.addHandler({ onAdd: onIngress, onUpdate: (_, ingress) => onIngress(ingress) }),
   ];
   Promise.all([classInformer.hasSynced, ingressInformer.hasSynced]).then(trigger, () => {});

@@ -10,6 +10,7 @@ import { findConflict, usedRanges } from '../../../node/dataplane/range-conflict
 import {
   diagnose,
   FORWARDING,
+  isOtherPodNetworkLink,
   type NetworkFacts,
   type NetworkPaths,
   type NetworkRecord,
@@ -20,6 +21,7 @@ import {
 } from '../../../node/network/exports.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
 import { lastNetworkConfig } from '../../membership/exports.ts';
+import { foreignNetworkProblem, leftoverLinksRemedy } from './foreign-network.ts';
 import { checkWireGuard } from './wireguard-checks.ts';
 
 /** Checks the data path of this host's node with real packets. Needs root and no API client; never rejects. */
@@ -30,6 +32,8 @@ export async function checkNetwork(paths: ClusterPaths): Promise<CheckResult[]> 
     if (record?.disabled.includes('pod-network')) {
       return [{ name: 'pod network', healthy: true, message: 'disabled; not probed' }];
     }
+    const foreign = foreignNetworkProblem(paths);
+    if (foreign) return failed(foreign.message, foreign.remedy);
     if (!record?.podCIDRs.length) {
       return failed(
         'the agent has not set up the pod network, or is of an older release',
@@ -47,7 +51,7 @@ export async function checkNetwork(paths: ClusterPaths): Promise<CheckResult[]> 
   }
 }
 
-function checkRanges(paths: NetworkPaths, { clusterCIDRs, serviceCIDRs }: NetworkRecord, host: HostState): CheckResult {
+function checkRanges(paths: ClusterPaths, { clusterCIDRs, serviceCIDRs }: NetworkRecord, host: HostState): CheckResult {
   const name = 'address ranges';
   const used = usedRanges(host, kernelNames(paths.clusterId).device);
   for (const cidr of [...clusterCIDRs, ...serviceCIDRs]) {
@@ -61,8 +65,9 @@ function checkRanges(paths: NetworkPaths, { clusterCIDRs, serviceCIDRs }: Networ
       name,
       healthy: false,
       message: `${cidr} overlaps ${conflict.usedBy}: an address in both reaches only one of them`,
-      remedy:
-        'Disconnect from that network, or create another cluster with --name while connected, so that it gets free ranges.',
+      remedy: isOtherPodNetworkLink(conflict.link)
+        ? leftoverLinksRemedy(paths, host)
+        : 'Disconnect from that network, or create another cluster with --name while connected, so that it gets free ranges.',
     };
   }
   const wider = findConflict([...clusterCIDRs, ...serviceCIDRs].join(), used);

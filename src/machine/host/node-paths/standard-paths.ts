@@ -1,3 +1,4 @@
+import { statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { isWithin } from '../../../lib/fs/mount-table.ts';
 import { cdiDirOf, dropInDirOf, netnsDirOf, nriDirOf } from '../../../node/container-runtime/containerd/containerd.ts';
@@ -7,7 +8,7 @@ import {
   STANDARD_LOG_DIR,
   STANDARD_ROOT,
 } from '../../../node/kubelet/exports.ts';
-import { standardCniDirs } from '../../../node/network/exports.ts';
+import { readCniConfigs, standardCniDirs } from '../../../node/network/exports.ts';
 import { claimMountPoint, releaseMountPoint } from '../../data-dir/mount-points.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
 import { isWorkerDir } from '../../data-dir/worker-dirs.ts';
@@ -40,9 +41,18 @@ const PLUGIN_STATE = [
 ];
 const BPF_MOUNT = '/sys/fs/bpf';
 
+/** A pod has installed a network in the node's directories, as before a hand-over, and the host has none of its own. */
+function hasInstalledNetwork({ cniConfDir }: ClusterPaths): boolean {
+  if ([...readCniConfigs(cniConfDir).keys()].every((name) => name.startsWith('10-skiff.'))) return false;
+  const hostDir = standardCniDirs.cniConfDir;
+  if (readCniConfigs(hostDir).size === 0) return true;
+  const [own, host] = [statSync(cniConfDir), statSync(hostDir)];
+  return own.dev === host.dev && own.ino === host.ino;
+}
+
 /** Whether the node has private CNI directories. A third-party CNI plugin uses the host's, except on worker nodes. */
 export const hasOwnCniDirs = (paths: ClusterPaths, kind: NodeKind): boolean =>
-  !kind.externalRuntime && (!kind.externalPodNetwork || isWorkerDir(paths.dataDir));
+  !kind.externalRuntime && (!kind.externalPodNetwork || isWorkerDir(paths.dataDir) || hasInstalledNetwork(paths));
 
 /** The node's own state directories for CNI plugins, by their standard paths. */
 export function pluginStateDirs(paths: ClusterPaths, kind: NodeKind): PathAliases {

@@ -5,7 +5,7 @@ import { isHostLocal } from '../../../lib/net/ip.ts';
 import { localAddresses } from '../../../lib/net/local-addresses.ts';
 import { type Progress, silentProgress } from '../../../lib/progress.ts';
 import { findConflict, type UsedRange } from '../../../node/dataplane/range-conflicts.ts';
-import { requireKernelNamesFree } from '../../../node/network/exports.ts';
+import { isOtherPodNetworkLink, requireKernelNamesFree } from '../../../node/network/exports.ts';
 import { finishInterruptedRestore } from '../../backup/exports.ts';
 import { claimName, DEFAULT_CLUSTER } from '../../data-dir/cluster-name.ts';
 import { commandFor } from '../../data-dir/invocation.ts';
@@ -249,7 +249,7 @@ async function chooseSettings(
     const securePort = asked.securePort ?? defaultSettings.securePort + ordinal;
     const ranges = allocateRanges(asked, host, named);
     settings = resolveSettings(undefined, { ...settings, ...ranges, ordinal, securePort }, { running });
-  } else reportRangeConflicts(settings, takenRanges(host), options.progress);
+  } else reportRangeConflicts(paths, settings, takenRanges(host), options.progress);
   checkNodeCidr(settings, takenRanges(host));
   // With its own node address, a named cluster's NodePorts, host ports and load balancers cannot conflict with others.
   if (settings.nodeCidr || !(settings.workers || (named && isNew && !settings.nodeIp))) return settings;
@@ -270,15 +270,23 @@ function recordedSettings({ paths, launches }: Installation, { resolvePaths }: U
 }
 
 /** The ranges cannot change, and refusing to start would lock the user out of the cluster on this network. */
-function reportRangeConflicts(settings: ClusterSettings, used: readonly UsedRange[], progress: Progress): void {
+function reportRangeConflicts(
+  paths: ClusterPaths,
+  settings: ClusterSettings,
+  used: readonly UsedRange[],
+  progress: Progress,
+): void {
+  const isReplaced = settings.serverFlags?.some((flag) => /^disable=(.*,)?pod-network(,|$)/.test(flag));
+  const others = used.filter(({ link }) => !(isReplaced && isOtherPodNetworkLink(link)));
   for (const { key, label } of rangeSettings) {
-    const conflict = findConflict(settings[key], used);
+    const conflict = findConflict(settings[key], others);
     if (!conflict) continue;
     const problem = `The ${label} ${settings[key]} overlaps ${conflict.usedBy}.`;
     if (conflict.usedBy.startsWith('another Skiff cluster'))
       throw new ConfigurationError(`${problem} Stop that cluster first.`);
-    progress.say(
-      `Warning: ${problem} An address in both reaches only one of them. A cluster created on this network gets free ranges.`,
-    );
+    const remedy = isOtherPodNetworkLink(conflict.link)
+      ? `For the remedy, run: ${commandFor(paths, 'status')}`
+      : 'A cluster created on this network gets free ranges.';
+    progress.say(`Warning: ${problem} An address in both reaches only one of them. ${remedy}`);
   }
 }

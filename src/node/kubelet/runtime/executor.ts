@@ -27,6 +27,7 @@ import { carryLayer, carryLog, layerOf } from './carry-over.ts';
 import { containerConfig, podFileMount } from './container-config.ts';
 import type { CpuPlacement, NodeMemory } from './container-resources.ts';
 import { deferredCommand, IDLE_PROGRAM, writeIdleProgram } from './deferred-command.ts';
+import { createUnlessRefused } from './guarded-sandbox.ts';
 import { hookEvent, runHook } from './hooks.ts';
 import { writeHostsFile } from './hosts-file.ts';
 import type { PodIsolation } from './isolation.ts';
@@ -64,6 +65,7 @@ export interface ExecutorOptions {
   readonly terminator: Terminator;
   readonly ensureSandboxImage?: () => Promise<void>;
   readonly networkPolicy?: NetworkPolicyHooks;
+  readonly podNetworkRefusal?: () => string | undefined;
   readonly setUpDockerDns: (pod: Pod, sandboxId: string, podIPs: readonly string[]) => Promise<void>;
   readonly settings: SandboxSettings;
   /** `<podsDir>/<uid>`: hosts file and termination messages; volumes are beside them. */
@@ -104,7 +106,10 @@ export class Executor {
       await recordResolvConf(join(podsDir, podUid(pod)), config.dnsConfig);
       const marked = { ...config.annotations, ...(handler && { [annotations.runtimeHandler]: handler }) };
       await this.#options.ensureSandboxImage?.();
-      return await cri.runPodSandbox({ ...config, annotations: marked }, handler);
+      const refusal = () => (pod.spec.hostNetwork ? undefined : this.#options.podNetworkRefusal?.());
+      return await createUnlessRefused(cri, refusal, () =>
+        cri.runPodSandbox({ ...config, annotations: marked }, handler),
+      );
     } catch (error) {
       recorder.event(pod, 'Warning', 'FailedCreatePodSandBox', `Failed to create pod sandbox: ${rpcMessage(error)}`);
       throw error;

@@ -67,8 +67,11 @@ export function ingressCauses(ingress: Ingress, cluster: Cluster, only?: readonl
     ...conflictCauses(ingress, found, cluster),
     ...backendCauses(ingress, backends, own?.spec.controller, cluster),
   ];
-  // Some controllers serve a class that has no object; the address shows that.
-  if (classes && !own && addresses.length === 0) return [missingClass(ingress, classes, found), ...causes];
+  // Some controllers serve a class that has no object; the address shows that, unless an uninstall has left it.
+  const isStale = () =>
+    cluster.warnings(ingress, /^IngressClassNotFound$/).length > 0 && ingress.spec.ingressClassName !== undefined;
+  if (classes && !own && (addresses.length === 0 || isStale()))
+    return [missingClass(ingress, classes, found), ...causes];
   if (addresses.length === 0) {
     const cause = `No controller has given the Ingress an address${own ? `; its class ${own.metadata.name} belongs to ${own.spec.controller}` : ''}.`;
     const other = classes?.find((one) => one !== own && isDefaultClass(one))?.metadata.name;

@@ -1,3 +1,4 @@
+import { POD_NETWORK_CONDITION } from '../../../kube/api/contracts/pod-network.ts';
 import type { Node } from '../../../kube/api/core/v1.gen.ts';
 import { refOf } from '../../../kube/api/machinery/object-ref.ts';
 import { type Cause, START_MS, since } from '../model/cause.ts';
@@ -40,7 +41,7 @@ export function nodeCauses(node: Node, cluster: Cluster): Cause[] {
     ];
   }
   const causes = conditionsOf(node)
-    .filter(isBadCondition)
+    .filter((condition) => isBadCondition(condition) && condition.type !== POD_NETWORK_CONDITION)
     .map(
       (condition): Cause => ({
         reason: condition.type,
@@ -51,7 +52,24 @@ export function nodeCauses(node: Node, cluster: Cluster): Cause[] {
         fix: { text: REMEDIES.get(condition.type) ?? 'Read the log of the kubelet on that machine.' },
       }),
     );
+  causes.push(...podNetworkCauses(node));
   return node.spec.unschedulable ? [...causes, { ...cordoned(node), severity: 'warning' }] : causes;
+}
+
+/** Only the node knows its files and its cluster's flags, so the remedy is its own. */
+export function podNetworkCauses(node: Node): Cause[] {
+  const [cause, ...remedy] = badCondition(node, POD_NETWORK_CONDITION)?.message?.split('. ') ?? [];
+  if (cause === undefined) return [];
+  const subject = refOf(node);
+  return [
+    {
+      reason: POD_NETWORK_CONDITION,
+      layer: 'os',
+      subject,
+      cause: `On node ${subject.name}, ${cause}.`,
+      fix: { text: remedy.join('. ') },
+    },
+  ];
 }
 
 export const cordoned = (node: Node): Cause => ({

@@ -1,6 +1,12 @@
 // Faults between scheduling and the start of the container's process.
 
-import type { Container, ContainerStatus, Pod, VolumeMount } from '../../../kube/api/core/v1.gen.ts';
+import {
+  type Container,
+  type ContainerStatus,
+  nodes,
+  type Pod,
+  type VolumeMount,
+} from '../../../kube/api/core/v1.gen.ts';
 import { podCondition } from '../../../kube/api/helpers/pod-status.ts';
 import { quantityNumber } from '../../../kube/schema/scalars/quantity.ts';
 import { APPLY_MS, type Cause, SETTLE_MS, SLOW_MS, START_MS, since } from '../model/cause.ts';
@@ -8,6 +14,7 @@ import { type Cluster, eventText } from '../model/cluster.ts';
 import { byEditing, type Fix, Input, refTo } from '../model/command.ts';
 import { loosens, losesData, SAFE } from '../model/risk.ts';
 import { listed, title } from '../model/text.ts';
+import { podNetworkCauses } from './node.ts';
 import { containersOf, Template } from './template-fix.ts';
 
 export const START_REASONS =
@@ -315,6 +322,9 @@ export function setUpCause(pod: Pod, waiting: ContainerStatus | undefined, clust
       APPLY_MS,
     );
   }
+  const node = event?.reason === 'FailedCreatePodSandBox' && cluster.get(nodes, '', pod.spec.nodeName ?? '');
+  const [refusal] = node && !pod.spec.hostNetwork ? podNetworkCauses(node) : [];
+  if (refusal) return refusal;
   if (/no IP addresses available|failed to (allocate|assign an IP)/.test(message))
     return {
       ...found('PodAddressesExhausted', `Node ${pod.spec.nodeName} has no free pod address.`, {

@@ -1,0 +1,60 @@
+import { basename, dirname } from 'node:path';
+import type { HostState } from '../../../node/dataplane/host-state.ts';
+import { kernelNames } from '../../../node/dataplane/names.ts';
+import { findForeignCniConfig, isOtherPodNetworkLink, leasesDir } from '../../../node/network/exports.ts';
+import { commandFor, shellQuote } from '../../data-dir/invocation.ts';
+import type { ClusterPaths } from '../../data-dir/paths.ts';
+import { flagName, readSettings } from '../../data-dir/settings.ts';
+import { isWorkerDir } from '../../data-dir/worker-dirs.ts';
+
+const REPLACED = ['pod-network', 'network-policy'];
+/** Settings of Skiff's pod network, which are refused without it. Servers keep two of them until they are reset. */
+const RESETS: Readonly<Record<string, string>> = {
+  'pod-routing': 'auto',
+  'pod-mtu': 'auto',
+  'vxlan-port': '',
+  'wireguard-port': '',
+};
+
+/** The flags of `skiff up` that turn Skiff's pod network off, and keep what else is off. */
+export function handOverFlags(serverFlags: readonly string[]): string {
+  const disabled = serverFlags.flatMap((flag) =>
+    flagName(flag) === 'disable' ? flag.slice('disable='.length).split(',') : [],
+  );
+  const resets = Object.entries(RESETS).filter(([name]) => serverFlags.some((flag) => flagName(flag) === name));
+  const names = [...new Set([...disabled, ...REPLACED])].join();
+  return [`--disable ${shellQuote(names)}`, ...resets.map(([name, value]) => `--${name}=${value}`)].join(' ');
+}
+
+const clusterOf = ({ dataDir }: Pick<ClusterPaths, 'dataDir'>) => ({
+  dataDir: isWorkerDir(dataDir) ? dirname(dirname(dataDir)) : dataDir,
+});
+
+/** Why this node must not give new pods addresses, if another pod network has been installed over Skiff's. */
+export function foreignNetworkProblem(paths: ClusterPaths): { message: string; remedy: string } | undefined {
+  const own = { name: kernelNames(paths.clusterId).table, leasesDir: leasesDir(paths.cniStateDir) };
+  const file = findForeignCniConfig(paths.cniConfDir, own);
+  if (file === undefined) return undefined;
+  const cluster = clusterOf(paths);
+  const settings = readSettings(cluster.dataDir);
+  const flags = handOverFlags(settings?.serverFlags ?? []);
+  const restart = (more: string) => `"${commandFor(cluster, 'down')} && ${commandFor(cluster, `up${more}`)}"`;
+  const handOver = settings
+    ? `run ${restart(` ${flags}`)}`
+    : `start the servers with ${flags}, then run ${restart('')} here`;
+  return {
+    message: `another pod network's CNI configuration, ${file}, takes precedence over Skiff's and could repeat addresses, so no pod gets one`,
+    remedy: `To hand over to it, which restarts all pods and keeps their volumes, ${handOver}. To keep Skiff's, uninstall the other and run "mv ${shellQuote(file)} ${shellQuote(`${file}.off`)}" on that node.`,
+  };
+}
+
+/** The remedy for routes that another pod network has left on this node. */
+export function leftoverLinksRemedy(paths: ClusterPaths, { links }: HostState): string {
+  const onNode = isWorkerDir(paths.dataDir)
+    ? `${commandFor(clusterOf(paths), `node exec ${basename(paths.dataDir)}`)} -- `
+    : '';
+  const commands = links
+    .filter(({ name }) => isOtherPodNetworkLink(name))
+    .map(({ name }) => `${onNode}ip link delete ${name}`);
+  return `That interface is another pod network's. Once that is uninstalled, and no other cluster on this machine uses it, run "${commands.join(' && ')}".`;
+}
