@@ -55,6 +55,7 @@ describe.skipIf(reason !== undefined)('skiff addon', () => {
         'stubDomains: "nonsense" is not an IP',
       ),
     );
+    expect((await cluster.skiff('explain', '-n', 'kube-system')).stdout).toContain('"nonsense" is not an IP');
     expect((await cluster.tryKubectl('get --raw /api/v1/nodes/node-a/proxy/metrics')).stdout).toMatch(
       /^skiff_dns_responses_total{source="local",rcode="NOERROR"} [1-9]/m,
     );

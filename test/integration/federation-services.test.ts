@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { TYPE } from '../../src/addons/dns/wire.ts';
+import { TYPE } from '../../src/addons/dns/protocol/wire.ts';
 import { ClusterZone } from '../../src/addons/dns/zone.ts';
 import { serviceexports, serviceimports } from '../../src/addons/federation/api/services.ts';
 import { setPaused } from '../../src/addons/federation/commands/pause.ts';

@@ -4,6 +4,7 @@ import { dirname } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { PrivateHost } from '../support/hosts/private-host.ts';
 import { whyNoContainers, whyNoKubectl } from '../support/hosts/requirements.ts';
+import { installBridge } from '../support/hosts/workloads/bridge-network.ts';
 import { busyboxImage } from '../support/hosts/workloads/busybox-image.ts';
 import { echoPod, echoService, list } from '../support/hosts/workloads/network-pods.ts';
 
@@ -12,20 +13,6 @@ const kubeProxy = process.env.KUBE_PROXY;
 if (!kubeProxy) console.warn('skipping the tests with kube-proxy: set KUBE_PROXY to its path');
 
 const patiently = { timeout: 60_000, interval: 200 };
-
-const bridgeNetwork = {
-  cniVersion: '1.0.0',
-  name: 'third-party',
-  plugins: [
-    {
-      type: 'bridge',
-      bridge: 'cni0',
-      isDefaultGateway: true,
-      hairpinMode: true,
-      ipam: { type: 'host-local', ranges: [[{ subnet: '10.244.0.0/24' }]] },
-    },
-  ],
-};
 
 const denyAll = {
   apiVersion: 'networking.k8s.io/v1',
@@ -48,11 +35,6 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('third-party network compon
     );
     return output;
   };
-  const installBridge = () =>
-    host.sh(
-      'mkdir -p /opt/cni/bin /etc/cni/net.d; cp /usr/lib/cni/* /opt/cni/bin; cat >/etc/cni/net.d/10-bridge.conflist',
-      JSON.stringify(bridgeNetwork),
-    );
   const startKubeProxy = () => {
     // --conntrack-max-per-core would change a limit of the whole machine.
     const flags = '--proxy-mode=nftables --cluster-cidr=10.244.0.0/16 --conntrack-max-per-core=0 --oom-score-adj=0';
@@ -79,10 +61,11 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('third-party network compon
   test("the bridge plugin replaces the pod network, under Skiff's proxy and DNS", async () => {
     expect(await up('pod-network,network-policy')).toContain('need a CNI plugin in /opt/cni/bin and /etc/cni/net.d');
     expect(await host.sh('kubectl get nodes')).toContain('NotReady');
-    await installBridge();
+    await installBridge(host);
     await host.sh('kubectl apply -f -', JSON.stringify(denyAll));
     await expectService();
-    expect(await host.sh('ip -o link show master cni0 | wc -l')).toBe('2');
+    // The third is the DNS pod's.
+    expect(await host.sh('ip -o link show master cni0 | wc -l')).toBe('3');
     expect(await host.sh('skiff status')).toContain('disabled');
     const fromLan =
       'ip netns exec router busybox timeout 2 busybox nslookup kubernetes.default.svc.cluster.local 192.168.77.2:10053';
@@ -101,7 +84,7 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('third-party network compon
   test.skipIf(!kubeProxy).each(['proxy', 'proxy,pod-network,network-policy'])(
     'kube-proxy serves Services with --disable %s',
     async (disable) => {
-      if (disable.includes('pod-network')) await installBridge();
+      if (disable.includes('pod-network')) await installBridge(host);
       await up(disable);
       expect(await host.sh('nft list table ip skiff')).not.toContain('10.96.0.1 ');
       startKubeProxy();

@@ -1,5 +1,6 @@
 import type { Clock } from '../../lib/async/clock.ts';
-import type { AnswerShape } from './wire.ts';
+import type { AnswerShape } from './protocol/wire.ts';
+import { MAX_CACHE_SECONDS } from './rules/server-block.ts';
 
 export interface CachedAnswer {
   readonly message: Buffer;
@@ -10,9 +11,6 @@ interface Entry extends CachedAnswer {
   readonly storedAt: number;
   readonly expiresAt: number;
 }
-
-/** As in kubeadm's Corefile ("cache 30"). */
-const MAX_SECONDS = 30;
 
 /** LRU cache of upstream responses, kept for their TTL and bounded in entries and bytes. */
 export class AnswerCache {
@@ -44,10 +42,10 @@ export class AnswerCache {
     return { ...entry, ageSeconds: Math.floor((now - entry.storedAt) / 1000) };
   }
 
-  set(key: string, answer: CachedAnswer): void {
+  set(key: string, answer: CachedAnswer, maxSeconds = MAX_CACHE_SECONDS): void {
     const known = this.#entries.get(key);
     if (known) this.#remove(key, known);
-    const seconds = Math.min(answer.shape.ttl, MAX_SECONDS);
+    const seconds = Math.min(answer.shape.ttl, maxSeconds);
     if (seconds <= 0 || answer.message.length > this.#mostBytes) return;
     const now = this.#clock.now();
     this.#add(key, { ...answer, storedAt: now, expiresAt: now + seconds * 1000 });

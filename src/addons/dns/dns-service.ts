@@ -1,4 +1,4 @@
-import { type Service, services } from '../../kube/api/core/v1.gen.ts';
+import { type Pod, type Service, services } from '../../kube/api/core/v1.gen.ts';
 import { type EndpointSlice, endpointslices } from '../../kube/api/discovery/v1.gen.ts';
 import { SERVICE_NAME_LABEL } from '../../kube/api/helpers/service-slices.ts';
 import { isAlreadyExists, isNotFound, unlessNotFound } from '../../kube/api/machinery/errors.ts';
@@ -13,21 +13,23 @@ export interface DnsServiceOptions {
   /** This node's DNS server address. Other nodes must reach it, so it is neither loopback nor link-local. */
   readonly address: string;
   readonly port: number;
+  /** The DNS pod that has the address. */
+  readonly pod?: Pod;
   /** Default true. While false, the node's pods use other nodes' servers. */
   readonly ready?: boolean;
 }
 
-const NAMESPACE = 'kube-system';
+export const NAMESPACE = 'kube-system';
 const SERVICE = 'kube-dns';
 const MANAGED_BY_LABEL = 'endpointslice.kubernetes.io/managed-by';
-const MANAGER = 'skiff-dns';
-const PORTS = [
+export const MANAGER = 'skiff-dns';
+export const DNS_PORTS = [
   { name: 'dns', protocol: 'UDP' },
   { name: 'dns-tcp', protocol: 'TCP' },
 ] as const;
 
 /** The name of a node's EndpointSlice for kube-dns. */
-function dnsSliceName(nodeName: string): string {
+export function dnsSliceName(nodeName: string): string {
   return `${SERVICE}-${nodeName}`;
 }
 
@@ -48,9 +50,42 @@ export function nodeOfDnsSlice({ metadata: { namespace, name } }: EndpointSlice)
  * and they fall back to another node's. Idempotent; call it again when the address changes.
  */
 export async function ensureDnsService(client: Client, options: DnsServiceOptions): Promise<void> {
-  const { ready = true } = options;
+  const { ready = true, pod } = options;
   const family = familyOf(options.address);
   if (!family) throw new Error(`${JSON.stringify(options.address)} is not an IP address`);
+  await createDnsService(client, options.clusterIP);
+  await putSlice(client, dnsSliceName(options.nodeName), {
+    metadata: { labels: { [SERVICE_NAME_LABEL]: SERVICE, [MANAGED_BY_LABEL]: MANAGER } },
+    addressType: family,
+    endpoints: [
+      {
+        addresses: [options.address],
+        conditions: { ready, serving: ready, terminating: false },
+        nodeName: options.nodeName,
+        targetRef: pod && { kind: 'Pod', namespace: NAMESPACE, name: pod.metadata.name, uid: pod.metadata.uid },
+        hints: { forNodes: [{ name: options.nodeName }] },
+      },
+    ],
+    ports: DNS_PORTS.map((port) => ({ ...port, port: options.port })),
+  });
+}
+
+export async function putSlice(client: Client, name: string, slice: Draft<EndpointSlice>): Promise<void> {
+  const slices = client.resource(endpointslices);
+  try {
+    await slices.create(NAMESPACE, { ...slice, metadata: { ...slice.metadata, name } });
+  } catch (error) {
+    if (!isAlreadyExists(error)) throw error;
+    const { endpoints, ports, metadata } = slice;
+    await slices.patch(NAMESPACE, name, {
+      type: 'merge',
+      body: { metadata: { labels: metadata?.labels }, endpoints, ports },
+    });
+  }
+}
+
+/** Does nothing if it exists. */
+export async function createDnsService(client: Client, clusterIP: string): Promise<void> {
   const service: Draft<Service> = {
     apiVersion: 'v1',
     kind: 'Service',
@@ -60,8 +95,8 @@ export async function ensureDnsService(client: Client, options: DnsServiceOption
       labels: { 'k8s-app': 'kube-dns', 'kubernetes.io/cluster-service': 'true', 'kubernetes.io/name': 'CoreDNS' },
     },
     spec: {
-      clusterIP: options.clusterIP,
-      ports: PORTS.map((port) => ({ ...port, port: 53, targetPort: options.port })),
+      clusterIP,
+      ports: DNS_PORTS.map((port) => ({ ...port, port: 53 })),
     },
   };
   if (!(await serviceExists(client))) {
@@ -71,36 +106,6 @@ export async function ensureDnsService(client: Client, options: DnsServiceOption
       // Another node may have created it first. The error need not be AlreadyExists: the cluster IP is checked first.
       if (!(await serviceExists(client))) throw error;
     }
-  }
-  const slice: Draft<EndpointSlice> = {
-    apiVersion: 'discovery.k8s.io/v1',
-    kind: 'EndpointSlice',
-    metadata: {
-      name: dnsSliceName(options.nodeName),
-      namespace: NAMESPACE,
-      labels: { [SERVICE_NAME_LABEL]: SERVICE, [MANAGED_BY_LABEL]: MANAGER },
-    },
-    addressType: family,
-    endpoints: [
-      {
-        addresses: [options.address],
-        conditions: { ready, serving: ready, terminating: false },
-        nodeName: options.nodeName,
-        hints: { forNodes: [{ name: options.nodeName }] },
-      },
-    ],
-    ports: PORTS.map((port) => ({ ...port, port: options.port })),
-  };
-  const slices = client.resource(endpointslices);
-  try {
-    await slices.create(NAMESPACE, slice);
-  } catch (error) {
-    if (!isAlreadyExists(error)) throw error;
-    const { endpoints, ports, metadata } = slice;
-    await slices.patch(NAMESPACE, dnsSliceName(options.nodeName), {
-      type: 'merge',
-      body: { metadata: { labels: metadata?.labels }, endpoints, ports },
-    });
   }
 }
 

@@ -5,15 +5,17 @@ import type { InformerFactory } from '../../kube/client/informer.ts';
 import type { Clock, Timer } from '../../lib/async/clock.ts';
 import type { Logger } from '../../lib/log.ts';
 import { Registry } from '../../lib/metrics.ts';
+import { familiesOf } from '../../lib/net/ip.ts';
 import { followResolvConf, type Upstream } from '../../lib/net/resolv-conf.ts';
 import type { DnsClient } from '../../node/dataplane/dns-clients.ts';
+import type { Exchange } from '../../node/dataplane/dns-exchange.ts';
+import { type Listener, listen } from '../../node/dataplane/dns-listener.ts';
 import type { SocketPair } from '../../node/dataplane/socket-handover.ts';
-import { type DnsConfig, emptyConfig } from './config.ts';
-import type { Exchange } from './exchange.ts';
 import { DnsMetrics } from './metrics.ts';
+import { PodListeners } from './pod-listeners.ts';
 import { Resolver } from './resolver.ts';
-import { type Listener, listen } from './server.ts';
-import { StaticHosts } from './static-hosts.ts';
+import { type DnsConfig, emptyConfig } from './rules/config.ts';
+import { type CustomConfig, noCustomConfig } from './rules/server-block.ts';
 import { Upstreams } from './upstreams.ts';
 import { ClusterZone } from './zone.ts';
 
@@ -24,7 +26,7 @@ export interface DnsOptions {
   /** Listen addresses, each for UDP and TCP. Port 0 picks a free port. */
   readonly bind: readonly { readonly address: string; readonly port: number; readonly inherited?: SocketPair }[];
   /** Applies from the first query on. */
-  readonly config?: () => DnsConfig;
+  readonly config?: () => readonly [DnsConfig, CustomConfig];
   /** Upstream resolvers. Default: the name servers in `resolvConf`, reloaded when it changes. */
   readonly upstreams?: readonly Upstream[];
   /** Default /etc/resolv.conf. */
@@ -47,7 +49,9 @@ export interface DnsOptions {
 export interface DnsServer {
   /** The bound addresses, in the order of `bind`. */
   readonly addresses: readonly { readonly address: string; readonly port: number }[];
-  configure(config: DnsConfig): void;
+  configure(config: DnsConfig, custom?: CustomConfig): void;
+  /** Listens on port 53 in these network namespaces too, and no longer in others. Calls must not overlap. */
+  listenInPods(namespaceFiles: readonly string[]): Promise<void>;
   /** See `Listener.close`. */
   stop(successor?: SocketPair): Promise<void>;
 }
@@ -90,9 +94,10 @@ export async function startDns(options: DnsOptions): Promise<DnsServer> {
   const metrics = new DnsMetrics(options.metrics ?? new Registry());
   const respond: Resolver['respond'] = (message, transport, source) =>
     metrics.count(resolver.respond(message, transport, source));
+  const pods = new PodListeners({ respond }, familiesOf(options.ranges ?? []), log);
   let following: Timer | undefined;
   const stop = async (successor?: SocketPair) => {
-    await Promise.all(listeners.map((listener) => listener.close(successor)));
+    await Promise.all([...listeners, pods].map((listener) => listener.close(successor)));
     following?.stop();
     upstreams.stop();
     for (const one of zones) one.close();
@@ -105,8 +110,10 @@ export async function startDns(options: DnsOptions): Promise<DnsServer> {
     await stop();
     throw error;
   }
-  const configure = ({ hosts, stubDomains, upstreamNameservers }: DnsConfig) => {
-    resolver.hosts = new StaticHosts(hosts);
+  const configure = (config: DnsConfig, custom = noCustomConfig) => {
+    const { stubDomains, upstreamNameservers } = config;
+    resolver.configure(options.clusterDomain, config, custom);
+    upstreams.setForwards(custom);
     upstreams.setStubDomains(stubDomains);
     following?.stop();
     const fixed = upstreamNameservers.length > 0 ? upstreamNameservers : options.upstreams;
@@ -114,6 +121,8 @@ export async function startDns(options: DnsOptions): Promise<DnsServer> {
     else
       following = followResolvConf(options.resolvConf ?? '/etc/resolv.conf', clock, (all) => upstreams.setDefault(all));
   };
-  configure(options.config?.() ?? emptyConfig);
-  return { addresses: listeners.map(({ address, port }) => ({ address, port })), configure, stop };
+  const [config, custom] = options.config?.() ?? [emptyConfig];
+  configure(config, custom);
+  const addresses = listeners.map(({ address, port }) => ({ address, port }));
+  return { addresses, configure, listenInPods: (files) => pods.set(files), stop };
 }

@@ -7,8 +7,8 @@ import { withAnnotations } from '../../kube/api/machinery/annotations.ts';
 import { FakeClock, settle } from '../../lib/async/clock.ts';
 import { silent } from '../../lib/log.ts';
 import type { DnsClient } from '../../node/dataplane/dns-clients.ts';
+import { encodeQuery } from './protocol/wire.ts';
 import { makeQuery, Resolver } from './resolver.ts';
-import { encodeQuery } from './wire.ts';
 import { ClusterZone } from './zone.ts';
 
 const peer: DnsClient = { uid: 'u', namespace: 'default', labels: {}, addresses: ['10.244.0.99'], hasAllPorts: true };

@@ -3,10 +3,10 @@ import { describe, expect, test } from 'vitest';
 import { FakeClock, settle } from '../../lib/async/clock.ts';
 import { silent } from '../../lib/log.ts';
 import { parseResolvConf, type Upstream } from '../../lib/net/resolv-conf.ts';
-import type { Exchange } from './exchange.ts';
+import type { Exchange } from '../../node/dataplane/dns-exchange.ts';
 import { Forwarder } from './forwarder.ts';
+import { adaptAnswer, type Query, TYPE } from './protocol/wire.ts';
 import { makeQuery } from './resolver.ts';
-import { adaptAnswer, type Query, TYPE } from './wire.ts';
 
 const first: Upstream = { address: '192.0.2.1', port: 53 };
 const second: Upstream = { address: '192.0.2.2', port: 53 };

@@ -1,9 +1,10 @@
 import type { Clock } from '../../lib/async/clock.ts';
+import { messageOf } from '../../lib/errors/message-of.ts';
 import type { Logger } from '../../lib/log.ts';
 import type { Upstream } from '../../lib/net/resolv-conf.ts';
+import { type Exchange, exchangeTcp, exchangeUdp } from '../../node/dataplane/dns-exchange.ts';
 import { AnswerCache, type CachedAnswer } from './cache.ts';
-import { type Exchange, exchangeTcp, exchangeUdp } from './exchange.ts';
-import { encodeQuery, type Query, RCODE, readAnswer } from './wire.ts';
+import { encodeQuery, type Query, RCODE, readAnswer } from './protocol/wire.ts';
 
 export interface ForwarderOptions {
   /** In order of preference. */
@@ -14,6 +15,9 @@ export interface ForwarderOptions {
   readonly random: () => number;
   /** Default: a private cache. */
   readonly cache?: AnswerCache;
+  /** Keeps the answers apart from those of other servers in a shared cache. */
+  readonly cachePrefix?: string;
+  readonly cacheSeconds?: number;
   readonly udp?: Exchange;
   readonly tcp?: Exchange;
 }
@@ -53,7 +57,7 @@ export class Forwarder {
     const question = Buffer.from(query.question.toString('latin1').toLowerCase(), 'latin1');
     // Restore the type and class bytes, which lowercasing may have changed.
     query.question.copy(question, question.length - 4, question.length - 4);
-    const key = `${question.toString('latin1')}${query.edns?.dnssecOk ? 'D' : ''}${query.checkingDisabled ? 'C' : ''}`;
+    const key = `${this.#options.cachePrefix ?? ''}/${question.toString('latin1')}${query.edns?.dnssecOk ? 'D' : ''}${query.checkingDisabled ? 'C' : ''}`;
     const cached = this.#cache.get(key);
     if (cached) return cached;
     const pending = this.#inFlight.get(key);
@@ -63,7 +67,7 @@ export class Forwarder {
     this.#inFlight.set(key, asked);
     try {
       const answer = await asked;
-      this.#cache.set(key, answer);
+      this.#cache.set(key, answer, this.#options.cacheSeconds);
       return { ...answer, ageSeconds: 0 };
     } finally {
       this.#inFlight.delete(key);
@@ -114,7 +118,9 @@ export class Forwarder {
         failure = answer;
       } catch (error) {
         if (this.#abort.signal.aborted) throw error;
-        log.debug({ err: error, upstream }, 'upstream DNS query failed');
+        // Once, until the server has answered again.
+        if (!this.#shunned.has(upstream))
+          log.warn({ upstream, error: messageOf(error) }, 'an upstream DNS server fails');
         this.#shunned.set(upstream, clock.now() + SHUN_MS);
       }
     }

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { silent } from '../../lib/log.ts';
+import { listen } from '../../node/dataplane/dns-listener.ts';
 import {
   addressOfPair,
   findSocketPair,
@@ -13,7 +14,6 @@ import {
   offerSockets,
   supersedeSocket,
 } from '../../node/dataplane/socket-handover.ts';
-import { listen } from './server.ts';
 
 test.skipIf(process.platform !== 'linux')('a server hands over its sockets, and no query is lost', async () => {
   const runDir = mkdtempSync(join(tmpdir(), 'skiff-handover-'));

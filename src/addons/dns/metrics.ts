@@ -1,5 +1,5 @@
 import { type Cell, type Distribution, exponential, labelText, type Registry } from '../../lib/metrics.ts';
-import { RCODE } from './wire.ts';
+import { RCODE } from './protocol/wire.ts';
 
 /** Where a response came from: the cluster zone or static hosts, or an upstream server or its cache. */
 type Source = 'local' | 'forward';

@@ -1,12 +1,18 @@
 import type { NodeAddonContext } from '../../kube/component-base/addon.ts';
 import type { Running } from '../../kube/component-base/component.ts';
 import { dnsServiceIP, NODE_DNS_PORT } from '../../kube/component-base/service-addresses.ts';
+import { untilAborted } from '../../lib/async/until-aborted.ts';
 import { isErrno } from '../../lib/errors/errno.ts';
 import { dnsClientReader } from '../../node/dataplane/dns-clients.ts';
 import { addressOfPair, offeredSockets, type SocketPair } from '../../node/dataplane/socket-handover.ts';
-import { type DnsConfig, emptyConfig, parseDnsConfig } from './config.ts';
-import { watchDnsConfigMap } from './config-map.ts';
+import { CUSTOM_CONFIG_MAP, DNS_CONFIG_MAP, watchConfigMap } from './config-map.ts';
+import { type ParsedCustom, parseCustom } from './corefile/custom.ts';
 import { type DnsOptions, type DnsServer, startDns } from './dns.ts';
+import { type DnsConfig, emptyConfig, parseDnsConfig } from './rules/config.ts';
+import { type CustomConfig, noCustomConfig } from './rules/server-block.ts';
+
+/** A server of an earlier release does not let nodes read coredns-custom. */
+const CUSTOM_SYNC_MS = 2000;
 
 export async function startNodeDns(context: NodeAddonContext): Promise<Running> {
   const {
@@ -20,18 +26,30 @@ export async function startNodeDns(context: NodeAddonContext): Promise<Running> 
     metrics,
     setDnsServer,
   } = context;
-  const serviceIPs = [dnsServiceIP(serviceClusterIpRange)];
+  const serviceIP = dnsServiceIP(serviceClusterIpRange);
+  const serviceIPs = [serviceIP];
   const ranges = `${serviceClusterIpRange},${clusterCidr}`.split(',');
   const clientAt = dnsClientReader(context.runDir);
   const server: NodeDns = new NodeDns(
     { informers, clock, log, resolvConf, clusterDomain, serviceIPs, ranges, metrics, clientAt },
-    { offered: () => offeredSockets(context.runDir), configSynced: () => configMap.hasSynced },
+    { offered: () => offeredSockets(context.runDir), configSynced },
   );
-  const configMap = watchDnsConfigMap(informers, (map) => {
+  const configMap = watchConfigMap(informers, DNS_CONFIG_MAP, (map) => {
     const { config, problems } = parseDnsConfig(map?.data ?? {}, clusterDomain, server.config);
     if (problems.length > 0) log.warn({ problems }, 'invalid DNS configuration');
-    server.configure(config);
+    server.configure(config, server.custom);
   });
+  let custom: ParsedCustom | undefined;
+  const customMap = watchConfigMap(informers, CUSTOM_CONFIG_MAP, (map) => {
+    custom = parseCustom(map?.data ?? {}, { clusterDomain, serviceIP }, custom);
+    const [first] = custom.problems;
+    if (first) log.warn({ first, count: custom.problems.length }, `parts of ${CUSTOM_CONFIG_MAP} are not honoured`);
+    server.configure(server.config, custom.config);
+  });
+  async function configSynced(): Promise<void> {
+    await configMap.hasSynced;
+    await untilAborted(customMap.hasSynced, AbortSignal.timeout(CUSTOM_SYNC_MS)).catch(() => {});
+  }
   await setDnsServer(server);
   return server;
 }
@@ -45,9 +63,12 @@ interface Handover {
 /** The node's DNS server, which moves when the node gets another pod range. */
 class NodeDns {
   config = emptyConfig;
+  custom = noCustomConfig;
   readonly #options: Omit<DnsOptions, 'bind'>;
   readonly #handover: Handover;
   #server: DnsServer | undefined;
+  #podNetworks: readonly string[] = [];
+  #podsSynced = Promise.resolve();
   #stopped = false;
 
   constructor(options: Omit<DnsOptions, 'bind'>, handover: Handover) {
@@ -55,23 +76,34 @@ class NodeDns {
     this.#handover = handover;
   }
 
-  configure(config: DnsConfig): void {
+  configure(config: DnsConfig, custom: CustomConfig): void {
     this.config = config;
-    this.#server?.configure(config);
+    this.custom = custom;
+    this.#server?.configure(config, custom);
   }
 
   /** Returns where the server listens. Calls must not overlap. */
   async listenOn(address: string): Promise<DnsServer['addresses'][number] | undefined> {
     if (this.#stopped) return undefined;
     if (this.#server?.addresses[0]?.address !== address) await this.#close();
-    this.#server ??=
+    if (this.#server) return this.#server.addresses[0];
+    this.#server =
       (await this.#takeOver(address)) ??
       (await this.#start({ address, port: NODE_DNS_PORT }).catch((error: unknown) => {
         if (!isErrno(error, 'EADDRINUSE')) throw error;
         return this.#start({ address, port: 0 });
       }));
     if (this.#stopped) await this.#close();
+    // The next call of listenInPods reports a failure.
+    await this.listenInPods(this.#podNetworks).catch(() => {});
     return this.#server?.addresses[0];
+  }
+
+  listenInPods(namespaceFiles: readonly string[]): Promise<void> {
+    this.#podNetworks = namespaceFiles;
+    const sync = () => this.#server?.listenInPods(this.#podNetworks);
+    this.#podsSynced = this.#podsSynced.then(sync, sync);
+    return this.#podsSynced;
   }
 
   async stop(): Promise<void> {
@@ -80,7 +112,7 @@ class NodeDns {
   }
 
   #start(bind: DnsOptions['bind'][number]): Promise<DnsServer> {
-    return startDns({ ...this.#options, bind: [bind], config: () => this.config });
+    return startDns({ ...this.#options, bind: [bind], config: () => [this.config, this.custom] });
   }
 
   async #takeOver(address: string): Promise<DnsServer | undefined> {

@@ -10,13 +10,13 @@ import { endpointslices } from '../../kube/api/discovery/v1.gen.ts';
 import { realClock } from '../../lib/async/clock.ts';
 import { silent } from '../../lib/log.ts';
 import { Registry } from '../../lib/metrics.ts';
-import { emptyConfig, parseDnsConfig } from './config.ts';
+import { exchangeTcp, exchangeUdp } from '../../node/dataplane/dns-exchange.ts';
+import { listen } from '../../node/dataplane/dns-listener.ts';
 import { type DnsServer, startDns } from './dns.ts';
-import { exchangeTcp, exchangeUdp } from './exchange.ts';
 import { Forwarder } from './forwarder.ts';
+import { encodeQuery, parseQuery, readAnswer } from './protocol/wire.ts';
 import { makeQuery, Resolver } from './resolver.ts';
-import { listen } from './server.ts';
-import { encodeQuery, parseQuery, readAnswer } from './wire.ts';
+import { emptyConfig, parseDnsConfig } from './rules/config.ts';
 import { ClusterZone } from './zone.ts';
 
 const cluster = new FakeCluster(realClock);
@@ -297,7 +297,7 @@ test('stub domains, upstreams and static hosts follow the configuration, and res
     const lines: string[] = [];
     metrics.render(lines);
     expect(lines).toContain('skiff_dns_responses_total{source="forward",rcode="SERVFAIL"} 3');
-    expect(lines).toContain('skiff_dns_responses_total{source="local",rcode="NOERROR"} 3');
+    expect(lines).toContain('skiff_dns_responses_total{source="local",rcode="NOERROR"} 4');
   } finally {
     await own.stop();
   }

@@ -1,11 +1,14 @@
 import { randomBytes } from 'node:crypto';
 import { deepEqual } from '../../kube/schema/json/equal.ts';
 import type { Upstream } from '../../lib/net/resolv-conf.ts';
+import { exchangeTcp } from '../../node/dataplane/dns-exchange.ts';
 import { AnswerCache } from './cache.ts';
-import type { DnsConfig } from './config.ts';
 import { type Forwarded, Forwarder, type ForwarderOptions } from './forwarder.ts';
+import type { Query } from './protocol/wire.ts';
 import { makeQuery } from './resolver.ts';
-import type { Query } from './wire.ts';
+import type { DnsConfig } from './rules/config.ts';
+import { longestZone } from './rules/names.ts';
+import type { CustomConfig, Forward } from './rules/server-block.ts';
 
 export interface UpstreamsOptions extends Omit<ForwarderOptions, 'upstreams'> {
   readonly clusterDomain: string;
@@ -13,7 +16,7 @@ export interface UpstreamsOptions extends Omit<ForwarderOptions, 'upstreams'> {
   readonly isSelf: (upstream: Upstream) => boolean;
 }
 
-/** Sends each query to the name servers of its longest stub domain, or else to the default ones. */
+/** Sends each query to the name servers of its forward line, of its longest stub domain, or else to the default ones. */
 export class Upstreams {
   readonly #options: UpstreamsOptions;
   /** Shared by all domains, so that one size limit covers them. */
@@ -21,6 +24,8 @@ export class Upstreams {
   readonly #default: Forwarder;
   #defaultServers: readonly Upstream[] | undefined;
   #stubs = new Map<string, Forwarder>();
+  #forwards = new Map<Forward, Forwarder>();
+  #forwardCount = 0;
   /** Default servers by the label of the loop probe that was sent to them. */
   readonly #probes = new Map<string, Upstream>();
 
@@ -30,12 +35,21 @@ export class Upstreams {
     this.#default = new Forwarder({ ...this.#options, upstreams: [] });
   }
 
-  resolve(query: Query): Promise<Forwarded> {
-    for (let i = 0; this.#stubs.size > 0 && i < query.labels.length; i++) {
-      const stub = this.#stubs.get(query.labels.slice(i).join('.'));
-      if (stub) return stub.resolve(query);
+  resolve(query: Query, forward?: Forward): Promise<Forwarded> {
+    const own = forward && this.#forwards.get(forward);
+    return (own ?? longestZone(this.#stubs, query.labels)?.value ?? this.#default).resolve(query);
+  }
+
+  setForwards({ defaultBlock, blocks }: CustomConfig): void {
+    const all = new Set([defaultBlock, ...blocks.values()].flatMap(({ forwards }) => forwards));
+    this.#forwards = new Map();
+    for (const forward of all) {
+      const { to, isTcp, cacheSeconds } = forward;
+      if (typeof to === 'string') continue;
+      const own = { cacheSeconds, cachePrefix: String(this.#forwardCount++), ...(isTcp && { udp: exchangeTcp }) };
+      const upstreams = to.filter((server) => !this.#options.isSelf(server));
+      this.#forwards.set(forward, new Forwarder({ ...this.#options, ...own, upstreams }));
     }
-    return this.#default.resolve(query);
   }
 
   setStubDomains(domains: DnsConfig['stubDomains']): void {
@@ -76,6 +90,6 @@ export class Upstreams {
   };
 
   stop(): void {
-    for (const forwarder of [this.#default, ...this.#stubs.values()]) forwarder.stop();
+    for (const forwarder of [this.#default, ...this.#stubs.values(), ...this.#forwards.values()]) forwarder.stop();
   }
 }

@@ -6,8 +6,8 @@ import { endpointslices } from '../../kube/api/discovery/v1.gen.ts';
 import { FakeClock, settle } from '../../lib/async/clock.ts';
 import { silent } from '../../lib/log.ts';
 import { Forwarder } from './forwarder.ts';
+import { encodeQuery, TYPE } from './protocol/wire.ts';
 import { makeQuery, Resolver } from './resolver.ts';
-import { encodeQuery, TYPE } from './wire.ts';
 import { ClusterZone } from './zone.ts';
 
 const cluster = new FakeCluster(new FakeClock());

@@ -13,8 +13,9 @@ import type { Informer } from '../../kube/client/informer.ts';
 import { getOrCreate } from '../../lib/collections/get-or-create.ts';
 import { canonicalAddress, familyOf, rangeContains } from '../../lib/net/ip.ts';
 import type { DnsClient } from '../../node/dataplane/dns-clients.ts';
-import type { ResourceRecord, Response } from './response.ts';
-import { RCODE, TYPE } from './wire.ts';
+import type { ResourceRecord, Response } from './protocol/response.ts';
+import { RCODE, TYPE } from './protocol/wire.ts';
+import { reverseAddress } from './rules/names.ts';
 
 export interface ZoneOptions {
   readonly services: Informer<Service>;
@@ -433,16 +434,4 @@ function endpointsOf(slices: readonly EndpointSlice[], imported: boolean): Endpo
     }
   }
   return [...found.values()].sort((a, b) => (a.address < b.address ? -1 : 1));
-}
-
-/** The address that a name under in-addr.arpa or ip6.arpa stands for. */
-export function reverseAddress(labels: readonly string[]): string | undefined {
-  if (labels.at(-1) !== 'arpa') return undefined;
-  const parts = labels.slice(0, -2).toReversed();
-  if (labels.at(-2) === 'in-addr' && parts.length === 4) {
-    return familyOf(parts.join('.')) === 'IPv4' ? parts.join('.') : undefined;
-  }
-  if (labels.at(-2) !== 'ip6' || parts.length !== 32 || !parts.every((part) => /^[0-9a-f]$/.test(part)))
-    return undefined;
-  return canonicalAddress(parts.join('').replaceAll(/(.{4})(?=.)/g, '$1:'));
 }

@@ -1,13 +1,14 @@
 import type { createEventRecorder } from '../../kube/client/recorder.ts';
 import { SyncLoop } from '../../kube/client/sync-loop.ts';
 import type { NodeDnsServer } from '../../kube/component-base/addon.ts';
-import { NODE_DNS_PORT } from '../../kube/component-base/service-addresses.ts';
+import { hostResolverIP, NODE_DNS_PORT } from '../../kube/component-base/service-addresses.ts';
 import type { Clock } from '../../lib/async/clock.ts';
 import { messageOf } from '../../lib/errors/message-of.ts';
 import type { Logger } from '../../lib/log.ts';
 import { familyOfRange, type IPFamily } from '../../lib/net/ip.ts';
 import { run } from '../../lib/process/run.ts';
 import type { NetworkSettings } from '../../machine/addressing/network-settings.ts';
+import { type HostResolverRelay, startHostResolverRelay } from '../../node/dataplane/host-resolver-relay.ts';
 import { CLUSTER_TRAFFIC_MARK } from '../../node/dataplane/names.ts';
 import type { PodNetwork, WireGuard, watchClusterView } from '../../node/network/exports.ts';
 import { deleteFlows, type startProxy } from '../../node/proxy/exports.ts';
@@ -18,6 +19,8 @@ export interface NetworkLoopsOptions {
   readonly families: readonly IPFamily[];
   readonly defaultServiceCIDRs: readonly string[];
   readonly firstNodeIPs: readonly string[];
+  readonly runDir: string;
+  readonly resolvConf: string | undefined;
   readonly externalProxy: boolean;
   readonly externalPodNetwork: boolean;
   readonly addresses: ReturnType<typeof followNodeIPs>;
@@ -44,6 +47,7 @@ export class NetworkLoops {
   #gateways: readonly string[] = [];
   #settings: NetworkSettings;
   #dns: NodeDnsServer | undefined;
+  #relay: HostResolverRelay | undefined;
   #listed = false;
   #rulesApplied = false;
   #routingFailed = false;
@@ -81,6 +85,11 @@ export class NetworkLoops {
   async setDnsServer(server: NodeDnsServer | undefined): Promise<void> {
     this.#dns = server;
     if (this.#listed) await this.routing.sync();
+  }
+
+  async stop(): Promise<void> {
+    await Promise.all([this.routing.stop(), this.podServices.stop()]);
+    await this.#relay?.stop();
   }
 
   onNodeIPsChange(listener: (nodeIPs: readonly string[]) => void): void {
@@ -138,11 +147,22 @@ export class NetworkLoops {
     if (!this.#listed || !dnsAddress) return;
     const server = await this.#dns?.listenOn(dnsAddress);
     proxy().setNode({ dns: server });
+    const relayFailure = await this.#relayAt(dnsAddress).catch(messageOf);
     // Last, because it makes the node Ready.
     if (this.#rulesApplied) await podNetwork.syncCniConfig();
     if (server && server.port !== NODE_DNS_PORT && (externalProxy || externalPodNetwork)) {
       throw new Error(`cluster DNS is unreachable: free port ${NODE_DNS_PORT} on ${dnsAddress} and restart the agent`);
     }
+    if (relayFailure) throw new Error(`pods with dnsPolicy Default cannot use loopback resolvers: ${relayFailure}`);
+  }
+
+  async #relayAt(address: string): Promise<undefined> {
+    if (this.#relay?.address === address) return;
+    await this.#relay?.stop();
+    this.#relay = undefined;
+    this.#relay = await startHostResolverRelay(address, this.#options);
+    const virtualIP = hostResolverIP(this.#options.defaultServiceCIDRs.join());
+    this.#options.proxy().setNode({ hostResolver: { address, port: this.#relay.port, virtualIP } });
   }
 
   async #moveTo(next: readonly string[]): Promise<void> {

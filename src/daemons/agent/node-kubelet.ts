@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { services } from '../../kube/api/core/v1.gen.ts';
 import { agentNodes } from '../../kube/client/agent-nodes.ts';
 import type { ComponentManager } from '../../kube/component-base/component.ts';
-import { dnsServiceIP } from '../../kube/component-base/service-addresses.ts';
+import { dnsServiceIP, hostResolverIP } from '../../kube/component-base/service-addresses.ts';
 import { run } from '../../lib/process/run.ts';
 import { cgroupName } from '../../machine/data-dir/cgroups.ts';
 import {
@@ -167,6 +167,7 @@ export async function startNodeKubelet(
     networkPolicy,
     dockerDns: { runDir: paths.runDir, hasAllPorts: !context.networkSettings.disabled.includes('proxy') },
     clusterDns: config.clusterDNS,
+    hostResolverIP: hostResolverIP(context.serviceClusterIpRange),
     clusterDomain: config.clusterDomain,
     clock,
     log,

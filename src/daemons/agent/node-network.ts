@@ -41,6 +41,7 @@ import {
   wireguardNames,
 } from '../../node/network/exports.ts';
 import { portKey, startProxy, startStatusServers } from '../../node/proxy/exports.ts';
+import { followDnsPods } from './dns-pods.ts';
 import { NetworkLoops } from './network-loops.ts';
 import { followNodeIPs } from './node-addresses.ts';
 import { watchPortGrants } from './port-grants.ts';
@@ -56,6 +57,8 @@ export interface NodeNetworkOptions extends ProxyFlags {
   /** In the cluster's primary IP family. */
   readonly address: HostAddress;
   readonly nodeIp?: string;
+  readonly resolvConf?: string;
+  readonly containerRuntimeEndpoint?: string;
   readonly kubeletPort: number;
   readonly serviceClusterIpRange: string;
   readonly networkSettings: NetworkSettings;
@@ -148,11 +151,14 @@ export async function startNodeNetwork(options: NodeNetworkOptions): Promise<Nod
   };
   const view = watchClusterView(informers, nodeName, onClusterChange);
   const pods = watchHostPorts({ ...common, client }, (ports) => proxy.setHostPorts(externalPodNetwork ? [] : ports));
+  const dnsPods = followDnsPods({ ...options, log }, pods);
   const loops: NetworkLoops = new NetworkLoops({
     ...common,
     families,
     defaultServiceCIDRs,
     firstNodeIPs,
+    runDir: paths.runDir,
+    resolvConf: options.resolvConf,
     addresses,
     podNetwork,
     wireguard,
@@ -256,11 +262,14 @@ export async function startNodeNetwork(options: NodeNetworkOptions): Promise<Nod
     firstNodeIPs,
     onNodeIPsChange: (listener) => loops.onNodeIPsChange(listener),
     onPodLinkLost: (listener) => linkListeners.push(listener),
-    setDnsServer: (server) => loops.setDnsServer(server),
+    setDnsServer(server) {
+      dnsPods.setServer(server);
+      return loops.setDnsServer(server);
+    },
     reservePorts: (requests) => proxy.reservePorts(requests),
     async stop() {
       const watchers = [addresses, view, pods, grants, cniConfig, monitor, status, routeFacts];
-      const parts = [config, wireguard, repair, loadBalancers, bandwidth, loops.routing, loops.podServices, portmap];
+      const parts = [config, wireguard, repair, loadBalancers, bandwidth, loops, dnsPods, portmap];
       await Promise.all([...watchers, ...parts].map((part) => part?.stop()));
       await proxy.stop();
       await recorder.stop();

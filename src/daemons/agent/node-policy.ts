@@ -2,6 +2,7 @@ import { agentNodes } from '../../kube/client/agent-nodes.ts';
 import { startConditionReporter } from '../../kube/client/node-condition.ts';
 import { createEventRecorder } from '../../kube/client/recorder.ts';
 import type { ComponentManager } from '../../kube/component-base/component.ts';
+import { hostResolverIP } from '../../kube/component-base/service-addresses.ts';
 import { run } from '../../lib/process/run.ts';
 import { kernelNames } from '../../node/dataplane/names.ts';
 import { Enforcer, POLICY_CONDITION, removePolicyTable } from '../../node/network-policy/exports.ts';
@@ -31,6 +32,7 @@ export async function startNodePolicy(context: AgentContext, manager: ComponentM
   const enforcer = new Enforcer({
     ...common,
     names,
+    hostResolverIP: hostResolverIP(context.serviceClusterIpRange),
     recorder,
     report,
     async deleteFlows(address) {

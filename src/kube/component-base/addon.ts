@@ -119,7 +119,7 @@ export interface ServerServices {
   readonly serviceClusterIpRange: string;
   /** Default cluster.local. */
   readonly clusterDomain?: string;
-  /** The built-in network components that --disable has turned off: "pod-network", "proxy". */
+  /** The built-in network components that --disable has turned off: "pod-network", "network-policy", "proxy". */
   readonly disabledNetworkComponents?: readonly string[];
   /** Returns the text of a kubelet's metrics or stats endpoint. Absent where all nodes are simulated. */
   readonly scrapeKubelet?: ScrapeKubelet;
@@ -191,6 +191,8 @@ export interface PortAnswer {
 export interface NodeDnsServer {
   /** Called with the pod gateway's address (the node's with a third-party pod network), and again when that changes. Returns where the server listens. */
   listenOn(address: string): Promise<{ readonly address: string; readonly port: number } | undefined>;
+  /** Listens on port 53 in these network namespaces too, and no longer in others. */
+  listenInPods(namespaceFiles: readonly string[]): Promise<void>;
 }
 
 export type NodePlace = Pick<NodeServices, 'runDir' | 'clusterId'>;

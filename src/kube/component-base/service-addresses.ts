@@ -7,6 +7,9 @@ export const kubernetesServiceIP = (serviceClusterIpRange: string): string => in
 
 export const dnsServiceIP = (serviceClusterIpRange: string): string => inPrimaryRange(serviceClusterIpRange, 10);
 
+/** Where pods reach their node's loopback resolvers. No Service gets the first address of a range. */
+export const hostResolverIP = (serviceClusterIpRange: string): string => inPrimaryRange(serviceClusterIpRange, 0);
+
 /**
  * Where a node's DNS server listens, if the port is free. Not 53: a dnsmasq or BIND on the wildcard address would block
  * it, or fail to start later. A fixed port keeps the rules valid while the agent restarts.

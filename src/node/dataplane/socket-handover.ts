@@ -2,24 +2,21 @@
 // is refused, and neither nftables rules nor conntrack entries change.
 
 import { createSocket, type Socket } from 'node:dgram';
-import { closeSync, fstatSync, openSync, readdirSync, readFileSync, readlinkSync, rmSync } from 'node:fs';
+import { fstatSync, readdirSync, readFileSync, readlinkSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { isErrno } from '../../lib/errors/errno.ts';
 import { replaceFile } from '../../lib/fs/replace-file.ts';
-import { libcFunction } from '../../lib/memory/libc.ts';
+import { ADDRESS_BYTES, inNetwork, libc, SO_REUSEADDR, SOCK_DGRAM, SOCK_FLAGS, setOption } from './socket-calls.ts';
 
 /** The same on every architecture. Linux 5.6 has both. */
 const PIDFD_OPEN = 434;
 const PIDFD_GETFD = 438;
-const SOL_SOCKET = 1;
-const SO_REUSEADDR = 2;
-const SOCK_DGRAM = 2;
-const SOCK_NONBLOCK = 0o4000;
-const SOCK_CLOEXEC = 0o2000000;
-const CLONE_NEWNET = 0x40000000;
-/** sizeof(struct sockaddr_storage) */
-const ADDRESS_BYTES = 128;
 const TCP_LISTEN = '0A';
+
+/** Those of the relay to the host's resolvers. They tell its sockets from the DNS server's. */
+export const RELAY_PORTS = { first: 10054, last: 10063 };
+
+export type SocketUse = 'dns' | 'host-resolver';
 
 export interface OpenSocket {
   readonly pid: number;
@@ -34,7 +31,7 @@ export interface SocketPair {
 }
 
 /** Undefined if the process has no such pair in its own network namespace, or has exited. */
-export function findSocketPair(pid: number): SocketPair | undefined {
+export function findSocketPair(pid: number, use: SocketUse = 'dns'): SocketPair | undefined {
   const fds = new Map<number, number>();
   for (const fd of whileItExists(() => readdirSync(`/proc/${pid}/fd`)) ?? []) {
     const inode = /^socket:\[(\d+)\]$/.exec(whileItExists(() => readlinkSync(`/proc/${pid}/fd/${fd}`)) ?? '')?.[1];
@@ -47,12 +44,18 @@ export function findSocketPair(pid: number): SocketPair | undefined {
       const fd = fds.get(inode);
       return fd === undefined ? [] : { local: columns[1], state: columns[3], socket: { pid, fd, inode } };
     });
-  const datagram = ['udp', 'udp6'].flatMap(socketsIn);
+  const datagram = ['udp', 'udp6'].flatMap(socketsIn).filter(({ local = '' }) => useOf(local) === use);
   for (const { local, state, socket } of datagram.length > 0 ? ['tcp', 'tcp6'].flatMap(socketsIn) : []) {
     const udp = state === TCP_LISTEN && datagram.find((one) => one.local === local);
     if (udp) return { udp: udp.socket, tcp: socket };
   }
   return undefined;
+}
+
+/** `local` is "ADDRESS:PORT" in hexadecimal. */
+function useOf(local: string): SocketUse {
+  const port = Number.parseInt(local.slice(-4), 16);
+  return port >= RELAY_PORTS.first && port <= RELAY_PORTS.last ? 'host-resolver' : 'dns';
 }
 
 function whileItExists<T>(read: () => T): T | undefined {
@@ -62,22 +65,6 @@ function whileItExists<T>(read: () => T): T | undefined {
     if (isErrno(error, 'ENOENT', 'ESRCH')) return undefined;
     throw error;
   }
-}
-
-const loadLibc = () => ({
-  syscall: libcFunction('long syscall(long, long, long, long)'),
-  setsockopt: libcFunction('int setsockopt(int, int, int, const void *, int)'),
-  close: libcFunction('int close(int)'),
-  socket: libcFunction('int socket(int, int, int)'),
-  getsockname: libcFunction('int getsockname(int, void *, void *)'),
-  bind: libcFunction('int bind(int, const void *, int)'),
-  setns: libcFunction('int setns(int, int)'),
-});
-let loaded: ReturnType<typeof loadLibc> | undefined;
-
-function libc(): ReturnType<typeof loadLibc> {
-  loaded ??= loadLibc();
-  return loaded;
 }
 
 /** Returns a new descriptor of the socket in this process. Needs the right to trace the socket's owner. */
@@ -101,8 +88,7 @@ export function bindToDuplicate(socket: Socket, shared: OpenSocket): void {
   setReuseAddress(fd, false);
 }
 
-const setReuseAddress = (fd: number, isOn: boolean) =>
-  libc().setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, Int32Array.of(Number(isOn)), Int32Array.BYTES_PER_ELEMENT);
+const setReuseAddress = (fd: number, isOn: boolean) => setOption(fd, SO_REUSEADDR, isOn);
 
 /**
  * Binds a second UDP socket to the address and port of `old`. Linux delivers to the one that was bound last, so the owner
@@ -115,7 +101,7 @@ export function supersedeSocket(old: OpenSocket): OpenSocket & { stop(): void } 
     const [address, length] = [new Int32Array(ADDRESS_BYTES / 4), Int32Array.of(ADDRESS_BYTES)];
     getsockname(oldFd, address, length);
     const [family = 0] = new Uint16Array(address.buffer);
-    const fd = inNetworkOf(old.pid, () => socket(family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+    const fd = inNetwork(`/proc/${old.pid}/ns/net`, () => socket(family, SOCK_DGRAM | SOCK_FLAGS, 0));
     for (const one of [oldFd, fd]) setReuseAddress(one, true);
     const isBound = bind(fd, address, length[0] ?? 0) === 0;
     for (const one of [oldFd, fd]) setReuseAddress(one, false);
@@ -124,25 +110,6 @@ export function supersedeSocket(old: OpenSocket): OpenSocket & { stop(): void } 
     throw new Error('cannot bind a second socket to the DNS port');
   } finally {
     close(oldFd);
-  }
-}
-
-/** Only this thread changes its namespace, and `action` is synchronous, so nothing else runs there. */
-function inNetworkOf<T>(pid: number, action: () => T): T {
-  const [own, theirs] = [openSync('/proc/thread-self/ns/net', 'r'), openSync(`/proc/${pid}/ns/net`, 'r')];
-  const enter = (namespace: number) => {
-    if (libc().setns(namespace, CLONE_NEWNET) !== 0) throw new Error('cannot change the network namespace');
-  };
-  try {
-    if (fstatSync(own).ino === fstatSync(theirs).ino) return action();
-    enter(theirs);
-    try {
-      return action();
-    } finally {
-      enter(own);
-    }
-  } finally {
-    for (const namespace of [own, theirs]) closeSync(namespace);
   }
 }
 
@@ -156,19 +123,19 @@ export function addressOfPair({ udp }: SocketPair): string {
   }
 }
 
-const offerFile = (runDir: string) => join(runDir, 'dns-handover');
+const offerFile = (runDir: string, use: SocketUse) => join(runDir, `${use}-handover`);
 
 /** Keeps a node's DNS sockets open in this process, and offers them to its next DNS server, until `stop`. */
-export function offerSockets(runDir: string, pair: SocketPair): { stop(): void } {
+export function offerSockets(runDir: string, pair: SocketPair, use: SocketUse = 'dns'): { stop(): void } {
   const held: OpenSocket[] = [];
   const stop = () => {
-    rmSync(offerFile(runDir), { force: true });
+    rmSync(offerFile(runDir, use), { force: true });
     for (const { fd } of held.splice(0)) libc().close(fd);
   };
   try {
     for (const socket of [pair.udp, pair.tcp]) held.push({ ...socket, pid: process.pid, fd: duplicateSocket(socket) });
     // Another build reads this: "PID FD INODE" of the UDP socket, then of the TCP listener.
-    replaceFile(offerFile(runDir), held.map(({ pid, fd, inode }) => `${pid} ${fd} ${inode}\n`).join(''));
+    replaceFile(offerFile(runDir, use), held.map(({ pid, fd, inode }) => `${pid} ${fd} ${inode}\n`).join(''));
   } catch (error) {
     stop();
     throw error;
@@ -177,8 +144,9 @@ export function offerSockets(runDir: string, pair: SocketPair): { stop(): void }
 }
 
 /** Undefined also if the process that offered them is gone. */
-export function offeredSockets(runDir: string): SocketPair | undefined {
-  const lines = whileItExists(() => readFileSync(offerFile(runDir), 'utf8'))?.matchAll(/^(\d+) (\d+) (\d+)$/gm) ?? [];
+export function offeredSockets(runDir: string, use: SocketUse = 'dns'): SocketPair | undefined {
+  const lines =
+    whileItExists(() => readFileSync(offerFile(runDir, use), 'utf8'))?.matchAll(/^(\d+) (\d+) (\d+)$/gm) ?? [];
   const [udp, tcp] = [...lines]
     .map(([, pid, fd, inode]) => ({ pid: Number(pid), fd: Number(fd), inode: Number(inode) }))
     .filter(({ pid, fd, inode }) => whileItExists(() => readlinkSync(`/proc/${pid}/fd/${fd}`)) === `socket:[${inode}]`);

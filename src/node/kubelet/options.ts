@@ -59,6 +59,8 @@ export interface KubeletOptions {
   readonly startServer?: StartStreamsServer;
   /** Addresses of the cluster's DNS service. */
   readonly clusterDns: readonly string[];
+  /** Where pods reach the resolvers on the host's loopback. */
+  readonly hostResolverIP?: string;
   /** "cluster.local" */
   readonly clusterDomain: string;
   /** The resolvers that pods inherit. Default: /etc/resolv.conf, or the servers behind a loopback stub in it. */

@@ -26,6 +26,8 @@ export interface EnforcerOptions {
   readonly nodes: Informer<Node>;
   readonly nodeName: string;
   readonly names: KernelNames;
+  /** Where pods reach the host's loopback resolvers. Policies see it as an address outside the cluster. */
+  readonly hostResolverIP?: string;
   readonly recorder: EventRecorder;
   /** Gets the cause while the rules do not match the policies, and undefined when they do. */
   report(failure: string | undefined): void;

@@ -16,6 +16,7 @@ export interface NodeTableOptions {
   readonly podCIDRs: readonly string[];
   /** Empty if the built-in DNS server is off. */
   readonly dnsServiceIPs: readonly string[];
+  readonly hostResolverIP?: string;
   readonly book: AddressBook;
   readonly peers: Pick<PeerWatch, 'namespaceLabels'>;
   readonly writer: TableWriter;
@@ -84,8 +85,12 @@ export class NodeTable {
   }
 
   #changedDns(): RulesetChange['dns'] {
-    const { dnsServiceIPs: serviceIPs, podCIDRs, peers } = this.#options;
-    const dns = { serviceIPs, server: clusterDnsParty(serviceIPs, podCIDRs, peers.namespaceLabels(DNS_NAMESPACE)) };
+    const { dnsServiceIPs: serviceIPs, hostResolverIP, podCIDRs, peers } = this.#options;
+    const dns = {
+      serviceIPs,
+      hostResolverIP,
+      server: clusterDnsParty(serviceIPs, podCIDRs, peers.namespaceLabels(DNS_NAMESPACE)),
+    };
     if (deepEqual(dns, this.#dns)) return undefined;
     this.#dns = dns;
     return dns;

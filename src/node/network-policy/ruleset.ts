@@ -21,8 +21,8 @@ export interface RulesetChange {
   readonly policies?: readonly Policy[];
   /** By address; undefined where no pod has it any more. */
   readonly endpoints?: ReadonlyMap<string, Endpoint | undefined>;
-  /** The built-in DNS server. */
-  readonly dns?: { readonly serviceIPs: readonly string[]; readonly server: Party };
+  /** The built-in DNS server, and the address of the host's resolvers. */
+  readonly dns?: { readonly serviceIPs: readonly string[]; readonly server: Party; readonly hostResolverIP?: string };
 }
 
 export type FragmentChanges = Map<string, Fragment | undefined>;
@@ -172,12 +172,15 @@ export class Ruleset {
 
   #dnsRules(policies: readonly Policy[], pod: PodIdentity): string[] {
     if (!this.#dns) return [];
-    const { serviceIPs, server } = this.#dns;
-    return (['UDP', 'TCP'] as const).flatMap((protocol) => {
-      const query = { source: { addresses: [], pod }, destination: server, protocol, port: DNS_PORT };
-      const { allowed } = evaluate(policies, 'egress', query);
-      return serviceIPs.map((ip) => dnsRule(ip, protocol, allowed));
-    });
+    const { serviceIPs, server, hostResolverIP } = this.#dns;
+    const targets = serviceIPs.map((ip) => ({ ip, destination: server }));
+    if (hostResolverIP) targets.push({ ip: hostResolverIP, destination: { addresses: [hostResolverIP] } });
+    return (['UDP', 'TCP'] as const).flatMap((protocol) =>
+      targets.map(({ ip, destination }) => {
+        const query = { source: { addresses: [], pod }, destination, protocol, port: DNS_PORT };
+        return dnsRule(ip, protocol, evaluate(policies, 'egress', query).allowed);
+      }),
+    );
   }
 
   #elementsOf(address: string): Fragment | undefined {

@@ -1,4 +1,4 @@
-import { familyOf, type IPFamily } from '../../lib/net/ip.ts';
+import { familyOf, type IPFamily, joinHostPort } from '../../lib/net/ip.ts';
 import { type Chain, elementKey, type Fragment } from '../dataplane/fragment.ts';
 import { MASQUERADE_MARK, type VxlanIdentity } from '../dataplane/names.ts';
 import { type NodeInfo, podRangeOf } from './node-info.ts';
@@ -59,6 +59,16 @@ export function clusterTrafficFragment(
     // The DNS server listens on the node's address, and must not be an open resolver.
     const server = `${ip} daddr ${node.dns.address} meta l4proto { tcp, udp } th dport ${node.dns.port}`;
     guards.push(`${server} iifname != "lo" ${ip} saddr != ${podRange} ${ip} saddr != @peer-ips drop`);
+  }
+  if (node.hostResolver && familyOf(node.hostResolver.address) === family) {
+    const { address: relay, port, virtualIP } = node.hostResolver;
+    const query = `${ip} saddr ${podRange} ${ip} daddr ${virtualIP} meta l4proto { tcp, udp } th dport 53`;
+    // Before the Service chains, so that no Service can take the address.
+    const rules = [`${query} dnat to ${joinHostPort(relay, port)}`];
+    chains.set('host-resolver', { hook: 'type nat hook prerouting priority -101;', rules });
+    guards.push(
+      `${ip} daddr ${relay} meta l4proto { tcp, udp } th dport ${port} ct original ${ip} daddr != ${virtualIP} drop`,
+    );
   }
   if (guards.length > 0) chains.set('guard-input', { hook: 'type filter hook input priority -195;', rules: guards });
 

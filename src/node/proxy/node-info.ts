@@ -13,6 +13,8 @@ export interface NodeInfo extends NodeTopology {
   readonly names?: KernelNames;
   /** Where the node's DNS server listens. */
   readonly dns?: { readonly address: string; readonly port: number };
+  /** Where the relay to the host's resolvers listens, and the address at which pods query it. */
+  readonly hostResolver?: { readonly address: string; readonly port: number; readonly virtualIP: string };
   /** The overlay whose packets are accepted only from nodes. */
   readonly vxlan?: VxlanIdentity;
   /** The ports ("tcp . 10256") of the agent's own servers, with their use. */

@@ -64,7 +64,7 @@ export interface RunningProxy {
   stop(): Promise<void>;
 }
 
-type NodeChange = Partial<Pick<NodeInfo, 'nodeIPs' | 'zone' | 'serviceCIDRs' | 'dns'>>;
+type NodeChange = Partial<Pick<NodeInfo, 'nodeIPs' | 'zone' | 'serviceCIDRs' | 'dns' | 'hostResolver'>>;
 
 /** Changes within this interval are batched into one transaction. */
 const MIN_SYNC_MS = 10;
@@ -202,8 +202,8 @@ class ServiceProxy implements RunningProxy {
   }
 
   setNode(change: NodeChange): void {
-    const { nodeIPs, zone, serviceCIDRs, dns } = this.#options;
-    const current = { nodeIPs, zone, serviceCIDRs, dns };
+    const { nodeIPs, zone, serviceCIDRs, dns, hostResolver } = this.#options;
+    const current = { nodeIPs, zone, serviceCIDRs, dns, hostResolver };
     if (deepEqual(current, { ...current, ...change })) return;
     this.#options = { ...this.#options, ...change };
     this.resync();

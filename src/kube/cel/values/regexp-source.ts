@@ -53,7 +53,7 @@ function expandedSize(pattern: string, limit: number): number {
   return size;
 }
 
-/** Kubernetes accepts duplicate group names and re2js does not. Nothing here reads groups. */
+/** Kubernetes accepts duplicate group names and re2js does not. CEL reads no groups. */
 export function withoutGroupNames(pattern: string): string {
   return pattern.replace(TOKEN, (token) => (/^\(\?P?</.test(token) ? '(?:' : token));
 }

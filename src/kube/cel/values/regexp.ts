@@ -42,6 +42,30 @@ export class LinearRegExp {
     return match;
   }
 
+  /** The first match and its groups, which only `compileWithGroups` keeps whole. */
+  groups(text: string): string[] | undefined {
+    const matcher = this.#compiled.matcher(text);
+    const found = matcher.find()
+      ? Array.from({ length: this.groupCount + 1 }, (_, group) => matcher.group(group) ?? '')
+      : undefined;
+    this.#trimDfa();
+    return found;
+  }
+
+  get groupCount(): number {
+    return this.#compiled.groupCount();
+  }
+
+  /** -1 if there is no such group. */
+  groupNumber(name: string): number {
+    return this.#compiled.namedGroups()[name] ?? -1;
+  }
+
+  /** In instructions. */
+  get size(): number {
+    return this.#compiled.programSize();
+  }
+
   /** Once over budget the result is irrelevant: `withRegExpBudget` drops it. */
   #isOverBudget(length: number): boolean {
     if (!budget) return false;
@@ -98,15 +122,22 @@ export function compileRegExp(pattern: string): LinearRegExp | CelError {
   return result;
 }
 
+/** Not cached. Returns the message for a pattern that is invalid, or costs more than `limit` elements. */
+export function compileWithGroups(pattern: string, limit: number): LinearRegExp | string {
+  if (compileCost(pattern, limit) > limit) return 'the regular expression is too large';
+  const compiled = compile(pattern, true);
+  return compiled instanceof CelError ? compiled.message : new LinearRegExp(compiled);
+}
+
 let re2js: typeof import('re2js') | undefined;
 
-function compile(pattern: string): RE2JS | CelError {
+function compile(pattern: string, keepsNames = false): RE2JS | CelError {
   if (expandsBeyond(pattern, MAX_ELEMENTS)) return new CelError('error parsing regexp: expression too large');
   // Loaded on first use and kept out of the bundle, which every process reads whole.
   const library: typeof import('re2js') = re2js ?? packageRequire(import.meta.url)('re2js');
   re2js = library;
   try {
-    return library.RE2JS.compile(withoutGroupNames(pattern));
+    return library.RE2JS.compile(keepsNames ? pattern : withoutGroupNames(pattern));
   } catch (error) {
     if (error instanceof library.RE2JSException) return new CelError(error.message);
     throw error;

@@ -17,6 +17,10 @@ import { messageOf } from '../../../lib/errors/message-of.ts';
 import { silent as log } from '../../../lib/log.ts';
 import { Registry } from '../../../lib/metrics.ts';
 import type { Progress } from '../../../lib/progress.ts';
+import { socketPath } from '../../../node/container-runtime/containerd/external.ts';
+import { CriClient } from '../../../node/container-runtime/cri/client.ts';
+import { dnsPodNetworks } from '../../../node/container-runtime/cri/dns-pods.ts';
+import { startHostResolverRelay } from '../../../node/dataplane/host-resolver-relay.ts';
 import {
   addressOfPair,
   findSocketPair,
@@ -33,6 +37,7 @@ import { connectToCluster } from './cluster-builds.ts';
 import type { SkiffProcess } from './processes.ts';
 
 const SYNC_TIMEOUT_MS = 30_000;
+const RUNTIME_TIMEOUT_MS = 5000;
 const LEASE_POLL_MS = 2000;
 /** How long the DNS server waits for one upstream. */
 const UPSTREAM_TIMEOUT_MS = 2000;
@@ -62,6 +67,7 @@ export async function startStandIn(cluster: Installation, agent: Agent, progress
   const dns = sockets && manager.add('dns', new ComponentManager());
   try {
     if (sockets && dns) await serveDns(cluster, agent, sockets, dns);
+    await relayToHostResolvers(agent, manager);
   } catch (error) {
     progress.say(`Warning: DNS on node ${agent.nodeName} may pause until its agent is back: ${messageOf(error)}`);
   }
@@ -95,7 +101,7 @@ async function serveDns(cluster: Installation, agent: Agent, sockets: SocketPair
   const informers = new InformerFactory(client, { clock, log });
   const host = { clientFor: (user: string) => connectToCluster(cluster, user), informers, clock, log };
   const context = openContext(host, dnsPart(agent, address), manager);
-  manager.add('server', await dnsPart(agent, address).start(context));
+  manager.add('server', await dnsPart(agent, address, await podNetworksOf(agent)).start(context));
   if (agent.build !== UNRECORDED_BUILD) return;
   // Skiff 0.1.0 drops its forwarded queries when it stops, so it must get none before that. The informers have synced,
   // and the second server therefore answers at once.
@@ -105,7 +111,25 @@ async function serveDns(cluster: Installation, agent: Agent, sockets: SocketPair
   await sleep(UPSTREAM_TIMEOUT_MS);
 }
 
-function dnsPart({ paths, nodeName, launch }: Agent, address: string): AddonPart {
+async function relayToHostResolvers({ pid, paths: { runDir }, launch }: Agent, manager: ComponentManager) {
+  const sockets = pid === undefined ? undefined : findSocketPair(pid, 'host-resolver');
+  if (!sockets) return;
+  manager.add('relay sockets', offerSockets(runDir, sockets, 'host-resolver'));
+  const options = { runDir, resolvConf: resolvConfOf(launch), clock, log };
+  manager.add('relay', await startHostResolverRelay(addressOfPair(sockets), options));
+}
+
+/** Without the runtime's answer the rest of DNS is still served. */
+async function podNetworksOf({ pid, paths, launch }: Agent): Promise<string[]> {
+  const endpoint = flagValue(launch.args, '--container-runtime-endpoint');
+  const cri = new CriClient(endpoint ? socketPath(endpoint) : paths.containerd.socket);
+  const files = await untilAborted(dnsPodNetworks(cri), AbortSignal.timeout(RUNTIME_TIMEOUT_MS)).catch(() => []);
+  cri.close();
+  // A worker has mounts of its own, and the link /var/run would lead out of them.
+  return files.map((file) => `/proc/${pid}/root${file.replace(/^\/var\/run\//, '/run/')}`);
+}
+
+function dnsPart({ paths, nodeName, launch }: Agent, address: string, podNetworks: readonly string[] = []): AddonPart {
   const network = lastNetworkConfig(paths);
   const range = (flag: 'cluster-cidr' | 'service-cluster-ip-range') =>
     flagValue(launch.args, `--${flag}`) ?? network[flag];
@@ -124,6 +148,7 @@ function dnsPart({ paths, nodeName, launch }: Agent, address: string): AddonPart
     logFile: unsupported,
     reservePorts: unsupported,
     async setDnsServer(server) {
+      await server?.listenInPods(podNetworks);
       await untilAborted(Promise.resolve(server?.listenOn(address)), AbortSignal.timeout(SYNC_TIMEOUT_MS));
     },
   }).find(({ name }) => name === 'dns');

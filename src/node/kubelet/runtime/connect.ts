@@ -2,8 +2,6 @@ import { statSync } from 'node:fs';
 import { chmod, stat } from 'node:fs/promises';
 import { release } from 'node:os';
 import { dirname } from 'node:path';
-import { Readable } from 'node:stream';
-import { pauseImage } from '../../../kube/api/contracts/pause-image.ts';
 import type { Clock } from '../../../lib/async/clock.ts';
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
 import { jsonParse } from '../../../lib/json-parse.ts';
@@ -28,7 +26,7 @@ import { podsWithUnloadedContainers } from '../../container-runtime/containerd/u
 import { CriClient } from '../../container-runtime/cri/client.ts';
 import { type RuntimeFeatures, runtimeFeatures } from '../../container-runtime/cri/features.ts';
 import { handlersWithRro } from '../../container-runtime/cri/rro-option.ts';
-import { hostMachine, packPauseImage } from '../../container-runtime/pause/image.ts';
+import { importPauseImage } from '../../container-runtime/images/import-pause.ts';
 import { rpcMessage } from '../../container-runtime/util/grpc.ts';
 import { hostHasSeLinux } from '../util/selinux.ts';
 
@@ -79,15 +77,9 @@ async function connectManaged(options: ManagedOptions, clock: Clock, log: Logger
     throw new ConfigurationError('--selinux: SELinux is not enabled on this host. Enable it, or remove the flag.');
   const containerd = await startContainerd({ ...options, clock, log });
   const clients = await openClients(containerd.socket, clock);
-  const importIfMissing = async () => {
-    if (await clients.cri.imageStatus(pauseImage)) return;
-    const { importArchive } = await import('../../container-runtime/images/load.ts');
-    const archive = await packPauseImage(hostMachine());
-    await importArchive({ socket: containerd.socket, dataDir }, () => Readable.from(archive));
-  };
   let pending: Promise<void> | undefined;
   const ensureSandboxImage = () => {
-    pending ??= importIfMissing().finally(() => {
+    pending ??= importPauseImage(clients.cri, dataDir).finally(() => {
       pending = undefined;
     });
     return pending;

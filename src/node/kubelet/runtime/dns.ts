@@ -6,6 +6,8 @@ export interface DnsSettings {
   readonly clusterDns: readonly string[];
   /** "cluster.local" */
   readonly clusterDomain: string;
+  /** Where pods reach the resolvers on the host's loopback. */
+  readonly hostResolverIP?: string;
   /** --resolv-conf. Default: the host's. */
   readonly resolvConf?: string;
 }

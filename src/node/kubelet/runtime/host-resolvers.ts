@@ -22,10 +22,10 @@ const readHostFile = (file: string) => readFile(file, 'utf8').catch(() => '');
 
 /**
  * Pods cannot reach a stub resolver on the host's loopback. They get the servers behind it where systemd-resolved or
- * NetworkManager list them, and otherwise the cluster's DNS, which forwards to the stub.
+ * NetworkManager list them, and otherwise the node's relay to the stub.
  */
 export async function hostResolvers(
-  { clusterDns, resolvConf }: { readonly clusterDns: readonly string[]; readonly resolvConf?: string },
+  { hostResolverIP, resolvConf }: { readonly hostResolverIP?: string; readonly resolvConf?: string },
   read = readHostFile,
 ): Promise<HostResolvers> {
   const host = resolvConf ? readResolvConfFlag(resolvConf) : parseResolvConf(await read('/etc/resolv.conf'));
@@ -35,7 +35,7 @@ export async function hostResolvers(
     const upstream = isResolved ? '/run/systemd/resolve/resolv.conf' : '/run/NetworkManager/no-stub-resolv.conf';
     servers = reachable(parseResolvConf(await read(upstream)));
   }
-  return { hostNetwork: host, podNetwork: { ...host, servers: servers ?? clusterDns } };
+  return { hostNetwork: host, podNetwork: { ...host, servers: servers ?? (hostResolverIP ? [hostResolverIP] : []) } };
 }
 
 /** Throws a ConfigurationError if the file of --resolv-conf is unusable. */

@@ -2,8 +2,8 @@ import type { RequestListener } from 'node:http';
 import { createServer, type Server } from 'node:https';
 import type { Socket } from 'node:net';
 import type { TlsOptions } from 'node:tls';
-import { ConnectionCount } from '../../../kube/component-base/http/connection-count.ts';
 import { defaultLimits, type Limits } from '../../../kube/component-base/http/limits.ts';
+import { ConnectionCount } from '../../../lib/net/connection-count.ts';
 
 /** The applicable API server limits, plus the kubelet server's own. */
 export interface ServerLimits

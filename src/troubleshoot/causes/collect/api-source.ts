@@ -1,3 +1,4 @@
+import { DNS_PROBLEMS_ANNOTATION } from '../../../kube/api/contracts/dns-status.ts';
 import { configmaps, events, type Pod, pods, secrets, serviceaccounts } from '../../../kube/api/core/v1.gen.ts';
 import { visitReferences } from '../../../kube/api/helpers/pod-references.ts';
 import { ApiError, isNotFound, isReason, unlessNotFound } from '../../../kube/api/machinery/errors.ts';
@@ -52,6 +53,7 @@ const PORT_BYTES = 256 << 10;
 const MAX_SECRET_TEXTS = 5000;
 
 const NAMES_ONLY: readonly ResourceType[] = [secrets, configmaps, serviceaccounts, roles, clusterroles];
+const KEPT_ANNOTATIONS = [INTENDED, DNS_PROBLEMS_ANNOTATION];
 
 /** Answers of one type, by question. A question without an answer stays undefined. */
 type Answers<T> = Map<string, { value?: T }>;
@@ -169,12 +171,12 @@ export class ApiSource implements Source {
         .list(namespace, { ...options, continue: token })
         .catch(unlessNotFound);
       for (const item of page?.items ?? []) {
-        const intended = item.metadata.annotations?.[INTENDED];
+        const kept = Object.entries(item.metadata.annotations ?? {}).filter(([key]) => KEPT_ANNOTATIONS.includes(key));
         // An annotation of kubectl repeats a Secret's values.
         const metadata = {
           ...item.metadata,
           managedFields: undefined,
-          ...(metadataOnly && { annotations: intended ? { [INTENDED]: intended } : undefined }),
+          ...(metadataOnly && { annotations: kept.length > 0 ? Object.fromEntries(kept) : undefined }),
         };
         items.push({ ...(metadataOnly ? {} : item), apiVersion, kind, metadata });
       }

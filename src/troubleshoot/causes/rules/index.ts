@@ -32,6 +32,7 @@ import { bindingCauses } from './binding.ts';
 import { budgetCauses } from './budget.ts';
 import { claimCauses, volumeCauses } from './claim.ts';
 import { finalizerCauses, namespaceCauses } from './deletion.ts';
+import { dnsConfigCauses } from './dns-config.ts';
 import { templateCauses } from './federation.ts';
 import { gatewayCauses, routeCauses } from './gateway.ts';
 import { ingressCauses } from './ingress.ts';
@@ -79,7 +80,7 @@ const RULES = [
   rule(mutatingwebhookconfigurations, webhookCauses),
   rule(apiservices, apiServiceCauses),
   rule(namespaces, namespaceCauses),
-  rule(configmaps, () => []),
+  rule(configmaps, dnsConfigCauses),
   rule(secrets, () => []),
 ];
 

@@ -1,9 +1,9 @@
 import { createServer as createTcpServer, type Socket } from 'node:net';
 import { createServer as createTlsServer, type TLSSocket } from 'node:tls';
-import { ConnectionCount } from '../../../../kube/component-base/http/connection-count.ts';
 import { defaultLimits, type Limits } from '../../../../kube/component-base/http/limits.ts';
 import { contextChooser, type ServerTls, secureOptions } from '../../../../kube/component-base/http/tls-options.ts';
 import type { Logger } from '../../../../lib/log.ts';
+import { ConnectionCount } from '../../../../lib/net/connection-count.ts';
 import { HandshakeQueue } from './handshake-queue.ts';
 
 interface TlsListenerOptions {

@@ -1,17 +1,20 @@
 import { createSocket, type RemoteInfo } from 'node:dgram';
 import { createServer, isIPv6, type Server, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ConnectionCount } from '../../kube/component-base/http/connection-count.ts';
 import type { Logger } from '../../lib/log.ts';
+import { ConnectionCount } from '../../lib/net/connection-count.ts';
 import {
   bindToDuplicate,
   duplicateSocket,
   type OpenSocket,
   type SocketPair,
 } from '../../node/dataplane/socket-handover.ts';
-import type { Resolver } from './resolver.ts';
+import type { BoundSockets } from './pod-sockets.ts';
 
-type Responder = Pick<Resolver, 'respond'>;
+export interface Responder {
+  /** Never throws or rejects. Undefined if the message gets no response. */
+  respond(message: Buffer, transport: 'udp' | 'tcp', source?: string): Buffer | Promise<Buffer> | undefined;
+}
 
 export interface Listener {
   readonly address: string;
@@ -35,15 +38,15 @@ const DRAIN_MS = 3000;
 const DRAIN_POLL_MS = 10;
 
 /**
- * Listens on UDP and TCP at the same address and port, or on the `inherited` sockets of another process. Rejects when one of
- * them is taken.
+ * Listens on UDP and TCP at the same address and port, or on `sockets`, which may be another process's. Rejects when one
+ * of them is taken.
  */
 export async function listen(
   resolver: Responder,
   address: string,
   port: number,
   log: Logger,
-  inherited?: SocketPair,
+  sockets?: SocketPair | BoundSockets,
 ): Promise<Listener> {
   const count = new ConnectionCount(limits);
   const connections = new Set<Socket>();
@@ -55,22 +58,32 @@ export async function listen(
   });
   await new Promise<void>((resolve, reject) => {
     tcp.once('error', reject);
-    tcp.listen(inherited ? { fd: duplicateSocket(inherited.tcp) } : { host: address, port }, () => resolve());
+    const fd = sockets && ('tcp' in sockets ? duplicateSocket(sockets.tcp) : sockets.tcpFd);
+    tcp.listen(fd === undefined ? { host: address, port } : { fd }, () => resolve());
   });
   tcp.on('error', (error) => log.warn({ err: error }, 'DNS TCP listener failed'));
   const bound = tcp.address();
   const actual = typeof bound === 'object' && bound ? bound.port : port;
   try {
-    const udp = await listenUdp(resolver, address, actual, log, inherited?.udp);
+    const udp = await listenUdp(
+      resolver,
+      address,
+      actual,
+      log,
+      sockets && ('udp' in sockets ? sockets.udp : sockets.udpFd),
+    );
     return {
       address,
       port: actual,
       async close(successor) {
-        const closed = Promise.all([closeTcp(tcp), udp.close(successor?.udp)]);
+        // The successor has bound a pod's socket of its own, which gets the new queries. This one stays for the answers.
+        const isSuperseded = sockets !== undefined && 'udpFd' in sockets;
+        const closed = Promise.all([closeTcp(tcp), isSuperseded || udp.close(successor?.udp)]);
         const deadline = performance.now() + (successor ? DRAIN_MS : 0);
+        if (successor && isSuperseded) await sleep(DRAIN_POLL_MS);
         while (udp.waiting() + connections.size > 0 && performance.now() < deadline) await sleep(DRAIN_POLL_MS);
         for (const socket of connections) socket.destroy();
-        await closed;
+        await Promise.all([closed, isSuperseded && udp.close(undefined)]);
       },
     };
   } catch (error) {
@@ -83,7 +96,13 @@ function closeTcp(server: Server): Promise<void> {
   return new Promise((resolve) => server.close(() => resolve()));
 }
 
-async function listenUdp(resolver: Responder, address: string, port: number, log: Logger, inherited?: OpenSocket) {
+async function listenUdp(
+  resolver: Responder,
+  address: string,
+  port: number,
+  log: Logger,
+  inherited?: OpenSocket | number,
+) {
   const family = isIPv6(address) ? 6 : 4;
   const newSocket = () =>
     createSocket({
@@ -93,7 +112,8 @@ async function listenUdp(resolver: Responder, address: string, port: number, log
       lookup: (host, _, done) => done(null, host, family),
     });
   const udp = newSocket();
-  if (inherited) bindToDuplicate(udp, inherited);
+  if (typeof inherited === 'number') udp.bind({ fd: inherited });
+  else if (inherited) bindToDuplicate(udp, inherited);
   else {
     await new Promise<void>((resolve, reject) => {
       udp.once('error', reject);

@@ -1,4 +1,4 @@
-import { addressBytes } from '../../lib/net/ip.ts';
+import { addressBytes } from '../../../lib/net/ip.ts';
 import { AA, CD, HEADER, IN, optRecord, QR, type Query, RA, type Rcode, RD, TC, TYPE } from './wire.ts';
 
 export type RecordData =
@@ -34,6 +34,9 @@ export interface Response {
   readonly authorities?: readonly ResourceRecord[];
   readonly additionals?: readonly ResourceRecord[];
 }
+
+/** A response without records. */
+export const plain = (rcode: Rcode): Response => ({ rcode, authoritative: false, answers: [] });
 
 const NO_OPT = Buffer.alloc(0);
 

@@ -28,6 +28,7 @@ test('reads JSON, YAML and hosts files', () => {
         ['nas.lan', ['192.0.2.7', '2001:db8::7']],
         ['nas', ['192.0.2.7']],
       ]),
+      rewrites: [],
     },
   });
 });
@@ -44,6 +45,15 @@ test.each([
   ['upstreamNameservers', '[', 'invalid YAML'],
   ['hosts', '\nnas 192.0.2.1', 'line 2: expected an IP address followed by names'],
   ['hosts', '192.0.2.1 a..b', 'line 1: "a..b" is not a DNS name'],
+  ['hosts', '192.0.2.1 a.*.lan', 'is not a DNS name'],
+  ['hosts', '192.0.2.1 *.cluster.local', 'is in the cluster domain'],
+  ['rewrites', '{name: a, to: b}', 'must be a list'],
+  ['rewrites', '[{name: a, suffix: a, to: b}]', 'rule 1: expected the text "to", and one of'],
+  ['rewrites', '[{name: a, to: "*.b"}]', '"*.b" is not a DNS name'],
+  ['rewrites', '[{regex: "a", to: "{1}.b"}]', 'no group for {1}'],
+  ['rewrites', '[{regex: "(?=a)", to: b}]', 'error parsing regexp'],
+  ['rewrites', '[{regex: "a)|(b", to: b}]', 'error parsing regexp'],
+  ['rewrites', '[{suffix: local, to: lan}]', 'would also rewrite kubernetes.default.svc.cluster.local'],
 ])('reports an invalid %s (%j) and keeps the previous value', (key, text, problem) => {
   const previous = parseDnsConfig(valid, 'cluster.local').config;
   const { config, problems } = parseDnsConfig({ ...valid, [key]: text }, 'cluster.local', previous);

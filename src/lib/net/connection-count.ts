@@ -1,13 +1,17 @@
 import type { Socket } from 'node:net';
-import type { Limits } from './limits.ts';
+
+interface Limits {
+  readonly connections: number;
+  readonly connectionsPerAddress: number;
+}
 
 /** Limits connections in total and per remote address, so that one client cannot exhaust them. */
 export class ConnectionCount {
-  readonly #limits: Pick<Limits, 'connections' | 'connectionsPerAddress'>;
+  readonly #limits: Limits;
   readonly #byAddress = new Map<string, number>();
   #all = 0;
 
-  constructor(limits: Pick<Limits, 'connections' | 'connectionsPerAddress'>) {
+  constructor(limits: Limits) {
     this.#limits = limits;
   }
 
