@@ -65,7 +65,7 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('third-party network compon
     await host.sh('kubectl apply -f -', JSON.stringify(denyAll));
     await expectService();
     // The third is the DNS pod's.
-    expect(await host.sh('ip -o link show master cni0 | wc -l')).toBe('3');
+    await expect.poll(() => host.sh('ip -o link show master cni0 | wc -l'), patiently).toBe('3');
     expect(await host.sh('skiff status')).toContain('disabled');
     const fromLan =
       'ip netns exec router busybox timeout 2 busybox nslookup kubernetes.default.svc.cluster.local 192.168.77.2:10053';

@@ -62,9 +62,11 @@ export function clusterTrafficFragment(
   }
   if (node.hostResolver && familyOf(node.hostResolver.address) === family) {
     const { address: relay, port, virtualIP } = node.hostResolver;
-    const query = `${ip} saddr ${podRange} ${ip} daddr ${virtualIP} meta l4proto { tcp, udp } th dport 53`;
+    const query = `${ip} saddr ${podRange} ${ip} daddr ${virtualIP}`;
     // Before the Service chains, so that no Service can take the address.
-    const rules = [`${query} dnat to ${joinHostPort(relay, port)}`];
+    const rules = ['udp', 'tcp'].map(
+      (protocol) => `${query} ${protocol} dport 53 dnat to ${joinHostPort(relay, port)}`,
+    );
     chains.set('host-resolver', { hook: 'type nat hook prerouting priority -101;', rules });
     guards.push(
       `${ip} daddr ${relay} meta l4proto { tcp, udp } th dport ${port} ct original ${ip} daddr != ${virtualIP} drop`,
