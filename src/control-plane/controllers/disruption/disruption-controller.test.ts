@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { NAMESPACE, type TestCluster, testCluster } from '../../../../test/support/controller-cluster.ts';
+import { FaultyClient } from '../../../../test/support/faulty-client.ts';
 import { podDraft } from '../../../../test/support/pods.ts';
 import { deployments, statefulsets } from '../../../kube/api/apps/v1.gen.ts';
 import { pods } from '../../../kube/api/core/v1.gen.ts';
@@ -181,4 +182,22 @@ test('keeps a DisruptionTarget condition that the kubelet set', async () => {
   await cluster.report('a', { phase: 'Running', conditions: [condition] });
   await cluster.advance(300_000);
   expect((await cluster.get(pods, 'a')).status.conditions).toContainEqual(expect.objectContaining(condition));
+});
+
+test('a budget does not stay at SyncFailed after two failed writes', async () => {
+  let writes = 0;
+  await cluster.stop();
+  cluster = await testCluster((context) => {
+    // The second write reports the failure of the first, and wakes the budget for the third.
+    const onWrite = <R>(_: unknown, send: () => Promise<R>) =>
+      [1, 3].includes(++writes) ? Promise.reject(new Error('the store is unreachable')) : send();
+    const client = new FaultyClient({ server: () => context.client, clock: context.clock, onWrite });
+    return startDisruptionController({ ...context, client });
+  });
+  await lone('a');
+  await cluster.ready();
+  await budget({ minAvailable: 0 });
+  await cluster.advance(60_000);
+  expect(await status()).toMatchObject({ disruptionsAllowed: 1, conditions: [{ reason: 'SufficientPods' }] });
+  expect(writes).toBe(4);
 });

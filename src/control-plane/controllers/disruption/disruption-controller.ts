@@ -19,7 +19,7 @@ import { startReconciler } from '../shared/start.ts';
 import { statusSyncInterval } from '../shared/sync-intervals.ts';
 import { isUnfinished } from '../shared/unfinished.ts';
 import { budgetStatus, disruptedPods, expectedCounts, failedStatus, needsScale, sameStatus } from './budget.ts';
-import { ScaleFinder, ScaleSources } from './scale.ts';
+import { NoScaleError, ScaleFinder, ScaleSources } from './scale.ts';
 import { startStaleDisruptionCleaner } from './stale-conditions.ts';
 
 /**
@@ -79,6 +79,8 @@ export function startDisruptionController(context: ControllerContext): Controlle
       if (isConflict(error)) throw error;
       // Fail safe: allow no evictions.
       await write(budget, failedStatus(budget, messageOf(error), clock.now()));
+      // No event follows a failed request, and the budget would block every drain.
+      if (!(error instanceof NoScaleError)) throw error;
     }
   }
 

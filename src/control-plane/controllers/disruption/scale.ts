@@ -10,6 +10,9 @@ import type { ResourceCatalog } from '../../../kube/component-base/resource-cata
 import { quote } from '../../../kube/schema/messages/quote.ts';
 import type { ControllerContext } from '../shared/context.ts';
 
+/** A pod's controller has no size, which only a change of an object can mend. */
+export class NoScaleError extends Error {}
+
 export interface Scales {
   /** The sum of the replicas of the pods' controllers. */
   readonly total: number;
@@ -80,7 +83,7 @@ export class ScaleFinder {
       if (asked.has(reference.uid)) continue;
       asked.add(reference.uid);
       const found = await this.#find(pod.metadata.namespace ?? '', reference, sources);
-      if (!found) throw new Error(`found no controllers for pod ${quote(pod.metadata.name)}`);
+      if (!found) throw new NoScaleError(`found no controllers for pod ${quote(pod.metadata.name)}`);
       scales.set(found.uid, found.scale);
     }
     return { total: [...scales.values()].reduce((sum, scale) => sum + scale, 0), unmanaged };
@@ -108,7 +111,7 @@ export class ScaleFinder {
   /** Reads the scale subresource of any other controller. Undefined if the controller is gone. */
   async #ask(namespace: string, { apiVersion, kind, name, uid }: OwnerReference): Promise<Found | undefined> {
     const type = this.#catalog.byKind(parseApiVersion(apiVersion)?.group ?? '', kind);
-    if (!type) throw new Error(`no matches for kind ${quote(kind)} in version ${quote(apiVersion)}`);
+    if (!type) throw new NoScaleError(`no matches for kind ${quote(kind)} in version ${quote(apiVersion)}`);
     try {
       const scale = await this.#client.resource(type).getSubresource<Scale>(namespace, name, 'scale');
       return scale.metadata.uid === uid ? { uid, scale: scale.spec?.replicas ?? 0 } : undefined;
@@ -116,7 +119,7 @@ export class ScaleFinder {
       if (!isNotFound(error)) throw error;
       // The details name the object if it is missing, but not if the subresource is.
       if (error.status.details?.name === name) return undefined;
-      throw new Error(`${groupResourceName(type)} does not implement the scale subresource`);
+      throw new NoScaleError(`${groupResourceName(type)} does not implement the scale subresource`);
     }
   }
 }
