@@ -7,7 +7,7 @@ import type { Pod, ResourceRequirements } from '../../../kube/api/core/v1.gen.ts
 import { silent } from '../../../lib/log.ts';
 import { container, pod } from '../container/fixtures.testing.ts';
 import { CgroupFs } from './cgroup-fs.ts';
-import { PodCgroups } from './pod-cgroups.ts';
+import { PodCgroups, podLimits } from './pod-cgroups.ts';
 
 const of = (uid: string, resources: ResourceRequirements): Pod =>
   pod({ containers: [container('c', { resources })] }, { uid });
@@ -153,3 +153,6 @@ it("counts a pod's OOM kills without those of containers that still have a cgrou
   const cgroups = new PodCgroups('/skiff', new CgroupFs(silent, mount));
   expect([await cgroups.killsInRemovedCgroups('b'), await cgroups.killsInRemovedCgroups('other')]).toEqual([2, 0]);
 });
+
+it('gives a pod that requests no CPU the least weight, whatever its limit', () =>
+  expect(podLimits(of('z', { requests: { cpu: '0' }, limits: { cpu: '2' } })).shares).toBe(2));

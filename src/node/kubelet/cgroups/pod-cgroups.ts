@@ -27,7 +27,7 @@ export interface PodLimits {
 export function podLimits(pod: Pod): PodLimits {
   const { cpuRequest, cpuLimit, memoryLimit } = podResources(pod);
   return {
-    shares: cpuShares(cpuRequest || cpuLimit || 0),
+    shares: cpuShares(cpuRequest),
     quota: cpuLimit ? cpuQuota(cpuLimit).quota : undefined,
     memory: memoryLimit || undefined,
   };

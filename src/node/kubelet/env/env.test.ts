@@ -316,3 +316,8 @@ describe('resources', () => {
     expect(resourceField(shared, shared.spec.containers[0], cpu, allocatable)).toBe('3');
   });
 });
+
+it('takes spec.host for spec.nodeName', async () =>
+  expect(await run({ env: [{ name: 'X', valueFrom: { fieldRef: { fieldPath: 'spec.host' } } }] })).toEqual({
+    X: 'node-1',
+  }));

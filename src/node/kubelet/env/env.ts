@@ -161,6 +161,8 @@ class Resolution {
   #field({ fieldPath }: ObjectFieldSelector): string {
     const { podIPs, hostIPs } = this.#sources;
     switch (fieldPath) {
+      // spec.host is its name before Kubernetes 1.0, which the API still accepts.
+      case 'spec.host':
       case 'spec.nodeName':
         return this.#pod.spec.nodeName ?? '';
       case 'spec.serviceAccountName':
