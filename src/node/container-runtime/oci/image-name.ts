@@ -25,7 +25,7 @@ export function parseImageName(text: string): ImageName {
     const lower = reference.test(text.toLowerCase());
     throw new Error(
       lower
-        ? `invalid reference format: repository name (${text.split(/[:@]/)[0]}) must be lowercase`
+        ? `invalid reference format: repository name (${repositoryOf(text).replace(/^(localhost|[^/]*[.:][^/]*)\//, '')}) must be lowercase`
         : 'invalid reference format',
     );
   }

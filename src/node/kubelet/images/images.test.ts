@@ -190,3 +190,10 @@ describe('pulling', () => {
     expect(await ensure('Never')).toBe('ErrImageNeverPull');
   });
 });
+
+it.each([
+  ['localhost:5000/App:1', 'App'],
+  ['Team/App', 'Team/App'],
+])('names the repository of %s that must be lowercase', (name, repository) =>
+  expect(() => parseImageName(name)).toThrow(`repository name (${repository}) must be lowercase`),
+);

@@ -6,7 +6,7 @@ import type { CriClient } from '../../container-runtime/cri/client.ts';
 import type { Image, PodSandboxConfig } from '../../container-runtime/cri/types.ts';
 import { withDefaultTag } from '../../container-runtime/oci/image-name.ts';
 import { KeyedBackoff } from '../../container-runtime/util/backoff.ts';
-import { rpcMessage } from '../../container-runtime/util/grpc.ts';
+import { RpcError, rpcMessage } from '../../container-runtime/util/grpc.ts';
 import { containerFieldPath, podUid } from '../container/pod.ts';
 import { type Credential, credentialsFor } from './credentials.ts';
 import type { PullRecords } from './pull-records.ts';
@@ -77,7 +77,14 @@ export class ImageManager {
   }
 
   /** Pulls the image according to its policy, and records events. Rejects with ImageError. */
-  async ensure(pod: Pod, container: ImageUser, sandbox?: PodSandboxConfig): Promise<Image> {
+  ensure(pod: Pod, container: ImageUser, sandbox?: PodSandboxConfig): Promise<Image> {
+    return this.#ensure(pod, container, sandbox).catch((error: unknown) => {
+      if (error instanceof ImageError) this.#recordEvent(pod, container, 'Warning', 'Failed', `Error: ${error.reason}`);
+      throw error;
+    });
+  }
+
+  async #ensure(pod: Pod, container: ImageUser, sandbox: PodSandboxConfig | undefined): Promise<Image> {
     const { cri, clock, pullRecords, pullSecrets } = this.#options;
     const allowed = getOrCreate(this.#allowed, podUid(pod), () => new Set<string>());
     const name = container.image ?? '';
@@ -144,9 +151,9 @@ export class ImageManager {
       this.#backoff.forget(key);
       return found;
     } catch (error) {
-      const why = rpcMessage(error);
+      // Kubernetes leaves out the code Unknown, which says nothing.
+      const why = error instanceof RpcError && error.code === 'Unknown' ? error.message : rpcMessage(error);
       emitEvent('Warning', 'Failed', `Failed to pull image ${JSON.stringify(name)}: ${why}`);
-      emitEvent('Warning', 'Failed', 'Error: ErrImagePull');
       this.#backoff.next(key, clock.now());
       getOrCreate(this.#failures, podUid(pod), () => new Map<string, string>()).set(name, why);
       throw new ImageError('ErrImagePull', why, this.#backoff.remainingSinceUpdate(key));
