@@ -23,11 +23,25 @@ export async function dnsConfig(pod: Pod, settings: DnsSettings): Promise<DnsCon
   return podDnsConfig(pod, settings, await hostResolvers(settings));
 }
 
-export function podDnsConfig(
-  pod: Pod,
-  { clusterDns, clusterDomain }: DnsSettings,
-  resolvers: HostResolvers,
-): DnsConfig {
+export function podDnsConfig(pod: Pod, settings: DnsSettings, resolvers: HostResolvers): DnsConfig {
+  const { servers, searches, options } = unlimitedConfig(pod, settings, resolvers);
+  return { servers: servers.slice(0, MAX_NAMESERVERS), searches: bounded(searches), options };
+}
+
+/** The messages of DNSConfigForming events, for what exceeds the resolver's limits. */
+export async function dnsWarnings(pod: Pod, settings: DnsSettings): Promise<string[]> {
+  const resolvers = await hostResolvers(settings);
+  const wanted = unlimitedConfig(pod, settings, resolvers);
+  const { servers, searches } = podDnsConfig(pod, settings, resolvers);
+  return [
+    servers.length < wanted.servers.length &&
+      `Nameserver limits were exceeded, some nameservers have been omitted, the applied nameserver line is: ${servers.join(' ')}`,
+    searches.length < wanted.searches.length &&
+      `Search Line limits were exceeded, some search paths have been omitted, the applied search line is: ${searches.join(' ')}`,
+  ].filter((message) => message !== false);
+}
+
+function unlimitedConfig(pod: Pod, { clusterDns, clusterDomain }: DnsSettings, resolvers: HostResolvers): DnsConfig {
   const host = pod.spec.hostNetwork ? resolvers.hostNetwork : resolvers.podNetwork;
   const policy = pod.spec.dnsPolicy ?? 'ClusterFirst';
   const cluster =
@@ -44,7 +58,7 @@ export function podDnsConfig(
   const own = pod.spec.dnsConfig ?? {};
   const servers = [...new Set([...base.servers, ...(own.nameservers ?? [])])];
   const searches = [...new Set([...base.searches, ...(own.searches ?? [])])];
-  return { servers: servers.slice(0, MAX_NAMESERVERS), searches: bounded(searches), options: mergeOptions(base, own) };
+  return { servers, searches, options: mergeOptions(base, own) };
 }
 
 function bounded(searches: readonly string[]): string[] {

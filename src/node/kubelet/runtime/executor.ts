@@ -27,6 +27,7 @@ import { carryLayer, carryLog, layerOf } from './carry-over.ts';
 import { containerConfig, podFileMount } from './container-config.ts';
 import type { CpuPlacement, NodeMemory } from './container-resources.ts';
 import { deferredCommand, IDLE_PROGRAM, writeIdleProgram } from './deferred-command.ts';
+import { dnsWarnings } from './dns.ts';
 import { createUnlessRefused } from './guarded-sandbox.ts';
 import { hookEvent, runHook } from './hooks.ts';
 import { writeHostsFile } from './hosts-file.ts';
@@ -104,6 +105,8 @@ export class Executor {
       const config = await this.#sandboxConfig(pod, attempt, await this.#options.isolation(pod, handler));
       await mkdir(config.logDirectory, { recursive: true, mode: 0o755 });
       await recordResolvConf(join(podsDir, podUid(pod)), config.dnsConfig);
+      for (const message of await dnsWarnings(pod, this.#options.settings))
+        recorder.event(pod, 'Warning', 'DNSConfigForming', message);
       const marked = { ...config.annotations, ...(handler && { [annotations.runtimeHandler]: handler }) };
       await this.#options.ensureSandboxImage?.();
       const refusal = () => (pod.spec.hostNetwork ? undefined : this.#options.podNetworkRefusal?.());
