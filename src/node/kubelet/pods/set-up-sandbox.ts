@@ -6,6 +6,7 @@ import type { PodLimits } from '../cgroups/pod-cgroups.ts';
 import { podDescription, podUid } from '../container/pod.ts';
 import { ImageError } from '../images/manager.ts';
 import type { PodVolumes } from '../volumes/types.ts';
+import { VolumeErrors } from '../volumes/util/errors.ts';
 import type { WorkerContext } from './worker-context.ts';
 
 export interface SandboxRequest {
@@ -57,8 +58,9 @@ async function mountVolumes(
     return await volumes.mount(pod, signal, mountImage);
   } catch (error) {
     if (signal.aborted) throw error;
-    if (error instanceof ImageError) onWaiting(error.reason, error.message);
-    else recorder.event(pod, 'Warning', 'FailedMount', messageOf(error));
+    for (const one of error instanceof VolumeErrors ? error.errors : [error])
+      if (one instanceof ImageError) onWaiting(one.reason, one.message);
+      else recorder.event(pod, 'Warning', 'FailedMount', messageOf(one));
     return undefined;
   }
 }

@@ -62,6 +62,8 @@ export interface VolumeManager {
    * predates this agent.
    */
   update(pod: Pod): void;
+  /** `report` gets the message of a FailedMount event when a mounted volume cannot be updated. */
+  onRefreshFailure(report: (pod: Pod, message: string) => void): void;
   /** Brings all projected files up to date now, because their timers cannot be trusted after a clock jump. */
   refresh(): void;
   /** Unmounts and deletes the volumes of a terminated pod. They cannot be set up again until `remove`. */

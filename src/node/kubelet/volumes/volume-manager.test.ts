@@ -180,9 +180,20 @@ describe('a configMap volume', () => {
     await fixture.client.resource(configmaps).update({ ...map, data: { a: '2', new: 'y' } });
     await updated(async () => (await text('configmap', 'a')) === '2');
     await updated(async () => !(await readdir(volumeDir('configmap'))).includes('old'));
+    const reported: string[] = [];
+    manager.onRefreshFailure((_, message) => reported.push(message));
     await fixture.client.resource(configmaps).delete('default', 'c');
     await settle(20);
     expect(await text('configmap', 'new')).toBe('y');
+    await updated(async () => reported.length > 0);
+    expect(reported[0]).toBe('MountVolume.SetUp failed for volume "v" : configmap "c" not found');
+  });
+
+  it('that is missing does not hide the next missing volume', async () => {
+    const volumes = ['a', 'b'].map((name) => ({ name, configMap: { name } }));
+    await expect(mount(pod(volumes))).rejects.toMatchObject({
+      errors: ['a', 'b'].map((name) => ({ message: expect.stringContaining(`configmap "${name}" not found`) })),
+    });
   });
 
   it.each<[string, Volume, string]>([

@@ -28,6 +28,7 @@ import { readFileWithin } from './sub-path.ts';
 import { podsOnDisk, tearDown } from './tear-down.ts';
 import type { MountImage, PodVolumes, SizedVolumes, VolumeManager } from './types.ts';
 import { volumeUsage } from './usage.ts';
+import { VolumeErrors } from './util/errors.ts';
 import { type Mounter, systemMounter } from './util/mounter.ts';
 import { ServiceAccountTokens } from './util/tokens.ts';
 import type { VolumeUsage } from './util/volume-usage.ts';
@@ -103,6 +104,7 @@ class NodeVolumes implements VolumeManager {
   readonly #exclusive: ExclusiveVolumes;
   readonly #metrics: VolumeMetrics;
   #stopped = false;
+  #onRefreshFailure: ((pod: Pod, message: string) => void) | undefined;
 
   constructor(options: VolumeManagerOptions) {
     const {
@@ -159,6 +161,7 @@ class NodeVolumes implements VolumeManager {
     const volumes = usedVolumes(pod);
     this.#objects.use(uid, referencedObjects(pod, volumes));
     await this.#serialize(state, async () => {
+      const errors: unknown[] = [];
       for (const volume of volumes) {
         if (signal.aborted) throw signal.reason;
         state.abort.signal.throwIfAborted();
@@ -166,10 +169,14 @@ class NodeVolumes implements VolumeManager {
         if (state.mounted.has(volume.name)) continue;
         // An image of several layers is an overlay, which cannot be idmapped.
         const ready = volume.image
-          ? { ...mounted(await images(pod, volume)), readOnly: true, keepsHostIds: true }
-          : await this.#setUp.setUp(pod, volume, signal, false);
-        state.mounted.set(volume.name, ready);
+          ? images(pod, volume).then((path) => ({ ...mounted(path), readOnly: true, keepsHostIds: true }))
+          : this.#setUp.setUp(pod, volume, signal, false);
+        await ready.then(
+          (one) => state.mounted.set(volume.name, one),
+          (error: unknown) => errors.push(error),
+        );
       }
+      if (errors.length > 0) throw errors.length === 1 ? errors[0] : new VolumeErrors(errors, messageOf(errors[0]));
     });
     this.#schedule(uid, state);
     return {
@@ -237,6 +244,10 @@ class NodeVolumes implements VolumeManager {
       await tearDown(this.#mounter, podDir, everything);
     });
     this.#exclusive.release(podUid);
+  }
+
+  onRefreshFailure(report: (pod: Pod, message: string) => void): void {
+    this.#onRefreshFailure = report;
   }
 
   refresh(): void {
@@ -324,7 +335,7 @@ class NodeVolumes implements VolumeManager {
           state.claimsToAdopt.delete(volume.name);
         } catch (error) {
           failed = true;
-          if (!signal.aborted) this.#logRefreshFailure(state.pod, error);
+          if (!signal.aborted) this.#reportRefreshFailure(state.pod, error);
         }
       }
       state.failures = failed ? state.failures + 1 : 0;
@@ -333,7 +344,8 @@ class NodeVolumes implements VolumeManager {
   }
 
   /** ConfigMaps, Secrets and ServiceAccounts may be deleted before their pods, as in a terminating namespace. */
-  #logRefreshFailure(pod: Pod, error: unknown): void {
+  #reportRefreshFailure(pod: Pod, error: unknown): void {
+    if (!pod.metadata.deletionTimestamp) this.#onRefreshFailure?.(pod, messageOf(error));
     const about = { pod: podDescription(pod), why: messageOf(error) };
     if (pod.metadata.deletionTimestamp) this.#log.debug(about, 'cannot refresh a volume of a terminating pod');
     else if (isSourceDeleted(error)) this.#log.info(about, 'volume source deleted, keeping its files');

@@ -29,3 +29,8 @@ export const noPlugin = (volume: string): Error =>
     volume,
     `failed to get Plugin from volumeSpec for volume ${quote(volume)} err=no volume plugin matched; this node has no in-tree plugin for that type, so use a CSI driver`,
   );
+
+/** Several of a pod's volumes failed. Each error gets its own event. */
+export class VolumeErrors extends AggregateError {
+  override readonly name = 'VolumeErrors';
+}
