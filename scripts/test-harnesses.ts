@@ -25,6 +25,10 @@ export const harnesses = {
     isOffline: true,
     releaseArgs: (seed, peer) => ['--peer', peer, '--seed', seed],
   },
+  'node-differential': {
+    program: 'test/node-differential/run.ts',
+    releaseArgs: (seed, peer) => ['--peer', peer, '--seed', seed],
+  },
   growth: {
     program: 'test/growth/run.ts',
     isOffline: true,

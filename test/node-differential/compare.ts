@@ -1,0 +1,87 @@
+import type { Case, Observation } from './case.ts';
+import { deliberate } from './known/deliberate.ts';
+import { faultsOfThePeer } from './known/peer-faults.ts';
+import type { Context, Difference } from './known/rules.ts';
+import { timing } from './known/timing.ts';
+import { withoutEffect } from './known/without-effect.ts';
+import { loopingContainers, viewOf } from './view.ts';
+
+const knownDifferences = [...withoutEffect, ...faultsOfThePeer, ...deliberate, ...timing];
+
+export interface Verdict {
+  readonly played: Case;
+  /** Those of the first step that has any. */
+  readonly unexplained: readonly Difference[];
+  /** 0 is the pod's creation. */
+  readonly step: number;
+  readonly known: ReadonlySet<string>;
+  /** How many facts were equal. */
+  readonly alike: number;
+}
+
+export function compare(played: Case, peer: Observation | undefined, skiff: Observation | undefined): Verdict {
+  const known = new Set<string>();
+  let alike = 0;
+  const looping = new Set<string>();
+  for (let step = 0; step <= played.steps.length; step++) {
+    const [theirs, ours] = [peer?.snapshots[step], skiff?.snapshots[step]];
+    if (!peer || !skiff || !theirs || !ours)
+      return { played, step, known, alike, unexplained: [{ fact: 'played', peer: `${!!theirs}`, skiff: `${!!ours}` }] };
+    for (const name of [theirs, ours].flatMap(loopingContainers)) looping.add(name);
+    const context: Context = {
+      pod: theirs.pod,
+      steps: played.steps.slice(0, step),
+      peer: viewOf(theirs, peer),
+      skiff: viewOf(ours, skiff),
+      looping,
+      isSameMachine: peer.machine === skiff.machine,
+    };
+    const unexplained: Difference[] = [];
+    let diverges = false;
+    for (const fact of new Set([context.peer, context.skiff].flatMap(Object.keys))) {
+      const difference = { fact, peer: context.peer[fact], skiff: context.skiff[fact] };
+      const isEvent = fact.startsWith('event ');
+      if (difference.peer === difference.skiff) {
+        if (!isEvent || step === 0) alike++;
+        continue;
+      }
+      const rule = knownDifferences.find((one) => one.matches(difference, context));
+      if (rule) known.add(rule.reason);
+      else unexplained.push(difference);
+      diverges ||= rule?.diverges ?? false;
+    }
+    if (diverges) break;
+    // A later step may explain an event.
+    const counts = ({ fact }: Difference) => step === played.steps.length || !fact.startsWith('event ');
+    if (unexplained.some(counts)) return { played, step, known, alike, unexplained };
+  }
+  return { played, step: 0, known, alike, unexplained: [] };
+}
+
+const show = (value: string | undefined, width: number) =>
+  value === undefined ? 'nothing' : JSON.stringify(value).slice(0, width);
+
+export const describeDifference = ({ fact, peer, skiff }: Difference, width = 300): string =>
+  `${fact.slice(0, width)}\n      peer:  ${show(peer, width)}\n      Skiff: ${show(skiff, width)}`;
+
+/** Leaves out the details of an instance that only one side has. */
+export function causesOf({ unexplained }: Verdict): Difference[] {
+  const lone = unexplained.flatMap(
+    ({ fact }) => /^(?:CreateContainer|RunPodSandbox) (\S+#\d+)\.called$/.exec(fact)?.[1] ?? [],
+  );
+  const isDetail = (fact: string) =>
+    lone.some((name) => fact.includes(` ${name}`)) && !/^(Create|Run).*\.called$/.test(fact);
+  return unexplained.filter(({ fact }) => !isDetail(fact));
+}
+
+export function describe(verdict: Verdict): string {
+  const { played, step } = verdict;
+  const after = step === 0 ? 'its creation' : JSON.stringify(played.steps[step - 1]);
+  return [`${played.id}, after ${after}:`, ...causesOf(verdict).map((one) => describeDifference(one, 2000))].join(
+    '\n  ',
+  );
+}
+
+/** Equal for differences that probably have one cause. */
+export const signatureOf = ({ fact, peer }: Difference): string =>
+  `${fact.replace(/\[[^\]]*\]|\b(main|init|sidecar)\d|#\d|(?<=^inside \S+ \w+) [\s\S]*|(?<=^event [^:]*): [\s\S]*|(?<=^ExecSync).*/g, '')}${peer === undefined ? ' (only Skiff)' : ''}`;

@@ -1,0 +1,98 @@
+import { isSidecar } from '../../../src/kube/api/helpers/pod-containers.ts';
+import { either, has, type KnownDifference, listOf, only } from './rules.ts';
+
+/** Faults of Kubernetes that Skiff does not copy. */
+export const faultsOfThePeer: readonly KnownDifference[] = [
+  {
+    reason: 'Kubernetes limits a pod with an unlimited init container, if a sidecar before it has a limit',
+    matches: ({ fact, peer, skiff }, context) => {
+      const { initContainers = [] } = context.pod.spec;
+      const followsSidecar = (resource: string) =>
+        initContainers.some(
+          (one, i) =>
+            !Number.parseFloat(one.resources?.limits?.[resource] ?? '0') && initContainers.slice(0, i).some(isSidecar),
+        );
+      if (fact === 'cgroup.cpu.cfs_quota_us') return skiff === '-1' && followsSidecar('cpu');
+      const isMemory =
+        fact === 'cgroup.memory.limit_in_bytes' ||
+        (/^inside \S+ mount /.test(fact) && [peer, skiff].every((one) => one?.includes('size=')));
+      return (
+        isMemory &&
+        context.skiff['cgroup.memory.limit_in_bytes'] !== context.peer['cgroup.memory.limit_in_bytes'] &&
+        followsSidecar('memory')
+      );
+    },
+  },
+  {
+    reason:
+      "Kubernetes gives 0 for a missing limit of an init container that a variable or file names, instead of the node's",
+    matches: ({ fact, peer = '' }, { pod }) =>
+      /^(CreateContainer \S+\.config\.(envs|args|command)|inside \S+ (variable|content|arguments))/.test(fact) &&
+      /\b0/.test(peer) &&
+      /"containerName":"(init|sidecar)\d","resource":"limits/.test(JSON.stringify(pod.spec)),
+  },
+  {
+    reason: 'Kubernetes leaves the reason ContainersNotReady on a pod that fails by its deletion before it has started',
+    matches: ({ fact }, { peer, skiff }) =>
+      /^status\.conditions\[\w*Ready\]\.(reason|message)$/.test(fact) &&
+      peer['status.phase'] === 'Failed' &&
+      skiff['status.conditions[Ready].reason'] === 'PodFailed',
+  },
+  {
+    reason: 'Kubernetes gives a rejected pod the status of a started one when it is deleted',
+    diverges: true,
+    matches: ({ fact, skiff }, context) =>
+      fact === 'status.hostIP' &&
+      skiff === undefined &&
+      has(context.skiff, /^status\.message=Pod was rejected/) &&
+      context.steps.length > 0,
+  },
+  {
+    reason: "Kubernetes removes a container's previous instance sooner, and its log and last state with it",
+    matches: either(
+      ({ fact, peer = '' }) =>
+        fact.endsWith('&previous=true') &&
+        /^(unable to retrieve container logs|previous terminated container|failed to try resolving symlinks)/.test(
+          peer,
+        ),
+      ({ fact, peer = '' }) =>
+        fact.endsWith('.message') && peer.startsWith('Error on reading termination message from logs'),
+      (difference, context) =>
+        (/Succeeded|Failed/.test(context.peer['status.phase'] ?? '') ||
+          context.steps.some((step) => step.do === 'kill the sandbox')) &&
+        only('skiff', /^status\.\S+\.lastState\./)(difference, context),
+    ),
+  },
+  {
+    reason: 'Kubernetes ignores the host ports of sidecars',
+    matches: ({ fact, peer = '', skiff = '' }, { pod }) => {
+      const ports = (pod.spec.initContainers ?? [])
+        .filter(isSidecar)
+        .flatMap(({ ports = [] }) => ports.map((port) => `"containerPort":${port.containerPort},`));
+      const ofMain = (list: string) =>
+        listOf(list)
+          .map((port) => JSON.stringify(port))
+          .filter((port) => ![...ports, '"hostPort":0'].some((text) => port.includes(text)));
+      return fact.endsWith('.portMappings') && ofMain(peer).join() === ofMain(skiff).join();
+    },
+  },
+  {
+    reason:
+      "With an empty spec.resources, Kubernetes 1.34 takes a pod for BestEffort, and leaves out its cgroup's limits",
+    matches: ({ fact, peer }, { pod }) =>
+      (fact.startsWith('cgroup.') || (/^inside \S+ mount /.test(fact) && !!peer?.includes('size='))) &&
+      pod.spec.resources !== undefined &&
+      pod.status?.qosClass === 'BestEffort',
+  },
+  {
+    reason: 'Kubernetes leaves a container waiting in a deleted pod whose sidecar has ended',
+    matches: ({ fact }, { pod, peer, skiff }) => {
+      const state = /^status\.\w+\[[^\]]+\]\.state/.exec(fact)?.[0];
+      return (
+        !!pod.spec.initContainers?.some(isSidecar) &&
+        `${state}.waiting.reason` in peer &&
+        skiff[`${state}.terminated.reason`] === 'ContainerStatusUnknown'
+      );
+    },
+  },
+];

@@ -1,0 +1,68 @@
+import { allContainers, isSidecar } from '../../../src/kube/api/helpers/pod-containers.ts';
+import { wordsOf } from '../rest.ts';
+import { has, type KnownDifference } from './rules.ts';
+
+/** What depends on the moment of the snapshot or on the machine, with either kubelet. */
+export const timing: readonly KnownDifference[] = [
+  {
+    reason: 'A hook, or the wait for other containers, takes more or less of the grace period',
+    matches: ({ fact, peer, skiff }, { pod }) => {
+      const container = allContainers(pod).find(({ name }) => fact.startsWith(`StopContainer ${name}#`));
+      const waits = container && (isSidecar(container) || container.lifecycle?.preStop);
+      return !!waits && Math.abs(Number(peer) - Number(skiff)) <= 10;
+    },
+  },
+  {
+    reason: 'A probe may meet a container that is ending',
+    matches: ({ fact }) =>
+      /^event Warning Unhealthy \S+: \w+ probe (errored .*(exec|task|container)|failed: .*(connection reset|EOF|broken pipe|i\/o timeout|no route to host|awaiting headers))/.test(
+        fact,
+      ),
+  },
+  {
+    reason: 'A crash loop has had more or fewer rounds',
+    matches: ({ fact, peer, skiff }, { looping }) =>
+      [...looping].some(
+        (name) =>
+          ((peer === undefined || skiff === undefined) &&
+            new RegExp(`^(\\w+ ${name}#([2-9]|\\d\\d)|event Warning BackOff ${name}:)`).test(fact)) ||
+          new RegExp(`^(status\\.\\w+\\[${name}\\]\\.restartCount$|logs\\.${name})`).test(fact),
+      ),
+  },
+  {
+    reason: 'The first probe may come before the container listens',
+    matches: ({ fact }, { pod }) => {
+      const name = /^event Warning Unhealthy (\S+): \w+ probe failed: .*connection refused$/.exec(fact)?.[1];
+      return (
+        name !== undefined && (!wordsOf(pod, name).includes('doomed') || pod.metadata.deletionTimestamp !== undefined)
+      );
+    },
+  },
+  {
+    reason: 'A failed pull alternates with its backoff',
+    matches: ({ fact }, context) => {
+      if (/^event (Normal BackOff \S+: Back-off pulling|Warning Failed \S+: Error: ImagePullBackOff)/.test(fact))
+        return true;
+      const name = /^(?:status\.\w+\[([^\]]+)\]\.(?:state|lastState)\.|logs\.([\w-]+)|event Warning BackOff (\S+):)/
+        .exec(fact)
+        ?.slice(1)
+        .join('');
+      const failed = new RegExp(`^event Warning Failed ${name}: Error: ErrImagePull`);
+      return name !== undefined && has(context.peer, failed) && has(context.skiff, failed);
+    },
+  },
+  {
+    reason: 'A sidecar does not wait for its turn beyond the grace period',
+    matches: ({ fact, peer = '', skiff = '' }, context) =>
+      fact.endsWith(' after') &&
+      context[peer.length < skiff.length ? 'peer' : 'skiff'][fact.slice(0, -' after'.length)] === '2',
+  },
+  {
+    reason: 'The recording is from another machine',
+    matches: ({ fact }, { isSameMachine }) =>
+      !isSameMachine &&
+      /^(inside \S+ (process (Cap|Max|Seccomp)|kernel|mount) ?|cgroup\.|status\.\S+\.(imageID|user\.))|\.resources\.(oomScoreAdj|unified|hugepageLimits)|\.(image\.image|maskedPaths|recursiveReadOnly)$/.test(
+        fact,
+      ),
+  },
+];

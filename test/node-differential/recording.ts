@@ -1,0 +1,22 @@
+/** Cases with what was seen of them. A file holds one on each line, as JSON, and is compressed with Brotli. */
+
+import { readFileSync, writeFileSync } from 'node:fs';
+import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
+import type { Case, Observation } from './case.ts';
+
+export interface Recording {
+  readonly played: Case;
+  peer?: Observation | undefined;
+  skiff?: Observation | undefined;
+}
+
+export function writeRecordings(file: string, recordings: readonly Recording[]): void {
+  const text = recordings.map((recording) => JSON.stringify(recording)).join('\n');
+  writeFileSync(file, brotliCompressSync(text, { params: { [constants.BROTLI_PARAM_QUALITY]: 4 } }));
+}
+
+export const readRecordings = (file: string): Recording[] =>
+  brotliDecompressSync(readFileSync(file))
+    .toString()
+    .split('\n')
+    .map((line) => JSON.parse(line));
