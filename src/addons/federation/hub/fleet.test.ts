@@ -1,4 +1,4 @@
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { SuspendableClock } from '../../../../test/support/suspendable-clock.ts';
 import {
   clusterprofiles,
@@ -28,12 +28,18 @@ test("the hub's downtime does not count against the toleration of a member's tai
   });
   const clock = new SuspendableClock();
   const informers = new InformerFactory(client, { clock, log });
-  const fleet = new Fleet({ client, informers, clock, log }, 'hub', { onClustersChanged() {} } as never);
+  const onClustersChanged = vi.fn();
+  const fleet = new Fleet({ client, informers, clock, log }, 'hub', { onClustersChanged } as never);
   onTestFinished(async () => {
     await fleet.stop();
     informers.stop();
   });
   informers.start();
+  await informers.waitForSync();
+  // The hub is still being assembled, and would crash.
+  clock.jump(60_000);
+  await clock.advance(2000);
+  expect(onClustersChanged).not.toHaveBeenCalled();
   await fleet.start();
   const rules = { clusterTolerations: [{ key: 'k', operator: 'Exists', tolerationSeconds: 60 } as const] };
   const states = () => fleet.clusters.map((one) => standingOf(one, rules, clock.now(), false).state);

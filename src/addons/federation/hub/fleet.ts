@@ -63,7 +63,8 @@ export class Fleet implements Running {
     this.#context = context;
     this.#hubId = hubId;
     this.#listener = listener;
-    this.#uptime = new Uptime(clock, () => this.#publish());
+    // The listener is not ready before the start, which publishes anyway.
+    this.#uptime = new Uptime(clock, () => this.#controller && this.#publish());
     this.#queue = new WorkQueue({ name: 'federation-members', clock });
     this.#profiles = informers.informer(clusterprofiles, { namespace: HUB_NAMESPACE, labelSelector: MEMBER_SELECTOR });
     this.#secrets = informers.informer(secrets, { namespace: HUB_NAMESPACE, fieldSelector: `type=${SECRET_TYPE}` });
