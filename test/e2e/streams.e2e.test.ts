@@ -147,7 +147,7 @@ describe.skipIf(reason !== undefined)('kubectl and the pods of a real node', () 
       { name: 'memory', emptyDir: { medium: 'Memory', sizeLimit: '1Mi' } },
       { name: 'disk', emptyDir: {} },
       { name: 'info', downwardAPI: { items: [{ path: 'labels', fieldRef: { fieldPath: 'metadata.labels' } }] } },
-      { name: 'host', hostPath: { path: '/etc', type: 'Directory' } },
+      { name: 'host', hostPath: { path: '/usr', type: 'Directory' } },
     ];
     const volumeMounts = [
       ...volumes.map(({ name }) => ({ name, mountPath: `/${name}`, readOnly: name === 'host' })),

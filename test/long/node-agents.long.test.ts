@@ -8,9 +8,10 @@ import { unpackDebianPackage } from '../support/hosts/programs/containerd-packag
 import { whyNoContainers, whyNoKubectl, whyNoProgram } from '../support/hosts/requirements.ts';
 import { copyBusybox } from '../support/hosts/workloads/multi-node.ts';
 import { list } from '../support/hosts/workloads/network-pods.ts';
+import { withHostMounts } from '../support/hosts/workloads/node-agent.ts';
 import { fileOfGuide, yamlIn } from './guide-steps.ts';
 import { portableCommand } from './portable-command.ts';
-import { containerHost, daemonSet, runPod, withHostMounts } from './standard-node.ts';
+import { containerHost, daemonSet, runPod } from './standard-node.ts';
 
 const nodes = ['host', 'host-2'];
 const patiently = { timeout: 90_000, interval: 500 };

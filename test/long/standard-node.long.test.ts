@@ -6,7 +6,8 @@ import { checkOutRelease } from '../support/hosts/programs/package.ts';
 import { releases, whyNoContainers, whyNoKubectl, whyNoProgram, whyNoRelease } from '../support/hosts/requirements.ts';
 import { copyBusybox } from '../support/hosts/workloads/multi-node.ts';
 import { echoPod, echoService, list } from '../support/hosts/workloads/network-pods.ts';
-import { chainPlugin, containerHost, daemonSet, nodeAgent, runPod, withHostMounts } from './standard-node.ts';
+import { withHostMounts } from '../support/hosts/workloads/node-agent.ts';
+import { chainPlugin, containerHost, daemonSet, nodeAgent, runPod } from './standard-node.ts';
 
 const skip = whyNoContainers() ?? whyNoKubectl() ?? whyNoProgram('apt-get', 'docker-registry', 'skopeo');
 const patiently = { timeout: 60_000, interval: 300 };

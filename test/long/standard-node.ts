@@ -1,21 +1,9 @@
 import type { PrivateHost } from '../support/hosts/private-host.ts';
-import { busyboxImageName } from '../support/hosts/workloads/busybox-image.ts';
+import { withHostMounts } from '../support/hosts/workloads/node-agent.ts';
 
 /** Makes a PrivateHost a container with private mounts, its own /var/log and no CNI directories. */
 export const containerHost = `touch /run/.containerenv; rm -rf /etc/cni
   mount -t tmpfs tmpfs /opt; mount -t tmpfs tmpfs /var/log; echo host-line >/var/log/host.log`;
-
-type HostMount = readonly [path: string, mountPath: string, type?: string, mount?: object];
-
-/** The fields of a pod's spec for one container with hostPath volumes. */
-export function withHostMounts(container: object, mounts: readonly HostMount[]) {
-  const volumeMounts = mounts.map(([, mountPath, , mount], i) => ({ name: `v${i}`, mountPath, ...mount }));
-  return {
-    terminationGracePeriodSeconds: 0,
-    containers: [{ name: 'main', image: busyboxImageName, ...container, volumeMounts }],
-    volumes: mounts.map(([path, , type], i) => ({ name: `v${i}`, hostPath: { path, type } })),
-  };
-}
 
 export const daemonSet = (name: string, spec: object) => ({
   apiVersion: 'apps/v1',

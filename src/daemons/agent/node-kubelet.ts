@@ -5,17 +5,7 @@ import type { ComponentManager } from '../../kube/component-base/component.ts';
 import { dnsServiceIP, hostResolverIP } from '../../kube/component-base/service-addresses.ts';
 import { run } from '../../lib/process/run.ts';
 import { cgroupName } from '../../machine/data-dir/cgroups.ts';
-import {
-  companionMounts,
-  findCniBinDir,
-  hasOwnCniDirs,
-  pluginStateDirs,
-  projectDirHook,
-  recordExternalRuntime,
-  runtimeDirs,
-  standardPaths,
-  startCniPlugins,
-} from '../../machine/host/exports.ts';
+import { projectDirHook, recordExternalRuntime, runtimeDirs, startNodePaths } from '../../machine/host/exports.ts';
 import { cdiDirOf } from '../../node/container-runtime/containerd/containerd.ts';
 import { socketPath } from '../../node/container-runtime/containerd/external.ts';
 import {
@@ -31,6 +21,7 @@ import {
   type NetworkPolicyHooks,
   PluginWatcher,
   type Provider,
+  podSlice,
   protectFromOomKiller,
   startCsi,
   startHealthzServer,
@@ -38,7 +29,6 @@ import {
   startLocalPathAgent,
   systemMounter,
 } from '../../node/kubelet/exports.ts';
-import { standardCniDirs } from '../../node/network/exports.ts';
 import { loadDiagnosticsNode } from '../../troubleshoot/support-bundle/exports.ts';
 import type { AgentContext } from './context.ts';
 import { guardPodNetwork } from './foreign-network.ts';
@@ -72,12 +62,8 @@ export async function startNodeKubelet(
   const externalPodNetwork = context.networkSettings.disabled.includes('pod-network');
   const externalRuntime = context.containerRuntimeEndpoint && socketPath(context.containerRuntimeEndpoint);
   const kind = { externalRuntime, externalPodNetwork };
-  const hostPaths = standardPaths(paths, kind);
-  if (hasOwnCniDirs(paths, kind)) {
-    const hostDirs = [findCniBinDir() ?? [], standardCniDirs.cniBinDir].flat();
-    const stateDirs = pluginStateDirs(paths, kind);
-    manager.add('CNI plugins', await startCniPlugins({ paths, hostDirs, stateDirs, clock, log }));
-  }
+  const slice = externalRuntime ? undefined : podSlice(`/${cgroupName(paths)}`, config.cgroupDriver || undefined);
+  const nodePaths = await startNodePaths({ paths, kind, slice, clock, log }, manager);
   const plugins = new PluginWatcher({ rootDir, clock, log: log.child({ component: 'plugins' }) });
   await manager.add('plugin watcher', plugins).start();
   const csi = await startCsi({
@@ -117,6 +103,7 @@ export async function startNodeKubelet(
         }
       : {
           ...runtimeDirs(paths, externalPodNetwork),
+          mountNamespace: nodePaths.mountNamespace,
           registries: context,
           seLinux: context.selinux,
         },
@@ -135,15 +122,10 @@ export async function startNodeKubelet(
       metrics: context.metrics,
       csi: csi.volumes,
       sized: sized.pods,
-      places: hostPaths,
-      hostPathHooks: {
-        companions: (path) => companionMounts(paths, hostPaths, path),
-        reach: projectDirHook(),
-        ensurePropagation,
-      },
+      hostPathHooks: { node: nodePaths.volumes, reach: projectDirHook(), ensurePropagation },
       localVolumesDir: paths.localVolumes,
     }),
-    devices: { plugins, runDir: paths.containerd.runDir, cdiDir, hostPaths },
+    devices: { plugins, runDir: paths.containerd.runDir, cdiDir, hostPaths: nodePaths.aliases },
     resolveEnv: createEnvResolver({ client, services: serviceInformer, allocatable }),
     stopSocket: paths.stopSocket,
     services: () => serviceInformer.store.list(),

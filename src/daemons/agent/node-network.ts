@@ -17,6 +17,7 @@ import { run } from '../../lib/process/run.ts';
 import type { HostAddress } from '../../machine/addressing/addresses.ts';
 import { splitRanges } from '../../machine/addressing/ip-range.ts';
 import type { NetworkSettings } from '../../machine/addressing/network-settings.ts';
+import { cniCacheDirs } from '../../machine/data-dir/cni-cache.ts';
 import type { ClusterPaths } from '../../machine/data-dir/paths.ts';
 import { memberPorts } from '../../machine/ha/etcd/exports.ts';
 import { followNetworkConfig } from '../../machine/membership/exports.ts';
@@ -115,7 +116,7 @@ export async function startNodeNetwork(options: NodeNetworkOptions): Promise<Nod
   ]);
   if (lacks.length > 0) log.info({ lacks }, 'the kernel lacks optional nftables expressions, using rules without them');
 
-  removeBlankCacheEntries(paths.containerd.dir);
+  for (const dir of cniCacheDirs(paths)) removeBlankCacheEntries(paths.containerd.dir, dir);
   // Without the cluster's interface this is the first start since the boot.
   if (!existsSync(`/proc/sys/net/ipv4/conf/${names.device}`))
     removeBlankLeases(join(leasesDir(paths.cniStateDir), names.table));

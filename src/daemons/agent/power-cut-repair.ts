@@ -3,7 +3,6 @@
 import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
-import { CNI_CACHE_DIR } from '../../machine/data-dir/cni-cache.ts';
 import { unlessErrno } from '../../machine/data-dir/files.ts';
 
 const filesIn = (dir: string) => unlessErrno(['ENOENT'], () => readdirSync(dir)) ?? [];
@@ -17,7 +16,7 @@ function removeIfBlank(file: string): void {
  * With a blank cache entry CNI DEL fails for ever, so the sandbox is never replaced. A missing entry is accepted.
  * Other runtimes share the cache: only the sandboxes of the containerd in `containerdDir` count, on any network.
  */
-export function removeBlankCacheEntries(containerdDir: string, cacheDir = CNI_CACHE_DIR): void {
+export function removeBlankCacheEntries(containerdDir: string, cacheDir: string): void {
   for (const file of filesIn(cacheDir)) {
     const sandbox = /-([0-9a-f]{64})-[^-]+$/.exec(file)?.[1];
     if (sandbox && existsSync(join(containerdDir, 'root/io.containerd.grpc.v1.cri/sandboxes', sandbox)))

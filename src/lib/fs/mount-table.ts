@@ -6,6 +6,8 @@ import { ignoreErrno } from '../errors/errno.ts';
 export interface Mount {
   readonly id: number;
   readonly parentId: number;
+  /** "MAJOR:MINOR" of the file system. */
+  readonly device: string;
   /** The directory of the file system that is mounted: not "/" for most bind mounts. */
   readonly root: string;
   /** Free of symlinks. */
@@ -14,6 +16,9 @@ export interface Mount {
   readonly shared: boolean;
   /** Whether it receives mounts from a master. */
   readonly slave: boolean;
+  /** The IDs of its peer group and of its master's, which are the same in all namespaces. */
+  readonly peerGroup: string | undefined;
+  readonly master: string | undefined;
   readonly type: string;
   readonly source: string;
   /** Those of the mount, then those of the file system. */
@@ -25,17 +30,26 @@ const unescapeField = (field: string): string =>
 
 export function parseMountTable(text: string): Mount[] {
   return text.split('\n').flatMap((line) => {
-    const [id, parentId, , root = '', point = '', options, ...rest] = line.split(' ').map(unescapeField);
+    const [id, parentId, device = '', root = '', point = '', options, ...rest] = line.split(' ').map(unescapeField);
     const separator = rest.indexOf('-');
     if (separator < 0) return [];
     const [type = '', source = '', superOptions] = rest.slice(separator + 1);
+    const tag = (name: string) =>
+      rest
+        .slice(0, separator)
+        .find((one) => one.startsWith(name))
+        ?.slice(name.length);
+    const [peerGroup, master] = [tag('shared:'), tag('master:')];
     return {
       id: Number(id),
       parentId: Number(parentId),
+      device,
       root,
       point,
-      shared: rest.slice(0, separator).some((tag) => tag.startsWith('shared:')),
-      slave: rest.slice(0, separator).some((tag) => tag.startsWith('master:')),
+      shared: peerGroup !== undefined,
+      slave: master !== undefined,
+      peerGroup,
+      master,
       type,
       source,
       options: `${options},${superOptions}`.split(','),
@@ -43,9 +57,9 @@ export function parseMountTable(text: string): Mount[] {
   });
 }
 
-/** The mounts of this process's namespace; none on a system without /proc. */
-async function readMountTable(): Promise<Mount[]> {
-  return parseMountTable((await readFile('/proc/self/mountinfo', 'utf8').catch(ignoreErrno('ENOENT'))) ?? '');
+/** The mounts of a process's namespace; none on a system without /proc. */
+export async function readMountTable(pid: number | 'self' = 'self'): Promise<Mount[]> {
+  return parseMountTable((await readFile(`/proc/${pid}/mountinfo`, 'utf8').catch(ignoreErrno('ENOENT'))) ?? '');
 }
 
 /** Whether `path` is `base` or below it. Both must be normalized. */
@@ -60,7 +74,7 @@ export async function canonicalPath(path: string): Promise<string> {
 }
 
 /** The mount that a lookup of the canonical `path` ends on; mounts covered by later ones do not count. */
-function findMount(table: readonly Mount[], path: string): Mount | undefined {
+export function findMount(table: readonly Mount[], path: string): Mount | undefined {
   const above = table.filter((m) => isWithin(m.point, path)).sort((a, b) => a.point.length - b.point.length);
   const descend = (mount: Mount): Mount => {
     const child = above.find((m) => m !== mount && m.parentId === mount.id);

@@ -95,6 +95,9 @@ const coreLayout: readonly LayoutEntry[] = [
     directory('certs.d', undefined),
     directory('conf.d', undefined),
   ),
+  // The nodes' own /var/lib. What pods store there is the user's, as it would be in the host's.
+  directory('host-paths', undefined, tree('.created', 'agent')),
+  // Skiff 0.2.0 wrote run-plugin.
   directory('cni', 'agent', file('run-plugin', 'agent'), tree('conf'), tree(/state|plugins|plugin-state/, 'agent')),
 ];
 

@@ -1,22 +1,42 @@
-import { chmodSync, existsSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  existsSync,
+  mkdtempSync,
+  readdirSync,
+  readlinkSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { dirname, join } from 'node:path';
 import { makeDirectorySync } from '../../lib/fs/make-directory.ts';
 import { removeIfEmpty, unlessErrno } from './files.ts';
 
-const markerOf = (instance: string) => `.${instance}.mount-point`;
+export const markerOf = (instance: string) => `.${instance}.mount-point`;
 const MARKER = /^\.skiff(-[0-9a-f]{6})?\.mount-point$/;
+
+/** Also matches a directory that `claimMountPoint` is about to rename. */
+export const isMarker = (name: string): boolean => MARKER.test(name) || /^\.skiff(-[0-9a-f]{6})?-\w{6}$/.test(name);
+
+/** The default cluster's links in the host's standard directories lead through here. */
+export const PUBLISHED_DIR = '/run/skiff/published';
+
+/** Whether the file is such a link, and so not the host's. */
+export const isPublished = (path: string): boolean =>
+  unlessErrno(['ENOENT', 'ENOTDIR', 'EINVAL', 'EACCES'], () => readlinkSync(path))?.startsWith(`${PUBLISHED_DIR}/`) ??
+  false;
 
 /**
  * Makes sure that `dir` exists on the host, so that something can be mounted on it in another mount namespace. Removing
  * it would detach those mounts, so each node that needs a directory created by Skiff leaves a marker in it.
  */
-export function claimMountPoint(dir: string, instance: string): void {
+export function claimMountPoint(dir: string, instance: string, mode = 0o755): void {
   if (!existsSync(dir)) {
     // Create it atomically with its marker, or another node could mistake it for the host's own.
     makeDirectorySync(dirname(dir), 0o755);
     const staged = mkdtempSync(join(dirname(dir), `.${instance}-`));
     try {
-      chmodSync(staged, 0o755);
+      chmodSync(staged, mode);
       writeFileSync(join(staged, markerOf(instance)), '');
       unlessErrno(['ENOTEMPTY', 'EEXIST'], () => renameSync(staged, dir));
     } finally {

@@ -71,9 +71,7 @@ export interface ClusterPaths {
   readonly cniConfDir: string;
   /** The node's /opt/cni/bin. */
   readonly cniBinDir: string;
-  /** The script that runs the plugins that pods installed. */
-  readonly cniLauncher: string;
-  /** What their daemons would keep in /var/lib. */
+  /** What CNI plugins and their daemons would keep in /var/lib. */
   readonly cniPluginStateDir: string;
   readonly cniStateDir: string;
   /** Suffix of the cluster's interfaces, nftables tables and cgroups; "" for /var/lib/skiff. */
@@ -134,7 +132,6 @@ export function clusterPaths(dataDirOption: string = defaultDataDir): ClusterPat
     },
     cniConfDir: join(dataDir, 'cni', 'conf'),
     cniBinDir: join(dataDir, 'cni', 'plugins'),
-    cniLauncher: join(dataDir, 'cni', 'run-plugin'),
     cniPluginStateDir: join(dataDir, 'cni', 'plugin-state'),
     cniStateDir: join(dataDir, 'cni', 'state'),
     clusterId,

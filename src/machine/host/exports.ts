@@ -2,7 +2,7 @@
 export { failed, formatStatus, passed } from './checks/checks.ts';
 export { findClosedPorts } from './checks/firewall-check.ts';
 export { foreignNetworkProblem } from './checks/foreign-network.ts';
-export { checkNode, checkNodeIp, findCniBinDir, isPortFree } from './checks/preflight.ts';
+export { checkNode, checkNodeIp, isPortFree } from './checks/preflight.ts';
 export { stopInstallation } from './down.ts';
 export { buildImage, readDockerfile } from './images/build/build-image.ts';
 export { type BuilderName, type BuildRequest, builderNames } from './images/build/job.ts';
@@ -15,8 +15,7 @@ export { addUserContext, removeUserContexts } from './kubeconfig/user-kubeconfig
 export { type ClusterSummary, listClusters } from './list.ts';
 export type { LogsOptions } from './logs/logs.ts';
 export { nextSteps } from './next-steps.ts';
-export { startCniPlugins } from './node-paths/cni-plugins.ts';
-export { companionMounts, hasOwnCniDirs, pluginStateDirs, standardPaths } from './node-paths/standard-paths.ts';
+export { startNodePaths } from './node-paths/start.ts';
 export { startNodeNetworkController } from './nodes/controller.ts';
 export { runOn } from './nodes/namespaces.ts';
 export { workersOf } from './nodes/topology.ts';

@@ -63,6 +63,13 @@ export function readRecord(file: string): ProcessRecord | undefined {
   }
 }
 
+/** Writes a pid file for `readRecord`. Undefined if the process has ended. */
+export function recordProcess(file: string, pid: number): ProcessRecord | undefined {
+  const record = recordOf(pid);
+  if (record) replaceFile(file, `${record.pid} ${record.startTime} ${bootId()}\n`);
+  return record;
+}
+
 const commandRecord = (pidFile: string) => `${pidFile}.command`;
 
 /** The process that a supervisor started last, if it still runs. */
@@ -88,9 +95,8 @@ export async function startSupervised(options: {
     });
     child.on('error', () => {});
     child.unref();
-    const record = child.pid === undefined ? undefined : recordOf(child.pid);
+    const record = child.pid === undefined ? undefined : recordProcess(options.pidFile, child.pid);
     if (!record) throw new Error(`could not start ${options.command[0]}`);
-    replaceFile(options.pidFile, `${record.pid} ${record.startTime} ${bootId()}\n`);
     try {
       await options.prepare?.(record.pid);
     } finally {

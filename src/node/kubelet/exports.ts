@@ -41,11 +41,13 @@ export { MAX_NODES, MAX_PODS, type NodeGroup, type PodStages, type Simulation } 
 export type { PreparePod } from './static-pods/manifest.ts';
 export { startCsi } from './volumes/csi/csi.ts';
 export type { NodeInfo } from './volumes/csi/driver.ts';
-export type { CompanionMount, HostPathHooks, PathAliases } from './volumes/host-path.ts';
+export type { CompanionMount, HostPathHooks, HostPathUse, NodePaths, PathAliases } from './volumes/host-path.ts';
 export { startImageOrderAgent } from './volumes/image-orders.ts';
 export { localPathStorage, startLocalPathAgent } from './volumes/local-path.ts';
 export { volumeDir } from './volumes/pod-mounts.ts';
 export { ensurePropagation, isInContainer } from './volumes/propagation.ts';
+export { ensureSharedMount } from './volumes/shared-mount.ts';
+export type { ContainerMount } from './volumes/types.ts';
 export { systemMounter } from './volumes/util/mounter.ts';
 export { createVolumeManager } from './volumes/volume-manager.ts';
 

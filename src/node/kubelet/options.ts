@@ -42,7 +42,7 @@ export interface KubeletOptions {
     readonly runDir: string;
     /** Where this node's plugins write CDI specs. */
     readonly cdiDir: string;
-    /** The redirections of hostPath volumes, which also apply to the host paths that plugins name. */
+    /** For the standard paths that plugins name. */
     readonly hostPaths: PathAliases;
   };
   /** Where commands ask the kubelet to stop its pods. */

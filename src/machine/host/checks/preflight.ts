@@ -10,6 +10,7 @@ import { CGROUP_MOUNT, requireCgroupControllers } from '../../../node/kubelet/ex
 import { acceptRuleWarnings, readFirewall } from '../../../node/network/exports.ts';
 import { readIfPresent } from '../../data-dir/files.ts';
 import { skiffCommand } from '../../data-dir/invocation.ts';
+import { isPublished } from '../../data-dir/mount-points.ts';
 import { cniPackage, installHint, programPackages } from '../../supervisor/packages.ts';
 import { checkPrograms } from './program-checks.ts';
 
@@ -17,7 +18,9 @@ import { checkPrograms } from './program-checks.ts';
 const cniBinDirs = ['/usr/lib/cni', '/opt/cni/bin', '/usr/libexec/cni'];
 const cniPlugins = ['ptp', 'host-local', 'loopback'];
 
-export function findCniBinDir(exists: (file: string) => boolean = existsSync): string | undefined {
+const isHostFile = (file: string) => existsSync(file) && !isPublished(file);
+
+export function findCniBinDir(exists: (file: string) => boolean = isHostFile): string | undefined {
   return cniBinDirs.find((dir) => cniPlugins.every((plugin) => exists(join(dir, plugin))));
 }
 

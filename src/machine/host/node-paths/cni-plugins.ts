@@ -1,39 +1,22 @@
-import { chmodSync, readdirSync, readlinkSync, renameSync, rmSync, symlinkSync, watch } from 'node:fs';
+import { constants, readdirSync, readlinkSync, renameSync, rmSync, statSync, symlinkSync, watch } from 'node:fs';
+import { copyFile, rename, utimes } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { SyncLoop } from '../../../kube/client/sync-loop.ts';
+import { SyncLoop, type SyncLoopContext } from '../../../kube/client/sync-loop.ts';
 import type { Running } from '../../../kube/component-base/component.ts';
-import type { Clock } from '../../../lib/async/clock.ts';
 import { makeDirectorySync } from '../../../lib/fs/make-directory.ts';
-import { replaceFile } from '../../../lib/fs/replace-file.ts';
-import type { Logger } from '../../../lib/log.ts';
-import { scriptFile } from '../../../lib/process/shell-script.ts';
-import type { PathAliases } from '../../../node/kubelet/exports.ts';
-import { standardCniDirs } from '../../../node/network/exports.ts';
-import { readIfPresent, unlessErrno } from '../../data-dir/files.ts';
-import { claimMountPoint } from '../../data-dir/mount-points.ts';
+import { unlessErrno } from '../../data-dir/files.ts';
+import { isMarker, isPublished } from '../../data-dir/mount-points.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
-import { CNI_LAUNCHER } from './shell-scripts.ts';
 
 /** containerd's plugin directory. It holds only links, because /run may forbid execution. */
 export const cniExecDir = ({ runDir }: Pick<ClusterPaths, 'runDir'>): string => join(runDir, 'cni-plugins');
 
-const CNI_ETC = dirname(standardCniDirs.cniConfDir);
+/** The modification time of a copy of the host's plugin, in seconds. An installer that overwrites one changes it. */
+const COPY_TIME = 4242;
 
-/**
- * A CNI plugin installed by a pod reads that pod's files, such as a kubeconfig in /etc/cni/net.d, at their standard
- * paths. It therefore runs in a mount namespace with the node's directories mounted there.
- */
-function launcherScript(paths: ClusterPaths, stateDirs: PathAliases): string {
-  const config = standardCniDirs.cniConfDir;
-  const args = Object.entries({ [config]: paths.cniConfDir, ...stateDirs }).flatMap(([standard, own]) => [
-    own,
-    standard,
-  ]);
-  return scriptFile(CNI_LAUNCHER, { variables: { config, plugins: paths.cniBinDir }, args });
-}
-
-const entriesOf = (dir: string) => unlessErrno(['ENOENT'], () => readdirSync(dir, { withFileTypes: true })) ?? [];
+const namesIn = (dir: string) => unlessErrno(['ENOENT'], () => readdirSync(dir)) ?? [];
 const targetOf = (link: string) => unlessErrno(['ENOENT', 'EINVAL'], () => readlinkSync(link));
+const statOf = (file: string) => unlessErrno(['ENOENT', 'ELOOP'], () => statSync(file));
 
 function setLink(link: string, target: string): void {
   if (targetOf(link) === target) return;
@@ -43,58 +26,74 @@ function setLink(link: string, target: string): void {
   renameSync(staged, link);
 }
 
-export interface CniPluginsOptions {
-  readonly paths: ClusterPaths;
-  /** The host's plugin directories. The first with a plugin of some name wins. */
-  readonly hostDirs: readonly string[];
-  readonly stateDirs: PathAliases;
-  readonly clock: Clock;
-  readonly log: Logger;
-}
+/** The node's /opt/cni/bin, in which pods install plugins beside the host's. */
+export class CniPlugins {
+  readonly #paths: ClusterPaths;
+  /** The host's programs by name. */
+  readonly #hostPlugins: ReadonlyMap<string, string>;
 
-/** Keeps the node's /opt/cni/bin, in which pods install plugins beside links to the host's, available to containerd. */
-export async function startCniPlugins({ paths, hostDirs, stateDirs, clock, log }: CniPluginsOptions): Promise<Running> {
-  const { cniBinDir: binDir, cniLauncher: launcher } = paths;
-  const execDir = cniExecDir(paths);
-  for (const dir of [binDir, execDir]) makeDirectorySync(dir, 0o755);
-  const hostPlugins = new Map(
-    hostDirs.toReversed().flatMap((dir) => entriesOf(dir).map(({ name }) => [name, join(dir, name)] as const)),
-  );
-  // Also matches links into a directory that the host no longer uses.
-  const isHostLink = (name: string) =>
-    /^\/(usr\/lib(exec)?\/cni|opt\/cni\/bin)\//.test(targetOf(join(binDir, name)) ?? '');
-  const loop = new SyncLoop('the CNI plugins', { clock, log }, async () => {
-    const programs = new Map(hostPlugins);
-    const installed = entriesOf(binDir).filter(({ name }) => !name.startsWith('.') && !isHostLink(name));
-    for (const { name } of installed) programs.set(name, launcher);
-    if (installed.length > 0) {
-      claimMountPoint(CNI_ETC, paths.instance);
-      const script = launcherScript(paths, stateDirs);
-      if (readIfPresent(launcher) !== script) replaceFile(launcher, script);
-      chmodSync(launcher, 0o700);
+  /** Of the host's plugin directories, the first with a plugin of some name wins. */
+  constructor(paths: ClusterPaths, hostDirs: readonly string[]) {
+    this.#paths = paths;
+    const all = hostDirs.toReversed().flatMap((dir) => namesIn(dir).map((name) => [name, join(dir, name)] as const));
+    this.#hostPlugins = new Map(all.filter(([name, program]) => !isMarker(name) && !isPublished(program)));
+  }
+
+  /** Keeps the plugins available to containerd. `beforeUse` is called while pods have installed any. */
+  async start(context: SyncLoopContext, beforeUse: () => Promise<void>): Promise<Running> {
+    const { cniBinDir: binDir } = this.#paths;
+    const execDir = cniExecDir(this.#paths);
+    for (const dir of [binDir, execDir]) makeDirectorySync(dir, 0o755);
+    const loop = new SyncLoop('the CNI plugins', context, async () => {
+      const programs = new Map(this.#hostPlugins);
+      const installed = namesIn(binDir).filter((name) => !name.startsWith('.') && !this.#isHosts(name));
+      for (const name of installed) programs.set(name, join(binDir, name));
+      for (const name of namesIn(execDir)) if (!programs.has(name)) rmSync(join(execDir, name));
+      for (const [name, program] of programs) setLink(join(execDir, name), program);
+      if (installed.length > 0) await beforeUse();
+    });
+    // Installers look for the standard plugins. The node runs without these links, so a full disk does not matter.
+    for (const [name, program] of this.#hostPlugins)
+      unlessErrno(['EEXIST', 'ENOSPC'], () => symlinkSync(program, join(binDir, name)));
+    await loop.sync();
+    const failed = (error: unknown) =>
+      context.log.warn({ err: error }, 'cannot watch for CNI plugins: restart the agent after installing one');
+    try {
+      const watcher = watch(binDir, { persistent: false }, () => void loop.sync()).on('error', failed);
+      return {
+        stop() {
+          watcher.close();
+          return loop.stop();
+        },
+      };
+    } catch (error) {
+      failed(error);
+      return loop;
     }
-    for (const { name } of entriesOf(execDir)) if (!programs.has(name)) rmSync(join(execDir, name));
-    for (const [name, program] of programs) setLink(join(execDir, name), program);
-  });
-  // Installers look for the standard plugins. The node runs without these links, so a full disk does not matter.
-  for (const [name, program] of hostPlugins)
-    unlessErrno(['EEXIST', 'ENOSPC'], () => symlinkSync(program, join(binDir, name)));
-  await loop.sync();
-  const failed = (error: unknown) =>
-    log.warn({ err: error }, 'cannot watch for CNI plugins: restart the agent after installing one');
-  try {
-    const watcher = watch(binDir, { persistent: false }, (event) => event === 'rename' && void loop.sync()).on(
-      'error',
-      failed,
-    );
-    return {
-      stop() {
-        watcher.close();
-        return loop.stop();
-      },
-    };
-  } catch (error) {
-    failed(error);
-    return loop;
+  }
+
+  /**
+   * Replaces the links to the host's plugins, which lead nowhere in a pod, with current copies. Through a hard link, an
+   * installer would overwrite the host's file. Calls must not overlap.
+   */
+  async copyHostPlugins(): Promise<void> {
+    const { cniBinDir: binDir } = this.#paths;
+    const staged = join(binDir, '.skiff-copy');
+    for (const [name, program] of this.#hostPlugins) {
+      const [file, source] = [join(binDir, name), statOf(program)];
+      if (!source?.isFile() || !this.#isHosts(name)) continue;
+      if (targetOf(file) === undefined && source.ctimeMs < (statOf(file)?.ctimeMs ?? 0)) continue;
+      await copyFile(program, staged, constants.COPYFILE_FICLONE);
+      await utimes(staged, COPY_TIME, COPY_TIME);
+      await rename(staged, file);
+    }
+  }
+
+  /** Also matches links into a directory that the host no longer uses. */
+  #isHosts(name: string): boolean {
+    const file = join(this.#paths.cniBinDir, name);
+    const target = targetOf(file);
+    if (target === undefined) return statOf(file)?.mtimeMs === COPY_TIME * 1000;
+    return /^\/(usr\/lib(exec)?\/cni|opt\/cni\/bin)\//.test(target);
   }
 }

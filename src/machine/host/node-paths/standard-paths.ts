@@ -1,17 +1,13 @@
-import { statSync } from 'node:fs';
-import { basename, dirname, join, resolve } from 'node:path';
-import { isWithin } from '../../../lib/fs/mount-table.ts';
+// The paths that pods expect on every node, and the directories in which this node has them.
+import { existsSync, statSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
 import { cdiDirOf, dropInDirOf, netnsDirOf, nriDirOf } from '../../../node/container-runtime/containerd/containerd.ts';
-import {
-  type CompanionMount,
-  type PathAliases,
-  STANDARD_LOG_DIR,
-  STANDARD_ROOT,
-} from '../../../node/kubelet/exports.ts';
+import { type PathAliases, STANDARD_LOG_DIR, STANDARD_ROOT } from '../../../node/kubelet/exports.ts';
 import { readCniConfigs, standardCniDirs } from '../../../node/network/exports.ts';
-import { claimMountPoint, releaseMountPoint } from '../../data-dir/mount-points.ts';
-import type { ClusterPaths } from '../../data-dir/paths.ts';
+import { claimMountPoint, isPublished, releaseMountPoint } from '../../data-dir/mount-points.ts';
+import { type ClusterPaths, clusterPaths } from '../../data-dir/paths.ts';
 import { isWorkerDir } from '../../data-dir/worker-dirs.ts';
+
 
 export interface NodeKind {
   /** The socket of --container-runtime-endpoint. */
@@ -19,18 +15,24 @@ export interface NodeKind {
   readonly externalPodNetwork: boolean;
 }
 
-/** Standard paths that are also redirected when a hostPath volume mounts one of their parent directories. */
-const NESTED = [
-  STANDARD_LOG_DIR,
-  '/var/log/containers',
-  '/run/containerd',
-  '/etc/containerd/conf.d',
-  standardCniDirs.cniConfDir,
-  standardCniDirs.cniBinDir,
-];
+export const LOG_LINKS_DIR = '/var/log/containers';
+export const RUNTIME_DIR = '/run/containerd';
+/** containerd's shims listen here, whatever its configuration says. */
+export const SHIM_SOCKETS = '/run/containerd/s';
+export const NETNS_DIR = '/run/netns';
+/** containerd reads the host's specs there too, so the node's are not mounted over them. */
+export const CDI_DIR = '/run/cdi';
+export const IMAGES_DIR = '/var/lib/containerd';
+/** libcni's cache, and host-local's leases. */
+export const CNI_STATE_DIR = '/var/lib/cni';
+const DROP_IN_DIR = '/etc/containerd/conf.d';
+const BPF_MOUNT = '/sys/fs/bpf';
 
-/** Where the daemons of Calico, Cilium, Flannel and Istio leave sockets and files for their CNI plugins. */
-const PLUGIN_STATE = [
+/** Standard paths that pods often reach through a directory above them. */
+export const NESTED = [STANDARD_LOG_DIR, LOG_LINKS_DIR, RUNTIME_DIR, DROP_IN_DIR, ...Object.values(standardCniDirs)];
+
+/** The state of Calico, Cilium, Flannel and Istio. A host that has it runs another Kubernetes, so no node gets the host's. */
+export const PLUGIN_STATE = [
   '/run/calico',
   '/run/nodeagent',
   '/var/lib/calico',
@@ -39,13 +41,18 @@ const PLUGIN_STATE = [
   '/run/istio-cni',
   '/run/ztunnel',
 ];
-const BPF_MOUNT = '/sys/fs/bpf';
+
+/** The paths of the node's cluster on this machine, which are those of its first node. */
+export const clusterOf = (paths: ClusterPaths): ClusterPaths =>
+  isWorkerDir(paths.dataDir) ? clusterPaths(dirname(dirname(paths.dataDir))) : paths;
+
+export const kubeletDirOf = ({ agentDir }: ClusterPaths): string => join(agentDir, 'kubelet');
 
 /** A pod has installed a network in the node's directories, as before a hand-over, and the host has none of its own. */
 function hasInstalledNetwork({ cniConfDir }: ClusterPaths): boolean {
   if ([...readCniConfigs(cniConfDir).keys()].every((name) => name.startsWith('10-skiff.'))) return false;
   const hostDir = standardCniDirs.cniConfDir;
-  if (readCniConfigs(hostDir).size === 0) return true;
+  if ([...readCniConfigs(hostDir).keys()].every((name) => isPublished(join(hostDir, name)))) return true;
   const [own, host] = [statSync(cniConfDir), statSync(hostDir)];
   return own.dev === host.dev && own.ino === host.ino;
 }
@@ -54,61 +61,54 @@ function hasInstalledNetwork({ cniConfDir }: ClusterPaths): boolean {
 export const hasOwnCniDirs = (paths: ClusterPaths, kind: NodeKind): boolean =>
   !kind.externalRuntime && (!kind.externalPodNetwork || isWorkerDir(paths.dataDir) || hasInstalledNetwork(paths));
 
-/** The node's own state directories for CNI plugins, by their standard paths. */
-export function pluginStateDirs(paths: ClusterPaths, kind: NodeKind): PathAliases {
+/** `hasPrivateDirs`: the node has its own /run and /var/lib. */
+function pluginState(paths: ClusterPaths, kind: NodeKind, hasPrivateDirs: boolean): PathAliases {
   const own = (path: string) =>
     join(path.startsWith('/var/lib/') ? paths.cniPluginStateDir : join(paths.runDir, 'cni-state'), basename(path));
-  return Object.fromEntries(
-    [...PLUGIN_STATE, ...(kind.externalPodNetwork ? [BPF_MOUNT] : [])].map((path) => [path, own(path)]),
-  );
+  const dirs = [
+    ...PLUGIN_STATE.filter((path) => !hasPrivateDirs || !path.startsWith('/run/')),
+    ...(hasPrivateDirs ? [CNI_STATE_DIR] : []),
+    ...(kind.externalPodNetwork ? [BPF_MOUNT] : []),
+  ];
+  return Object.fromEntries(dirs.map((path) => [path, own(path)]));
 }
 
-/** This node's own directories for the paths that pods expect on every node. Several nodes can share a host that way. */
-export function standardPaths(paths: ClusterPaths, kind: NodeKind): PathAliases {
+/** This node's own directories, by their standard paths. */
+export function standardPaths(paths: ClusterPaths, kind: NodeKind, hasPrivateDirs: boolean): PathAliases {
   const { dir, runDir } = paths.containerd;
-  const aliases: PathAliases = {
-    [STANDARD_ROOT]: join(paths.agentDir, 'kubelet'),
+  return {
+    [STANDARD_ROOT]: kubeletDirOf(paths),
     [STANDARD_LOG_DIR]: paths.podLogs,
-    '/var/log/containers': paths.containerLogLinks,
+    [LOG_LINKS_DIR]: paths.containerLogLinks,
     ...(kind.externalRuntime
-      ? { '/run/containerd/containerd.sock': kind.externalRuntime }
+      ? { [`${RUNTIME_DIR}/containerd.sock`]: kind.externalRuntime }
       : {
-          '/run/containerd': runDir,
-          '/run/cdi': cdiDirOf(runDir),
-          '/run/netns': netnsDirOf(runDir),
+          [RUNTIME_DIR]: runDir,
+          [IMAGES_DIR]: join(dir, 'root'),
+          [CDI_DIR]: cdiDirOf(runDir),
+          [NETNS_DIR]: netnsDirOf(runDir),
           '/run/nri': nriDirOf(runDir),
-          '/etc/containerd/conf.d': dropInDirOf(dir),
+          [DROP_IN_DIR]: dropInDirOf(dir),
         }),
     ...(hasOwnCniDirs(paths, kind) && {
       [standardCniDirs.cniConfDir]: paths.cniConfDir,
       [standardCniDirs.cniBinDir]: paths.cniBinDir,
-      ...pluginStateDirs(paths, kind),
+      ...pluginState(paths, kind, hasPrivateDirs),
     }),
   };
-  const belowVar = Object.entries(aliases).flatMap(([path, own]) =>
-    path.startsWith('/run/') ? [[`/var${path}`, own]] : [],
-  );
-  return { ...aliases, ...Object.fromEntries(belowVar) };
 }
 
-/** The further mounts that a hostPath volume needs. Creates their mount points on the host. */
-export function companionMounts(paths: ClusterPaths, aliases: PathAliases, hostPath: string): CompanionMount[] {
-  const path = resolve(hostPath).replace(/^\/var(?=\/run(\/|$))/, '');
-  const state = PLUGIN_STATE.find((dir) => dir in aliases && isWithin(dir, path));
-  // For the plugin's own mount namespace; see cni-plugins.ts.
-  if (state) claimMountPoint(state, paths.instance);
-  const netns = path === '/run/netns' && aliases[path];
-  // A CNI plugin passes the real path of a pod's network namespace on to its daemon.
-  if (netns) return [{ hostPath: netns, containerPath: netns }];
-  return NESTED.flatMap((nested) => {
-    const own = aliases[nested];
-    if (own === undefined || dirname(nested) !== path) return [];
-    claimMountPoint(nested, paths.instance);
-    return { hostPath: own, containerPath: basename(nested) };
-  });
+const PARENTS = [DROP_IN_DIR, ...Object.values(standardCniDirs)].map((dir) => dirname(dir));
+
+/** Creates a standard directory on the host, with the parent that it may need, until `releaseStandardDirs`. */
+export function claimStandardDir(dir: string, instance: string): void {
+  if (PARENTS.includes(dirname(dir))) claimMountPoint(dirname(dir), instance);
+  // It becomes the directory of a containerd that is installed later.
+  claimMountPoint(dir, instance, dir === IMAGES_DIR ? 0o711 : 0o755);
 }
 
-/** The node's containers must be gone. */
-export function releaseMountPoints({ instance }: ClusterPaths): void {
-  for (const dir of [...NESTED, ...PLUGIN_STATE, dirname(standardCniDirs.cniConfDir)]) releaseMountPoint(dir, instance);
+/** The node's containers must be gone. `others` are further directories that the node may have claimed. */
+export function releaseStandardDirs({ instance }: ClusterPaths, others: readonly string[]): void {
+  for (const dir of [STANDARD_ROOT, IMAGES_DIR, '/run/nri', ...NESTED, ...PLUGIN_STATE, ...others, ...PARENTS])
+    if (existsSync(dir)) releaseMountPoint(dir, instance);
 }

@@ -39,6 +39,9 @@ export function hiddenShares(): DriverShares | undefined {
   return text === undefined ? undefined : parseShares(text);
 }
 
+/** The unbindable mount that holds the paths for pods. Undefined unless `hiddenShares` has any. */
+export const hiddenMount = (): string | undefined => hiddenShares() && HIDDEN_DIR;
+
 /** Mounts `path`, which is in `projectDir` and has no symlinks, and returns the mount point. */
 export async function stagePath(projectDir: string, path: string, create: boolean): Promise<string> {
   const target = join(PATHS_DIR, createHash('sha256').update(path).digest('hex').slice(0, 32));

@@ -26,11 +26,11 @@ import {
 } from '../../../node/network/exports.ts';
 import { removePolicyTable } from '../../../node/network-policy/exports.ts';
 import { podProcesses, removeCgroups, stopSlices } from '../../data-dir/cgroups.ts';
-import { removeCniCacheEntries } from '../../data-dir/cni-cache.ts';
+import { cniCacheDirs, removeCniCacheEntries } from '../../data-dir/cni-cache.ts';
 import type { OwnershipRecord } from '../../data-dir/ownership-record.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
 import { removeRuntimeDirs } from '../../data-dir/run-dir.ts';
-import { releaseMountPoints } from '../node-paths/standard-paths.ts';
+import { removeNodePaths } from '../node-paths/node-mounts.ts';
 import { drainExternalRuntime } from './external-runtime.ts';
 import { hasOwnContainerd, startOwnContainerd } from './own-containerd.ts';
 import { thawVolumes, unmountPodVolumes } from './pod-mounts.ts';
@@ -60,9 +60,9 @@ export async function tearDownNode(
   await stopContainers(paths);
   killAll(runtimeProcesses(paths.containerd.socket));
   const busyCgroups = await emptyCgroups(paths);
+  await removeNodePaths(paths);
   if (ownership) await unmountPodVolumes(ownership);
   await unmountBelow(paths.runDir, { keepSelf: true });
-  releaseMountPoints(paths);
   const wireguard = wireguardNames(kernelNames(paths.clusterId));
   if (network === 'worker') {
     // It would keep the namespace alive.
@@ -75,7 +75,7 @@ export async function tearDownNode(
     await removeWireGuard(run, wireguard);
     await tearDownNetwork(paths);
   }
-  removeCniCacheEntries(paths.instance);
+  for (const dir of cniCacheDirs(paths)) removeCniCacheEntries(paths.instance, dir);
   removeRuntimeDirs(paths);
   await restoreInhibitDelay(paths.instance);
   if (busyCgroups.length > 0)

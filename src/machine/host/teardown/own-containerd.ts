@@ -8,6 +8,7 @@ import { podSlice } from '../../../node/kubelet/exports.ts';
 import { hasExternalPodNetwork } from '../../../node/network/exports.ts';
 import { cgroupName } from '../../data-dir/cgroups.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
+import { hasNamespace, NodeNamespace } from '../node-paths/namespace.ts';
 import { runtimeDirs } from './runtime-dirs.ts';
 
 /** Whether the node's own containerd may have containers, also if it is dead. */
@@ -17,7 +18,9 @@ export const hasOwnContainerd = ({ containerd: { socket } }: ClusterPaths): bool
 /** Starts or adopts the containerd of a node whose agent is stopped. A broken drop-in does not prevent that. */
 export async function startOwnContainerd(paths: ClusterPaths, log: Logger): Promise<Containerd> {
   const dirs = runtimeDirs(paths, await hasExternalPodNetwork(paths.cniStateDir));
-  const options = { ...dirs, slice: podSlice(`/${cgroupName(paths)}`), clock: realClock, log };
+  // Without a namespace, the pods are those of an earlier release.
+  const mountNamespace = hasNamespace(paths) ? new NodeNamespace({ paths, plan: async () => [] }).file : undefined;
+  const options = { ...dirs, mountNamespace, slice: podSlice(`/${cgroupName(paths)}`), clock: realClock, log };
   return startContainerd(options).catch((error: unknown) => {
     if (!(error instanceof ConfigurationError)) throw error;
     return startContainerd({ ...options, dropInDirs: [] });

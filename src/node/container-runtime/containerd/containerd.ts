@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, existsSync, type FSWatcher, openSync, readlinkSync, watch, writeFileSync } from 'node:fs';
-import { chmod, readFile, rm, writeFile } from 'node:fs/promises';
+import { chmod, readFile, readlink, rm, writeFile } from 'node:fs/promises';
 import { type ClientHttp2Session, connect as connectHttp2 } from 'node:http2';
 import { connect } from 'node:net';
 import { basename, join } from 'node:path';
@@ -44,6 +44,8 @@ export interface ContainerdOptions {
   readonly seLinux?: boolean;
   /** The slice that holds the pods, with the systemd cgroup driver: "skiff.slice". */
   readonly slice?: string;
+  /** The file of the mount namespace that it must run in. Default: this process's. */
+  readonly mountNamespace?: (() => Promise<string>) | undefined;
   readonly clock: Clock;
   readonly log: Logger;
 }
@@ -172,15 +174,21 @@ class Supervisor implements Containerd {
       await replaceFileAsync(this.#config, config, { durability: 'unsynced', beforeRename: () => this.#terminate() });
     }
     const pid = this.#running();
-    if (pid && (await answers(this.socket))) {
+    if (pid && (await this.#isInNamespace(pid)) && (await answers(this.socket))) {
       this.#options.log.info({ pid, socket: this.socket }, 'adopted a running containerd');
       this.#pid = pid;
       this.#watchProcess();
       return;
     }
-    // One that does not answer yet holds the database lock.
+    // One that does not answer yet holds the database lock. One of an earlier release runs in the host's namespace.
     await this.#terminate();
     await this.#launch();
+  }
+
+  async #isInNamespace(pid: number): Promise<boolean> {
+    const file = await this.#options.mountNamespace?.();
+    if (file === undefined) return true;
+    return (await readlink(`/proc/${pid}/ns/mnt`).catch(ignoreErrno('ENOENT'))) === (await readlink(file));
   }
 
   async #withDropIns(dropIns: readonly DropIn[]): Promise<string> {
@@ -296,10 +304,13 @@ class Supervisor implements Containerd {
     const { clock, dataDir, log } = this.#options;
     const logFile = join(dataDir, 'containerd.log');
     await releaseReserve(dataDir);
+    const namespace = await this.#options.mountNamespace?.();
+    const enter = namespace === undefined ? [] : [requireProgram('nsenter', 'util-linux'), `--mount=${namespace}`];
+    const [program = '', ...args] = [...enter, this.#program, '--config', this.#config, '--log-level', 'warn'];
     const out = openSync(logFile, 'a', 0o600);
     let child: ChildProcess;
     try {
-      child = spawn(this.#program, ['--config', this.#config, '--log-level', 'warn'], {
+      child = spawn(program, args, {
         detached: true, // its own session, so that it outlives the agent and does not get its ^C
         stdio: ['ignore', out, out],
         env: { ...process.env, PATH: searchPath() },

@@ -1,5 +1,5 @@
-import { readFileSync } from 'node:fs';
-import { basename, dirname } from 'node:path';
+import { existsSync, readFileSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
 import { isErrno } from '../../../lib/errors/errno.ts';
 import {
   allProcesses,
@@ -28,6 +28,18 @@ export function leakedShims(socket: string): number[] {
   return runtimeProcesses(socket).filter((pid) => /\/\.[0-9a-f]{64} \(deleted\)$/.test(workingDirectoryOf(pid) ?? ''));
 }
 
+/** Beside containerd's run directory: a mount that only the node's mount namespace has. */
+export const namespaceMarkOf = (runDir: string): string => join(dirname(runDir), 'namespace');
+
+/** Exists once that namespace is complete. */
+export const readyMarkOf = (runDir: string): string => join(namespaceMarkOf(runDir), 'ready');
+
+/** Whether the process is in the namespace that was made from this one for the containerd of `runDir`. */
+export function isInNodeNamespace(pid: number, runDir: string): boolean {
+  const parent = dirname(runDir);
+  return existsSync(`/proc/${pid}/root${readyMarkOf(runDir)}`) && namesSameFile(pid, parent, parent);
+}
+
 /** The process in containerd's pid file, if it was started with the file `config` and not only with its path. */
 export function recordedContainerd(pidFile: string, config: string): number | undefined {
   const pid = readPid(pidFile);
@@ -35,7 +47,8 @@ export function recordedContainerd(pidFile: string, config: string): number | un
   const [given] = commandLineOf(pid).filter((_, i, args) => args[i - 1] === '--config');
   if (given === undefined) return undefined;
   // Comparing paths works after the data directory is deleted; comparing files handles earlier releases' symlinks.
-  const hasSamePaths = given === config && sharesNamespace(pid, 'mnt') && namesSameFile(pid, '/', '/');
+  const isHere = sharesNamespace(pid, 'mnt') || isInNodeNamespace(pid, dirname(pidFile));
+  const hasSamePaths = given === config && isHere && namesSameFile(pid, '/', '/');
   return hasSamePaths || namesSameFile(pid, given, config) ? pid : undefined;
 }
 

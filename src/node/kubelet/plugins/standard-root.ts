@@ -1,6 +1,6 @@
 import { isWithin } from '../../../lib/fs/mount-table.ts';
 
-/** Where plugins expect the kubelet's directory. hostPath volumes below it are redirected to the real one. */
+/** Where plugins expect the kubelet's directory. The agent has it in the data directory. */
 export const STANDARD_ROOT = '/var/lib/kubelet';
 
 /** Replaces the prefix `from`; other paths stay as they are. */

@@ -28,6 +28,7 @@ import { containerConfig, podFileMount } from './container-config.ts';
 import type { CpuPlacement, NodeMemory } from './container-resources.ts';
 import { deferredCommand, IDLE_PROGRAM, writeIdleProgram } from './deferred-command.ts';
 import { dnsWarnings } from './dns.ts';
+import { mayEnterFirstProcess, withoutPidfdOfHostInit } from './first-process.ts';
 import { createUnlessRefused } from './guarded-sandbox.ts';
 import { hookEvent, runHook } from './hooks.ts';
 import { writeHostsFile } from './hosts-file.ts';
@@ -162,6 +163,8 @@ export class Executor {
       if (limits) await this.#limit(request, created, limits);
       if (unset.length > 0) await this.#unset(created, unset);
       if (rroPaths.length > 0) await this.#makeRecursive(created, rroPaths);
+      if (mayEnterFirstProcess(pod, container, config.mounts))
+        await this.#editSpec(created, "show the node's process 1", withoutPidfdOfHostInit);
       return created;
     }).catch(async (error: unknown) => {
       const file = config.annotations[annotations.terminationMessageFile];

@@ -6,17 +6,26 @@ import { mounted } from './set-up.ts';
 import { fakeMounter } from './util/fake-mounter.testing.ts';
 
 async function mountsOf(...volumeMounts: VolumeMount[]): Promise<string[]> {
-  const host = { companions: [{ hostPath: '/own/pods', containerPath: 'pods' }], ensurePropagation: async () => {} };
+  const node = {
+    locate: async (path: string) => path,
+    locateSubPath: async (_: string, subPath: string) =>
+      subPath.includes('pods') ? { root: '/own/pods', rest: '' } : undefined,
+    companions: () => [{ hostPath: '/own/pods', containerPath: 'pods' }],
+    entryWithOwnMounts: () => undefined,
+    forRuntime: async <T>(mount: T) => mount,
+    hostProc: async () => undefined,
+  };
   const { mounts } = await containerMounts({
     pod: pod({ containers: [{ name: 'main', image: 'image', resources: {}, volumeMounts }] }),
     podsDir: '/unused',
     container: 'main',
     env: new Map(),
     volumes: new Map([
-      ['log', { ...mounted('/var/log'), host }],
+      ['log', { ...mounted('/var/log'), written: '/var/log' }],
       ['other', mounted('/other')],
     ]),
     mounter: fakeMounter(),
+    hooks: { node, ensurePropagation: async () => {} },
   });
   return mounts.map(({ hostPath, containerPath, readonly }) => `${hostPath}:${containerPath}${readonly ? ':ro' : ''}`);
 }

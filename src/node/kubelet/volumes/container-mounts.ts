@@ -1,5 +1,5 @@
 import { lstat, stat } from 'node:fs/promises';
-import { dirname, isAbsolute, join, normalize, relative, resolve } from 'node:path';
+import { dirname, isAbsolute, join, resolve } from 'node:path';
 import type { Pod, VolumeMount } from '../../../kube/api/core/v1.gen.ts';
 import type { AnyContainer } from '../../../kube/api/helpers/pod-containers.ts';
 import { quote } from '../../../kube/schema/messages/quote.ts';
@@ -8,7 +8,7 @@ import { namesOf } from '../../../lib/fs/in-root.ts';
 import { isWithin } from '../../../lib/fs/mount-table.ts';
 import { containerSpec, podUid } from '../container/pod.ts';
 import { ContainerConfigError } from '../env/types.ts';
-import type { CompanionMount } from './host-path.ts';
+import type { CompanionMount, HostPathHooks } from './host-path.ts';
 import { itemPath } from './item-links.ts';
 import { type OuterMount, provideMountPoints } from './nested-mounts.ts';
 import type { MountedVolume } from './set-up.ts';
@@ -30,6 +30,7 @@ export interface ContainerMountsInput {
   readonly env: ReadonlyMap<string, string>;
   readonly volumes: ReadonlyMap<string, MountedVolume>;
   readonly mounter: Mounter;
+  readonly hooks?: HostPathHooks | undefined;
 }
 
 /** A container's mounts and devices. Creates and mounts its subPaths. Rejects with ContainerConfigError. */
@@ -39,22 +40,41 @@ export async function containerMounts(input: ContainerMountsInput): Promise<Cont
   const own: OuterMount[] = [];
   for (const [i, mount] of (spec.volumeMounts ?? []).entries()) own.push(await oneMount(input, spec, mount, i));
   const all = own.map(({ mount }) => mount);
-  for (const { mount, volume, hasSubPath } of own)
-    for (const companion of hasSubPath ? [] : (volume.host?.companions ?? [])) addCompanion(all, mount, companion);
+  const node = input.hooks?.node;
+  /** By container path. */
+  const covered = new Map<string, string[]>();
+  for (const { mount, volume, hasSubPath } of own) {
+    if (!node || volume.written === undefined || hasSubPath) continue;
+    const companions = node.companions(volume.written, mount.readonly).filter((one) => addCompanion(all, mount, one));
+    covered.set(
+      mount.containerPath,
+      companions.map((one) => one.containerPath),
+    );
+  }
   const [mounts, warnings]: [ContainerMount[], string[]] = [[], []];
   const taken = new Set(all.map((mount) => resolve(mount.containerPath)));
   for (const outer of own) {
-    const nested = await provideMountPoints(outer, all.slice(0, own.length), input.mounter).catch((error: unknown) => {
-      throw new ContainerConfigError(
-        `failed to provide a mount point inside ${outer.mount.containerPath}: ${messageOf(error)}; create it in the volume`,
-      );
-    });
+    const nested = await provideMountPoints(outer, all.slice(0, own.length), input.mounter, node).catch(
+      (error: unknown) => {
+        throw new ContainerConfigError(
+          `failed to provide a mount point inside ${outer.mount.containerPath}: ${messageOf(error)}; create it in the volume`,
+        );
+      },
+    );
     // The container's own mounts take the place of a view's entries.
     mounts.push(...nested.mounts.filter((mount, i) => i === 0 || !taken.has(resolve(mount.containerPath))));
     if (nested.warning) warnings.push(nested.warning);
   }
   mounts.push(...all.slice(own.length));
-  for (const [i, mount] of mounts.entries()) mounts[i] = await withSubmounts(input, mount);
+  const spareDir = join(input.podsDir, podUid(input.pod), 'volume-subpaths', '.host', spec.name);
+  for (const [i, mount] of mounts.entries()) {
+    const checked = await withSubmounts(input, mount);
+    const spare = join(spareDir, String(i));
+    mounts[i] =
+      (await node?.forRuntime(checked, covered.get(mount.containerPath) ?? [], spare).catch(asConfigError)) ?? checked;
+  }
+  const proc = input.pod.spec.hostPID && !taken.has('/proc') && (await node?.hostProc().catch(asConfigError));
+  if (proc) mounts.unshift({ hostPath: proc, containerPath: '/proc', readonly: false, propagation: propagations.None });
   const devices = (spec.volumeDevices ?? []).map(({ name, devicePath }): ContainerDevice => {
     const volume = input.volumes.get(name);
     if (!volume?.isBlock)
@@ -80,15 +100,16 @@ async function withSubmounts({ mounter, podsDir, volumes }: ContainerMountsInput
   return points.some((point) => point !== hostPath) ? { ...mount, hasSubmounts: true } : mount;
 }
 
-/** The container's own mounts take precedence. */
-function addCompanion(mounts: ContainerMount[], parent: ContainerMount, companion: CompanionMount): void {
+/** The container's own mounts take precedence. Returns whether the container has a mount there now. */
+function addCompanion(mounts: ContainerMount[], parent: ContainerMount, companion: CompanionMount): boolean {
   // A mount inside a Bidirectional one would appear on the host.
-  if (parent.propagation === propagations.Bidirectional && !isAbsolute(companion.containerPath)) return;
+  if (parent.propagation === propagations.Bidirectional && !isAbsolute(companion.containerPath)) return false;
   const containerPath = resolve(parent.containerPath, companion.containerPath);
-  if (mounts.some((mount) => resolve(mount.containerPath) === containerPath)) return;
+  if (mounts.some((mount) => resolve(mount.containerPath) === containerPath)) return true;
   // Nested directories hold no mounts, and may be on a private one.
   const propagation = isAbsolute(companion.containerPath) ? parent.propagation : propagations.None;
   mounts.push({ ...parent, hostPath: companion.hostPath, containerPath, propagation });
+  return true;
 }
 
 async function oneMount(
@@ -106,9 +127,10 @@ async function oneMount(
   await volume.reach?.().catch(asConfigError);
   const subPath = mount.subPathExpr ? expandSubPath(mount.subPathExpr, input.env) : (mount.subPath ?? '');
   const target = join(input.podsDir, podUid(input.pod), 'volume-subpaths', mount.name, container.name, String(index));
-  const hostPath = subPath ? await mountSubPath(input.mounter, container, mount, volume, subPath, target) : volume.path;
+  const hostPath = subPath ? await mountSubPath(input, container, mount, volume, subPath, target) : volume.path;
   const { mountPropagation: mode = 'None' } = mount;
-  if (mode !== 'None') await volume.host?.ensurePropagation(hostPath, mode).catch(asConfigError);
+  if (mode !== 'None' && volume.written !== undefined)
+    await input.hooks?.ensurePropagation(hostPath, mode).catch(asConfigError);
   const resolved: ContainerMount = {
     hostPath,
     containerPath: containerPath(mount),
@@ -125,7 +147,7 @@ export const containerPath = ({ mountPath }: VolumeMount): string =>
   isAbsolute(mountPath) ? mountPath : `/${mountPath}`;
 
 async function mountSubPath(
-  mounter: Mounter,
+  { mounter, hooks }: ContainerMountsInput,
   container: AnyContainer,
   mount: VolumeMount,
   volume: MountedVolume,
@@ -136,10 +158,10 @@ async function mountSubPath(
   if (subPath.split('/').includes('..')) {
     throw new ContainerConfigError(`unable to provision SubPath \`${subPath}\`: must not contain '..'`);
   }
-  const nested = volume.host?.companions.find((one) => isWithin(one.containerPath, normalize(subPath)));
+  const nested = volume.written === undefined ? undefined : await hooks?.node.locateSubPath(volume.written, subPath);
   const inVolume =
     volume.writer === 'kubelet' && namesOf(subPath).length > 0 ? await itemPath(volume.path, subPath) : subPath;
-  const [root, path] = nested ? [nested.hostPath, relative(nested.containerPath, subPath)] : [volume.path, inVolume];
+  const [root, path] = nested ? [nested.root, nested.rest] : [volume.path, inVolume];
   if (path === '') return root;
   const subject = `for volumeMount ${quote(mount.name)} of container ${quote(container.name)}`;
   try {

@@ -2,6 +2,7 @@ import { appendFile, chmod, stat } from 'node:fs/promises';
 import { normalize } from 'node:path';
 import type { HostPathVolumeSource } from '../../../kube/api/core/v1.gen.ts';
 import { makeDirectories } from '../util/make-directories.ts';
+import type { ContainerMount } from './types.ts';
 
 /**
  * Checks a hostPath volume's type, or creates the path. https://kubernetes.io/docs/concepts/storage/volumes/#hostpath
@@ -37,20 +38,46 @@ export async function checkHostPath({ path, type = '' }: HostPathVolumeSource): 
 
 const tryStat = (path: string) => stat(path).catch(() => undefined);
 
-/** Maps well-known host paths to this agent's directories. CSI drivers, for example, expect /var/lib/kubelet. */
+/** This agent's directories by their standard paths. CSI drivers, for example, expect /var/lib/kubelet. */
 export type PathAliases = Readonly<Record<string, string>>;
 
 /** A further mount that a container gets with a hostPath volume. */
 export interface CompanionMount {
   readonly hostPath: string;
-  /** Absolute, or the name of a directory in the volume. */
+  /** Absolute, or relative to the volume. */
   readonly containerPath: string;
+}
+
+export interface HostPathUse {
+  /** The path is created if it is missing. */
+  readonly create: boolean;
+  /** It is that of a PersistentVolume. */
+  readonly isClaim: boolean;
+  /** A path in the pod's directory that may become a mount point. */
+  readonly spare: string;
+}
+
+/** The node's file system, which the runtime may see differently from the agent. `written` is a path as a pod names it. */
+export interface NodePaths {
+  /** Where the agent has the path. */
+  locate(written: string, use: HostPathUse): Promise<string>;
+  /** Where the agent has a subPath, unless it is simply below the volume. Pods cannot replace `root`. */
+  locateSubPath(
+    written: string,
+    subPath: string,
+  ): Promise<{ readonly root: string; readonly rest: string } | undefined>;
+  companions(written: string, readOnly: boolean): readonly CompanionMount[];
+  /** What to mount for an entry of a volume, if the agent would not find the node's files in it. */
+  entryWithOwnMounts(entry: string): string | undefined;
+  /** Turns the agent's path into the runtime's. `covered` are the container paths of its companions. */
+  forRuntime(mount: ContainerMount, covered: readonly string[], spare: string): Promise<ContainerMount>;
+  /** The /proc of a container with hostPID, if not the runtime's default. */
+  hostProc(): Promise<string | undefined>;
 }
 
 /** What the host has to do for hostPath volumes. */
 export interface HostPathHooks {
-  /** `path` is as the pod wrote it. */
-  companions(path: string): readonly CompanionMount[];
+  readonly node: NodePaths;
   /**
    * Where the node has `path` for a pod of this namespace; also for PersistentVolumes. Called before each container's
    * start. `create`: a missing directory may be created. Rejects with the remedy if the pod may not have it.
@@ -60,7 +87,7 @@ export interface HostPathHooks {
   ensurePropagation(path: string, mode: 'HostToContainer' | 'Bidirectional'): Promise<void>;
 }
 
-/** Applies the path aliases to a hostPath. */
+/** Applies the aliases to a path that a plugin names. */
 export function resolveHostPath(written: string, places: PathAliases): string {
   const path = normalize(written);
   for (const [expected, own] of Object.entries(places))

@@ -19,13 +19,7 @@ import { NotAttachedError } from './csi/attachment.ts';
 import { type CsiSource, inlineSource, persistentSource } from './csi/source.ts';
 import type { CsiVolumes } from './csi/volumes.ts';
 import type { ExclusiveVolumes } from './exclusive-volumes.ts';
-import {
-  type CompanionMount,
-  checkHostPath,
-  type HostPathHooks,
-  type PathAliases,
-  resolveHostPath,
-} from './host-path.ts';
+import { checkHostPath, type HostPathHooks } from './host-path.ts';
 import { type HostVolumeRequest, isTrivialOption, setUpHostVolume, setUpNfs } from './host-volumes.ts';
 import { hugePagesFileSystem, isHugePagesMedium } from './huge-pages.ts';
 import { withCurrentPath } from './local-path-location.ts';
@@ -53,8 +47,8 @@ export interface MountedVolume {
   readonly keepsHostIds?: boolean;
   /** Who fills a volume that belongs to the pod: its containers, or the atomic writer. */
   readonly writer?: 'pod' | 'kubelet';
-  /** Set for a hostPath volume. */
-  readonly host?: { readonly companions: readonly CompanionMount[] } & Pick<HostPathHooks, 'ensurePropagation'>;
+  /** The path that a hostPath volume names. */
+  readonly written?: string;
   /** Call it before a container starts: the host may have replaced the file. */
   readonly reach?: () => Promise<unknown>;
   /** The host keeps it from other pods, which could see a bind mount of it in the pod's directory. */
@@ -71,7 +65,6 @@ export interface SetUpOptions extends PayloadSources {
   readonly clock: Clock;
   readonly csi: CsiVolumes | undefined;
   readonly sized: SizedVolumes | undefined;
-  readonly places: PathAliases;
   readonly hostPathHooks: HostPathHooks | undefined;
   readonly localVolumesDir: string | undefined;
   readonly exclusive: ExclusiveVolumes;
@@ -120,17 +113,11 @@ export class VolumeSetUp {
     const { objects, allocatable } = this.#options;
     const namespace = pod.metadata.namespace ?? '';
     if (volume.hostPath) {
-      const given = resolveHostPath(volume.hostPath.path, this.#options.places);
+      const given = await this.#locate(pod, volume, volume.hostPath.path, volume.hostPath);
       const reach = this.#reacher(pod, given, volume.hostPath);
       const path = await reach();
       await checkHostPath({ ...volume.hostPath, path });
-      const hooks = this.#options.hostPathHooks;
-      return {
-        ...mounted(path),
-        reach,
-        isHidden: path !== given,
-        host: hooks && { ...hooks, companions: hooks.companions(volume.hostPath.path) },
-      };
+      return { ...mounted(path), reach, isHidden: path !== given, written: volume.hostPath.path };
     }
     if (volume.nfs) {
       const { readOnly = false } = volume.nfs;
@@ -191,7 +178,8 @@ export class VolumeSetUp {
     const { localVolumesDir } = this.#options;
     const stored = localVolumesDir ? await withCurrentPath(persistent, localVolumesDir).catch(failed) : persistent.spec;
     const source = stored.local ?? stored.hostPath;
-    const reach = source && this.#reacher(pod, source.path, stored.hostPath);
+    const given = source && (await this.#locate(pod, volume, source.path, stored.hostPath).catch(failed));
+    const reach = given === undefined ? undefined : this.#reacher(pod, given, stored.hostPath);
     const spec = reach ? withPath(stored, await reach().catch(failed)) : stored;
     const { local, mountOptions = [], nfs, volumeMode } = spec;
     const isClaimReadOnly = volume.persistentVolumeClaim?.readOnly ?? false;
@@ -217,7 +205,7 @@ export class VolumeSetUp {
       handle === undefined ? setUpHostVolume(request, spec) : this.#sized(request, handle, volumeMode === 'Block');
     const path = await setUp.catch(failed);
     if (path === undefined) throw noPlugin(volume.name);
-    const isHidden = (spec.local ?? spec.hostPath)?.path !== source?.path;
+    const isHidden = (spec.local ?? spec.hostPath)?.path !== given;
     if (!isHidden) await showInPodDirectory(request, persistent, path).catch(failed);
     return {
       ...mounted(path),
@@ -238,7 +226,8 @@ export class VolumeSetUp {
     if (holdOf(persistent)) return;
     const handle = sizedHandleOf(persistent);
     const spec = localVolumesDir ? await withCurrentPath(persistent, localVolumesDir) : persistent.spec;
-    const path = handle === undefined ? spec.local?.path : await sized?.published(podUid(pod), handle);
+    const local = spec.local && (await this.#locate(pod, volume, spec.local.path, undefined));
+    const path = handle === undefined ? local : await sized?.published(podUid(pod), handle);
     if (path === undefined || !existsSync(path)) return;
     if (spec.local && (await this.#reacher(pod, path, undefined)()) !== path) return;
     const options = spec.mountOptions?.flatMap((list) => list.split(',')) ?? [];
@@ -246,6 +235,13 @@ export class VolumeSetUp {
     if (spec.local && !options.every(isTrivialOption)) return;
     const readOnly = volume.persistentVolumeClaim?.readOnly === true || options.includes('ro');
     await showInPodDirectory({ ...this.#options, pod, readOnly, signal }, persistent, path);
+  }
+
+  async #locate(pod: Pod, volume: Volume, path: string, hostPath: HostPathVolumeSource | undefined): Promise<string> {
+    const { hostPathHooks, podsDir } = this.#options;
+    const create = hostPath !== undefined && (!hostPath.type || hostPath.type.endsWith('OrCreate'));
+    const spare = join(podsDir, podUid(pod), 'volume-subpaths', `${volume.name}.node`);
+    return (await hostPathHooks?.node.locate(path, { create, isClaim: !volume.hostPath, spare })) ?? path;
   }
 
   #reacher(pod: Pod, path: string, hostPath: HostPathVolumeSource | undefined): () => Promise<string> {

@@ -20,7 +20,7 @@ import { hasDriverVolumes, sizedClaimDirs } from './claim-paths.ts';
 import { containerMounts } from './container-mounts.ts';
 import type { CsiVolumes } from './csi/volumes.ts';
 import { ExclusiveVolumes } from './exclusive-volumes.ts';
-import type { HostPathHooks, PathAliases } from './host-path.ts';
+import type { HostPathHooks } from './host-path.ts';
 import { MissingObjectError, ObjectCache } from './object-cache.ts';
 import { isClaim, mayBeCsi, needsRefresh, referencedObjects, usedVolumes } from './references.ts';
 import { type MountedVolume, mounted, VolumeSetUp } from './set-up.ts';
@@ -48,7 +48,6 @@ export interface VolumeManagerOptions {
   /** Absent if the node does not support CSI. */
   readonly csi?: CsiVolumes;
   readonly sized?: SizedVolumes;
-  readonly places?: PathAliases;
   readonly hostPathHooks?: HostPathHooks;
   /** Where this node keeps local-path volumes. */
   readonly localVolumesDir?: string;
@@ -98,6 +97,7 @@ class NodeVolumes implements VolumeManager {
   readonly #csi: CsiVolumes | undefined;
   readonly #sized: SizedVolumes | undefined;
   readonly #localVolumesDir: string | undefined;
+  readonly #hooks: HostPathHooks | undefined;
   readonly #pods = new Map<string, PodState>();
   /** Pods whose teardown has begun. Nothing may be written to their directories. */
   readonly #tornDown = new Set<string>();
@@ -107,16 +107,7 @@ class NodeVolumes implements VolumeManager {
   #onRefreshFailure: ((pod: Pod, message: string) => void) | undefined;
 
   constructor(options: VolumeManagerOptions) {
-    const {
-      client,
-      podsDir,
-      allocatable,
-      clock,
-      random = Math.random,
-      mounter = systemMounter,
-      csi,
-      places = {},
-    } = options;
+    const { client, podsDir, allocatable, clock, random = Math.random, mounter = systemMounter, csi } = options;
     this.#client = client;
     this.#podsDir = podsDir;
     this.#clock = clock;
@@ -131,6 +122,7 @@ class NodeVolumes implements VolumeManager {
     this.#csi = csi;
     this.#sized = options.sized;
     this.#localVolumesDir = options.localVolumesDir;
+    this.#hooks = options.hostPathHooks;
     this.#exclusive = new ExclusiveVolumes(podsDir);
     this.#metrics = new VolumeMetrics(options.metrics ?? new Registry(), clock);
     this.#setUp = new VolumeSetUp({
@@ -146,7 +138,6 @@ class NodeVolumes implements VolumeManager {
       certificates: this.#certificates,
       csi,
       sized: options.sized,
-      places,
       hostPathHooks: options.hostPathHooks,
       localVolumesDir: options.localVolumesDir,
       exclusive: this.#exclusive,
@@ -190,6 +181,7 @@ class NodeVolumes implements VolumeManager {
             env,
             volumes: state.mounted,
             mounter: this.#mounter,
+            hooks: this.#hooks,
           });
         }),
       async readFile(name, path) {

@@ -4,6 +4,7 @@ import { chmod, chown, mkdir, opendir, readlink, symlink, writeFile } from 'node
 import { join } from 'node:path';
 import { removeTree } from '../../../lib/fs/remove-tree.ts';
 import { makeDirectories } from '../util/make-directories.ts';
+import type { NodePaths } from './host-path.ts';
 import { bindWithin, pinWithin } from './sub-path.ts';
 import type { ContainerMount } from './types.ts';
 import type { Mounter } from './util/mounter.ts';
@@ -19,7 +20,8 @@ export interface MountPoint {
 export interface ViewRequest {
   readonly mount: ContainerMount;
   readonly points: readonly MountPoint[];
-  readonly isHostPath: boolean;
+  /** Set for a hostPath volume. */
+  readonly node: Pick<NodePaths, 'entryWithOwnMounts'> | undefined;
   /** Rebuilds all directories, so that the view outlasts their deletion. */
   readonly bindsEachFile: boolean;
   /** Replaced by the view. */
@@ -43,8 +45,10 @@ export async function viewWithMountPoints(request: ViewRequest): Promise<Contain
   /** A pod may be swapping the entry for a symlink, so the runtime gets a bind mount instead of its path. */
   const sourceOf = async (path: string): Promise<string> => {
     const entry = join(mount.hostPath, path);
+    const own = request.node?.entryWithOwnMounts(entry);
+    if (own !== undefined) return own;
     if ((await mounter.mountsBelow(entry)).some((point) => point !== entry)) {
-      if (request.isHostPath) return entry;
+      if (request.node) return entry;
       throw new Error(`${path} has mounts below it`);
     }
     const target = join(dir, String(mounts.length));

@@ -1,0 +1,6 @@
+#!/bin/sh
+# Usage: first-process.sh PID_FILE
+# Keeps a node's mount namespace open, and is the node's process 1. It ends by itself once the file no longer names it.
+echo ready
+exec >/dev/null
+while sleep 60; read -r pid _ <"$1" && [ "$pid" = $$ ]; do :; done

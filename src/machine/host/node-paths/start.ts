@@ -1,0 +1,69 @@
+import { existsSync } from 'node:fs';
+import type { SyncLoopContext } from '../../../kube/client/sync-loop.ts';
+import type { ComponentManager } from '../../../kube/component-base/component.ts';
+import { KeyedLock } from '../../../lib/async/keyed-lock.ts';
+import { moveToScope } from '../../../node/container-runtime/containerd/scope.ts';
+import type { NodePaths, PathAliases } from '../../../node/kubelet/exports.ts';
+import { standardCniDirs } from '../../../node/network/exports.ts';
+import type { ClusterPaths } from '../../data-dir/paths.ts';
+import { findCniBinDir } from '../checks/preflight.ts';
+import { CniPlugins } from './cni-plugins.ts';
+import { HostPaths } from './host-paths.ts';
+import { NodeNamespace } from './namespace.ts';
+import { mountStandardDirs, prepareNamespace, privateDirsOf } from './node-mounts.ts';
+import { publishStandardPaths } from './published.ts';
+import { CNI_STATE_DIR, hasOwnCniDirs, type NodeKind, PLUGIN_STATE, standardPaths } from './standard-paths.ts';
+
+export interface NodePathsOptions extends SyncLoopContext {
+  readonly paths: ClusterPaths;
+  readonly kind: NodeKind;
+  /** The slice of the pods, with the systemd cgroup driver. */
+  readonly slice: string | undefined;
+}
+
+export interface StartedNodePaths {
+  readonly volumes: NodePaths;
+  /** The node's directories by their standard paths, also as spelled with /var/run. */
+  readonly aliases: PathAliases;
+  /** Where containerd must run. */
+  readonly mountNamespace: (() => Promise<string>) | undefined;
+}
+
+/** Gives the node its standard paths. Call it before containerd starts. */
+export async function startNodePaths(options: NodePathsOptions, manager: ComponentManager): Promise<StartedNodePaths> {
+  const { paths, kind, slice, log } = options;
+  const namespace = kind.externalRuntime
+    ? undefined
+    : new NodeNamespace({
+        paths,
+        plan: () => prepareNamespace(paths, kind),
+        onStart: async (pid) => void (slice && (await moveToScope(pid, slice, log))),
+      });
+  const dirs = privateDirsOf(paths);
+  const privateDirs = (await namespace?.hasPrivateDirs()) ? dirs : undefined;
+  // What pods stored while the node had a /var/lib of its own stays theirs.
+  const stored = privateDirs ? {} : dirs.stored();
+  const aliases = { ...stored, ...standardPaths(paths, kind, privateDirs !== undefined) };
+  const mount = async (isWanted: (standard: string, own: string) => boolean) => {
+    const wanted = Object.entries(aliases).filter(([standard, own]) => isWanted(standard, own));
+    if (namespace) await mountStandardDirs({ paths, namespace, privateDirs }, Object.fromEntries(wanted));
+  };
+  // Plugins read these before any pod has asked for them.
+  await mount((standard, own) => standard === CNI_STATE_DIR || (PLUGIN_STATE.includes(standard) && existsSync(own)));
+  const plugins = new CniPlugins(paths, [findCniBinDir() ?? [], standardCniDirs.cniBinDir].flat());
+  if (hasOwnCniDirs(paths, kind)) {
+    const cniDirs: readonly string[] = Object.values(standardCniDirs);
+    manager.add('CNI plugins', await plugins.start(options, () => mount((standard) => cniDirs.includes(standard))));
+  }
+  if (paths.clusterId === '') manager.add("the host's paths", await publishStandardPaths(paths, aliases, options));
+  const copying = new KeyedLock();
+  const beforePluginsAreSeen = () => copying.run('', () => plugins.copyHostPlugins());
+  const belowVar = Object.entries(aliases).flatMap(([path, own]) =>
+    path.startsWith('/run/') ? [[`/var${path}`, own]] : [],
+  );
+  return {
+    volumes: new HostPaths({ paths, aliases, namespace, privateDirs, beforePluginsAreSeen }),
+    aliases: { ...aliases, ...Object.fromEntries(belowVar) },
+    mountNamespace: namespace?.file,
+  };
+}
