@@ -4,6 +4,7 @@ import { endpointslices } from '../../src/kube/api/discovery/v1.gen.ts';
 import { realClock } from '../../src/lib/async/clock.ts';
 import { silent } from '../../src/lib/log.ts';
 import type { Run } from '../../src/lib/process/run.ts';
+import { kernelNames, macAddress } from '../../src/node/dataplane/names.ts';
 import { supportsNumgenKeys } from '../../src/node/dataplane/nft.ts';
 import { type RunningProxy, startProxy } from '../../src/node/proxy/proxy.ts';
 import { whyNoTestNetwork } from '../support/hosts/requirements.ts';
@@ -326,6 +327,34 @@ describe.skipIf(reason !== undefined)('nftables rules', () => {
   test('loadBalancerSourceRanges blocks other sources at the load balancer IP only', async () => {
     expect(await ask(pod1, '198.51.100.8', 80)).toEqual(['timeout']);
     expect((await ask(pod1, '10.96.0.15', 80))[0]).toMatch(/^pod[12] /);
+  });
+
+  test('packets between further nodes pass untouched with br_netfilter, and those for the first node do not', async () => {
+    const { nodeBridge } = kernelNames();
+    await node('sh', [
+      '-ec',
+      `ip link add ${nodeBridge} up address ${macAddress(nodeBridge)} type bridge nf_call_iptables 1
+      ip address add 10.200.0.1/24 dev ${nodeBridge}`,
+    ]);
+    const join = async (name: string, script: string) => {
+      const inside = await network.namespace(name);
+      await network.cable('node', name, name, 'eth0');
+      await node('ip', ['link', 'set', name, 'master', nodeBridge]);
+      await inside('sh', ['-ec', script]);
+      return inside;
+    };
+    // The first node would translate the first address, drop for the second's source ranges, and drop for lack of a local endpoint.
+    const held = ['198.51.100.7', '198.51.100.8', '10.96.0.14'];
+    await join('worker', `for ip in 10.200.0.2/24 ${held.join(' ')}; do ip address add $ip dev eth0; done`);
+    await network.serve('worker', server('worker').replaceAll('8080', '80'));
+    const client = await join(
+      'client',
+      `ip address add 10.200.0.3/24 dev eth0; ip route add default via 10.200.0.1
+      for ip in ${held.join(' ')}; do ip route add $ip via 10.200.0.2; done`,
+    );
+    for (const address of held) expect(await ask(client, address, 80)).toEqual(['worker 10.200.0.3']);
+    expect((await ask(client, '10.96.0.10', 80))[0]).toMatch(/^pod[12] /);
+    expect(await ask(client, '10.96.0.13', 80)).toEqual(['ECONNREFUSED']);
   });
 
   test("outbound pod traffic is masqueraded to the node's IP", async () => {

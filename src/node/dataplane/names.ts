@@ -1,3 +1,5 @@
+import { createHash } from 'node:crypto';
+
 /** Names of a cluster's kernel objects. They differ between the clusters of one host. */
 export interface KernelNames {
   /** nftables table, in families ip and ip6. */
@@ -6,6 +8,8 @@ export interface KernelNames {
   readonly device: string;
   /** VXLAN interface, present while some node is reached through it. */
   readonly tunnel: string;
+  /** See `nodeBridgeName`. */
+  readonly nodeBridge: string;
 }
 
 /**
@@ -16,13 +20,20 @@ export function kernelNames(clusterId = ''): KernelNames {
   if (!/^[a-z0-9]{0,6}$/.test(clusterId)) {
     throw new Error(`cluster id ${JSON.stringify(clusterId)} must be up to 6 lower-case letters and digits`);
   }
+  const nodeBridge = nodeBridgeName(clusterId);
   return clusterId === ''
-    ? { table: 'skiff', device: 'skiff0', tunnel: 'skiffvx0' }
-    : { table: `skiff-${clusterId}`, device: `skiff-${clusterId}`, tunnel: `skiffvx-${clusterId}` };
+    ? { table: 'skiff', device: 'skiff0', tunnel: 'skiffvx0', nodeBridge }
+    : { table: `skiff-${clusterId}`, device: `skiff-${clusterId}`, tunnel: `skiffvx-${clusterId}`, nodeBridge };
 }
 
 /** The bridge of a cluster's local worker nodes. At most 15 characters, and distinct from any cluster's `device`. */
 export const nodeBridgeName = (clusterId: string): string => `skiffbr${clusterId}`;
+
+/** Of that bridge and its nodes. Stable, so that neighbours' ARP caches stay valid when a link is recreated or the bridge's ports change. */
+export function macAddress(name: string): string {
+  const bytes = createHash('sha256').update(name).digest('hex').slice(0, 10).match(/../g) ?? [];
+  return ['02', ...bytes].join(':');
+}
 
 /** Marks the API servers' floating address on an interface. Without a prefix route a metric has no other effect. */
 export const FLOATING_ADDRESS_METRIC = 6_443_000;

@@ -1,6 +1,6 @@
 import { familyOf, familyOfRange, type IPFamily } from '../../lib/net/ip.ts';
 import { type Chain, elementKey, type Fragment, type SetDeclaration } from '../dataplane/fragment.ts';
-import { CLUSTER_TRAFFIC_MARK, kernelNames, MASQUERADE_MARK } from '../dataplane/names.ts';
+import { CLUSTER_TRAFFIC_MARK, kernelNames, MASQUERADE_MARK, macAddress } from '../dataplane/names.ts';
 import { endpointMapDeclarations } from './endpoint-maps.ts';
 import { isLoopback, type NodeInfo, podRangeOf } from './node-info.ts';
 import { FROM_HOST } from './route-lookups.ts';
@@ -17,11 +17,20 @@ export function baseFragment(family: IPFamily, node: NodeInfo): Fragment {
   const dispatchKey = `${ip} daddr . meta l4proto . th dport`;
   const nodePortKey = `${ip} daddr @nodeport-ips meta l4proto . th dport`;
 
+  const { device, nodeBridge } = node.names ?? kernelNames();
+  // With br_netfilter, packets between the further nodes of this machine pass its hooks. Their rules are the receiver's.
+  const skipBridged = `iifname "${nodeBridge}" ether daddr != ${macAddress(nodeBridge)} return`;
+  const skipNewBridged = `ct state new ${skipBridged}`;
+
   // Source ranges are checked before DNAT, missing endpoints after it: a packet that still has a Service's address
   // by then found no endpoint.
-  chain('filter-prerouting', ['ct state new jump firewall-check'], 'type filter hook prerouting priority -110;');
+  chain(
+    'filter-prerouting',
+    [skipNewBridged, 'ct state new jump firewall-check'],
+    'type filter hook prerouting priority -110;',
+  );
   chain('filter-output-pre-dnat', ['ct state new jump firewall-check'], 'type filter hook output priority -110;');
-  chain('nat-prerouting', ['jump services'], 'type nat hook prerouting priority -100;');
+  chain('nat-prerouting', [skipBridged, 'jump services'], 'type nat hook prerouting priority -100;');
   chain('nat-output', ['jump services'], 'type nat hook output priority -100;');
   const checks = ['ct state new jump service-endpoints-check', 'ct state new jump cluster-ips-check'];
   chain(
@@ -34,7 +43,7 @@ export function baseFragment(family: IPFamily, node: NodeInfo): Fragment {
     ],
     'type filter hook input priority 0;',
   );
-  chain('filter-forward', checks, 'type filter hook forward priority 0;');
+  chain('filter-forward', [skipNewBridged, ...checks], 'type filter hook forward priority 0;');
   chain('filter-output', checks, 'type filter hook output priority 0;');
   chain('nat-postrouting', ['jump masquerading'], 'type nat hook postrouting priority 100;');
 
@@ -52,7 +61,7 @@ export function baseFragment(family: IPFamily, node: NodeInfo): Fragment {
   chain('cluster-ips-check', [
     `${ip} daddr @cluster-ips reject`,
     // By interface, so that a LAN or VPN inside a Service range stays reachable.
-    ...serviceRanges.map((range) => `oifname "${(node.names ?? kernelNames()).device}" ${ip} daddr ${range} reject`),
+    ...serviceRanges.map((range) => `oifname "${device}" ${ip} daddr ${range} reject`),
   ]);
   chain('reject-chain', ['reject']);
   chain('mark-for-masquerade', [`meta mark set meta mark or ${MASQUERADE_MARK}`]);

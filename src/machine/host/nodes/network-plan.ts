@@ -1,6 +1,5 @@
-import { createHash } from 'node:crypto';
 import { addressInRange, familyOf, familyOfRange, rangeContains } from '../../../lib/net/ip.ts';
-import { CLUSTER_TRAFFIC_MARK } from '../../../node/dataplane/names.ts';
+import { CLUSTER_TRAFFIC_MARK, macAddress } from '../../../node/dataplane/names.ts';
 import { deleteTableScript } from '../../../node/dataplane/nft.ts';
 import type { NodeNetwork, WorkerNode } from './topology.ts';
 
@@ -28,12 +27,6 @@ export interface RouteState {
 export interface BridgePort {
   readonly node: Pick<WorkerNode, 'veth' | 'namespaces'>;
   readonly partitioned: boolean;
-}
-
-/** Stable, so that neighbours' ARP caches stay valid when a link is recreated or the bridge's ports change. */
-function macAddress(name: string): string {
-  const bytes = createHash('sha256').update(name).digest('hex').slice(0, 10).match(/../g) ?? [];
-  return ['02', ...bytes].join(':');
 }
 
 function planAddresses(device: string, link: LinkState | undefined, cidrs: readonly string[], index: number): string[] {
