@@ -104,8 +104,14 @@ export class ConntrackCleaner {
   }
 }
 
-export async function deleteFlows(run: Run, filter: readonly string[]): Promise<void> {
-  await run('conntrack', ['-D', ...filter]).catch((error: unknown) => {
-    if (!(error instanceof CommandError && /\b0 flow entries\b/.test(error.message))) throw error;
+const DELETE_ATTEMPTS = 5;
+
+export async function deleteFlows(run: Run, filter: readonly string[], attempts = DELETE_ATTEMPTS): Promise<void> {
+  await run('conntrack', ['-D', ...filter]).catch(async (error: unknown) => {
+    if (!(error instanceof CommandError)) throw error;
+    // conntrack stops at the first entry that expires between its listing and its deletion.
+    if (error.message.includes("such conntrack doesn't exist") && attempts > 1)
+      return deleteFlows(run, filter, attempts - 1);
+    if (!/\b0 flow entries\b/.test(error.message)) throw error;
   });
 }

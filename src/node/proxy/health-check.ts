@@ -2,13 +2,15 @@ import type { RequestListener } from 'node:http';
 import type { Service } from '../../kube/api/core/v1.gen.ts';
 import type { EndpointSlice } from '../../kube/api/discovery/v1.gen.ts';
 import type { Clock } from '../../lib/async/clock.ts';
+import { familyOf, type IPFamily } from '../../lib/net/ip.ts';
 import { listenHttp } from './http-listener.ts';
+import { servicePorts, sizeProblem } from './service-ports.ts';
 
 /** The health check response for a Service with externalTrafficPolicy Local, for external load balancers. */
 export interface HealthCheck {
   readonly port: number;
-  /** Ready endpoints on this node. */
-  readonly localEndpoints: number;
+  /** The ready endpoints that this node's rules lead to. A family that the Service lacks has the count of its own. */
+  readonly localEndpoints: Readonly<Record<IPFamily, number>>;
 }
 
 /** Undefined: the service has no health check. */
@@ -19,15 +21,15 @@ export function healthCheckOf(
 ): HealthCheck | undefined {
   const { type, externalTrafficPolicy, healthCheckNodePort } = service.spec;
   if (type !== 'LoadBalancer' || externalTrafficPolicy !== 'Local' || !healthCheckNodePort) return undefined;
-  const local = new Set<string>();
-  // A pod of a dual-stack Service is in a slice of each family.
-  const family = service.spec.ipFamilies?.[0] ?? 'IPv4';
-  for (const slice of slices.filter(({ addressType }) => addressType === family)) {
-    for (const { addresses, conditions, nodeName: on } of slice.endpoints ?? []) {
-      if (on === nodeName && conditions?.ready !== false && addresses[0] !== undefined) local.add(addresses[0]);
-    }
-  }
-  return { port: healthCheckNodePort, localEndpoints: local.size };
+  const { ipFamilies = [] } = service.spec;
+  const primary = ipFamilies[0] || 'IPv4';
+  const count = (asked: IPFamily) => {
+    const family = ipFamilies.includes(asked) ? asked : primary;
+    const ports = sizeProblem(service, slices, family) ? [] : servicePorts(service, slices, family, nodeName);
+    const local = ports.flatMap(({ endpoints }) => endpoints.filter(({ local, ready }) => local && ready));
+    return new Set(local.map(({ ip }) => ip)).size;
+  };
+  return { port: healthCheckNodePort, localEndpoints: { IPv4: count('IPv4'), IPv6: count('IPv6') } };
 }
 
 export interface HealthCheckOptions {
@@ -64,8 +66,9 @@ export class HealthCheckServers {
     const { port } = check;
     const { clock } = this.#options;
     const onError = (error: Error) => this.#options.onError(service, port, error);
-    const handler = this.#handler(service);
-    const listeners = this.#addresses.map((host) => listenHttp({ host, port }, handler, { clock, onError }));
+    const listeners = this.#addresses.map((host) =>
+      listenHttp({ host, port }, this.#handler(service, familyOf(host) ?? 'IPv4'), { clock, onError }),
+    );
     this.#servers.set(service, { check, listeners });
   }
 
@@ -82,13 +85,14 @@ export class HealthCheckServers {
     for (const service of [...this.#servers.keys()]) this.set(service, undefined);
   }
 
-  #handler(key: string): RequestListener {
+  #handler(key: string, family: IPFamily): RequestListener {
     const [namespace, name] = key.split('/');
     return (_request, response) => {
-      const localEndpoints = this.#servers.get(key)?.check.localEndpoints ?? 0;
+      const localEndpoints = this.#servers.get(key)?.check.localEndpoints[family] ?? 0;
       const serviceProxyHealthy = this.#options.isProxyHealthy();
       response.writeHead(localEndpoints > 0 && serviceProxyHealthy ? 200 : 503, {
         'Content-Type': 'application/json',
+        'X-Content-Type-Options': 'nosniff',
         'X-Load-Balancing-Endpoint-Weight': `${localEndpoints}`,
       });
       response.end(JSON.stringify({ service: { namespace, name }, localEndpoints, serviceProxyHealthy }));
