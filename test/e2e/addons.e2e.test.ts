@@ -1,7 +1,10 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { eventually } from '../support/eventually.ts';
 import { whyNoContainers, whyNoKubectl } from '../support/hosts/requirements.ts';
 import { SkiffCluster } from '../support/hosts/skiff-cluster.ts';
+import { busyboxImageName } from '../support/hosts/workloads/busybox-image.ts';
 import { startWeb } from '../support/hosts/workloads/web.ts';
 
 const reason = whyNoContainers() ?? whyNoKubectl();
@@ -29,6 +32,22 @@ describe.skipIf(reason !== undefined)('skiff addon', () => {
       stderr: expect.stringContaining('--disable metrics-server'),
     });
     expect(await cluster.skiff('addon', 'enable', 'typo')).toMatchObject({ code: 2 });
+  });
+
+  it("gives no pod an address from another pod network's list, and says how to go on", async () => {
+    const file = join(cluster.dataDir, 'cni/conf/10-other.conflist');
+    const subnet = await cluster.kubectl('get node node-a -o jsonpath={.spec.podCIDR}');
+    const ipam = { type: 'host-local', dataDir: join(cluster.home, 'leases'), subnet };
+    writeFileSync(file, JSON.stringify({ cniVersion: '0.3.1', name: 'other', plugins: [{ type: 'ptp', ipam }] }));
+    await cluster.kubectl(['run', 'new', `--image=${busyboxImageName}`, '--command', '--', 'httpd', '-f']);
+    await eventually(async () => expect(await cluster.kubectl('events --for pod/new')).toContain(file));
+    expect(await cluster.kubectl('get pod new -o jsonpath={.status.podIP}')).toBe('');
+    const { stdout } = await cluster.skiff('status');
+    expect(stdout).toContain('up --disable metrics-server,pod-network,network-policy');
+    expect(stdout).toMatch(/node node-a +ready/);
+    await cluster.namespace.run('sh', ['-c', /"(mv [^"]+)"/.exec(stdout)?.[1] ?? 'false']);
+    await cluster.kubectl('wait --for=condition=Ready pod/new --timeout=30s');
+    await cluster.kubectl('delete pod new --now');
   });
 
   it('uses the cluster domain for pods, the API server certificate and status', async () => {
