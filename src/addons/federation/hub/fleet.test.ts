@@ -43,7 +43,7 @@ test("the hub's downtime does not count against the toleration of a member's tai
   await fleet.start();
   const rules = { clusterTolerations: [{ key: 'k', operator: 'Exists', tolerationSeconds: 60 } as const] };
   const states = () => fleet.clusters.map((one) => standingOf(one, rules, clock.now(), false).state);
-  await clock.advance(30_000);
+  await clock.advance(28_000);
   clock.jump(3_600_000);
   expect(states()).toEqual(['kept']);
   await clock.advance(29_000);
