@@ -64,7 +64,7 @@ export function dnsDaemonSet(otherNodes: readonly string[]): Draft<DaemonSet> {
               ports: DNS_PORTS.map((port) => ({ ...port, containerPort: 53 })),
               readinessProbe: { tcpSocket: { port: 53 }, initialDelaySeconds: 1, periodSeconds: 2 },
               // Lets the nodes' rules change before the address goes.
-              lifecycle: { preStop: { sleep: { seconds: 3 } } },
+              lifecycle: { preStop: { sleep: { seconds: 4 } } },
               securityContext: {
                 allowPrivilegeEscalation: false,
                 readOnlyRootFilesystem: true,

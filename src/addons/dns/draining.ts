@@ -6,7 +6,9 @@ import { isManagedSlice, NAMESPACE, putSlice } from './dns-service.ts';
 
 const PREFIX = 'draining-kube-dns-';
 /** Well within a deleted pod's preStop hook: until the entries go, a client that reuses a port is sent to the old address. */
-const DRAIN_MS = 1000;
+const POD_DRAIN_MS = 2000;
+/** A node's own address goes on answering, so it stays for as long as a resolver waits. */
+const NODE_DRAIN_MS = 5000;
 
 export const nodeOfDrainingSlice = (slice: EndpointSlice): string | undefined => {
   const { namespace, name } = slice.metadata;
@@ -30,7 +32,7 @@ export class DrainingEndpoints {
   }
 
   async begin(nodeName: string, { metadata, addressType, endpoints, ports }: EndpointSlice): Promise<void> {
-    this.#deadlines.set(nodeName, this.#clock.now() + DRAIN_MS);
+    this.#deadlines.set(nodeName, this.#clock.now() + (endpoints?.[0]?.targetRef ? POD_DRAIN_MS : NODE_DRAIN_MS));
     const conditions = { ready: false, serving: true, terminating: true };
     await putSlice(this.#client, PREFIX + nodeName, {
       metadata: { labels: metadata.labels },
