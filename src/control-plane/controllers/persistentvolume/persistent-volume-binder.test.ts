@@ -224,6 +224,19 @@ test('WaitForFirstConsumer requests provisioning only after a node is selected',
   expect(await phases()).toMatchObject({ data: 'Bound', made: 'Bound', 'not-mine-to-give': 'Available' });
 });
 
+test('a claim stops waiting for a pod once its class stays deleted', async () => {
+  const lazy = { metadata: { name: 'lazy' }, provisioner: 'disks.example.com' };
+  await cluster.create(storageclasses, { ...lazy, volumeBindingMode: 'WaitForFirstConsumer' });
+  await volume('disk', '1Gi', { storageClassName: 'lazy' });
+  await claim('data', '1Gi', { storageClassName: 'lazy' });
+  await cluster.client.resource(storageclasses).delete('', 'lazy');
+  await cluster.quiet();
+  await cluster.advance(9000);
+  expect((await phases()).data).toBe('Pending');
+  await cluster.advance(1000);
+  expect((await phases()).data).toBe('Bound');
+});
+
 test('a claim whose volume is gone becomes Lost and takes no other volume', async () => {
   await volume('disk', '1Gi');
   await claim('data', '1Gi');

@@ -27,6 +27,8 @@ import { VolumeSync } from './volume-sync.ts';
 
 /** Claims that have never been bound and name no volume, by their class. */
 const UNBOUND = 'unbound';
+/** A class is changed by replacing it. Without it, claims that wait for a pod would take a volume on any node. */
+const CLASS_GRACE_MS = 10_000;
 /** Events expire after an hour, so those of a pending claim are repeated. */
 const EVENT_REPEAT_MS = 30 * 60_000;
 const RETRY_MS = 15_000;
@@ -77,6 +79,9 @@ export function startPersistentVolumeBinder(context: ControllerContext): Control
       if (!isDefaultClass(found)) return;
       addAll(claims.store.byIndex(UNBOUND, '').filter((claim) => storageClassOf(claim) === undefined));
     };
+    const onClassDeleted = ({ metadata }: StorageClass) => {
+      for (const claim of claims.store.byIndex(UNBOUND, metadata.name)) queue.addAfter(keyOf(claim), CLASS_GRACE_MS);
+    };
     const onPod = (pod: Pod) => {
       const recycled = recycledVolume(pod);
       if (recycled) queue.add(recycled);
@@ -99,7 +104,7 @@ export function startPersistentVolumeBinder(context: ControllerContext): Control
           if (spec.claimRef) queue.add(`${spec.claimRef.namespace}/${spec.claimRef.name}`);
         },
       }),
-      classes.addHandler({ onAdd: onClass, onUpdate: (_, found) => onClass(found) }),
+      classes.addHandler({ onAdd: onClass, onUpdate: (_, found) => onClass(found), onDelete: onClassDeleted }),
       allPods.addHandler({
         onAdd(pod) {
           onPod(pod);
