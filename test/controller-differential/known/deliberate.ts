@@ -98,6 +98,17 @@ export const deliberate: readonly KnownDifference[] = [
       steps.some((step) => step.do === 'create' && step.kind === 'Deployment'),
   },
   {
+    reason: 'A Recreate rollout that is paused still waits for the old pods to end.',
+    diverges: true,
+    matches: ({ subject, path, skiff: replicas }, { peer, skiff }) =>
+      subject.startsWith('ReplicaSet/') &&
+      path === '.spec.replicas' &&
+      replicas === 0 &&
+      at(peer, 'Deployment/web', 'spec', 'paused') === true &&
+      mentions(peer, 'Deployment/web', '"Recreate"') &&
+      ofKind(skiff, 'Pod').some((pod) => isTerminating(skiff, pod) && !hasEnded(skiff, pod)),
+  },
+  {
     reason: 'A Recreate rollout continues when its old pods have ended, although finalizers or their phase keep them.',
     diverges: true,
     matches: ({ subject, path, peer: missing }, { peer }) =>

@@ -152,6 +152,24 @@ test('Recreate waits until all old pods are gone', async () => {
   expect(await sizes()).toBe('v1=0 v2=3');
 });
 
+test('pausing a Recreate rollout starts no pod before the old ones are gone', async () => {
+  await cluster.create(deployments, web({ strategy: { type: 'Recreate', rollingUpdate: undefined } }));
+  await rollOut();
+  await change({ template: template('v2') });
+  await rollOut();
+  const held = (await cluster.list(pods))[0]?.metadata.name ?? '';
+  const hold = (finalizers: string[] | null) =>
+    cluster.client.resource(pods).patch(NAMESPACE, held, { type: 'merge', body: { metadata: { finalizers } } });
+  await hold(['test/hold']);
+  await change({ template: template('v1') });
+  await cluster.reap();
+  await change({ paused: true });
+  expect(await sizes()).toBe('v1=0 v2=0');
+  await hold(null);
+  await cluster.quiet();
+  expect(await sizes()).toBe('v1=3 v2=0');
+});
+
 test('reports ProgressDeadlineExceeded, and clears it when the rollout completes', async () => {
   await cluster.create(deployments, web({ progressDeadlineSeconds: 60 }));
   const name = (await setOf('v1'))?.metadata.name;

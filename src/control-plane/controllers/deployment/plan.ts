@@ -35,6 +35,9 @@ const holding: Phase = {
   status: calculateStatus,
 };
 
+/** Paused in a Recreate rollout: no ReplicaSet may grow until the others' pods are gone. */
+const waiting: Phase = { ...holding, scale: () => [] };
+
 /** A Recreate rollout that is scaling down: old pods must be gone before new ones start. */
 const draining: Phase = {
   needsCurrent: false,
@@ -63,14 +66,16 @@ export function phaseOf(
   sets: ReplicaSets,
   hasRunningPods: (sets: readonly ReplicaSet[]) => boolean,
 ): Phase {
-  // Recreate has no proportions to keep, and would wait forever for them.
-  const canScale = !isRecreate(deployment) || allReplicaSets(sets).filter(isActive).length < 2;
-  if (deployment.spec.paused || (canScale && isScalingEvent(deployment, sets))) return holding;
-  const mustDrain =
+  const all = allReplicaSets(sets);
+  const mustDrain = (others: readonly ReplicaSet[]) =>
     isRecreate(deployment) &&
-    (sets.old.some((set) => isActive(set) || set.status.replicas > 0 || hasStaleStatus(set)) ||
-      hasRunningPods(sets.old));
-  return mustDrain ? draining : advancing;
+    (others.some((set) => isActive(set) || set.status.replicas > 0 || hasStaleStatus(set)) || hasRunningPods(others));
+  // While no ReplicaSet is active, `holding` scales up the last one.
+  if (deployment.spec.paused) return !all.some(isActive) && mustDrain(all.slice(0, -1)) ? waiting : holding;
+  // Recreate has no proportions to keep, and would wait forever for them.
+  const canScale = !isRecreate(deployment) || all.filter(isActive).length < 2;
+  if (canScale && isScalingEvent(deployment, sets)) return holding;
+  return mustDrain(sets.old) ? draining : advancing;
 }
 
 /** The revision to roll back to now. A paused Deployment keeps the request until it resumes. */
