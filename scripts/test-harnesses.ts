@@ -29,6 +29,11 @@ export const harnesses = {
     program: 'test/node-differential/run.ts',
     releaseArgs: (seed, peer) => ['--peer', peer, '--seed', seed],
   },
+  'proxy-differential': {
+    program: 'test/proxy-differential/run.ts',
+    isOffline: true,
+    releaseArgs: (seed, peer) => ['--peer', peer, '--seed', seed],
+  },
   growth: {
     program: 'test/growth/run.ts',
     isOffline: true,

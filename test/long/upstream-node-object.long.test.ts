@@ -25,6 +25,9 @@ const individual =
 /** The built-in CSI driver, the server's role, and what Skiff detects where containerd 1 reports nothing. */
 const skiffOnly = /skiff\.dev\/|\/nodeid$|\/control-plane$|^\.status\.(runtimeHandlers|features)/;
 
+/** Kubernetes' kubelet may send the first before it has a certificate. Skiff has no need to warn of cgroup v1. */
+const oneSided: unknown[] = ['Starting', 'CgroupV1'];
+
 type View = Record<string, unknown>;
 
 function flatten(value: unknown, path = '', found: View = {}): View {
@@ -104,9 +107,8 @@ describe.skipIf(reason)("The Node, beside Kubernetes' own", () => {
       async () => {
         const events: Event[] = (await get('events --field-selector involvedObject.kind=Node,source=kubelet')).items;
         const [own, theirs] = NODES.map((node) => {
-          // Kubernetes' kubelet sends Starting before it has a certificate, so that event is lost.
           const ofNode = events.filter(
-            ({ involvedObject, reason }) => involvedObject.name === node && reason !== 'Starting',
+            ({ involvedObject, reason }) => involvedObject.name === node && !oneSided.includes(reason),
           );
           return new Set(
             ofNode.map(({ type, reason, message }) => `${type} ${reason} ${message?.replace(node, 'OWN')}`),

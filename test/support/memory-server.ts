@@ -32,6 +32,7 @@ export interface MemoryServerOptions {
   /** The store of another running or stopped server. Default: an empty one. */
   readonly store?: MemoryStore;
   readonly admission?: CoreOptions['admission'];
+  readonly services?: CoreOptions['services'];
 }
 
 export async function memoryServer(options: MemoryServerOptions): Promise<MemoryServer> {
@@ -42,6 +43,7 @@ export async function memoryServer(options: MemoryServerOptions): Promise<Memory
     resources: buildResourceTable(modelOf(minor), strategies, features),
     gates: features.gates,
     admission,
+    services: options.services,
     authorizer: { authorize: () => ({ allowed: true, reason: '' }) },
     clock,
     log: silent,

@@ -37,7 +37,9 @@ export interface TestApiServerOptions {
   /** The contents of a token file; enables Node and RBAC authorization. If absent, every request is allowed. */
   readonly tokens?: string;
   /** Further settings that normally come from flags. */
-  readonly settings?: Partial<Pick<ControlPlaneOptions, 'admission' | 'authentication' | 'authorization' | 'features'>>;
+  readonly settings?: Partial<
+    Pick<ControlPlaneOptions, 'admission' | 'authentication' | 'authorization' | 'features' | 'serviceClusterIpRange'>
+  >;
   readonly auditor?: Auditor;
   readonly store?: MemoryStore;
 }

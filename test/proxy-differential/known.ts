@@ -1,0 +1,163 @@
+/** Differences that are deliberate. Those that a user can observe are also in docs/differences.md. */
+
+import { deepEqual } from '../../src/kube/schema/json/equal.ts';
+import { looseAddress } from '../../src/lib/net/ip.ts';
+import { familyNames, hosts, nameOf } from './addresses.ts';
+import type { State } from './generate.ts';
+import type { Outcome, Probe } from './probes.ts';
+
+export interface Difference {
+  readonly seed: number;
+  readonly round: number;
+  readonly probe: Probe;
+  readonly state: State;
+  readonly before: State | undefined;
+  readonly peer: Outcome;
+  readonly skiff: Outcome;
+}
+
+interface KnownDifference {
+  readonly reason: string;
+  matches(difference: Difference): boolean;
+}
+
+const familyOf = ({ host }: Probe) => familyNames[host.includes(':') ? 1 : 0];
+
+/** The probe's Service, if a proxy has rules for it in the probe's family. */
+function serviceOf({ probe, state }: Difference) {
+  const { service } = state.cases[probe.index - 1] ?? {};
+  const isForeign = service?.metadata?.labels?.['service.kubernetes.io/service-proxy-name'] !== undefined;
+  return !isForeign && service?.spec?.ipFamilies?.includes(familyOf(probe)) ? service : undefined;
+}
+
+/** The Service port that the probe is sent to, if the Service still has that address and port. */
+function portOf(difference: Difference) {
+  const { host, port: number, protocol, via } = difference.probe;
+  const { spec, status } = serviceOf(difference) ?? {};
+  const balancers = (status?.loadBalancer?.ingress ?? []).flatMap(({ ip, ipMode }) =>
+    ip && ipMode !== 'Proxy' ? ip : [],
+  );
+  const addresses = [...(spec?.clusterIPs ?? []), ...(spec?.externalIPs ?? []), ...balancers].map(looseAddress);
+  return spec?.ports?.find(
+    (port) =>
+      port.protocol === protocol &&
+      (via === 'nodePort' ? port.nodePort === number : port.port === number && addresses.includes(host)),
+  );
+}
+
+/** The conditions of `server`, such as "a:7001", if it is an endpoint of that port. */
+function conditionsOf(difference: Difference, server: string) {
+  const { probe, state } = difference;
+  const wanted = portOf(difference);
+  for (const { metadata, addressType, ports, endpoints } of state.cases[probe.index - 1]?.slices ?? []) {
+    if (!wanted || addressType !== familyOf(probe) || 'service.kubernetes.io/headless' in (metadata?.labels ?? {}))
+      continue;
+    const number = ports?.find(
+      ({ name, protocol }) => name === (wanted.name ?? '') && protocol === wanted.protocol,
+    )?.port;
+    const found = endpoints?.find(({ addresses }) => `${nameOf(addresses?.[0] ?? '')}:${number}` === server);
+    if (found) return { ready: true, serving: true, terminating: false, ...found.conditions };
+  }
+  return undefined;
+}
+
+/** For clients that return: whether only those of some servers fared differently. */
+function differsOnlyFor(
+  { probe, peer, skiff }: Difference,
+  accepts: (server: string, peer: string, skiff: string) => boolean,
+): boolean {
+  if (probe.kind !== 'return' || peer.length !== skiff.length) return false;
+  return peer.every((theirs, i) => {
+    const [[server = '', fate = ''], [ownServer, ownFate = '']] = [theirs.split(' '), skiff[i]?.split(' ') ?? []];
+    return server === ownServer && (fate === ownFate || accepts(server, fate, ownFate));
+  });
+}
+
+const isFlow = ({ protocol, keepsSocket }: Probe) => protocol === 'UDP' && keepsSocket === true;
+const sourceRangesAnnotation = (difference: Difference) =>
+  serviceOf(difference)?.metadata?.annotations?.['service.beta.kubernetes.io/load-balancer-source-ranges'];
+function affinityTimeout(difference: Difference): number | undefined {
+  const { sessionAffinity, sessionAffinityConfig } = serviceOf(difference)?.spec ?? {};
+  return sessionAffinity === 'ClientIP' ? (sessionAffinityConfig?.clientIP?.timeoutSeconds ?? 10_800) : undefined;
+}
+
+const known: readonly KnownDifference[] = [
+  {
+    reason: 'A new timeout starts session affinity anew, because older kernels cannot change the timeout of a set',
+    matches(difference) {
+      const { probe, before } = difference;
+      const [was, now] = [before && affinityTimeout({ ...difference, state: before }), affinityTimeout(difference)];
+      const isChanged = was !== undefined && now !== undefined && was !== now;
+      return (
+        isChanged &&
+        !probe.keepsSocket &&
+        differsOnlyFor(difference, (_, theirs, own) => theirs === 'stays' && own === 'moves')
+      );
+    },
+  },
+  {
+    reason:
+      'An unused address of the Service range refuses connections, so that a client fails at once. kube-proxy drops them',
+    matches(difference) {
+      const { probe, peer, skiff } = difference;
+      if (!probe.via.endsWith('clusterIP') || serviceOf(difference)) return false;
+      if (probe.kind !== 'return') return peer.join() === 'dropped' && skiff.join() === 'refused';
+      return differsOnlyFor(
+        difference,
+        (server, theirs, own) => (theirs === 'stays' ? server : theirs) === 'dropped' && own === 'refused',
+      );
+    },
+  },
+  {
+    reason:
+      'A UDP flow lasts while its endpoint is ready or draining. kube-proxy goes by `serving`, and keeps all flows of a port that is gone or has no endpoints',
+    matches: (difference) =>
+      isFlow(difference.probe) &&
+      differsOnlyFor(difference, (server, theirs, own) => {
+        const { ready = false, serving = false, terminating = false } = conditionsOf(difference, server) ?? {};
+        return ready || (serving && terminating) ? own === 'stays' && !serving : theirs === 'stays';
+      }),
+  },
+  {
+    reason: 'The annotation with source ranges is enforced. kube-proxy leaves it to the cloud provider',
+    matches: (difference) =>
+      difference.probe.via === 'loadBalancer' &&
+      sourceRangesAnnotation(difference) !== undefined &&
+      (difference.skiff.join() === 'dropped' ||
+        differsOnlyFor(difference, (server, _, own) => (own === 'stays' ? server : own) === 'dropped')),
+  },
+  {
+    reason: 'Node ports answer on localhost, as they do in the iptables mode of kube-proxy',
+    matches: ({ probe, peer }) => probe.via === 'nodePort at localhost' && peer.join() === 'refused',
+  },
+  {
+    reason: 'The health check of a single-stack Service answers at both addresses of the node',
+    matches(difference) {
+      const { probe, peer } = difference;
+      const other = serviceOf({
+        ...difference,
+        probe: { ...probe, host: hosts.node[probe.host.includes(':') ? 0 : 1] },
+      });
+      return (
+        probe.kind === 'health' &&
+        peer.join() === 'refused' &&
+        !serviceOf(difference) &&
+        other?.spec?.healthCheckNodePort === probe.port
+      );
+    },
+  },
+  {
+    reason:
+      'A pod sees which pod of its node connects to its host port, as NetworkPolicy needs. portmap masquerades them all',
+    matches: ({ probe, peer, skiff }) =>
+      probe.via === 'hostPort' &&
+      probe.from === 'b' &&
+      deepEqual(
+        peer,
+        skiff.map((answer) => answer.replace(/ from b$/, ' from gateway')),
+      ),
+  },
+];
+
+export const knownReason = (difference: Difference): string | undefined =>
+  known.find(({ matches }) => matches(difference))?.reason;
