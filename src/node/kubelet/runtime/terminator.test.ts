@@ -120,3 +120,14 @@ it.each([
   await clock.advance(60_000);
   expect(warnings).toEqual([`FailedPreStopHook: PreStopHook failed: ${why}`]);
 });
+
+it('gives the preStop hook of a pod without a grace period one second', async () => {
+  const { clock, calls, terminator } = setUp(0);
+  const main = container('main', { lifecycle: { preStop: { sleep: { seconds: 5 } } } });
+  void terminator.killPod(
+    pod({ containers: [main], terminationGracePeriodSeconds: 0 }),
+    runtime([instance(main, 'running', { id: 'main' })]),
+  );
+  await clock.advance(60_000);
+  expect(calls[0]).toBe('1s main grace 2');
+});

@@ -134,8 +134,10 @@ export class Terminator {
       .filter(isSidecar)
       .map((c) => c.name)
       .reverse();
+    // Kubernetes gives preStop hooks a second also in a pod without a grace period.
+    const grace = override ?? (graceSeconds(pod, undefined, '') === 0 ? 1 : undefined);
     const end = ({ id, name }: RuntimeContainer, turn?: Promise<unknown>) =>
-      this.kill(pod, { container: containerSpec(pod, name), id, message: '', reason: '' }, podIPs, override, turn);
+      this.kill(pod, { container: containerSpec(pod, name), id, message: '', reason: '' }, podIPs, grace, turn);
     const kills = running.filter((c) => !sidecars.includes(c.name)).map((c) => end(c));
     for (const sidecar of sidecars.flatMap((name) => running.filter((c) => c.name === name)))
       kills.push(end(sidecar, Promise.allSettled(kills)));
