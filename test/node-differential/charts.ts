@@ -95,7 +95,7 @@ export async function chartCases(directory: string, wanted: RegExp): Promise<Cas
     const documents = render(join(directory, chart));
     if (!documents) console.log(`Helm cannot render ${chart}`);
     for (const workload of documents?.filter(({ kind }) => WORKLOADS.test(String(kind))) ?? []) {
-      const id = `${chart}:${valueAt(workload, ['metadata', 'name'])}`;
+      const id = `${chart}:${workload.kind}/${valueAt(workload, ['metadata', 'name'])}`;
       const original = podOf(workload);
       // The server fills in the defaults. What admission would look up or add is left to the node's server.
       const lookups = {

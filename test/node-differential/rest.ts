@@ -49,6 +49,7 @@ export function isAtRest(pod: Pod, events: readonly Event[], { calls, instances 
   )
     return true;
   const isResizing = pod.status?.conditions?.some(({ type }) => type === 'PodResizeInProgress');
+  if (pod.status?.observedGeneration !== pod.metadata.generation) return false;
   if (isResizing || statuses.length < allContainers(pod).length) return false;
 
   const stateOf = (status: ContainerStatus): 'moving' | 'blocked' | 'done' => {

@@ -11,7 +11,10 @@ export const deliberate: readonly KnownDifference[] = [
         /^stat \S+ no such file/.test(peer) && skiff.startsWith('failed to create subPath directory'),
       namedAlike(/^event Warning Failed /, /(prepare subPath|create subPath directory) /),
       equalAfter(/\.waiting\.message$/, (text) => text.replace('prepare subPath', 'create subPath directory')),
-      namedAlike(/^event Warning FailedMount /, /(?<= : )(mkdir|open|E[A-Z]+:) .*ROOT\/pods.*/),
+      namedAlike(
+        /^event Warning FailedMount /,
+        /(?<= : )((mkdir|open|E[A-Z]+:) .*ROOT\/pods.*|invalid path: must be relative path: \.$)/,
+      ),
       namedAlike(/^event Normal Killing \S+ Init container/, /, will be restarted$/),
       namedAlike(/^event Warning Unhealthy /, /strconv\.Atoi: .*|couldn't find port: .*/),
       namedAlike(
@@ -53,6 +56,8 @@ export const deliberate: readonly KnownDifference[] = [
     reason: 'Events have the wording of Kubernetes 1.36',
     matches: either(
       namedAlike(/^event Normal (Created|Started) /, /: .*/),
+      only('skiff', /^event Normal ResizeStarted /),
+      namedAlike(/^event Normal ResizeCompleted /, /,"generation":\d+/),
       namedAlike(/^event Normal Pulled /, / and can be accessed by the pod$/),
     ),
   },

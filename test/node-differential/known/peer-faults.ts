@@ -85,13 +85,13 @@ export const faultsOfThePeer: readonly KnownDifference[] = [
       pod.status?.qosClass === 'BestEffort',
   },
   {
-    reason: 'Kubernetes leaves a container waiting in a deleted pod whose sidecar has ended',
+    reason: 'Kubernetes leaves a container waiting in a pod that has passed its deadline, or whose sidecar has ended',
     matches: ({ fact }, { pod, peer, skiff }) => {
-      const state = /^status\.\w+\[[^\]]+\]\.state/.exec(fact)?.[0];
+      const name = /^(?:status\.\w+\[([^\]]+)\]\.state\.|logs\.(.+))/.exec(fact)?.slice(1).join('');
       return (
-        !!pod.spec.initContainers?.some(isSidecar) &&
-        `${state}.waiting.reason` in peer &&
-        skiff[`${state}.terminated.reason`] === 'ContainerStatusUnknown'
+        (pod.status?.reason === 'DeadlineExceeded' || !!pod.spec.initContainers?.some(isSidecar)) &&
+        has(peer, new RegExp(`\\[${name}\\]\\.state\\.waiting\\.reason=`)) &&
+        has(skiff, new RegExp(`\\[${name}\\]\\.state\\.terminated\\.reason=ContainerStatusUnknown`))
       );
     },
   },

@@ -39,6 +39,27 @@ export const timing: readonly KnownDifference[] = [
     },
   },
   {
+    reason: 'A pod gets at most 25 Normal events at once, and one of them may be StoppingSandbox',
+    matches: ({ fact, skiff }, context) =>
+      fact.startsWith('event Normal ') &&
+      skiff === undefined &&
+      Object.keys(context.skiff).filter((one) => one.startsWith('event Normal ')).length >= 25,
+  },
+  {
+    reason: "The end of a log, as a termination message, has more or fewer of the probes' requests",
+    matches: ({ fact, peer = '', skiff = '' }) =>
+      fact.endsWith('erminated.message') &&
+      `${peer}${skiff}`.includes('request <>') &&
+      peer.endsWith('exiting\n') === skiff.endsWith('exiting\n'),
+  },
+  {
+    reason: 'Kubernetes may report the end of a resize only at its next periodic sync',
+    matches: ({ fact }, context) =>
+      /^(status\.conditions\[PodResizeInProgress\]|event Normal ResizeCompleted )/.test(fact) &&
+      has(context.skiff, /^event Normal ResizeCompleted /) &&
+      !has(context.peer, /^event Normal ResizeCompleted /),
+  },
+  {
     reason: 'A failed pull alternates with its backoff',
     matches: ({ fact }, context) => {
       if (/^event (Normal BackOff \S+: Back-off pulling|Warning Failed \S+: Error: ImagePullBackOff)/.test(fact))
@@ -47,7 +68,7 @@ export const timing: readonly KnownDifference[] = [
         .exec(fact)
         ?.slice(1)
         .join('');
-      const failed = new RegExp(`^event Warning Failed ${name}: Error: ErrImagePull`);
+      const failed = new RegExp(`^event Warning Failed ${name}: Error: ErrImage(Never)?Pull`);
       return name !== undefined && has(context.peer, failed) && has(context.skiff, failed);
     },
   },

@@ -1,3 +1,4 @@
+import { quantityUnits } from '../../../src/kube/schema/scalars/quantity.ts';
 import { either, equalAfter, type KnownDifference, listOf, only } from './rules.ts';
 
 /** Requests that are spelled differently, and give the same container. */
@@ -28,6 +29,12 @@ export const withoutEffect: readonly KnownDifference[] = [
       (difference, context) =>
         context.pod.spec.hostNetwork === true && only('peer', /\.portMappings$/)(difference, context),
       equalAfter(/\.supplementalGroups$/, (list) => [...new Set(listOf(list))].join()),
+    ),
+  },
+  {
+    reason: 'After a resize, Kubernetes reports a fractional memory request in whole bytes',
+    matches: equalAfter(/^status\.\S+\.resources\.requests\.memory$/, (amount) =>
+      String(amount && quantityUnits(amount)),
     ),
   },
   {
