@@ -59,9 +59,8 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('the standard paths of a de
   it("let a storage driver use the host's mount command", async () => {
     const dir = '/var/lib/kubelet/plugins/staged';
     await on('host-2', `mkdir ${dir}; nsenter -t 1 -m mount -t tmpfs tmpfs ${dir}; echo staged >${dir}/file`);
-    expect(await host.sh('grep -e /staged -e kubelet\\  /proc/self/mountinfo')).toMatch(
-      /^.*host-2.agent.kubelet.plugins.staged .* tmpfs .*$/,
-    );
+    const onHost = '/var/lib/skiff/nodes/host-2/agent/kubelet/plugins/staged';
+    expect(await host.sh(`findmnt -no FSTYPE ${onHost}`)).toBe('tmpfs');
     expect(await on('host-2', `chroot /host cat ${dir}/file`)).toBe('staged');
   });
 

@@ -143,9 +143,7 @@ export async function mountFirstProcess({ paths, namespace }: NodeMountsOptions)
 /** Removes the namespace, and what the node has put at the host's standard paths. Its containers must be gone. */
 export async function removeNodePaths(paths: ClusterPaths): Promise<void> {
   await stopFirstProcess(paths);
-  const privateDirs = privateDirsOf(paths);
   withdrawPublished(paths);
-  releaseStandardDirs(paths, Object.keys(privateDirs.stored()));
-  privateDirs.clear();
+  releaseStandardDirs(paths, Object.keys(privateDirsOf(paths).stored()));
   rmSync(shimMarkerOf(paths), { force: true });
 }

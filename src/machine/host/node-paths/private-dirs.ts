@@ -50,6 +50,25 @@ export function recordCreation(path: string): void {
   });
 }
 
+const hasFiles = (dir: string): boolean =>
+  readdirSync(dir, { withFileTypes: true }).some((entry) => !entry.isDirectory() || hasFiles(join(dir, entry.name)));
+
+function removeEmptyTree(dir: string): void {
+  subdirectories(dir).forEach(removeEmptyTree);
+  removeIfEmpty(dir);
+}
+
+/** Removes the links and empty trees from the /var/lib of a deleted cluster's nodes. What pods have stored stays. */
+export function clearHostPaths(dataDir: string): void {
+  const nodes = join(dataDir, 'host-paths', 'nodes');
+  for (const dir of [join(dataDir, 'host-paths', 'first-node'), ...subdirectories(nodes)]) {
+    for (const name of namesIn(dir)) if (isHostLink(join(dir, name))) rmSync(join(dir, name));
+    for (const child of subdirectories(dir)) if (!hasFiles(child)) removeEmptyTree(child);
+    removeIfEmpty(dir);
+  }
+  removeIfEmpty(nodes);
+}
+
 export class PrivateDirs {
   readonly #paths: ClusterPaths;
   /** By the path that it replaces. */
@@ -72,7 +91,11 @@ export class PrivateDirs {
 
   /** Creates the directories for a new namespace. */
   prepare(): PrivateDir[] {
-    this.clear();
+    // Links and mount points stay while the node is stopped, so that it also starts on a full disk.
+    for (const name of namesIn(this.#ownPath(VAR_LIB))) {
+      const [entry, link] = [join(VAR_LIB, name), this.#ownPath(join(VAR_LIB, name))];
+      if (isHostLink(link) && !this.#isShared(entry)) rmSync(link);
+    }
     makeDirectorySync(dirname(this.#ownPath(VAR_LIB)), 0o700);
     for (const dir of Object.values(this.own)) makeDirectorySync(dir, 0o755);
     this.linkBelow('/');
@@ -91,7 +114,7 @@ export class PrivateDirs {
     for (const root of Object.keys(this.own).filter((dir) => isWithin(above, dir)))
       for (const name of namesIn(root))
         if (root !== RUN || HOST_SERVICES.test(name) || !lstat(join(root, name))?.isDirectory())
-          this.#link(join(root, name));
+          unlessErrno(['ENOSPC'], () => this.#link(join(root, name)));
   }
 
   /** The directory in which the agent has `path`, and the path in it. Undefined outside /run and /var/lib. */
@@ -123,27 +146,20 @@ export class PrivateDirs {
     return Object.fromEntries(dirs.filter(([path]) => ![...NEVER_LINKED, ...this.mountPoints].includes(path)));
   }
 
-  /** Removes the links and mount points in the node's /var/lib. What pods have stored there stays. */
-  clear(): void {
-    const dir = this.#ownPath(VAR_LIB);
-    for (const name of namesIn(dir)) if (isHostLink(join(dir, name))) rmSync(join(dir, name));
-    for (const path of [...NEVER_LINKED, ...this.mountPoints])
-      if (isWithin(VAR_LIB, path)) removeIfEmpty(this.#ownPath(path));
-    // Other nodes may be creating theirs, so the directories above it stay.
-    removeIfEmpty(dir);
-  }
-
   #ownPath(path: string): string {
     const root = isWithin(RUN, path) ? RUN : VAR_LIB;
     return join(this.own[root] ?? '', relative(root, path));
   }
 
+  #isShared(entry: string): boolean {
+    if ([...NEVER_LINKED, ...this.mountPoints].includes(entry) || !lstat(entry)) return false;
+    return this.#paths.clusterId === '' || !existsSync(recordOf(entry));
+  }
+
   /** The node's own entry of that name takes precedence. */
   #link(entry: string | undefined): void {
-    if (entry === undefined || [...NEVER_LINKED, ...this.mountPoints].includes(entry)) return;
-    const found = lstat(entry);
-    if (!found || (this.#paths.clusterId !== '' && existsSync(recordOf(entry)))) return;
-    const target = found.isSymbolicLink() ? readlinkSync(entry) : '/';
+    if (entry === undefined || !this.#isShared(entry)) return;
+    const target = lstat(entry)?.isSymbolicLink() ? readlinkSync(entry) : '/';
     // A relative link must be followed from the directory that it was written for.
     const link = isAbsolute(target) ? join(HOST_ENTRY, basename(entry)) : `${HOST_ENTRY}/../${target}`;
     unlessErrno(['EEXIST'], () => symlinkSync(link, this.#ownPath(entry)));

@@ -8,7 +8,6 @@ import { claimMountPoint, isPublished, releaseMountPoint } from '../../data-dir/
 import { type ClusterPaths, clusterPaths } from '../../data-dir/paths.ts';
 import { isWorkerDir } from '../../data-dir/worker-dirs.ts';
 
-
 export interface NodeKind {
   /** The socket of --container-runtime-endpoint. */
   readonly externalRuntime?: string | undefined;

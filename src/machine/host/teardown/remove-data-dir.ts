@@ -2,11 +2,12 @@ import { chmodSync, existsSync, readdirSync, rmSync, unlinkSync } from 'node:fs'
 import { join } from 'node:path';
 import { removeTree, StillMountedError } from '../../../lib/fs/remove-tree.ts';
 import { releaseName } from '../../data-dir/cluster-name.ts';
-import { removeIfEmpty, subdirectories, unlessErrno } from '../../data-dir/files.ts';
+import { removeIfEmpty, unlessErrno } from '../../data-dir/files.ts';
 import { type FoundEntry, matchesLayout } from '../../data-dir/layout.ts';
 import { isOwned, scanByRecord } from '../../data-dir/ownership.ts';
 import { type OwnershipRecord, ownershipFileName, writeOwnership } from '../../data-dir/ownership-record.ts';
 import { workerDirNames, workersDir } from '../../data-dir/worker-dirs.ts';
+import { clearHostPaths } from '../node-paths/private-dirs.ts';
 
 /**
  * Deletes what Skiff created in a data directory, except `keptVolumes` and the record of them. Returns the other
@@ -20,8 +21,7 @@ export async function removeDataDir(record: OwnershipRecord): Promise<string[]> 
     if (original) unlessErrno(['EPERM', 'EROFS'], () => chmodSync(path, original.mode));
   };
   for (const name of workerDirNames(dataDir)) await removeUnlessMounted(join(workersDir(dataDir), name));
-  if (!record.preexisting.includes('host-paths'))
-    for (const name of ['first-node', 'nodes']) removeEmptyDirs(join(dataDir, 'host-paths', name));
+  if (!record.preexisting.includes('host-paths')) clearHostPaths(dataDir);
   for (const entry of scanByRecord(record)) {
     if (entry.name === ownershipFileName || kept.has(entry.name)) continue;
     // Only its mode keeps other users away from the volumes.
@@ -48,20 +48,6 @@ async function removeEntry({ layout, path }: FoundEntry): Promise<void> {
   if (layout?.kind === 'directory') removeIfEmpty(path);
   else if (layout?.kind === 'file') unlessErrno(['ENOENT', 'EBUSY'], () => unlinkSync(path));
   else await removeUnlessMounted(path);
-}
-
-/** The runtime creates a directory for each hostPath that is missing. A tree with any file in it stays whole. */
-function removeEmptyDirs(dir: string): void {
-  const hasFiles = (path: string): boolean =>
-    readdirSync(path, { withFileTypes: true }).some(
-      (entry) => !entry.isDirectory() || hasFiles(join(path, entry.name)),
-    );
-  const remove = (path: string) => {
-    subdirectories(path).forEach(remove);
-    removeIfEmpty(path);
-  };
-  for (const child of subdirectories(dir)) if (!hasFiles(child)) remove(child);
-  removeIfEmpty(dir);
 }
 
 const removeUnlessMounted = (path: string) =>
