@@ -140,7 +140,7 @@ describe.skipIf(process.getuid?.() !== 0 || whyNoProgram('buildah'))(
           migrate: { image: busybox, command: 'sh -c "echo broken; exit 3"' },
           sick: { ...server('sick'), healthcheck: { test: 'false', interval: '1s', timeout: '1s', retries: 1 } },
           step: { ...server('step'), pre_start: [{ command: 'sh -c "exit 17"' }] },
-          hooked: { ...server('hooked'), post_start: [{ command: 'sh -c "exit 18"' }] },
+          hooked: { ...server('hooked'), post_start: [{ command: 'sh -c "echo no schema >&2; exit 18"' }] },
           tuned: { ...server('tuned'), sysctls: { 'net.core.somaxconn': 99 } },
           built: {
             ...server('built'),
@@ -159,7 +159,7 @@ describe.skipIf(process.getuid?.() !== 0 || whyNoProgram('buildah'))(
       expect(stderr).toContain('migrate: exited with code 3');
       expect(stderr).toContain('sick: is unhealthy');
       expect(stderr).toContain('step: a pre_start step exited with code 17 (pre_start[0])');
-      expect(stderr).toMatch(/hooked.*exited with (status )?18/);
+      expect(stderr).toMatch(/hooked.*exited with (status )?18.*no schema/);
       expect(stderr).toMatch(/^.*nobody: CreateContainerError/m);
       expect(stderr).toContain('built: is unhealthy');
       expect(stderr).toMatch(/tuned: .*forbidden sysctl/);
