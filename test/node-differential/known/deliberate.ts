@@ -121,6 +121,14 @@ export const deliberate: readonly KnownDifference[] = [
     matches: only('skiff', /^event Warning FailedMount .*a projected source is empty or unsupported/),
   },
   {
+    reason: 'A volume is mounted inside a read-only one that lacks the mount point, where Kubernetes fails',
+    diverges: true,
+    matches: only(
+      'peer',
+      /^event Warning Failed .*OCI runtime create failed: .*mount.* to .*(No such file|[Rr]ead-only file system)/,
+    ),
+  },
+  {
     reason: 'A subPathExpr that expands to the whole volume is refused',
     diverges: true,
     matches: only('skiff', /^event Warning Failed .*, which is the whole volume/),

@@ -19,6 +19,9 @@ import { type DnsSettings, dnsConfig } from './dns.ts';
 import { podHostname } from './hosts-file.ts';
 import type { PodIsolation } from './isolation.ts';
 
+/** The kernel's limit for a hostname. */
+const MAX_FQDN = 64;
+
 type Amounts = Readonly<Record<string, string>>;
 
 export interface SandboxSettings extends DnsSettings {
@@ -51,6 +54,10 @@ export async function sandboxConfig(
   const privileged = [...containers, ...initContainers].some((c) => c.securityContext?.privileged);
   const { hostname, domain } = podHostname(pod, settings.clusterDomain);
   const fqdn = pod.spec.setHostnameAsFQDN && domain ? `${hostname}.${domain}` : hostname;
+  if (!hostNetwork && fqdn !== hostname && fqdn.length > MAX_FQDN)
+    throw new Error(
+      `failed to construct FQDN from pod hostname and cluster domain, FQDN ${fqdn} is too long (${MAX_FQDN} characters is the max, ${fqdn.length} characters requested)`,
+    );
   const uid = podUid(pod);
   const { overhead, ...withoutOverhead } = pod.spec;
   return {
