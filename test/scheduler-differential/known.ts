@@ -111,6 +111,13 @@ export const known: readonly Known[] = [
         : claimsListedTwice(mirror.get(pods, key)).length > 0,
   },
   {
+    reason: 'kube-scheduler has reserved a second volume for a claim that an earlier pod listed twice',
+    diverges: true,
+    matches: ({ about }, { steps }) =>
+      about === 'fact volume' &&
+      steps.some(({ create }) => /("claimName":"\w+").*\1/.test(JSON.stringify(create ?? {}))),
+  },
+  {
     reason: 'kube-scheduler takes a host port for free when one of two pods that were bound with it is deleted',
     diverges: true,
     matches(difference, context) {

@@ -166,6 +166,6 @@ export function imageScore(pod: Pod, node: Node, all: readonly Node[]): number {
       Math.floor(sizeOn(node, image) * (all.filter((one) => sizeOn(one, image)).length / all.length)),
     ),
   );
-  const [least, most] = [23 * MiB, 1000 * MiB * images.length];
+  const [least, most] = [23 * MiB, 1000 * MiB * allContainers(pod).length];
   return Math.floor((100 * (Math.min(Math.max(bytes, least), most) - least)) / (most - least));
 }

@@ -4,7 +4,7 @@ import { type AnyPlugin, type Handle, maxNodeScore } from '../framework/types.ts
 const name = 'ImageLocality';
 const mebibyte = 1024 * 1024;
 const least = 23 * mebibyte;
-const mostPerImage = 1000 * mebibyte;
+const mostPerContainer = 1000 * mebibyte;
 
 /**
  * Prefers nodes that have the pod's images. An image's size is weighted by the share of nodes that have it, so that
@@ -34,9 +34,9 @@ export function imageLocality({ cache }: Pick<Handle, 'cache'>) {
       return nodes.some(({ images }) => common(wanted, images).length > 0) ? undefined : 'Skip';
     },
     score(_state, { pod }, nodes, scores) {
-      const images = imagesOf(pod);
-      const wanted = countsOf(images);
-      const most = mostPerImage * images.length;
+      const wanted = countsOf(imagesOf(pod));
+      // Image volumes add to the sum, but not to its limit.
+      const most = mostPerContainer * (pod.spec.containers.length + (pod.spec.initContainers?.length ?? 0));
       nodes.forEach((node, i) => {
         let sum = 0;
         for (const image of common(wanted, node.images))
