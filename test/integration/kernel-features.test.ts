@@ -28,7 +28,7 @@ const read = (file: string) => readFileSync(join(import.meta.dirname, '../..', f
 const CORE = `add delete flush table chain set map vmap type typeof hook priority filter route elements flags
   prerouting input forward output postrouting accept drop return jump goto update dynamic timeout verdict and or xor to
   ipv4_addr ipv6_addr inet_proto inet_service ifname meta mark l4proto nfproto ipv4 ipv6 random skuid iif oif iifname oifname
-  saddr daddr sport dport th tcp udp sctp icmp icmpv6 redirect nd-redirect syn option maxseg size rt mtu
+  ether saddr daddr sport dport th tcp udp sctp icmp icmpv6 redirect nd-redirect syn option maxseg size rt mtu
   state status direction original reply new established related proto-dst fully-random mod local exists addr port`.split(
   /\s+/,
 );

@@ -219,7 +219,9 @@ describe.concurrent('Jobs', () => {
     ] as const)
       await team.submit(name, cpu(amount));
     await expect.poll(() => team.condition('large', 'QuotaReserved'), soon).toMatchObject({ reason: 'HoldingQuota' });
-    expect(await explain(team, 'job', 'small')).toMatch(/the free quota is held for a starving workload.*job\/large/s);
+    await expect
+      .poll(() => explain(team, 'job', 'small'), soon)
+      .toMatch(/the free quota is held for a starving workload.*job\/large/s);
     await team.deleteJob('running');
     await expect.poll(team.running, soon).toEqual(['large']);
   });

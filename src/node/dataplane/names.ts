@@ -29,7 +29,10 @@ export function kernelNames(clusterId = ''): KernelNames {
 /** The bridge of a cluster's local worker nodes. At most 15 characters, and distinct from any cluster's `device`. */
 export const nodeBridgeName = (clusterId: string): string => `skiffbr${clusterId}`;
 
-/** Of that bridge and its nodes. Stable, so that neighbours' ARP caches stay valid when a link is recreated or the bridge's ports change. */
+/**
+ * The address of that bridge, or of a node on it. It is stable, so that neighbours' ARP caches stay valid when a link is
+ * recreated or the bridge's ports change.
+ */
 export function macAddress(name: string): string {
   const bytes = createHash('sha256').update(name).digest('hex').slice(0, 10).match(/../g) ?? [];
   return ['02', ...bytes].join(':');
