@@ -2,5 +2,7 @@
 # Usage: first-process.sh PID_FILE
 # Keeps a node's mount namespace open, and is the node's process 1. It ends by itself once the file no longer names it.
 echo ready
-exec >/dev/null
+# A child that started before the agent has moved this process would stay in the agent's systemd unit.
+read -r _
+exec </dev/null >/dev/null
 while sleep 60; read -r pid _ <"$1" && [ "$pid" = $$ ]; do :; done

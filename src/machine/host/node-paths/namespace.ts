@@ -101,20 +101,25 @@ export class NodeNamespace {
       member === undefined
         ? ['unshare', '--mount', '--propagation=unchanged']
         : ['nsenter', `--mount=/proc/${member}/ns/mnt`];
-    const pid = await startFirstProcess(paths, enter);
-    await onStart?.(pid);
+    const pid = await startFirstProcess(paths, enter, onStart);
     if (member === undefined) await runSteps(pid, [...steps, ['mkdir', '', readyMarkOf(paths.containerd.runDir)]]);
     return pid;
   }
 }
 
-async function startFirstProcess(paths: ClusterPaths, [program = '', ...args]: readonly string[]): Promise<number> {
+/** The process starts no child until `onStart` has ended. */
+async function startFirstProcess(
+  paths: ClusterPaths,
+  [program = '', ...args]: readonly string[],
+  onStart: NamespaceOptions['onStart'],
+): Promise<number> {
   const child = spawn(program, [...args, 'sh', '-c', FIRST_PROCESS, 'skiff-node', pidFileOf(paths)], {
     cwd: '/',
     detached: true,
     env: systemEnv(),
-    stdio: ['ignore', 'pipe', 'ignore'],
+    stdio: ['pipe', 'pipe', 'ignore'],
   });
+  using _release = { [Symbol.dispose]: () => child.stdin.destroy() };
   await once(child, 'spawn');
   const { pid = 0 } = child;
   recordProcess(pidFileOf(paths), pid);
@@ -125,6 +130,7 @@ async function startFirstProcess(paths: ClusterPaths, [program = '', ...args]: r
   const namespace = unlessErrno(['ENOENT'], () => readlinkSync(`/proc/${pid}/ns/mnt`));
   if (namespace === undefined || namespace === readlinkSync('/proc/self/ns/mnt'))
     throw new Error(`cannot start the node's mount namespace with ${program}: that needs CAP_SYS_ADMIN`);
+  await onStart?.(pid);
   return pid;
 }
 
