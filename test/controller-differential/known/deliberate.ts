@@ -152,11 +152,11 @@ export const deliberate: readonly KnownDifference[] = [
   {
     reason: 'A pod leaves its EndpointSlice as soon as its node is deleted.',
     diverges: true,
-    matches: ({ subject, path, peer: listed, skiff: left }, { peer }) =>
+    matches: ({ subject, path, peer: listed, skiff: left }, { history }) =>
       subject.startsWith('EndpointSlice/') &&
       path === '.endpoints' &&
       childKeys(listed).length > childKeys(left).length &&
-      hasPodOfDeletedNode(peer),
+      history.some((step) => step.do === 'delete' && step.target.kind === 'Node'),
   },
   {
     reason: 'The foreground deletion of a pod that owns its claim finishes.',
@@ -196,11 +196,12 @@ export const deliberate: readonly KnownDifference[] = [
   {
     reason: 'A pod that ends while it is not ready is removed from the endpoints at once.',
     diverges: true,
-    matches: ({ subject, path, peer: listed, skiff: left }, { peer }) =>
-      path === '.endpoints' &&
-      childKeys(listed).length > childKeys(left).length &&
+    matches: ({ subject }, { peer }) =>
+      subject.startsWith('EndpointSlice/') &&
       mentions(peer, subject, '"serving":false') &&
-      ofKind(peer, 'Pod').some((pod) => hasEnded(peer, pod)),
+      ofKind(peer, 'Pod').some(
+        (pod) => hasEnded(peer, pod) && mentions(peer, subject, `"uid":"${at(peer, pod, 'metadata', 'uid')}"`),
+      ),
   },
   {
     reason: 'An ExternalName Service has no internalTrafficPolicy.',
@@ -212,6 +213,15 @@ export const deliberate: readonly KnownDifference[] = [
     matches: ({ subject, path }, { peer }) =>
       isTerminating(peer, 'StatefulSet/web') &&
       (subject.startsWith('ControllerRevision/') || /^\.status\.(current|update)/.test(path)),
+  },
+  {
+    reason: 'A CronJob that was created again does not count the Jobs of its predecessor.',
+    diverges: true,
+    matches: ({ subject, path }, { peer }) =>
+      subject === 'CronJob/web' &&
+      path.startsWith('.status.') &&
+      at(peer, subject, 'metadata', 'uid') === 'CronJob/web~2' &&
+      ofKind(peer, 'Job').some((job) => mentions(peer, job, 'CronJob/web~1')),
   },
   {
     reason: 'A CronJob reports a finished Job also if its history limit deletes that Job at once.',

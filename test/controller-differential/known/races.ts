@@ -118,6 +118,15 @@ export const races: readonly KnownDifference[] = [
       ),
   },
   {
+    reason: 'A claim takes any one of the volumes that are reserved for it.',
+    diverges: true,
+    matches: ({ subject, path, peer: theirs, skiff: ours }, { peer }) =>
+      path === '.spec.volumeName' &&
+      [theirs, ours].every(
+        (volume) => at(peer, `PersistentVolume/${volume}`, 'spec', 'claimRef', 'name') === subject.split('/')[1],
+      ),
+  },
+  {
     reason: 'A controller can delete a pod between the moments in which the kubelet lists it and starts it.',
     diverges: true,
     matches: ({ subject, peer }, { steps }) =>
