@@ -1,3 +1,4 @@
+import { jsonParse } from '../../../lib/json-parse.ts';
 import { isJsonObject } from '../../schema/json/json.ts';
 import type { ConfigMap } from '../core/v1.gen.ts';
 
@@ -12,7 +13,7 @@ export const DNS_PROBLEMS_ANNOTATION = 'skiff.dev/dns-problems';
 
 export function dnsProblemsIn(status: ConfigMap | undefined): Map<string, string[]> {
   try {
-    const report: unknown = JSON.parse(status?.metadata.annotations?.[DNS_PROBLEMS_ANNOTATION] ?? '{}');
+    const report: unknown = jsonParse(status?.metadata.annotations?.[DNS_PROBLEMS_ANNOTATION] ?? '{}');
     const entries = Object.entries(isJsonObject(report) ? report : {});
     return new Map(entries.map(([name, problems]) => [name, Array.isArray(problems) ? problems.map(String) : []]));
   } catch {
