@@ -37,7 +37,7 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('the standard paths of a de
   });
   afterAll(() => host?.remove());
 
-  it("are each node's own, through a volume, the root directory and process 1", async () => {
+  it("are each node's own, through a volume, the root directory, process 1 and node exec", async () => {
     const dirs = ['/var/lib/kubelet', ...standardDirs, ...addonDirs];
     for (const node of nodes) await on(node, `for dir in ${dirs.join(' ')}; do echo ${node} >$dir/.made; done`);
     for (const node of nodes) {
@@ -47,6 +47,8 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('the standard paths of a de
         done`;
       expect(await on(node, script)).toBe(dirs.map((dir) => `${dir}${` ${node}`.repeat(5)}`).join('\n'));
       expect(await on(node, 'nsenter -t 1 -u hostname')).toBe(node);
+      const shell = `cd /var/log; skiff node exec ${node} -- cat pods/.made ${dirs.map((dir) => `${dir}/.made`).join(' ')}`;
+      expect((await host.sh(shell)).split('\n')).toEqual([node, ...dirs.map(() => node)]);
     }
   });
 
@@ -93,7 +95,9 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('the standard paths of a de
   });
 
   it('go at a reset, which leaves the files of others and the data of pods', async () => {
-    await host.sh('skiff reset --yes --timeout=0');
+    expect(await host.sh('skiff reset --yes --timeout=0')).toContain(
+      'Kept what pods stored through hostPath volumes in /var/lib/skiff/host-paths.',
+    );
     expect((await host.sh('find /opt /etc/cni /var/log /var/lib -mindepth 1 | LC_ALL=C sort')).split('\n')).toEqual([
       '/etc/cni/net.d',
       '/etc/cni/net.d/00-theirs.conflist',

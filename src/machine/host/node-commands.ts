@@ -17,6 +17,7 @@ import { withClient } from '../pki/connect.ts';
 import { findInstallation, type Installation } from '../supervisor/installation.ts';
 import { componentState, stopComponent } from '../supervisor/supervision.ts';
 import { removeUnits } from '../supervisor/systemd.ts';
+import { openNodeNamespace } from './node-paths/start.ts';
 import { nsenterArgs } from './nodes/namespaces.ts';
 import { isAttached, isPartitioned, syncNodeLinks } from './nodes/network.ts';
 import { provisionWorkers } from './nodes/provision.ts';
@@ -247,10 +248,14 @@ async function syncLinks({ paths, settings }: Cluster): Promise<void> {
 export async function execOnNode(dataDir: string, name: string, command: readonly string[]): Promise<number> {
   const cluster = requireCluster(dataDir);
   const node = name === cluster.settings.nodeName ? undefined : requireWorker(cluster, name);
-  // The first node has the host's namespaces, and recent versions of nsenter refuse to run without one to enter.
-  if (!node) return runInForeground('/bin/sh', ['-c', 'exec "$@"', 'skiff', ...command]);
-  requireAttached(cluster.paths, node);
-  return runInForeground(findProgram('nsenter') ?? 'nsenter', [...nsenterArgs(node), ...command]);
+  if (node) requireAttached(cluster.paths, node);
+  const mounts = await openNodeNamespace(node?.paths ?? cluster.paths);
+  const namespaces = [...(mounts ? [`--mount=${mounts}`] : []), ...(node ? nsenterArgs(node) : [])];
+  // Entering a mount namespace changes to its root directory.
+  const script = ['-c', 'cd -- "$1" && shift && exec "$@"', 'skiff', process.cwd(), ...command];
+  // Recent versions of nsenter refuse to run without a namespace to enter.
+  if (namespaces.length === 0) return runInForeground('/bin/sh', script);
+  return runInForeground(findProgram('nsenter') ?? 'nsenter', [...namespaces, '/bin/sh', ...script]);
 }
 
 /** The ExecStartPre of a worker's systemd unit. Takes no lock, because `skiff up` holds it while it starts the unit. */

@@ -132,9 +132,12 @@ function aboutUnsent(volumes: readonly string[]): string[] {
 }
 
 function aboutFiles(paths: ClusterPaths, left: readonly string[]): string[] {
-  const foreign = left.filter((name) => name !== 'backups');
+  const foreign = left.filter((name) => name !== 'backups' && name !== 'host-paths');
   return [
     ...(left.includes('backups') ? [`Kept the backups in ${paths.backups}.`] : []),
+    ...(left.includes('host-paths')
+      ? [`Kept what pods stored through hostPath volumes in ${join(paths.dataDir, 'host-paths')}.`]
+      : []),
     ...(foreign.length > 0 ? [`Kept what Skiff did not create in ${paths.dataDir}: ${abbreviate(foreign)}.`] : []),
   ];
 }

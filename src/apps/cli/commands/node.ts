@@ -55,7 +55,7 @@ Examples:
   }
   node
     .command('exec <node> <command...>')
-    .description('Run a program of this machine in the network namespace of a node; put "--" before it')
+    .description('Run a program of this machine with a node\'s network and files; put "--" before it')
     .option(...dataDirOption)
     .action(async (name: string, command: string[], { dataDir }: { dataDir: string }) => {
       process.exitCode = await (await load()).execOnNode(dataDir, name, command);

@@ -4,12 +4,12 @@ import type { ComponentManager } from '../../../kube/component-base/component.ts
 import { KeyedLock } from '../../../lib/async/keyed-lock.ts';
 import { moveToScope } from '../../../node/container-runtime/containerd/scope.ts';
 import type { NodePaths, PathAliases } from '../../../node/kubelet/exports.ts';
-import { standardCniDirs } from '../../../node/network/exports.ts';
+import { hasExternalPodNetwork, standardCniDirs } from '../../../node/network/exports.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
 import { findCniBinDir } from '../checks/preflight.ts';
 import { CniPlugins } from './cni-plugins.ts';
 import { HostPaths } from './host-paths.ts';
-import { NodeNamespace } from './namespace.ts';
+import { hasNamespace, NodeNamespace } from './namespace.ts';
 import { mountStandardDirs, prepareNamespace, privateDirsOf } from './node-mounts.ts';
 import { publishStandardPaths } from './published.ts';
 import { CNI_STATE_DIR, hasOwnCniDirs, type NodeKind, PLUGIN_STATE, standardPaths } from './standard-paths.ts';
@@ -29,6 +29,24 @@ export interface StartedNodePaths {
   readonly mountNamespace: (() => Promise<string>) | undefined;
 }
 
+async function ownDirsOf(paths: ClusterPaths, kind: NodeKind, namespace: NodeNamespace | undefined) {
+  const dirs = privateDirsOf(paths);
+  const privateDirs = (await namespace?.hasPrivateDirs()) ? dirs : undefined;
+  // What pods stored while the node had a /var/lib of its own stays theirs.
+  const stored = privateDirs ? {} : dirs.stored();
+  return { privateDirs, aliases: { ...stored, ...standardPaths(paths, kind, privateDirs !== undefined) } };
+}
+
+/** The namespace of a running node, with all that a pod would find through its root directory. For nsenter(1). */
+export async function openNodeNamespace(paths: ClusterPaths): Promise<string | undefined> {
+  if (!hasNamespace(paths)) return undefined;
+  const kind = { externalPodNetwork: await hasExternalPodNetwork(paths.cniStateDir) };
+  const namespace = new NodeNamespace({ paths, plan: () => Promise.reject(new Error('the node has stopped')) });
+  const dirs = await ownDirsOf(paths, kind, namespace);
+  await new HostPaths({ ...dirs, paths, namespace, beforePluginsAreSeen: async () => {} }).hostProc();
+  return namespace.file();
+}
+
 /** Gives the node its standard paths. Call it before containerd starts. */
 export async function startNodePaths(options: NodePathsOptions, manager: ComponentManager): Promise<StartedNodePaths> {
   const { paths, kind, slice, log } = options;
@@ -39,11 +57,7 @@ export async function startNodePaths(options: NodePathsOptions, manager: Compone
         plan: () => prepareNamespace(paths, kind),
         onStart: async (pid) => void (slice && (await moveToScope(pid, slice, log))),
       });
-  const dirs = privateDirsOf(paths);
-  const privateDirs = (await namespace?.hasPrivateDirs()) ? dirs : undefined;
-  // What pods stored while the node had a /var/lib of its own stays theirs.
-  const stored = privateDirs ? {} : dirs.stored();
-  const aliases = { ...stored, ...standardPaths(paths, kind, privateDirs !== undefined) };
+  const { aliases, privateDirs } = await ownDirsOf(paths, kind, namespace);
   const mount = async (isWanted: (standard: string, own: string) => boolean) => {
     const wanted = Object.entries(aliases).filter(([standard, own]) => isWanted(standard, own));
     if (namespace) await mountStandardDirs({ paths, namespace, privateDirs }, Object.fromEntries(wanted));
