@@ -52,6 +52,8 @@ export interface ServerOptions
     LimitFlags,
     ServingFlags {
   readonly dataDir: string;
+  /** Not a flag: asks the member of a supervised etcd. */
+  readonly isEtcdLeader?: () => Promise<boolean>;
   /** "1.36". Default: the version that the cluster has. */
   readonly kubernetesVersion?: string;
   readonly bindAddress: string;

@@ -11,7 +11,7 @@ import type { Runtime } from './runtime.ts';
 
 /** Competes for --floating-address, and records it for the commands that print a server's URL. */
 export async function startFloatingAddress(
-  { floatingAddress: address, paths }: ServerConfig,
+  { floatingAddress: address, paths, flags }: ServerConfig,
   { advertise }: ServerIdentity,
   { plane, port }: Pick<RunningApiServer, 'plane' | 'port'>,
   { manager, clock, log, informers }: Runtime & { readonly informers: InformerFactory },
@@ -23,6 +23,7 @@ export async function startFloatingAddress(
       address,
       identity: joinHostPort(advertise.current, port),
       link: kernelLink(address, clock),
+      isEtcdLeader: flags.isEtcdLeader,
       client: plane.client('kube-apiserver'),
       informers,
       clock,

@@ -36,7 +36,8 @@ async function startWithEtcd(options: ServerOptions, log: Logger): Promise<Runni
     const { encryptRollbackCopies } = await loadBackupRollbackCopies();
     await encryptRollbackCopies(paths, (text) => log.warn(text), options);
   }
-  const server = await startServer({ ...options, ...keeper.storeFlags, log, ownsProcess: true });
+  const isEtcdLeader = () => keeper.isLeader();
+  const server = await startServer({ ...options, ...keeper.storeFlags, isEtcdLeader, log, ownsProcess: true });
   keeper.run().catch(async (error: unknown) => {
     await within(realClock, STOP_MS, server.stop());
     log.fatal(messageOf(error));

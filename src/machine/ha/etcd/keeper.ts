@@ -64,6 +64,11 @@ export class EtcdKeeper {
     return { ...storeFlags(paths, member), etcdPeers };
   }
 
+  async isLeader(): Promise<boolean> {
+    const { admin, member } = this.#session;
+    return (await admin.status(clientUrl(member))).leader === member.id;
+  }
+
   /** Call once the server is up. Resolves when stopped; rejects when the member was removed from its cluster. */
   async run(): Promise<void> {
     let lastProblem = '';

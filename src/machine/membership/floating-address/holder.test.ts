@@ -1,5 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { memoryServer } from '../../../../test/support/memory-server.ts';
+import { StoreFullError } from '../../../control-plane/store/store-full.ts';
 import type { Client } from '../../../kube/client/client.ts';
 import { InformerFactory } from '../../../kube/client/informer.ts';
 import { FakeClock } from '../../../lib/async/clock.ts';
@@ -9,7 +10,8 @@ import { floatingLeaseName, readFloatingAddress } from './flag.ts';
 import { FloatingAddress } from './holder.ts';
 import { type FloatingLink, hasHostAddress } from './kernel.ts';
 
-async function network() {
+async function network({ hasOwnEtcd = false } = {}) {
+  const etcd = { isFull: false, leader: '' };
   const clock = new FakeClock();
   const { client } = await memoryServer({ clock, namespaces: ['kube-system'] });
   const informers = new InformerFactory(client, { clock, log });
@@ -36,18 +38,24 @@ async function network() {
       ...client,
       resource(type) {
         if (state.isCutOff) throw new Error('etcd is unavailable');
-        return client.resource(type);
+        const resource = client.resource(type);
+        if (!etcd.isFull) return resource;
+        const refuse = () => Promise.reject(new StoreFullError('database space exceeded'));
+        return Object.assign(Object.create(resource), { get: resource.get.bind(resource), update: refuse });
       },
     };
     const options = { address: '10.0.0.9', identity: host, link, client: through, informers, clock, log };
-    const starting = FloatingAddress.start(options);
+    const starting = FloatingAddress.start({
+      ...options,
+      isEtcdLeader: hasOwnEtcd ? async () => etcd.leader === host : undefined,
+    });
     starting.catch(() => {});
     await clock.advance(3_000);
     const holder = await starting;
     onTestFinished(() => holder.stop());
     return Object.assign(state, { stop: () => holder.stop() });
   };
-  return { clock, expiry, holders, announced, start };
+  return { clock, etcd, expiry, holders, announced, start };
 }
 
 test('the address moves within 5 s from a holder that cannot renew, and at once from one that stops', async () => {
@@ -80,6 +88,38 @@ test('an outage of two seconds does not move the address, and a lost interface d
   a.inSubnet = false;
   await clock.advance(2_000);
   expect(holders()).toEqual(['b']);
+});
+
+test("while etcd is full the holder keeps the address, and after it the server of etcd's leader", async () => {
+  const { clock, etcd, holders, start } = await network({ hasOwnEtcd: true });
+  const a = await start('a');
+  await start('b');
+  await start('c');
+  Object.assign(etcd, { isFull: true, leader: 'c' });
+  await clock.advance(30_000);
+  expect(holders()).toEqual(['a']);
+  a.isCutOff = true;
+  await clock.advance(9_000);
+  expect(holders()).toEqual(['c']);
+  a.isCutOff = false;
+  etcd.leader = 'b';
+  await clock.advance(30_000);
+  expect(holders()).toEqual(['c']);
+  etcd.isFull = false;
+  await clock.advance(10_000);
+  expect(holders()).toHaveLength(1);
+});
+
+test('while an external etcd is full, only the server that the Lease names takes the address again', async () => {
+  const { clock, etcd, holders, start } = await network();
+  const a = await start('a');
+  await start('b');
+  etcd.isFull = true;
+  await a.stop();
+  await clock.advance(10_000);
+  expect(holders()).toEqual([]);
+  await start('a');
+  expect(holders()).toEqual(['a']);
 });
 
 test('an address that another host has is refused at first, and later waited for', async () => {

@@ -1,3 +1,4 @@
+import { StoreFullError } from '../../../control-plane/store/store-full.ts';
 import { leases } from '../../../kube/api/coordination/v1.gen.ts';
 import { isWriteRace, unlessNotFound } from '../../../kube/api/machinery/errors.ts';
 import type { Client } from '../../../kube/client/client.ts';
@@ -29,6 +30,8 @@ export interface FloatingAddressOptions {
   /** The same after a restart of this server, so that it need not wait for its own Lease to expire. */
   readonly identity: string;
   readonly link: FloatingLink;
+  /** Whether the etcd member beside this server leads. Absent with an external etcd. */
+  readonly isEtcdLeader?: (() => Promise<boolean>) | undefined;
   readonly client: Client;
   readonly informers: InformerFactory;
   readonly clock: Clock;
@@ -67,10 +70,9 @@ export class FloatingAddress {
    * logged: a server must start while its network is not up yet.
    */
   static async start(options: FloatingAddressOptions): Promise<FloatingAddress> {
-    const { address, client, link } = options;
-    const isNew = async () =>
-      !(await client.resource(leases).get(NAMESPACE, floatingLeaseName(address)).catch(unlessNotFound));
+    const { address, link } = options;
     const holder = new FloatingAddress(options);
+    const isNew = async () => !(await holder.#readLease());
     if (await isNew()) {
       const device = link.device();
       const problem = device ? await holder.#conflict(device, LONG_PROBE_MS) : NO_SUBNET;
@@ -120,7 +122,7 @@ export class FloatingAddress {
     }
     const began = clock.now();
     const leaseMs = LEASE_MS + this.#lock.extensionMs;
-    const heldByOther = await within(clock, leaseMs, untilAborted(this.#lock.claim(), this.#stopped.signal));
+    const heldByOther = await within(clock, leaseMs, untilAborted(this.#claim(device), this.#stopped.signal));
     if (heldByOther === undefined) return RETRY_MS;
     this.#hasLease = heldByOther === 0;
     if (!this.#hasLease) {
@@ -128,7 +130,7 @@ export class FloatingAddress {
       await this.#drop();
       return Math.min(heldByOther, RENEW_MS);
     }
-    const isHeld = this.#device === device && link.isLocal();
+    const isHeld = this.#holds(device);
     if (!isHeld && !isFree) {
       await this.#drop();
       const conflict = await this.#conflict(device, this.#conflicts < SHORT_PROBES ? SHORT_PROBE_MS : LONG_PROBE_MS);
@@ -151,6 +153,31 @@ export class FloatingAddress {
       this.#announcements = ANNOUNCE_AFTER_MS.map((ms) => clock.after(ms, announce));
     }
     return Math.min(RENEW_MS, Math.max(0, began + RENEW_MS - clock.now()));
+  }
+
+  /**
+   * A full etcd renews no Lease, and the way out is to delete objects through this address. Its refusal shows that it
+   * has a quorum. The holder then keeps the address, and only one server may take it if it is free.
+   */
+  async #claim(device: string): Promise<number> {
+    const { identity, isEtcdLeader } = this.#options;
+    try {
+      return await this.#lock.claim();
+    } catch (error) {
+      if (!(error instanceof StoreFullError)) throw error;
+      if (this.#holds(device)) return 0;
+      const mayTake = isEtcdLeader ? await isEtcdLeader() : (await this.#readLease())?.spec.holderIdentity === identity;
+      return mayTake ? 0 : RENEW_MS;
+    }
+  }
+
+  #holds(device: string): boolean {
+    return this.#device === device && this.#options.link.isLocal();
+  }
+
+  #readLease() {
+    const { client, address } = this.#options;
+    return client.resource(leases).get(NAMESPACE, floatingLeaseName(address)).catch(unlessNotFound);
   }
 
   async #conflict(device: string, waitMs: number): Promise<string | undefined> {
