@@ -97,7 +97,7 @@ describe.skipIf(skip)('a standard node', { timeout: 400_000 }, () => {
   });
 
   test('a DaemonSet replaces the pod network of three nodes', async () => {
-    await host.sh(`mkdir -p /opt/cni/bin; cp /usr/lib/cni/loopback /usr/lib/cni/host-local /opt/cni/bin
+    await host.sh(`test ! -e /opt/cni/bin/loopback
       skiff up --nodes 3 --disable pod-network,network-policy; skiff image load busybox.tar`);
     const pods = [echoPod('a', 'host'), echoPod('b', 'host-2'), echoPod('c', 'host-3')];
     await host.sh('kubectl apply -f -', JSON.stringify(list(networkDaemonSet, ...pods, echoService('echo'))));
@@ -108,7 +108,9 @@ describe.skipIf(skip)('a standard node', { timeout: 400_000 }, () => {
     const ask =
       'for i in $(seq 30); do timeout 2 wget -qO- http://echo/cgi-bin/who || break; done | cut -d" " -f1 | sort -u';
     await expect.poll(() => inPod('c', ask), patiently).toBe('a\nb\nc');
-    await host.sh('skiff status; skiff reset --yes; test ! -e /var/lib/skiff');
+    await host.sh('skiff status; cmp /usr/lib/cni/loopback /opt/cni/bin/loopback');
+    await host.sh('skiff reset --yes; test ! -e /var/lib/skiff');
+    expect(await host.sh('ls -A /opt/cni/bin')).not.toMatch(/loopback|host-local|skiff/);
   });
 
   test.each([

@@ -15,8 +15,13 @@ import { removeIfEmpty, unlessErrno } from './files.ts';
 export const markerOf = (instance: string) => `.${instance}.mount-point`;
 const MARKER = /^\.skiff(-[0-9a-f]{6})?\.mount-point$/;
 
-/** Also matches a directory that `claimMountPoint` is about to rename. */
-export const isMarker = (name: string): boolean => MARKER.test(name) || /^\.skiff(-[0-9a-f]{6})?-\w{6}$/.test(name);
+/** Says that the node uses Skiff's copies of CNI plugins in this directory. */
+export const loanMarkerOf = (instance: string) => `.${instance}.plugins`;
+export const isLoanMarker = (name: string): boolean => /^\.skiff(-[0-9a-f]{6})?\.plugins$/.test(name);
+
+/** Also matches a directory or a plugin that is about to get its name. */
+export const isMarker = (name: string): boolean =>
+  isLoanMarker(name) || MARKER.test(name) || /^\.skiff(-[0-9a-f]{6})?-\w{6}$/.test(name);
 
 /** The default cluster's links in the host's standard directories lead through here. */
 export const PUBLISHED_DIR = '/run/skiff/published';

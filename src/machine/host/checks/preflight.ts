@@ -11,6 +11,7 @@ import { acceptRuleWarnings, readFirewall } from '../../../node/network/exports.
 import { readIfPresent } from '../../data-dir/files.ts';
 import { skiffCommand } from '../../data-dir/invocation.ts';
 import { isPublished } from '../../data-dir/mount-points.ts';
+import { isPluginCopy } from '../../data-dir/plugin-copies.ts';
 import { cniPackage, installHint, programPackages } from '../../supervisor/packages.ts';
 import { checkPrograms } from './program-checks.ts';
 
@@ -18,7 +19,7 @@ import { checkPrograms } from './program-checks.ts';
 const cniBinDirs = ['/usr/lib/cni', '/opt/cni/bin', '/usr/libexec/cni'];
 const cniPlugins = ['ptp', 'host-local', 'loopback'];
 
-const isHostFile = (file: string) => existsSync(file) && !isPublished(file);
+const isHostFile = (file: string) => existsSync(file) && !isPublished(file) && !isPluginCopy(file);
 
 export function findCniBinDir(exists: (file: string) => boolean = isHostFile): string | undefined {
   return cniBinDirs.find((dir) => cniPlugins.every((plugin) => exists(join(dir, plugin))));

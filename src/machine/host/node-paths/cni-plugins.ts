@@ -1,5 +1,5 @@
-import { constants, readdirSync, readlinkSync, renameSync, rmSync, statSync, symlinkSync, watch } from 'node:fs';
-import { copyFile, rename, utimes } from 'node:fs/promises';
+import { readdirSync, readlinkSync, renameSync, rmSync, statSync, symlinkSync, watch } from 'node:fs';
+import { rename } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { SyncLoop, type SyncLoopContext } from '../../../kube/client/sync-loop.ts';
 import type { Running } from '../../../kube/component-base/component.ts';
@@ -7,12 +7,10 @@ import { makeDirectorySync } from '../../../lib/fs/make-directory.ts';
 import { unlessErrno } from '../../data-dir/files.ts';
 import { isMarker, isPublished } from '../../data-dir/mount-points.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
+import { copyPlugin, isPluginCopy } from '../../data-dir/plugin-copies.ts';
 
 /** containerd's plugin directory. It holds only links, because /run may forbid execution. */
 export const cniExecDir = ({ runDir }: Pick<ClusterPaths, 'runDir'>): string => join(runDir, 'cni-plugins');
-
-/** The modification time of a copy of the host's plugin, in seconds. An installer that overwrites one changes it. */
-const COPY_TIME = 4242;
 
 const namesIn = (dir: string) => unlessErrno(['ENOENT'], () => readdirSync(dir)) ?? [];
 const targetOf = (link: string) => unlessErrno(['ENOENT', 'EINVAL'], () => readlinkSync(link));
@@ -36,7 +34,9 @@ export class CniPlugins {
   constructor(paths: ClusterPaths, hostDirs: readonly string[]) {
     this.#paths = paths;
     const all = hostDirs.toReversed().flatMap((dir) => namesIn(dir).map((name) => [name, join(dir, name)] as const));
-    this.#hostPlugins = new Map(all.filter(([name, program]) => !isMarker(name) && !isPublished(program)));
+    this.#hostPlugins = new Map(
+      all.filter(([name, program]) => !isMarker(name) && !isPublished(program) && !isPluginCopy(program)),
+    );
   }
 
   /** Keeps the plugins available to containerd. `beforeUse` is called while pods have installed any. */
@@ -72,10 +72,7 @@ export class CniPlugins {
     }
   }
 
-  /**
-   * Replaces the links to the host's plugins, which lead nowhere in a pod, with current copies. Through a hard link, an
-   * installer would overwrite the host's file. Calls must not overlap.
-   */
+  /** Replaces the links to the host's plugins, which lead nowhere in a pod, with current copies. Calls must not overlap. */
   async copyHostPlugins(): Promise<void> {
     const { cniBinDir: binDir } = this.#paths;
     const staged = join(binDir, '.skiff-copy');
@@ -83,9 +80,7 @@ export class CniPlugins {
       const [file, source] = [join(binDir, name), statOf(program)];
       if (!source?.isFile() || !this.#isHosts(name)) continue;
       if (targetOf(file) === undefined && source.ctimeMs < (statOf(file)?.ctimeMs ?? 0)) continue;
-      await copyFile(program, staged, constants.COPYFILE_FICLONE);
-      await utimes(staged, COPY_TIME, COPY_TIME);
-      await rename(staged, file);
+      await copyPlugin(program, staged, () => rename(staged, file));
     }
   }
 
@@ -93,7 +88,7 @@ export class CniPlugins {
   #isHosts(name: string): boolean {
     const file = join(this.#paths.cniBinDir, name);
     const target = targetOf(file);
-    if (target === undefined) return statOf(file)?.mtimeMs === COPY_TIME * 1000;
+    if (target === undefined) return isPluginCopy(file);
     return /^\/(usr\/lib(exec)?\/cni|opt\/cni\/bin)\//.test(target);
   }
 }

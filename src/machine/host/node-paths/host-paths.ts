@@ -148,8 +148,10 @@ export class HostPaths implements NodePaths {
     const { aliases, namespace, privateDirs, beforePluginsAreSeen } = this.#options;
     if (!namespace) return;
     const options = { ...this.#options, namespace };
-    const { cniBinDir } = standardCniDirs;
-    if (cniBinDir in aliases && (isWithin(cniBinDir, path) || (path !== '/' && isAbove(path, cniBinDir))))
+    const { cniBinDir, cniConfDir } = standardCniDirs;
+    // With the host's directories, an installer that only writes a configuration needs the plugins too.
+    const cniDirs = cniBinDir in aliases ? [cniBinDir] : [cniBinDir, cniConfDir];
+    if (cniDirs.some((dir) => isWithin(dir, path) || (path !== '/' && isAbove(path, dir))))
       await beforePluginsAreSeen();
     const mounted = Object.entries(aliases).filter(([dir]) => dir !== CDI_DIR);
     const named = mounted.filter(([dir]) => isWithin(dir, path));

@@ -7,10 +7,12 @@ import { findMount, isWithin, mountOf, readMountTable } from '../../../lib/fs/mo
 import { netnsDirOf } from '../../../node/container-runtime/containerd/containerd.ts';
 import { runtimeProcesses } from '../../../node/container-runtime/containerd/processes.ts';
 import { ensureSharedMount, isInContainer, type PathAliases } from '../../../node/kubelet/exports.ts';
+import { standardCniDirs } from '../../../node/network/exports.ts';
 import { resolveSymlinks, unlessErrno } from '../../data-dir/files.ts';
 import { markerOf } from '../../data-dir/mount-points.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
 import { hiddenMount } from '../project-dirs/mounts.ts';
+import { takeBackPlugins } from './lent-plugins.ts';
 import { hasPodsOutside, markOf, type NodeNamespace, runSteps, stopFirstProcess } from './namespace.ts';
 import { HOST_ENTRY, mountPointsOf, planNamespace, planProc, type Step } from './namespace-plan.ts';
 import { PrivateDirs } from './private-dirs.ts';
@@ -144,6 +146,7 @@ export async function mountFirstProcess({ paths, namespace }: NodeMountsOptions)
 export async function removeNodePaths(paths: ClusterPaths): Promise<void> {
   await stopFirstProcess(paths);
   withdrawPublished(paths);
+  takeBackPlugins(standardCniDirs.cniBinDir, paths.instance);
   releaseStandardDirs(paths, Object.keys(privateDirsOf(paths).stored()));
   rmSync(shimMarkerOf(paths), { force: true });
 }

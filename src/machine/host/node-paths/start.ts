@@ -4,15 +4,23 @@ import type { ComponentManager } from '../../../kube/component-base/component.ts
 import { KeyedLock } from '../../../lib/async/keyed-lock.ts';
 import { moveToScope } from '../../../node/container-runtime/containerd/scope.ts';
 import type { NodePaths, PathAliases } from '../../../node/kubelet/exports.ts';
-import { hasExternalPodNetwork, standardCniDirs } from '../../../node/network/exports.ts';
+import { hasExternalPodNetwork, readCniConfigs, standardCniDirs } from '../../../node/network/exports.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
 import { findCniBinDir } from '../checks/preflight.ts';
 import { CniPlugins } from './cni-plugins.ts';
 import { HostPaths } from './host-paths.ts';
+import { lendPlugins } from './lent-plugins.ts';
 import { hasNamespace, NodeNamespace } from './namespace.ts';
 import { mountStandardDirs, prepareNamespace, privateDirsOf } from './node-mounts.ts';
 import { publishStandardPaths } from './published.ts';
-import { CNI_STATE_DIR, hasOwnCniDirs, type NodeKind, PLUGIN_STATE, standardPaths } from './standard-paths.ts';
+import {
+  CNI_STATE_DIR,
+  claimStandardDir,
+  hasOwnCniDirs,
+  type NodeKind,
+  PLUGIN_STATE,
+  standardPaths,
+} from './standard-paths.ts';
 
 export interface NodePathsOptions extends SyncLoopContext {
   readonly paths: ClusterPaths;
@@ -47,6 +55,21 @@ export async function openNodeNamespace(paths: ClusterPaths): Promise<string | u
   return namespace.file();
 }
 
+/** A failure does not stop the pod, because its network may bring every plugin that it needs. */
+async function lendToHost({ paths, log }: NodePathsOptions): Promise<void> {
+  const [source, dir] = [findCniBinDir(), standardCniDirs.cniBinDir];
+  if (source === undefined) return;
+  try {
+    claimStandardDir(dir, paths.instance);
+    await lendPlugins(source, dir, paths.instance);
+  } catch (error) {
+    log.warn(
+      { err: error },
+      `cannot copy the CNI plugins of ${source} to ${dir}: install those that the pod network needs`,
+    );
+  }
+}
+
 /** Gives the node its standard paths. Call it before containerd starts. */
 export async function startNodePaths(options: NodePathsOptions, manager: ComponentManager): Promise<StartedNodePaths> {
   const { paths, kind, slice, log } = options;
@@ -65,13 +88,17 @@ export async function startNodePaths(options: NodePathsOptions, manager: Compone
   // Plugins read these before any pod has asked for them.
   await mount((standard, own) => standard === CNI_STATE_DIR || (PLUGIN_STATE.includes(standard) && existsSync(own)));
   const plugins = new CniPlugins(paths, [findCniBinDir() ?? [], standardCniDirs.cniBinDir].flat());
-  if (hasOwnCniDirs(paths, kind)) {
+  const hasOwnPlugins = hasOwnCniDirs(paths, kind);
+  if (hasOwnPlugins) {
     const cniDirs: readonly string[] = Object.values(standardCniDirs);
     manager.add('CNI plugins', await plugins.start(options, () => mount((standard) => cniDirs.includes(standard))));
   }
   if (paths.clusterId === '') manager.add("the host's paths", await publishStandardPaths(paths, aliases, options));
   const copying = new KeyedLock();
-  const beforePluginsAreSeen = () => copying.run('', () => plugins.copyHostPlugins());
+  const beforePluginsAreSeen = () =>
+    copying.run('', () => (hasOwnPlugins ? plugins.copyHostPlugins() : lendToHost(options)));
+  // A network that is already installed may have no pod that mounts the directories.
+  if (namespace && !hasOwnPlugins && readCniConfigs(standardCniDirs.cniConfDir).size > 0) await beforePluginsAreSeen();
   const belowVar = Object.entries(aliases).flatMap(([path, own]) =>
     path.startsWith('/run/') ? [[`/var${path}`, own]] : [],
   );
