@@ -25,13 +25,12 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('the standard paths of a de
     await copyBusybox(host);
     await host.sh(`touch /run/.containerenv; mount -t tmpfs tmpfs /opt; rm -rf /etc/cni; mkdir /var/lib/users
       echo mine >/var/lib/users/file; skiff up --nodes 2; skiff image load busybox.tar`);
-    const kubelet = [
-      '/var/lib/kubelet',
-      '/var/lib/kubelet',
-      'Directory',
-      { mountPropagation: 'Bidirectional' },
-    ] as const;
-    const dirs = [kubelet, ...standardDirs, ...addonDirs, '/var/lib/users', ['/proc', '/hostproc'] as const];
+    const bothWays = (dir: string, type: string) => [dir, dir, type, { mountPropagation: 'Bidirectional' }] as const;
+    const shared = [
+      bothWays('/var/lib/kubelet', 'Directory'),
+      ...addonDirs.map((dir) => bothWays(dir, 'DirectoryOrCreate')),
+    ];
+    const dirs = [...shared, ...standardDirs, '/var/lib/users', ['/proc', '/hostproc'] as const];
     // The first node first: the worker must not take what that has created for the host's.
     for (const node of nodes) await runPods(host, privilegedPod(`on-${node}`, node, dirs));
   });
@@ -64,6 +63,15 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('the standard paths of a de
     const onHost = '/var/lib/skiff/nodes/host-2/agent/kubelet/plugins/staged';
     expect(await host.sh(`findmnt -no FSTYPE ${onHost}`)).toBe('tmpfs');
     expect(await on('host-2', `chroot /host cat ${dir}/file`)).toBe('staged');
+  });
+
+  it("pass a pod's mounts in /run and /var/lib on to its node, and to no other", async () => {
+    for (const dir of addonDirs.map((parent) => `${parent}/mounted`)) {
+      await on('host-2', `mkdir ${dir}; mount -t tmpfs tmpfs ${dir}; echo mounted >${dir}/file`);
+      expect(await on('host-2', `nsenter -t 1 -m cat ${dir}/file`)).toBe('mounted');
+      expect(await on('host', 'cat /proc/1/mountinfo')).not.toContain(dir);
+      await on('host-2', `umount ${dir}; rmdir ${dir}`);
+    }
   });
 
   it('have CNI plugins that run from inside a pod', async () => {

@@ -2,7 +2,7 @@
 import { basename, join } from 'node:path';
 import { findMount, isWithin, type Mount } from '../../../lib/fs/mount-table.ts';
 
-/** An option of mount(8), "mkdir" or "umount"; see mount-steps.sh. */
+/** An option of mount(8), "mkdir", "umount" or "cover"; see mount-steps.sh. */
 export type Step = readonly [option: string, source: string, target: string];
 
 /** In a private /run or /var/lib: the host's directory. */
@@ -71,9 +71,14 @@ export function planNamespace(request: NamespaceRequest): Step[] {
   const covered = (point: string) => privateDirs.some(({ path }) => isWithin(path, point));
   // Shared again, in peer groups of their own, so that the node's mounts reach its containers.
   const shared = new Set([...slaves.filter((point) => !covered(point)), ...replaced]);
+  // Of several mounts with one path, containerd checks the propagation of the first, so the covered ones are shared too.
+  const inner = slaves.filter((point) => covered(point) && !privateDirs.some(({ path }) => path === point));
   return [
     ...steps,
-    ...privateDirs.map(({ path }): Step => ['--move', join(STAGE, basename(path)), path]),
+    ...inner.map((point): Step => ['--make-shared', '', point]),
+    ...privateDirs.map(
+      ({ path }): Step => [slaves.includes(path) ? 'cover' : '--move', join(STAGE, basename(path)), path],
+    ),
     ['mkdir', '', mark],
     ['--move', STAGE, mark],
     ...[...shared].map((point): Step => ['--make-shared', '', point]),
