@@ -51,6 +51,11 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('the standard paths of a de
     }
   });
 
+  it('are found by an installer that looks for the command line of a kubelet, but not by pkill', async () => {
+    const script = `tr '\\0' '\\n' </proc/1/cmdline | head -n 1 | xargs basename; cat /proc/1/comm`;
+    for (const node of nodes) expect(await on(node, script)).toBe('kubelet\nskiff-node');
+  });
+
   it("leave the user's folders the host's on every node", async () => {
     await on('host-2', 'echo more >>/var/lib/users/file');
     expect(await host.sh('cat /var/lib/users/file /var/lib/some-addon/.made')).toBe('mine\nmore\nhost');

@@ -119,6 +119,8 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl() ?? whyNoProgram('apt-get'))(
       const found = await inPod('agent', `for file in ${files.join(' ')}; do ! [ -f /host$file ] || echo $file; done`);
       // The host's plugins are programs like any other.
       expect(found).toBe('/opt/cni/bin/theirs');
+      // Their add-ons search the process list for the flags of their kubelet.
+      expect(await host.sh("pgrep -af '^[^ ]*kubelet( |$)' || true")).toBe('');
       expect(await host.sh(listing)).toBe(before);
       await host.sh('skiff reset --yes --timeout=0; test ! -e /var/lib/addon; test ! -e /var/lib/skiff');
       expect(await host.sh(listing)).toBe(before);

@@ -18,6 +18,7 @@ import {
 import { unlessErrno } from '../../data-dir/files.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
 import { isRunning, readRecord, recordProcess } from '../../supervisor/process.ts';
+import { kubeletShell, plainShell } from './kubelet-shell.ts';
 import { PRIVATE, type Step } from './namespace-plan.ts';
 import { FIRST_PROCESS, MOUNT_STEPS } from './shell-scripts.ts';
 
@@ -55,6 +56,8 @@ export interface NamespaceOptions {
   readonly plan: () => Promise<readonly Step[]>;
   /** Gets each new first process. */
   readonly onStart?: (pid: number) => Promise<void>;
+  /** Whether a new first process stands for the kubelet in the process list. */
+  readonly standsForKubelet?: () => boolean;
 }
 
 export class NodeNamespace {
@@ -90,7 +93,7 @@ export class NodeNamespace {
   }
 
   async #ensureFirstProcess(): Promise<number> {
-    const { paths, plan, onStart } = this.#options;
+    const { paths, plan } = this.#options;
     const member = findMember(paths);
     if (member !== undefined && member === readRecord(pidFileOf(paths))?.pid) return member;
     // A killed agent may have left a namespace unfinished.
@@ -101,7 +104,7 @@ export class NodeNamespace {
       member === undefined
         ? ['unshare', '--mount', '--propagation=unchanged']
         : ['nsenter', `--mount=/proc/${member}/ns/mnt`];
-    const pid = await startFirstProcess(paths, enter, onStart);
+    const pid = await startFirstProcess(this.#options, enter);
     if (member === undefined) await runSteps(pid, [...steps, ['mkdir', '', readyMarkOf(paths.containerd.runDir)]]);
     return pid;
   }
@@ -109,11 +112,11 @@ export class NodeNamespace {
 
 /** The process starts no child until `onStart` has ended. */
 async function startFirstProcess(
-  paths: ClusterPaths,
+  { paths, onStart, standsForKubelet }: NamespaceOptions,
   [program = '', ...args]: readonly string[],
-  onStart: NamespaceOptions['onStart'],
 ): Promise<number> {
-  const child = spawn(program, [...args, 'sh', '-c', FIRST_PROCESS, 'skiff-node', pidFileOf(paths)], {
+  using shell = standsForKubelet?.() ? kubeletShell(paths.runDir) : plainShell;
+  const child = spawn(program, [...args, ...shell.command, '-c', FIRST_PROCESS, 'skiff-node', pidFileOf(paths)], {
     cwd: '/',
     detached: true,
     env: systemEnv(),

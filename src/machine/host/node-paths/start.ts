@@ -12,7 +12,7 @@ import { HostPaths } from './host-paths.ts';
 import { lendPlugins } from './lent-plugins.ts';
 import { hasNamespace, NodeNamespace } from './namespace.ts';
 import { mountStandardDirs, prepareNamespace, privateDirsOf } from './node-mounts.ts';
-import { publishStandardPaths } from './published.ts';
+import { publishStandardPaths, signOfOtherKubelet } from './published.ts';
 import {
   CNI_STATE_DIR,
   claimStandardDir,
@@ -79,6 +79,8 @@ export async function startNodePaths(options: NodePathsOptions, manager: Compone
         paths,
         plan: () => prepareNamespace(paths, kind),
         onStart: async (pid) => void (slice && (await moveToScope(pid, slice, log))),
+        // The add-ons of another Kubernetes must find their own kubelet's flags.
+        standsForKubelet: () => signOfOtherKubelet() === undefined,
       });
   const { aliases, privateDirs } = await ownDirsOf(paths, kind, namespace);
   const mount = async (isWanted: (standard: string, own: string) => boolean) => {

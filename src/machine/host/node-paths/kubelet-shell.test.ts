@@ -1,0 +1,39 @@
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { findProgram } from '../../../lib/process/find-program.ts';
+import { kubeletShell } from './kubelet-shell.ts';
+
+describe.runIf(process.platform === 'linux')('kubeletShell', () => {
+  let dir: string;
+  beforeEach(() => {
+    dir = mkdtempSync(join(tmpdir(), 'skiff-kubelet-shell-'));
+  });
+  afterEach(() => rmSync(dir, { recursive: true }));
+
+  it.for(['dash', 'bash'])('runs %s as kubelet without startup files, and leaves no link', (name, { skip }) => {
+    const sh = findProgram(name) ?? skip(`${name} is not installed`);
+    // Bash reads this file when its standard input is a socket, as Node's pipes are.
+    writeFileSync(join(dir, '.bashrc'), 'echo startup file');
+    symlinkSync('/left/by/a/crash', join(dir, 'kubelet'));
+    {
+      using shell = kubeletShell(dir, sh);
+      const [program = '', ...options] = shell.command;
+      const commandLine = execFileSync(program, [...options, '-c', 'cat /proc/$$/cmdline; :'], {
+        encoding: 'utf8',
+        env: { HOME: dir, PATH: process.env.PATH },
+      });
+      expect(commandLine.split('\0')[0]).toBe(join(dir, 'kubelet'));
+    }
+    expect(readdirSync(dir)).toEqual(['.bashrc']);
+  });
+
+  it('keeps the name of a shell that chooses its job by name', () => {
+    writeFileSync(join(dir, 'busybox'), '');
+    symlinkSync('busybox', join(dir, 'sh'));
+    using shell = kubeletShell(dir, join(dir, 'sh'));
+    expect(shell.command).toEqual(['sh']);
+  });
+});
