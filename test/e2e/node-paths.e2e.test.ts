@@ -51,6 +51,17 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('the standard paths of a de
     }
   });
 
+  it('leave a process tree that ends at process 1', async () => {
+    const script = `for proc in /proc /hostproc /host/proc; do
+      echo $(cut -d' ' -f1,4 $proc/1/stat $proc/1/task/*/stat; grep -E '^P?Pid:' $proc/1/status)
+      for pid in $(grep -slx skiff-node /proc/[0-9]*/comm | cut -d/ -f3 | grep -vx 1); do
+        test "$(cut -d' ' -f1 $proc/$pid/stat)" = $pid; echo own
+      done
+      done`;
+    const tree = ['1 0 1 0 Pid: 1 PPid: 0', 'own', 'own'];
+    for (const node of nodes) expect((await on(node, script)).split('\n')).toEqual([...tree, ...tree, ...tree]);
+  });
+
   it('are found by an installer that looks for the command line of a kubelet, but not by pkill', async () => {
     const script = `tr '\\0' '\\n' </proc/1/cmdline | head -n 1 | xargs basename; cat /proc/1/comm`;
     for (const node of nodes) expect(await on(node, script)).toBe('kubelet\nskiff-node');

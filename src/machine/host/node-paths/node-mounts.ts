@@ -14,7 +14,7 @@ import type { ClusterPaths } from '../../data-dir/paths.ts';
 import { hiddenMount } from '../project-dirs/mounts.ts';
 import { takeBackPlugins } from './lent-plugins.ts';
 import { hasPodsOutside, markOf, type NodeNamespace, runSteps, stopFirstProcess } from './namespace.ts';
-import { HOST_ENTRY, mountPointsOf, planNamespace, planProc, type Step } from './namespace-plan.ts';
+import { HOST_ENTRY, mountPointsOf, planFirstProcess, planNamespace, planProc, type Step } from './namespace-plan.ts';
 import { PrivateDirs } from './private-dirs.ts';
 import { signOfOtherKubelet, withdrawPublished } from './published.ts';
 import {
@@ -122,18 +122,18 @@ export function mountStandardDirs(
  */
 export async function mountFirstProcess({ paths, namespace }: NodeMountsOptions): Promise<string> {
   const proc = join(markOf(paths), 'proc');
+  const wholeProc = join(markOf(paths), 'whole-proc');
   await namespace.change(async (pid, root) => {
     const steps: Step[] = [];
     // The kernel lets a user namespace mount /proc only while some /proc is uncovered.
-    for (const dir of [join(markOf(paths), 'whole-proc'), proc])
-      if (!existsSync(`${root}${dir}/self`)) steps.push(...planProc(dir));
+    for (const dir of [wholeProc, proc]) if (!existsSync(`${root}${dir}/self`)) steps.push(...planProc(dir));
     const points = (await readMountTable(pid)).map(({ point }) => point);
     for (const dir of ['/proc', proc]) {
       const first = join(dir, '1');
       if (isSameFile(root + first, `${root}${dir}/${pid}`)) continue;
       // That of a first process which was killed.
       if (points.includes(first)) steps.push(['umount', '', first]);
-      steps.push(['--bind', join(dir, String(pid)), first]);
+      steps.push(...planFirstProcess(dir, pid, wholeProc, join(markOf(paths), 'first-process')));
     }
     // The shim of a pod that an earlier release started looks for the directory on the host.
     if (!existsSync(join(proc, 'self')) && hasPodsOutside(paths)) await runSteps('self', planProc(proc));
