@@ -11,6 +11,7 @@ let answers: Record<string, ProbeOutcome['result'] | Error>;
 let asked: string[];
 let told: string[];
 let changes: number;
+let takesMs: number;
 
 beforeEach(() => {
   clock = new FakeClock();
@@ -18,6 +19,7 @@ beforeEach(() => {
   asked = [];
   told = [];
   changes = 0;
+  takesMs = 0;
   const recorder = {
     event: (_: unknown, type: string, reason: string, message: string) => told.push(`${type} ${reason} ${message}`),
     as: () => recorder,
@@ -30,6 +32,7 @@ beforeEach(() => {
     run: async (probe) => {
       const name = probe.exec?.command?.[0] ?? '';
       asked.push(name);
+      if (takesMs > 0) await clock.sleep(takesMs);
       const result = answers[name] ?? 'success';
       if (result instanceof Error) throw result;
       return { result, message: 'words' };
@@ -94,6 +97,40 @@ describe('readiness', () => {
     expect(manager.readiness(id)).toBe(true);
   });
 
+  it('does not wait a period for a server that listens just after its start', async () => {
+    answers.ready = 'failure';
+    const id = start({ readinessProbe: probe('ready', { periodSeconds: 60 }) });
+    await clock.advance(300);
+    answers.ready = 'success';
+    await clock.advance(700);
+    expect(manager.readiness(id)).toBe(true);
+    await clock.advance(59_999);
+    expect(asked.length).toBe(2);
+  });
+
+  it.each([
+    [0, 3],
+    [5, 1],
+  ])('with an initial delay of %i s, is asked %i times in its first period', async (initialDelaySeconds, times) => {
+    answers.ready = 'failure';
+    start({ readinessProbe: probe('ready', { initialDelaySeconds }) });
+    await clock.advance(initialDelaySeconds * 1000 + 9_999);
+    expect(asked.length).toBe(times);
+  });
+
+  it.each([
+    [5, 35],
+    [15, 55],
+  ])('with probes that time out after %i s, is lost after %i s', async (timeoutSeconds, seconds) => {
+    const id = start({ readinessProbe: probe('ready', { timeoutSeconds }) });
+    await clock.advance(0);
+    [answers.ready, takesMs] = ['failure', timeoutSeconds * 1000];
+    await clock.advance(seconds * 1000 - 1);
+    expect(manager.readiness(id)).toBe(true);
+    await clock.advance(1);
+    expect(manager.readiness(id)).toBe(false);
+  });
+
   it('is unknown for containers without the probe', () => {
     expect(manager.readiness(start({ livenessProbe: probe('live') }))).toBeUndefined();
   });
@@ -119,6 +156,13 @@ describe('liveness', () => {
 });
 
 describe('startup', () => {
+  it('keeps its result while the pod terminates', async () => {
+    const id = start({ startupProbe: probe('up') });
+    await clock.advance(0);
+    manager.terminating('u1');
+    expect(manager.startup(id)).toBe(true);
+  });
+
   it('delays the other probes until it succeeds, then stops', async () => {
     const id = start({
       startupProbe: probe('up', { periodSeconds: 1, failureThreshold: 30 }),

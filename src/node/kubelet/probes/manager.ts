@@ -108,15 +108,10 @@ export class ProbeManager implements ProbeResults {
     }
   }
 
-  /** A terminating pod keeps its readiness probes, but not its liveness and startup probes. */
+  /** Only the readiness probes of a terminating pod go on. The others keep their results, so that it can stay ready. */
   terminating(uid: string): void {
-    for (const probed of this.#probed.values()) {
-      if (probed.uid !== uid) continue;
-      for (const type of ['startup', 'liveness'] as const) {
-        probed.workers.get(type)?.stop();
-        probed.workers.delete(type);
-      }
-    }
+    for (const probed of this.#probed.values())
+      if (probed.uid === uid) for (const type of ['startup', 'liveness'] as const) probed.workers.get(type)?.stop();
   }
 
   remove(uid: string): void {
@@ -154,6 +149,8 @@ function lastReported(pod: Pod, containerId: string): ContainerStatus | undefine
 
 /** How long Kubernetes' kubelet may take to notice that a container runs. */
 const RELIST_MS = 1000;
+/** The first readiness probe comes before most servers listen. Kubernetes probes at its next relists, whatever the period. */
+const EARLY_RETRIES = 2;
 
 /** Schedules one probe of one container instance, and applies its thresholds. */
 class ProbeWorker {
@@ -171,6 +168,7 @@ class ProbeWorker {
   #run = 0;
   /** The time from the current probe until a failure may kill the container. Counted down, as the wall clock may step. */
   #allowanceMs = 0;
+  #earlyRetries = 0;
 
   constructor(
     type: ProbeType,
@@ -204,6 +202,7 @@ class ProbeWorker {
     this.#arm(Math.max(0, first) + jitter * this.period);
     if (this.#type !== 'readiness')
       this.#allowanceMs = (this.#probe.failureThreshold ?? 3) * this.period + RELIST_MS + extraMs;
+    else if (first <= 0 && jitter === 0) this.#earlyRetries = EARLY_RETRIES;
   }
 
   stop(): void {
@@ -233,10 +232,22 @@ class ProbeWorker {
       // A liveness or startup probe stops after it fails, and a startup probe also after it succeeds.
       if (this.#stopped || (this.#type !== 'readiness' && !good) || (this.#type === 'startup' && good)) return;
     }
+    // Limited, as the wall clock may step.
+    const took = Math.min(Math.max(0, clock.now() - askedAt), (this.#probe.timeoutSeconds ?? 1) * 1000);
+    const interval = Math.max(this.#nextInterval(good), took);
+    this.#allowanceMs -= interval;
+    this.#arm(interval - took);
+  }
+
+  /** From the start of one probe to the start of the next. */
+  #nextInterval(good: boolean): number {
+    if (good) this.#earlyRetries = 0;
+    if (this.#earlyRetries > 0) {
+      this.#earlyRetries--;
+      return RELIST_MS;
+    }
     const isLastChance = this.#allowanceMs > 0 && this.#allowanceMs <= this.period + RELIST_MS && this.#hasFailed;
-    const wait = isLastChance ? this.#allowanceMs : this.period;
-    this.#allowanceMs -= wait;
-    this.#arm(wait);
+    return isLastChance ? this.#allowanceMs : this.period;
   }
 
   /** Returns true if the outcome reaches the threshold and changes the result. */
