@@ -1,4 +1,6 @@
 import type { Pod } from '../../../kube/api/core/v1.gen.ts';
+import { isPodTerminal } from '../../../kube/api/helpers/pod-status.ts';
+import { timeToMs } from '../../../kube/schema/scalars/time.ts';
 import type { RuntimePod } from './state.ts';
 
 /** Seconds between the stop signal and SIGKILL that a container gets even if the grace period is used up. */
@@ -19,6 +21,14 @@ export function gracePeriod(pod: Pod, runtime: RuntimePod | undefined, evicted?:
   const asked = pod.metadata.deletionGracePeriodSeconds ?? pod.spec.terminationGracePeriodSeconds;
   const own = asked ?? Math.max(MINIMUM_GRACE, ...(runtime?.containers ?? []).map((c) => c.graceSeconds ?? 0));
   return Math.min(own, evicted?.maxGraceSeconds ?? own);
+}
+
+/** Milliseconds left of activeDeadlineSeconds. It does not apply to a pod that has ended, which a new agent sees again. */
+export function untilDeadline(pod: Pod, now: number): number | undefined {
+  const { activeDeadlineSeconds } = pod.spec;
+  const start = pod.status?.startTime;
+  if (activeDeadlineSeconds === undefined || !start || isPodTerminal(pod)) return undefined;
+  return Math.max(0, timeToMs(start) + activeDeadlineSeconds * 1000 - now);
 }
 
 /** Why a pod is terminating, for an event. */

@@ -4,6 +4,7 @@ import { goDuration } from '../../container-runtime/util/backoff.ts';
 import { amountsOf } from '../allocation/amounts.ts';
 import { skipsBackoff } from '../container/control.ts';
 import { containerReference, podDescription, podUid } from '../container/pod.ts';
+import type { RuntimePod } from '../container/state.ts';
 import { type ContainerStart, StartError } from '../runtime/executor.ts';
 import type { WorkerContext } from './worker-context.ts';
 
@@ -19,6 +20,8 @@ export interface Waiting {
 export interface StartRequest extends ContainerStart {
   /** The pod's newest version, which a resize may have changed during the sync. */
   readonly latest: Pod;
+  /** `runtime` as it was before this sync stopped any container. */
+  readonly beforeKills: RuntimePod | undefined;
   /** The result of the previous attempt, to avoid repeating its event. */
   readonly previous: Waiting | undefined;
 }
@@ -42,12 +45,17 @@ export async function startContainer(context: WorkerContext, request: StartReque
   return undefined;
 }
 
-function crashBackoff(
-  { crashes, recorder }: WorkerContext,
-  { pod, container, runtime, previous }: StartRequest,
+/**
+ * As in Kubernetes, a container that the kubelet has just killed counts from the exit before that. It restarts at once
+ * until the backoff has grown longer than its last run.
+ */
+export function crashBackoff(
+  { crashes, recorder }: Pick<WorkerContext, 'crashes' | 'recorder'>,
+  request: Pick<StartRequest, 'pod' | 'container' | 'runtime' | 'beforeKills' | 'previous'>,
 ): Waiting | undefined {
+  const { pod, container, runtime, beforeKills, previous } = request;
   const { name } = container;
-  const last = runtime?.containers.find((c) => c.name === name && c.state === 'exited');
+  const last = beforeKills?.containers.find((c) => c.name === name && c.state === 'exited');
   if (!last || skipsBackoff(pod, runtime, last)) return undefined;
   // A change of spec or resources resets the backoff.
   const key = `${podUid(pod)}_${name}_${containerHash(container)}_${JSON.stringify(container.resources)}`;

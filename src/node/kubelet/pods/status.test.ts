@@ -76,6 +76,18 @@ describe('the phase', () => {
     expect(status(p, [exited(a, 0), exited(side, 137)], { terminal: true }).phase).toBe('Succeeded');
   });
 
+  it('stays Pending behind a failed init container until its sidecars have exited', () => {
+    const p = pod({ restartPolicy: 'Never', initContainers: [side, one] });
+    expect(status(p, [exited(one, 1), instance(side, 'running')]).phase).toBe('Pending');
+    expect(status(p, [exited(one, 1), exited(side, 0)]).phase).toBe('Failed');
+  });
+
+  it('stays Succeeded whatever reason the node has to end the pod', () => {
+    const p = pod({ restartPolicy: 'Never' }, {}, { phase: 'Succeeded' });
+    const { phase, reason } = status(p, [exited(a, 0)], { terminal: true, failed: { reason: 'Evicted', message: '' } });
+    expect([phase, reason]).toEqual(['Succeeded', undefined]);
+  });
+
   it('never leaves a terminal phase', () => {
     expect(status(pod({}, {}, { phase: 'Failed', reason: 'Evicted' }), []).phase).toBe('Failed');
   });

@@ -60,7 +60,7 @@ export function podStatus(input: StatusInput): PodStatus {
   const containers = lists(pod.spec.containers, old.containerStatuses);
   const ephemeral = lists(pod.spec.ephemeralContainers, old.ephemeralContainerStatuses);
   // Report Failed only after the containers have stopped, or other pods would be given resources still in use.
-  const ended = input.terminal ? input.failed : undefined;
+  const ended = input.terminal && old.phase !== 'Succeeded' ? input.failed : undefined;
   const phase = ended
     ? 'Failed'
     : // A terminal phase is final.
@@ -264,8 +264,9 @@ function podPhase(
       ({ spec, status }) =>
         !hasBegun && (isSidecar(spec) ? !status?.started : status?.state.terminated?.exitCode !== 0),
     );
+  const hasRunningSidecar = initContainers.some((spec, i) => isSidecar(spec) && init[i]?.state.running);
   if (unfinishedInit.some(({ spec, exitCode }) => !isSidecar(spec) && exitCode && isFinal(spec, exitCode)))
-    return 'Failed';
+    return hasRunningSidecar ? 'Pending' : 'Failed';
 
   // Undefined for a container that is running or has never run.
   const exitCodes = containers.map((status) => (status.state.running ? undefined : exitOf(status)?.exitCode));
@@ -274,8 +275,7 @@ function podPhase(
   const hasAllStarted = containers.length > 0 && containers.every((status) => status.state.running || exitOf(status));
   if (unfinishedInit.length > 0 || !hasAllStarted) return 'Pending';
   const isOver =
-    exitCodes.every((code, i) => code !== undefined && isFinal(pod.spec.containers[i], code)) &&
-    !initContainers.some((spec, i) => isSidecar(spec) && init[i]?.state.running);
+    exitCodes.every((code, i) => code !== undefined && isFinal(pod.spec.containers[i], code)) && !hasRunningSidecar;
   return isOver ? result : 'Running';
 }
 

@@ -1,7 +1,6 @@
 import type { Pod } from '../../../kube/api/core/v1.gen.ts';
 import type { AnyContainer } from '../../../kube/api/helpers/pod-containers.ts';
 import { isPodTerminal } from '../../../kube/api/helpers/pod-status.ts';
-import { timeToMs } from '../../../kube/schema/scalars/time.ts';
 import type { Timer } from '../../../lib/async/clock.ts';
 import { within } from '../../../lib/async/hedge.ts';
 import { logFieldsOf } from '../../container-runtime/util/grpc.ts';
@@ -12,7 +11,7 @@ import { hasControlChanged, isHeld } from '../container/control.ts';
 import { containerSpec, hasStartupProbe, podDescription, podUid } from '../container/pod.ts';
 import { planRestartAll, type RestartAllPlan } from '../container/restart-all.ts';
 import { isStopped, type RuntimePod } from '../container/state.ts';
-import { gracePeriod, type Termination, terminationReason } from '../container/termination.ts';
+import { gracePeriod, type Termination, terminationReason, untilDeadline } from '../container/termination.ts';
 import { StartGate } from '../support/start-gate.ts';
 import { applyResize } from './apply-resize.ts';
 import { PodKiller } from './killer.ts';
@@ -233,14 +232,10 @@ export class PodWorker {
   }
 
   #mustEnd(pod: Pod): boolean {
-    const { activeDeadlineSeconds } = pod.spec;
-    const start = pod.status?.startTime;
-    if (activeDeadlineSeconds !== undefined && start && !this.#failed) {
-      if (this.#context.clock.now() - timeToMs(start) >= activeDeadlineSeconds * 1000) {
-        const message = 'Pod was active on the node longer than the specified deadline';
-        this.#failed = { reason: 'DeadlineExceeded', message };
-        this.#context.recorder.event(pod, 'Normal', 'DeadlineExceeded', message);
-      }
+    if (!this.#failed && untilDeadline(pod, this.#context.clock.now()) === 0) {
+      const message = 'Pod was active on the node longer than the specified deadline';
+      this.#failed = { reason: 'DeadlineExceeded', message };
+      this.#context.recorder.event(pod, 'Normal', 'DeadlineExceeded', message);
     }
     return this.#removed || !!pod.metadata.deletionTimestamp || !!this.#failed || isPodTerminal(pod);
   }
@@ -302,7 +297,7 @@ export class PodWorker {
     const waits: number[] = [];
     for (const container of actions.start) {
       if (signal.aborted) throw signal.reason;
-      const wait = await this.#start(pod, container, sandbox, current);
+      const wait = await this.#start(pod, container, sandbox, current, runtime);
       if (wait !== undefined) waits.push(wait);
     }
     current = await cache.refresh(this.#uid);
@@ -386,6 +381,7 @@ export class PodWorker {
     container: AnyContainer,
     sandbox: ReadySandbox,
     runtime: RuntimePod | undefined,
+    beforeKills: RuntimePod | undefined,
   ): Promise<number | undefined> {
     const operation = `start ${container.name}`;
     const wait = this.#retries.remaining(operation);
@@ -396,6 +392,7 @@ export class PodWorker {
       container,
       sandbox,
       runtime,
+      beforeKills,
       podIPs: this.#podIPs(runtime),
       volumes: sandbox.volumes,
       previous: this.#waiting.get(container.name),
@@ -494,11 +491,9 @@ export class PodWorker {
 
   /** The shortest of `waits` and the time until activeDeadlineSeconds. */
   #untilDeadline(pod: Pod, ...waits: (number | undefined)[]): number | undefined {
-    const { activeDeadlineSeconds } = pod.spec;
-    const start = this.#context.statuses.current(this.#pod).status?.startTime;
-    const due = waits.filter((wait) => wait !== undefined);
-    if (activeDeadlineSeconds !== undefined && start)
-      due.push(Math.max(0, timeToMs(start) + activeDeadlineSeconds * 1000 - this.#context.clock.now()));
+    const { clock, statuses } = this.#context;
+    const left = untilDeadline({ ...pod, status: statuses.current(this.#pod).status }, clock.now());
+    const due = [...waits, left].filter((wait) => wait !== undefined);
     return due.length > 0 ? Math.min(...due) : undefined;
   }
 }
