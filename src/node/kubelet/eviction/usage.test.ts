@@ -22,7 +22,10 @@ test("a pod's usage has each file that its containers can write, hard links once
   linkSync(join(dir, inVolume), join(dir, `${inVolume}.link`));
   const attributes = { id: 'c', metadata: { name: 'a', attempt: 0 }, labels: { [labels.podUid]: 'u1' } };
   const options = {
-    cri: { listContainerStats: async () => [{ attributes, cpu: null, memory: null, writableLayer: null }] },
+    cri: {
+      listContainerStats: async () => [{ attributes, cpu: null, memory: null, writableLayer: null }],
+      listContainers: async () => [attributes],
+    },
     processes: async () => 0,
     writableFiles: () => writablePodFiles({ podsDir: dir, containerdRoot: dir }, 'u1', [{ id: 's0' }]),
     podsDir: dir,
@@ -30,4 +33,24 @@ test("a pod's usage has each file that its containers can write, hard links once
   };
   const usage = await measurePods(options, [pod({ volumes: [{ name: 'v', emptyDir: {} }] })], true);
   expect(Math.round((usage.get('u1')?.disk ?? 0) / MIB)).toBe(5);
+});
+
+test('exited containers do not count, and the logs of a restarted one count once', async () => {
+  const dir = mkdtempSync(join(tmpdir(), 'skiff-usage-'));
+  onTestFinished(() => rmSync(dir, { recursive: true }));
+  mkdirSync(join(dir, 'ns_p_u1/a'), { recursive: true });
+  writeFileSync(join(dir, 'ns_p_u1/a/1.log'), randomBytes(MIB), { flush: true });
+  const stats = (id: string, name: string, mebibytes: number) => ({
+    attributes: { id, metadata: { name, attempt: 0 }, labels: { [labels.podUid]: 'u1' } },
+    cpu: null,
+    memory: null,
+    writableLayer: { timestamp: '0', fsId: null, usedBytes: { value: String(mebibytes * MIB) }, inodesUsed: null },
+  });
+  const cri = {
+    listContainerStats: async () => [stats('init', 'init', 100), stats('crashed', 'a', 10), stats('running', 'a', 2)],
+    listContainers: async () => [{ id: 'running' }],
+  };
+  const options = { cri, processes: async () => 0, writableFiles: () => [], podsDir: dir, logDir: dir };
+  const usage = (await measurePods(options, [pod()], true)).get('u1');
+  expect([usage, ...(usage?.containers ?? [])].map((one) => Math.round((one?.disk ?? 0) / MIB))).toEqual([3, 3]);
 });

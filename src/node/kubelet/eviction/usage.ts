@@ -8,7 +8,9 @@ import { podLogDir } from '../runtime/sandbox-config.ts';
 import type { ContainerUsage, PodUsage } from './ranking.ts';
 
 export interface UsageOptions {
-  readonly cri: Pick<CriClient, 'listContainerStats'>;
+  readonly cri: Pick<CriClient, 'listContainerStats'> & {
+    listContainers(...filter: Parameters<CriClient['listContainers']>): Promise<readonly { readonly id: string }[]>;
+  };
   readonly processes: (pod: Pod) => Promise<number>;
   readonly writableFiles: (pod: Pod) => readonly string[];
   readonly podsDir: string;
@@ -20,20 +22,23 @@ export interface MeasuredPod extends PodUsage {
   readonly emptyDirs: ReadonlyMap<string, number>;
 }
 
-/** Directories are walked only if `disk` is set. */
+/** As in Kubernetes, only running containers count. Directories are walked only if `disk` is set. */
 export async function measurePods(
   { cri, processes, writableFiles, podsDir, logDir }: UsageOptions,
   pods: readonly Pod[],
   disk: boolean,
 ): Promise<Map<string, MeasuredPod>> {
   const stats = await cri.listContainerStats();
+  const running = new Set((await cri.listContainers({ state: { state: 'CONTAINER_RUNNING' } })).map(({ id }) => id));
   const found = new Map<string, MeasuredPod>();
   for (const pod of pods) {
     const uid = podUid(pod);
     const containers: ContainerUsage[] = [];
     let inodes = 0;
-    for (const { attributes, memory, writableLayer } of stats) {
-      if (attributes.labels[labels.podUid] !== uid) continue;
+    const instances = stats.filter(({ attributes }) => attributes.labels[labels.podUid] === uid);
+    if (instances.length === 0) continue;
+    for (const { attributes, memory, writableLayer } of instances) {
+      if (!running.has(attributes.id)) continue;
       const { name } = attributes.metadata;
       const logs = disk ? await diskUsage(join(podLogDir(logDir, pod), name)) : none;
       inodes += Number(writableLayer?.inodesUsed?.value ?? 0) + logs.inodes;
@@ -43,7 +48,6 @@ export async function measurePods(
         disk: Number(writableLayer?.usedBytes?.value ?? 0) + logs.bytes,
       });
     }
-    if (containers.length === 0) continue;
     const emptyDirs = new Map<string, number>();
     let shared = 0;
     for (const path of disk ? writableFiles(pod) : []) {
