@@ -63,9 +63,9 @@ export function resourceField(
     /^(limits|requests)\.(cpu|memory|ephemeral-storage|hugepages-.+)$/.exec(resource)?.slice(1) ?? [];
   if (!kind || !name) throw new Error(`unsupported container resource : ${resource}`);
   const own = of.resources?.[kind as 'limits' | 'requests']?.[name];
-  const fallback = kind === 'limits' ? (pod.spec.resources?.limits?.[name] ?? ofNode(allocatable, name)) : undefined;
-  const isSet = own !== undefined && (kind === 'requests' || quantityMilliValue(own) !== 0n);
-  const value = isSet ? own : (fallback ?? '0');
+  const ofAll = kind === 'limits' ? ofNode(allocatable, name) : undefined;
+  const candidates = ofAll === undefined ? [own] : [own, pod.spec.resources?.limits?.[name], ofAll];
+  const value = candidates.find((one) => one !== undefined && quantityMilliValue(one) !== 0n) ?? '0';
   const units = name === 'cpu' ? quantityMilliValue : quantityValue;
   const divisor = selector.divisor && quantityMilliValue(selector.divisor) !== 0n ? selector.divisor : '1';
   const [amount, by] = [units(value), units(divisor)];

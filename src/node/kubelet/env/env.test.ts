@@ -314,6 +314,10 @@ describe('resources', () => {
     expect(resourceField(free, free.spec.containers[0], cpu, allocatable)).toBe('4');
     const shared = pod({}, { resources: { limits: { cpu: '3' } } });
     expect(resourceField(shared, shared.spec.containers[0], cpu, allocatable)).toBe('3');
+    const unlimited = pod({}, { resources: { limits: { cpu: '0', 'hugepages-2Mi': '4Mi' } } });
+    const [first] = unlimited.spec.containers;
+    expect(resourceField(unlimited, first, cpu, allocatable)).toBe('4');
+    expect(resourceField(unlimited, first, { ...cpu, resource: 'limits.hugepages-2Mi' }, allocatable)).toBe('0');
   });
 });
 

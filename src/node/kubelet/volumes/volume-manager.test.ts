@@ -282,6 +282,10 @@ describe('secret and projected volumes', () => {
     expect(await text('projected', 'cpu')).toBe('2000');
     manager.update({ ...of, metadata: { ...of.metadata, labels: { app: 'web', more: 'x' } } });
     await updated(async () => (await text('projected', 'labels')) === 'app="web"\nmore="x"');
+    const containers = of.spec.containers.map((one) => ({ ...one, resources: { limits: { cpu: '1500m' } } }));
+    const metadata = { ...of.metadata, labels: { app: 'web', more: 'x' }, generation: 2 };
+    manager.update({ ...of, metadata, spec: { ...of.spec, containers } });
+    await updated(async () => (await text('projected', 'cpu')) === '1500');
   });
 
   const withToken = (spec: Partial<PodSpec> = {}) =>

@@ -200,8 +200,9 @@ class NodeVolumes implements VolumeManager {
     if (!state || state.pod === pod) return;
     const before = state.pod.metadata;
     state.pod = pod;
-    const { labels, annotations } = pod.metadata;
-    if (deepEqual(before.labels, labels) && deepEqual(before.annotations, annotations)) return;
+    // The downward API also has the containers' resources, which a resize changes.
+    const { generation, labels, annotations } = pod.metadata;
+    if (deepEqual([before.generation, before.labels, before.annotations], [generation, labels, annotations])) return;
     this.#refreshSoon(podUid(pod));
   }
 
