@@ -18,6 +18,7 @@ import { podIsolation } from './runtime/isolation.ts';
 import { resizePod } from './runtime/resizer.ts';
 import { runtimeHandler } from './runtime/runtime-class.ts';
 import { Terminator } from './runtime/terminator.ts';
+import { thermalThrottlePaths } from './runtime/thermal-paths.ts';
 import { hostIdPool, UserNamespaces } from './runtime/user-namespaces.ts';
 import { corruptionReporter } from './util/corrupted-checkpoint.ts';
 import { systemMounter } from './volumes/util/mounter.ts';
@@ -120,6 +121,7 @@ async function createExecutor(
     allowUserNamespaces: core.runtime.allowUserNamespaces,
     seccompDir: join(options.rootDir, 'seccomp'),
     seccompDefault: options.config.seccompDefault,
+    maskedHostPaths: thermalThrottlePaths(),
     userNamespaces,
   };
   const hasAllPorts = options.dockerDns?.hasAllPorts ?? false;

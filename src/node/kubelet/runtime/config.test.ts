@@ -26,6 +26,7 @@ const isolation: PodIsolation = {
   seLinux: false,
   seccompDir: '/seccomp',
   seccompDefault: false,
+  maskedHostPaths: ['/sys/devices/system/cpu/cpu0/thermal_throttle'],
 };
 const idMapping = { containerId: 0, hostId: 2 ** 30, length: 65_536 };
 
@@ -134,6 +135,7 @@ describe('sandboxes', () => {
     [{}, undefined, { network: 'POD', pid: 'CONTAINER', ipc: 'POD' }],
     [{ hostNetwork: true, hostPID: true, hostIPC: true }, undefined, { network: 'NODE', pid: 'NODE', ipc: 'NODE' }],
     [{ shareProcessNamespace: true }, undefined, { network: 'POD', pid: 'POD', ipc: 'POD' }],
+    [{ shareProcessNamespace: true }, 'c1', { network: 'POD', pid: 'POD', ipc: 'POD' }],
     [{}, 'c1', { network: 'POD', pid: 'TARGET', ipc: 'POD', targetId: 'c1' }],
   ])('share %j', (spec, target, expected) => expect(namespaceOptions(pod(spec), undefined, target)).toEqual(expected));
 });
@@ -270,9 +272,14 @@ describe('containers', () => {
     expect(() => named('')).toThrow('localhostProfile must be set');
   });
 
+  it('have a relative terminationMessagePath below the root', () => {
+    const { mounts } = config({}, { terminationMessagePath: 'end' }, image(), { terminationMessageFile: '/file' });
+    expect(mounts).toMatchObject([{ hostPath: '/file', containerPath: '/end' }]);
+  });
+
   it('have masked paths unless they are privileged', () => {
     const shut = config({}, {}).linux.securityContext;
-    expect(shut.maskedPaths).toContain('/proc/kcore');
+    expect(shut.maskedPaths).toEqual(expect.arrayContaining(['/proc/kcore', ...isolation.maskedHostPaths]));
     expect(shut.supplementalGroups).toEqual([7]);
     const open = config({}, { securityContext: { privileged: true, seccompProfile: { type: 'RuntimeDefault' } } });
     expect(open.linux.securityContext).toMatchObject({

@@ -12,6 +12,7 @@ import { appArmorProfile, podDescription } from '../container/pod.ts';
 import { stopAnnotations } from '../container/recorded-pod.ts';
 import { ContainerConfigError } from '../env/types.ts';
 import { expand } from '../util/expand.ts';
+import { containerPath } from '../volumes/container-mounts.ts';
 import type { ContainerDevice, ContainerMount } from '../volumes/types.ts';
 import { linuxResources, type NodeMemory } from './container-resources.ts';
 import { criMount, type PodIsolation } from './isolation.ts';
@@ -57,8 +58,14 @@ function logPath(container: string, restartCount: number): string {
 }
 
 /** The mount of a file that the kubelet writes for the pod. */
-export function podFileMount(hostPath: string, containerPath: string): ContainerMount {
-  return { hostPath, containerPath, readonly: false, propagation: 'PROPAGATION_PRIVATE', relabel: true };
+export function podFileMount(hostPath: string, mountPath: string): ContainerMount {
+  return {
+    hostPath,
+    containerPath: containerPath({ mountPath }),
+    readonly: false,
+    propagation: 'PROPAGATION_PRIVATE',
+    relabel: true,
+  };
 }
 
 /** Builds a container's CRI configuration. Throws ContainerConfigError if the spec cannot be satisfied. */
@@ -150,7 +157,7 @@ function securityContext(input: ContainerInput): ContainerConfig['linux']['secur
     supplementalGroupsPolicy: shared.supplementalGroupsPolicy,
     selinuxOptions: own.seLinuxOptions ?? shared.seLinuxOptions,
     noNewPrivs: own.allowPrivilegeEscalation === false,
-    maskedPaths: unmasked ? [] : MASKED_PATHS,
+    maskedPaths: unmasked ? [] : [...MASKED_PATHS, ...input.isolation.maskedHostPaths],
     readonlyPaths: unmasked ? [] : READONLY_PATHS,
     seccomp: privileged
       ? { profileType: 'Unconfined' }

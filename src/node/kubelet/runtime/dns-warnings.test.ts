@@ -16,3 +16,9 @@ it('is silent at the limits', async () => {
   const dnsConfig = { nameservers: nameservers.slice(1), searches: searches.slice(1) };
   expect(await dnsWarnings(pod({ dnsConfig }), settings)).toEqual([]);
 });
+
+it('keeps a search line of exactly 2,048 characters', async () => {
+  const long = Array.from({ length: 9 }, (_, i) => `${i}`.repeat(i === 0 ? 40 : 250));
+  expect(long.join(' ').length).toBe(2048);
+  expect(await dnsWarnings(pod({ dnsPolicy: 'None', dnsConfig: { searches: long } }), settings)).toEqual([]);
+});

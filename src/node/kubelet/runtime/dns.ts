@@ -63,7 +63,8 @@ function unlimitedConfig(pod: Pod, { clusterDns, clusterDomain }: DnsSettings, r
 
 function bounded(searches: readonly string[]): string[] {
   const kept: string[] = [];
-  let characters = 0;
+  // The first domain has no space before it.
+  let characters = -1;
   for (const search of searches.slice(0, MAX_SEARCH_PATHS)) {
     characters += search.length + 1;
     if (characters > MAX_SEARCH_LENGTH) break;

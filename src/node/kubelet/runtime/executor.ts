@@ -379,7 +379,8 @@ function keptInstances({ pod, container, runtime }: ContainerStart): RuntimeCont
 function targetOf(runtime: RuntimePod | undefined, name: string | undefined): string | undefined {
   if (!name) return undefined;
   const target = findContainer(runtime, name);
-  if (target?.state !== 'running') throw new ContainerConfigError(`unable to find target container ${name}`);
+  // The runtime refuses one that has exited, unless the pod's containers share their processes anyway.
+  if (!target) throw new ContainerConfigError(`unable to find target container ${name}`);
   return target.id;
 }
 

@@ -17,16 +17,18 @@ export interface PodIsolation extends RecursionSupport {
   readonly seccompDir: string;
   /** Containers without a seccomp profile get RuntimeDefault. */
   readonly seccompDefault: boolean;
+  /** Masked in addition to the paths that every node has. */
+  readonly maskedHostPaths: readonly string[];
 }
 
-export interface IsolationOptions extends Pick<PodIsolation, 'seccompDir' | 'seccompDefault'> {
+export interface IsolationOptions extends Pick<PodIsolation, 'seccompDir' | 'seccompDefault' | 'maskedHostPaths'> {
   readonly support: NodeSupport;
   readonly userNamespaces: Pick<UserNamespaces, 'mapping'>;
   readonly allowUserNamespaces?: () => Promise<void>;
 }
 
 export async function podIsolation(options: IsolationOptions, pod: Pod, handler: string): Promise<PodIsolation> {
-  const { support, userNamespaces, seccompDir, seccompDefault } = options;
+  const { support, userNamespaces, seccompDir, seccompDefault, maskedHostPaths } = options;
   const isUserNamespaced = pod.spec.hostUsers === false;
   // The start gate lets a pod pass while its RuntimeClass is unknown.
   if (isUserNamespaced && !handlerSupports(support.runtime, handler, 'userNamespaces'))
@@ -39,6 +41,7 @@ export async function podIsolation(options: IsolationOptions, pod: Pod, handler:
     seLinux: support.seLinux === 'applied',
     seccompDir,
     seccompDefault,
+    maskedHostPaths,
   };
 }
 

@@ -118,11 +118,12 @@ function sandboxResources(requests: Amounts, limits: Amounts): LinuxContainerRes
 /** `targetId` is the container whose processes an ephemeral container shares. */
 export function namespaceOptions(pod: Pod, idMapping: IdMapping | undefined, targetId?: string): NamespaceOption {
   const { hostNetwork, hostPID, hostIPC, shareProcessNamespace } = pod.spec;
+  const pid = hostPID ? 'NODE' : shareProcessNamespace ? 'POD' : targetId ? 'TARGET' : 'CONTAINER';
   return {
     network: hostNetwork ? 'NODE' : 'POD',
     ipc: hostIPC ? 'NODE' : 'POD',
-    pid: hostPID ? 'NODE' : shareProcessNamespace ? 'POD' : targetId ? 'TARGET' : 'CONTAINER',
-    ...(targetId && { targetId }),
+    pid,
+    ...(pid === 'TARGET' && { targetId }),
     ...(idMapping && { usernsOptions: { mode: 'POD', uids: [idMapping], gids: [idMapping] } }),
   };
 }

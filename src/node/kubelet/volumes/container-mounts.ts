@@ -143,7 +143,7 @@ async function oneMount(
   return { mount: resolved, volume, hasSubPath: subPath !== '', viewDir: `${target}.view` };
 }
 
-export const containerPath = ({ mountPath }: VolumeMount): string =>
+export const containerPath = ({ mountPath }: Pick<VolumeMount, 'mountPath'>): string =>
   isAbsolute(mountPath) ? mountPath : `/${mountPath}`;
 
 async function mountSubPath(
