@@ -139,6 +139,7 @@ describe.skipIf(reason)("The Node, beside Kubernetes' own", () => {
         ],
       },
     ],
+    ['conditions in another order', { conditions: [{ type: 'Ready' }, { type: 'MemoryPressure' }] }],
     [
       'addresses',
       {

@@ -1,4 +1,4 @@
-import type { NodeStatus } from '../../../kube/api/core/v1.gen.ts';
+import type { NodeCondition, NodeStatus } from '../../../kube/api/core/v1.gen.ts';
 import { findCondition } from '../../../kube/api/machinery/conditions.ts';
 import { isExtended, isHugePages } from '../../../kube/api/validation/resources.ts';
 import { deepEqual } from '../../../kube/schema/json/equal.ts';
@@ -15,9 +15,16 @@ export function statusPatch(own: NodeStatus, stored: NodeStatus): object {
   return {
     ...own,
     ...resourcePatch(own, stored),
+    conditions: inStoredOrder(own.conditions ?? [], stored.conditions ?? []),
     addresses: [...(own.addresses ?? []), { $patch: 'replace' }],
     nodeInfo: { ...removals(Object.keys(stored.nodeInfo ?? {})), ...own.nodeInfo },
   };
+}
+
+/** A strategic merge patch reorders a list to match its own order. New conditions come last. */
+function inStoredOrder(own: readonly NodeCondition[], stored: readonly NodeCondition[]): NodeCondition[] {
+  const known = stored.flatMap(({ type }) => findCondition(own, type) ?? []);
+  return [...known, ...own.filter((one) => !known.includes(one))];
 }
 
 /** Whether `statusPatch` would change more than timestamps. */
