@@ -53,6 +53,8 @@ export interface Observation {
   readonly snapshots: readonly Snapshot[];
   /** Those of all steps. Both kubelets write events late on a busy machine, so they are read when all pods are gone. */
   readonly events: readonly Pick<Event, 'type' | 'reason' | 'message' | 'count' | 'involvedObject'>[];
+  /** Those of all steps; see `setbacksOf`. Absent if there were none. */
+  readonly setbacks?: readonly string[] | undefined;
   /** Texts that belong to this node or this run, and the names that replace them. */
   readonly aliases: readonly (readonly [text: string, name: string])[];
   /** The facts of the machine on which limits, mounts and the runtime's errors depend. */

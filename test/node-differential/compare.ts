@@ -8,6 +8,8 @@ import { loopingContainers, viewOf } from './view.ts';
 
 const knownDifferences = [...withoutEffect, ...faultsOfThePeer, ...deliberate, ...timing];
 
+const isOfAllSteps = (fact: string) => /^(event|setback) /.test(fact);
+
 export interface Verdict {
   readonly played: Case;
   /** Those of the first step that has any. */
@@ -40,9 +42,8 @@ export function compare(played: Case, peer: Observation | undefined, skiff: Obse
     let diverges = false;
     for (const fact of new Set([context.peer, context.skiff].flatMap(Object.keys))) {
       const difference = { fact, peer: context.peer[fact], skiff: context.skiff[fact] };
-      const isEvent = fact.startsWith('event ');
       if (difference.peer === difference.skiff) {
-        if (!isEvent || step === 0) alike++;
+        if (!isOfAllSteps(fact) || step === 0) alike++;
         continue;
       }
       const rule = knownDifferences.find((one) => one.matches(difference, context));
@@ -52,7 +53,7 @@ export function compare(played: Case, peer: Observation | undefined, skiff: Obse
     }
     if (diverges) break;
     // A later step may explain an event.
-    const counts = ({ fact }: Difference) => step === played.steps.length || !fact.startsWith('event ');
+    const counts = ({ fact }: Difference) => step === played.steps.length || !isOfAllSteps(fact);
     if (unexplained.some(counts)) return { played, step, known, alike, unexplained };
   }
   return { played, step: 0, known, alike, unexplained: [] };

@@ -149,6 +149,7 @@ async function startContainerd(host: PrivateHost, socket: string): Promise<void>
   await host.sh(
     `mkdir -p /run/runtime/cni; cat >/run/runtime/cni/10-pods.conflist
     setsid unshare --ipc containerd --config containerd.toml --log-level error >containerd.log 2>&1 &
+    until [ -S ${socket} ]; do kill -0 $!; sleep 0.1; done
     for image in image-*.tar; do ctr --connect-timeout 60s -a ${socket} -n k8s.io images import $image; done`,
     JSON.stringify(network),
   );

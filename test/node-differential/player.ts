@@ -8,10 +8,12 @@ import { podTotals } from '../../src/kube/api/helpers/pod-resources.ts';
 import { Informer } from '../../src/kube/client/informer.ts';
 import { quantityMillis, quantityUnits } from '../../src/kube/schema/scalars/quantity.ts';
 import { realClock } from '../../src/lib/async/clock.ts';
+import { getOrCreate } from '../../src/lib/collections/get-or-create.ts';
 import { silent } from '../../src/lib/log.ts';
 import type { Case, Observation } from './case.ts';
 import { Game, type Watched } from './game.ts';
 import { type Kubelet, startNode } from './node.ts';
+import { setbacksOf } from './setbacks.ts';
 
 /** The peer learns of a container's exit by a relist every second. */
 const QUIET_MS = { peer: 2500, skiff: 700 };
@@ -49,6 +51,13 @@ export async function playAll(kubelet: Kubelet, cases: readonly Case[], pace: Pa
   const dependencies = { clock: realClock, log: silent };
   const podInformer = new Informer<Pod>(node.client.resource(pods), {}, dependencies);
   const eventInformer = new Informer<Event>(node.client.resource(events), {}, dependencies);
+  const setbacks = new Map<string | undefined, string[]>();
+  podInformer.addHandler({
+    onUpdate(before, after) {
+      for (const setback of setbacksOf(before, after))
+        getOrCreate(setbacks, after.metadata.namespace, () => []).push(setback);
+    },
+  });
   using stack = new DisposableStack();
   for (const informer of [podInformer, eventInformer]) {
     informer.start();
@@ -87,5 +96,10 @@ export async function playAll(kubelet: Kubelet, cases: readonly Case[], pace: Pa
     watched
       .events(namespace)
       .map(({ type, reason, message, count, involvedObject }) => ({ type, reason, message, count, involvedObject }));
-  return new Map([...observations].map(([played, seen]) => [played.id, { ...seen, events: eventsOf(played) }]));
+  return new Map(
+    [...observations].map(([played, seen]) => [
+      played.id,
+      { ...seen, events: eventsOf(played), setbacks: setbacks.get(played.namespace) },
+    ]),
+  );
 }

@@ -22,6 +22,7 @@ const command = new Command('npm run node-differential --')
   .option('--charts <dir>', 'play the pods of the charts below this directory instead')
   .option('--only <regexp>', 'only the matching seeds or charts', '')
   .option('--parallel <count>', 'how many pods run at once on a node', count, 24)
+  .option('--patience <factor>', 'multiplies the time for which a pod must be quiet, on a slow machine', count, 1)
   .option('--reruns <count>', 'how often a differing pod is played again', count, 2)
   .option('--record <file>', 'save the pods with what was seen of them')
   .option('--replay <files...>', 'take the pods and the peer from recordings')
@@ -35,6 +36,7 @@ const options = command.opts<{
   charts?: string;
   only: string;
   parallel: number;
+  patience: number;
   reruns: number;
   record?: string;
   replay?: string[];
@@ -62,7 +64,10 @@ async function play(some: readonly Recording[], kubelets: readonly Kubelet[], pa
     const batch = some.slice(done, done + BATCH);
     const cases = batch.map(({ played }) => played);
     const playOn = async (kubelet: Kubelet) => {
-      const observations = await playAll(kubelet, cases, { parallel: options.parallel, patience });
+      const observations = await playAll(kubelet, cases, {
+        parallel: options.parallel,
+        patience: patience * options.patience,
+      });
       for (const recording of batch) recording[kubelet] = observations.get(recording.played.id);
     };
     // Each node is removed before an error of the other ends the process.

@@ -81,7 +81,7 @@ function callFacts(facts: Facts, { calls, pod }: Snapshot): void {
   facts['order of starts'] = starts.map(nameOf).join();
 }
 
-export function viewOf(snapshot: Snapshot, { aliases, events }: Observation): Facts {
+export function viewOf(snapshot: Snapshot, { aliases, events, setbacks = [] }: Observation): Facts {
   const { pod, output, logs, cgroup, refusal } = snapshot;
   const facts: Facts = {};
   const steady = (list: readonly ContainerStatus[] | undefined) => list?.map((status) => steadyStatus(pod, status));
@@ -94,6 +94,7 @@ export function viewOf(snapshot: Snapshot, { aliases, events }: Observation): Fa
   for (const { type, reason, message, involvedObject } of events.filter((event) => !isTransient(event)))
     facts[`event ${type} ${reason} ${/\{(.*)\}/.exec(involvedObject.fieldPath ?? '')?.[1] ?? 'pod'}: ${message}`] =
       'yes';
+  for (const setback of setbacks) facts[`setback ${setback}`] = 'yes';
   callFacts(facts, snapshot);
   for (const [instance, text] of Object.entries(output))
     for (const [key, value] of Object.entries(parseOutput(text))) facts[`inside ${instance} ${key}`] = value;

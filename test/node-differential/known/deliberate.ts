@@ -89,6 +89,14 @@ export const deliberate: readonly KnownDifference[] = [
       fact === 'status.reason' && /^(SELinux|EmptyDirMedium|UserNamespaces|RecursiveReadOnly)NotSupported$/.test(skiff),
   },
   {
+    reason: 'Of two reasons to reject a pod, Skiff names first what the node cannot enforce',
+    diverges: true,
+    matches: ({ fact, peer = '', skiff = '' }) =>
+      fact === 'status.reason' &&
+      /^(OutOf|NodeAffinity|PodOS)/.test(peer) &&
+      /^(AppArmor|SupplementalGroupsPolicyNotSupported)$/.test(skiff),
+  },
+  {
     reason: 'Fields without effect get a warning',
     matches: only('skiff', /^event Warning (SELinuxNotApplied|WindowsOptionsNotApplied) /),
   },

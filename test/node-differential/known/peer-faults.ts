@@ -1,5 +1,5 @@
 import { isSidecar } from '../../../src/kube/api/helpers/pod-containers.ts';
-import { either, has, type KnownDifference, listOf, only } from './rules.ts';
+import { either, equalAfter, has, type KnownDifference, listOf, only } from './rules.ts';
 
 /** Faults of Kubernetes that Skiff does not copy. */
 export const faultsOfThePeer: readonly KnownDifference[] = [
@@ -61,6 +61,17 @@ export const faultsOfThePeer: readonly KnownDifference[] = [
         (/Succeeded|Failed/.test(context.peer['status.phase'] ?? '') ||
           context.steps.some((step) => step.do === 'kill the sandbox')) &&
         only('skiff', /^status\.\S+\.lastState\./)(difference, context),
+    ),
+  },
+  {
+    reason: "Kubernetes hides a volume's items that lie below another container's mount point",
+    matches: ({ fact, peer, skiff = '' }) =>
+      /^inside \S+ file /.test(fact) && peer === undefined && /^l.* -> '(\.\.\/)+\.\.data\//.test(skiff),
+  },
+  {
+    reason: 'Kubernetes tries to read a directory that is mounted at the path of the termination message',
+    matches: equalAfter(/\.message$/, (text) =>
+      text.replace(/: Error on reading termination log ROOT\/pods\/UID\/volume.*/, ''),
     ),
   },
   {
