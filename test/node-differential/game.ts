@@ -162,8 +162,10 @@ export class Game {
       if (state !== seen) [seen, changedAt] = [state, performance.now()];
       const quiet = performance.now() - changedAt;
       const needed = this.#quietMs + (pod.status?.phase === 'Running' ? period * 1000 : 0);
-      if (quiet > STUCK_MS || (quiet > needed && isAtRest(pod, events, record))) break;
+      if (quiet > needed && isAtRest(pod, events, record)) return this.#snapshot();
+      if (quiet > STUCK_MS) break;
     }
+    this.#reportStall('did not come to rest');
     return this.#snapshot();
   }
 
@@ -182,9 +184,15 @@ export class Game {
       const [before, deadline] = [reports(), performance.now() + STUCK_MS];
       await this.#node.signal(instance.id, constants.signals.SIGUSR1).catch(() => {});
       while (reports() === before && performance.now() < deadline) await sleep(POLL_MS);
+      if (reports() === before) this.#reportStall(`got no report from ${instance.container}`);
     }
     const output = Object.fromEntries(containers.map((one) => [`${one.container}#${one.attempt}`, one.output]));
     return { ...taken, output, logs };
+  }
+
+  /** Equal snapshots would hide that one kubelet took much longer. */
+  #reportStall(what: string): void {
+    console.log(`stalled: ${this.#case.id} on ${this.#node.kubelet} ${what}`);
   }
 
   async #logs(pod: Pod): Promise<Record<string, string>> {
