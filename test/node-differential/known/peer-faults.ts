@@ -32,6 +32,21 @@ export const faultsOfThePeer: readonly KnownDifference[] = [
       /"containerName":"(init|sidecar)\d","resource":"limits/.test(JSON.stringify(pod.spec)),
   },
   {
+    reason:
+      "For a missing limit, Kubernetes writes the node's amount to a file, and the pod's limit only to a variable",
+    matches: ({ fact, peer, skiff }, { pod }) =>
+      /^inside \S+ content /.test(fact) &&
+      Number(skiff) < Number(peer) &&
+      pod.spec.resources?.limits !== undefined &&
+      /"resource":"limits\.(cpu|memory)"/.test(JSON.stringify(pod.spec.volumes)),
+  },
+  {
+    reason: 'Kubernetes lowers no memory limit until it has statistics of the container',
+    diverges: true,
+    matches: ({ fact, peer = '' }) =>
+      fact === 'status.conditions[PodResizeInProgress].message' && /: missing .* memory usage$/.test(peer),
+  },
+  {
     reason: 'Kubernetes leaves the reason ContainersNotReady on a pod that fails by its deletion before it has started',
     matches: ({ fact }, { peer, skiff }) =>
       /^status\.conditions\[\w*Ready\]\.(reason|message)$/.test(fact) &&

@@ -32,6 +32,10 @@ export const withoutEffect: readonly KnownDifference[] = [
     ),
   },
   {
+    reason: "Kubernetes repeats the containers' memory.oom.group among a sandbox's totals, which are not its cgroup's",
+    matches: only('peer', /^RunPodSandbox \S+\.resources\.unified\.memory\.oom\.group$/),
+  },
+  {
     reason: 'After a resize, Kubernetes reports a fractional memory request in whole bytes',
     matches: equalAfter(/^status\.\S+\.resources\.requests\.memory$/, (amount) =>
       String(amount && quantityUnits(amount)),
