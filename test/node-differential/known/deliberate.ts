@@ -13,7 +13,7 @@ export const deliberate: readonly KnownDifference[] = [
       equalAfter(/\.waiting\.message$/, (text) => text.replace('prepare subPath', 'create subPath directory')),
       namedAlike(
         /^event Warning FailedMount /,
-        /(?<= : )((mkdir|open|E[A-Z]+:) .*ROOT\/pods.*|invalid path: must be relative path: \.$)/,
+        /(?<= : )((mkdir|open|E[A-Z]+:) .*(ROOT\/pods|\/host-paths\/).*|invalid path: must be relative path: \.$)/,
       ),
       namedAlike(/^event Normal Killing \S+ Init container/, /, will be restarted$/),
       namedAlike(/^event Warning Unhealthy /, /strconv\.Atoi: .*|couldn't find port: .*/),
@@ -97,6 +97,14 @@ export const deliberate: readonly KnownDifference[] = [
       /^(AppArmor|SupplementalGroupsPolicyNotSupported)$/.test(skiff),
   },
   {
+    reason: "A pod's AppArmor profile needs no AppArmor if every container overrides it with Unconfined",
+    diverges: true,
+    matches: ({ fact, peer }, { pod }) =>
+      fact === 'status.reason' &&
+      peer === 'AppArmor' &&
+      allContainers(pod).every(({ securityContext }) => securityContext?.appArmorProfile?.type === 'Unconfined'),
+  },
+  {
     reason: 'Fields without effect get a warning',
     matches: only('skiff', /^event Warning (SELinuxNotApplied|WindowsOptionsNotApplied) /),
   },
@@ -133,7 +141,7 @@ export const deliberate: readonly KnownDifference[] = [
     diverges: true,
     matches: only(
       'peer',
-      /^event Warning Failed .*OCI runtime create failed: .*mount.* to .*(No such file|[Rr]ead-only file system)/,
+      /^event Warning Failed .*OCI runtime create failed: .*mount.* to .*(No such file|Not a directory|[Rr]ead-only file system)/,
     ),
   },
   {

@@ -1,4 +1,4 @@
-import { isSidecar } from '../../../src/kube/api/helpers/pod-containers.ts';
+import { allContainers, isSidecar } from '../../../src/kube/api/helpers/pod-containers.ts';
 import { either, equalAfter, has, type KnownDifference, listOf, only } from './rules.ts';
 
 /** Faults of Kubernetes that Skiff does not copy. */
@@ -16,11 +16,9 @@ export const faultsOfThePeer: readonly KnownDifference[] = [
       const isMemory =
         fact === 'cgroup.memory.limit_in_bytes' ||
         (/^inside \S+ mount /.test(fact) && [peer, skiff].every((one) => one?.includes('size=')));
-      return (
-        isMemory &&
-        context.skiff['cgroup.memory.limit_in_bytes'] !== context.peer['cgroup.memory.limit_in_bytes'] &&
-        followsSidecar('memory')
-      );
+      // A pod that has ended has no cgroup.
+      const [theirs, ours] = [context.peer, context.skiff].map((facts) => facts['cgroup.memory.limit_in_bytes']);
+      return isMemory && (theirs === undefined || theirs !== ours) && followsSidecar('memory');
     },
   },
   {
@@ -88,6 +86,20 @@ export const faultsOfThePeer: readonly KnownDifference[] = [
     matches: equalAfter(/\.message$/, (text) =>
       text.replace(/: Error on reading termination log ROOT\/pods\/UID\/volume.*/, ''),
     ),
+  },
+  {
+    reason: "Kubernetes 1.34 finds no address for the HTTP hook of a pod on the host's network",
+    matches: (difference, context) => {
+      const name = /^(?:event Warning FailedPreStopHook |inside )([\w-]+)/.exec(difference.fact)?.[1];
+      const hook = allContainers(context.pod).find((one) => one.name === name)?.lifecycle?.preStop?.httpGet;
+      const isOfHook = either(only('peer', /^event /), only('skiff', /^inside \S+ served /));
+      return (
+        !!hook &&
+        context.pod.spec.hostNetwork === true &&
+        context.pod.metadata.deletionTimestamp !== undefined &&
+        isOfHook(difference, context)
+      );
+    },
   },
   {
     reason: 'Kubernetes ignores the host ports of sidecars',

@@ -20,6 +20,13 @@ export const timing: readonly KnownDifference[] = [
       ),
   },
   {
+    reason: 'A probe may wait for its timeout at the address of a killed sandbox, and not reach the next one meanwhile',
+    matches: ({ fact, peer }, context) =>
+      /^inside \S+#1 served /.test(fact) &&
+      context.steps.some((step) => step.do === 'kill the sandbox') &&
+      fact.replace('#1 ', '#0 ') in (peer === undefined ? context.peer : context.skiff),
+  },
+  {
     reason: 'A crash loop has had more or fewer rounds',
     matches: ({ fact, peer, skiff }, { looping }) =>
       [...looping].some(
