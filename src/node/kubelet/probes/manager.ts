@@ -149,7 +149,7 @@ function lastReported(pod: Pod, containerId: string): ContainerStatus | undefine
 
 /** How long Kubernetes' kubelet may take to notice that a container runs. */
 const RELIST_MS = 1000;
-/** The first readiness probe comes before most servers listen. Kubernetes probes at its next relists, whatever the period. */
+/** The first readiness probe comes before most servers listen. Kubernetes' comes after a relist, and again at status updates. */
 const EARLY_RETRIES = 2;
 
 /** Schedules one probe of one container instance, and applies its thresholds. */
