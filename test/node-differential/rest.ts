@@ -3,6 +3,7 @@
 import type { ContainerStatus, Event, Pod } from '../../src/kube/api/core/v1.gen.ts';
 import { allContainers, isSidecar } from '../../src/kube/api/helpers/pod-containers.ts';
 import { isPodTerminal } from '../../src/kube/api/helpers/pod-status.ts';
+import { isConditionTrue } from '../../src/kube/api/machinery/conditions.ts';
 import { restartsAfterExit } from '../../src/node/kubelet/container/pod.ts';
 import type { PodRecord } from './runtime-record.ts';
 
@@ -48,6 +49,7 @@ export function isAtRest(pod: Pod, events: readonly Event[], { calls, instances 
     events.some((e) => OBSTACLES.test(e.reason ?? '') && !isTransient(e))
   )
     return true;
+  if (!isConditionTrue(pod.status?.conditions, 'PodReadyToStartContainers') && instances.length > 0) return false;
   const isResizing = pod.status?.conditions?.some(({ type }) => type === 'PodResizeInProgress');
   if (pod.status?.observedGeneration !== pod.metadata.generation) return false;
   if (isResizing || statuses.length < allContainers(pod).length) return false;

@@ -88,7 +88,7 @@ export const faultsOfThePeer: readonly KnownDifference[] = [
     ),
   },
   {
-    reason: "Kubernetes 1.34 finds no address for the HTTP hook of a pod on the host's network",
+    reason: "Kubernetes finds no address for the HTTP hook of a pod on the host's network",
     matches: (difference, context) => {
       const name = /^(?:event Warning FailedPreStopHook |inside )([\w-]+)/.exec(difference.fact)?.[1];
       const hook = allContainers(context.pod).find((one) => one.name === name)?.lifecycle?.preStop?.httpGet;
