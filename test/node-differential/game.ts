@@ -192,7 +192,13 @@ export class Game {
 
   /** Equal snapshots would hide that one kubelet took much longer. */
   #reportStall(what: string): void {
-    console.log(`stalled: ${this.#case.id} on ${this.#node.kubelet} ${what}`);
+    const { id, namespace } = this.#case;
+    const { calls } = this.#node.record.of(namespace);
+    const states = containerStatuses(this.#pod).map(({ state }) => state.waiting?.reason ?? Object.keys(state));
+    const called = calls.slice(-3).map(({ method, ended }) => (ended === undefined ? `${method} (open)` : method));
+    const events = this.#watched.events(namespace).map(({ reason }) => reason);
+    const details = `${this.#pod.status.phase} ${states}; calls: ${called}; events: ${events}`;
+    console.log(`stalled: ${id} on ${this.#node.kubelet} ${what}: ${details}`);
   }
 
   async #logs(pod: Pod): Promise<Record<string, string>> {

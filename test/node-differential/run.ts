@@ -106,6 +106,8 @@ if (!options.reuse) await play(recordings, options.peer ? ['peer', 'skiff'] : ['
 for (let attempt = 1; attempt <= options.reruns; attempt++) {
   const again = recordings.filter(differs).map((recording) => ({ recording, before: verdictOf(recording) }));
   if (again.length === 0) break;
+  // What does not repeat may still be a race in a kubelet.
+  if (options.record && attempt === 1) writeRecordings(`${options.record}.first`, recordings.filter(differs));
   await play(
     again.map(({ recording }) => recording),
     options.peer ? ['peer', 'skiff'] : ['skiff'],
