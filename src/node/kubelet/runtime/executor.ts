@@ -103,11 +103,11 @@ export class Executor {
     const { cri, podsDir, recorder, runtimeHandler } = this.#options;
     try {
       const handler = await runtimeHandler(pod);
+      for (const message of await dnsWarnings(pod, this.#options.settings))
+        recorder.event(pod, 'Warning', 'DNSConfigForming', message);
       const config = await this.#sandboxConfig(pod, attempt, await this.#options.isolation(pod, handler));
       await mkdir(config.logDirectory, { recursive: true, mode: 0o755 });
       await recordResolvConf(join(podsDir, podUid(pod)), config.dnsConfig);
-      for (const message of await dnsWarnings(pod, this.#options.settings))
-        recorder.event(pod, 'Warning', 'DNSConfigForming', message);
       const marked = { ...config.annotations, ...(handler && { [annotations.runtimeHandler]: handler }) };
       await this.#options.ensureSandboxImage?.();
       const refusal = () => (pod.spec.hostNetwork ? undefined : this.#options.podNetworkRefusal?.());
