@@ -102,6 +102,23 @@ export const faultsOfThePeer: readonly KnownDifference[] = [
     },
   },
   {
+    reason: "If a probe ends a pod's last container for good, Kubernetes names no probe and ignores its grace period",
+    matches: ({ fact }, { skiff }) => {
+      const name = /^(?:event Normal Killing|StopContainer) ([\w-]+)/.exec(fact)?.[1];
+      const killed = new RegExp(`^event Normal Killing ${name}: Container \\S+ failed \\w+ probe=`);
+      return name !== undefined && has(skiff, killed);
+    },
+  },
+  {
+    reason: 'Kubernetes ends a pod that has passed its deadline only after two minutes of waiting for its volumes',
+    diverges: true,
+    matches: ({ fact, peer }, context) =>
+      fact === 'status.phase' &&
+      peer === 'Pending' &&
+      context.skiff['status.reason'] === 'DeadlineExceeded' &&
+      has(context.peer, /^event Warning FailedMount /),
+  },
+  {
     reason: 'Kubernetes ignores the host ports of sidecars',
     matches: ({ fact, peer = '', skiff = '' }, { pod }) => {
       const ports = (pod.spec.initContainers ?? [])
