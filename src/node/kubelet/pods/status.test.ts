@@ -161,6 +161,12 @@ describe('conditions', () => {
     });
   });
 
+  it('are not ready as soon as the node ends the pod', () => {
+    const ending = status(pod(), [instance(a, 'running')], { failed: { reason: 'DeadlineExceeded', message: '' } });
+    expect(ending.phase).toBe('Running');
+    expect(conditions(ending)).toMatchObject({ Ready: 'False PodFailed', ContainersReady: 'False PodFailed' });
+  });
+
   it('report PodCompleted for a completed pod', () => {
     expect(conditions(status(pod({ restartPolicy: 'Never' }), [exited(a, 0)]))).toMatchObject({
       Initialized: 'True PodCompleted',

@@ -320,7 +320,8 @@ function podConditions(input: StatusInput, status: PodStatus): PodCondition[] {
   ].map((c) => c.name);
   const containersReady = (type: string): PodCondition => {
     if (done) return condition(type, false, 'PodCompleted');
-    if (status.phase === 'Failed') return condition(type, false, 'PodFailed');
+    // A pod that the node ends has no deletionTimestamp, so only this takes it out of its Services.
+    if (status.phase === 'Failed' || input.failed) return condition(type, false, 'PodFailed');
     if (unready.length === 0) return condition(type, true);
     return condition(type, false, 'ContainersNotReady', `containers with unready status: [${unready.join(' ')}]`);
   };

@@ -461,7 +461,8 @@ export class PodWorker {
     if (!pod.spec.hostNetwork && this.#stage !== 'terminated')
       networkPolicy?.setSandbox(pod, sandbox?.ips.length ? sandbox : undefined);
     const status = podStatus({
-      pod,
+      // A sync reports several times, and each report continues the one before, with its start and transition times.
+      pod: { ...pod, status: statuses.current(this.#pod).status },
       runtime,
       waiting: this.#stage === 'running' ? new Map([...this.#waiting, ...this.#gate.refused]) : this.#waiting,
       started: (id) => (runtime && hasStartupProbe(pod, runtime, id) ? (probes.startup(id) ?? false) : undefined),
