@@ -76,8 +76,10 @@ export async function startNode(kubelet: Kubelet): Promise<TestNode> {
   const [socket, runtimeSocket] = [join(host.dir, 'cri.sock'), join(host.dir, 'containerd.sock')];
   const place = { name: NODE_NAME, address: '192.168.77.2', enter: '' };
   const upstream = kubelet === 'peer' ? await UpstreamNode.prepare(host, place) : undefined;
-  // crun refuses a host that has both versions of cgroups.
-  await host.sh(`! mountpoint -q /sys/fs/cgroup/unified || umount /sys/fs/cgroup/unified
+  // crun refuses a host that has both versions of cgroups. It still writes there, which must not reach the real host.
+  await host.sh(`if mountpoint -q /sys/fs/cgroup/unified; then
+      umount /sys/fs/cgroup/unified; mount -t tmpfs tmpfs /sys/fs/cgroup/unified
+    fi
     mount -t tmpfs tmpfs /dev/shm; mount --make-rshared /var/lib
     printf 'nameserver 192.168.77.1\nsearch a.example b.example.\noptions edns0 timeout:2\n' >/etc/resolv.conf
     printf '127.0.0.1 localhost\n192.0.2.9 nas\n' >/etc/hosts`);

@@ -6,6 +6,8 @@ import { containerStatuses } from './rest.ts';
 
 export function setbacksOf(before: Pod, after: Pod): string[] {
   const found = isPodTerminal(before) && before.status.phase !== after.status.phase ? ['the final phase changed'] : [];
+  const { startTime } = before.status;
+  if (startTime && startTime !== after.status.startTime) found.push('the start time changed');
   for (const now of containerStatuses(after).filter(({ state }) => state.running)) {
     const was = containerStatuses(before).find(({ containerID }) => containerID === now.containerID);
     if (isPodTerminal(after)) found.push(`the pod ended while ${now.name} ran`);
