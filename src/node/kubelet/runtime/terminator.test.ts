@@ -131,3 +131,12 @@ it('gives the preStop hook of a pod without a grace period one second', async ()
   await clock.advance(60_000);
   expect(calls[0]).toBe('1s main grace 2');
 });
+
+it('stops sidecars without waiting for ephemeral containers', async () => {
+  const { clock, calls, terminator } = setUp(3);
+  const [side, debug] = [container('side', { restartPolicy: 'Always' }), container('debug')];
+  const spec = { initContainers: [side], ephemeralContainers: [debug], terminationGracePeriodSeconds: 8 };
+  void terminator.killPod(pod(spec), runtime([side, debug].map((c) => instance(c, 'running', { id: c.name }))));
+  await clock.advance(60_000);
+  expect(calls).toEqual(['0s debug grace 8', '0s side grace 8', '3s s0']);
+});

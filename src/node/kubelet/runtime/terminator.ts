@@ -138,10 +138,13 @@ export class Terminator {
     const grace = override ?? (graceSeconds(pod, undefined, '') === 0 ? 1 : undefined);
     const end = ({ id, name }: RuntimeContainer, turn?: Promise<unknown>) =>
       this.kill(pod, { container: containerSpec(pod, name), id, message: '', reason: '' }, podIPs, grace, turn);
-    const kills = running.filter((c) => !sidecars.includes(c.name)).map((c) => end(c));
+    // A debugging shell ignores SIGTERM, and must not use up the sidecars' grace period.
+    const isEphemeral = ({ name }: RuntimeContainer) => pod.spec.ephemeralContainers?.some((c) => c.name === name);
+    const ephemeral = running.filter(isEphemeral).map((c) => end(c));
+    const kills = running.filter((c) => !sidecars.includes(c.name) && !isEphemeral(c)).map((c) => end(c));
     for (const sidecar of sidecars.flatMap((name) => running.filter((c) => c.name === name)))
       kills.push(end(sidecar, Promise.allSettled(kills)));
-    await Promise.all(kills);
+    await Promise.all([...ephemeral, ...kills]);
     for (const { id } of runtime.sandboxes) await this.#stopSandbox(runtime.uid, id);
   }
 
