@@ -66,6 +66,10 @@ function steadyStatus(pod: Pod, status: ContainerStatus): object {
 function callFacts(facts: Facts, { calls, pod }: Snapshot): void {
   const nameOf = ({ container, attempt }: RuntimeCall) => `${container ?? 'sandbox'}#${attempt}`;
   const sidecars = (pod.spec.initContainers ?? []).filter(isSidecar).map(({ name }) => name);
+  // Ephemeral containers stop independently of the others.
+  const ordered = calls.filter(
+    ({ container }) => !pod.spec.ephemeralContainers?.some(({ name }) => name === container),
+  );
   for (const call of calls) {
     const { method, request, began } = call;
     const path = `${method} ${nameOf(call)}`;
@@ -73,7 +77,7 @@ function callFacts(facts: Facts, { calls, pod }: Snapshot): void {
     else if (method !== 'StopContainer') flatten(facts, path, { called: true, ...request });
     else if (!facts[path]) {
       facts[path] = String(request.timeout);
-      const earlier = calls.filter((one) => one.method === method && (one.ended ?? began) < began).map(nameOf);
+      const earlier = ordered.filter((one) => one.method === method && (one.ended ?? began) < began).map(nameOf);
       if (sidecars.includes(call.container ?? '')) facts[`${path} after`] = [...new Set(earlier)].sort().join();
     }
   }

@@ -140,11 +140,14 @@ export const faultsOfThePeer: readonly KnownDifference[] = [
       pod.status?.qosClass === 'BestEffort',
   },
   {
-    reason: 'Kubernetes leaves a container waiting in a pod that has passed its deadline, or whose sidecar has ended',
+    reason:
+      'Kubernetes leaves a container waiting in an ended pod if it is ephemeral, the deadline has passed, or a sidecar has ended',
     matches: ({ fact }, { pod, peer, skiff }) => {
       const name = /^(?:status\.\w+\[([^\]]+)\]\.state\.|logs\.(.+))/.exec(fact)?.slice(1).join('');
       return (
-        (pod.status?.reason === 'DeadlineExceeded' || !!pod.spec.initContainers?.some(isSidecar)) &&
+        (fact.startsWith('status.ephemeral') ||
+          pod.status?.reason === 'DeadlineExceeded' ||
+          !!pod.spec.initContainers?.some(isSidecar)) &&
         has(peer, new RegExp(`\\[${name}\\]\\.state\\.waiting\\.reason=`)) &&
         has(skiff, new RegExp(`\\[${name}\\]\\.state\\.terminated\\.reason=ContainerStatusUnknown`))
       );
