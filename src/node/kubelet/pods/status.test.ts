@@ -88,6 +88,14 @@ describe('the phase', () => {
     expect([phase, reason]).toEqual(['Succeeded', undefined]);
   });
 
+  it('of an evicted pod goes from Running to Failed, also if its containers exit with 0', () => {
+    const p = pod({ restartPolicy: 'Never' }, {}, { phase: 'Running' });
+    const failed = { reason: 'Evicted', message: '' };
+    const stopping = status(p, [exited(a, 0)], { failed });
+    const stopped = status({ ...p, status: stopping }, [exited(a, 0)], { failed, terminal: true });
+    expect([stopping.phase, stopped.phase, stopped.reason]).toEqual(['Running', 'Failed', 'Evicted']);
+  });
+
   it('never leaves a terminal phase', () => {
     expect(status(pod({}, {}, { phase: 'Failed', reason: 'Evicted' }), []).phase).toBe('Failed');
   });

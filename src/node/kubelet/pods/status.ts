@@ -66,7 +66,7 @@ export function podStatus(input: StatusInput): PodStatus {
     : // A terminal phase is final.
       old.phase === 'Failed' || old.phase === 'Succeeded'
       ? old.phase
-      : whileHeld(input, acrossRestarts(input, podPhase(pod, init, containers, input.terminal)));
+      : whileEnding(input, whileHeld(input, acrossRestarts(input, podPhase(pod, init, containers, input.terminal))));
   const podIPs = pod.spec.hostNetwork ? hostIPs : (runtime?.sandboxes.find((s) => s.ready)?.ips ?? []);
   // An ending pod keeps its last address. One that waits for a new sandbox must not: another pod may get it.
   const isEnding = input.failed || pod.metadata.deletionTimestamp || phase === 'Failed' || phase === 'Succeeded';
@@ -237,6 +237,11 @@ type Phase = NonNullable<PodStatus['phase']>;
 function acrossRestarts({ pod, runtime, terminal }: StatusInput, phase: Phase): Phase {
   if (terminal || phase === 'Running' || !hasRestartAllRule(pod)) return phase;
   return phase === 'Pending' || planRestartAll(pod, runtime) ? (pod.status?.phase ?? 'Pending') : phase;
+}
+
+/** A pod that the node ends must not become Succeeded because its containers exit with 0 before its sandbox has stopped. */
+function whileEnding({ pod, failed }: StatusInput, phase: Phase): Phase {
+  return failed && (phase === 'Failed' || phase === 'Succeeded') ? (pod.status?.phase ?? 'Pending') : phase;
 }
 
 function whileHeld({ pod, runtime, terminal }: StatusInput, phase: Phase): Phase {
