@@ -15,6 +15,9 @@ export const deliberate: readonly KnownDifference[] = [
         /^event Warning FailedMount /,
         /(?<= : )((mkdir|open|E[A-Z]+:) .*(ROOT\/pods|\/host-paths\/).*|invalid path: must be relative path: \.$)/,
       ),
+      namedAlike(/^event Warning FailedMount /, /(?<= : medium HugePages).*/),
+      // Kubernetes replaces the container's ID with its name.
+      namedAlike(/^event Warning Failed /, /(?<=\/k8s\.io\/)[\w-]+(?=\/rootfs)/),
       namedAlike(/^event Normal Killing \S+ Init container/, /, will be restarted$/),
       namedAlike(/^event Warning Unhealthy /, /strconv\.Atoi: .*|couldn't find port: .*/),
       namedAlike(

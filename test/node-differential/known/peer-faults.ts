@@ -84,7 +84,7 @@ export const faultsOfThePeer: readonly KnownDifference[] = [
   {
     reason: 'Kubernetes tries to read a directory that is mounted at the path of the termination message',
     matches: equalAfter(/\.message$/, (text) =>
-      text.replace(/: Error on reading termination log ROOT\/pods\/UID\/volume.*/, ''),
+      text.replace(/: Error on reading termination log (ROOT\/pods\/UID\/volume|\/var\/lib\/host-paths\/).*/, ''),
     ),
   },
   {
