@@ -47,7 +47,7 @@ export const sharedLibraries: readonly string[] = [
   'control-plane/store',
   'node/container-runtime',
   ...machineState,
-  ...machine('addressing', 'state-checks'),
+  ...machine('addressing', 'settings', 'state-checks'),
   'troubleshoot/causes/model',
 ];
 
@@ -78,6 +78,7 @@ export const allowed: Readonly<Record<string, readonly string[]>> = {
 
   'machine/addressing': [...libraries, 'node/network'],
   'machine/data-dir': [...libraries, 'addons', 'machine/addressing'],
+  'machine/settings': [...libraries, ...node('container-runtime', 'kubelet'), ...machine('addressing', 'data-dir')],
   'machine/pki': [...libraries, 'machine/data-dir'],
   'machine/state-checks': [...libraries, 'control-plane/store', ...machine('data-dir', 'pki')],
   'machine/supervisor': [...libraries, 'machine/data-dir'],
@@ -120,6 +121,7 @@ export const allowed: Readonly<Record<string, readonly string[]>> = {
     ...addons,
     ...machineState,
     ...machine('addressing', 'backup', 'state-checks', 'ha/etcd', 'ha/servers', 'manifests', 'membership'),
+    'machine/settings',
   ],
   'machine/container-driver': [
     ...libraries,
@@ -200,6 +202,7 @@ export const allowed: Readonly<Record<string, readonly string[]>> = {
     ...machineState,
     ...machine(
       'backup',
+      'settings',
       'state-checks',
       'container-driver',
       'ha/commands',

@@ -8,9 +8,10 @@ import { isError } from '../../../lib/errors/is-error.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import { type CommandOptions, loadBackup, loadBackupRestore } from '../../../machine/backup/exports.ts';
 import { defaultDataDir } from '../../../machine/data-dir/paths.ts';
+import { etcdSettings } from '../../../machine/settings/server/etcd.ts';
 import type { EtcdFlags } from '../../../machine/state-checks/open-etcd.ts';
 import { addDriverFlags } from '../flags/driver.ts';
-import { addEtcdFlags } from '../flags/etcd.ts';
+import { optionOf } from '../flags/settings.ts';
 
 type Flags = EtcdFlags & { readonly dataDir: string };
 
@@ -61,8 +62,8 @@ export function restoreCommand(): Command {
 
 /** The server's etcd flags, without the one that only a server acts on. */
 function addEtcdLocation(command: Command, heading: string): Command {
-  for (const option of addEtcdFlags(new Command()).options) {
-    if (option.name() !== 'etcd-compaction-interval') command.addOption(option.helpGroup(heading));
+  for (const setting of etcdSettings) {
+    if (setting.name !== 'etcd-compaction-interval') command.addOption(optionOf(setting).helpGroup(heading));
   }
   return command;
 }

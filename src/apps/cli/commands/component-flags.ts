@@ -1,13 +1,10 @@
 import { resolve } from 'node:path';
-import type { Option } from 'commander';
 import { UsageError } from '../../../kube/component-base/cli/usage-error.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import type { Component } from '../../../machine/data-dir/layout.ts';
-import { agentCommand } from './agent.ts';
-import { serverCommand } from './server.ts';
-
-export const componentOptions = (component: Component): readonly Option[] =>
-  (component === 'server' ? serverCommand() : agentCommand()).options;
+import { flagName } from '../../../machine/data-dir/settings.ts';
+import { findSetting, mapFlagPaths } from '../../../machine/settings/table.ts';
+import { optionOf } from '../flags/settings.ts';
 
 const setByUp = [
   'data-dir',
@@ -20,45 +17,24 @@ const setByUp = [
 ];
 const forJoining = ['server', 'join', 'token', 'token-file', 'ca-cert-hash', 'certificate-authority', 'kubeconfig'];
 
-/** An option's placeholder tells which part of its value is a path. */
-function mapPaths({ flags }: Option, value: string, map: (path: string) => string): string {
-  if (/<(file|dir)>/.test(flags)) return value === '-' ? value : map(value);
-  if (flags.endsWith('=file>')) return value.replace(/(?<==).+/, (path) => map(path));
-  if (flags.includes('<cert,key'))
-    return value.replace(/^[^:]+/, (pair) =>
-      pair
-        .split(',')
-        .map((path) => map(path))
-        .join(),
-    );
-  return value;
-}
-
-/** Checks "NAME=VALUE" against a component's flags, and resolves paths in it against `baseDir`. */
+/** Checks "NAME=VALUE" against a component's settings, and resolves paths in it against `baseDir`. */
 export function parseComponentFlag(component: Component, text: string, baseDir = process.cwd()): string {
-  const flag = text.replace(/^--/, '');
-  const [name = ''] = flag.split('=', 1);
+  const given = text.replace(/^--/, '');
+  const name = flagName(given);
   const refusal = (problem: string) => new UsageError(`--${component}-flag ${name}: ${problem}.`);
-  if (!flag.includes('=')) throw refusal('write it as NAME=VALUE');
-  const option = componentOptions(component).find(({ long }) => long === `--${name}`);
-  if (!option) throw refusal(`"skiff ${component}" has no such flag (see skiff ${component} --help)`);
+  if (!given.includes('=')) throw refusal('write it as NAME=VALUE');
   if (setByUp.includes(name)) throw refusal('"skiff up" sets it itself');
   if (forJoining.includes(name)) throw refusal(`to join another cluster, run "skiff ${component}" with it`);
-  if (flag === `${name}=`) return flag;
+  const setting = findSetting(component, name);
+  if (!setting) throw refusal(`"skiff ${component}" has no such flag (see skiff ${component} --help)`);
+  if (given === `${name}=`) return given;
   // Later starts have another working directory.
-  const value = mapPaths(option, flag.slice(name.length + 1), (path) => resolve(baseDir, path));
+  const flag = mapFlagPaths(component, given, (path) => resolve(baseDir, path));
   try {
-    option.parseArg?.(value, option.defaultValue);
+    optionOf(setting).parseArg?.(flag.slice(name.length + 1), undefined);
   } catch (error) {
     const message = messageOf(error);
     throw new UsageError(message.includes(`--${name}`) ? message : `--${name}: ${message}`);
   }
-  return `${name}=${value}`;
-}
-
-/** Replaces the paths in a flag from `parseComponentFlag`. */
-export function mapFlagPaths(component: Component, flag: string, map: (path: string) => string): string {
-  const [name = ''] = flag.split('=', 1);
-  const option = componentOptions(component).find(({ long }) => long === `--${name}`);
-  return option && flag !== `${name}=` ? `${name}=${mapPaths(option, flag.slice(name.length + 1), map)}` : flag;
+  return flag;
 }

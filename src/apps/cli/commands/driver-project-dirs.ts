@@ -15,7 +15,7 @@ import {
   showPath,
 } from '../../../machine/host/exports.ts';
 import { withClient } from '../../../machine/pki/connect.ts';
-import { componentOptions, mapFlagPaths } from './component-flags.ts';
+import { findSetting, mapFlagPaths } from '../../../machine/settings/table.ts';
 
 function ownShares(): DriverShares {
   const text = process.env[SHARES_VARIABLE];
@@ -32,9 +32,9 @@ function flagPaths(upArgs: readonly string[]): FlagPath[] {
     const given = upArgs.filter((arg) => arg.startsWith(prefix)).map((arg) => arg.slice(prefix.length));
     for (const flag of overrideFlags(stored?.[`${component}Flags`], given)) {
       const name = flagName(flag);
-      const option = componentOptions(component).find(({ long }) => long === `--${name}`);
+      const isDirectory = findSetting(component, name)?.type.names === 'dir';
       mapFlagPaths(component, flag, (path) => {
-        found.push({ name, path, isDirectory: option?.flags.includes('<dir>') ?? false });
+        found.push({ name, path, isDirectory });
         return path;
       });
     }

@@ -11,12 +11,12 @@ import {
   loadHostStatus,
   loadHostUp,
 } from '../../../machine/host/exports.ts';
+import { mapFlagPaths } from '../../../machine/settings/table.ts';
 import { loadWorkloadCheck } from '../../../troubleshoot/causes/exports.ts';
 import { addDriverFlags } from '../flags/driver.ts';
 import { addMachineFlags, readMachineFlags } from '../flags/machine.ts';
 import { type StopFlags, stopTimeoutOf, stopTimeoutOption } from '../flags/stop.ts';
 import { addUpgradeFlags, readUpgradeFlags } from '../flags/upgrade.ts';
-import { mapFlagPaths } from './component-flags.ts';
 import { addUpFlags, readUpFlags } from './up-flags.ts';
 
 export const dataDirOption = ['--data-dir <dir>', 'Data directory', defaultDataDir] as const;

@@ -2,9 +2,8 @@ import { Command } from 'commander';
 import { loadScheduler, type StandaloneSchedulerOptions } from '../../../daemons/exports.ts';
 import type { ClusterFlags } from '../../../kube/component-base/addon-cli.ts';
 import { parsePort } from '../../../kube/component-base/cli/usage-error.ts';
-import { booleanOption, logLevelOption } from '../../../kube/component-base/cli/values.ts';
+import { booleanOption, listOption, logLevelOption } from '../../../kube/component-base/cli/values.ts';
 import { addClientFlags } from '../flags/cluster.ts';
-import { featureGatesOption } from '../flags/features.ts';
 import { clusterConfig } from './admin-kubeconfig.ts';
 
 /** Flag names match kube-scheduler's. */
@@ -24,7 +23,7 @@ export function schedulerCommand(): Command {
       parsePort,
     )
     .option('--bind-address <address>', 'IP address to listen on for --secure-port', '0.0.0.0')
-    .addOption(featureGatesOption())
+    .addOption(listOption('--feature-gates <list>', 'Feature gates to set, such as GenericWorkload=true'))
     .addOption(logLevelOption())
     .addHelpText(
       'after',

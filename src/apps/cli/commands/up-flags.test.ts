@@ -3,7 +3,7 @@ import { Command } from 'commander';
 import { expect, it } from 'vitest';
 import { scratchDir, writeFiles } from '../../../machine/data-dir/files.testing.ts';
 import { componentArgs, resolveSettings } from '../../../machine/data-dir/settings.ts';
-import { addUpFlags, forwardedFlags, readUpFlags } from './up-flags.ts';
+import { addUpFlags, readUpFlags } from './up-flags.ts';
 
 function read(config: string, ...args: string[]) {
   const dir = scratchDir();
@@ -54,11 +54,6 @@ it.each([
 it.each(['0', '65536', 'localhost:5000'])('refuses --registry=%s', (value) =>
   expect(() => read('', `--registry=${value}`)).toThrow('is not a port from 1 to 65535'),
 );
-
-it('offers every forwarded flag', () => {
-  const names = addUpFlags(new Command()).options.map((option) => option.name());
-  expect(names).toEqual(expect.arrayContaining(Object.values(forwardedFlags).flat()));
-});
 
 it('takes an empty file as no flags', () => expect(read('# nothing\n').settings).toStrictEqual({}));
 

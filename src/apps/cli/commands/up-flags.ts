@@ -7,81 +7,20 @@ import { selectDataDir } from '../../../machine/data-dir/cluster-name.ts';
 import { type Component, components } from '../../../machine/data-dir/layout.ts';
 import { defaultDataDir } from '../../../machine/data-dir/paths.ts';
 import { AUTO_REGISTRY_FLAG, overrideFlags, type RequestedSettings } from '../../../machine/data-dir/settings.ts';
+import { settingsOf } from '../../../machine/settings/table.ts';
 import { type FlagValues, readFlagFile } from '../flags/flag-file.ts';
-import { componentOptions, parseComponentFlag } from './component-flags.ts';
+import { helpOf, usageOf } from '../flags/settings.ts';
+import { parseComponentFlag } from './component-flags.ts';
 
-/** Flags of the components that `up` offers under their own names. */
-export const forwardedFlags: Readonly<Record<Component, readonly string[]>> = {
-  server: [
-    'kubernetes-version',
-    'load-balancer-ip-range',
-    'scheduler-config',
-    'manifests-dir',
-    'disable',
-    'pod-routing',
-    'vxlan-port',
-    'wireguard-port',
-    'pod-mtu',
-    'cluster-domain',
-    'tls-san',
-    'floating-address',
-    'secrets-encryption',
-    'backup-interval',
-    'backup-retention',
-    'backup-dir',
-    'backup-recipient',
-    'backup-recipients-file',
-  ],
-  agent: [
-    'registry-mirror',
-    'insecure-registry',
-    'registry-ca',
-    'resolv-conf',
-    'allowed-unsafe-sysctls',
-    'kubelet-config',
-    'node-labels',
-    'register-with-taints',
-    'max-pods',
-    'pod-manifest-path',
-  ],
-};
+/** The settings that `up` offers under their own names. */
+const offered = (component: Component) => settingsOf[component].filter(({ upHeading }) => upHeading);
 
-/** The sections of --help. Other flags come first, under "Options". */
+/** The sections of --help for the flags that only `up` has. Others come first, under "Options". */
 const helpGroups: Readonly<Record<string, readonly string[]>> = {
-  'Images:': ['registry', 'registry-mirror', 'insecure-registry', 'registry-ca'],
-  'Control plane:': [
-    'kubernetes-version',
-    'secure-port',
-    'tls-san',
-    'floating-address',
-    'secrets-encryption',
-    'scheduler-config',
-    'server-flag',
-  ],
-  'Nodes:': [
-    'node-name',
-    'node-labels',
-    'register-with-taints',
-    'max-pods',
-    'kubelet-config',
-    'pod-manifest-path',
-    'allowed-unsafe-sysctls',
-    'agent-flag',
-  ],
-  'Networking:': [
-    'node-ip',
-    'cluster-cidr',
-    'service-cluster-ip-range',
-    'node-cidr',
-    'load-balancer-ip-range',
-    'cluster-domain',
-    'resolv-conf',
-    'pod-routing',
-    'vxlan-port',
-    'wireguard-port',
-    'pod-mtu',
-  ],
-  'Backups:': ['backup-interval', 'backup-retention', 'backup-dir', 'backup-recipient', 'backup-recipients-file'],
+  'Images:': ['registry'],
+  'Control plane:': ['secure-port', 'server-flag'],
+  'Nodes:': ['node-name', 'agent-flag'],
+  'Networking:': ['node-ip', 'cluster-cidr', 'service-cluster-ip-range', 'node-cidr'],
 };
 
 /** Adds the flags of `skiff up` and `skiff service install`. Their values stay text until `readUpFlags`. */
@@ -108,11 +47,10 @@ export function addUpFlags(command: Command): Command {
     .option('--cluster-cidr <cidr>', 'Pod CIDR, or one per IP family (default: 10.244.0.0/16, or a free range)')
     .option('--node-cidr <cidr>', 'Addresses of the nodes on this machine (default: 10.200.0.0/24, or a free range)');
   for (const component of components) {
-    for (const option of componentOptions(component).filter((one) => forwardedFlags[component].includes(one.name()))) {
-      const { flags, description } = option;
-      command.addOption(
-        /repeat/.test(description) ? repeatedOption(flags, description) : new Option(flags, description),
-      );
+    for (const setting of offered(component)) {
+      const [usage, help] = [usageOf(setting), helpOf(setting)];
+      const option = setting.type.isRepeatable ? repeatedOption(usage, help) : new Option(usage, help);
+      command.addOption(option.helpGroup(setting.upHeading ?? ''));
     }
     command.addOption(
       repeatedOption(
@@ -171,7 +109,7 @@ function decode(values: FlagValues, baseDir: string): UpFlags {
   const flagsOf = (component: Component) =>
     [
       ...all(`${component}-flag`),
-      ...forwardedFlags[component].flatMap((name) => all(name).map((value) => `${name}=${value}`)),
+      ...offered(component).flatMap(({ name }) => all(name).map((value) => `${name}=${value}`)),
     ].map((flag) => parseComponentFlag(component, flag, baseDir));
   const [dataDir] = all('data-dir');
   return withoutUnset({

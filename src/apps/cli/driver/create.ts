@@ -22,7 +22,7 @@ import { findOwnership } from '../../../machine/data-dir/ownership.ts';
 import { clusterPaths, defaultDataDir, systemDataDir } from '../../../machine/data-dir/paths.ts';
 import type { RequestedSettings } from '../../../machine/data-dir/settings.ts';
 import { loadHostPreflight } from '../../../machine/host/exports.ts';
-import { mapFlagPaths } from '../commands/component-flags.ts';
+import { mapFlagPaths } from '../../../machine/settings/table.ts';
 import { readUpFlags } from '../commands/up-flags.ts';
 import { driverNames } from '../flags/driver.ts';
 import { readFlagFile } from '../flags/flag-file.ts';

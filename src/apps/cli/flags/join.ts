@@ -3,15 +3,10 @@ import { join, resolve } from 'node:path';
 import type { Command } from 'commander';
 import { type JoinFlags, loadJoinServer } from '../../../machine/ha/servers/exports.ts';
 import type { Flag } from '../../../machine/membership/exports.ts';
+import { serverSettings } from '../../../machine/settings/server.ts';
 import { TOKEN_FILE_HELP, type TokenFlags, takeJoinToken } from './join-token.ts';
 
-/** Flags that describe one machine, or whose effect is stored in the cluster. A joining server inherits all others. */
-const machineFlags =
-  /^(data-dir|(bind|advertise)-address|node-name|secrets-encryption|manifests-dir|registry-.*|log-.*|backup-(interval|retention|dir)|tls-(cert-file|private-key-file|sni-cert-key)|join|token(-file)?|ca-cert-hash)$/;
-/** Names a file that the server writes. */
-const outputFlag = 'audit-log-path';
-
-/** Adds the flags that join a cluster, and sets the option `sharedFlags`. Call it after all other flags are added. */
+/** Adds the flags that join a cluster, and sets the option `sharedFlags`. */
 export function addJoinFlags(command: Command): Command {
   command
     .optionsGroup('Joining as an additional server (see "skiff token create --role server"):')
@@ -20,10 +15,8 @@ export function addJoinFlags(command: Command): Command {
     .option('--token-file <file>', TOKEN_FILE_HELP)
     .option('--ca-cert-hash <hash>', 'Hash that pins the cluster CA ("sha256:...")');
   const shared: Flag[] = [];
-  for (const option of command.options) {
-    const name = option.name();
-    if (machineFlags.test(name)) continue;
-    const isFile = option.flags.endsWith('<file>') && name !== outputFlag;
+  for (const { name, type } of serverSettings.filter(({ scope }) => scope === 'cluster')) {
+    const isFile = type.names === 'file';
     command.on(`option:${name}`, (value?: string | null) => {
       shared.push(isFile && value ? { name, value: resolve(value), isFile } : { name, value: value ?? undefined });
     });

@@ -2,14 +2,15 @@ import { Option } from 'commander';
 import { parseBool } from '../../schema/errors/go-type-names.ts';
 import { UsageError } from './usage-error.ts';
 
-/** A flag that is true when it stands alone: --name, --name=true, --name=false. */
-export function booleanOption(name: string, description: string): Option {
-  return new Option(`--${name} [bool]`, description).preset('true').argParser((text) => {
-    const value = parseBool(text);
-    if (value === undefined) throw new UsageError(`"${text}" is not a boolean: use true or false.`);
-    return value;
-  });
+export function parseBoolean(text: string): boolean {
+  const value = parseBool(text);
+  if (value === undefined) throw new UsageError(`"${text}" is not a boolean: use true or false.`);
+  return value;
 }
+
+/** A flag that is true when it stands alone: --name, --name=true, --name=false. */
+export const booleanOption = (name: string, description: string): Option =>
+  new Option(`--${name} [bool]`, description).preset('true').argParser(parseBoolean);
 
 /** A repeatable flag with one value per occurrence. */
 export function repeatedOption(flags: string, description: string): Option {
@@ -24,10 +25,10 @@ export function listOption(flags: string, description: string): Option {
   ]);
 }
 
+export const LOG_LEVELS = ['debug', 'info', 'warn', 'error'];
+
 export const logLevelOption = (): Option =>
-  new Option('--log-level <level>', 'Minimum level of log messages')
-    .choices(['debug', 'info', 'warn', 'error'])
-    .default('info');
+  new Option('--log-level <level>', 'Minimum level of log messages').choices(LOG_LEVELS).default('info');
 
 /** "table" is another spelling of "text", so test the value against "json". */
 export const outputOption = (): Option =>

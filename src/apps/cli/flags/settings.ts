@@ -1,0 +1,31 @@
+// Turns settings into command-line flags.
+import { type Command, Option } from 'commander';
+import type { Setting } from '../../../machine/settings/model/setting.ts';
+
+export function usageOf({ name, type, value = type.value }: Setting): string {
+  if (value !== undefined) return `--${name} <${value}>`;
+  return type.parse ? `--${name} [bool]` : `--${name}`;
+}
+
+export const helpOf = ({ help, type, default: byDefault }: Setting): string =>
+  `${help}${byDefault ? ` (default: ${byDefault})` : ''}${type.isRepeatable ? ' (repeatable)' : ''}`;
+
+export function optionOf(setting: Setting): Option {
+  const { type, heading, initial } = setting;
+  const option = new Option(usageOf(setting), helpOf(setting));
+  const { parse, isRepeatable, isClearable, choices } = type;
+  if (heading) option.helpGroup(heading);
+  if (option.optional) option.preset('true');
+  if (choices) option.choices(choices);
+  if (parse)
+    option.argParser<unknown>((text, before = []) => {
+      if (!isRepeatable) return parse(text);
+      return isClearable && text === '' ? [] : [before, parse(text)].flat();
+    });
+  return initial === undefined ? option : option.default(initial);
+}
+
+export function addSettings(command: Command, settings: readonly Setting[]): Command {
+  for (const setting of settings) command.addOption(optionOf(setting));
+  return command;
+}

@@ -1,0 +1,90 @@
+import { UsageError } from '../../kube/component-base/cli/usage-error.ts';
+import { LOG_LEVELS } from '../../kube/component-base/cli/values.ts';
+import { parseMirror, parseRegistry, parseRegistryCa } from '../../node/container-runtime/containerd/registry-flags.ts';
+import { MAX_ORDINAL } from '../data-dir/settings.ts';
+import { kubeletSettings } from './kubelet.ts';
+import { type Setting, section } from './model/setting.ts';
+import { oneOf, repeated, type SettingType, text } from './model/types.ts';
+
+const localhostPriority: SettingType = {
+  json: 'integer',
+  value: 'number',
+  parse(value) {
+    if (/^\d+$/.test(value) && Number(value) <= MAX_ORDINAL) return Number(value);
+    throw new UsageError(`--localhost-priority "${value}" is not a number from 0 to ${MAX_ORDINAL}.`);
+  },
+};
+
+const nodeSettings = section(undefined, 'node', {
+  'node-name': { type: text, value: 'name', help: 'Name of this node', default: 'the host name', change: 'stopped' },
+  'node-ip': {
+    type: text,
+    value: 'address',
+    help: 'IP address of this node, or one per IP family',
+    default: 'that of the default route',
+    change: 'stopped',
+  },
+  'cluster-cidr': { type: text, value: 'cidr', help: "Pod CIDR; must match the cluster's", default: 'from the server' },
+  'service-cluster-ip-range': {
+    type: text,
+    value: 'cidr',
+    help: "Service CIDR; must match the cluster's",
+    default: 'from the server',
+  },
+  'proxy-healthz-bind-address': {
+    type: text,
+    value: 'address',
+    help: 'Address of the proxy\'s /healthz and /livez, or "none"',
+    default: 'port 10256 of all addresses',
+  },
+  'proxy-metrics-bind-address': {
+    type: text,
+    value: 'address',
+    help: 'Address of the proxy\'s /metrics, or "none"',
+    default: '127.0.0.1:10249',
+  },
+  'host-port-addresses': {
+    type: oneOf('all', 'node'),
+    value: 'which',
+    help: 'Local addresses at which host ports answer',
+    default: 'all',
+  },
+  'localhost-priority': {
+    type: localhostPriority,
+    help: `Of clusters that publish the same port on localhost, the lowest wins: 0 to ${MAX_ORDINAL}`,
+    default: '0',
+  },
+  'log-level': { type: oneOf(...LOG_LEVELS), value: 'level', help: 'Minimum level of log messages', initial: 'info' },
+});
+
+const registries = (value: string, parse: (text: string) => string): SettingType => ({
+  ...repeated({ ...text, value, parse }),
+  isClearable: true,
+});
+
+const mirrors = registries('registry=url', (value) => {
+  const { registry, url } = parseMirror(value);
+  return `${registry}=${url}`;
+});
+
+const authorities: SettingType = {
+  ...registries('registry=file', (value) => {
+    const { registry, file } = parseRegistryCa(value);
+    return `${registry}=${file}`;
+  }),
+  names: 'several files',
+  mapPaths: (value, map) => value.replace(/(?<==).+/, (path) => map(path)),
+};
+
+const registrySettings = section(undefined, 'node', {
+  'registry-mirror': { type: mirrors, help: 'Mirror to try first; a bare URL mirrors docker.io', upHeading: 'Images:' },
+  'insecure-registry': {
+    type: registries('host:port', (value) => parseRegistry(value, '--insecure-registry')),
+    help: 'Registry that may use plain HTTP or unverified TLS',
+    upHeading: 'Images:',
+  },
+  'registry-ca': { type: authorities, help: 'PEM file with the CA of a registry or mirror', upHeading: 'Images:' },
+});
+
+/** The settings of `skiff agent`. */
+export const agentSettings: readonly Setting[] = [...nodeSettings, ...kubeletSettings, ...registrySettings];

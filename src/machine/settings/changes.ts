@@ -1,0 +1,42 @@
+// What it takes to bring running processes from one set of flags to another. No I/O.
+import { type Component, components } from '../data-dir/layout.ts';
+import { flagName, type StoredFlags } from '../data-dir/settings.ts';
+import type { Change, Setting } from './model/setting.ts';
+import { findSetting } from './table.ts';
+
+export interface ChangedSetting {
+  readonly component: Component;
+  readonly name: string;
+  readonly change: Change;
+}
+
+const valuesOf = (flags: readonly string[], name: string) =>
+  flags.filter((flag) => flagName(flag) === name).map((flag) => flag.slice(name.length + 1));
+
+function changeOf(setting: Setting | undefined, before: readonly string[], after: readonly string[]): Change {
+  // A flag of a later release can only be on its way out.
+  if (!setting) return 'restart';
+  const has = (values: readonly string[], item: string) => values.join().split(',').includes(item);
+  return setting.stoppedFor?.some((item) => has(before, item) !== has(after, item)) ? 'stopped' : setting.change;
+}
+
+export function changedSettings(before: StoredFlags, after: StoredFlags): ChangedSetting[] {
+  return components.flatMap((component) => {
+    const [old = [], next = []] = [before[`${component}Flags`], after[`${component}Flags`]];
+    return [...new Set([...old, ...next].map(flagName))].flatMap((name) => {
+      const [from, to] = [valuesOf(old, name), valuesOf(next, name)];
+      if (from.join('\n') === to.join('\n')) return [];
+      return { component, name, change: changeOf(findSetting(component, name), from, to) };
+    });
+  });
+}
+
+export const needsStop = ({ change }: ChangedSetting): boolean => change === 'stopped' || change === 'never';
+
+/** Whether a running process of this kind must restart. */
+export const mustRestart = (component: Component, changed: readonly ChangedSetting[]): boolean =>
+  changed.some((one) => one.component === component || one.change === 'nodes');
+
+/** "--a and --b" */
+export const namesOf = (changed: readonly ChangedSetting[]): string =>
+  new Intl.ListFormat('en-GB').format(new Set(changed.map(({ name }) => `--${name}`)));

@@ -1,0 +1,39 @@
+import { allFieldFlags } from '../../node/kubelet/exports.ts';
+import { type Declaration, section } from './model/setting.ts';
+import { dir, file, flag, list, text } from './model/types.ts';
+
+const upHeading = 'Nodes:';
+
+/** What the kubelet does not declare about the flags that override a field of its configuration. */
+const onMachine: Readonly<Record<string, Partial<Declaration>>> = {
+  'register-with-taints': { upHeading },
+  'max-pods': { type: { ...text, json: 'integer' }, upHeading },
+  'pod-max-pids': { type: { ...text, json: 'integer' } },
+  'pod-manifest-path': { type: dir, upHeading },
+  'reserved-cpus': { change: 'stopped' },
+  'cpu-manager-policy': { change: 'stopped' },
+  'container-runtime-endpoint': { change: 'stopped' },
+  'resolv-conf': { type: file, upHeading: 'Networking:' },
+  'allowed-unsafe-sysctls': { upHeading },
+};
+
+const fieldFlags = Object.values(allFieldFlags).map((field): [string, Declaration] => {
+  const [, name = '', value] = /^--(\S+) <(.+)>$/.exec(field.usage) ?? [];
+  const [, help = '', byDefault] = /^(.+?)(?: \(default: (.+)\))?$/.exec(field.description) ?? [];
+  return [name, { type: field.list ? list : text, value, help, default: byDefault, ...onMachine[name] }];
+});
+
+export const kubeletSettings = section(undefined, 'node', {
+  'kubelet-config': { type: file, help: 'KubeletConfiguration v1beta1; flags override its fields', upHeading },
+  'kubelet-config-dir': { type: dir, help: 'Directory whose *.conf files override --kubelet-config, in name order' },
+  'node-labels': {
+    type: list,
+    value: 'labels',
+    help: 'Labels of the Node, such as "disk=ssd,topology.kubernetes.io/zone=a"',
+    upHeading,
+  },
+  selinux: { type: flag, help: "Give containers SELinux labels; needs the host's container policy", change: 'stopped' },
+  'image-credential-provider-config': { type: file, help: 'CredentialProviderConfig, or a directory of them' },
+  'image-credential-provider-bin-dir': { type: dir, help: 'Directory with the credential provider plugins' },
+  ...Object.fromEntries(fieldFlags),
+});

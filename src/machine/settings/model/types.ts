@@ -1,0 +1,100 @@
+// The types of settings: how a value is written, checked and converted.
+import {
+  parseCount,
+  parseMilliseconds,
+  parsePort,
+  parseWait,
+  UsageError,
+} from '../../../kube/component-base/cli/usage-error.ts';
+import { parseBoolean } from '../../../kube/component-base/cli/values.ts';
+
+type MapPath = (path: string) => string;
+
+export interface SettingType {
+  /** Of one value in a configuration file. */
+  readonly json: 'string' | 'boolean' | 'integer' | 'number';
+  /** The placeholder in the help. Without one, the flag may stand alone. */
+  readonly value?: string;
+  /** Converts one occurrence of the flag, or throws. The result of a repeatable type is a list of items. */
+  readonly parse?: (text: string) => unknown;
+  readonly isRepeatable?: boolean;
+  /** An empty value discards the earlier ones. */
+  readonly isClearable?: boolean;
+  readonly choices?: readonly string[];
+  /** What a value names on the machine. A joining server receives the content of a `file`. */
+  readonly names?: 'file' | 'dir' | 'output' | 'several files';
+  /** Replaces the paths in a value. */
+  readonly mapPaths?: (value: string, map: MapPath) => string;
+}
+
+export const text: SettingType = { json: 'string', value: 'text' };
+
+/** True if it stands alone, and takes no value. */
+export const flag: SettingType = { json: 'boolean' };
+export const boolean: SettingType = { json: 'boolean', parse: parseBoolean };
+
+export const port: SettingType = { json: 'integer', value: 'port', parse: parsePort };
+export const count: SettingType = { json: 'integer', value: 'count', parse: parseCount };
+/** A count, or 0 for no limit. */
+export const limit: SettingType = { ...count, parse: (value) => (value === '0' ? 0 : parseCount(value)) };
+
+/** The API server checks the range, with kube-apiserver's messages. */
+export const whole: SettingType = {
+  json: 'integer',
+  value: 'number',
+  parse(value) {
+    if (!/^-?\d+$/.test(value)) throw new UsageError(`"${value}" is not a whole number.`);
+    return Number(value);
+  },
+};
+
+export const number: SettingType = {
+  json: 'number',
+  value: 'number',
+  parse(value) {
+    if (value.trim() === '' || Number.isNaN(Number(value))) throw new UsageError(`"${value}" is not a number.`);
+    return Number(value);
+  },
+};
+
+export const duration: SettingType = { json: 'string', value: 'duration', parse: parseMilliseconds };
+/** A duration, or 0. */
+export const wait: SettingType = { ...duration, parse: parseWait };
+
+export const oneOf = (...choices: string[]): SettingType => ({ ...text, choices });
+
+/** "-" is a standard stream. */
+const wholePath = (value: string, map: MapPath) => (value === '-' ? value : map(value));
+
+export const file: SettingType = { json: 'string', value: 'file', names: 'file', mapPaths: wholePath };
+export const dir: SettingType = { ...file, value: 'dir', names: 'dir' };
+/** A file that the process writes. */
+export const outputFile: SettingType = { ...file, names: 'output' };
+
+/** "CERT,KEY", and optionally ":NAMES". */
+export const keyPair: SettingType = {
+  ...text,
+  names: 'several files',
+  mapPaths: (value, map) =>
+    value.replace(/^[^:]+/, (pair) =>
+      pair
+        .split(',')
+        .map((path) => map(path))
+        .join(),
+    ),
+};
+
+/** One item for each occurrence of the flag. */
+export const repeated = (item: SettingType): SettingType => ({
+  ...item,
+  isRepeatable: true,
+  parse: (value) => [item.parse ? item.parse(value) : value],
+});
+
+/** Repeatable, with comma-separated items. */
+export const list: SettingType = {
+  ...text,
+  value: 'list',
+  isRepeatable: true,
+  parse: (value) => value.split(',').filter(Boolean),
+};

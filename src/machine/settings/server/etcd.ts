@@ -1,0 +1,23 @@
+import { section } from '../model/setting.ts';
+import { file, list, text, wait } from '../model/types.ts';
+
+export const etcdSettings = section('etcd, for high availability:', 'cluster', {
+  'etcd-servers': {
+    type: list,
+    value: 'urls',
+    help: 'Comma-separated URLs of the etcd members',
+    default: 'the embedded store',
+    change: 'stopped',
+  },
+  'etcd-prefix': {
+    type: text,
+    value: 'prefix',
+    help: 'Prefix of all keys, so that clusters can share an etcd',
+    default: '/registry',
+    change: 'stopped',
+  },
+  'etcd-cafile': { type: file, help: 'CA certificate that verifies the etcd members' },
+  'etcd-certfile': { type: file, help: 'Client certificate for etcd' },
+  'etcd-keyfile': { type: file, help: 'Private key of the client certificate', isSecret: true },
+  'etcd-compaction-interval': { type: wait, help: 'Interval between compactions; 0 disables them', default: '5m0s' },
+});

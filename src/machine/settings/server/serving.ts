@@ -1,0 +1,31 @@
+import { section } from '../model/setting.ts';
+import { boolean, duration, file, list, text } from '../model/types.ts';
+
+export const servingSettings = section('Serving:', 'cluster', {
+  'tls-cert-file': {
+    type: file,
+    help: 'Serving certificate, followed by any intermediates',
+    default: 'issued by the cluster CA',
+    scope: 'server',
+  },
+  'tls-private-key-file': { type: file, help: 'Private key of --tls-cert-file', scope: 'server', isSecret: true },
+  'tls-sni-cert-key': {
+    type: boolean,
+    value: 'cert,key[:names]',
+    help: 'Certificate and key to serve for the given SNI names',
+    scope: 'server',
+    isSecret: true,
+  },
+  'tls-min-version': {
+    type: text,
+    value: 'version',
+    help: 'VersionTLS10, VersionTLS11, VersionTLS12 or VersionTLS13',
+    default: 'VersionTLS12',
+  },
+  'tls-cipher-suites': { type: list, help: 'TLS 1.2 cipher suites, by IANA name', default: 'as kube-apiserver' },
+  'cluster-signing-duration': {
+    type: duration,
+    help: 'Maximum lifetime of certificates signed for CSRs',
+    default: '8760h0m0s',
+  },
+});
