@@ -9,18 +9,21 @@ import { checkClusterRanges, defaultRanges, parseNodeIPs, readLoadBalancerAddres
 import type { Component } from './layout.ts';
 import { isNodeName, type WorkerSettings, withNodeCount } from './worker-settings.ts';
 
+export interface StoredFlags {
+  /** Extra flags of `skiff server`, each "NAME=VALUE". */
+  readonly serverFlags?: readonly string[];
+  /** Extra flags of `skiff agent`, each "NAME=VALUE". */
+  readonly agentFlags?: readonly string[];
+}
+
 /** The options of `skiff up`, stored for later starts. */
-export interface ClusterSettings {
+export interface ClusterSettings extends StoredFlags {
   readonly securePort: number;
   readonly nodeName: string;
   /** Only if the user gave one. Otherwise server and agent follow the host's address. */
   readonly nodeIp?: string;
   readonly serviceClusterIpRange: string;
   readonly clusterCidr: string;
-  /** Extra flags of `skiff server`, each "NAME=VALUE". */
-  readonly serverFlags?: readonly string[];
-  /** Extra flags of `skiff agent`, each "NAME=VALUE". */
-  readonly agentFlags?: readonly string[];
   /** Addresses of the node network, which joins the nodes on this host. Once set, the cluster keeps it. */
   readonly nodeCidr?: string;
   /** Position among the clusters of the host, which determines its ports. Absent: 0, the standard ports. */
@@ -69,8 +72,13 @@ const mutableSettings = [
 
 const fileOf = (dataDir: string) => join(dataDir, 'cluster.json');
 
-const settingsFile = stateFile({
-  schema: { decode: decodeSettings },
+const settingsFile = stateFile<ClusterSettings & { readonly proven?: StoredFlags | undefined }>({
+  schema: {
+    decode: (fields) => ({
+      ...decodeSettings(fields),
+      ...(fields.has('proven') && { proven: decodeFlags(fields.object('proven')) }),
+    }),
+  },
   version: 1,
   durability: 'synced',
   onDamage: {
@@ -81,19 +89,37 @@ const settingsFile = stateFile({
 
 /** Undefined if `skiff up` has not created a cluster here. Throws a ConfigurationError for a damaged file. */
 export function readSettings(dataDir: string): ClusterSettings | undefined {
-  return settingsFile.read(fileOf(dataDir));
+  const stored = settingsFile.read(fileOf(dataDir));
+  if (!stored) return undefined;
+  const { proven: _, ...settings } = stored;
+  return settings;
 }
 
-export function storeSettings(dataDir: string, settings: ClusterSettings): void {
-  settingsFile.write(fileOf(dataDir), settings);
+/** The flags that are known to work, while the stored ones have not been tried. Both keys are present. */
+export function readProvenFlags(dataDir: string): StoredFlags | undefined {
+  const proven = settingsFile.read(fileOf(dataDir))?.proven;
+  return proven && onlyFlags(proven);
 }
 
-function decodeSettings(fields: Fields): ClusterSettings {
+export function storeSettings(dataDir: string, settings: ClusterSettings, proven?: StoredFlags): void {
+  settingsFile.write(fileOf(dataDir), { ...settings, proven: proven && onlyFlags(proven) });
+}
+
+const onlyFlags = ({ serverFlags, agentFlags }: StoredFlags): StoredFlags => ({ serverFlags, agentFlags });
+
+function decodeFlags(fields: Fields): StoredFlags {
   const flags = (key: string) => {
     const list = fields.strings(key);
     if (!list.every((flag) => flag.includes('='))) throw new Error(`${key} must be a list of "NAME=VALUE"`);
     return list;
   };
+  return {
+    ...(fields.has('serverFlags') && { serverFlags: flags('serverFlags') }),
+    ...(fields.has('agentFlags') && { agentFlags: flags('agentFlags') }),
+  };
+}
+
+function decodeSettings(fields: Fields): ClusterSettings {
   const worker = (entry: Fields) => {
     if (!isNodeName(entry.string('name'))) throw new Error('a worker has an invalid name');
     return { name: entry.string('name'), index: entry.number('index') };
@@ -104,8 +130,7 @@ function decodeSettings(fields: Fields): ClusterSettings {
     ...(fields.has('nodeIp') && { nodeIp: fields.string('nodeIp') }),
     serviceClusterIpRange: fields.string('serviceClusterIpRange'),
     clusterCidr: fields.string('clusterCidr'),
-    ...(fields.has('serverFlags') && { serverFlags: flags('serverFlags') }),
-    ...(fields.has('agentFlags') && { agentFlags: flags('agentFlags') }),
+    ...decodeFlags(fields),
     ...(fields.has('nodeCidr') && { nodeCidr: fields.string('nodeCidr') }),
     ...(fields.has('ordinal') && { ordinal: fields.number('ordinal') }),
     ...(fields.has('workers') && { workers: fields.objects('workers').map(worker) }),
@@ -128,7 +153,7 @@ const hasValue = (flag: string) => flag !== `${flagName(flag)}=`;
 
 /**
  * The settings for this start: `asked`, else `stored`, else the defaults. Throws a ConfigurationError for invalid
- * values, for a change of an address range and, while the cluster is `running`, for any change.
+ * values, for a change of an address range and, while the cluster is `running`, of its port or its node's name or addresses.
  */
 export function resolveSettings(
   stored: ClusterSettings | undefined,
@@ -177,21 +202,12 @@ export function resolveSettings(
 }
 
 function describeChanges(before: ClusterSettings, after: ClusterSettings): string[] {
-  const changedFlags = (a: readonly string[] = [], b: readonly string[] = []) => {
-    const values = (flags: readonly string[], name: string) => flags.filter((flag) => flagName(flag) === name).join();
-    return [...new Set([...a, ...b].map(flagName))].filter((name) => values(a, name) !== values(b, name));
-  };
-  const flags = [
-    ...changedFlags(before.serverFlags, after.serverFlags),
-    ...changedFlags(before.agentFlags, after.agentFlags),
-  ];
-  return [
-    ...mutableSettings
+  return (
+    mutableSettings
       // A running cluster may get its first node network.
       .filter(({ key }) => before[key] !== after[key] && (key !== 'nodeCidr' || before[key]))
-      .map(({ key, label }) => `${label} ${before[key] ?? 'auto'}, not ${after[key] ?? 'auto'}`),
-    ...flags.map((name) => `another --${name}`),
-  ];
+      .map(({ key, label }) => `${label} ${before[key] ?? 'auto'}, not ${after[key] ?? 'auto'}`)
+  );
 }
 
 function validate(settings: ClusterSettings): void {

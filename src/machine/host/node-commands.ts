@@ -23,10 +23,10 @@ import { isAttached, isPartitioned, syncNodeLinks } from './nodes/network.ts';
 import { provisionWorkers } from './nodes/provision.ts';
 import { nodeNetworkOf, type WorkerNode, workersOf } from './nodes/topology.ts';
 import { withPrepared } from './setup/prepare.ts';
+import { startComponents } from './start.ts';
 import { describeVolumes, findVolumes, volumeDirectories } from './teardown/kept-volumes.ts';
 import { stopPodsThen } from './teardown/stop-pods.ts';
 import { stoppingNodes } from './teardown/stopping-nodes.ts';
-import { startComponents } from './up.ts';
 import { startWorkers, stopWorker, waitForWorkers } from './workers.ts';
 
 export interface NodeCommandOptions {

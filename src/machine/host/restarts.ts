@@ -8,7 +8,7 @@ import { readNetworkRecord } from '../../node/network/exports.ts';
 import { commandFor } from '../data-dir/invocation.ts';
 import { logFile } from '../data-dir/log-files.ts';
 import { componentTitles, type Installation } from '../supervisor/installation.ts';
-import { readLastStart, writeLaunch } from '../supervisor/launch-record.ts';
+import { readLastStart, restartArgs, writeLaunch } from '../supervisor/launch-record.ts';
 import { componentState, startComponent, stopComponent } from '../supervisor/supervision.ts';
 import { failureMessage, fileSize, recentLines } from './logs/log-reader.ts';
 import { isPartitioned } from './nodes/network.ts';
@@ -22,7 +22,7 @@ import { type StandIn, startStandIn } from './upgrade/stand-in.ts';
 const SETTLE_SECONDS = 30;
 const PATCH_TIMEOUT_MS = 5000;
 
-/** Restarts processes with this command's build, and with their previous one. Containers are not touched. */
+/** Restarts processes with this command's build and settings, and with their previous ones. Containers are not touched. */
 export class Restarts {
   readonly #installation: Installation;
   readonly #progress: Progress;
@@ -106,7 +106,7 @@ export class Restarts {
     }
   }
 
-  async #waitFor(one: SkiffProcess, { script }: BuildLaunch, detail: (text: string) => void): Promise<void> {
+  async #waitFor(one: SkiffProcess, { script, args }: BuildLaunch, detail: (text: string) => void): Promise<void> {
     const { paths, component, worker } = one;
     const { time = 0, logSize = 0 } = this.#starts.get(one) ?? {};
     const standIn = this.#standIns.get(one);
@@ -121,9 +121,11 @@ export class Restarts {
     if (!worker) await waitUntilReady(this.#installation, component, start, detail);
     else if (standIn) await waitUntilNodeReady({ ...worker, kubeconfig, logs: this.#logs(one) }, start, detail);
     const { pid = 0 } = await componentState(paths, component);
-    const isRecorded = () =>
-      (script !== one.launch.script && one.build === UNRECORDED_BUILD) ||
-      readLastStart(paths.dataDir, component)?.script === script;
+    const isRecorded = () => {
+      if (script !== one.launch.script && one.build === UNRECORDED_BUILD) return true;
+      const last = readLastStart(paths.dataDir, component);
+      return last?.script === script && last.args.join() === restartArgs(component, args).join();
+    };
     const servesDns = () => !standIn?.dns || findSocketPair(pid) !== undefined;
     const deadline = new StartDeadline(SETTLE_SECONDS);
     // A partitioned worker cannot get ready, and a full disk has no room for the record.

@@ -6,13 +6,18 @@ import { isSystemdRunning } from '../../node/dataplane/systemd.ts';
 import { driverHost } from '../data-dir/driver-host.ts';
 import { clusterSelector, commandFor, shellQuote } from '../data-dir/invocation.ts';
 import type { Component } from '../data-dir/layout.ts';
+import { mustRestart, namesOf } from '../settings/changes.ts';
 import { keepBuild, pruneBuilds, selectScript } from '../supervisor/builds.ts';
-import type { Installation } from '../supervisor/installation.ts';
+import { type Installation, launchOf } from '../supervisor/installation.ts';
 import { writeLaunch } from '../supervisor/launch-record.ts';
 import { hasUnit } from '../supervisor/systemd.ts';
+import { dataPathFailure, waitForDataPath } from './data-path.ts';
 import { workersOf } from './nodes/topology.ts';
 import { StartError } from './readiness.ts';
 import { Restarts } from './restarts.ts';
+import { confirmFlags, type FlagChange, pendingChange, undoFlags } from './setup/flag-change.ts';
+import type { Prepared } from './setup/prepare.ts';
+import { gainsNodeNetwork, startComponents } from './start.ts';
 import { refuseDowngrade } from './upgrade/downgrade.ts';
 import { trackEncryption } from './upgrade/encrypted-since.ts';
 import type { UpgradeFlags } from './upgrade/flags.ts';
@@ -28,58 +33,74 @@ import {
 } from './upgrade/upgrade-backup.ts';
 import { workerLaunch } from './workers.ts';
 
-export interface UpgradeOptions extends UpgradeFlags {
+interface UpgradeOptions extends UpgradeFlags {
   readonly progress: Progress;
-  /** Starts those of the components that are stopped, and resolves with whether there were any. */
-  start(components: readonly Component[], progress: Progress): Promise<boolean>;
-  /** Resolves with the cause if pods cannot reach each other, Services or DNS. */
-  dataPathFailure(): Promise<string | undefined>;
-  waitForDataPath(): Promise<void>;
 }
 
-/** Brings every process of this machine to this command's build, and starts the stopped ones. */
-export async function startOwnBuild(
-  installation: Installation,
-  options: UpgradeOptions,
+/** Starts those of the components that are stopped, and resolves with whether there were any. */
+type Start = (components: readonly Component[], progress: Progress) => Promise<boolean>;
+
+/** Brings every process of this machine to this command's build and to its settings, and starts the stopped ones. */
+export async function startOrUpgrade(
+  installation: Prepared,
+  progress: Progress,
+  flags: UpgradeFlags = {},
 ): Promise<{ readonly started: boolean; readonly restarted: boolean }> {
   const { paths, settings } = installation;
-  const { progress } = options;
+  const options = { ...flags, progress };
   if (installation.components.includes('server') && !options.allowDowngrade) refuseDowngrade(paths);
   const script = await keepBuild(paths.dataDir);
   const workers = settings
     ? workersOf(paths, settings).map((node) => ({ node, launch: workerLaunch(paths, settings, node) }))
     : [];
-  const processes = await findProcesses(installation, workers, script);
+  const change = gainsNodeNetwork(installation) ? undefined : pendingChange(installation, installation.previous);
+  const processes = withFlagChange(await findProcesses(installation, workers, script), change);
   const outdated = processes.filter(({ isOutdated }) => isOutdated);
   const moves = (one: SkiffProcess) =>
     options.moveToSystemd && one.mode !== 'systemd' && isSystemdRunning() && hasUnit(one.paths, one.component);
-  const running = processes.filter((one) => one.mode !== 'stopped' && (one.isOutdated || moves(one)));
+  const running = processes.filter(
+    (one) => one.mode !== 'stopped' && (one.isOutdated || one.isReconfigured || moves(one)),
+  );
   const from = [...new Set(outdated.map(({ build }) => build))].join(' and ');
   const backup = outdated.length > 0 ? await prepare(installation, processes, from, options) : undefined;
+  if (change && running.some(({ isReconfigured }) => isReconfigured))
+    progress.say(`Applying ${namesOf(change.changed)}. Containers keep running.`);
   selectScript(paths.dataDir, script);
   // File times lag behind the clock by up to a tick.
   const attempt = { installation, progress, backup, startedAt: Date.now() - 100 };
   const stopped = outdated.filter(({ mode }) => mode === 'stopped');
   const encryptionHint = trackEncryption(paths, backup);
-  const start = (components: readonly Component[], shown: Progress) =>
-    options.start(components, shown).catch((error: unknown) => {
+  const start: Start = (components, shown) =>
+    startComponents({ ...installation, components }, shown).catch((error: unknown) => {
       if (stopped.length === 0) throw error;
       const lines = [messageOf(error), encryptionHint(), manualWayBack(attempt, stopped)];
       throw new Error(lines.filter(Boolean).join('\n'));
     });
   // The steps of a complete restart are not shown twice.
   const withoutSteps: Progress = { ...silentProgress, say: (text) => progress.say(text) };
-  const change = async () => {
-    if (running.length > 0) await restart(attempt, processes, running, { ...options, start });
+  const work = async () => {
+    if (running.length > 0) await restart(attempt, processes, running, start);
     return start(installation.components, running.length === processes.length ? withoutSteps : progress);
   };
-  const started = await (running.length > 0 && !options.isResumed ? resumedIfKilled(paths, script, change) : change());
+  const started = await (running.length > 0 && !options.isResumed ? resumedIfKilled(paths, script, work) : work());
+  confirmFlags(installation);
   forgetUpgrade(paths);
   if (outdated.length > 0) progress.say(`Skiff ${skiffBuild} runs in place of ${from}.`);
   const caution = backup?.endsWith('.age') ? NEEDS_IDENTITY : "It contains the cluster's CA keys and Secrets.";
   if (backup) progress.say(`The backup from before is ${backup}. ${caution}`);
   pruneBackups(paths, backup, options);
   return { started, restarted: running.length > 0 };
+}
+
+function withFlagChange(processes: readonly SkiffProcess[], change: FlagChange | undefined): SkiffProcess[] {
+  return processes.map((one) => {
+    if (!change || !mustRestart(one.component, change.changed)) return one;
+    if (one.isOutdated) return { ...one, isReconfigured: true };
+    const { paths, settings } = change.before;
+    const { args } =
+      one.worker && settings ? workerLaunch(paths, settings, one.worker) : launchOf(change.before, one.component);
+    return { ...one, isReconfigured: true, previous: { ...one.launch, args } };
+  });
 }
 
 const NEEDS_IDENTITY = "Restoring it needs a backup recipient's secret key, in --identity.";
@@ -133,21 +154,23 @@ async function restart(
   attempt: Attempt,
   all: readonly SkiffProcess[],
   running: readonly SkiffProcess[],
-  options: UpgradeOptions,
+  start: Start,
 ): Promise<void> {
+  const { paths } = attempt.installation;
   const server = all.find(({ component }) => component === 'server');
   const agents = running.filter(({ component }) => component === 'agent');
-  if (server?.mode === 'stopped') await options.start(['server'], attempt.progress);
+  if (server?.mode === 'stopped') await start(['server'], attempt.progress);
   // A fault from before must not undo an upgrade, which may be its cure.
-  const hadDataPath = agents.some(({ worker }) => !worker) && !(await options.dataPathFailure());
+  const hadDataPath = agents.some(({ worker }) => !worker) && !(await dataPathFailure(paths));
   const restarts = new Restarts(attempt.installation, attempt.progress);
   await uninterrupted(attempt.progress, async () => {
     try {
       if (server && running.includes(server)) await restarts.server(server);
       await restarts.agents(agents);
-      if (hadDataPath) await attempt.progress.step('Pod network and DNS', options.waitForDataPath);
+      if (hadDataPath) await attempt.progress.step('Pod network and DNS', () => waitForDataPath(paths));
       await restarts.verify();
     } catch (error) {
+      await undoFlags(attempt.installation, [...new Set(running.map(({ component }) => component))]);
       throw new Error(`${messageOf(error)}\n${await goBack(attempt, restarts, error instanceof StartError)}`);
     } finally {
       await restarts.close();
@@ -159,18 +182,20 @@ async function restart(
 async function goBack(attempt: Attempt, restarts: Restarts, hasExited: boolean): Promise<string> {
   const { installation, progress, startedAt } = attempt;
   const { paths } = installation;
-  const touched = restarts.touched.filter(({ isOutdated }) => isOutdated);
+  const touched = restarts.touched.filter(({ isOutdated, isReconfigured }) => isOutdated || isReconfigured);
+  const isUpgrade = touched.some(({ isOutdated }) => isOutdated);
+  const what = isUpgrade ? 'build' : 'settings';
   const isMigrated = storeMigratedSince(paths, startedAt) !== undefined;
   const able = touched
     .filter(({ previous, component }) => previous && !(isMigrated && component === 'server'))
     .toSorted((a, b) => Number(a.worker !== undefined) - Number(b.worker !== undefined));
   const [first] = able;
   try {
-    if (first) progress.say(`The new build failed. Going back to ${first.build}.`);
+    if (first) progress.say(`The new ${what} failed. Going back${isUpgrade ? ` to ${first.build}` : ''}.`);
     await restarts.goBack(able);
   } catch (error) {
     if (error instanceof StartError) await restarts.stopUnready();
-    return `The previous build did not start either: ${messageOf(error)}\n${restoreHint(attempt)}`;
+    return `The previous ${what} did not start either: ${messageOf(error)}\n${restoreHint(attempt)}`;
   }
   const remaining = restarts.touched.filter((one) => !able.includes(one));
   // A build that is only slow is better than none.
@@ -179,6 +204,7 @@ async function goBack(attempt: Attempt, restarts: Restarts, hasExited: boolean):
   const wait = hasExited ? '' : `The new build keeps running: "${commandFor(paths, 'up')}" completes the upgrade. `;
   if (stuck.length > 0) return wait + manualWayBack(attempt, stuck);
   if (!first?.previous) return `When the cause is fixed, run: ${commandFor(paths, 'up')}`;
+  if (!isUpgrade) return 'The new settings were not stored, and Skiff runs as before.';
   selectScript(paths.dataDir, first.previous.script);
   return `The upgrade was undone: ${first.build} runs again, also after a reboot, and every write was kept. To try again: ${commandFor(paths, 'up')}`;
 }

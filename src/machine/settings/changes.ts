@@ -37,6 +37,5 @@ export const needsStop = ({ change }: ChangedSetting): boolean => change === 'st
 export const mustRestart = (component: Component, changed: readonly ChangedSetting[]): boolean =>
   changed.some((one) => one.component === component || one.change === 'nodes');
 
-/** "--a and --b" */
 export const namesOf = (changed: readonly ChangedSetting[]): string =>
-  new Intl.ListFormat('en-GB').format(new Set(changed.map(({ name }) => `--${name}`)));
+  [...new Set(changed.map(({ name }) => `--${name}`))].join(', ');

@@ -27,7 +27,7 @@ describe('skiff up --server-flag', () => {
     expect(settle(stored, ['b=4'])).toEqual(['a=1', 'b=4']);
     expect(settle(stored, ['a=', 'b='])).toBeUndefined();
     expect(settle(stored, ['a=1', 'b=2', 'b=3'], true)).toHaveLength(3);
-    expect(() => settle(stored, ['a=2'], true)).toThrow('stop it first: skiff down --name b');
+    expect(settle(stored, ['a=2'], true)).toEqual(['b=2', 'b=3', 'a=2']);
   });
 
   it('validates load-balancer-ip-range before anything starts', () => {

@@ -9,7 +9,14 @@ import { DEFAULT_CLUSTER } from '../../data-dir/cluster-name.ts';
 import { commandFor } from '../../data-dir/invocation.ts';
 import { type ClusterPaths, clusterPaths } from '../../data-dir/paths.ts';
 import { defaultSettings, flagName, readSettings } from '../../data-dir/settings.ts';
-import { type Prepared, startOrUpgrade, stopInstallation, type UpOptions, uninterrupted } from '../../host/exports.ts';
+import {
+  type Prepared,
+  pendingChange,
+  startOrUpgrade,
+  stopInstallation,
+  type UpOptions,
+  uninterrupted,
+} from '../../host/exports.ts';
 import { usesEtcd } from '../../state-checks/open-etcd.ts';
 import { readStoreRecord } from '../../state-checks/store-record.ts';
 import { launchOf } from '../../supervisor/installation.ts';
@@ -69,8 +76,9 @@ export async function withEtcd(options: UpOptions, request: MachineRequest): Pro
     ...options,
     settings: { ...options.settings, ...(nodeIp !== undefined && { nodeIp }) },
     async around(prepared, start) {
-      // Before the conversion, so that a refused or failed upgrade leaves a store that the previous build can run.
-      if (isOfOtherBuild(paths)) await startOrUpgrade(prepared, options.progress, options.upgrade);
+      // Before the conversion, so that a failed upgrade or setting leaves a server that runs as before.
+      if (isOfOtherBuild(paths) || isReconfigured(prepared))
+        await startOrUpgrade(prepared, options.progress, options.upgrade);
       const run = () =>
         runMember(prepared, request, options.progress, start).finally(() => secureLeftovers(paths, options.progress));
       // A conversion stops the server, and must also start it again.
@@ -84,6 +92,12 @@ const isOfOtherBuild = (paths: ClusterPaths): boolean =>
   hasEmbeddedStore(paths) &&
   !existsSync(memberFiles(paths).replaces) &&
   readLastStart(paths.dataDir, 'server')?.build !== skiffBuild;
+
+const isReconfigured = (prepared: Prepared): boolean =>
+  hasEmbeddedStore(prepared.paths) &&
+  !prepared.wasDown &&
+  !existsSync(memberFiles(prepared.paths).replaces) &&
+  Boolean(pendingChange(prepared, prepared.previous)?.changed.length);
 
 function refuseOwnEtcd(paths: ClusterPaths, { settings }: UpOptions, isMember: boolean): void {
   const isAsked = settings.serverFlags?.some((flag) => flagName(flag) === 'etcd-servers' && !flag.endsWith('='));

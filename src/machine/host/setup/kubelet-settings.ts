@@ -1,9 +1,10 @@
+import { deepEqual } from '../../../kube/schema/json/equal.ts';
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
 import { allFieldFlags, loadKubeletConfig } from '../../../node/kubelet/exports.ts';
-import { type ClusterSettings, flagName } from '../../data-dir/settings.ts';
+import { type ClusterSettings, flagName, type StoredFlags } from '../../data-dir/settings.ts';
 
-/** Reads the kubelet's settings as the agents will, and returns the warnings. Throws a ConfigurationError. */
-export function checkKubeletSettings({ agentFlags = [], workers = [] }: ClusterSettings): readonly string[] {
+/** Reads the kubelet's settings as the agents will. Throws a ConfigurationError. */
+function load({ agentFlags = [] }: StoredFlags) {
   const flags: Record<string, string | string[]> = {};
   for (const flag of agentFlags) {
     const key = flagName(flag).replace(/-(.)/g, (_, letter: string) => letter.toUpperCase());
@@ -11,7 +12,36 @@ export function checkKubeletSettings({ agentFlags = [], workers = [] }: ClusterS
     const isList = key === 'nodeLabels' || allFieldFlags[key]?.list;
     flags[key] = isList ? [flags[key] ?? [], value.split(',').filter(Boolean)].flat() : value;
   }
-  const { config, warnings } = loadKubeletConfig(flags);
+  return loadKubeletConfig(flags);
+}
+
+/** Running pods have their runtime, cgroups, CPUs and user IDs by these. */
+const FIXED_FOR_PODS = [
+  'containerRuntimeEndpoint',
+  'cgroupDriver',
+  'cpuManagerPolicy',
+  'cpuManagerPolicyOptions',
+  'reservedSystemCPUs',
+  'userNamespaces',
+] as const;
+
+/** Throws a ConfigurationError if `after` is invalid. */
+export function kubeletFieldsNeedingStop(before: StoredFlags, after: StoredFlags): string[] {
+  const next = load(after).config;
+  try {
+    const old = load(before).config;
+    return FIXED_FOR_PODS.filter((field) => !deepEqual(old[field], next[field]));
+  } catch (error) {
+    // The change may be the cure for a file that is gone.
+    if (error instanceof ConfigurationError) return [];
+    throw error;
+  }
+}
+
+/** Returns the warnings. Throws a ConfigurationError. */
+export function checkKubeletSettings(settings: ClusterSettings): readonly string[] {
+  const { workers = [] } = settings;
+  const { config, warnings } = load(settings);
   const [unique] = (['containerRuntimeEndpoint', 'providerID'] as const).filter((field) => config[field]);
   if (unique && workers.length > 0)
     throw new ConfigurationError(`Several nodes cannot share one ${unique}: remove it from the kubelet configuration.`);

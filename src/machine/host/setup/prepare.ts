@@ -20,6 +20,7 @@ import {
   componentArgs,
   defaultSettings,
   firstNodeIp,
+  flagName,
   overrideFlags,
   type RequestedSettings,
   rangeSettings,
@@ -28,7 +29,7 @@ import {
 } from '../../data-dir/settings.ts';
 import { isWorkerDir } from '../../data-dir/worker-dirs.ts';
 import { readMember } from '../../ha/etcd/exports.ts';
-import { inheritedFlagsFile, readFlagsFile, sharedFlagsFile } from '../../membership/exports.ts';
+import { inheritedFlagsFile, readFlagsFile, readFloatingAddress, sharedFlagsFile } from '../../membership/exports.ts';
 import { withClient } from '../../pki/connect.ts';
 import { isInitialized } from '../../state-checks/store-record.ts';
 import { flagValue } from '../../supervisor/component-processes.ts';
@@ -48,6 +49,7 @@ import { refuseWorkerDataDir, workersOf } from '../nodes/topology.ts';
 import { removeDataDir } from '../teardown/remove-data-dir.ts';
 import type { UpgradeFlags } from '../upgrade/flags.ts';
 import { allocateOrdinal, allocateRanges, reservedRanges, takenRanges } from './allocation.ts';
+import { flagsToProve, requireLiveChange } from './flag-change.ts';
 import { checkKubeletSettings } from './kubelet-settings.ts';
 import { findOtherClusters } from './other-clusters.ts';
 import { agentArgs, namedFlags, serverSettings } from './recorded-flags.ts';
@@ -138,9 +140,7 @@ async function withAgentFlags(installation: Installation, asked: RequestedSettin
       `To rename this node, move its volumes to another, reset it and join it again. ${MACHINE_RESET_COST}`,
     );
   if ((await componentState(paths, 'agent')).mode !== 'stopped')
-    throw new ConfigurationError(
-      `The node runs with other flags. To change them, stop it first: ${commandFor(paths, 'down')}`,
-    );
+    await requireLiveChange(paths, { agentFlags: namedFlags(launch.args) }, { agentFlags: namedFlags(args) });
   return { ...installation, launches: { agent: { ...launch, args } } };
 }
 
@@ -185,7 +185,12 @@ async function prepareCluster(
   // Other `up`s wait until this one has stored its choice and claimed its run directory.
   const locked = await withLock('/run', silentProgress, async () => {
     const settings = await chooseSettings(paths, found, options, running);
-    const startsNodes = !running || (settings.workers?.length ?? 0) > (stored?.workers?.length ?? 0);
+    if (running && stored) await requireLiveChange(paths, stored, settings);
+    checkFloatingAddress(settings, options.settings);
+    const startsNodes =
+      !running ||
+      (settings.workers?.length ?? 0) > (stored?.workers?.length ?? 0) ||
+      settings.agentFlags?.join() !== stored?.agentFlags?.join();
     for (const warning of startsNodes ? checkKubeletSettings(settings) : [])
       options.progress.say(`Warning: ${warning}`);
     for (const address of settings.nodeIp?.split(',') ?? []) await checkNodeIp(address);
@@ -194,12 +199,19 @@ async function prepareCluster(
     const claimed = claimDataDir(paths, ...components);
     refuseForeignWorkerDirs(paths, settings, stored);
     if (options.name !== undefined) claimName(claimed, options.name);
-    storeSettings(paths.dataDir, settings);
+    storeSettings(paths.dataDir, settings, flagsToProve(paths, stored, settings));
     claimRunDir(paths);
     return withSettings({ paths, ownership: findOwnership(paths) ?? claimed }, settings);
   });
   if (!locked) throw new ConfigurationError('/run does not exist: create it.');
   return locked.result;
+}
+
+/** A mistyped address must not cost a restart. */
+function checkFloatingAddress(settings: ClusterSettings, { serverFlags = [] }: RequestedSettings): void {
+  const floatingAddress = serverFlags.findLast((flag) => flagName(flag) === 'floating-address')?.split('=')[1];
+  if (floatingAddress)
+    readFloatingAddress({ ...settings, floatingAddress, advertiseAddress: firstNodeIp(settings) }, '::');
 }
 
 function refuseForeignWorkerDirs(paths: ClusterPaths, settings: ClusterSettings, stored: ClusterSettings | undefined) {

@@ -69,6 +69,8 @@ export interface SkiffProcess extends Verdict, ComponentState {
   readonly last: LastStart | undefined;
   /** With this command's build. */
   readonly launch: BuildLaunch;
+  /** It must restart for other settings. `previous` then has the earlier ones. */
+  readonly isReconfigured?: boolean;
 }
 
 /** In start order. `script` is this command's build. */

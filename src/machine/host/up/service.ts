@@ -1,22 +1,22 @@
 import { existsSync } from 'node:fs';
-import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
-import { removeTree } from '../../lib/fs/remove-tree.ts';
-import { findProgram } from '../../lib/process/find-program.ts';
-import { isSystemdRunning } from '../../node/dataplane/systemd.ts';
-import { commandFor } from '../data-dir/invocation.ts';
-import { components } from '../data-dir/layout.ts';
-import { withLock } from '../data-dir/lock.ts';
-import { clusterPaths } from '../data-dir/paths.ts';
-import { findInstallation, launchOf } from '../supervisor/installation.ts';
-import { componentState, stopComponent } from '../supervisor/supervision.ts';
-import { hasUnit, removeUnits, requireUnitName, systemctl, unitFile, writeUnit } from '../supervisor/systemd.ts';
-import { unitName } from '../supervisor/systemd-unit.ts';
-import type { StopOptions } from './down.ts';
-import { workersOf } from './nodes/topology.ts';
-import { type UpOptions, withPrepared } from './setup/prepare.ts';
-import { withRequestedEncryption } from './setup/secrets-encryption.ts';
-import { startComponents, startInstallation } from './up.ts';
-import { allWorkers, enableWorkerUnit } from './workers.ts';
+import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
+import { removeTree } from '../../../lib/fs/remove-tree.ts';
+import { findProgram } from '../../../lib/process/find-program.ts';
+import { isSystemdRunning } from '../../../node/dataplane/systemd.ts';
+import { commandFor } from '../../data-dir/invocation.ts';
+import { components } from '../../data-dir/layout.ts';
+import { withLock } from '../../data-dir/lock.ts';
+import { clusterPaths } from '../../data-dir/paths.ts';
+import { findInstallation, launchOf } from '../../supervisor/installation.ts';
+import { componentState, stopComponent } from '../../supervisor/supervision.ts';
+import { hasUnit, removeUnits, requireUnitName, systemctl, unitFile, writeUnit } from '../../supervisor/systemd.ts';
+import { unitName } from '../../supervisor/systemd-unit.ts';
+import type { StopOptions } from '../down.ts';
+import { workersOf } from '../nodes/topology.ts';
+import { type UpOptions, withPrepared } from '../setup/prepare.ts';
+import { startComponents } from '../start.ts';
+import { allWorkers, enableWorkerUnit } from '../workers.ts';
+import { runSteps } from './up.ts';
 
 export function requireSystemd(): void {
   if (!findProgram('systemctl'))
@@ -49,9 +49,7 @@ export async function installService(options: UpOptions): Promise<void> {
       if (uninitialized) progress.say(`Before that, create the cluster: ${commandFor(paths, 'up')}`);
       return;
     }
-    await withRequestedEncryption(paths, options.settings, () =>
-      startInstallation(installation, progress, { moveToSystemd: true }),
-    );
+    await runSteps(installation, { ...options, upgrade: { moveToSystemd: true } });
   });
 }
 

@@ -1,0 +1,89 @@
+// A change of the server's or the agent's flags, from the check before it until it is confirmed or undone.
+import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
+import { commandFor } from '../../data-dir/invocation.ts';
+import type { Component } from '../../data-dir/layout.ts';
+import type { ClusterPaths } from '../../data-dir/paths.ts';
+import {
+  type ClusterSettings,
+  componentArgs,
+  readProvenFlags,
+  readSettings,
+  type StoredFlags,
+  stopFirst,
+  storeSettings,
+} from '../../data-dir/settings.ts';
+import { type ChangedSetting, changedSettings, namesOf, needsStop } from '../../settings/changes.ts';
+import { type Installation, withSettings } from '../../supervisor/installation.ts';
+import { readLastStart, readLaunch } from '../../supervisor/launch-record.ts';
+import { componentState } from '../../supervisor/supervision.ts';
+import { hasUnit, writeUnit } from '../../supervisor/systemd.ts';
+import { kubeletFieldsNeedingStop } from './kubelet-settings.ts';
+import { namedFlags } from './recorded-flags.ts';
+
+/** Throws a ConfigurationError unless a restart of Skiff's processes is enough. */
+export async function requireLiveChange(paths: ClusterPaths, before: StoredFlags, after: StoredFlags): Promise<void> {
+  const changed = changedSettings(before, after);
+  if (changed.length === 0) return;
+  const refusal = (problem: string) => new ConfigurationError(`${problem}. ${stopFirst(commandFor(paths, 'down'))}`);
+  if (changed.some(needsStop)) throw refusal(`Running pods depend on ${namesOf(changed.filter(needsStop))}`);
+  const fields = changed.some(({ component }) => component === 'agent') ? kubeletFieldsNeedingStop(before, after) : [];
+  if (fields.length > 0) throw refusal(`Running pods depend on the kubelet's ${fields.join(' and ')}`);
+  for (const component of new Set(changed.map((one) => one.component)))
+    if ((await componentState(paths, component)).mode === 'foreground')
+      throw refusal(`"skiff ${component}" runs in the foreground with another ${namesOf(changed)}`);
+}
+
+/** The flags to go back to if `next` fails. An interrupted command may have left `stored` untried. */
+export function flagsToProve(
+  { dataDir }: ClusterPaths,
+  stored: ClusterSettings | undefined,
+  next: StoredFlags,
+): StoredFlags | undefined {
+  if (!stored) return changedSettings({}, next).length > 0 ? {} : undefined;
+  const hasStarted = (component: Component) =>
+    readLastStart(dataDir, component)?.args.join() === componentArgs(stored, component).join();
+  const proven = hasStarted('server') && hasStarted('agent') ? undefined : readProvenFlags(dataDir);
+  return proven ?? (changedSettings(stored, next).length > 0 ? stored : undefined);
+}
+
+export interface FlagChange {
+  readonly changed: readonly ChangedSetting[];
+  /** As it ran before. */
+  readonly before: Installation;
+}
+
+/** What running processes may not have yet. `previous`: the stored settings before this command. */
+export function pendingChange(installation: Installation, previous: StoredFlags | undefined): FlagChange | undefined {
+  const { paths, settings, launches } = installation;
+  if (settings) {
+    const proven = readProvenFlags(paths.dataDir);
+    if (!proven) return undefined;
+    const changed = [proven, previous ?? proven].flatMap((flags) => changedSettings(flags, settings));
+    return { changed, before: withSettings(installation, { ...settings, ...proven }) };
+  }
+  // A joined node has no settings besides the record of its last start.
+  const last = readLaunch(paths.dataDir, 'agent');
+  if (!last || !launches.agent) return undefined;
+  const changed = changedSettings(
+    { agentFlags: namedFlags(last.args) },
+    { agentFlags: namedFlags(launches.agent.args) },
+  );
+  return { changed, before: { ...installation, launches: { ...launches, agent: last } } };
+}
+
+export function confirmFlags({ paths: { dataDir }, settings }: Installation): void {
+  if (settings && readProvenFlags(dataDir)) storeSettings(dataDir, settings);
+}
+
+/** Stores the proven flags of `components` again, so that the next start does not fail too. Returns whether any differed. */
+export async function undoFlags({ paths, settings }: Installation, components: readonly Component[]): Promise<boolean> {
+  const [stored, proven] = settings ? [readSettings(paths.dataDir), readProvenFlags(paths.dataDir)] : [];
+  if (!stored || !proven) return false;
+  const flagsOf = (component: Component) => (components.includes(component) ? proven : stored)[`${component}Flags`];
+  const restored = { ...stored, serverFlags: flagsOf('server'), agentFlags: flagsOf('agent') };
+  storeSettings(paths.dataDir, restored, changedSettings(proven, restored).length > 0 ? proven : undefined);
+  for (const component of components)
+    if (hasUnit(paths, component))
+      await writeUnit(paths, component, { args: componentArgs(restored, component), cwd: '/' });
+  return changedSettings(stored, restored).length > 0;
+}

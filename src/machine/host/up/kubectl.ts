@@ -1,0 +1,41 @@
+import { messageOf } from '../../../lib/errors/message-of.ts';
+import { driverHost } from '../../data-dir/driver-host.ts';
+import { readFloatingServer } from '../../data-dir/floating-server.ts';
+import { commandFor, shellQuote } from '../../data-dir/invocation.ts';
+import { floatingAddressWarning } from '../../membership/exports.ts';
+import { trackRenewals } from '../kubeconfig/kubeconfig-expiry.ts';
+import { addUserContext } from '../kubeconfig/user-kubeconfig.ts';
+import type { Prepared } from '../setup/prepare.ts';
+import type { Step } from './step.ts';
+
+export const configureKubectl: Step = {
+  // The container driver sets up kubectl on the user's machine.
+  isNeeded: ({ installation }) => installation.settings !== undefined && !driverHost(),
+  apply({ installation, done }) {
+    const { paths, settings } = installation;
+    const renewals = trackRenewals(paths);
+    const server = readFloatingServer(paths) ?? `https://127.0.0.1:${settings?.securePort}`;
+    done.access = `${server}, ${addContext(installation, done.started)}`;
+    done.notes.push(...renewals());
+  },
+};
+
+export const warnOfFloatingAddress: Step = {
+  async apply({ installation: { paths }, progress }) {
+    const unreachable = await floatingAddressWarning(paths);
+    if (unreachable) progress.say(unreachable);
+  },
+};
+
+/** Returns where kubectl finds the cluster. A user who switched contexts since the start keeps their choice. */
+function addContext({ paths, ownership }: Prepared, started: boolean): string {
+  try {
+    const { context, files } = addUserContext(paths, ownership, { keepCurrent: !started, env: process.env });
+    return `context "${context}" in ${files.join(' and ')}`;
+  } catch (error) {
+    throw new Error(
+      `The cluster is running, but the kubeconfig cannot be updated: ${messageOf(error)}. ` +
+        `Fix that file and run "${commandFor(paths, 'up')}" again, or: export KUBECONFIG=${shellQuote(paths.adminKubeconfig)}`,
+    );
+  }
+}

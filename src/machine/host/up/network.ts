@@ -1,0 +1,83 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { nodes } from '../../../kube/api/core/v1.gen.ts';
+import type { Client } from '../../../kube/client/client.ts';
+import { messageOf } from '../../../lib/errors/message-of.ts';
+import { hasExternalPodNetwork, memberOf, standardCniDirs } from '../../../node/network/exports.ts';
+import { defaultNetworkFlags } from '../../addressing/network-settings.ts';
+import { type ClusterSettings, componentArgs } from '../../data-dir/settings.ts';
+import { overriddenFlags, readNetworkConfig, type StickyFlag, stickyFlags } from '../../membership/exports.ts';
+import { withClient } from '../../pki/connect.ts';
+import { flagValue } from '../../supervisor/component-processes.ts';
+import { clearTextWarning } from '../checks/wireguard-checks.ts';
+import { dataPathFailure, waitForDataPath } from '../data-path.ts';
+import { pollInterval } from '../start-deadline.ts';
+import type { Step } from './step.ts';
+
+/** For running agents to reconnect to a restarted server and publish their keys. */
+const FOLLOW_TIMEOUT_MS = 15_000;
+/** Includes that wait. */
+const CHECK_TIMEOUT_MS = 60_000;
+
+export const awaitDataPath: Step = {
+  isNeeded: ({ installation }) => installation.components.includes('agent'),
+  async apply({ installation: { paths }, progress, done }) {
+    if (done.started) return progress.step('Pod network and DNS', () => waitForDataPath(paths));
+    const failure = await dataPathFailure(paths);
+    if (failure) progress.say(`Warning: ${failure}`);
+  },
+};
+
+export const noteExternalPodNetwork: Step = {
+  isNeeded: ({ installation: { paths } }) => hasExternalPodNetwork(paths.cniStateDir),
+  apply({ progress }) {
+    const { cniConfDir, cniBinDir } = standardCniDirs;
+    progress.say(`The pod network is disabled: nodes need a CNI plugin in ${cniBinDir} and ${cniConfDir} to be Ready.`);
+  },
+};
+
+/** Where the cluster's network is not what this machine's flags ask for. */
+export const warnOfNetworkSettings: Step = {
+  async apply({ installation: { paths, settings, previous }, progress }) {
+    if (!settings) return;
+    const read = withClient(
+      paths.adminKubeconfig,
+      (client) => networkWarnings(client, settings, previous),
+      CHECK_TIMEOUT_MS,
+    );
+    const warnings = await read.catch((error: unknown) => [`cannot check the network settings: ${messageOf(error)}`]);
+    for (const warning of warnings) progress.say(`Warning: ${warning}.`);
+  },
+};
+
+const flagsOf = (settings: ClusterSettings | undefined): Partial<Record<StickyFlag, string>> => {
+  const args = settings ? componentArgs(settings, 'server') : [];
+  return Object.fromEntries(stickyFlags.map((flag) => [flag, flagValue(args, `--${flag}`)]));
+};
+
+async function networkWarnings(
+  client: Client,
+  settings: ClusterSettings,
+  previous: ClusterSettings | undefined,
+): Promise<string[]> {
+  const config = await readNetworkConfig(client);
+  const [flags, before] = [flagsOf(settings), flagsOf(previous)];
+  const warnings = overriddenFlags(flags, config);
+  for (const flag of stickyFlags) {
+    const isRemoved = before[flag] !== undefined && flags[flag] === undefined;
+    if (isRemoved && config[flag] !== defaultNetworkFlags[flag])
+      warnings.push(
+        `the cluster keeps --${flag} ${config[flag]}: to reset it, give --${flag} ${defaultNetworkFlags[flag]}`,
+      );
+  }
+  if (config['pod-routing'] !== 'wireguard') return warnings;
+  const isSwitch = flags['pod-routing'] === 'wireguard' && before['pod-routing'] !== 'wireguard';
+  const start = performance.now();
+  for (;;) {
+    const { items } = await client.resource(nodes).list('');
+    const warning = clearTextWarning(items.filter(memberOf));
+    if (!warning) return warnings;
+    const elapsed = performance.now() - start;
+    if (!isSwitch || elapsed > FOLLOW_TIMEOUT_MS) return [...warnings, warning];
+    await sleep(pollInterval(elapsed));
+  }
+}

@@ -1,0 +1,27 @@
+import { driverHost } from '../../data-dir/driver-host.ts';
+import { flagName, registryPort } from '../../data-dir/settings.ts';
+import { nextSteps } from '../next-steps.ts';
+import type { Step } from './step.ts';
+
+export const reportReadiness: Step = {
+  apply({ installation: { settings, components }, progress, done: { started, changed, access, notes } }) {
+    for (const note of notes) progress.say(note);
+    const subject = settings ? 'cluster' : components.includes('server') ? 'control plane' : 'node';
+    const state = started || changed || notes.length > 0 ? 'is ready' : 'runs already, nothing was changed';
+    progress.say(`The ${subject} ${state}${access ? `: ${access}` : ''}.`);
+  },
+};
+
+export const reportSettings: Step = {
+  apply({ installation: { paths, settings }, progress, done }) {
+    if (!settings) return;
+    const flags = new Set([...(settings.serverFlags ?? []), ...(settings.agentFlags ?? [])].map(flagName));
+    const extra = flags.size > 0 ? ` Stored flags: ${[...flags].join(', ')}.` : '';
+    progress.say(
+      `Pods use ${settings.clusterCidr}, Services ${settings.serviceClusterIpRange}${settings.nodeCidr ? `, nodes ${settings.nodeCidr}` : ''}.${extra}`,
+    );
+    const port = registryPort(settings);
+    if (port) progress.say(`The registry is at localhost:${port}, for example: docker push localhost:${port}/app`);
+    for (const paragraph of driverHost() ? [] : nextSteps(paths, done.started)) progress.say(`\n${paragraph}`);
+  },
+};

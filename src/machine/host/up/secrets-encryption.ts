@@ -1,0 +1,27 @@
+// A --secrets-encryption given to this command, unlike a stored one, undoes `secrets-encrypt disable`.
+import { existsSync } from 'node:fs';
+import { parseBool } from '../../../kube/schema/errors/go-type-names.ts';
+import { clearEnableRequest, loadSecretsEncryptionApi, requestEnable } from '../../membership/exports.ts';
+import type { Run, Step } from './step.ts';
+
+const isAsked = ({ asked: { serverFlags = [] }, installation: { paths } }: Run) =>
+  serverFlags.some((flag) => parseBool(/^secrets-encryption=(.*)/.exec(flag)?.[1] ?? '')) &&
+  existsSync(paths.certificates);
+
+/** For a server that is about to start. */
+export const requestEncryption: Step = {
+  isNeeded: isAsked,
+  apply({ installation: { paths }, cleanUp }) {
+    requestEnable(paths.certificates);
+    cleanUp.defer(() => clearEnableRequest(paths.certificates));
+  },
+};
+
+/** For a server that was running with the same flags. This does nothing if Secrets are encrypted. */
+export const enableEncryption: Step = {
+  isNeeded: isAsked,
+  async apply({ installation: { paths } }) {
+    const { requestStatus } = await loadSecretsEncryptionApi();
+    await requestStatus(paths.adminKubeconfig, 'enable');
+  },
+};

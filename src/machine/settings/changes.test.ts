@@ -1,0 +1,28 @@
+import { expect, test } from 'vitest';
+import { changedSettings, mustRestart, needsStop } from './changes.ts';
+
+const outcome = (before, after) => {
+  const changed = changedSettings(before, after);
+  if (changed.some(needsStop)) return 'stop';
+  return (['server', 'agent'] as const).filter((component) => mustRestart(component, changed)).join();
+};
+
+test.each([
+  [['tls-san=a', 'log-level=debug'], ['log-level=debug', 'tls-san=a'], ''],
+  [['tls-san=a,b'], ['tls-san=a', 'tls-san=b'], 'server'],
+  [[], ['backup-interval=1h'], 'server'],
+  [['backup-interval=1h'], [], 'server'],
+  [[], ['kubernetes-version=1.37'], 'server,agent'],
+  [[], ['cluster-domain=example.test'], 'stop'],
+  [['disable=proxy'], ['disable=dns', 'disable=proxy'], 'server'],
+  [['disable=dns'], ['disable=dns,proxy'], 'stop'],
+  [['disable=pod-network,network-policy'], [], 'stop'],
+  [['of-a-later-release=1'], [], 'server'],
+])('from the server flags %j to %j: %s', (before, after, expected) => {
+  expect(outcome({ serverFlags: before }, { serverFlags: after })).toBe(expected);
+});
+
+test('a flag that both processes have restarts only the one that got it', () => {
+  expect(outcome({}, { agentFlags: ['log-level=debug'] })).toBe('agent');
+  expect(outcome({}, { agentFlags: ['container-runtime-endpoint=/run/other.sock'] })).toBe('stop');
+});

@@ -1,0 +1,96 @@
+// `skiff up` with changed flags on running machines.
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { eventually } from '../support/eventually.ts';
+import { Lan, type Machine } from '../support/hosts/machines.ts';
+import { whyNoContainers, whyNoKubectl } from '../support/hosts/requirements.ts';
+import { copyBusybox } from '../support/hosts/workloads/multi-node.ts';
+
+describe.skipIf(whyNoContainers() ?? whyNoKubectl())('a change of settings', { timeout: 600_000 }, () => {
+  let lan: Lan;
+  let one: Machine;
+  const pids = async () => {
+    const files = '/run/skiff/server.pid.command /run/skiff/agent.pid.command';
+    const [server, agent] = (await one.sh(`cut -d' ' -f1 ${files}`)).split('\n');
+    return { server, agent, containers: await one.sh('pgrep -fx "sleep 4321"') };
+  };
+  const stored = async () => JSON.parse(await one.sh('cat /var/lib/skiff/cluster.json'));
+  const maxPods = () => one.sh('kubectl get nodes -o jsonpath={..capacity.pods}');
+  const expectMaxPods = (text: string) =>
+    eventually(async () => expect(await maxPods()).toBe(text), { withinMs: 30_000 });
+
+  beforeAll(async () => {
+    lan = await Lan.create();
+    one = await lan.add('one');
+    await copyBusybox(one);
+    await one.sh(`skiff up --nodes 2 --node-ip ${one.address}; skiff image load busybox.tar
+      for node in one one-2; do
+        kubectl run on-$node --image=busybox:1.36 --overrides='{"spec":{"nodeName":"'$node'"}}' -- sleep 4321
+      done
+      kubectl wait --for=condition=Ready pod --all --timeout=120s`);
+  }, 600_000);
+  afterAll(() => lan?.[Symbol.asyncDispose]());
+
+  test('restarts only the processes that it concerns', async () => {
+    const before = await pids();
+    const said = await one.sh('skiff up --server-flag enable-admission-plugins=DenyServiceExternalIPs');
+    expect(said).toContain('Applying --enable-admission-plugins. Containers keep running.');
+    expect(await one.refusal('kubectl expose pod on-one --port=80 --external-ip=192.0.2.1')).toContain('forbidden');
+    const between = await pids();
+    expect(between).toEqual({ ...before, server: expect.not.stringMatching(`^${before.server}$`) });
+    await one.sh('skiff up --max-pods 50');
+    await expectMaxPods('50 50');
+    expect(await pids()).toEqual({ ...between, agent: expect.not.stringMatching(`^${before.agent}$`) });
+    expect(await one.sh('skiff up --max-pods 50')).toContain('nothing was changed');
+    expect(await stored()).not.toHaveProperty('proven');
+  });
+
+  test('is refused untouched if running pods depend on the setting', async () => {
+    const before = [await pids(), await stored()];
+    await one.sh(`printf 'apiVersion: kubelet.config.k8s.io/v1beta1\\nkind: KubeletConfiguration\\n' >kubelet.yaml
+      printf 'cpuManagerPolicy: static\\nreservedSystemCPUs: "0"\\n' >>kubelet.yaml`);
+    expect(await one.refusal('skiff up --cluster-domain example.test --max-pods 9')).toContain(
+      'Running pods depend on --cluster-domain. To change that, stop it first',
+    );
+    expect(await one.refusal('skiff up --kubelet-config kubelet.yaml')).toContain("the kubelet's cpuManagerPolicy");
+    expect([await pids(), await stored()]).toEqual(before);
+  });
+
+  test.each([
+    ['server', '--server-flag token-auth-file=missing.csv --max-pods 9', 'missing.csv'],
+    ['agent', '--server-flag enable-admission-plugins= --registry-ca example.test=missing.pem', 'missing.pem'],
+  ])('is undone as a whole if the %s fails', async (_, flags, cause) => {
+    const before = [(await pids()).containers, await stored()];
+    const said = await one.refusal(`skiff up ${flags}`);
+    expect(said).toContain(cause);
+    expect(said).toContain('The new settings were not stored, and Skiff runs as before.');
+    expect([(await pids()).containers, await stored()]).toEqual(before);
+    expect(await one.refusal('kubectl expose pod on-one --port=80 --external-ip=192.0.2.1')).toContain('forbidden');
+    await one.sh('skiff status; kubectl exec on-one-2 -- nslookup kubernetes.default.svc.cluster.local');
+  });
+
+  test.each([
+    ['finishes', '--tls-san api.test --max-pods 60', '60 60'],
+    ['is undone', '--server-flag token-auth-file=missing.csv --max-pods 9', '60 60'],
+  ])('%s after its command was killed with the server stopped', async (_, flags, expected) => {
+    const { server, containers } = await pids();
+    await one.sh(`skiff up ${flags} >/dev/null 2>&1 &
+      while kill -0 ${server} 2>/dev/null; do sleep 0.02; done; kill -9 $!`);
+    await eventually(() => one.sh('test ! -e /run/skiff/upgrade.log'), { withinMs: 240_000 });
+    await one.sh('skiff up; skiff status');
+    await expectMaxPods(expected);
+    expect(await stored()).toMatchObject({
+      serverFlags: ['enable-admission-plugins=DenyServiceExternalIPs', 'tls-san=api.test'],
+      agentFlags: ['max-pods=60'],
+    });
+    expect((await pids()).containers).toBe(containers);
+  });
+
+  test('applies to a joined node too', async () => {
+    const two = await lan.add('two');
+    await two.join(one, 'agent');
+    await two.sh('skiff up --max-pods 20');
+    await expectMaxPods('60 60 20');
+    expect(await two.refusal('skiff up --registry-ca example.test=missing.pem')).toContain('runs as before');
+    expect(await two.sh('skiff up')).toContain('nothing was changed');
+  });
+});
