@@ -1,4 +1,4 @@
-// Writes the API report and the command reference. With --check it writes nothing, and fails if a file is stale.
+// Writes the API report and the references of commands and settings. With --check it writes nothing, and fails if a file is stale.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import packageJson from '../package.json' with { type: 'json' };
@@ -7,6 +7,7 @@ import { cliReference } from './cli-reference.ts';
 import { commandEntries } from './public-api/commands.ts';
 import { exportEntries } from './public-api/exports.ts';
 import { addedTo, formatReport, removedFrom } from './public-api/report.ts';
+import { settingsReference } from './settings-reference.ts';
 
 const root = join(import.meta.dirname, '..');
 const REPORT = 'scripts/public-api/report.txt';
@@ -36,6 +37,7 @@ if (exposed.length > 0) {
 const files = {
   [REPORT]: formatReport(entries, exported.deprecated),
   'docs/reference/cli.md': cliReference(createProgram()),
+  'docs/reference/settings.md': settingsReference(),
 };
 for (const [file, text] of Object.entries(files)) {
   if (read(file) === text) continue;
