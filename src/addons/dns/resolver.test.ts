@@ -196,6 +196,20 @@ describe('coredns-custom', () => {
     expect(await askAll(Object.keys(expected))).toEqual(expected);
   });
 
+  test.each([
+    ['words', inCorp(`hosts {\n${'10.0.0.1 a.corp\n'.repeat(30_000)}}`)],
+    ['rules', Array.from({ length: 1001 }, (_, i) => `z${i}.corp {\nforward . 192.0.2.1\n}\n`).join('')],
+  ])('zones beyond the limit of %s fail, and do not go to the default servers', async (limit, large) => {
+    const { askAll, problems } = await configuredDns(
+      {},
+      { 'a.server': large, 'b.server': 'lab {\nforward . 192.0.2.1\n}', 'c.override': 'forward home 192.0.2.1' },
+    );
+    expect(problems.join()).toContain(`0 ${limit}`);
+    const failing = Object.fromEntries(['a.z1000.corp', 'a.lab', 'a.home'].map((name) => [name, 'SERVFAIL']));
+    const expected = { ...failing, 'other.test': DEFAULT, [SERVICE]: WEB };
+    expect(await askAll(Object.keys(expected))).toEqual(expected);
+  });
+
   test('a faulty edit keeps the last valid version of its key, until the key is removed', async () => {
     const { server, ask } = await configuredDns({});
     let parsed = parseCustom({}, cluster);

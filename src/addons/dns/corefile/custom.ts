@@ -26,6 +26,9 @@ export interface ParsedCustom {
   readonly valid: ReadonlyMap<string, Part & { readonly cost: Cost }>;
 }
 
+/** For the zones beyond the limits, which only fail. A query finds its block by name, so their number costs it nothing. */
+const FAILING_ZONES = { rules: 50_000, words: Number.POSITIVE_INFINITY };
+
 type Cluster = Pick<Environment, 'clusterDomain' | 'serviceIP'>;
 
 /**
@@ -35,6 +38,7 @@ type Cluster = Pick<Environment, 'clusterDomain' | 'serviceIP'>;
 export function parseCustom(files: Environment['files'], cluster: Cluster, previous?: ParsedCustom): ParsedCustom {
   const budget = new RuleBudget();
   const environment = { ...cluster, files, budget, zones: [''] };
+  const forFailing = { ...environment, budget: new RuleBudget(FAILING_ZONES) };
   const valid = new Map<string, Part & { readonly cost: Cost }>();
   const blocks = new Map<string, ServerBlock>();
   const overrides = [noCustomConfig.defaultBlock];
@@ -55,8 +59,22 @@ export function parseCustom(files: Environment['files'], cluster: Cluster, previ
     overrides.push(part.override);
     for (const [zone, block] of part.blocks) if (!blocks.has(zone)) blocks.set(zone, block);
     problems.push(parsed.problems.map((problem) => `${key}, ${problem}`));
+    if (usable || !budget.isExceeded) continue;
+    const unread = zonesNamedIn(key, text, forFailing).filter((zone) => !blocks.has(zone));
+    for (const zone of unread) blocks.set(zone, emptyBlock);
+    if (unread.length > 0) problems.push([`${key} is beyond the limits. ${consequence('key', unread)}`]);
   }
   return { config: { defaultBlock: mergeBlocks(overrides), blocks }, problems: problems.flat(), valid };
+}
+
+function zonesNamedIn(key: string, text: string, environment: Environment): string[] {
+  const { directives } = parseSyntax(text, environment.budget);
+  const headers = key.endsWith('.server')
+    ? directives.filter(({ body }) => body)
+    : directives.map((directive) => ({ ...directive, words: forwardedBy(directive) }));
+  return headers.flatMap((header) =>
+    environment.budget.isExceeded ? [] : parseHeader(header, environment, () => false).zones,
+  );
 }
 
 function parseOverride(text: string, environment: Environment): ParsedKey {

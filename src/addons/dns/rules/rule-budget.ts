@@ -10,19 +10,28 @@ export type Cost = Map<keyof typeof LIMITS, number>;
 /** Bounds the work that a configuration can cause per query. */
 export class RuleBudget {
   readonly #spent: Cost = new Map();
+  readonly #limits: typeof LIMITS;
+
+  constructor(limits: Partial<typeof LIMITS> = {}) {
+    this.#limits = { ...LIMITS, ...limits };
+  }
+
+  get isExceeded(): boolean {
+    return [...this.#spent].some(([what, total]) => total > this.#limits[what]);
+  }
 
   /** Throws beyond the limit. */
   charge(what: keyof typeof LIMITS, amount = 1): void {
     const total = (this.#spent.get(what) ?? 0) + amount;
     this.#spent.set(what, total);
-    if (total > LIMITS[what]) throw new Error(`the ConfigMap may have at most ${LIMITS[what]} ${what}`);
+    if (total > this.#limits[what]) throw new Error(`the ConfigMap may have at most ${this.#limits[what]} ${what}`);
   }
 
   /** Throws for an invalid pattern. */
   compile(pattern: string): LinearRegExp {
     const what = 'instructions in regular expressions';
     this.charge(what, 0);
-    const compiled = compileWithGroups(pattern, LIMITS[what]);
+    const compiled = compileWithGroups(pattern, this.#limits[what]);
     this.charge(what, typeof compiled === 'string' ? FAILED_PATTERN_COST : compiled.size);
     if (typeof compiled === 'string') throw new Error(compiled);
     return compiled;
@@ -37,7 +46,7 @@ export class RuleBudget {
 
   /** Charges `cost` only if all of it fits. */
   tryCharge(cost: Cost): boolean {
-    const fits = [...cost].every(([what, amount]) => (this.#spent.get(what) ?? 0) + amount <= LIMITS[what]);
+    const fits = [...cost].every(([what, amount]) => (this.#spent.get(what) ?? 0) + amount <= this.#limits[what]);
     if (fits) for (const [what, amount] of cost) this.charge(what, amount);
     return fits;
   }
