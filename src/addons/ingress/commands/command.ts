@@ -62,7 +62,7 @@ export function defineIngress(ingress: Command, host: CommandHost): void {
     .addClusterFlags(ingress.command('hand-over'))
     .description("Let another ingress controller serve Skiff's Ingresses on ports 80 and 443")
     .argument('[class]', "The other controller's IngressClass (default: the only one)")
-    .option('--force', 'Hand over despite restrictions that the other controller would ignore')
+    .option('--force', 'Hand over despite annotations that the other controller would ignore')
     .addHelpText('after', HAND_OVER_HELP)
     .action(async (name, flags) => (await import('./hand-over.ts')).handOver(host, name, flags));
 }

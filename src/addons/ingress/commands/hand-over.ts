@@ -75,9 +75,15 @@ export async function handOverTo(
     ...classes.filter((one) => moves(to, one)).flatMap((one) => lostRestrictions(one, undefined)),
     ...moving.flatMap((one) => lostRestrictions(one, like)),
   ];
-  if (lost.length > 0 && !force)
+  const ignored = moving.flatMap((one) => lostFeatures(one, like));
+  const losses = [
+    lost.length > 0 && `The other controller would ignore these restrictions, and admit everyone: ${listed(lost)}.`,
+    ignored.length > 0 &&
+      `The other controller would ignore these annotations, so requests may be routed differently: ${listed(ignored)}.`,
+  ].filter((text) => text !== false);
+  if (losses.length > 0 && !force)
     throw new Error(
-      `The other controller would ignore these restrictions, and admit everyone: ${listed(lost)}. Replace them with its own. With --force it serves the Ingresses without them.`,
+      `${losses.join(' ')} Replace them with its own. With --force it serves the Ingresses without them.`,
     );
   for (const { metadata } of traefikCrds) await shareCrd(client, 'ingress', metadata.name);
   const saved = isOwnClass(target) ? [saveClass(target)] : [];
@@ -141,9 +147,23 @@ function lostRestrictions(object: Ingress | IngressClass, like: Dialect | undefi
     .map((key) => `${key} of ${object.kind} ${keyOf(object)}`);
 }
 
+/** The other annotations of a dialect that the controller does not speak, such as rewrites. */
+function lostFeatures(ingress: Ingress, like: Dialect | undefined): string[] {
+  const { annotations = {} } = ingress.metadata;
+  const foreign = Object.entries(PREFIXES).flatMap(([dialect, prefix]) => (dialect === like ? [] : prefix));
+  return Object.keys(annotations)
+    .filter((key) => foreign.some((prefix) => key.startsWith(prefix)) && !restrictionOf(key, annotations))
+    .map((key) => `${key} of Ingress ${keyOf(ingress)}`);
+}
+
 function cautions(staying: readonly Ingress[], moving: readonly Ingress[] = []): string[] {
   const unnamed = moving.filter(({ spec }) => spec.ingressClassName === undefined);
+  const addresses = new Set(
+    moving.flatMap(({ status }) => status.loadBalancer?.ingress?.flatMap(({ ip }) => ip ?? []) ?? []),
+  );
   return [
+    addresses.size > 0 &&
+      `Caution: the Ingresses were at ${listed([...addresses])}. If the other controller's Service has another address, point their DNS names there.`,
     staying.length > 0 &&
       `Caution: Skiff keeps its ports while it serves Ingresses of its other classes: ${listed(staying.map(keyOf))}.`,
     unnamed.length > 0 &&

@@ -104,14 +104,17 @@ const controllersOf = async (client: Client) =>
   );
 
 test.each(['uninstalling it', 'serve'])("another controller gets Skiff's class and ports, until %s", async (end) => {
-  const { client, enable, isDefault, createClass, create, report } = await start();
+  const { client, enable, isDefault, createClass, create, report, addresses } = await start();
   await enable();
   await expect.poll(isDefault).toBe(true);
   const { spec } = await create('web', { annotations: { 'whitelist-source-range': '10.0.0.0/8' } });
   await report();
   await expect(handOverTo(client, undefined, {})).rejects.toThrow('Install the controller first');
   await createClass();
-  expect(await handOverTo(client, undefined, {})).toContain('k8s.io/ingress-nginx now has the class skiff (1 Ingress)');
+  await expect.poll(() => addresses('web')).toEqual([{ ip: '192.0.2.1' }]);
+  const said = await handOverTo(client, undefined, {});
+  expect(said).toContain('k8s.io/ingress-nginx now has the class skiff (1 Ingress)');
+  expect(said).toContain('the Ingresses were at 192.0.2.1.');
   expect(await controllersOf(client)).toEqual({ nginx: 'k8s.io/ingress-nginx', skiff: 'k8s.io/ingress-nginx' });
   expect(await isDefault()).toBe(true);
   await expect.poll(() => getStatus(client)).toBeUndefined();
@@ -128,10 +131,13 @@ test('a hand-over that would drop a restriction needs --force, and a served clas
   await enable();
   await expect.poll(isDefault).toBe(true);
   await serveClass(client, 'traefik', { allowFrom: '10.0.0.0/8' }, enable);
-  await create('web', { annotations: { 'auth-url': 'http://login.test/' } });
+  await create('web', { annotations: { 'auth-url': 'http://login.test/', 'rewrite-target': '/' } });
   const before = await controllersOf(client);
   await expect(handOverTo(client, 'traefik', {})).rejects.toThrow(
     'skiff.dev/allowlist-source-range of IngressClass traefik, nginx.ingress.kubernetes.io/auth-url of Ingress default/web',
+  );
+  await expect(handOverTo(client, 'traefik', {})).rejects.toThrow(
+    'routed differently: nginx.ingress.kubernetes.io/rewrite-target of Ingress default/web.',
   );
   expect(await controllersOf(client)).toEqual(before);
   await handOverTo(client, 'traefik', { force: true });
