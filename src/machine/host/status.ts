@@ -39,7 +39,7 @@ import { checkClock } from './checks/clock-checks.ts';
 import { checkDisks } from './checks/disk-checks.ts';
 import { checkFirewall } from './checks/firewall-check.ts';
 import { checkMemory } from './checks/memory-check.ts';
-import { checkMountPropagation } from './checks/mount-checks.ts';
+import { checkHiddenHostDirs, checkMountPropagation } from './checks/mount-checks.ts';
 import { checkNetwork } from './checks/network-checks.ts';
 import { checkStoreSpace } from './checks/store-check.ts';
 import { checkUpgrade } from './checks/upgrade-check.ts';
@@ -47,6 +47,7 @@ import { checkEncryption } from './checks/wireguard-checks.ts';
 import { checkWorkers } from './checks/worker-checks.ts';
 import { checkUserKubeconfigs } from './kubeconfig/kubeconfig-expiry.ts';
 import { failureMessage, recentLines } from './logs/log-reader.ts';
+import { privateDirsOf } from './node-paths/node-mounts.ts';
 import { workersOf } from './nodes/topology.ts';
 import { checkRegistry } from './registry/check.ts';
 import { externalRuntimeSocket } from './teardown/external-runtime.ts';
@@ -96,6 +97,8 @@ export async function status(dataDir: string, checkWorkloads: WorkloadCheck): Pr
     ]);
   const nodeChecks =
     states.agent.mode === 'stopped' ? [] : [checkRuntime(installation), checkNetwork(paths), checkMountPropagation()];
+  const workers = workersOf(paths, installation.settings);
+  const withOwnDirs = [...(paths.clusterId === '' ? [] : [{ ...nodeIdentity(installation), paths }]), ...workers];
   const checks = await Promise.all([
     checkUpgrade(paths),
     components.map((component) => checkComponent(installation, component, states[component])),
@@ -103,7 +106,8 @@ export async function status(dataDir: string, checkWorkloads: WorkloadCheck): Pr
     checkApi(installation, checkWorkloads),
     ...nodeChecks,
     checkFirewall(paths),
-    checkWorkers(paths, workersOf(paths, installation.settings)),
+    checkWorkers(paths, workers),
+    withOwnDirs.flatMap((node) => checkHiddenHostDirs(node.name, privateDirsOf(node.paths).hidingHosts())),
     states.server.pid === undefined ? [] : checkState(paths, states.server.pid),
     states.server.pid === undefined ? [] : checkManifests(paths.manifestsReport),
     states.server.pid === undefined ? [] : checkQuarantine(paths.quarantine),

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
+import type { StoredFlags } from '../data-dir/settings.ts';
 import { changedSettings, mustRestart, needsStop } from './changes.ts';
 
-const outcome = (before, after) => {
+const outcome = (before: StoredFlags, after: StoredFlags) => {
   const changed = changedSettings(before, after);
   if (changed.some(needsStop)) return 'stop';
   return (['server', 'agent'] as const).filter((component) => mustRestart(component, changed)).join();

@@ -17,3 +17,14 @@ export async function checkMountPropagation(mayShare = isInContainer()): Promise
     },
   ];
 }
+
+/** Warns where a node's own directory in /var/lib hides one that the host got later. */
+export function checkHiddenHostDirs(node: string, hiding: Readonly<Record<string, string>>): CheckResult[] {
+  return Object.entries(hiding).map(([path, own]) => ({
+    name: 'host paths',
+    healthy: true,
+    message: `pods on ${node} get ${own} as ${path}, not the host's directory`,
+    warning:
+      "To give them the host's, stop the node, move any files from there to the host's directory, and start it again.",
+  }));
+}

@@ -63,8 +63,11 @@ export class HostPaths implements NodePaths {
   async locateSubPath(written: string, subPath: string) {
     const [volume, path] = [normalized(written), normalized(join(written, subPath))];
     if (!this.#leadsToOwnPath(volume)) return undefined;
+    const { paths, privateDirs } = this.#options;
     await this.#provide(path);
-    return this.#inOwnDir(path) ?? this.#options.privateDirs?.locate(path);
+    const own = this.#inOwnDir(path);
+    if (!own && !privateDirs && paths.clusterId === '') recordCreation(path);
+    return own ?? privateDirs?.locate(path);
   }
 
   companions(written: string, readOnly: boolean): CompanionMount[] {

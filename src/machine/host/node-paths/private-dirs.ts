@@ -96,6 +96,7 @@ export class PrivateDirs {
       const [entry, link] = [join(VAR_LIB, name), this.#ownPath(join(VAR_LIB, name))];
       if (isHostLink(link) && !this.#isShared(entry)) rmSync(link);
     }
+    for (const dir of Object.values(this.hidingHosts())) if (!hasFiles(dir)) removeEmptyTree(dir);
     makeDirectorySync(dirname(this.#ownPath(VAR_LIB)), 0o700);
     for (const dir of Object.values(this.own)) makeDirectorySync(dir, 0o755);
     this.linkBelow('/');
@@ -144,6 +145,11 @@ export class PrivateDirs {
   stored(): Record<string, string> {
     const dirs = subdirectories(this.#ownPath(VAR_LIB)).map((dir) => [join(VAR_LIB, basename(dir)), dir] as const);
     return Object.fromEntries(dirs.filter(([path]) => ![...NEVER_LINKED, ...this.mountPoints].includes(path)));
+  }
+
+  /** Those of `stored` that the host has got since, as when a disk was mounted there. */
+  hidingHosts(): Record<string, string> {
+    return Object.fromEntries(Object.entries(this.stored()).filter(([path]) => this.#isShared(path)));
   }
 
   #ownPath(path: string): string {
