@@ -1,5 +1,9 @@
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { handOverFlags } from './foreign-network.ts';
+import { scratchDir } from '../../data-dir/files.testing.ts';
+import { clusterPaths } from '../../data-dir/paths.ts';
+import { foreignNetworkProblem, handOverFlags } from './foreign-network.ts';
 
 test.each([
   [[], '--disable pod-network,network-policy'],
@@ -10,4 +14,14 @@ test.each([
   ],
 ])('a cluster with the flags %j hands its pod network over with %s', (stored, flags) => {
   expect(handOverFlags(stored)).toBe(flags);
+});
+
+test('the way back from another pod network is one command, which removes its interfaces before pods can start', () => {
+  const paths = clusterPaths(scratchDir());
+  const file = join(paths.cniConfDir, '10-flannel.conflist');
+  mkdirSync(paths.cniConfDir, { recursive: true });
+  writeFileSync(file, '{"name": "cbr0", "plugins": [{"type": "flannel"}]}');
+  expect(foreignNetworkProblem(paths, () => ['lo', 'eth0', 'flannel.1', 'cni0'])?.remedy).toContain(
+    `run "ip link delete flannel.1 && ip link delete cni0 && mv '${file}' '${file}.off'" on that node, unless`,
+  );
 });

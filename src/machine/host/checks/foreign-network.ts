@@ -2,6 +2,7 @@ import { basename, dirname } from 'node:path';
 import type { HostState } from '../../../node/dataplane/host-state.ts';
 import { kernelNames } from '../../../node/dataplane/names.ts';
 import { findForeignCniConfig, isOtherPodNetworkLink, leasesDir } from '../../../node/network/exports.ts';
+import { readIfPresent } from '../../data-dir/files.ts';
 import { commandFor, shellQuote } from '../../data-dir/invocation.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
 import { flagName, readSettings } from '../../data-dir/settings.ts';
@@ -31,7 +32,10 @@ const clusterOf = ({ dataDir }: Pick<ClusterPaths, 'dataDir'>) => ({
 });
 
 /** Why this node must not give new pods addresses, if another pod network has been installed over Skiff's. */
-export function foreignNetworkProblem(paths: ClusterPaths): { message: string; remedy: string } | undefined {
+export function foreignNetworkProblem(
+  paths: ClusterPaths,
+  links = linkNames,
+): { message: string; remedy: string } | undefined {
   const own = { name: kernelNames(paths.clusterId).table, leasesDir: leasesDir(paths.cniStateDir) };
   const file = findForeignCniConfig(paths.cniConfDir, own);
   if (file === undefined) return undefined;
@@ -42,19 +46,30 @@ export function foreignNetworkProblem(paths: ClusterPaths): { message: string; r
   const handOver = settings
     ? `run ${restart(` ${flags}`)}`
     : `start the servers with ${flags}, then run ${restart('')} here`;
+  const deletions = linkDeletions(paths, links());
+  const keep = [...deletions, `mv ${shellQuote(file)} ${shellQuote(`${file}.off`)}`].join(' && ');
+  const caution = deletions.length > 0 ? ', unless another cluster there uses those interfaces' : '';
   return {
     message: `another pod network's CNI configuration, ${file}, takes precedence over Skiff's and could repeat addresses, so no pod gets one`,
-    remedy: `To hand over to it, which restarts all pods and keeps their volumes, ${handOver}. To keep Skiff's, uninstall the other and run "mv ${shellQuote(file)} ${shellQuote(`${file}.off`)}" on that node.`,
+    remedy: `To hand over to it, which restarts all pods and keeps their volumes, ${handOver}. To keep Skiff's, uninstall the other and run "${keep}" on that node${caution}.`,
   };
+}
+
+/** Of this process's network namespace, which /sys does not follow. */
+const linkNames = (): string[] => readIfPresent('/proc/self/net/dev')?.match(/[^\s:]+(?=:)/g) ?? [];
+
+function linkDeletions(paths: ClusterPaths, names: readonly string[]): string[] {
+  const onNode = isWorkerDir(paths.dataDir)
+    ? `${commandFor(clusterOf(paths), `node exec ${basename(paths.dataDir)}`)} -- `
+    : '';
+  return names.filter(isOtherPodNetworkLink).map((name) => `${onNode}ip link delete ${name}`);
 }
 
 /** The remedy for routes that another pod network has left on this node. */
 export function leftoverLinksRemedy(paths: ClusterPaths, { links }: HostState): string {
-  const onNode = isWorkerDir(paths.dataDir)
-    ? `${commandFor(clusterOf(paths), `node exec ${basename(paths.dataDir)}`)} -- `
-    : '';
-  const commands = links
-    .filter(({ name }) => isOtherPodNetworkLink(name))
-    .map(({ name }) => `${onNode}ip link delete ${name}`);
+  const commands = linkDeletions(
+    paths,
+    links.map(({ name }) => name),
+  );
   return `That interface is another pod network's. Once that is uninstalled, and no other cluster on this machine uses it, run "${commands.join(' && ')}".`;
 }
