@@ -69,15 +69,19 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('a change of settings', { t
   });
 
   test.each([
-    ['finishes', '--tls-san api.test --max-pods 60', '60 60'],
-    ['is undone', '--server-flag token-auth-file=missing.csv --max-pods 9', '60 60'],
-  ])('%s after its command was killed with the server stopped', async (_, flags, expected) => {
+    ['finishes', '--tls-san api.test --max-pods 60', 'test ! -e /run/skiff/upgrade.log'],
+    [
+      'is undone',
+      '--server-flag token-auth-file=missing.csv --max-pods 9',
+      'grep "runs as before" /run/skiff/upgrade.log',
+    ],
+  ])('%s after its command was killed with the server stopped', async (_, flags, hasEnded) => {
     const { server, containers } = await pids();
     await one.sh(`skiff up ${flags} >/dev/null 2>&1 &
       while kill -0 ${server} 2>/dev/null; do sleep 0.02; done; kill -9 $!`);
-    await eventually(() => one.sh('test ! -e /run/skiff/upgrade.log'), { withinMs: 240_000 });
-    await one.sh('skiff up; skiff status');
-    await expectMaxPods(expected);
+    await eventually(() => one.sh(hasEnded), { withinMs: 240_000 });
+    await expectMaxPods('60 60');
+    expect(await one.sh('skiff up; skiff status')).toContain('nothing was changed');
     expect(await stored()).toMatchObject({
       serverFlags: ['enable-admission-plugins=DenyServiceExternalIPs', 'tls-san=api.test'],
       agentFlags: ['max-pods=60'],

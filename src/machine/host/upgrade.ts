@@ -12,6 +12,7 @@ import { type Installation, launchOf } from '../supervisor/installation.ts';
 import { writeLaunch } from '../supervisor/launch-record.ts';
 import { hasUnit } from '../supervisor/systemd.ts';
 import { dataPathFailure, waitForDataPath } from './data-path.ts';
+import { isAttached } from './nodes/network.ts';
 import { workersOf } from './nodes/topology.ts';
 import { StartError } from './readiness.ts';
 import { Restarts } from './restarts.ts';
@@ -58,8 +59,11 @@ export async function startOrUpgrade(
   const outdated = processes.filter(({ isOutdated }) => isOutdated);
   const moves = (one: SkiffProcess) =>
     options.moveToSystemd && one.mode !== 'systemd' && isSystemdRunning() && hasUnit(one.paths, one.component);
-  const running = processes.filter(
-    (one) => one.mode !== 'stopped' && (one.isOutdated || one.isReconfigured || moves(one)),
+  // As after a killed command. Such a process needs the way back as much as a running one.
+  const isBetweenStarts = ({ isReconfigured, isOutdated, last, worker }: SkiffProcess) =>
+    isReconfigured && !isOutdated && last && !installation.wasDown && (!worker || isAttached(worker));
+  const running = processes.filter((one) =>
+    one.mode === 'stopped' ? isBetweenStarts(one) : one.isOutdated || one.isReconfigured || moves(one),
   );
   const from = [...new Set(outdated.map(({ build }) => build))].join(' and ');
   const backup = outdated.length > 0 ? await prepare(installation, processes, from, options) : undefined;
@@ -159,7 +163,7 @@ async function restart(
   const { paths } = attempt.installation;
   const server = all.find(({ component }) => component === 'server');
   const agents = running.filter(({ component }) => component === 'agent');
-  if (server?.mode === 'stopped') await start(['server'], attempt.progress);
+  if (server?.mode === 'stopped' && !running.includes(server)) await start(['server'], attempt.progress);
   // A fault from before must not undo an upgrade, which may be its cure.
   const hadDataPath = agents.some(({ worker }) => !worker) && !(await dataPathFailure(paths));
   const restarts = new Restarts(attempt.installation, attempt.progress);
