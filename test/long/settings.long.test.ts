@@ -1,5 +1,5 @@
 // `skiff up` with changed flags on running machines.
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { eventually } from '../support/eventually.ts';
 import { Lan, type Machine } from '../support/hosts/machines.ts';
 import { whyNoContainers, whyNoKubectl } from '../support/hosts/requirements.ts';
@@ -28,6 +28,10 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('a change of settings', { t
       done
       kubectl wait --for=condition=Ready pod --all --timeout=120s`);
   }, 600_000);
+  afterEach(async ({ task }) => {
+    if (task.result?.state === 'fail')
+      console.log((await one.attempt('cat /run/skiff/upgrade.log')).stdout, one.logs());
+  });
   afterAll(() => lan?.[Symbol.asyncDispose]());
 
   test('restarts only the processes that it concerns', async () => {
