@@ -16,6 +16,8 @@ describe('skiff up --server-flag', () => {
   it('makes file paths absolute', () => {
     expect(parseServerFlag('--token-auth-file=x')).toBe(`token-auth-file=${process.cwd()}/x`);
     expect(parseServerFlag('token-auth-file=')).toBe('token-auth-file=');
+    const at = (name: string) => `${process.cwd()}/${name}`;
+    expect(parseServerFlag('tls-sni-cert-key=c,k:a.test')).toBe(`tls-sni-cert-key=${at('c')},${at('k')}:a.test`);
     expect(parseServerFlag('api-audiences=a,b')).toBe('api-audiences=a,b');
   });
 

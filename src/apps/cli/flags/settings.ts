@@ -15,7 +15,7 @@ export function optionOf(setting: Setting): Option {
   const option = new Option(usageOf(setting), helpOf(setting));
   const { parse, isRepeatable, isClearable, choices } = type;
   if (heading) option.helpGroup(heading);
-  if (option.optional) option.preset('true');
+  if (type.json === 'boolean' && parse) option.preset('true');
   if (choices) option.choices(choices);
   if (parse)
     option.argParser<unknown>((text, before = []) => {

@@ -1,5 +1,5 @@
 import { section } from '../model/setting.ts';
-import { boolean, duration, file, list, text } from '../model/types.ts';
+import { duration, file, keyPair, list, repeated, text } from '../model/types.ts';
 
 export const servingSettings = section('Serving:', 'cluster', {
   'tls-cert-file': {
@@ -10,7 +10,7 @@ export const servingSettings = section('Serving:', 'cluster', {
   },
   'tls-private-key-file': { type: file, help: 'Private key of --tls-cert-file', scope: 'server', isSecret: true },
   'tls-sni-cert-key': {
-    type: boolean,
+    type: repeated(keyPair),
     value: 'cert,key[:names]',
     help: 'Certificate and key to serve for the given SNI names',
     scope: 'server',
