@@ -1,9 +1,9 @@
 import type { Pod } from '../../kube/api/core/v1.gen.ts';
+import { annotationOf, DIRECTIONS, invalidRates, isAnnotated, parseRate } from '../../kube/api/helpers/bandwidth.ts';
 import { isPodTerminal } from '../../kube/api/helpers/pod-status.ts';
 import type { Informer } from '../../kube/client/informer.ts';
 import type { EventRecorder } from '../../kube/client/recorder.ts';
 import { SyncLoop } from '../../kube/client/sync-loop.ts';
-import { QuantityError, quantityUnits } from '../../kube/schema/scalars/quantity.ts';
 import type { Clock } from '../../lib/async/clock.ts';
 import { messageOf } from '../../lib/errors/message-of.ts';
 import type { Logger } from '../../lib/log.ts';
@@ -13,28 +13,10 @@ import type { KernelNames } from '../dataplane/names.ts';
 import { runBatch } from './batch.ts';
 import { type Bandwidth, planShaping, readQdiscs, shapingLinks } from './shaping.ts';
 
-const DIRECTIONS = ['ingress', 'egress'] as const;
-const annotationOf = (pod: Pod | undefined, direction: string) =>
-  pod?.metadata.annotations?.[`kubernetes.io/${direction}-bandwidth`];
-const isAnnotated = (pod: Pod | undefined): boolean => DIRECTIONS.some((one) => annotationOf(pod, one) !== undefined);
-
-/** Bits per second, in the range that Kubernetes accepts; undefined for any other text. */
-function parseRate(text: string | undefined): number | undefined {
-  try {
-    const rate = quantityUnits(text);
-    return rate >= 1e3 && rate <= 1e15 ? rate : undefined;
-  } catch (error) {
-    if (error instanceof QuantityError) return undefined;
-    throw error;
-  }
-}
-
 /** Why a pod's bandwidth annotations have no effect. */
 function bandwidthProblems(pod: Pod): string[] {
   if (pod.spec.hostNetwork && isAnnotated(pod)) return ['Bandwidth annotations do not apply to hostNetwork pods'];
-  return DIRECTIONS.filter((one) => annotationOf(pod, one) !== undefined && !parseRate(annotationOf(pod, one))).map(
-    (one) => `kubernetes.io/${one}-bandwidth must be a quantity from 1k to 1P bits per second, such as "10M"`,
-  );
+  return invalidRates(pod);
 }
 
 export interface BandwidthOptions {

@@ -1,8 +1,15 @@
+import { invalidRates } from '../../../src/kube/api/helpers/bandwidth.ts';
 import { allContainers, isSidecar } from '../../../src/kube/api/helpers/pod-containers.ts';
 import { either, equalAfter, has, type KnownDifference, listOf, only } from './rules.ts';
 
 /** Faults of Kubernetes that Skiff does not copy. */
 export const faultsOfThePeer: readonly KnownDifference[] = [
+  {
+    reason: 'With an invalid bandwidth annotation, Kubernetes creates a sandbox that containerd cannot remove',
+    diverges: true,
+    matches: (_, { pod, skiff }) =>
+      invalidRates(pod).length > 0 && !pod.spec.hostNetwork && !has(skiff, /^RunPodSandbox/),
+  },
   {
     reason: 'Kubernetes limits a pod with an unlimited init container, if a sidecar before it has a limit',
     matches: ({ fact, peer, skiff }, context) => {

@@ -29,7 +29,7 @@ import type { CpuPlacement, NodeMemory } from './container-resources.ts';
 import { deferredCommand, IDLE_PROGRAM, writeIdleProgram } from './deferred-command.ts';
 import { dnsWarnings } from './dns.ts';
 import { mayEnterFirstProcess, withoutPidfdOfHostInit } from './first-process.ts';
-import { createUnlessRefused } from './guarded-sandbox.ts';
+import { createUnlessRefused, sandboxRefusal } from './guarded-sandbox.ts';
 import { hookEvent, runHook } from './hooks.ts';
 import { writeHostsFile } from './hosts-file.ts';
 import type { PodIsolation } from './isolation.ts';
@@ -110,7 +110,7 @@ export class Executor {
       await recordResolvConf(join(podsDir, podUid(pod)), config.dnsConfig);
       const marked = { ...config.annotations, ...(handler && { [annotations.runtimeHandler]: handler }) };
       await this.#options.ensureSandboxImage?.();
-      const refusal = () => (pod.spec.hostNetwork ? undefined : this.#options.podNetworkRefusal?.());
+      const refusal = () => sandboxRefusal(pod, this.#options.podNetworkRefusal);
       return await createUnlessRefused(cri, refusal, () =>
         cri.runPodSandbox({ ...config, annotations: marked }, handler),
       );

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { createUnlessRefused } from './guarded-sandbox.ts';
+import type { Pod } from '../../../kube/api/core/v1.gen.ts';
+import { createUnlessRefused, sandboxRefusal } from './guarded-sandbox.ts';
 
 test.each([
   ['never', [], 'sandbox', ['create']],
@@ -17,4 +18,14 @@ test.each([
   };
   const outcome = await createUnlessRefused(cri, () => refusals.shift(), create).catch((error) => error.message);
   expect([outcome, calls]).toEqual([result, expected]);
+});
+
+test.each([
+  ['10M', false, undefined],
+  ['10 Mbit', false, 'kubernetes.io/egress-bandwidth must be a quantity from 1k to 1P bits per second, such as "10M"'],
+  ['10', false, 'kubernetes.io/egress-bandwidth must be a quantity from 1k to 1P bits per second, such as "10M"'],
+  ['10', true, undefined],
+])('a pod with the egress bandwidth %s and hostNetwork %s', (rate, hostNetwork, refusal) => {
+  const pod = { metadata: { annotations: { 'kubernetes.io/egress-bandwidth': rate } }, spec: { hostNetwork } };
+  expect(sandboxRefusal(pod as Pod)).toBe(refusal);
 });
