@@ -428,6 +428,16 @@ const scenarios: Record<string, () => Promise<void>> = {
     ]);
   },
 
+  'a container that exits with 0 when it is stopped for a new sandbox does not complete its pod': async () => {
+    await run('job', { restartPolicy: 'OnFailure', containers: [shell('trap "exit 0" TERM; sleep 1000 & wait')] });
+    const { podIP = '' } = (await podWith('job', isReady, 'readiness')).status;
+    kubelet.podLinkLost(podIP);
+    const isDecided = (p: Pod) => p.status.phase !== 'Running' || (isReady(p) && p.status.podIP !== podIP);
+    assert.equal((await podWith('job', isDecided, 'a new sandbox')).status.phase, 'Running');
+    await api.delete('default', 'job');
+    await gone('job');
+  },
+
   'a new agent takes over what runs, and restarts nothing': async () => {
     await run('stays', { containers: [shell('sleep 1000')] });
     const before = await podWith('stays', isReady, 'readiness');

@@ -32,7 +32,7 @@ export const deliberate: readonly KnownDifference[] = [
       'A request has no Referer after a redirect, and that of a hook asks for neither compression nor an open connection',
     matches: namedAlike(
       /^inside \S+ served /,
-      /\|Referer: [^|]*|\|(Accept-Encoding: gzip|Connection: close)(?=.*kube-lifecycle)|\|(Accept-Encoding: gzip|Connection: close)(?!.*User-Agent)/g,
+      /\|Referer: [^|]*|\|(Accept-Encoding: gzip|Connection: close)(?=.*kube-lifecycle)|\|(Accept-Encoding: gzip|Connection: close)(?!.*User-Agent: kube-probe)/g,
     ),
   },
   {

@@ -5,6 +5,12 @@ import { either, equalAfter, has, type KnownDifference, listOf, only } from './r
 /** Faults of Kubernetes that Skiff does not copy. */
 export const faultsOfThePeer: readonly KnownDifference[] = [
   {
+    reason: 'Kubernetes cannot start a container whose CPU limit is beyond the largest quota of the kernel',
+    diverges: true,
+    matches: (_, { peer }) =>
+      has(peer, /cpu\.cfs_quota_us.{0,2}: invalid argument/i) && has(peer, /\.cpuQuota="?\d{14}/),
+  },
+  {
     reason: 'With an invalid bandwidth annotation, Kubernetes creates a sandbox that containerd cannot remove',
     diverges: true,
     matches: (_, { pod, skiff }) =>
@@ -85,8 +91,14 @@ export const faultsOfThePeer: readonly KnownDifference[] = [
   },
   {
     reason: "Kubernetes hides a volume's items that lie below another container's mount point",
-    matches: ({ fact, peer, skiff = '' }) =>
-      /^inside \S+ file /.test(fact) && peer === undefined && /^l.* -> '(\.\.\/)+\.\.data\//.test(skiff),
+    matches: ({ fact, peer, skiff = '' }, { pod }) => {
+      if (!/^inside \S+ file /.test(fact)) return false;
+      if (peer === undefined) return /^l.* -> '(\.\.\/)+\.\.data\//.test(skiff);
+      // The mount point itself stands where the link to the item's directory belongs.
+      const name = /^l.* -> '\.\.data\/([^/]+)'$/.exec(skiff)?.[1];
+      const mounts = allContainers(pod).flatMap(({ volumeMounts = [] }) => volumeMounts);
+      return peer.startsWith('d') && mounts.some(({ mountPath }) => mountPath.endsWith(`/${name}`));
+    },
   },
   {
     reason: 'Kubernetes tries to read a directory that is mounted at the path of the termination message',

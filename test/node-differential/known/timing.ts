@@ -57,7 +57,7 @@ export const timing: readonly KnownDifference[] = [
     matches: ({ fact, peer = '', skiff = '' }) =>
       fact.endsWith('erminated.message') &&
       `${peer}${skiff}`.includes('request <>') &&
-      peer.endsWith('exiting\n') === skiff.endsWith('exiting\n'),
+      /exiting\n(request <>.*\n)*$/.test(peer) === /exiting\n(request <>.*\n)*$/.test(skiff),
   },
   {
     reason: 'Kubernetes may report the end of a resize only at its next periodic sync',

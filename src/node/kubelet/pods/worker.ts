@@ -291,8 +291,10 @@ export class PodWorker {
     const sandbox = await this.#sandbox(pod, actions);
     if (typeof sandbox === 'number') return this.#untilDeadline(pod, sandbox);
     if (actions.createSandbox) {
+      const hasKilled = current !== runtime;
       current = await cache.refresh(this.#uid);
-      this.#report(pod, current);
+      // A container that was just stopped for the new sandbox may have exited with 0, which must not complete the pod.
+      if (!hasKilled) this.#report(pod, current);
     }
     const waits: number[] = [];
     for (const container of actions.start) {
