@@ -4,6 +4,15 @@ import { either, equalAfter, has, type KnownDifference, namedAlike, only } from 
 /** Those that a user can observe are also in docs/differences.md. */
 export const deliberate: readonly KnownDifference[] = [
   {
+    reason: 'A critical pod for which no preemption makes room is rejected for the resource that it lacks',
+    diverges: true,
+    matches: ({ fact, peer, skiff = '' }, context) =>
+      fact === 'status.reason' &&
+      peer === 'UnexpectedAdmissionError' &&
+      skiff.startsWith('OutOf') &&
+      has(context.peer, /no set of running pods found to reclaim/),
+  },
+  {
     reason: 'Some errors are worded differently, or add a remedy',
     matches: either(
       namedAlike(/^event Warning Failed /, /stat \S+ no such file or directory$|failed to create subPath directory .*/),

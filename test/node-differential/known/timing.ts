@@ -5,6 +5,18 @@ import { has, type KnownDifference } from './rules.ts';
 /** What depends on the moment of the snapshot or on the machine, with either kubelet. */
 export const timing: readonly KnownDifference[] = [
   {
+    reason: 'A start that keeps failing has been retried since the last step, or not yet',
+    matches: ({ fact, peer, skiff }, context) => {
+      if (context.steps.length === 0) return false;
+      if (/^RunPodSandbox \S+\.annotations\.changed$/.test(fact))
+        return ![context.peer, context.skiff].some((facts) => has(facts, /^CreateContainer/));
+      const isOfKey = (text = '') => text.startsWith("couldn't find key");
+      const isOfObject = (text = '') => text.endsWith('" not found');
+      const isOneAhead = (isOfKey(peer) && isOfObject(skiff)) || (isOfKey(skiff) && isOfObject(peer));
+      return fact.endsWith('.state.waiting.message') && isOneAhead;
+    },
+  },
+  {
     reason: 'A hook, or the wait for other containers, takes more or less of the grace period',
     matches: ({ fact, peer, skiff }, { pod }) => {
       const container = allContainers(pod).find(({ name }) => fact.startsWith(`StopContainer ${name}#`));
