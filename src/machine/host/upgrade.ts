@@ -148,7 +148,7 @@ async function prepare(cluster: Installation, all: readonly SkiffProcess[], from
 }
 
 interface Attempt {
-  readonly installation: Installation;
+  readonly installation: Prepared;
   readonly progress: Progress;
   readonly backup: string | undefined;
   readonly startedAt: number;

@@ -39,7 +39,7 @@ export function flagsToProve(
   stored: ClusterSettings | undefined,
   next: StoredFlags,
 ): StoredFlags | undefined {
-  if (!stored) return changedSettings({}, next).length > 0 ? {} : undefined;
+  if (!stored) return undefined;
   const hasStarted = (component: Component) =>
     readLastStart(dataDir, component)?.args.join() === componentArgs(stored, component).join();
   const proven = hasStarted('server') && hasStarted('agent') ? undefined : readProvenFlags(dataDir);
@@ -76,12 +76,21 @@ export function confirmFlags({ paths: { dataDir }, settings }: Installation): vo
 }
 
 /** Stores the proven flags of `components` again, so that the next start does not fail too. Returns whether any differed. */
-export async function undoFlags({ paths, settings }: Installation, components: readonly Component[]): Promise<boolean> {
-  const [stored, proven] = settings ? [readSettings(paths.dataDir), readProvenFlags(paths.dataDir)] : [];
-  if (!stored || !proven) return false;
-  const flagsOf = (component: Component) => (components.includes(component) ? proven : stored)[`${component}Flags`];
+export async function undoFlags(
+  { paths, settings, previous }: Installation & { readonly previous: StoredFlags | undefined },
+  components: readonly Component[],
+): Promise<boolean> {
+  const stored = settings && readSettings(paths.dataDir);
+  const proven = stored && readProvenFlags(paths.dataDir);
+  // A new cluster has no proven flags. It only forgets those that failed.
+  const earlier = proven ?? (previous ? undefined : {});
+  if (!stored || !earlier) return false;
+  const flagsOf = (component: Component) => {
+    const from: StoredFlags = components.includes(component) ? earlier : stored;
+    return from[`${component}Flags`];
+  };
   const restored = { ...stored, serverFlags: flagsOf('server'), agentFlags: flagsOf('agent') };
-  storeSettings(paths.dataDir, restored, changedSettings(proven, restored).length > 0 ? proven : undefined);
+  storeSettings(paths.dataDir, restored, proven && changedSettings(proven, restored).length > 0 ? proven : undefined);
   for (const component of components)
     if (hasUnit(paths, component))
       await writeUnit(paths, component, { args: componentArgs(restored, component), cwd: '/' });
