@@ -2,10 +2,14 @@
 import { QuantityError, quantityUnits } from '../../schema/scalars/quantity.ts';
 import type { Pod } from '../core/v1.gen.ts';
 
+export interface AnnotatedPod {
+  readonly metadata: Pick<Pod['metadata'], 'annotations'>;
+}
+
 export const DIRECTIONS = ['ingress', 'egress'] as const;
-export const annotationOf = (pod: Pod | undefined, direction: string) =>
+export const annotationOf = (pod: AnnotatedPod | undefined, direction: string) =>
   pod?.metadata.annotations?.[`kubernetes.io/${direction}-bandwidth`];
-export const isAnnotated = (pod: Pod | undefined): boolean =>
+export const isAnnotated = (pod: AnnotatedPod | undefined): boolean =>
   DIRECTIONS.some((one) => annotationOf(pod, one) !== undefined);
 
 /** Bits per second, in the range that Kubernetes accepts; undefined for any other text. */
@@ -19,7 +23,7 @@ export function parseRate(text: string | undefined): number | undefined {
   }
 }
 
-export const invalidRates = (pod: Pod): string[] =>
+export const invalidRates = (pod: AnnotatedPod): string[] =>
   DIRECTIONS.filter((one) => annotationOf(pod, one) !== undefined && !parseRate(annotationOf(pod, one))).map(
     (one) => `kubernetes.io/${one}-bandwidth must be a quantity from 1k to 1P bits per second, such as "10M"`,
   );

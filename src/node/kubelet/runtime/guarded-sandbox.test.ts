@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import type { Pod } from '../../../kube/api/core/v1.gen.ts';
 import { createUnlessRefused, sandboxRefusal } from './guarded-sandbox.ts';
 
 test.each([
@@ -27,5 +26,5 @@ test.each([
   ['10', true, undefined],
 ])('a pod with the egress bandwidth %s and hostNetwork %s', (rate, hostNetwork, refusal) => {
   const pod = { metadata: { annotations: { 'kubernetes.io/egress-bandwidth': rate } }, spec: { hostNetwork } };
-  expect(sandboxRefusal(pod as Pod)).toBe(refusal);
+  expect(sandboxRefusal(pod)).toBe(refusal);
 });

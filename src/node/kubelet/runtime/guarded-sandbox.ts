@@ -1,10 +1,12 @@
 import type { Pod } from '../../../kube/api/core/v1.gen.ts';
-import { invalidRates } from '../../../kube/api/helpers/bandwidth.ts';
+import { type AnnotatedPod, invalidRates } from '../../../kube/api/helpers/bandwidth.ts';
 import type { CriClient } from '../../container-runtime/cri/client.ts';
 
 /** Why the pod may not get a network now. With an invalid rate, containerd would leave a sandbox that it cannot remove. */
-export const sandboxRefusal = (pod: Pod, ofNode?: () => string | undefined): string | undefined =>
-  pod.spec.hostNetwork ? undefined : (invalidRates(pod)[0] ?? ofNode?.());
+export const sandboxRefusal = (
+  pod: AnnotatedPod & { readonly spec: Pick<Pod['spec'], 'hostNetwork'> },
+  ofNode?: () => string | undefined,
+): string | undefined => (pod.spec.hostNetwork ? undefined : (invalidRates(pod)[0] ?? ofNode?.()));
 
 /** Creates a sandbox unless `refusal` names a reason, which is then thrown. */
 export async function createUnlessRefused(
