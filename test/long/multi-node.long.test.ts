@@ -53,7 +53,7 @@ describe.skipIf(reason !== undefined)('nodes and clusters on one host', () => {
     expect(await host.refusal('skiff node stop host')).toContain('is the first node');
     expect(await host.refusal('skiff node remove gpu typo')).toContain('The nodes are: host, host-2, gpu.');
     expect(await host.refusal('skiff node add gpu')).toContain('exists already');
-    expect(await host.refusal('skiff up --nodes 2')).toContain('skiff node remove');
+    expect(await host.refusal('skiff up --nodes 2')).toContain('skiff help node remove');
     expect(await host.refusal('skiff down --data-dir /var/lib/skiff/nodes/gpu')).toContain('belongs to a node');
     await host.sh('skiff node remove gpu');
     expect(await host.sh('kubectl get nodes -o name; ls /var/lib/skiff/nodes')).toBe('node/host\nnode/host-2\nhost-2');
