@@ -11,9 +11,9 @@ const isAsked = ({ asked: { serverFlags = [] }, installation: { paths } }: Run) 
 /** For a server that is about to start. */
 export const requestEncryption: Step = {
   isNeeded: isAsked,
-  apply({ installation: { paths }, cleanUp }) {
+  apply({ installation: { paths }, cleanUps }) {
     requestEnable(paths.certificates);
-    cleanUp.defer(() => clearEnableRequest(paths.certificates));
+    cleanUps.push(() => clearEnableRequest(paths.certificates));
   },
 };
 

@@ -10,8 +10,8 @@ export interface Run {
   readonly asked: RequestedSettings;
   readonly upgrade: UpgradeFlags;
   readonly progress: Progress;
-  /** Disposed of when the run ends, also after a failure. */
-  readonly cleanUp: DisposableStack;
+  /** Called when the run ends, also after a failure. */
+  readonly cleanUps: (() => void)[];
   /** What earlier steps have done. */
   readonly done: {
     /** A stopped process was started. */

@@ -33,10 +33,13 @@ export const up = (options: UpOptions): Promise<void> =>
   withPrepared(options, (installation) => runSteps(installation, options));
 
 export async function runSteps(installation: Prepared, { settings, upgrade = {}, progress }: UpOptions): Promise<void> {
-  using cleanUp = new DisposableStack();
   const done = { started: false, changed: false, notes: [] };
-  const run: Run = { installation, asked: settings, upgrade, progress, cleanUp, done };
-  for (const step of steps) if ((await step.isNeeded?.(run)) ?? true) await step.apply(run);
+  const run: Run = { installation, asked: settings, upgrade, progress, cleanUps: [], done };
+  try {
+    for (const step of steps) if ((await step.isNeeded?.(run)) ?? true) await step.apply(run);
+  } finally {
+    for (const cleanUp of run.cleanUps) cleanUp();
+  }
 }
 
 /** `up --resume-upgrade`: continues a restart whose command was killed, unless another command has dealt with it. */
