@@ -142,9 +142,9 @@ test('ControllerRevision should manage the lifecycle of a ControllerRevision', a
     revision: (initial?.revision ?? 0) + 1,
   });
   expect(made.metadata.ownerReferences?.[0]?.uid).toBe(metadata.uid);
-  expect(await list()).toHaveLength(2);
-  await resource.delete(NAMESPACE, initial?.metadata.name ?? '');
-  expect(await list()).toHaveLength(1);
+  // Both have the same data, so the controller deletes the older one.
+  await settle();
+  expect((await list()).map((one) => one.metadata.name)).toEqual(['daemon-made']);
   expect(await patch('daemon-made', 'updated')).toBe('updated');
   await useImage('new');
   await settle();
