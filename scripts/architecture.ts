@@ -33,7 +33,7 @@ const components = [
   ...node('kubelet', 'proxy', 'network', 'network-policy', 'tunnel', 'volumes'),
 ];
 /** What a cluster keeps on one machine. */
-const machineState = machine('data-dir', 'pki', 'supervisor');
+const machineState = machine('settings', 'data-dir', 'pki', 'supervisor');
 const ha = machine('ha/etcd', 'ha/servers');
 const addons = ['addons', 'addons/manager'];
 
@@ -47,7 +47,7 @@ export const sharedLibraries: readonly string[] = [
   'control-plane/store',
   'node/container-runtime',
   ...machineState,
-  ...machine('addressing', 'settings', 'state-checks'),
+  ...machine('addressing', 'state-checks'),
   'troubleshoot/causes/model',
 ];
 
@@ -77,11 +77,11 @@ export const allowed: Readonly<Record<string, readonly string[]>> = {
   'addons/*/ui': [...apiTypes, 'kube/dashboard-kit'],
 
   'machine/addressing': [...libraries, 'node/network'],
-  'machine/data-dir': [...libraries, 'addons', 'machine/addressing'],
-  'machine/settings': [...libraries, ...node('container-runtime', 'kubelet'), ...machine('addressing', 'data-dir')],
+  'machine/data-dir': [...libraries, 'addons', ...machine('addressing', 'settings')],
+  'machine/settings': [...libraries, ...node('container-runtime', 'kubelet'), 'machine/addressing'],
   'machine/pki': [...libraries, 'machine/data-dir'],
   'machine/state-checks': [...libraries, 'control-plane/store', ...machine('data-dir', 'pki')],
-  'machine/supervisor': [...libraries, 'machine/data-dir'],
+  'machine/supervisor': [...libraries, ...machine('settings', 'data-dir')],
   'machine/membership': [
     ...libraries,
     ...controlPlane('apiserver', 'controllers', 'store'),
@@ -121,7 +121,6 @@ export const allowed: Readonly<Record<string, readonly string[]>> = {
     ...addons,
     ...machineState,
     ...machine('addressing', 'backup', 'state-checks', 'ha/etcd', 'ha/servers', 'manifests', 'membership'),
-    'machine/settings',
   ],
   'machine/container-driver': [
     ...libraries,
@@ -139,7 +138,7 @@ export const allowed: Readonly<Record<string, readonly string[]>> = {
     'troubleshoot/causes/model',
     ...controlPlane('apiserver', 'scheduler'),
     'node/network-policy',
-    ...machine('data-dir', 'membership', 'pki'),
+    ...machine('settings', 'data-dir', 'membership', 'pki'),
     'troubleshoot/causes',
   ],
   'troubleshoot/support-bundle': [

@@ -1,5 +1,5 @@
 // Renders docs/reference/settings.md from the table of settings.
-import { components } from '../src/machine/data-dir/layout.ts';
+import { components } from '../src/machine/settings/model/flags.ts';
 import type { Setting } from '../src/machine/settings/model/setting.ts';
 import { settingsOf } from '../src/machine/settings/table.ts';
 

@@ -4,7 +4,7 @@ import { makeDirectorySync } from '../../lib/fs/make-directory.ts';
 import { type Minor, minorVersion } from '../../lib/kubernetes-version.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
 import { ROLLBACK_DIR } from '../data-dir/rollback.ts';
-import { flagName } from '../data-dir/settings.ts';
+import { SettingValues } from '../settings/values.ts';
 import { backupExtension, type RecipientFlags, readRecipients } from './recipients.ts';
 import { editSettings, fileTimestamp, readClusterFiles, writeBackup } from './writer.ts';
 
@@ -20,7 +20,9 @@ export async function backUpBeforeVersionChange(
   const files = readClusterFiles(paths);
   // `skiff up` has stored the new version already, which would make a restored cluster change again.
   editSettings(files, ({ serverFlags: flags }) => ({
-    serverFlags: Array.isArray(flags) ? flags.filter((flag) => flagName(String(flag)) !== 'kubernetes-version') : flags,
+    serverFlags: Array.isArray(flags)
+      ? new SettingValues(flags.map(String)).without('kubernetes-version').flags
+      : flags,
   }));
   const dir = join(paths.dataDir, ROLLBACK_DIR);
   const file = join(dir, `kubernetes-${minorVersion(minor)}-${fileTimestamp(now)}${backupExtension(encryption)}`);

@@ -7,7 +7,7 @@ import { NewerStateError } from '../../lib/fs/state-file.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
 import { readSettings } from '../data-dir/settings.ts';
 import { inheritedFlagsFile, readFlagsFile } from '../membership/exports.ts';
-import { flagValues } from '../supervisor/component-processes.ts';
+import { SettingValues } from '../settings/values.ts';
 import { readLaunch } from '../supervisor/launch-record.ts';
 import { type EncryptionKeys, readEncryptionKeys, readKeyFile } from './age-keys.ts';
 
@@ -37,7 +37,8 @@ export function withInherited(paths: ClusterPaths, args: readonly string[], cwd 
   const file = inheritedFlagsFile(paths);
   const flags = readFlagsFile(file)?.flags ?? [];
   const inherited = (wanted: string) => flags.flatMap(({ name, value }) => (name === wanted && value) || []);
-  const [keys, files] = [flagValues(args, `--${RECIPIENT_FLAG}`), flagValues(args, `--${RECIPIENTS_FILE_FLAG}`)];
+  const values = SettingValues.fromArgs(args);
+  const [keys, files] = [values.all(RECIPIENT_FLAG), values.all(RECIPIENTS_FILE_FLAG)];
   return {
     backupRecipient: keys.length > 0 ? keys : inherited(RECIPIENT_FLAG),
     backupRecipientsFile:

@@ -5,12 +5,14 @@ import { replaceFile } from '../../lib/fs/replace-file.ts';
 import { NewerStateError } from '../../lib/fs/state-file.ts';
 import { commandFor } from '../data-dir/invocation.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
-import { componentArgs, flagName, readSettings, storeSettings } from '../data-dir/settings.ts';
+import { componentArgs, readSettings, storeSettings } from '../data-dir/settings.ts';
 import { memberFiles } from '../ha/etcd/exports.ts';
 import { read } from '../pki/key-pairs.ts';
+import { components } from '../settings/model/flags.ts';
+import { findSetting } from '../settings/table.ts';
+import { SettingValues } from '../settings/values.ts';
 import { type EtcdFlags, usesEtcd } from '../state-checks/open-etcd.ts';
 import { etcdLocationFlags, readStoreRecord, writeStoreRecord } from '../state-checks/store-record.ts';
-import { flagValue } from '../supervisor/component-processes.ts';
 import { type Launch, readLaunch, writeLaunch } from '../supervisor/launch-record.ts';
 import { hasUnit } from '../supervisor/systemd.ts';
 import { settingsIn } from './format.ts';
@@ -73,17 +75,17 @@ function withRecipients(
   notes: string[],
 ): readonly string[] {
   const { backupRecipients: keys, serverFlags } = settingsIn(files) ?? {};
-  const isKey = (flag: string) => flagName(flag) === RECIPIENT_FLAG;
   // Earlier releases recorded only the flags.
   const recorded = Array.isArray(keys)
-    ? keys.map((key) => `${RECIPIENT_FLAG}=${key}`)
-    : (Array.isArray(serverFlags) ? serverFlags.map(String) : []).filter(isKey);
+    ? keys
+    : new SettingValues(Array.isArray(serverFlags) ? serverFlags.map(String) : []).all(RECIPIENT_FLAG);
   const args = flags.map((flag) => `--${flag}`);
   if (recorded.length === 0 || areAtHand(withInherited(paths, args))) return flags;
   notes.push(
     `Automatic backups stay encrypted: the recipients of the backup's server are stored as --${RECIPIENT_FLAG}.`,
   );
-  return [...flags.filter((flag) => !isKey(flag) && flagName(flag) !== RECIPIENTS_FILE_FLAG), ...recorded];
+  const others = new SettingValues(flags).without(RECIPIENT_FLAG, RECIPIENTS_FILE_FLAG).flags;
+  return [...others, ...recorded.map((key) => `${RECIPIENT_FLAG}=${key}`)];
 }
 
 function isOneOfSeveral(paths: ClusterPaths, files: ReadonlyMap<string, string>): boolean {
@@ -98,7 +100,9 @@ function nodesOf(dir: string): string[] | undefined {
   const settings = readSettings(dir);
   if (settings) return [settings.nodeName, ...(settings.workers ?? []).map(({ name }) => name)];
   const server = readLaunch(dir, 'server');
-  const name = flagValue([...(server?.args ?? []), ...(readLaunch(dir, 'agent')?.args ?? [])], '--node-name');
+  const name = SettingValues.fromArgs([...(server?.args ?? []), ...(readLaunch(dir, 'agent')?.args ?? [])]).get(
+    'node-name',
+  );
   return server && (name === undefined ? [] : [name]);
 }
 
@@ -118,11 +122,11 @@ function dropDamagedSettings(dir: string): string[] {
 }
 
 function hostSpecificFlags({ args, cwd }: Launch): string[] {
-  return [...new Set(args.map((arg) => arg.split('=', 1)[0] ?? ''))].flatMap((flag) => {
-    const value = flagValue(args, flag) ?? '';
-    if (/^--(node-ip|advertise-address)$/.test(flag))
-      return `The settings include ${flag}=${value}; change that on another host.`;
-    if (!/^--[\w-]+(file|config)$/.test(flag) || existsSync(resolve(cwd, value))) return [];
-    return `Warning: ${resolve(cwd, value)} (${flag}) is not in the backup and not on this host.`;
+  return [...SettingValues.fromArgs(args).byName].flatMap(([name, values]) => {
+    if (name === 'node-ip' || name === 'advertise-address')
+      return `The settings include --${name}=${values.at(-1)}; change that on another host.`;
+    if (!components.some((component) => findSetting(component, name)?.type.names === 'file')) return [];
+    const missing = values.map((value) => resolve(cwd, value)).filter((path) => !existsSync(path));
+    return missing.map((path) => `Warning: ${path} (--${name}) is not in the backup and not on this host.`);
   });
 }

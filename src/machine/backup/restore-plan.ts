@@ -5,6 +5,7 @@ import type { RestoredRecord, SnapshotRecord } from '../../control-plane/store/s
 import { SIZED_NAME } from '../../kube/api/helpers/sized-volumes.ts';
 import { isJsonObject } from '../../kube/schema/json/json.ts';
 import { jsonParse } from '../../lib/json-parse.ts';
+import { withoutArgs } from '../settings/values.ts';
 import { MODEL_KEY } from '../state-checks/keys.ts';
 import type { Manifest } from './format.ts';
 import { CONTENT_PREFIX, VOLUME_PREFIX, withRestoreHold } from './stored-volumes.ts';
@@ -79,7 +80,9 @@ function relocatedVolume(name: string, value: Buffer, volumes: VolumePlacement):
 
 /** Server arguments, pointed at the store that was restored into. `location` is empty for the embedded one. */
 export function restoredArgs(args: readonly string[], location: readonly string[]): string[] {
-  const replaced = location.length > 0 ? /^--etcd-(servers|prefix|cafile|certfile|keyfile)(=|$)/ : /^--etcd-/;
-  const takesNext = (arg = '') => replaced.test(arg) && !arg.includes('=');
-  return [...args.filter((arg, i) => !replaced.test(arg) && !takesNext(args[i - 1])), ...location];
+  const replaced = ['etcd-servers', 'etcd-prefix', 'etcd-cafile', 'etcd-certfile', 'etcd-keyfile'] as const;
+  return [
+    ...withoutArgs(args, location.length > 0 ? replaced : [...replaced, 'etcd-compaction-interval']),
+    ...location,
+  ];
 }

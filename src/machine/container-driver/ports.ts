@@ -5,7 +5,8 @@ import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
 import { isErrno } from '../../lib/errors/errno.ts';
 import { joinHostPort } from '../../lib/net/ip.ts';
 import { CLUSTER_RESET_COST } from '../data-dir/reset-cost.ts';
-import { defaultSettings, MAX_ORDINAL } from '../data-dir/settings.ts';
+import { defaultSettings } from '../data-dir/settings.ts';
+import { MAX_ORDINAL } from '../settings/model/ordinal.ts';
 
 export const LOOPBACK = '127.0.0.1';
 

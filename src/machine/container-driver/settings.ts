@@ -2,7 +2,8 @@
 
 import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
 import type { DriverRecord, EngineName } from '../data-dir/driver-record.ts';
-import { flagName, registryPort, stopFirst } from '../data-dir/settings.ts';
+import { registryPort, stopFirst } from '../data-dir/settings.ts';
+import { SettingValues } from '../settings/values.ts';
 import { formatPort, parsePublish } from './ports.ts';
 import { checkMount, outermost } from './shared-paths.ts';
 
@@ -55,8 +56,6 @@ const settingFlags = [...containerFlags, ['securePort', '--secure-port'], ['regi
 export const containerOnlyFlags = (flags: DriverFlags): string[] =>
   containerFlags.filter(([key]) => flags[key] !== undefined).map(([, flag]) => flag);
 
-const isRegistryPort = (flag: string) => flagName(flag) === 'registry-port';
-
 /** The record with the flags applied. The container has to be replaced for that, so `running` refuses any change. */
 export function withFlags(
   stored: DriverRecord,
@@ -64,7 +63,8 @@ export function withFlags(
   running: boolean,
   stopCommand?: string,
 ): DriverRecord {
-  if (flags.serverFlags?.some((flag) => flagName(flag) === 'registry-bind-address'))
+  const asked = new SettingValues(flags.serverFlags);
+  if (asked.has('registry-bind-address'))
     throw new ConfigurationError(
       'registry-bind-address: the engine publishes the registry. For another address, use --publish ADDRESS:PORT:REGISTRY_PORT.',
     );
@@ -80,9 +80,7 @@ export function withFlags(
     ...(mounts && { projectDirs }),
     publish: flags.publish?.filter(Boolean).map(parsePublish).map(formatPort) ?? stored.publish,
     securePort: flags.securePort ?? stored.securePort,
-    registryPort: flags.serverFlags?.some(isRegistryPort)
-      ? registryPort({ ...stored, ...flags }) || undefined
-      : stored.registryPort,
+    registryPort: asked.has('registry-port') ? registryPort({ ...stored, ...flags }) || undefined : stored.registryPort,
   };
   if (record.image && flags.baseImage)
     throw new ConfigurationError('--base-image is for building the node image, but --image names one: add --image="".');

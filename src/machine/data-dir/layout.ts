@@ -2,10 +2,8 @@ import { type Dirent, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { addons } from '../../addons/catalog.ts';
 import type { Addon } from '../../kube/component-base/addon.ts';
+import type { Component } from '../settings/model/flags.ts';
 import { resolveSymlinks, unlessErrno } from './files.ts';
-
-export type Component = 'server' | 'agent';
-export const components: readonly Component[] = ['server', 'agent'];
 
 /** Who writes to a data directory: a component, or `skiff up` itself. */
 export type Writer = Component | 'up';

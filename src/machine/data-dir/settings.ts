@@ -6,15 +6,10 @@ import type { Fields } from '../../lib/json-fields.ts';
 import { addressInRange, familiesOf, familyOfRange } from '../../lib/net/ip.ts';
 import { overlap } from '../../node/dataplane/range-conflicts.ts';
 import { checkClusterRanges, defaultRanges, parseNodeIPs, readLoadBalancerAddresses } from '../addressing/ip-range.ts';
-import type { Component } from './layout.ts';
+import type { Component } from '../settings/model/flags.ts';
+import { hasValue, overrideFlags, type StoredFlags } from '../settings/model/flags.ts';
+import { SettingValues } from '../settings/values.ts';
 import { isNodeName, type WorkerSettings, withNodeCount } from './worker-settings.ts';
-
-export interface StoredFlags {
-  /** Extra flags of `skiff server`, each "NAME=VALUE". */
-  readonly serverFlags?: readonly string[];
-  /** Extra flags of `skiff agent`, each "NAME=VALUE". */
-  readonly agentFlags?: readonly string[];
-}
 
 /** The options of `skiff up`, stored for later starts. */
 export interface ClusterSettings extends StoredFlags {
@@ -53,9 +48,6 @@ export const defaultSettings = {
   serviceClusterIpRange: '10.96.0.0/16',
   clusterCidr: '10.244.0.0/16',
 };
-
-/** A host can have this many clusters besides the one with the standard ports. */
-export const MAX_ORDINAL = 40;
 
 export const rangeSettings = [
   { key: 'serviceClusterIpRange', label: 'service range', flag: 'service-cluster-ip-range' },
@@ -137,19 +129,8 @@ function decodeSettings(fields: Fields): ClusterSettings {
   };
 }
 
-export const flagName = (flag: string): string => flag.split('=', 1)[0] ?? '';
-
-/** A flag in `later` replaces all of its name in `earlier`. */
-export function overrideFlags(earlier: readonly string[] = [], later: readonly string[] = []): string[] {
-  const names = new Set(later.map(flagName));
-  return [...earlier.filter((flag) => !names.has(flagName(flag))), ...later];
-}
-
 export const stopFirst = (command: string | undefined): string =>
   `To change that, stop it first${command ? `: ${command}` : '.'}`;
-
-/** "NAME=" removes a stored flag. */
-const hasValue = (flag: string) => flag !== `${flagName(flag)}=`;
 
 /**
  * The settings for this start: `asked`, else `stored`, else the defaults. Throws a ConfigurationError for invalid
@@ -213,10 +194,8 @@ function describeChanges(before: ClusterSettings, after: ClusterSettings): strin
 function validate(settings: ClusterSettings): void {
   const { nodeIp, nodeName, serviceClusterIpRange, clusterCidr } = settings;
   checkClusterRanges(settings);
-  const balancers = settings.serverFlags?.findLast((flag) => flagName(flag) === 'load-balancer-ip-range');
-  if (balancers) {
-    readLoadBalancerAddresses(balancers.slice(balancers.indexOf('=') + 1), [serviceClusterIpRange, clusterCidr]);
-  }
+  const balancers = new SettingValues(settings.serverFlags).get('load-balancer-ip-range');
+  if (balancers) readLoadBalancerAddresses(balancers, [serviceClusterIpRange, clusterCidr]);
   parseNodeIPs(nodeIp, clusterCidr);
   if (!isNodeName(nodeName)) {
     throw new ConfigurationError(
@@ -242,9 +221,9 @@ function validateNodeNetwork(settings: ClusterSettings): void {
   if (workers.length === 0) return;
   if (workers.some(({ name }) => name === nodeName))
     throw new ConfigurationError(`--node-name ${nodeName}: another node of the cluster has that name.`);
-  if (agentFlags.some((flag) => flagName(flag) === 'container-runtime-endpoint'))
+  if (new SettingValues(agentFlags).has('container-runtime-endpoint'))
     throw new ConfigurationError('Several nodes cannot share one --container-runtime-endpoint: remove that flag.');
-  const bound = serverFlags.findLast((flag) => flagName(flag) === 'bind-address')?.split('=')[1];
+  const bound = new SettingValues(serverFlags).get('bind-address');
   if (bound !== undefined && !['0.0.0.0', '::', settings.nodeIp].includes(bound))
     throw new ConfigurationError(
       `Worker nodes cannot reach an API server with bind-address=${bound}: remove that flag, or set --node-ip to the same address of a network interface.`,
@@ -260,8 +239,10 @@ const resolveServerFlag = (flag: string, { ordinal = 0 }: Pick<ClusterSettings, 
 
 /** Undefined for a cluster without a local registry. */
 export function registryPort(settings: Pick<ClusterSettings, 'serverFlags' | 'ordinal'>): number | undefined {
-  const flag = settings.serverFlags?.findLast((one) => flagName(one) === 'registry-port');
-  return flag === undefined ? undefined : Number(resolveServerFlag(flag, settings).split('=')[1]);
+  const port = new SettingValues(settings.serverFlags?.map((flag) => resolveServerFlag(flag, settings))).get(
+    'registry-port',
+  );
+  return port === undefined ? undefined : Number(port);
 }
 
 /** The flags with which `skiff up` starts a component. */

@@ -3,11 +3,11 @@ import { ensureDefaultStorageClass } from '../../control-plane/controllers/expor
 import { messageOf } from '../../lib/errors/message-of.ts';
 import { type Progress, withoutSteps } from '../../lib/progress.ts';
 import { commandFor } from '../data-dir/invocation.ts';
-import type { Component } from '../data-dir/layout.ts';
 import { logFile } from '../data-dir/log-files.ts';
 import { claimRunDir } from '../data-dir/run-dir.ts';
 import { firstNodeIp } from '../data-dir/settings.ts';
 import { withClient } from '../pki/connect.ts';
+import type { Component } from '../settings/model/flags.ts';
 import { launchOf, nodeIdentity } from '../supervisor/installation.ts';
 import { componentState, startComponent, stopComponent } from '../supervisor/supervision.ts';
 import { stopInstallation } from './down.ts';

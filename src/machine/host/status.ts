@@ -12,7 +12,6 @@ import { dropInErrorFile } from '../../node/container-runtime/containerd/contain
 import { CriClient } from '../../node/container-runtime/cri/client.ts';
 import { readIfPresent } from '../data-dir/files.ts';
 import { commandFor } from '../data-dir/invocation.ts';
-import type { Component } from '../data-dir/layout.ts';
 import { logFile } from '../data-dir/log-files.ts';
 import { noClusterCause, noClusterRemedy } from '../data-dir/no-cluster.ts';
 import { type ClusterPaths, clusterPaths } from '../data-dir/paths.ts';
@@ -20,8 +19,8 @@ import { checkMember, isMember } from '../ha/etcd/exports.ts';
 import { checkManifests } from '../manifests/exports.ts';
 import { checkFloatingAddress, checkSecretsEncryption } from '../membership/exports.ts';
 import { withClient } from '../pki/connect.ts';
+import type { Component } from '../settings/model/flags.ts';
 import { checkState } from '../state-checks/state-health.ts';
-import { flagValue } from '../supervisor/component-processes.ts';
 import { checkQuarantine } from '../supervisor/crash-guard/check.ts';
 import {
   findInstallation,
@@ -29,6 +28,7 @@ import {
   localKubeconfig,
   nodeIdentity,
   startCommand,
+  valuesOf,
 } from '../supervisor/installation.ts';
 import { isSuspended } from '../supervisor/process.ts';
 import { type ComponentState, componentState } from '../supervisor/supervision.ts';
@@ -205,8 +205,7 @@ async function countPods(client: Client, nodeName: string | undefined): Promise<
 }
 
 async function checkRuntime({ paths, launches }: Installation): Promise<CheckResult[]> {
-  const external =
-    externalRuntimeSocket(paths) ?? flagValue(launches.agent?.args ?? [], '--container-runtime-endpoint');
+  const external = externalRuntimeSocket(paths) ?? valuesOf({ launches }, 'agent').get('container-runtime-endpoint');
   const socket = external ?? paths.containerd.socket;
   const remedy = external ? "See the container runtime's log." : `See its log: ${commandFor(paths, 'logs containerd')}`;
   const cri = new CriClient(socket);

@@ -1,9 +1,9 @@
 import { UsageError } from '../../kube/component-base/cli/usage-error.ts';
 import { LOG_LEVELS } from '../../kube/component-base/cli/values.ts';
 import { parseMirror, parseRegistry, parseRegistryCa } from '../../node/container-runtime/containerd/registry-flags.ts';
-import { MAX_ORDINAL } from '../data-dir/settings.ts';
 import { kubeletSettings } from './kubelet.ts';
-import { type Setting, section } from './model/setting.ts';
+import { MAX_ORDINAL } from './model/ordinal.ts';
+import { section } from './model/setting.ts';
 import { oneOf, repeated, type SettingType, text } from './model/types.ts';
 
 const localhostPriority: SettingType = {
@@ -87,4 +87,4 @@ const registrySettings = section(undefined, 'node', {
 });
 
 /** The settings of `skiff agent`. */
-export const agentSettings: readonly Setting[] = [...nodeSettings, ...kubeletSettings, ...registrySettings];
+export const agentSettings = [...nodeSettings, ...kubeletSettings, ...registrySettings];

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { StoredFlags } from '../data-dir/settings.ts';
 import { changedSettings, mustRestart, needsStop } from './changes.ts';
+import type { StoredFlags } from './model/flags.ts';
 
 const outcome = (before: StoredFlags, after: StoredFlags) => {
   const changed = changedSettings(before, after);

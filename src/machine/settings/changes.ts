@@ -1,8 +1,10 @@
 // What it takes to bring running processes from one set of flags to another. No I/O.
-import { type Component, components } from '../data-dir/layout.ts';
-import { flagName, type StoredFlags } from '../data-dir/settings.ts';
+
+import type { StoredFlags } from './model/flags.ts';
+import { type Component, components } from './model/flags.ts';
 import type { Change, Setting } from './model/setting.ts';
 import { findSetting } from './table.ts';
+import { SettingValues } from './values.ts';
 
 export interface ChangedSetting {
   readonly component: Component;
@@ -10,8 +12,7 @@ export interface ChangedSetting {
   readonly change: Change;
 }
 
-const valuesOf = (flags: readonly string[], name: string) =>
-  flags.filter((flag) => flagName(flag) === name).map((flag) => flag.slice(name.length + 1));
+const valuesIn = (flags: StoredFlags, component: Component) => new SettingValues(flags[`${component}Flags`]).byName;
 
 function changeOf(setting: Setting | undefined, before: readonly string[], after: readonly string[]): Change {
   // A flag of a later release can only be on its way out.
@@ -22,9 +23,9 @@ function changeOf(setting: Setting | undefined, before: readonly string[], after
 
 export function changedSettings(before: StoredFlags, after: StoredFlags): ChangedSetting[] {
   return components.flatMap((component) => {
-    const [old = [], next = []] = [before[`${component}Flags`], after[`${component}Flags`]];
-    return [...new Set([...old, ...next].map(flagName))].flatMap((name) => {
-      const [from, to] = [valuesOf(old, name), valuesOf(next, name)];
+    const [old, next] = [valuesIn(before, component), valuesIn(after, component)];
+    return [...new Set([...old.keys(), ...next.keys()])].flatMap((name) => {
+      const [from, to] = [old.get(name) ?? [], next.get(name) ?? []];
       if (from.join('\n') === to.join('\n')) return [];
       return { component, name, change: changeOf(findSetting(component, name), from, to) };
     });

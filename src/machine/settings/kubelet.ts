@@ -5,7 +5,7 @@ import { dir, file, flag, list, text } from './model/types.ts';
 const upHeading = 'Nodes:';
 
 /** What the kubelet does not declare about the flags that override a field of its configuration. */
-const onMachine: Readonly<Record<string, Partial<Declaration>>> = {
+const onMachine = {
   'register-with-taints': { upHeading },
   'max-pods': { type: { ...text, json: 'integer' }, upHeading },
   'pod-max-pids': { type: { ...text, json: 'integer' } },
@@ -15,13 +15,18 @@ const onMachine: Readonly<Record<string, Partial<Declaration>>> = {
   'container-runtime-endpoint': { change: 'stopped' },
   'resolv-conf': { type: file, upHeading: 'Networking:' },
   'allowed-unsafe-sysctls': { upHeading },
-};
+} satisfies Readonly<Record<string, Partial<Declaration>>>;
+
+const additions = new Map<string, Partial<Declaration>>(Object.entries(onMachine));
 
 const fieldFlags = Object.values(allFieldFlags).map((field): [string, Declaration] => {
   const [, name = '', value] = /^--(\S+) <(.+)>$/.exec(field.usage) ?? [];
   const [, help = '', byDefault] = /^(.+?)(?: \(default: (.+)\))?$/.exec(field.description) ?? [];
-  return [name, { type: field.list ? list : text, value, help, default: byDefault, ...onMachine[name] }];
+  return [name, { type: field.list ? list : text, value, help, default: byDefault, ...additions.get(name) }];
 });
+
+/** Those of the fields' flags that code may ask for by name. */
+export type FieldFlagName = keyof typeof onMachine;
 
 export const kubeletSettings = section(undefined, 'node', {
   'kubelet-config': { type: file, help: 'KubeletConfiguration v1beta1; flags override its fields', upHeading },

@@ -1,4 +1,3 @@
-import type { Setting } from './model/setting.ts';
 import { admissionSettings } from './server/admission.ts';
 import { auditSettings } from './server/audit.ts';
 import { authenticationSettings } from './server/authentication.ts';
@@ -12,7 +11,7 @@ import { limitSettings } from './server/limits.ts';
 import { servingSettings } from './server/serving.ts';
 
 /** The settings of `skiff server`. Their names are kube-apiserver's where it has an equivalent. */
-export const serverSettings: readonly Setting[] = [
+export const serverSettings = [
   ...generalSettings,
   ...servingSettings,
   ...authenticationSettings,

@@ -1,9 +1,13 @@
 // Looks settings up by their process and name.
-import type { Component } from '../data-dir/layout.ts';
-import { flagName } from '../data-dir/settings.ts';
+
 import { agentSettings } from './agent.ts';
+import type { FieldFlagName } from './kubelet.ts';
+import type { Component } from './model/flags.ts';
+import { flagName } from './model/flags.ts';
 import type { Setting } from './model/setting.ts';
 import { serverSettings } from './server.ts';
+
+export type SettingName = (typeof serverSettings | typeof agentSettings)[number]['name'] | FieldFlagName;
 
 export const settingsOf: Readonly<Record<Component, readonly Setting[]>> = {
   server: serverSettings,

@@ -3,8 +3,9 @@ import { basename } from 'node:path';
 import { allProcesses, commandLineOf, namesSameFile } from '../../lib/process/process-view.ts';
 import { DEFAULT_CLUSTER, isClusterName, namedDataDir } from '../data-dir/cluster-name.ts';
 import { unlessErrno } from '../data-dir/files.ts';
-import { type Component, components } from '../data-dir/layout.ts';
 import { systemDataDir } from '../data-dir/paths.ts';
+import { type Component, components } from '../settings/model/flags.ts';
+import { SettingValues } from '../settings/values.ts';
 import { type ProcessRecord, recordOf } from './process.ts';
 
 export interface ComponentProcess extends ProcessRecord {
@@ -13,16 +14,6 @@ export interface ComponentProcess extends ProcessRecord {
 
 /** A process may exit at any moment, or belong to another user. */
 const inaccessible = ['ENOENT', 'ENOTDIR', 'ESRCH', 'EACCES', 'EPERM'];
-
-/** Every value of a repeatable flag. */
-export const flagValues = (args: readonly string[], flag: string): string[] =>
-  args.flatMap((arg, i) => flagValue(arg === flag ? args.slice(i, i + 2) : [arg], flag) ?? []);
-
-/** The last value of `--NAME VALUE` or `--NAME=VALUE`. */
-export function flagValue(args: readonly string[], flag: string): string | undefined {
-  const at = args.findLastIndex((arg) => arg === flag || arg.startsWith(`${flag}=`));
-  return args[at] === flag ? args[at + 1] : args[at]?.slice(flag.length + 1);
-}
 
 /** Recognizes `node [OPTIONS] SKIFF server|agent ARGS`. */
 export function parseComponentCommand(argv: readonly string[]): { component: Component; args: string[] } | undefined {
@@ -47,8 +38,8 @@ function inspect(pid: number, dataDir: string): ComponentProcess | undefined {
   const command = parseComponentCommand(commandLineOf(pid));
   const record = command && recordOf(pid);
   if (!record) return undefined;
-  const given =
-    flagValue(command.args, '--data-dir') ?? defaultDataDirOf(pid, dataDir, flagValue(command.args, '--name'));
+  const values = SettingValues.fromArgs(command.args);
+  const given = values.get('data-dir') ?? defaultDataDirOf(pid, dataDir, values.get('name'));
   if (given === undefined) return undefined;
   // In a container the same path names another directory.
   return namesSameFile(pid, given, dataDir) ? { ...record, component: command.component } : undefined;

@@ -4,13 +4,13 @@ import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
 import { isErrno } from '../../lib/errors/errno.ts';
 import { readIfPresent } from '../data-dir/files.ts';
 import { commandFor, shellQuote } from '../data-dir/invocation.ts';
-import { type Component, components } from '../data-dir/layout.ts';
 import { meansSystemCluster, noClusterError } from '../data-dir/no-cluster.ts';
 import { findOwnership } from '../data-dir/ownership.ts';
 import type { OwnershipRecord } from '../data-dir/ownership-record.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
 import { type ClusterSettings, componentArgs, readSettings } from '../data-dir/settings.ts';
-import { flagValue } from './component-processes.ts';
+import { type Component, components } from '../settings/model/flags.ts';
+import { SettingValues } from '../settings/values.ts';
 import { type Launch, readLaunch } from './launch-record.ts';
 import { hasUnit } from './systemd.ts';
 
@@ -52,6 +52,12 @@ export function withSettings(base: Pick<Installation, 'paths' | 'ownership'>, se
   return { ...base, settings, components, launches: { server: launch('server'), agent: launch('agent') } };
 }
 
+/** What a component starts with. Empty if the machine does not run it. */
+export const valuesOf = (
+  installation: Pick<Installation, 'launches'> | undefined,
+  component: Component,
+): SettingValues => SettingValues.fromArgs(installation?.launches[component]?.args);
+
 export function launchOf({ launches, paths }: Installation, component: Component): Launch {
   const launch = launches[component];
   if (launch) return launch;
@@ -71,11 +77,11 @@ export function startCommand({ paths, settings, components, launches }: Installa
 
 /** The node's name and the kubeconfig that its agent uses. A node with a bearer token has no kubeconfig. */
 export function nodeIdentity({ paths, launches }: Installation): { name: string; kubeconfig: string | undefined } {
-  const { args = [], cwd = '/' } = launches.agent ?? {};
-  const given = flagValue(args, '--kubeconfig');
+  const { args, cwd = '/' } = launches.agent ?? {};
+  const values = SettingValues.fromArgs(args);
+  const given = values.get('kubeconfig');
   const kubeconfig = given ? resolve(cwd, given) : [paths.kubeletKubeconfig, paths.nodeKubeconfig].find(existsSync);
-  const name =
-    flagValue(args, '--node-name') ?? /system:node:([\w.-]+)/.exec(readIfPresent(kubeconfig ?? '') ?? '')?.[1];
+  const name = values.get('node-name') ?? /system:node:([\w.-]+)/.exec(readIfPresent(kubeconfig ?? '') ?? '')?.[1];
   return { name: name ?? '', kubeconfig };
 }
 

@@ -6,9 +6,9 @@ import type { Fields } from '../../lib/json-fields.ts';
 import { availableBytes, heapFlags } from '../../lib/memory/memory-limits.ts';
 import { findProgram } from '../../lib/process/find-program.ts';
 import { skiffBuild } from '../../lib/version.ts';
-import type { Component } from '../data-dir/layout.ts';
+import type { Component } from '../settings/model/flags.ts';
+import { SettingValues, withoutArgs } from '../settings/values.ts';
 import { ownScript, selectedScript } from './builds.ts';
-import { flagValue } from './component-processes.ts';
 import { nodeFlags } from './process.ts';
 
 /** How to start a component: its flags except --data-dir, and the directory that relative paths refer to. */
@@ -28,23 +28,16 @@ export interface Launch {
 }
 
 /** Needed only to join. A token must not end up in a file or a systemd unit. */
-const firstStartFlags = ['--token', '--token-file', '--join', '--ca-cert-hash'];
-const joinFlags = [...firstStartFlags, '--server', '--certificate-authority'];
+const firstStartFlags = ['token', 'token-file', 'join', 'ca-cert-hash'] as const;
+const joinFlags = [...firstStartFlags, 'server', 'certificate-authority'] as const;
 
-function withoutFlags(args: readonly string[], flags: readonly string[]): string[] {
-  return args.filter((arg, i) => !flags.includes(arg.split('=', 1)[0] ?? '') && !flags.includes(args[i - 1] ?? ''));
-}
-
-/** The flags that start a component again after it ran in the foreground with `args`. */
+/** The flags that start a component again after it ran in the foreground with `args`. They keep their spelling. */
 export function restartArgs(component: Component, args: readonly string[], host = hostname()): string[] {
-  const kept = withoutFlags(args, [
-    '--data-dir',
-    '--name',
-    ...(firstStartFlags.some((flag) => flagValue(args, flag) !== undefined) ? joinFlags : []),
-  ]);
+  const given = SettingValues.fromArgs(args);
+  const isJoining = firstStartFlags.some((flag) => given.has(flag));
+  const kept = withoutArgs(args, ['data-dir', 'name', ...(isJoining ? joinFlags : [])]);
   // The node's certificate is for this name, whatever the host is called later.
-  const needsName = component === 'agent' && flagValue(args, '--node-name') === undefined;
-  return needsName ? [...kept, '--node-name', host.toLowerCase()] : kept;
+  return component === 'agent' && !given.has('node-name') ? [...kept, '--node-name', host.toLowerCase()] : kept;
 }
 
 const fileOf = (dataDir: string, component: Component) => join(dataDir, `skiff-${component}.json`);

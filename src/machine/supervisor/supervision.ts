@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { isSystemdRunning, systemdManagesCgroups, TransientUnits } from '../../node/dataplane/systemd.ts';
-import type { Component } from '../data-dir/layout.ts';
 import { logFile } from '../data-dir/log-files.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
+import type { Component } from '../settings/model/flags.ts';
 import { componentProcesses } from './component-processes.ts';
 import { commandLine, type Launch } from './launch-record.ts';
 import { readRecord, startSupervised, stopProcess, stopSupervised, supervisedCommand } from './process.ts';

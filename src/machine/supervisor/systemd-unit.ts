@@ -1,5 +1,5 @@
 import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
-import type { Component } from '../data-dir/layout.ts';
+import type { Component } from '../settings/model/flags.ts';
 
 export interface UnitSpec {
   readonly instance: string;

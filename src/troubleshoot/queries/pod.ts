@@ -27,6 +27,7 @@ import type { Clock } from '../../lib/async/clock.ts';
 import { messageOf } from '../../lib/errors/message-of.ts';
 import { silent as log } from '../../lib/log.ts';
 import { readSettings } from '../../machine/data-dir/settings.ts';
+import { SettingValues } from '../../machine/settings/values.ts';
 import { describePlacement, rejectionText } from './placement-text.ts';
 
 export interface ExplainPodOptions {
@@ -44,11 +45,10 @@ export function schedulerConfigurationOf(flags: {
   readonly dataDir: string;
 }): SchedulerConfiguration {
   if (flags.config) return readSchedulerConfiguration(flags.config, '--config');
-  const prefix = 'scheduler-config=';
   const stored = flags.kubeconfig
     ? undefined
-    : readSettings(flags.dataDir)?.serverFlags?.findLast((flag) => flag.startsWith(prefix));
-  return stored ? readSchedulerConfiguration(stored.slice(prefix.length), '--scheduler-config') : defaultConfiguration;
+    : new SettingValues(readSettings(flags.dataDir)?.serverFlags).get('scheduler-config');
+  return stored ? readSchedulerConfiguration(stored, '--scheduler-config') : defaultConfiguration;
 }
 
 /**

@@ -1,8 +1,8 @@
 import { resolve } from 'node:path';
 import { UsageError } from '../../../kube/component-base/cli/usage-error.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
-import type { Component } from '../../../machine/data-dir/layout.ts';
-import { flagName } from '../../../machine/data-dir/settings.ts';
+import type { Component } from '../../../machine/settings/model/flags.ts';
+import { flagName } from '../../../machine/settings/model/flags.ts';
 import { findSetting, mapFlagPaths } from '../../../machine/settings/table.ts';
 import { optionOf } from '../flags/settings.ts';
 

@@ -5,7 +5,7 @@ import { messageOf } from '../../../lib/errors/message-of.ts';
 import { isWithin } from '../../../lib/fs/mount-table.ts';
 import { type DriverShares, parseShares, SHARES_VARIABLE } from '../../../machine/data-dir/driver-shares.ts';
 import { clusterPaths, systemDataDir } from '../../../machine/data-dir/paths.ts';
-import { flagName, overrideFlags, readSettings } from '../../../machine/data-dir/settings.ts';
+import { readSettings } from '../../../machine/data-dir/settings.ts';
 import {
   type FlagPath,
   grantPath,
@@ -15,6 +15,7 @@ import {
   showPath,
 } from '../../../machine/host/exports.ts';
 import { withClient } from '../../../machine/pki/connect.ts';
+import { flagName, overrideFlags } from '../../../machine/settings/model/flags.ts';
 import { findSetting, mapFlagPaths } from '../../../machine/settings/table.ts';
 
 function ownShares(): DriverShares {

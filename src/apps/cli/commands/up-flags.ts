@@ -4,9 +4,9 @@ import { namingFlag, parseCount, parsePort, UsageError } from '../../../kube/com
 import { repeatedOption } from '../../../kube/component-base/cli/values.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import { selectDataDir } from '../../../machine/data-dir/cluster-name.ts';
-import { type Component, components } from '../../../machine/data-dir/layout.ts';
 import { defaultDataDir } from '../../../machine/data-dir/paths.ts';
-import { AUTO_REGISTRY_FLAG, overrideFlags, type RequestedSettings } from '../../../machine/data-dir/settings.ts';
+import { AUTO_REGISTRY_FLAG, type RequestedSettings } from '../../../machine/data-dir/settings.ts';
+import { type Component, components, overrideFlags } from '../../../machine/settings/model/flags.ts';
 import { settingsOf } from '../../../machine/settings/table.ts';
 import { type FlagValues, readFlagFile } from '../flags/flag-file.ts';
 import { helpOf, usageOf } from '../flags/settings.ts';

@@ -23,6 +23,7 @@ import { clusterPaths, defaultDataDir, systemDataDir } from '../../../machine/da
 import type { RequestedSettings } from '../../../machine/data-dir/settings.ts';
 import { loadHostPreflight } from '../../../machine/host/exports.ts';
 import { mapFlagPaths } from '../../../machine/settings/table.ts';
+import { SettingValues } from '../../../machine/settings/values.ts';
 import { readUpFlags } from '../commands/up-flags.ts';
 import { driverNames } from '../flags/driver.ts';
 import { readFlagFile } from '../flags/flag-file.ts';
@@ -94,7 +95,7 @@ async function detectEngine() {
 /** The flags of the native `up` in the container. `path` translates the files that they name. */
 export function nodeUpArgs(settings: RequestedSettings, path: (hostPath: string) => string): string[] {
   const { securePort: _, serverFlags = [], agentFlags = [], ...plain } = settings;
-  if (serverFlags.some((flag) => /^floating-address=(?!none$)./.test(flag)))
+  if ((new SettingValues(serverFlags).get('floating-address') || 'none') !== 'none')
     throw new UsageError(
       '--floating-address needs --driver native: other machines cannot reach a cluster in a container.',
     );

@@ -15,7 +15,7 @@ export function addJoinFlags(command: Command): Command {
     .option('--token-file <file>', TOKEN_FILE_HELP)
     .option('--ca-cert-hash <hash>', 'Hash that pins the cluster CA ("sha256:...")');
   const shared: Flag[] = [];
-  for (const { name, type } of serverSettings.filter(({ scope }) => scope === 'cluster')) {
+  for (const { name, type } of serverSettings.filter(({ scope, isInherited }) => scope === 'cluster' || isInherited)) {
     const isFile = type.names === 'file';
     command.on(`option:${name}`, (value?: string | null) => {
       shared.push(isFile && value ? { name, value: resolve(value), isFile } : { name, value: value ?? undefined });

@@ -20,7 +20,7 @@ import {
   up,
 } from '../../host/exports.ts';
 import { bootstrapTokenPattern, join, requireSupportedSkew } from '../../membership/exports.ts';
-import { flagValue } from '../../supervisor/component-processes.ts';
+import { SettingValues } from '../../settings/values.ts';
 import { findInstallation } from '../../supervisor/installation.ts';
 import { writeLaunch } from '../../supervisor/launch-record.ts';
 import { componentState, stopComponent } from '../../supervisor/supervision.ts';
@@ -51,7 +51,8 @@ export async function joinAsAgent(options: UpOptions, request: JoinRequest): Pro
   }
   const previous = found?.launches.agent ?? { args: ['--node-name', hostname().toLowerCase()], cwd: '/' };
   const args = agentArgs(previous.args, options.settings);
-  for (const address of flagValue(args, '--node-ip')?.split(',') ?? []) await checkNodeIp(address);
+  const values = SettingValues.fromArgs(args);
+  for (const address of values.items('node-ip')) await checkNodeIp(address);
   if ((await componentState(paths, 'agent')).mode === 'stopped') await requireKernelNamesFree(paths.clusterId);
   const isNew = findOwnership(paths) === undefined;
   const ownership = claimDataDir(paths, 'agent');
@@ -60,7 +61,7 @@ export async function joinAsAgent(options: UpOptions, request: JoinRequest): Pro
     const warnings = new Set<string>();
     const log = warningsTo((message) => warnings.add(message));
     try {
-      await progress.step(`Join ${request.url}`, () => obtainCertificate(paths, args, request, log));
+      await progress.step(`Join ${request.url}`, () => obtainCertificate(paths, values, request, log));
     } catch (error) {
       if (isNew) await removeDataDir(ownership);
       throw error;
@@ -76,13 +77,13 @@ export async function joinAsAgent(options: UpOptions, request: JoinRequest): Pro
 
 async function obtainCertificate(
   paths: ClusterPaths,
-  args: readonly string[],
+  values: SettingValues,
   request: JoinRequest,
   log: Logger,
 ): Promise<void> {
   const { url: server, token, caCertHash } = request;
-  const nodeName = flagValue(args, '--node-name') ?? hostname().toLowerCase();
-  const nodeIPs = [followHostAddress({ fixed: flagValue(args, '--node-ip')?.split(',')[0], clock }).current];
+  const nodeName = values.get('node-name') ?? hostname().toLowerCase();
+  const nodeIPs = [followHostAddress({ fixed: values.items('node-ip')[0], clock }).current];
   const seconds = startTimeoutSeconds(JOIN_TIMEOUT_SECONDS);
   const timeout = AbortSignal.timeout(seconds * 1000);
   const joining = join({ paths, nodeName, nodeIPs, server, token, caCertHash, clock, log });

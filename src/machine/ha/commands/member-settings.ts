@@ -3,8 +3,8 @@ import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
 import { commandFor } from '../../data-dir/invocation.ts';
 import { defaultSettings } from '../../data-dir/settings.ts';
 import { isPortFree } from '../../host/exports.ts';
-import { flagValue } from '../../supervisor/component-processes.ts';
 import type { Installation } from '../../supervisor/installation.ts';
+import { valuesOf } from '../../supervisor/installation.ts';
 import {
   type AddressFlags,
   DEFAULT_ETCD_PORT,
@@ -18,15 +18,15 @@ import {
 } from '../etcd/exports.ts';
 import type { MachineRequest } from './request.ts';
 
-export function addressFlags({ launches }: Installation): AddressFlags {
-  const args = launches.server?.args ?? [];
-  const clusterCidr = flagValue(args, '--cluster-cidr') ?? defaultSettings.clusterCidr;
-  return { advertiseAddress: flagValue(args, '--advertise-address'), clusterCidr };
+export function addressFlags(installation: Installation): AddressFlags {
+  const values = valuesOf(installation, 'server');
+  const clusterCidr = values.get('cluster-cidr') ?? defaultSettings.clusterCidr;
+  return { advertiseAddress: values.get('advertise-address'), clusterCidr };
 }
 
 /** The member's settings for this start. Throws a ConfigurationError if etcd cannot run with them. */
 export async function memberSettings(installation: Installation, request: MachineRequest): Promise<MemberSettings> {
-  const { paths, settings, launches } = installation;
+  const { paths, settings } = installation;
   if (settings?.nodeCidr && !settings.nodeIp) {
     throw new ConfigurationError(
       `Only this host reaches the address of this server. Run "${commandFor(paths, 'down')}", and repeat the command with --node-ip ADDRESS.`,
@@ -49,7 +49,7 @@ export async function memberSettings(installation: Installation, request: Machin
     );
   }
   return {
-    name: flagValue(launches.server?.args ?? [], '--node-name') ?? hostname().toLowerCase(),
+    name: valuesOf(installation, 'server').get('node-name') ?? hostname().toLowerCase(),
     address: memberAddress(addressFlags(installation), stored?.address),
     port,
     program: await findEtcd(stored?.program, ...keptPrograms(paths)),

@@ -8,7 +8,7 @@ import { hasEmbeddedStore } from '../../backup/exports.ts';
 import { DEFAULT_CLUSTER } from '../../data-dir/cluster-name.ts';
 import { commandFor } from '../../data-dir/invocation.ts';
 import { type ClusterPaths, clusterPaths } from '../../data-dir/paths.ts';
-import { defaultSettings, flagName, readSettings } from '../../data-dir/settings.ts';
+import { defaultSettings, readSettings } from '../../data-dir/settings.ts';
 import {
   type Prepared,
   pendingChange,
@@ -17,6 +17,7 @@ import {
   type UpOptions,
   uninterrupted,
 } from '../../host/exports.ts';
+import { SettingValues } from '../../settings/values.ts';
 import { usesEtcd } from '../../state-checks/open-etcd.ts';
 import { readStoreRecord } from '../../state-checks/store-record.ts';
 import { launchOf } from '../../supervisor/installation.ts';
@@ -100,7 +101,7 @@ const isReconfigured = (prepared: Prepared): boolean =>
   Boolean(pendingChange(prepared, prepared.previous)?.changed.length);
 
 function refuseOwnEtcd(paths: ClusterPaths, { settings }: UpOptions, isMember: boolean): void {
-  const isAsked = settings.serverFlags?.some((flag) => flagName(flag) === 'etcd-servers' && !flag.endsWith('='));
+  const isAsked = new SettingValues(settings.serverFlags).items('etcd-servers').length > 0;
   if (isAsked) throw new ConfigurationError('With --ha Skiff runs etcd itself: remove the flag etcd-servers.');
   if (isMember || hasEmbeddedStore(paths)) return;
   if (!usesEtcd(readStoreRecord(paths.dataDir) ?? {}) && !existsSync(join(paths.dataDir, 'join'))) return;

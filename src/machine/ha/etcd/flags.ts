@@ -1,5 +1,5 @@
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
-import { flagName, overrideFlags } from '../../data-dir/settings.ts';
+import { flagName, overrideFlags } from '../../settings/model/flags.ts';
 import { clientUrl, type MemberSettings, type memberFiles, peerUrl } from './record.ts';
 
 /** Identity, addresses and TLS, on which membership and security depend. */

@@ -5,8 +5,9 @@ import { findForeignCniConfig, isOtherPodNetworkLink, leasesDir } from '../../..
 import { readIfPresent } from '../../data-dir/files.ts';
 import { commandFor, shellQuote } from '../../data-dir/invocation.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
-import { flagName, readSettings } from '../../data-dir/settings.ts';
+import { readSettings } from '../../data-dir/settings.ts';
 import { isWorkerDir } from '../../data-dir/worker-dirs.ts';
+import { SettingValues } from '../../settings/values.ts';
 
 const REPLACED = ['pod-network', 'network-policy'];
 /** Settings of Skiff's pod network, which are refused without it. Servers keep two of them until they are reset. */
@@ -19,11 +20,9 @@ const RESETS: Readonly<Record<string, string>> = {
 
 /** The flags of `skiff up` that turn Skiff's pod network off, and keep what else is off. */
 export function handOverFlags(serverFlags: readonly string[]): string {
-  const disabled = serverFlags.flatMap((flag) =>
-    flagName(flag) === 'disable' ? flag.slice('disable='.length).split(',') : [],
-  );
-  const resets = Object.entries(RESETS).filter(([name]) => serverFlags.some((flag) => flagName(flag) === name));
-  const names = [...new Set([...disabled, ...REPLACED])].join();
+  const values = new SettingValues(serverFlags);
+  const resets = Object.entries(RESETS).filter(([name]) => values.byName.has(name));
+  const names = [...new Set([...values.items('disable'), ...REPLACED])].join();
   return [`--disable ${shellQuote(names)}`, ...resets.map(([name, value]) => `--${name}=${value}`)].join(' ');
 }
 

@@ -8,7 +8,8 @@ import {
   type UsedRange,
 } from '../../../node/dataplane/range-conflicts.ts';
 import { CLUSTER_RESET_COST } from '../../data-dir/reset-cost.ts';
-import { type ClusterSettings, defaultSettings, MAX_ORDINAL } from '../../data-dir/settings.ts';
+import { type ClusterSettings, defaultSettings } from '../../data-dir/settings.ts';
+import { MAX_ORDINAL } from '../../settings/model/ordinal.ts';
 
 export interface OtherCluster {
   readonly dataDir: string;

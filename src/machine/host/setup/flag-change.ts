@@ -1,24 +1,24 @@
 // A change of the server's or the agent's flags, from the check before it until it is confirmed or undone.
+
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
 import { commandFor } from '../../data-dir/invocation.ts';
-import type { Component } from '../../data-dir/layout.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
 import {
   type ClusterSettings,
   componentArgs,
   readProvenFlags,
   readSettings,
-  type StoredFlags,
   stopFirst,
   storeSettings,
 } from '../../data-dir/settings.ts';
 import { type ChangedSetting, changedSettings, namesOf, needsStop } from '../../settings/changes.ts';
+import type { Component, StoredFlags } from '../../settings/model/flags.ts';
+import { SettingValues } from '../../settings/values.ts';
 import { type Installation, withSettings } from '../../supervisor/installation.ts';
 import { readLastStart, readLaunch } from '../../supervisor/launch-record.ts';
 import { componentState } from '../../supervisor/supervision.ts';
 import { hasUnit, writeUnit } from '../../supervisor/systemd.ts';
 import { kubeletFieldsNeedingStop } from './kubelet-settings.ts';
-import { namedFlags } from './recorded-flags.ts';
 
 /** Throws a ConfigurationError unless a restart of Skiff's processes is enough. */
 export async function requireLiveChange(paths: ClusterPaths, before: StoredFlags, after: StoredFlags): Promise<void> {
@@ -65,8 +65,8 @@ export function pendingChange(installation: Installation, previous: StoredFlags 
   const last = readLaunch(paths.dataDir, 'agent');
   if (!last || !launches.agent) return undefined;
   const changed = changedSettings(
-    { agentFlags: namedFlags(last.args) },
-    { agentFlags: namedFlags(launches.agent.args) },
+    { agentFlags: SettingValues.fromArgs(last.args).flags },
+    { agentFlags: SettingValues.fromArgs(launches.agent.args).flags },
   );
   return { changed, before: { ...installation, launches: { ...launches, agent: last } } };
 }

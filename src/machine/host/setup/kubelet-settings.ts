@@ -1,7 +1,8 @@
 import { deepEqual } from '../../../kube/schema/json/equal.ts';
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
 import { allFieldFlags, loadKubeletConfig } from '../../../node/kubelet/exports.ts';
-import { type ClusterSettings, flagName, type StoredFlags } from '../../data-dir/settings.ts';
+import type { ClusterSettings } from '../../data-dir/settings.ts';
+import { flagName, type StoredFlags } from '../../settings/model/flags.ts';
 
 /** Reads the kubelet's settings as the agents will. Throws a ConfigurationError. */
 function load({ agentFlags = [] }: StoredFlags) {

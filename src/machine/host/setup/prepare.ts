@@ -9,7 +9,6 @@ import { isOtherPodNetworkLink, requireKernelNamesFree } from '../../../node/net
 import { finishInterruptedRestore } from '../../backup/exports.ts';
 import { claimName, DEFAULT_CLUSTER } from '../../data-dir/cluster-name.ts';
 import { commandFor } from '../../data-dir/invocation.ts';
-import { components } from '../../data-dir/layout.ts';
 import { withLock } from '../../data-dir/lock.ts';
 import { claimDataDir, findOwnership } from '../../data-dir/ownership.ts';
 import { type ClusterPaths, clusterPaths } from '../../data-dir/paths.ts';
@@ -17,11 +16,8 @@ import { MACHINE_RESET_COST } from '../../data-dir/reset-cost.ts';
 import { claimRunDir, requireOwnInstance } from '../../data-dir/run-dir.ts';
 import {
   type ClusterSettings,
-  componentArgs,
   defaultSettings,
   firstNodeIp,
-  flagName,
-  overrideFlags,
   type RequestedSettings,
   rangeSettings,
   resolveSettings,
@@ -31,8 +27,9 @@ import { isWorkerDir } from '../../data-dir/worker-dirs.ts';
 import { readMember } from '../../ha/etcd/exports.ts';
 import { inheritedFlagsFile, readFlagsFile, readFloatingAddress, sharedFlagsFile } from '../../membership/exports.ts';
 import { withClient } from '../../pki/connect.ts';
+import { components, overrideFlags } from '../../settings/model/flags.ts';
+import { SettingValues } from '../../settings/values.ts';
 import { isInitialized } from '../../state-checks/store-record.ts';
-import { flagValue } from '../../supervisor/component-processes.ts';
 import {
   componentTitles,
   findInstallation,
@@ -52,7 +49,7 @@ import { allocateOrdinal, allocateRanges, reservedRanges, takenRanges } from './
 import { flagsToProve, requireLiveChange } from './flag-change.ts';
 import { checkKubeletSettings } from './kubelet-settings.ts';
 import { findOtherClusters } from './other-clusters.ts';
-import { agentArgs, namedFlags, serverSettings } from './recorded-flags.ts';
+import { agentArgs, serverSettings } from './recorded-flags.ts';
 
 export interface UpOptions {
   readonly dataDir: string;
@@ -135,12 +132,13 @@ async function withAgentFlags(installation: Installation, asked: RequestedSettin
   const launch = launchOf(installation, 'agent');
   const args = agentArgs(launch.args, asked);
   if (args === launch.args) return installation;
-  if (flagValue(args, '--node-name') !== flagValue(launch.args, '--node-name'))
+  const [before, after] = [SettingValues.fromArgs(launch.args), SettingValues.fromArgs(args)];
+  if (after.get('node-name') !== before.get('node-name'))
     throw new ConfigurationError(
       `To rename this node, move its volumes to another, reset it and join it again. ${MACHINE_RESET_COST}`,
     );
   if ((await componentState(paths, 'agent')).mode !== 'stopped')
-    await requireLiveChange(paths, { agentFlags: namedFlags(launch.args) }, { agentFlags: namedFlags(args) });
+    await requireLiveChange(paths, { agentFlags: before.flags }, { agentFlags: after.flags });
   return { ...installation, launches: { agent: { ...launch, args } } };
 }
 
@@ -195,7 +193,7 @@ async function prepareCluster(
       options.progress.say(`Warning: ${warning}`);
     for (const address of settings.nodeIp?.split(',') ?? []) await checkNodeIp(address);
     if (states[0]?.mode === 'stopped')
-      await checkPort(settings.securePort, flagValue(componentArgs(settings, 'server'), '--bind-address') ?? '0.0.0.0');
+      await checkPort(settings.securePort, new SettingValues(settings.serverFlags).get('bind-address') ?? '0.0.0.0');
     const claimed = claimDataDir(paths, ...components);
     refuseForeignWorkerDirs(paths, settings, stored);
     if (options.name !== undefined) claimName(claimed, options.name);
@@ -209,7 +207,7 @@ async function prepareCluster(
 
 /** A mistyped address must not cost a restart. */
 function checkFloatingAddress(settings: ClusterSettings, { serverFlags = [] }: RequestedSettings): void {
-  const floatingAddress = serverFlags.findLast((flag) => flagName(flag) === 'floating-address')?.split('=')[1];
+  const floatingAddress = new SettingValues(serverFlags).get('floating-address');
   if (floatingAddress)
     readFloatingAddress({ ...settings, floatingAddress, advertiseAddress: firstNodeIp(settings) }, '::');
 }
@@ -273,7 +271,7 @@ async function chooseSettings(
 /** What `skiff server` last ran with in this directory. */
 function recordedSettings({ paths, launches }: Installation, { resolvePaths }: UpOptions): RequestedSettings {
   const { args = [], cwd = '/' } = launches.server ?? {};
-  const own = namedFlags(args).map((flag) => resolvePaths?.(flag, cwd) ?? flag);
+  const own = SettingValues.fromArgs(args).flags.map((flag) => resolvePaths?.(flag, cwd) ?? flag);
   const inherited = (readFlagsFile(inheritedFlagsFile(paths)) ?? readFlagsFile(sharedFlagsFile(paths)))?.flags?.map(
     ({ name, value }) => `${name}=${value}`,
   );
@@ -288,7 +286,7 @@ function reportRangeConflicts(
   used: readonly UsedRange[],
   progress: Progress,
 ): void {
-  const isReplaced = settings.serverFlags?.some((flag) => /^disable=(.*,)?pod-network(,|$)/.test(flag));
+  const isReplaced = new SettingValues(settings.serverFlags).items('disable').includes('pod-network');
   const others = used.filter(({ link }) => !(isReplaced && isOtherPodNetworkLink(link)));
   for (const { key, label } of rangeSettings) {
     const conflict = findConflict(settings[key], others);

@@ -1,15 +1,16 @@
 import { expect, test } from 'vitest';
-import { agentArgs, namedFlags, serverSettings } from './recorded-flags.ts';
+import { SettingValues } from '../../settings/values.ts';
+import { agentArgs, serverSettings } from './recorded-flags.ts';
 
 test("up continues a server with its own flags and its cluster's ranges", () => {
-  const own = namedFlags([
+  const own = SettingValues.fromArgs([
     '--etcd-servers',
     'http://a:1',
     '--profiling',
     '--advertise-address=10.0.0.2',
     '--tls-san',
     'x',
-  ]);
+  ]).flags;
   expect(serverSettings(own, ['cluster-cidr=10.50.0.0/16', 'secure-port=7443', 'disable=dns'], ['10.0.0.2'])).toEqual({
     clusterCidr: '10.50.0.0/16',
     securePort: 7443,

@@ -1,21 +1,10 @@
 // Carries the flags of `skiff server` and `skiff agent` over to `skiff up`. No I/O.
 
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
-import { flagName, type RequestedSettings, rangeSettings } from '../../data-dir/settings.ts';
+import { type RequestedSettings, rangeSettings } from '../../data-dir/settings.ts';
 import { isNodeName } from '../../data-dir/worker-settings.ts';
-
-/** A command line as "NAME=VALUE" flags. A flag that stands alone is a boolean. */
-export const namedFlags = (args: readonly string[]): string[] =>
-  args.flatMap((arg, i) => {
-    if (!arg.startsWith('--')) return [];
-    const next = args[i + 1];
-    return arg.includes('=')
-      ? arg.slice(2)
-      : `${arg.slice(2)}=${next === undefined || next.startsWith('--') ? 'true' : next}`;
-  });
-
-const valueIn = (flags: readonly string[], name: string) =>
-  flags.findLast((flag) => flagName(flag) === name)?.slice(name.length + 1);
+import { flagName, hasValue, overrideFlags } from '../../settings/model/flags.ts';
+import { SettingValues } from '../../settings/values.ts';
 
 const settingFlags = ['secure-port', 'node-name', 'advertise-address', ...rangeSettings.map(({ flag }) => flag)];
 
@@ -28,13 +17,13 @@ export function serverSettings(
   inherited: readonly string[],
   addresses: readonly string[],
 ): RequestedSettings {
-  const all = [...inherited, ...own];
-  const port = valueIn(all, 'secure-port');
+  const [all, given] = [new SettingValues([...inherited, ...own]), new SettingValues(own)];
+  const port = all.get('secure-port');
   return {
-    ...Object.fromEntries(rangeSettings.map(({ key, flag }) => [key, valueIn(all, flag)])),
+    ...Object.fromEntries(rangeSettings.map(({ key, flag }) => [key, all.get(flag)])),
     securePort: port === undefined ? undefined : Number(port),
-    nodeName: valueIn(own, 'node-name'),
-    nodeIp: addresses.find((address) => address === valueIn(own, 'advertise-address')),
+    nodeName: given.get('node-name'),
+    nodeIp: addresses.find((address) => address === given.get('advertise-address')),
     serverFlags: own.filter((flag) => !settingFlags.includes(flagName(flag))),
   };
 }
@@ -58,12 +47,9 @@ export function agentArgs(previous: readonly string[], asked: RequestedSettings)
     ...rangeSettings.flatMap(({ key, flag }) => (asked[key] === undefined ? [] : `${flag}=${asked[key]}`)),
     ...agentFlags,
   ];
-  const before = namedFlags(previous);
-  const flags = [
-    ...before.filter((flag) => !changes.map(flagName).includes(flagName(flag))),
-    ...changes.filter((flag) => flag !== `${flagName(flag)}=`),
-  ];
-  const name = valueIn(flags, 'node-name');
+  const before = SettingValues.fromArgs(previous).flags;
+  const flags = overrideFlags(before, changes).filter(hasValue);
+  const name = new SettingValues(flags).get('node-name');
   if (name !== undefined && !isNodeName(name)) {
     throw new ConfigurationError(
       `"${name}" cannot be the name of a node (a-z, 0-9, "-" and "." only, at most 63): choose one with --node-name.`,

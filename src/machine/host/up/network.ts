@@ -4,10 +4,10 @@ import type { Client } from '../../../kube/client/client.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import { hasExternalPodNetwork, memberOf, standardCniDirs } from '../../../node/network/exports.ts';
 import { defaultNetworkFlags } from '../../addressing/network-settings.ts';
-import { type ClusterSettings, componentArgs } from '../../data-dir/settings.ts';
+import type { ClusterSettings } from '../../data-dir/settings.ts';
 import { overriddenFlags, readNetworkConfig, type StickyFlag, stickyFlags } from '../../membership/exports.ts';
 import { withClient } from '../../pki/connect.ts';
-import { flagValue } from '../../supervisor/component-processes.ts';
+import { SettingValues } from '../../settings/values.ts';
 import { clearTextWarning } from '../checks/wireguard-checks.ts';
 import { dataPathFailure, waitForDataPath } from '../data-path.ts';
 import { pollInterval } from '../start-deadline.ts';
@@ -50,8 +50,8 @@ export const warnOfNetworkSettings: Step = {
 };
 
 const flagsOf = (settings: ClusterSettings | undefined): Partial<Record<StickyFlag, string>> => {
-  const args = settings ? componentArgs(settings, 'server') : [];
-  return Object.fromEntries(stickyFlags.map((flag) => [flag, flagValue(args, `--${flag}`)]));
+  const values = new SettingValues(settings?.serverFlags);
+  return Object.fromEntries(stickyFlags.map((flag) => [flag, values.get(flag)]));
 };
 
 async function networkWarnings(

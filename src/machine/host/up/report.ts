@@ -1,5 +1,6 @@
 import { driverHost } from '../../data-dir/driver-host.ts';
-import { flagName, registryPort } from '../../data-dir/settings.ts';
+import { registryPort } from '../../data-dir/settings.ts';
+import { flagName } from '../../settings/model/flags.ts';
 import { nextSteps } from '../next-steps.ts';
 import type { Step } from './step.ts';
 

@@ -1,12 +1,13 @@
 // A --secrets-encryption given to this command, unlike a stored one, undoes `secrets-encrypt disable`.
+
 import { existsSync } from 'node:fs';
 import { parseBool } from '../../../kube/schema/errors/go-type-names.ts';
 import { clearEnableRequest, loadSecretsEncryptionApi, requestEnable } from '../../membership/exports.ts';
+import { SettingValues } from '../../settings/values.ts';
 import type { Run, Step } from './step.ts';
 
 const isAsked = ({ asked: { serverFlags = [] }, installation: { paths } }: Run) =>
-  serverFlags.some((flag) => parseBool(/^secrets-encryption=(.*)/.exec(flag)?.[1] ?? '')) &&
-  existsSync(paths.certificates);
+  parseBool(new SettingValues(serverFlags).get('secrets-encryption') ?? '') === true && existsSync(paths.certificates);
 
 /** For a server that is about to start. */
 export const requestEncryption: Step = {

@@ -30,7 +30,8 @@ import {
 } from '../../../node/dataplane/socket-handover.ts';
 import { loadKubeletConfig } from '../../../node/kubelet/exports.ts';
 import { lastNetworkConfig } from '../../membership/exports.ts';
-import { flagValue } from '../../supervisor/component-processes.ts';
+import type { FlagName } from '../../settings/values.ts';
+import { SettingValues } from '../../settings/values.ts';
 import type { Installation } from '../../supervisor/installation.ts';
 import type { Launch } from '../../supervisor/launch-record.ts';
 import { connectToCluster } from './cluster-builds.ts';
@@ -121,7 +122,7 @@ async function relayToHostResolvers({ pid, paths: { runDir }, launch }: Agent, m
 
 /** Without the runtime's answer the rest of DNS is still served. */
 async function podNetworksOf({ pid, paths, launch }: Agent): Promise<string[]> {
-  const endpoint = flagValue(launch.args, '--container-runtime-endpoint');
+  const endpoint = SettingValues.fromArgs(launch.args).get('container-runtime-endpoint');
   const cri = new CriClient(endpoint ? socketPath(endpoint) : paths.containerd.socket);
   const files = await untilAborted(dnsPodNetworks(cri), AbortSignal.timeout(RUNTIME_TIMEOUT_MS)).catch(() => []);
   cri.close();
@@ -132,7 +133,7 @@ async function podNetworksOf({ pid, paths, launch }: Agent): Promise<string[]> {
 function dnsPart({ paths, nodeName, launch }: Agent, address: string, podNetworks: readonly string[] = []): AddonPart {
   const network = lastNetworkConfig(paths);
   const range = (flag: 'cluster-cidr' | 'service-cluster-ip-range') =>
-    flagValue(launch.args, `--${flag}`) ?? network[flag];
+    SettingValues.fromArgs(launch.args).get(flag) ?? network[flag];
   const unsupported = () => {
     throw new Error('not available outside the agent');
   };
@@ -157,10 +158,10 @@ function dnsPart({ paths, nodeName, launch }: Agent, address: string, podNetwork
 }
 
 function resolvConfOf({ args, cwd }: Launch): string | undefined {
-  const path = (flag: string) => {
-    const value = flagValue(args, flag);
+  const path = (name: FlagName) => {
+    const value = SettingValues.fromArgs(args).get(name);
     return value && resolve(cwd, value);
   };
-  const files = { kubeletConfig: path('--kubelet-config'), kubeletConfigDir: path('--kubelet-config-dir') };
-  return path('--resolv-conf') || loadKubeletConfig(files).config.resolvConf || undefined;
+  const files = { kubeletConfig: path('kubelet-config'), kubeletConfigDir: path('kubelet-config-dir') };
+  return path('resolv-conf') || loadKubeletConfig(files).config.resolvConf || undefined;
 }

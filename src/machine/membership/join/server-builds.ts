@@ -12,8 +12,8 @@ import { realClock } from '../../../lib/async/clock.ts';
 import { untilAborted } from '../../../lib/async/until-aborted.ts';
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
 import { skiffBuild } from '../../../lib/version.ts';
-import type { Component } from '../../data-dir/layout.ts';
 import { SERVERS_ANNOTATION } from '../../pki/server-url.ts';
+import type { Component } from '../../settings/model/flags.ts';
 
 const TIMEOUT_MS = 4000;
 const MAX_SERVERS = 16;

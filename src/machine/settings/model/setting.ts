@@ -1,6 +1,6 @@
 import type { SettingType } from './types.ts';
 
-/** Whom a value is for. A server that joins inherits those of the cluster. */
+/** Whom a value is for. All servers have the same values for those of the cluster. */
 export type Scope = 'cluster' | 'server' | 'node';
 
 /**
@@ -24,6 +24,10 @@ export interface Declaration {
   readonly initial?: string | number | boolean | readonly string[];
   /** Default: that of the section. */
   readonly scope?: Scope;
+  /** Of a server's setting: a server that joins starts with this value. */
+  readonly isInherited?: boolean;
+  /** Of a setting that the cluster keeps when its flag is left out: the value that undoes it. */
+  readonly resetValue?: string;
   /** The file that it names holds keys or credentials. */
   readonly isSecret?: boolean;
   /** Default: `restart`. */
@@ -34,18 +38,21 @@ export interface Declaration {
   readonly upHeading?: string;
 }
 
-export interface Setting extends Declaration {
+export interface Setting<Name extends string = string> extends Declaration {
   /** The flag, without its dashes. */
-  readonly name: string;
+  readonly name: Name;
   /** Its section in the help of its process. */
   readonly heading: string | undefined;
   readonly scope: Scope;
   readonly change: Change;
 }
 
-export const section = (
+export function section<Name extends string>(
   heading: string | undefined,
   scope: Scope,
-  declarations: Readonly<Record<string, Declaration>>,
-): readonly Setting[] =>
-  Object.entries(declarations).map(([name, declared]) => ({ name, heading, scope, change: 'restart', ...declared }));
+  declarations: Readonly<Record<Name, Declaration>>,
+): readonly Setting<Name>[] {
+  const settings: Setting<Name>[] = [];
+  for (const name in declarations) settings.push({ name, heading, scope, change: 'restart', ...declarations[name] });
+  return settings;
+}

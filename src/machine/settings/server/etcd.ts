@@ -1,7 +1,7 @@
 import { section } from '../model/setting.ts';
 import { file, list, text, wait } from '../model/types.ts';
 
-export const etcdSettings = section('etcd, for high availability:', 'cluster', {
+const own = section('etcd, for high availability:', 'server', {
   'etcd-servers': {
     type: list,
     value: 'urls',
@@ -21,3 +21,6 @@ export const etcdSettings = section('etcd, for high availability:', 'cluster', {
   'etcd-keyfile': { type: file, help: 'Private key of the client certificate', isSecret: true },
   'etcd-compaction-interval': { type: wait, help: 'Interval between compactions; 0 disables them', default: '5m0s' },
 });
+
+/** A server needs them to find the cluster's settings, and may have its own endpoints and certificate. */
+export const etcdSettings = own.map((setting) => ({ ...setting, isInherited: true }));

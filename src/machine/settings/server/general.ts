@@ -14,7 +14,14 @@ export const generalSettings = section(undefined, 'cluster', {
     initial: '0.0.0.0',
     scope: 'server',
   },
-  'secure-port': { type: port, help: 'HTTPS port to listen on', initial: 6443, change: 'stopped' },
+  'secure-port': {
+    type: port,
+    help: 'HTTPS port to listen on',
+    initial: 6443,
+    scope: 'server',
+    isInherited: true,
+    change: 'stopped',
+  },
   'advertise-address': {
     type: text,
     value: 'address',
@@ -88,6 +95,7 @@ export const generalSettings = section(undefined, 'cluster', {
     value: 'mode',
     help: 'Pod traffic between nodes: "auto" (direct routes on a shared link, VXLAN otherwise), "vxlan", or "wireguard", which encrypts it and crosses NAT',
     default: 'auto, unless the cluster is encrypted',
+    resetValue: 'auto',
     upHeading: 'Networking:',
   },
   'vxlan-port': {
@@ -101,6 +109,7 @@ export const generalSettings = section(undefined, 'cluster', {
     type: networkPort,
     help: 'UDP port of WireGuard between nodes',
     default: '51871',
+    resetValue: '51871',
     upHeading: 'Networking:',
   },
   'pod-mtu': {
@@ -108,6 +117,7 @@ export const generalSettings = section(undefined, 'cluster', {
     value: 'bytes',
     help: 'MTU of pods and of the tunnel',
     default: '"auto", from the uplink and --pod-routing',
+    resetValue: 'auto',
     upHeading: 'Networking:',
   },
   'registry-port': { type: port, help: 'Run a local image registry on this port', scope: 'server', change: 'nodes' },

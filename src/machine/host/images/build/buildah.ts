@@ -1,4 +1,5 @@
 // Builds with buildah, or with Podman, which contains it. Both use the cluster's own layer cache.
+
 import { createWriteStream, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
@@ -7,7 +8,7 @@ import { findProgram } from '../../../../lib/process/find-program.ts';
 import { isOlderThan, versionIn } from '../../../../lib/process/program-versions.ts';
 import { runProgram } from '../../../../lib/process/run.ts';
 import type { ClusterPaths } from '../../../data-dir/paths.ts';
-import { findInstallation } from '../../../supervisor/installation.ts';
+import { findInstallation, valuesOf } from '../../../supervisor/installation.ts';
 import { exportImages } from '../../nodes/image-sync.ts';
 import { authsOf } from '../docker-credentials.ts';
 import { type Feature, withoutLinkFlags } from './dockerfile.ts';
@@ -57,7 +58,7 @@ export async function buildahVersion(name: BuildahProgram, paths: ClusterPaths):
 }
 
 function writeRegistriesConf({ paths, scratch, bases }: BuildJob): string {
-  const registries = registryFlagsOf(findInstallation(paths)?.launches.agent?.args ?? []);
+  const registries = registryFlagsOf(valuesOf(findInstallation(paths), 'agent'));
   const system = existsSync(SYSTEM_REGISTRIES) ? readFileSync(SYSTEM_REGISTRIES, 'utf8') : '';
   writeFileSync(join(scratch, 'registries.conf'), registriesConf(system, registries, bases));
   return join(scratch, 'registries.conf');

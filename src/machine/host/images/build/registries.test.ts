@@ -1,8 +1,11 @@
 import { expect, test } from 'vitest';
+import { SettingValues } from '../../../settings/values.ts';
 import { registriesConf, registryFlagsOf } from './registries.ts';
 
 test("builds use the node's mirrors, and skip TLS only for its insecure registries and localhost", () => {
-  const flags = registryFlagsOf(['--registry-mirror=https://cache.example/v2/hub/', '--insecure-registry', 'lan:5000']);
+  const flags = registryFlagsOf(
+    SettingValues.fromArgs(['--registry-mirror=https://cache.example/v2/hub/', '--insecure-registry', 'lan:5000']),
+  );
   expect(
     registriesConf('# unqualified-search-registries = []', flags, ['localhost:5000/a', 'localhost.example/a'])
       .split(/\n+/)

@@ -1,21 +1,19 @@
 // The node's registry settings, for buildah.
+
 import { stringify } from 'smol-toml';
 import {
   parseMirror,
   parseRegistry,
   type RegistryFlags,
 } from '../../../../node/container-runtime/containerd/registry-flags.ts';
+import type { SettingValues } from '../../../settings/values.ts';
 
 const isLoopback = (registry: string) => /^(localhost|127(\.\d+){3}|\[::1\])(:\d+)?$/.test(registry);
 
-/** The registry flags in an agent's command line. */
-export function registryFlagsOf(args: readonly string[]): RegistryFlags {
-  const values = (flag: string) =>
-    args.flatMap((arg, i) =>
-      args[i - 1] === flag ? arg : arg.startsWith(`${flag}=`) ? arg.slice(flag.length + 1) : [],
-    );
-  return { registryMirror: values('--registry-mirror'), insecureRegistry: values('--insecure-registry') };
-}
+export const registryFlagsOf = (agent: SettingValues): RegistryFlags => ({
+  registryMirror: agent.all('registry-mirror'),
+  insecureRegistry: agent.all('insecure-registry'),
+});
 
 /**
  * Adds to the system's containers-registries.conf(5), whose own settings win. As for pods, short names mean Docker Hub,
