@@ -1,37 +1,19 @@
 // A change of the server's or the agent's flags, from the check before it until it is confirmed or undone.
 
-import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
-import { commandFor } from '../../data-dir/invocation.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
 import {
   type ClusterSettings,
   componentArgs,
   readProvenFlags,
   readSettings,
-  stopFirst,
   storeSettings,
 } from '../../data-dir/settings.ts';
-import { type ChangedSetting, changedSettings, namesOf, needsStop } from '../../settings/changes.ts';
+import { type ChangedSetting, changedSettings } from '../../settings/changes.ts';
 import type { Component, StoredFlags } from '../../settings/model/flags.ts';
 import { SettingValues } from '../../settings/values.ts';
 import { type Installation, withSettings } from '../../supervisor/installation.ts';
 import { readLastStart, readLaunch } from '../../supervisor/launch-record.ts';
-import { componentState } from '../../supervisor/supervision.ts';
 import { hasUnit, writeUnit } from '../../supervisor/systemd.ts';
-import { kubeletFieldsNeedingStop } from './kubelet-settings.ts';
-
-/** Throws a ConfigurationError unless a restart of Skiff's processes is enough. */
-export async function requireLiveChange(paths: ClusterPaths, before: StoredFlags, after: StoredFlags): Promise<void> {
-  const changed = changedSettings(before, after);
-  if (changed.length === 0) return;
-  const refusal = (problem: string) => new ConfigurationError(`${problem}. ${stopFirst(commandFor(paths, 'down'))}`);
-  if (changed.some(needsStop)) throw refusal(`Running pods depend on ${namesOf(changed.filter(needsStop))}`);
-  const fields = changed.some(({ component }) => component === 'agent') ? kubeletFieldsNeedingStop(before, after) : [];
-  if (fields.length > 0) throw refusal(`Running pods depend on the kubelet's ${fields.join(' and ')}`);
-  for (const component of new Set(changed.map((one) => one.component)))
-    if ((await componentState(paths, component)).mode === 'foreground')
-      throw refusal(`"skiff ${component}" runs in the foreground with another ${namesOf(changed)}`);
-}
 
 /** The flags to go back to if `next` fails. An interrupted command may have left `stored` untried. */
 export function flagsToProve(

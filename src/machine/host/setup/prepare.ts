@@ -46,8 +46,9 @@ import { refuseWorkerDataDir, workersOf } from '../nodes/topology.ts';
 import { removeDataDir } from '../teardown/remove-data-dir.ts';
 import type { UpgradeFlags } from '../upgrade/flags.ts';
 import { allocateOrdinal, allocateRanges, reservedRanges, takenRanges } from './allocation.ts';
-import { flagsToProve, requireLiveChange } from './flag-change.ts';
+import { flagsToProve } from './flag-change.ts';
 import { checkKubeletSettings } from './kubelet-settings.ts';
+import { requireLiveChange } from './live-change.ts';
 import { findOtherClusters } from './other-clusters.ts';
 import { agentArgs, serverSettings } from './recorded-flags.ts';
 
