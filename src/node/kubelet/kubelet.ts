@@ -17,6 +17,7 @@ import type { WorkerContext } from './pods/worker-context.ts';
 import { startResolvConfSync } from './runtime/resolv-conf-sync.ts';
 import { startNodeStop } from './start-node-stop.ts';
 import { startStaticPods } from './start-static-pods.ts';
+import { answerTokenReissue } from './volumes/token-reissue.ts';
 import { systemMounter } from './volumes/util/mounter.ts';
 import { watchContainerd } from './watch-containerd.ts';
 
@@ -99,6 +100,7 @@ async function startLoops(
   manager.add('node status', node.agent).start();
   manager.add('node informer', nodeInformer).start();
   manager.add('pod informer', podInformer).start();
+  manager.add('token reissue', answerTokenReissue({ ...core.options, nodeInformer, clock: core.clock, log }));
   const fieldSelector = `spec.nodeName=${core.options.nodeName}`;
   const listPods = async () => (await core.options.client.resource(pods).list('', { fieldSelector })).items;
   workers.follow(podInformer, context, listPods, stopping.signal).catch((error: unknown) => {

@@ -1,5 +1,6 @@
 import { timingSafeEqual } from 'node:crypto';
 import { invalidSinceLabel, lastUsedLabel } from '../../../kube/api/helpers/legacy-tokens.ts';
+import { REPLACED_TOKEN_ANNOTATION, tokenHash } from '../../../kube/component-base/authentication/replaced-token.ts';
 import type { UserInfo } from '../../../kube/component-base/authentication/user.ts';
 import { serviceAccountGroups, serviceAccountUsername } from '../../../kube/component-base/authentication/users.ts';
 import type { Clock } from '../../../lib/async/clock.ts';
@@ -10,6 +11,7 @@ import type { Identity, NameAndUid } from './identity.ts';
 /** The Secret that a legacy token is bound to. */
 export interface SecretIdentity extends Identity {
   readonly token?: string;
+  readonly annotations?: Readonly<Record<string, string>>;
   readonly labels?: Readonly<Record<string, string>>;
 }
 
@@ -89,7 +91,8 @@ export class LegacyTokens {
     const { readers } = this.#options;
     const secret = readers.secret(namespace, secretName);
     if (!secret || secret.deleted !== undefined) throw new TokenError('Token has been invalidated');
-    if (!same(secret.token ?? '', token)) throw new TokenError("Token does not match server's copy");
+    const isReplaced = () => secret.annotations?.[REPLACED_TOKEN_ANNOTATION] === tokenHash(token);
+    if (!same(secret.token ?? '', token) && !isReplaced()) throw new TokenError("Token does not match server's copy");
     const live = readers.serviceAccount(namespace, account.name);
     if (!live) throw new TokenError(`serviceaccounts ${JSON.stringify(account.name)} not found`);
     if (live.deleted !== undefined)

@@ -77,7 +77,8 @@ function createServiceAccountTokens(
       secret: (namespace, name) => {
         const found = readers.secret(namespace, name);
         const token = Buffer.from(found?.data?.token ?? '', 'base64').toString();
-        return found && { ...identityOf(found), uid: found.metadata.uid, token, labels: found.metadata.labels };
+        const { labels, annotations } = found?.metadata ?? {};
+        return found && { ...identityOf(found), uid: found.metadata.uid, token, labels, annotations };
       },
       node: (name) => identityOf(readers.node(name)),
     },

@@ -1,6 +1,7 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { NAMESPACE, type TestCluster, testCluster } from '../../../../test/support/controller-cluster.ts';
 import { secrets, serviceaccounts } from '../../../kube/api/core/v1.gen.ts';
+import { REPLACED_TOKEN_ANNOTATION, tokenHash } from '../../../kube/component-base/authentication/replaced-token.ts';
 import { startServiceAccountTokensController } from './tokens-controller.ts';
 
 let cluster: TestCluster;
@@ -40,4 +41,16 @@ test('deletes a token Secret without an account, but not a Secret of another typ
   await cluster.create(secrets, { ...ofAccount('nobody'), metadata: { name: 'other' }, type: 'Opaque' });
   await cluster.quiet();
   expect((await cluster.list(secrets)).map(({ metadata }) => metadata.name)).toEqual(['other']);
+});
+
+test.each([
+  ['old', true],
+  ['earlier', false],
+])('with the hash of the token "%s" in the annotation, replaces the token "old": %s', async (named, isReplaced) => {
+  await cluster.create(serviceaccounts, { metadata: { name: 'sa' } });
+  const { metadata, type } = ofAccount('sa');
+  const annotations = { ...metadata.annotations, [REPLACED_TOKEN_ANNOTATION]: tokenHash(named) };
+  await cluster.create(secrets, { metadata: { ...metadata, annotations }, type, data: { token: btoa('old') } });
+  await cluster.quiet();
+  expect((await cluster.get(secrets, 's')).data?.token !== btoa('old')).toBe(isReplaced);
 });

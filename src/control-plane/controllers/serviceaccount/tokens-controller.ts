@@ -1,5 +1,6 @@
 import { type Secret, type ServiceAccount, secrets, serviceaccounts } from '../../../kube/api/core/v1.gen.ts';
 import { isNotFound, isReason } from '../../../kube/api/machinery/errors.ts';
+import { REPLACED_TOKEN_ANNOTATION, tokenHash } from '../../../kube/component-base/authentication/replaced-token.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';
 
@@ -38,10 +39,12 @@ export function startServiceAccountTokensController(context: ControllerContext):
     const { data = {}, metadata } = secret;
     const namespace = metadata.namespace ?? '';
     const ca = rootCA ? Buffer.from(rootCA.current()).toString('base64') : undefined;
+    const isOutdated =
+      metadata.annotations?.[REPLACED_TOKEN_ANNOTATION] === tokenHash(Buffer.from(data.token ?? '', 'base64'));
     const missing = {
       ...(ca !== undefined && ca !== data['ca.crt'] && { 'ca.crt': ca }),
       ...(!data.namespace && { namespace: Buffer.from(namespace).toString('base64') }),
-      ...(!data.token && {
+      ...((!data.token || isOutdated) && {
         token: Buffer.from(
           legacyToken(namespace, { name: account.metadata.name, uid: account.metadata.uid }, metadata.name),
         ).toString('base64'),

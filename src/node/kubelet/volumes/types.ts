@@ -66,6 +66,8 @@ export interface VolumeManager {
   onRefreshFailure(report: (pod: Pod, message: string) => void): void;
   /** Brings all projected files up to date now, because their timers cannot be trusted after a clock jump. */
   refresh(): void;
+  /** Gives all pods new service account tokens. Rejects if a pod keeps an old one. */
+  reissueTokens(): Promise<void>;
   /** Unmounts and deletes the volumes of a terminated pod. They cannot be set up again until `remove`. */
   unmount(podUid: string): Promise<void>;
   /** Like `unmount`, for a pod that no longer exists: deletes its whole directory and forgets it. */

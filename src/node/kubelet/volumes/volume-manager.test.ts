@@ -891,6 +891,12 @@ describe('pod teardown', () => {
   });
 });
 
+it('has written new tokens when a reissue resolves', async () => {
+  await mount(pod([{ name: 'v', projected: { sources: [{ serviceAccountToken: { path: 'token' } }] } }]));
+  await manager.reissueTokens();
+  expect(await text('projected', 'token')).toBe('token-2');
+});
+
 it.each([3_600_000, -3_600_000])('fetches a new token after the clock jumps by %i ms', async (jump) => {
   await mount(pod([{ name: 'v', projected: { sources: [{ serviceAccountToken: { path: 'token' } }] } }]));
   const before = await text('projected', 'token');

@@ -6,6 +6,7 @@ import { isNotFound } from '../../../kube/api/machinery/errors.ts';
 import type { Client } from '../../../kube/client/client.ts';
 import { deepEqual } from '../../../kube/schema/json/equal.ts';
 import type { Clock, Timer } from '../../../lib/async/clock.ts';
+import { inParallel } from '../../../lib/async/in-parallel.ts';
 import { isError } from '../../../lib/errors/is-error.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import type { Logger } from '../../../lib/log.ts';
@@ -56,6 +57,7 @@ export interface VolumeManagerOptions {
 const INITIAL_RETRY_MS = 10_000;
 /** Shorter than the renewal window, the last fifth of the shortest token lifetime. */
 const MAX_RETRY_MS = 60_000;
+const PARALLEL_REISSUES = 8;
 const TORN_DOWN = "the pod's volumes have been torn down";
 const MAX_ENV_FILE_BYTES = 1 << 20;
 
@@ -74,6 +76,8 @@ interface PodState {
   queued: boolean;
   /** Consecutive failed refreshes. */
   failures: number;
+  /** The last refresh failed for a volume with a service account token. */
+  hasStaleToken: boolean;
   timer: Timer | undefined;
   /** Aborted on teardown. */
   readonly abort: AbortController;
@@ -247,6 +251,21 @@ class NodeVolumes implements VolumeManager {
     for (const uid of this.#pods.keys()) this.#refreshSoon(uid);
   }
 
+  async reissueTokens(): Promise<void> {
+    const stale: string[] = [];
+    const reissue = async ([uid, state]: [string, PodState]) => {
+      // In turn, so that a request in flight cannot leave an old token in the cache.
+      await this.#serialize(state, async () => this.#tokens.outdate(uid));
+      this.#refreshSoon(uid);
+      await state.work;
+      const isEnding = state.abort.signal.aborted || state.pod.metadata.deletionTimestamp;
+      const hasFailed = this.#tokens.isOverdue(uid) || state.hasStaleToken;
+      if (hasFailed && !isEnding) stale.push(podDescription(state.pod));
+    };
+    await inParallel([...this.#pods], reissue, PARALLEL_REISSUES);
+    if (stale.length > 0) throw new Error(`cannot replace the tokens of ${stale.join(', ')}`);
+  }
+
   usage(pod: Pod, volume: Volume): Promise<VolumeUsage | undefined> {
     const places = { podsDir: this.#podsDir, localVolumesDir: this.#localVolumesDir };
     return volumeUsage({ client: this.#client, csi: this.#csi, sized: this.#sized, ...places }, pod, volume);
@@ -279,6 +298,7 @@ class NodeVolumes implements VolumeManager {
       work: Promise.resolve(),
       queued: false,
       failures: 0,
+      hasStaleToken: false,
       timer: undefined,
       abort: new AbortController(),
     };
@@ -318,6 +338,7 @@ class NodeVolumes implements VolumeManager {
     void this.#serialize(state, async () => {
       state.queued = false;
       let failed = false;
+      state.hasStaleToken = false;
       for (const volume of usedVolumes(state.pod)) {
         if (signal.aborted) return;
         try {
@@ -328,6 +349,7 @@ class NodeVolumes implements VolumeManager {
           state.claimsToAdopt.delete(volume.name);
         } catch (error) {
           failed = true;
+          state.hasStaleToken ||= volume.projected?.sources?.some((one) => one.serviceAccountToken) ?? false;
           if (!signal.aborted) this.#reportRefreshFailure(state.pod, error);
         }
       }

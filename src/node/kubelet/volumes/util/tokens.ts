@@ -76,6 +76,17 @@ export class ServiceAccountTokens {
     }
   }
 
+  /** Makes a pod's tokens due for renewal. Each stays in use until that succeeds. */
+  outdate(podUid: string): void {
+    const ofPod = this.#issued.get(podUid);
+    for (const [key, issued] of ofPod ?? []) ofPod?.set(key, { ...issued, refreshAt: 0 });
+  }
+
+  /** Whether the last renewal of one of the pod's tokens failed. */
+  isOverdue(podUid: string): boolean {
+    return [...(this.#issued.get(podUid)?.values() ?? [])].some(({ failures }) => failures);
+  }
+
   forget(podUid: string): void {
     this.#issued.delete(podUid);
   }
