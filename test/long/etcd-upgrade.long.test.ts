@@ -1,15 +1,18 @@
 // Supervised etcd while its program changes. Debian supplies 3.4 and 3.5; SKIFF_TEST_ETCD_36 names an etcd 3.6.
+import { randomBytes } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { configmaps } from '../../src/kube/api/core/v1.gen.ts';
 import type { MemberReport } from '../../src/machine/ha/commands/etcd-commands.ts';
 import { eventually } from '../support/eventually.ts';
 import { Lan, type Machine } from '../support/hosts/machines.ts';
 import { unpackDebianPackage } from '../support/hosts/programs/containerd-packages.ts';
 import { checkOutRelease } from '../support/hosts/programs/package.ts';
 import { whyNoContainers, whyNoKubectl, whyNoRelease } from '../support/hosts/requirements.ts';
-import { install } from '../support/hosts/upgrade-hosts.ts';
+import { continuity, expectNoLoss, install, startWeb, underTraffic } from '../support/hosts/upgrade-hosts.ts';
+import { underWrites } from './under-writes.ts';
 
 const v36 = process.env.SKIFF_TEST_ETCD_36 ?? '';
 const skip = whyNoContainers() ?? whyNoKubectl() ?? whyNoRelease() ?? (v36 ? undefined : 'no SKIFF_TEST_ETCD_36');
@@ -66,6 +69,62 @@ describe.skipIf(skip)('etcd versions', () => {
     await one.sh('skiff down; skiff up --etcd-flag enable-v2=; kubectl get configmap saved');
     expect(await versions(one)).toMatch(/^3\.6\./);
     await one.powerOff();
+  });
+
+  test('in place: one server changes flags and port, also when it is full or the command is killed', async () => {
+    await using own = await Lan.create();
+    const one = await own.add('one');
+    const running = () => one.sh('pgrep -a -x etcd');
+    await installEtcd(one, v3516);
+    await one.sh(`skiff up --ha --etcd-flag quota-backend-bytes=${4 << 20}`);
+    const before = await running();
+    expect(await one.refusal('skiff up --etcd-flag no-such-flag=1')).toMatch(/rejects an --etcd-flag.*no-such-flag/);
+    await installEtcd(one, v36);
+    expect(await one.refusal('skiff up --upgrade-etcd')).toContain('first run 3.5.26');
+    expect(await running()).toBe(before);
+    // etcd parses this, and exits when it compares it with the election timeout.
+    const fatal = 'skiff up --etcd-flag heartbeat-interval=900';
+    expect(await one.refusal(fatal)).toMatch(/heartbeat-interval.*runs with its previous flags/s);
+    await one.sh(`${fatal} >/dev/null 2>&1 & while pgrep -x etcd; do sleep 0.02; done; kill -9 $!`);
+    await eventually(() => one.sh('kubectl create configmap after-kill'), patience);
+    expect(await running()).not.toContain('heartbeat-interval');
+
+    const api = (await one.client()).resource(configmaps);
+    const write = () =>
+      api.create('default', { metadata: { generateName: 'big-' }, data: { a: randomBytes(400_000).toString('hex') } });
+    await eventually(() => expect(write()).rejects.toThrow(/space|full/), patience);
+    await one.sh(`skiff up --etcd-flag quota-backend-bytes=${64 << 20}`);
+    for (let i = 0; i < 8; i++) await eventually(write);
+    await one.sh('skiff up --etcd-port 2579; kubectl create configmap moved; skiff backup backup.tar.gz');
+    expect(await running()).toMatch(/3\.5\.16.*:2579.*quota-backend-bytes=67108864/);
+  });
+
+  test('in place: three servers go from 3.5 to 3.6 under writes and traffic', async () => {
+    await using own = await Lan.create();
+    const servers = [await own.add('x'), await own.add('y'), await own.add('z')] as const;
+    const [x, y, z] = servers;
+    for (const machine of servers) {
+      await installEtcd(machine, v35);
+      await (machine === x ? x.sh('skiff up --ha') : machine.join(x, 'server'));
+      await machine.sh('skiff image load busybox.tar');
+    }
+    await startWeb(x);
+    const before = await continuity(x);
+    const change = async () => {
+      await y.sh('skiff up --etcd-flag snapshot-count=5000');
+      await z.sh('skiff up --etcd-port 2579');
+      for (const machine of servers) {
+        await installEtcd(machine, v36);
+        expect(await machine.sh('skiff up --upgrade-etcd')).toMatch(/backup from before.*Changing from etcd 3\.5/s);
+      }
+    };
+    expectNoLoss(await underTraffic([x], () => underWrites(servers, change)));
+    expect(await versions(x)).toMatch(/^(3\.6\.\d+ ?){3}$/);
+    expect(await continuity(x)).toBe(before);
+    expect(await y.sh('pgrep -a -x etcd')).toMatch(/snapshot-count=5000.*InitialCorruptCheck=true/);
+    expect(await x.sh('skiff up --upgrade-etcd')).not.toContain('backup');
+    await z.powerOff();
+    expect(await y.refusal('skiff up --etcd-flag snapshot-count=')).toContain('first start or remove z');
   });
 
   test('the members of release 0.2.0 stay at 3.5.16 when 3.6 is installed, running or stopped', async () => {

@@ -41,6 +41,7 @@ export { installService, requireSystemd } from './up/service.ts';
 export { up } from './up/up.ts';
 export type { UpgradeFlags } from './upgrade/flags.ts';
 export { uninterrupted } from './upgrade/uninterrupted.ts';
+export { backUpBeforeUpgrade } from './upgrade/upgrade-backup.ts';
 export { startOrUpgrade } from './upgrade.ts';
 
 export const loadHostChecks = () => import('./checks/checks.ts');

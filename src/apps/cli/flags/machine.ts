@@ -21,6 +21,7 @@ export function addMachineFlags(command: Command): Command {
     .option('--ca-cert-hash <hash>', 'Hash that pins the cluster CA ("sha256:...")')
     .option('--etcd-port <port>', `Client port of etcd; its peers use the next one (default: ${DEFAULT_ETCD_PORT})`)
     .addOption(repeatedOption('--etcd-flag <name=value>', 'A flag of etcd; NAME= removes it (repeatable)'))
+    .option('--upgrade-etcd', "Change this server's running etcd to the installed version (not stored)")
     .option('--service [boolean]', 'Also start at boot, as "skiff service install" does');
 }
 
@@ -58,7 +59,14 @@ export function readMachineFlags(command: Command): MachineRequest {
   if (etcdPort !== undefined && (etcdPort < 1024 || etcdPort > 65_534))
     throw new UsageError('--etcd-port must be from 1024 to 65534.');
   const etcdFlags = values.get('etcd-flag')?.map(parseEtcdFlag) ?? [];
-  return { ha: isOn('ha'), join, etcdPort, etcdFlags, service: isOn('service') };
+  return { ha: isOn('ha'), join, etcdPort, etcdFlags, upgradeEtcd: readUpgradeEtcd(command), service: isOn('service') };
+}
+
+/** A decision about one upgrade, so a --config file, which is used again, may not set it. */
+function readUpgradeEtcd(command: Command): boolean {
+  const { config, upgradeEtcd = false } = command.opts<{ config?: string; upgradeEtcd?: boolean }>();
+  if (config === undefined || !readFlagFile(config, command.options).has('upgrade-etcd')) return upgradeEtcd;
+  throw new UsageError(`--config: ${config}: remove upgrade-etcd, and pass --upgrade-etcd when you need it`);
 }
 
 function readJoin(last: (name: string) => string | undefined): JoinRequest | undefined {

@@ -36,14 +36,9 @@ export async function memberSettings(installation: Installation, request: Machin
   const port = request.etcdPort ?? stored?.port ?? DEFAULT_ETCD_PORT + 2 * (settings?.ordinal ?? 0);
   const flags = mergeEtcdFlags(stored?.flags ?? [], request.etcdFlags);
   const { supervised, pid } = etcdState(paths);
-  const isRunning = supervised || pid !== undefined;
-  if (isRunning && stored?.state === 'member' && (port !== stored.port || flags.join() !== stored.flags.join())) {
-    throw new ConfigurationError(
-      `etcd runs with another --etcd-port or --etcd-flag. To change that, stop it first: ${commandFor(paths, 'down')}`,
-    );
-  }
+  const own = supervised || pid !== undefined ? [stored?.port ?? port, (stored?.port ?? port) + 1] : [];
   for (const one of [port, port + 1]) {
-    if (one !== settings?.securePort && (isRunning || (await isPortFree(one)))) continue;
+    if (one !== settings?.securePort && (own.includes(one) || (await isPortFree(one)))) continue;
     throw new ConfigurationError(
       `Port ${one}, which etcd needs, is taken. Stop the program that has it, or choose two other ports with --etcd-port.`,
     );

@@ -13,6 +13,8 @@ export interface MachineRequest {
   readonly etcdPort: number | undefined;
   /** Each "NAME=VALUE". */
   readonly etcdFlags: readonly string[];
+  /** Move the running member to the installed etcd. Without a member it has no effect. */
+  readonly upgradeEtcd: boolean;
   /** Also install the systemd units. */
   readonly service: boolean;
 }

@@ -49,6 +49,7 @@ import {
   survey,
   updateMember,
 } from '../etcd/exports.ts';
+import { applyMemberSettings, upgradeEtcd } from './change-member.ts';
 import { createStore } from './convert.ts';
 import { secureLeftovers } from './leftovers.ts';
 import { addressFlags, memberSettings } from './member-settings.ts';
@@ -81,7 +82,7 @@ export async function withEtcd(options: UpOptions, request: MachineRequest): Pro
       if (isOfOtherBuild(paths) || isReconfigured(prepared))
         await startOrUpgrade(prepared, options.progress, options.upgrade);
       const run = () =>
-        runMember(prepared, request, options.progress, start).finally(() => secureLeftovers(paths, options.progress));
+        runMember(prepared, request, options, start).finally(() => secureLeftovers(paths, options.progress));
       // A conversion stops the server, and must also start it again.
       return hasEmbeddedStore(paths) ? uninterrupted(options.progress, run) : run();
     },
@@ -113,9 +114,10 @@ function refuseOwnEtcd(paths: ClusterPaths, { settings }: UpOptions, isMember: b
 async function runMember(
   prepared: Prepared,
   request: MachineRequest,
-  progress: Progress,
+  options: UpOptions,
   start: () => Promise<void>,
 ): Promise<void> {
+  const { progress } = options;
   const { paths, components } = prepared;
   if (!components.includes('server'))
     throw new ConfigurationError(`${paths.dataDir} holds an agent. Run "skiff up --ha" on the cluster's server.`);
@@ -128,8 +130,13 @@ async function runMember(
   using session = openSession(paths);
   if (session.member.state === 'joining') await finishJoin(session, prepared, progress, start);
   else {
-    await restartMember(session, prepared, settings, progress);
+    const { supervised, pid } = etcdState(paths);
+    const wasRunning = supervised || pid !== undefined;
+    if (wasRunning && session.member.state === 'member')
+      await applyMemberSettings(session, settings, progress, () => startOrUpgrade(prepared, progress, options.upgrade));
+    await ensureMember(session, prepared, settings, progress, wasRunning);
     await start();
+    if (request.upgradeEtcd) await upgradeEtcd(session, options);
   }
   const { members } = await survey(session);
   const hint = spareVoters(members) > 0 ? '' : ` To add a server: ${commandFor(paths, 'token create --role server')}`;
@@ -154,21 +161,26 @@ async function finishJoin(session: Session, prepared: Prepared, progress: Progre
   }
 }
 
-/** Only `skiff up` changes etcd's version, and only while the member is stopped. */
+/** `skiff up` starts a stopped member with the installed etcd. A running one changes only with --upgrade-etcd. */
 async function takeInstalledEtcd(session: Session, progress: Progress) {
   const { paths, member } = session;
-  const { supervised, pid } = etcdState(paths);
-  if (supervised || pid !== undefined || member.state !== 'member' || !hasMemberData(paths)) return undefined;
+  if (member.state !== 'member' || !hasMemberData(paths)) return undefined;
   const { members } = await survey(session);
   return changeVersion(paths, member, members, (text) => progress.say(text));
 }
 
-async function restartMember(session: Session, prepared: Prepared, settings: MemberSettings, progress: Progress) {
+async function ensureMember(
+  session: Session,
+  prepared: Prepared,
+  settings: MemberSettings,
+  progress: Progress,
+  wasRunning: boolean,
+) {
   const { paths } = prepared;
   const { address: _, ...changes } = settings;
   const previous = session.member;
   session.member = updateMember(paths, changes);
-  const change = await takeInstalledEtcd(session, progress);
+  const change = wasRunning ? undefined : await takeInstalledEtcd(session, progress);
   const start = async (detail: (text: string) => void): Promise<unknown> => {
     await startMember(session, addressFlags(prepared), detail);
     detail('waiting for a quorum');
@@ -178,8 +190,11 @@ async function restartMember(session: Session, prepared: Prepared, settings: Mem
       return (await awaitLocalMember(session, awaitsServer ? 0 : QUORUM_WAIT_MS)) ?? (await survey(session)).via;
     } catch (error) {
       await stopEtcd(paths);
-      if (!change?.undo()) {
+      if (!change || !(await change.undo())) {
         updateMember(paths, { port: previous.port, flags: previous.flags, program: previous.program });
+        // It was stopped for the new port, and starts its member again.
+        if (wasRunning && previous.port !== settings.port)
+          await startComponent(paths, 'server', launchOf(prepared, 'server'));
         throw error;
       }
       progress.say(`Warning: going back to etcd ${change.from}. ${messageOf(error)}`);

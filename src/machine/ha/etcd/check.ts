@@ -54,7 +54,7 @@ async function checkVersion({ paths, member }: Session, { members }: Survey): Pr
   const problem = whyNotOpened(installed.version, readDataVersions(paths)) ?? whyNotBeside(installed.version, members);
   const warning = problem
     ? `Skiff cannot change to it: ${problem}.`
-    : `To change to it, run on one server at a time: ${commandFor(paths, 'down')} && ${commandFor(paths, 'up')}`;
+    : `To change to it, run on one server at a time: ${commandFor(paths, 'up --upgrade-etcd')}`;
   const message = `${running} runs, and ${installed.version} is installed`;
   return [{ name: 'etcd version', healthy: true, message, warning }];
 }

@@ -39,7 +39,7 @@ test('only `up` takes a newly installed version, after a copy of the data, and c
   expect(readFileSync(join(paths.dataDir, 'rollback', copy, 'data/member/wal/0'), 'utf8')).toBe('entries');
   install('3.5.30');
   const change = await up();
-  expect([change?.undo(), change?.undo(), await next()]).toEqual([true, false, '3.5.16']);
+  expect([await change?.undo(), await change?.undo(), await next()]).toEqual([true, false, '3.5.16']);
 });
 
 test('an unsupported version leaves the kept program running, and is refused without one', async () => {

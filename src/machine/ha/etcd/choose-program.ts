@@ -39,7 +39,7 @@ export async function adoptRunning(paths: ClusterPaths, executable: string): Pro
 export interface VersionChange {
   readonly from: string;
   /** After a failed start. Returns whether the previous version runs next; true at most once. */
-  undo(): boolean;
+  undo(): Promise<boolean>;
 }
 
 /**
@@ -72,16 +72,16 @@ export async function changeVersion(
     if (!(error instanceof ConfigurationError)) throw error;
     return stay(messageOf(error));
   }
-  return {
-    from,
-    undo() {
-      const now = readDataVersions(paths);
-      // The data stays: an older copy would forget votes and writes that this member has acknowledged.
-      if (!hasPrevious || now.written === from || whyNotOpened(from, now)) return false;
-      recordVersion(paths, from);
-      return true;
-    },
-  };
+  return { from, undo: () => returnToVersion(paths, from) };
+}
+
+/** For a stopped member: makes `version` run next, if its program was kept and can read the data. Returns whether that is a change. */
+export async function returnToVersion(paths: ClusterPaths, version: string): Promise<boolean> {
+  const now = readDataVersions(paths);
+  // The data stays: an older copy would forget votes and writes that this member has acknowledged.
+  if (now.written === version || whyNotOpened(version, now) || !(await keptProgram(paths, version))) return false;
+  recordVersion(paths, version);
+  return true;
 }
 
 /** Copies the data first, if another version wrote it. */

@@ -12,7 +12,7 @@ export { acceptInvitation, promote } from './join.ts';
 export { borrowMember, checkMember, isMember, leaveCluster, stopMember, stopUnusedMember } from './lifecycle.ts';
 export { etcdState, startEtcd, stopEtcd } from './process.ts';
 export { findEtcd, keptPrograms } from './programs.ts';
-export { alarmsOf, describeTolerance, isHealthy, isLeader, nameOf, spareVoters } from './quorum.ts';
+export { alarmsOf, describeTolerance, isHealthy, isLeader, nameOf, spareVoters, votersOf } from './quorum.ts';
 export {
   clientUrl,
   DEFAULT_ETCD_PORT,
@@ -29,6 +29,7 @@ export {
 } from './record.ts';
 export { requireRecoverable, rewriteCopy } from './recover.ts';
 export { leave, removeMember } from './remove.ts';
+export { changeFlags, requireRestartable, stepDown, upgradeMember } from './restart.ts';
 export { followAddress, startMember } from './start.ts';
 export {
   isOutsideOf,

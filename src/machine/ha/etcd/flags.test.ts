@@ -36,3 +36,18 @@ test.each([
 ])('refuses --etcd-flag %s', (flag) => expect(() => parseEtcdFlag(flag)).toThrow('Skiff sets it itself'));
 
 test('refuses a flag without a value', () => expect(() => parseEtcdFlag('pre-vote')).toThrow('NAME=VALUE'));
+
+test.each([
+  ['3.5.30', [], ['--experimental-initial-corrupt-check=true']],
+  ['3.6.17', [], ['--feature-gates=InitialCorruptCheck=true']],
+  [
+    '3.7.0',
+    ['feature-gates=CompactHashCheck=true'],
+    ['--feature-gates=InitialCorruptCheck=true,CompactHashCheck=true'],
+  ],
+  ['3.6.17', ['feature-gates=InitialCorruptCheck=false'], ['--feature-gates=InitialCorruptCheck=false']],
+  ['3.6.17', ['experimental-initial-corrupt-check=false'], ['--experimental-initial-corrupt-check=false']],
+])("etcd %s with %j compares a starting member's data, unless the user turns that off", (version, flags, expected) => {
+  const all = etcdArgs({ ...member, flags }, memberFiles({ dataDir: '/d' }), { kind: 'restart' }, version);
+  expect(all.filter((arg) => /corrupt|gates/i.test(arg))).toEqual(expected);
+});

@@ -27,6 +27,16 @@ export type Bootstrap =
   | { readonly kind: 'restart' }
   | { readonly kind: 'recover' };
 
+const CORRUPT_CHECK_FLAG = 'experimental-initial-corrupt-check';
+const GATES = 'feature-gates=';
+
+/** Since 3.6 the check is a feature gate that is off by default. etcd refuses the gate together with the old flag. */
+function withCorruptCheck(flags: readonly string[]): readonly string[] {
+  const gates = flags.filter((flag) => flag.startsWith(GATES)).map((flag) => flag.slice(GATES.length));
+  if (gates.join().includes('InitialCorruptCheck=') || flags.map(flagName).includes(CORRUPT_CHECK_FLAG)) return flags;
+  return overrideFlags(flags, [GATES + ['InitialCorruptCheck=true', ...gates].join()]);
+}
+
 /** etcd's arguments. `version` is the program's, such as "3.5.16". */
 export function etcdArgs(
   member: MemberSettings,
@@ -56,7 +66,7 @@ export function etcdArgs(
     'snapshot-count=10000',
     // A host with several addresses may dial from one that is not in its certificate. The CA authenticates it.
     `${experimental}peer-skip-client-san-verification=true`,
-    ...(experimental ? ['experimental-initial-corrupt-check=true'] : []),
+    ...(experimental ? [`${CORRUPT_CHECK_FLAG}=true`] : []),
   ];
   return [
     `name=${member.name}`,
@@ -72,6 +82,6 @@ export function etcdArgs(
     ...(bootstrap.kind === 'recover' ? ['force-new-cluster=true'] : []),
     ...tls,
     ...tls.map((flag) => `peer-${flag}`),
-    ...overrideFlags(defaults, member.flags),
+    ...overrideFlags(defaults, experimental ? member.flags : withCorruptCheck(member.flags)),
   ].map((flag) => `--${flag}`);
 }

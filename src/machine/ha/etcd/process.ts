@@ -8,10 +8,11 @@ import type { ClusterPaths } from '../../data-dir/paths.ts';
 import { readRecord, startSupervised, stopSupervised, supervisedCommand } from '../../supervisor/process.ts';
 import { leaveSession } from '../../supervisor/supervision.ts';
 import { ensureMemberCertificate } from './certificates.ts';
-import { adoptRunning, chooseProgram } from './choose-program.ts';
+import { adoptRunning, chooseProgram, returnToVersion } from './choose-program.ts';
 import { type Bootstrap, etcdArgs } from './flags.ts';
 import { GUARD_NAME, guardedCommand } from './programs.ts';
 import { type MemberSettings, memberFiles } from './record.ts';
+import { claimRestart, otherRestart, releaseRestart } from './restart-claim.ts';
 
 /** A leader first hands over to another member. */
 const GRACE_MS = 10_000;
@@ -27,7 +28,9 @@ export const etcdState = (paths: ClusterPaths): { readonly supervised: boolean; 
 /** Runs the version of etcd that the data is for. Does nothing while the restart loop runs. */
 export async function startEtcd(paths: ClusterPaths, member: MemberSettings, bootstrap: Bootstrap): Promise<void> {
   ensureMemberCertificate(paths, member.address, Date.now());
-  if (await keepsRunning(paths, member)) return;
+  if (otherRestart(paths)?.isAbandoned) await undoRestart(paths);
+  // In this order: a command claims the restart before it stops etcd.
+  if ((await keepsRunning(paths, member)) || otherRestart(paths)) return;
   // An etcd whose restart loop was killed still holds the ports.
   await stopEtcd(paths);
   const program = await chooseProgram(paths, member);
@@ -40,6 +43,18 @@ export async function startEtcd(paths: ClusterPaths, member: MemberSettings, boo
     pidFile: pidFile(paths),
     prepare: (pid) => leaveSession(`${paths.instance}-etcd`, pid),
   });
+}
+
+/** After a killed command, the member returns to its stored flags and, if etcd allows it, to its version. */
+async function undoRestart(paths: ClusterPaths): Promise<void> {
+  const version = otherRestart(paths)?.version;
+  claimRestart(paths, version);
+  try {
+    await stopEtcd(paths);
+    if (version) await returnToVersion(paths, version);
+  } finally {
+    releaseRestart(paths);
+  }
 }
 
 /** The restart loop of Skiff 0.2.0 would run whatever is installed next, so it is ended once that differs. */

@@ -8,7 +8,7 @@ import { makeDirectorySync } from '../../../lib/fs/make-directory.ts';
 import { removeTree } from '../../../lib/fs/remove-tree.ts';
 import { findProgram } from '../../../lib/process/find-program.ts';
 import { isOlderThan, minimumVersions } from '../../../lib/process/program-versions.ts';
-import { outputOf } from '../../../lib/process/run.ts';
+import { outputOf, runProgram } from '../../../lib/process/run.ts';
 import { readIfPresent, removeIfEmpty, subdirectories } from '../../data-dir/files.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
 import { installHint } from '../../supervisor/packages.ts';
@@ -31,6 +31,12 @@ export async function inspectEtcd(path: string): Promise<EtcdProgram> {
   const version = /^etcd Version: (\d+\.\d+\.[\w.+-]+)$/m.exec(output)?.[1];
   if (!version) throw new ConfigurationError(`${path} --version prints no etcd version: put etcd first on PATH.`);
   return { path, version };
+}
+
+/** etcd parses all its flags before it prints its version, so this opens no data and no port. */
+export async function whyArgsRejected({ path }: EtcdProgram, args: readonly string[]): Promise<string | undefined> {
+  const { code, stderr } = await runProgram(path, [...args, '--version'], { env: architecture });
+  return code === 0 ? undefined : String(stderr).split('\n', 1).join() || `exit status ${code}`;
 }
 
 /** The etcd on PATH, else the first of `others` that exists. Throws a ConfigurationError if it is missing or too old. */

@@ -2,7 +2,15 @@ import { expect, test } from 'vitest';
 import type { EtcdStatus } from '../../../control-plane/store/etcd/admin.ts';
 import { clusterPaths } from '../../data-dir/paths.ts';
 import { judge } from './check.ts';
-import { alarmsOf, describeTolerance, isFragmented, type MemberView, nameOf, whyNotRemovable } from './quorum.ts';
+import {
+  alarmsOf,
+  describeTolerance,
+  isFragmented,
+  type MemberView,
+  nameOf,
+  whyNotRemovable,
+  whyNotRestartable,
+} from './quorum.ts';
 
 const answer: EtcdStatus = {
   header: { clusterId: '1', memberId: '1', revision: '1', raftTerm: '1' },
@@ -82,3 +90,16 @@ test('status names each failure and its remedy', () => {
   const corrupt = [member('a', 'up', { errors: ['memberID:98 alarm:CORRUPT '] }), member('b')];
   expect(verdicts(corrupt)[1]).toMatchObject({ healthy: false, remedy: expect.stringContaining('Remove b from etcd') });
 });
+
+test.each([
+  [['up'], true],
+  [['up', 'up'], true],
+  [['up', 'up', 'learner'], true],
+  [['up', 'up', 'up'], true],
+  [['up', 'up', 'down'], false],
+  [['up', 'up', 'up', 'cut off'], false],
+  [['down', 'up', 'up'], true],
+  [['cut off', 'down', 'down'], true],
+])('the first of %j may restart: %s', (states, isAllowed) =>
+  expect(whyNotRestartable(cluster(...states), member('a').id) === undefined).toBe(isAllowed),
+);

@@ -37,6 +37,15 @@ export function whyNotRemovable(members: readonly MemberView[], target: MemberVi
   return `without ${nameOf(target)} etcd would lose its quorum: first start or remove ${down}`;
 }
 
+/** Why the member `id` must not stop now; undefined if it may. One or two members pause at any restart. */
+export function whyNotRestartable(members: readonly MemberView[], id: string): string | undefined {
+  const voters = votersOf(members);
+  const isNeeded = voters.some((one) => one.id === id && isHealthy(one)) && spareVoters(members) === 0;
+  if (voters.length < 3 || !isNeeded) return undefined;
+  const down = namesOf(voters.filter((one) => !isHealthy(one)));
+  return `without this member it would lose its quorum: first start or remove ${down}`;
+}
+
 export function alarmsOf(members: readonly Pick<MemberView, 'status'>[]): EtcdAlarm[] {
   const texts = new Set(members.flatMap(({ status }) => status?.errors ?? []));
   return [...texts].flatMap((text) => {

@@ -1,6 +1,7 @@
 // What a server keeps about its supervised etcd member. This file loads no gRPC code.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { stateFile } from '../../../lib/fs/state-file.ts';
 import type { Fields } from '../../../lib/json-fields.ts';
 import { joinHostPort } from '../../../lib/net/ip.ts';
@@ -96,7 +97,9 @@ export function writeMember(paths: DataDir, member: MemberRecord): MemberRecord 
 export function updateMember(paths: DataDir, changes: Partial<MemberRecord>): MemberRecord {
   const member = readMember(paths);
   if (!member) throw new Error(`${memberFiles(paths).record} was deleted`);
-  return writeMember(paths, { ...member, ...changes });
+  const next = { ...member, ...changes };
+  // The server calls this every two seconds, and a write could undo that of a command.
+  return isDeepStrictEqual(next, member) ? member : writeMember(paths, next);
 }
 
 /** The member's TCP ports, if there is one. A damaged record stops the server, and must not stop the agent too. */

@@ -1,6 +1,6 @@
 // Which changes of version etcd supports: https://etcd.io/docs/latest/upgrades/. No I/O.
 import { isOlderThan } from '../../../lib/process/program-versions.ts';
-import { type MemberView, nameOf } from './quorum.ts';
+import { isHealthy, type MemberView, nameOf, namesOf } from './quorum.ts';
 
 /** What a member's data says about etcd's versions. */
 export interface DataVersions {
@@ -57,6 +57,17 @@ export function whyNotBeside(version: string, members: readonly MemberView[]): s
   const [first] = running;
   const isBehind = first && running.every((other) => minorsBetween(other.version, version) < 0);
   return isBehind ? `the other servers run etcd ${minorOf(first.version)}: install that version` : undefined;
+}
+
+/** etcd requires a healthy cluster for a rolling upgrade, and the version of a member that is down is unknown. */
+export function whyNotNow(
+  version: string,
+  { written }: DataVersions,
+  members: readonly MemberView[],
+): string | undefined {
+  const down = members.filter((one) => !isHealthy(one));
+  if (down.length === 0 || minorsBetween(written ?? version, version) <= 0) return undefined;
+  return `all members must be healthy: first start or remove ${namesOf(down)}`;
 }
 
 /** Whether this is a release of 3.5 with the fix for https://github.com/etcd-io/etcd/issues/19557. */
