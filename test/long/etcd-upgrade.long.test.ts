@@ -8,10 +8,11 @@ import { configmaps } from '../../src/kube/api/core/v1.gen.ts';
 import type { MemberReport } from '../../src/machine/ha/commands/etcd-commands.ts';
 import { eventually } from '../support/eventually.ts';
 import { Lan, type Machine } from '../support/hosts/machines.ts';
-import { unpackDebianPackage } from '../support/hosts/programs/containerd-packages.ts';
+import { cachedDebianPackages } from '../support/hosts/programs/containerd-packages.ts';
 import { checkOutRelease } from '../support/hosts/programs/package.ts';
 import { whyNoContainers, whyNoKubectl, whyNoRelease } from '../support/hosts/requirements.ts';
 import { continuity, expectNoLoss, install, startWeb, underTraffic } from '../support/hosts/upgrade-hosts.ts';
+import { busyboxImage } from '../support/hosts/workloads/busybox-image.ts';
 import { underWrites } from './under-writes.ts';
 
 const v36 = process.env.SKIFF_TEST_ETCD_36 ?? '';
@@ -39,7 +40,7 @@ describe.skipIf(skip)('etcd versions', () => {
   let c: Machine;
   beforeAll(async () => {
     dir = mkdtempSync(join(tmpdir(), 'skiff-etcds-'));
-    const etcdOf = (suite: string) => join(unpackDebianPackage('etcd-server', suite, join(dir, suite)), 'etcd');
+    const etcdOf = (suite: string) => join(cachedDebianPackages(`etcd-${suite}`, ['etcd-server'], suite), 'bin/etcd');
     [v34, v3516, v35] = [etcdOf('bookworm'), etcdOf('trixie'), etcdOf('sid')];
     lan = await Lan.create();
   });
@@ -106,7 +107,7 @@ describe.skipIf(skip)('etcd versions', () => {
     for (const machine of servers) {
       await installEtcd(machine, v35);
       await (machine === x ? x.sh('skiff up --ha') : machine.join(x, 'server'));
-      await machine.sh('skiff image load busybox.tar');
+      await machine.sh(`skiff image load ${await busyboxImage()}`);
     }
     await startWeb(x);
     const before = await continuity(x);

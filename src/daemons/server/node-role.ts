@@ -1,3 +1,4 @@
+import { CONTROL_PLANE_LABEL } from '../../kube/api/contracts/control-plane-label.ts';
 import { type Node, nodes } from '../../kube/api/core/v1.gen.ts';
 import type { Client } from '../../kube/client/client.ts';
 import { runController } from '../../kube/client/controller.ts';
@@ -6,8 +7,6 @@ import { WorkQueue } from '../../kube/client/work-queue.ts';
 import type { Running } from '../../kube/component-base/component.ts';
 import type { Clock } from '../../lib/async/clock.ts';
 import type { Logger } from '../../lib/log.ts';
-
-const ROLE_LABEL = 'node-role.kubernetes.io/control-plane';
 
 export interface NodeRoleOptions {
   /** The node on this server's machine. */
@@ -24,12 +23,12 @@ export function keepControlPlaneRole({ nodeName, client, informers, clock, log }
   const queue = new WorkQueue({ name, clock });
   const informer = informers.informer(nodes);
   const lacksRole = (node: Node | undefined) =>
-    node?.metadata.name === nodeName && node.metadata.labels?.[ROLE_LABEL] === undefined;
+    node?.metadata.name === nodeName && node.metadata.labels?.[CONTROL_PLANE_LABEL] === undefined;
   const notify = (node: Node) => void (lacksRole(node) && queue.add(nodeName));
   const removeHandler = informer.addHandler({ onAdd: notify, onUpdate: (_, node) => notify(node) });
   const reconcile = async () => {
     if (!lacksRole(informer.store.get('', nodeName))) return;
-    const body = { metadata: { labels: { [ROLE_LABEL]: '' } } };
+    const body = { metadata: { labels: { [CONTROL_PLANE_LABEL]: '' } } };
     await client.resource(nodes).patch('', nodeName, { type: 'merge', body });
   };
   const controller = runController({ name, queue, workers: 1, log, reconcile });

@@ -42,6 +42,7 @@ export const BUILD_DIR = /\d+\.\d+\.\d+-[\w.-]+-[0-9a-f]{8}(\.new)?/;
 const coreLayout: readonly LayoutEntry[] = [
   file(/skiff-(ownership|server|agent)\.json/),
   file('cluster.json', 'up'),
+  file('role-change.json', 'up'),
   directory('builds', 'up', file('selected.json', 'up'), tree(BUILD_DIR)),
   // worker-dirs.ts decides which of its children are Skiff's.
   directory('nodes', undefined),

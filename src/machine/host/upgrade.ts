@@ -59,11 +59,12 @@ export async function startOrUpgrade(
   const outdated = processes.filter(({ isOutdated }) => isOutdated);
   const moves = (one: SkiffProcess) =>
     options.moveToSystemd && one.mode !== 'systemd' && isSystemdRunning() && hasUnit(one.paths, one.component);
+  const reloads = ({ component }: SkiffProcess) => options.restartAgents && component === 'agent';
   // As after a killed command. Such a process needs the way back as much as a running one.
   const isBetweenStarts = ({ isReconfigured, isOutdated, last, worker }: SkiffProcess) =>
     isReconfigured && !isOutdated && last && !installation.wasDown && (!worker || isAttached(worker));
   const running = processes.filter((one) =>
-    one.mode === 'stopped' ? isBetweenStarts(one) : one.isOutdated || one.isReconfigured || moves(one),
+    one.mode === 'stopped' ? isBetweenStarts(one) : one.isOutdated || one.isReconfigured || moves(one) || reloads(one),
   );
   const from = [...new Set(outdated.map(({ build }) => build))].join(' and ');
   const backup = outdated.length > 0 ? await prepare(installation, processes, from, options) : undefined;

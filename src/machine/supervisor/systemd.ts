@@ -66,8 +66,8 @@ export async function writeUnit(paths: ClusterPaths, component: Component, launc
 }
 
 /** Disables and deletes this cluster's stopped units, and returns their files. The user's drop-ins stay. */
-export async function removeUnits(paths: ClusterPaths): Promise<string[]> {
-  const installed = components.filter((component) => hasUnit(paths, component));
+export async function removeUnits(paths: ClusterPaths, which: readonly Component[] = components): Promise<string[]> {
+  const installed = which.filter((component) => hasUnit(paths, component));
   for (const component of installed) {
     const name = unitName(paths.instance, component);
     // Fails for a unit that is not loaded, which then has no failed state to clear.

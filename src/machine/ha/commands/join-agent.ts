@@ -7,6 +7,7 @@ import { type Logger, warningsTo } from '../../../lib/log.ts';
 import { requireKernelNamesFree } from '../../../node/network/exports.ts';
 import { followHostAddress } from '../../addressing/addresses.ts';
 import { readIfPresent } from '../../data-dir/files.ts';
+import { commandFor } from '../../data-dir/invocation.ts';
 import { withLock } from '../../data-dir/lock.ts';
 import { claimDataDir, findOwnership } from '../../data-dir/ownership.ts';
 import { type ClusterPaths, clusterPaths } from '../../data-dir/paths.ts';
@@ -31,22 +32,25 @@ import type { JoinRequest } from './request.ts';
 const JOIN_TIMEOUT_SECONDS = 90;
 const EXIT_DELAY_MS = 3_000;
 
+export function requireBootstrapToken(token: string): void {
+  if (bootstrapTokenPattern.test(token)) return;
+  throw new ConfigurationError(
+    parseServerToken(token)
+      ? '--token is a server token: join with --join, or create a token without "--role server".'
+      : '--token is not a bootstrap token. Use the command that "skiff token create" prints on a server.',
+  );
+}
+
 /** `skiff up --server`. The command itself obtains the node's certificate, so the token reaches no file or process. */
 export async function joinAsAgent(options: UpOptions, request: JoinRequest): Promise<void> {
   const { progress, dataDir } = options;
-  if (!bootstrapTokenPattern.test(request.token)) {
-    throw new ConfigurationError(
-      parseServerToken(request.token)
-        ? '--token is a server token: join with --join, or create a token without "--role server".'
-        : '--token is not a bootstrap token. Use the command that "skiff token create" prints on a server.',
-    );
-  }
+  requireBootstrapToken(request.token);
   checkNode();
   const paths = clusterPaths(dataDir);
   const found = findInstallation(paths);
   if (found?.components.includes('server') || isInvited(paths)) {
     throw new ConfigurationError(
-      `${paths.dataDir} holds a server. Join from another machine, or with another --data-dir. To reuse this one, the server must be reset first, which erases its cluster's objects and volumes unless other servers remain.`,
+      `${paths.dataDir} holds a server that has not finished joining. Run "${commandFor(paths, 'up')}" first, or join with another --data-dir.`,
     );
   }
   const previous = found?.launches.agent ?? { args: ['--node-name', hostname().toLowerCase()], cwd: '/' };

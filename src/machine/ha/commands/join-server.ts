@@ -6,13 +6,12 @@ import { messageOf } from '../../../lib/errors/message-of.ts';
 import type { Progress } from '../../../lib/progress.ts';
 import { hasEmbeddedStore } from '../../backup/exports.ts';
 import { type ClusterPaths, clusterPaths } from '../../data-dir/paths.ts';
-import { CLUSTER_RESET_COST, MACHINE_RESET_COST } from '../../data-dir/reset-cost.ts';
+import { CLUSTER_RESET_COST } from '../../data-dir/reset-cost.ts';
 import { defaultSettings, type RequestedSettings, rangeSettings } from '../../data-dir/settings.ts';
 import { checkNode, type UpOptions } from '../../host/exports.ts';
 import { type Flag, fetchPinnedClusterInfo, publicKeyPin } from '../../membership/exports.ts';
 import { read } from '../../pki/key-pairs.ts';
 import { isInitialized } from '../../state-checks/store-record.ts';
-import { findInstallation } from '../../supervisor/installation.ts';
 import {
   hasMemberData,
   isInvited,
@@ -34,15 +33,9 @@ export async function joinAsServer(options: UpOptions, request: JoinRequest): Pr
   const { url, token, caCertHash } = request;
   checkNode();
   const paths = clusterPaths(options.dataDir);
-  const isAgent = findInstallation(paths)?.components.join() === 'agent';
-  const isUsed = isAgent || isInitialized(paths);
-  if (isUsed && (isAgent || !(await hasSameCa(paths, request)))) {
-    throw new ConfigurationError(
-      isAgent
-        ? `${paths.dataDir} holds an agent. To join as a server, this machine must be reset first. ${MACHINE_RESET_COST}`
-        : `${paths.dataDir} holds another cluster. ${ELSEWHERE}`,
-    );
-  }
+  const isUsed = isInitialized(paths);
+  if (isUsed && !(await hasSameCa(paths, request)))
+    throw new ConfigurationError(`${paths.dataDir} holds another cluster. ${ELSEWHERE}`);
   if (isUsed && (await isStillJoined(paths, request, options.progress))) return options;
   const joined = await options.progress.step(`Join ${url}`, () =>
     joinCluster({ dataDir: paths.dataDir, join: url, token, caCertHash }),
@@ -86,7 +79,7 @@ async function isInvitersPeer(session: Session, { url, token, caCertHash }: Join
 }
 
 /** `skiff up` passes the port and the ranges itself, which would override the inherited ones with its defaults. */
-function inheritedSettings(flags: readonly Flag[], asked: RequestedSettings): RequestedSettings {
+export function inheritedSettings(flags: readonly Flag[], asked: RequestedSettings): RequestedSettings {
   const value = (name: string) => flags.findLast((flag) => flag.name === name)?.value;
   const ranges = rangeSettings.map(({ key, flag, label }) => {
     const range = value(flag) ?? defaultSettings[key];

@@ -8,6 +8,7 @@ import { hasEmbeddedStore } from '../../backup/exports.ts';
 import { DEFAULT_CLUSTER } from '../../data-dir/cluster-name.ts';
 import { commandFor } from '../../data-dir/invocation.ts';
 import { type ClusterPaths, clusterPaths } from '../../data-dir/paths.ts';
+import { MEMBER_REMOVAL_COST } from '../../data-dir/reset-cost.ts';
 import { defaultSettings, readSettings } from '../../data-dir/settings.ts';
 import {
   type Prepared,
@@ -54,6 +55,7 @@ import { createStore } from './convert.ts';
 import { secureLeftovers } from './leftovers.ts';
 import { addressFlags, memberSettings } from './member-settings.ts';
 import type { MachineRequest } from './request.ts';
+import { roleChangeOf } from './role-record.ts';
 
 /** Long enough for the user to start the next server. */
 const QUORUM_WAIT_MS = 20_000;
@@ -123,8 +125,9 @@ async function runMember(
     throw new ConfigurationError(`${paths.dataDir} holds an agent. Run "skiff up --ha" on the cluster's server.`);
   const settings = await memberSettings(prepared, request);
   if (isInvited(paths)) {
-    // The agent too: it registers its Node again, if that was deleted.
-    for (const component of components.toReversed()) await stopComponent(paths, component);
+    // The agent registers its Node again, if that was deleted. One that is being promoted goes on serving.
+    if (!roleChangeOf(paths)) await stopComponent(paths, 'agent');
+    await stopComponent(paths, 'server');
     await acceptInvitation(paths, settings);
   } else if (!readMember(paths)) await createStore(prepared, settings, progress);
   using session = openSession(paths);
@@ -186,6 +189,7 @@ async function ensureMember(
     detail('waiting for a quorum');
     // The others reach a member at a new address or port only once its server has told them.
     const awaitsServer = previous.peers.length > 0 && clientUrl(previous) !== clientUrl(session.member);
+    const isAsBefore = !change && !awaitsServer && previous.flags.join() === settings.flags.join();
     try {
       return (await awaitLocalMember(session, awaitsServer ? 0 : QUORUM_WAIT_MS)) ?? (await survey(session)).via;
     } catch (error) {
@@ -195,7 +199,10 @@ async function ensureMember(
         // It was stopped for the new port, and starts its member again.
         if (wasRunning && previous.port !== settings.port)
           await startComponent(paths, 'server', launchOf(prepared, 'server'));
-        throw error;
+        if (previous.peers.length === 0 || !(error instanceof ConfigurationError) || !isAsBefore) throw error;
+        throw new ConfigurationError(
+          `${error.message}\nIf this member's data is damaged, run "skiff etcd remove ${previous.name}" on another server, and join this one again. ${MEMBER_REMOVAL_COST}`,
+        );
       }
       progress.say(`Warning: going back to etcd ${change.from}. ${messageOf(error)}`);
       return start(detail);

@@ -12,7 +12,16 @@ export { acceptInvitation, promote } from './join.ts';
 export { borrowMember, checkMember, isMember, leaveCluster, stopMember, stopUnusedMember } from './lifecycle.ts';
 export { etcdState, startEtcd, stopEtcd } from './process.ts';
 export { findEtcd, keptPrograms } from './programs.ts';
-export { alarmsOf, describeTolerance, isHealthy, isLeader, nameOf, spareVoters, votersOf } from './quorum.ts';
+export {
+  alarmsOf,
+  describeTolerance,
+  isHealthy,
+  isLeader,
+  nameOf,
+  spareVoters,
+  votersOf,
+  whyNotRemovable,
+} from './quorum.ts';
 export {
   clientUrl,
   DEFAULT_ETCD_PORT,

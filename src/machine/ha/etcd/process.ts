@@ -76,7 +76,9 @@ export const lastEtcdError = (paths: ClusterPaths): string => errorIn(readIfPres
 export function errorIn(log: string): string {
   const lines = log.slice(-(64 << 10)).split('\n');
   const line = lines.findLast((text) =>
-    /^(\{"level":"(fatal|panic)"|panic: |skiff: |flag provided|invalid |env: )/.test(text),
+    /^(\{"level":"(fatal|panic)"|\{"level":"warn".*"failed to verify flags"|panic: |fatal error: |skiff: |flag provided|invalid |env: )/.test(
+      text,
+    ),
   );
   const fields = [...(line ?? '').matchAll(/"(?:msg|error)":"((?:[^"\\]|\\.)*)"/g)].map(([, text]) => text);
   return fields.join(': ') || (line ?? 'it logged no error');

@@ -17,7 +17,12 @@ const LIFETIME_MS = 365 * 86_400_000;
  * Writes the files of a node that has joined, signed directly by the cluster's CA. The agent renews them like any
  * joined node's. Done at every start, so that neither a long stop nor a restore or CA rotation locks the node out.
  */
-export function issueCredentials(cluster: ClusterPaths, node: WorkerNode, server: string, now: number): void {
+export function issueCredentials(
+  cluster: ClusterPaths,
+  node: Pick<WorkerNode, 'name' | 'paths' | 'addresses'>,
+  server: string,
+  now: number,
+): void {
   const ca = readPair(cluster.certificates, 'ca');
   if (!ca) throw new ConfigurationError(`${cluster.certificates} has no CA yet: start the control plane first.`);
   const issuer = loadCa(ca);

@@ -44,7 +44,7 @@ export async function removeDataDir(record: OwnershipRecord): Promise<string[]> 
 }
 
 /** Skiff's own mounts are gone by now. Any other mount stays, with its content. */
-async function removeEntry({ layout, path }: FoundEntry): Promise<void> {
+export async function removeEntry({ layout, path }: FoundEntry): Promise<void> {
   if (layout?.kind === 'directory') removeIfEmpty(path);
   else if (layout?.kind === 'file') unlessErrno(['ENOENT', 'EBUSY'], () => unlinkSync(path));
   else await removeUnlessMounted(path);

@@ -6,6 +6,8 @@ export interface UpgradeFlags {
   readonly keepUpgradeBackups?: number;
   /** This continues an upgrade whose command was killed. */
   readonly isResumed?: boolean;
+  /** Also restart the running agents, whose credentials were replaced. */
+  readonly restartAgents?: boolean;
   /** Also restart the processes that have a systemd unit and run outside it. */
   readonly moveToSystemd?: boolean;
 }

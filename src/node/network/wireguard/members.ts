@@ -1,6 +1,7 @@
 // What Nodes say about WireGuard, and which of their claims count.
 
 import { createPublicKey, diffieHellman, generateKeyPairSync, type KeyObject } from 'node:crypto';
+import { CONTROL_PLANE_LABEL } from '../../../kube/api/contracts/control-plane-label.ts';
 import type { Node } from '../../../kube/api/core/v1.gen.ts';
 import { isConditionTrue } from '../../../kube/api/machinery/conditions.ts';
 import { canonicalAddress, familyOf, isHostLocal, joinHostPort, rangesContain } from '../../../lib/net/ip.ts';
@@ -21,7 +22,6 @@ export const ENDPOINT_ANNOTATION = 'wireguard.skiff.dev/endpoint';
 export const ROTATE_ANNOTATION = 'wireguard.skiff.dev/rotate-key';
 
 /** A relay sees the traffic that it forwards. NodeRestriction keeps a node from giving itself either label. */
-const CONTROL_PLANE_LABEL = 'node-role.kubernetes.io/control-plane';
 export const RELAY_LABEL = 'node-role.kubernetes.io/wireguard-relay';
 
 export interface Endpoint {
