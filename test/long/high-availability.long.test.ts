@@ -207,7 +207,8 @@ describe.skipIf(skip)('CA rotation', () => {
     for (const machine of [b, c, gone]) await machine.join(a, 'server');
     await gone.sh('skiff down');
     expect(await a.refusal('skiff certs rotate --ca etcd-ca')).toContain('gone is down');
-    const [command = ''] = /skiff certs rotate .*/.exec(await a.sh('skiff etcd remove gone')) ?? [];
+    expect(await a.sh('skiff etcd remove gone')).toContain('skiff node retire gone');
+    const command = 'skiff certs rotate --ca etcd-ca front-proxy-ca ca';
     const pki = '/var/lib/skiff/pki';
     const curl = (files: string) => `curl -ksSf --cert ${files}.crt --key ${files}.key`;
     const asProxy = `${curl(`${pki}/front-proxy-client`)} -H 'X-Remote-User: x' -H 'X-Remote-Group: system:masters'`;

@@ -11,6 +11,8 @@ export { type AuditFlags, createAuditor, openDenialLog } from './audit/flags.ts'
 export type { Authenticate } from './authentication/authenticator.ts';
 export { ClientTrust, type ClientTrustFlags } from './authentication/client-trust.ts';
 export { type AuthenticationFlags, readAuthenticationFlags } from './authentication/flags.ts';
+export type { Revocation } from './authentication/revocation.ts';
+export type { RevokedNode } from './authentication/revoked-nodes.ts';
 export { pemBlocks, type ServiceAccountTokens } from './authentication/service-account-tokens.ts';
 export type { AuthenticationSettings, ServiceAccountSettings } from './authentication/settings.ts';
 export type { AuthorizationSettings } from './authorization/authorization.ts';

@@ -1,5 +1,6 @@
 import type { WebhookClient } from '../../kube/component-base/webhook/client.ts';
 import type { Authenticate } from './authentication/authenticator.ts';
+import type { Revocation } from './authentication/revocation.ts';
 import type { ServiceAccountTokens } from './authentication/service-account-tokens.ts';
 import { createAuthorization } from './authorization/authorization.ts';
 import { feedAuthorizers } from './authorization/feeds.ts';
@@ -25,6 +26,7 @@ export interface Security {
   readonly authenticate: Authenticate;
   readonly authorizer: Authorizer;
   readonly tokens: ServiceAccountTokens;
+  readonly revocation: Revocation;
   /** Shared by admission and conversion webhooks. */
   readonly webhookClient: WebhookClient;
   readonly webhookMetrics: WebhookMetrics;
@@ -57,6 +59,7 @@ export function createSecurity(options: SecurityOptions): Security {
     authenticate: authentication.authenticate,
     authorizer,
     tokens: authentication.serviceAccountTokens,
+    revocation: authentication.revocation,
     webhookClient: admission.webhookClient,
     webhookMetrics: admission.webhookMetrics,
     virtual: reviewHandlers(options, authentication, authorizer, readers),

@@ -1,12 +1,15 @@
 // The options that the flags of `skiff server` give its API server and its listener.
+
 import { NODE_LIVENESS_PATH } from '../../kube/component-base/remote-liveness.ts';
 import { SECRETS_ENCRYPTION_PATH, secretsEncryptionHandler } from '../../machine/membership/exports.ts';
 import type { AssemblyOptions } from './assemble.ts';
 import type { ServerConfig } from './config.ts';
+import { followCredentials } from './credentials.ts';
 import type { ServerIdentity } from './identity.ts';
 import type { ServingOptions } from './listener.ts';
 import type { NodeAccess } from './node-access.ts';
 import { nodeLivenessHandler } from './node-liveness.ts';
+import type { Runtime } from './runtime.ts';
 import type { Storage } from './storage.ts';
 
 export interface ServerParts {
@@ -41,7 +44,7 @@ export function apiServerOptions({ config, storage, identity, nodes }: ServerPar
   };
 }
 
-export function servingOptions({ config, storage, identity, nodes }: ServerParts): ServingOptions {
+export function servingOptions({ config, storage, identity, nodes }: ServerParts, runtime: Runtime): ServingOptions {
   const { flags, paths, limits, shutdownDelayMs } = config;
   return {
     port: flags.securePort,
@@ -62,6 +65,7 @@ export function servingOptions({ config, storage, identity, nodes }: ServerParts
         connector,
         memberPods: plane.memberPods,
         handlers: {
+          ...(await followCredentials(config, identity, { plane, store: storage.store }, runtime)),
           [SECRETS_ENCRYPTION_PATH]: secretsEncryptionHandler(storage.secrets),
           ...(storage.shared && { [NODE_LIVENESS_PATH]: nodeLivenessHandler(nodes.tunnels.liveness) }),
         },

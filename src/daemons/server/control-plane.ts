@@ -28,6 +28,7 @@ import {
   meterInProcessRequests,
   modelHash,
   type ObjectReader,
+  type Revocation,
   registerCustomApiServices,
   type ServiceAccountTokens,
   seedDefaults,
@@ -94,6 +95,7 @@ export interface ControlPlane {
   readonly authenticate: Authenticate;
   readonly authorizer: Authorizer;
   readonly tokens: ServiceAccountTokens;
+  readonly revocation: Revocation;
   readonly aggregator: Aggregator;
   readonly definitions: Pick<CrdController, 'idle'>;
   readonly fairness: Fairness | undefined;
@@ -220,6 +222,7 @@ export async function createControlPlane(options: ControlPlaneOptions): Promise<
       ? meterAuthorizer(security.authorizer, registry, ({ resource }, allowed) => !allowed || resource === '')
       : security.authorizer,
     tokens: security.tokens,
+    revocation: security.revocation,
     client,
     clientAs: (name, userAgent) =>
       usesRbac

@@ -66,6 +66,7 @@ export async function startListener(
   const http = createHttpServer({
     core,
     authenticate,
+    revocation: plane.revocation,
     authorizer,
     aggregator,
     fairness,

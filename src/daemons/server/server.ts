@@ -120,7 +120,7 @@ async function startOnce(config: ServerConfig, runtime: Runtime, ownsProcess: bo
     shared: storage.shared,
     features: storage.features,
     apiServer: apiServerOptions(parts),
-    serving: { ...servingOptions(parts), advertised: kubernetesService, onListening },
+    serving: { ...servingOptions(parts, runtime), advertised: kubernetesService, onListening },
     guards: ownsProcess ? processGuards(config, runtime) : [],
     components: (running) => ({ ...componentConfig(parts, running, membership), kubernetesService }),
   });
@@ -170,6 +170,7 @@ function componentConfig(
       signing: {
         authority: () => keeper.current.ca,
         trusted: () => keeper.current.caBundle,
+        serialPrefixOf: (user) => plane.revocation.nodes.serialPrefixOf(user),
         duration: flags.clusterSigningDuration ?? YEAR_MS,
         reservedNames: (node) => [
           `.${clusterDomain}`,

@@ -45,6 +45,8 @@ export interface CertificateOptions {
   /** Milliseconds since the epoch. */
   readonly notBefore: number;
   readonly notAfter: number;
+  /** Hex digits that the serial number starts with: at most 12 bytes, of which the first is 0x10 to 0x7f. */
+  readonly serialPrefix?: string | undefined;
   readonly isCa?: boolean;
   readonly usages: readonly KeyUsage[];
   readonly extendedUsages?: readonly ExtendedKeyUsage[];
@@ -241,7 +243,7 @@ export function createCertificate(options: CertificateOptions): string {
   ];
   const content = der.sequence(
     der.encode(0xa0, der.integer(Buffer.from([2]))),
-    der.integer(serial),
+    der.integer(Buffer.concat([Buffer.from(options.serialPrefix ?? '', 'hex'), serial])),
     signatureAlgorithm(signingKey),
     issuer?.subject ?? name,
     der.sequence(der.time(options.notBefore), der.time(options.notAfter)),

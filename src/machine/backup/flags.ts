@@ -6,6 +6,7 @@ import type { Clock } from '../../lib/async/clock.ts';
 import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
 import type { Logger } from '../../lib/log.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
+import { originalServiceAccountKey } from '../pki/service-account-key.ts';
 import type { RecipientFlags } from './recipients.ts';
 
 const DEFAULT_RETENTION = 7;
@@ -39,9 +40,10 @@ export async function startScheduledBackups(
   if (!flags.backupInterval) return undefined;
   const { scheduleBackups } = await import('./schedule.ts');
   const { readClusterFiles, writeBackup } = await import('./writer.ts');
+  const files = readClusterFiles(paths);
   // A cluster that is created after a reset must not prune the backups of the one before it.
   const cluster = createHash('sha256')
-    .update(readClusterFiles(paths).get('pki/sa.pub') ?? '')
+    .update(originalServiceAccountKey((name) => files.get(`pki/${name}`)) ?? '')
     .digest('hex')
     .slice(0, 8);
   return scheduleBackups({

@@ -16,7 +16,7 @@ export const MANIFEST_ENTRY = 'manifest.json';
 export const SETTINGS_ENTRIES = ['cluster.json', 'skiff-server.json'];
 /** Leaf certificates are left out: the server reissues them for the host it starts on. */
 export const PKI_ENTRY =
-  /^pki\/((front-proxy-)?ca(\.key|(-previous|-cross)?\.crt)|sa\.(key|pub)|secrets-encryption\.json)$/;
+  /^pki\/((front-proxy-)?ca(\.key|(-previous|-cross|-legacy)?\.crt)|sa\.key|sa(-previous|-retired)?\.pub|secrets-encryption\.json)$/;
 export const STORE_ENTRY = /^store\/\d+$/;
 
 /**

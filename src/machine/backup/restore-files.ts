@@ -8,6 +8,7 @@ import type { ClusterPaths } from '../data-dir/paths.ts';
 import { componentArgs, readSettings, storeSettings } from '../data-dir/settings.ts';
 import { memberFiles } from '../ha/etcd/exports.ts';
 import { read } from '../pki/key-pairs.ts';
+import { originalServiceAccountKey } from '../pki/service-account-key.ts';
 import { components } from '../settings/model/flags.ts';
 import { findSetting } from '../settings/table.ts';
 import { SettingValues } from '../settings/values.ts';
@@ -91,7 +92,9 @@ function withRecipients(
 function isOneOfSeveral(paths: ClusterPaths, files: ReadonlyMap<string, string>): boolean {
   if (existsSync(join(paths.dataDir, 'join')) || existsSync(memberFiles(paths).dir)) return true;
   // The first server of a cluster in etcd has not joined.
-  const isSameCluster = read(join(paths.certificates, 'sa.pub')) === files.get('pki/sa.pub');
+  const isSameCluster =
+    originalServiceAccountKey((name) => read(join(paths.certificates, name))) ===
+    originalServiceAccountKey((name) => files.get(`pki/${name}`));
   return isSameCluster && usesEtcd(unlessDamaged(() => readStoreRecord(paths.dataDir)) ?? {});
 }
 

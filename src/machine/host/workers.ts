@@ -1,5 +1,8 @@
 import { existsSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
+import { MACHINE_ANNOTATION } from '../../kube/api/contracts/machine-annotation.ts';
+import { nodes as nodeResource } from '../../kube/api/core/v1.gen.ts';
+import type { Client } from '../../kube/client/client.ts';
 import { loadKubeconfig } from '../../kube/client/http/kubeconfig.ts';
 import { removeTree } from '../../lib/fs/remove-tree.ts';
 import type { Progress } from '../../lib/progress.ts';
@@ -8,7 +11,7 @@ import { logFile } from '../data-dir/log-files.ts';
 import { findOwnership } from '../data-dir/ownership.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
 import { startedDataDirs } from '../data-dir/run-dir.ts';
-import { type ClusterSettings, componentArgs } from '../data-dir/settings.ts';
+import { type ClusterSettings, componentArgs, readSettings } from '../data-dir/settings.ts';
 import { markWorkerDir, workerDirNames, workersDir } from '../data-dir/worker-dirs.ts';
 import { ensureNodeAccess } from '../membership/exports.ts';
 import { withClient } from '../pki/connect.ts';
@@ -102,7 +105,13 @@ async function waitForWorker(
     if (error instanceof StartError && start) await stopComponent(node.paths, 'agent');
     throw error;
   }
-  await syncImages(cluster, node.paths);
+  await Promise.all([syncImages(cluster, node.paths), recordMachine(cluster, node)]);
+}
+
+async function recordMachine(cluster: ClusterPaths, { name }: WorkerNode): Promise<void> {
+  const body = { metadata: { annotations: { [MACHINE_ANNOTATION]: readSettings(cluster.dataDir)?.nodeName } } };
+  const patch = (client: Client) => client.resource(nodeResource).patch('', name, { type: 'merge', body });
+  await withClient(cluster.adminKubeconfig, patch, 60_000);
 }
 
 /** Stops the node's agent and containers, and removes its namespaces. Its data stays. Safe to repeat. */

@@ -31,6 +31,16 @@ export {
 } from './join/shared-flags.ts';
 export { createBootstrapToken, serverJoinGroup, type TokenOptions, withAdmin } from './join/tokens.ts';
 export {
+  CREDENTIALS_PATH,
+  type CredentialStatus,
+  credentialsHandler,
+  liftRetirement,
+  readCredentialStatus,
+  storeRetirement,
+  trustedKeysOf,
+} from './retirement/api.ts';
+export { type HeldKeys, type Retirement, Retirements } from './retirement/retirements.ts';
+export {
   type Action,
   checkSecretsEncryption,
   SECRETS_ENCRYPTION_PATH,

@@ -12,7 +12,7 @@ import {
   loadCa,
   privateKeyPem,
 } from '../../lib/x509/x509.ts';
-import { pkiReader, read, write } from './key-pairs.ts';
+import { pkiReader, read, splitPem, write } from './key-pairs.ts';
 import { checkCa, parsePrivateKey } from './pki-check.ts';
 import { CA_LIFETIME_MS, DAY_MS, validity } from './validity.ts';
 
@@ -46,6 +46,7 @@ const names = (dir: string, file: string) => ({
   previous: join(dir, `${file}-previous.crt`),
   previousKey: join(dir, `${file}-previous.key`),
   cross: join(dir, `${file}-cross.crt`),
+  legacy: join(dir, `${file}-legacy.crt`),
 });
 
 /**
@@ -80,12 +81,20 @@ export function isRotationRequested(dir: string, file: string): boolean {
   return existsSync(names(dir, file).asked);
 }
 
+/** PEM: the cross-signed certificates that the API server still presents after finished rotations, newest first. */
+export const readLegacyChain = (dir: string): string | undefined => read(names(dir, 'ca').legacy);
+
+const MAX_LEGACY_CHAIN = 4;
+
 /**
- * Trusts only the newest CA. Peers that present certificates of the previous CA, or trust only it, can no longer
- * connect.
+ * Trusts only the newest CA. Peers that present certificates of the previous CA can no longer connect. Nor can those
+ * that trust only it, unless `keepChain` is set: most pods read the CA only once.
  */
-export function finishRotation(dir: string, file: string): void {
-  const { previous, previousKey, cross } = names(dir, file);
+export function finishRotation(dir: string, file: string, { keepChain = false } = {}): void {
+  const { previous, previousKey, cross, legacy } = names(dir, file);
+  const chain = new Set(splitPem((read(cross) ?? '') + (read(legacy) ?? '')));
+  if (keepChain) replaceFile(legacy, [...chain].slice(0, MAX_LEGACY_CHAIN).join(''));
+  else rmSync(legacy, { force: true });
   rmSync(previousKey, { force: true });
   // Stop presenting the cross-signed certificate before its issuer loses trust.
   rmSync(cross, { force: true });

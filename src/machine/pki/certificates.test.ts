@@ -30,7 +30,8 @@ test('creates all certificates once and then reuses them', () => {
   const first = ensureCertificates(dir, names);
   expect(ensureCertificates(dir, names)).toEqual(first);
   const ca = new X509Certificate(first.ca.cert);
-  const { node, serviceAccountKey, caBundle, frontProxyBundle, ...pairs } = first;
+  const { node, serviceAccountKey, previousServiceAccountKey, caBundle, frontProxyBundle, ...pairs } = first;
+  expect(previousServiceAccountKey).toBe('');
   expect(frontProxyBundle).toBe(first.frontProxyCa.cert);
   expect(caBundle).toBe(first.ca.cert);
   expect(serviceAccountKey).toContain('PRIVATE KEY');

@@ -1,5 +1,5 @@
 import { X509Certificate } from 'node:crypto';
-import { chmodSync, existsSync, readFileSync, statSync } from 'node:fs';
+import { chmodSync, existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { KUBELET_CLIENT_USER } from '../../kube/component-base/authentication/users.ts';
 import { DEFAULT_CLUSTER_DOMAIN } from '../../kube/component-base/cluster-domain.ts';
@@ -18,9 +18,11 @@ import {
   type Subject,
 } from '../../lib/x509/x509.ts';
 import type { ExtendedKeyUsage } from '../../lib/x509/x509-usages.ts';
-import { createCa, loadSigner, type Signer } from './ca.ts';
-import { pkiReader, readPair, writePair } from './key-pairs.ts';
-import { checkServiceAccountKey, PkiDamagedError, parsePrivateKey } from './pki-check.ts';
+import { createCa, loadSigner, readLegacyChain, type Signer } from './ca.ts';
+import { readPair, writePair } from './key-pairs.ts';
+import { PkiDamagedError, parsePrivateKey } from './pki-check.ts';
+import { readSerialPrefix } from './serial-prefixes.ts';
+import { loadServiceAccountKeys } from './service-account-key.ts';
 import { DAY_MS, isInDate, validity } from './validity.ts';
 
 export const API_SERVER_COMMON_NAME = 'kube-apiserver';
@@ -65,6 +67,8 @@ export interface ClusterCertificates {
   readonly node?: { readonly client: KeyPair; readonly serving: KeyPair };
   /** PEM private key that signs service account tokens. */
   readonly serviceAccountKey: string;
+  /** PEM public key that verifies tokens too until its rotation is finished; otherwise "". */
+  readonly previousServiceAccountKey: string;
 }
 
 export interface EnsureOptions {
@@ -93,19 +97,20 @@ export function ensureCertificates(
   if (!existing && !hasIssuedLeaves(dir)) createSigningKeys(dir, now);
   const issuer = loadSigner(dir, 'ca', 'kubernetes', now);
   const frontProxy = loadSigner(dir, 'front-proxy-ca', 'front-proxy-ca', now);
-  const serviceAccountKey = loadServiceAccountKey(dir);
+  const serviceAccountKeys = loadServiceAccountKeys(dir);
   const leaf = (file: string, wanted: Leaf, signer = issuer) => ensureLeaf({ dir, now, log }, file, wanted, signer);
   const client = (commonName: string, ...organizations: string[]): Leaf => ({
     subject: { commonName, organizations },
     usage: 'client auth',
   });
   const { node } = names;
+  const serving = leaf('apiserver', servingLeaf(names));
   return {
     ca: issuer.pair,
     caBundle: issuer.bundle,
     frontProxyCa: frontProxy.pair,
     frontProxyBundle: frontProxy.bundle,
-    serving: leaf('apiserver', servingLeaf(names)),
+    serving: { ...serving, cert: serving.cert + (readLegacyChain(dir) ?? '') },
     frontProxyClient: leaf('front-proxy-client', client('front-proxy-client'), frontProxy),
     admin: leaf('admin', ADMIN_LEAF),
     controllerManager: leaf('controller-manager', client('system:kube-controller-manager')),
@@ -114,7 +119,10 @@ export function ensureCertificates(
     kubeletClient: leaf('apiserver-kubelet-client', client(KUBELET_CLIENT_USER)),
     ...(node && {
       node: {
-        client: leaf(`node-${node.name}-client`, client(`system:node:${node.name}`, 'system:nodes')),
+        client: leaf(`node-${node.name}-client`, {
+          ...client(`system:node:${node.name}`, 'system:nodes'),
+          serialPrefix: readSerialPrefix(dir, node.name),
+        }),
         serving: leaf(`node-${node.name}-serving`, {
           subject: { commonName: `system:node:${node.name}`, organizations: ['system:nodes'] },
           usage: 'server auth',
@@ -123,7 +131,8 @@ export function ensureCertificates(
         }),
       },
     }),
-    serviceAccountKey,
+    serviceAccountKey: serviceAccountKeys.key,
+    previousServiceAccountKey: serviceAccountKeys.previous ?? '',
   };
 }
 
@@ -142,6 +151,7 @@ export function apiServerNames({ hostnames, ips, clusterDomain = DEFAULT_CLUSTER
 interface Leaf {
   readonly subject: Subject;
   readonly usage: ExtendedKeyUsage;
+  readonly serialPrefix?: string | undefined;
   readonly dns?: readonly string[];
   readonly ips?: readonly string[];
 }
@@ -173,6 +183,7 @@ export function issueLeaf(wanted: Leaf, authority: CertificateAuthority, now: nu
   const { notBefore, notAfter } = validity(now, leafLifetime);
   const cert = createCertificate({
     subject: wanted.subject,
+    serialPrefix: wanted.serialPrefix,
     publicKey,
     issuer: authority,
     signingKey: authority.key,
@@ -214,6 +225,7 @@ function isCurrent(pair: KeyPair, wanted: Leaf, signer: Signer, now: number): bo
     !certificate.verify(signer.certificate.publicKey)
   )
     return false;
+  if (!certificate.serialNumber.startsWith(wanted.serialPrefix ?? '')) return false;
   const { commonName, organizations } = wanted.subject;
   const subject = [...organizations.map((o) => `O=${o}`), `CN=${commonName}`].join('\n');
   const names = [
@@ -244,11 +256,4 @@ function createSigningKeys(dir: string, now: number): void {
   createCa(dir, 'front-proxy-ca', 'front-proxy-ca', now);
   if (['sa.key', 'sa.pub'].some((name) => existsSync(join(dir, name)))) return;
   replaceFile(join(dir, 'sa.key'), privateKeyPem(generateKey().privateKey));
-}
-
-function loadServiceAccountKey(dir: string): string {
-  const publicKey = checkServiceAccountKey(dir, pkiReader(dir));
-  const publicPath = join(dir, 'sa.pub');
-  if (!existsSync(publicPath)) replaceFile(publicPath, publicKey.export({ type: 'spki', format: 'pem' }).toString());
-  return readFileSync(join(dir, 'sa.key'), 'utf8');
 }

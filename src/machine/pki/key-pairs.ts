@@ -1,4 +1,4 @@
-import { createPrivateKey, X509Certificate } from 'node:crypto';
+import { createHash, createPrivateKey, createPublicKey, X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isErrno } from '../../lib/errors/errno.ts';
@@ -52,3 +52,9 @@ export function matches(pair: KeyPair): boolean {
 
 /** The blocks of a PEM file that Skiff wrote, each with its final newline. */
 export const splitPem = (text: string): string[] => text.split(/(?=-----BEGIN)/);
+
+/** Takes a certificate, or either half of a key. For a service account key, this is the `kid` of its tokens. */
+export const publicKeyHash = (pem: string): string =>
+  createHash('sha256')
+    .update(createPublicKey(pem).export({ type: 'spki', format: 'der' }))
+    .digest('base64url');

@@ -3,14 +3,17 @@ import { consoleProgress } from '../../../kube/component-base/cli/progress.ts';
 import { table } from '../../../kube/component-base/cli/table.ts';
 import { UsageError } from '../../../kube/component-base/cli/usage-error.ts';
 import { outputOption } from '../../../kube/component-base/cli/values.ts';
-import { defaultDataDir } from '../../../machine/data-dir/paths.ts';
+import { clusterPaths, defaultDataDir } from '../../../machine/data-dir/paths.ts';
 import { loadEtcdCaFiles, loadEtcdCertificates } from '../../../machine/ha/etcd/exports.ts';
-import { loadHostRotateCas } from '../../../machine/host/exports.ts';
+import { loadHostRotateCas, loadHostServiceAccountKey } from '../../../machine/host/exports.ts';
+import { requireAdminKubeconfig } from './admin-kubeconfig.ts';
 
 interface RotateOptions {
   readonly dataDir: string;
   readonly ca?: boolean;
+  readonly serviceAccountKey?: boolean;
   readonly finish?: boolean;
+  readonly force?: boolean;
 }
 
 const PENDING =
@@ -61,6 +64,11 @@ If that time is wrong, set the clock. Otherwise Skiff renews them when it runs.`
         console.log(
           '\nThe previous front proxy CA is trusted until you run: skiff certs rotate --ca --finish front-proxy-ca',
         );
+      const { isServiceAccountKeyRotating } = await import('../../../machine/pki/service-account-key.ts');
+      if (isServiceAccountKeyRotating(clusterPaths(dataDir).certificates))
+        console.log(
+          '\nThe previous service account key is trusted until you run: skiff certs rotate --service-account-key --finish',
+        );
       if ((await loadEtcdCaFiles()).isEtcdCaRotating({ dataDir }))
         console.log('\nA rotation of etcd\'s CA is in progress. It needs all servers: see "skiff etcd members".');
     });
@@ -82,11 +90,20 @@ If that time is wrong, set the clock. Otherwise Skiff renews them when it runs.`
     .description('Reissue certificates; the server reloads them without a restart')
     .argument('[name...]', 'Certificates to reissue, as listed by "skiff certs status" (default: all except CAs)')
     .option('--ca', 'Give the named CAs new keys: ca (default), front-proxy-ca or etcd-ca')
-    .option('--finish', 'With --ca: stop trusting the previous CA; etcd-ca needs no --finish')
+    .option('--service-account-key', 'Replace the key that signs service account tokens, and the tokens of pods')
+    .option('--finish', 'Stop trusting the previous CA or service account key; etcd-ca needs no --finish')
+    .option('--force', 'With --service-account-key --finish: go on although nodes still have old tokens')
     .option('--data-dir <dir>', 'Data directory', defaultDataDir)
     .action(async (names: readonly string[], options: RotateOptions) => {
       const { dataDir, ca = false, finish = false } = options;
-      if (finish && !ca) throw new UsageError('--finish requires --ca.');
+      if (options.force && !(options.serviceAccountKey && finish))
+        throw new UsageError('--force requires --service-account-key and --finish.');
+      if (options.serviceAccountKey) {
+        if (ca || names.length > 0) throw new UsageError('--service-account-key takes neither names nor --ca.');
+        await requireAdminKubeconfig(dataDir);
+        return (await loadHostServiceAccountKey()).rotateServiceAccountKey(options, consoleProgress());
+      }
+      if (finish && !ca) throw new UsageError('--finish requires --ca or --service-account-key.');
       if (ca) {
         const { finishRotations, rotateCas } = await loadHostRotateCas();
         return (finish ? finishRotations : rotateCas)(dataDir, names, consoleProgress());

@@ -1,9 +1,11 @@
-import { Command } from 'commander';
+import { Command, Option } from 'commander';
 import { consoleProgress } from '../../../kube/component-base/cli/progress.ts';
 import { table } from '../../../kube/component-base/cli/table.ts';
+import { parseWait } from '../../../kube/component-base/cli/usage-error.ts';
 import { outputOption } from '../../../kube/component-base/cli/values.ts';
-import { loadHostNodeCommands } from '../../../machine/host/exports.ts';
+import { loadHostNodeCommands, loadHostRetire, type RetireOptions } from '../../../machine/host/exports.ts';
 import { type StopFlags, stopTimeoutOf, stopTimeoutOption } from '../flags/stop.ts';
+import { requireAdminKubeconfig } from './admin-kubeconfig.ts';
 import { dataDirOption } from './lifecycle.ts';
 
 const load = () => loadHostNodeCommands();
@@ -18,15 +20,17 @@ const changes = [
 ] as const;
 
 export function nodeCommand(): Command {
-  const node = new Command('node').description('Manage the nodes on this machine').addHelpText(
-    'after',
-    `
+  const node = new Command('node')
+    .description('Manage the nodes on this machine, and retire other machines')
+    .addHelpText(
+      'after',
+      `
 Examples:
   skiff up --nodes 3
   skiff node add gpu-pool
   skiff node partition gpu-pool && sleep 60 && skiff node heal
   skiff node exec gpu-pool -- nft list ruleset`,
-  );
+    );
   node
     .command('list')
     .alias('ls')
@@ -53,6 +57,7 @@ Examples:
     if (run === 'removeNodes' || run === 'stopNodes')
       command.addOption(stopTimeoutOption()).option('--force', 'Give pods 5 s');
   }
+  addRetireCommands(node);
   node
     .command('exec <node> <command...>')
     .description('Run a program of this machine with a node\'s network and files; put "--" before it')
@@ -66,4 +71,41 @@ Examples:
     .option(...dataDirOption)
     .action(async (name: string, { dataDir }: { dataDir: string }) => (await load()).provisionNode(dataDir, name));
   return node;
+}
+
+function addRetireCommands(node: Command): void {
+  node
+    .command('retire <node>')
+    .description('Drain another machine and revoke its credentials; for a server, replace all keys of the cluster')
+    .addOption(new Option('--move-volumes-to <node>', 'Move its local volumes to this node').conflicts('drain'))
+    .option('--abandon-volumes', 'Go on although volumes stay on its disk')
+    .option('--delete-emptydir-data', 'Go on although pods lose the data in their emptyDir volumes')
+    .option('--force', 'Go on although pods without a controller are deleted')
+    .option('--no-drain', 'Revoke at once, and delete its pods regardless of PodDisruptionBudgets')
+    .option('--yes', 'Confirm that the keys of a server are replaced, or that a name without a Node is meant')
+    .addOption(
+      new Option(
+        '--keep-previous-keys',
+        'For a server: also accept the old keys until the command runs without this flag',
+      ).conflicts('lockOutStaleNodes'),
+    )
+    .option('--lock-out-stale-nodes', 'For a server: refuse the old keys even if nodes still depend on them')
+    .addOption(
+      new Option('--timeout <duration>', 'Time for the drain, and for each other wait')
+        .argParser(parseWait)
+        .default(300_000, '5m'),
+    )
+    .option(...dataDirOption)
+    .action(async (name: string, options: RetireOptions) => {
+      await requireAdminKubeconfig(options.dataDir);
+      await (await loadHostRetire()).retireMachine(name, options, consoleProgress());
+    });
+  node
+    .command('readmit <node>')
+    .description('Accept the certificates of a retired node again')
+    .option(...dataDirOption)
+    .action(async (name: string, { dataDir }: { dataDir: string }) => {
+      await requireAdminKubeconfig(dataDir);
+      await (await loadHostRetire()).readmitNode(dataDir, name, consoleProgress());
+    });
 }

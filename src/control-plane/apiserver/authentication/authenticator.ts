@@ -5,6 +5,7 @@ import type { UserInfo } from '../../../kube/component-base/authentication/user.
 import { anonymousUser, asAuthenticated } from '../../../kube/component-base/authentication/users.ts';
 import { deniedBy } from '../interfaces/denial.ts';
 import { type TokenAuthenticator, TokenError, type TokenOwner } from '../interfaces/token-authenticator.ts';
+import type { RevokedNodes } from './revoked-nodes.ts';
 
 export interface AuthenticatorOptions {
   /** The union of all bearer token authenticators. */
@@ -13,6 +14,7 @@ export interface AuthenticatorOptions {
   readonly audiences: readonly string[];
   /** If absent, client certificates do not authenticate. */
   readonly certificates?: ClientCertificates;
+  readonly revokedNodes?: RevokedNodes;
   /** By default, requests without credentials are system:anonymous on every path. */
   readonly anonymous?: AnonymousOptions;
   /** Called with the reason for an authentication failure, which never contains the credentials. */
@@ -35,29 +37,35 @@ export type Authenticate = (credentials: Credentials) => UserInfo | undefined | 
 
 /** https://kubernetes.io/docs/reference/access-authn-authz/authentication/ */
 export function createAuthenticator(options: AuthenticatorOptions): Authenticate {
-  const { tokens, audiences, certificates, anonymous, refused } = options;
+  const { tokens, audiences, certificates, revokedNodes, anonymous, refused } = options;
   const refusal = (error: unknown) => {
     if (!(error instanceof TokenError)) throw error;
     refused?.(error.message);
     return unauthorized(error.message);
   };
+  const userOf = ({ user }: TokenOwner) => {
+    if (revokedNodes?.refusesOwner(user)) throw unauthorized(RETIRED);
+    return asAuthenticated(user);
+  };
   const later = async (pending: Promise<TokenOwner | undefined>): Promise<UserInfo> => {
     const owner = await pending.catch((error) => {
       throw refusal(error);
     });
-    if (owner) return asAuthenticated(owner.user);
+    if (owner) return userOf(owner);
     throw unauthorized(UNKNOWN_TOKEN);
   };
   return (credentials) => {
     const { headers, path } = credentials;
-    const certified = certificates?.userOf(credentials);
+    const certified = revokedNodes?.refusesCertificate(credentials.peerCertificate)
+      ? RETIRED
+      : certificates?.userOf(credentials);
     if (typeof certified === 'object') return asAuthenticated(certified);
     const token = bearerToken(headers);
     if (token !== undefined && tokens) {
       try {
         const owner = tokens.authenticateToken(token, audiences);
         if (owner instanceof Promise) return later(owner);
-        if (owner) return asAuthenticated(owner.user);
+        if (owner) return userOf(owner);
       } catch (error) {
         throw refusal(error);
       }
@@ -69,6 +77,7 @@ export function createAuthenticator(options: AuthenticatorOptions): Authenticate
   };
 }
 
+const RETIRED = 'the credentials are those of a node that was retired';
 const UNKNOWN_TOKEN = 'the bearer token was not recognized by any authenticator';
 
 /** `why` goes to the denial log, not to the client. */
@@ -81,7 +90,7 @@ const list = (value: string | readonly string[] | undefined): readonly string[] 
 export const tokenProtocol = 'base64url.bearer.authorization.k8s.io.';
 
 /** The token of `Authorization: Bearer`; browsers, which cannot set it on a WebSocket, send it as a subprotocol. */
-function bearerToken(headers: Headers): string | undefined {
+export function bearerToken(headers: Headers): string | undefined {
   const authorization = list(headers.authorization)[0]?.trim();
   if (authorization) {
     const [scheme = '', token] = authorization.split(' ', 3);

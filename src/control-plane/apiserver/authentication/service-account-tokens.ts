@@ -104,6 +104,13 @@ interface Key {
   readonly publicKey: KeyObject;
 }
 
+interface KeyRing {
+  readonly signingKey: KeyObject;
+  readonly own: Key;
+  /** All that verify, by ID. */
+  readonly keys: ReadonlyMap<string, Key>;
+}
+
 /**
  * Issues and validates service account tokens: JWTs bound to a service account and optionally to a pod, Secret or node
  * (https://kubernetes.io/docs/reference/access-authn-authz/service-accounts-admin/).
@@ -112,9 +119,8 @@ export class ServiceAccountTokens implements TokenAuthenticator {
   readonly issuer: string;
   readonly issuers: readonly string[];
   readonly audiences: readonly string[];
-  readonly #signingKey: KeyObject;
-  readonly #own: Key;
-  readonly #keys = new Map<string, Key>();
+  readonly #verificationKeys: readonly string[];
+  #ring: KeyRing;
   readonly #readers: TokenReaders;
   readonly #clock: Pick<Clock, 'now'>;
   readonly #jwksUri: string | undefined;
@@ -131,12 +137,24 @@ export class ServiceAccountTokens implements TokenAuthenticator {
     this.#metrics = options.registry && metricsOf(options.registry);
     this.#jwksUri = options.jwksUri;
     this.#legacy = new LegacyTokens(options);
-    this.#signingKey = createPrivateKey(options.signingKey);
-    this.#own = keyOf(createPublicKey(options.signingKey));
-    const others = (options.verificationKeys ?? []).flatMap((text) =>
-      pemBlocks(text).map((pem) => createPublicKey(pem)),
-    );
-    for (const key of [this.#own, ...others.map(keyOf)]) this.#keys.set(key.id, key);
+    this.#verificationKeys = options.verificationKeys ?? [];
+    this.#ring = keyRingOf(options.signingKey, this.#verificationKeys);
+  }
+
+  /** Replaces the signing key. Tokens of the former one are refused, unless it is `previous` or a verification key. */
+  setSigningKey(signingKey: string, previous = ''): void {
+    this.#ring = keyRingOf(signingKey, [previous, ...this.#verificationKeys]);
+    this.#checked.clear();
+  }
+
+  /** Whether this is a token of the cluster's issuer that no trusted key has signed. */
+  isUntrusted(token: string): boolean {
+    try {
+      this.#verified(token);
+      return false;
+    } catch {
+      return true;
+    }
   }
 
   /** Returns a signed token, its expiry in seconds since the epoch, and its credential ID. */
@@ -166,8 +184,9 @@ export class ServiceAccountTokens implements TokenAuthenticator {
   }
 
   #signed(claims: object): string {
-    const content = `${encode({ alg: this.#own.algorithm, kid: this.#own.id })}.${encode(claims)}`;
-    const signature = sign('sha256', Buffer.from(content), { key: this.#signingKey, dsaEncoding: 'ieee-p1363' });
+    const { own, signingKey } = this.#ring;
+    const content = `${encode({ alg: own.algorithm, kid: own.id })}.${encode(claims)}`;
+    const signature = sign('sha256', Buffer.from(content), { key: signingKey, dsaEncoding: 'ieee-p1363' });
     return `${content}.${signature.toString('base64url')}`;
   }
 
@@ -207,8 +226,8 @@ export class ServiceAccountTokens implements TokenAuthenticator {
     const { alg, kid } = record(decode(header)) ?? {};
     const content = Buffer.from(`${header}.${payload}`);
     const bytes = Buffer.from(signature, 'base64url');
-    const named = typeof kid === 'string' ? this.#keys.get(kid) : undefined;
-    const candidates = kid === undefined ? [...this.#keys.values()] : named ? [named] : [];
+    const named = typeof kid === 'string' ? this.#ring.keys.get(kid) : undefined;
+    const candidates = kid === undefined ? [...this.#ring.keys.values()] : named ? [named] : [];
     const good = candidates.some(
       ({ algorithm, publicKey }) =>
         alg === algorithm && verifySignature('sha256', content, { key: publicKey, dsaEncoding: 'ieee-p1363' }, bytes),
@@ -262,14 +281,16 @@ export class ServiceAccountTokens implements TokenAuthenticator {
       jwks_uri: this.#jwksUri ?? keysUrl,
       response_types_supported: ['id_token'],
       subject_types_supported: ['public'],
-      id_token_signing_alg_values_supported: [...new Set([...this.#keys.values()].map((key) => key.algorithm))].sort(),
+      id_token_signing_alg_values_supported: [
+        ...new Set([...this.#ring.keys.values()].map((key) => key.algorithm)),
+      ].sort(),
     };
   }
 
   /** /openid/v1/jwks, served as application/jwk-set+json. */
   keySet(): object {
     return {
-      keys: [...this.#keys.values()].map(({ id, algorithm, publicKey }) => {
+      keys: [...this.#ring.keys.values()].map(({ id, algorithm, publicKey }) => {
         const { kty, ...numbers } = publicKey.export({ format: 'jwk' });
         return { use: 'sig', kty, kid: id, alg: algorithm, ...numbers };
       }),
@@ -282,6 +303,12 @@ export const pemBlocks = (text: string): string[] =>
   (text.match(/-----BEGIN ([A-Z0-9 ]+)-----[\s\S]*?-----END \1-----/g) ?? []).filter(
     (block) => !block.startsWith('-----BEGIN EC PARAMETERS'),
   );
+
+function keyRingOf(signingKey: string, others: readonly string[]): KeyRing {
+  const own = keyOf(createPublicKey(signingKey));
+  const all = [own, ...others.flatMap(pemBlocks).map((pem) => keyOf(createPublicKey(pem)))];
+  return { signingKey: createPrivateKey(signingKey), own, keys: new Map(all.map((key) => [key.id, key])) };
+}
 
 function keyOf(publicKey: KeyObject): Key {
   const type = publicKey.asymmetricKeyType;

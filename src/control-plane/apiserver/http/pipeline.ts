@@ -23,6 +23,7 @@ import { findEndpoint, serveEndpoint } from './addon-endpoints.ts';
 import type { Discovery } from './discovery.ts';
 import { InFlightLimiter } from './in-flight-limiter.ts';
 import type { LabelSource, RequestMetrics } from './metrics.ts';
+import type { OpenClients } from './open-clients.ts';
 import { authorize } from './request/authorize.ts';
 import type { PathRouter } from './request/path-router.ts';
 import { Request } from './request/request.ts';
@@ -40,6 +41,7 @@ export interface Connector {
 
 export interface PipelineOptions extends ResourceServices {
   readonly authenticate: Authenticate;
+  readonly openClients?: OpenClients | undefined;
   readonly impersonation: Impersonation;
   readonly metrics: RequestMetrics;
   readonly monotonicNow: () => number;
@@ -111,6 +113,7 @@ async function serve(options: PipelineOptions, inFlightLimiter: InFlightLimiter,
     requestor = found instanceof Promise ? await found : found;
     if (requestor?.groups.includes(groups.unauthenticated)) exchange.connection.retire?.();
     if (!requestor) throw deniedBy(errors.unauthorized(), { by: 'authenticator', why: NO_CREDENTIALS });
+    if (long) options.openClients?.addLongRunning(original, requestor);
     if (auditor) {
       audited = auditor.begin(exchange, info, requestor, received);
       if (audited) {

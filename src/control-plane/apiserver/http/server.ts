@@ -12,6 +12,7 @@ import type { Auditor } from '../audit/auditor.ts';
 import type { DenialLog } from '../audit/denial-log.ts';
 import type { Authenticate } from '../authentication/authenticator.ts';
 import { Impersonation } from '../authentication/impersonation.ts';
+import type { Revocation } from '../authentication/revocation.ts';
 import { installFairnessDebug } from '../flowcontrol/debug.ts';
 import type { Fairness } from '../flowcontrol/fairness.ts';
 import type { Authorizer } from '../interfaces/authorizer.ts';
@@ -21,6 +22,7 @@ import { checkRouteAccepts, plainJson, withPretty } from './encoding/negotiate.t
 import { type HealthCheck, HealthMetrics, installHealth } from './health.ts';
 import { Http2Connection } from './http2/connection.ts';
 import { RequestMetrics } from './metrics.ts';
+import { OpenClients } from './open-clients.ts';
 import { installOpenApi } from './openapi.ts';
 import { type Connector, createPipeline } from './pipeline.ts';
 import { type PathHandler, PathRouter } from './request/path-router.ts';
@@ -34,6 +36,8 @@ import { WatchFrames } from './watch.ts';
 export interface HttpServerOptions {
   readonly core: ApiCore;
   readonly authenticate: Authenticate;
+  /** Without it, open connections outlast their credentials. */
+  readonly revocation?: Revocation;
   readonly authorizer: Authorizer;
   readonly tls: ServerTls;
   readonly log: Logger;
@@ -121,7 +125,9 @@ export function createHttpServer(options: HttpServerOptions): HttpServer {
   paths.add('/', index, false);
   paths.add('/index.html', index, false);
 
+  const openClients = options.revocation && new OpenClients(options.revocation);
   const { handle, inFlightLimiter } = createPipeline({
+    openClients,
     core,
     authorizer: options.authorizer,
     authenticate: options.authenticate,
@@ -159,6 +165,7 @@ export function createHttpServer(options: HttpServerOptions): HttpServer {
       socket.on('error', () => socket.destroy());
       socket.setKeepAlive(true, KEEP_ALIVE_MS);
       const connection = new Connection(socket, options.proxyHeaders);
+      openClients?.addConnection(connection);
       if (socket.alpnProtocol === 'h2') {
         const session = new Http2Connection(connection, limits, shutdownGate.enter);
         sessions.add(session);

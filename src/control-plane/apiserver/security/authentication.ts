@@ -5,6 +5,7 @@ import type { AdmissionReaders } from '../admission/readers.ts';
 import { type Authenticate, createAuthenticator } from '../authentication/authenticator.ts';
 import { logAuthenticationFailures } from '../authentication/failure-log.ts';
 import type { Identity } from '../authentication/identity.ts';
+import { Revocation } from '../authentication/revocation.ts';
 import { ServiceAccountTokens } from '../authentication/service-account-tokens.ts';
 import { createTokenAuthenticators } from '../authentication/token-authenticators.ts';
 import type { TokenAuthenticator } from '../interfaces/token-authenticator.ts';
@@ -15,6 +16,7 @@ import type { SecurityOptions } from './options.ts';
 export interface Authentication {
   readonly authenticate: Authenticate;
   readonly serviceAccountTokens: ServiceAccountTokens;
+  readonly revocation: Revocation;
   /** All bearer token authenticators, for TokenReview. */
   readonly bearerTokens: TokenAuthenticator;
   close(): void;
@@ -37,18 +39,23 @@ export function setUpAuthentication(
     log,
     registry,
   });
+  const certificates = new ClientCertificates({
+    clock,
+    ...options.trust,
+    lifetimes: registry && certificateLifetimes(registry),
+  });
+  const revocation = new Revocation(certificates, serviceAccountTokens);
+  options.trust?.onChange(() => revocation.notify());
   return {
     serviceAccountTokens,
+    revocation,
     bearerTokens: authenticators.all,
     authenticate: createAuthenticator({
       tokens: authenticators.all,
       audiences: serviceAccountTokens.audiences,
       refused: logAuthenticationFailures(log, clock),
-      certificates: new ClientCertificates({
-        clock,
-        ...options.trust,
-        lifetimes: registry && certificateLifetimes(registry),
-      }),
+      certificates,
+      revokedNodes: revocation.nodes,
       anonymous: settings.anonymous,
     }),
     close: () => authenticators.close(),

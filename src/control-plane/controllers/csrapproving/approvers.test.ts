@@ -4,11 +4,13 @@ import { testAuthority } from '../../../../test/support/x509-testing.ts';
 import { type CertificateSigningRequest, certificatesigningrequests } from '../../../kube/api/certificates/v1.gen.ts';
 import { leases } from '../../../kube/api/coordination/v1.gen.ts';
 import { namespaces, nodes } from '../../../kube/api/core/v1.gen.ts';
+import { CLIENT_KEY_ANNOTATION } from '../../../kube/component-base/authentication/node-recovery-token.ts';
 import { formatMicroTime } from '../../../kube/schema/scalars/time.ts';
 import { createCertificateRequest, generateKey } from '../../../lib/x509/x509.ts';
 import { parseRequest, signers } from '../csrsigning/requests.ts';
 import { startCsrApprovingController } from './csr-approving-controller.ts';
-import { rejoinProof } from './rejoin-proof.ts';
+import { DeletedNodes } from './deleted-nodes.ts';
+import { hasRejoinProof, rejoinProof } from './rejoin-proof.ts';
 import { requestsOnlyOwnNames, reservedHostAddresses } from './serving-names.ts';
 
 const [ca, newCa] = [testAuthority('ca'), testAuthority('new')];
@@ -198,4 +200,28 @@ test("the server host's addresses are reserved, except for a node that connects 
   const own = ['192.0.2.1', '192.0.2.2'];
   expect(reservedHostAddresses(own, '::ffff:192.0.2.1')).toEqual([]);
   for (const origin of ['192.0.2.9', undefined]) expect(reservedHostAddresses(own, origin)).toEqual(own);
+});
+
+test('a node counts as deleted for an hour, unless it has joined with a new key', async () => {
+  const node = await cluster.client.resource(nodes).create('', { metadata: { name: 'pi' } });
+  const withKey = (key: string) => ({
+    ...node,
+    metadata: { ...node.metadata, annotations: { [CLIENT_KEY_ANNOTATION]: key } },
+  });
+  const deleted = new DeletedNodes();
+  expect([deleted.has('pi', node, 0), deleted.has('pi', undefined, 0)]).toEqual([false, true]);
+  deleted.add(withKey('old'), 0);
+  expect([node, withKey('old'), withKey('new')].map((one) => deleted.has('pi', one, 1000))).toEqual([
+    true,
+    true,
+    false,
+  ]);
+  expect(deleted.has('pi', withKey('old'), 3_600_000)).toBe(false);
+});
+
+test('the certificate of a retired node is no proof for its successor', async () => {
+  const node = await cluster.client.resource(nodes).create('', { metadata: { name: 'pi' } });
+  const request = await join('again', 'pi', ownKey);
+  expect(hasRejoinProof(request, node, ca.cert)).toBe(true);
+  expect(hasRejoinProof(request, node, ca.cert, '4000000000000000')).toBe(false);
 });

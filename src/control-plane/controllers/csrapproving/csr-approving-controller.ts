@@ -6,12 +6,14 @@ import { leases } from '../../../kube/api/coordination/v1.gen.ts';
 import { type Node, nodes } from '../../../kube/api/core/v1.gen.ts';
 import type { ResourceType } from '../../../kube/api/machinery/resource.ts';
 import type { Client } from '../../../kube/client/client.ts';
+import { certificatesOf } from '../../../kube/component-base/authentication/ca-bundle.ts';
 import { quote } from '../../../kube/schema/messages/quote.ts';
 import type { CertificateRequest } from '../../../lib/x509/x509.ts';
 import { isDecided, kubeletClientProblem, nodeUserPrefix, parseRequest, signers } from '../csrsigning/requests.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';
 import { approve, decide } from './approve.ts';
+import { DeletedNodes } from './deleted-nodes.ts';
 import { NodeLiveness } from './node-liveness.ts';
 import { hasRejoinProof } from './rejoin-proof.ts';
 
@@ -94,6 +96,13 @@ export function startCsrApprovingController(
   const nodeLeases = informers.informer(leases, { namespace: LEASE_NAMESPACE });
   const recorder = context.recorder.as('certificatesigningrequest-approving-controller');
   const liveness = new NodeLiveness();
+  const deletedNodes = new DeletedNodes();
+
+  /** A CA rotation must lock out a node that was deleted, so that node gets no certificate of the new CA by itself. */
+  function isLockedOut(nodeName: string): boolean {
+    const isRotating = certificatesOf(context.signing?.trusted?.() ?? '').length > 1;
+    return isRotating && deletedNodes.has(nodeName, allNodes.store.get('', nodeName), clock.now());
+  }
 
   /** Resolves to whether the CSR was approved or denied. */
   async function decideJoin(object: CertificateSigningRequest, nodeName: string, approval: string): Promise<boolean> {
@@ -106,7 +115,8 @@ export function startCsrApprovingController(
     };
     // A Node that an administrator created in advance has neither a kubelet version nor a Lease.
     const hasRun = node?.status.nodeInfo?.kubeletVersion || nodeLeases.store.get(LEASE_NAMESPACE, nodeName);
-    if (node && hasRun && !hasRejoinProof(object, node, context.signing?.trusted?.() ?? '')) {
+    const serialPrefix = context.signing?.serialPrefixOf?.(nodeUserPrefix + nodeName);
+    if (node && hasRun && !hasRejoinProof(object, node, context.signing?.trusted?.() ?? '', serialPrefix)) {
       const replace = `If this machine replaces that node, delete the Node and join again. ${NODE_DELETION_COST}`;
       return deny(
         node,
@@ -138,7 +148,12 @@ export function startCsrApprovingController(
         },
         onDelete: ({ metadata }) => allNodes.store.get('', metadata.name) ?? liveness.forget(metadata.name),
       }),
-      allNodes.addHandler({ onDelete: ({ metadata }) => liveness.forget(metadata.name) }),
+      allNodes.addHandler({
+        onDelete(node) {
+          liveness.forget(node.metadata.name);
+          deletedNodes.add(node, clock.now());
+        },
+      }),
     ],
     async reconcile(name, queue) {
       const object = requests.store.get('', name);
@@ -152,8 +167,14 @@ export function startCsrApprovingController(
         if (!recognizes(object, request)) continue;
         recognized = true;
         if (!(await mayHave(object, subresource))) continue;
-        if (object.spec.username === commonName) return approve(client, object, message);
-        const decided = await decideJoin(object, commonName.slice(nodeUserPrefix.length), message);
+        const nodeName = commonName.slice(nodeUserPrefix.length);
+        if (object.spec.username === commonName) {
+          if (!isLockedOut(nodeName)) return approve(client, object, message);
+          const text = `The Node ${nodeName} was deleted, so it gets no certificate of the new CA unless you approve this request`;
+          recorder.event(object, 'Warning', 'NodeDeleted', text);
+          break;
+        }
+        const decided = await decideJoin(object, nodeName, message);
         if (!decided) queue.addAfter(name, RECHECK_NAME_MS);
         return;
       }

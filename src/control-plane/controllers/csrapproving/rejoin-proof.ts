@@ -17,14 +17,20 @@ export const rejoinProof = (previous: KeyPair, request: string): Record<string, 
   [SIGNATURE_ANNOTATION]: sign('sha256', signedText(request), previous.key).toString('base64'),
 });
 
-/** `caBundle` is the PEM of the CAs that the cluster trusts. */
-export function hasRejoinProof({ metadata, spec }: CertificateSigningRequest, node: Node, caBundle: string): boolean {
+/** `caBundle` is the PEM of the CAs that the cluster trusts. A certificate without `serialPrefix` is revoked. */
+export function hasRejoinProof(
+  { metadata, spec }: CertificateSigningRequest,
+  node: Node,
+  caBundle: string,
+  serialPrefix = '',
+): boolean {
   const { [CERTIFICATE_ANNOTATION]: pem = '', [SIGNATURE_ANNOTATION]: signature = '' } = metadata.annotations ?? {};
   const authorities = caBundle.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? [];
   try {
     const previous = new X509Certificate(pem);
     return (
       authorities.some((ca) => previous.verify(new X509Certificate(ca).publicKey)) &&
+      previous.serialNumber.startsWith(serialPrefix) &&
       previous.subject.split('\n').includes(`CN=${nodeUserPrefix}${node.metadata.name}`) &&
       // A certificate that expired before the Node was created belongs to an earlier node with the same name.
       previous.validToDate.getTime() >= Date.parse(node.metadata.creationTimestamp) &&

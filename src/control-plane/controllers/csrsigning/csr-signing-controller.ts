@@ -60,6 +60,7 @@ export function startCsrSigningController(context: ControllerContext): Controlle
         expirationSeconds,
         duration: signing.duration,
         now: clock.now(),
+        serialPrefix: signing.serialPrefixOf?.(request.subject.commonName),
       });
       const status = { ...object.status, certificate: Buffer.from(certificate).toString('base64') };
       await resource.updateStatus({ ...object, status });

@@ -17,6 +17,7 @@ export interface SigningOptions {
   readonly duration: number;
   /** Milliseconds since the epoch. */
   readonly now: number;
+  readonly serialPrefix?: string | undefined;
 }
 
 /**
@@ -36,6 +37,7 @@ export function signRequest(request: CertificateRequest, ca: KeyPair, options: S
   return createCertificate({
     subject: request.subject,
     names: request.names,
+    serialPrefix: options.serialPrefix,
     publicKey: request.publicKey,
     issuer: authority,
     signingKey: authority.key,

@@ -72,6 +72,8 @@ export interface CertificateSigning {
   authority(): KeyPair;
   /** PEM: the authority, and the one before it during a rotation. */
   trusted?(): string;
+  /** For the name of a retired node: what the serial numbers of valid certificates start with. */
+  serialPrefixOf?(user: string): string | undefined;
   /** The maximum certificate lifetime in milliseconds: --cluster-signing-duration. */
   readonly duration: number;
   /** Names, domains (".cluster.local") and addresses that the node's serving certificate must not include. */

@@ -48,6 +48,14 @@ export class ClientCertificates {
     return this.#isClient(shown, now, isProxy, connected) ? this.#userOfSubject(shown) : UNTRUSTED;
   }
 
+  /** Whether the certificate passed the handshake, and its CA is no longer trusted. */
+  hasLostTrust({ peerCertificate: shown, verified, connected }: Omit<Credentials, 'headers' | 'path'>): boolean {
+    if (shown?.subject === undefined || !verified) return false;
+    const { clock, frontProxies } = this.#options;
+    const now = clock.now();
+    return !frontProxies?.signed(shown, now) && !this.#isClient(shown, now, false, connected);
+  }
+
   #isClient(shown: PeerCertificate, now: number, isProxy: boolean, connected = Number.POSITIVE_INFINITY): boolean {
     const { clients, frontProxies } = this.#options;
     if (!clients) return !isProxy;

@@ -6,6 +6,8 @@ export interface PeerCertificate {
   readonly subject?: Readonly<Record<string, string | readonly string[] | undefined>>;
   /** "Dec 24 12:00:00 2036 GMT" */
   readonly valid_to?: string;
+  /** Hexadecimal, in capitals. */
+  readonly serialNumber?: string;
   /** DER. */
   readonly raw?: Uint8Array;
   /** Colon-separated hexadecimal SHA-256. */

@@ -7,7 +7,7 @@ import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import type { Progress } from '../../../lib/progress.ts';
 import { finishInterruptedRestore, Staging } from '../../backup/exports.ts';
-import { commandFor } from '../../data-dir/invocation.ts';
+import { commandFor, shellQuote } from '../../data-dir/invocation.ts';
 import { withLock } from '../../data-dir/lock.ts';
 import { noClusterError } from '../../data-dir/no-cluster.ts';
 import { clusterPaths } from '../../data-dir/paths.ts';
@@ -95,8 +95,8 @@ export async function remove(dataDir: string, name: string, progress: Progress):
   const rest = await removeMember(session, name);
   progress.say(`Removed ${name}. etcd has ${describeTolerance(rest)}.`);
   progress.say(`Its Node stays until you delete it. ${NODE_DELETION_COST}`);
-  const rotate = commandFor(session.paths, 'certs rotate --ca etcd-ca front-proxy-ca ca');
-  progress.say(`It has the CA keys. Unless you reset it, replace them: ${rotate}`);
+  const retire = commandFor(session.paths, `node retire ${shellQuote(name)}`);
+  progress.say(`It has the cluster's keys. Unless you reset it, replace them: ${retire}`);
 }
 
 export async function defragmentAll(dataDir: string, progress: Progress): Promise<void> {

@@ -126,6 +126,13 @@ export async function rotateEtcdCa(session: Session, detail: (text: string) => v
   await awaitRotation(session, rotation, detail);
 }
 
+/** Waits for the rotation that an interrupted command began. */
+export async function awaitEtcdCaRotation(session: Session, detail: (text: string) => void): Promise<void> {
+  const { via } = await requireQuorum(session);
+  const rotation = parseRotation(session, await session.admin.get(via, ROTATION_KEY));
+  if (rotation) await awaitRotation(session, rotation, detail);
+}
+
 async function awaitRotation(session: Session, rotation: Rotation, detail: (text: string) => void): Promise<void> {
   const findAwaited = async () => {
     const { members, via } = await survey(session);

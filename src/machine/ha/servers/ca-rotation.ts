@@ -4,7 +4,7 @@ import { replaceFile } from '../../../lib/fs/replace-file.ts';
 import { originalFingerprint } from '../../../lib/x509/renew-ca.ts';
 import type { KeyPair } from '../../../lib/x509/x509.ts';
 import { recordFormat } from '../../membership/exports.ts';
-import { finishRotation } from '../../pki/ca.ts';
+import { finishRotation, readLegacyChain } from '../../pki/ca.ts';
 import type { CertificateRenewer } from '../../pki/certificate-renewer.ts';
 import { read } from '../../pki/key-pairs.ts';
 import { sealingCipher } from '../../pki/sealing-cipher.ts';
@@ -13,6 +13,7 @@ import { sealingCipher } from '../../pki/sealing-cipher.ts';
 export const ROTATION_KEY = '/skiff/ca-rotation';
 /** Starts with ROTATION_KEY, so that one watch covers both. */
 export const FRONT_PROXY_ROTATION_KEY = `${ROTATION_KEY}-front-proxy`;
+export const SERVICE_ACCOUNT_ROTATION_KEY = `${ROTATION_KEY}-service-account`;
 
 /** PEM texts. `previous` and `cross` exist until the rotation is finished. */
 export interface Authority extends KeyPair {
@@ -21,6 +22,8 @@ export interface Authority extends KeyPair {
 }
 
 interface Rotation extends Authority {
+  /** See `readLegacyChain`. */
+  readonly legacy?: string;
   /** Fingerprints of all earlier CAs, so that a server that missed rotations still follows. */
   readonly retired: readonly string[];
 }
@@ -28,7 +31,7 @@ interface Rotation extends Authority {
 const text = { type: 'string' } as const;
 export const authorityFields = { cert: text, key: text, previous: text, cross: text };
 const format = recordFormat<Rotation>('CaRotation', {
-  CaRotation: { ...authorityFields, retired: { list: 'string' } },
+  CaRotation: { ...authorityFields, legacy: text, retired: { list: 'string' } },
 });
 
 const isSameCa = (one: string, other: string) => originalFingerprint(one) === originalFingerprint(other);
@@ -69,6 +72,7 @@ export async function syncCaRotation(
       ...keeper.current.ca,
       previous: read(join(dir, 'ca-previous.crt')),
       cross: read(join(dir, 'ca-cross.crt')),
+      legacy: readLegacyChain(dir),
     };
     const newer = newerSide(local, shared);
     if (shared && newer === 'shared') adopt(shared, keeper, dir);
@@ -84,21 +88,23 @@ export async function syncCaRotation(
   }
 }
 
-/** The operation that re-encrypts the record for a new key of the front proxy CA. */
-export async function resealCaRotation(store: Store, previousKey: string, key: string): Promise<Operation> {
-  const found = await store.get(ROTATION_KEY);
-  const target = { key: ROTATION_KEY, expect: found?.modRevision ?? 0 };
+/** The operations that re-encrypt the rotations' records for a new key of the front proxy CA. */
+export const resealRotations = (store: Store, previousKey: string, key: string): Promise<Operation[]> =>
+  Promise.all([ROTATION_KEY, SERVICE_ACCOUNT_ROTATION_KEY].map((name) => reseal(store, name, previousKey, key)));
+
+async function reseal(store: Store, name: string, previousKey: string, key: string): Promise<Operation> {
+  const found = await store.get(name);
+  const target = { key: name, expect: found?.modRevision ?? 0 };
   try {
-    const record = found && sealingCipher(previousKey, ROTATION_KEY).decrypt(found.value, ROTATION_KEY);
-    if (record)
-      return { type: 'put', ...target, value: sealingCipher(key, ROTATION_KEY).encrypt(record, ROTATION_KEY) };
+    const record = found && sealingCipher(previousKey, name).decrypt(found.value, name);
+    if (record) return { type: 'put', ...target, value: sealingCipher(key, name).encrypt(record, name) };
   } catch {
     // Written with a front proxy CA that was replaced by hand.
   }
   return { type: 'check', ...target };
 }
 
-function adopt({ cert, key, previous, cross }: Authority, keeper: CertificateRenewer, dir: string): void {
+function adopt({ cert, key, previous, cross, legacy }: Rotation, keeper: CertificateRenewer, dir: string): void {
   if (!isSameCa(cert, keeper.current.ca.cert)) {
     // The keeper swaps in a waiting successor in crash-safe steps.
     replaceFile(join(dir, 'ca-next.key'), key);
@@ -108,5 +114,6 @@ function adopt({ cert, key, previous, cross }: Authority, keeper: CertificateRen
   if (previous) replaceFile(join(dir, 'ca-previous.crt'), previous);
   else finishRotation(dir, 'ca');
   if (cross) replaceFile(join(dir, 'ca-cross.crt'), cross);
+  if (legacy) replaceFile(join(dir, 'ca-legacy.crt'), legacy);
   keeper.check();
 }

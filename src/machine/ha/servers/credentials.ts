@@ -1,4 +1,4 @@
-import { createHash, createPublicKey } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import {
   decodeKey,
   type EncryptionConfiguration,
@@ -8,6 +8,7 @@ import {
   type ServiceAccountSettings,
 } from '../../../control-plane/apiserver/exports.ts';
 import type { ClusterCertificates } from '../../pki/certificates.ts';
+import { publicKeyHash } from '../../pki/key-pairs.ts';
 
 const PLAINTEXT = 'identity';
 
@@ -25,8 +26,6 @@ export interface CredentialSources {
 }
 
 const sha256 = (data: Buffer | string): string => createHash('sha256').update(data).digest('base64url');
-export const publicKeyHash = (pem: string): string =>
-  sha256(createPublicKey(pem).export({ type: 'spki', format: 'der' }));
 
 export function describeCredentials({
   certificates,

@@ -7,10 +7,9 @@ import type { Operation, Store } from '../../../control-plane/store/store.ts';
 import { replaceFile } from '../../../lib/fs/replace-file.ts';
 import { recordFormat } from '../../membership/exports.ts';
 import { finishRotation, isRotating, loadSigner } from '../../pki/ca.ts';
-import { read } from '../../pki/key-pairs.ts';
+import { publicKeyHash, read } from '../../pki/key-pairs.ts';
 import { sealingCipher } from '../../pki/sealing-cipher.ts';
-import { type Authority, authorityFields, FRONT_PROXY_ROTATION_KEY as KEY, resealCaRotation } from './ca-rotation.ts';
-import { publicKeyHash } from './credentials.ts';
+import { type Authority, authorityFields, FRONT_PROXY_ROTATION_KEY as KEY, resealRotations } from './ca-rotation.ts';
 
 const CA = 'front-proxy-ca';
 /** A server that has missed more rotations must join again. */
@@ -93,7 +92,7 @@ export async function syncFrontProxyRotation(
       const authority = authorityFormat.encode({ cert, key, previous, cross });
       const sealed = sealingCipher(previousKey, KEY).encrypt(authority, KEY).toString('base64');
       const all = [...steps, { from: publicKeyHash(previousKey), to: own, sealed }].slice(-MAX_STEPS);
-      await store.txn([put({ steps: all }), await resealCaRotation(store, previousKey, key)]);
+      await store.txn([put({ steps: all }), ...(await resealRotations(store, previousKey, key))]);
     } else return isChanged;
   }
 }

@@ -8,10 +8,13 @@ export const sharedPkiFiles = [
   'ca.key',
   'ca-previous.crt',
   'ca-cross.crt',
+  'ca-legacy.crt',
   'front-proxy-ca-previous.crt',
   'front-proxy-ca-cross.crt',
   'front-proxy-ca.key',
   'front-proxy-ca.crt',
+  'sa-retired.pub',
+  'sa-previous.pub',
   'sa.key',
   'ca.crt',
 ];

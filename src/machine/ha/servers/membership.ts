@@ -14,11 +14,13 @@ import type { ClusterPaths } from '../../data-dir/paths.ts';
 import { type Flag, recordFormat, sharedFlagsFile, writeFlagsFile } from '../../membership/exports.ts';
 import { hasPreviousKey } from '../../pki/ca.ts';
 import type { CertificateRenewer } from '../../pki/certificate-renewer.ts';
+import { publicKeyHash } from '../../pki/key-pairs.ts';
 import { serverUrl } from '../../pki/server-url.ts';
 import { ROTATION_KEY, syncCaRotation } from './ca-rotation.ts';
-import { type Credentials, describeCredentials, findMismatch, publicKeyHash } from './credentials.ts';
+import { type Credentials, describeCredentials, findMismatch } from './credentials.ts';
 import { newestKey, readRotations, syncFrontProxyRotation } from './front-proxy-rotation.ts';
 import { removeOverdueServers } from './overdue-servers.ts';
+import { successorOfKey, syncServiceAccountRotation } from './service-account-rotation.ts';
 import { AUTHORITY_KEY, claimAuthority, JOIN_HINT } from './shared-authority.ts';
 
 /** A record for each running server. */
@@ -171,10 +173,9 @@ export class Membership {
     const own = publicKeyHash(keeper.current.frontProxyCa.cert);
     // What is encrypted with another key than the published one, the other servers could not read.
     const isReadable = !hasPreviousKey(paths.certificates) && newestKey(steps, own) === own;
-    await syncCaRotation(store, keeper, paths.certificates, {
-      publish: trusted && isReadable,
-      frontProxyRevision: revision,
-    });
+    const sealed = { publish: trusted && isReadable, frontProxyRevision: revision };
+    await syncCaRotation(store, keeper, paths.certificates, sealed);
+    await syncServiceAccountRotation(store, keeper, paths.certificates, sealed);
     if (trusted || (await claimAuthority(store, keeper.current))) return;
     throw new ConfigurationError(
       `the cluster in etcd has another certificate authority than ${paths.certificates}/ca.crt. ${JOIN_HINT}. ${this.#overrideHint(AUTHORITY_KEY)}`,
@@ -184,10 +185,12 @@ export class Membership {
   /** Returns the revision of the record that it checked against. */
   async #checkCredentials(): Promise<number> {
     const { steps } = await readRotations(this.#options.store);
-    // A server with an earlier front proxy CA is about to follow the rotation.
+    const successor = successorOfKey(this.#options.paths.certificates);
+    // A server with an earlier front proxy CA or service account key is about to follow the rotation.
     const rotated = <T extends Credentials>(one: T): T => ({
       ...one,
       frontProxyCa: newestKey(steps, one.frontProxyCa),
+      serviceAccountKeys: one.serviceAccountKeys.map(successor),
     });
     const own = rotated(this.#credentials());
     const last = await this.#options.store.get(CREDENTIALS_KEY);

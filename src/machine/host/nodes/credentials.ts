@@ -9,6 +9,7 @@ import type { ExtendedKeyUsage } from '../../../lib/x509/x509-usages.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
 import { BACKDATE_MS, readPair } from '../../pki/key-pairs.ts';
 import { buildKubeconfig } from '../../pki/kubeconfig.ts';
+import { readSerialPrefix } from '../../pki/serial-prefixes.ts';
 import type { WorkerNode } from './topology.ts';
 
 const LIFETIME_MS = 365 * 86_400_000;
@@ -32,6 +33,7 @@ export function issueCredentials(
     const { publicKey, privateKey } = generateKey();
     const cert = createCertificate({
       subject,
+      serialPrefix: readSerialPrefix(cluster.certificates, node.name),
       publicKey,
       issuer,
       signingKey: issuer.key,

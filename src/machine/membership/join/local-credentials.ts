@@ -77,7 +77,10 @@ export function watchServing(
     current = found;
     for (const listener of listeners) listener(current);
   };
-  const watched: WatchedFile[] = [cert, ca].map((path) => watchFile(path, { clock, onError, onChange: reload }));
+  // The end of a CA rotation changes neither certificate, but the server then rewrites the kubeconfig.
+  const watched: WatchedFile[] = [cert, ca, paths.nodeKubeconfig]
+    .filter(existsSync)
+    .map((path) => watchFile(path, { clock, onError, onChange: reload }));
   return {
     current: () => current,
     onChange(listener) {

@@ -1,12 +1,9 @@
 import type { PathHandler } from '../../../control-plane/apiserver/exports.ts';
 import { errors, isNotFound } from '../../../kube/api/machinery/errors.ts';
-import { ConnectionPool } from '../../../kube/client/http/connection-pool.ts';
 import { loadKubeconfig } from '../../../kube/client/http/kubeconfig.ts';
-import { Transport } from '../../../kube/client/http/transport.ts';
-import { NoResponseError } from '../../../kube/client/no-response-error.ts';
 import { isJsonObject } from '../../../kube/schema/json/json.ts';
-import { realClock as clock } from '../../../lib/async/clock.ts';
 import type { CheckResult } from '../../../lib/check-result.ts';
+import { requestAsAdmin } from '../../pki/admin-client.ts';
 import type { SecretsEncryption, SecretsEncryptionStatus } from './manager.ts';
 
 /** A non-resource URL, which by default only cluster-admin may use. */
@@ -45,21 +42,10 @@ export function decodeStatus(body: unknown): SecretsEncryptionStatus {
 
 /** Asks the server of a kubeconfig for the status, after starting `action` if one is given. */
 export async function requestStatus(kubeconfig: string, action?: Action): Promise<SecretsEncryptionStatus> {
-  const config = loadKubeconfig(kubeconfig);
-  const pool = new ConnectionPool(config, clock);
-  try {
-    const request = action
-      ? { method: 'POST', path: `${SECRETS_ENCRYPTION_PATH}?action=${action}` }
-      : { method: 'GET', path: SECRETS_ENCRYPTION_PATH };
-    const signal = AbortSignal.timeout(15_000);
-    return decodeStatus(await new Transport(pool, config, clock).request({ ...request, userAgent: 'skiff', signal }));
-  } catch (cause) {
-    if (isNotFound(cause)) throw new Error('the server runs an earlier version of Skiff: run "skiff up"', { cause });
-    if (!(cause instanceof NoResponseError)) throw cause;
-    throw new Error(`the API server is not reachable (${cause.message}); see "skiff status"`, { cause });
-  } finally {
-    pool.close();
-  }
+  const request = action
+    ? { method: 'POST', path: `${SECRETS_ENCRYPTION_PATH}?action=${action}` }
+    : { method: 'GET', path: SECRETS_ENCRYPTION_PATH };
+  return decodeStatus(await requestAsAdmin(loadKubeconfig(kubeconfig), request));
 }
 
 export function describeStatus(status: SecretsEncryptionStatus): string {

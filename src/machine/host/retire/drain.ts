@@ -1,0 +1,41 @@
+import { nodes, type Pod, pods } from '../../../kube/api/core/v1.gen.ts';
+import { isNodeReady } from '../../../kube/api/helpers/node-conditions.ts';
+import { unlessNotFound } from '../../../kube/api/machinery/errors.ts';
+import type { Client } from '../../../kube/client/client.ts';
+import { inParallel } from '../../../lib/async/in-parallel.ts';
+import { messageOf } from '../../../lib/errors/message-of.ts';
+import { needsEviction, podName } from './plan.ts';
+
+export const podsOn = async (client: Client, node: string): Promise<readonly Pod[]> =>
+  (await client.resource(pods).list('', { fieldSelector: `spec.nodeName=${node}` })).items;
+
+/** Cordons the nodes, and tries once to evict each of their pods. Returns the pods that are not gone, with the reasons. */
+export async function evictPods(client: Client, names: readonly string[]): Promise<string[]> {
+  const cordon = { type: 'merge', body: { spec: { unschedulable: true } } } as const;
+  const cordoned = await Promise.all(names.map((name) => client.resource(nodes).patch('', name, cordon)));
+  const running = cordoned.filter(isNodeReady).map(({ metadata }) => metadata.name);
+  const all = (await Promise.all(names.map((name) => podsOn(client, name)))).flat();
+  const awaited: string[] = [];
+  await inParallel(all.filter(needsEviction), async (pod) => {
+    const refusal = pod.metadata.deletionTimestamp ? undefined : await evict(client, pod);
+    if (refusal) awaited.push(`${podName(pod)}: ${refusal}`);
+    // A dead machine never reports that a pod has stopped.
+    else if (running.includes(pod.spec.nodeName ?? '')) awaited.push(`${podName(pod)} to stop`);
+  });
+  return awaited.sort();
+}
+
+/** Returns why the pod stays, such as its PodDisruptionBudget. */
+function evict(client: Client, { metadata: { namespace = '', name, uid } }: Pod): Promise<string | undefined> {
+  const eviction = {
+    apiVersion: 'policy/v1',
+    kind: 'Eviction',
+    metadata: { namespace, name },
+    deleteOptions: { preconditions: { uid } },
+  };
+  return client
+    .resource(pods)
+    .createSubresource(namespace, name, 'eviction', eviction)
+    .catch(unlessNotFound)
+    .then(() => undefined, messageOf);
+}

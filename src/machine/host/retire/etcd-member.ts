@@ -1,0 +1,29 @@
+import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
+import {
+  describeTolerance,
+  nameOf,
+  openSession,
+  readMember,
+  removeMember,
+  requireQuorum,
+  whyNotRemovable,
+} from '../../ha/etcd/exports.ts';
+import type { Cluster } from './cluster.ts';
+
+/** Whether the supervised etcd has a member of this name. Throws if it could not do without it. */
+export async function hasRemovableMember({ paths }: Cluster, name: string): Promise<boolean> {
+  if (!readMember(paths)) return false;
+  using session = openSession(paths);
+  const { members } = await requireQuorum(session);
+  const member = members.find((one) => nameOf(one) === name);
+  const refusal = member && whyNotRemovable(members, member);
+  if (refusal) throw new ConfigurationError(`Cannot retire ${name}: ${refusal}.`);
+  return member !== undefined;
+}
+
+export async function removeEtcdMember(cluster: Cluster, name: string): Promise<void> {
+  if (!(await hasRemovableMember(cluster, name))) return;
+  using session = openSession(cluster.paths);
+  const rest = await cluster.progress.step(`Remove ${name} from etcd`, () => removeMember(session, name));
+  cluster.progress.say(`etcd has ${describeTolerance(rest)}.`);
+}

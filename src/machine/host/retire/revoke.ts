@@ -1,0 +1,56 @@
+import { randomBytes } from 'node:crypto';
+import { nodeUserPrefix } from '../../../control-plane/controllers/exports.ts';
+import { certificatesigningrequests } from '../../../kube/api/certificates/v1.gen.ts';
+import { nodes, pods } from '../../../kube/api/core/v1.gen.ts';
+import { unlessNotFound } from '../../../kube/api/machinery/errors.ts';
+import type { Client } from '../../../kube/client/client.ts';
+import { inParallel } from '../../../lib/async/in-parallel.ts';
+import { type Retirement, storeRetirement } from '../../membership/exports.ts';
+import { adminConfig, asAdmin, type Cluster, waitFor, waitForServers } from './cluster.ts';
+import { podsOn } from './drain.ts';
+
+/** Returns once every running server applies the record. */
+export async function record(cluster: Cluster, detail: (text: string) => void, retirement: Retirement): Promise<void> {
+  await storeRetirement(adminConfig(cluster), retirement);
+  await waitForServers(cluster, detail, ({ retirements = [] }) =>
+    retirements.some(
+      ({ name, serialPrefix, hasClusterKeys }) =>
+        name === retirement.name &&
+        serialPrefix === retirement.serialPrefix &&
+        !hasClusterKeys === !retirement.hasClusterKeys,
+    ),
+  );
+}
+
+/**
+ * Deletes the objects of a node whose name is closed, and then opens the name to new certificates. In this order, no
+ * request of the retired machine can still be signed.
+ */
+export async function deleteAndReopen(
+  cluster: Cluster,
+  detail: (text: string) => void,
+  closed: Retirement,
+): Promise<void> {
+  await waitFor(cluster, detail, () => asAdmin(cluster, (client) => deleteObjects(client, closed.name)).then(() => []));
+  const serialPrefix = `4${randomBytes(8).toString('hex').slice(1).toUpperCase()}`;
+  await record(cluster, detail, { ...closed, serialPrefix });
+}
+
+async function deleteObjects(client: Client, node: string): Promise<void> {
+  const requests = client.resource(certificatesigningrequests);
+  for (const { metadata, spec } of (await requests.list('')).items) {
+    if (spec.username !== nodeUserPrefix + node) continue;
+    // A finalizer would keep it, and it could still be signed.
+    if (metadata.finalizers?.length)
+      await requests.patch('', metadata.name, { type: 'merge', body: { metadata: { finalizers: null } } });
+    await requests.delete('', metadata.name).catch(unlessNotFound);
+  }
+  // Before its pods, which a DaemonSet would create again.
+  await client.resource(nodes).delete('', node).catch(unlessNotFound);
+  await inParallel(await podsOn(client, node), ({ metadata: { namespace = '', name, uid } }) =>
+    client
+      .resource(pods)
+      .delete(namespace, name, { gracePeriodSeconds: 0, preconditions: { uid } })
+      .catch(unlessNotFound),
+  );
+}

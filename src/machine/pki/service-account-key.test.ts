@@ -1,0 +1,44 @@
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, test } from 'vitest';
+import { ensureCertificates } from './certificates.ts';
+import { pkiReader, publicKeyHash } from './key-pairs.ts';
+import {
+  finishServiceAccountRotation,
+  loadServiceAccountKeys,
+  originalServiceAccountKey,
+  requestServiceAccountKey,
+} from './service-account-key.ts';
+
+let dir: string;
+let first: string;
+beforeEach(() => {
+  dir = mkdtempSync(join(tmpdir(), 'skiff-sa-'));
+  ensureCertificates(dir, { hostnames: [], ips: [] });
+  first = readFileSync(join(dir, 'sa.pub'), 'utf8');
+});
+afterEach(() => rmSync(dir, { recursive: true }));
+
+test.each([0, 1, 2, 3, 4])('a rotation that was killed after %i of its steps completes', (count) => {
+  const key = requestServiceAccountKey(dir);
+  const steps = [
+    () => writeFileSync(join(dir, 'sa-retired.pub'), first),
+    () => writeFileSync(join(dir, 'sa-previous.pub'), first),
+    () => rmSync(join(dir, 'sa.pub')),
+    () => writeFileSync(join(dir, 'sa.key'), key),
+  ];
+  for (const step of steps.slice(0, count)) step();
+  expect(loadServiceAccountKeys(dir)).toEqual({ key, previous: first, retired: first });
+  expect(publicKeyHash(readFileSync(join(dir, 'sa.pub'), 'utf8'))).toBe(publicKeyHash(key));
+});
+
+test("the first key stays the cluster's identity, and a finished rotation has no previous key", () => {
+  for (let i = 0; i < 2; i++) {
+    requestServiceAccountKey(dir);
+    loadServiceAccountKeys(dir);
+    finishServiceAccountRotation(dir);
+  }
+  expect(loadServiceAccountKeys(dir).previous).toBeUndefined();
+  expect(originalServiceAccountKey(pkiReader(dir))).toBe(first);
+});
