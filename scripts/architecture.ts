@@ -89,6 +89,12 @@ export const allowed: Readonly<Record<string, readonly string[]>> = {
     ...machineState,
     ...machine('addressing', 'state-checks'),
   ],
+  'machine/cluster-settings': [
+    ...libraries,
+    'control-plane/store',
+    ...machineState,
+    ...machine('state-checks', 'membership', 'ha/etcd'),
+  ],
   'machine/ha/etcd': [...libraries, 'control-plane/store', ...machineState, ...machine('addressing', 'state-checks')],
   'machine/ha/servers': [
     ...libraries,
@@ -111,16 +117,17 @@ export const allowed: Readonly<Record<string, readonly string[]>> = {
     'node/volumes',
     'addons',
     ...machineState,
-    ...machine('state-checks', 'ha/etcd', 'ha/servers', 'membership'),
+    ...machine('state-checks', 'cluster-settings', 'ha/etcd', 'ha/servers', 'membership'),
   ],
   'machine/host': [
     ...libraries,
     'node/container-runtime',
-    'control-plane/controllers',
+    ...controlPlane('controllers', 'store'),
     ...node('kubelet', 'network', 'network-policy', 'volumes'),
     ...addons,
     ...machineState,
     ...machine('addressing', 'backup', 'state-checks', 'ha/etcd', 'ha/servers', 'manifests', 'membership'),
+    'machine/cluster-settings',
   ],
   'machine/container-driver': [
     ...libraries,
@@ -159,6 +166,7 @@ export const allowed: Readonly<Record<string, readonly string[]>> = {
     ...addons,
     ...machineState,
     ...machine('addressing', 'backup', 'state-checks', 'ha/etcd', 'ha/servers', 'host', 'manifests', 'membership'),
+    'machine/cluster-settings',
     'troubleshoot/support-bundle',
   ],
 
@@ -201,7 +209,7 @@ export const allowed: Readonly<Record<string, readonly string[]>> = {
     ...machineState,
     ...machine(
       'backup',
-      'settings',
+      'cluster-settings',
       'state-checks',
       'container-driver',
       'ha/commands',

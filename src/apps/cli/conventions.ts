@@ -20,7 +20,7 @@ export function addSynonyms(command: Command): void {
 }
 
 const KUBECTL_VERBS =
-  'annotate api-resources apply attach auth cluster-info config cordon cp debug describe diff drain edit events exec expose get label patch port-forward replace rollout run scale set taint top uncordon wait';
+  'annotate api-resources apply attach auth cluster-info cordon cp debug describe diff drain edit events exec expose get label patch port-forward replace rollout run scale set taint top uncordon wait';
 
 const DELETING_VERBS = ['delete', 'rm', 'remove', 'destroy'];
 

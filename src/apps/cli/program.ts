@@ -6,6 +6,7 @@ import { agentCommand } from './commands/agent.ts';
 import { backupCommand, restoreCommand } from './commands/backup.ts';
 import { certsCommand } from './commands/certs.ts';
 import { addCompletionCommands } from './commands/completion.ts';
+import { configCommand } from './commands/config.ts';
 import { dashboardCommand } from './commands/dashboard.ts';
 import { diagnosticsCommand } from './commands/diagnostics.ts';
 import { driverCommand } from './commands/driver.ts';
@@ -27,6 +28,7 @@ import { serverCommand } from './commands/server.ts';
 import { serviceCommand } from './commands/service.ts';
 import { simulateCommand } from './commands/simulate.ts';
 import { tokenCommand } from './commands/token.ts';
+import { followCommand, upgradeCommand } from './commands/upgrade.ts';
 import { versionCommand, versionLine } from './commands/version.ts';
 import { volumeCommand } from './commands/volume.ts';
 import { composeCommand } from './compose/command.ts';
@@ -61,6 +63,8 @@ First steps:
     'Applications:': [kubectlCommand(), dashboardCommand(), imageCommand(), composeCommand(), packageCommand()],
     'Troubleshooting:': [statusCommand(), explainCommand(), logsCommand(), diagnosticsCommand()],
     'Administration:': [
+      configCommand(),
+      upgradeCommand(),
       serviceCommand(),
       tokenCommand(),
       etcdCommand(),
@@ -82,6 +86,7 @@ First steps:
     if (heading === ADDON_GROUP) addAddonCommands(program, addons);
   }
   program.addCommand(driverCommand(), { hidden: true });
+  program.addCommand(followCommand(), { hidden: true });
   addClusterSelection(program);
   addDriverRouting(program);
   addSynonyms(program);

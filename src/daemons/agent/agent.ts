@@ -1,9 +1,11 @@
 import { addons } from '../../addons/catalog.ts';
 import { followAddons, nodeParts } from '../../addons/manager/exports.ts';
+import { agentNodes } from '../../kube/client/agent-nodes.ts';
 import { ComponentManager, type Running } from '../../kube/component-base/component.ts';
 import { dnsServiceIP } from '../../kube/component-base/service-addresses.ts';
 import type { Logger } from '../../lib/log.ts';
 import { checkRange } from '../../machine/addressing/ip-range.ts';
+import { followRequests } from '../../machine/cluster-settings/exports.ts';
 import { checkNode } from '../../machine/host/exports.ts';
 import { loadKubeletConfig, loadProviders } from '../../node/kubelet/exports.ts';
 import { addonFiles } from './addon-files.ts';
@@ -55,6 +57,7 @@ export async function startAgent(options: AgentFlags & { readonly log: Logger })
     addonsReady.resolve(manager.add('addons', followAddons({ ...context, addons, parts })).ready);
     manager.add('tunnels', startNodeTunnels(context));
     await startNodeKubelet(context, kubelet, network, policy, manager);
+    manager.add('machine-requests', followRequests({ ...context, nodes: agentNodes(context.informers) }));
     return manager;
   });
 }

@@ -8,6 +8,7 @@ import { messageOf } from '../../lib/errors/message-of.ts';
 import { findMinor, type Minor, minorVersion, newClusterMinor } from '../../lib/kubernetes-version.ts';
 import type { Logger } from '../../lib/log.ts';
 import { type BackupFlags, loadBackupPreVersionChange } from '../../machine/backup/exports.ts';
+import { ownEndpoint, readServers } from '../../machine/cluster-settings/exports.ts';
 import type { ClusterPaths } from '../../machine/data-dir/paths.ts';
 import { previousValue } from '../../machine/membership/exports.ts';
 import { SERVER_PREFIXES } from '../../machine/state-checks/keys.ts';
@@ -67,10 +68,11 @@ export async function applyVersion(
 ): Promise<void> {
   if (from === to) return;
   if (from === undefined) return writeVersion(store, to, stored);
-  // They would go on serving the old version, and drop the fields that it lacks.
-  const others = shared ? await runningServers(store) : [];
+  // They would all reload at once, or go on serving the old version.
+  const others = shared ? await serversOutOfTurn(store, paths) : [];
   if (others.length > 0) {
-    const remedy = 'Stop all servers first; one that has crashed counts for 15 seconds';
+    const remedy =
+      'They run an earlier release or in the foreground, so stop them first; one that has crashed counts for 15 seconds';
     throw refusal(from, to, `servers are running at ${others.join(', ')}. ${remedy}`);
   }
   const { findLosses } = await loadApiserverVersionLosses();
@@ -91,6 +93,16 @@ const refusal = (from: Minor, to: Minor, why: string) =>
   new ConfigurationError(
     `cannot change the cluster from Kubernetes ${minorVersion(from)} to ${minorVersion(to)}: ${why}. Nothing was changed.`,
   );
+
+/** The other running servers, except those that restart in turn when the cluster's settings change. */
+async function serversOutOfTurn(store: Store, paths: ClusterPaths): Promise<string[]> {
+  const following = (await readServers(store)).flatMap(({ endpoint, report }) => (report ? endpoint : []));
+  const isKnown = (server: string) =>
+    [...following, ownEndpoint(paths)].some(
+      (endpoint) => endpoint === server || endpoint?.replace(/:\d+$/, '') === server,
+    );
+  return (await runningServers(store)).filter((server) => !isKnown(server));
+}
 
 async function runningServers(store: Store): Promise<string[]> {
   const addresses = new Set<string>();

@@ -24,6 +24,7 @@ import { issueLocalConfig } from '../../machine/pki/local-access.ts';
 import { startCrashGuard } from '../../machine/supervisor/crash-guard/crash-guard.ts';
 import { apiServerOptions, type ServerParts, servingOptions } from './api-server.ts';
 import { type AssemblyOptions, type RunningApiServer, startControlPlane } from './assemble.ts';
+import { startSettingsFollower } from './cluster-settings.ts';
 import { readServerConfig, type ServerConfig, type ServerOptions } from './config.ts';
 import type { ControlPlane } from './control-plane.ts';
 import { startFloatingAddress } from './floating-address.ts';
@@ -124,6 +125,7 @@ async function startOnce(config: ServerConfig, runtime: Runtime, ownsProcess: bo
     guards: ownsProcess ? processGuards(config, runtime) : [],
     components: (running) => ({ ...componentConfig(parts, running, membership), kubernetesService }),
   });
+  await startSettingsFollower(parts, api.plane.client('kube-apiserver'), runtime);
   await deliverRestoredVolumes(paths, storage.store, api.plane.client('kube-apiserver'), runtime);
   // Last, so that a stopping server gives up the address first.
   await startFloatingAddress(config, identity, api, { ...runtime, informers: api.informers });

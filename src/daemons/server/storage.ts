@@ -7,6 +7,7 @@ import {
 import { type Features, warnOfUnsupportedGates } from '../../kube/component-base/features.ts';
 import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
 import { makeDirectorySync } from '../../lib/fs/make-directory.ts';
+import { catchUp, isManaged as isManagedServer } from '../../machine/cluster-settings/exports.ts';
 import { requireClusterPki } from '../../machine/ha/servers/exports.ts';
 import type { SecretsEncryption } from '../../machine/membership/exports.ts';
 import { watchVersion } from '../../machine/state-checks/kubernetes-version.ts';
@@ -20,9 +21,14 @@ export interface Storage extends OpenedStore {
   /** From --encryption-provider-config. */
   readonly encryption: Encryption | undefined;
   readonly secrets: SecretsEncryption;
+  /** `skiff up` runs this server, and restarts it when the cluster's settings change. */
+  readonly isManaged: boolean;
   /** The cluster's Kubernetes version, with this server's feature flags. */
   readonly features: Features;
 }
+
+/** After a change of the version, a server that `skiff up` runs waits this long for its turn before it reloads by itself. */
+const TURN_PATIENCE_MS = 300_000;
 
 /** Opens the store and checks, before the first write, that this server can read it. */
 export async function startStorage(config: ServerConfig, runtime: Runtime): Promise<Storage> {
@@ -33,6 +39,8 @@ export async function startStorage(config: ServerConfig, runtime: Runtime): Prom
     openStore(flags, paths, { clock, log: log.child({ component: 'store' }) }),
   );
   manager.defer('store', () => opened.close());
+  const isManaged = await isManagedServer(paths);
+  if (opened.shared && isManaged) await catchUp({ ...opened, paths, clock, log });
   const encryption = await loadEncryption(flags, runtime);
   manager.defer('encryption', () => encryption?.close());
   const version = await planVersion(config, opened, log);
@@ -41,10 +49,13 @@ export async function startStorage(config: ServerConfig, runtime: Runtime): Prom
   await checkStoredObjects(opened.store, encryption, version.from ?? version.to);
   if (opened.shared) await requireClusterPki(opened.store, paths.certificates);
   await applyVersion(version, { ...opened, encryption, paths, flags, gates: features.gates }, runtime);
-  if (!opened.shared) return { ...opened, encryption, features };
+  if (!opened.shared) return { ...opened, encryption, features, isManaged };
   const watch = manager.add('version-watch', watchVersion(opened.store, version.to));
-  const invalidated = Promise.race([opened.invalidated ?? [], watch.changed].flat());
-  return { ...opened, encryption, features, invalidated };
+  const changed = isManaged
+    ? watch.changed.then((cause) => clock.sleep(TURN_PATIENCE_MS).then(() => cause))
+    : watch.changed;
+  const invalidated = Promise.race([opened.invalidated ?? [], changed].flat());
+  return { ...opened, encryption, features, isManaged, invalidated };
 }
 
 /** Ciphers and KMS plugins are loaded only if something is encrypted. */

@@ -4,6 +4,7 @@ import type { SnapshotRecord } from '../../control-plane/store/snapshot.ts';
 import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
 import { ignoreErrno } from '../../lib/errors/errno.ts';
 import { messageOf } from '../../lib/errors/message-of.ts';
+import { SETTINGS_PREFIX } from '../cluster-settings/exports.ts';
 import { SIGNING_FILES } from '../pki/pki-check.ts';
 import { clusterUid, encryptionKeyOf, KEY_PREFIXES, SYSTEM_NAMESPACE_KEY } from '../state-checks/keys.ts';
 import { type AddonArea, addonAreas, areaOf, filesIn } from './addon-files.ts';
@@ -34,6 +35,8 @@ export interface BackupContents extends Gaps {
   /** Settings and keys, by their path in the data directory. */
   readonly files: ReadonlyMap<string, string>;
   readonly records: number;
+  /** The records with the cluster's settings and their files. */
+  readonly settings: ReadonlyMap<string, Buffer>;
   readonly largestRecord: { readonly key: string; readonly bytes: number };
   readonly clusterUid: string | undefined;
   readonly encryptionKeys: readonly string[];
@@ -183,6 +186,8 @@ class StoreSummary {
   largestRecord = { key: '', bytes: 0 };
   clusterUid: string | undefined;
   readonly encryptionKeys = new Set<string>();
+  readonly settings = new Map<string, Buffer>();
+  #settingsBytes = 0;
   #lastKey = '';
 
   add({ key, value }: SnapshotRecord): void {
@@ -193,6 +198,11 @@ class StoreSummary {
     this.records++;
     if (value.length > this.largestRecord.bytes) this.largestRecord = { key, bytes: value.length };
     if (key === SYSTEM_NAMESPACE_KEY) this.clusterUid = clusterUid(value);
+    if (key.startsWith(SETTINGS_PREFIX)) {
+      this.#settingsBytes += key.length + value.length;
+      if (this.#settingsBytes > MAX_RECORDS_BYTES) throw new Error('its settings are too large');
+      this.settings.set(key, Buffer.from(value));
+    }
     const encryptionKey = encryptionKeyOf(value);
     if (encryptionKey) this.encryptionKeys.add(encryptionKey);
   }

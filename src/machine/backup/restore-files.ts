@@ -1,8 +1,9 @@
 import { existsSync, rmSync } from 'node:fs';
-import { basename, join, resolve } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
 import { replaceFile } from '../../lib/fs/replace-file.ts';
 import { NewerStateError } from '../../lib/fs/state-file.ts';
+import { copiesDir, withAbsoluteFiles, withRestoredFiles } from '../cluster-settings/exports.ts';
 import { commandFor } from '../data-dir/invocation.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
 import { componentArgs, readSettings, storeSettings } from '../data-dir/settings.ts';
@@ -17,6 +18,7 @@ import { etcdLocationFlags, readStoreRecord, writeStoreRecord } from '../state-c
 import { type Launch, readLaunch, writeLaunch } from '../supervisor/launch-record.ts';
 import { hasUnit } from '../supervisor/systemd.ts';
 import { settingsIn } from './format.ts';
+import type { BackupContents } from './reader.ts';
 import { areAtHand, RECIPIENT_FLAG, RECIPIENTS_FILE_FLAG, unlessDamaged, withInherited } from './recipients.ts';
 import { restoredArgs } from './restore-plan.ts';
 import type { Staging } from './staging.ts';
@@ -31,7 +33,7 @@ export interface StagedFiles {
 
 /** Stages the keys and the settings, pointed at the target store. */
 export function stageFiles(
-  files: ReadonlyMap<string, string>,
+  { files, settings: records }: Pick<BackupContents, 'files' | 'settings'>,
   target: EtcdFlags,
   paths: ClusterPaths,
   staging: Staging,
@@ -45,24 +47,33 @@ export function stageFiles(
   const machines = ownNodes && { source: nodesOf(top) ?? [], target: ownNodes };
   writeStoreRecord(top, target);
   const location = etcdLocationFlags(target);
+  const backedUp = { records, frontProxyKey: files.get('pki/front-proxy-ca.key') ?? '' };
+  const withFiles = (values: SettingValues, server = '') =>
+    new SettingValues(
+      withRestoredFiles(values, backedUp, { paths, server, staged: () => staging.directory('settings') }),
+    );
   // Flags name addresses and files of one host, so a server that has run here keeps its own.
   let launch = readLaunch(paths.dataDir, 'server') ?? readLaunch(top, 'server');
   if (launch) {
-    launch = { ...launch, args: restoredArgs(launch.args, location) };
+    const given = withAbsoluteFiles('server', launch);
+    const found = withFiles(given);
+    const args = found.flags.join() === given.flags.join() ? launch.args : found.args;
+    launch = { ...launch, args: restoredArgs(args, location) };
     writeLaunch(top, 'server', launch);
   }
   const settings = (machines ? undefined : readSettings(top)) ?? readSettings(paths.dataDir);
   if (!settings) rmSync(join(top, 'cluster.json'), { force: true });
   if (settings) {
     const args = restoredArgs(
-      withRecipients(settings.serverFlags ?? [], files, paths, notes).map((flag) => `--${flag}`),
+      withFiles(new SettingValues(withRecipients(settings.serverFlags ?? [], files, paths, notes)), settings.nodeName)
+        .args,
       location,
     );
     const restored = { ...settings, serverFlags: args.length > 0 ? args.map((arg) => arg.slice(2)) : undefined };
     storeSettings(top, restored);
     launch = { cwd: '/', args: [...componentArgs(restored, 'server'), ...componentArgs(restored, 'agent')] };
   }
-  if (launch) notes.push(...hostSpecificFlags(launch));
+  if (launch) notes.push(...hostSpecificFlags(launch, copiesDir(paths)));
   if (hasUnit(paths, 'server'))
     notes.push(`If the flags changed, update the systemd unit: ${commandFor(paths, 'service install')}`);
   return { notes, machines };
@@ -124,12 +135,15 @@ function dropDamagedSettings(dir: string): string[] {
   });
 }
 
-function hostSpecificFlags({ args, cwd }: Launch): string[] {
+/** `copies`: where the backup's files will be. */
+function hostSpecificFlags({ args, cwd }: Launch, copies: string): string[] {
   return [...SettingValues.fromArgs(args).byName].flatMap(([name, values]) => {
     if (name === 'node-ip' || name === 'advertise-address')
       return `The settings include --${name}=${values.at(-1)}; change that on another host.`;
     if (!components.some((component) => findSetting(component, name)?.type.names === 'file')) return [];
-    const missing = values.map((value) => resolve(cwd, value)).filter((path) => !existsSync(path));
+    const missing = values
+      .map((value) => resolve(cwd, value))
+      .filter((path) => !existsSync(path) && dirname(path) !== copies);
     return missing.map((path) => `Warning: ${path} (--${name}) is not in the backup and not on this host.`);
   });
 }

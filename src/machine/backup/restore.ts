@@ -90,7 +90,7 @@ async function replaceState(restore: Restore, ownership: OwnershipRecord): Promi
   const { options, paths, reader, contents, staging, notes } = restore;
   const { progress, clock, signal } = options;
   const revision = Math.max(restoredRevision(contents.manifest, clock.now()), await embeddedRevision(paths));
-  const files = stageFiles(contents.files, options, paths, staging);
+  const files = stageFiles(contents, options, paths, staging);
   notes.push(...files.notes);
   const recipients = recipientsForRestore(paths, clusterPaths(staging.directory('.')));
   const volumes = await stageVolumes(restore, files.machines, progress);

@@ -13,7 +13,7 @@ import { addonAreas } from './addon-files.ts';
 const JOURNAL = join(ROLLBACK_DIR, 'journal.json');
 
 /** The directories that a restore changes. Each may be on a file system of its own. */
-const AREAS = ['.', 'db', 'pki', 'volumes', 'etcd-member', ...addonAreas.map(({ directory }) => directory)];
+const AREAS = ['.', 'db', 'pki', 'settings', 'volumes', 'etcd-member', ...addonAreas.map(({ directory }) => directory)];
 /** One of `AREAS`. */
 export type Area = string;
 

@@ -10,11 +10,16 @@ import { batches } from '../../lib/collections/batches.ts';
 import { fsyncPath } from '../../lib/fs/fsync.ts';
 import { indentedJson } from '../../lib/fs/state-file.ts';
 import { skiffVersion } from '../../lib/version.ts';
+import { inheritedFlags, withInheritedFlags } from '../cluster-settings/exports.ts';
 import { unlessErrno } from '../data-dir/files.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
+import { readProvenFlags, readSettings } from '../data-dir/settings.ts';
 import { read } from '../pki/key-pairs.ts';
 import { checkPki } from '../pki/pki-check.ts';
+import { overrideFlags } from '../settings/model/flags.ts';
+import { SettingValues } from '../settings/values.ts';
 import { backupRecords } from '../state-checks/keys.ts';
+import { readLastStart } from '../supervisor/launch-record.ts';
 import { recordOf } from '../supervisor/process.ts';
 import { areaOf, listAddonFiles, packAddonFiles, STREAMS_FORMAT } from './addon-files.ts';
 import { encrypt } from './age.ts';
@@ -70,9 +75,22 @@ export function readClusterFiles(paths: ClusterPaths): Map<string, string> {
     if (text !== undefined) files.set(name, text);
   }
   checkPki(certificates, (name) => files.get(`pki/${name}`));
+  unlessDamaged(() => addEffectiveSettings(files, paths));
   const backupRecipients = unlessDamaged(() => recipientKeysOf(paths)) ?? [];
   if (backupRecipients.length > 0) editSettings(files, () => ({ backupRecipients }));
   return files;
+}
+
+/** With what the server inherited when it joined, and without a change that has not been tried. */
+function addEffectiveSettings(files: Map<string, string>, paths: ClusterPaths): void {
+  const stored = readSettings(paths.dataDir);
+  const [proven, inherited] = [readProvenFlags(paths.dataDir), inheritedFlags(paths)];
+  if (stored && (proven || inherited))
+    editSettings(files, () => ({ ...withInheritedFlags(paths, { ...stored, ...proven }), proven: undefined }));
+  const last = readLastStart(paths.dataDir, 'server');
+  if (stored || !inherited || !last) return;
+  const { args } = new SettingValues(overrideFlags(inherited, SettingValues.fromArgs(last.args).flags));
+  files.set('skiff-server.json', indentedJson({ ...last, args }));
 }
 
 /** Replaces fields in the settings of `skiff up`, unless those are missing or damaged. */

@@ -21,7 +21,7 @@ import {
 import { proxyVariables } from './container-spec.ts';
 import { Engine } from './engine.ts';
 import { type EngineInfo, engineProblem } from './engine-info.ts';
-import { execInNode } from './exec.ts';
+import { execInNode, runningTarget } from './exec.ts';
 import { extraCa } from './extra-ca.ts';
 import { forwarderStatus, startForwarder, stopForwarder } from './forwarder-control.ts';
 import { copyKubeconfig, createHostDir, isNamed, newRecord } from './host-dir.ts';
@@ -95,6 +95,16 @@ export async function up(
     );
   for (const paragraph of nextSteps(paths, isFresh)) progress.say(`\n${paragraph}`);
   return 0;
+}
+
+/** Runs an `up` that only prints, in the running container. Returns the exit code. */
+export async function preview(
+  request: DriverRequest,
+  nodeArgs: (cluster: DriverCluster) => readonly string[],
+): Promise<number> {
+  const { cluster } = await planCluster(request);
+  const args = ['skiff', 'up', ...portFlags(cluster.record), ...nodeArgs(cluster)];
+  return (await execInNode(cluster, await runningTarget(cluster), args, { readsFiles: true })).code;
 }
 
 async function start({ name, progress }: DriverRequest, plan: Awaited<ReturnType<typeof planCluster>>) {

@@ -18,10 +18,13 @@ export interface Invocation {
 /** In a copy of a build, the file that names the script it was copied from. */
 export const INSTALLED_AT = 'installed-at';
 
-/** A server or agent that runs from a copy names the installed command in its messages. */
-function installedScript([, script = '', command]: readonly string[]): string {
-  const isComponent = command === 'server' || command === 'agent';
-  return (isComponent && readIfPresent(join(dirname(script), '..', INSTALLED_AT))) || script;
+/** The hidden command with which a machine applies a change that was made on another. */
+export const FOLLOW_COMMAND = 'follow-cluster';
+
+/** A background process that runs from a copy names the installed command in its messages. */
+export function installedScript([, script = '', command = '']: readonly string[] = process.argv): string {
+  const isBackground = ['server', 'agent', FOLLOW_COMMAND].includes(command);
+  return (isBackground && readIfPresent(join(dirname(script), '..', INSTALLED_AT))) || script;
 }
 
 const currentInvocation = (): Invocation => ({

@@ -25,6 +25,8 @@ export interface ClusterSettings extends StoredFlags {
   readonly ordinal?: number;
   /** The nodes after the first. */
   readonly workers?: readonly WorkerSettings[];
+  /** Of a server that has joined: `serverFlags` includes what it inherited. */
+  readonly hasInheritedFlags?: boolean;
 }
 
 /** What a command asks for. */
@@ -124,6 +126,7 @@ function decodeSettings(fields: Fields): ClusterSettings {
     clusterCidr: fields.string('clusterCidr'),
     ...decodeFlags(fields),
     ...(fields.has('nodeCidr') && { nodeCidr: fields.string('nodeCidr') }),
+    ...(fields.isTrue('hasInheritedFlags') && { hasInheritedFlags: true }),
     ...(fields.has('ordinal') && { ordinal: fields.number('ordinal') }),
     ...(fields.has('workers') && { workers: fields.objects('workers').map(worker) }),
   };
@@ -165,6 +168,7 @@ export function resolveSettings(
     ...(nodeCidr !== undefined && { nodeCidr }),
     ...(ordinal > 0 && { ordinal }),
     ...(workers.length > 0 && { workers }),
+    ...((asked.hasInheritedFlags ?? base.hasInheritedFlags) && { hasInheritedFlags: true }),
   };
   validate(settings);
   validateNodeNetwork(settings);

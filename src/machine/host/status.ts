@@ -41,6 +41,7 @@ import { checkFirewall } from './checks/firewall-check.ts';
 import { checkMemory } from './checks/memory-check.ts';
 import { checkHiddenHostDirs, checkMountPropagation } from './checks/mount-checks.ts';
 import { checkNetwork } from './checks/network-checks.ts';
+import { checkClusterSettings } from './checks/settings-check.ts';
 import { checkStoreSpace } from './checks/store-check.ts';
 import { checkUpgrade } from './checks/upgrade-check.ts';
 import { checkEncryption } from './checks/wireguard-checks.ts';
@@ -103,6 +104,7 @@ export async function status(dataDir: string, checkWorkloads: WorkloadCheck): Pr
     checkUpgrade(paths),
     components.map((component) => checkComponent(installation, component, states[component])),
     checkMember(paths),
+    checkClusterSettings(installation),
     checkApi(installation, checkWorkloads),
     ...nodeChecks,
     checkFirewall(paths),

@@ -1,37 +1,32 @@
-import { join } from 'node:path';
 import { messageOf } from '../../lib/errors/message-of.ts';
 import { type Progress, silentProgress } from '../../lib/progress.ts';
 import { skiffBuild } from '../../lib/version.ts';
 import { isSystemdRunning } from '../../node/dataplane/systemd.ts';
-import { driverHost } from '../data-dir/driver-host.ts';
-import { clusterSelector, commandFor, shellQuote } from '../data-dir/invocation.ts';
-import { mustRestart, namesOf } from '../settings/changes.ts';
+import { namesOf } from '../settings/changes.ts';
 import type { Component } from '../settings/model/flags.ts';
 import { keepBuild, pruneBuilds, selectScript } from '../supervisor/builds.ts';
-import { type Installation, launchOf } from '../supervisor/installation.ts';
+import type { Installation } from '../supervisor/installation.ts';
 import { writeLaunch } from '../supervisor/launch-record.ts';
 import { hasUnit } from '../supervisor/systemd.ts';
 import { dataPathFailure, waitForDataPath } from './data-path.ts';
+import { type Attempt, goBack, manualWayBack, NEEDS_IDENTITY } from './go-back.ts';
 import { isAttached } from './nodes/network.ts';
 import { workersOf } from './nodes/topology.ts';
 import { StartError } from './readiness.ts';
+import { withChangedSettings } from './reconfigured.ts';
 import { Restarts } from './restarts.ts';
-import { confirmFlags, type FlagChange, pendingChange, undoFlags } from './setup/flag-change.ts';
+import { confirmFlags, undoFlags } from './setup/flag-change.ts';
 import type { Prepared } from './setup/prepare.ts';
-import { gainsNodeNetwork, startComponents } from './start.ts';
+import { startComponents } from './start.ts';
 import { refuseDowngrade } from './upgrade/downgrade.ts';
 import { trackEncryption } from './upgrade/encrypted-since.ts';
 import type { UpgradeFlags } from './upgrade/flags.ts';
+import { nodeAccessFailure, requireNodeAccess } from './upgrade/node-access.ts';
 import { refuseBrokenBuild, refuseForeignUnit, refuseUnsafeSkew } from './upgrade/preflight.ts';
 import { findProcesses, type SkiffProcess } from './upgrade/processes.ts';
 import { forgetUpgrade, resumedIfKilled } from './upgrade/resume.ts';
 import { uninterrupted } from './upgrade/uninterrupted.ts';
-import {
-  backUpBeforeUpgrade,
-  pruneUpgradeBackups,
-  storeMigratedSince,
-  upgradeBackups,
-} from './upgrade/upgrade-backup.ts';
+import { backUpBeforeUpgrade, pruneUpgradeBackups, upgradeBackups } from './upgrade/upgrade-backup.ts';
 import { workerLaunch } from './workers.ts';
 
 interface UpgradeOptions extends UpgradeFlags {
@@ -54,8 +49,8 @@ export async function startOrUpgrade(
   const workers = settings
     ? workersOf(paths, settings).map((node) => ({ node, launch: workerLaunch(paths, settings, node) }))
     : [];
-  const change = gainsNodeNetwork(installation) ? undefined : pendingChange(installation, installation.previous);
-  const processes = withFlagChange(await findProcesses(installation, workers, script), change);
+  const found = await findProcesses(installation, workers, script);
+  const { processes, changed } = await withChangedSettings(installation, found, flags);
   const outdated = processes.filter(({ isOutdated }) => isOutdated);
   const moves = (one: SkiffProcess) =>
     options.moveToSystemd && one.mode !== 'systemd' && isSystemdRunning() && hasUnit(one.paths, one.component);
@@ -68,8 +63,8 @@ export async function startOrUpgrade(
   );
   const from = [...new Set(outdated.map(({ build }) => build))].join(' and ');
   const backup = outdated.length > 0 ? await prepare(installation, processes, from, options) : undefined;
-  if (change && running.some(({ isReconfigured }) => isReconfigured))
-    progress.say(`Applying ${namesOf(change.changed)}. Containers keep running.`);
+  if (changed.length > 0 && running.some(({ isReconfigured }) => isReconfigured))
+    progress.say(`Applying ${namesOf(changed)}. Containers keep running.`);
   selectScript(paths.dataDir, script);
   // File times lag behind the clock by up to a tick.
   const attempt = { installation, progress, backup, startedAt: Date.now() - 100 };
@@ -81,11 +76,12 @@ export async function startOrUpgrade(
       const lines = [messageOf(error), encryptionHint(), manualWayBack(attempt, stopped)];
       throw new Error(lines.filter(Boolean).join('\n'));
     });
-  // The steps of a complete restart are not shown twice.
+  // The steps of a restart are not shown twice.
   const withoutSteps: Progress = { ...silentProgress, say: (text) => progress.say(text) };
   const work = async () => {
     if (running.length > 0) await restart(attempt, processes, running, start);
-    return start(installation.components, running.length === processes.length ? withoutSteps : progress);
+    const startsMore = processes.some((one) => one.mode === 'stopped' && !running.includes(one));
+    return start(installation.components, running.length > 0 && !startsMore ? withoutSteps : progress);
   };
   const started = await (running.length > 0 && !options.isResumed ? resumedIfKilled(paths, script, work) : work());
   confirmFlags(installation);
@@ -96,19 +92,6 @@ export async function startOrUpgrade(
   pruneBackups(paths, backup, options);
   return { started, restarted: running.length > 0 };
 }
-
-function withFlagChange(processes: readonly SkiffProcess[], change: FlagChange | undefined): SkiffProcess[] {
-  return processes.map((one) => {
-    if (!change || !mustRestart(one.component, change.changed)) return one;
-    if (one.isOutdated) return { ...one, isReconfigured: true };
-    const { paths, settings } = change.before;
-    const { args } =
-      one.worker && settings ? workerLaunch(paths, settings, one.worker) : launchOf(change.before, one.component);
-    return { ...one, isReconfigured: true, previous: { ...one.launch, args } };
-  });
-}
-
-const NEEDS_IDENTITY = "Restoring it needs a backup recipient's secret key, in --identity.";
 
 /** With more backups than this, an upgrade says how to delete them. */
 const MANY_BACKUPS = 3;
@@ -148,13 +131,6 @@ async function prepare(cluster: Installation, all: readonly SkiffProcess[], from
   return backup;
 }
 
-interface Attempt {
-  readonly installation: Prepared;
-  readonly progress: Progress;
-  readonly backup: string | undefined;
-  readonly startedAt: number;
-}
-
 async function restart(
   attempt: Attempt,
   all: readonly SkiffProcess[],
@@ -167,10 +143,12 @@ async function restart(
   if (server?.mode === 'stopped' && !running.includes(server)) await start(['server'], attempt.progress);
   // A fault from before must not undo an upgrade, which may be its cure.
   const hadDataPath = agents.some(({ worker }) => !worker) && !(await dataPathFailure(paths));
+  const hadNodeAccess = server?.isReconfigured && !(await nodeAccessFailure(attempt.installation));
   const restarts = new Restarts(attempt.installation, attempt.progress);
   await uninterrupted(attempt.progress, async () => {
     try {
       if (server && running.includes(server)) await restarts.server(server);
+      if (hadNodeAccess) await requireNodeAccess(attempt.installation);
       await restarts.agents(agents);
       if (hadDataPath) await attempt.progress.step('Pod network and DNS', () => waitForDataPath(paths));
       await restarts.verify();
@@ -181,61 +159,4 @@ async function restart(
       await restarts.close();
     }
   });
-}
-
-/** Returns what the user needs to know. The store is not restored, so the writes made in between stay. */
-async function goBack(attempt: Attempt, restarts: Restarts, hasExited: boolean): Promise<string> {
-  const { installation, progress, startedAt } = attempt;
-  const { paths } = installation;
-  const touched = restarts.touched.filter(({ isOutdated, isReconfigured }) => isOutdated || isReconfigured);
-  const isUpgrade = touched.some(({ isOutdated }) => isOutdated);
-  const what = isUpgrade ? 'build' : 'settings';
-  const isMigrated = storeMigratedSince(paths, startedAt) !== undefined;
-  const able = touched
-    .filter(({ previous, component }) => previous && !(isMigrated && component === 'server'))
-    .toSorted((a, b) => Number(a.worker !== undefined) - Number(b.worker !== undefined));
-  const [first] = able;
-  try {
-    if (first) progress.say(`The new ${what} failed. Going back${isUpgrade ? ` to ${first.build}` : ''}.`);
-    await restarts.goBack(able);
-  } catch (error) {
-    if (error instanceof StartError) await restarts.stopUnready();
-    return `The previous ${what} did not start either: ${messageOf(error)}\n${restoreHint(attempt)}`;
-  }
-  const remaining = restarts.touched.filter((one) => !able.includes(one));
-  // A build that is only slow is better than none.
-  await (hasExited ? restarts.stopUnready() : restarts.startRemaining(remaining));
-  const stuck = remaining.filter(({ isOutdated }) => isOutdated);
-  const wait = hasExited ? '' : `The new build keeps running: "${commandFor(paths, 'up')}" completes the upgrade. `;
-  if (stuck.length > 0) return wait + manualWayBack(attempt, stuck);
-  if (!first?.previous) return `When the cause is fixed, run: ${commandFor(paths, 'up')}`;
-  if (!isUpgrade) return 'The new settings were not stored, and Skiff runs as before.';
-  selectScript(paths.dataDir, first.previous.script);
-  return `The upgrade was undone: ${first.build} runs again, also after a reboot, and every write was kept. To try again: ${commandFor(paths, 'up')}`;
-}
-
-function manualWayBack({ installation: { paths }, startedAt }: Attempt, processes: readonly SkiffProcess[]): string {
-  const [first] = processes;
-  const saved = storeMigratedSince(paths, startedAt);
-  const reinstall = `install Skiff ${first?.build} again and run "${commandFor(paths, 'up')}"`;
-  const putBack = saved?.endsWith('.age')
-    ? `decrypt ${saved} to ${join(paths.database, 'data.mdb')} with age and a backup recipient's secret key`
-    : `copy ${saved} to ${paths.database}`;
-  if (saved)
-    return `The store has a new format. To go back, which loses the writes since: run "${commandFor(paths, 'down')}", ${putBack}, ${reinstall}.`;
-  const server = processes.find(({ component }) => component === 'server');
-  // The new server may have recorded its start, and the previous one would then refuse the data as a downgrade.
-  if (server?.last) writeLaunch(paths.dataDir, 'server', server.last);
-  if (!first?.previous || driverHost()) return `To go back, ${reinstall}. The data is kept.`;
-  const command = [process.execPath, first.previous.script].map(shellQuote).join(' ');
-  const sudo = process.env.SUDO_USER ? 'sudo ' : '';
-  return `To go back to ${first.build}, run: ${sudo}${command} up ${clusterSelector(paths)}`.trimEnd();
-}
-
-function restoreHint({ installation: { paths }, backup }: Attempt): string {
-  const retry = `When the cause is fixed, run: ${commandFor(paths, 'up')}`;
-  const key = backup?.endsWith('.age') ? ` ${NEEDS_IDENTITY}` : '';
-  return backup
-    ? `${retry}\nThe backup from before the upgrade is ${backup}. Restoring it loses the writes since; see "skiff help restore".${key}`
-    : retry;
 }

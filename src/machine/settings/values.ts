@@ -40,6 +40,10 @@ export class SettingValues {
     return new SettingValues(flags);
   }
 
+  get names(): string[] {
+    return [...this.byName.keys()];
+  }
+
   get args(): string[] {
     return this.flags.map((flag) => `--${flag}`);
   }

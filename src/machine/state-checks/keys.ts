@@ -3,8 +3,12 @@ import { prefixEnd, type Store } from '../../control-plane/store/store.ts';
 
 /** Everything Skiff stores lies under these. An etcd may hold other programs' keys beside them. */
 export const KEY_PREFIXES = ['/registry/', '/skiff/'];
+/** Followed by the "ADDRESS:PORT" of each running Skiff server. */
+export const SERVERS_PREFIX = '/skiff/servers/';
+/** How far a change of settings has come. It describes running machines, so backups leave it out. */
+export const ROLLOUT_PREFIX = '/skiff/rollout/';
 /** Leases of running API servers. */
-export const SERVER_PREFIXES = ['/registry/masterleases/', '/skiff/servers/'];
+export const SERVER_PREFIXES = ['/registry/masterleases/', SERVERS_PREFIX];
 /** Present while a restore into etcd is incomplete. */
 export const RESTORE_MARKER = '/skiff/restore';
 /** The ID of the last restore, if it left volumes to be sent to their nodes. */
@@ -36,7 +40,7 @@ export async function* backupRecords(snapshot: Snapshot): AsyncIterable<Snapshot
   for (const prefix of KEY_PREFIXES) {
     for await (const record of snapshot.records(prefix)) {
       if (record.key === RESTORE_MARKER) throw new Error('a restore into this etcd is running or was interrupted');
-      if (!SERVER_PREFIXES.some((lease) => record.key.startsWith(lease))) yield record;
+      if (![...SERVER_PREFIXES, ROLLOUT_PREFIX].some((one) => record.key.startsWith(one))) yield record;
     }
   }
 }

@@ -54,6 +54,8 @@ const launchFile = (component: Component) =>
     onDamage: { remedy: `delete it; "skiff ${component}" writes it again` },
   });
 
+const decodeFiles = (files: Fields) => Object.fromEntries(files.keys().map((name) => [name, files.strings(name)]));
+
 const lastStartFile = stateFile<LastStart>({
   ...common,
   schema: {
@@ -61,6 +63,7 @@ const lastStartFile = stateFile<LastStart>({
       ...decodeLaunch(fields),
       build: fields.has('build') ? fields.string('build') : UNRECORDED_BUILD,
       script: fields.has('script') ? fields.string('script') : undefined,
+      ...(fields.has('files') && { files: decodeFiles(fields.object('files')) }),
     }),
   },
   onDamage: 'discard',
@@ -72,6 +75,8 @@ export const readLaunch = (dataDir: string, component: Component): Launch | unde
 /** The last successful start of a component. Without `script`, it is of Skiff 0.1.0, or a restore or a join came after it. */
 export interface LastStart extends Launch {
   readonly build: string;
+  /** By setting, the digest of each file that it named then. */
+  readonly files?: Readonly<Record<string, readonly string[]>>;
 }
 
 /** Undefined for a damaged record too, which must not prevent the start that writes it again. */
@@ -80,7 +85,7 @@ export function readLastStart(dataDir: string, component: Component): LastStart 
 }
 
 /** Records this process's build too, unless `launch` names another. */
-export function writeLaunch(dataDir: string, component: Component, launch: Launch | LastStart): void {
+export function writeLaunch(dataDir: string, component: Component, launch: Launch & Partial<LastStart>): void {
   lastStartFile.write(fileOf(dataDir, component), { build: skiffBuild, ...launch });
 }
 

@@ -17,13 +17,16 @@ const setByUp = [
 ];
 const forJoining = ['server', 'join', 'token', 'token-file', 'ca-cert-hash', 'certificate-authority', 'kubeconfig'];
 
+/** Whether --server-flag or --agent-flag takes this setting. */
+export const isSettableByFlag = (name: string): boolean => !setByUp.includes(name);
+
 /** Checks "NAME=VALUE" against a component's settings, and resolves paths in it against `baseDir`. */
 export function parseComponentFlag(component: Component, text: string, baseDir = process.cwd()): string {
   const given = text.replace(/^--/, '');
   const name = flagName(given);
   const refusal = (problem: string) => new UsageError(`--${component}-flag ${name}: ${problem}.`);
   if (!given.includes('=')) throw refusal('write it as NAME=VALUE');
-  if (setByUp.includes(name)) throw refusal('"skiff up" sets it itself');
+  if (!isSettableByFlag(name)) throw refusal('"skiff up" sets it itself');
   if (forJoining.includes(name)) throw refusal(`to join another cluster, run "skiff ${component}" with it`);
   const setting = findSetting(component, name);
   if (!setting) throw refusal(`"skiff ${component}" has no such flag (see skiff ${component} --help)`);

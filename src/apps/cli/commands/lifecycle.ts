@@ -17,6 +17,7 @@ import { addDriverFlags } from '../flags/driver.ts';
 import { addMachineFlags, readMachineFlags } from '../flags/machine.ts';
 import { type StopFlags, stopTimeoutOf, stopTimeoutOption } from '../flags/stop.ts';
 import { addUpgradeFlags, readUpgradeFlags } from '../flags/upgrade.ts';
+import { declaredMode, declaredOption, showPlan } from './up-declared.ts';
 import { addUpFlags, readUpFlags } from './up-flags.ts';
 
 export const dataDirOption = ['--data-dir <dir>', 'Data directory', defaultDataDir] as const;
@@ -35,13 +36,21 @@ Examples:
   skiff up --config cluster.yaml`,
   );
   command.addOption(new Option('--resume-upgrade', 'Continue an upgrade whose command was killed').hideHelp());
+  command.addOption(declaredOption());
   return command.description('Start a cluster in the background and wait until it is ready').action(async () => {
     if (command.getOptionValue('resumeUpgrade'))
       return (await loadHostUp()).resumeUpgrade(readUpFlags(command).dataDir, consoleProgress());
     const { upMachine } = await loadHaUp();
     const resolvePaths = (flag: string, dir: string) => mapFlagPaths('server', flag, (path) => resolve(dir, path));
     const options = { ...readUpFlags(command), upgrade: readUpgradeFlags(command), resolvePaths };
-    await upMachine({ ...options, progress: consoleProgress() }, readMachineFlags(command));
+    const [request, mode] = [readMachineFlags(command), declaredMode(command)];
+    const asked = { settings: options.settings, etcdFlags: request.etcdFlags };
+    const { settings, etcdFlags } = mode ? await showPlan(options.dataDir, asked) : asked;
+    if (mode === 'diff') return;
+    await upMachine(
+      { ...options, settings, isDeclared: mode === 'apply', progress: consoleProgress() },
+      { ...request, etcdFlags },
+    );
   });
 }
 

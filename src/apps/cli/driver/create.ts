@@ -22,8 +22,10 @@ import { findOwnership } from '../../../machine/data-dir/ownership.ts';
 import { clusterPaths, defaultDataDir, systemDataDir } from '../../../machine/data-dir/paths.ts';
 import type { RequestedSettings } from '../../../machine/data-dir/settings.ts';
 import { loadHostPreflight } from '../../../machine/host/exports.ts';
+import { overrideFlags } from '../../../machine/settings/model/flags.ts';
 import { mapFlagPaths } from '../../../machine/settings/table.ts';
 import { SettingValues } from '../../../machine/settings/values.ts';
+import { declaredMode } from '../commands/up-declared.ts';
 import { readUpFlags } from '../commands/up-flags.ts';
 import { driverNames } from '../flags/driver.ts';
 import { readFlagFile } from '../flags/flag-file.ts';
@@ -110,7 +112,11 @@ export function nodeUpArgs(settings: RequestedSettings, path: (hostPath: string)
 
 export async function up(command: Command): Promise<number | undefined> {
   const { dataDir, name, settings } = readUpFlags(command);
-  const flags = { ...readDriverFlags(command), securePort: settings.securePort, serverFlags: settings.serverFlags };
+  const mode = declaredMode(command);
+  // The engine publishes the registry, so the driver must learn that a file has left it out.
+  const serverFlags = mode ? overrideFlags(['registry-port='], settings.serverFlags) : settings.serverFlags;
+  const flags = { ...readDriverFlags(command), securePort: settings.securePort, serverFlags };
+  if (mode && !readDriverRecord(resolveSymlinks(dataDir))) return undefined;
   const request = await choose(dataDir, name, flags, process.platform === 'linux' && process.getuid?.() === 0);
   if (!request) return undefined;
   const ofMachines = givenMachineFlag(command);
@@ -123,9 +129,10 @@ export async function up(command: Command): Promise<number | undefined> {
     throw new UsageError("--node-ip: the node has its container's address. To serve other machines, use --publish.");
   const [driver, { sharedPath }] = await Promise.all([loadDriverUp(), import('./files.ts')]);
   // The node's own data directory is a good place for an audit log.
-  return driver.up(request, (cluster) => [
+  return (mode === 'diff' ? driver.preview : driver.up)(request, (cluster) => [
     ...nodeUpArgs(settings, (path) => (isWithin(path, systemDataDir) ? path : sharedPath(cluster, path))),
     ...upgradeArgs(command),
+    ...(mode ? [`--declared=${mode}`] : []),
   ]);
 }
 

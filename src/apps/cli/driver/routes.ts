@@ -1,5 +1,6 @@
 import { addons } from '../../../addons/catalog.ts';
 import type { DriverRoute } from '../../../kube/component-base/addon-cli.ts';
+import { FOLLOW_COMMAND } from '../../../machine/data-dir/invocation.ts';
 
 /** "own": src/apps/cli/driver/actions.ts has its own version of the command. */
 export type Route = DriverRoute | 'own';
@@ -27,6 +28,10 @@ const routes: Readonly<Record<string, Route>> = {
   'compose run': 'own',
   'certs rotate': 'own',
   'certs renew': 'own',
+  config: 'host',
+  'config view': 'volume',
+  upgrade: { refusal: 'It has one machine, which "skiff up" upgrades' },
+  [FOLLOW_COMMAND]: { refusal: 'It has one machine' },
   image: 'node',
   node: 'node',
   token: 'node',

@@ -9,8 +9,12 @@ export type FlagValues = ReadonlyMap<string, readonly string[]>;
 const isMapping = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
+/** Hidden flags are for Skiff's own use. */
+export const fileOptions = (options: readonly Option[]): Option[] => options.filter(({ hidden }) => !hidden);
+
 /** Reads a --config file whose keys are the names of `options`. An option with a parser is taken to be repeatable. */
-export function readFlagFile(file: string, options: readonly Option[]): FlagValues {
+export function readFlagFile(file: string, all: readonly Option[]): FlagValues {
+  const options = fileOptions(all);
   const refusal = (problem: string) => new UsageError(`--config: ${file}: ${problem}`);
   const document = readYamlFile(file, '--config') ?? {};
   if (hasSeveralDocuments(readTextFile(file, '--config')))

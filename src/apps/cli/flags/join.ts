@@ -1,10 +1,19 @@
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { Command } from 'commander';
+import { componentArgs, readSettings } from '../../../machine/data-dir/settings.ts';
 import { type JoinFlags, loadJoinServer } from '../../../machine/ha/servers/exports.ts';
 import type { Flag } from '../../../machine/membership/exports.ts';
 import { serverSettings } from '../../../machine/settings/server.ts';
+import { SettingValues } from '../../../machine/settings/values.ts';
 import { TOKEN_FILE_HELP, type TokenFlags, takeJoinToken } from './join-token.ts';
+
+const passedOn = serverSettings.filter(({ scope, isInherited }) => scope === 'cluster' || isInherited);
+
+function inheritable(args: readonly string[]): Flag[] {
+  const values = SettingValues.fromArgs(args);
+  return passedOn.flatMap(({ name }) => values.all(name).map((value) => ({ name, value })));
+}
 
 /** Adds the flags that join a cluster, and sets the option `sharedFlags`. */
 export function addJoinFlags(command: Command): Command {
@@ -15,7 +24,7 @@ export function addJoinFlags(command: Command): Command {
     .option('--token-file <file>', TOKEN_FILE_HELP)
     .option('--ca-cert-hash <hash>', 'Hash that pins the cluster CA ("sha256:...")');
   const shared: Flag[] = [];
-  for (const { name, type } of serverSettings.filter(({ scope, isInherited }) => scope === 'cluster' || isInherited)) {
+  for (const { name, type } of passedOn) {
     const isFile = type.names === 'file';
     command.on(`option:${name}`, (value?: string | null) => {
       shared.push(isFile && value ? { name, value: resolve(value), isFile } : { name, value: value ?? undefined });
@@ -29,7 +38,11 @@ export function addJoinFlags(command: Command): Command {
     if (!joining && !existsSync(join(options.dataDir, 'join'))) return;
     const { inheritFlags } = await loadJoinServer();
     const given = new Set(shared.map(({ name }) => name));
-    const inherited = (await inheritFlags(options)).filter(({ name }) => !given.has(name));
+    const atJoin = await inheritFlags(options);
+    // `skiff up` keeps them up to date.
+    const stored = readSettings(options.dataDir);
+    const current = stored?.hasInheritedFlags ? inheritable(componentArgs(stored, 'server')) : atJoin;
+    const inherited = current.filter(({ name }) => !given.has(name));
     const { unknown } = command.parseOptions(
       inherited.map(({ name, value }) => (value === undefined ? `--${name}` : `--${name}=${value}`)),
     );

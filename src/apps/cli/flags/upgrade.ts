@@ -3,6 +3,8 @@ import { parseCount, UsageError } from '../../../kube/component-base/cli/usage-e
 import type { UpgradeFlags } from '../../../machine/host/exports.ts';
 import { readFlagFile } from './flag-file.ts';
 
+export const UPGRADE_GROUP = 'Upgrades (not stored):';
+
 const options = () => [
   new Option('--skip-backup', 'Take no backup before changing to this build'),
   new Option('--keep-upgrade-backups <count>', 'Delete older pre-upgrade backups (default: keep all)').argParser(
@@ -12,7 +14,7 @@ const options = () => [
 ];
 
 export function addUpgradeFlags(command: Command): Command {
-  for (const option of options()) command.addOption(option.helpGroup('Upgrades (not stored):'));
+  for (const option of options()) command.addOption(option.helpGroup(UPGRADE_GROUP));
   return command;
 }
 

@@ -3,6 +3,7 @@ import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import { copyLogTo, type Logger } from '../../../lib/log.ts';
 import { lockKernelNames } from '../../../node/network/exports.ts';
+import { snapshotFiles } from '../../cluster-settings/exports.ts';
 import { claimCgroup } from '../../data-dir/cgroups.ts';
 import { unlessErrno } from '../../data-dir/files.ts';
 import { commandFor } from '../../data-dir/invocation.ts';
@@ -48,9 +49,10 @@ export async function startInDataDir<T>(
     claimCgroup(paths);
     rotate(logFile(paths, 'containerd'));
   }
-  const running = await start();
   const launch = { args: restartArgs(component, process.argv.slice(3)), cwd: process.cwd(), script: ownScript() };
-  unlessErrno(['ENOSPC'], () => writeLaunch(paths.dataDir, component, launch));
+  const files = await snapshotFiles(paths, component, launch);
+  const running = await start();
+  unlessErrno(['ENOSPC'], () => writeLaunch(paths.dataDir, component, { ...launch, files }));
   return running;
 }
 

@@ -7,6 +7,12 @@ import { type Progress, silentProgress } from '../../../lib/progress.ts';
 import { findConflict, type UsedRange } from '../../../node/dataplane/range-conflicts.ts';
 import { isOtherPodNetworkLink, requireKernelNamesFree } from '../../../node/network/exports.ts';
 import { finishInterruptedRestore } from '../../backup/exports.ts';
+import {
+  agreeOnInherited,
+  inheritedFlags,
+  inheritedServerFlags,
+  withInheritedFlags,
+} from '../../cluster-settings/exports.ts';
 import { claimName, DEFAULT_CLUSTER } from '../../data-dir/cluster-name.ts';
 import { commandFor } from '../../data-dir/invocation.ts';
 import { withLock } from '../../data-dir/lock.ts';
@@ -25,7 +31,7 @@ import {
 } from '../../data-dir/settings.ts';
 import { isWorkerDir } from '../../data-dir/worker-dirs.ts';
 import { readMember } from '../../ha/etcd/exports.ts';
-import { inheritedFlagsFile, readFlagsFile, readFloatingAddress, sharedFlagsFile } from '../../membership/exports.ts';
+import { readFlagsFile, readFloatingAddress, sharedFlagsFile } from '../../membership/exports.ts';
 import { withClient } from '../../pki/connect.ts';
 import { components, overrideFlags } from '../../settings/model/flags.ts';
 import { SettingValues } from '../../settings/values.ts';
@@ -60,6 +66,10 @@ export interface UpOptions {
   readonly settings: RequestedSettings;
   readonly upgrade?: UpgradeFlags;
   readonly progress: Progress;
+  /** `skiff config apply`: this server's cluster settings replace those of all others. */
+  readonly isDeclared?: boolean;
+  /** Nobody has typed the command. It does nothing if the machine has been stopped meanwhile. */
+  readonly isBackground?: boolean;
   /** Makes the paths in a server's "NAME=VALUE" flag absolute. */
   readonly resolvePaths?: (flag: string, baseDir: string) => string;
   /** Runs under the lock, and calls `start` to do the command's work. */
@@ -97,9 +107,12 @@ export async function withPrepared(
   // Repeats if a concurrent reset removed the directory while this waited for the lock.
   for (let done = false; !done; ) {
     const isNew = findOwnership(paths) === undefined;
+    if (isNew && request.isBackground) return;
     claimDataDir(paths, 'up');
     const locked = await withLock(paths.dataDir, request.progress, async () => {
+      if (request.isBackground && (await isStopped(paths))) return;
       finishInterruptedRestore(paths);
+      migrateSettings(paths);
       const ownership = claimDataDir(paths, 'up');
       const found = findInstallation(paths);
       const wasDown = !existsSync(paths.runDir);
@@ -120,6 +133,15 @@ export async function withPrepared(
     });
     done = locked !== undefined;
   }
+}
+
+const isStopped = async (paths: ClusterPaths): Promise<boolean> =>
+  (await Promise.all(components.map((one) => componentState(paths, one)))).every(({ mode }) => mode === 'stopped');
+
+function migrateSettings(paths: ClusterPaths): void {
+  const stored = findInstallation(paths)?.settings;
+  const migrated = stored && withInheritedFlags(paths, stored);
+  if (migrated && migrated !== stored) storeSettings(paths.dataDir, migrated);
 }
 
 function isStandalone({ settings, components, paths }: Installation, keepServer: boolean): boolean {
@@ -198,6 +220,7 @@ async function prepareCluster(
     const claimed = claimDataDir(paths, ...components);
     refuseForeignWorkerDirs(paths, settings, stored);
     if (options.name !== undefined) claimName(claimed, options.name);
+    if (!stored && !found?.launches.server && settings.hasInheritedFlags) agreeOnInherited(paths, settings);
     storeSettings(paths.dataDir, settings, flagsToProve(paths, stored, settings));
     claimRunDir(paths);
     return withSettings({ paths, ownership: findOwnership(paths) ?? claimed }, settings);
@@ -273,11 +296,16 @@ async function chooseSettings(
 function recordedSettings({ paths, launches }: Installation, { resolvePaths }: UpOptions): RequestedSettings {
   const { args = [], cwd = '/' } = launches.server ?? {};
   const own = SettingValues.fromArgs(args).flags.map((flag) => resolvePaths?.(flag, cwd) ?? flag);
-  const inherited = (readFlagsFile(inheritedFlagsFile(paths)) ?? readFlagsFile(sharedFlagsFile(paths)))?.flags?.map(
-    ({ name, value }) => `${name}=${value}`,
-  );
+  const shared = readFlagsFile(sharedFlagsFile(paths))?.flags?.map(({ name, value }) => `${name}=${value}`);
+  const inherited = inheritedFlags(paths);
   const addresses = localAddresses().filter((address) => !isHostLocal(address));
-  return serverSettings(own, inherited ?? [], addresses);
+  const settings = serverSettings(own, inherited ?? shared ?? [], addresses);
+  if (!inherited) return settings;
+  return {
+    ...settings,
+    serverFlags: overrideFlags(inheritedServerFlags(paths), settings.serverFlags),
+    hasInheritedFlags: true,
+  };
 }
 
 /** The ranges cannot change, and refusing to start would lock the user out of the cluster on this network. */

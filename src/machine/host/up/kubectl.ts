@@ -10,7 +10,7 @@ import type { Step } from './step.ts';
 
 export const configureKubectl: Step = {
   // The container driver sets up kubectl on the user's machine.
-  isNeeded: ({ installation }) => installation.settings !== undefined && !driverHost(),
+  isNeeded: ({ installation, isBackground }) => installation.settings !== undefined && !driverHost() && !isBackground,
   apply({ installation, done }) {
     const { paths, settings } = installation;
     const renewals = trackRenewals(paths);

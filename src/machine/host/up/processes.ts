@@ -20,6 +20,7 @@ export const warnOfFullDisks: Step = {
 export const runProcesses: Step = {
   async apply({ installation, progress, upgrade, done }) {
     const { started, restarted } = await startOrUpgrade(installation, progress, upgrade);
+    done.isRunning = true;
     done.started ||= started;
     done.changed ||= restarted;
   },

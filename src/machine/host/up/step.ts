@@ -1,23 +1,34 @@
+import type { Store } from '../../../control-plane/store/store.ts';
 import type { Progress } from '../../../lib/progress.ts';
 import type { RequestedSettings } from '../../data-dir/settings.ts';
-import type { Prepared } from '../setup/prepare.ts';
+import type { Rollout } from '../rollout/await-rollout.ts';
+import type { Prepared, UpOptions } from '../setup/prepare.ts';
 import type { UpgradeFlags } from '../upgrade/flags.ts';
 
 /** One run of `skiff up`. */
-export interface Run {
-  readonly installation: Prepared;
+export interface Run extends Pick<UpOptions, 'isDeclared' | 'isBackground'> {
+  /** A step that changes the stored settings replaces it. */
+  installation: Prepared;
   /** Only what this command was given. */
   readonly asked: RequestedSettings;
   readonly upgrade: UpgradeFlags;
   readonly progress: Progress;
-  /** Called when the run ends, also after a failure. */
-  readonly cleanUps: (() => void)[];
+  /** Called in reverse order when the run ends, also after a failure. */
+  readonly cleanUps: (() => unknown)[];
   /** What earlier steps have done. */
   readonly done: {
     /** A stopped process was started. */
     started: boolean;
     /** Anything else was changed. */
     changed: boolean;
+    /** The processes run with the stored settings. */
+    isRunning?: boolean;
+    /** The etcd that the servers share. */
+    store?: Store;
+    /** The revision of the cluster's settings that this run takes. */
+    taking?: { readonly revision: string; readonly isOnlyChange: boolean };
+    /** A change that other machines have yet to take. */
+    rollout?: Rollout;
     /** Where kubectl finds the cluster. */
     access?: string;
     /** To be said before the summary. */
@@ -30,4 +41,6 @@ export interface Step {
   /** Default: always. */
   isNeeded?(run: Run): boolean | Promise<boolean>;
   apply(run: Run): void | Promise<void>;
+  /** Called if this step or a later one throws. */
+  onFailure?(run: Run, error: unknown): Promise<void>;
 }

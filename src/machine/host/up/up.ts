@@ -1,10 +1,13 @@
+import { messageOf } from '../../../lib/errors/message-of.ts';
 import type { Progress } from '../../../lib/progress.ts';
 import { withLock } from '../../data-dir/lock.ts';
 import { clusterPaths } from '../../data-dir/paths.ts';
 import { findInstallation } from '../../supervisor/installation.ts';
+import { awaitRollout } from '../rollout/await-rollout.ts';
 import { type Prepared, type UpOptions, withPrepared } from '../setup/prepare.ts';
 import { isUpgradeUnfinished } from '../upgrade/resume.ts';
 import { startOrUpgrade } from '../upgrade.ts';
+import { shareSettings, takeClusterSettings, takeTurn } from './cluster-settings.ts';
 import { configureKubectl, warnOfFloatingAddress } from './kubectl.ts';
 import { awaitDataPath, noteExternalPodNetwork, warnOfNetworkSettings } from './network.ts';
 import { runProcesses, warnOfFullDisks, warnOfOtherBuilds } from './processes.ts';
@@ -16,7 +19,10 @@ import type { Run, Step } from './step.ts';
 const steps: readonly Step[] = [
   warnOfFullDisks,
   requestEncryption,
+  takeTurn,
+  takeClusterSettings,
   runProcesses,
+  shareSettings,
   enableEncryption,
   configureKubectl,
   awaitDataPath,
@@ -29,16 +35,32 @@ const steps: readonly Step[] = [
 ];
 
 /** Brings the machine to its settings and to this build, and waits until it is ready. Idempotent; concurrent calls are serialized. */
-export const up = (options: UpOptions): Promise<void> =>
-  withPrepared(options, (installation) => runSteps(installation, options));
+export async function up(options: UpOptions): Promise<void> {
+  const runs: Run[] = [];
+  await withPrepared(options, async (installation) => void runs.push(await runSteps(installation, options)));
+  // Without the lock, which this server needs if it must go back.
+  for (const { installation, done } of options.isBackground ? [] : runs)
+    if (done.rollout) await awaitRollout(installation, done.rollout, options.progress);
+}
 
-export async function runSteps(installation: Prepared, { settings, upgrade = {}, progress }: UpOptions): Promise<void> {
+export async function runSteps(installation: Prepared, options: UpOptions): Promise<Run> {
+  const { settings: asked, upgrade = {}, progress, isDeclared, isBackground } = options;
   const done = { started: false, changed: false, notes: [] };
-  const run: Run = { installation, asked: settings, upgrade, progress, cleanUps: [], done };
+  const run: Run = { installation, asked, upgrade, progress, isDeclared, isBackground, cleanUps: [], done };
+  const begun: Step[] = [];
   try {
-    for (const step of steps) if ((await step.isNeeded?.(run)) ?? true) await step.apply(run);
+    for (const step of steps) {
+      if (!((await step.isNeeded?.(run)) ?? true)) continue;
+      begun.unshift(step);
+      await step.apply(run);
+    }
+    return run;
+  } catch (error) {
+    for (const step of begun)
+      await step.onFailure?.(run, error).catch((failure: unknown) => progress.say(`Warning: ${messageOf(failure)}`));
+    throw error;
   } finally {
-    for (const cleanUp of run.cleanUps) cleanUp();
+    for (const cleanUp of run.cleanUps.toReversed()) await cleanUp();
   }
 }
 

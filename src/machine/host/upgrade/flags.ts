@@ -4,6 +4,8 @@ export interface UpgradeFlags {
   readonly allowDowngrade?: boolean;
   /** Deletes the pre-upgrade backups beyond this number. By default none is deleted. */
   readonly keepUpgradeBackups?: number;
+  /** Restart the agents in any case, for settings that they read from the server. */
+  readonly restartAgents?: boolean;
   /** This continues an upgrade whose command was killed. */
   readonly isResumed?: boolean;
   /** Also restart the running agents, whose credentials were replaced. */

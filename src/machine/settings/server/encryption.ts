@@ -1,21 +1,23 @@
 import { section } from '../model/setting.ts';
 import { boolean, file, flag } from '../model/types.ts';
 
-export const encryptionSettings = section('Encryption at rest:', 'cluster', {
+export const encryptionSettings = section('Encryption at rest:', 'server', {
   'secrets-encryption': {
     type: boolean,
     help: 'Encrypt Secrets at rest with a key that Skiff generates; stays on for all servers',
-    scope: 'server',
     upHeading: 'Control plane:',
   },
   'encryption-provider-config': {
     type: file,
     help: 'EncryptionConfiguration file: resources to encrypt and their providers',
     isSecret: true,
+    // Not a setting of the cluster: the keys must not be in the store that they protect, or in its backups.
+    isInherited: true,
   },
   'encryption-provider-config-automatic-reload': {
     type: flag,
     help: 'Reload the file when it changes',
     initial: false,
+    isInherited: true,
   },
 });

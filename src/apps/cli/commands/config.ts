@@ -1,0 +1,73 @@
+import { Command, Option } from 'commander';
+import { table } from '../../../kube/component-base/cli/table.ts';
+import { loadHostConfigFile, loadHostConfigView } from '../../../machine/host/exports.ts';
+import { configSchema } from './config-schema.ts';
+import { dataDirOption, upCommand } from './lifecycle.ts';
+
+const FILE_HELP = 'YAML or JSON file, as for "skiff up --config"';
+
+export function configCommand(): Command {
+  const config = new Command('config').description("Show and change the cluster's settings while it runs");
+  config
+    .command('view')
+    .description('Show the settings that apply on this machine, and where each comes from')
+    .option(...dataDirOption)
+    .option('--all', 'Also show the defaults')
+    .addOption(
+      new Option('-o, --output <format>', 'Output format; "yaml" is a file for "skiff config apply"')
+        .choices(['text', 'table', 'json', 'yaml'])
+        .default('text'),
+    )
+    .action(view);
+  const actions = {
+    diff: 'Show what a file would change',
+    apply: 'Make a file the whole configuration; machines restart in turn, and containers keep running',
+  };
+  for (const [mode, description] of Object.entries(actions)) {
+    const command = config.command(mode).description(description).argument('<file>', FILE_HELP);
+    command
+      .option(...dataDirOption)
+      .addHelpText(
+        'after',
+        "\nA setting that the file leaves out returns to its default. The machine's name, addresses and nodes stay.",
+      )
+      .action(async (file: string, { dataDir }: { dataDir: string }) => {
+        // The file may select the cluster too.
+        const selected = command.getOptionValueSource('dataDir') === 'default' ? [] : [`--data-dir=${dataDir}`];
+        // Through `up`, which also knows the container driver.
+        await config.parent?.parseAsync(['up', `--config=${file}`, `--declared=${mode}`, ...selected], {
+          from: 'user',
+        });
+      });
+  }
+  config
+    .command('schema')
+    .description('Print the JSON Schema of the configuration file, for editors')
+    .action(() => console.log(JSON.stringify(configSchema(upCommand()), null, 2)));
+  return config.addHelpText(
+    'after',
+    `
+Examples:
+  skiff config view -o yaml >cluster.yaml
+  skiff config diff cluster.yaml
+  skiff config apply cluster.yaml
+
+For kubeconfig files, use "skiff kubectl config".`,
+  );
+}
+
+async function view({ dataDir, all, output }: { dataDir: string; all?: boolean; output: string }): Promise<void> {
+  if (output === 'yaml') {
+    const [{ configFile }, { stringify }] = await Promise.all([loadHostConfigFile(), import('yaml')]);
+    // The file is read as YAML 1.1, in which "no" is a boolean.
+    process.stdout.write(stringify(configFile(dataDir), { version: '1.1', lineWidth: 0 }));
+    return;
+  }
+  const { viewConfig } = await loadHostConfigView();
+  const { settings, warnings } = await viewConfig(dataDir);
+  const shown = settings.filter(({ origin }) => all || origin !== 'default');
+  if (output === 'json') return console.log(JSON.stringify({ settings: shown, warnings }, null, 2));
+  const rows = shown.map(({ component, name, values, origin }) => [component, name, origin, values.join(', ')]);
+  console.log(table([['PROCESS', 'SETTING', 'ORIGIN', 'VALUE'], ...rows]));
+  for (const warning of warnings) console.error(`Warning: ${warning}`);
+}

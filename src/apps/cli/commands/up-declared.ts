@@ -1,0 +1,22 @@
+// `skiff config diff` and `apply`, which run `up` with the hidden flag --declared.
+import { type Command, Option } from 'commander';
+import { table } from '../../../kube/component-base/cli/table.ts';
+import { type DeclaredConfig, loadHostConfigPlan } from '../../../machine/host/exports.ts';
+
+const modes = ['diff', 'apply'] as const;
+
+export const declaredOption = (): Option =>
+  new Option('--declared <mode>', 'The flags are the whole configuration').choices(modes).hideHelp();
+
+export const declaredMode = (command: Command): (typeof modes)[number] | undefined =>
+  modes.find((mode) => mode === command.getOptionValue('declared'));
+
+/** Prints what would change, and returns the flags that change it. */
+export async function showPlan(dataDir: string, file: DeclaredConfig): Promise<DeclaredConfig> {
+  const { planConfig } = await loadHostConfigPlan();
+  const plan = await planConfig(dataDir, file);
+  const rows = plan.differences.map(({ name, from, to, where }) => [name, from, to, where]);
+  console.log(rows.length > 0 ? table([['SETTING', 'FROM', 'TO', 'ON'], ...rows]) : 'No setting changes.');
+  for (const note of plan.notes) console.log(note);
+  return plan;
+}

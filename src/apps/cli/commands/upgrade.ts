@@ -1,0 +1,65 @@
+import { Command } from 'commander';
+import { consoleProgress } from '../../../kube/component-base/cli/progress.ts';
+import { messageOf } from '../../../lib/errors/message-of.ts';
+import { skiffBuild } from '../../../lib/version.ts';
+import { printable, writeOutcome } from '../../../machine/cluster-settings/exports.ts';
+import { FOLLOW_COMMAND } from '../../../machine/data-dir/invocation.ts';
+import { clusterPaths } from '../../../machine/data-dir/paths.ts';
+import { loadHaUp } from '../../../machine/ha/commands/exports.ts';
+import { loadHostUp, loadHostUpgradeMachines, type UpOptions } from '../../../machine/host/exports.ts';
+import { ownScript } from '../../../machine/supervisor/builds.ts';
+import { dataDirOption } from './lifecycle.ts';
+
+/** To the installed package, and the installed etcd. */
+async function upgradeMachine(options: Omit<UpOptions, 'settings'>): Promise<void> {
+  const { upMachine } = await loadHaUp();
+  await upMachine(
+    { ...options, settings: {} },
+    { ha: false, join: undefined, etcdPort: undefined, etcdFlags: [], service: false },
+  );
+}
+
+export function upgradeCommand(): Command {
+  return new Command('upgrade')
+    .description('Upgrade every machine to its installed Skiff and etcd, servers first; containers keep running')
+    .option(...dataDirOption)
+    .addHelpText('after', '\nInstall the same version of the package on every machine first, and run this on a server.')
+    .action(async ({ dataDir }: { dataDir: string }) => {
+      const { requireServer, upgradeOtherMachines } = await loadHostUpgradeMachines();
+      const [installation, progress] = [requireServer(dataDir), consoleProgress()];
+      await upgradeMachine({ dataDir, progress });
+      await upgradeOtherMachines(installation, progress);
+    });
+}
+
+interface FollowFlags {
+  readonly dataDir: string;
+  readonly request?: string;
+  readonly build?: string;
+}
+
+/** The agents of earlier releases start it to upgrade their machine, so its flags must stay. */
+export function followCommand(): Command {
+  return new Command(FOLLOW_COMMAND)
+    .description('Apply a change that was made on another machine')
+    .option(...dataDirOption)
+    .option('--request <id>', 'The request to answer; without --build, it restarts the agent')
+    .option('--build <build>', 'Upgrade to this build')
+    .action(async (flags: FollowFlags) => {
+      const { dataDir, request: id } = flags;
+      const report = (error?: string) => id !== undefined && writeOutcome(clusterPaths(dataDir), { id, error });
+      await follow(flags).catch((error: unknown) => {
+        report(printable(messageOf(error)));
+        throw error;
+      });
+      report();
+    });
+}
+
+async function follow({ dataDir, request, build }: FollowFlags): Promise<void> {
+  const options = { dataDir, progress: consoleProgress(), isBackground: true };
+  if (build === undefined)
+    return (await loadHostUp()).up({ ...options, settings: {}, upgrade: { restartAgents: request !== undefined } });
+  if (build !== skiffBuild) throw new Error(`${ownScript()} is Skiff ${skiffBuild}. Install ${build} on that machine.`);
+  await upgradeMachine(options);
+}

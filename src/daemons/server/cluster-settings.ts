@@ -1,0 +1,24 @@
+import type { Client } from '../../kube/client/client.ts';
+import { followSettings } from '../../machine/cluster-settings/exports.ts';
+import { SettingValues } from '../../machine/settings/values.ts';
+import type { ServerParts } from './api-server.ts';
+import type { Runtime } from './runtime.ts';
+
+export async function startSettingsFollower(
+  { config: { flags, paths }, storage: { store, shared, isManaged }, identity }: ServerParts,
+  client: Client,
+  { manager, clock, log }: Runtime,
+): Promise<void> {
+  const follower = await followSettings({
+    store,
+    shared,
+    isManaged,
+    paths,
+    client,
+    values: new SettingValues(flags.sharedFlags?.map(({ name, value = 'true' }) => `${name}=${value}`)),
+    onKeyChange: (listener) => identity.keeper.onChange(listener),
+    clock,
+    log: log.child({ component: 'settings' }),
+  });
+  manager.add('cluster-settings', follower);
+}

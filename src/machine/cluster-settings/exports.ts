@@ -1,0 +1,28 @@
+// What other components may import from machine/cluster-settings.
+export { describeExceptions, describeValues, exceptionsRemedy, listExceptions, namesOfEntries } from './describe.ts';
+export { editedFiles } from './edited-files.ts';
+export { copiesDir, pruneCopies, snapshotFiles, withAbsoluteFiles } from './files.ts';
+export { SETTINGS_PREFIX } from './keys.ts';
+export {
+  agreeOnInherited,
+  inheritedFlags,
+  inheritedServerFlags,
+  readAgreement,
+  startedEntries,
+  storedEntries,
+  withInheritedFlags,
+  writeAgreement,
+} from './local.ts';
+export { followRequests } from './machines/agent-follower.ts';
+export { printable, requestOf, statusOf } from './machines/annotations.ts';
+export { writeOutcome } from './machines/outcome-file.ts';
+export { awaitOutcome, isOff, outcomeOf, sendRequest } from './machines/requests.ts';
+export { changedNames, type Entry, isShared, valuesIn } from './model/entries.ts';
+export { afterFailure, agreementOn, merge, nextRecord } from './model/merge.ts';
+export { concernsAgents, entriesFor, revisionOf, type SettingsRecord } from './model/record.ts';
+export { withRestoredFiles } from './restore.ts';
+export { catchUp, followSettings, isManaged } from './server-follower.ts';
+export { inTime, openSharedStore, withSharedStore } from './shared-store.ts';
+export { deleteUnusedFiles, flagsFor, storeFiles } from './stored-files.ts';
+export { ownEndpoint, readRecord, readServers, updateRecord, writeReport } from './stored-record.ts';
+export { readTurn, tryTurn } from './turn.ts';

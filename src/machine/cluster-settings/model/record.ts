@@ -1,0 +1,92 @@
+// The cluster's settings, as the store has them.
+import { Fields } from '../../../lib/json-fields.ts';
+import { jsonParse } from '../../../lib/json-parse.ts';
+import { changedSettings } from '../../settings/changes.ts';
+import { byName, changedNames, digestOf, type Entry, fingerprint, type Value, valuesIn } from './entries.ts';
+
+/** A value that one server has in place of the cluster's, since it joined or was upgraded. */
+export interface Exception extends Entry {
+  readonly server: string;
+}
+
+export interface Configuration {
+  readonly settings: readonly Entry[];
+  readonly exceptions: readonly Exception[];
+}
+
+export interface SettingsRecord extends Configuration {
+  /** False if a server with a command line of its own wrote it. Such a server does not follow the record. */
+  readonly isManaged: boolean;
+  /** The configuration to return to if a server fails with this one before `until`, in milliseconds since the epoch. */
+  readonly fallback?: Configuration & { readonly until: number };
+  /** Why the configuration after this one was given up. */
+  readonly undone?: { readonly revision: string; readonly server: string; readonly error: string };
+  /** The revision for which the agents of other machines have yet to restart. */
+  readonly agentsPending?: string;
+}
+
+/** Names a configuration by its content. */
+export const revisionOf = ({ settings, exceptions }: Configuration): string =>
+  digestOf(
+    JSON.stringify([
+      settings.map(({ name, values }) => [name, fingerprint(values)]),
+      exceptions.map(({ server, name, values }) => [server, name, fingerprint(values)]),
+    ]),
+  ).slice(0, 12);
+
+/** What `server` should run with. */
+export function entriesFor({ settings, exceptions }: Configuration, server: string): Entry[] {
+  const own = exceptions.filter((exception) => exception.server === server);
+  const shared = settings.filter(({ name }) => !own.some((exception) => exception.name === name));
+  return [...shared, ...own.map(({ name, values }) => ({ name, values }))].sort(byName);
+}
+
+/** Whether node agents must restart to get from one set of settings to another. */
+export function concernsAgents(before: readonly Entry[], after: readonly Entry[]): boolean {
+  const flags = (entries: readonly Entry[]) => ({
+    serverFlags: changedNames(before, after).flatMap((name) =>
+      valuesIn(entries, name).map(({ text, digest }) => `${name}=${digest ?? text}`),
+    ),
+  });
+  return changedSettings(flags(before), flags(after)).some(({ change }) => change !== 'restart');
+}
+
+/** The digests of the files that a server may need. */
+export const filesOf = ({ settings, exceptions, fallback }: SettingsRecord): string[] =>
+  [...settings, ...exceptions, ...(fallback?.settings ?? [])].flatMap(({ values }) =>
+    values.flatMap(({ digest }) => digest ?? []),
+  );
+
+export const encodeRecord = (record: SettingsRecord): Buffer => Buffer.from(JSON.stringify(record));
+
+export function decodeRecord(bytes: Buffer): SettingsRecord {
+  const fields = new Fields(jsonParse(bytes.toString()));
+  const [fallback, undone] = [fields.object('fallback'), fields.object('undone')];
+  return {
+    ...decodeConfiguration(fields),
+    isManaged: fields.isTrue('isManaged'),
+    ...(fields.has('fallback') && { fallback: { ...decodeConfiguration(fallback), until: fallback.number('until') } }),
+    ...(fields.has('undone') && {
+      undone: { revision: undone.string('revision'), server: undone.string('server'), error: undone.string('error') },
+    }),
+    ...(fields.has('agentsPending') && { agentsPending: fields.string('agentsPending') }),
+  };
+}
+
+const decodeConfiguration = (fields: Fields): Configuration => ({
+  settings: fields.objects('settings').map(decodeEntry),
+  exceptions: fields.objects('exceptions').map((one) => ({ server: one.string('server'), ...decodeEntry(one) })),
+});
+
+const decodeEntry = (fields: Fields): Entry => ({
+  name: fields.string('name'),
+  values: fields.objects('values').map(decodeValue),
+});
+
+function decodeValue(fields: Fields): Value {
+  const text = fields.string('text');
+  if (!fields.has('digest')) return { text };
+  // It becomes part of a file's name.
+  if (!/^[0-9a-f]{32}$/.test(fields.string('digest'))) throw new Error('a file has an invalid digest');
+  return { text, digest: fields.string('digest') };
+}

@@ -1,0 +1,78 @@
+// The content of files in the store. It is encrypted with a key that the store never sees.
+import { join } from 'node:path';
+import { prefixEnd, type Store } from '../../control-plane/store/store.ts';
+import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
+import { replaceFile } from '../../lib/fs/replace-file.ts';
+import type { ClusterPaths } from '../data-dir/paths.ts';
+import { read } from '../pki/key-pairs.ts';
+import { sealingCipher } from '../pki/sealing-cipher.ts';
+import { contentOf, copiesDir, copyName, digestOfFile, startedCopy } from './files.ts';
+import { FILES_PREFIX } from './keys.ts';
+import { digestOf, type Entry, type Value, valuesIn } from './model/entries.ts';
+import { filesOf, type SettingsRecord } from './model/record.ts';
+
+/** etcd refuses requests above 1.5 MiB. */
+const MAX_SHARED_BYTES = 2 ** 20;
+
+const sealingKey = ({ certificates }: ClusterPaths) => read(join(certificates, 'front-proxy-ca.key')) ?? '';
+
+/** Undefined if it is damaged, or was sealed before a rotation of the key. */
+export function unsealFile(sealed: Buffer | undefined, digest: string, frontProxyKey: string): Buffer | undefined {
+  try {
+    return sealed && sealingCipher(frontProxyKey, FILES_PREFIX).decrypt(sealed, digest);
+  } catch {
+    return undefined;
+  }
+}
+
+const fetchFile = async (store: Store, paths: ClusterPaths, digest: string) =>
+  unsealFile((await store.get(FILES_PREFIX + digest))?.value, digest, sealingKey(paths));
+
+/** Stores those files of `entries` that the store lacks, or has under an earlier key. */
+export async function storeFiles(store: Store, paths: ClusterPaths, entries: readonly Entry[]): Promise<void> {
+  for (const { text, digest } of entries.flatMap(({ values }) => values)) {
+    if (digest === undefined || (await fetchFile(store, paths, digest))) continue;
+    const content = [text, startedCopy(paths, digest)].map(contentOf).find((one) => one && digestOf(one) === digest);
+    if (!content || content.length > MAX_SHARED_BYTES) continue;
+    const value = sealingCipher(sealingKey(paths), FILES_PREFIX).encrypt(content, digest);
+    await store.txn([{ type: 'put', key: FILES_PREFIX + digest, value }]);
+  }
+}
+
+export async function deleteUnusedFiles(store: Store, record: SettingsRecord): Promise<void> {
+  const used = new Set(filesOf(record).map((digest) => FILES_PREFIX + digest));
+  const { items } = await store.range(FILES_PREFIX, prefixEnd(FILES_PREFIX), { keysOnly: true });
+  for (const { key } of items) if (!used.has(key)) await store.txn([{ type: 'delete', key }]);
+}
+
+/**
+ * The flags with which this server takes `missing`; "NAME=" is the default. A file that it has with the same content
+ * is used where it is. Otherwise it gets a copy, so that no file of the user's is overwritten.
+ */
+export async function flagsFor(
+  store: Store,
+  paths: ClusterPaths,
+  missing: readonly Entry[],
+  own: readonly Entry[],
+): Promise<string[]> {
+  const locate = async (name: string, { text, digest }: Value) => {
+    if (digest === undefined) return text;
+    const copy = join(copiesDir(paths), copyName(name, digest));
+    const candidates = [text, ...valuesIn(own, name).map((value) => value.text), copy];
+    const found = candidates.find((path) => digestOfFile(path) === digest);
+    if (found) return found;
+    const content = await fetchFile(store, paths, digest);
+    if (!content)
+      throw new ConfigurationError(
+        `--${name}: the store does not have ${text}, which may be larger than 1 MiB. Copy it to the same path on this server.`,
+      );
+    replaceFile(copy, content);
+    return copy;
+  };
+  const flags: string[] = [];
+  for (const { name, values } of missing) {
+    if (values.length === 0) flags.push(`${name}=`);
+    for (const value of values) flags.push(`${name}=${await locate(name, value)}`);
+  }
+  return flags;
+}

@@ -1,0 +1,36 @@
+// The settings that a machine has now.
+import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
+import { withInheritedFlags } from '../../cluster-settings/exports.ts';
+import { noClusterError } from '../../data-dir/no-cluster.ts';
+import { clusterPaths } from '../../data-dir/paths.ts';
+import type { StoredFlags } from '../../settings/model/flags.ts';
+import { findSetting } from '../../settings/table.ts';
+import { SettingValues } from '../../settings/values.ts';
+import { findInstallation, type Installation, valuesOf, withSettings } from '../../supervisor/installation.ts';
+
+export function requireInstallation(dataDir: string): Installation {
+  const paths = clusterPaths(dataDir);
+  const found = findInstallation(paths);
+  if (!found?.components.length) throw noClusterError(paths);
+  return found.settings ? withSettings(found, withInheritedFlags(paths, found.settings)) : found;
+}
+
+/** Those that a file can set and remove. The others identify the machine, and stay if a file leaves them out. */
+export function optionalFlags(installation: Installation): Required<StoredFlags> {
+  const { settings, components, paths } = installation;
+  if (settings) return { serverFlags: settings.serverFlags ?? [], agentFlags: settings.agentFlags ?? [] };
+  if (components.includes('server'))
+    throw new ConfigurationError(
+      `${paths.dataDir} was set up by "skiff server", whose command line is its configuration. Run that command with the new flags.`,
+    );
+  const own = valuesOf(installation, 'agent').without(
+    'node-name',
+    'node-ip',
+    'cluster-cidr',
+    'service-cluster-ip-range',
+  );
+  const agentFlags = [...new SettingValues(own.flags).byName].flatMap(([name, values]) =>
+    findSetting('agent', name) ? values.map((value) => `${name}=${value}`) : [],
+  );
+  return { serverFlags: [], agentFlags };
+}

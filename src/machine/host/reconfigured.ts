@@ -1,0 +1,73 @@
+// Which processes must restart for other settings, and with which arguments they can go back.
+
+import { Fields } from '../../lib/json-fields.ts';
+import { editedFiles } from '../cluster-settings/exports.ts';
+import { lastNetworkConfig, stickyFlags } from '../membership/exports.ts';
+import { withClient } from '../pki/connect.ts';
+import { type ChangedSetting, mustRestart } from '../settings/changes.ts';
+import { type Component, overrideFlags } from '../settings/model/flags.ts';
+import { findSetting } from '../settings/table.ts';
+import { SettingValues } from '../settings/values.ts';
+import { type Installation, launchOf, valuesOf } from '../supervisor/installation.ts';
+import { pendingChange } from './setup/flag-change.ts';
+import type { Prepared } from './setup/prepare.ts';
+import { gainsNodeNetwork } from './start.ts';
+import type { UpgradeFlags } from './upgrade/flags.ts';
+import type { SkiffProcess } from './upgrade/processes.ts';
+import { workerLaunch } from './workers.ts';
+
+export interface Reconfiguration {
+  readonly processes: readonly SkiffProcess[];
+  readonly changed: readonly ChangedSetting[];
+}
+
+export async function withChangedSettings(
+  installation: Prepared,
+  found: readonly SkiffProcess[],
+  { restartAgents }: UpgradeFlags,
+): Promise<Reconfiguration> {
+  if (gainsNodeNetwork(installation)) return { processes: found, changed: [] };
+  const { changed: flags = [], before = installation } = pendingChange(installation, installation.previous) ?? {};
+  const isSupervised = (component: Component) =>
+    found.some((one) => one.component === component && !one.worker && one.mode !== 'foreground');
+  const edited = (component: Component) =>
+    isSupervised(component) ? editedFiles(before.paths, component, valuesOf(before, component)) : [];
+  const files = { server: edited('server'), agent: edited('agent') };
+  const changed = [
+    ...flags,
+    ...installation.components.flatMap((component) =>
+      files[component].map(({ name }) => ({
+        component,
+        name,
+        change: findSetting(component, name)?.change ?? 'restart',
+      })),
+    ),
+  ];
+  const kept = { server: await keptByCluster(before, changed), agent: [] };
+  const processes = found.map((one) => {
+    if (!mustRestart(one.component, changed) && !(restartAgents && one.component === 'agent')) return one;
+    if (one.isOutdated) return { ...one, isReconfigured: true };
+    const { args } =
+      one.worker && before.settings
+        ? workerLaunch(before.paths, before.settings, one.worker)
+        : launchOf(before, one.component);
+    const extra = [...files[one.component].flatMap(({ previous }) => previous), ...kept[one.component]];
+    const back = new SettingValues(overrideFlags(SettingValues.fromArgs(args).flags, extra));
+    return { ...one, isReconfigured: true, previous: { ...one.launch, args: extra.length > 0 ? back.args : args } };
+  });
+  return { processes, changed };
+}
+
+/** The cluster keeps these when their flag is left out, so the way back must name their present values. */
+async function keptByCluster(before: Installation, changed: readonly ChangedSetting[]): Promise<string[]> {
+  const isNew = (name: string) =>
+    changed.some((one) => one.component === 'server' && one.name === name) &&
+    !valuesOf(before, 'server').byName.has(name);
+  const network = stickyFlags.filter(isNew).map((name) => `${name}=${lastNetworkConfig(before.paths)[name]}`);
+  if (!isNew('kubernetes-version')) return network;
+  const info = await withClient(before.paths.adminKubeconfig, (client) => client.raw('/version')).catch(
+    () => undefined,
+  );
+  const fields = new Fields(info);
+  return fields.has('minor') ? [...network, `kubernetes-version=1.${fields.string('minor')}`] : network;
+}

@@ -1,0 +1,160 @@
+// The steps that keep a server's settings and the cluster's the same, where several servers share an etcd.
+import type { Store } from '../../../control-plane/store/store.ts';
+import { realClock as clock } from '../../../lib/async/clock.ts';
+import { messageOf } from '../../../lib/errors/message-of.ts';
+import {
+  afterFailure,
+  agreementOn,
+  changedNames,
+  concernsAgents,
+  deleteUnusedFiles,
+  describeExceptions,
+  type Entry,
+  flagsFor,
+  inTime,
+  merge,
+  namesOfEntries,
+  nextRecord,
+  openSharedStore,
+  printable,
+  pruneCopies,
+  readAgreement,
+  readRecord,
+  revisionOf,
+  startedEntries,
+  storedEntries,
+  storeFiles,
+  tryTurn,
+  updateRecord,
+  writeAgreement,
+  writeReport,
+} from '../../cluster-settings/exports.ts';
+import { type ClusterSettings, readSettings, storeSettings } from '../../data-dir/settings.ts';
+import { hasValue, overrideFlags } from '../../settings/model/flags.ts';
+import { withSettings } from '../../supervisor/installation.ts';
+import { componentState } from '../../supervisor/supervision.ts';
+import { flagsToProve } from '../setup/flag-change.ts';
+import { startOrUpgrade } from '../upgrade.ts';
+import type { Run, Step } from './step.ts';
+
+const TURN_POLL_MS = 250;
+/** Longer than a restart and its way back. */
+const TURN_PATIENCE_MS = 900_000;
+
+async function connect(run: Run): Promise<Store | undefined> {
+  const store = run.done.store ?? (await openSharedStore(run.installation.paths));
+  if (store && !run.done.store) run.cleanUps.push(() => store.close());
+  run.done.store = store;
+  return store;
+}
+
+const hasSettings = ({ installation }: Run) => installation.settings !== undefined;
+
+/** While etcd is full or has no quorum, a restart goes ahead without the turn: it may be the cure. */
+export const takeTurn: Step = {
+  isNeeded: hasSettings,
+  async apply(run) {
+    const { paths, settings } = run.installation;
+    const store = await connect(run).catch(() => undefined);
+    if (!store || !settings || (await componentState(paths, 'server')).mode === 'stopped') return;
+    let announced: string | undefined;
+    for (const deadline = clock.now() + TURN_PATIENCE_MS; clock.now() < deadline; await clock.sleep(TURN_POLL_MS)) {
+      const turn = await inTime(tryTurn(store, settings.nodeName, clock)).catch(() => undefined);
+      if (typeof turn !== 'string') {
+        // It expires in any case.
+        if (turn) run.cleanUps.push(() => inTime(turn.release()).catch(() => undefined));
+        return;
+      }
+      if (turn !== announced) run.progress.say(`Waiting for the restart of ${printable(turn)}.`);
+      announced = turn;
+    }
+    throw new Error(`The restart of ${announced} has not ended in ${TURN_PATIENCE_MS / 60_000} minutes.`);
+  },
+};
+
+/** Stores the changes that other servers have made. The next step applies them, together with this command's. */
+export const takeClusterSettings: Step = {
+  isNeeded: ({ done, isDeclared }) => done.store !== undefined && !isDeclared,
+  async apply(run) {
+    const { installation, done, progress } = run;
+    const { paths, settings } = installation;
+    const record = done.store && (await inTime(readRecord(done.store)).catch(() => undefined));
+    if (!done.store || !settings || !record) return;
+    const [entries, agreement] = [storedEntries(paths, settings.serverFlags), readAgreement(paths)];
+    const { missing, configuration } = merge(record, { name: settings.nodeName, entries, agreement });
+    if (missing.length === 0) return;
+    const revision = revisionOf(record);
+    done.taking = { revision, isOnlyChange: revisionOf(configuration) === revision };
+    progress.say(`Taking ${namesOfEntries(missing)} from the cluster's settings.`);
+    const flags = await inTime(flagsFor(done.store, paths, missing, entries));
+    const next = { ...settings, serverFlags: overrideFlags(settings.serverFlags, flags).filter(hasValue) };
+    // First, or a killed command would leave values that look like changes of this server's.
+    writeAgreement(paths, { ...agreement, ...onTheWay(entries, missing) });
+    storeSettings(paths.dataDir, next, flagsToProve(paths, settings, next));
+    run.installation = { ...installation, ...withSettings(installation, next) };
+  },
+  async onFailure(run, error) {
+    const { installation, done, progress } = run;
+    const { paths } = installation;
+    const { store, taking } = done;
+    const settings = readSettings(paths.dataDir);
+    if (!store || !taking || !settings || done.isRunning) return;
+    const failure = { revision: taking.revision, server: settings.nodeName, error: printable(messageOf(error)) };
+    if ((await componentState(paths, 'server')).mode === 'stopped') {
+      progress.say('Starting with the previous settings.');
+      await startOrUpgrade({ ...installation, ...withSettings(installation, settings), previous: settings }, progress);
+    }
+    // The cause may be this command's own flag.
+    if (!taking.isOnlyChange) return;
+    await inTime(updateRecord(store, (record) => record && afterFailure(record, failure, clock.now())));
+    await inTime(writeReport(store, paths, failure));
+  },
+};
+
+const onTheWay = (entries: readonly Entry[], missing: readonly Entry[]) =>
+  agreementOn(
+    entries.filter(({ name }) => missing.some((one) => one.name === name)),
+    missing,
+  );
+
+/** Gives the cluster the changes that this server now runs with. */
+export const shareSettings: Step = {
+  async apply(run) {
+    const { paths, settings, previous } = run.installation;
+    if (!settings) return;
+    const entries = startedEntries(paths, settings.serverFlags);
+    pruneCopies(paths, settings.serverFlags ?? []);
+    try {
+      const store = await connect(run);
+      if (store) await inTime(share(run, store, settings, entries));
+      // The only server has written them itself.
+      else if (previous && concernsAgents(storedEntries(paths, previous.serverFlags), entries))
+        run.done.rollout = { revision: revisionOf({ settings: entries, exceptions: [] }), restartsAgents: true };
+    } catch (error) {
+      run.progress.say(
+        `Warning: cannot compare this server's settings with the cluster's (${messageOf(error)}). It keeps trying, and until then a change applies only here.`,
+      );
+    }
+  },
+};
+
+async function share(run: Run, store: Store, { nodeName }: ClusterSettings, entries: readonly Entry[]): Promise<void> {
+  const { paths } = run.installation;
+  const server = { name: nodeName, entries, agreement: readAgreement(paths), isDeclared: run.isDeclared };
+  await storeFiles(store, paths, entries);
+  const { before, after } = await updateRecord(store, (record) =>
+    nextRecord(record, merge(record, server).configuration, { isManaged: true, now: clock.now() }),
+  );
+  const { missing } = merge(before, server);
+  writeAgreement(paths, agreementOn(entries, missing));
+  // What is still missing, as after a join with an older token, the server takes in the background.
+  await writeReport(store, paths, { server: nodeName, revision: missing.length > 0 ? '' : revisionOf(after) });
+  if (before && after !== before) await deleteUnusedFiles(store, after);
+  const isChanged =
+    before !== undefined &&
+    (changedNames(before.settings, after.settings).length > 0 || after.exceptions.length < before.exceptions.length);
+  if (isChanged || missing.length > 0)
+    run.done.rollout = { revision: revisionOf(after), restartsAgents: after.agentsPending !== undefined };
+  run.done.changed ||= isChanged;
+  if (after.exceptions.length > 0) run.done.notes.push(`Warning: ${describeExceptions(paths, after)}`);
+}

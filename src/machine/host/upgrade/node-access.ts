@@ -1,0 +1,24 @@
+// A server can be ready for its administrator and still lock every node out.
+import { nodes } from '../../../kube/api/core/v1.gen.ts';
+import { realClock } from '../../../lib/async/clock.ts';
+import { messageOf } from '../../../lib/errors/message-of.ts';
+import { withClient } from '../../pki/connect.ts';
+import { type Installation, nodeIdentity } from '../../supervisor/installation.ts';
+
+const PATIENCE_MS = 10_000;
+
+/** Why this machine's node cannot read its Node; undefined if it can. */
+export async function nodeAccessFailure(installation: Installation): Promise<string | undefined> {
+  const { name, kubeconfig } = nodeIdentity(installation);
+  if (!kubeconfig) return 'it has no credentials';
+  return withClient(kubeconfig, (client) => client.resource(nodes).get('', name)).then(() => undefined, messageOf);
+}
+
+export async function requireNodeAccess(installation: Installation): Promise<void> {
+  for (const deadline = realClock.now() + PATIENCE_MS; ; await realClock.sleep(500)) {
+    const failure = await nodeAccessFailure(installation);
+    if (failure === undefined) return;
+    if (realClock.now() > deadline)
+      throw new Error(`The control plane no longer serves this machine's node: ${failure}`);
+  }
+}
