@@ -1,0 +1,57 @@
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { MemoryStore } from '../../control-plane/store/memory.ts';
+import { FakeClock } from '../../lib/async/clock.ts';
+import { generateKey, privateKeyPem } from '../../lib/x509/x509.ts';
+import { clusterPaths } from '../data-dir/paths.ts';
+import { SettingValues } from '../settings/values.ts';
+import { digestOfFile } from './files.ts';
+import { FILES_PREFIX } from './keys.ts';
+import { entriesOf } from './model/entries.ts';
+import { deleteUnusedFiles, flagsFor, storeFiles } from './stored-files.ts';
+
+async function setUp(content: string) {
+  const paths = clusterPaths(mkdtempSync(join(tmpdir(), 'skiff-settings-')));
+  onTestFinished(() => rmSync(paths.dataDir, { recursive: true }));
+  mkdirSync(paths.certificates);
+  const rotate = () => writeFileSync(join(paths.certificates, 'front-proxy-ca.key'), privateKeyPem(generateKey().privateKey));
+  rotate();
+  const file = join(paths.dataDir, 'tokens.csv');
+  writeFileSync(file, content);
+  const entries = entriesOf(new SettingValues([`token-auth-file=${file}`]), digestOfFile);
+  const store = new MemoryStore({ clock: new FakeClock() });
+  await storeFiles(store, paths, entries);
+  const stored = async () => (await store.range(FILES_PREFIX, `${FILES_PREFIX}~`)).items.map(({ value }) => String(value));
+  const take = async () => new SettingValues(await flagsFor(store, paths, entries, [])).get('token-auth-file') ?? '';
+  return { paths, file, entries, store, rotate, stored, take };
+}
+
+test("a server uses an equal file where it is, and otherwise a private copy beside the user's", async () => {
+  const { file, stored, take } = await setUp('secret');
+  expect(await stored()).toEqual([expect.not.stringContaining('secret')]);
+  expect(await take()).toBe(file);
+  writeFileSync(file, 'mine');
+  const copy = await take();
+  expect([readFileSync(copy, 'utf8'), statSync(copy).mode & 0o777, readFileSync(file, 'utf8')]).toEqual(['secret', 0o600, 'mine']);
+});
+
+test('a file is sealed again after a rotation, and deleted when no setting names it', async () => {
+  const { paths, file, entries, store, rotate, stored, take } = await setUp('secret');
+  rotate();
+  await storeFiles(store, paths, entries);
+  rmSync(file);
+  expect(readFileSync(await take(), 'utf8')).toBe('secret');
+  await deleteUnusedFiles(store, { settings: entries, exceptions: [], isManaged: true });
+  expect(await stored()).toHaveLength(1);
+  await deleteUnusedFiles(store, { settings: [], exceptions: [], isManaged: true });
+  expect(await stored()).toEqual([]);
+});
+
+test('a file above the limit must be on each server', async () => {
+  const { file, take } = await setUp('x'.repeat(2 ** 20 + 1));
+  expect(await take()).toBe(file);
+  rmSync(file);
+  await expect(take()).rejects.toThrow('Copy it to the same path on this server');
+});
