@@ -13,7 +13,10 @@ const patience = { withinMs: 90_000 };
 describe.skipIf(whyNoContainers() ?? whyNoKubectl())("the cluster's settings", { timeout: 600_000 }, () => {
   let lan: Lan;
   let servers: Machine[];
-  let [one, two, three, four]: Machine[] = [];
+  let one: Machine;
+  let two: Machine;
+  let three: Machine;
+  let four: Machine;
   const onEach = <T>(machines: readonly Machine[], read: (machine: Machine) => Promise<T>) =>
     Promise.all(machines.map(read));
   const pid = (machine: Machine, component: string) => machine.sh(`cut -d' ' -f1 /run/skiff/${component}.pid.command`);
@@ -32,8 +35,12 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())("the cluster's settings", {
 
   beforeAll(async () => {
     lan = await Lan.create();
-    for (const name of ['one', 'two', 'three', 'four']) await lan.add(name);
-    [one, two, three, four] = lan.machines;
+    [one, two, three, four] = [
+      await lan.add('one'),
+      await lan.add('two'),
+      await lan.add('three'),
+      await lan.add('four'),
+    ];
     servers = [one, two, three];
     await one.sh('skiff up --ha --kubernetes-version 1.36');
     await two.join(one, 'server', '--tls-san two.test');
@@ -111,7 +118,8 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())("the cluster's settings", {
     expect(await accepts(one, 'second')).toBe(true);
     await one.sh('skiff config apply less.yaml');
     expect(await onEach(servers, (server) => accepts(server, 'second'))).toEqual([false, false, false]);
-    expect(await two.sh('skiff config view; cat tokens.csv')).toMatch(/^(?![^]*tls-san)[^]*second,alice/);
+    expect(await two.sh('skiff config view')).not.toContain('tls-san');
+    expect(await two.sh('cat tokens.csv')).toBe('second,alice,1');
     expect(await one.sh('skiff config diff less.yaml')).toBe('No setting changes.');
     expect(await one.refusal('echo "cluster-cidr: 10.50.0.0/16" >bad.yaml; skiff config apply bad.yaml')).toContain(
       'This cluster was made with the pod range',

@@ -16,14 +16,16 @@ async function setUp(content: string) {
   const paths = clusterPaths(mkdtempSync(join(tmpdir(), 'skiff-settings-')));
   onTestFinished(() => rmSync(paths.dataDir, { recursive: true }));
   mkdirSync(paths.certificates);
-  const rotate = () => writeFileSync(join(paths.certificates, 'front-proxy-ca.key'), privateKeyPem(generateKey().privateKey));
+  const rotate = () =>
+    writeFileSync(join(paths.certificates, 'front-proxy-ca.key'), privateKeyPem(generateKey().privateKey));
   rotate();
   const file = join(paths.dataDir, 'tokens.csv');
   writeFileSync(file, content);
   const entries = entriesOf(new SettingValues([`token-auth-file=${file}`]), digestOfFile);
   const store = new MemoryStore({ clock: new FakeClock() });
   await storeFiles(store, paths, entries);
-  const stored = async () => (await store.range(FILES_PREFIX, `${FILES_PREFIX}~`)).items.map(({ value }) => String(value));
+  const stored = async () =>
+    (await store.range(FILES_PREFIX, `${FILES_PREFIX}~`)).items.map(({ value }) => String(value));
   const take = async () => new SettingValues(await flagsFor(store, paths, entries, [])).get('token-auth-file') ?? '';
   return { paths, file, entries, store, rotate, stored, take };
 }
@@ -34,7 +36,11 @@ test("a server uses an equal file where it is, and otherwise a private copy besi
   expect(await take()).toBe(file);
   writeFileSync(file, 'mine');
   const copy = await take();
-  expect([readFileSync(copy, 'utf8'), statSync(copy).mode & 0o777, readFileSync(file, 'utf8')]).toEqual(['secret', 0o600, 'mine']);
+  expect([readFileSync(copy, 'utf8'), statSync(copy).mode & 0o777, readFileSync(file, 'utf8')]).toEqual([
+    'secret',
+    0o600,
+    'mine',
+  ]);
 });
 
 test('a file is sealed again after a rotation, and deleted when no setting names it', async () => {

@@ -9,7 +9,9 @@ const { properties } = JSON.parse(JSON.stringify(configSchema(upCommand())));
 test.each(['server', 'agent'] as const)('the schema has every setting of the %s that a file can set', (component) => {
   const [mapping] = properties[`${component}-flag`].anyOf;
   expect(mapping.additionalProperties).toBe(false);
-  expect(Object.keys(mapping.properties)).toEqual(settingsOf[component].map(({ name }) => name).filter(isSettableByFlag));
+  expect(Object.keys(mapping.properties)).toEqual(
+    settingsOf[component].map(({ name }) => name).filter(isSettableByFlag),
+  );
 });
 
 test('it has the types of the table, and no key that a file may not have', () => {

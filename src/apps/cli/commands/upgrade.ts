@@ -15,7 +15,7 @@ async function upgradeMachine(options: Omit<UpOptions, 'settings'>): Promise<voi
   const { upMachine } = await loadHaUp();
   await upMachine(
     { ...options, settings: {} },
-    { ha: false, join: undefined, etcdPort: undefined, etcdFlags: [], service: false },
+    { ha: false, join: undefined, etcdPort: undefined, etcdFlags: [], service: false, upgradeEtcd: true },
   );
 }
 

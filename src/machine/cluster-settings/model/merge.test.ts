@@ -28,7 +28,9 @@ describe('merge', () => {
   });
 
   test("leaves out a server's own settings, the ranges and the encryption keys", () => {
-    expect(entries('log-level=debug', 'cluster-cidr=10.1.0.0/16', 'encryption-provider-config=/a', 'etcd-servers=x')).toEqual([]);
+    expect(
+      entries('log-level=debug', 'cluster-cidr=10.1.0.0/16', 'encryption-provider-config=/a', 'etcd-servers=x'),
+    ).toEqual([]);
   });
 
   test('compares files by their content', () => {
@@ -62,7 +64,9 @@ describe('merge', () => {
 
   test('a server that was killed while it took a value does not bring that back', () => {
     const agreement = agreementOn([], entries('tls-san=undone'));
-    expect(merge(cluster(), { name: 'b', entries: entries('tls-san=undone'), agreement }).configuration).toEqual(cluster());
+    expect(merge(cluster(), { name: 'b', entries: entries('tls-san=undone'), agreement }).configuration).toEqual(
+      cluster(),
+    );
   });
 });
 
@@ -89,7 +93,9 @@ describe('the record', () => {
     const upgraded = nextRecord(first, cluster('kubernetes-version=1.37'), at);
     expect(fail(upgraded)).toBe(upgraded);
     expect(upgraded.agentsPending).toBe(revisionOf(upgraded));
-    expect(nextRecord(upgraded, cluster('kubernetes-version=1.37', 'tls-san=c'), at).agentsPending).toBe(revisionOf(upgraded));
+    expect(nextRecord(upgraded, cluster('kubernetes-version=1.37', 'tls-san=c'), at).agentsPending).toBe(
+      revisionOf(upgraded),
+    );
     expect(nextRecord(first, cluster('tls-san=b'), at).agentsPending).toBeUndefined();
   });
 
@@ -99,45 +105,54 @@ describe('the record', () => {
   });
 });
 
-test.each(Array.from({ length: 40 }, (_, seed) => seed))('servers that are killed at any write converge, seed %i', (seed) => {
-  const random = seededRandom(seed);
-  const below = (limit: number) => Math.floor(random() * limit);
-  const names = ['tls-san', 'oidc-client-id', 'oidc-groups-claim'];
-  let record = nextRecord(undefined, cluster(), at);
-  const newServer = (name: string): { name: string; entries: Entry[]; agreement: Agreement } => ({ name, entries: [], agreement: {} });
-  const servers = ['a', 'b', 'c'].map(newServer);
-  const replace = (all: readonly Entry[], changes: readonly Entry[]) =>
-    [...all.filter(({ name }) => !changes.some((one) => one.name === name)), ...changes].filter(({ values }) => values.length > 0).sort(byName);
-  /** The writes of `skiff up`, in their order. */
-  function* up(one: (typeof servers)[number]) {
-    const { missing } = merge(record, one);
-    const moving = one.entries.filter(({ name }) => missing.some((entry) => entry.name === name));
-    one.agreement = { ...one.agreement, ...agreementOn(moving, missing) };
-    yield;
-    one.entries = replace(one.entries, missing);
-    yield;
-    record = nextRecord(record, merge(record, one).configuration, at);
-    yield;
-    one.agreement = agreementOn(one.entries);
-  }
-  const asked = new Map<string, Set<string>>(names.map((name) => [name, new Set()]));
-  for (let step = 0; step < 60; step++) {
-    const one = servers[below(3)] ?? newServer('');
-    const name = names[below(3)] ?? '';
-    const isChange = below(3) === 0;
-    if (isChange) one.entries = replace(one.entries, entries(`${name}=v${step}`));
-    const run = up(one);
-    const writes = below(7);
-    for (let i = 0; i < writes; i++) run.next();
-    // A finished command supersedes all but the changes that other servers have yet to share or to confirm.
-    const unconfirmed = servers.flatMap((other) =>
-      merge({ settings: [], exceptions: [] }, other).configuration.settings.filter((entry) => entry.name === name),
-    );
-    if (isChange && writes >= 4) asked.set(name, new Set(unconfirmed.map(({ values }) => values[0]?.text ?? '')));
-    if (isChange) asked.get(name)?.add(`v${step}`);
-  }
-  for (const one of [...servers, ...servers]) Array.from(up(one));
-  for (const one of servers) expect(changedNames(one.entries, entriesFor(record, one.name))).toEqual([]);
-  expect(record.exceptions).toEqual([]);
-  for (const { name, values } of record.settings) expect(asked.get(name)).toContain(values[0]?.text);
-});
+test.each(Array.from({ length: 40 }, (_, seed) => seed))(
+  'servers that are killed at any write converge, seed %i',
+  (seed) => {
+    const random = seededRandom(seed);
+    const below = (limit: number) => Math.floor(random() * limit);
+    const names = ['tls-san', 'oidc-client-id', 'oidc-groups-claim'];
+    let record = nextRecord(undefined, cluster(), at);
+    const newServer = (name: string): { name: string; entries: Entry[]; agreement: Agreement } => ({
+      name,
+      entries: [],
+      agreement: {},
+    });
+    const servers = ['a', 'b', 'c'].map(newServer);
+    const replace = (all: readonly Entry[], changes: readonly Entry[]) =>
+      [...all.filter(({ name }) => !changes.some((one) => one.name === name)), ...changes]
+        .filter(({ values }) => values.length > 0)
+        .sort(byName);
+    /** The writes of `skiff up`, in their order. */
+    function* up(one: (typeof servers)[number]) {
+      const { missing } = merge(record, one);
+      const moving = one.entries.filter(({ name }) => missing.some((entry) => entry.name === name));
+      one.agreement = { ...one.agreement, ...agreementOn(moving, missing) };
+      yield;
+      one.entries = replace(one.entries, missing);
+      yield;
+      record = nextRecord(record, merge(record, one).configuration, at);
+      yield;
+      one.agreement = agreementOn(one.entries);
+    }
+    const asked = new Map<string, Set<string>>(names.map((name) => [name, new Set()]));
+    for (let step = 0; step < 60; step++) {
+      const one = servers[below(3)] ?? newServer('');
+      const name = names[below(3)] ?? '';
+      const isChange = below(3) === 0;
+      if (isChange) one.entries = replace(one.entries, entries(`${name}=v${step}`));
+      const run = up(one);
+      const writes = below(7);
+      for (let i = 0; i < writes; i++) run.next();
+      // A finished command supersedes all but the changes that other servers have yet to share or to confirm.
+      const unconfirmed = servers.flatMap((other) =>
+        merge({ settings: [], exceptions: [] }, other).configuration.settings.filter((entry) => entry.name === name),
+      );
+      if (isChange && writes >= 4) asked.set(name, new Set(unconfirmed.map(({ values }) => values[0]?.text ?? '')));
+      if (isChange) asked.get(name)?.add(`v${step}`);
+    }
+    for (const one of [...servers, ...servers]) Array.from(up(one));
+    for (const one of servers) expect(changedNames(one.entries, entriesFor(record, one.name))).toEqual([]);
+    expect(record.exceptions).toEqual([]);
+    for (const { name, values } of record.settings) expect(asked.get(name)).toContain(values[0]?.text);
+  },
+);
