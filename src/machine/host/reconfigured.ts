@@ -12,7 +12,6 @@ import { type Installation, launchOf, valuesOf } from '../supervisor/installatio
 import { pendingChange } from './setup/flag-change.ts';
 import type { Prepared } from './setup/prepare.ts';
 import { gainsNodeNetwork } from './start.ts';
-import type { UpgradeFlags } from './upgrade/flags.ts';
 import type { SkiffProcess } from './upgrade/processes.ts';
 import { workerLaunch } from './workers.ts';
 
@@ -24,7 +23,6 @@ export interface Reconfiguration {
 export async function withChangedSettings(
   installation: Prepared,
   found: readonly SkiffProcess[],
-  { restartAgents }: UpgradeFlags,
 ): Promise<Reconfiguration> {
   if (gainsNodeNetwork(installation)) return { processes: found, changed: [] };
   const { changed: flags = [], before = installation } = pendingChange(installation, installation.previous) ?? {};
@@ -45,7 +43,7 @@ export async function withChangedSettings(
   ];
   const kept = { server: await keptByCluster(before, changed), agent: [] };
   const processes = found.map((one) => {
-    if (!mustRestart(one.component, changed) && !(restartAgents && one.component === 'agent')) return one;
+    if (!mustRestart(one.component, changed)) return one;
     if (one.isOutdated) return { ...one, isReconfigured: true };
     const { args } =
       one.worker && before.settings

@@ -4,11 +4,9 @@ export interface UpgradeFlags {
   readonly allowDowngrade?: boolean;
   /** Deletes the pre-upgrade backups beyond this number. By default none is deleted. */
   readonly keepUpgradeBackups?: number;
-  /** Restart the agents in any case, for settings that they read from the server. */
-  readonly restartAgents?: boolean;
   /** This continues an upgrade whose command was killed. */
   readonly isResumed?: boolean;
-  /** Also restart the running agents, whose credentials were replaced. */
+  /** Also restart the running agents, for new credentials or for settings that they read from the server. */
   readonly restartAgents?: boolean;
   /** Also restart the processes that have a systemd unit and run outside it. */
   readonly moveToSystemd?: boolean;
