@@ -1,4 +1,4 @@
-/** `npm run bench -- ha [RUNS]`: three servers and an agent from nothing, each on a machine of its own. */
+/** `npm run bench -- ha [RUNS]`: three servers and an agent from nothing, each on a machine of its own, and changes of their settings. */
 import { Lan } from '../test/support/hosts/machines.ts';
 import { median, printTable } from './table.ts';
 
@@ -32,6 +32,10 @@ for (let run = 0; run < Number(given); run++) {
     await timed('Token and third server', () => third.join(first, 'server'));
     await timed('Token and agent', () => agent.join(first, 'agent'));
   });
+  await timed('A setting reaches the three servers', () => second.sh('skiff up --tls-san api.test'));
+  await timed('A setting that also restarts the four agents (target: 60 s)', () =>
+    second.sh('skiff up --server-flag feature-gates=ContainerCheckpoint=false'),
+  );
   await first.sh('skiff status');
 }
 

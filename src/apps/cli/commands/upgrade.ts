@@ -6,16 +6,16 @@ import { printable, writeOutcome } from '../../../machine/cluster-settings/expor
 import { FOLLOW_COMMAND } from '../../../machine/data-dir/invocation.ts';
 import { clusterPaths } from '../../../machine/data-dir/paths.ts';
 import { loadHaUp } from '../../../machine/ha/commands/exports.ts';
+import { readMember } from '../../../machine/ha/etcd/exports.ts';
 import { loadHostUp, loadHostUpgradeMachines, type UpOptions } from '../../../machine/host/exports.ts';
 import { ownScript } from '../../../machine/supervisor/builds.ts';
 import { dataDirOption } from './lifecycle.ts';
 
-/** To the installed package, and the installed etcd. */
-async function upgradeMachine(options: Omit<UpOptions, 'settings'>): Promise<void> {
+async function upgradeMachine(options: Omit<UpOptions, 'settings'>, upgradeEtcd = false): Promise<void> {
   const { upMachine } = await loadHaUp();
   await upMachine(
     { ...options, settings: {} },
-    { ha: false, join: undefined, etcdPort: undefined, etcdFlags: [], service: false, upgradeEtcd: true },
+    { ha: false, join: undefined, etcdPort: undefined, etcdFlags: [], service: false, upgradeEtcd },
   );
 }
 
@@ -28,7 +28,11 @@ export function upgradeCommand(): Command {
       const { requireServer, upgradeOtherMachines } = await loadHostUpgradeMachines();
       const [installation, progress] = [requireServer(dataDir), consoleProgress()];
       await upgradeMachine({ dataDir, progress });
-      await upgradeOtherMachines(installation, progress);
+      await upgradeOtherMachines(installation, 'skiff', progress);
+      if (!readMember(installation.paths)) return;
+      // Afterwards, so that an etcd which cannot be used does not hold the package back.
+      await upgradeMachine({ dataDir, progress, isBackground: true }, true);
+      await upgradeOtherMachines(installation, 'etcd', progress);
     });
 }
 
@@ -36,6 +40,7 @@ interface FollowFlags {
   readonly dataDir: string;
   readonly request?: string;
   readonly build?: string;
+  readonly etcd?: boolean;
 }
 
 /** The agents of earlier releases start it to upgrade their machine, so its flags must stay. */
@@ -45,6 +50,7 @@ export function followCommand(): Command {
     .option(...dataDirOption)
     .option('--request <id>', 'The request to answer; without --build, it restarts the agent')
     .option('--build <build>', 'Upgrade to this build')
+    .option('--etcd', 'Also move to the installed etcd')
     .action(async (flags: FollowFlags) => {
       const { dataDir, request: id } = flags;
       const report = (error?: string) => id !== undefined && writeOutcome(clusterPaths(dataDir), { id, error });
@@ -56,10 +62,10 @@ export function followCommand(): Command {
     });
 }
 
-async function follow({ dataDir, request, build }: FollowFlags): Promise<void> {
+async function follow({ dataDir, request, build, etcd }: FollowFlags): Promise<void> {
   const options = { dataDir, progress: consoleProgress(), isBackground: true };
   if (build === undefined)
     return (await loadHostUp()).up({ ...options, settings: {}, upgrade: { restartAgents: request !== undefined } });
   if (build !== skiffBuild) throw new Error(`${ownScript()} is Skiff ${skiffBuild}. Install ${build} on that machine.`);
-  await upgradeMachine(options);
+  await upgradeMachine(options, etcd);
 }

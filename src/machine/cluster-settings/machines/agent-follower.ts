@@ -73,11 +73,12 @@ async function roleOf(paths: ClusterPaths): Promise<MachineStatus['role'] | unde
   return findInstallation(paths)?.components.includes('server') ? 'server' : 'agent';
 }
 
-async function start(paths: ClusterPaths, { id, build }: MachineRequest): Promise<void> {
+async function start(paths: ClusterPaths, { id, build, etcd }: MachineRequest): Promise<void> {
   // The command replaces this when it ends. Each request is tried once, so that a crash cannot cause a loop of restarts.
   writeOutcome(paths, { id, error: `The command ended without a result: see ${backgroundLog(paths, 'agent')} there.` });
   // Some package managers put each version in a directory of its own.
   const installed = [installedScript(), findProgram('skiff')].find((path) => path && existsSync(path));
   const script = build ? (installed ?? ownScript()) : ownScript();
-  await startInBackground(paths, 'agent', script, [`--request=${id}`, ...(build ? [`--build=${build}`] : [])]);
+  const upgrade = build ? [`--build=${build}`, ...(etcd ? ['--etcd'] : [])] : [];
+  await startInBackground(paths, 'agent', script, [`--request=${id}`, ...upgrade]);
 }

@@ -11,6 +11,8 @@ export interface MachineRequest {
   readonly id: string;
   /** Upgrade to this build. Without it, restart the agent. */
   readonly build?: string;
+  /** With `build`: also move to the installed etcd. */
+  readonly etcd?: boolean;
 }
 
 export interface Outcome {
@@ -47,6 +49,7 @@ export const requestOf = (node: Node): MachineRequest | undefined =>
   decode(node, REQUEST_ANNOTATION, (fields) => ({
     id: word(fields, 'id'),
     ...(fields.has('build') && { build: word(fields, 'build') }),
+    ...(fields.isTrue('etcd') && { etcd: true }),
   }));
 
 const MAX_ERROR_LENGTH = 2000;

@@ -27,7 +27,7 @@ export async function sendRequest(client: Client, node: Node, request: MachineRe
   if (earlier?.id === request.id) return;
   // An upgrade that the machine has not seen yet restarts the agent too.
   const build = request.build ?? (earlier && !outcomeOf(node, earlier.id) ? earlier.build : undefined);
-  const body = { metadata: { annotations: { [REQUEST_ANNOTATION]: JSON.stringify({ id: request.id, build }) } } };
+  const body = { metadata: { annotations: { [REQUEST_ANNOTATION]: JSON.stringify({ ...request, build }) } } };
   await client.resource(nodes).patch('', node.metadata.name, { type: 'merge', body });
 }
 

@@ -23,13 +23,18 @@ export function requireServer(dataDir: string): Installation {
   );
 }
 
-export async function upgradeOtherMachines(installation: Installation, progress: Progress): Promise<void> {
+export async function upgradeOtherMachines(
+  installation: Installation,
+  program: 'skiff' | 'etcd',
+  progress: Progress,
+): Promise<void> {
   const client = connectToCluster(installation);
   try {
     const local = localNodeNames(installation);
     const { items } = await inTime(client.resource(nodes).list(''));
     const others = items.filter((node) => !local.includes(node.metadata.name) && nodeBuilds([node]).length > 0);
-    const request = { id: randomBytes(6).toString('hex'), build: skiffBuild };
+    const etcd = program === 'etcd';
+    const request = { id: randomBytes(6).toString('hex'), build: skiffBuild, etcd };
     const again = commandFor(installation.paths, 'upgrade');
     const upgrade = async (node: Node) => {
       await inTime(sendRequest(client, node, request));
@@ -39,15 +44,22 @@ export async function upgradeOtherMachines(installation: Installation, progress:
       return outcome !== undefined;
     };
     // No agent may be ahead of a server.
-    for (const role of ['server', 'agent'] as const) {
+    for (const role of etcd ? ['server'] : ['server', 'agent']) {
       for (const node of others.filter((one) => statusOf(one)?.role === role)) {
         const { name } = node.metadata;
-        if (!(await (isOff(node) ? upgrade(node) : progress.step(`Upgrade ${name}`, () => upgrade(node)))))
+        // A member must not change its version when nobody is watching.
+        if (etcd && isOff(node)) progress.say(`${name} is off, and keeps its etcd. When it is back, run: ${again}`);
+        else if (
+          !(await (isOff(node)
+            ? upgrade(node)
+            : progress.step(`Upgrade ${etcd ? 'etcd on ' : ''}${name}`, () => upgrade(node))))
+        )
           progress.say(
             `${name} is off. It upgrades when it returns, if Skiff ${skiffBuild} is installed there by then.`,
           );
       }
     }
+    if (etcd) return;
     const manual = others.filter((node) => !statusOf(node) && nodeBuilds([node])[0]?.build !== skiffBuild);
     if (manual.length > 0)
       throw new Error(

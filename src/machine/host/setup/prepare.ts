@@ -44,6 +44,7 @@ import {
   nodeIdentity,
   withSettings,
 } from '../../supervisor/installation.ts';
+import { readLaunch } from '../../supervisor/launch-record.ts';
 import { componentState } from '../../supervisor/supervision.ts';
 import { hasUnit } from '../../supervisor/systemd.ts';
 import { checkInstalledPrograms, checkNode, checkNodeIp, checkPort, isPortFree } from '../checks/preflight.ts';
@@ -141,7 +142,10 @@ const isStopped = async (paths: ClusterPaths): Promise<boolean> =>
 function migrateSettings(paths: ClusterPaths): void {
   const stored = findInstallation(paths)?.settings;
   const migrated = stored && withInheritedFlags(paths, stored);
-  if (migrated && migrated !== stored) storeSettings(paths.dataDir, migrated);
+  if (!migrated || migrated === stored) return;
+  // An agent that is becoming a server.
+  if (!readLaunch(paths.dataDir, 'server')) agreeOnInherited(paths, migrated);
+  storeSettings(paths.dataDir, migrated);
 }
 
 function isStandalone({ settings, components, paths }: Installation, keepServer: boolean): boolean {

@@ -5,6 +5,7 @@ import { nextSteps } from '../next-steps.ts';
 import type { Step } from './step.ts';
 
 export const reportReadiness: Step = {
+  isNeeded: ({ isBackground }) => !isBackground,
   apply({ installation: { settings, components }, progress, done: { started, changed, access, notes } }) {
     for (const note of notes) progress.say(note);
     const subject = settings ? 'cluster' : components.includes('server') ? 'control plane' : 'node';
@@ -14,6 +15,7 @@ export const reportReadiness: Step = {
 };
 
 export const reportSettings: Step = {
+  isNeeded: ({ isBackground }) => !isBackground,
   apply({ installation: { paths, settings }, progress, done }) {
     if (!settings) return;
     const flags = new Set([...(settings.serverFlags ?? []), ...(settings.agentFlags ?? [])].map(flagName));
