@@ -12,11 +12,11 @@ import { isWorkerDir } from '../../data-dir/worker-dirs.ts';
 import { ownScript } from '../../supervisor/builds.ts';
 import { findInstallation } from '../../supervisor/installation.ts';
 import {
-  MACHINE_ANNOTATION,
   type MachineRequest,
   type MachineStatus,
   REQUEST_ANNOTATION,
   requestOf,
+  STATUS_ANNOTATION,
   statusOf,
 } from './annotations.ts';
 import { backgroundLog, isRunningInBackground, isSupervised, startInBackground } from './background.ts';
@@ -46,13 +46,13 @@ export function followRequests(options: AgentFollowerOptions): Running {
       if (outcome?.id !== request.id) return start(paths, request).then(() => POLL_MS);
     }
     const value = role && JSON.stringify({ role, outcome });
-    if (value === node.metadata.annotations?.[MACHINE_ANNOTATION]) return undefined;
-    const body = { metadata: { annotations: { [MACHINE_ANNOTATION]: value ?? null } } };
+    if (value === node.metadata.annotations?.[STATUS_ANNOTATION]) return undefined;
+    const body = { metadata: { annotations: { [STATUS_ANNOTATION]: value ?? null } } };
     await client.resource(nodes).patch('', nodeName, { type: 'merge', body });
     return undefined;
   });
   const annotationsOf = ({ metadata: { annotations = {} } }: Node) =>
-    `${annotations[MACHINE_ANNOTATION]} ${annotations[REQUEST_ANNOTATION]}`;
+    `${annotations[STATUS_ANNOTATION]} ${annotations[REQUEST_ANNOTATION]}`;
   const removeHandler = options.nodes.addHandler({
     onAdd: (node) => void (node.metadata.name === nodeName && loop.trigger()),
     onUpdate: (old, node) =>

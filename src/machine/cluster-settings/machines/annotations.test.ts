@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { MACHINE_ANNOTATION, REQUEST_ANNOTATION, requestOf, statusOf } from './annotations.ts';
+import { REQUEST_ANNOTATION, requestOf, STATUS_ANNOTATION, statusOf } from './annotations.ts';
 
 const node = (name: string, value: string) => ({
   metadata: { name: 'a', annotations: { [name]: value } },
@@ -14,5 +14,5 @@ test.each(['', '{', '[]', '{"id":"--data-dir=/"}', '{"id":"a","build":"1 2"}', '
 
 test("a machine's error is short, and has no control sequences", () => {
   const value = JSON.stringify({ role: 'agent', outcome: { id: 'a', error: `\x1b[2J\n${'x'.repeat(5000)}` } });
-  expect(statusOf(node(MACHINE_ANNOTATION, value) as never)?.outcome?.error).toMatch(/^ \[2J\nx{1995}$/);
+  expect(statusOf(node(STATUS_ANNOTATION, value) as never)?.outcome?.error).toMatch(/^ \[2J\nx{1995}$/);
 });

@@ -3,7 +3,7 @@ import type { Node } from '../../../kube/api/core/v1.gen.ts';
 import { Fields } from '../../../lib/json-fields.ts';
 import { jsonParse } from '../../../lib/json-parse.ts';
 
-export const MACHINE_ANNOTATION = 'skiff.dev/machine';
+export const STATUS_ANNOTATION = 'skiff.dev/machine-status';
 export const REQUEST_ANNOTATION = 'skiff.dev/machine-request';
 
 /** It carries no setting and no program: a machine only restarts, or runs the package that its owner has installed. */
@@ -63,7 +63,7 @@ export const decodeOutcome = (fields: Fields): Outcome => ({
 });
 
 export const statusOf = (node: Node): MachineStatus | undefined =>
-  decode(node, MACHINE_ANNOTATION, (fields) => {
+  decode(node, STATUS_ANNOTATION, (fields) => {
     const role = roles.find((name) => name === fields.string('role'));
     return role && { role, ...(fields.has('outcome') && { outcome: decodeOutcome(fields.object('outcome')) }) };
   });
