@@ -51,11 +51,11 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('a change of settings', { t
   test('is refused untouched if running pods depend on the setting', async () => {
     const before = [await pids(), await stored()];
     await one.sh(`printf 'apiVersion: kubelet.config.k8s.io/v1beta1\\nkind: KubeletConfiguration\\n' >kubelet.yaml
-      printf 'cpuManagerPolicy: static\\nreservedSystemCPUs: "0"\\n' >>kubelet.yaml`);
+      printf 'userNamespaces: {idsPerPod: 131072}\\n' >>kubelet.yaml`);
     expect(await one.refusal('skiff up --cluster-domain example.test --max-pods 9')).toContain(
-      'Running pods depend on --cluster-domain. To change that, stop it first',
+      'Running pods search the old domain, which is in their resolv.conf. To change that, stop it first',
     );
-    expect(await one.refusal('skiff up --kubelet-config kubelet.yaml')).toContain("the kubelet's cpuManagerPolicy");
+    expect(await one.refusal('skiff up --kubelet-config kubelet.yaml')).toContain("The kubelet's userNamespaces");
     expect([await pids(), await stored()]).toEqual(before);
   });
 

@@ -22,6 +22,8 @@ export interface NetworkLoopsOptions {
   readonly runDir: string;
   readonly resolvConf: string | undefined;
   readonly externalProxy: boolean;
+  /** Of the cluster's VXLAN traffic. */
+  readonly vni: number;
   readonly externalPodNetwork: boolean;
   readonly addresses: ReturnType<typeof followNodeIPs>;
   readonly podNetwork: PodNetwork;
@@ -46,6 +48,8 @@ export class NetworkLoops {
   /** As of the last routing sync, which has put them on an interface. */
   #gateways: readonly string[] = [];
   #settings: NetworkSettings;
+  /** The VXLAN port in the proxy's rules. Undefined while they change. */
+  #guardedPort: number | undefined;
   #dns: NodeDnsServer | undefined;
   #relay: HostResolverRelay | undefined;
   #listed = false;
@@ -56,6 +60,7 @@ export class NetworkLoops {
     this.#options = options;
     this.#nodeIPs = options.firstNodeIPs;
     this.#settings = options.settings;
+    this.#guardedPort = options.settings.vxlanPort;
     this.routing = new SyncLoop('links and routes', options, () => this.#syncRouting());
     this.podServices = new SyncLoop('the DNS server and CNI configuration', options, () => this.#syncPodServices());
   }
@@ -100,7 +105,7 @@ export class NetworkLoops {
   async #syncRouting(): Promise<void> {
     const { nodeName, families, defaultServiceCIDRs, addresses, podNetwork, view, recorder, proxy } = this.#options;
     const { wireguard, externalPodNetwork } = this.#options;
-    const { podRouting, wireguardPort, podMtu } = this.#settings;
+    const { podRouting, vxlanPort, wireguardPort, podMtu } = this.#settings;
     // The first rules wait for a server to confirm the settings.
     const isConfirmed = this.#rulesApplied;
     const isEncrypted = podRouting === 'wireguard' && !externalPodNetwork;
@@ -112,6 +117,7 @@ export class NetworkLoops {
     proxy().setNode({ nodeIPs: wantedIPs, zone, serviceCIDRs });
     proxy().setPeers(peers?.flatMap((peer) => peer.addresses) ?? []);
     try {
+      if (vxlanPort !== this.#guardedPort && !externalPodNetwork) await this.#guardPort(vxlanPort);
       const dnsDisabled = this.#listed && !this.#dns;
       if (isEncrypted) await wireguard.guard(wireguardPort);
       else if (isConfirmed) await wireguard.remove();
@@ -121,6 +127,7 @@ export class NetworkLoops {
         serviceCIDRs,
         dnsDisabled,
         podRouting,
+        vxlanPort,
         podMtu,
         peers: isConfirmed ? peers : undefined,
       });
@@ -139,6 +146,18 @@ export class NetworkLoops {
       await this.podServices.sync();
       if (wantedIPs.join() !== this.#nodeIPs.join()) await this.#moveTo(wantedIPs);
     }
+  }
+
+  /** The rules guard one port, so the tunnel is closed while they change. */
+  async #guardPort(port: number): Promise<void> {
+    const { podNetwork, proxy, vni } = this.#options;
+    this.#guardedPort = undefined;
+    await podNetwork.closeTunnel();
+    proxy().setNode({ vxlan: { vni, port } });
+    // The first rules wait for this loop.
+    if (this.#rulesApplied && !(await proxy().rewrite()))
+      throw new Error(`cannot write the rules for VXLAN port ${port}`);
+    this.#guardedPort = port;
   }
 
   async #syncPodServices(): Promise<void> {

@@ -164,6 +164,7 @@ export async function startNodeNetwork(options: NodeNetworkOptions): Promise<Nod
     podNetwork,
     wireguard,
     settings,
+    vni: vxlan.vni,
     view,
     recorder,
     proxy: () => proxy,
@@ -208,13 +209,13 @@ export async function startNodeNetwork(options: NodeNetworkOptions): Promise<Nod
     log: proxyLog,
   });
   const firewalld = new Firewalld(run, names, paths.cniStateDir, () => {
-    const { podRouting, wireguardPort } = loops.settings;
+    const { podRouting, vxlanPort, wireguardPort } = loops.settings;
     return {
       clusterCIDRs,
       links: [nodeBridgeName(paths.clusterId), names.tunnel, wireguardNames(names).link],
       nodeIPs: addresses.current(podNetwork.gateways),
       peerIPs: view.current()?.peers.flatMap((peer) => peer.addresses),
-      ...(!externalPodNetwork && (podRouting === 'wireguard' ? { wireguardPort } : { vxlanPort: vxlan.port })),
+      ...(!externalPodNetwork && (podRouting === 'wireguard' ? { wireguardPort } : { vxlanPort })),
     };
   });
   const repair = startRuleRepair({ table: names.table, families, proxy, wireguard, firewalld, clock, log });

@@ -8,6 +8,7 @@ import { overlap } from '../../node/dataplane/range-conflicts.ts';
 import { checkClusterRanges, defaultRanges, parseNodeIPs, readLoadBalancerAddresses } from '../addressing/ip-range.ts';
 import type { Component } from '../settings/model/flags.ts';
 import { hasValue, overrideFlags, type StoredFlags } from '../settings/model/flags.ts';
+import { reasons } from '../settings/model/reasons.ts';
 import { SettingValues } from '../settings/values.ts';
 import { isNodeName, type WorkerSettings, withNodeCount } from './worker-settings.ts';
 
@@ -58,10 +59,10 @@ export const rangeSettings = [
 
 /** Settings that can change while the cluster is stopped. */
 const mutableSettings = [
-  { key: 'securePort', label: 'port' },
-  { key: 'nodeName', label: 'node name' },
-  { key: 'nodeIp', label: 'node address' },
-  { key: 'nodeCidr', label: 'node range' },
+  { key: 'securePort', label: 'port', reason: reasons.address },
+  { key: 'nodeName', label: 'node name', reason: reasons.nodeName },
+  { key: 'nodeIp', label: 'node address', reason: reasons.nodeAddress },
+  { key: 'nodeCidr', label: 'node range', reason: reasons.nodeAddress },
 ] as const;
 
 const fileOf = (dataDir: string) => join(dataDir, 'cluster.json');
@@ -180,19 +181,19 @@ export function resolveSettings(
         `To use ${settings[key]}, create another cluster with --name.`,
     );
   }
-  const changes = options.running ? describeChanges(stored, settings) : [];
-  if (changes.length > 0)
-    throw new ConfigurationError(`The cluster runs with ${changes.join(' and ')}. ${stopFirst(options.stopCommand)}`);
+  const changes = options.running ? describeChanges(stored, settings) : undefined;
+  if (changes) throw new ConfigurationError(`${changes} ${stopFirst(options.stopCommand)}`);
   return settings;
 }
 
-function describeChanges(before: ClusterSettings, after: ClusterSettings): string[] {
-  return (
-    mutableSettings
-      // A running cluster may get its first node network.
-      .filter(({ key }) => before[key] !== after[key] && (key !== 'nodeCidr' || before[key]))
-      .map(({ key, label }) => `${label} ${before[key] ?? 'auto'}, not ${after[key] ?? 'auto'}`)
+function describeChanges(before: ClusterSettings, after: ClusterSettings): string | undefined {
+  // A running cluster may get its first node network.
+  const changed = mutableSettings.filter(
+    ({ key }) => before[key] !== after[key] && (key !== 'nodeCidr' || before[key]),
   );
+  if (changed.length === 0) return undefined;
+  const values = changed.map(({ key, label }) => `${label} ${before[key] ?? 'auto'}, not ${after[key] ?? 'auto'}`);
+  return [`The cluster runs with ${values.join(' and ')}.`, ...new Set(changed.map(({ reason }) => reason))].join(' ');
 }
 
 function validate(settings: ClusterSettings): void {

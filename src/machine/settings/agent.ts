@@ -3,6 +3,7 @@ import { LOG_LEVELS } from '../../kube/component-base/cli/values.ts';
 import { parseMirror, parseRegistry, parseRegistryCa } from '../../node/container-runtime/containerd/registry-flags.ts';
 import { kubeletSettings } from './kubelet.ts';
 import { MAX_ORDINAL } from './model/ordinal.ts';
+import { reasons } from './model/reasons.ts';
 import { section } from './model/setting.ts';
 import { oneOf, repeated, type SettingType, text } from './model/types.ts';
 
@@ -16,20 +17,37 @@ const localhostPriority: SettingType = {
 };
 
 const nodeSettings = section(undefined, 'node', {
-  'node-name': { type: text, value: 'name', help: 'Name of this node', default: 'the host name', change: 'stopped' },
+  'node-name': {
+    type: text,
+    value: 'name',
+    help: 'Name of this node',
+    default: 'the host name',
+    change: 'stopped',
+    reason: reasons.nodeName,
+  },
   'node-ip': {
     type: text,
     value: 'address',
     help: 'IP address of this node, or one per IP family',
     default: 'that of the default route',
     change: 'stopped',
+    reason: reasons.nodeAddress,
   },
-  'cluster-cidr': { type: text, value: 'cidr', help: "Pod CIDR; must match the cluster's", default: 'from the server' },
+  'cluster-cidr': {
+    type: text,
+    value: 'cidr',
+    help: "Pod CIDR; must match the cluster's",
+    default: 'from the server',
+    change: 'never',
+    reason: reasons.range,
+  },
   'service-cluster-ip-range': {
     type: text,
     value: 'cidr',
     help: "Service CIDR; must match the cluster's",
     default: 'from the server',
+    change: 'never',
+    reason: reasons.range,
   },
   'proxy-healthz-bind-address': {
     type: text,

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { changedSettings, mustRestart, needsStop } from './changes.ts';
 import type { StoredFlags } from './model/flags.ts';
+import { settingsOf } from './table.ts';
 
 const outcome = (before: StoredFlags, after: StoredFlags) => {
   const changed = changedSettings(before, after);
@@ -16,7 +17,8 @@ test.each([
   [[], ['kubernetes-version=1.37'], 'server,agent'],
   [[], ['cluster-domain=example.test'], 'stop'],
   [['disable=proxy'], ['disable=dns', 'disable=proxy'], 'server'],
-  [['disable=dns'], ['disable=dns,proxy'], 'stop'],
+  [['disable=dns'], ['disable=dns,proxy'], 'server,agent'],
+  [['disable=network-policy'], [], 'server,agent'],
   [['disable=pod-network,network-policy'], [], 'stop'],
   [['of-a-later-release=1'], [], 'server'],
 ])('from the server flags %j to %j: %s', (before, after, expected) => {
@@ -26,4 +28,10 @@ test.each([
 test('a flag that both processes have restarts only the one that got it', () => {
   expect(outcome({}, { agentFlags: ['log-level=debug'] })).toBe('agent');
   expect(outcome({}, { agentFlags: ['container-runtime-endpoint=/run/other.sock'] })).toBe('stop');
+});
+
+test('each setting that a running cluster cannot change says why', () => {
+  for (const { name, change, stoppedFor, reason } of Object.values(settingsOf).flat())
+    if (stoppedFor || change === 'stopped' || change === 'never') expect(reason, name).toMatch(/^[A-Z].+\.$/);
+    else expect(reason, name).toBeUndefined();
 });

@@ -18,7 +18,9 @@ function changeOf(setting: Setting | undefined, before: readonly string[], after
   // A flag of a later release can only be on its way out.
   if (!setting) return 'restart';
   const has = (values: readonly string[], item: string) => values.join().split(',').includes(item);
-  return setting.stoppedFor?.some((item) => has(before, item) !== has(after, item)) ? 'stopped' : setting.change;
+  const differs = (item: string) => has(before, item) !== has(after, item);
+  if (setting.stoppedFor?.some(differs)) return 'stopped';
+  return setting.nodesFor?.some(differs) ? 'nodes' : setting.change;
 }
 
 export function changedSettings(before: StoredFlags, after: StoredFlags): ChangedSetting[] {

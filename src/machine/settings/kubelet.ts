@@ -1,6 +1,7 @@
 import { allFieldFlags } from '../../node/kubelet/exports.ts';
+import { reasons } from './model/reasons.ts';
 import { type Declaration, section } from './model/setting.ts';
-import { dir, file, flag, list, text } from './model/types.ts';
+import { boolean, dir, file, list, text } from './model/types.ts';
 
 const upHeading = 'Nodes:';
 
@@ -10,9 +11,7 @@ const onMachine = {
   'max-pods': { type: { ...text, json: 'integer' }, upHeading },
   'pod-max-pids': { type: { ...text, json: 'integer' } },
   'pod-manifest-path': { type: dir, upHeading },
-  'reserved-cpus': { change: 'stopped' },
-  'cpu-manager-policy': { change: 'stopped' },
-  'container-runtime-endpoint': { change: 'stopped' },
+  'container-runtime-endpoint': { change: 'stopped', reason: reasons.runtime },
   'resolv-conf': { type: file, upHeading: 'Networking:' },
   'allowed-unsafe-sysctls': { upHeading },
 } satisfies Readonly<Record<string, Partial<Declaration>>>;
@@ -37,7 +36,12 @@ export const kubeletSettings = section(undefined, 'node', {
     help: 'Labels of the Node, such as "disk=ssd,topology.kubernetes.io/zone=a"',
     upHeading,
   },
-  selinux: { type: flag, help: "Give containers SELinux labels; needs the host's container policy", change: 'stopped' },
+  selinux: {
+    type: boolean,
+    help: "Give containers SELinux labels; needs the host's container policy",
+    change: 'stopped',
+    reason: 'Running containers and their volumes keep the labels that they started with.',
+  },
   'image-credential-provider-config': { type: file, help: 'CredentialProviderConfig, or a directory of them' },
   'image-credential-provider-bin-dir': { type: dir, help: 'Directory with the credential provider plugins' },
   ...Object.fromEntries(fieldFlags),

@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { QUOTA_PERIOD } from './cgroups/resources.ts';
 import { podUid } from './container/pod.ts';
 import type { KubeletCore } from './core.ts';
 import { cpuCheckpoint } from './cpu-manager/checkpoint.ts';
@@ -30,7 +31,11 @@ export function createCpuManager(core: KubeletCore): CpuManager {
         found.set(name, allowedCpus(readHostFile(`/proc/${await cgroups.processOf(pod, id)}/status`)));
       return found;
     },
-    setCpus: (id, cpusetCpus) => cri.updateContainerResources(id, { cpusetCpus }),
+    setCpus: (id, cpusetCpus, limit) =>
+      cri.updateContainerResources(id, {
+        cpusetCpus,
+        ...(limit && { cpuPeriod: QUOTA_PERIOD, cpuQuota: limit * QUOTA_PERIOD }),
+      }),
     recorder,
     reportCorruption: corruptionReporter(recorder, options.nodeName),
     clock,

@@ -38,6 +38,8 @@ export type PodRouting = 'auto' | 'vxlan' | 'wireguard';
 export interface PodNetworkState {
   /** Default: "auto". With "wireguard", the routes to other nodes are left to wireguard/. */
   readonly podRouting?: PodRouting;
+  /** Default: that of the options. */
+  readonly vxlanPort?: number;
   /** Default: from the uplink and the routing. */
   readonly podMtu?: number;
   /** The primary IP family's address comes first. */
@@ -148,6 +150,13 @@ export class PodNetwork {
     }
   }
 
+  /** The next `sync` opens it again. */
+  async closeTunnel(): Promise<void> {
+    const { run } = this.#options;
+    const { tunnel } = this.#names;
+    if ((await readHostState(run)).links.some(({ name }) => name === tunnel)) await run('ip', ['link', 'del', tunnel]);
+  }
+
   #routing({ nodeIPs, serviceCIDRs, podMtu }: PodNetworkState): Routing {
     const { clusterCIDRs, externalPodNetwork } = this.#options;
     const gateways = externalPodNetwork || this.#podCIDRs.length > 0 ? this.gateways : undefined;
@@ -166,7 +175,7 @@ export class PodNetwork {
   /** Also sets the MTU of new pods. Returns whether it changed the interface. */
   async #syncTunnel(
     host: HostState,
-    { nodeIPs, podRouting = 'auto', podMtu }: PodNetworkState,
+    { nodeIPs, podRouting = 'auto', podMtu, vxlanPort }: PodNetworkState,
     paths: ReadonlyMap<string, PeerPath> | undefined,
   ): Promise<boolean> {
     const { clusterCIDRs, vxlan, run } = this.#options;
@@ -183,7 +192,7 @@ export class PodNetwork {
     const unknown = !paths || (remotes.size === 0 && [...paths.values()].some(({ type }) => type === 'unreachable'));
     this.#mtu = podRouting !== 'auto' || remotes.size > 0 || (unknown && link) ? mtu : (podMtu ?? underlayMtu);
     if (unknown) return false;
-    const tunnel = { ...vxlan, name, localIP, mtu, gateways: this.gateways, remotes };
+    const tunnel = { ...vxlan, port: vxlanPort ?? vxlan.port, name, localIP, mtu, gateways: this.gateways, remotes };
     const plan = planTunnel(await readTunnelState(run, link), tunnel);
     await runBatch(run, 'ip', plan.ip);
     await runBatch(run, 'bridge', plan.bridge);

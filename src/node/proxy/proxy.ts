@@ -58,13 +58,15 @@ export interface RunningProxy {
   reservePorts(requests: readonly PortRequest[]): Promise<readonly PortAnswer[]>;
   /** Rewrites the whole table. */
   resync(): void;
+  /** The same, and resolves with whether the kernel took it. */
+  rewrite(): Promise<boolean>;
   /** Rewrites the table if it has been flushed. */
   verify(): Promise<void>;
   /** Stops following changes. The rules stay, so that connections survive a restart of the agent. */
   stop(): Promise<void>;
 }
 
-type NodeChange = Partial<Pick<NodeInfo, 'nodeIPs' | 'zone' | 'serviceCIDRs' | 'dns' | 'hostResolver'>>;
+type NodeChange = Partial<Pick<NodeInfo, 'nodeIPs' | 'zone' | 'serviceCIDRs' | 'dns' | 'hostResolver' | 'vxlan'>>;
 
 /** Changes within this interval are batched into one transaction. */
 const MIN_SYNC_MS = 10;
@@ -106,6 +108,7 @@ class ServiceProxy implements RunningProxy {
   readonly #unsubscribe: (() => void)[];
   /** Services whose rules were refused. They are tried again when they change, and every CHECK_MS. */
   readonly #rejected = new Set<string>();
+  readonly #awaitingRewrite: ((isApplied: boolean) => void)[] = [];
   #rewritingUntil = 0;
   #dirty = new Set<string>();
   #replace = true;
@@ -202,8 +205,8 @@ class ServiceProxy implements RunningProxy {
   }
 
   setNode(change: NodeChange): void {
-    const { nodeIPs, zone, serviceCIDRs, dns, hostResolver } = this.#options;
-    const current = { nodeIPs, zone, serviceCIDRs, dns, hostResolver };
+    const { nodeIPs, zone, serviceCIDRs, dns, hostResolver, vxlan } = this.#options;
+    const current = { nodeIPs, zone, serviceCIDRs, dns, hostResolver, vxlan };
     if (deepEqual(current, { ...current, ...change })) return;
     this.#options = { ...this.#options, ...change };
     this.resync();
@@ -248,6 +251,11 @@ class ServiceProxy implements RunningProxy {
     this.metrics.queued();
     this.#replace = true;
     this.#schedule(0);
+  }
+
+  rewrite(): Promise<boolean> {
+    this.resync();
+    return new Promise((resolve) => this.#awaitingRewrite.push(resolve));
   }
 
   async verify(): Promise<void> {
@@ -296,6 +304,7 @@ class ServiceProxy implements RunningProxy {
     this.#dirty = new Set();
     const replace = this.#replace;
     this.#replace = false;
+    const waiting = this.#awaitingRewrite.splice(0);
     const recordSync = this.metrics.startSync(replace ? 'full' : 'partial');
     try {
       if (replace) {
@@ -308,6 +317,7 @@ class ServiceProxy implements RunningProxy {
       recordSync(dirty);
       this.#retryMs = FIRST_RETRY_MS;
       this.#resolveSynced();
+      for (const resolve of waiting) resolve(true);
       this.#healthChecks.setAddresses(this.#options.nodeIPs);
       for (const key of dirty) this.#updateHealthCheck(key);
       this.#scheduleChecks();
@@ -317,6 +327,7 @@ class ServiceProxy implements RunningProxy {
       const delay = this.#retryMs;
       this.#retryMs = Math.min(2 * delay, LAST_RETRY_MS);
       log.error({ err: error, delay }, 'failed to sync the Service rules, retrying with a full sync');
+      for (const resolve of waiting) resolve(false);
       for (const key of dirty) this.#dirty.add(key);
       this.#replace = true;
       this.#notBefore = clock.now() + delay;

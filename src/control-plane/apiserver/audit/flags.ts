@@ -218,17 +218,18 @@ function webhook(file: string, retryMs: number, { clock, random }: AuditDependen
   );
 }
 
-/** Wraps the backend in kube-apiserver's order: events are truncated before they are buffered. */
+/** Events are truncated before they are buffered, as in kube-apiserver. Batches can be split only after that. */
 function sinkOf(backend: Backend, shared: Shared, clock: Clock, losses: DroppedEvents): AuditSink {
   // Validated by `problems`.
   const mode = shared.mode as Mode;
   const { bufferSize, maxBatchSize, maxBatchWait, throttle, qps, burst, maxEventSize, truncateBatchSize } = shared;
-  let made = backend;
+  const truncating = (inner: Backend) =>
+    shared.truncate ? new TruncatingBackend(inner, { maxEventSize, maxBatchSize: truncateBatchSize }, losses) : inner;
+  let made = truncating(backend);
   if (mode === 'batch') {
     const options = { bufferSize, maxBatchSize, maxBatchWait, ...(throttle && { throttle: { qps, burst } }) };
-    made = new BatchingBackend(made, options, clock, losses);
+    made = truncating(new BatchingBackend(made, options, clock, losses));
   }
-  if (shared.truncate) made = new TruncatingBackend(made, { maxEventSize, maxBatchSize: truncateBatchSize }, losses);
   return { backend: made, strict: mode === 'blocking-strict' };
 }
 

@@ -2,6 +2,7 @@ import { generateKeyPairSync } from 'node:crypto';
 import { createLocalJWKSet, jwtVerify } from 'jose';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { ClientCertificates } from '../../../kube/component-base/authentication/client-certificates.ts';
+import { defaultIssuer } from '../../../kube/component-base/authentication/default-issuer.ts';
 import type { UserInfo } from '../../../kube/component-base/authentication/user.ts';
 import { splitServiceAccountUsername } from '../../../kube/component-base/authentication/users.ts';
 import { FakeClock } from '../../../lib/async/clock.ts';
@@ -11,7 +12,7 @@ import { audienceAgnostic, TokenError, TokenUnion } from '../interfaces/token-au
 import { type AnonymousOptions, createAuthenticator } from './authenticator.ts';
 import type { Identity } from './identity.ts';
 import { Impersonation } from './impersonation.ts';
-import { defaultIssuer, ServiceAccountTokens } from './service-account-tokens.ts';
+import { ServiceAccountTokens } from './service-account-tokens.ts';
 import { TokenFile } from './token-file.ts';
 
 describe('token file', () => {

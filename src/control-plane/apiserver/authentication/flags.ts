@@ -1,4 +1,5 @@
 import { createPrivateKey, createPublicKey } from 'node:crypto';
+import { defaultIssuer } from '../../../kube/component-base/authentication/default-issuer.ts';
 import { readConfigFile } from '../../../kube/component-base/config-file/read.ts';
 import { readWebhookKubeconfig } from '../../../kube/component-base/webhook/kubeconfig.ts';
 import { aggregate } from '../../../kube/schema/errors/field-error.ts';
@@ -9,7 +10,7 @@ import type { JwtSettings } from './jwt/authenticators.ts';
 import { type AnonymousConfig, authenticationConfigurationKind, type JwtAuthenticatorConfig } from './jwt/config.ts';
 import { signingAlgorithms } from './jwt/jws.ts';
 import { authenticationConfigurationProblems } from './jwt/validation.ts';
-import { defaultIssuer, pemBlocks } from './service-account-tokens.ts';
+import { pemBlocks } from './service-account-tokens.ts';
 import type { AuthenticationSettings, ServiceAccountSettings, TokenWebhookSettings } from './settings.ts';
 import { TokenFile } from './token-file.ts';
 

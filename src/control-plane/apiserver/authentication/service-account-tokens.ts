@@ -7,6 +7,7 @@ import {
   sign,
   verify as verifySignature,
 } from 'node:crypto';
+import { defaultIssuer } from '../../../kube/component-base/authentication/default-issuer.ts';
 import type { UserInfo } from '../../../kube/component-base/authentication/user.ts';
 import {
   extraKeys,
@@ -90,7 +91,6 @@ interface Claims {
   readonly user: UserInfo;
 }
 
-export const defaultIssuer = 'https://kubernetes.default.svc.cluster.local';
 /** Allowed clock skew in seconds, for deletion timestamps and `nbf`. */
 const leeway = 60;
 /** Size of the cache of verified signatures. The oldest entry is evicted first. */

@@ -3,6 +3,7 @@ import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
 import { allFieldFlags, loadKubeletConfig } from '../../../node/kubelet/exports.ts';
 import type { ClusterSettings } from '../../data-dir/settings.ts';
 import { flagName, type StoredFlags } from '../../settings/model/flags.ts';
+import { reasons } from '../../settings/model/reasons.ts';
 
 /** Reads the kubelet's settings as the agents will. Throws a ConfigurationError. */
 function load({ agentFlags = [] }: StoredFlags) {
@@ -16,22 +17,21 @@ function load({ agentFlags = [] }: StoredFlags) {
   return loadKubeletConfig(flags);
 }
 
-/** Running pods have their runtime, cgroups, CPUs and user IDs by these. */
 const FIXED_FOR_PODS = [
-  'containerRuntimeEndpoint',
-  'cgroupDriver',
-  'cpuManagerPolicy',
-  'cpuManagerPolicyOptions',
-  'reservedSystemCPUs',
-  'userNamespaces',
+  { field: 'containerRuntimeEndpoint', reason: reasons.runtime },
+  { field: 'cgroupDriver', reason: 'Running containers are in the cgroups of the present driver.' },
+  { field: 'userNamespaces', reason: 'Running pods have ID ranges of the present size.' },
 ] as const;
 
 /** Throws a ConfigurationError if `after` is invalid. */
-export function kubeletFieldsNeedingStop(before: StoredFlags, after: StoredFlags): string[] {
+export function kubeletFieldsNeedingStop(
+  before: StoredFlags,
+  after: StoredFlags,
+): { readonly field: string; readonly reason: string }[] {
   const next = load(after).config;
   try {
     const old = load(before).config;
-    return FIXED_FOR_PODS.filter((field) => !deepEqual(old[field], next[field]));
+    return FIXED_FOR_PODS.filter(({ field }) => !deepEqual(old[field], next[field]));
   } catch (error) {
     // The change may be the cure for a file that is gone.
     if (error instanceof ConfigurationError) return [];

@@ -4,20 +4,29 @@ import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
 import { commandFor } from '../../data-dir/invocation.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
 import { stopFirst } from '../../data-dir/settings.ts';
-import { changedSettings, namesOf, needsStop } from '../../settings/changes.ts';
+import { type ChangedSetting, changedSettings, namesOf, needsStop } from '../../settings/changes.ts';
 import type { StoredFlags } from '../../settings/model/flags.ts';
+import { findSetting } from '../../settings/table.ts';
 import { componentState } from '../../supervisor/supervision.ts';
 import { kubeletFieldsNeedingStop } from './kubelet-settings.ts';
+import { requireTokensKept } from './token-change.ts';
+
+const reasonOf = ({ component, name }: ChangedSetting) => findSetting(component, name)?.reason;
 
 /** Throws a ConfigurationError unless a restart of Skiff's processes is enough. */
 export async function requireLiveChange(paths: ClusterPaths, before: StoredFlags, after: StoredFlags): Promise<void> {
   const changed = changedSettings(before, after);
   if (changed.length === 0) return;
-  const refusal = (problem: string) => new ConfigurationError(`${problem}. ${stopFirst(commandFor(paths, 'down'))}`);
-  if (changed.some(needsStop)) throw refusal(`Running pods depend on ${namesOf(changed.filter(needsStop))}`);
+  const refusal = (problem: string) => new ConfigurationError(`${problem} ${stopFirst(commandFor(paths, 'down'))}`);
+  const fixed = changed.find(({ change }) => change === 'never');
+  if (fixed) throw new ConfigurationError(`--${fixed.name} cannot change in an existing cluster. ${reasonOf(fixed)}`);
   const fields = changed.some(({ component }) => component === 'agent') ? kubeletFieldsNeedingStop(before, after) : [];
-  if (fields.length > 0) throw refusal(`Running pods depend on the kubelet's ${fields.join(' and ')}`);
+  const blocked = changed.some(needsStop)
+    ? changed.filter(needsStop).map((one) => `--${one.name} cannot change while the cluster runs. ${reasonOf(one)}`)
+    : fields.map(({ field, reason }) => `The kubelet's ${field} cannot change while the cluster runs. ${reason}`);
+  if (blocked.length > 0) throw refusal(blocked.join(' '));
+  requireTokensKept(paths, before, after);
   for (const component of new Set(changed.map((one) => one.component)))
     if ((await componentState(paths, component)).mode === 'foreground')
-      throw refusal(`"skiff ${component}" runs in the foreground with another ${namesOf(changed)}`);
+      throw refusal(`"skiff ${component}" runs in the foreground with another ${namesOf(changed)}.`);
 }

@@ -224,7 +224,7 @@ export async function loadNetworkConfig(
 }
 
 /**
- * Follows the settings that a running agent applies: the routing, WireGuard's port and the MTU. `confirmed` resolves once
+ * Follows the settings that a running agent applies: the routing, the tunnels' ports and the MTU. `confirmed` resolves once
  * a server has answered, since the agent may have started with outdated ones.
  */
 export function followNetworkConfig(
@@ -235,8 +235,8 @@ export function followNetworkConfig(
   const { client, paths, clock, log } = context;
   const api = client.resource(configmaps);
   const confirmed = Promise.withResolvers<void>();
-  const followed = ({ podRouting, wireguardPort, podMtu }: NetworkSettings) =>
-    [podRouting, wireguardPort, podMtu].join();
+  const followed = ({ podRouting, vxlanPort, wireguardPort, podMtu }: NetworkSettings) =>
+    [podRouting, vxlanPort, wireguardPort, podMtu].join();
   let current = initial;
   const loop = new SyncLoop('the network settings', context, async () => {
     const live = await api.get(namespace, name).catch((error: unknown) => {

@@ -34,6 +34,10 @@ export interface Declaration {
   readonly change?: Change;
   /** Items of a list that need a stopped machine to be added or removed. */
   readonly stoppedFor?: readonly string[];
+  /** Items of a list that need the node agents restarted when they are added or removed. */
+  readonly nodesFor?: readonly string[];
+  /** Why a running cluster cannot change it, in one sentence. The refusal and the reference print it. */
+  readonly reason?: string;
   /** Makes it a flag of `skiff up` too, in this section of the help. The others need --server-flag or --agent-flag. */
   readonly upHeading?: string;
 }

@@ -29,13 +29,12 @@ export interface SettingType {
 
 export const text: SettingType = { json: 'string', value: 'text' };
 
-/** True if it stands alone, and takes no value. */
-export const flag: SettingType = { json: 'boolean' };
+/** True if it stands alone. */
 export const boolean: SettingType = { json: 'boolean', parse: parseBoolean };
 
 export const port: SettingType = { json: 'integer', value: 'port', parse: parsePort };
 export const count: SettingType = { json: 'integer', value: 'count', parse: parseCount };
-/** A count, or 0 for no limit. */
+/** A count, or 0. */
 export const limit: SettingType = { ...count, parse: (value) => (value === '0' ? 0 : parseCount(value)) };
 
 /** The API server checks the range, with kube-apiserver's messages. */

@@ -1,5 +1,5 @@
 import { type Declaration, section } from '../model/setting.ts';
-import { boolean, duration, file, number, outputFile, text, whole } from '../model/types.ts';
+import { boolean, duration, file, number, oneOf, outputFile, text, wait, whole } from '../model/types.ts';
 
 type Defaults = Readonly<Record<'mode' | 'size' | 'wait' | 'throttle' | 'qps' | 'burst', string>>;
 
@@ -13,7 +13,7 @@ const backend = (name: string, defaults: Defaults): Record<string, Declaration> 
   [`audit-${name}-batch-buffer-size`]: { type: whole, help: 'Maximum number of buffered events', default: '10000' },
   [`audit-${name}-batch-max-size`]: { type: whole, help: 'Maximum events per batch', default: defaults.size },
   [`audit-${name}-batch-max-wait`]: {
-    type: duration,
+    type: wait,
     help: 'Maximum time to wait for a full batch',
     default: defaults.wait,
   },
@@ -40,7 +40,7 @@ export const auditSettings = section('Audit:', 'cluster', {
   'audit-log-path': { type: outputFile, help: 'Audit log file; "-" is standard output' },
   'audit-log-format': { type: text, value: 'format', help: 'Audit log format: json or legacy', default: 'json' },
   'audit-log-version': {
-    type: text,
+    type: oneOf('audit.k8s.io/v1'),
     value: 'version',
     help: 'API version of logged events',
     default: 'audit.k8s.io/v1',
@@ -56,7 +56,7 @@ export const auditSettings = section('Audit:', 'cluster', {
   'audit-log-compress': { type: boolean, help: 'Compress rotated logs with gzip' },
   'audit-webhook-config-file': { type: file, help: 'Kubeconfig for the audit webhook', isSecret: true },
   'audit-webhook-version': {
-    type: text,
+    type: oneOf('audit.k8s.io/v1'),
     value: 'version',
     help: 'API version of events sent to the webhook',
     default: 'audit.k8s.io/v1',

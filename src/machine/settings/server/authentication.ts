@@ -23,7 +23,6 @@ export const authenticationSettings = section('Authentication:', 'cluster', {
     type: list,
     help: 'Accepted token audiences',
     default: 'the service account issuers',
-    change: 'stopped',
   },
   'authentication-config': { type: file, help: 'AuthenticationConfiguration file: JWT issuers and anonymous access' },
   'authentication-token-webhook-config-file': {
@@ -65,7 +64,6 @@ export const authenticationSettings = section('Authentication:', 'cluster', {
     type: repeated(text),
     value: 'url',
     help: 'Service account token issuer; the first is used for new tokens, all are accepted',
-    change: 'stopped',
   },
   'service-account-jwks-uri': {
     type: text,
@@ -77,7 +75,6 @@ export const authenticationSettings = section('Authentication:', 'cluster', {
     type: file,
     help: 'Private key that signs service account tokens',
     isSecret: true,
-    change: 'stopped',
   },
   'service-account-key-file': { type: repeated(file), help: 'Additional keys that verify service account tokens' },
   'service-account-max-token-expiration': { type: duration, help: 'Maximum lifetime of a service account token' },

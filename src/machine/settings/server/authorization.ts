@@ -1,5 +1,5 @@
 import { section } from '../model/setting.ts';
-import { duration, file, text } from '../model/types.ts';
+import { file, text, wait } from '../model/types.ts';
 
 export const authorizationSettings = section('Authorization:', 'cluster', {
   'authorization-mode': {
@@ -21,12 +21,12 @@ export const authorizationSettings = section('Authorization:', 'cluster', {
     default: 'v1beta1',
   },
   'authorization-webhook-cache-authorized-ttl': {
-    type: duration,
+    type: wait,
     help: 'How long to cache "authorized" responses',
     default: '5m0s',
   },
   'authorization-webhook-cache-unauthorized-ttl': {
-    type: duration,
+    type: wait,
     help: 'How long to cache "unauthorized" responses',
     default: '30s',
   },

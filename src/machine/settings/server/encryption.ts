@@ -1,5 +1,5 @@
 import { section } from '../model/setting.ts';
-import { boolean, file, flag } from '../model/types.ts';
+import { boolean, file } from '../model/types.ts';
 
 export const encryptionSettings = section('Encryption at rest:', 'server', {
   'secrets-encryption': {
@@ -15,7 +15,7 @@ export const encryptionSettings = section('Encryption at rest:', 'server', {
     isInherited: true,
   },
   'encryption-provider-config-automatic-reload': {
-    type: flag,
+    type: boolean,
     help: 'Reload the file when it changes',
     initial: false,
     isInherited: true,

@@ -7,7 +7,6 @@ const own = section('etcd, for high availability:', 'server', {
     value: 'urls',
     help: 'Comma-separated URLs of the etcd members',
     default: 'the embedded store',
-    change: 'stopped',
   },
   'etcd-prefix': {
     type: text,
@@ -15,6 +14,7 @@ const own = section('etcd, for high availability:', 'server', {
     help: 'Prefix of all keys, so that clusters can share an etcd',
     default: '/registry',
     change: 'stopped',
+    reason: "The cluster's objects are under the old prefix.",
   },
   'etcd-cafile': { type: file, help: 'CA certificate that verifies the etcd members' },
   'etcd-certfile': { type: file, help: 'Client certificate for etcd' },

@@ -1,5 +1,5 @@
 import { LOG_LEVELS } from '../../../kube/component-base/cli/values.ts';
-import { networkComponents } from '../../addressing/network-settings.ts';
+import { reasons } from '../model/reasons.ts';
 import { section } from '../model/setting.ts';
 import { boolean, dir, file, list, oneOf, port, repeated, type SettingType, text } from '../model/types.ts';
 
@@ -21,6 +21,7 @@ export const generalSettings = section(undefined, 'cluster', {
     scope: 'server',
     isInherited: true,
     change: 'stopped',
+    reason: reasons.address,
   },
   'advertise-address': {
     type: text,
@@ -28,6 +29,7 @@ export const generalSettings = section(undefined, 'cluster', {
     help: 'IP address at which nodes and pods reach this server',
     scope: 'server',
     change: 'stopped',
+    reason: reasons.address,
   },
   'floating-address': {
     type: text,
@@ -41,6 +43,7 @@ export const generalSettings = section(undefined, 'cluster', {
     help: 'Service CIDR, or one per IP family',
     initial: '10.96.0.0/16',
     change: 'never',
+    reason: reasons.range,
   },
   'service-node-port-range': {
     type: text,
@@ -54,6 +57,7 @@ export const generalSettings = section(undefined, 'cluster', {
     help: 'Pod CIDR, or one per IP family',
     initial: '10.244.0.0/16',
     change: 'never',
+    reason: reasons.range,
   },
   'load-balancer-ip-range': {
     type: text,
@@ -81,13 +85,16 @@ export const generalSettings = section(undefined, 'cluster', {
     help: 'DNS domain of Services and pods',
     default: 'cluster.local',
     change: 'stopped',
+    reason: 'Running pods search the old domain, which is in their resolv.conf.',
     upHeading: 'Networking:',
   },
   disable: {
     type: list,
     value: 'names',
     help: 'Add-ons, such as dns, and pod-network, network-policy or proxy to turn off; comma-separated',
-    stoppedFor: networkComponents,
+    stoppedFor: ['pod-network'],
+    nodesFor: ['network-policy', 'proxy'],
+    reason: 'Running pods have their interfaces and addresses from the present pod network.',
     upHeading: 'Options:',
   },
   'pod-routing': {
@@ -102,7 +109,6 @@ export const generalSettings = section(undefined, 'cluster', {
     type: networkPort,
     help: 'UDP port of VXLAN between nodes',
     default: '4789',
-    change: 'stopped',
     upHeading: 'Networking:',
   },
   'wireguard-port': {
@@ -134,6 +140,7 @@ export const generalSettings = section(undefined, 'cluster', {
     help: 'Issue credentials for a node with this name on this machine',
     scope: 'server',
     change: 'stopped',
+    reason: reasons.nodeName,
   },
   'tls-san': {
     type: repeated(text),

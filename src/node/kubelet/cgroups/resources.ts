@@ -31,7 +31,7 @@ export function podResources({ spec }: Pod): PodResources {
 const MIN_SHARES = 2;
 const MAX_SHARES = 262_144;
 /** Microseconds. */
-const QUOTA_PERIOD = 100_000;
+export const QUOTA_PERIOD = 100_000;
 const MIN_QUOTA = 1_000;
 /** Millicores. The kernel refuses a quota of 2^44 microseconds, and no machine has a million CPUs. */
 export const MAX_CPU_LIMIT = 1e9;

@@ -27,7 +27,7 @@ export interface CpuManagerOptions {
   readonly runningContainers: () => readonly { readonly podUid: string; readonly name: string; readonly id: string }[];
   /** The CPUs that the pod's running containers are confined to. */
   readonly currentCpus: (pod: Pod) => Promise<Assignment>;
-  readonly setCpus: (containerId: string, cpuset: string) => Promise<void>;
+  readonly setCpus: (containerId: string, cpuset: string, limitInCpus?: number) => Promise<void>;
   readonly recorder: Pick<EventRecorder, 'event'>;
   readonly reportCorruption?: ReportCorruption;
   readonly clock: Clock;
@@ -45,6 +45,8 @@ export class CpuManager {
   readonly #assignments: Assignments = new Map();
   /** UIDs of admitted pods. Other pods keep their cpusets, from which a lost checkpoint may have to be rebuilt. */
   readonly #admitted = new Set<string>();
+  /** Assignments that the configuration no longer allows. Their containers were started without a CFS quota. */
+  readonly #revoked: Assignments = new Map();
   /** The cpuset last given to each running container, by ID. */
   #applied = new Map<string, string>();
   readonly #loop: SyncLoop;
@@ -150,6 +152,7 @@ export class CpuManager {
     for (const [uid, assignment] of restored ?? []) {
       const free = this.#free();
       if ([...assignment.values()].flat().every((cpu) => free.has(cpu))) this.#assignments.set(uid, assignment);
+      else this.#revoked.set(uid, assignment);
     }
   }
 
@@ -170,8 +173,10 @@ export class CpuManager {
     for (const { podUid: uid, name, id } of runningContainers()) {
       if (this.#isStatic && !this.#admitted.has(uid)) continue;
       const cpuset = this.#cpuset(uid, name);
+      const limit = this.usesQuota(uid, name) ? this.#revoked.get(uid)?.get(name)?.length : undefined;
       try {
-        if (before.get(id) !== cpuset) await setCpus(id, cpuset);
+        // Only once, because the container may be resized later.
+        if (before.get(id) !== cpuset) await setCpus(id, cpuset, before.has(id) ? undefined : limit);
         this.#applied.set(id, cpuset);
       } catch (error) {
         failures.push(error);

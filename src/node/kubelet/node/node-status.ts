@@ -38,9 +38,13 @@ export const nodeLabels = (input: NodeInput): Record<string, string> => ({
   ...input.labels,
 });
 
+/** The keys of --node-labels, so that a later agent knows which labels came from the flag. */
+const OWN_LABELS_ANNOTATION = 'skiff.dev/node-labels';
+
 /** The Node object that a kubelet registers. */
 export function newNode(input: NodeInput, status?: NodeStatus): Draft<Node> {
   const { registerWithTaints: taints, providerID } = input.config;
+  const ownLabels = Object.keys(input.labels).sort().join();
   return {
     apiVersion: 'v1',
     kind: 'Node',
@@ -50,6 +54,7 @@ export function newNode(input: NodeInput, status?: NodeStatus): Draft<Node> {
       annotations: {
         'volumes.kubernetes.io/controller-managed-attach-detach': 'true',
         [AGENT_VERSION_ANNOTATION]: skiffBuild,
+        ...(ownLabels && { [OWN_LABELS_ANNOTATION]: ownLabels }),
       },
     },
     spec: { ...(taints.length > 0 && { taints }), ...(providerID && { providerID }) },
@@ -57,12 +62,17 @@ export function newNode(input: NodeInput, status?: NodeStatus): Draft<Node> {
   };
 }
 
-/** The kubelet's labels and annotations, if the Node lacks any of them. */
-export function missingMetadata(input: NodeInput, { metadata }: Node): Draft<Node>['metadata'] | undefined {
+/** A merge patch, if the Node lacks any of the kubelet's labels and annotations, or has a label dropped from its flag. */
+export function missingMetadata(input: NodeInput, { metadata }: Node): object | undefined {
   const { labels, annotations } = newNode(input).metadata ?? {};
-  return includes(metadata.labels, labels) && includes(metadata.annotations, annotations)
-    ? undefined
-    : { labels, annotations };
+  const earlier = metadata.annotations?.[OWN_LABELS_ANNOTATION]?.split(',') ?? [];
+  const dropped = earlier.filter((key) => !Object.hasOwn(input.labels, key));
+  if (dropped.length === 0 && includes(metadata.labels, labels) && includes(metadata.annotations, annotations))
+    return undefined;
+  return {
+    labels: { ...Object.fromEntries(dropped.map((key) => [key, null])), ...labels },
+    annotations: { [OWN_LABELS_ANNOTATION]: null, ...annotations },
+  };
 }
 
 type Strings = Readonly<Record<string, string | undefined>>;
