@@ -2,7 +2,7 @@ import { mkdir, open, symlink } from 'node:fs/promises';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { scratchMount } from '../../../test/support/hosts/mount-testing.ts';
 import { unmet, whyNoNamespaces } from '../../../test/support/hosts/requirements.ts';
-import { mount, unmountBelow } from './mount.ts';
+import { mount, mountTmpfs, unmountBelow } from './mount.ts';
 import { mountOf, mountsBelow } from './mount-table.ts';
 
 describe.skipIf(unmet(whyNoNamespaces()))('mounts', () => {
@@ -21,6 +21,19 @@ describe.skipIf(unmet(whyNoNamespaces()))('mounts', () => {
     await symlink('a', `${dir}/link`);
     expect(await points('/link/b/')).toEqual(['/a/b/c']);
     expect(await mountOf(`${dir}/link/b/covered`)).toMatchObject({ point: `${dir}/a`, type: 'tmpfs', shared: false });
+  });
+
+  it('mounts a tmpfs as mount(8) does, with the first options that the kernel accepts', async () => {
+    for (const name of ['call', 'program']) await mkdir(`${dir}/${name}`);
+    await mountTmpfs(`${dir}/call`, ['size=4096,unknown', 'size=8192', 'size=16384']);
+    await mount('-t', 'tmpfs', '-o', 'size=8192', 'tmpfs', `${dir}/program`);
+    const { type, source, options } = (await mountOf(`${dir}/program`)) ?? {};
+    expect(options).toContain('size=8k');
+    expect(await mountsBelow(`${dir}/call`)).toMatchObject([{ type, source, options }]);
+  });
+
+  it('says why a tmpfs cannot be mounted', async () => {
+    await expect(mountTmpfs(`${dir}/missing`, ['size=4096'])).rejects.toThrow('mount point does not exist');
   });
 
   it('unmounts stacked, covered and busy mounts', async () => {

@@ -1,4 +1,5 @@
 import { messageOf } from '../errors/message-of.ts';
+import { asyncLibcFunction } from '../memory/libc.ts';
 import { CommandError } from '../process/run.ts';
 import { runStorageTool } from '../process/storage-tool.ts';
 import { canonicalPath, isWithin, mountsBelow } from './mount-table.ts';
@@ -7,6 +8,30 @@ const UNMOUNT_TIMEOUT_MS = 30_000;
 
 /** mount(8). Paths go to the kernel as they are, so that /proc/PID/fd/N is not resolved twice. */
 export const mount = (...args: readonly string[]): Promise<void> => run('mount', args);
+
+let mountCall: ReturnType<typeof asyncLibcFunction> | undefined;
+
+/**
+ * Nearly every pod has a tmpfs, and a fork of the agent costs far more than the system call. mount(8) takes over if
+ * that fails, because it names the cause, and also runs without glibc. The first of `alternatives` that the kernel
+ * accepts applies. They may have only the options of tmpfs(5).
+ */
+export async function mountTmpfs(target: string, alternatives: readonly string[]): Promise<void> {
+  const call = async (options: string) => {
+    mountCall ??= asyncLibcFunction('int mount(const char *, const char *, const char *, unsigned long, const char *)');
+    return mountCall('tmpfs', target, 'tmpfs', 0, options);
+  };
+  for (const options of alternatives) if ((await call(options).catch(() => -1)) === 0) return;
+  let failure: unknown;
+  for (const options of alternatives) {
+    try {
+      return await mount('-t', 'tmpfs', '-o', options, 'tmpfs', target);
+    } catch (error) {
+      failure = error;
+    }
+  }
+  throw failure;
+}
 
 /**
  * Unmounts everything below `dir`, and `dir` itself unless `keepSelf`. Symlinks in `dir` are resolved. Busy mounts, and

@@ -1,4 +1,4 @@
-import { mount, unmountBelow } from '../../../../lib/fs/mount.ts';
+import { mount, mountTmpfs, unmountBelow } from '../../../../lib/fs/mount.ts';
 import { canonicalPath, mountsBelow } from '../../../../lib/fs/mount-table.ts';
 import { findProgram } from '../../../../lib/process/find-program.ts';
 import { runStorageTool } from '../../../../lib/process/storage-tool.ts';
@@ -35,9 +35,8 @@ export const systemMounter: Mounter = {
     return (await mountsBelow(real)).map(({ point }) => dir + point.slice(real.length));
   },
   async tmpfs(target, size) {
-    const mountWith = (options: string) => mount('-t', 'tmpfs', '-o', options, 'tmpfs', target);
     // Secrets must not reach a swap device. Kernels before 6.4 and user namespaces reject noswap.
-    await mountWith(`size=${size},noswap`).catch(() => mountWith(`size=${size}`));
+    await mountTmpfs(target, [`size=${size},noswap`, `size=${size}`]);
   },
   bind: (source, target) => mount('--bind', source, target),
   async mount({ type, source, options }, target, signal) {
