@@ -144,7 +144,7 @@ export async function createCore(options: KubeletOptions, manager: ComponentMana
     nodeInformer: new Informer(client.resource(nodes), { fieldSelector: `metadata.name=${nodeName}` }, dependencies),
     workers,
     statuses: new StatusManager(client, clock, log, (pod) => mirrorOf(pod, podInformer.store)),
-    machine: followMachineResources(rootDir),
+    machine: followMachineResources(rootDir, clock),
     version,
     nodeIPs: options.nodeIPs,
   };

@@ -2,6 +2,7 @@ import { readFileSync, type StatsFs, statfsSync } from 'node:fs';
 import { availableParallelism, release, totalmem } from 'node:os';
 import type { NodeSystemInfo } from '../../../kube/api/core/v1.gen.ts';
 import { quantityNumber } from '../../../kube/schema/scalars/quantity.ts';
+import type { Clock } from '../../../lib/async/clock.ts';
 import { gitVersion, type Minor } from '../../../lib/kubernetes-version.ts';
 import { type HugePagePool, hugePagePools } from '../cgroups/huge-pages.ts';
 import type { Observation, Observations } from '../eviction/thresholds.ts';
@@ -43,11 +44,17 @@ export function machineResources(dataDir: string): MachineResources {
   };
 }
 
+/** Each pod's start asks for the resources, and a reading opens about ten files. */
+const MAX_READING_AGE_MS = 1000;
+
 /** Follows CPU, memory and disk resizes. Disk changes under 1 % are ignored, because ZFS changes its size all the time. */
-export function followMachineResources(dataDir: string): () => MachineResources {
+export function followMachineResources(dataDir: string, clock: Clock): () => MachineResources {
   let last = machineResources(dataDir);
+  let readAt = clock.now();
   return () => {
+    if (Math.abs(clock.now() - readAt) < MAX_READING_AGE_MS) return last;
     const now = machineResources(dataDir);
+    readAt = clock.now();
     const growth = quantityNumber(now.ephemeralStorage) / quantityNumber(last.ephemeralStorage);
     last = Math.abs(growth - 1) < 0.01 ? { ...now, ephemeralStorage: last.ephemeralStorage } : now;
     return last;

@@ -1,8 +1,13 @@
-import { createReadStream } from 'node:fs';
-import { text } from 'node:stream/consumers';
+import { open } from 'node:fs/promises';
 
 /** Whether a file holds exactly `expected`. Reads one byte more at most, because containers can write to the file. */
 export async function hasContent(file: string, expected: string): Promise<boolean> {
-  const found = await text(createReadStream(file, { end: Buffer.byteLength(expected) })).catch(() => undefined);
-  return found === expected;
+  const wanted = Buffer.from(expected);
+  try {
+    await using handle = await open(file);
+    const { buffer, bytesRead } = await handle.read(Buffer.alloc(wanted.length + 1));
+    return wanted.equals(buffer.subarray(0, bytesRead));
+  } catch {
+    return false;
+  }
 }

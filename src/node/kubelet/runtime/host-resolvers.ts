@@ -1,4 +1,4 @@
-import { readFile } from 'node:fs/promises';
+import { readFileSync } from 'node:fs';
 import { isIP, isIPv4 } from 'node:net';
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
 import { readTextFile } from '../../../lib/fs/text-file.ts';
@@ -18,7 +18,14 @@ export interface HostResolvers {
 /** Loopback, unspecified and IPv6 link-local addresses mean something else inside a pod. */
 const HOST_ONLY = /^(127\.|0\.0\.0\.0$|::1?$|::ffff:127\.|fe80:)/i;
 
-const readHostFile = (file: string) => readFile(file, 'utf8').catch(() => '');
+/** Each pod's start reads these few cached lines several times, and the thread pool would cost more than the read. */
+async function readHostFile(file: string): Promise<string> {
+  try {
+    return readFileSync(file, 'utf8');
+  } catch {
+    return '';
+  }
+}
 
 /**
  * Pods cannot reach a stub resolver on the host's loopback. They get the servers behind it where systemd-resolved or

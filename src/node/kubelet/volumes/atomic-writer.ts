@@ -13,6 +13,7 @@ import {
   writeFile,
 } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { isErrno } from '../../../lib/errors/errno.ts';
 import { namesOf } from '../../../lib/fs/in-root.ts';
 import { removeTree } from '../../../lib/fs/remove-tree.ts';
 import { makeDirectories } from '../util/make-directories.ts';
@@ -65,14 +66,13 @@ export async function writeAtomically(
     await chmod(fresh, 0o755);
     for (const [path, file] of payload) {
       const target = join(fresh, path);
-      await makeDirectories(dirname(target), 0o755);
+      if (path.includes('/')) await makeDirectories(dirname(target), 0o755);
       await writeFile(target, file.data, { mode: 0o600, flag: 'wx' });
       await chmod(target, file.mode);
       if (file.owner !== undefined) await chown(target, file.owner, -1);
     }
     await prepare(fresh);
-    await rm(join(dir, NEW_DATA), { force: true });
-    await symlink(name, join(dir, NEW_DATA));
+    await replaceLink(name, join(dir, NEW_DATA));
     await rename(join(dir, NEW_DATA), join(dir, DATA));
   } catch (error) {
     await removeTree(fresh);
@@ -81,6 +81,17 @@ export async function writeAtomically(
   await linkItems(dir);
   await removeOthers(dir, name);
   return true;
+}
+
+/** An interrupted write may have left a link. */
+async function replaceLink(target: string, link: string): Promise<void> {
+  try {
+    await symlink(target, link);
+  } catch (error) {
+    if (!isErrno(error, 'EEXIST')) throw error;
+    await rm(link, { force: true });
+    await symlink(target, link);
+  }
 }
 
 /** Checks a path, and spells it as a directory listing does. */

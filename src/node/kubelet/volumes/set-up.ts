@@ -8,6 +8,7 @@ import type { Client } from '../../../kube/client/client.ts';
 import { quote } from '../../../kube/schema/messages/quote.ts';
 import { quantityUnits } from '../../../kube/schema/scalars/quantity.ts';
 import type { Clock } from '../../../lib/async/clock.ts';
+import { ignoreErrno } from '../../../lib/errors/errno.ts';
 import { mountsBelow } from '../../../lib/fs/mount-table.ts';
 import { podResources } from '../cgroups/resources.ts';
 import { podUid } from '../container/pod.ts';
@@ -267,9 +268,10 @@ export class VolumeSetUp {
       'kubernetes.io~empty-dir',
       `${kind === 'empty-dir' ? '' : 'wrapped_'}${name}`,
     );
-    const isMounted = memory && (await mounter.mountsBelow(dir)).includes(dir);
-    const isReady = await stat(join(ready, 'ready')).catch(() => undefined);
-    if (isReady && isMounted === memory && (await stat(dir).catch(() => undefined))) return dir;
+    // The mount table grows with the number of pods, so it is not read for a new volume.
+    const exists = (await stat(dir).catch(ignoreErrno('ENOENT'))) !== undefined;
+    const isMounted = memory && exists && (await mounter.mountsBelow(dir)).includes(dir);
+    if (exists && isMounted === memory && (await stat(join(ready, 'ready')).catch(() => undefined))) return dir;
     await mkdir(join(dir, '..'), { recursive: true, mode: 0o750 });
     await mkdir(dir, { recursive: true, mode: PERMISSIONS });
     if (memory && !isMounted) await mounter.tmpfs(dir, this.#memorySize(pod, sizeLimit));
