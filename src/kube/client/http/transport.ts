@@ -141,9 +141,14 @@ export class Transport {
     stream.once('close', () => signal?.removeEventListener('abort', abort));
     if (bytes) stream.end(bytes);
     return new Promise((resolve, reject) => {
-      stream.once('response', (headers) => resolve(receive(stream, Number(headers[':status']), headers)));
+      const onClose = () => reject(signal?.reason ?? new Error('the connection was closed before the response'));
+      stream.once('response', (headers) => {
+        // An Error costs a stack trace, even if the promise has settled.
+        stream.off('close', onClose);
+        resolve(receive(stream, Number(headers[':status']), headers));
+      });
       stream.on('error', reject);
-      stream.once('close', () => reject(signal?.reason ?? new Error('the connection was closed before the response')));
+      stream.on('close', onClose);
     });
   }
 }
@@ -158,12 +163,15 @@ function read(stream: http2.ClientHttp2Stream, maxBytes = MAX_RESPONSE_BYTES): P
       length += chunk.length;
       if (length > maxBytes) stream.destroy(new ResponseTooLargeError(`the response exceeds ${maxBytes} bytes`));
     });
+    const onClose = () => reject(new Error('the connection was closed before the end of the response'));
     stream.once('end', () => {
       // A reset stream also emits 'end'.
-      if (stream.rstCode === 0 && !stream.aborted) resolve(Buffer.concat(chunks, length));
+      if (stream.rstCode !== 0 || stream.aborted) return;
+      stream.off('close', onClose);
+      resolve(Buffer.concat(chunks, length));
     });
     stream.once('error', reject);
-    stream.once('close', () => reject(new Error('the connection was closed before the end of the response')));
+    stream.on('close', onClose);
   });
 }
 

@@ -42,6 +42,8 @@ export function openChannel(socket: string, options: ChannelOptions = {}): Clien
     'grpc.max_reconnect_backoff_ms': 1_000,
     'grpc.default_authority': 'localhost',
     'grpc.enable_retries': 0,
+    // Nothing serves these statistics, and they are updated for each call and message.
+    'grpc.enable_channelz': 0,
     ...options,
   });
 }
