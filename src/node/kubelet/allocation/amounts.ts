@@ -51,5 +51,5 @@ function sameList(a: List = {}, b: List = {}): boolean {
 
 /** Compares by value, so that "1" equals "1000m". */
 export function sameRequirements(a: ResourceRequirements | undefined, b: ResourceRequirements | undefined): boolean {
-  return sameList(a?.requests, b?.requests) && sameList(a?.limits, b?.limits);
+  return a === b || (sameList(a?.requests, b?.requests) && sameList(a?.limits, b?.limits));
 }

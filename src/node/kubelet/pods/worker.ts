@@ -1,26 +1,26 @@
 import type { Pod } from '../../../kube/api/core/v1.gen.ts';
-import type { AnyContainer } from '../../../kube/api/helpers/pod-containers.ts';
 import { isPodTerminal } from '../../../kube/api/helpers/pod-status.ts';
 import type { Timer } from '../../../lib/async/clock.ts';
 import { within } from '../../../lib/async/hedge.ts';
 import { logFieldsOf } from '../../container-runtime/util/grpc.ts';
 import { isEmptyPlan, planResize, type ResizePlan } from '../allocation/resize-plan.ts';
 import type { PodLimits } from '../cgroups/pod-cgroups.ts';
-import { computePodActions, type PodActions } from '../container/actions.ts';
+import { computePodActions } from '../container/actions.ts';
 import { hasControlChanged, isHeld } from '../container/control.ts';
-import { containerSpec, hasStartupProbe, podDescription, podUid } from '../container/pod.ts';
+import { hasStartupProbe, podDescription, podUid } from '../container/pod.ts';
 import { planRestartAll, type RestartAllPlan } from '../container/restart-all.ts';
 import { isStopped, type RuntimePod } from '../container/state.ts';
 import { gracePeriod, type Termination, terminationReason, untilDeadline } from '../container/termination.ts';
 import { StartGate } from '../support/start-gate.ts';
 import { applyResize } from './apply-resize.ts';
+import { releaseResources, removeForRestart, removeRemains } from './clean-up.ts';
 import { PodKiller } from './killer.ts';
 import { notReady } from './not-ready.ts';
 import { Retries } from './retries.ts';
 import { SandboxEvents } from './sandbox-events.ts';
-import { type ReadySandbox, setUpSandbox } from './set-up-sandbox.ts';
-import { startContainer } from './start-container.ts';
+import { PodStarter } from './starter.ts';
 import { podStatus } from './status.ts';
+import { isStatusUpdate } from './status-update.ts';
 import { stopWithRetries } from './stop-with-retries.ts';
 import type { WorkerContext } from './worker-context.ts';
 
@@ -45,6 +45,7 @@ export class PodWorker {
   readonly #retries: Retries;
   readonly #sandboxEvents: SandboxEvents;
   readonly #killer: PodKiller;
+  readonly #starter: PodStarter;
   #pod: Pod;
   #removed = false;
   #stage: 'running' | 'terminating' | 'terminated' = 'running';
@@ -54,8 +55,11 @@ export class PodWorker {
   #rejected = false;
   /** The current limits of the pod's cgroup. */
   #limits: PodLimits | undefined;
-  readonly #waiting = new Map<string, { reason: string; message: string }>();
   #dirty = false;
+  /** Only the pod's status has changed since the last sync, usually by this worker's own write. */
+  #hasNewStatus = false;
+  /** The last sync succeeded and left nothing to retry. */
+  #isSettled = false;
   #busy: Promise<void> | undefined;
   #timer: Timer | undefined;
   #stopped = false;
@@ -76,6 +80,7 @@ export class PodWorker {
     this.#retries = new Retries(context.clock);
     this.#sandboxEvents = new SandboxEvents(context);
     this.#killer = new PodKiller(context, this.#retries, this.#sandboxEvents);
+    this.#starter = new PodStarter(context, this.#retries);
   }
 
   get pod(): Pod {
@@ -118,9 +123,11 @@ export class PodWorker {
       this.#retries.reset();
       this.#interruptStop?.();
     }
+    if (isStatusUpdate(this.#pod, pod)) this.#hasNewStatus = true;
+    else this.#dirty = true;
     this.#pod = pod;
     if (pod.metadata.deletionTimestamp) this.#step.abort(new Error('the pod is being deleted'));
-    this.wake();
+    this.#syncIfDue();
   }
 
   /** The pod does not exist in the API. */
@@ -132,11 +139,7 @@ export class PodWorker {
 
   wake(): void {
     this.#dirty = true;
-    if (this.#stopped || this.#paused || this.#gone) return;
-    this.#busy ??= this.#run().finally(() => {
-      this.#busy = undefined;
-      if (this.#dirty && !this.#stopped) this.wake();
-    });
+    this.#syncIfDue();
   }
 
   /** Stops syncing. The pod keeps running. */
@@ -177,16 +180,33 @@ export class PodWorker {
     statuses.set(this.#pod, notReady(statuses.current(this.#pod).status, clock.now()));
   }
 
+  get #isDue(): boolean {
+    return (this.#dirty || this.#hasNewStatus) && !this.#stopped && !this.#paused && !this.#gone;
+  }
+
+  #syncIfDue(): void {
+    if (!this.#isDue) return;
+    this.#busy ??= this.#run().finally(() => {
+      this.#busy = undefined;
+      this.#syncIfDue();
+    });
+  }
+
   async #run(): Promise<void> {
-    while (this.#dirty && !this.#stopped && !this.#paused && !this.#gone) {
+    while (this.#isDue) {
+      // A change in the runtime would have woken the worker.
+      const isCacheCurrent = this.#isSettled && !this.#dirty;
       this.#dirty = false;
+      this.#hasNewStatus = false;
+      this.#isSettled = false;
       this.#timer?.stop();
       this.#step = new AbortController();
       let next: number | undefined;
       const startedAt = this.#context.clock.now();
       const wasAdmitted = this.#admitted;
       try {
-        next = await this.#advance();
+        next = await this.#advance(isCacheCurrent);
+        this.#isSettled = next === undefined && this.#stage === 'running';
         this.#retries.reset('sync');
       } catch (error) {
         if (!this.#step.signal.aborted) {
@@ -204,9 +224,9 @@ export class PodWorker {
   }
 
   /** One sync. Returns the milliseconds until the next one if that is due without any change. */
-  async #advance(): Promise<number | undefined> {
+  async #advance(isCacheCurrent: boolean): Promise<number | undefined> {
     const { allocation, cache, cgroups, statuses } = this.#context;
-    const runtime = await cache.refresh(this.#uid);
+    const runtime = (isCacheCurrent ? cache.get(this.#uid) : undefined) ?? (await cache.refresh(this.#uid));
     if (this.#stage === 'running' && !this.#mustEnd(statuses.current(this.#pod))) {
       await this.#admit((runtime?.containers.length ?? 0) > 0);
     }
@@ -242,7 +262,7 @@ export class PodWorker {
 
   #end(): void {
     this.#stage = 'terminating';
-    this.#waiting.clear();
+    this.#starter.waiting.clear();
     this.#context.probes.terminating(this.#uid);
   }
 
@@ -288,21 +308,42 @@ export class PodWorker {
     const again = resizes ? await this.#resize(pod, plan) : undefined;
     if (!actions.createSandbox && !actions.start.length) return this.#untilDeadline(pod, again);
 
-    const sandbox = await this.#sandbox(pod, actions);
+    const sandbox = await this.#starter.sandbox(pod, actions, {
+      signal,
+      onLimits: (limits) => {
+        this.#limits = limits;
+      },
+      onWaiting: () => this.#report(pod, cache.get(this.#uid)),
+    });
     if (typeof sandbox === 'number') return this.#untilDeadline(pod, sandbox);
     if (actions.createSandbox) {
       const hasKilled = current !== runtime;
-      current = await cache.refresh(this.#uid);
+      current = await cache.addSandbox(this.#uid, sandbox.id);
       // A container that was just stopped for the new sandbox may have exited with 0, which must not complete the pod.
       if (!hasKilled) this.#report(pod, current);
     }
     const waits: number[] = [];
+    const started: string[] = [];
+    const start = {
+      pod,
+      sandbox,
+      signal,
+      runtime: current,
+      beforeKills: runtime,
+      onStarted: (id: string) => started.push(id),
+    };
     for (const container of actions.start) {
       if (signal.aborted) throw signal.reason;
-      const wait = await this.#start(pod, container, sandbox, current, runtime);
+      const wait = await this.#starter.container({
+        ...start,
+        container,
+        latest: this.#pod,
+        podIPs: this.#podIPs(current),
+      });
       if (wait !== undefined) waits.push(wait);
     }
-    current = await cache.refresh(this.#uid);
+    // A failed start may have left a container that only a listing finds.
+    current = await (waits.length > 0 ? cache.refresh(this.#uid) : cache.addContainers(this.#uid, sandbox.id, started));
     probes.update(pod, current, this.#podIPs(current));
     if (this.#report(pod, current)) this.#dirty = true;
     // A sidecar or init container that has started lets the next one start.
@@ -310,22 +351,12 @@ export class PodWorker {
     return this.#untilDeadline(pod, again, ...waits);
   }
 
-  /** Kills without grace or hooks, and removes; the next step finds an empty sandbox. Returns the remaining backoff. */
-  async #restartAll(pod: Pod, { trigger, remove }: RestartAllPlan): Promise<number | undefined> {
-    const { cache, crashes, executor, statuses, terminator } = this.#context;
-    const running = remove.filter(({ state }) => state === 'running' || state === 'unknown');
-    await Promise.all(
-      running.map(({ id, name }) =>
-        terminator.kill(pod, { container: containerSpec(pod, name), id, message: '', reason: '' }, [], 0),
-      ),
-    );
-    // Removed containers have no backoff of their own, and a pod that always fails must not spin.
-    const key = `${this.#uid}_*`;
-    const left = crashes.remaining(key, trigger.finishedAt);
+  /** The next sync finds an empty sandbox. Returns the remaining backoff. */
+  async #restartAll(pod: Pod, plan: RestartAllPlan): Promise<number | undefined> {
+    const { cache, statuses } = this.#context;
+    const left = await removeForRestart(this.#context, pod, plan);
     if (left > 0) return this.#untilDeadline(pod, left);
-    for (const instance of remove) await executor.removeContainer(pod, instance);
-    crashes.next(key, trigger.finishedAt);
-    this.#waiting.clear();
+    this.#starter.waiting.clear();
     // Report now: the restarted containers take their lastState from this status.
     this.#report(statuses.current(pod), await cache.refresh(this.#uid));
     this.#dirty = true;
@@ -343,73 +374,6 @@ export class PodWorker {
     return again;
   }
 
-  /** Returns the milliseconds until the next attempt if the sandbox is not ready. */
-  async #sandbox(pod: Pod, { createSandbox, sandboxId, attempt }: PodActions): Promise<ReadySandbox | number> {
-    const why = pod.spec.hostNetwork ? undefined : this.#context.networkError();
-    if (why) {
-      // The backoff only paces these retries: the pod starts as soon as the network is ready.
-      this.#context.recorder.event(pod, 'Warning', 'NetworkNotReady', `network is not ready: ${why}`);
-      return this.#retries.backOff('network');
-    }
-    const wait = Math.max(this.#retries.remaining('set-up'), createSandbox ? this.#retries.remaining('sandbox') : 0);
-    if (wait > 0) return wait;
-    const sandbox = await setUpSandbox(this.#context, {
-      pod,
-      id: sandboxId,
-      attempt,
-      signal: this.#step.signal,
-      onLimits: (limits) => {
-        this.#limits = limits;
-      },
-      onWaiting: (reason, message) => this.#reportWaiting(pod, reason, message),
-    });
-    if (!sandbox) return this.#retries.backOff('set-up');
-    if (createSandbox) {
-      this.#waiting.clear();
-      // A sandbox that dies at once must not be recreated in a hot loop.
-      this.#retries.backOff('sandbox');
-    }
-    return sandbox;
-  }
-
-  #reportWaiting(pod: Pod, reason: string, message: string): void {
-    for (const { name } of pod.spec.containers) this.#waiting.set(name, { reason, message });
-    this.#report(pod, this.#context.cache.get(this.#uid));
-  }
-
-  /** Returns the milliseconds until the next attempt if the container did not start. */
-  async #start(
-    pod: Pod,
-    container: AnyContainer,
-    sandbox: ReadySandbox,
-    runtime: RuntimePod | undefined,
-    beforeKills: RuntimePod | undefined,
-  ): Promise<number | undefined> {
-    const operation = `start ${container.name}`;
-    const wait = this.#retries.remaining(operation);
-    if (wait > 0) return wait;
-    const waiting = await startContainer(this.#context, {
-      pod,
-      latest: this.#pod,
-      container,
-      sandbox,
-      runtime,
-      beforeKills,
-      podIPs: this.#podIPs(runtime),
-      volumes: sandbox.volumes,
-      previous: this.#waiting.get(container.name),
-      signal: this.#step.signal,
-    });
-    if (!waiting) {
-      this.#waiting.delete(container.name);
-      this.#retries.reset(operation);
-      return undefined;
-    }
-    const { reason, message, retryAfter } = waiting;
-    this.#waiting.set(container.name, { reason, message });
-    return retryAfter ?? this.#retries.backOff(operation);
-  }
-
   async #terminate(pod: Pod, runtime: RuntimePod | undefined): Promise<number | undefined> {
     if (!runtime || isStopped(runtime)) return this.#killer.isTerminating ? undefined : this.#finish(pod, runtime);
     if (!this.#removed) this.#report(pod, runtime);
@@ -424,29 +388,17 @@ export class PodWorker {
 
   /** All containers have stopped: reports the final status and cleans up. */
   async #finish(pod: Pod, runtime: RuntimePod | undefined): Promise<number | undefined> {
-    const { allocation, cgroups, crashes, executor, onGone, probes, statuses, terminator, unmount } = this.#context;
+    const { onGone, statuses } = this.#context;
     this.#stage = 'terminated';
     if (!this.#cleaned) {
       // A paused worker could not report the final status.
       if (this.#paused) return undefined;
       if (!this.#removed) this.#report(pod, runtime);
-      probes.remove(this.#uid);
-      allocation.ended(this.#uid);
-      if (!pod.spec.hostNetwork) this.#context.networkPolicy?.setSandbox(pod, undefined);
-      if (runtime) await terminator.releaseDeadSandboxes(runtime);
-      await this.#context.devices.release(pod);
-      await unmount(this.#uid);
-      await cgroups.remove(this.#uid);
+      await releaseResources(this.#context, pod, runtime);
       this.#cleaned = true;
     }
     if (this.#removed) {
-      if (runtime) await executor.removePod(runtime);
-      await this.#context.cache.refresh(this.#uid);
-      await this.#context.volumes.remove(this.#uid);
-      terminator.forget(this.#uid);
-      statuses.forget(this.#uid);
-      allocation.forget(this.#uid);
-      crashes.forget(`${this.#uid}_`);
+      await removeRemains(this.#context, this.#uid, runtime);
       this.#gone = true;
       onGone(this.#uid);
       return undefined;
@@ -462,11 +414,12 @@ export class PodWorker {
     const sandbox = runtime?.sandboxes[0];
     if (!pod.spec.hostNetwork && this.#stage !== 'terminated')
       networkPolicy?.setSandbox(pod, sandbox?.ips.length ? sandbox : undefined);
+    const { waiting } = this.#starter;
     const status = podStatus({
       // A sync reports several times, and each report continues the one before, with its start and transition times.
       pod: { ...pod, status: statuses.current(this.#pod).status },
       runtime,
-      waiting: this.#stage === 'running' ? new Map([...this.#waiting, ...this.#gate.refused]) : this.#waiting,
+      waiting: this.#stage === 'running' ? new Map([...waiting, ...this.#gate.refused]) : waiting,
       started: (id) => (runtime && hasStartupProbe(pod, runtime, id) ? (probes.startup(id) ?? false) : undefined),
       ready: (id) => probes.readiness(id),
       hostIPs: hostIPs(),

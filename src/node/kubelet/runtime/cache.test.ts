@@ -2,7 +2,8 @@ import { expect, it } from 'vitest';
 import { FakeClock } from '../../../lib/async/clock.ts';
 import { silent } from '../../../lib/log.ts';
 import { labels } from '../../container-runtime/cri/labels.ts';
-import type { Container, ContainerStatus } from '../../container-runtime/cri/types.ts';
+import type { Container, ContainerStatus, PodSandboxStatus } from '../../container-runtime/cri/types.ts';
+import { RpcError } from '../../container-runtime/util/grpc.ts';
 import { RuntimeCache, type RuntimeCacheOptions } from './cache.ts';
 
 const common = {
@@ -136,4 +137,64 @@ it('resubscribes to a failing event stream with backoff', async () => {
   await clock.advance(12_000);
   cache.stop();
   expect(attempts).toEqual([0, 500, 1500, 3500, 7500, 11_500]);
+});
+
+/** A runtime with one sandbox, whose other contents a test changes. */
+function startingPod() {
+  const calls: string[] = [];
+  const containers: ContainerStatus[] = [];
+  const network = { ip: '10.244.0.2', additionalIps: [] };
+  const metadata = { name: 'p', namespace: 'ns', uid: 'u1', attempt: 0 };
+  const sandboxes: PodSandboxStatus[] = [{ ...common, id: 's1', metadata, state: 'SANDBOX_READY', network }];
+  async function answer<T>(call: string, value: T | undefined): Promise<T> {
+    calls.push(call);
+    if (value === undefined) throw new RpcError('NotFound', 'not found');
+    return value;
+  }
+  const listed = () => containers.map((one) => ({ ...one, podSandboxId: 's1' }));
+  const container = (id: string) => containers.find((one) => one.id === id);
+  const cache = new RuntimeCache({
+    cri: {
+      listPodSandbox: () => answer('list sandboxes', sandboxes),
+      listContainers: () => answer('list containers', listed()),
+      podSandboxStatus: (id) => answer(id, sandboxes[0]),
+      containerStatus: (id) => answer(id, container(id)),
+      subscribeEvents: () => () => {},
+    },
+    clock: new FakeClock(),
+    log: silent,
+    onChange() {},
+  });
+  return { cache, calls, containers, sandboxes };
+}
+
+it('reads a new sandbox or container with one call, and has the same pod as after a refresh', async () => {
+  const { cache, calls, containers } = startingPod();
+  await cache.addSandbox('u1', 's1');
+  containers.push(containerStatus('CONTAINER_EXITED'));
+  await cache.addContainers('u1', 's1', ['c1']);
+  containers.push({ ...containerStatus('CONTAINER_RUNNING'), id: 'c2', createdAt: '5000000' });
+  const pod = await cache.addContainers('u1', 's1', ['c2']);
+  expect(calls).toEqual(['s1', 'c1', 'c2']);
+  expect(pod).toMatchObject({ sandboxes: [{ ips: ['10.244.0.2'] }], containers: [{ id: 'c2' }, { state: 'exited' }] });
+  expect(await cache.refresh('u1')).toEqual(pod);
+});
+
+it('replaces a started container that a refresh has already seen', async () => {
+  const { cache, containers } = startingPod();
+  containers.push(containerStatus('CONTAINER_CREATED'));
+  await cache.refresh('u1');
+  containers[0] = containerStatus('CONTAINER_RUNNING');
+  expect((await cache.addContainers('u1', 's1', ['c1']))?.containers).toMatchObject([{ state: 'running' }]);
+});
+
+it('lists the whole pod after a later sandbox, or one that has vanished', async () => {
+  const { cache, calls, containers, sandboxes } = startingPod();
+  const removed = sandboxes.splice(0);
+  expect(await cache.addSandbox('u1', 's1')).toBeUndefined();
+  expect(calls).toContain('list sandboxes');
+  sandboxes.push(...removed);
+  await cache.refresh('u1');
+  containers.push(containerStatus('CONTAINER_EXITED'));
+  expect((await cache.addSandbox('u1', 's1'))?.containers).toMatchObject([{ id: 'c1' }]);
 });

@@ -1,18 +1,15 @@
 import type { Backoff } from '../../../kube/client/backoff.ts';
 import type { Clock, Timer } from '../../../lib/async/clock.ts';
-import { jsonParse } from '../../../lib/json-parse.ts';
 import type { Logger } from '../../../lib/log.ts';
-import { familyOf, type IPFamily } from '../../../lib/net/ip.ts';
+import type { IPFamily } from '../../../lib/net/ip.ts';
 import type { RecoveryGuard } from '../../container-runtime/containerd/recovery-guard.ts';
 import { type CriClient, isCriNotFound } from '../../container-runtime/cri/client.ts';
-import { annotations, labels } from '../../container-runtime/cri/labels.ts';
-import type { Container, ContainerStatus, PodSandbox } from '../../container-runtime/cri/types.ts';
+import { labels } from '../../container-runtime/cri/labels.ts';
+import type { Container, PodSandbox } from '../../container-runtime/cri/types.ts';
 import { retryDelays } from '../../container-runtime/util/backoff.ts';
-import { milliCpuOfQuota, milliCpuOfShares } from '../cgroups/resources.ts';
-import { readStopAnnotations } from '../container/recorded-pod.ts';
-import type { RuntimeContainer, RuntimeContainerState, RuntimePod, RuntimeSandbox } from '../container/state.ts';
+import type { RuntimeContainer, RuntimePod, RuntimeSandbox } from '../container/state.ts';
+import { addressesOf, containerOf, containerStates, newestContainersFirst, podOf, sandboxOf } from './from-cri.ts';
 import { OOM_KILLED } from './oom-kills.ts';
-import { terminationMessage } from './termination-message.ts';
 
 /** The relist is only a fallback; changes arrive as events. */
 const RELIST_INTERVAL_MS = 10_000;
@@ -20,6 +17,8 @@ const INITIAL_RESUBSCRIBE_MS = 500;
 const MAX_RESUBSCRIBE_MS = 4_000;
 /** Delays between polls of an exited container, until CRI reports the exit too. */
 const EXIT_POLL_DELAYS_MS = [5, 10, 20, 50, 100, 200, 400, 800, 1600];
+
+type ListedContainer = Pick<Container, 'id' | 'podSandboxId' | 'state'>;
 
 export interface RuntimeCacheOptions {
   readonly cri: Pick<
@@ -111,20 +110,40 @@ export class RuntimeCache {
   }
 
   /** Reads one pod's state from the runtime. Undefined if it has none. */
-  async refresh(uid: string): Promise<RuntimePod | undefined> {
+  refresh(uid: string): Promise<RuntimePod | undefined> {
+    return this.#update(uid, () => this.#read(uid));
+  }
+
+  /** `refresh` after the start of a sandbox. For a pod's first, that takes one call instead of three. */
+  addSandbox(uid: string, id: string): Promise<RuntimePod | undefined> {
+    return this.#update(uid, async () => {
+      const { cri, primaryFamily } = this.#options;
+      const status = this.#pods.has(uid) ? undefined : await cri.podSandboxStatus(id).catch(undefinedIfNotFound);
+      if (status?.state !== 'SANDBOX_READY') return this.#read(uid);
+      return podOf(uid, status, [sandboxOf(status, addressesOf(status, primaryFamily))], []);
+    });
+  }
+
+  /** `refresh` after the start of containers. It reads only those: events keep the rest of the pod current. */
+  addContainers(uid: string, podSandboxId: string, ids: readonly string[]): Promise<RuntimePod | undefined> {
+    return this.#update(uid, async () => {
+      const known = this.#pods.get(uid);
+      if (!known) return this.#read(uid);
+      const started = await this.#containers(
+        uid,
+        ids.map((id) => ({ id, podSandboxId, state: 'CONTAINER_RUNNING' })),
+      );
+      const others = known.containers.filter(({ id }) => !ids.includes(id));
+      return { ...known, containers: newestContainersFirst([...started, ...others]) };
+    });
+  }
+
+  async #update(uid: string, read: () => Promise<RuntimePod | undefined>): Promise<RuntimePod | undefined> {
     // A refresh in progress may predate this call, so queue another one after it.
     const before = this.#refreshing.get(uid);
     const refresh = (async () => {
       await before?.catch(() => {});
-      const { cri, recovery } = this.#options;
-      const labelSelector = { [labels.podUid]: uid };
-      const read = async () => {
-        const [sandboxes, containers] = await Promise.all([
-          cri.listPodSandbox({ labelSelector }),
-          cri.listContainers({ labelSelector }),
-        ]);
-        return this.#build(uid, sandboxes, containers);
-      };
+      const { recovery } = this.#options;
       const pod = await (recovery ? recovery.read(uid, read) : read());
       this.#put(uid, pod);
       return pod;
@@ -181,60 +200,39 @@ export class RuntimeCache {
       now.sandboxes.some((s) => {
         const known = before.sandboxes.find((k) => k.id === s.id);
         return !known || this.#disconnected.has(known) || known.ready !== (s.state === 'SANDBOX_READY');
-      }) || now.containers.some((c) => before.containers.find((k) => k.id === c.id)?.state !== states[c.state])
+      }) || now.containers.some((c) => before.containers.find((k) => k.id === c.id)?.state !== containerStates[c.state])
     );
   }
 
-  async #build(
-    uid: string,
-    sandboxes: readonly PodSandbox[],
-    containers: readonly Container[],
-  ): Promise<RuntimePod | undefined> {
+  async #read(uid: string): Promise<RuntimePod | undefined> {
+    const { cri } = this.#options;
+    const labelSelector = { [labels.podUid]: uid };
+    const [sandboxes, containers] = await Promise.all([
+      cri.listPodSandbox({ labelSelector }),
+      cri.listContainers({ labelSelector }),
+    ]);
     const first = sandboxes[0] ?? containers[0];
     if (!first) return undefined;
-    const newestFirst = (a: { createdAt: number }, b: { createdAt: number }) => b.createdAt - a.createdAt;
     const [builtSandboxes, builtContainers] = await Promise.all([
       Promise.all(sandboxes.map((s) => this.#sandbox(s))),
       this.#containers(uid, containers),
     ]);
-    return {
-      uid,
-      namespace: first.labels[labels.podNamespace] ?? '',
-      name: first.labels[labels.podName] ?? '',
-      // By attempt first: the clock may have been set back between two of them.
-      sandboxes: builtSandboxes
-        .filter((s) => s !== undefined)
-        .sort((a, b) => b.attempt - a.attempt || newestFirst(a, b)),
-      containers: builtContainers.sort((a, b) => b.restartCount - a.restartCount || newestFirst(a, b)),
-    };
+    const existing = builtSandboxes.filter((s) => s !== undefined);
+    return podOf(uid, first, existing, builtContainers);
   }
 
   async #sandbox(sandbox: PodSandbox): Promise<RuntimeSandbox | undefined> {
+    const { cri, primaryFamily } = this.#options;
     const known = this.#pods.get(sandbox.labels[labels.podUid] ?? '')?.sandboxes.find((s) => s.id === sandbox.id);
     const ready = sandbox.state === 'SANDBOX_READY';
     // A sandbox's addresses do not change while it is ready.
     if (known && known.ready === ready) return this.#disconnected.has(known) ? { ...known, ips: [] } : known;
-    const base = {
-      id: sandbox.id,
-      attempt: sandbox.metadata.attempt,
-      ready,
-      handler: sandbox.annotations[annotations.runtimeHandler],
-      createdAt: milliseconds(sandbox.createdAt),
-    };
-    if (!ready) return { ...base, ips: known?.ips ?? [] };
-    try {
-      const { network } = await this.#options.cri.podSandboxStatus(sandbox.id);
-      const ips = network?.ip ? [network.ip, ...network.additionalIps.map((a) => a.ip)] : [];
-      // The runtime may put IPv4 first whatever the cluster's primary family is.
-      const rank = (ip: string) => Number(familyOf(ip) !== (this.#options.primaryFamily ?? 'IPv4'));
-      return { ...base, ips: ips.sort((a, b) => rank(a) - rank(b)) };
-    } catch (error) {
-      if (isCriNotFound(error)) return undefined;
-      throw error;
-    }
+    if (!ready) return sandboxOf(sandbox, known?.ips ?? []);
+    const status = await cri.podSandboxStatus(sandbox.id).catch(undefinedIfNotFound);
+    return status && sandboxOf(sandbox, addressesOf(status, primaryFamily));
   }
 
-  async #containers(uid: string, containers: readonly Container[]): Promise<RuntimeContainer[]> {
+  async #containers(uid: string, containers: readonly ListedContainer[]): Promise<RuntimeContainer[]> {
     const { missedOomKills, log } = this.#options;
     const built = (await Promise.all(containers.map((c) => this.#container(c)))).filter((c) => c !== undefined);
     const exits = built.filter((c) => c.state === 'exited' && this.#exited.get(c.id) !== c);
@@ -247,43 +245,11 @@ export class RuntimeCache {
     return built.map((c) => this.#exited.get(c.id) ?? c);
   }
 
-  async #container(container: Container): Promise<RuntimeContainer | undefined> {
+  async #container(container: ListedContainer): Promise<RuntimeContainer | undefined> {
     const known = this.#exited.get(container.id);
     if (known && container.state === 'CONTAINER_EXITED') return known;
-    let status: ContainerStatus;
-    try {
-      status = await this.#options.cri.containerStatus(container.id);
-    } catch (error) {
-      if (isCriNotFound(error)) return undefined;
-      throw error;
-    }
-    const state = states[status.state];
-    const grace = status.annotations[annotations.terminationGracePeriod];
-    const resources = resourcesOf(status);
-    return {
-      id: status.id,
-      name: status.labels[labels.containerName] ?? status.metadata.name,
-      sandboxId: container.podSandboxId,
-      state,
-      restartCount: Number(status.annotations[annotations.restartCount] ?? 0),
-      hash: status.annotations[annotations.hash] ?? '',
-      createdAt: milliseconds(status.createdAt),
-      startedAt: milliseconds(status.startedAt),
-      finishedAt: milliseconds(status.finishedAt),
-      exitCode: status.exitCode,
-      reason: status.reason,
-      message: state === 'exited' ? await terminationMessage(status) : status.message,
-      image: status.image.image,
-      imageId: status.imageRef,
-      logPath: status.logPath,
-      terminationLog: status.annotations[annotations.terminationMessageFile],
-      stopSignal: status.annotations[annotations.stopSignal],
-      logLimit: status.annotations[annotations.logLimit],
-      graceSeconds: grace === undefined ? undefined : Number(grace),
-      ...readStopAnnotations(status.annotations),
-      ...(resources && { resources }),
-      ...isolationOf(status),
-    };
+    const status = await this.#options.cri.containerStatus(container.id).catch(undefinedIfNotFound);
+    return status && containerOf(status, container.podSandboxId);
   }
 
   #report(uid: string): void {
@@ -365,12 +331,9 @@ export class RuntimeCache {
   }
 }
 
-const states: Readonly<Record<Container['state'], RuntimeContainerState>> = {
-  CONTAINER_CREATED: 'created',
-  CONTAINER_RUNNING: 'running',
-  CONTAINER_EXITED: 'exited',
-  CONTAINER_UNKNOWN: 'unknown',
-};
+function undefinedIfNotFound(error: unknown): undefined {
+  if (!isCriNotFound(error)) throw error;
+}
 
 /** Whether a container or sandbox has stopped, or has vanished while it ran. */
 function hasNewExit(before: RuntimePod | undefined, now: RuntimePod | undefined): boolean {
@@ -381,32 +344,6 @@ function hasNewExit(before: RuntimePod | undefined, now: RuntimePod | undefined)
     ]);
   const [was, is] = [liveness(before), liveness(now)];
   return [...was.keys(), ...is.keys()].some((id) => was.get(id) !== false && !is.get(id));
-}
-
-function resourcesOf({ resources }: ContainerStatus): RuntimeContainer['resources'] {
-  if (!resources?.linux) return undefined;
-  const { cpuPeriod, cpuQuota, cpuShares, memoryLimitInBytes } = resources.linux;
-  const cpuRequest = milliCpuOfShares(Number(cpuShares)) || undefined;
-  const cpuLimit = milliCpuOfQuota(Number(cpuQuota), Number(cpuPeriod)) || undefined;
-  const memoryLimit = Number(memoryLimitInBytes) || undefined;
-  return cpuRequest || cpuLimit || memoryLimit ? { cpuRequest, cpuLimit, memoryLimit } : undefined;
-}
-
-function isolationOf(status: ContainerStatus): Pick<RuntimeContainer, 'user' | 'recursiveReadOnly'> {
-  const { mounts, user } = status;
-  const edited: string[] = jsonParse(status.annotations[annotations.recursiveReadOnly] ?? '[]');
-  const recursiveReadOnly = [
-    ...mounts.filter((mount) => mount.recursiveReadOnly).map((mount) => mount.containerPath),
-    ...edited,
-  ];
-  if (!user?.linux) return { recursiveReadOnly };
-  const { uid, gid, supplementalGroups } = user.linux;
-  const groups = supplementalGroups.length > 0 && { supplementalGroups: supplementalGroups.map(Number) };
-  return { recursiveReadOnly, user: { linux: { uid: Number(uid), gid: Number(gid), ...groups } } };
-}
-
-function milliseconds(nanoseconds: string): number {
-  return Number(BigInt(nanoseconds || '0') / 1_000_000n);
 }
 
 /** Fields 1 (container_id) and 2 (id, in exits) of containerd's task events. */

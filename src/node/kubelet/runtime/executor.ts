@@ -88,6 +88,8 @@ export interface ContainerStart {
   readonly podIPs: readonly string[];
   readonly volumes: PodVolumes;
   readonly signal: AbortSignal;
+  /** Gets the container's ID once the whole start has succeeded. */
+  readonly onStarted?: (id: string) => void;
 }
 
 /** Creates and removes sandboxes and containers, and records their events. */
@@ -181,6 +183,7 @@ export class Executor {
       recorder.event(pod, 'Warning', 'MountOptionsNotEnforced', message);
     }
     await this.#postStart(request, id, config.annotations[annotations.terminationMessageFile]);
+    request.onStarted?.(id);
   }
 
   /** The status names the image by a digest, which a later load may have removed. The list has its ID. */
