@@ -296,6 +296,9 @@ export class PodWorker {
 
     let current = runtime;
     if (runtime && ((actions.killPod && !isStopped(runtime)) || actions.kill.length)) {
+      // A container that exits with 0 would complete the pod while the new sandbox waits for its backoff.
+      const backoff = actions.createSandbox ? this.#retries.remaining('sandbox') : 0;
+      if (backoff > 0) return this.#untilDeadline(pod, backoff);
       this.#interruptStop = () => this.#step.abort(new Error('the control annotation has changed'));
       const wait = await this.#killer.kill(pod, runtime, actions, this.#podIPs(runtime), signal).finally(() => {
         this.#interruptStop = undefined;
