@@ -73,6 +73,18 @@ describe('service account tokens', () => {
     }
   };
 
+  test('tokens of the previous key work until it is dropped, also those that were cached', () => {
+    const rotated = new ServiceAccountTokens({ signingKey, readers, clock });
+    const next = privateKeyPem(generateKey().privateKey);
+    const before = rotated.issue(spec).token;
+    rotated.setSigningKey(next, signingKey);
+    const both = [before, rotated.issue(spec).token];
+    expect(both.map((token) => rotated.isUntrusted(token))).toEqual([false, false]);
+    rotated.setSigningKey(next);
+    expect(both.map((token) => rotated.isUntrusted(token))).toEqual([true, false]);
+    expect(() => rotated.authenticateToken(before, [defaultIssuer])).toThrow('failed to verify signature');
+  });
+
   test('a token authenticates as its service account', () => {
     const { token, expires } = tokens.issue(spec);
     expect(expires).toBe(clock.now() / 1000 + 3600);

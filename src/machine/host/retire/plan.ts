@@ -1,4 +1,5 @@
 // What `skiff node retire` covers, and why it refuses. No I/O.
+import { CONTROL_PLANE_LABEL } from '../../../kube/api/contracts/control-plane-label.ts';
 import { MACHINE_ANNOTATION } from '../../../kube/api/contracts/machine-annotation.ts';
 import type { Node, PersistentVolume, Pod } from '../../../kube/api/core/v1.gen.ts';
 import { isNodeReady } from '../../../kube/api/helpers/node-conditions.ts';
@@ -33,8 +34,7 @@ export interface Contents {
 }
 
 /** A kubelet cannot give itself this label. */
-export const isServerNode = ({ metadata }: Node): boolean =>
-  metadata.labels?.['node-role.kubernetes.io/control-plane'] !== undefined;
+export const isServerNode = ({ metadata }: Node): boolean => metadata.labels?.[CONTROL_PLANE_LABEL] !== undefined;
 
 /** The named node first, then the worker nodes of its machine. Only a server has any. */
 export function nodesOfMachine(all: readonly Node[], name: string): Node[] {
