@@ -10,6 +10,7 @@ import { busyboxImage } from '../support/hosts/workloads/busybox-image.ts';
 const skip = whyNoContainers() ?? whyNoKubectl() ?? whyNoProgram('etcd');
 const patience = { withinMs: 90_000 };
 const PKI = '/var/lib/skiff/pki';
+const TOKEN_VOLUME = '/var/lib/skiff/agent/kubelet/pods/*/volumes/*projected/*';
 const CODE = `curl -s -m 5 -o /dev/null -w '%{http_code}'`;
 
 async function setUp(): Promise<{ lan: Lan; image: string }> {
@@ -128,11 +129,12 @@ test.skipIf(skip)(
     expect(await codes(credentials)).toEqual(['200']);
     const watches = await Promise.all(credentials.map((one) => watch(gone, b, one, 'pods')));
     // As client-go does, it reads the CA once and the token once a minute.
-    pi.spawn(`files=$(dirname /var/lib/skiff/kubelet/pods/*/volumes/*projected/*/token); cp $files/ca.crt first-ca.crt
-    while token=$(cat $files/token); do for i in $(seq 25); do
+    pi.spawn(`cp ${TOKEN_VOLUME}/ca.crt first-ca.crt
+    while token=$(cat ${TOKEN_VOLUME}/token); do for i in $(seq 25); do
       ${CODE} --cacert first-ca.crt -H "Authorization: Bearer $token" https://${b.address}:6443/version >>codes || true
       echo >>codes; sleep 2
     done; done`);
+    await eventually(async () => expect(await pi.sh('head -1 codes')).toBe('200'), patience);
 
     expect(await a.refusal('skiff node retire gone')).toContain('Confirm that with --yes');
     // Killed in the middle of the rotations.

@@ -23,12 +23,14 @@ export function publishAccess(
 ): void {
   const writeKubeconfigs = () =>
     writeLocalKubeconfigs(paths, keeper.current, { ...listenerOf(flags, port), nodeName: flags.nodeName });
-  const updateClusterInfo = () =>
-    void refreshClusterInfo(
-      plane.client('kube-apiserver'),
-      serverUrl({ address: floatingAddress ?? advertise.current, port }),
-      rootCA(),
-    ).catch((error: unknown) => log.error({ err: error }, 'failed to update the cluster-info ConfigMap'));
+  let updates = Promise.resolve();
+  // In turn, or a retry could bring back a CA that a later update removed.
+  const updateClusterInfo = () => {
+    const server = () => serverUrl({ address: floatingAddress ?? advertise.current, port });
+    updates = updates
+      .then(() => refreshClusterInfo(plane.client('kube-apiserver'), server(), rootCA()))
+      .catch((error: unknown) => log.error({ err: error }, 'failed to update the cluster-info ConfigMap'));
+  };
   writeKubeconfigs();
   updateClusterInfo();
   keeper.onChange(writeKubeconfigs);

@@ -1,4 +1,5 @@
 // Replaces the keys that a retired server has. Each step compares a key with the one it held, so all can be repeated.
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { nodes } from '../../../kube/api/core/v1.gen.ts';
 import { isNodeReady } from '../../../kube/api/helpers/node-conditions.ts';
@@ -118,9 +119,12 @@ To finish: ${command}`);
   }
   if (mustReissue) await waitForTokenReload(cluster);
   await progress.step('Refuse the previous keys', async (detail) => {
-    finishServiceAccountRotation(dir);
-    finishRotation(dir, 'front-proxy-ca');
-    if (isRotating(dir, 'ca')) finishRotation(dir, 'ca', { keepChain: true });
+    // A later rotation is not this command's to finish.
+    const isHeld = (file: string, hash: string | undefined) =>
+      existsSync(join(dir, file)) && hashOf(cluster, file) === hash;
+    if (isHeld('sa-previous.pub', held.serviceAccount)) finishServiceAccountRotation(dir);
+    if (isHeld('front-proxy-ca-previous.crt', held.frontProxyCa)) finishRotation(dir, 'front-proxy-ca');
+    if (isHeld('ca-previous.crt', held.ca)) finishRotation(dir, 'ca', { keepChain: true });
     const old = [held.frontProxyCa, held.ca, held.serviceAccount];
     await waitForServers(cluster, detail, ({ trustedKeys = [] }) => !trustedKeys.some((key) => old.includes(key)));
   });
