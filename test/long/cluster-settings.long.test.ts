@@ -149,7 +149,7 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())("the cluster's settings", {
 
   test('so does one that its supervisor starts', async () => {
     const supervisor = await three.sh("cut -d' ' -f1 /run/skiff/server.pid");
-    await three.sh(`kill -STOP ${supervisor}; kill ${await pid(three, 'server')}`);
+    await three.sh(`kill -STOP ${supervisor}; kill -9 ${await pid(three, 'server')}`);
     await two.sh(
       `echo third,alice,1 >tokens.csv; skiff up --server-flag token-auth-file=tokens.csv --server-flag ${DENY}`,
     );
