@@ -1,5 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { unlessErrno } from '../../src/machine/data-dir/files.ts';
 import { childrenOf } from '../server.ts';
 
 /** The processes and their helpers, such as `nft monitor`, but not containerd, which is shared. */
@@ -7,15 +8,18 @@ export const withHelpers = (pids: readonly number[], containerd: number): number
   pids.flatMap((pid) => (pid === containerd ? [] : [pid, ...withHelpers(childrenOf(pid), containerd)]));
 
 /** Of all threads, to the nanosecond, and of children that have exited, in clock ticks. */
-export function cpuSecondsOf(pids: readonly number[]): number {
+export const cpuSecondsOf = (pids: readonly number[]): number =>
+  pids.reduce((sum, pid) => sum + whileAlive(() => cpuSecondsOfProcess(pid)), 0);
+
+/** The time of a helper that has exited is in its parent's. */
+const whileAlive = (read: () => number): number => unlessErrno(['ENOENT', 'ESRCH'], read) ?? 0;
+
+function cpuSecondsOfProcess(pid: number): number {
   let seconds = 0;
-  for (const pid of pids) {
-    for (const task of readdirSync(`/proc/${pid}/task`))
-      seconds += Number.parseInt(readFileSync(`/proc/${pid}/task/${task}/schedstat`, 'utf8'), 10) / 1e9;
-    const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ').at(-1)?.split(' ') ?? [];
-    seconds += (Number(fields[13]) + Number(fields[14])) / 100;
-  }
-  return seconds;
+  for (const task of readdirSync(`/proc/${pid}/task`))
+    seconds += whileAlive(() => Number.parseInt(readFileSync(`/proc/${pid}/task/${task}/schedstat`, 'utf8'), 10) / 1e9);
+  const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ').at(-1)?.split(' ') ?? [];
+  return seconds + (Number(fields[13]) + Number(fields[14])) / 100;
 }
 
 /** The percentage of a core that each group of processes uses during the next `seconds`. */
