@@ -59,6 +59,22 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('a change of settings', { t
     expect([await pids(), await stored()]).toEqual(before);
   });
 
+  test('of a file is applied, or refused, like that of a flag', async () => {
+    const config = (field: string) =>
+      `printf 'apiVersion: kubelet.config.k8s.io/v1beta1\\nkind: KubeletConfiguration\\n${field}' >edited.yaml`;
+    const logLimit = () =>
+      one.sh("kubectl get --raw /api/v1/nodes/one-2/proxy/configz | grep -o 'containerLogMaxFiles...'");
+    await one.sh(`${config('containerLogMaxFiles: 7')}; skiff up --kubelet-config edited.yaml`);
+    expect(await one.sh(`${config('containerLogMaxFiles: 8')}; skiff up`)).toContain('Applying --kubelet-config.');
+    await eventually(async () => expect(await logLimit()).toContain(':8'));
+    const before = await pids();
+    expect(await one.refusal(`${config('cgroupDriver: systemd')}; skiff up`)).toContain(
+      "kubelet's cgroupDriver cannot change",
+    );
+    expect(await pids()).toEqual(before);
+    await one.sh('skiff up --kubelet-config=');
+  });
+
   test.each([
     ['server', '--server-flag token-auth-file=missing.csv --max-pods 9', 'missing.csv'],
     ['agent', '--server-flag enable-admission-plugins= --registry-ca example.test=missing.pem', 'missing.pem'],

@@ -20,6 +20,7 @@ export { awaitOutcome, isOff, outcomeOf, sendRequest } from './machines/requests
 export { changedNames, type Entry, isShared, valuesIn } from './model/entries.ts';
 export { afterFailure, agreementOn, merge, nextRecord } from './model/merge.ts';
 export { concernsAgents, entriesFor, revisionOf, type SettingsRecord } from './model/record.ts';
+export { reportFailure } from './report-failure.ts';
 export { withRestoredFiles } from './restore.ts';
 export { catchUp, followSettings, isManaged } from './server-follower.ts';
 export { inTime, openSharedStore, withSharedStore } from './shared-store.ts';

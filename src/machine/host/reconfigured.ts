@@ -23,6 +23,7 @@ export interface Reconfiguration {
 export async function withChangedSettings(
   installation: Prepared,
   found: readonly SkiffProcess[],
+  ignoreEdits = false,
 ): Promise<Reconfiguration> {
   if (gainsNodeNetwork(installation)) return { processes: found, changed: [] };
   const { changed: flags = [], before = installation } = pendingChange(installation, installation.previous) ?? {};
@@ -33,7 +34,7 @@ export async function withChangedSettings(
   const files = { server: edited('server'), agent: edited('agent') };
   const changed = [
     ...flags,
-    ...installation.components.flatMap((component) =>
+    ...(ignoreEdits ? [] : installation.components).flatMap((component) =>
       files[component].map(({ name }) => ({
         component,
         name,

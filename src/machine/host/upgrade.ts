@@ -50,7 +50,7 @@ export async function startOrUpgrade(
     ? workersOf(paths, settings).map((node) => ({ node, launch: workerLaunch(paths, settings, node) }))
     : [];
   const found = await findProcesses(installation, workers, script);
-  const { processes, changed } = await withChangedSettings(installation, found);
+  const { processes, changed } = await withChangedSettings(installation, found, flags.ignoreEdits);
   const outdated = processes.filter(({ isOutdated }) => isOutdated);
   const moves = (one: SkiffProcess) =>
     options.moveToSystemd && one.mode !== 'systemd' && isSystemdRunning() && hasUnit(one.paths, one.component);

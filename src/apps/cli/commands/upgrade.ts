@@ -2,7 +2,7 @@ import { Command } from 'commander';
 import { consoleProgress } from '../../../kube/component-base/cli/progress.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import { skiffBuild } from '../../../lib/version.ts';
-import { printable, writeOutcome } from '../../../machine/cluster-settings/exports.ts';
+import { printable, reportFailure, writeOutcome } from '../../../machine/cluster-settings/exports.ts';
 import { FOLLOW_COMMAND } from '../../../machine/data-dir/invocation.ts';
 import { clusterPaths } from '../../../machine/data-dir/paths.ts';
 import { loadHaUp } from '../../../machine/ha/commands/exports.ts';
@@ -54,8 +54,9 @@ export function followCommand(): Command {
     .action(async (flags: FollowFlags) => {
       const { dataDir, request: id } = flags;
       const report = (error?: string) => id !== undefined && writeOutcome(clusterPaths(dataDir), { id, error });
-      await follow(flags).catch((error: unknown) => {
+      await follow(flags).catch(async (error: unknown) => {
         report(printable(messageOf(error)));
+        if (id === undefined) await reportFailure(clusterPaths(dataDir), printable(messageOf(error))).catch(() => {});
         throw error;
       });
       report();

@@ -154,17 +154,16 @@ function isStandalone({ settings, components, paths }: Installation, keepServer:
 }
 
 /** The flags apply to this start, and are recorded if it succeeds. */
-async function withAgentFlags(installation: Installation, asked: RequestedSettings): Promise<Installation> {
+async function withAgentFlags(installation: Installation, options: UpOptions): Promise<Installation> {
   const { paths } = installation;
   const launch = launchOf(installation, 'agent');
-  const args = agentArgs(launch.args, asked);
-  if (args === launch.args) return installation;
+  const args = agentArgs(launch.args, options.settings);
   const [before, after] = [SettingValues.fromArgs(launch.args), SettingValues.fromArgs(args)];
   if (after.get('node-name') !== before.get('node-name'))
     throw new ConfigurationError(
       `To rename this node, move its volumes to another, reset it and join it again. ${MACHINE_RESET_COST}`,
     );
-  if ((await componentState(paths, 'agent')).mode !== 'stopped')
+  if (!options.isBackground && (await componentState(paths, 'agent')).mode !== 'stopped')
     await requireLiveChange(paths, { agentFlags: before.flags }, { agentFlags: after.flags });
   return { ...installation, launches: { agent: { ...launch, args } } };
 }
@@ -172,7 +171,7 @@ async function withAgentFlags(installation: Installation, asked: RequestedSettin
 async function prepareStandalone(found: Installation, options: UpOptions): Promise<Installation> {
   const { paths, components } = found;
   const isAgent = components.join() === 'agent';
-  const installation = isAgent ? await withAgentFlags(found, options.settings) : found;
+  const installation = isAgent ? await withAgentFlags(found, options) : found;
   if (!isAgent && Object.keys(options.settings).length > 0) {
     throw new ConfigurationError(
       `${paths.dataDir} was set up by "skiff ${components[0]}" and starts with the flags it last ran with. To change them, run that command once with the new flags.`,
@@ -210,7 +209,7 @@ async function prepareCluster(
   // Other `up`s wait until this one has stored its choice and claimed its run directory.
   const locked = await withLock('/run', silentProgress, async () => {
     const settings = await chooseSettings(paths, found, options, running);
-    if (running && stored) await requireLiveChange(paths, stored, settings);
+    if (running && stored && !options.isBackground) await requireLiveChange(paths, stored, settings);
     checkFloatingAddress(settings, options.settings);
     const startsNodes =
       !running ||

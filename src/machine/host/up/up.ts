@@ -44,7 +44,8 @@ export async function up(options: UpOptions): Promise<void> {
 }
 
 export async function runSteps(installation: Prepared, options: UpOptions): Promise<Run> {
-  const { settings: asked, upgrade = {}, progress, isDeclared, isBackground } = options;
+  const { settings: asked, progress, isDeclared, isBackground } = options;
+  const upgrade = { ...options.upgrade, ignoreEdits: isBackground };
   const done = { started: false, changed: false, notes: [] };
   const run: Run = { installation, asked, upgrade, progress, isDeclared, isBackground, cleanUps: [], done };
   const begun: Step[] = [];

@@ -4,6 +4,8 @@ export interface UpgradeFlags {
   readonly allowDowngrade?: boolean;
   /** Deletes the pre-upgrade backups beyond this number. By default none is deleted. */
   readonly keepUpgradeBackups?: number;
+  /** Restart nothing only because a file was edited: its author may not have finished. */
+  readonly ignoreEdits?: boolean;
   /** This continues an upgrade whose command was killed. */
   readonly isResumed?: boolean;
   /** Also restart the running agents, for new credentials or for settings that they read from the server. */
