@@ -10,7 +10,6 @@ import { installedScript } from '../../data-dir/invocation.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
 import { isWorkerDir } from '../../data-dir/worker-dirs.ts';
 import { ownScript } from '../../supervisor/builds.ts';
-import { findInstallation } from '../../supervisor/installation.ts';
 import {
   type MachineRequest,
   type MachineStatus,
@@ -27,6 +26,8 @@ const POLL_MS = 200;
 export interface AgentFollowerOptions extends SyncLoopContext {
   readonly paths: ClusterPaths;
   readonly nodeName: string;
+  /** A change of role restarts the agent, so this holds for as long as it runs. */
+  readonly serverIsLocal: boolean;
   /** Acts as the node. */
   readonly client: Client;
   readonly nodes: Informer<Node>;
@@ -37,7 +38,7 @@ export function followRequests(options: AgentFollowerOptions): Running {
   const loop = new SyncLoop("the machine's annotation", options, async (): Promise<number | undefined> => {
     const node = options.nodes.store.get('', nodeName);
     if (!node) return undefined;
-    const role = await roleOf(paths);
+    const role = await roleOf(options);
     let outcome = statusOf(node)?.outcome;
     const request = role && role !== 'worker' ? requestOf(node) : undefined;
     if (request && request.id !== outcome?.id) {
@@ -67,10 +68,10 @@ export function followRequests(options: AgentFollowerOptions): Running {
   };
 }
 
-async function roleOf(paths: ClusterPaths): Promise<MachineStatus['role'] | undefined> {
+async function roleOf({ paths, serverIsLocal }: AgentFollowerOptions): Promise<MachineStatus['role'] | undefined> {
   if (isWorkerDir(paths.dataDir)) return 'worker';
   if (!(await isSupervised(paths, 'agent'))) return undefined;
-  return findInstallation(paths)?.components.includes('server') ? 'server' : 'agent';
+  return serverIsLocal ? 'server' : 'agent';
 }
 
 async function start(paths: ClusterPaths, { id, build, etcd }: MachineRequest): Promise<void> {
