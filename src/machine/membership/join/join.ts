@@ -31,6 +31,7 @@ import { caBundleIn } from './ca-pinning.ts';
 import { type ChosenCluster, type ClusterFlags, chooseCluster, freshCa, recordPins } from './choose-cluster.ts';
 import { readRecordedKey, recordClientKey, recordedKeyFile, saveRecordedKey } from './client-key-record.ts';
 import { clusterInfo } from './cluster-info.ts';
+import { endpointOf } from './endpoint.ts';
 import { KnownServers } from './known-servers.ts';
 import { requireSupportedSkew } from './server-builds.ts';
 
@@ -96,7 +97,7 @@ export async function join(options: JoinOptions): Promise<JoinedNode> {
   const authenticate = async (bearer: string) => {
     await tokenClient?.close();
     const fallbackServers = cluster.isKnown ? new KnownServers(paths.agentDir, log).urls : undefined;
-    const config = { server: cluster.server, ca, token: bearer };
+    const config = { ...endpointOf(cluster.server), ca, token: bearer };
     tokenClient = createHttpClient({ config, userAgent: 'kubelet-bootstrap', clock, fallbackServers });
     return (await isRejected(tokenClient)) ? undefined : tokenClient;
   };
@@ -140,7 +141,7 @@ export async function join(options: JoinOptions): Promise<JoinedNode> {
   if (!client.stored) {
     checkToken(cluster, token);
     // A refused node gets no certificate, and keeps the credentials of its former cluster.
-    const config = { server: cluster.server, ca, token };
+    const config = { ...endpointOf(cluster.server), ca, token };
     const bootstrap = createHttpClient({ config, userAgent: 'kubelet-bootstrap', clock });
     await requireSupportedSkew('agent', bootstrap, config).finally(() => bootstrap.close());
   }
@@ -167,7 +168,7 @@ export async function join(options: JoinOptions): Promise<JoinedNode> {
   saveKubeconfig();
   if (!cluster.isUnconfirmed) recordPins(paths, ca, { isNewCluster });
   const config: ClientConfig = {
-    server: cluster.server,
+    ...endpointOf(cluster.server),
     get ca() {
       return ca;
     },
