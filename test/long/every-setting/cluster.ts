@@ -88,7 +88,7 @@ export class Cluster {
   }
 
   async #startEtcd(): Promise<void> {
-    const authority = testAuthority('etcd');
+    const authority = testAuthority('etcd CA');
     const { cert, key } = authority.issue({
       commonName: 'etcd',
       extendedUsages: ['server auth', 'client auth'],

@@ -8,9 +8,9 @@ import type { Probe, ProbesOf } from '../probe.ts';
 import { happens, unique } from '../tools.ts';
 
 /** Creates an object, and returns what etcd holds for it. */
-async function stored(cluster: Cluster, resource: string, fields: object = {}): Promise<string> {
+async function stored(cluster: Cluster, resource: string): Promise<string> {
   const [name, path] = [unique(), `/api/v1/namespaces/default/${resource}`];
-  await cluster.json(path, { body: { metadata: { name }, ...fields } });
+  await cluster.json(path, { body: { metadata: { name } } });
   const key = btoa(`/registry/${resource}/default/${name}`);
   const { kvs } = JSON.parse(await cluster.sh(`curl -s ${ETCD_URL}/v3/kv/range -d '{"key":"${key}"}'`));
   await cluster.json(`${path}/${name}`, { method: 'DELETE' });
@@ -18,7 +18,14 @@ async function stored(cluster: Cluster, resource: string, fields: object = {}): 
 }
 
 /** Of a resource that has no other objects, which would be unreadable without the file. */
-const storedLimitRange = (cluster: Cluster) => stored(cluster, 'limitranges', { spec: { limits: [] } });
+async function storedLimitRange(cluster: Cluster): Promise<string> {
+  const [name, path] = [unique(), '/api/v1/namespaces/default/limitranges'];
+  await cluster.json(path, { body: { metadata: { name }, spec: { limits: [] } } });
+  // In the embedded store's file, a value follows its key.
+  const found = new RegExp(`${name}[^]{0,80}?(k8s:enc:[\\w:-]+)`).exec(cluster.read('lib/skiff/db/data.mdb'));
+  await cluster.json(`${path}/${name}`, { method: 'DELETE' });
+  return found?.[1] ?? '';
+}
 
 function writeKey(cluster: Cluster, name: string): void {
   const providers = [{ aescbc: { keys: [{ name, secret: btoa(name.padEnd(32)) }] } }, { identity: {} }];
@@ -39,13 +46,11 @@ export const encryption: ProbesOf<typeof encryptionSettings> = {
   },
   'encryption-provider-config': {
     value: 'encryption.json',
-    store: 'etcd',
     prepare: (cluster) => writeKey(cluster, 'first'),
     isEffective: async (cluster) => (await storedLimitRange(cluster)).startsWith('k8s:enc:aescbc:v1:first:'),
   },
   'encryption-provider-config-automatic-reload': {
     value: 'true',
-    store: 'etcd',
     needs: { 'encryption-provider-config': 'encryption.json' },
     prepare: (cluster) => writeKey(cluster, 'first'),
     isEffective(cluster) {
