@@ -14,7 +14,7 @@ import { join } from './join.ts';
 /** Joins a server of `version` that answers everything else with 401. */
 async function joinServerOf(version: string) {
   const dir = mkdtempSync(joinPath(tmpdir(), 'skiff-join-'));
-  const { ca, cert, key } = testServerCertificate({ dns: [], ips: ['127.0.0.1'] });
+  const { ca, cert, key } = testServerCertificate({ dns: ['kubernetes'], ips: ['127.0.0.1'] });
   const server = createSecureServer({ cert, key, allowHTTP1: true }, ({ url }, response) => {
     const isVersion = url === '/version';
     response.writeHead(isVersion ? 200 : 401, { 'content-type': 'application/json' });
