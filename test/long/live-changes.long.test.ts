@@ -119,7 +119,7 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl() ?? whyNoRelease())(
         const version = minorAfter(1);
         for (const machine of servers) install(machine, { version });
         if (v36) for (const machine of servers) await installEtcd(machine, v36);
-        expect(await b.refusal('skiff upgrade')).toMatch(/✓ Upgrade a.*✓ Upgrade d.*skiff: c: .*Install 0\.\d/s);
+        expect((await b.attempt('skiff upgrade 2>&1')).stdout).toMatch(/✓ Upgrade a.*✓ Upgrade d.*skiff: c: .*Install 0\.\d/s);
         install(c, { version });
         expect(await b.sh('skiff upgrade')).toContain(`Every running machine has Skiff ${version}`);
         const builds = await a.sh("kubectl get nodes -o jsonpath='{..annotations.skiff\\.dev/agent-version}'");
