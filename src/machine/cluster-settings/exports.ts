@@ -19,7 +19,7 @@ export { writeOutcome } from './machines/outcome-file.ts';
 export { awaitOutcome, isOff, outcomeOf, sendRequest } from './machines/requests.ts';
 export { changedNames, type Entry, isShared, valuesIn } from './model/entries.ts';
 export { afterFailure, agreementOn, merge, nextRecord } from './model/merge.ts';
-export { concernsAgents, entriesFor, revisionOf, type SettingsRecord } from './model/record.ts';
+export { changesBetween, concernsAgents, entriesFor, revisionOf, type SettingsRecord } from './model/record.ts';
 export { reportFailure } from './report-failure.ts';
 export { withRestoredFiles } from './restore.ts';
 export { catchUp, followSettings, isManaged } from './server-follower.ts';

@@ -38,7 +38,7 @@ export const needsStop = ({ change }: ChangedSetting): boolean => change === 'st
 
 /** Whether a running process of this kind must restart. */
 export const mustRestart = (component: Component, changed: readonly ChangedSetting[]): boolean =>
-  changed.some((one) => one.component === component || one.change !== 'restart');
+  changed.some((one) => one.component === component || one.change === 'nodes');
 
 export const namesOf = (changed: readonly ChangedSetting[]): string =>
   [...new Set(changed.map(({ name }) => `--${name}`))].join(', ');

@@ -1,8 +1,10 @@
 // The cluster's settings, as the store has them.
+
 import { Fields } from '../../../lib/json-fields.ts';
 import { jsonParse } from '../../../lib/json-parse.ts';
+import type { ChangedSetting } from '../../settings/changes.ts';
 import { changedSettings } from '../../settings/changes.ts';
-import { byName, changedNames, digestOf, type Entry, fingerprint, type Value, valuesIn } from './entries.ts';
+import { byName, digestOf, type Entry, fingerprint, type Value } from './entries.ts';
 
 /** A value that one server has in place of the cluster's, since it joined or was upgraded. */
 export interface Exception extends Entry {
@@ -41,15 +43,17 @@ export function entriesFor({ settings, exceptions }: Configuration, server: stri
   return [...shared, ...own.map(({ name, values }) => ({ name, values }))].sort(byName);
 }
 
-/** Whether node agents must restart to get from one set of settings to another. */
-export function concernsAgents(before: readonly Entry[], after: readonly Entry[]): boolean {
+/** What it takes to get from one set of settings to another. */
+export function changesBetween(before: readonly Entry[], after: readonly Entry[]): ChangedSetting[] {
   const flags = (entries: readonly Entry[]) => ({
-    serverFlags: changedNames(before, after).flatMap((name) =>
-      valuesIn(entries, name).map(({ text, digest }) => `${name}=${digest ?? text}`),
-    ),
+    serverFlags: entries.flatMap(({ name, values }) => values.map(({ text, digest }) => `${name}=${digest ?? text}`)),
   });
-  return changedSettings(flags(before), flags(after)).some(({ change }) => change !== 'restart');
+  return changedSettings(flags(before), flags(after));
 }
+
+/** Not for a setting that needs a stopped machine: the pods of other machines still depend on its old value. */
+export const concernsAgents = (before: readonly Entry[], after: readonly Entry[]): boolean =>
+  changesBetween(before, after).some(({ change }) => change === 'nodes');
 
 /** The digests of the files that a server may need. */
 export const filesOf = ({ settings, exceptions, fallback }: SettingsRecord): string[] =>

@@ -1,6 +1,7 @@
 // What `skiff config diff` shows and `skiff config apply` does.
 import {
   changedNames,
+  changesBetween,
   describeValues,
   editedFiles,
   entriesFor,
@@ -16,7 +17,6 @@ import { commandFor } from '../../data-dir/invocation.ts';
 import { type ClusterSettings, type RequestedSettings, resolveSettings } from '../../data-dir/settings.ts';
 import { readMember } from '../../ha/etcd/exports.ts';
 import { components, hasValue, overrideFlags, type StoredFlags } from '../../settings/model/flags.ts';
-import { findSetting } from '../../settings/table.ts';
 import { SettingValues } from '../../settings/values.ts';
 import { type Installation, launchOf, valuesOf } from '../../supervisor/installation.ts';
 import { componentState } from '../../supervisor/supervision.ts';
@@ -120,7 +120,9 @@ async function clusterDifferences({ paths }: Installation, stored: ClusterSettin
     return { name, from, to: from === to ? 'its new content' : to, where };
   };
   const machines = (name: string) =>
-    findSetting('server', name)?.change === 'restart' ? 'all servers' : 'all machines';
+    changesBetween(current.settings, wanted).some((one) => one.name === name && one.change !== 'restart')
+      ? 'all machines'
+      : 'all servers';
   return [
     ...changedNames(current.settings, wanted).map((name) => difference(name, [...current.settings], machines(name))),
     ...current.exceptions

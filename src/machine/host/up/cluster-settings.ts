@@ -1,4 +1,5 @@
 // The steps that keep a server's settings and the cluster's the same, where several servers share an etcd.
+
 import type { Store } from '../../../control-plane/store/store.ts';
 import { realClock as clock } from '../../../lib/async/clock.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
@@ -6,6 +7,7 @@ import {
   afterFailure,
   agreementOn,
   changedNames,
+  changesBetween,
   concernsAgents,
   deleteUnusedFiles,
   describeExceptions,
@@ -30,6 +32,7 @@ import {
   writeReport,
 } from '../../cluster-settings/exports.ts';
 import { type ClusterSettings, readSettings, storeSettings } from '../../data-dir/settings.ts';
+import { namesOf, needsStop } from '../../settings/changes.ts';
 import { hasValue, overrideFlags } from '../../settings/model/flags.ts';
 import { withSettings } from '../../supervisor/installation.ts';
 import { componentState } from '../../supervisor/supervision.ts';
@@ -156,5 +159,8 @@ async function share(run: Run, store: Store, { nodeName }: ClusterSettings, entr
   if (isChanged || missing.length > 0)
     run.done.rollout = { revision: revisionOf(after), restartsAgents: after.agentsPending !== undefined };
   run.done.changed ||= isChanged;
+  const needingStop = changesBetween(before?.settings ?? after.settings, after.settings).filter(needsStop);
+  if (needingStop.length > 0)
+    run.done.notes.push(`For ${namesOf(needingStop)}, also run "skiff down" and "skiff up" on every other machine.`);
   if (after.exceptions.length > 0) run.done.notes.push(`Warning: ${describeExceptions(paths, after)}`);
 }

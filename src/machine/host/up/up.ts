@@ -14,6 +14,7 @@ import { runProcesses, warnOfFullDisks, warnOfOtherBuilds } from './processes.ts
 import { reportReadiness, reportSettings } from './report.ts';
 import { enableEncryption, requestEncryption } from './secrets-encryption.ts';
 import type { Run, Step } from './step.ts';
+import { warnOfUnusedTaints } from './taints.ts';
 
 /** A first start, a change of settings and an upgrade all take these. */
 const steps: readonly Step[] = [
@@ -30,6 +31,7 @@ const steps: readonly Step[] = [
   warnOfOtherBuilds,
   warnOfNetworkSettings,
   warnOfFloatingAddress,
+  warnOfUnusedTaints,
   noteExternalPodNetwork,
   reportSettings,
 ];
