@@ -79,12 +79,12 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())("the cluster's settings", {
     expect(await one.sh('grep -rl first,alice /var/lib/skiff/etcd-member || true')).toBe('');
   });
 
-  test('an edited file is applied by up, and a broken one is undone', async () => {
+  test('an edited file is applied by up, and a broken one is refused', async () => {
     expect(await two.sh('echo second,alice,1 >tokens.csv; skiff status')).toContain('has changed since it was applied');
     await two.sh('skiff up');
     expect(await onEach(servers, (server) => accepts(server, 'first'))).toEqual([false, false, false]);
     const others = await onEach([one, three], (server) => pid(server, 'server'));
-    expect(await two.refusal('echo broken >tokens.csv; skiff up')).toContain('It uses the previous content of');
+    expect(await two.refusal('echo broken >tokens.csv; skiff up')).toContain('runs as before');
     expect(await onEach(servers, (server) => accepts(server, 'second'))).toEqual([true, true, true]);
     expect(await onEach([one, three], (server) => pid(server, 'server'))).toEqual(others);
     await two.sh('echo second,alice,1 >tokens.csv');
@@ -103,6 +103,12 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())("the cluster's settings", {
       skiff up --server-flag audit-policy-file=policy.yaml --server-flag audit-log-path=/var/lib/audit/api.log`);
     expect(said).toContain('The change failed on three, and was undone on all servers.');
     for (const server of servers) expect(await server.sh('skiff config view')).not.toContain('audit');
+  });
+
+  test('a broken edit that shows only at the start is undone with the previous content', async () => {
+    await one.sh('skiff up --server-flag audit-policy-file=policy.yaml --server-flag audit-log-path=-');
+    expect(await one.refusal('echo broken >policy.yaml; skiff up')).toContain('It uses the previous content of');
+    await one.sh('skiff up --server-flag audit-policy-file= --server-flag audit-log-path=');
   });
 
   test('a file is the whole configuration', async () => {

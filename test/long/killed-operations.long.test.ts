@@ -107,7 +107,11 @@ const operations: Record<string, (scenario: Scenario, step: number) => Promise<v
     await s.settle(s.configuration, s.configuration.replace(/^\S+/, `step${step}.test`));
   },
   async 'bad setting'(s, step) {
-    await s.kill(s.anyServer, `skiff up --tls-san step${step}.test --server-flag authorization-mode=NoSuchMode`, 5);
+    await s.kill(
+      s.anyServer,
+      `skiff up --tls-san step${step}.test --server-flag audit-policy-file=/etc/passwd --server-flag audit-log-path=-`,
+      5,
+    );
     await s.settle(s.configuration);
   },
   async version(s) {

@@ -103,9 +103,9 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl() ?? whyNoRelease())(
       withoutLoss(async () => {
         await b.sh('skiff up --server-flag enable-admission-plugins=');
         expect(await Promise.all(servers.map(denies))).toEqual([false, false, false]);
-        expect(await b.refusal('skiff up --server-flag enable-admission-plugins=NoSuchPlugin')).toContain(
-          'runs as before',
-        );
+        expect(
+          await b.refusal('skiff up --server-flag audit-policy-file=/etc/passwd --server-flag audit-log-path=-'),
+        ).toContain('runs as before');
         await d.join(a, 'server');
         await c.join(a, 'agent');
         servers = [a, b, d];
@@ -119,7 +119,9 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl() ?? whyNoRelease())(
         const version = minorAfter(1);
         for (const machine of servers) install(machine, { version });
         if (v36) for (const machine of servers) await installEtcd(machine, v36);
-        expect((await b.attempt('skiff upgrade 2>&1')).stdout).toMatch(/✓ Upgrade a.*✓ Upgrade d.*skiff: c: .*Install 0\.\d/s);
+        expect((await b.attempt('skiff upgrade 2>&1')).stdout).toMatch(
+          /✓ Upgrade a.*✓ Upgrade d.*skiff: c: .*Install 0\.\d/s,
+        );
         install(c, { version });
         expect(await b.sh('skiff upgrade')).toContain(`Every running machine has Skiff ${version}`);
         const builds = await a.sh("kubectl get nodes -o jsonpath='{..annotations.skiff\\.dev/agent-version}'");

@@ -76,7 +76,12 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('a change of settings', { t
   });
 
   test.each([
-    ['server', '--server-flag token-auth-file=missing.csv --max-pods 9', 'missing.csv'],
+    ['check', '--server-flag token-auth-file=missing.csv --max-pods 9', 'missing.csv'],
+    [
+      'server',
+      '--server-flag audit-policy-file=/etc/passwd --server-flag audit-log-path=- --max-pods 9',
+      '/etc/passwd',
+    ],
     ['agent', '--server-flag enable-admission-plugins= --registry-ca example.test=missing.pem', 'missing.pem'],
   ])('is undone as a whole if the %s fails', async (_, flags, cause) => {
     const before = [(await pids()).containers, await stored()];
@@ -92,8 +97,8 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('a change of settings', { t
     ['finishes', '--tls-san api.test --max-pods 60', 'test ! -e /run/skiff/upgrade.log'],
     [
       'is undone',
-      '--server-flag token-auth-file=missing.csv --max-pods 9',
-      'grep "runs as before" /run/skiff/upgrade.log',
+      '--server-flag audit-policy-file=/etc/passwd --server-flag audit-log-path=- --max-pods 9',
+      'grep "runs as before" /run/skiff/undone.log',
     ],
   ])('%s after its command was killed with the server stopped', async (_, flags, hasEnded) => {
     const { server, containers } = await pids();
@@ -107,6 +112,43 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('a change of settings', { t
       agentFlags: ['max-pods=60'],
     });
     expect((await pids()).containers).toBe(containers);
+  });
+
+  test('is refused without a restart if the server can tell beforehand', async () => {
+    const before = await pids();
+    expect(await one.refusal('echo "disable: [traefik]" >k3s.yaml; skiff config diff k3s.yaml')).toContain('traefik');
+    expect(await one.refusal('skiff up --disable traefik')).toContain('runs as before');
+    expect(await one.refusal('skiff up --kubernetes-version 1.34')).toContain('one minor version at a time');
+    expect(await pids()).toEqual(before);
+    expect(
+      await one.sh('skiff config view -o yaml >ha.yaml; echo "ha: true" >>ha.yaml; skiff config diff ha.yaml'),
+    ).toMatch(/^SETTING.*\nha +false +true +this machine$/);
+  });
+
+  test('survives the loss of its file, and follows a file that this names', async () => {
+    const level = (enforce: string) =>
+      `echo '{"apiVersion": "pod-security.admission.config.k8s.io/v1", "kind": "PodSecurityConfiguration", "defaults": {"enforce": "${enforce}"}}' >pss.json`;
+    const admission = {
+      apiVersion: 'apiserver.config.k8s.io/v1',
+      kind: 'AdmissionConfiguration',
+      plugins: [{ name: 'PodSecurity', path: 'pss.json' }],
+    };
+    const pod = 'kubectl run x --image=busybox --privileged --dry-run=server';
+    await one.sh(`${level('privileged')}; echo '${JSON.stringify(admission)}' >admission.json; echo t,alice,1 >tokens.csv
+      skiff up --server-flag admission-control-config-file=admission.json --server-flag token-auth-file=tokens.csv; ${pod}`);
+    const status = await one.sh(`rm tokens.csv; ${level('baseline')}; skiff status`);
+    expect(status).toMatch(/pss\.json .* has changed.*tokens\.csv .* is gone/s);
+    await one.sh('skiff up');
+    expect(await one.refusal(pod)).toContain('PodSecurity');
+    const whoami =
+      'kubectl --kubeconfig=/dev/null -s https://127.0.0.1:6443 --insecure-skip-tls-verify --token=t auth whoami';
+    expect(await one.sh(whoami)).toContain('alice');
+    expect(await one.sh('skiff backup with-files.tar.gz')).toMatch(/Keep a copy of .*pss\.json/);
+    const restored = await one.sh(
+      'skiff down --force; echo t,mallory,2 >tokens.csv; skiff restore with-files.tar.gz; skiff up',
+    );
+    expect(restored).toContain("tokens.csv differs from the backup's file");
+    expect(await one.sh(whoami)).toContain('alice');
   });
 
   test('applies to a joined node too', async () => {

@@ -43,7 +43,11 @@ export function configure(command: Command): void {
 }
 
 /** Exit codes: 0 done, 1 failed, 2 usage error, 78 permanent configuration error (EX_CONFIG of sysexits.h). */
-export async function runProgram(createProgram: () => Command, argv: readonly string[]): Promise<void> {
+export async function runProgram(
+  createProgram: () => Command,
+  argv: readonly string[],
+  rewrite = (given: readonly string[]) => given,
+): Promise<void> {
   // A closed pipe (`skiff up | head -1`) must not interrupt the command.
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
     if (error.code === 'EPIPE') return;
@@ -55,7 +59,7 @@ export async function runProgram(createProgram: () => Command, argv: readonly st
   try {
     const program = createProgram();
     showRequestedHelp(program, argv.slice(2));
-    await program.parseAsync([...argv]);
+    await program.parseAsync([...rewrite(argv)]);
   } catch (error) {
     if (error instanceof Handled) {
       process.exitCode = error.exitCode;

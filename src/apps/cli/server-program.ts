@@ -1,7 +1,20 @@
 // The entry point of dist/server.js, which has only the commands that run an API server.
+
+import { goneFiles, withCopiesOfGoneFiles } from '../../machine/cluster-settings/exports.ts';
+import { clusterPaths } from '../../machine/data-dir/paths.ts';
+import { SettingValues } from '../../machine/settings/values.ts';
 import { envtestCommand } from './commands/envtest.ts';
 import { serverCommand } from './commands/server.ts';
 import { programWith, runProgram } from './run-program.ts';
 
+/** The recorded command line keeps the user's paths, so a file that returns is used again. */
+function withoutGoneFiles(argv: readonly string[]): readonly string[] {
+  const values = SettingValues.fromArgs(argv);
+  const dataDir = values.get('data-dir');
+  const gone = dataDir && argv[2] === 'server' ? goneFiles(clusterPaths(dataDir), values) : [];
+  for (const { name, path, copy } of gone) console.error(`Warning: --${name}: ${path} is gone, so ${copy} is used.`);
+  return withCopiesOfGoneFiles(argv, gone);
+}
+
 export const run = (argv: readonly string[]): Promise<void> =>
-  runProgram(() => programWith(serverCommand(), envtestCommand()), argv);
+  runProgram(() => programWith(serverCommand(), envtestCommand()), argv, withoutGoneFiles);

@@ -2,7 +2,8 @@ import { realClock } from '../../lib/async/clock.ts';
 import { within } from '../../lib/async/hedge.ts';
 import { messageOf } from '../../lib/errors/message-of.ts';
 import type { Logger } from '../../lib/log.ts';
-import { finishInterruptedRestore, loadBackupRollbackCopies } from '../../machine/backup/exports.ts';
+import { silent } from '../../lib/log.ts';
+import { checkBackupFlags, finishInterruptedRestore, loadBackupRollbackCopies } from '../../machine/backup/exports.ts';
 import { isLocked } from '../../machine/data-dir/lock.ts';
 import { clusterPaths } from '../../machine/data-dir/paths.ts';
 import { markedLabels } from '../../machine/data-dir/rollback.ts';
@@ -10,7 +11,14 @@ import { isInvited, loadEtcdKeeper, readMember } from '../../machine/ha/etcd/exp
 import { startInDataDir } from '../../machine/host/exports.ts';
 import { runComponent, STOP_MS } from '../../machine/supervisor/run-component.ts';
 import type { ServerOptions } from './config.ts';
+import { readServerConfig } from './config.ts';
 import { type RunningServer, startServer } from './server.ts';
+
+/** Throws a ConfigurationError for flags with which a start would fail before it opens the store. */
+export async function checkServer(options: ServerOptions): Promise<void> {
+  checkBackupFlags(options);
+  readServerConfig(options, silent);
+}
 
 export async function runServer(options: ServerOptions & { readonly logLevel: string }): Promise<void> {
   // Accepted requests may finish, after the delay that load balancers need.

@@ -10,10 +10,13 @@ import { isErrno } from '../../lib/errors/errno.ts';
 import { makeDirectorySync } from '../../lib/fs/make-directory.ts';
 import { silent } from '../../lib/log.ts';
 import type { Progress } from '../../lib/progress.ts';
+import { describeNestedFiles } from '../cluster-settings/exports.ts';
 import { resolveSymlinks, unlessErrno } from '../data-dir/files.ts';
 import { noClusterError } from '../data-dir/no-cluster.ts';
 import { type ClusterPaths, clusterPaths } from '../data-dir/paths.ts';
+import { readSettings } from '../data-dir/settings.ts';
 import { borrowMember } from '../ha/etcd/exports.ts';
+import { SettingValues } from '../settings/values.ts';
 import { type EtcdFlags, openEtcd, usesEtcd } from '../state-checks/open-etcd.ts';
 import { checkDriver, explainDamage } from '../state-checks/state-check.ts';
 import { isInitialized, readStoreRecord } from '../state-checks/store-record.ts';
@@ -22,6 +25,7 @@ import { planVolumes } from './pack-cluster-volumes.ts';
 import { listVolumes } from './pack-volumes.ts';
 import { describeGaps, installBackup } from './partial.ts';
 import { describeContents } from './reader.ts';
+import { unlessDamaged } from './recipients.ts';
 import { checkReplaceable } from './replaceable.ts';
 import { finishInterruptedRestore } from './staging.ts';
 import { STDIO } from './stdio.ts';
@@ -92,6 +96,8 @@ export async function backup(options: BackupOptions): Promise<void> {
   if (!options.volumes && (await listVolumes(paths.localVolumes)).length > 0) {
     progress.say(`The local volumes in ${paths.localVolumes} are not included: add --volumes for that.`);
   }
+  const nested = describeNestedFiles(new SettingValues(unlessDamaged(() => readSettings(paths.dataDir))?.serverFlags));
+  if (nested) progress.say(`Keep a copy of ${nested} yourself: a backup has only the files that flags name.`);
   progress.say(encryption ? ENCRYPTED_NOTE : UNENCRYPTED_NOTE);
   if (contents.gaps.length > 0) alert(`${describeGaps(contents.gaps)}\nTo fail in this case, add --strict.`);
   if (replaced) progress.say(replaced);

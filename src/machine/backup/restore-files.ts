@@ -50,13 +50,19 @@ export function stageFiles(
   const backedUp = { records, frontProxyKey: files.get('pki/front-proxy-ca.key') ?? '' };
   const withFiles = (values: SettingValues, server = '') =>
     new SettingValues(
-      withRestoredFiles(values, backedUp, { paths, server, staged: () => staging.directory('settings') }),
+      withRestoredFiles(values, backedUp, {
+        paths,
+        server,
+        staged: () => staging.directory('settings'),
+        note: (text) => notes.includes(text) || notes.push(text),
+      }),
     );
   // Flags name addresses and files of one host, so a server that has run here keeps its own.
   let launch = readLaunch(paths.dataDir, 'server') ?? readLaunch(top, 'server');
   if (launch) {
     const given = withAbsoluteFiles('server', launch);
-    const found = withFiles(given);
+    // For a cluster of `skiff up`, this is only the record of the last start.
+    const found = (readSettings(top) ?? readSettings(paths.dataDir)) ? given : withFiles(given);
     const args = found.flags.join() === given.flags.join() ? launch.args : found.args;
     launch = { ...launch, args: restoredArgs(args, location) };
     writeLaunch(top, 'server', launch);

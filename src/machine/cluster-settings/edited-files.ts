@@ -1,10 +1,14 @@
 // Files of settings whose content has changed since a process started with them.
+
 import { existsSync } from 'node:fs';
 import type { ClusterPaths } from '../data-dir/paths.ts';
 import type { Component } from '../settings/model/flags.ts';
+import { findSetting } from '../settings/table.ts';
 import type { SettingValues } from '../settings/values.ts';
 import { readLastStart } from '../supervisor/launch-record.ts';
-import { digestOfFile, startedCopy, withAbsoluteFiles } from './files.ts';
+import { digestOfFile } from './content.ts';
+import { nestedKey, startedCopy, withAbsoluteFiles } from './files.ts';
+import { nestedFiles } from './nested-files.ts';
 
 export interface EditedFile {
   /** Of the setting. */
@@ -25,16 +29,23 @@ export function editedFiles(
   if (!last) return [];
   const started = withAbsoluteFiles(component, last);
   const current = withAbsoluteFiles(component, { args: values.args, cwd: last.cwd });
+  const nested = component === 'server' ? nestedFiles(current) : new Map<string, string[]>();
   return Object.entries(last.files ?? {}).flatMap(([name, digests]) => {
     const files = current.byName.get(name) ?? [];
     if (samePathsOnly && files.join() !== started.byName.get(name)?.join()) return [];
     // A file that has gone or cannot be read twice, such as a pipe, counts as unchanged.
     const isEdited = (file: string, i: number) => digests[i] && (digestOfFile(file) ?? digests[i]) !== digests[i];
-    if (!files.some(isEdited)) return [];
+    // It reloads them, and another program may renew them at any time.
+    if (findSetting(component, name)?.isRenewable) return [];
+    const before = last.files?.[nestedKey(name)] ?? [];
+    const inner = files.some(isEdited)
+      ? []
+      : (nested.get(name) ?? []).filter((file, i) => before[i] && digestOfFile(file) !== before[i]);
+    if (!files.some(isEdited) && inner.length === 0) return [];
     const previous = files.map((file, i) => {
-      const copy = startedCopy(paths, digests[i] ?? '');
+      const copy = startedCopy(paths, name, digests[i] ?? '');
       return `${name}=${isEdited(file, i) && existsSync(copy) ? copy : file}`;
     });
-    return { name, paths: files.filter(isEdited), previous };
+    return { name, paths: [...files.filter(isEdited), ...inner], previous };
   });
 }

@@ -2,6 +2,7 @@
 export { describeExceptions, describeValues, exceptionsRemedy, listExceptions, namesOfEntries } from './describe.ts';
 export { editedFiles } from './edited-files.ts';
 export { copiesDir, pruneCopies, snapshotFiles, withAbsoluteFiles } from './files.ts';
+export { goneFiles, withCopiesOfGoneFiles } from './gone-files.ts';
 export { SETTINGS_PREFIX } from './keys.ts';
 export {
   agreeOnInherited,
@@ -20,6 +21,7 @@ export { awaitOutcome, isOff, outcomeOf, sendRequest } from './machines/requests
 export { changedNames, type Entry, isShared, valuesIn } from './model/entries.ts';
 export { afterFailure, agreementOn, merge, nextRecord } from './model/merge.ts';
 export { changesBetween, concernsAgents, entriesFor, revisionOf, type SettingsRecord } from './model/record.ts';
+export { describeNestedFiles } from './nested-files.ts';
 export { reportFailure } from './report-failure.ts';
 export { withRestoredFiles } from './restore.ts';
 export { catchUp, followSettings, isManaged } from './server-follower.ts';

@@ -1,36 +1,24 @@
 // The files that settings name, and this machine's copies of them.
 
-import { readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { readdirSync, rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { replaceFile } from '../../lib/fs/replace-file.ts';
-import { MAX_FILE_BYTES } from '../../lib/fs/text-file.ts';
 import { unlessErrno } from '../data-dir/files.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
 import { claimRunDir } from '../data-dir/run-dir.ts';
+import { readSettings } from '../data-dir/settings.ts';
 import type { Component } from '../settings/model/flags.ts';
 import { components } from '../settings/model/flags.ts';
 import { findSetting } from '../settings/table.ts';
 import { SettingValues } from '../settings/values.ts';
 import type { Launch } from '../supervisor/launch-record.ts';
 import { readLastStart } from '../supervisor/launch-record.ts';
+import { contentOf, digestOfFile } from './content.ts';
 import { isSupervised } from './machines/background.ts';
-import { digestOf } from './model/entries.ts';
+import { digestOf, isShared } from './model/entries.ts';
+import { nestedFiles } from './nested-files.ts';
 
-const inaccessible = ['ENOENT', 'ENOTDIR', 'EACCES', 'EPERM', 'ELOOP', 'ENAMETOOLONG'];
 const COPY_NAME = /^[a-z0-9-]+-[0-9a-f]{32}$/;
-
-/** Undefined unless it is a regular file that a process could use. A pipe would lose what is read here. */
-export function contentOf(path: string): Buffer | undefined {
-  return unlessErrno(inaccessible, () => {
-    const stats = statSync(path);
-    return stats.isFile() && stats.size <= MAX_FILE_BYTES ? readFileSync(path) : undefined;
-  });
-}
-
-export function digestOfFile(path: string): string | undefined {
-  const content = contentOf(path);
-  return content && digestOf(content);
-}
 
 /** The settings of a launch, with absolute paths of files. */
 export function withAbsoluteFiles(component: Component, { args, cwd }: Launch): SettingValues {
@@ -49,8 +37,14 @@ export const copiesDir = ({ dataDir }: Pick<ClusterPaths, 'dataDir'>): string =>
 
 export const copyName = (setting: string, digest: string): string => `${setting}-${digest}`;
 
-/** What the running processes started with. Not on the data disk, from which a user may be keeping a key away. */
-export const startedCopy = ({ runDir }: ClusterPaths, digest: string): string => join(runDir, 'started-with', digest);
+/** What a process started with. A machine's own file stays off the data disk, from which a user may be keeping a key away. */
+export const startedCopy = (paths: ClusterPaths, setting: string, digest: string): string =>
+  join(isShared(setting) ? copiesDir(paths) : runCopiesDir(paths), copyName(setting, digest));
+
+const runCopiesDir = ({ runDir }: ClusterPaths) => join(runDir, 'started-with');
+
+/** Among a start's digests, the key of the files that a setting's file names. */
+export const nestedKey = (setting: string): string => `${setting}/nested`;
 
 /** By setting, one for each value. Empty for a file that could not be read. */
 type FileDigests = Readonly<Record<string, readonly string[]>>;
@@ -61,30 +55,38 @@ export async function snapshotFiles(
   component: Component,
   launch: Launch,
 ): Promise<FileDigests | undefined> {
-  const files = [...withAbsoluteFiles(component, launch).byName].filter(([name]) => isFileSetting(component, name));
+  const values = withAbsoluteFiles(component, launch);
+  const files = [...values.byName].filter(([name]) => isFileSetting(component, name));
   if (files.length === 0) return undefined;
-  const keep = await isSupervised(paths, component);
-  const snapshot = (path: string) => {
-    const content = contentOf(path);
+  const keep =
+    (await isSupervised(paths, component)) && (component === 'agent' || readSettings(paths.dataDir) !== undefined);
+  const last = readLastStart(paths.dataDir, component)?.files;
+  const snapshot = (name: string, path: string, index: number) => {
+    // A file that has gone is replaced by its copy.
+    const content =
+      contentOf(path) ??
+      (isShared(name) ? contentOf(startedCopy(paths, name, last?.[name]?.[index] ?? '')) : undefined);
     if (!content) return '';
     const digest = digestOf(content);
-    if (keep)
+    if (keep && digestOfFile(startedCopy(paths, name, digest)) !== digest)
       unlessErrno(['ENOSPC', 'EROFS'], () => {
-        claimRunDir(paths);
-        replaceFile(startedCopy(paths, digest), content, { durability: 'unsynced' });
+        if (!isShared(name)) claimRunDir(paths);
+        replaceFile(startedCopy(paths, name, digest), content);
       });
     return digest;
   };
-  return Object.fromEntries(files.map(([name, all]) => [name, all.map(snapshot)]));
+  const nested = component === 'server' ? [...nestedFiles(values)] : [];
+  return Object.fromEntries([
+    ...files.map(([name, all]) => [name, all.map((path, index) => snapshot(name, path, index))] as const),
+    ...nested.map(([name, all]) => [nestedKey(name), all.map((path) => digestOfFile(path) ?? '')] as const),
+  ]);
 }
 
 /** Deletes the copies that neither `flags` nor a running process needs. */
 export function pruneCopies(paths: ClusterPaths, flags: readonly string[]): void {
   const started = components.flatMap((one) => Object.values(readLastStart(paths.dataDir, one)?.files ?? {}).flat());
-  const prune = (dir: string, isUnused: (name: string) => boolean) => {
+  const isUsed = (name: string) => flags.some((flag) => flag.endsWith(`/${name}`)) || started.includes(name.slice(-32));
+  for (const dir of [copiesDir(paths), runCopiesDir(paths)])
     for (const name of unlessErrno(['ENOENT'], () => readdirSync(dir)) ?? [])
-      if (isUnused(name)) rmSync(join(dir, name));
-  };
-  prune(copiesDir(paths), (name) => COPY_NAME.test(name) && !flags.some((flag) => flag.endsWith(`/${name}`)));
-  prune(startedCopy(paths, ''), (name) => !started.includes(name));
+      if (COPY_NAME.test(name) && !isUsed(name)) rmSync(join(dir, name));
 }

@@ -1,4 +1,5 @@
 // This server's side of the merge: what it runs with, and what it has from the cluster.
+
 import { join, resolve } from 'node:path';
 import { stateFile } from '../../lib/fs/state-file.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
@@ -7,7 +8,9 @@ import { inheritedFlagsFile, readFlagsFile } from '../membership/exports.ts';
 import { overrideFlags } from '../settings/model/flags.ts';
 import { SettingValues } from '../settings/values.ts';
 import { readLastStart } from '../supervisor/launch-record.ts';
-import { copiesDir, digestOfFile } from './files.ts';
+import { digestOfFile } from './content.ts';
+import { copiesDir } from './files.ts';
+import { goneFiles } from './gone-files.ts';
 import { changedNames, type Entry, entriesOf } from './model/entries.ts';
 import { type Agreement, agreementOn } from './model/merge.ts';
 
@@ -31,13 +34,11 @@ export const readAgreement = (paths: ClusterPaths): Agreement | undefined => agr
 export const writeAgreement = (paths: ClusterPaths, agreed: Agreement): void =>
   agreementFile.write(agreementPath(paths), { agreed });
 
-/** Those of the next start. A file that has gone counts as unchanged. */
-export function storedEntries({ dataDir }: ClusterPaths, serverFlags: readonly string[] | undefined): Entry[] {
-  const known = readLastStart(dataDir, 'server')?.files;
-  return entriesOf(
-    new SettingValues(serverFlags),
-    (path, name, i) => digestOfFile(path) ?? (known?.[name]?.[i] || undefined),
-  );
+/** Those of the next start. A file that has gone counts as its copy. */
+export function storedEntries(paths: ClusterPaths, serverFlags: readonly string[] | undefined): Entry[] {
+  const values = new SettingValues(serverFlags);
+  const gone = goneFiles(paths, values);
+  return entriesOf(values, (path) => digestOfFile(gone.find((one) => one.path === path)?.copy ?? path));
 }
 
 /** Those of a server that runs with `serverFlags`. Its files may have been edited since it started. */

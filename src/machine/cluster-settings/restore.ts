@@ -1,13 +1,16 @@
 // Takes the files that settings name out of a backup.
+
 import { existsSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join, relative, resolve } from 'node:path';
 import { replaceFile } from '../../lib/fs/replace-file.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
-import type { SettingValues } from '../settings/values.ts';
+import { SettingValues } from '../settings/values.ts';
+import { digestOfFile } from './content.ts';
 import { copiesDir, copyName } from './files.ts';
 import { FILES_PREFIX, RECORD_KEY } from './keys.ts';
 import { valuesIn } from './model/entries.ts';
 import { decodeRecord, entriesFor } from './model/record.ts';
+import { nestedFiles } from './nested-files.ts';
 import { unsealFile } from './stored-files.ts';
 
 export interface BackedUpSettings {
@@ -17,13 +20,18 @@ export interface BackedUpSettings {
 }
 
 /**
- * Returns a server's flags, with a copy from the backup for each file that this machine lacks. The copies are written
+ * Returns a server's flags, with a copy from the backup for each file that this machine lacks or has with other content. The copies are written
  * to the directory that `staged` returns, which the caller moves to its place.
  */
 export function withRestoredFiles(
   values: SettingValues,
   { records, frontProxyKey }: BackedUpSettings,
-  target: { readonly paths: ClusterPaths; readonly server: string; readonly staged: () => string },
+  target: {
+    readonly paths: ClusterPaths;
+    readonly server: string;
+    readonly staged: () => string;
+    readonly note: (text: string) => void;
+  },
 ): readonly string[] {
   const stored = records.get(RECORD_KEY);
   if (!stored) return values.flags;
@@ -31,10 +39,24 @@ export function withRestoredFiles(
   const locate = (name: string, text: string, index: number) => {
     const digest = valuesIn(entries, name)[index]?.digest;
     const content =
-      digest && !existsSync(text) && unsealFile(records.get(FILES_PREFIX + digest), digest, frontProxyKey);
+      digest && digestOfFile(text) !== digest && unsealFile(records.get(FILES_PREFIX + digest), digest, frontProxyKey);
     if (!content) return text;
-    replaceFile(join(target.staged(), copyName(name, digest)), content);
-    return join(copiesDir(target.paths), copyName(name, digest));
+    const [staged, copy] = [
+      join(target.staged(), copyName(name, digest)),
+      join(copiesDir(target.paths), copyName(name, digest)),
+    ];
+    replaceFile(staged, content);
+    if (existsSync(text))
+      target.note(`Warning: ${text} differs from the backup's file. It is unchanged, and --${name} now names ${copy}.`);
+    const needed = nestedFiles(new SettingValues([`${name}=${staged}`])).get(name) ?? [];
+    const inPlace = (path: string) =>
+      path.startsWith(`${dirname(staged)}/`) ? resolve(dirname(copy), relative(dirname(staged), path)) : path;
+    const missing = needed.map(inPlace).filter((path) => !existsSync(path));
+    if (missing.length > 0)
+      target.note(
+        `Warning: the file of --${name} names ${missing.join(', ')}, which the backup lacks. Put that there before the start.`,
+      );
+    return copy;
   };
   return [...values.byName].flatMap(([name, texts]) => texts.map((text, i) => `${name}=${locate(name, text, i)}`));
 }

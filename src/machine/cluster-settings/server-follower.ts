@@ -12,7 +12,7 @@ import { readProvenFlags, readSettings } from '../data-dir/settings.ts';
 import type { SettingValues } from '../settings/values.ts';
 import { ownScript } from '../supervisor/builds.ts';
 import { restartNextAgent } from './agent-rollout.ts';
-import { digestOfFile } from './files.ts';
+import { digestOfFile } from './content.ts';
 import { RECORD_KEY } from './keys.ts';
 import { readAgreement, startedEntries, storedEntries } from './local.ts';
 import { backgroundLog, isRunningInBackground, isSupervised, startInBackground } from './machines/background.ts';

@@ -7,7 +7,7 @@ import { FakeClock } from '../../lib/async/clock.ts';
 import { generateKey, privateKeyPem } from '../../lib/x509/x509.ts';
 import { clusterPaths } from '../data-dir/paths.ts';
 import { SettingValues } from '../settings/values.ts';
-import { digestOfFile } from './files.ts';
+import { digestOfFile } from './content.ts';
 import { FILES_PREFIX } from './keys.ts';
 import { entriesOf } from './model/entries.ts';
 import { deleteUnusedFiles, flagsFor, storeFiles } from './stored-files.ts';

@@ -6,7 +6,8 @@ import { replaceFile } from '../../lib/fs/replace-file.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
 import { read } from '../pki/key-pairs.ts';
 import { sealingCipher } from '../pki/sealing-cipher.ts';
-import { contentOf, copiesDir, copyName, digestOfFile, startedCopy } from './files.ts';
+import { contentOf, digestOfFile } from './content.ts';
+import { copiesDir, copyName, startedCopy } from './files.ts';
 import { FILES_PREFIX } from './keys.ts';
 import { digestOf, type Entry, type Value, valuesIn } from './model/entries.ts';
 import { filesOf, type SettingsRecord } from './model/record.ts';
@@ -30,9 +31,11 @@ const fetchFile = async (store: Store, paths: ClusterPaths, digest: string) =>
 
 /** Stores those files of `entries` that the store lacks, or has under an earlier key. */
 export async function storeFiles(store: Store, paths: ClusterPaths, entries: readonly Entry[]): Promise<void> {
-  for (const { text, digest } of entries.flatMap(({ values }) => values)) {
+  for (const { name, text, digest } of entries.flatMap(({ name, values }) => values.map((one) => ({ name, ...one })))) {
     if (digest === undefined || (await fetchFile(store, paths, digest))) continue;
-    const content = [text, startedCopy(paths, digest)].map(contentOf).find((one) => one && digestOf(one) === digest);
+    const content = [text, startedCopy(paths, name, digest)]
+      .map(contentOf)
+      .find((one) => one && digestOf(one) === digest);
     if (!content || content.length > MAX_SHARED_BYTES) continue;
     const value = sealingCipher(sealingKey(paths), FILES_PREFIX).encrypt(content, digest);
     await store.txn([{ type: 'put', key: FILES_PREFIX + digest, value }]);

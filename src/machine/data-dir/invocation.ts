@@ -22,8 +22,8 @@ export const INSTALLED_AT = 'installed-at';
 export const FOLLOW_COMMAND = 'follow-cluster';
 
 /** A background process that runs from a copy names the installed command in its messages. */
-export function installedScript([, script = '', command = '']: readonly string[] = process.argv): string {
-  const isBackground = ['server', 'agent', FOLLOW_COMMAND].includes(command);
+export function installedScript([, script = '', command = '', flag]: readonly string[] = process.argv): string {
+  const isBackground = ['server', 'agent', FOLLOW_COMMAND].includes(command) || flag === '--resume-upgrade';
   return (isBackground && readIfPresent(join(dirname(script), '..', INSTALLED_AT))) || script;
 }
 

@@ -13,6 +13,7 @@ import { StartError } from './readiness.ts';
 import type { Restarts } from './restarts.ts';
 import type { Prepared } from './setup/prepare.ts';
 import type { SkiffProcess } from './upgrade/processes.ts';
+import { markUndone } from './upgrade/resume.ts';
 import { storeMigratedSince } from './upgrade/upgrade-backup.ts';
 
 export const NEEDS_IDENTITY = "Restoring it needs a backup recipient's secret key, in --identity.";
@@ -57,6 +58,7 @@ export async function goBack(attempt: Attempt, restarts: Restarts, hasExited: bo
     edited.length > 0
       ? ` It uses the previous content of ${edited.join(', ')}, but the next start will not: correct that.`
       : '';
+  if (!isUpgrade) markUndone(paths);
   if (!isUpgrade) return `The new settings were not stored, and Skiff runs as before.${files}`;
   selectScript(paths.dataDir, first.previous.script);
   return `The upgrade was undone: ${first.build} runs again, also after a reboot, and every write was kept. To try again: ${commandFor(paths, 'up')}`;

@@ -1,14 +1,14 @@
 // Which processes must restart for other settings, and with which arguments they can go back.
 
-import { Fields } from '../../lib/json-fields.ts';
+import { minorVersion } from '../../lib/kubernetes-version.ts';
 import { editedFiles } from '../cluster-settings/exports.ts';
 import { lastNetworkConfig, stickyFlags } from '../membership/exports.ts';
-import { withClient } from '../pki/connect.ts';
 import { type ChangedSetting, mustRestart } from '../settings/changes.ts';
 import { type Component, overrideFlags } from '../settings/model/flags.ts';
 import { findSetting } from '../settings/table.ts';
 import { SettingValues } from '../settings/values.ts';
 import { type Installation, launchOf, valuesOf } from '../supervisor/installation.ts';
+import { servedMinor } from './setup/check-server.ts';
 import { pendingChange } from './setup/flag-change.ts';
 import type { Prepared } from './setup/prepare.ts';
 import { gainsNodeNetwork } from './start.ts';
@@ -64,9 +64,6 @@ async function keptByCluster(before: Installation, changed: readonly ChangedSett
     !valuesOf(before, 'server').byName.has(name);
   const network = stickyFlags.filter(isNew).map((name) => `${name}=${lastNetworkConfig(before.paths)[name]}`);
   if (!isNew('kubernetes-version')) return network;
-  const info = await withClient(before.paths.adminKubeconfig, (client) => client.raw('/version')).catch(
-    () => undefined,
-  );
-  const fields = new Fields(info);
-  return fields.has('minor') ? [...network, `kubernetes-version=1.${fields.string('minor')}`] : network;
+  const minor = await servedMinor(before.paths);
+  return minor === undefined ? network : [...network, `kubernetes-version=${minorVersion(minor)}`];
 }

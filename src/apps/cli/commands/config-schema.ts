@@ -55,13 +55,14 @@ export function configSchema(up: Command): object {
     $schema: 'http://json-schema.org/draft-07/schema#',
     title: 'Skiff configuration',
     type: 'object',
-    properties: Object.fromEntries(
-      options.flatMap((option) => {
+    properties: Object.fromEntries([
+      ['$schema', { type: 'string' }],
+      ...options.flatMap((option) => {
         const own = [option.name(), ofOption(option)] as const;
         const alias = [option.attributeName(), { $ref: `#/properties/${option.name()}` }] as const;
         return option.attributeName() === option.name() ? [own] : [own, alias];
       }),
-    ),
+    ]),
     additionalProperties: false,
   };
 }

@@ -1,5 +1,6 @@
 import { Command, Option } from 'commander';
 import { table } from '../../../kube/component-base/cli/table.ts';
+import { UsageError } from '../../../kube/component-base/cli/usage-error.ts';
 import { loadHostConfigFile, loadHostConfigView } from '../../../machine/host/exports.ts';
 import { configSchema } from './config-schema.ts';
 import { dataDirOption, upCommand } from './lifecycle.ts';
@@ -35,9 +36,13 @@ export function configCommand(): Command {
         // The file may select the cluster too.
         const selected = command.getOptionValueSource('dataDir') === 'default' ? [] : [`--data-dir=${dataDir}`];
         // Through `up`, which also knows the container driver.
-        await config.parent?.parseAsync(['up', `--config=${file}`, `--declared=${mode}`, ...selected], {
-          from: 'user',
-        });
+        await config.parent
+          ?.parseAsync(['up', `--config=${file}`, `--declared=${mode}`, ...selected], {
+            from: 'user',
+          })
+          .catch((error: unknown) => {
+            throw error instanceof UsageError ? new UsageError(error.message.replace(/^--config: /, '')) : error;
+          });
       });
   }
   config

@@ -44,7 +44,7 @@ Examples:
     const resolvePaths = (flag: string, dir: string) => mapFlagPaths('server', flag, (path) => resolve(dir, path));
     const options = { ...readUpFlags(command), upgrade: readUpgradeFlags(command), resolvePaths };
     const [request, mode] = [readMachineFlags(command), declaredMode(command)];
-    const asked = { settings: options.settings, etcdFlags: request.etcdFlags };
+    const asked = { ...request, settings: options.settings };
     const { settings, etcdFlags } = mode ? await showPlan(options.dataDir, asked) : asked;
     if (mode === 'diff') return;
     await upMachine(

@@ -1,4 +1,4 @@
-import { Command } from 'commander';
+import { Command, Option } from 'commander';
 import { loadServer, type ServerOptions } from '../../../daemons/exports.ts';
 import { defaultDataDir } from '../../../machine/data-dir/paths.ts';
 import { serverSettings } from '../../../machine/settings/server.ts';
@@ -10,8 +10,11 @@ export function serverCommand(): Command {
     .description('Run the control plane in the foreground: API server, controllers, scheduler')
     .option('--data-dir <dir>', 'Data directory', defaultDataDir);
   addSettings(command, serverSettings);
-  return addJoinFlags(command).action(async (options: ServerOptions & { readonly logLevel: string }) => {
-    const { runServer } = await loadServer();
-    await runServer(options);
-  });
+  command.addOption(new Option('--check-only', 'Read the flags and their files, and exit').hideHelp());
+  return addJoinFlags(command).action(
+    async (options: ServerOptions & { readonly logLevel: string; readonly checkOnly?: boolean }) => {
+      const { checkServer, runServer } = await loadServer();
+      await (options.checkOnly ? checkServer : runServer)(options);
+    },
+  );
 }

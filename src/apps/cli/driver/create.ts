@@ -116,7 +116,8 @@ export async function up(command: Command): Promise<number | undefined> {
   // The engine publishes the registry, so the driver must learn that a file has left it out.
   const serverFlags = mode ? overrideFlags(['registry-port='], settings.serverFlags) : settings.serverFlags;
   const flags = { ...readDriverFlags(command), securePort: settings.securePort, serverFlags };
-  if (mode && !readDriverRecord(resolveSymlinks(dataDir))) return undefined;
+  // It reports that there is no cluster, and must not create one.
+  if (mode && !readDriverRecord(resolveSymlinks(dataDir)) && !findOwnership(clusterPaths(dataDir))) return undefined;
   const request = await choose(dataDir, name, flags, process.platform === 'linux' && process.getuid?.() === 0);
   if (!request) return undefined;
   const ofMachines = givenMachineFlag(command);

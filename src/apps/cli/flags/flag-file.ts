@@ -22,6 +22,8 @@ export function readFlagFile(file: string, all: readonly Option[]): FlagValues {
   if (!isMapping(document)) throw refusal('expected a mapping of flag names to values, such as "node-name: dev"');
   const values = new Map<string, string[]>();
   for (const [key, value] of Object.entries(document)) {
+    // It tells editors where the JSON Schema is.
+    if (key === '$schema') continue;
     const option = options.find((known) => key === known.name() || key === known.attributeName());
     if (!option)
       throw refusal(
@@ -31,7 +33,11 @@ export function readFlagFile(file: string, all: readonly Option[]): FlagValues {
     const scalar = (item: unknown): string => {
       if (item === null) throw refusal(`${key} has no value: set one, or remove the key`);
       if (typeof item === 'object')
-        throw refusal(`${key} must be ${option.parseArg ? 'a list of values' : 'a single value'}`);
+        throw refusal(
+          isMapping(value) && option.flags.includes('=')
+            ? `each value in ${key} must be text or a list, as on the command line, such as "A=true,B=false"`
+            : `${key} must be ${option.parseArg ? 'a list of values' : 'a single value'}`,
+        );
       return String(item);
     };
     // YAML 1.1 reads no, on and y as booleans, and 010 as 8.

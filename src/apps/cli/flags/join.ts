@@ -32,6 +32,8 @@ export function addJoinFlags(command: Command): Command {
   }
   return command.hook('preAction', async () => {
     command.setOptionValue('sharedFlags', shared);
+    // `skiff up` passes every flag, and not yet those that are stored.
+    if (command.getOptionValue('checkOnly')) return;
     const flags = command.opts<JoinFlags & TokenFlags>();
     const options = { ...flags, token: takeJoinToken(flags, flags.join !== undefined, process.env) };
     const joining = (options.join ?? options.token ?? options.caCertHash) !== undefined;

@@ -3,6 +3,7 @@ import type { CheckResult } from '../../../lib/check-result.ts';
 import {
   editedFiles,
   exceptionsRemedy,
+  goneFiles,
   inTime,
   listExceptions,
   readRecord,
@@ -27,6 +28,10 @@ export async function checkClusterSettings(installation: Installation): Promise<
       `To apply it${settings ? ', and have it in backups' : ''}: ${commandFor(paths, 'up')}`,
     ),
   );
+  for (const { name: flag, path, copy } of goneFiles(paths, valuesOf(installation, 'server')))
+    local.push(
+      warning(`${path} (--${flag}) is gone`, `The server uses ${copy} until you put it back or change the setting.`),
+    );
   if (!settings) return components.includes('server') ? [] : local;
   // Other checks report an etcd that does not answer.
   const shared = await withSharedStore(

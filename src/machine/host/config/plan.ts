@@ -1,4 +1,6 @@
 // What `skiff config diff` shows and `skiff config apply` does.
+
+import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
 import {
   changedNames,
   changesBetween,
@@ -16,10 +18,13 @@ import {
 import { commandFor } from '../../data-dir/invocation.ts';
 import { type ClusterSettings, type RequestedSettings, resolveSettings } from '../../data-dir/settings.ts';
 import { readMember } from '../../ha/etcd/exports.ts';
+import type { Component } from '../../settings/model/flags.ts';
 import { components, hasValue, overrideFlags, type StoredFlags } from '../../settings/model/flags.ts';
 import { SettingValues } from '../../settings/values.ts';
 import { type Installation, launchOf, valuesOf } from '../../supervisor/installation.ts';
 import { componentState } from '../../supervisor/supervision.ts';
+import { hasUnit } from '../../supervisor/systemd.ts';
+import { checkServerSettings } from '../setup/check-server.ts';
 import { requireLiveChange } from '../setup/live-change.ts';
 import { agentArgs } from '../setup/recorded-flags.ts';
 import { optionalFlags, requireInstallation } from './current.ts';
@@ -36,6 +41,10 @@ export interface Difference {
 export interface Declared {
   readonly settings: RequestedSettings;
   readonly etcdFlags: readonly string[];
+  readonly ha: boolean;
+  readonly service: boolean;
+  readonly etcdPort: number | undefined;
+  readonly join: { readonly role: Component } | undefined;
 }
 
 export interface Plan extends Declared {
@@ -59,29 +68,48 @@ export async function planConfig(dataDir: string, file: Declared): Promise<Plan>
   const after = flagsAfter(before, settings);
   const states = await Promise.all(installation.components.map((component) => componentState(paths, component)));
   const running = states.some(({ mode }) => mode !== 'stopped');
-  const identity = stored
-    ? compare(
-        identityOf(stored),
-        identityOf(resolveSettings(stored, settings, { running, stopCommand: commandFor(paths, 'down') })),
-      )
-    : agentIdentityChanges(installation, settings);
+  const next = stored && resolveSettings(stored, settings, { running, stopCommand: commandFor(paths, 'down') });
+  const identity =
+    stored && next ? compare(identityOf(stored), identityOf(next)) : agentIdentityChanges(installation, settings);
   if (running) await requireLiveChange(paths, before, after);
+  if (stored && next && states[0]?.mode !== 'stopped') await checkServerSettings(paths, stored, next);
   const storedEtcd = readMember(paths)?.flags ?? [];
   const etcdFlags = withResets('etcd', storedEtcd, file.etcdFlags);
   const own = (flags: readonly string[]) => flags.filter((flag) => !isShared(new SettingValues([flag]).names[0] ?? ''));
+  const shared = stored ? await clusterDifferences(installation, stored, after) : [];
   const differences = [
-    ...(stored ? await clusterDifferences(installation, stored, after) : []),
+    ...shared,
     ...identity,
+    ...machineChanges(installation, file),
     ...compare(own(before.serverFlags), own(after.serverFlags)),
     ...compare(before.agentFlags, after.agentFlags),
     ...compare(storedEtcd, overrideFlags(storedEtcd, etcdFlags).filter(hasValue), 'etcd-flag '),
     ...components.flatMap((component) =>
       editedFiles(paths, component, new SettingValues(after[`${component}Flags`]), { samePathsOnly: true })
-        .filter(({ name }) => component === 'agent' || !isShared(name))
+        .filter(({ name }) => !shared.some((one) => one.name === name))
         .map(({ name, paths }) => ({ name, from: paths.join(', '), to: 'its new content', where: HERE })),
     ),
   ];
-  return { settings, etcdFlags, differences, notes: notesOn(before, after, paths) };
+  return { ...file, settings, etcdFlags, differences, notes: notesOn(before, after, paths) };
+}
+
+/** The keys of `skiff up` that are no settings. A file can only turn these on. */
+function machineChanges({ paths, components: running }: Installation, file: Declared): Difference[] {
+  const member = readMember(paths);
+  const hasEtcdKeys = file.etcdFlags.length > 0 || file.etcdPort !== undefined;
+  if (hasEtcdKeys && !member && !file.ha && file.join?.role !== 'server')
+    throw new ConfigurationError(
+      'etcd-port and etcd-flag are for the etcd that Skiff runs on a server: add "ha: true" there.',
+    );
+  const role = running.includes('server') ? 'server' : 'agent';
+  const hasService = running.every((component) => hasUnit(paths, component));
+  const rows = [
+    ['role', role, file.join?.role ?? role],
+    ['ha', String(member !== undefined), String(member !== undefined || file.ha)],
+    ['service', String(hasService), String(hasService || file.service)],
+    ['etcd-port', String(member?.port ?? 'the default'), String(file.etcdPort ?? member?.port ?? 'the default')],
+  ] as const;
+  return rows.filter(([, from, to]) => from !== to).map(([name, from, to]) => ({ name, from, to, where: HERE }));
 }
 
 const identityOf = ({ securePort, nodeName, nodeIp, nodeCidr, workers = [] }: ClusterSettings): string[] =>

@@ -53,6 +53,7 @@ import { refuseWorkerDataDir, workersOf } from '../nodes/topology.ts';
 import { removeDataDir } from '../teardown/remove-data-dir.ts';
 import type { UpgradeFlags } from '../upgrade/flags.ts';
 import { allocateOrdinal, allocateRanges, reservedRanges, takenRanges } from './allocation.ts';
+import { checkServerSettings } from './check-server.ts';
 import { flagsToProve } from './flag-change.ts';
 import { checkKubeletSettings } from './kubelet-settings.ts';
 import { requireLiveChange } from './live-change.ts';
@@ -211,6 +212,8 @@ async function prepareCluster(
     const settings = await chooseSettings(paths, found, options, running);
     if (running && stored && !options.isBackground) await requireLiveChange(paths, stored, settings);
     checkFloatingAddress(settings, options.settings);
+    if (stored && states[0]?.mode !== 'stopped' && !options.isBackground)
+      await checkServerSettings(paths, stored, settings);
     const startsNodes =
       !running ||
       (settings.workers?.length ?? 0) > (stored?.workers?.length ?? 0) ||

@@ -11,6 +11,7 @@ import {
   concernsAgents,
   deleteUnusedFiles,
   describeExceptions,
+  describeNestedFiles,
   type Entry,
   flagsFor,
   inTime,
@@ -34,7 +35,7 @@ import {
 import { type ClusterSettings, readSettings, storeSettings } from '../../data-dir/settings.ts';
 import { namesOf, needsStop } from '../../settings/changes.ts';
 import { hasValue, overrideFlags } from '../../settings/model/flags.ts';
-import { withSettings } from '../../supervisor/installation.ts';
+import { valuesOf, withSettings } from '../../supervisor/installation.ts';
 import { componentState } from '../../supervisor/supervision.ts';
 import { flagsToProve } from '../setup/flag-change.ts';
 import { startOrUpgrade } from '../upgrade.ts';
@@ -159,6 +160,9 @@ async function share(run: Run, store: Store, { nodeName }: ClusterSettings, entr
   if (isChanged || missing.length > 0)
     run.done.rollout = { revision: revisionOf(after), restartsAgents: after.agentsPending !== undefined };
   run.done.changed ||= isChanged;
+  const nested = run.done.changed && describeNestedFiles(valuesOf(run.installation, 'server'));
+  if (nested)
+    run.done.notes.push(`Warning: each server needs its own ${nested}. After an edit, run "skiff up" on each.`);
   const needingStop = changesBetween(before?.settings ?? after.settings, after.settings).filter(needsStop);
   if (needingStop.length > 0)
     run.done.notes.push(`For ${namesOf(needingStop)}, also run "skiff down" and "skiff up" on every other machine.`);

@@ -1,7 +1,7 @@
 // Lets an upgrade outlive its command. A detached shell waits on a pipe from the command, and continues the upgrade if
 // that closes without a line: the command was killed, perhaps while the server was stopped.
 import { spawn } from 'node:child_process';
-import { closeSync, existsSync, openSync, rmSync } from 'node:fs';
+import { closeSync, existsSync, openSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
 import { claimRunDir } from '../../data-dir/run-dir.ts';
@@ -11,9 +11,19 @@ import { leaveSession } from '../../supervisor/supervision.ts';
 /** Exists while an upgrade is unfinished. `skiff down` and a reboot remove it with the run directory. */
 export const upgradeLog = ({ runDir }: ClusterPaths) => join(runDir, 'upgrade.log');
 
+/** What a resumed command printed when it had to go back to the previous settings. */
+export const undoneLog = ({ runDir }: ClusterPaths) => join(runDir, 'undone.log');
+
 export const isUpgradeUnfinished = (paths: ClusterPaths): boolean => existsSync(upgradeLog(paths));
 
-export const forgetUpgrade = (paths: ClusterPaths): void => rmSync(upgradeLog(paths), { force: true });
+export function forgetUpgrade(paths: ClusterPaths): void {
+  for (const log of [upgradeLog(paths), undoneLog(paths)]) rmSync(log, { force: true });
+}
+
+/** The machine runs as before, so nothing is unfinished. The process goes on writing to the renamed log. */
+export function markUndone(paths: ClusterPaths): void {
+  if (isUpgradeUnfinished(paths)) renameSync(upgradeLog(paths), undoneLog(paths));
+}
 
 /** If this process dies during `work`, the build of `script` continues the upgrade in the background, once. */
 export async function resumedIfKilled<T>(paths: ClusterPaths, script: string, work: () => Promise<T>): Promise<T> {

@@ -28,6 +28,10 @@ export interface Declaration {
   readonly isInherited?: boolean;
   /** Of a setting that the cluster keeps when its flag is left out: the value that undoes it. */
   readonly resetValue?: string;
+  /** Its file may name further files. */
+  readonly namesFiles?: boolean;
+  /** The process reloads its file, which another program may renew. An edit is no change of the setting. */
+  readonly isRenewable?: boolean;
   /** The file that it names holds keys or credentials. */
   readonly isSecret?: boolean;
   /** Default: `restart`. */

@@ -4,7 +4,11 @@ import { file, limit, list } from '../model/types.ts';
 export const admissionSettings = section('Admission:', 'cluster', {
   'enable-admission-plugins': { type: list, help: 'Admission plugins to enable in addition to the defaults' },
   'disable-admission-plugins': { type: list, help: 'Admission plugins to disable' },
-  'admission-control-config-file': { type: file, help: 'AdmissionConfiguration file with plugin settings' },
+  'admission-control-config-file': {
+    type: file,
+    namesFiles: true,
+    help: 'AdmissionConfiguration file with plugin settings',
+  },
   'default-not-ready-toleration-seconds': {
     type: limit,
     value: 'seconds',

@@ -54,7 +54,12 @@ export const auditSettings = section('Audit:', 'cluster', {
     default: '100',
   },
   'audit-log-compress': { type: boolean, help: 'Compress rotated logs with gzip' },
-  'audit-webhook-config-file': { type: file, help: 'Kubeconfig for the audit webhook', isSecret: true },
+  'audit-webhook-config-file': {
+    type: file,
+    namesFiles: true,
+    help: 'Kubeconfig for the audit webhook',
+    isSecret: true,
+  },
   'audit-webhook-version': {
     type: oneOf('audit.k8s.io/v1'),
     value: 'version',

@@ -10,10 +10,16 @@ export const authorizationSettings = section('Authorization:', 'cluster', {
   },
   'authorization-config': {
     type: file,
+    namesFiles: true,
     help: 'AuthorizationConfiguration file, instead of --authorization-mode; reloaded on change',
   },
   'authorization-policy-file': { type: file, help: 'ABAC policy file, one JSON object per line' },
-  'authorization-webhook-config-file': { type: file, help: 'Kubeconfig for the authorization webhook', isSecret: true },
+  'authorization-webhook-config-file': {
+    type: file,
+    namesFiles: true,
+    help: 'Kubeconfig for the authorization webhook',
+    isSecret: true,
+  },
   'authorization-webhook-version': {
     type: text,
     value: 'version',

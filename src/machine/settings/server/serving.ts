@@ -4,11 +4,18 @@ import { duration, file, keyPair, list, repeated, text } from '../model/types.ts
 export const servingSettings = section('Serving:', 'cluster', {
   'tls-cert-file': {
     type: file,
+    isRenewable: true,
     help: 'Serving certificate, followed by any intermediates',
     default: 'issued by the cluster CA',
     scope: 'server',
   },
-  'tls-private-key-file': { type: file, help: 'Private key of --tls-cert-file', scope: 'server', isSecret: true },
+  'tls-private-key-file': {
+    type: file,
+    isRenewable: true,
+    help: 'Private key of --tls-cert-file',
+    scope: 'server',
+    isSecret: true,
+  },
   'tls-sni-cert-key': {
     type: repeated(keyPair),
     value: 'cert,key[:names]',

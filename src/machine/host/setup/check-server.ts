@@ -1,0 +1,74 @@
+// Finds what is wrong with a running server's new settings, as far as that is possible without stopping it.
+import { existsSync } from 'node:fs';
+import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
+import { Fields } from '../../../lib/json-fields.ts';
+import { findMinor, type Minor, minorVersion } from '../../../lib/kubernetes-version.ts';
+import { runProgram } from '../../../lib/process/run.ts';
+import { editedFiles, goneFiles } from '../../cluster-settings/exports.ts';
+import type { ClusterPaths } from '../../data-dir/paths.ts';
+import { type ClusterSettings, componentArgs } from '../../data-dir/settings.ts';
+import { withClient } from '../../pki/connect.ts';
+import { changedSettings } from '../../settings/changes.ts';
+import { findSetting } from '../../settings/table.ts';
+import { SettingValues } from '../../settings/values.ts';
+import { skiffCommandLine } from '../../supervisor/launch-record.ts';
+
+/** The exit status of `skiff server --check-only` that refuses the flags. */
+const REFUSED = [1, 2];
+
+/** Undefined if the server does not answer. */
+export async function servedMinor({ adminKubeconfig }: ClusterPaths): Promise<Minor | undefined> {
+  const info = new Fields(await withClient(adminKubeconfig, (client) => client.raw('/version')).catch(() => undefined));
+  return info.has('minor') ? findMinor(`1.${info.string('minor')}`) : undefined;
+}
+
+/** Throws a ConfigurationError. */
+export async function checkServerSettings(
+  paths: ClusterPaths,
+  before: ClusterSettings,
+  after: ClusterSettings,
+): Promise<void> {
+  const values = new SettingValues(after.serverFlags);
+  const changed = changedSettings(before, after).filter(({ component }) => component === 'server');
+  if (changed.length === 0 && editedFiles(paths, 'server', values).length === 0) return;
+  const isNewVersion = changed.some(({ name }) => name === 'kubernetes-version');
+  const problem =
+    missingFile(paths, values) ??
+    (isNewVersion ? await versionGap(paths, values) : undefined) ??
+    (await serversVerdict(paths, after));
+  if (problem)
+    throw new ConfigurationError(
+      `${problem.replace(/\.$/, '')}. The new settings were not stored, and Skiff runs as before.`,
+    );
+}
+
+function missingFile(paths: ClusterPaths, values: SettingValues): string | undefined {
+  const kept = goneFiles(paths, values).map(({ path }) => path);
+  for (const [name, files] of values.byName) {
+    const isFile = findSetting('server', name)?.type.names === 'file';
+    const missing = isFile && files.find((file) => !existsSync(file) && !kept.includes(file));
+    if (missing) return `--${name}: ${missing} does not exist: create it or correct the path`;
+  }
+  return undefined;
+}
+
+async function versionGap(paths: ClusterPaths, values: SettingValues): Promise<string | undefined> {
+  const [from, to] = [await servedMinor(paths), findMinor(values.get('kubernetes-version') ?? '')];
+  if (from === undefined || to === undefined || Math.abs(to - from) <= 1) return undefined;
+  const next = minorVersion(from + Math.sign(to - from));
+  return `The cluster has Kubernetes ${minorVersion(from)}, and moves one minor version at a time: use --kubernetes-version ${next} first`;
+}
+
+/** The server's own code reads the flags and their files. */
+async function serversVerdict({ dataDir }: ClusterPaths, settings: ClusterSettings): Promise<string | undefined> {
+  const [node, ...args] = skiffCommandLine([
+    'server',
+    '--data-dir',
+    dataDir,
+    ...componentArgs(settings, 'server'),
+    '--check-only',
+  ]);
+  const { code, stderr } = await runProgram(node, args);
+  const message = /^skiff: (.*)/ms.exec(String(stderr))?.[1]?.trim();
+  return REFUSED.some((one) => one === code) ? message : undefined;
+}
