@@ -7,7 +7,7 @@ import { findSocketPair } from '../../node/dataplane/socket-handover.ts';
 import { readNetworkRecord } from '../../node/network/exports.ts';
 import { commandFor } from '../data-dir/invocation.ts';
 import { logFile } from '../data-dir/log-files.ts';
-import { componentTitles, type Installation } from '../supervisor/installation.ts';
+import { componentTitles, type Installation, valuesOf } from '../supervisor/installation.ts';
 import { readLastStart, restartArgs, writeLaunch } from '../supervisor/launch-record.ts';
 import { componentState, startComponent, stopComponent } from '../supervisor/supervision.ts';
 import { failureMessage, fileSize, recentLines } from './logs/log-reader.ts';
@@ -126,7 +126,8 @@ export class Restarts {
       const last = readLastStart(paths.dataDir, component);
       return last?.script === script && last.args.join() === restartArgs(component, args).join();
     };
-    const servesDns = () => !standIn?.dns || findSocketPair(pid) !== undefined;
+    const isDnsOff = valuesOf(this.#installation, 'server').items('disable').includes('dns');
+    const servesDns = () => !standIn?.dns || isDnsOff || findSocketPair(pid) !== undefined;
     const deadline = new StartDeadline(SETTLE_SECONDS);
     // A partitioned worker cannot get ready, and a full disk has no room for the record.
     while ((standIn || !worker) && !(isRecorded() && servesDns()) && !deadline.hasPassed) {

@@ -102,6 +102,9 @@ export async function underTraffic(hosts: readonly PrivateHost[], work: () => Pr
   const addresses = `${await addressOf('-n kube-system kube-dns')} ${await addressOf('web')}`;
   const stops: (() => Promise<TrafficReport>)[] = [];
   for (const host of hosts) {
+    const resolver = 'ss -Hlun src 127.0.0.53';
+    if (!(await host.sh(resolver))) host.spawn(slowResolver);
+    await eventually(() => host.sh(`${resolver} | grep -q .`));
     // httpd forks for each request; the first process is the shim's child.
     const pids = await host.sh('pgrep -x httpd -P "$(pgrep -d, containerd-shim)"');
     for (const pid of pids.split('\n')) {

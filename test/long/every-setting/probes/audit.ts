@@ -27,7 +27,7 @@ async function prepare(cluster: Cluster): Promise<void> {
 
 /** Makes audited requests. Returns the text that marks their events. */
 async function emit(cluster: Cluster, count = 1, bytes = 0, marker = unique()): Promise<string> {
-  const body = { metadata: { name: 'audited' }, stringData: { filler: 'x'.repeat(bytes) } };
+  const body = { metadata: { name: 'audited' }, data: { filler: 'x'.repeat(bytes) } };
   await times(count, () =>
     cluster.json(`/api/v1/namespaces/audited/secrets?dryRun=All&fieldManager=${marker}`, { body }),
   );
@@ -97,7 +97,8 @@ function deliveryProbes(backend: Backend): Record<string, Entries> {
       backend,
       'true',
       {},
-      arriving(8, (count) => count > 0 && count < 8),
+      // The other backend's probe may have left events in the queue, ahead of these.
+      arriving(8, (count) => count < 8),
     ),
     'batch-throttle-qps': probe(backend, '1000', throttled, all),
     'batch-throttle-burst': probe(backend, '1000', throttled, all),
