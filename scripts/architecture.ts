@@ -108,7 +108,7 @@ export const allowed: Readonly<Record<string, readonly string[]>> = {
     'addons/manager',
     ...machineState,
     ...ha,
-    ...machine('addressing', 'state-checks', 'membership', 'backup', 'host'),
+    ...machine('addressing', 'state-checks', 'membership', 'cluster-settings', 'backup', 'host'),
   ],
   'machine/manifests': [...libraries, 'addons/manager', 'machine/data-dir'],
   'machine/backup': [

@@ -42,7 +42,11 @@ export async function followCredentials(
 /** The flags in use whose files hold keys or credentials. */
 function secretFlagsIn(flags: ServerConfig['flags']): string[] {
   const given = Object.entries(flags).flatMap(([name, value]) => ([value].flat()[0] ? name.toLowerCase() : []));
-  return settingsOf.server
-    .filter(({ name, isSecret }) => isSecret && given.includes(name.replaceAll('-', '')))
-    .map(({ name }) => name);
+  return (
+    settingsOf.server
+      .filter(({ name, isSecret }) => isSecret && given.includes(name.replaceAll('-', '')))
+      .map(({ name }) => name)
+      // Skiff issues that of its own etcd.
+      .filter((name) => name !== 'etcd-keyfile' || !flags.isEtcdLeader)
+  );
 }

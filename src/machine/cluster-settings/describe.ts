@@ -1,10 +1,12 @@
 // Settings in messages.
 
-import { commandFor } from '../data-dir/invocation.ts';
+import { commandFor, shellQuote } from '../data-dir/invocation.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
+import type { SettingValues } from '../settings/values.ts';
 import { printable } from './machines/annotations.ts';
 import { type Entry, valuesIn } from './model/entries.ts';
 import type { SettingsRecord } from './model/record.ts';
+import { editedUnusedFiles } from './unused-files.ts';
 
 export const namesOfEntries = (entries: readonly Entry[]): string => entries.map(({ name }) => `--${name}`).join(', ');
 
@@ -27,3 +29,13 @@ export const describeExceptions = (paths: ClusterPaths, record: SettingsRecord):
     ...listExceptions(record).map((line) => `  ${line}`),
     exceptionsRemedy(paths),
   ].join('\n');
+
+/** One warning for each file whose edit has no effect. */
+export const describeUnusedFiles = (
+  paths: ClusterPaths,
+  server: SettingValues,
+): { message: string; remedy: string }[] =>
+  editedUnusedFiles(paths, server).map(({ name, path }) => ({
+    message: `${path} was edited, but --${name} uses the content that another server gave it`,
+    remedy: `To give the whole cluster this file instead: ${commandFor(paths, `up --server-flag ${shellQuote(`${name}=${path}`)}`)}`,
+  }));

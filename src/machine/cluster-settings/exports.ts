@@ -1,5 +1,12 @@
 // What other components may import from machine/cluster-settings.
-export { describeExceptions, describeValues, exceptionsRemedy, listExceptions, namesOfEntries } from './describe.ts';
+export {
+  describeExceptions,
+  describeUnusedFiles,
+  describeValues,
+  exceptionsRemedy,
+  listExceptions,
+  namesOfEntries,
+} from './describe.ts';
 export { editedFiles } from './edited-files.ts';
 export { copiesDir, pruneCopies, snapshotFiles, withAbsoluteFiles } from './files.ts';
 export { goneFiles, withCopiesOfGoneFiles } from './gone-files.ts';
@@ -29,3 +36,4 @@ export { inTime, openSharedStore, withSharedStore } from './shared-store.ts';
 export { deleteUnusedFiles, flagsFor, storeFiles } from './stored-files.ts';
 export { ownEndpoint, readRecord, readServers, updateRecord, writeReport } from './stored-record.ts';
 export { readTurn, tryTurn } from './turn.ts';
+export { rememberSources } from './unused-files.ts';

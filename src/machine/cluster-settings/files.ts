@@ -1,6 +1,6 @@
 // The files that settings name, and this machine's copies of them.
 
-import { readdirSync, rmSync } from 'node:fs';
+import { readdirSync, rmSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { replaceFile } from '../../lib/fs/replace-file.ts';
 import { unlessErrno } from '../data-dir/files.ts';
@@ -18,6 +18,8 @@ import { isSupervised } from './machines/background.ts';
 import { digestOf, isShared } from './model/entries.ts';
 import { nestedFiles } from './nested-files.ts';
 
+/** Of each cluster setting, besides those in use: a saved `skiff config view -o yaml` may name them. */
+const KEPT_COPIES = 10;
 const COPY_NAME = /^[a-z0-9-]+-[0-9a-f]{32}$/;
 
 /** The settings of a launch, with absolute paths of files. */
@@ -86,7 +88,12 @@ export async function snapshotFiles(
 export function pruneCopies(paths: ClusterPaths, flags: readonly string[]): void {
   const started = components.flatMap((one) => Object.values(readLastStart(paths.dataDir, one)?.files ?? {}).flat());
   const isUsed = (name: string) => flags.some((flag) => flag.endsWith(`/${name}`)) || started.includes(name.slice(-32));
-  for (const dir of [copiesDir(paths), runCopiesDir(paths)])
-    for (const name of unlessErrno(['ENOENT'], () => readdirSync(dir)) ?? [])
-      if (COPY_NAME.test(name) && !isUsed(name)) rmSync(join(dir, name));
+  const unusedIn = (dir: string) =>
+    (unlessErrno(['ENOENT'], () => readdirSync(dir)) ?? [])
+      .filter((name) => COPY_NAME.test(name) && !isUsed(name))
+      .map((name) => join(dir, name));
+  const newestFirst = unusedIn(copiesDir(paths)).sort((a, b) => statSync(b).mtimeMs - statSync(a).mtimeMs);
+  const bySetting = [...Map.groupBy(newestFirst, (file) => file.slice(0, -32)).values()];
+  for (const file of [...unusedIn(runCopiesDir(paths)), ...bySetting.flatMap((files) => files.slice(KEPT_COPIES))])
+    rmSync(file);
 }

@@ -14,7 +14,11 @@ const TIMEOUT_MS = 15_000;
 export const inTime = <T>(work: Promise<T>): Promise<T> => {
   const timeout = AbortSignal.timeout(TIMEOUT_MS);
   return untilAborted(work, timeout).catch((error: unknown) => {
-    throw timeout.aborted ? new Error(`etcd did not answer in ${TIMEOUT_MS / 1000} s`) : error;
+    throw timeout.aborted
+      ? new Error(
+          `etcd did not answer in ${TIMEOUT_MS / 1000} s; it needs a majority of its members, see "skiff etcd members"`,
+        )
+      : error;
   });
 };
 
@@ -25,7 +29,12 @@ export async function openSharedStore(paths: ClusterPaths): Promise<Store | unde
   const member = readMember(paths);
   // A member that is still joining serves no requests.
   const etcdServers = [...(flags.etcdServers ?? []), ...(member?.peers ?? [])];
-  return inTime(openEtcd({ ...flags, etcdServers }, { clock: realClock, log: silent, historyMs: 0 }));
+  return inTime(
+    openEtcd(
+      { ...flags, etcdServers },
+      { clock: realClock, log: silent, historyMs: 0, signal: AbortSignal.timeout(TIMEOUT_MS + 100) },
+    ),
+  );
 }
 
 export async function withSharedStore<T>(

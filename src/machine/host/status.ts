@@ -2,7 +2,7 @@ import { addons } from '../../addons/catalog.ts';
 import { checkAddons } from '../../addons/manager/exports.ts';
 import { leases } from '../../kube/api/coordination/v1.gen.ts';
 import { nodes, pods } from '../../kube/api/core/v1.gen.ts';
-import { isNotFound } from '../../kube/api/machinery/errors.ts';
+import { isNotFound, isReason } from '../../kube/api/machinery/errors.ts';
 import type { Client } from '../../kube/client/client.ts';
 import { loadKubeconfig } from '../../kube/client/http/kubeconfig.ts';
 import type { CheckResult } from '../../lib/check-result.ts';
@@ -41,6 +41,7 @@ import { checkFirewall } from './checks/firewall-check.ts';
 import { checkMemory } from './checks/memory-check.ts';
 import { checkHiddenHostDirs, checkMountPropagation } from './checks/mount-checks.ts';
 import { checkNetwork } from './checks/network-checks.ts';
+import { checkRetirements } from './checks/retirement-check.ts';
 import { checkClusterSettings } from './checks/settings-check.ts';
 import { checkStoreSpace } from './checks/store-check.ts';
 import { checkUpgrade } from './checks/upgrade-check.ts';
@@ -159,6 +160,7 @@ async function checkApi(installation: Installation, checkWorkloads: WorkloadChec
       await countPods(client, isServer ? undefined : node?.name),
       ...(isServer ? [await checkWorkloads(client, commandFor(paths, 'explain -A'), Date.now())] : []),
       ...addonChecks,
+      ...(isServer ? await checkRetirements(paths) : []),
       ...(isServer ? [...(await checkSecretsEncryption(client)), ...(await checkFloatingAddress(client, paths))] : []),
     ];
   };
@@ -173,7 +175,9 @@ async function checkApi(installation: Installation, checkWorkloads: WorkloadChec
       ? `See its log: ${commandFor(paths, 'logs server')}`
       : /self-signed|unable to verify|signature failure/.test(messageOf(error))
         ? 'The server has another CA. If it was rebuilt, run the join command that "skiff token create" prints there.'
-        : 'Run "skiff status" on the server, and check the network between the two.';
+        : isReason(error, 'Unauthorized')
+          ? 'The server refuses this node: it was retired, or its certificate has expired. To bring it back, run the join command that "skiff token create" prints there.'
+          : 'Run "skiff status" on the server, and check the network between the two.';
     const failedChecks = messageOf(error)
       .match(/\[-\][^\n\\]*/g)
       ?.join(', ');

@@ -15,7 +15,7 @@ export interface EtcdFlags {
   readonly etcdPeers?: () => readonly string[];
 }
 
-type Context = Pick<EtcdOptions, 'clock' | 'log' | 'historyMs'>;
+type Context = Pick<EtcdOptions, 'clock' | 'log' | 'historyMs' | 'signal'>;
 
 /** Whether the flags select etcd. Throws for a prefix that would be ignored. */
 export function usesEtcd({ etcdServers = [], etcdPrefix }: EtcdFlags): boolean {

@@ -1,4 +1,5 @@
 import type { Clock } from '../../../lib/async/clock.ts';
+import { untilAborted } from '../../../lib/async/until-aborted.ts';
 import { checkOperations, tooLong } from '../operations.ts';
 import {
   CompactedError,
@@ -32,6 +33,8 @@ import { OFFSETS_KEY, RevisionOffsets } from './revision-offsets.ts';
 export const RESTORE_MARGIN = 1_000_000_000;
 
 export interface EtcdOptions extends EtcdConnection {
+  /** Gives up opening the store, which otherwise waits for a quorum. */
+  readonly signal?: AbortSignal;
   /** Times compaction and lease reuse. */
   readonly clock: Clock;
   /** --etcd-prefix. Default "/registry". */
@@ -62,7 +65,8 @@ export class EtcdStore implements Store {
     const client = await EtcdClient.connect(options);
     try {
       const keys = new Keyspace(options.prefix);
-      const { header, kvs } = await client.range({ key: keys.toEtcd(OFFSETS_KEY) });
+      const first = client.range({ key: keys.toEtcd(OFFSETS_KEY) });
+      const { header, kvs } = await (options.signal ? untilAborted(first, options.signal) : first);
       const codec = new EtcdCodec(keys, new RevisionOffsets(kvs[0]));
       return new EtcdStore(client, codec, codec.revision(header.revision), options);
     } catch (error) {

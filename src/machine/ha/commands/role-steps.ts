@@ -6,6 +6,7 @@ import { realClock } from '../../../lib/async/clock.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import type { Progress } from '../../../lib/progress.ts';
 import { shareKey } from '../../../lib/x509/bundle.ts';
+import { pruneCopies } from '../../cluster-settings/exports.ts';
 import { commandFor } from '../../data-dir/invocation.ts';
 import { findOwnership } from '../../data-dir/ownership.ts';
 import { writeOwnership } from '../../data-dir/ownership-record.ts';
@@ -70,5 +71,6 @@ export async function clearServer(paths: ClusterPaths, progress: Progress): Prom
     }
   }
   if (ownership) await removeServerFiles(ownership);
+  pruneCopies(paths, []);
   endRoleChange(paths);
 }

@@ -18,6 +18,7 @@ import {
   type UpOptions,
   uninterrupted,
 } from '../../host/exports.ts';
+import { namesOf } from '../../settings/changes.ts';
 import { SettingValues } from '../../settings/values.ts';
 import { usesEtcd } from '../../state-checks/open-etcd.ts';
 import { readStoreRecord } from '../../state-checks/store-record.ts';
@@ -215,5 +216,9 @@ async function ensureMember(
     if ((await componentState(paths, component)).mode === 'stopped')
       await startComponent(paths, component, launchOf(prepared, component));
   }
-  throw new Error(`This server is started, and becomes ready when etcd has a quorum. ${noQuorumRemedy(paths)}`);
+  const { changed = [] } = pendingChange(prepared, prepared.previous) ?? {};
+  const stored = changed.length > 0 ? ` The change of ${namesOf(changed)} is stored, and is applied then.` : '';
+  throw new Error(
+    `This server is started, and becomes ready when etcd has a quorum.${stored} ${noQuorumRemedy(paths)}`,
+  );
 }

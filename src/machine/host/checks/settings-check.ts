@@ -1,6 +1,7 @@
 import type { Store } from '../../../control-plane/store/store.ts';
 import type { CheckResult } from '../../../lib/check-result.ts';
 import {
+  describeUnusedFiles,
   editedFiles,
   exceptionsRemedy,
   goneFiles,
@@ -32,6 +33,8 @@ export async function checkClusterSettings(installation: Installation): Promise<
     local.push(
       warning(`${path} (--${flag}) is gone`, `The server uses ${copy} until you put it back or change the setting.`),
     );
+  for (const { message, remedy } of describeUnusedFiles(paths, valuesOf(installation, 'server')))
+    local.push(warning(message, remedy));
   if (!settings) return components.includes('server') ? [] : local;
   // Other checks report an etcd that does not answer.
   const shared = await withSharedStore(

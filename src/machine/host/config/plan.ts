@@ -81,7 +81,9 @@ export async function planConfig(dataDir: string, file: Declared): Promise<Plan>
     ...shared,
     ...identity,
     ...machineChanges(installation, file),
-    ...compare(own(before.serverFlags), own(after.serverFlags)),
+    ...compare(own(before.serverFlags), own(after.serverFlags)).map((one) =>
+      one.name === 'secrets-encryption' ? { ...one, where: 'all servers' } : one,
+    ),
     ...compare(before.agentFlags, after.agentFlags),
     ...compare(storedEtcd, overrideFlags(storedEtcd, etcdFlags).filter(hasValue), 'etcd-flag '),
     ...components.flatMap((component) =>

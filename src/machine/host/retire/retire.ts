@@ -1,19 +1,21 @@
 // `skiff node retire` and `skiff node readmit`. The records in the store say how far an interrupted command has come.
+
 import { endpoints, type Node, nodes } from '../../../kube/api/core/v1.gen.ts';
 import { realClock } from '../../../lib/async/clock.ts';
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
+import { messageOf } from '../../../lib/errors/message-of.ts';
 import type { Progress } from '../../../lib/progress.ts';
 import { commandFor, shellQuote } from '../../data-dir/invocation.ts';
 import { clusterPaths } from '../../data-dir/paths.ts';
 import { readMember } from '../../ha/etcd/exports.ts';
-import { liftRetirement, type Retirement, readCredentialStatus, storeRetirement } from '../../membership/exports.ts';
+import { liftRetirement, type Retirement, readCredentialStatus } from '../../membership/exports.ts';
 import { findInstallation, nodeIdentity, valuesOf } from '../../supervisor/installation.ts';
 import { adminConfig, asAdmin, type Cluster, poll, waitForServers } from './cluster.ts';
 import { evictPods, podsOn } from './drain.ts';
 import { hasRemovableMember, removeEtcdMember } from './etcd-member.ts';
 import { isServerNode, listed, listVolumes, nodesOfMachine, objections, type RetireFlags } from './plan.ts';
 import { commandLine, describeServerRetirement, reportJoinTokens, reportNewKeys } from './report.ts';
-import { deleteAndReopen, record } from './revoke.ts';
+import { deleteAndReopen, record, store } from './revoke.ts';
 import { describeHeldKeys, refusePreviousKeys, refuseUnfinishedRotations, replaceKeys } from './server-keys.ts';
 import { moveVolumesOff, volumesOn } from './volumes.ts';
 
@@ -40,8 +42,12 @@ export async function retireMachine(name: string, options: RetireOptions, progre
   const earlier = await findRetirement(cluster, name);
   const isUnfinished = earlier !== undefined && (!earlier.serialPrefix || earlier.hasClusterKeys);
   const first = isUnfinished ? earlier : await vacate(cluster, name, options, earlier !== undefined);
-  if (first && !first.serialPrefix) await revoke(cluster, first);
-  if (first?.hasClusterKeys && !(await replaceServerKeys(cluster, name, options))) {
+  const withAdvice = (error: unknown): never => {
+    if (messageOf(error).includes(command)) throw error;
+    throw new Error(`${messageOf(error)}\n${name} is not retired yet. To continue: ${command}`, { cause: error });
+  };
+  if (first && !first.serialPrefix) await revoke(cluster, first).catch(withAdvice);
+  if (first?.hasClusterKeys && !(await replaceServerKeys(cluster, name, options).catch(withAdvice))) {
     const finish = commandLine(paths, name, { drain: true, yes: true });
     progress.say(
       `${name} is still an administrator, with the previous keys. Once all clients have new credentials: ${finish}`,
@@ -149,7 +155,7 @@ To continue: ${cluster.command}`);
 async function revoke(cluster: Cluster, first: Retirement): Promise<void> {
   const { name: machine } = first;
   await cluster.progress.step(`Revoke the credentials of ${machine}`, async (detail) => {
-    await storeRetirement(adminConfig(cluster), first);
+    await store(cluster, first);
     const workers = first.hasClusterKeys ? nodesOfMachine(await listNodes(cluster), machine) : [];
     for (const { name, uid } of workers.map(({ metadata }) => metadata))
       if (name !== machine) await record(cluster, detail, { name, uid, machine });
@@ -168,12 +174,11 @@ async function replaceServerKeys(cluster: Cluster, name: string, flags: RetireFl
   const retirement = await findRetirement(cluster, name);
   if (!retirement) throw new Error(`Another command has readmitted ${name}.`);
   const heldKeys = retirement.heldKeys ?? (await describeHeldKeys(cluster));
-  if (!retirement.heldKeys) await storeRetirement(adminConfig(cluster), { ...retirement, heldKeys });
+  if (!retirement.heldKeys) await store(cluster, { ...retirement, heldKeys });
   await replaceKeys(cluster, heldKeys);
   const isRefused = await refusePreviousKeys(cluster, heldKeys, flags);
   await reportNewKeys(cluster);
-  if (isRefused)
-    await storeRetirement(adminConfig(cluster), { ...retirement, hasClusterKeys: false, heldKeys: undefined });
+  if (isRefused) await store(cluster, { ...retirement, hasClusterKeys: false, heldKeys: undefined });
   return isRefused;
 }
 

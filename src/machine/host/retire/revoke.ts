@@ -9,9 +9,16 @@ import { type Retirement, storeRetirement } from '../../membership/exports.ts';
 import { adminConfig, asAdmin, type Cluster, waitFor, waitForServers } from './cluster.ts';
 import { podsOn } from './drain.ts';
 
+/** It retries, because this command changes etcd's members and restarts them. */
+export const store = (
+  cluster: Cluster,
+  retirement: Retirement,
+  detail: (text: string) => void = () => {},
+): Promise<void> => waitFor(cluster, detail, () => storeRetirement(adminConfig(cluster), retirement).then(() => []));
+
 /** Returns once every running server applies the record. */
 export async function record(cluster: Cluster, detail: (text: string) => void, retirement: Retirement): Promise<void> {
-  await storeRetirement(adminConfig(cluster), retirement);
+  await store(cluster, retirement, detail);
   await waitForServers(cluster, detail, ({ retirements = [] }) =>
     retirements.some(
       ({ name, serialPrefix, hasClusterKeys }) =>

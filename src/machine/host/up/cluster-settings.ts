@@ -12,6 +12,7 @@ import {
   deleteUnusedFiles,
   describeExceptions,
   describeNestedFiles,
+  describeUnusedFiles,
   type Entry,
   flagsFor,
   inTime,
@@ -23,6 +24,7 @@ import {
   pruneCopies,
   readAgreement,
   readRecord,
+  rememberSources,
   revisionOf,
   startedEntries,
   storedEntries,
@@ -92,6 +94,7 @@ export const takeClusterSettings: Step = {
     progress.say(`Taking ${namesOfEntries(missing)} from the cluster's settings.`);
     const flags = await inTime(flagsFor(done.store, paths, missing, entries));
     const next = { ...settings, serverFlags: overrideFlags(settings.serverFlags, flags).filter(hasValue) };
+    rememberSources(paths, missing, entries);
     // First, or a killed command would leave values that look like changes of this server's.
     writeAgreement(paths, { ...agreement, ...onTheWay(entries, missing) });
     storeSettings(paths.dataDir, next, flagsToProve(paths, settings, next));
@@ -125,9 +128,11 @@ const onTheWay = (entries: readonly Entry[], missing: readonly Entry[]) =>
 export const shareSettings: Step = {
   async apply(run) {
     const { paths, settings, previous } = run.installation;
+    pruneCopies(paths, valuesOf(run.installation, 'server').flags);
     if (!settings) return;
+    for (const { message, remedy } of describeUnusedFiles(paths, valuesOf(run.installation, 'server')))
+      run.progress.say(`Warning: ${message}. ${remedy}`);
     const entries = startedEntries(paths, settings.serverFlags);
-    pruneCopies(paths, settings.serverFlags ?? []);
     try {
       const store = await connect(run);
       if (store) await inTime(share(run, store, settings, entries));

@@ -5,6 +5,7 @@ export const encryptionSettings = section('Encryption at rest:', 'server', {
   'secrets-encryption': {
     type: boolean,
     help: 'Encrypt Secrets at rest with a key that Skiff generates; stays on for all servers',
+    default: 'as "skiff secrets-encrypt status" shows',
     upHeading: 'Control plane:',
   },
   'encryption-provider-config': {

@@ -1,0 +1,55 @@
+// A server that uses a copy of a file may still have one of its own, whose edits would then have no effect.
+import { statSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { stateFile } from '../../lib/fs/state-file.ts';
+import { unlessErrno } from '../data-dir/files.ts';
+import type { ClusterPaths } from '../data-dir/paths.ts';
+import type { SettingValues } from '../settings/values.ts';
+import { digestOfFile } from './content.ts';
+import { copiesDir } from './files.ts';
+import { type Entry, valuesIn } from './model/entries.ts';
+
+type Sources = Readonly<Record<string, readonly string[]>>;
+
+const MAX_SOURCES = 8;
+
+const sourcesFile = stateFile<Sources, { readonly sources: Sources }>({
+  schema: {
+    decode(fields) {
+      const sources = fields.object('sources');
+      return Object.fromEntries(sources.keys().map((name) => [name, sources.strings(name)]));
+    },
+  },
+  version: 1,
+  durability: 'unsynced',
+  onDamage: 'discard',
+});
+
+const pathOf = (paths: ClusterPaths) => join(copiesDir(paths), 'sources.json');
+
+/** Remembers where this server and the cluster had the files of the settings that it takes. */
+export function rememberSources(paths: ClusterPaths, missing: readonly Entry[], own: readonly Entry[]): void {
+  const known = sourcesFile.read(pathOf(paths)) ?? {};
+  const added = missing.flatMap(({ name, values }) => {
+    const files = [...values, ...valuesIn(own, name)].filter(
+      ({ digest, text }) => digest && dirname(text) !== copiesDir(paths),
+    );
+    const all = [...new Set([...files.map(({ text }) => text), ...(known[name] ?? [])])].slice(0, MAX_SOURCES);
+    return files.length > 0 ? [[name, all] as const] : [];
+  });
+  if (added.length > 0) sourcesFile.write(pathOf(paths), { sources: { ...known, ...Object.fromEntries(added) } });
+}
+
+const changedAt = (path: string) => unlessErrno(['ENOENT', 'ENOTDIR', 'EACCES'], () => statSync(path).ctimeMs) ?? 0;
+
+/** Those that were edited after the server began to use a copy instead. */
+export function editedUnusedFiles(paths: ClusterPaths, server: SettingValues): { name: string; path: string }[] {
+  return Object.entries(sourcesFile.read(pathOf(paths)) ?? {}).flatMap(([name, sources]) => {
+    const used = server.byName.get(name) ?? [];
+    if (!used.some((path) => dirname(path) === copiesDir(paths))) return [];
+    const isUnused = (path: string) => !used.map(digestOfFile).includes(digestOfFile(path));
+    return sources
+      .filter((path) => changedAt(path) > changedAt(pathOf(paths)) && isUnused(path))
+      .map((path) => ({ name, path }));
+  });
+}
