@@ -200,7 +200,9 @@ describe('spellings', () => {
     const withOutput = own.filter((command) => option(command, 'output') || namesOf(command).includes('list'));
     const isStandard = (command: Command) => {
       const { short, argChoices } = option(command, 'output') ?? {};
-      return short === '-o' && argChoices?.join() === 'text,table,json';
+      // Its YAML is a file for `config apply`.
+      const further = titleOf(command) === 'config view' ? ',yaml' : '';
+      return short === '-o' && argChoices?.join() === `text,table,json${further}`;
     };
     expect(failing(withOutput, isStandard)).toEqual([]);
   });

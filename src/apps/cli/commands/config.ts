@@ -1,6 +1,9 @@
+import { existsSync } from 'node:fs';
 import { Command, Option } from 'commander';
 import { table } from '../../../kube/component-base/cli/table.ts';
-import { UsageError } from '../../../kube/component-base/cli/usage-error.ts';
+import { isError } from '../../../lib/errors/is-error.ts';
+import { noClusterError } from '../../../machine/data-dir/no-cluster.ts';
+import { clusterPaths } from '../../../machine/data-dir/paths.ts';
 import { loadHostConfigFile, loadHostConfigView } from '../../../machine/host/exports.ts';
 import { configSchema } from './config-schema.ts';
 import { dataDirOption, upCommand } from './lifecycle.ts';
@@ -35,13 +38,16 @@ export function configCommand(): Command {
       .action(async (file: string, { dataDir }: { dataDir: string }) => {
         // The file may select the cluster too.
         const selected = command.getOptionValueSource('dataDir') === 'default' ? [] : [`--data-dir=${dataDir}`];
+        if (selected.length > 0 && !existsSync(dataDir)) throw noClusterError(clusterPaths(dataDir));
         // Through `up`, which also knows the container driver.
         await config.parent
           ?.parseAsync(['up', `--config=${file}`, `--declared=${mode}`, ...selected], {
             from: 'user',
           })
           .catch((error: unknown) => {
-            throw error instanceof UsageError ? new UsageError(error.message.replace(/^--config: /, '')) : error;
+            // The user has typed no such flag.
+            if (isError(error)) error.message = error.message.replace(/^--config: /, '');
+            throw error;
           });
       });
   }

@@ -4,6 +4,8 @@ import { messageOf } from '../../../lib/errors/message-of.ts';
 import { skiffBuild } from '../../../lib/version.ts';
 import { printable, reportFailure, writeOutcome } from '../../../machine/cluster-settings/exports.ts';
 import { FOLLOW_COMMAND } from '../../../machine/data-dir/invocation.ts';
+import { noClusterError } from '../../../machine/data-dir/no-cluster.ts';
+import { findOwnership } from '../../../machine/data-dir/ownership.ts';
 import { clusterPaths } from '../../../machine/data-dir/paths.ts';
 import { loadHaUp } from '../../../machine/ha/commands/exports.ts';
 import { readMember } from '../../../machine/ha/etcd/exports.ts';
@@ -53,6 +55,7 @@ export function followCommand(): Command {
     .option('--etcd', 'Also move to the installed etcd')
     .action(async (flags: FollowFlags) => {
       const { dataDir, request: id } = flags;
+      if (!findOwnership(clusterPaths(dataDir))) throw noClusterError(clusterPaths(dataDir));
       const report = (error?: string) => id !== undefined && writeOutcome(clusterPaths(dataDir), { id, error });
       await follow(flags).catch(async (error: unknown) => {
         report(printable(messageOf(error)));
