@@ -204,7 +204,7 @@ describe.skipIf(reason !== undefined)('clusters on one host', () => {
     await skiff('service install');
     expect(await sh('cat /etc/systemd/system/skiff-* node/skiff-agent.json')).not.toContain('--token');
     expect(await skiff('status')).toContain(', systemd)');
-    expect(await skiff('reset --yes')).toContain('Its cluster lists b until you delete the Node');
+    expect(await skiff('reset --yes')).toContain('its cluster lists b until you delete the Node');
     expect(await sh(`${onNode} nft list ruleset; find . -path './node*'`)).toBe('');
   });
 

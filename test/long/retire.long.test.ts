@@ -81,6 +81,10 @@ test.skipIf(skip)(
     await a.sh(`skiff backup saved.tar.gz; skiff down; skiff restore saved.tar.gz; skiff up`);
     expect(await asNode()).toBe('401');
     expect(await a.sh('kubectl get nodes -o name')).toBe('node/a');
+    expect(await old.refusal('skiff status')).toContain('it was retired');
+    // With the revoked certificate still on its disk.
+    await old.join(a, 'agent');
+    await a.sh(command);
 
     await old.sh('skiff reset --yes');
     await old.join(a, 'agent');

@@ -71,7 +71,7 @@ describe.skipIf(skip)('a change of role', () => {
       await expectOnlyAgent(b);
       await b.sh(asServer);
     };
-    expectNoLoss(await underTraffic([b], () => underWrites([a], roundTrip)));
+    expectNoLoss(await underTraffic([a, b], () => underWrites([a], roundTrip)));
     expect([await continuity(b), await node(b)]).toEqual(before);
     await b.sh('for pod in $(kubectl get pods -o name); do kubectl exec $pod -- true; done');
   });

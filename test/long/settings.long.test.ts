@@ -117,6 +117,7 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('a change of settings', { t
   test('is refused without a restart if the server can tell beforehand', async () => {
     const before = await pids();
     expect(await one.refusal('echo "disable: [traefik]" >k3s.yaml; skiff config diff k3s.yaml')).toContain('traefik');
+    expect(await one.refusal(': >empty.yaml; skiff config apply empty.yaml')).toContain('empty.yaml is empty');
     expect(await one.refusal('skiff up --disable traefik')).toContain('runs as before');
     expect(await one.refusal('skiff up --kubernetes-version 1.34')).toContain('one minor version at a time');
     expect(await pids()).toEqual(before);

@@ -82,6 +82,6 @@ test.skipIf(unmet(whyNoRoot()))("says how a local worker's volumes come back", a
   mkdirSync(worker, { recursive: true });
   markWorkerDir(worker);
   const output = await agent.reset();
-  expect(output).toContain('Its cluster lists two, two-2 until you delete the Node there. Deleting a Node');
+  expect(output).toContain('its cluster lists two, two-2 until you delete the Node there. Deleting a Node');
   expect(output).toContain('skiff volume move --from two-2 --to two\n');
 });

@@ -93,7 +93,7 @@ async function deleteInstallation(installation: Installation, options: ResetOpti
   const others = node ? workers.map(({ name }) => name) : [];
   if (node)
     progress.say(
-      `The node's data is deleted. Its cluster lists ${[node, ...others].join(', ')} until you delete the Node there. ${NODE_DELETION_COST}`,
+      `The node's data is deleted. Unless it was retired, its cluster lists ${[node, ...others].join(', ')} until you delete the Node there. ${NODE_DELETION_COST}`,
     );
   else if (isPart) progress.say("This machine's part of the cluster is deleted.");
   else if (!ownership.keptVolumes || components.length > 0) progress.say('The cluster is deleted.');

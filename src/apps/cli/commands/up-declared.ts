@@ -1,6 +1,9 @@
 // `skiff config diff` and `apply`, which run `up` with the hidden flag --declared.
+
 import { type Command, Option } from 'commander';
 import { table } from '../../../kube/component-base/cli/table.ts';
+import { UsageError } from '../../../kube/component-base/cli/usage-error.ts';
+import { readYamlFile } from '../../../kube/schema/yaml/file.ts';
 import { type DeclaredConfig, loadHostConfigPlan } from '../../../machine/host/exports.ts';
 
 const modes = ['diff', 'apply'] as const;
@@ -8,8 +11,13 @@ const modes = ['diff', 'apply'] as const;
 export const declaredOption = (): Option =>
   new Option('--declared <mode>', 'The flags are the whole configuration').choices(modes).hideHelp();
 
-export const declaredMode = (command: Command): (typeof modes)[number] | undefined =>
-  modes.find((mode) => mode === command.getOptionValue('declared'));
+/** Throws for an empty file, which a command that failed leaves behind its ">". */
+export function declaredMode(command: Command): (typeof modes)[number] | undefined {
+  const { declared, config } = command.opts<{ declared?: string; config?: string }>();
+  if (declared && config !== undefined && (readYamlFile(config, '--config') ?? undefined) === undefined)
+    throw new UsageError(`${config} is empty. A file that returns every setting to its default has "{}".`);
+  return modes.find((mode) => mode === declared);
+}
 
 /** Prints what would change, and returns the flags that change it. */
 export async function showPlan(dataDir: string, file: DeclaredConfig): Promise<DeclaredConfig> {

@@ -52,7 +52,7 @@ const routes: Readonly<Record<string, Route>> = {
   agent: separately,
   etcd: { refusal: 'It has one server and no etcd. High availability needs --driver native on Linux' },
   service: { refusal: 'The engine restarts the container by itself; run "skiff up" after a boot to forward its ports' },
-  'node retire': { refusal: 'All its nodes are on this machine. Remove one with "skiff node remove"' },
+  'node retire': { refusal: 'All its nodes are on this machine. To remove one, see "skiff help node"' },
   'token create': {
     refusal: 'Other machines cannot reach its nodes. Add nodes with "skiff node add", or use --driver native on Linux',
   },

@@ -53,7 +53,7 @@ export async function checkDemotion(server: Installation, options: UpOptions, re
   await requireSupervised(server);
   if (settings.workers?.length) {
     throw roleRefusal(
-      `An agent cannot run the worker nodes ${settings.workers.map(({ name }) => name).join(', ')}. Move their volumes with "skiff volume move", and remove them with "skiff node remove".`,
+      `An agent cannot run the worker nodes ${settings.workers.map(({ name }) => name).join(', ')}. Move their volumes with "skiff volume move", and then remove them; see "skiff help node".`,
     );
   }
   if (unsentVolumes(paths).length > 0)

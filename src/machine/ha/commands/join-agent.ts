@@ -1,8 +1,12 @@
+import { rmSync } from 'node:fs';
 import { hostname } from 'node:os';
+import { resolve } from 'node:path';
+import { isReason } from '../../../kube/api/machinery/errors.ts';
 import { createHttpClient } from '../../../kube/client/http/http-client.ts';
 import { realClock as clock } from '../../../lib/async/clock.ts';
 import { untilAborted } from '../../../lib/async/until-aborted.ts';
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
+import { replaceFile } from '../../../lib/fs/replace-file.ts';
 import { type Logger, warningsTo } from '../../../lib/log.ts';
 import { requireKernelNamesFree } from '../../../node/network/exports.ts';
 import { followHostAddress } from '../../addressing/addresses.ts';
@@ -64,27 +68,46 @@ export async function joinAsAgent(options: UpOptions, request: JoinRequest): Pro
     const before = readIfPresent(paths.kubeletKubeconfig);
     const warnings = new Set<string>();
     const log = warningsTo((message) => warnings.add(message));
+    const obtain = () => obtainCertificate(paths, values, request, log);
+    let isReplaced = false;
     try {
-      await progress.step(`Join ${request.url}`, () => obtainCertificate(paths, values, request, log));
+      await progress.step(`Join ${request.url}`, async () => {
+        isReplaced = !(await obtain());
+        if (isReplaced) await replaceRefusedCertificate(paths, obtain);
+      });
     } catch (error) {
       if (isNew) await removeDataDir(ownership);
       throw error;
     } finally {
       for (const message of warnings) progress.say(`Warning: ${message}`);
     }
-    const isChanged = before !== readIfPresent(paths.kubeletKubeconfig) || args.join() !== previous.args.join();
+    const isChanged =
+      isReplaced || before !== readIfPresent(paths.kubeletKubeconfig) || args.join() !== previous.args.join();
     if (isChanged) await stopComponent(paths, 'agent');
     writeLaunch(paths.dataDir, 'agent', { args, cwd: previous.cwd });
   });
   await up({ ...options, settings: {} });
 }
 
+/** That of a retired node is in date, so only the server can tell that it is of no use. */
+async function replaceRefusedCertificate(paths: ClusterPaths, obtain: () => Promise<boolean>): Promise<void> {
+  const file = resolve(paths.kubeletCertificates, 'kubelet-client-current.pem');
+  const refused = readIfPresent(file);
+  rmSync(file, { force: true });
+  await obtain().catch((error: unknown) => {
+    // `skiff node readmit` can make it valid again.
+    if (refused !== undefined) replaceFile(file, refused);
+    throw error;
+  });
+}
+
+/** Returns false if the server refuses the certificate that the node has. */
 async function obtainCertificate(
   paths: ClusterPaths,
   values: SettingValues,
   request: JoinRequest,
   log: Logger,
-): Promise<void> {
+): Promise<boolean> {
   const { url: server, token, caCertHash } = request;
   const nodeName = values.get('node-name') ?? hostname().toLowerCase();
   const nodeIPs = [followHostAddress({ fixed: values.items('node-ip')[0], clock }).current];
@@ -100,5 +123,11 @@ async function obtainCertificate(
   await joined.stop();
   // Before a running agent is stopped. Unlike the token, the certificate can list every server.
   const client = createHttpClient({ config: joined.config, userAgent: 'skiff', clock });
-  await requireSupportedSkew('agent', client, joined.config).finally(() => client.close());
+  try {
+    await requireSupportedSkew('agent', client, joined.config);
+    const answer = await untilAborted(client.raw('/api'), timeout).catch((error: unknown) => error);
+    return !isReason(answer, 'Unauthorized');
+  } finally {
+    await client.close();
+  }
 }

@@ -202,7 +202,7 @@ async function ensureMember(
           await startComponent(paths, 'server', launchOf(prepared, 'server'));
         if (previous.peers.length === 0 || !(error instanceof ConfigurationError) || !isAsBefore) throw error;
         throw new ConfigurationError(
-          `${error.message}\nIf this member's data is damaged, run "skiff etcd remove ${previous.name}" on another server, and join this one again. ${MEMBER_REMOVAL_COST}`,
+          `${error.message}\nIf this member's data is damaged, remove the member ${previous.name} on another server (see "skiff help etcd"), and join this one again. ${MEMBER_REMOVAL_COST}`,
         );
       }
       progress.say(`Warning: going back to etcd ${change.from}. ${messageOf(error)}`);

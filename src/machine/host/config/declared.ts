@@ -1,6 +1,14 @@
 // A file as the whole configuration: what it leaves out returns to its default. No I/O.
+
 import { type Component, flagName, hasValue, overrideFlags, type StoredFlags } from '../../settings/model/flags.ts';
+import type { SettingName } from '../../settings/table.ts';
 import { findSetting } from '../../settings/table.ts';
+
+/** Leaving these out of a file changes nothing in the cluster, so they stay stored too. */
+export const keptWithoutKey: Readonly<Partial<Record<SettingName, string>>> = {
+  'kubernetes-version': 'The cluster stays at its Kubernetes version.',
+  'secrets-encryption': 'The encryption of Secrets stays as it is; see "skiff help secrets-encrypt".',
+};
 
 /** `given`, and what resets each of `stored` that it lacks. */
 export function withResets(
@@ -9,7 +17,7 @@ export function withResets(
   given: readonly string[],
 ): string[] {
   const names = new Set(given.filter(hasValue).map(flagName));
-  const resets = [...new Set(stored.map(flagName))].filter((name) => !names.has(name));
+  const resets = [...new Set(stored.map(flagName))].filter((name) => !names.has(name) && !(name in keptWithoutKey));
   const resetOf = (name: string) => (component === 'etcd' ? undefined : findSetting(component, name)?.resetValue) ?? '';
   return [...given.filter(hasValue), ...resets.map((name) => `${name}=${resetOf(name)}`)];
 }

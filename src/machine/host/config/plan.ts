@@ -28,7 +28,7 @@ import { checkServerSettings } from '../setup/check-server.ts';
 import { requireLiveChange } from '../setup/live-change.ts';
 import { agentArgs } from '../setup/recorded-flags.ts';
 import { optionalFlags, requireInstallation } from './current.ts';
-import { flagsAfter, withResets } from './declared.ts';
+import { flagsAfter, keptWithoutKey, withResets } from './declared.ts';
 
 export interface Difference {
   readonly name: string;
@@ -92,7 +92,7 @@ export async function planConfig(dataDir: string, file: Declared): Promise<Plan>
         .map(({ name, paths }) => ({ name, from: paths.join(', '), to: 'its new content', where: HERE })),
     ),
   ];
-  return { ...file, settings, etcdFlags, differences, notes: notesOn(before, after, paths) };
+  return { ...file, settings, etcdFlags, differences, notes: notesOn(before, file.settings) };
 }
 
 /** The keys of `skiff up` that are no settings. A file can only turn these on. */
@@ -161,11 +161,9 @@ async function clusterDifferences({ paths }: Installation, stored: ClusterSettin
   ];
 }
 
-function notesOn(before: StoredFlags, after: StoredFlags, paths: Installation['paths']): string[] {
-  const [old, next] = [new SettingValues(before.serverFlags), new SettingValues(after.serverFlags)];
-  const kept = {
-    'kubernetes-version': 'The cluster stays at its Kubernetes version.',
-    'secrets-encryption': `Secrets stay encrypted. To end that: ${commandFor(paths, 'secrets-encrypt disable')}`,
-  };
-  return Object.entries(kept).flatMap(([name, note]) => (old.byName.has(name) && !next.byName.has(name) ? note : []));
+function notesOn(stored: StoredFlags, file: StoredFlags): string[] {
+  const [old, given] = [new SettingValues(stored.serverFlags), new SettingValues(file.serverFlags?.filter(hasValue))];
+  return Object.entries(keptWithoutKey).flatMap(([name, note]) =>
+    old.byName.has(name) && !given.byName.has(name) ? note : [],
+  );
 }

@@ -54,7 +54,7 @@ export async function retireMachine(name: string, options: RetireOptions, progre
     );
   } else
     progress.say(
-      `${name} is retired. Run "skiff reset" on it, if you can: that stops its containers and deletes its keys.`,
+      `${name} is retired. It still has its containers, keys and data. If you can, reset it there, which erases them.`,
     );
   await reportJoinTokens(cluster);
 }
@@ -62,9 +62,8 @@ export async function retireMachine(name: string, options: RetireOptions, progre
 function refuseOwnMachine({ paths }: Cluster, name: string): void {
   const installation = findInstallation(paths);
   if (installation?.settings?.workers?.some((worker) => worker.name === name)) {
-    const remove = commandFor(paths, `node remove ${shellQuote(name)}`);
     throw new ConfigurationError(
-      `${name} is a worker node of this machine. Drain it with kubectl, and then run: ${remove}`,
+      `${name} is a worker node of this machine. Drain it, move its volumes and remove it; see "skiff help node".`,
     );
   }
   const own = installation && [nodeIdentity(installation).name, valuesOf(installation, 'server').get('node-name')];

@@ -14,16 +14,19 @@ import {
   describeNestedFiles,
   describeUnusedFiles,
   type Entry,
+  entriesFor,
   flagsFor,
   inTime,
   merge,
   namesOfEntries,
   nextRecord,
   openSharedStore,
+  ownEndpoint,
   printable,
   pruneCopies,
   readAgreement,
   readRecord,
+  readServers,
   rememberSources,
   revisionOf,
   startedEntries,
@@ -34,6 +37,7 @@ import {
   writeAgreement,
   writeReport,
 } from '../../cluster-settings/exports.ts';
+import type { ClusterPaths } from '../../data-dir/paths.ts';
 import { type ClusterSettings, readSettings, storeSettings } from '../../data-dir/settings.ts';
 import { namesOf, needsStop } from '../../settings/changes.ts';
 import { hasValue, overrideFlags } from '../../settings/model/flags.ts';
@@ -147,9 +151,17 @@ export const shareSettings: Step = {
   },
 };
 
+/** After a restore or a move into etcd, no other server has the record's values, so this one's differences are changes. */
+async function agreementOfFirstServer(store: Store, paths: ClusterPaths, name: string) {
+  const [record, servers] = await Promise.all([readRecord(store), readServers(store)]);
+  const isFirst = !servers.some(({ endpoint, report }) => report && endpoint !== ownEndpoint(paths));
+  return record && isFirst ? agreementOn(entriesFor(record, name)) : undefined;
+}
+
 async function share(run: Run, store: Store, { nodeName }: ClusterSettings, entries: readonly Entry[]): Promise<void> {
   const { paths } = run.installation;
-  const server = { name: nodeName, entries, agreement: readAgreement(paths), isDeclared: run.isDeclared };
+  const agreement = readAgreement(paths) ?? (await agreementOfFirstServer(store, paths, nodeName));
+  const server = { name: nodeName, entries, agreement, isDeclared: run.isDeclared };
   await storeFiles(store, paths, entries);
   const { before, after } = await updateRecord(store, (record) =>
     nextRecord(record, merge(record, server).configuration, { isManaged: true, now: clock.now() }),
@@ -170,6 +182,6 @@ async function share(run: Run, store: Store, { nodeName }: ClusterSettings, entr
     run.done.notes.push(`Warning: each server needs its own ${nested}. After an edit, run "skiff up" on each.`);
   const needingStop = changesBetween(before?.settings ?? after.settings, after.settings).filter(needsStop);
   if (needingStop.length > 0)
-    run.done.notes.push(`For ${namesOf(needingStop)}, also run "skiff down" and "skiff up" on every other machine.`);
+    run.done.notes.push(`For ${namesOf(needingStop)}, also stop and start Skiff on every other machine.`);
   if (after.exceptions.length > 0) run.done.notes.push(`Warning: ${describeExceptions(paths, after)}`);
 }
