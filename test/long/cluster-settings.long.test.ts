@@ -46,6 +46,8 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())("the cluster's settings", {
     await two.join(one, 'server', '--tls-san two.test');
     await three.join(one, 'server');
     await four.join(one, 'agent');
+    // `one` goes on seeing the files of `two` at their paths, as with configuration management.
+    await three.sh(`mount -t tmpfs none ${two.dir}`);
     for (const machine of lan.machines) {
       await copyBusybox(machine);
       await machine.sh('skiff image load busybox.tar');

@@ -39,7 +39,7 @@ export async function startStorage(config: ServerConfig, runtime: Runtime): Prom
     openStore(flags, paths, { clock, log: log.child({ component: 'store' }) }),
   );
   manager.defer('store', () => opened.close());
-  const isManaged = await isManagedServer(paths);
+  const isManaged = isManagedServer(paths);
   if (opened.shared && isManaged) await catchUp({ ...opened, paths, clock, log });
   const encryption = await loadEncryption(flags, runtime);
   manager.defer('encryption', () => encryption?.close());

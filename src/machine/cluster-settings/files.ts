@@ -52,16 +52,11 @@ export const nestedKey = (setting: string): string => `${setting}/nested`;
 type FileDigests = Readonly<Record<string, readonly string[]>>;
 
 /** For a process that Skiff can restart, the content is copied too, so that a bad edit can be undone. */
-export async function snapshotFiles(
-  paths: ClusterPaths,
-  component: Component,
-  launch: Launch,
-): Promise<FileDigests | undefined> {
+export function snapshotFiles(paths: ClusterPaths, component: Component, launch: Launch): FileDigests | undefined {
   const values = withAbsoluteFiles(component, launch);
   const files = [...values.byName].filter(([name]) => isFileSetting(component, name));
   if (files.length === 0) return undefined;
-  const keep =
-    (await isSupervised(paths, component)) && (component === 'agent' || readSettings(paths.dataDir) !== undefined);
+  const keep = isSupervised(paths, component) && (component === 'agent' || readSettings(paths.dataDir) !== undefined);
   const last = readLastStart(paths.dataDir, component)?.files;
   const snapshot = (name: string, path: string, index: number) => {
     // A file that has gone is replaced by its copy.

@@ -37,8 +37,8 @@ export interface ServerContext extends SyncLoopContext {
 }
 
 /** Whether `skiff up` runs this server, which then follows the cluster's settings. */
-export const isManaged = async (paths: ClusterPaths): Promise<boolean> =>
-  readSettings(paths.dataDir) !== undefined && (await isSupervised(paths, 'server'));
+export const isManaged = (paths: ClusterPaths): boolean =>
+  isSupervised(paths, 'server') && readSettings(paths.dataDir) !== undefined;
 
 const ownReport = (paths: ClusterPaths, servers: readonly ServerState[]) =>
   servers.find(({ endpoint }) => endpoint === ownEndpoint(paths))?.report;

@@ -23,7 +23,7 @@ export interface Reconfiguration {
 export async function withChangedSettings(
   installation: Prepared,
   found: readonly SkiffProcess[],
-  ignoreEdits = false,
+  ignoreEdits: readonly Component[] = [],
 ): Promise<Reconfiguration> {
   if (gainsNodeNetwork(installation)) return { processes: found, changed: [] };
   const { changed: flags = [], before = installation } = pendingChange(installation, installation.previous) ?? {};
@@ -34,13 +34,15 @@ export async function withChangedSettings(
   const files = { server: edited('server'), agent: edited('agent') };
   const changed = [
     ...flags,
-    ...(ignoreEdits ? [] : installation.components).flatMap((component) =>
-      files[component].map(({ name }) => ({
-        component,
-        name,
-        change: findSetting(component, name)?.change ?? 'restart',
-      })),
-    ),
+    ...installation.components
+      .filter((one) => !ignoreEdits.includes(one))
+      .flatMap((component) =>
+        files[component].map(({ name }) => ({
+          component,
+          name,
+          change: findSetting(component, name)?.change ?? 'restart',
+        })),
+      ),
   ];
   const kept = { server: await keptByCluster(before, changed), agent: [] };
   const processes = found.map((one) => {

@@ -22,6 +22,10 @@ export interface ComponentState {
 
 const pidFile = (paths: ClusterPaths, component: Component) => join(paths.runDir, `${component}.pid`);
 
+/** The pid of the restart loop that runs a component. */
+export const supervisorOf = (paths: ClusterPaths, component: Component): number | undefined =>
+  readRecord(pidFile(paths, component))?.pid;
+
 const usesSystemd = (paths: ClusterPaths, component: Component) => isSystemdRunning() && hasUnit(paths, component);
 
 const processesOf = (paths: ClusterPaths, component: Component) =>

@@ -38,7 +38,7 @@ export function followRequests(options: AgentFollowerOptions): Running {
   const loop = new SyncLoop("the machine's annotation", options, async (): Promise<number | undefined> => {
     const node = options.nodes.store.get('', nodeName);
     if (!node) return undefined;
-    const role = await roleOf(options);
+    const role = roleOf(options);
     let outcome = statusOf(node)?.outcome;
     const request = role && role !== 'worker' ? requestOf(node) : undefined;
     if (request && request.id !== outcome?.id) {
@@ -68,9 +68,9 @@ export function followRequests(options: AgentFollowerOptions): Running {
   };
 }
 
-async function roleOf({ paths, serverIsLocal }: AgentFollowerOptions): Promise<MachineStatus['role'] | undefined> {
+function roleOf({ paths, serverIsLocal }: AgentFollowerOptions): MachineStatus['role'] | undefined {
   if (isWorkerDir(paths.dataDir)) return 'worker';
-  if (!(await isSupervised(paths, 'agent'))) return undefined;
+  if (!isSupervised(paths, 'agent')) return undefined;
   return serverIsLocal ? 'server' : 'agent';
 }
 

@@ -1,14 +1,17 @@
 // Runs `skiff follow-cluster` beside a server or an agent. It must outlive the process that it restarts.
+
 import { spawn } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
 import { join } from 'node:path';
+import { isSystemdRunning } from '../../../node/dataplane/systemd.ts';
 import { FOLLOW_COMMAND } from '../../data-dir/invocation.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
 import { claimRunDir } from '../../data-dir/run-dir.ts';
 import type { Component } from '../../settings/model/flags.ts';
 import { skiffCommandLine } from '../../supervisor/launch-record.ts';
 import { readRecord, recordProcess } from '../../supervisor/process.ts';
-import { componentState, leaveSession } from '../../supervisor/supervision.ts';
+import { leaveSession, supervisorOf } from '../../supervisor/supervision.ts';
+import { hasUnit } from '../../supervisor/systemd.ts';
 
 const pidFile = ({ runDir }: ClusterPaths, owner: Component) => join(runDir, `${owner}-follow.pid`);
 
@@ -19,11 +22,13 @@ export const backgroundLog = ({ runDir }: ClusterPaths, owner: Component): strin
 export const isRunningInBackground = (paths: ClusterPaths, owner: Component): boolean =>
   readRecord(pidFile(paths, owner)) !== undefined;
 
-/** Skiff does not restart a process that a user or a foreign unit has started. */
-export async function isSupervised(paths: ClusterPaths, component: Component): Promise<boolean> {
-  const { mode } = await componentState(paths, component);
-  return mode === 'supervisor' || mode === 'systemd' || mode === 'orphaned';
-}
+/**
+ * Whether Skiff's supervisor or unit runs this process. Skiff does not restart one that a user has started. It does not
+ * ask systemd, because a start must not depend on its bus.
+ */
+export const isSupervised = (paths: ClusterPaths, component: Component): boolean =>
+  supervisorOf(paths, component) === process.ppid ||
+  (process.ppid === 1 && isSystemdRunning() && hasUnit(paths, component));
 
 export async function startInBackground(
   paths: ClusterPaths,

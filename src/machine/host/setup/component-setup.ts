@@ -50,7 +50,7 @@ export async function startInDataDir<T>(
     rotate(logFile(paths, 'containerd'));
   }
   const launch = { args: restartArgs(component, process.argv.slice(3)), cwd: process.cwd(), script: ownScript() };
-  const files = await snapshotFiles(paths, component, launch);
+  const files = snapshotFiles(paths, component, launch);
   const running = await start();
   unlessErrno(['ENOSPC'], () => writeLaunch(paths.dataDir, component, { ...launch, files }));
   return running;

@@ -90,9 +90,12 @@ export const takeClusterSettings: Step = {
     const { paths, settings } = installation;
     const record = done.store && (await inTime(readRecord(done.store)).catch(() => undefined));
     if (!done.store || !settings || !record) return;
-    const [entries, agreement] = [storedEntries(paths, settings.serverFlags), readAgreement(paths)];
+    // Configuration management may have put the cluster's new content into this server's file already.
+    const entries = (run.isBackground ? startedEntries : storedEntries)(paths, settings.serverFlags);
+    const agreement = readAgreement(paths);
     const { missing, configuration } = merge(record, { name: settings.nodeName, entries, agreement });
     if (missing.length === 0) return;
+    if (run.isBackground) run.upgrade = { ...run.upgrade, ignoreEdits: ['agent'] };
     const revision = revisionOf(record);
     done.taking = { revision, isOnlyChange: revisionOf(configuration) === revision };
     progress.say(`Taking ${namesOfEntries(missing)} from the cluster's settings.`);

@@ -11,7 +11,7 @@ export interface Run extends Pick<UpOptions, 'isDeclared' | 'isBackground'> {
   installation: Prepared;
   /** Only what this command was given. */
   readonly asked: RequestedSettings;
-  readonly upgrade: UpgradeFlags;
+  upgrade: UpgradeFlags;
   readonly progress: Progress;
   /** Called in reverse order when the run ends, also after a failure. */
   readonly cleanUps: (() => unknown)[];

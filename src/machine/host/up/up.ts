@@ -2,6 +2,7 @@ import { messageOf } from '../../../lib/errors/message-of.ts';
 import type { Progress } from '../../../lib/progress.ts';
 import { withLock } from '../../data-dir/lock.ts';
 import { clusterPaths } from '../../data-dir/paths.ts';
+import { components } from '../../settings/model/flags.ts';
 import { findInstallation } from '../../supervisor/installation.ts';
 import { awaitRollout } from '../rollout/await-rollout.ts';
 import { type Prepared, type UpOptions, withPrepared } from '../setup/prepare.ts';
@@ -47,7 +48,7 @@ export async function up(options: UpOptions): Promise<void> {
 
 export async function runSteps(installation: Prepared, options: UpOptions): Promise<Run> {
   const { settings: asked, progress, isDeclared, isBackground } = options;
-  const upgrade = { ...options.upgrade, ignoreEdits: isBackground };
+  const upgrade = { ...options.upgrade, ignoreEdits: isBackground ? components : [] };
   const done = { started: false, changed: false, notes: [] };
   const run: Run = { installation, asked, upgrade, progress, isDeclared, isBackground, cleanUps: [], done };
   const begun: Step[] = [];

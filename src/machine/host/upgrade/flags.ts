@@ -1,11 +1,12 @@
+import type { Component } from '../../settings/model/flags.ts';
 /** Decisions about one upgrade. Unlike the settings, they are not stored. */
 export interface UpgradeFlags {
   readonly skipBackup?: boolean;
   readonly allowDowngrade?: boolean;
   /** Deletes the pre-upgrade backups beyond this number. By default none is deleted. */
   readonly keepUpgradeBackups?: number;
-  /** Restart nothing only because a file was edited: its author may not have finished. */
-  readonly ignoreEdits?: boolean;
+  /** These do not restart only because a file was edited: its author may not have finished. */
+  readonly ignoreEdits?: readonly Component[];
   /** This continues an upgrade whose command was killed. */
   readonly isResumed?: boolean;
   /** Also restart the running agents, for new credentials or for settings that they read from the server. */
