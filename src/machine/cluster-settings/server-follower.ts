@@ -26,6 +26,8 @@ const BUSY_MS = 500;
 const FIRST_PASS_MS = 5000;
 /** Local files announce no changes. Only a killed command leaves one that nobody deals with. */
 const IDLE_MS = 30_000;
+/** Even the shortest leaves a waiting server time to take the turn. */
+const AGENT_DELAYS_MS = { progressing: BUSY_MS, waiting: 2000, blocked: 10_000 };
 /** Between background commands that do not reach their aim, as on a full etcd. */
 const RETRY_MS = { first: 2000, longest: 300_000 };
 
@@ -82,6 +84,7 @@ class ServerFollower {
   #isStarted = false;
   #isRecorded = false;
   #hasStoredFiles = false;
+  #agents = { id: '', asked: new Set<string>() };
   #retry = { revision: '', at: 0, delayMs: RETRY_MS.first };
 
   constructor(options: FollowerOptions) {
@@ -119,14 +122,17 @@ class ServerFollower {
     const record = await readRecord(store);
     const servers = follows ? await readServers(store) : [];
     const isBehind = follows && this.#isBehind(record, servers);
+    if (!record?.agentsPending) this.#agents.id = '';
     if (!isManaged || !(isBehind || record?.agentsPending)) return follows ? IDLE_MS : undefined;
     // A command that is at work may still undo its change.
     if (isRunningInBackground(paths, 'server') || (await isLocked(paths.dataDir))) return BUSY_MS;
     if (isBehind || !record?.agentsPending) return this.#runUp(record);
     if (servers.some(({ isRunning, report }) => isRunning && report && report.revision !== revisionOf(record)))
       return BUSY_MS;
-    const rollout = { ...this.#options, holder: ownEndpoint(paths) ?? 'the server', signal: this.#stopped.signal };
-    return (await restartNextAgent(rollout, record.agentsPending)) === 'waiting' ? 4 * BUSY_MS : 0;
+    const id = record.agentsPending;
+    if (this.#agents.id !== id) this.#agents = { id, asked: new Set() };
+    const own = { holder: ownEndpoint(paths) ?? 'the server', signal: this.#stopped.signal, asked: this.#agents.asked };
+    return AGENT_DELAYS_MS[await restartNextAgent({ ...this.#options, ...own }, id)];
   }
 
   /** The only server, or one with a command line of its own, is itself the source of the settings. */
