@@ -144,7 +144,7 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())("the cluster's settings", {
 
   test('one command has every machine run up', async () => {
     const said = await one.sh('skiff upgrade');
-    expect(said.match(/(?<=✓ Upgrade )\w+/g)).toEqual(['three', 'two', 'four']);
+    expect(said.match(/(?<=✓ Upgrade ).*(?= \()/g)).toEqual(['three', 'two', 'four', 'etcd on three', 'etcd on two']);
     expect(await containers()).toEqual(running);
   });
 

@@ -81,7 +81,7 @@ test.skipIf(skip)(
     await a.sh(`skiff backup saved.tar.gz; skiff down; skiff restore saved.tar.gz; skiff up`);
     expect(await asNode()).toBe('401');
     expect(await a.sh('kubectl get nodes -o name')).toBe('node/a');
-    expect(await old.refusal('skiff status')).toContain('it was retired');
+    expect((await old.attempt('skiff status')).stdout).toContain('it was retired');
     // With the revoked certificate still on its disk.
     await old.join(a, 'agent');
     await a.sh(command);
