@@ -21,6 +21,9 @@ export interface Verdict {
   readonly alike: number;
 }
 
+const countWarnings = ({ events }: Observation): number =>
+  events.reduce((sum, { type, count = 1 }) => sum + (type === 'Warning' ? count : 0), 0);
+
 export function compare(played: Case, peer: Observation | undefined, skiff: Observation | undefined): Verdict {
   const known = new Set<string>();
   let alike = 0;
@@ -37,6 +40,7 @@ export function compare(played: Case, peer: Observation | undefined, skiff: Obse
       skiff: viewOf(ours, skiff),
       looping,
       isSameMachine: peer.machine === skiff.machine,
+      warnings: { peer: countWarnings(peer), skiff: countWarnings(skiff) },
     };
     const unexplained: Difference[] = [];
     let diverges = false;

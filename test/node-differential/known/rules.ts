@@ -18,6 +18,8 @@ export interface Context {
   /** The containers that have been in a crash loop. */
   readonly looping: ReadonlySet<string>;
   readonly isSameMachine: boolean;
+  /** How many Warning events each kubelet has written for the pod, repeats included. */
+  readonly warnings: { readonly peer: number; readonly skiff: number };
 }
 
 export interface KnownDifference {

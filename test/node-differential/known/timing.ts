@@ -65,6 +65,12 @@ export const timing: readonly KnownDifference[] = [
       Object.keys(context.skiff).filter((one) => one.startsWith('event Normal ')).length >= 25,
   },
   {
+    reason: 'A pod gets at most 25 Warning events at once, and a failing probe has used them up on the slower node',
+    matches: ({ fact, peer, skiff }, { warnings }) =>
+      fact.startsWith('event Warning ') &&
+      ((peer === undefined && warnings.peer >= 25) || (skiff === undefined && warnings.skiff >= 25)),
+  },
+  {
     reason: "The end of a log, as a termination message, has more or fewer of the probes' requests",
     matches: ({ fact, peer = '', skiff = '' }) =>
       fact.endsWith('erminated.message') &&
