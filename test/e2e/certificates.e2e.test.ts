@@ -171,6 +171,8 @@ describe.skipIf(reason !== undefined)('certificates, users and nodes that join',
       for (const name of ['client', 'server']) expect(kubeletCertificate(name).issuer).not.toBe(before);
     });
     expect(await kubectl('exec web -- hostname')).toBe('web\n');
+    await kubectl('create configmap during');
+    await eventually(async () => expect(seen.join('')).toContain('configmap/during'));
 
     await cluster.skiffOutput('certs', 'rotate', '--ca', '--finish');
     await eventually(async () => {
@@ -179,9 +181,11 @@ describe.skipIf(reason !== undefined)('certificates, users and nodes that join',
     });
     await eventually(async () => expect(await kubectl('exec web -- hostname')).toBe('web\n'));
     expect(await kubectl('logs web')).toBe('hello\n');
+    // The watch was opened with a certificate of the old CA.
     await kubectl('create configmap after');
-    await eventually(async () => expect(seen.join('')).toContain('configmap/after'));
     await eventually(async () => expect(await kubectl('get node node-b')).toMatch(/node-b +Ready/));
+    await kubectl('get configmap after');
+    expect(seen.join('')).not.toContain('configmap/after');
   });
 
   it('data directories are accessible only to their owner', () => {

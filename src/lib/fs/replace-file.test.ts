@@ -67,6 +67,7 @@ test('no other source renames a file that it has written', () => {
     'machine/data-dir/log-files.ts': 'log rotation',
     'machine/data-dir/mount-points.ts': 'a directory',
     'machine/ha/etcd/programs.ts': 'a cloned program, which is run first',
+    'machine/host/upgrade/resume.ts': 'a log that a process still writes to',
     'machine/supervisor/builds.ts': 'a directory',
     'node/kubelet/volumes/atomic-writer.ts': "the symlink swap of Kubernetes' projected volumes",
     'node/kubelet/volumes/item-links.ts': "a file in a pod's volume, with its owner and mode",
