@@ -56,10 +56,10 @@ ${withReasons(({ change }) => change === 'never')}
 Running pods hold tokens with the present issuer, audiences and signing key. A change that would make the API server reject those is refused,
 so it takes two steps. First add the new value and keep accepting the old one:
 
-| To change       | First step                                                                                                   |
-| --------------- | ------------------------------------------------------------------------------------------------------------ |
-| The issuer      | \`service-account-issuer=NEW\`, followed by \`service-account-issuer=OLD\`                                       |
-| The audiences   | \`api-audiences=NEW,OLD\`                                                                                      |
+| To change       | First step                                                                                                |
+| --------------- | --------------------------------------------------------------------------------------------------------- |
+| The issuer      | \`service-account-issuer=NEW\`, followed by \`service-account-issuer=OLD\`                                    |
+| The audiences   | \`api-audiences=NEW,OLD\`                                                                                   |
 | The signing key | \`service-account-signing-key-file=NEW\` and \`service-account-key-file=OLD\`, at first \`DATA_DIR/pki/sa.key\` |
 
 Then remove the old value, once the kubelets have renewed the tokens: after an hour, or after a day if pods ask for longer-lived tokens.
