@@ -77,7 +77,7 @@ const script = {
   banner: { js: '(function (require, __url) { "use strict"; const module = {};' },
   footer: { js: 'return module.exports; })' },
 } satisfies BuildOptions;
-/** Shared by the three bundles. Each is a file in dist/node_modules, so that an install need not fetch its package. */
+/** Shared by the bundles. Each is a file in dist/node_modules, so that an install need not fetch its package. */
 const onDemand = ['@grpc/grpc-js', 'protobufjs', 'ws', 'dns-packet', 'tar-stream', 're2js', 'age-encryption'];
 /** The largest leaders of add-ons. The catalogue refers to them, but only a server starts them. */
 const leaders = ['federation/hub/hub', 'queues/controllers/start', 'grid/start'].map((f) => `./src/addons/${f}.ts`);
@@ -106,6 +106,7 @@ const programs = await Promise.all([
     plugins: [narrowEntryFiles, inlineShellScripts, withoutAddonCli],
     external: [...common.external, ...onDemand],
   }),
+  build({ ...script, entryPoints: { kubectl: 'src/apps/cli/kubectl-program.ts' }, plugins: [narrowEntryFiles] }),
   build({
     ...common,
     entryPoints: Object.fromEntries(onDemand.map((name) => [`${name}/index`, require.resolve(name)])),

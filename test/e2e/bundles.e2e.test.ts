@@ -29,6 +29,16 @@ test('the leaders of add-ons are in exactly the bundles that can start them', ()
     expect(bundlesWith(leader).filter((name) => name.endsWith('.js'))).toEqual(starters);
 });
 
+test.each(['agent.js', 'kubectl.js', 'program.js', 'server.js'])('%s is ASCII, which V8 stores in one byte', (name) => {
+  // esbuild escapes strings, but not regular expressions.
+  expect(readFileSync(join(dist, name), 'utf8').match(/\P{ASCII}.{0,40}/gu)).toBeNull();
+});
+
+test("kubectl's bundle has no other command and no API types", () => {
+  expect(bundlesWith(/cli\/commands\/kubectl\.ts$/)).toEqual(['kubectl.js', 'program.js']);
+  expect(bundlesWith(/cli\/commands\/(?!kubectl)|kube\/api\//)).not.toContain('kubectl.js');
+});
+
 test('no bundle has the example add-on', () => {
   expect(bundlesWith(/src\/addons\/example\//)).toEqual([]);
 });

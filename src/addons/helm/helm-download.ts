@@ -7,7 +7,8 @@ import { gunzip } from 'node:zlib';
 import { extract } from 'tar-stream';
 import { HelmError } from '../../kube/helm/helm.ts';
 import { getOrCreate } from '../../lib/collections/get-or-create.ts';
-import { downloadFailure, downloadVerified, goArchitecture, saveProgram } from '../../lib/net/download.ts';
+import { downloadFailure, downloadVerified, saveProgram } from '../../lib/net/download.ts';
+import { goArchitecture } from '../../lib/process/go-architecture.ts';
 
 const VERSION = 'v4.2.0';
 const MAX_UNPACKED_BYTES = 256 << 20;

@@ -1,5 +1,6 @@
 // The entry point of dist/agent.js, which leaves out the code of all other commands.
 import { agentCommand } from './commands/agent.ts';
-import { programWith, runProgram } from './run-program.ts';
+import { programWith } from './program-with.ts';
+import { runProgram } from './run-program.ts';
 
 export const run = (argv: readonly string[]): Promise<void> => runProgram(() => programWith(agentCommand()), argv);

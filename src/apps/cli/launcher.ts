@@ -15,8 +15,9 @@ const asksForHelp = words.includes('--help') || words.includes('-h') || words[0]
 const component = ['server', 'agent', 'kube-apiserver'].find((name) => words.slice(0, 2).includes(name));
 // These run many times a day, and share little code with the other commands.
 const composeCommand = words[0] === 'compose' ? (words.includes('up') ? 'compose-up' : 'compose') : undefined;
-// A process keeps its bundle's text in memory, so the long-running commands have smaller ones.
-const bundle = words[0] === 'envtest' ? 'server' : (['server', 'agent'].find((name) => name === words[0]) ?? 'program');
+// A process reads its bundle's text and keeps it in memory, so the long-running and the shortest commands have smaller ones.
+const ownBundle = ['server', 'agent', 'kubectl'].find((name) => name === words[0]);
+const bundle = words[0] === 'envtest' ? 'server' : (ownBundle ?? 'program');
 const { script, save } = compileCached(
   join(import.meta.dirname, `${bundle}.js`),
   codeCacheDirectory(),

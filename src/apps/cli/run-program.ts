@@ -1,18 +1,8 @@
-import { Command, CommanderError, Help } from 'commander';
+import { type Command, CommanderError, Help } from 'commander';
 import { Handled, namingFlag, UsageError } from '../../kube/component-base/cli/usage-error.ts';
 import { isError } from '../../lib/errors/is-error.ts';
 import { messageOf } from '../../lib/errors/message-of.ts';
 import { showRequestedHelp, usageMessage } from './conventions.ts';
-import { addClusterSelection } from './flags/cluster.ts';
-
-/** A program with only some of skiff's commands. */
-export function programWith(...commands: Command[]): Command {
-  const program = new Command('skiff').enablePositionalOptions();
-  for (const command of commands) program.addCommand(command);
-  addClusterSelection(program);
-  configure(program);
-  return program;
-}
 
 /** Commander does not pass these settings on to added commands. Without the override, it would exit with 1. */
 export function configure(command: Command): void {

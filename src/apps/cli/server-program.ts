@@ -5,7 +5,8 @@ import { clusterPaths } from '../../machine/data-dir/paths.ts';
 import { SettingValues } from '../../machine/settings/values.ts';
 import { envtestCommand } from './commands/envtest.ts';
 import { serverCommand } from './commands/server.ts';
-import { programWith, runProgram } from './run-program.ts';
+import { programWith } from './program-with.ts';
+import { runProgram } from './run-program.ts';
 
 /** The recorded command line keeps the user's paths, so a file that returns is used again. */
 function withoutGoneFiles(argv: readonly string[]): readonly string[] {

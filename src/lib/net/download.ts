@@ -13,11 +13,6 @@ const MAX_REDIRECTS = 5;
 const IDLE_TIMEOUT_MS = 30_000;
 const TOTAL_TIMEOUT_MS = 3_600_000;
 
-const GO_ARCHITECTURES: Readonly<Record<string, string>> = { x64: 'amd64', ia32: '386', ppc64: 'ppc64le' };
-
-/** How releases of Go programs name a value of `process.arch`. */
-export const goArchitecture = (arch: string): string => GO_ARCHITECTURES[arch] ?? arch;
-
 /** "URL: cause" without credentials. `url` may be malformed, and Node's errors may quote the proxy's URL. */
 export const downloadFailure = (url: string, error: unknown): string =>
   `${url.replace(/^(\w+:\/\/)?.*@/s, '$1')}: ${messageOf(error).replace(/\/\/[^/\s]*@/g, '//')}`;

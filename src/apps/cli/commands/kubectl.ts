@@ -1,5 +1,6 @@
 import { homedir } from 'node:os';
 import { Command } from 'commander';
+import { codeCacheDirectory } from '../../../lib/fs/code-cache-files.ts';
 
 export function kubectlCommand(): Command {
   return new Command('kubectl')
@@ -12,7 +13,7 @@ export function kubectlCommand(): Command {
       const { findKubectl } = await import('../kubectl/find.ts');
       const { runInForeground } = await import('../../../lib/process/run-in-foreground.ts');
       const { platform, arch, env } = process;
-      const kubectl = await findKubectl({ platform, arch, env, home: homedir() }, console.error);
+      const kubectl = await findKubectl({ platform, arch, env, home: homedir() }, codeCacheDirectory(), console.error);
       process.exitCode = await runInForeground(kubectl, args);
     });
 }

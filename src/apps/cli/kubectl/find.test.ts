@@ -23,6 +23,7 @@ async function setUp(listener = publish) {
   const find = (env: NodeJS.ProcessEnv = {}) =>
     findKubectl(
       { platform: 'linux', arch: 'x64', home, env: { SKIFF_KUBECTL_MIRROR: `http://${host}/`, ...env } },
+      join(home, 'checked'),
       () => {},
     );
   const install = (name: string, script: string) => {

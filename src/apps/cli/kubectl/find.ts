@@ -3,22 +3,22 @@ import { existsSync } from 'node:fs';
 import { delimiter, dirname, isAbsolute, join } from 'node:path';
 import { makeDirectorySync } from '../../../lib/fs/make-directory.ts';
 import { gitVersion, newClusterMinor } from '../../../lib/kubernetes-version.ts';
-import { downloadFailure, downloadVerified, saveProgram } from '../../../lib/net/download.ts';
 import { isOlderThan, minimumVersions } from '../../../lib/process/program-versions.ts';
+import { passesOnce } from './checked-program.ts';
 import { kubectlFileName, kubectlRelease, type Machine } from './release.ts';
 
 /** Set while a candidate is asked for its version, since it may be a script that calls "skiff kubectl". */
 const PROBING = 'SKIFF_KUBECTL_PROBE';
 
 /** The first kubectl on PATH that is recent enough, else the release of Skiff's version, which is downloaded once. */
-export async function findKubectl(machine: Machine, say: (line: string) => void): Promise<string> {
+export async function findKubectl(machine: Machine, cacheDir: string, say: (line: string) => void): Promise<string> {
   const { env, platform } = machine;
   if (env[PROBING]) throw new Error('this kubectl calls "skiff kubectl"');
   const candidates = [...new Set((env.PATH ?? '').split(delimiter))]
     .filter((dir) => isAbsolute(dir))
     .map((dir) => join(dir, kubectlFileName(platform)))
     .filter((file) => existsSync(file));
-  const suitable = candidates.find((file) => isSuitable(file, env));
+  const suitable = candidates.find((file) => passesOnce(file, cacheDir, () => isSuitable(file, env)));
   if (suitable) return suitable;
 
   const { url, file } = kubectlRelease(machine);
@@ -26,6 +26,7 @@ export async function findKubectl(machine: Machine, say: (line: string) => void)
   say(
     `No kubectl ${minimumVersions.kubectl} or newer is on PATH. Downloading ${gitVersion(newClusterMinor)} to ${file}`,
   );
+  const { downloadFailure, downloadVerified, saveProgram } = await import('../../../lib/net/download.ts');
   const download = async () => {
     // First, so that a cache that cannot be written costs no download.
     makeDirectorySync(dirname(file), 0o700);

@@ -1,6 +1,6 @@
 import { posix, win32 } from 'node:path';
 import { gitVersion, newClusterMinor } from '../../../lib/kubernetes-version.ts';
-import { goArchitecture } from '../../../lib/net/download.ts';
+import { goArchitecture } from '../../../lib/process/go-architecture.ts';
 
 export interface Machine {
   readonly platform: NodeJS.Platform;

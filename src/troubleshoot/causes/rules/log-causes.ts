@@ -332,7 +332,7 @@ const missingCommand: Pattern = (line, { container, template, log }) => {
 };
 
 const badInterpreter: Pattern = (line, { container, template }) =>
-  /bad interpreter|\$'\\r'|env: .{0,100}(\\r|\r)['’]?: No such file/.test(line)
+  /bad interpreter|\$'\\r'|env: .{0,100}(\\r|\r)['\u2019]?: No such file/.test(line)
     ? [
         'InterpreterNotFound',
         `A script in container ${container.name} has Windows line endings (CRLF), or its "#!" line names a program that the image lacks.`,

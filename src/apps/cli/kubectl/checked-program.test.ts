@@ -1,0 +1,49 @@
+import { chmodSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { passesOnce } from './checked-program.ts';
+
+const LARGE = 20 * 2 ** 20;
+
+function setUp() {
+  const root = mkdtempSync(join(tmpdir(), 'skiff-checked-'));
+  onTestFinished(() => rmSync(root, { recursive: true }));
+  const cache = join(root, 'cache');
+  const install = (name: string, bytes: number) => {
+    const file = join(root, name);
+    mkdirSync(dirname(file), { recursive: true });
+    writeFileSync(file, '');
+    truncateSync(file, bytes);
+    return file;
+  };
+  /** Whether the file still counts as suitable once its check fails. */
+  const isRemembered = (file: string) => passesOnce(file, cache, () => true) && passesOnce(file, cache, () => false);
+  return { root, cache, install, isRemembered };
+}
+
+test('remembers a program that passed, until it is replaced', () => {
+  const { cache, install, isRemembered } = setUp();
+  expect(isRemembered(install('kubectl', LARGE))).toBe(true);
+  expect(passesOnce(install('kubectl', LARGE + 1), cache, () => false)).toBe(false);
+});
+
+test('does not remember a failure', () => {
+  const { cache, install } = setUp();
+  const file = install('kubectl', LARGE);
+  expect([false, false, true].map((result) => passesOnce(file, cache, () => result))).toEqual([false, false, true]);
+});
+
+test("checks a script, and a version manager's link, each time", () => {
+  const { root, install, isRemembered } = setUp();
+  symlinkSync(install('manager', LARGE), join(root, 'kubectl'));
+  expect([join(root, 'kubectl'), install('shims/kubectl', 100)].map(isRemembered)).toEqual([false, false]);
+});
+
+test('does not trust a directory that others can write', () => {
+  const { cache, install, isRemembered } = setUp();
+  const file = install('kubectl', LARGE);
+  expect(isRemembered(file)).toBe(true);
+  chmodSync(cache, 0o777);
+  expect(isRemembered(file)).toBe(false);
+});
