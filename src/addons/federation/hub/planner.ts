@@ -15,7 +15,7 @@ import { isSelected } from '../scheduling/eligibility.ts';
 import { anchorsOf, pinsPositionsOf } from '../templates/anchors.ts';
 import { valueAt } from '../templates/json-path.ts';
 import type { Rendered } from '../templates/render.ts';
-import { isClusterWide, isLocal } from '../templates/select.ts';
+import { isLocal } from '../templates/select.ts';
 import { shapeOf } from '../templates/shape.ts';
 import { aggregateStatus } from '../templates/status.ts';
 import { hasVolumes, isWorkload, runsOnce } from '../templates/workload.ts';
@@ -30,10 +30,11 @@ import { adoptableObjects, trustedReadiness, unlistedMembers } from './observati
 import { OverrideAdmission } from './override-admission.ts';
 import { finalizePlacement } from './placement-finalizer.ts';
 import { PlacementWriter, type PlacementWriterOptions } from './placement-writer.ts';
-import { memberOf, type Plan, plan, siblingGroup } from './plan.ts';
+import { type Plan, plan, siblingGroup } from './plan.ts';
 import type { Policies } from './policies.ts';
 import type { Quotas } from './quotas.ts';
 import { Removals } from './removals.ts';
+import { Resets } from './resets.ts';
 import { holdsRemoval } from './suspension.ts';
 import { renderTargets, type TargetSources } from './targets.ts';
 import type { TemplateStatus } from './template-status.ts';
@@ -75,10 +76,7 @@ export class Planner {
   readonly #sources: TargetSources;
   /** Clusters to withdraw an object from when it is next planned. A crash loses them, and the copies are then kept. */
   readonly #withdrawals = new Map<string, Map<string, 'Withdraw' | 'Release'>>();
-  /** State kept from Placements that users have deleted, until their replacements are stored. */
-  readonly #resets = new Map<string, Placement['spec']>();
-  /** The policies of those Placements, so that deleting one does not free a template from a cluster-wide policy. */
-  readonly #resetPolicies = new Map<string, string>();
+  readonly #resets = new Resets();
   readonly #startedAt: number;
 
   constructor(options: PlannerOptions) {
@@ -163,32 +161,7 @@ export class Planner {
     });
     if (result.outcome === 'waiting') return false;
     if (result.outcome === 'reset') {
-      const {
-        template,
-        templateUid,
-        templateVersion,
-        claim,
-        assignments = [],
-        formerClusters,
-        dependencies,
-        keptReplicas,
-        anchors,
-      } = result.spec;
-      const { clusters } = this.#options.fleet;
-      const kept = runsOnce(kindKey(template))
-        ? { claim, assignments }
-        : { assignments: assignments.filter((one) => memberOf(one, clusters)) };
-      if (claim && isClusterWide(claim.policy)) this.#resetPolicies.set(key, claim.policy);
-      this.#resets.set(key, {
-        template,
-        templateUid,
-        templateVersion,
-        formerClusters,
-        dependencies,
-        keptReplicas,
-        anchors,
-        ...kept,
-      });
+      this.#resets.add(key, result.spec, this.#options.fleet.clusters);
       return true;
     }
     if (result.outcome === 'cascaded')
@@ -207,10 +180,7 @@ export class Planner {
   }
 
   #previous(key: string, template: KubeObject): Placement['spec'] | undefined {
-    const reset = this.#resets.get(key);
-    return (
-      this.#options.placements.get(key)?.spec ?? (reset?.templateUid === template.metadata.uid ? reset : undefined)
-    );
+    return this.#options.placements.get(key)?.spec ?? this.#resets.spec(key, template.metadata.uid);
   }
 
   async #plan(key: string, type: ResourceType, object: KubeObject): Promise<void> {
@@ -228,7 +198,7 @@ export class Planner {
     // A bound claim has data on the hub, so the hub's controllers must go on looking after it.
     const runsOnHub =
       runnableKinds.has(kind) && !isFederationTemplate(object) && !valueAt(object, 'spec', 'volumeName');
-    const holder = previous?.claim?.policy ?? this.#resetPolicies.get(key);
+    const holder = previous?.claim?.policy ?? this.#resets.policy(key);
     const {
       claim: selected,
       problem: deferred,
@@ -264,7 +234,6 @@ export class Planner {
     this.#share(key, undefined);
     this.#removals.set(key, undefined);
     this.#resets.delete(key);
-    this.#resetPolicies.delete(key);
     this.#withdrawals.delete(key);
     this.#publish(key, undefined, [], []);
   }
@@ -319,7 +288,6 @@ export class Planner {
     );
     if (!reports) return;
     this.#resets.delete(key);
-    this.#resetPolicies.delete(key);
     this.#removals.set(key, decided.spec);
     for (const { cluster, action } of formerClusters)
       if (previous && clustersOf(previous).includes(cluster) && (action === 'Withdraw' || action === 'Release'))
