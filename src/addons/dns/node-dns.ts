@@ -67,6 +67,8 @@ class NodeDns {
   readonly #options: Omit<DnsOptions, 'bind'>;
   readonly #handover: Handover;
   #server: DnsServer | undefined;
+  /** It outlasts `stop`: the sockets pass to the next agent, and the node's rules must go on leading to them. */
+  #bound: DnsServer['addresses'][number] | undefined;
   #podNetworks: readonly string[] = [];
   #podsSynced = Promise.resolve();
   #stopped = false;
@@ -84,19 +86,20 @@ class NodeDns {
 
   /** Returns where the server listens. Calls must not overlap. */
   async listenOn(address: string): Promise<DnsServer['addresses'][number] | undefined> {
-    if (this.#stopped) return undefined;
+    if (this.#stopped) return this.#bound;
     if (this.#server?.addresses[0]?.address !== address) await this.#close();
-    if (this.#server) return this.#server.addresses[0];
+    if (this.#server) return this.#bound;
     this.#server =
       (await this.#takeOver(address)) ??
       (await this.#start({ address, port: NODE_DNS_PORT }).catch((error: unknown) => {
         if (!isErrno(error, 'EADDRINUSE')) throw error;
         return this.#start({ address, port: 0 });
       }));
+    this.#bound = this.#server.addresses[0];
     if (this.#stopped) await this.#close();
     // The next call of listenInPods reports a failure.
     await this.listenInPods(this.#podNetworks).catch(() => {});
-    return this.#server?.addresses[0];
+    return this.#bound;
   }
 
   listenInPods(namespaceFiles: readonly string[]): Promise<void> {
