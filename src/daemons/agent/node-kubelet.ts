@@ -80,7 +80,7 @@ export async function startNodeKubelet(
   manager.add('csi', csi);
   const sized = await startSizedVolumes(context, config, join(rootDir, 'pods'), manager);
   const allocatable = allocatableResources(machineResources(paths.dataDir), config);
-  await protectFromOomKiller(config, log);
+  protectFromOomKiller(config, log);
   const { serving } = credentials;
   if (!serving) log.warn('this node has no serving certificate: logs, exec, attach and port-forward are unavailable');
   const hasStaticPods = Boolean(config.staticPodPath || config.staticPodURL);

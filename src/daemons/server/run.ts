@@ -3,6 +3,7 @@ import { within } from '../../lib/async/hedge.ts';
 import { messageOf } from '../../lib/errors/message-of.ts';
 import type { Logger } from '../../lib/log.ts';
 import { silent } from '../../lib/log.ts';
+import { protectThisProcess } from '../../lib/process/oom-score.ts';
 import { checkBackupFlags, finishInterruptedRestore, loadBackupRollbackCopies } from '../../machine/backup/exports.ts';
 import { isLocked } from '../../machine/data-dir/lock.ts';
 import { clusterPaths } from '../../machine/data-dir/paths.ts';
@@ -35,6 +36,7 @@ export async function runServer(options: ServerOptions & { readonly logLevel: st
 /** Starts the data directory's etcd member first, if it has one. */
 async function startWithEtcd(options: ServerOptions, log: Logger): Promise<RunningServer> {
   const paths = clusterPaths(options.dataDir);
+  protectThisProcess(log);
   finishInterruptedRestore(paths);
   if (!readMember(paths) && !isInvited(paths)) return startServer({ ...options, log, ownsProcess: true });
   const { EtcdKeeper } = await loadEtcdKeeper();

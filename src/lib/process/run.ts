@@ -3,6 +3,7 @@ import { constants } from 'node:os';
 import { isErrno } from '../errors/errno.ts';
 import { messageOf } from '../errors/message-of.ts';
 import { searchPath } from './find-program.ts';
+import { unprotectChild } from './oom-score.ts';
 import { type SpawnSettings, spawnProgram } from './spawn-piped.ts';
 
 export interface RunOptions extends SpawnSettings {
@@ -35,6 +36,7 @@ export function runProgram(program: string, args: readonly string[], options: Ru
   const { timeoutMs = 60_000, maxOutputBytes = 64 << 20, maxStderrBytes = 4096, gracePeriodMs } = options;
   return new Promise((resolve, reject) => {
     const { child, kill } = spawnProgram(program, args, options);
+    unprotectChild(child.pid);
     let stopped: Outcome['stopped'];
     let timer = setTimeout(stop, timeoutMs, 'timeout');
     function stop(reason: Outcome['stopped']) {

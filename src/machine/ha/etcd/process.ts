@@ -1,6 +1,7 @@
 // etcd runs under a restart loop of its own, so that it outlives the server process, as containerd outlives the agent.
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
+import { DAEMON_OOM_SCORE, setOomScore } from '../../../lib/process/oom-score.ts';
 import { commandLineOf } from '../../../lib/process/process-view.ts';
 import { readIfPresent, unlessErrno } from '../../data-dir/files.ts';
 import { logFile } from '../../data-dir/log-files.ts';
@@ -41,7 +42,11 @@ export async function startEtcd(paths: ClusterPaths, member: MemberSettings, boo
     cwd: '/',
     logFile: logFile(paths, 'etcd'),
     pidFile: pidFile(paths),
-    prepare: (pid) => leaveSession(`${paths.instance}-etcd`, pid),
+    prepare(pid) {
+      // etcd inherits it. Where the kernel refuses, the server logs that for itself.
+      setOomScore(pid, DAEMON_OOM_SCORE);
+      return leaveSession(`${paths.instance}-etcd`, pid);
+    },
   });
 }
 

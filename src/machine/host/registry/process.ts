@@ -13,6 +13,7 @@ import type { Logger } from '../../../lib/log.ts';
 import { joinHostPort } from '../../../lib/net/ip.ts';
 import { isListening } from '../../../lib/net/listening.ts';
 import { findProgram } from '../../../lib/process/find-program.ts';
+import { unprotectChild } from '../../../lib/process/oom-score.ts';
 
 export interface RegistryOptions {
   /** Holds its configuration and images. */
@@ -60,6 +61,7 @@ export async function startRegistryProcess(options: RegistryOptions): Promise<Ru
       stdio: ['ignore', 'ignore', 'pipe'],
     });
     child = started;
+    unprotectChild(started.pid);
     createInterface({ input: started.stderr }).on('line', (line) => {
       lastLine = line.slice(0, 1000);
       // Every push asks for blobs that are not there yet.

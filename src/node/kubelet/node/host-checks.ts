@@ -1,8 +1,7 @@
 import { existsSync } from 'node:fs';
-import { writeFile } from 'node:fs/promises';
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
-import { messageOf } from '../../../lib/errors/message-of.ts';
 import type { Logger } from '../../../lib/log.ts';
+import { setOomScore } from '../../../lib/process/oom-score.ts';
 import type { KubeletConfig } from '../config/settings.ts';
 import { readHostFile } from './machine.ts';
 
@@ -39,8 +38,7 @@ export function checkHost(
 }
 
 /** When memory runs out, the kernel must kill containers before the agent that evicts them. */
-export async function protectFromOomKiller({ oomScoreAdj }: KubeletConfig, log: Logger): Promise<void> {
-  await writeFile('/proc/self/oom_score_adj', String(oomScoreAdj)).catch((error: unknown) =>
-    log.info(`cannot set oomScoreAdj ${oomScoreAdj}; lowering it needs CAP_SYS_RESOURCE: ${messageOf(error)}`),
-  );
+export function protectFromOomKiller({ oomScoreAdj }: KubeletConfig, log: Logger): void {
+  const refusal = setOomScore(process.pid, oomScoreAdj);
+  if (refusal) log.info(`cannot set oomScoreAdj ${oomScoreAdj}; lowering it needs CAP_SYS_RESOURCE: ${refusal}`);
 }
