@@ -71,6 +71,7 @@ import {
 import { admitUnstored, prepareVirtual } from './registry/virtual.ts';
 import { groupResourceOf, type Write } from './registry/write.ts';
 import type { Resources } from './resources/resource-table.ts';
+import { StoredMemory } from './stored-memory/stored-memory.ts';
 
 export type { CoreOptions } from './core-options.ts';
 
@@ -92,6 +93,7 @@ export class Core implements ApiCore {
   readonly resources: Resources;
   /** Synchronous, unauthorized reads of the watch cache. */
   readonly objects: CachedObjects;
+  readonly storedMemory: StoredMemory;
   readonly #model: Model;
   readonly #clock: Clock;
   readonly #caches: WatchCaches;
@@ -114,6 +116,7 @@ export class Core implements ApiCore {
     this.#caches = new WatchCaches({ store, clock, log });
     this.#reader = new Reader({ store, caches: this.#caches, clock, log, random });
     this.objects = new CachedObjects(resources, this.#caches);
+    this.storedMemory = new StoredMemory(store, this.#caches, resources);
     const plugins = typeof options.admission === 'function' ? options.admission(this.objects) : options.admission;
     this.#registry = new Registry({
       store,
@@ -202,9 +205,8 @@ export class Core implements ApiCore {
     if (versions.prepare) {
       const { byName, select } = splitSelection(resource, options);
       const converted = new ConvertedSink(sink, versions, select);
-      const { signal } = context;
       const asked = { ...options, ...byName };
-      const watch = await this.#reader.watch(resource, namespace, name, asked, converted, undefined, signal);
+      const watch = await this.#reader.watch(resource, namespace, name, asked, converted, undefined, context);
       return converted.attach(watch);
     }
     return this.#reader.watch(
@@ -214,7 +216,7 @@ export class Core implements ApiCore {
       inStoredFields(resource, options),
       options.projection === 'no-heartbeats' ? withoutHeartbeats(sink) : sink,
       storage === resource && !resource.custom ? projection : view,
-      context.signal,
+      context,
     );
   }
 
@@ -319,6 +321,11 @@ export class Core implements ApiCore {
     if (this.#virtualOf(target)) return false;
     const entry = await this.#reader.get(this.#versions(target.resource).storage, target.namespace, target.name);
     return entry !== undefined && exceedsLimits(entry.object);
+  }
+
+  storedBytes({ resource, namespace, name }: Target): number {
+    const cache = name === '' ? undefined : this.#caches.peek(resource.prefix);
+    return cache?.get(cache.key(namespace, name))?.bytes ?? 0;
   }
 
   /** Custom resources are written in the version of the request. */

@@ -20,6 +20,7 @@ import {
   ensureDefaultServiceCidr,
   type Fairness,
   type FairnessOptions,
+  InFlightMemory,
   KubeStorage,
   loadFairness,
   MeteredStore,
@@ -99,6 +100,8 @@ export interface ControlPlane {
   readonly aggregator: Aggregator;
   readonly definitions: Pick<CrdController, 'idle'>;
   readonly fairness: Fairness | undefined;
+  /** The budget of the HTTP layer's connections and requests. */
+  readonly memory: InFlightMemory;
   /** Endpoints of the running add-ons, served only over HTTP. */
   readonly endpoints: Set<AddonEndpoint>;
   readonly memberPods: MemberPodsSlot;
@@ -214,6 +217,7 @@ export async function createControlPlane(options: ControlPlaneOptions): Promise<
     aggregator,
     definitions,
     fairness: fair?.fairness,
+    memory: new InFlightMemory(clock, registry),
     endpoints: new Set(),
     memberPods: {},
     authenticate: registry ? meterAuthenticate(security.authenticate, registry) : security.authenticate,

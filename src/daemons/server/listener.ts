@@ -70,6 +70,7 @@ export async function startListener(
     authorizer,
     aggregator,
     fairness,
+    memory: plane.memory,
     endpoints,
     log,
     registry,

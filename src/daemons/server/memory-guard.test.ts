@@ -1,44 +1,50 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { memoryServer } from '../../../test/support/memory-server.ts';
-import { events } from '../../kube/api/core/v1.gen.ts';
+import { createInProcessClient } from '../../control-plane/apiserver/exports.ts';
+import { leases } from '../../kube/api/coordination/v1.gen.ts';
+import { configmaps, events } from '../../kube/api/core/v1.gen.ts';
 import { COMBINED_WARNINGS } from '../../kube/api/machinery/combined-warnings.ts';
 import { createEventRecorder } from '../../kube/client/recorder.ts';
 import { FakeClock } from '../../lib/async/clock.ts';
 import { silent } from '../../lib/log.ts';
 import { disabledTunings } from '../../lib/memory/tuning.ts';
 import { Registry } from '../../lib/metrics.ts';
+import { checkMemory } from '../../machine/host/checks/memory-check.ts';
 import { guardMemory, startMemoryGuard } from './memory-guard.ts';
 
 const MIB = 1024 * 1024;
 
 /** A server at 80 % of its limit, whose freed memory stays in use until the heap is compacted. */
-async function fullServer() {
+async function fullServer(limitBytes = 10 * MIB, share = 0.8) {
   const clock = new FakeClock();
-  const server = await memoryServer({ clock, namespaces: ['ns'] });
-  const heap = { live: 8 * MIB, used: 8 * MIB };
+  const server = await memoryServer({ clock, namespaces: ['ns', 'large', 'medium'] });
+  const heap = { live: share * limitBytes, used: share * limitBytes };
   const compactHeap = vi.fn(() => {
     heap.used = heap.live;
   });
+  const [registry, memory] = [new Registry(), { setUnderPressure: vi.fn() }];
   const pressure = guardMemory(
-    server.core,
-    { clock, log: silent, registry: new Registry() },
+    { core: server.core, memory },
+    { clock, log: silent, registry },
     { collectGarbage() {}, trim() {}, compactHeap, heapUsedBytes: () => heap.live },
-    () => [{ kind: 'process', usedBytes: heap.used, limitBytes: 10 * MIB }],
+    () => [{ kind: 'process', usedBytes: heap.used, limitBytes }],
   );
-  onTestFinished(() => {
-    pressure.stop();
+  onTestFinished(async () => {
+    await pressure.stop();
     return server.close();
   });
-  return { clock, client: server.client, heap, compactHeap, pressure };
+  return { ...server, clock, heap, compactHeap, pressure, registry, memory };
 }
 
 test.each([
   ['forced-gc', 1],
   ['memory-guard', 0],
 ])('with SKIFF_DISABLE_TUNING=%s, %d guards limit growth', async (value, guards) => {
-  const limitGrowth = vi.fn();
   const runtime = { clock: new FakeClock(), log: silent, registry: new Registry() };
-  await startMemoryGuard({ limitGrowth }, runtime, disabledTunings(value)).stop();
+  const { core, close } = await memoryServer(runtime);
+  onTestFinished(close);
+  const limitGrowth = vi.spyOn(core, 'limitGrowth');
+  await startMemoryGuard({ core, memory: { setUnderPressure() {} } }, runtime, disabledTunings(value)).stop();
   expect(limitGrowth).toHaveBeenCalledTimes(guards);
 });
 
@@ -72,3 +78,84 @@ test.each([undefined, { action: 'Scheduling' }])(
     expect([total('Common'), total('Rare')]).toEqual([999, 1]);
   },
 );
+
+/** A server of 100 MiB whose namespaces "large" and "medium" hold 8 and 2 MiB. */
+async function sharedServer() {
+  const server = await fullServer(100 * MIB, 0.1);
+  const as = (name: string, ...groups: string[]) =>
+    createInProcessClient(server.core, { user: { name, groups }, userAgent: 'test' });
+  const create = (namespace: string, bytes = 1, client = server.client) =>
+    client.resource(configmaps).create(namespace, { metadata: { generateName: 'a' }, data: { a: 'x'.repeat(bytes) } });
+  for (let i = 0; i < 20; i++) await create(i < 16 ? 'large' : 'medium', MIB / 2);
+  const use = async (share: number) => {
+    Object.assign(server.heap, { live: share * 100 * MIB, used: share * 100 * MIB });
+    await server.clock.advance(5000);
+  };
+  return { ...server, as, create, use };
+}
+
+test('namespaces are refused in the order of their size, and the largest is named', async () => {
+  const { create, use, registry, memory } = await sharedServer();
+  const refused = async (share: number) => {
+    await use(share);
+    const names = ['large', 'medium', 'ns'];
+    const results = await Promise.allSettled(names.map((namespace) => create(namespace)));
+    return names.filter((_, i) => results[i]?.status === 'rejected');
+  };
+  expect(await refused(0.65)).toEqual([]);
+  expect(await refused(0.71)).toEqual(['large']);
+  await expect(create('large')).rejects.toMatchObject({
+    code: 507,
+    message: expect.stringContaining('in namespace large (8 MiB, largest kind: ConfigMap)'),
+  });
+  const lines: string[] = [];
+  registry.render(lines);
+  expect(checkMemory(lines.join('\n'))[0]?.message).toContain(
+    'first in namespace large (8 MiB, largest kind: ConfigMap)',
+  );
+  expect(await refused(0.8)).toEqual(['large', 'medium']);
+  expect(await refused(0.86)).toEqual(['large', 'medium', 'ns']);
+  expect(await refused(0.5)).toEqual([]);
+  expect(memory.setUnderPressure.mock.calls).toEqual([[true], [true], [false]]);
+});
+
+test("only an administrator learns another namespace's name from a refusal", async () => {
+  const { create, use, as, client } = await sharedServer();
+  await use(0.86);
+  const names = async (by: typeof client) =>
+    String(await create('ns', 1, by).catch(String)).includes('namespace large');
+  expect([await names(as('admin', 'system:masters')), await names(as('jane')), await names(client)]).toEqual([
+    true,
+    false,
+    false,
+  ]);
+});
+
+test("a namespace that leaks Leases does not use up another's reserve", async () => {
+  const { client, use } = await sharedServer();
+  await use(0.86);
+  const lease = (namespace: string) =>
+    client
+      .resource(leases)
+      .create(namespace, { metadata: { generateName: 'a', annotations: { a: 'x'.repeat(7000) } } });
+  await expect(async () => {
+    for (let i = 0; i < 100; i++) await lease('large');
+  }).rejects.toMatchObject({ code: 507 });
+  for (let i = 0; i < 20; i++) await lease('ns');
+});
+
+test("under pressure, the oldest Events of the namespace with the most are dropped, and no other's", async () => {
+  const { client, use } = await sharedServer();
+  const names = async (namespace: string) =>
+    (await client.resource(events).list(namespace)).items.map(({ metadata }) => metadata.name);
+  const create = (namespace: string, name: string, bytes: number) =>
+    client
+      .resource(events)
+      .create(namespace, { metadata: { name }, involvedObject: { namespace }, message: 'x'.repeat(bytes) });
+  await create('ns', 'oldest', 1000);
+  for (const name of 'fedcba') await create('large', name, 1e6);
+  await use(0.5);
+  expect(await names('large')).toHaveLength(6);
+  await use(0.61);
+  expect([await names('ns'), await names('large')]).toEqual([['oldest'], ['a', 'b', 'c', 'd']]);
+});

@@ -142,7 +142,7 @@ const networkConfig = ({ flags, clusterDomain, networkSettings }: ServerConfig):
 
 /** They come after the writes that a start needs, so that a server with a full store comes up. */
 const processGuards = ({ paths }: ServerConfig, runtime: Runtime): Component<ControlPlane>[] => [
-  { name: 'memory-guard', start: (plane) => startMemoryGuard(plane.core, runtime) },
+  { name: 'memory-guard', start: (plane) => startMemoryGuard(plane, runtime) },
   {
     name: 'crash-guard',
     start: (plane) =>

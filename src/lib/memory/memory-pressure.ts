@@ -4,8 +4,9 @@ import type { MemoryUse } from './memory-limits.ts';
 export const pressureLevels = ['normal', 'warning', 'critical'] as const;
 export type PressureLevel = (typeof pressureLevels)[number];
 
+export const CRITICAL_SHARE = 0.7;
 /** Shares of a limit at which the levels above normal begin. From 80%, V8 aborts if its collections free too little. */
-const THRESHOLDS = [0.6, 0.7] as const;
+const THRESHOLDS = [0.6, CRITICAL_SHARE] as const;
 const HYSTERESIS = 0.03;
 /** V8 knows no limit for buffers, so from this share of the process's limit garbage is collected without a pause. */
 const URGENT_SHARE = 0.84;
@@ -103,14 +104,15 @@ export class MemoryPressure {
     // While critical, garbage left by deletions would otherwise keep the level up.
     if (level > this.#level || level === THRESHOLDS.length) {
       const started = clock.now();
-      const mayHaveRisen = level > this.#level && this.#sinceCollection * MEMORY_PER_BYTE > this.#headroom;
+      // Small namespaces still grow while it is critical, by how much is in use.
+      const mayHaveRisen = this.#sinceCollection * MEMORY_PER_BYTE > this.#headroom;
       if (started < this.#collectAt && !mayHaveRisen && this.#untilUrgentBytes > 0) return;
       collect();
       this.#collectAt = clock.now() + Math.max(MIN_PAUSE_MS, (clock.now() - started) * PAUSE_PER_COLLECTION);
       this.#sinceCollection = 0;
       use = this.#read(true);
       level = this.#levelOf(use);
-      this.#headroom = Math.max((THRESHOLDS[level] ?? 1) - shareOf(use), HYSTERESIS) * use.limitBytes;
+      this.#headroom = Math.max((THRESHOLDS[level] ?? 0) - shareOf(use), HYSTERESIS) * use.limitBytes;
     }
     this.#use = use;
     if (level === this.#level) return;

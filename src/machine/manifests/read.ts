@@ -14,7 +14,7 @@ const MAX_LOCATED_HERE = 4 * 1024;
 
 /** The build puts the worker beside the bundle. */
 const program = entryFile('manifests-worker', import.meta.url);
-const limits = { heapMb: 180, timeoutMs: 60_000, waiting: Number.POSITIVE_INFINITY };
+const limits = { heapMb: 180, timeoutMs: 60_000 };
 const parser = new WorkerQueue<string, Parsed>(program, limits);
 const locator = new WorkerQueue<Place, number>(program, limits);
 

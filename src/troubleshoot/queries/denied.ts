@@ -122,6 +122,7 @@ export async function explanationOf(
     return { ...explained, why: [`Denied by admission plugin ${plugin}.`, ...explained.why] };
   }
   if (by === 'authenticator' || code === 401) return explainAuthentication(request, kubectl);
+  if (by === 'memory') return memoryShare;
   if (by === 'limit' || code === 429) return explainLimit(request, kubectl);
   return explainAuthorization(request, kubectl);
 }
@@ -137,6 +138,15 @@ function explainAuthentication({ annotations }: DeniedRequest, kubectl: Kubectl)
     risk: SAFE,
   };
 }
+
+const memoryShare: Explanation = {
+  why: ["The user's connections, uploads and unread responses exceeded their share of the server's memory."],
+  remedy: [
+    'Retry after the time in the Retry-After header, with fewer requests and watches at once.',
+    "Or give the server's machine or cgroup more memory.",
+  ],
+  risk: SAFE,
+};
 
 function explainLimit({ annotations }: DeniedRequest, kubectl: Kubectl): Explanation {
   const [schema, level] = [annotations[annotation.flowSchema], annotations[annotation.priorityLevel]];

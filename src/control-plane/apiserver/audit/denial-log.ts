@@ -137,6 +137,8 @@ function reasonAnnotations(error: ApiError, refusal: Denial | undefined): Record
     }
     case 'admission plugin':
       return { [by]: refusal.by, [plugin]: refusal.plugin };
+    case 'memory':
+      return { [by]: refusal.by };
     case 'limit':
       return {
         [by]: refusal.by,

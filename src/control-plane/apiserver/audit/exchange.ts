@@ -1,5 +1,6 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import type { Connection } from '../../../kube/component-base/http/connection.ts';
+import type { Claim } from '../../../lib/memory/memory-budget.ts';
 import type { Exchange, ResponseHeaders, ResponseStream, Upgrade } from '../http/transport/exchange.ts';
 import type { AuditRecord } from './record.ts';
 
@@ -16,9 +17,12 @@ export class AuditedExchange implements Exchange {
   readonly connection: Connection;
   readonly version: '1.1' | '2';
   readonly upgrade?: Upgrade;
+  readonly claim: Claim;
+  readonly headBytes: number;
   readonly #inner: Exchange;
   /** Status code of a response that waits for its event to be stored. */
   #waiting = 0;
+  #responded: Promise<void> | undefined;
 
   constructor(inner: Exchange, record: AuditRecord) {
     this.#inner = inner;
@@ -29,6 +33,8 @@ export class AuditedExchange implements Exchange {
     this.headers = inner.headers;
     this.connection = inner.connection;
     this.version = inner.version;
+    this.claim = inner.claim;
+    this.headBytes = inner.headBytes;
     const { upgrade } = inner;
     if (upgrade) {
       this.upgrade = {
@@ -62,6 +68,10 @@ export class AuditedExchange implements Exchange {
     return this.#inner.sent;
   }
 
+  get isStalled(): boolean {
+    return this.#inner.isStalled;
+  }
+
   readBody(limit: number): Promise<Buffer> {
     return this.#inner.readBody(limit);
   }
@@ -80,7 +90,7 @@ export class AuditedExchange implements Exchange {
       return;
     }
     this.#waiting = status;
-    void stored.then(() => this.#inner.respond(status, headers, body));
+    this.#responded = stored.then(() => this.#inner.respond(status, headers, body));
   }
 
   stream(status: number, headers: ResponseHeaders): ResponseStream {
@@ -95,6 +105,11 @@ export class AuditedExchange implements Exchange {
 
   abort(): void {
     this.#inner.abort();
+  }
+
+  abortIfBlocked(): void {
+    if (this.#responded) void this.#responded.then(() => this.#inner.abortIfBlocked());
+    else this.#inner.abortIfBlocked();
   }
 
   onClose(listener: () => void): void {

@@ -50,6 +50,7 @@ export class WatchCaches {
   #revision = 0;
   /** An upper bound: rings of dropped caches count until the next trim. */
   #ringBytes = 0;
+  #maxRingBytes = MAX_TOTAL_RING_BYTES;
   /** When the rings were last expired, and the revision then. */
   #expired = { at: 0, revision: 0 };
   #started: Promise<void> | undefined;
@@ -211,10 +212,20 @@ export class WatchCaches {
     const before = cache.ring.bytes;
     cache.apply(change);
     this.#ringBytes += cache.ring.bytes - before;
-    if (this.#ringBytes <= MAX_TOTAL_RING_BYTES) return;
+    this.#trimRings();
+  }
+
+  /** Lowers the limit of all event rings together, or restores it. */
+  limitRings(bytes: number): void {
+    this.#maxRingBytes = Math.min(bytes, MAX_TOTAL_RING_BYTES);
+    this.#trimRings();
+  }
+
+  #trimRings(): void {
+    if (this.#ringBytes <= this.#maxRingBytes) return;
     const rings = Array.from(this.#caches.values(), ({ ring }) => ring);
     // Trim below the limit, so that the next event does not sort the rings again.
-    this.#ringBytes = trimRings(rings, MAX_TOTAL_RING_BYTES * 0.9);
+    this.#ringBytes = trimRings(rings, this.#maxRingBytes * 0.9);
   }
 
   /** Routes a change to a cache that is loading, or whose prefix has two segments ("/registry/services/specs/"). */

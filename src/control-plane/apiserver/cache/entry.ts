@@ -35,6 +35,8 @@ export class Entry implements Stored {
   readonly key: string;
   /** Unique in this process: a cache key that keeps nothing alive. */
   readonly serial = ++lastSerial;
+  /** It is an object's current version in the watch cache, so a reference to it costs no memory. */
+  isCached = false;
   #revision = 0;
   #json: Buffer | undefined;
   #size = 0;

@@ -2,15 +2,17 @@ import { ApiError, errors } from '../../../kube/api/machinery/errors.ts';
 import { apiVersionOf, type KubeObject } from '../../../kube/api/machinery/resource.ts';
 import type { Clock, Timer } from '../../../lib/async/clock.ts';
 import { timeSlices } from '../../../lib/async/time-slices.ts';
-import { BacklogBudget } from '../../../lib/collections/backlog.ts';
 import { getOrCreate } from '../../../lib/collections/get-or-create.ts';
 import type { Logger } from '../../../lib/log.ts';
+import { MemoryBudget } from '../../../lib/memory/memory-budget.ts';
 import { inRange } from '../../store/keys.ts';
 import { CompactedError, prefixEnd, type Store } from '../../store/store.ts';
+import { inProcess } from '../in-flight/tenant.ts';
 import type {
   CoreWatch,
   CoreWatchSink,
   ListParameters,
+  RequestContext,
   ServedResource,
   Stored,
   StoredList,
@@ -65,7 +67,8 @@ export class Reader {
   readonly #log: Logger;
   readonly #random: () => number;
   readonly #bookmarked = new Set<Bookmarked>();
-  readonly #watchBudget = new BacklogBudget(MAX_QUEUED_BYTES);
+  /** For the watches of this process, which have no request to count their queues. */
+  readonly #ownWatches: MemoryBudget;
   readonly #histories = new WeakMap<WatchCache, History>();
   #bookmarkTimer: Timer | undefined;
 
@@ -75,6 +78,12 @@ export class Reader {
     this.#clock = options.clock;
     this.#log = options.log;
     this.#random = options.random;
+    this.#ownWatches = new MemoryBudget({ bufferBytes: MAX_QUEUED_BYTES, workBytes: 0 }, options.clock);
+  }
+
+  /** Reads a resource into the cache. Returns a promise only if it is not there yet. */
+  load(resource: ServedResource): WatchCache | Promise<WatchCache> {
+    return this.#caches.of(resource);
   }
 
   /** Without a resourceVersion the read is consistent; with one, the result is not older than it. */
@@ -224,7 +233,7 @@ export class Reader {
     parameters: WatchParameters,
     sink: CoreWatchSink,
     view?: View,
-    signal?: AbortSignal,
+    { signal, claim: requestClaim }: Pick<RequestContext, 'signal' | 'claim'> = {},
   ): Promise<CoreWatch> {
     const selection = compileSelection(resource, namespace, name, parameters);
     const revision = readRevision(parameters.resourceVersion);
@@ -240,12 +249,13 @@ export class Reader {
     const cleanups: (() => void)[] = [];
     const watched = selection.namespace ?? namespace;
     const [start, end] = cache.bounds(watched);
+    const claim = requestClaim ?? this.#ownWatches.open(inProcess);
     const watcher = new Watcher({
       selection,
       namespace: watched,
       prefix: start,
       sink,
-      budget: this.#watchBudget,
+      claim,
       after: fromNow ? now : revision,
       view,
       onEnd: () => {
@@ -253,6 +263,10 @@ export class Reader {
       },
       onFault: (error) => this.#log.error({ err: error, resource: resource.data.resource }, 'Watch handler failed'),
     });
+    if (!requestClaim) {
+      claim.onEvicted = () => watcher.stop();
+      cleanups.push(() => claim.close());
+    }
     const history = recent
       ? undefined
       : getOrCreate(this.#histories, cache, () => new History(this.#store, cache, this.#clock));
@@ -261,7 +275,12 @@ export class Reader {
       history?.remove(watcher);
       cache.remove(watcher);
     });
-    watcher.replayed = history?.add(watcher);
+    try {
+      watcher.replayed = history?.add(watcher);
+    } catch (error) {
+      for (const cleanup of cleanups) cleanup();
+      throw error;
+    }
     if (recent) {
       cache.add(watcher);
       const state = initial ? candidates(cache, selection, start, end).filter((entry) => selection.matches(entry)) : [];

@@ -1,3 +1,4 @@
+import { getOrCreate } from '../../../lib/collections/get-or-create.ts';
 import { SortedMap } from '../../../lib/collections/sorted-map.ts';
 import { reportWrite } from '../../../lib/memory/heap-tuner.ts';
 import { reportGarbage } from '../../../lib/memory/memory-reclaimer.ts';
@@ -15,6 +16,14 @@ const MIN_INDEXED = 200;
 /** Indexing reads all objects, so a request must cover this share of them to start it. */
 const MIN_INDEXED_SHARE = 1 / 8;
 const MAX_NEW_INDEXES = 3;
+
+export interface Usage {
+  objects: number;
+  /** Of their JSON. */
+  bytes: number;
+}
+
+const noUsage = (): Usage => ({ objects: 0, bytes: 0 });
 
 /** Watchers indexed by a namespace or field value. */
 type Buckets = Map<string, Set<Watcher>>;
@@ -42,6 +51,7 @@ export class WatchCache {
   /** Number of changes applied since loading. */
   changes = 0;
   #dropped: { readonly error: Error | undefined } | undefined;
+  readonly #usage = new Map<string, Usage>();
   readonly #all = new Set<Watcher>();
   readonly #byNamespace: Buckets = new Map();
   readonly #byField = new Map<string, Buckets>();
@@ -64,7 +74,9 @@ export class WatchCache {
 
   /** Adds an object of the revision at which the cache is loaded, before any change is applied. */
   load(kv: KeyValue): void {
-    this.#entries.set(kv.key, this.#deduplicator.entryOf(this, kv));
+    const entry = this.#deduplicator.entryOf(this, kv);
+    this.#entries.set(kv.key, entry);
+    this.#count(entry, 1);
   }
 
   /** The revision at which the cache was loaded. Changes up to it are ignored. */
@@ -147,12 +159,28 @@ export class WatchCache {
       if (!previous) return;
       this.#entries.delete(change.key);
     }
+    if (current) this.#count(current, 1);
+    if (previous) this.#count(previous, -1);
     this.#index.update(change.key, previous, current);
     const event = new CacheEvent(change.key, change.revision, current, previous);
     reportGarbage(event.bytes);
     reportWrite((current ?? previous)?.size ?? 0, previous !== undefined);
     this.ring.push(event);
     this.#show(event);
+  }
+
+  #count(entry: Entry, sign: 1 | -1): void {
+    entry.isCached = sign > 0;
+    const namespace = this.namespaceOf(entry.key);
+    const usage = getOrCreate(this.#usage, namespace, noUsage);
+    usage.objects += sign;
+    usage.bytes += sign * entry.bytes;
+    if (usage.objects === 0) this.#usage.delete(namespace);
+  }
+
+  /** By namespace; "" for cluster-scoped objects. */
+  get usage(): ReadonlyMap<string, Readonly<Usage>> {
+    return this.#usage;
   }
 
   #show(event: CacheEvent): void {

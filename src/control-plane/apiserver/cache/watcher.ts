@@ -1,5 +1,6 @@
-import { Backlog, type BacklogBudget, type BacklogItem } from '../../../lib/collections/backlog.ts';
+import { Backlog, type BacklogItem } from '../../../lib/collections/backlog.ts';
 import { asError } from '../../../lib/errors/is-error.ts';
+import type { Claim } from '../../../lib/memory/memory-budget.ts';
 import type { CoreWatchSink, Stored, WatchEventType } from '../interfaces/core.ts';
 import type { Entry } from './entry.ts';
 import type { CacheEvent } from './event.ts';
@@ -7,7 +8,7 @@ import type { Selection } from './selection.ts';
 
 /** Maximum number of events queued for a paused reader, not counting initial events. */
 export const MAX_QUEUED = 4096;
-/** For the queues of all watchers together. An event counts once, however many watchers wait for it. */
+/** For one watcher's queue. A reader that is further behind is better served from the store's history. */
 export const MAX_QUEUED_BYTES = 16 * 1024 * 1024;
 
 export interface WatcherOptions {
@@ -17,7 +18,8 @@ export interface WatcherOptions {
   /** Key prefix of the watched namespace or resource. */
   readonly prefix: string;
   readonly sink: CoreWatchSink;
-  readonly budget: BacklogBudget;
+  /** Counts the queued events. Whoever owns it stops the watch when it is evicted. */
+  readonly claim: Claim;
   /** Events up to this revision are not sent. */
   readonly after: number;
   /** Converts entries to the requested version, if it is not the storage version. */
@@ -62,7 +64,7 @@ export class Watcher {
     this.selection = options.selection;
     this.#after = options.after;
     this.#paused = options.sink.startsPaused ?? false;
-    this.#queue = new Backlog(options.budget, () => this.stop());
+    this.#queue = new Backlog(options.claim);
   }
 
   get queued(): number {
@@ -147,7 +149,7 @@ export class Watcher {
     if (this.#ended) return;
     const previous = event?.previous;
     if (!this.#paused && !this.#draining && this.queued === 0) this.#hand(type, stored, previous);
-    else if (this.queued - this.#initial >= MAX_QUEUED) this.stop();
+    else if (this.queued - this.#initial >= MAX_QUEUED || this.#queue.bytes >= MAX_QUEUED_BYTES) this.stop();
     else {
       this.#queue.push({
         type,

@@ -19,6 +19,8 @@ import { isList, isWrite, listEstimate, type ObjectStatistics, plainEstimate, wr
 const ADJUST_MS = 10_000;
 /** Maximum time in a queue, whatever the request's timeout. */
 const MAX_WAIT_MS = 60_000;
+/** How long a request that only waits may keep seats that others need. */
+const UNSEAT_MS = 100;
 
 export interface FairnessOptions {
   readonly clock: Clock;
@@ -59,6 +61,7 @@ export class Fairness {
   /** Cached by user object, which authenticators reuse across requests. */
   #candidates = new WeakMap<UserInfo, readonly Candidate[]>();
   #timer: Timer | undefined;
+  #unseatTimer: Timer | undefined;
 
   constructor(options: FairnessOptions) {
     this.#options = options;
@@ -137,6 +140,7 @@ export class Fairness {
     const ticket = new Ticket(schema.binding, level, info, user, distinguish(schema, info, user), estimate);
     schema.binding.estimatedSeats.observe(ticket.seats);
     level.requests.start(ticket);
+    if (ticket.state !== 'executing') this.#unseatLater();
     if (ticket.state === 'rejected') level.dropped.record(ticket.arrivedAt);
     else if (ticket.state === 'executing' && !level.exempt) schema.binding.waited.observe(0);
     return ticket;
@@ -165,13 +169,35 @@ export class Fairness {
 
   /** Releases the seats of a finished request or an established watch. Idempotent. */
   leave(ticket: Ticket<PriorityLevel>): void {
+    this.#leave(ticket, ticket.level);
+  }
+
+  #leave(ticket: Ticket, level: PriorityLevel): void {
     if (ticket.state !== 'executing') return;
-    const { level, binding, info } = ticket;
+    const { binding, info } = ticket;
     const seconds = (this.#options.clock.now() - ticket.startedAt) / 1000;
     (info.verb === 'watch' ? binding.watched : binding.executed).observe(seconds);
     this.starts.done(level);
     level.requests.finish(ticket);
     if (level.quiescing && level.requests.idle && this.#levels.delete(level.name)) level.requests.close();
+  }
+
+  /**
+   * While seats are scarce, takes them from requests that wait for their client or for memory, or else unfinished uploads
+   * would shut a priority level. The memory budget bounds those, except for the overhead of privileged tenants.
+   */
+  #unseatLater(): void {
+    const { clock } = this.#options;
+    this.#unseatTimer ??= clock.after(UNSEAT_MS, () => {
+      this.#unseatTimer = undefined;
+      for (const level of this.levels) {
+        const { requests, exempt } = level;
+        if (exempt) continue;
+        for (const ticket of [...requests.executing])
+          if (clock.now() - ticket.startedAt >= UNSEAT_MS && isIdle(ticket)) this.#leave(ticket, level);
+        if (requests.waiting > 0) this.#unseatLater();
+      }
+    });
   }
 
   /** Counts a watch for write work estimates. Returns a function that removes it. */
@@ -181,6 +207,7 @@ export class Fairness {
 
   close(): void {
     this.#timer?.stop();
+    this.#unseatTimer?.stop();
     for (const level of this.#levels.values()) level.requests.close();
   }
 
@@ -231,6 +258,9 @@ export class Fairness {
     }
   }
 }
+
+const isIdle = ({ exchange }: Ticket): boolean =>
+  exchange !== undefined && !exchange.claim.tenant.isPrivileged && (exchange.isStalled || exchange.claim.isWaiting);
 
 function distinguish({ level, distinguisher }: ActiveSchema, info: RequestInfo, user: UserInfo): string {
   if (!level.usesQueues || distinguisher === undefined) return '';

@@ -1,4 +1,5 @@
 import type { UserInfo } from '../../../kube/component-base/authentication/user.ts';
+import type { Exchange } from '../http/transport/exchange.ts';
 import type { RequestInfo } from '../http/transport/request-info.ts';
 import type { FlowBinding } from './flow-binding.ts';
 
@@ -32,6 +33,8 @@ export class Ticket<Level = unknown> {
   /** Milliseconds since the epoch. */
   arrivedAt = 0;
   startedAt = 0;
+  /** Tells whether the request uses its seats or only waits. */
+  exchange: Pick<Exchange, 'isStalled' | 'claim'> | undefined;
   /** Called once when a queued request is dispatched or rejected. */
   onDecision: (() => void) | undefined;
 

@@ -3,7 +3,7 @@ import type { AddonEndpoint } from '../../../kube/component-base/addon-endpoint.
 import { isJsonObject } from '../../../kube/schema/json/json.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import { jsonParse } from '../../../lib/json-parse.ts';
-import { readBody } from './encoding/bodies.ts';
+import { readForWrite } from './encoding/bodies.ts';
 import { authorize } from './request/authorize.ts';
 import type { Request } from './request/request.ts';
 import { commonHeaders } from './request/response.ts';
@@ -49,7 +49,7 @@ export async function serveEndpoint(
 ): Promise<void> {
   const { exchange, info, query = new URLSearchParams() } = request;
   await authorize(services.authorizer, request.attributes(), request.observer);
-  const body = parseBody(await readBody(exchange, services.limits.bodyBytes));
+  const body = parseBody(await readForWrite(exchange, { limit: services.limits.bodyBytes, storedBytes: 0 }));
   const unsupported = UNSUPPORTED_PARAMETERS.find((name) => query.has(name) || (isJsonObject(body) && name in body));
   if (unsupported) throw errors.badRequest(`this endpoint does not support ${unsupported}`);
   const result = await endpoint.handle({ namespace: info.namespace, name: info.name, query, body });

@@ -123,6 +123,10 @@ export class FakeCore implements ApiCore {
 
   async close(): Promise<void> {}
 
+  storedBytes(): number {
+    return 0;
+  }
+
   async exceedsLimits(): Promise<boolean> {
     return false;
   }

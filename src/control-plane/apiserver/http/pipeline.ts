@@ -17,6 +17,8 @@ import { AuthorizationError } from '../authorization/forbidden.ts';
 import type { Fairness } from '../flowcontrol/fairness.ts';
 import type { PriorityLevel } from '../flowcontrol/level.ts';
 import type { Ticket } from '../flowcontrol/ticket.ts';
+import { shareExceeded } from '../in-flight/refusal.ts';
+import { tenantOf } from '../in-flight/tenant.ts';
 import type { ServedResource } from '../interfaces/core.ts';
 import { deniedBy } from '../interfaces/denial.ts';
 import { findEndpoint, serveEndpoint } from './addon-endpoints.ts';
@@ -25,6 +27,7 @@ import { InFlightLimiter } from './in-flight-limiter.ts';
 import type { LabelSource, RequestMetrics } from './metrics.ts';
 import type { OpenClients } from './open-clients.ts';
 import { authorize } from './request/authorize.ts';
+import { countRequest } from './request/count-request.ts';
 import type { PathRouter } from './request/path-router.ts';
 import { Request } from './request/request.ts';
 import { commonHeaders, respondError, respondText } from './request/response.ts';
@@ -93,6 +96,8 @@ async function serve(options: PipelineOptions, inFlightLimiter: InFlightLimiter,
   let leave: (() => void) | undefined;
   let ticket: Ticket<PriorityLevel> | undefined;
   const { fairness } = options;
+  const { claim } = original;
+  claim.onEvicted = () => evicted(options, { exchange, info: known, requestor, user: request?.user ?? requestor });
   try {
     const parsed = parseUrl(exchange, options.limits.urlBytes);
     if (!parsed) return;
@@ -110,9 +115,15 @@ async function serve(options: PipelineOptions, inFlightLimiter: InFlightLimiter,
       connected: connection.since,
       path: info.path,
     });
-    requestor = found instanceof Promise ? await found : found;
+    // Counted first in the share of the connection's last user, in case authentication takes long.
+    const isCounted = found instanceof Promise;
+    if (isCounted) countRequest(original, info, long);
+    requestor = isCounted ? await found : found;
     if (requestor?.groups.includes(groups.unauthenticated)) exchange.connection.retire?.();
     if (!requestor) throw deniedBy(errors.unauthorized(), { by: 'authenticator', why: NO_CREDENTIALS });
+    claim.moveTo(tenantOf(requestor));
+    if (!isCounted) countRequest(original, info, long);
+    if (claim.isClosed) return;
     if (long) options.openClients?.addLongRunning(original, requestor);
     if (auditor) {
       audited = auditor.begin(exchange, info, requestor, received);
@@ -126,6 +137,7 @@ async function serve(options: PipelineOptions, inFlightLimiter: InFlightLimiter,
     if (wantsImpersonation(headers)) {
       const attributes = new Request(exchange, info, query, requestor, timing).attributes();
       ({ user } = await options.impersonation.impersonate(headers, attributes));
+      claim.moveTo(tenantOf(user));
     }
     if (audited && user !== requestor) audited.record.impersonatedUser = user;
 
@@ -136,6 +148,7 @@ async function serve(options: PipelineOptions, inFlightLimiter: InFlightLimiter,
       }
     } else if (!long || info.verb === 'watch') {
       ticket = fairness.enter(info, user, query);
+      ticket.exchange = original;
       original.addHeaders(ticket.binding.headers);
       if (ticket.state === 'waiting') {
         await timing.exclude(fairness.wait(ticket, original, timeout ?? options.limits.requestTimeoutMs));
@@ -145,7 +158,7 @@ async function serve(options: PipelineOptions, inFlightLimiter: InFlightLimiter,
         if (ticket.state === 'executing') await fairness.starts.turn(level, level.requests.executing.size === 1);
         else await fairness.starts.rejection(level);
       }
-      if (original.closed) return;
+      if (claim.isClosed) return;
       if (ticket.state !== 'executing') {
         const refusal = { by: 'limit', flowSchema: ticket.binding.schema, priorityLevel: ticket.level.name } as const;
         return shed(options, { exchange, info, requestor, user }, query, refusal, ticket.level.dropped.retryAfter);
@@ -169,6 +182,7 @@ async function serve(options: PipelineOptions, inFlightLimiter: InFlightLimiter,
     } else if (audited && isFailure(error)) audited.record.panicked(nameOf(error));
     answerError(options.log, exchange, request, error);
   } finally {
+    claim.finishWork();
     const [own, record, finish] = [ticket, audited?.record, done];
     // A watch holds seats only until it is established, which is when its handler returns.
     if (own && fairness) runOrDefer(original, own.info.verb !== 'watch', () => fairness.leave(own));
@@ -219,6 +233,30 @@ function shed(
   countTermination(options, { ...request, query }, 429);
   options.refusals?.note({ ...request, noted: {} }, deniedBy(busy(), denial));
   respondText(request.exchange, 429, TOO_MANY, { 'retry-after': String(retryAfterSeconds) });
+}
+
+/** Ends a request whose memory the budget has taken back: with 429 if nothing has happened yet. */
+function evicted(
+  options: PipelineOptions,
+  request: {
+    exchange: Exchange;
+    info: RequestInfo | undefined;
+    requestor: UserInfo | undefined;
+    user: UserInfo | undefined;
+  },
+): void {
+  const { exchange, info } = request;
+  if (!exchange.claim.isRefusable) {
+    exchange.abort();
+    return;
+  }
+  const error = deniedBy(shareExceeded(exchange.claim.tenant), { by: 'memory' });
+  if (info) {
+    countTermination(options, { exchange, info, query: undefined }, 429);
+    options.refusals?.note({ ...request, info, noted: {} }, error);
+  }
+  respondError(exchange, error);
+  exchange.abortIfBlocked();
 }
 
 function countTermination({ core, metrics }: PipelineOptions, request: Omit<LabelSource, 'known'>, code: number): void {

@@ -5,6 +5,7 @@ import { quote } from '../../../kube/schema/messages/quote.ts';
 import { Entry } from '../cache/entry.ts';
 import { checkSelection } from '../cache/field-labels.ts';
 import { tableResource } from '../custom/scale-table.ts';
+import { PARSED_FACTOR } from '../in-flight/costs.ts';
 import type { Authorizer } from '../interfaces/authorizer.ts';
 import type {
   DeleteParameters,
@@ -21,6 +22,7 @@ import { isStream, noStreams, type Selectors } from '../registry/targets.ts';
 import { returnsDeleted } from '../resources/returns-deleted.ts';
 import { customRoute } from './custom-route.ts';
 import {
+  type BodyLimit,
   type ObjectReading,
   patchType,
   readDeleteOptions,
@@ -28,7 +30,7 @@ import {
   readPatch,
   readReplacement,
 } from './encoding/bodies.ts';
-import { compressedList } from './encoding/compressed-list.ts';
+import { compressedList, MAX_AHEAD_BYTES } from './encoding/compressed-list.ts';
 import { isCustom, isRendered, listBody, partialMetadata, renderedParts } from './encoding/encode.ts';
 import { COMPRESS_FROM } from './encoding/gzip.ts';
 import { documentParts, listDocument } from './encoding/list-document.ts';
@@ -47,6 +49,7 @@ import { includeObject, objectTable, tableDocument } from './encoding/table.ts';
 import { explainFailedWrite, getWithMembers, listWithMembers, memberPodsFor } from './member-pods.ts';
 import { deleteOptionsOfQuery, getOptions, listOptions, patchOptions, watchOptions, writeOptions } from './options.ts';
 import { authorize } from './request/authorize.ts';
+import { countList } from './request/count-list.ts';
 import type { Request } from './request/request.ts';
 import { acceptsGzip, commonHeaders, respondGzip, respondJson, warningHeader } from './request/response.ts';
 import { streamGzip, streamResponse } from './request/stream-response.ts';
@@ -283,7 +286,7 @@ const writes: Readonly<Record<'create' | 'update' | 'patch' | 'delete' | 'delete
     const rep = representation(request, at.resource);
     const options = patchOptions(request.query);
     const lenient = options.fieldValidation === 'Ignore';
-    const patch = await readPatch(request.exchange, services.limits.bodyBytes, type, lenient, () =>
+    const patch = await readPatch(request.exchange, bodyLimit(services, at), type, lenient, () =>
       services.core.exceedsLimits(at),
     );
     const { stored, created } = await services.core.patch(request, at, patch, options);
@@ -292,7 +295,7 @@ const writes: Readonly<Record<'create' | 'update' | 'patch' | 'delete' | 'delete
 
   async delete(services, request, at) {
     const rep = representation(request, at.resource);
-    const options = await deleteOptions(services, request);
+    const options = await deleteOptions(services, request, at);
     const { gone, blank, stored } = await services.core.delete(request, at, options);
     if (!gone || blank || returnsDeleted(at.resource)) {
       // With the legacy orphanDependents=false, 202 means that the object still exists.
@@ -319,7 +322,7 @@ const writes: Readonly<Record<'create' | 'update' | 'patch' | 'delete' | 'delete
     const selection = listOptions(request.query);
     // Selector errors take precedence over errors in the DeleteOptions.
     checkSelection(at.resource, selection);
-    const options = await deleteOptions(services, request);
+    const options = await deleteOptions(services, request, at);
     const deleted = await services.core.deleteCollection(request, at, options, selection);
     return respondList(services, request, deleted, rep);
   },
@@ -327,19 +330,25 @@ const writes: Readonly<Record<'create' | 'update' | 'patch' | 'delete' | 'delete
 
 const reading = (
   { limits, core }: ResourceServices,
-  { resource, subresource }: Target,
+  at: Target,
   kind: 'CreateOptions' | 'UpdateOptions',
   options: WriteParameters,
 ): ObjectReading => ({
   model: core.resources.model,
   limit: limits.bodyBytes,
-  kind: resource.data.subresources?.[subresource]?.kind ?? resource.data.kind,
-  protobuf: !isCustom(resource),
+  storedBytes: core.storedBytes(at),
+  kind: at.resource.data.subresources?.[at.subresource]?.kind ?? at.resource.data.kind,
+  protobuf: !isCustom(at.resource),
   checkOptions: () => validateWriteOptions(kind, options),
 });
 
-async function deleteOptions(services: ResourceServices, request: Request): Promise<DeleteParameters> {
-  const body = await readDeleteOptions(request.exchange, services.limits.bodyBytes);
+const bodyLimit = ({ limits, core }: ResourceServices, at: Target): BodyLimit => ({
+  limit: limits.bodyBytes,
+  storedBytes: core.storedBytes(at),
+});
+
+async function deleteOptions(services: ResourceServices, request: Request, at: Target): Promise<DeleteParameters> {
+  const body = await readDeleteOptions(request.exchange, bodyLimit(services, at));
   if (!body) return deleteOptionsOfQuery(request.query);
   request.observer?.deleted(body);
   return body;
@@ -382,6 +391,8 @@ function respondObject(
   rep: Representation,
 ): void | Promise<void> {
   if (json.length < LARGE_BYTES || !isRendered(rep)) return respondJson(exchange, status, json, rep, warnings);
+  exchange.claim.addEstimate(json.length * PARSED_FACTOR);
+  if (exchange.claim.isClosed) return;
   const headers = commonHeaders(exchange, rep.mediaType);
   if (warnings.length > 0) headers.warning = warningHeader(warnings);
   return streamResponse(exchange, status, headers, renderedParts(json, rep));
@@ -413,6 +424,9 @@ async function respondList(
 ): Promise<void> {
   const { exchange, warnings } = request;
   checkTransform(rep, found.resource, true);
+  const aheadBytes = rep.mediaType === 'application/vnd.kubernetes.protobuf' ? MAX_AHEAD_BYTES : 0;
+  countList(exchange, found.items, { isRendered: isRendered(rep), aheadBytes }, services.clock);
+  if (exchange.claim.isClosed) return;
   const options = rep.as === 'Table' && {
     include: includeObject(request.query),
     version: rep.metaVersion,

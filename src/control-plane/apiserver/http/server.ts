@@ -1,4 +1,4 @@
-import type { TLSSocket } from 'node:tls';
+import type { Duplex } from 'node:stream';
 import type { AddonEndpoint } from '../../../kube/component-base/addon-endpoint.ts';
 import { Connection, type HeaderTest } from '../../../kube/component-base/http/connection.ts';
 import { defaultLimits, type Limits } from '../../../kube/component-base/http/limits.ts';
@@ -6,6 +6,7 @@ import type { ServerTls } from '../../../kube/component-base/http/tls-options.ts
 import type { MemberPodsSlot } from '../../../kube/component-base/member-pods.ts';
 import { type Clock, realClock } from '../../../lib/async/clock.ts';
 import type { Logger } from '../../../lib/log.ts';
+import type { Claim, MemoryBudget } from '../../../lib/memory/memory-budget.ts';
 import { type Family, Registry } from '../../../lib/metrics.ts';
 import type { Aggregator } from '../aggregation/aggregator.ts';
 import type { Auditor } from '../audit/auditor.ts';
@@ -15,6 +16,8 @@ import { Impersonation } from '../authentication/impersonation.ts';
 import type { Revocation } from '../authentication/revocation.ts';
 import { installFairnessDebug } from '../flowcontrol/debug.ts';
 import type { Fairness } from '../flowcontrol/fairness.ts';
+import { InFlightMemory } from '../in-flight/budget.ts';
+import { unauthenticated } from '../in-flight/tenant.ts';
 import type { Authorizer } from '../interfaces/authorizer.ts';
 import type { ApiCore } from '../interfaces/core.ts';
 import { Discovery } from './discovery.ts';
@@ -45,6 +48,8 @@ export interface HttpServerOptions {
   /** Milliseconds, for request latency. Default: performance.now. */
   readonly monotonicNow?: () => number;
   readonly limits?: Partial<Limits>;
+  /** Default: a budget of its own, which follows the process's memory limit. */
+  readonly memory?: MemoryBudget;
   readonly health?: readonly HealthCheck[];
   /** The registry served at /metrics, to which the server adds its own. */
   readonly registry?: Registry;
@@ -151,23 +156,29 @@ export function createHttpServer(options: HttpServerOptions): HttpServer {
   });
 
   const shutdownGate = new ShutdownGate(limits, handle);
-  const http1 = createHttp1Server(limits, shutdownGate.enter);
-  const sockets = new Set<TLSSocket>();
+  const memory = options.memory ?? new InFlightMemory(options.clock ?? realClock);
+  const sockets = new Map<Duplex, Claim>();
+  const http1 = createHttp1Server(
+    limits,
+    shutdownGate.enter,
+    (socket) => sockets.get(socket) ?? memory.open(unauthenticated),
+  );
   const sessions = new Set<Http2Connection>();
   const listener = createTlsListener({
     tls: options.tls,
     limits,
     log,
     onHandshakeFailure: () => metrics.handshakeFailed(),
-    onConnection(socket) {
-      sockets.add(socket);
+    memory,
+    onConnection(socket, claim) {
+      sockets.set(socket, claim);
       socket.once('close', () => sockets.delete(socket));
       socket.on('error', () => socket.destroy());
       socket.setKeepAlive(true, KEEP_ALIVE_MS);
       const connection = new Connection(socket, options.proxyHeaders);
       openClients?.addConnection(connection);
       if (socket.alpnProtocol === 'h2') {
-        const session = new Http2Connection(connection, limits, shutdownGate.enter);
+        const session = new Http2Connection(connection, limits, shutdownGate.enter, claim);
         sessions.add(session);
         socket.once('close', () => sessions.delete(session));
       } else {
@@ -196,7 +207,7 @@ export function createHttpServer(options: HttpServerOptions): HttpServer {
       http1.close();
       http1.closeIdleConnections();
       const destroy = (except?: ReadonlySet<unknown>) => {
-        for (const socket of sockets) if (!except?.has(socket)) socket.destroy();
+        for (const socket of sockets.keys()) if (!except?.has(socket)) socket.destroy();
       };
       // Accepted requests may use the rest of their timeout. Connections without one are closed.
       let rest: NodeJS.Timeout | undefined;

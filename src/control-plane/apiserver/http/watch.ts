@@ -2,7 +2,6 @@ import { ApiError, errors } from '../../../kube/api/machinery/errors.ts';
 import type { Limits } from '../../../kube/component-base/http/limits.ts';
 import type { Clock } from '../../../lib/async/clock.ts';
 import { timeSlices } from '../../../lib/async/time-slices.ts';
-import { BacklogBudget } from '../../../lib/collections/backlog.ts';
 import { type Cell, type Distribution, exponential, labelText, Registry } from '../../../lib/metrics.ts';
 import { Entry } from '../cache/entry.ts';
 import { readSelectors } from '../cache/selection.ts';
@@ -26,7 +25,7 @@ import { commonHeaders, warningHeader } from './request/response.ts';
 import { Backpressure } from './request/stream-response.ts';
 import { CHUNK_BYTES, joinParts } from './transport/chunks.ts';
 import type { ResponseStream } from './transport/exchange.ts';
-import { FrameWriter, MAX_STALLED_BYTES } from './transport/frame-writer.ts';
+import { FrameWriter } from './transport/frame-writer.ts';
 import { openStream, watchProtocols } from './transport/websocket-stream.ts';
 
 export interface WatchServices {
@@ -44,7 +43,6 @@ export interface WatchServices {
  */
 export class WatchFrames {
   readonly metrics: WatchMetrics;
-  readonly stalled = new BacklogBudget(MAX_STALLED_BYTES);
   readonly #last = new WeakMap<ServedResource, Map<Representation, LastFrame>>();
 
   constructor(registry = new Registry()) {
@@ -112,6 +110,9 @@ class WatchMetrics {
 /** From this many watches with this many initial events each, as when all nodes list the Services. */
 const CROWD = 4;
 const MANY_INITIAL_EVENTS = 256;
+
+/** The queue's item for an initial event, whose object is in the cache. */
+const QUEUED_EVENT_BYTES = 80;
 
 class LastFrame {
   readonly #resource: ServedResource;
@@ -267,8 +268,17 @@ export async function serveWatch(
   const mediaType = rep.mediaType === 'application/json' ? rep.mediaType : `${rep.mediaType};stream=watch`;
   const headers = commonHeaders(exchange, mediaType);
   if (request.warnings.length > 0) headers.warning = warningHeader(request.warnings);
-  const response = await openStream(exchange, headers, watchProtocols);
-  stream = new FrameWriter(exchange, response, services.frames.stalled, services.clock);
+  const { claim } = exchange;
+  const initialBytes = claim.limited((session?.queued ?? 0) * QUEUED_EVENT_BYTES);
+  claim.addOverhead(initialBytes);
+  if (claim.isClosed) return session?.stop();
+  stream = new FrameWriter(exchange, await openStream(exchange, headers, watchProtocols));
+  // A watch that ends between two events is resumed without a new list.
+  claim.onEvicted = () => {
+    finish();
+    session?.stop();
+    exchange.abortIfBlocked();
+  };
   stream.onDrain = () => {
     full = false;
     if (initial > 0) flow.open();
@@ -304,6 +314,7 @@ export async function serveWatch(
     }
   } finally {
     last.listing -= listing;
+    claim.addOverhead(-initialBytes);
   }
   if (options.sendInitialEvents) {
     services.frames.metrics.listed(at, request.info.name !== '', request.timing.seconds);

@@ -4,6 +4,7 @@ import type { KubeObject, Mutable } from '../../../kube/api/machinery/resource.t
 import type { UserInfo } from '../../../kube/component-base/authentication/user.ts';
 import type { ObjectSchema, ResourceData } from '../../../kube/schema/model.ts';
 import type { Model } from '../../../kube/schema/resolve.ts';
+import type { Claim } from '../../../lib/memory/memory-budget.ts';
 import type { AuditAnnotations, RequestObserver } from './audit-annotations.ts';
 import type { Strategy } from './strategy.ts';
 import type { VersionSchema } from './version-schema.ts';
@@ -32,6 +33,8 @@ export interface ApiCore {
   ): Promise<{ stored: Stored; created: boolean }>;
   /** Whether an earlier release stored the object above the limits on values. The caller has authorized a write. */
   exceedsLimits(target: Target): Promise<boolean>;
+  /** The size of the target's JSON in the watch cache, or 0. For estimating the memory that a write takes. */
+  storedBytes(target: Target): number;
   /** Returns the object if it still exists (finalizers, grace period), otherwise a Status. */
   delete(context: RequestContext, target: Target, options: DeleteParameters): Promise<DeleteResult>;
   deleteCollection(
@@ -49,7 +52,7 @@ export interface ApiCore {
 }
 
 /** The part of the core that clients call. */
-export type ClientCore = Omit<ApiCore, 'exceedsLimits' | 'admitConnect' | 'close'>;
+export type ClientCore = Omit<ApiCore, 'exceedsLimits' | 'storedBytes' | 'admitConnect' | 'close'>;
 
 /** The options of a CONNECT request, such as PodExecOptions. They have no metadata. */
 export interface ConnectOptions {
@@ -97,6 +100,8 @@ export interface RequestContext {
   readonly userAgent: string;
   /** Aborts when the client disconnects. */
   readonly signal?: AbortSignal;
+  /** The request's part of the memory in flight. Absent in process. */
+  readonly claim?: Claim;
   /** The URL's query, for virtual resources with parameters of their own. Absent in process. */
   readonly query?: URLSearchParams;
   /** Adds a Warning header to the response. */

@@ -7,6 +7,8 @@ export type Denial =
   | { readonly by: 'authenticator'; readonly why: string }
   | { readonly by: 'authorizer'; readonly attributes: AuthorizerAttributes; readonly reason: string }
   | { readonly by: 'admission plugin'; readonly plugin: string }
+  /** The user's requests exceed their share of the memory in flight. */
+  | { readonly by: 'memory' }
   /** Overload. Has the classification if API Priority and Fairness is on. */
   | { readonly by: 'limit'; readonly flowSchema?: string; readonly priorityLevel?: string };
 

@@ -6,6 +6,7 @@ import { isJsonObject, type JsonObject } from '../../../kube/schema/json/json.ts
 import type { FieldSet } from '../../../kube/schema/managed-fields/field-set.ts';
 import { runSteps, timeSlices } from '../../../lib/async/time-slices.ts';
 import { WorkerLimitError } from '../../../lib/async/worker-queue.ts';
+import type { Claim } from '../../../lib/memory/memory-budget.ts';
 import { decodeExpectedInSteps, type ExpectedKind } from './body.ts';
 import { checkEntries } from './entry-limit.ts';
 import { objectTooLarge } from './object-size.ts';
@@ -19,6 +20,8 @@ export interface ApplyOptions {
   /** Milliseconds since the epoch. */
   readonly now: number;
   readonly force: boolean;
+  /** Of the request, if it has one. */
+  readonly claim?: Claim | undefined;
   /** Fields that this endpoint cannot change. */
   readonly ignore: FieldSet | undefined;
 }

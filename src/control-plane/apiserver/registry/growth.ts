@@ -1,10 +1,12 @@
 import { COMBINED_WARNINGS } from '../../../kube/api/machinery/combined-warnings.ts';
 import type { KubeObject } from '../../../kube/api/machinery/resource.ts';
+import type { UserInfo } from '../../../kube/component-base/authentication/user.ts';
 import { jsonGrowth, jsonSize } from '../../../kube/schema/json/json-size.ts';
+import { getOrCreate } from '../../../lib/collections/get-or-create.ts';
 
 export interface GrowthGuard {
   /** Throws to refuse a write. `resource` is "pods", "deployments.apps/scale" and so on; `old` is absent for a create. */
-  check(resource: string, object: KubeObject, old: KubeObject | undefined): void;
+  check(resource: string, object: KubeObject, old: KubeObject | undefined, user: UserInfo): void;
   /** Called as a write goes to the store, with the bytes of JSON that it adds. */
   grew?(bytes: number): void;
 }
@@ -30,7 +32,7 @@ const essentialBytes = new Map([
 const isWarningEvent = (resource: string, object: KubeObject): boolean =>
   (resource === 'events' || resource === 'events.events.k8s.io') && 'type' in object && object.type === 'Warning';
 
-const growthOf = (object: KubeObject, old: KubeObject | undefined): number =>
+export const growthOf = (object: KubeObject, old: KubeObject | undefined): number =>
   old ? jsonGrowth(old, object) : jsonSize(object);
 
 /** Whether a write is accepted while memory is short, because the cluster needs it to keep running or to shrink. */
@@ -41,15 +43,34 @@ export function isEssential(resource: string, object: KubeObject, old: KubeObjec
   return growthOf(object, old) <= (essentialBytes.get(resource) ?? (old ? ofUpdate : 0));
 }
 
-/** Per resource. An object takes several times the memory of its JSON. */
+/** Per resource and namespace. An object takes several times the memory of its JSON. */
 const RESERVE_SHARE = 1 / 256;
 /** For the small updates of all resources together, since CRDs can add any number of resources. */
 const UPDATES_SHARE = 1 / 128;
 
+/** Bytes taken by namespace. Each may take as much as all leave of twice the limit, so none can use up the others' part. */
+class Tally {
+  readonly #byNamespace = new Map<string, number>();
+  #total = 0;
+
+  of(namespace: string): number {
+    return this.#byNamespace.get(namespace) ?? 0;
+  }
+
+  fits(namespace: string, growth: number, limit: number): boolean {
+    return growth <= 0 || this.of(namespace) + growth <= 2 * limit - (this.#total + growth);
+  }
+
+  add(namespace: string, growth: number): void {
+    if (growth !== 0) this.#byNamespace.set(namespace, this.of(namespace) + growth);
+    this.#total += growth;
+  }
+}
+
 /** Bounds what essential writes add while memory is short, so that leaked Leases or many small updates cannot crash the server. */
 export class GrowthReserve {
-  readonly #used = new Map<string, number>();
-  #usedByUpdates = 0;
+  readonly #used = new Map<string, Tally>();
+  #usedByUpdates = new Tally();
 
   /** Whether the write fits. One that shrinks an object returns its bytes, so a status may change back and forth. */
   take(resource: string, object: KubeObject, old: KubeObject | undefined, limitBytes: number): boolean {
@@ -61,18 +82,18 @@ export class GrowthReserve {
     const isProtected = endsDeletion || resource === 'nodes/status' || essentialBytes.has(resource) || isWarning;
     const isSummary = isWarning && object.metadata.annotations?.[COMBINED_WARNINGS] !== undefined;
     const key = endsDeletion || isSummary ? `final ${resource}` : resource;
-    const before = this.#used.get(key) ?? 0;
-    const growth = Math.max(growthOf(object, old), -before);
-    const usedByUpdates = this.#usedByUpdates + (isProtected ? 0 : growth);
-    if (growth > 0 && (before + growth > limitBytes * RESERVE_SHARE || usedByUpdates > limitBytes * UPDATES_SHARE))
-      return false;
-    this.#used.set(key, before + growth);
-    this.#usedByUpdates = usedByUpdates;
+    const { namespace = '' } = object.metadata;
+    const used = getOrCreate(this.#used, key, () => new Tally());
+    const growth = Math.max(growthOf(object, old), -used.of(namespace));
+    if (!used.fits(namespace, growth, limitBytes * RESERVE_SHARE)) return false;
+    if (!isProtected && !this.#usedByUpdates.fits(namespace, growth, limitBytes * UPDATES_SHARE)) return false;
+    used.add(namespace, growth);
+    if (!isProtected) this.#usedByUpdates.add(namespace, growth);
     return true;
   }
 
   refill(): void {
     this.#used.clear();
-    this.#usedByUpdates = 0;
+    this.#usedByUpdates = new Tally();
   }
 }

@@ -1,6 +1,5 @@
 /** Computes managedFields. For the largest objects one pass takes longer than other clients may wait, so a worker thread does it. */
 
-import { errors } from '../../../kube/api/machinery/errors.ts';
 import {
   type Applied,
   ApplyConflict,
@@ -19,10 +18,11 @@ import { parseJsonInSteps } from '../../../kube/schema/json/json-pieces.ts';
 import { shapeOf } from '../../../kube/schema/managed-fields/shape.ts';
 import type { ObjectSchema } from '../../../kube/schema/model.ts';
 import { runSteps, timeSlices } from '../../../lib/async/time-slices.ts';
-import { WorkerQueue } from '../../../lib/async/worker-queue.ts';
+import type { Claim } from '../../../lib/memory/memory-budget.ts';
 import { entryFile } from '../../../lib/process/entry-file.ts';
 import { objectJson } from '../cache/stored-text.ts';
 import { inVersion, versionsKnown } from '../conversion/conversion.ts';
+import { runWorkerJob } from '../in-flight/workers.ts';
 import type { VersionSchema } from '../interfaces/version-schema.ts';
 import { asObject, type OwnershipJob, type OwnershipResult } from './ownership-job.ts';
 
@@ -34,7 +34,7 @@ export interface OwnedKind {
   readonly shape?: Pick<VersionSchema, 'described'>;
 }
 
-type Writer = Omit<FieldManager, 'convert' | 'knows'>;
+type Writer = Omit<FieldManager, 'convert' | 'knows'> & { readonly claim?: Claim | undefined };
 type Entries = readonly ManagedFieldsEntry[] | undefined;
 
 /** Values in the object and its managedFields, above which the worker is used. */
@@ -43,7 +43,7 @@ const CHARACTERS_PER_FIELD = 12;
 
 /** In a build, the worker is a separate file next to the bundle. */
 const program = entryFile('ownership-worker', import.meta.url);
-const queue = new WorkerQueue<OwnershipJob, OwnershipResult>(program, { heapMb: 104, timeoutMs: 30_000, waiting: 32 });
+const TIMEOUT_MS = 30_000;
 
 const managerOf = ({ group, kind, schema }: OwnedKind, by: Writer): FieldManager => ({
   manager: by.manager,
@@ -103,11 +103,10 @@ async function inWorker(
   { group, kind, schema, shape }: OwnedKind,
   live: object | undefined,
   given: () => string,
-  { manager, apiVersion, subresource, now, ignore }: Writer,
+  { manager, apiVersion, subresource, now, ignore, claim }: Writer,
   apply: OwnershipJob['apply'],
 ): Promise<Applied> {
-  if (queue.full) throw errors.tooManyRequests('too many writes of very large objects are waiting; try again later', 1);
-  const result = await queue.run(async () => {
+  const prepare = async (): Promise<OwnershipJob> => {
     await timeSlices.request.next();
     const before = live && objectJson(live);
     await timeSlices.request.next();
@@ -124,7 +123,8 @@ async function inWorker(
       live: before,
       given: given(),
     };
-  });
+  };
+  const result = await runWorkerJob<OwnershipJob, OwnershipResult>({ program, timeoutMs: TIMEOUT_MS, prepare, claim });
   if ('conflicts' in result) throw new ApplyConflict(result.conflicts);
   if ('problem' in result) throw new ApplyError(result.problem);
   await timeSlices.request.next();

@@ -29,6 +29,7 @@ export function patcher(
       manager: options.fieldManager ?? '',
       subresource: target.subresource,
       force: options.force ?? false,
+      claim: context.claim,
       ignore: target.subresource === 'scale' ? undefined : resetFields(target.resource, target.subresource),
     };
     return async (original) => {

@@ -227,9 +227,17 @@ export class Registry {
     }
     const converted = write.versions ? await toStorage(object) : object;
     const before = old?.object;
+    // The guard sees only cached objects. Others would take their memory all at once, with the first list.
+    const loading = this.growthGuard && !old && this.reader.load(storage);
+    if (loading instanceof Promise) await loading;
     try {
       const resource = groupResourceName(groupResourceOf(storage));
-      this.growthGuard?.check(resource + (target.subresource && `/${target.subresource}`), converted, before);
+      this.growthGuard?.check(
+        resource + (target.subresource && `/${target.subresource}`),
+        converted,
+        before,
+        write.context.user,
+      );
     } catch (error) {
       // Components create their objects at each start, and rely on AlreadyExists.
       const there = await this.reader.get(storage, namespace ?? '', name);

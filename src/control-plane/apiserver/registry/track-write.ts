@@ -42,6 +42,7 @@ export function trackWrite(
       subresource: tracking.subresource,
       apiVersion: now ? own : apiVersionOf(storage),
       now: clock.now(),
+      claim: write.context.claim,
       ignore: resetFields(storage, tracking.subresource),
     },
     values,

@@ -1,4 +1,9 @@
-import { describeMemory, memoryMetrics, memoryRemedy } from '../../../kube/component-base/memory-report.ts';
+import {
+  describeMemory,
+  describeStored,
+  memoryMetrics,
+  memoryRemedy,
+} from '../../../kube/component-base/memory-report.ts';
 import type { CheckResult } from '../../../lib/check-result.ts';
 import type { MemoryUse } from '../../../lib/memory/memory-limits.ts';
 import { pressureLevels } from '../../../lib/memory/memory-pressure.ts';
@@ -12,8 +17,24 @@ export function checkMemory(metrics: string): CheckResult[] {
   const [, kind, used] = gauge(memoryMetrics.used);
   const limitBytes = Number(gauge(memoryMetrics.limit)[2]);
   const use: MemoryUse = { kind: kind === 'heap' ? kind : 'process', usedBytes: Number(used), limitBytes };
+  const [, largestKind, namespace = '', bytes] =
+    new RegExp(`^${memoryMetrics.stored}\\{kind="([\\w-]+)",namespace="([\\w-]*)"\\} (\\S+)$`, 'm').exec(metrics) ?? [];
+  const largest = largestKind ? describeStored({ namespace, kind: largestKind, bytes: Number(bytes) }) : undefined;
   const [message, remedy] = [describeMemory(use), memoryRemedy(use)];
   return level === 'warning'
-    ? [{ name: 'memory', healthy: true, message, warning: remedy }]
-    : [failed('memory', `${message}, and refuses creates and growing updates`, remedy)];
+    ? [
+        {
+          name: 'memory',
+          healthy: true,
+          message: largest ? `${message}; most is stored in ${largest}` : message,
+          warning: remedy,
+        },
+      ]
+    : [
+        failed(
+          'memory',
+          `${message}, and refuses creates and growing updates${largest ? `, first in ${largest}` : ''}`,
+          remedy,
+        ),
+      ];
 }

@@ -128,6 +128,7 @@ export function faultyCore(options: FaultyCoreOptions): ApiCore {
 
   return {
     resources: core.resources,
+    storedBytes: (target) => core.storedBytes(target),
     exceedsLimits: (target) => core.exceedsLimits(target),
     admitConnect: (context, target, connect) => core.admitConnect(context, target, connect),
     close: () => core.close(),

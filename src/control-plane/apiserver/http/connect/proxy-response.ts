@@ -1,6 +1,7 @@
 import type { IncomingMessage } from 'node:http';
 import { PassThrough, pipeline, Readable, type Transform } from 'node:stream';
 import { createBrotliDecompress, createGunzip } from 'node:zlib';
+import { BROTLI_BYTES } from '../../in-flight/costs.ts';
 import type { Exchange } from '../transport/exchange.ts';
 import { relay, relayedHeaders } from '../upstream/forward.ts';
 
@@ -41,6 +42,7 @@ export async function relayProxied(exchange: Exchange, response: IncomingMessage
   if (!decoder || !wholeBody || !/^text\/html\s*(;|$)/i.test(type)) {
     return relay(exchange, response, exchange.stream(status, headers));
   }
+  if (encoding.toLowerCase() === 'br') exchange.claim.addEstimate(BROTLI_BYTES);
   // Errors reach the reader of the last stream.
   const html = pipeline(response, decoder(), () => {});
   const { rewriteHtmlLinks } = await import('./html-links.ts');

@@ -15,21 +15,50 @@ import { ProtobufError } from '../../../../kube/schema/protobuf/protobuf.ts';
 import type { Model } from '../../../../kube/schema/resolve.ts';
 import { YamlError } from '../../../../kube/schema/yaml/parse.ts';
 import { runSteps, timeSlices } from '../../../../lib/async/time-slices.ts';
+import type { Claim } from '../../../../lib/memory/memory-budget.ts';
+import { DENSE_FACTOR, PARSED_FACTOR, SMALL_WRITE_BYTES } from '../../in-flight/costs.ts';
 import type { Body, DeleteParameters, PatchBody, PatchType } from '../../interfaces/core.ts';
 import { LARGE_BYTES, objectTooLarge } from '../../registry/object-size.ts';
-import { BodyTooLargeError, type Exchange } from '../transport/exchange.ts';
+import { BodyTooLargeError, ClientGoneError, type Exchange } from '../transport/exchange.ts';
 import { bodyMediaType, type MediaType, unsupportedByRoute } from './negotiate.ts';
 import { decodeProtobuf } from './protobuf.ts';
 import { decodeYamlBody, readYaml, readYamlStrictly } from './yaml-body.ts';
 
 /** Reads a request's body; throws 413 past the limit (bytes). */
 export async function readBody(exchange: Exchange, limit: number): Promise<Buffer> {
+  const bytes = await exchange.readBody(limit).catch((error: unknown) => {
+    throw bodyError(error, limit);
+  });
+  if (exchange.claim.isClosed) throw new ClientGoneError();
+  // The caller acts on it, so the client must no longer be told to repeat it.
+  exchange.claim.isRefusable = false;
+  return bytes;
+}
+
+const bodyError = (error: unknown, limit: number): unknown =>
+  error instanceof BodyTooLargeError ? errors.entityTooLarge(`limit is ${limit}`) : error;
+
+export interface BodyLimit {
+  /** Bytes. */
+  readonly limit: number;
+  /** The size of the object that the request changes, since even a small patch parses and copies it. */
+  readonly storedBytes: number;
+}
+
+/** Like `readBody`, but also waits for the memory to decode and write it. */
+export async function readForWrite(exchange: Exchange, { limit, storedBytes }: BodyLimit): Promise<Buffer> {
+  const { claim } = exchange;
+  let body: Buffer;
   try {
-    return await exchange.readBody(limit);
+    body = await exchange.readBody(limit);
   } catch (error) {
-    if (error instanceof BodyTooLargeError) throw errors.entityTooLarge(`limit is ${limit}`);
-    throw error;
+    throw bodyError(error, limit);
   }
+  const bytes = body.length + storedBytes;
+  if (bytes <= SMALL_WRITE_BYTES) claim.startSmallWork(bytes * PARSED_FACTOR);
+  else await claim.startWork(bytes * DENSE_FACTOR);
+  if (claim.isClosed) throw new ClientGoneError();
+  return body;
 }
 
 /** Parses a body within the limits on values, unless `isExempt` says that the stored object exceeds them. */
@@ -51,9 +80,7 @@ async function parseLimited<T>(
   }
 }
 
-export interface ObjectReading {
-  /** Bytes. */
-  readonly limit: number;
+export interface ObjectReading extends BodyLimit {
   /** The expected kind, for messages. */
   readonly kind: string;
   readonly protobuf: boolean;
@@ -68,7 +95,7 @@ export interface ObjectReading {
 /** Reads an object to write. JSON stays as bytes, because the registry needs the text to find duplicate fields. */
 export async function readObject(exchange: Exchange, reading: ObjectReading): Promise<Body> {
   const mediaType = bodyMediaType(exchange.headers['content-type'], reading.protobuf);
-  const bytes = await readBody(exchange, reading.limit);
+  const bytes = await readForWrite(exchange, reading);
   if (mediaType === 'application/json') {
     // Bytes above 127 only occur in strings, so they need no decoding here.
     if (bytes.length > ALWAYS_WITHIN_LIMITS)
@@ -77,8 +104,12 @@ export async function readObject(exchange: Exchange, reading: ObjectReading): Pr
   }
   try {
     if (bytes.length <= ALWAYS_WITHIN_LIMITS && mediaType !== 'application/yaml')
-      return await valueBody(bytes, mediaType, reading, false);
-    return await parseLimited(bytes, (limited) => valueBody(bytes, mediaType, reading, limited), reading.isExempt);
+      return await valueBody(bytes, mediaType, reading, false, exchange.claim);
+    return await parseLimited(
+      bytes,
+      (limited) => valueBody(bytes, mediaType, reading, limited, exchange.claim),
+      reading.isExempt,
+    );
   } catch (error) {
     reading.checkOptions();
     throw error;
@@ -97,13 +128,19 @@ export async function readReplacement(exchange: Exchange, reading: ObjectReading
   }
 }
 
-async function valueBody(bytes: Buffer, mediaType: MediaType, reading: ObjectReading, limited: boolean): Promise<Body> {
+async function valueBody(
+  bytes: Buffer,
+  mediaType: MediaType,
+  reading: ObjectReading,
+  limited: boolean,
+  claim: Claim,
+): Promise<Body> {
   const { kind } = reading;
   let object: unknown;
   let repeated: readonly string[] = [];
   try {
     if (mediaType === 'application/yaml') {
-      const read = await readYamlStrictly(decodeYamlBody(bytes), limited);
+      const read = await readYamlStrictly(decodeYamlBody(bytes), limited, claim);
       object = read.value;
       repeated = read.repeated;
     } else object = decodeProtobuf(bytes, limited, reading.model);
@@ -143,20 +180,26 @@ export function patchType(contentType: string | undefined, custom: boolean): Pat
 /** `lenient` means that field validation is off, in which case Kubernetes decodes patches differently. */
 export async function readPatch(
   exchange: Exchange,
-  limit: number,
+  limit: BodyLimit,
   type: PatchType,
   lenient: boolean,
   isExempt?: () => Promise<boolean>,
 ): Promise<PatchBody> {
-  const bytes = await readBody(exchange, limit);
-  return parseLimited(bytes, (limited) => parsePatch(bytes, type, lenient, limited), isExempt);
+  const bytes = await readForWrite(exchange, limit);
+  return parseLimited(bytes, (limited) => parsePatch(bytes, type, lenient, limited, exchange.claim), isExempt);
 }
 
-async function parsePatch(bytes: Buffer, type: PatchType, lenient: boolean, limited: boolean): Promise<PatchBody> {
+async function parsePatch(
+  bytes: Buffer,
+  type: PatchType,
+  lenient: boolean,
+  limited: boolean,
+  claim: Claim,
+): Promise<PatchBody> {
   const refused = (why: string): PatchBody => ({ type, value: undefined, refusal: errors.badRequest(why) });
   if (type === 'apply') {
     try {
-      const { value, repeated } = await readYamlStrictly(decodeYamlBody(bytes), limited);
+      const { value, repeated } = await readYamlStrictly(decodeYamlBody(bytes), limited, claim);
       return { type, value: applied(value), repeated };
     } catch (error) {
       if (error instanceof YamlError) return refused(`error decoding YAML: ${error.message}`);
@@ -203,11 +246,11 @@ function patchErrorMessage(type: PatchType, error: unknown, bytes: Buffer, lenie
 }
 
 /** The body's DeleteOptions; undefined without a body. */
-export async function readDeleteOptions(exchange: Exchange, limit: number): Promise<DeleteParameters | undefined> {
-  const bytes = await readBody(exchange, limit);
+export async function readDeleteOptions(exchange: Exchange, limit: BodyLimit): Promise<DeleteParameters | undefined> {
+  const bytes = await readForWrite(exchange, limit);
   if (bytes.length === 0) return undefined;
   const mediaType = bodyMediaType(exchange.headers['content-type'], true);
-  const value = await parseLimited(bytes, () => plainValue(bytes, mediaType));
+  const value = await parseLimited(bytes, () => plainValue(bytes, mediaType, exchange.claim));
   const problem = typeMetaError(value);
   if (problem) throw errors.badRequest(problem);
   if (isJsonObject(value)) checkIsDeleteOptions(value);
@@ -236,14 +279,14 @@ function checkIsDeleteOptions({ kind, apiVersion }: JsonObject): void {
   );
 }
 
-async function plainValue(bytes: Buffer, mediaType: MediaType): Promise<unknown> {
+async function plainValue(bytes: Buffer, mediaType: MediaType, claim: Claim): Promise<unknown> {
   try {
     switch (mediaType) {
       case 'application/json':
         checkText(bytes.toString('latin1'));
         return parseJson(bytes.toString());
       case 'application/yaml':
-        return await readYaml(decodeYamlBody(bytes));
+        return await readYaml(decodeYamlBody(bytes), claim);
       case 'application/vnd.kubernetes.protobuf':
         return decodeProtobuf(bytes);
     }

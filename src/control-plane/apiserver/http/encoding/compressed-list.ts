@@ -20,7 +20,7 @@ const MAX_RUN_BYTES = 512 * 1024;
 const MAX_CACHED_RUNS = 8192;
 const MAX_CACHED_BYTES = 32 * 1024 * 1024;
 /** Maximum bytes that a protobuf list compresses before it starts sending. */
-const MAX_AHEAD_BYTES = 16 * 1024 * 1024;
+export const MAX_AHEAD_BYTES = 16 * 1024 * 1024;
 
 interface CompressedRun {
   /** Everything that the bytes depend on: the object versions, and a Table's cells. */

@@ -1,4 +1,6 @@
 import { expect, test, vi } from 'vitest';
+import { FakeClock } from '../../../../lib/async/clock.ts';
+import { MemoryBudget } from '../../../../lib/memory/memory-budget.ts';
 import { decodeYamlBody, readYaml, readYamlStrictly } from './yaml-body.ts';
 
 test('parses short YAML, JSON and flow collections, and reports syntax errors', async () => {
@@ -37,11 +39,15 @@ test.each([
   await expect(readYaml(text)).rejects.toThrow('error converting YAML to JSON');
 });
 
-test("rejects requests beyond the worker's queue limit with 429", async () => {
-  const text = 'a: "b"\n'.repeat(4_000);
-  const all = await Promise.allSettled(Array.from({ length: 10 }, () => readYaml(text)));
-  expect(all.filter(({ status }) => status === 'rejected')).toHaveLength(2);
-  expect(all[9]).toMatchObject({ reason: { code: 429 } });
+test("a tenant's body passes the queue of another", async () => {
+  const memory = new MemoryBudget({ bufferBytes: 2 ** 24, workBytes: 0 }, new FakeClock());
+  const done: string[] = [];
+  const read = async (name: string) => {
+    await readYaml('a: "b"\n'.repeat(4_000), memory.open({ name, isPrivileged: false }));
+    done.push(name);
+  };
+  await Promise.all([...'aaaab'].map(read));
+  expect(done.indexOf('b')).toBeLessThanOrEqual(2);
 });
 
 test('reports duplicate keys by line', async () => {

@@ -1,13 +1,15 @@
-import { errors } from '../../../../kube/api/machinery/errors.ts';
 import { mayHaveDuplicates } from '../../../../kube/schema/decode/strict.ts';
 import { DepthError, MAX_DEPTH, nestsDeeper, parseJson } from '../../../../kube/schema/json/json.ts';
 import { checkText } from '../../../../kube/schema/json/json-limits.ts';
 import { parseJsonInSteps } from '../../../../kube/schema/json/json-pieces.ts';
 import { type ParsedYaml, parseYaml, YamlError } from '../../../../kube/schema/yaml/parse.ts';
 import { runSteps } from '../../../../lib/async/time-slices.ts';
-import { WorkerLimitError, WorkerQueue } from '../../../../lib/async/worker-queue.ts';
+import { WorkerLimitError } from '../../../../lib/async/worker-queue.ts';
 import { detectEncoding } from '../../../../lib/fs/text-file.ts';
+import type { Claim } from '../../../../lib/memory/memory-budget.ts';
 import { entryFile } from '../../../../lib/process/entry-file.ts';
+import { PARSED_FACTOR } from '../../in-flight/costs.ts';
+import { runWorkerJob } from '../../in-flight/workers.ts';
 import type { YamlResult } from './yaml-worker.ts';
 
 /** Shallow texts up to this many characters are parsed synchronously, which takes under 40 ms. */
@@ -18,7 +20,7 @@ const SHALLOW = 64;
 /** In a build, the worker is a separate file next to the bundle. */
 const program = entryFile('yaml-worker', import.meta.url);
 
-const queue = new WorkerQueue<string, YamlResult>(program, { heapMb: 104, timeoutMs: 15_000, waiting: 8 });
+const TIMEOUT_MS = 15_000;
 
 /** The text of a YAML body: UTF-8, or UTF-16 with a byte order mark. Throws YamlError for invalid bytes. */
 export function decodeYamlBody(bytes: Buffer): string {
@@ -33,14 +35,14 @@ export function decodeYamlBody(bytes: Buffer): string {
 /**
  * Parses a YAML body. Nearly all are JSON, a subset of YAML that parses a hundred times faster. Others are parsed in a
  * worker unless they are short: 3 MB take seconds, or a minute for malicious input. Throws YamlError, or ApiError if
- * the worker queue is full.
+ * the server lacks the memory.
  */
-export async function readYaml(text: string): Promise<unknown> {
-  return (await readYamlStrictly(text)).value;
+export async function readYaml(text: string, claim?: Claim): Promise<unknown> {
+  return (await readYamlStrictly(text, true, claim)).value;
 }
 
 /** Like `readYaml`, but also returns duplicate keys. */
-export async function readYamlStrictly(text: string, limited = true): Promise<ParsedYaml> {
+export async function readYamlStrictly(text: string, limited = true, claim?: Claim): Promise<ParsedYaml> {
   if (/^\s*[{[]/.test(text)) {
     if (limited) checkText(text);
     try {
@@ -54,14 +56,18 @@ export async function readYamlStrictly(text: string, limited = true): Promise<Pa
     }
   }
   if (text.length <= SMALL && depthOf(text) <= SHALLOW && !mayHaveAliases(text)) return parseYaml(text);
-  if (queue.full) throw errors.tooManyRequests('Too many requests, please try again later.', 1);
-  const answer = await queue
-    .run(() => text)
-    .catch((error: unknown) => {
-      if (!(error instanceof WorkerLimitError)) throw error;
-      throw new YamlError(`error converting YAML to JSON: yaml: parsing ${error.message}; send JSON`);
-    });
+  const answer = await runWorkerJob<string, YamlResult>({
+    program,
+    timeoutMs: TIMEOUT_MS,
+    prepare: () => text,
+    claim,
+  }).catch((error: unknown) => {
+    if (!(error instanceof WorkerLimitError)) throw error;
+    throw new YamlError(`error converting YAML to JSON: yaml: parsing ${error.message}; send JSON`);
+  });
   if ('error' in answer) throw new YamlError(answer.error);
+  // Aliases have expanded it.
+  if (answer.json.length > 2 * text.length) claim?.addEstimate(answer.json.length * PARSED_FACTOR);
   if (limited) checkText(answer.json);
   return { value: await runSteps(parseJsonInSteps(answer.json)), repeated: answer.repeated };
 }

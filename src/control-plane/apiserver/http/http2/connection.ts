@@ -3,6 +3,8 @@ import type { Connection } from '../../../../kube/component-base/http/connection
 import type { Limits } from '../../../../kube/component-base/http/limits.ts';
 import { afterMicrotasks } from '../../../../lib/async/event-loop.ts';
 import { timeSlices } from '../../../../lib/async/time-slices.ts';
+import type { Claim } from '../../../../lib/memory/memory-budget.ts';
+import { UNCOUNTED_BYTES } from '../../in-flight/costs.ts';
 import type { Exchange } from '../transport/exchange.ts';
 import type { FramedBlock } from '../transport/framed.ts';
 import { writeBufferBudget } from '../transport/write-buffer-budget.ts';
@@ -55,6 +57,7 @@ export class Http2Connection {
   readonly #limits: Limits;
   readonly #handle: (exchange: Exchange) => void;
   readonly connection: Connection;
+  readonly claim: Claim;
   readonly #decoder = new HpackDecoder();
   readonly #output: Output;
   readonly #streams = new Map<number, Http2Stream>();
@@ -87,8 +90,9 @@ export class Http2Connection {
   /** Streams blocked on flow control or the socket, in round-robin order. */
   readonly #waiting = new Set<Http2Stream>();
 
-  constructor(connection: Connection, limits: Limits, handle: (exchange: Exchange) => void) {
+  constructor(connection: Connection, limits: Limits, handle: (exchange: Exchange) => void, claim: Claim) {
     this.connection = connection;
+    this.claim = claim;
     connection.retire = () => this.#retire();
     this.#socket = connection.socket;
     this.#limits = limits;
@@ -202,11 +206,17 @@ export class Http2Connection {
     try {
       this.#frames.read(chunk);
       if (this.#output.pending > MAX_WAITING) this.#socket.pause();
+      this.#countBuffers();
     } catch (error) {
       if (error instanceof ConnectionError) this.#fail(error.code, error.message);
       else if (error instanceof HpackError) this.#fail(errorCode.compression, error.message);
       else throw error;
     }
+  }
+
+  #countBuffers(): void {
+    const bytes = this.#output.pending + (this.#block?.bytes ?? 0);
+    this.claim.setBuffered(bytes > UNCOUNTED_BYTES ? bytes : 0);
   }
 
   #dispatch(type: number, flags: number, id: number, payload: Buffer): void {
@@ -548,6 +558,7 @@ export class Http2Connection {
     this.#flushing = false;
     if (this.#dead) return;
     this.#output.flush();
+    this.#countBuffers();
     if (this.#streams.size === 0) {
       this.#output.rest();
       this.#endIfDone();
@@ -561,6 +572,7 @@ export class Http2Connection {
     if (this.#waiting.size > 0) this.#pumpAll();
     if (this.#output.pending > 0) this.#output.flush();
     else if (this.#streams.size === 0) this.#endIfDone();
+    this.#countBuffers();
   }
 
   /** Flushes at the end of the event loop turn, so that its responses share one write. */

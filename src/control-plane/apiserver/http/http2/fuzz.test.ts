@@ -3,7 +3,10 @@ import type { TLSSocket } from 'node:tls';
 import { expect, test } from 'vitest';
 import { Connection } from '../../../../kube/component-base/http/connection.ts';
 import { defaultLimits } from '../../../../kube/component-base/http/limits.ts';
+import { realClock } from '../../../../lib/async/clock.ts';
+import { MemoryBudget } from '../../../../lib/memory/memory-budget.ts';
 import { seededRandom } from '../../../../lib/seeded-random.ts';
+import { unauthenticated } from '../../in-flight/tenant.ts';
 import type { Exchange } from '../transport/exchange.ts';
 import { Http2Connection } from './connection.ts';
 import { frameType, PREFACE, writeFrameHeader } from './frames.ts';
@@ -141,6 +144,7 @@ test('corrupted frames cause no exception, partial body, malformed response or l
     const socket = new FakeSocket();
     const exchanges: Exchange[] = [];
     const wrong: string[] = [];
+    const memory = new MemoryBudget({ bufferBytes: 2 ** 24, workBytes: 0 }, realClock);
     new Http2Connection(
       new Connection(socket as unknown as TLSSocket),
       { ...defaultLimits, concurrentStreams: 4 },
@@ -155,6 +159,7 @@ test('corrupted frames cause no exception, partial body, malformed response or l
         if (random() < 0.2) exchange.respond(403, {}, []);
         else exchange.readBody(1000).then(answer, () => {});
       },
+      memory.open(unauthenticated),
     );
     const input = conversation();
     for (let at = 0; at < input.length; await null) {

@@ -9,6 +9,8 @@ export interface RequestHead {
   readonly headers: IncomingHttpHeaders;
   readonly contentLength?: number;
   readonly tooLarge: boolean;
+  /** The size of its fields, as HPACK counts it. */
+  readonly bytes: number;
 }
 
 /** Single-valued headers: the first occurrence wins. */
@@ -100,8 +102,9 @@ export class HeaderBlock {
 
   /** Undefined when the request is malformed. */
   finish(): RequestHead | undefined {
+    const bytes = Math.min(this.#size, this.#limit);
     if (this.#size > this.#limit)
-      return { method: this.#method ?? 'GET', path: this.#path ?? '/', headers: this.#headers, tooLarge: true };
+      return { method: this.#method ?? 'GET', path: '/', headers: {}, tooLarge: true, bytes };
     const target = this.#path;
     if (this.#malformed || !this.#method || !this.#scheme || !target) return undefined;
     const path = originForm(target);
@@ -110,6 +113,6 @@ export class HeaderBlock {
     const length = this.#headers['content-length'];
     if (length !== undefined && !/^\d{1,15}$/.test(length)) return undefined;
     const contentLength = length === undefined ? undefined : Number(length);
-    return { method: this.#method, path, headers: this.#headers, contentLength, tooLarge: false };
+    return { method: this.#method, path, headers: this.#headers, contentLength, tooLarge: false, bytes };
   }
 }

@@ -1,9 +1,13 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import type { Connection } from '../../../../kube/component-base/http/connection.ts';
+import type { Claim } from '../../../../lib/memory/memory-budget.ts';
+import { UNCOUNTED_BYTES } from '../../in-flight/costs.ts';
+import { BodyBuffer } from '../transport/body-buffer.ts';
 import { CHUNK_BYTES } from '../transport/chunks.ts';
 import {
   BodyTooLargeError,
   ClientGoneError,
+  countResponse,
   type Exchange,
   httpDate,
   type ResponseHeaders,
@@ -17,6 +21,7 @@ import type { RequestHead } from './request-headers.ts';
 /** What a stream needs from its HTTP/2 connection. */
 export interface StreamOwner {
   readonly connection: Connection;
+  readonly claim: Claim;
   consumed(bytes: number): void;
   growWindow(stream: Http2Stream, increment: number): void;
   resetStream(stream: Http2Stream, code: ErrorCode): void;
@@ -42,6 +47,8 @@ export class Http2Stream implements Exchange, ResponseStream {
   readonly url: string;
   readonly headers: IncomingHttpHeaders;
   readonly version = '2';
+  readonly claim: Claim;
+  readonly headBytes: number;
   sendWindow: number;
   auditID: string | undefined = undefined;
   status = 0;
@@ -57,8 +64,7 @@ export class Http2Stream implements Exchange, ResponseStream {
 
   // Request body state.
   #receiving: boolean;
-  #chunks: Buffer[] = [];
-  #buffered = 0;
+  #received: BodyBuffer | undefined;
   /** Bytes that content-length still requires. */
   #expected: number | undefined;
   #receiveWindow = STREAM_WINDOW;
@@ -94,6 +100,8 @@ export class Http2Stream implements Exchange, ResponseStream {
     this.method = request.method;
     this.url = request.path;
     this.headers = request.headers;
+    this.claim = connection.claim.child();
+    this.headBytes = request.bytes;
     this.#expected = request.contentLength;
     this.#receiving = !complete;
     this.sendWindow = sendWindow;
@@ -106,6 +114,10 @@ export class Http2Stream implements Exchange, ResponseStream {
 
   get closed(): boolean {
     return this.#closed;
+  }
+
+  get isStalled(): boolean {
+    return this.#reader !== undefined || this.queued > 0;
   }
 
   get signal(): AbortSignal {
@@ -126,8 +138,8 @@ export class Http2Stream implements Exchange, ResponseStream {
     this.#queue = [];
     this.#body = undefined;
     this.queued = 0;
-    this.#chunks = [];
-    clearTimeout(this.#timer);
+    this.#dropBody();
+    this.claim.close();
     for (const listener of this.#listeners ?? []) listener();
   }
 
@@ -140,6 +152,11 @@ export class Http2Stream implements Exchange, ResponseStream {
     this.#receiving = false;
     this.#close();
     this.#abort?.abort(CLOSED);
+  }
+
+  #dropBody(): void {
+    this.#received = undefined;
+    clearTimeout(this.#timer);
     this.#reader?.reject(new ClientGoneError());
     this.#reader = undefined;
   }
@@ -165,29 +182,32 @@ export class Http2Stream implements Exchange, ResponseStream {
       return undefined;
     }
     this.unread += weight;
-    if (body.length > 0) {
-      // Copy, or the slice would keep the whole socket read buffer alive.
-      this.#chunks.push(this.#reader || ends ? body : Buffer.from(body));
-      this.#buffered += body.length;
-    }
     if (ends) this.#receiving = false;
+    if (body.length > 0) {
+      this.#received ??= new BodyBuffer(this.claim);
+      this.#received.add(body, ends);
+    }
     this.#progress();
     return undefined;
   }
 
+  get #buffered(): number {
+    return this.#received?.length ?? 0;
+  }
+
   readBody(limit: number): Promise<Buffer> {
+    if (this.claim.isClosed) return Promise.reject(new ClientGoneError());
     if (!this.#receiving && this.#buffered <= limit) return Promise.resolve(this.#takeBody());
     return new Promise((resolve, reject) => {
-      if (this.#closed) {
-        reject(new ClientGoneError());
-        return;
-      }
-      if (Number(this.headers['content-length'] ?? 0) > limit) {
+      const declared = Number(this.headers['content-length'] ?? 0);
+      if (declared > limit) {
         reject(new BodyTooLargeError());
         return;
       }
       const reader = { limit, resolve, reject };
       this.#reader = reader;
+      this.#received ??= new BodyBuffer(this.claim);
+      this.#received.expect(declared);
       this.#progress();
       // Most bodies arrive in the current read and need no timer.
       queueMicrotask(() => {
@@ -222,8 +242,7 @@ export class Http2Stream implements Exchange, ResponseStream {
   }
 
   #takeBody(): Buffer {
-    const body = this.#chunks.length === 1 ? (this.#chunks[0] ?? NOTHING) : Buffer.concat(this.#chunks);
-    this.#chunks = [];
+    const body = this.#received?.take() ?? NOTHING;
     this.#connection.consumed(this.unread);
     this.unread = 0;
     return body;
@@ -236,8 +255,10 @@ export class Http2Stream implements Exchange, ResponseStream {
   }
 
   respond(status: number, headers: ResponseHeaders, body: readonly Uint8Array[]): void {
+    if (!this.status) countResponse(this.claim, body);
     if (this.#closed || this.status) return;
     this.status = status;
+    this.claim.isRefusable = false;
     let length = 0;
     for (const part of body) length += part.length;
     this.sent = length;
@@ -258,6 +279,7 @@ export class Http2Stream implements Exchange, ResponseStream {
   stream(status: number, headers: ResponseHeaders): ResponseStream {
     if (this.#closed || this.status) return this;
     this.status = status;
+    this.claim.isRefusable = false;
     this.#sendHeaders(status, headers, -1, false);
     return this;
   }
@@ -268,6 +290,7 @@ export class Http2Stream implements Exchange, ResponseStream {
     this.queued += chunk.length;
     this.sent += chunk.length;
     this.#connection.pump(this);
+    this.claim.setBuffered(this.queued);
     if (this.queued < CHUNK_BYTES) return true;
     this.#full = true;
     return false;
@@ -281,6 +304,10 @@ export class Http2Stream implements Exchange, ResponseStream {
 
   abort(): void {
     if (!this.#closed) this.#connection.resetStream(this, errorCode.internal);
+  }
+
+  abortIfBlocked(): void {
+    this.abort();
   }
 
   #sendHeaders(status: number, headers: ResponseHeaders, length: number, ends: boolean): void {
@@ -354,6 +381,7 @@ export class Http2Stream implements Exchange, ResponseStream {
   }
 
   #taken(): void {
+    this.claim.touch();
     if (this.queued > 0) {
       if (this.#body) return;
       // Compact the queue, which a reader that always lags never empties.
@@ -374,17 +402,21 @@ export class Http2Stream implements Exchange, ResponseStream {
       this.#close();
       if (this.#receiving) this.#linger();
       else this.#connection.forget(this);
-    } else if (this.#full) {
-      this.#full = false;
-      this.onDrain?.();
+      return;
     }
+    this.claim.setBuffered(0);
+    if (!this.#full) return;
+    this.#full = false;
+    this.onDrain?.();
   }
 
   /** The response is complete, so the rest of the request is discarded (RFC 9113, 8.1). */
   #linger(): void {
     this.#connection.consumed(this.unread);
     this.unread = 0;
-    this.#timer = setTimeout(() => this.#connection.resetStream(this, errorCode.none), LINGER_MS);
+    // Its headers stay in memory meanwhile, and no claim counts them.
+    const ms = this.headBytes > UNCOUNTED_BYTES ? 0 : LINGER_MS;
+    this.#timer = setTimeout(() => this.#connection.resetStream(this, errorCode.none), ms);
   }
 
   #over(): void {

@@ -1,5 +1,6 @@
 import { errors } from '../../../../kube/api/machinery/errors.ts';
 import type { UserInfo } from '../../../../kube/component-base/authentication/user.ts';
+import type { Claim } from '../../../../lib/memory/memory-budget.ts';
 import type { AuditRecord } from '../../audit/record.ts';
 import { type AuditAnnotations, DeferredAnnotations } from '../../interfaces/audit-annotations.ts';
 import type { AuthorizerAttributes } from '../../interfaces/authorizer.ts';
@@ -46,6 +47,10 @@ export class Request implements RequestContext {
 
   get signal(): AbortSignal {
     return this.exchange.signal;
+  }
+
+  get claim(): Claim {
+    return this.exchange.claim;
   }
 
   get warnings(): readonly string[] {

@@ -9,6 +9,8 @@ import { encodeStatus } from '../encoding/protobuf.ts';
 import type { Exchange, ResponseHeaders } from '../transport/exchange.ts';
 
 const compress = promisify(gzip);
+/** zlib's state for one stream. */
+const ZLIB_BYTES = 256 * 1024;
 
 /** Headers of every response. Intermediaries must not cache it. */
 export function commonHeaders(exchange: Exchange, contentType: string): Record<string, string | readonly string[]> {
@@ -65,7 +67,12 @@ export async function respondGzip(
   headers: ResponseHeaders,
   body: Buffer,
 ): Promise<void> {
+  const { claim } = exchange;
+  const bytes = claim.limited(body.length + ZLIB_BYTES);
+  claim.add(bytes);
+  if (claim.isClosed) return;
   const packed = await compress(body, { level: GZIP_LEVEL });
+  claim.add(-bytes);
   exchange.respond(status, packedHeaders(headers), [packed]);
 }
 

@@ -61,6 +61,8 @@ async function send(
 ): Promise<void> {
   if (exchange.method === 'HEAD') return exchange.respond(status, headers, []);
   const stream = exchange.stream(status, headers);
+  // A write is done by now, and the client decides how long the rest takes.
+  exchange.claim.finishWork();
   const flow = new Backpressure(exchange);
   stream.onDrain = flow.open;
   let sinceTurn = 0;

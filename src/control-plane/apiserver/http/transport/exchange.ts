@@ -2,6 +2,8 @@ import type { IncomingHttpHeaders } from 'node:http';
 import type { Duplex } from 'node:stream';
 import type { WebSocket } from 'ws';
 import type { Connection } from '../../../../kube/component-base/http/connection.ts';
+import type { Claim } from '../../../../lib/memory/memory-budget.ts';
+import { UNCOUNTED_BYTES } from '../../in-flight/costs.ts';
 
 /** Lower-case names; a name with several values (Warning) has an array. */
 export type ResponseHeaders = Readonly<Record<string, string | readonly string[]>>;
@@ -27,7 +29,16 @@ export interface Exchange {
   readonly status: number;
   /** Response body bytes so far. */
   readonly sent: number;
-  /** Rejects with a BodyTooLargeError past the limit (bytes) and with ClientGoneError when the body ends early. */
+  /** Its memory, until it is closed. The transport counts the body and what the client has not read. */
+  readonly claim: Claim;
+  /** What the request line and the headers take. */
+  readonly headBytes: number;
+  /** It waits for the client to send the body or to read the response. */
+  readonly isStalled: boolean;
+  /**
+   * Rejects with a BodyTooLargeError past the limit (bytes), and with ClientGoneError when the body ends early or a
+   * response has been sent.
+   */
   readBody(limit: number): Promise<Buffer>;
   /** Adds headers to whatever response follows. Call at most once, before responding. */
   addHeaders(headers: ResponseHeaders): void;
@@ -35,6 +46,8 @@ export interface Exchange {
   stream(status: number, headers: ResponseHeaders): ResponseStream;
   /** Aborts the response so that the client can tell that it is incomplete. */
   abort(): void;
+  /** Aborts a complete response if the server would have to keep it for a client that does not read. */
+  abortIfBlocked(): void;
   /** Calls `listener` once when the exchange ends for any reason; at once if it has ended. */
   onClose(listener: () => void): void;
   /** Present if the client requests a protocol upgrade (HTTP/1.1 only). */
@@ -72,6 +85,11 @@ export class BodyTooLargeError extends Error {
 
 export class ClientGoneError extends Error {
   override name = 'ClientGoneError';
+}
+
+/** Counts a large response, which may refuse its request instead. The items of a list follow a short first part. */
+export function countResponse(claim: Claim, [first]: readonly Uint8Array[]): void {
+  if (first && first.length > UNCOUNTED_BYTES) claim.retain(first, claim.limited(first.length));
 }
 
 /** Hop-by-hop headers, which HTTP/2 forbids and the server manages itself in HTTP/1.1. */

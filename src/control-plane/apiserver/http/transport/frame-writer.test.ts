@@ -2,15 +2,15 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { expect, onTestFinished, test } from 'vitest';
 import { FakeClock } from '../../../../lib/async/clock.ts';
-import { BacklogBudget } from '../../../../lib/collections/backlog.ts';
+import { MemoryBudget } from '../../../../lib/memory/memory-budget.ts';
+import { inProcess } from '../../in-flight/tenant.ts';
 import { TestServer } from '../server.testing.ts';
 import { CHUNK_BYTES } from './chunks.ts';
 import type { ResponseStream } from './exchange.ts';
-import { FrameWriter, STALL_MS } from './frame-writer.ts';
+import { FrameWriter } from './frame-writer.ts';
 
 function setUp() {
-  const clock = new FakeClock();
-  const budget = new BacklogBudget(3e6);
+  const budget = new MemoryBudget({ bufferBytes: 3.5e6, workBytes: 0 }, new FakeClock());
   /** A client that takes one piece per `read`. */
   const connect = (frame: Buffer) => {
     const pieces: Uint8Array[] = [];
@@ -23,12 +23,13 @@ function setUp() {
       },
       end: () => Object.assign(state, { ended: true }),
     };
-    const exchange = { abort: () => Object.assign(state, { aborted: true }), onClose: () => undefined };
-    const writer = new FrameWriter(exchange, stream, budget, clock);
+    const claim = budget.open(inProcess);
+    claim.onEvicted = () => Object.assign(state, { aborted: true });
+    const writer = new FrameWriter({ claim, onClose: () => undefined }, stream);
     writer.write(frame);
     return { writer, pieces, state, read: () => stream.onDrain?.() };
   };
-  return { clock, budget, connect };
+  return { budget, connect };
 }
 
 test('a large frame is written as the client reads, and whole before the end', () => {
@@ -39,26 +40,25 @@ test('a large frame is written as the client reads, and whole before the end', (
   expect(Buffer.concat(pieces).length).toBeLessThanOrEqual(CHUNK_BYTES);
   while (!state.ended) read();
   expect(Buffer.concat(pieces).equals(frame)).toBe(true);
-  expect(budget.bytes).toBe(0);
+  expect(budget.bufferedBytes).toBe(0);
 });
 
-test('stalled clients are aborted, oldest first, and slow ones are not', async () => {
-  const { connect, budget, clock } = setUp();
+test('stalled clients are aborted, oldest first, and slow ones are not', () => {
+  const { connect, budget } = setUp();
   const slow = connect(Buffer.alloc(1e6));
-  const stalled = Array.from({ length: 4 }, () => connect(Buffer.alloc(1e6)));
-  for (let i = 0; i < 4; i++) {
-    await clock.advance(STALL_MS / 2);
+  const stalled = Array.from({ length: 4 }, () => {
     slow.read();
-  }
+    return connect(Buffer.alloc(1e6));
+  });
   expect([slow, ...stalled].map(({ state }) => state.aborted)).toEqual([false, true, true, false, false]);
-  expect(budget.bytes).toBe(2e6);
+  expect(budget.bufferedBytes).toBe(3e6);
 });
 
 test('a frame that many clients wait for counts once', () => {
   const { connect, budget } = setUp();
   const frame = Buffer.alloc(1e6);
   for (let i = 0; i < 100; i++) connect(frame).writer.end();
-  expect(budget.bytes).toBe(1e6);
+  expect(budget.bufferedBytes).toBe(1e6);
 });
 
 test('a large event is one WebSocket message and one HTTP/2 line', async () => {

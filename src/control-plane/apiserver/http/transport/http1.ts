@@ -3,9 +3,15 @@ import type { Duplex } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
 import { Connection } from '../../../../kube/component-base/http/connection.ts';
 import type { Limits } from '../../../../kube/component-base/http/limits.ts';
+import { getOrCreate } from '../../../../lib/collections/get-or-create.ts';
+import type { Claim } from '../../../../lib/memory/memory-budget.ts';
+import { UNCOUNTED_BYTES } from '../../in-flight/costs.ts';
+import { BodyBuffer } from './body-buffer.ts';
+import { CHUNK_BYTES } from './chunks.ts';
 import {
   BodyTooLargeError,
   ClientGoneError,
+  countResponse,
   type Exchange,
   type ResponseHeaders,
   type ResponseStream,
@@ -25,8 +31,8 @@ const LINGER_MS = 1000;
  */
 const SHORT = 256 * 1024;
 
-/** A buffer costs far more than a byte, so a body sent in tiny chunks is merged as it arrives. */
-const MAX_LOOSE_CHUNKS = 1024;
+/** A string's header, and its places in Node's array and object of headers. */
+const STRING_BYTES = 48;
 
 const NOTHING = Buffer.alloc(0);
 
@@ -34,14 +40,18 @@ const NOTHING = Buffer.alloc(0);
 const MESSAGE_BYTES = 4096;
 
 /** HTTP/1.1 on Node's server, which is given sockets after their TLS handshake. */
-export function createHttp1Server(limits: Limits, handle: (exchange: Exchange) => void): Server {
-  const answering = new WeakMap<object, Set<ServerResponse>>();
+export function createHttp1Server(
+  limits: Limits,
+  handle: (exchange: Exchange) => void,
+  claimOf: (socket: Duplex) => Claim,
+): Server {
+  const peers = new WeakMap<Duplex, Peer>();
+  const peerOf = (socket: Duplex) => getOrCreate(peers, socket, () => new Peer(socket, claimOf(socket)));
   const serve = (request: IncomingMessage, response: ServerResponse, continues: boolean) => {
-    const { socket } = request;
-    const others = answering.get(socket) ?? new Set();
-    answering.set(socket, others.add(response));
-    response.once('close', () => others.delete(response));
-    handle(new Http1Exchange(request, response, { continues }));
+    const peer = peerOf(request.socket);
+    const exchange = new Http1Exchange(request, response, peer.claim, { continues });
+    peer.add(response, exchange);
+    handle(exchange);
   };
   const server = createServer(
     {
@@ -55,11 +65,13 @@ export function createHttp1Server(limits: Limits, handle: (exchange: Exchange) =
     },
     (request, response) => serve(request, response, false),
   );
-  server.on('connection', parseThroughStream);
+  server.on('connection', (socket) => peerOf(socket));
   // Send 100 Continue only when a handler reads the body.
   server.on('checkContinue', (request, response) => serve(request, response, true));
   server.on('upgrade', (request, socket, head) => {
-    const others = answering.get(socket);
+    const peer = peerOf(socket);
+    const others = peer.answering;
+    socket.off('data', peer.countHead);
     socket.on('error', () => socket.destroy());
     const upgrade = () => {
       if (!socket.writable) return;
@@ -70,19 +82,15 @@ export function createHttp1Server(limits: Limits, handle: (exchange: Exchange) =
       response.shouldKeepAlive = false;
       response.assignSocket(request.socket);
       response.once('finish', () => hangUp(socket));
-      handle(new Http1Exchange(request, response, { upgrade: { socket, head } }));
+      handle(new Http1Exchange(request, response, peer.claim, { upgrade: { socket, head } }));
     };
     // Earlier responses may still be pending: the client may have pipelined, or read the last before Node finished it.
-    const last = [...(others ?? [])].at(-1);
-    if (!others || !last) {
+    const last = [...others.keys()].at(-1);
+    if (!last) {
       upgrade();
       return;
     }
     last.once('close', upgrade);
-    // After an upgrade, Node no longer closes them with the socket.
-    socket.once('close', () => {
-      for (const response of others) response.destroy();
-    });
   });
   // This server never listens itself, and Node enforces the headers timeout only on listening servers.
   server.emit('listening');
@@ -101,13 +109,39 @@ export function createHttp1Server(limits: Limits, handle: (exchange: Exchange) =
   return server;
 }
 
-/**
- * Node's parser reads straight from the TLS layer, and is paused when a request arrives while the last response is still
- * draining. TLS then delivers the records it has already read, and the parser fails with HPE_PAUSED. Adding a 'data'
- * listener makes Node parse from the socket's stream instead, which buffers them.
- */
-function parseThroughStream(socket: Duplex): void {
-  socket.once('data', () => undefined);
+/** One connection and its open requests. */
+class Peer {
+  readonly claim: Claim;
+  readonly answering = new Map<ServerResponse, Http1Exchange>();
+  /** Read since the last complete request. Node's parser holds them. */
+  #headBytes = 0;
+
+  constructor(socket: Duplex, claim: Claim) {
+    this.claim = claim;
+    // The listener also makes Node parse from the socket's stream. Its parser would otherwise read straight from the TLS
+    // layer, which delivers the records that it has read even while the parser is paused, and fail with HPE_PAUSED.
+    socket.prependListener('data', this.countHead);
+    // Node closes neither pipelined responses with their socket, nor any after an upgrade request.
+    socket.once('close', () => {
+      for (const [response, exchange] of this.answering) {
+        response.destroy();
+        exchange.close();
+      }
+    });
+  }
+
+  readonly countHead = ({ length }: Buffer): void => {
+    for (const { req } of this.answering.keys()) if (!req.complete) return;
+    this.#headBytes += length;
+    if (this.#headBytes > UNCOUNTED_BYTES) this.claim.setBuffered(this.#headBytes);
+  };
+
+  add(response: ServerResponse, exchange: Http1Exchange): void {
+    this.#headBytes = 0;
+    this.claim.setBuffered(0);
+    this.answering.set(response, exchange);
+    response.once('close', () => this.answering.delete(response));
+  }
 }
 
 /**
@@ -127,6 +161,8 @@ class Http1Exchange implements Exchange {
   readonly connection: Connection;
   readonly version = '1.1';
   readonly upgrade?: Upgrade;
+  readonly claim: Claim;
+  readonly headBytes: number;
   auditID: string | undefined = undefined;
   status = 0;
   sent = 0;
@@ -138,10 +174,13 @@ class Http1Exchange implements Exchange {
   #closed = false;
   #listeners: (() => void)[] | undefined;
   #more: ResponseHeaders | undefined;
+  /** Set while the body is being read. */
+  #stopReading: ((error: Error) => void) | undefined;
 
   constructor(
     request: IncomingMessage,
     response: ServerResponse,
+    connectionClaim: Claim,
     { upgrade, continues = false }: { upgrade?: { socket: Duplex; head: Buffer }; continues?: boolean },
   ) {
     this.#request = request;
@@ -152,13 +191,15 @@ class Http1Exchange implements Exchange {
     // An invalid target is treated like an undecodable path.
     this.url = target.startsWith('/') ? target : (originForm(target) ?? '%');
     this.headers = request.headers;
+    this.claim = connectionClaim.child();
+    this.headBytes = headBytesOf(request);
     // The server is only ever handed TLS sockets.
     this.connection = Connection.of(request.socket as TLSSocket);
     const { 'impersonate-user': impersonated, 'x-remote-user': named } = request.headers;
     if (impersonated !== undefined || named !== undefined || this.connection.proxyHeaders)
       keepDistinct(request, this.connection);
     response.sendDate = true;
-    response.once('close', () => this.#close());
+    response.once('close', () => this.close());
     if (upgrade) {
       this.upgrade = {
         ...upgrade,
@@ -173,14 +214,15 @@ class Http1Exchange implements Exchange {
           return new Promise((resolve) => server.handleUpgrade(request, upgrade.socket, upgrade.head, resolve));
         },
       };
-      upgrade.socket.once('close', () => this.#close());
+      upgrade.socket.once('close', () => this.close());
     }
   }
 
   #take(socket: Duplex): void {
     this.#response.removeAllListeners('finish');
     this.#response.detachSocket(this.#request.socket);
-    socket.once('close', () => this.#close());
+    this.claim.isRefusable = false;
+    socket.once('close', () => this.close());
   }
 
   get closed(): boolean {
@@ -193,9 +235,15 @@ class Http1Exchange implements Exchange {
     return this.#abort.signal;
   }
 
-  #close(): void {
+  get isStalled(): boolean {
+    return this.#stopReading !== undefined || this.#request.socket.writableLength > 0 || !this.#response.socket;
+  }
+
+  close(): void {
     if (this.#closed) return;
     this.#closed = true;
+    this.#stopReading?.(new ClientGoneError());
+    this.claim.close();
     if (!this.#response.writableFinished) this.#abort?.abort();
     for (const listener of this.#listeners ?? []) listener();
   }
@@ -209,32 +257,37 @@ class Http1Exchange implements Exchange {
   readBody(limit: number): Promise<Buffer> {
     const request = this.#request;
     return new Promise((resolve, reject) => {
-      if (Number(request.headers['content-length'] ?? 0) > limit) {
+      const declared = Number(request.headers['content-length'] ?? 0);
+      if (declared > limit) {
         reject(new BodyTooLargeError());
+        return;
+      }
+      const body = new BodyBuffer(this.claim);
+      body.expect(declared);
+      if (this.claim.isClosed) {
+        reject(new ClientGoneError());
         return;
       }
       if (this.#continues) this.#response.writeContinue();
       this.#continues = false;
-      const chunks: Buffer[] = [];
-      let merged = 0;
-      let size = 0;
       const take = (chunk: Buffer) => {
-        size += chunk.length;
-        if (size > limit) {
-          request.off('data', take);
-          request.pause();
-          reject(new BodyTooLargeError());
-        } else {
-          chunks.push(chunk);
-          if (chunks.length - merged > MAX_LOOSE_CHUNKS) merged = chunks.push(Buffer.concat(chunks.splice(merged)));
-        }
+        if (body.length + chunk.length > limit) stop(new BodyTooLargeError());
+        else body.add(chunk, body.length + chunk.length === declared);
       };
+      const stop = (error: Error) => {
+        this.#stopReading = undefined;
+        request.off('data', take).pause();
+        body.take();
+        reject(error);
+      };
+      this.#stopReading = stop;
       request.on('data', take);
-      request.once('end', () =>
-        resolve(chunks.length === 1 && chunks[0] ? chunks[0] : Buffer.concat(chunks.splice(0), size)),
-      );
-      request.once('error', () => reject(new ClientGoneError()));
-      request.once('close', () => reject(new ClientGoneError()));
+      request.once('end', () => {
+        this.#stopReading = undefined;
+        resolve(body.take());
+      });
+      const lost = () => this.#stopReading?.(new ClientGoneError());
+      request.once('error', lost).once('close', lost);
     });
   }
 
@@ -243,8 +296,11 @@ class Http1Exchange implements Exchange {
   }
 
   respond(status: number, headers: ResponseHeaders, body: readonly Uint8Array[]): void {
+    if (!this.status) countResponse(this.claim, body);
     if (this.#closed || this.status) return;
     this.status = status;
+    this.claim.isRefusable = false;
+    this.#stopReading?.(new ClientGoneError());
     let length = 0;
     for (const part of body) length += part.length;
     this.sent = length;
@@ -293,6 +349,7 @@ class Http1Exchange implements Exchange {
       own.begin(size);
       response.write(room.subarray(0, size), () => {
         own.end();
+        this.claim.touch();
         writeMore();
       });
     };
@@ -324,27 +381,49 @@ class Http1Exchange implements Exchange {
 
   abort(): void {
     this.#response.destroy();
-    this.upgrade?.socket.destroy();
+    // A pipelined response has no socket until those before it are sent.
+    if (!this.#closed) this.#request.socket.destroy();
+  }
+
+  abortIfBlocked(): void {
+    if (!this.#response.socket || this.#request.socket.writableLength > UNCOUNTED_BYTES) this.abort();
   }
 
   stream(status: number, headers: ResponseHeaders): ResponseStream {
+    const isAnswered = this.#closed || this.status !== 0;
     this.status ||= status;
+    this.claim.isRefusable = false;
     const response = this.#response;
     const stream: ResponseStream = {
       onDrain: undefined,
       write: (chunk) => {
+        if (isAnswered || this.#closed) return true;
         this.sent += chunk.length;
-        return this.#closed || response.write(chunk);
+        if (response.write(chunk)) return true;
+        // TLS holds a copy.
+        this.claim.setBuffered(2 * response.writableLength);
+        return false;
       },
-      end: () => void response.end(),
+      end: () => void (isAnswered || response.end()),
     };
-    if (this.#closed) return stream;
+    if (isAnswered) return stream;
     if (!this.#request.complete) response.shouldKeepAlive = false;
     response.writeHead(status, { ...headers, ...this.#more } as NodeHeaders);
     response.flushHeaders();
-    response.on('drain', () => stream.onDrain?.());
+    response.on('drain', () => {
+      this.claim.setBuffered(0);
+      stream.onDrain?.();
+    });
     return stream;
   }
+}
+
+/** Includes what Node reads of a body before anyone asks for it. */
+function headBytesOf({ url = '', rawHeaders, headers }: IncomingMessage): number {
+  const declared = headers['transfer-encoding'] === undefined ? Number(headers['content-length'] ?? 0) : CHUNK_BYTES;
+  let bytes = url.length + Math.min(declared, CHUNK_BYTES);
+  for (const text of rawHeaders) bytes += text.length + STRING_BYTES;
+  return bytes;
 }
 
 /** Node wants mutable arrays in its type; it does not change them. */

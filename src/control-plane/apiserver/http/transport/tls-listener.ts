@@ -3,15 +3,19 @@ import { createServer as createTlsServer, type TLSSocket } from 'node:tls';
 import { defaultLimits, type Limits } from '../../../../kube/component-base/http/limits.ts';
 import { contextChooser, type ServerTls, secureOptions } from '../../../../kube/component-base/http/tls-options.ts';
 import type { Logger } from '../../../../lib/log.ts';
+import type { Claim, MemoryBudget } from '../../../../lib/memory/memory-budget.ts';
 import { ConnectionCount } from '../../../../lib/net/connection-count.ts';
+import { CONNECTION_BYTES } from '../../in-flight/costs.ts';
+import { unauthenticated } from '../../in-flight/tenant.ts';
 import { HandshakeQueue } from './handshake-queue.ts';
 
 interface TlsListenerOptions {
   readonly tls: ServerTls;
   readonly limits: Limits;
   readonly log: Logger;
-  /** Takes ownership of a socket after its handshake. */
-  readonly onConnection: (socket: TLSSocket) => void;
+  readonly memory: MemoryBudget;
+  /** Takes ownership of a socket after its handshake. The claim ends with the socket. */
+  readonly onConnection: (socket: TLSSocket, claim: Claim) => void;
   readonly onHandshakeFailure: () => void;
 }
 
@@ -29,7 +33,7 @@ export function createTlsListener(options: TlsListenerOptions): TlsListener {
   const { limits, log, onHandshakeFailure } = options;
   const connections = new ConnectionCount(limits);
   /** By `endpointsOf`, since a TLSSocket does not name the socket that it wraps. */
-  const handshaking = new Map<string, Socket>();
+  const handshaking = new Map<string, { readonly socket: Socket; readonly claim: Claim }>();
   let choose = contextChooser(options.tls);
   const tls = createTlsServer(
     {
@@ -41,16 +45,26 @@ export function createTlsListener(options: TlsListenerOptions): TlsListener {
       handshakeTimeout: limits.handshakeTimeoutMs,
     },
     (socket) => {
-      handshaking.delete(endpointsOf(socket));
-      options.onConnection(socket);
+      const key = endpointsOf(socket);
+      const claim = handshaking.get(key)?.claim;
+      handshaking.delete(key);
+      if (!claim || claim.isClosed) return void socket.destroy();
+      claim.onEvicted = () => socket.destroy();
+      options.onConnection(socket, claim);
     },
   );
   const handshakes = new HandshakeQueue<Socket>({
     start(socket) {
       const key = endpointsOf(socket);
-      handshaking.set(key, socket);
-      socket.once('close', () => handshaking.delete(key));
-      tls.emit('connection', socket);
+      const claim = options.memory.open(unauthenticated);
+      claim.onEvicted = () => socket.destroy();
+      handshaking.set(key, { socket, claim });
+      socket.once('close', () => {
+        handshaking.delete(key);
+        claim.close();
+      });
+      claim.addOverhead(CONNECTION_BYTES);
+      if (!claim.isClosed) tls.emit('connection', socket);
     },
     timeoutMs: limits.handshakeTimeoutMs,
     onTimeout: onHandshakeFailure,
@@ -87,7 +101,7 @@ export function createTlsListener(options: TlsListenerOptions): TlsListener {
     close() {
       const closed = new Promise<void>((resolve) => listener.close(() => resolve()));
       handshakes.close();
-      for (const socket of handshaking.values()) socket.destroy();
+      for (const { socket } of handshaking.values()) socket.destroy();
       return closed;
     },
   };

@@ -1,5 +1,6 @@
 import type { WebSocket } from 'ws';
 import { errors } from '../../../../kube/api/machinery/errors.ts';
+import type { Claim } from '../../../../lib/memory/memory-budget.ts';
 import { CHUNK_BYTES } from './chunks.ts';
 import type { Exchange, ResponseHeaders, ResponseStream } from './exchange.ts';
 
@@ -39,16 +40,18 @@ export async function openStream(
   const socket = await upgrade.webSocket(chosen || undefined);
   // Binary protocols start with an empty message, which signals that the stream is open.
   if (encoding !== 'text') socket.send(Buffer.alloc(0));
-  return new WebSocketStream(socket, encoding);
+  return new WebSocketStream(socket, encoding, exchange.claim);
 }
 
 class WebSocketStream implements ResponseStream {
   readonly #socket: WebSocket;
   readonly #encoding: Encoding;
+  readonly #claim: Claim;
   #behind = false;
   onDrain: (() => void) | undefined;
 
-  constructor(socket: WebSocket, encoding: Encoding) {
+  constructor(socket: WebSocket, encoding: Encoding, claim: Claim) {
+    this.#claim = claim;
     this.#socket = socket;
     this.#encoding = encoding;
     // Closing the socket also ends the exchange.
@@ -63,9 +66,12 @@ class WebSocketStream implements ResponseStream {
     socket.send(data, { binary: this.#encoding === 'binary', fin: !partial }, () => {
       if (!this.#behind || socket.bufferedAmount >= CHUNK_BYTES) return;
       this.#behind = false;
+      this.#claim.setBuffered(0);
       this.onDrain?.();
     });
     this.#behind = socket.bufferedAmount >= CHUNK_BYTES;
+    // TLS holds a copy.
+    if (this.#behind) this.#claim.setBuffered(2 * socket.bufferedAmount);
     return !this.#behind;
   }
 

@@ -4,6 +4,7 @@ import type { Readable } from 'node:stream';
 import { ApiError, errors } from '../../../../kube/api/machinery/errors.ts';
 import { tunnelAgent } from '../../../../kube/component-base/node-tunnel.ts';
 import { readPrefix } from '../../../../lib/async/read-body.ts';
+import { READ_AHEAD_BYTES } from '../../in-flight/costs.ts';
 import { readBody } from '../encoding/bodies.ts';
 import { type Exchange, hopByHop, type ResponseHeaders, type ResponseStream } from '../transport/exchange.ts';
 import { forwardedHeaders, type Upstream } from './upstream.ts';
@@ -56,9 +57,19 @@ export async function sendUpstream(
 /** Relays a response body with backpressure. */
 export function relay(exchange: Exchange, response: Readable, stream: ResponseStream): Promise<void> {
   return new Promise((resolve) => {
-    stream.onDrain = () => response.resume();
+    let isBlocked = false;
+    const block = (blocked: boolean) => {
+      if (blocked !== isBlocked) exchange.claim.addOverhead(blocked ? READ_AHEAD_BYTES : -READ_AHEAD_BYTES);
+      isBlocked = blocked;
+    };
+    stream.onDrain = () => {
+      block(false);
+      response.resume();
+    };
     response.on('data', (chunk: Buffer) => {
-      if (!stream.write(chunk)) response.pause();
+      if (stream.write(chunk)) return;
+      response.pause();
+      block(true);
     });
     response.once('end', () => stream.end());
     response.once('aborted', () => exchange.abort());

@@ -23,6 +23,8 @@ export async function tunnel(exchange: Exchange, upstream: Upstream, path: strin
   if (!upgrade) throw errors.badRequest('Upgrade request required');
   if (headers['transfer-encoding'] !== undefined || Number(headers['content-length'] ?? 0) > 0)
     throw errors.badRequest('an upgrade request must not have a body');
+  // The backend may start a command.
+  exchange.claim.isRefusable = false;
   const backend = await dial(upstream, exchange.signal);
   const { answer, upgraded } = await requestUpgrade(exchange, backend, upstream, path).catch((error: unknown) => {
     backend.destroy();

@@ -1,0 +1,59 @@
+import type { Clock } from '../../../../lib/async/clock.ts';
+import { Entry } from '../../cache/entry.ts';
+import { PARSED_FACTOR, UNCOUNTED_BYTES } from '../../in-flight/costs.ts';
+import type { Stored } from '../../interfaces/core.ts';
+import type { Exchange } from '../transport/exchange.ts';
+
+/** The references and views that a response has for each item. */
+const ITEM_BYTES = 128;
+/** An entry without its JSON, or a converted object that shares most of its values. */
+const ENTRY_BYTES = 512;
+/** The chunks that are being compressed and sent. */
+const CHUNKS_BYTES = 512 * 1024;
+const RECOUNT_MS = 500;
+
+function measure(items: readonly Stored[]): { total: number; largest: number; own: number } {
+  let [total, largest, own] = [0, 0, 0];
+  for (const item of items) {
+    const isEntry = item instanceof Entry;
+    const bytes = isEntry ? item.bytes : ENTRY_BYTES;
+    total += bytes;
+    if (bytes > largest) largest = bytes;
+    if (!isEntry || !item.isCached) own += isEntry && item.isPacked ? ENTRY_BYTES : bytes;
+  }
+  return { total, largest, own };
+}
+
+export interface ListCost {
+  /** Items are parsed or copied as they are sent. */
+  readonly isRendered: boolean;
+  /** The most that the encoding prepares before it sends. */
+  readonly aheadBytes: number;
+}
+
+/**
+ * Counts a list's response. Objects in the watch cache cost nothing, but one that is replaced before the client has read
+ * the list stays in memory for this response alone. The request may be refused.
+ */
+export function countList(exchange: Exchange, items: readonly Stored[], cost: ListCost, clock: Clock): void {
+  const { claim } = exchange;
+  const { total, largest, own } = measure(items);
+  if (total <= CHUNKS_BYTES) {
+    if (total > UNCOUNTED_BYTES) claim.addEstimate(total + largest * (cost.isRendered ? PARSED_FACTOR : 0));
+    return;
+  }
+  const encoding =
+    CHUNKS_BYTES + largest * (cost.isRendered ? PARSED_FACTOR : 1) + Math.min(total / 4, cost.aheadBytes);
+  claim.addOverhead(claim.limited(encoding + items.length * ITEM_BYTES));
+  let counted = claim.limited(own);
+  claim.add(counted);
+  const recount = () => {
+    timer = clock.after(RECOUNT_MS, recount);
+    const replaced = claim.limited(measure(items).own);
+    const more = replaced - counted;
+    counted = replaced;
+    if (more !== 0) claim.add(more);
+  };
+  let timer = clock.after(RECOUNT_MS, recount);
+  exchange.onClose(() => timer.stop());
+}
