@@ -1,77 +1,24 @@
-import { execFile, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { once } from 'node:events';
-import { existsSync, mkdirSync, mkdtempSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { existsSync } from 'node:fs';
+import { expect, test } from 'vitest';
 import { deployments } from '../../src/kube/api/apps/v1.gen.ts';
 import { leases } from '../../src/kube/api/coordination/v1.gen.ts';
 import { configmaps, namespaces, pods, serviceaccounts } from '../../src/kube/api/core/v1.gen.ts';
 import { ApiError } from '../../src/kube/api/machinery/errors.ts';
 import type { Client } from '../../src/kube/client/client.ts';
-import { createHttpClient } from '../../src/kube/client/http/http-client.ts';
-import { loadKubeconfig } from '../../src/kube/client/http/kubeconfig.ts';
-import { realClock } from '../../src/lib/async/clock.ts';
 import { eventually } from '../support/eventually.ts';
-import { freePort } from '../support/free-port.ts';
-import { checkoutCommand } from '../support/hosts/skiff-cluster.ts';
+import { CGROUPS, startLimitedServer } from './limited-server.ts';
 
-const CGROUPS = '/sys/fs/cgroup/memory';
 const LIMIT_BYTES = 256 * 1024 * 1024;
 const WRITERS = 16;
 const REFUSAL = /✗ memory +the server uses .* refuses creates and growing updates/;
 
-/** A server with default settings in a cgroup without swap, and the namespace "full". */
+/** A server with default settings, and the namespace "full". */
 async function startServer() {
-  const dataDir = mkdtempSync(join(tmpdir(), 'skiff-memory-'));
-  const cgroup = join(CGROUPS, `skiff-memory-${process.pid}`);
-  mkdirSync(cgroup);
-  writeFileSync(join(cgroup, 'memory.limit_in_bytes'), String(LIMIT_BYTES));
-  writeFileSync(join(cgroup, 'memory.swappiness'), '0');
-  const skiff = (command: string) =>
-    new Promise<string>((resolve) =>
-      execFile(checkoutCommand, [command, '--data-dir', dataDir], (_, stdout) => resolve(stdout)),
-    );
-  // Builds the checkout outside the cgroup.
-  await skiff('--version');
-  const flags = ['--data-dir', dataDir, '--bind-address', '127.0.0.1', '--secure-port', String(await freePort())];
-  const script = 'echo $$ > "$0/cgroup.procs" && exec "$@"';
-  let log = '';
-  function start() {
-    const child = spawn('sh', ['-c', script, cgroup, checkoutCommand, 'server', ...flags]);
-    child.stderr.on('data', (text) => {
-      log = (log + text).slice(-(1 << 20));
-    });
-    return { child, exited: once(child, 'exit') };
-  }
-  let server = start();
-  onTestFinished(async () => {
-    server.child.kill('SIGKILL');
-    await server.exited;
-    await eventually(async () => rmdirSync(cgroup));
-    rmSync(dataDir, { recursive: true });
-  });
-  const config = await eventually(async () => loadKubeconfig(join(dataDir, 'admin.kubeconfig')));
-  const client = createHttpClient({ config, clock: realClock, userAgent: 'test' });
-  await eventually(() => client.resource(namespaces).create('', { metadata: { name: 'full' } }));
-  await eventually(() => client.resource(serviceaccounts).get('full', 'default'));
-  return {
-    client,
-    status: () => skiff('status'),
-    log: () => log,
-    /** Fails, without waiting, if the server has died. */
-    until: (attempt: () => Promise<unknown>) =>
-      Promise.race([
-        eventually(attempt, { withinMs: 300_000 }),
-        server.exited.then((how) => Promise.reject(new Error(`the server ended with ${how}: ${log.slice(-2000)}`))),
-      ]),
-    async restart() {
-      server.child.kill('SIGTERM');
-      expect(await server.exited).toEqual([0, null]);
-      server = start();
-    },
-  };
+  const server = await startLimitedServer(LIMIT_BYTES);
+  await server.client.resource(namespaces).create('', { metadata: { name: 'full' } });
+  await eventually(() => server.client.resource(serviceaccounts).get('full', 'default'));
+  return server;
 }
 
 type Server = Awaited<ReturnType<typeof startServer>>;
