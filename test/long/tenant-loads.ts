@@ -1,6 +1,7 @@
 // Kinds of excessive load from one tenant. Each runs until its Load is stopped.
 import { randomBytes } from 'node:crypto';
 import { type ClientHttp2Session, type ClientHttp2Stream, connect as connectHttp2 } from 'node:http2';
+import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect as connectTls, type TLSSocket } from 'node:tls';
 import { gzipSync } from 'node:zlib';
@@ -186,6 +187,14 @@ export const loads: Readonly<Record<string, (load: Load, accounts: readonly stri
       ),
       load.repeat(1, () => load.raw(head('GET', MAPS, 'greedy')), 100),
     ]);
+  },
+
+  async 'lists at an old revision'(load) {
+    const send = load.http2();
+    const first = await text(send('greedy', 'GET', `${MAPS}?limit=1`).end().pause());
+    const path = `${MAPS}?resourceVersionMatch=Exact&resourceVersion=${/"resourceVersion":"(\d+)"/.exec(first)?.[1]}`;
+    const stalled = load.http2(false);
+    return Promise.all([rewrites(load), load.repeat(20, () => answered(stalled('greedy', 'GET', path)))]);
   },
 
   'stalled watches of objects that change'(load) {

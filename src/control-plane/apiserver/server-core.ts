@@ -175,7 +175,7 @@ export class Core implements ApiCore {
       const items = await virtual.list(context, target, options);
       return { resource: target.resource, items: items.map((item) => unstoredResponse(item)), resourceVersion: '' };
     }
-    return this.#list(target, options);
+    return this.#list(target, { ...options, claim: context.claim });
   }
 
   #list(target: Target, options: ListParameters): Promise<StoredList> {

@@ -278,13 +278,14 @@ export class Claim {
     this.#budget.count(this.#account, -known.bytes);
   }
 
-  /** Call it before anything is retained or work starts. */
+  /** Its parent moves too. Call it before anything is retained or work starts. */
   moveTo(tenant: Tenant): void {
     if (this.isClosed || tenant.name === this.tenant.name) return;
     this.#leave();
     this.#account = this.#budget.accountOf(tenant);
     this.#index = this.#account.claims.push(this) - 1;
     this.#changed(this.#ownBytes);
+    this.#parent?.moveTo(tenant);
   }
 
   /** Starts work that is too small to wait for, from the buffers. It has not started if the claim is closed afterwards. */

@@ -4,9 +4,10 @@ import type { Clock, Timer } from '../../../lib/async/clock.ts';
 import { timeSlices } from '../../../lib/async/time-slices.ts';
 import { getOrCreate } from '../../../lib/collections/get-or-create.ts';
 import type { Logger } from '../../../lib/log.ts';
-import { MemoryBudget } from '../../../lib/memory/memory-budget.ts';
+import { type Claim, MemoryBudget } from '../../../lib/memory/memory-budget.ts';
 import { inRange } from '../../store/keys.ts';
 import { CompactedError, prefixEnd, type Store } from '../../store/store.ts';
+import { shareExceeded } from '../in-flight/refusal.ts';
 import { inProcess } from '../in-flight/tenant.ts';
 import type {
   CoreWatch,
@@ -18,7 +19,7 @@ import type {
   StoredList,
   WatchParameters,
 } from '../interfaces/core.ts';
-import type { WatchCaches } from './caches.ts';
+import { LOAD_PAGE, type WatchCaches } from './caches.ts';
 import { type ContinueToken, decodeContinue, encodeContinue, expiredContinue } from './continue-token.ts';
 import { Entry } from './entry.ts';
 import { History } from './history.ts';
@@ -36,6 +37,9 @@ const BOOKMARK_MS = 60_000;
 const LAST_BOOKMARK_MS = 2_000;
 /** A watch without timeoutSeconds lasts between one and two times this long, to spread reconnects. */
 const MIN_WATCH_MS = 30 * 60_000;
+
+/** About this much is read from the store's history at a time. */
+const HISTORY_READ_BYTES = 4 * 1024 * 1024;
 
 /** Objects matched against a selector between clock checks. */
 const OBJECTS_PER_CHECK = 50;
@@ -119,8 +123,8 @@ export class Reader {
     }
     const revision = listRevision(resourceVersion);
     const page = token
-      ? await this.#page(resource, namespace, selection, token, limit)
-      : await this.#firstPage(resource, namespace, selection, revision, limit, parameters.resourceVersionMatch);
+      ? await this.#page(resource, namespace, selection, token, limit, parameters.claim)
+      : await this.#firstPage(resource, namespace, selection, revision, limit, parameters);
     const items = view ? shown(page.entries, view) : page.entries;
     return {
       resource,
@@ -139,14 +143,14 @@ export class Reader {
     selection: Selection,
     revision: number | undefined,
     limit: number,
-    match: string | undefined,
+    { resourceVersionMatch: match, claim }: ListParameters,
   ): Promise<Page> {
     if (revision === undefined) await this.#caches.fresh();
     else if (revision > 0) await this.#caches.atLeast(revision);
     const cache = await this.#caches.of(resource);
     const exact = revision !== undefined && revision > 0 && (match === 'Exact' || (!match && limit > 0));
     const [start, end] = cache.bounds(selection.namespace ?? namespace);
-    if (exact) return this.#at(cache, start, end, selection, revision, limit);
+    if (exact) return this.#at(cache, start, end, selection, revision, limit, claim);
     if (selection.indexable.length > 0) await cache.index(start, end, selection.indexable);
     // The cache may have been reloaded while it was indexed.
     const current = await this.#caches.of(resource);
@@ -159,6 +163,7 @@ export class Reader {
     selection: Selection,
     token: ContinueToken,
     limit: number,
+    claim: Claim | undefined,
   ): Promise<Page> {
     if (token.revision < 0) await this.#caches.fresh();
     else await this.#caches.atLeast(token.revision);
@@ -166,7 +171,7 @@ export class Reader {
     const [, end] = cache.bounds(namespace);
     if (token.revision < 0) return fromCache(cache, token.start, end, selection, limit, this.#revisionOf(cache));
     try {
-      return await this.#at(cache, token.start, end, selection, token.revision, limit);
+      return await this.#at(cache, token.start, end, selection, token.revision, limit, claim);
     } catch (error) {
       if (error instanceof ApiError && error.reason === 'Expired') {
         throw expiredContinue(token.start, this.#listPrefix(resource, namespace));
@@ -186,29 +191,43 @@ export class Reader {
     selection: Selection,
     revision: number,
     limit: number,
+    claim: Claim | undefined,
   ): Promise<Page> {
     if (revision < this.#store.compactedRevision) throw tooOld();
     const snapshot = snapshotAt(cache, revision);
     if (snapshot) return fromCache(snapshot, start, end, selection, limit, revision);
+    const fitting = Math.ceil(
+      HISTORY_READ_BYTES / cache.averageBytes(end === cache.end ? '' : cache.namespaceOf(start)),
+    );
+    const chunk = Math.min(fitting, limit > 0 ? Math.max(limit, selection.all ? 0 : 500) : LOAD_PAGE);
     const entries: Entry[] = [];
-    const chunk = limit > 0 ? Math.max(limit, selection.all ? 0 : 500) : 0;
-    let from = start;
-    for (;;) {
-      const range = await this.#store.range(from, end, { revision, limit: chunk }).catch((error: unknown) => {
-        throw error instanceof CompactedError ? tooOld() : error;
-      });
-      for (const [i, kv] of range.items.entries()) {
-        const cached = cache.get(kv.key);
-        const entry = cached?.revision === kv.modRevision ? cached : Entry.fromStore(kv);
-        if (selection.matches(entry)) entries.push(entry);
-        const remaining = range.count - i - 1;
-        if (limit > 0 && entries.length === limit && remaining > 0) {
-          return { entries, revision, next: `${kv.key}\0`, remaining };
+    let copied = 0;
+    try {
+      for (let from = start; ; ) {
+        const options = { revision, limit: chunk, partialCount: limit === 0 };
+        const range = await this.#store.range(from, end, options).catch((error: unknown) => {
+          throw error instanceof CompactedError ? tooOld() : error;
+        });
+        for (const [i, kv] of range.items.entries()) {
+          const cached = cache.get(kv.key);
+          const entry = cached?.revision === kv.modRevision ? cached : Entry.fromStore(kv);
+          if (!selection.matches(entry)) continue;
+          entries.push(entry);
+          if (claim && entry !== cached) {
+            copied += entry.bytes;
+            claim.add(entry.bytes);
+            if (claim.isClosed) throw shareExceeded(claim.tenant);
+          }
+          const remaining = range.count - i - 1;
+          if (entries.length === limit && remaining > 0) return { entries, revision, next: `${kv.key}\0`, remaining };
         }
+        const last = range.items.at(-1);
+        if (!last || range.items.length >= range.count) return { entries, revision, next: undefined, remaining: 0 };
+        from = `${last.key}\0`;
       }
-      const last = range.items.at(-1);
-      if (!last || range.items.length === range.count) return { entries, revision, next: undefined, remaining: 0 };
-      from = `${last.key}\0`;
+    } finally {
+      // From here on, the response counts them.
+      claim?.add(-copied);
     }
   }
 

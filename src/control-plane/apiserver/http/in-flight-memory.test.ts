@@ -5,7 +5,8 @@ import { expect, onTestFinished, test } from 'vitest';
 import { realClock } from '../../../lib/async/clock.ts';
 import { MemoryBudget } from '../../../lib/memory/memory-budget.ts';
 import { Fairness } from '../flowcontrol/fairness.ts';
-import { json, TestServer, testCertificate } from './server.testing.ts';
+import { CONNECTION_BYTES } from '../in-flight/costs.ts';
+import { ask, json, TestServer, testCertificate } from './server.testing.ts';
 import type { HttpServerOptions } from './server.ts';
 
 const MIB = 2 ** 20;
@@ -24,7 +25,10 @@ async function start(options: Partial<HttpServerOptions> = {}) {
   const memory = new MemoryBudget({ bufferBytes: 8 * MIB, workBytes: 8 * MIB }, realClock);
   const server = await TestServer.start({
     memory,
-    authenticate: ({ headers }) => ({ name: String(headers.authorization), groups: ['system:authenticated'] }),
+    authenticate: ({ headers }) => ({
+      name: String(headers.authorization),
+      groups: [String(headers.authorization), 'system:authenticated'],
+    }),
     ...options,
   });
   onTestFinished(() => server.stop());
@@ -124,6 +128,15 @@ test('connections with unfinished headers give way to new ones', async () => {
   await expect.poll(() => first.destroyed).toBe(true);
   expect(memory.bufferedBytes).toBeLessThanOrEqual(6 * MIB);
   expect((await create('joe', 1)).status).toBe(201);
+});
+
+test("a connection counts for its last user, and a node's not at all", async () => {
+  const { memory, server } = await start();
+  const session = server.session();
+  await ask(session, 'GET', path, as('jane'));
+  expect([memory.bytesOf(jane), memory.bufferedBytes]).toEqual([CONNECTION_BYTES, CONNECTION_BYTES]);
+  await once(session.request({ ':path': `${path}?watch=1`, ...as('system:nodes') }), 'response');
+  expect(memory.bufferedBytes).toBe(0);
 });
 
 test('pipelined requests are released with their connection', async () => {

@@ -425,7 +425,12 @@ async function respondList(
   const { exchange, warnings } = request;
   checkTransform(rep, found.resource, true);
   const aheadBytes = rep.mediaType === 'application/vnd.kubernetes.protobuf' ? MAX_AHEAD_BYTES : 0;
-  countList(exchange, found.items, { isRendered: isRendered(rep), aheadBytes }, services.clock);
+  countList(
+    exchange,
+    found.items,
+    { isRendered: isRendered(rep), aheadBytes, isDeletion: request.info.verb === 'deletecollection' },
+    services.clock,
+  );
   if (exchange.claim.isClosed) return;
   const options = rep.as === 'Table' && {
     include: includeObject(request.query),

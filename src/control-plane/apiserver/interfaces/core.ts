@@ -158,6 +158,8 @@ export interface ValueBody {
 }
 
 export interface ListParameters {
+  /** Set by the core. Counts the objects that a list at an old revision copies from the store. */
+  readonly claim?: Claim | undefined;
   readonly labelSelector?: string;
   readonly fieldSelector?: string;
   readonly resourceVersion?: string;

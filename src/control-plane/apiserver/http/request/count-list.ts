@@ -6,22 +6,23 @@ import type { Exchange } from '../transport/exchange.ts';
 
 /** The references and views that a response has for each item. */
 const ITEM_BYTES = 128;
-/** An entry without its JSON, or a converted object that shares most of its values. */
+/** A packed entry, or a converted object that shares most of its values. */
 const ENTRY_BYTES = 512;
 /** The chunks that are being compressed and sent. */
 const CHUNKS_BYTES = 512 * 1024;
 const RECOUNT_MS = 500;
 
-function measure(items: readonly Stored[]): { total: number; largest: number; own: number } {
-  let [total, largest, own] = [0, 0, 0];
+function measure(items: readonly Stored[]): { total: number; largest: number; own: number; converted: number } {
+  let [total, largest, own, converted] = [0, 0, 0, 0];
   for (const item of items) {
     const isEntry = item instanceof Entry;
     const bytes = isEntry ? item.bytes : ENTRY_BYTES;
     total += bytes;
     if (bytes > largest) largest = bytes;
-    if (!isEntry || !item.isCached) own += isEntry && item.isPacked ? ENTRY_BYTES : bytes;
+    if (!isEntry) converted += bytes;
+    else if (!item.isCached) own += item.isPacked ? ENTRY_BYTES : bytes;
   }
-  return { total, largest, own };
+  return { total, largest, own, converted };
 }
 
 export interface ListCost {
@@ -29,27 +30,38 @@ export interface ListCost {
   readonly isRendered: boolean;
   /** The most that the encoding prepares before it sends. */
   readonly aheadBytes: number;
+  /** The request has deleted the items, and must be able to say so however large they are. */
+  readonly isDeletion: boolean;
 }
 
 /**
  * Counts a list's response. Objects in the watch cache cost nothing, but one that is replaced before the client has read
  * the list stays in memory for this response alone. The request may be refused.
  */
-export function countList(exchange: Exchange, items: readonly Stored[], cost: ListCost, clock: Clock): void {
+export function countList(
+  exchange: Pick<Exchange, 'claim' | 'onClose'>,
+  items: readonly Stored[],
+  cost: ListCost,
+  clock: Clock,
+): void {
   const { claim } = exchange;
-  const { total, largest, own } = measure(items);
+  const { total, largest, own, converted } = measure(items);
   if (total <= CHUNKS_BYTES) {
     if (total > UNCOUNTED_BYTES) claim.addEstimate(total + largest * (cost.isRendered ? PARSED_FACTOR : 0));
     return;
   }
   const encoding =
     CHUNKS_BYTES + largest * (cost.isRendered ? PARSED_FACTOR : 1) + Math.min(total / 4, cost.aheadBytes);
-  claim.addOverhead(claim.limited(encoding + items.length * ITEM_BYTES));
-  let counted = claim.limited(own);
-  claim.add(counted);
+  claim.addOverhead(claim.limited(encoding + converted + items.length * ITEM_BYTES));
+  if (cost.isDeletion) {
+    claim.addEstimate(own);
+    return;
+  }
+  let counted = own;
+  claim.add(own);
   const recount = () => {
     timer = clock.after(RECOUNT_MS, recount);
-    const replaced = claim.limited(measure(items).own);
+    const replaced = measure(items).own;
     const more = replaced - counted;
     counted = replaced;
     if (more !== 0) claim.add(more);
