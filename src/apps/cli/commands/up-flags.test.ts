@@ -55,6 +55,9 @@ it.each(['0', '65536', 'localhost:5000'])('refuses --registry=%s', (value) =>
   expect(() => read('', `--registry=${value}`)).toThrow('is not a port from 1 to 65535'),
 );
 
+it('adds up the two forms of a repeatable flag', () =>
+  expect(read('tls-san: a\nserver-flag: {tls-san: b}').settings.serverFlags).toEqual(['tls-san=b', 'tls-san=a']));
+
 it('takes an empty file as no flags', () => expect(read('# nothing\n').settings).toStrictEqual({}));
 
 it.each([
@@ -62,6 +65,10 @@ it.each([
   ['config: other.yaml', 'unknown key "config"'],
   ['- a', 'expected a mapping'],
   ['node-name: a\nnodeName: b', 'node-name is set twice'],
+  ['max-pods: 50\nagent-flag: {max-pods: 60}', 'max-pods is set twice'],
+  ['maxPods: 50\nagent-flag: [--max-pods=]', 'max-pods is set twice'],
+  ['agent-flag: {log-level: [debug, warn]}', 'log-level is set twice'],
+  ['registry: 5001\nserver-flag: {registry-port: 5002}', 'registry-port is set twice'],
   ['node-name: a\n---\nsecure-port: 1', 'more than one YAML document'],
   ['node-name: [a, b]', 'must be a single value'],
   ['node-name:', 'has no value'],

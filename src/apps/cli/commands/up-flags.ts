@@ -6,8 +6,8 @@ import { messageOf } from '../../../lib/errors/message-of.ts';
 import { selectDataDir } from '../../../machine/data-dir/cluster-name.ts';
 import { defaultDataDir } from '../../../machine/data-dir/paths.ts';
 import { AUTO_REGISTRY_FLAG, type RequestedSettings } from '../../../machine/data-dir/settings.ts';
-import { type Component, components, overrideFlags } from '../../../machine/settings/model/flags.ts';
-import { settingsOf } from '../../../machine/settings/table.ts';
+import { type Component, components, flagName, overrideFlags } from '../../../machine/settings/model/flags.ts';
+import { findSetting, settingsOf } from '../../../machine/settings/table.ts';
 import { type FlagValues, readFlagFile } from '../flags/flag-file.ts';
 import { helpOf, usageOf } from '../flags/settings.ts';
 import { parseComponentFlag } from './component-flags.ts';
@@ -96,9 +96,19 @@ function readConfig(file: string, command: Command): UpFlags {
     command.options.filter((option) => option.name() !== 'config'),
   );
   try {
-    return decode(values, dirname(resolve(file)));
+    const flags = decode(values, dirname(resolve(file)));
+    for (const component of components) refuseTwoValues(component, flags[`${component}Flags`] ?? []);
+    return flags;
   } catch (error) {
     throw new UsageError(`--config: ${file}: ${messageOf(error)}`);
+  }
+}
+
+/** Only one of them would apply. The values of a repeatable flag add up. */
+function refuseTwoValues(component: Component, flags: readonly string[]): void {
+  for (const [name, same] of Map.groupBy(new Set(flags), flagName)) {
+    if (same.length > 1 && !findSetting(component, name)?.type.isRepeatable)
+      throw new UsageError(`${name} is set twice, with different values: keep one, as a key or in ${component}-flag`);
   }
 }
 

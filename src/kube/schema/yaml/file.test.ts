@@ -25,6 +25,8 @@ test.each([
 test.each([
   ['```yaml\na: 1\n```\n', 1, 'Markdown code fence'],
   ['a: 1\nb: 2\n```\n', 3, 'Markdown code fence'],
+  ['// saved\n{\n  "a": 1\n}\n', 1, 'start a comment with "#"'],
+  ['a: 1\n// b\nc: 2\n', 2, 'start a comment with "#"'],
   ['a:\u00a01\n', 1, 'no-break space'],
   ['a:\u00a01\nb: 2\n', 1, 'no-break space'],
   ['a: 1\nb:\u00a02\nc: 3\n', 2, 'no-break space'],

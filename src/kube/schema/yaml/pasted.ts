@@ -18,6 +18,8 @@ export function causeOfError(text: string, errorLine: number): PastingMistake | 
   const lines = text.split(/\r\n?|\n/);
   const fence = lines.findIndex((line, i) => /^(```|~~~)/.test(i === errorLine - 1 ? line.trimStart() : line));
   if (fence >= 0) return { line: fence + 1, remedy: CODE_FENCE };
+  const comment = [1, errorLine - 1, errorLine].find((line) => /^\s*\/[/*]/.test(lines[line - 1] ?? ''));
+  if (comment !== undefined) return { line: comment, remedy: 'start a comment with "#", not "//" or "/*"' };
   const near = [errorLine - 1, errorLine].find((line) => AS_SYNTAX.test(lines[line - 1] ?? ''));
   return near === undefined ? misreadSpace(text) : { line: near, remedy: NO_BREAK_SPACE };
 }
