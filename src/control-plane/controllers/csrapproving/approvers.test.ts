@@ -3,7 +3,7 @@ import { type TestCluster, testCluster } from '../../../../test/support/controll
 import { testAuthority } from '../../../../test/support/x509-testing.ts';
 import { type CertificateSigningRequest, certificatesigningrequests } from '../../../kube/api/certificates/v1.gen.ts';
 import { leases } from '../../../kube/api/coordination/v1.gen.ts';
-import { namespaces, nodes } from '../../../kube/api/core/v1.gen.ts';
+import { type Node, namespaces, nodes } from '../../../kube/api/core/v1.gen.ts';
 import { CLIENT_KEY_ANNOTATION } from '../../../kube/component-base/authentication/node-recovery-token.ts';
 import { formatMicroTime } from '../../../kube/schema/scalars/time.ts';
 import { createCertificateRequest, generateKey } from '../../../lib/x509/x509.ts';
@@ -202,21 +202,23 @@ test("the server host's addresses are reserved, except for a node that connects 
   for (const origin of ['192.0.2.9', undefined]) expect(reservedHostAddresses(own, origin)).toEqual(own);
 });
 
-test('a node counts as deleted for an hour, unless it has joined with a new key', async () => {
-  const node = await cluster.client.resource(nodes).create('', { metadata: { name: 'pi' } });
-  const withKey = (key: string) => ({
+test('a node counts as deleted for every later controller, until it has a new key or joins with a token', async () => {
+  const resource = cluster.client.resource(nodes);
+  const node = await resource.create('', { metadata: { name: 'pi', annotations: { [CLIENT_KEY_ANNOTATION]: 'old' } } });
+  const withKey = (key?: string): Node => ({
     ...node,
-    metadata: { ...node.metadata, annotations: { [CLIENT_KEY_ANNOTATION]: key } },
+    metadata: { ...node.metadata, annotations: key ? { [CLIENT_KEY_ANNOTATION]: key } : {} },
   });
-  const deleted = new DeletedNodes();
-  expect([deleted.has('pi', node, 0), deleted.has('pi', undefined, 0)]).toEqual([false, true]);
-  deleted.add(withKey('old'), 0);
-  expect([node, withKey('old'), withKey('new')].map((one) => deleted.has('pi', one, 1000))).toEqual([
-    true,
-    true,
-    false,
-  ]);
-  expect(deleted.has('pi', withKey('old'), 3_600_000)).toBe(false);
+  const held = (...all: (Node | undefined)[]) =>
+    Promise.all(all.map((one) => new DeletedNodes(cluster.client).has('pi', one)));
+  expect(await held(node, undefined)).toEqual([false, true]);
+  await cluster.quiet();
+  await resource.delete('', 'pi');
+  await cluster.advance(2 * 3_600_000);
+  expect(await held(withKey(), withKey('old'), withKey('new'))).toEqual([true, true, false]);
+  await join('again');
+  await cluster.quiet();
+  expect(await held(withKey(), withKey('old'))).toEqual([false, false]);
 });
 
 test('the certificate of a retired node is no proof for its successor', async () => {

@@ -53,6 +53,8 @@ const recognizers: readonly Recognizer[] = [
 const soonest = 200;
 const latest = 1_000_000;
 
+/** No CSR has a slash in its name. */
+const SAVE_KEY = 'deleted/nodes';
 const RECHECK_NAME_MS = 1000;
 const LEASE_NAMESPACE = 'kube-node-lease';
 const RENAME = "To join under another name, pass --node-name NAME (for Kubernetes' kubelet, --hostname-override).";
@@ -96,12 +98,12 @@ export function startCsrApprovingController(
   const nodeLeases = informers.informer(leases, { namespace: LEASE_NAMESPACE });
   const recorder = context.recorder.as('certificatesigningrequest-approving-controller');
   const liveness = new NodeLiveness();
-  const deletedNodes = new DeletedNodes();
+  const deletedNodes = new DeletedNodes(client);
 
   /** A CA rotation must lock out a node that was deleted, so that node gets no certificate of the new CA by itself. */
-  function isLockedOut(nodeName: string): boolean {
+  async function isLockedOut(nodeName: string): Promise<boolean> {
     const isRotating = certificatesOf(context.signing?.trusted?.() ?? '').length > 1;
-    return isRotating && deletedNodes.has(nodeName, allNodes.store.get('', nodeName), clock.now());
+    return isRotating && deletedNodes.has(nodeName, allNodes.store.get('', nodeName));
   }
 
   /** Resolves to whether the CSR was approved or denied. */
@@ -128,6 +130,7 @@ export function startCsrApprovingController(
     if (state === 'free') {
       await approve(client, object, approval);
       liveness.approved(nodeName, clock.now());
+      deletedNodes.forget(nodeName);
     }
     return state !== 'undecided';
   }
@@ -152,10 +155,12 @@ export function startCsrApprovingController(
         onDelete(node) {
           liveness.forget(node.metadata.name);
           deletedNodes.add(node, clock.now());
+          queue.add(SAVE_KEY);
         },
       }),
     ],
     async reconcile(name, queue) {
+      if (name === SAVE_KEY) return deletedNodes.save();
       const object = requests.store.get('', name);
       if (!object || object.status.certificate || isDecided(object)) return;
       // Avoids parsing CSRs that no recognizer can match.
@@ -169,13 +174,14 @@ export function startCsrApprovingController(
         if (!(await mayHave(object, subresource))) continue;
         const nodeName = commonName.slice(nodeUserPrefix.length);
         if (object.spec.username === commonName) {
-          if (!isLockedOut(nodeName)) return approve(client, object, message);
+          if (!(await isLockedOut(nodeName))) return approve(client, object, message);
           const text = `The Node ${nodeName} was deleted, so it gets no certificate of the new CA unless you approve this request`;
           recorder.event(object, 'Warning', 'NodeDeleted', text);
           break;
         }
         const decided = await decideJoin(object, nodeName, message);
-        if (!decided) queue.addAfter(name, RECHECK_NAME_MS);
+        if (decided) queue.add(SAVE_KEY);
+        else queue.addAfter(name, RECHECK_NAME_MS);
         return;
       }
       // Waiting for the CSR's age doubles the delay each time: a stateless backoff.
