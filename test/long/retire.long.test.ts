@@ -10,6 +10,7 @@ import { busyboxImage } from '../support/hosts/workloads/busybox-image.ts';
 const skip = whyNoContainers() ?? whyNoKubectl() ?? whyNoProgram('etcd');
 const patience = { withinMs: 90_000 };
 const PKI = '/var/lib/skiff/pki';
+const SERVING = '/var/lib/skiff/agent/pki/kubelet-server-current.pem';
 const TOKEN_VOLUME = '/var/lib/skiff/agent/kubelet/pods/*/volumes/*projected/*';
 const CODE = `curl -s -m 5 -o /dev/null -w '%{http_code}'`;
 
@@ -82,8 +83,16 @@ test.skipIf(skip)(
     expect(await asNode()).toBe('401');
     expect(await a.sh('kubectl get nodes -o name')).toBe('node/a');
     expect((await old.attempt('skiff status')).stdout).toContain('it was retired');
-    // With the revoked certificate still on its disk.
+    // With the revoked certificates still on its disk.
+    await old.sh(`cp ${SERVING} serving.pem`);
     await old.join(a, 'agent');
+    const kubelet = 'kubectl get --raw /api/v1/nodes/pi/proxy/healthz';
+    await eventually(() => a.sh(kubelet), patience);
+    await old.sh(`skiff down --force; cp serving.pem ${SERVING}; skiff up`);
+    await eventually(
+      async () => expect(await a.refusal(kubelet)).toContain('certificate of a retired machine'),
+      patience,
+    );
     await a.sh(command);
 
     await old.sh('skiff reset --yes');
@@ -165,7 +174,61 @@ test.skipIf(skip)(
     await gone.sh('skiff reset --yes --force');
     await gone.join(a, 'server');
     expect(keys(gone)).toEqual(keys(a));
+    await eventually(() => gone.sh('kubectl get --raw /api/v1/nodes/gone/proxy/healthz'), patience);
     expect(await pi.sh('sort -u codes')).toBe('200');
   },
   900_000,
+);
+
+test.skipIf(skip)(
+  'one of two servers is retired without a drain, and a node that is off is locked out',
+  async () => {
+    const { lan, image } = await setUp();
+    const [a, b, pi] = [await lan.add('a'), await lan.add('b'), await lan.add('pi')];
+    await a.sh('skiff up --ha');
+    await Promise.all([b.join(a, 'server'), pi.join(a, 'agent')]);
+    await b.sh(`skiff image load ${image}`);
+    await a.sh(`kubectl run web --image=busybox:1.36 --overrides '{"spec": {"nodeName": "b"}}' -- sleep 9999
+    kubectl wait --for=condition=Ready pod/web --timeout=90s; kubectl create pdb web --selector run=web --min-available 1`);
+    await pi.sh('cp /var/lib/skiff/agent/pki/kubelet-client-current.pem node.pem; skiff down --force');
+    await a.sh('kubectl wait --for=condition=Ready=Unknown node/pi --timeout=120s');
+    const url = `https://${a.address}:6443/api/v1/nodes/pi`;
+    const codes = async () => [
+      await b.sh(`${CODE} -k --cert ${PKI}/admin.crt --key ${PKI}/admin.key ${url}`),
+      await pi.sh(`${CODE} -k --cert node.pem ${url}`),
+    ];
+
+    // It gets past the change of etcd's members and leader at the first attempt.
+    const retire = 'skiff node retire b --yes --no-drain --force';
+    expect(await a.refusal(retire)).toMatch(/still an administrator.*node pi, which is not Ready/s);
+    expect(await a.sh('kubectl get nodes,pods -o name')).toBe('node/a\nnode/pi');
+    expect((await a.attempt('skiff status')).stdout).toContain('skiff node retire b');
+    expect(await codes()).toEqual(['200', '200']);
+
+    expect(await a.sh(`${retire} --lock-out-stale-nodes`)).toContain('b is retired');
+    expect(await codes()).toEqual(['401', '401']);
+    await a.sh('kubectl delete node pi');
+    await pi.join(a, 'agent');
+    await a.sh('kubectl wait --for=condition=Ready node/pi --timeout=60s');
+    await eventually(() => a.sh('kubectl get --raw /api/v1/nodes/pi/proxy/healthz'), patience);
+  },
+  900_000,
+);
+
+test.skipIf(skip)(
+  'a deleted node that still runs gets no certificate of a new CA, also from a restarted server',
+  async () => {
+    const { lan } = await setUp();
+    const [a, pi] = [await lan.add('a'), await lan.add('pi')];
+    await a.sh('skiff up');
+    await pi.join(a, 'agent');
+    await a.sh(`kubectl delete node pi; kubectl -n kube-system wait --for=create configmap/skiff-deleted-nodes
+    kubectl -n kube-system delete secret --field-selector type=bootstrap.kubernetes.io/token
+    kubectl wait --for=create node/pi --timeout=90s; skiff up --tls-san restarted.test; skiff certs rotate --ca`);
+    await eventually(async () => expect(await a.sh('kubectl get events -A')).toContain('NodeDeleted'), patience);
+    await a.sh('skiff certs rotate --ca --finish');
+    const asNode = `${CODE} -k --cert /var/lib/skiff/agent/pki/kubelet-client-current.pem https://${a.address}:6443/api`;
+    await eventually(async () => expect(await pi.sh(asNode)).toBe('401'), patience);
+  },
+  600_000,
 );

@@ -6,7 +6,8 @@ const DAY = 86_400_000;
 /** A CA for tests. `issue` creates certificates valid from a day ago until a day from now. */
 export interface TestAuthority extends KeyPair {
   issue(
-    options: Partial<Pick<CertificateOptions, 'extendedUsages' | 'isCa' | 'names' | 'notAfter'>> & TestName,
+    options: Partial<Pick<CertificateOptions, 'extendedUsages' | 'isCa' | 'names' | 'notAfter' | 'serialPrefix'>> &
+      TestName,
   ): KeyPair;
 }
 

@@ -23,10 +23,16 @@ function checkNotAnotherServer(node: string, { subject }: PeerCertificate): Erro
   );
 }
 
+const retiredError = (node: string) =>
+  new Error(
+    `the kubelet address of node ${node} is served with the certificate of a retired machine; if that machine has joined again, delete its agent/pki/kubelet-server-current.pem and restart its agent`,
+  );
+
 /** Finds kubelet addresses in Node objects. */
 export function kubeletConnector(options: {
   readonly node: (name: string) => Node | undefined;
   readonly tunnel: (node: string) => NodeTunnel | undefined;
+  readonly isRevoked: (certificate: PeerCertificate) => boolean;
   /** Called for each connection, because certificates are renewed. */
   readonly credentials: () => { readonly certificateAuthority: string; readonly client: KeyPair };
 }): NodeConnector {
@@ -51,7 +57,10 @@ export function kubeletConnector(options: {
           ca: certificateAuthority,
           cert: client.cert,
           key: client.key,
-          checkServerIdentity: (host, peer) => checkServerIdentity(host, peer) ?? checkNotAnotherServer(name, peer),
+          checkServerIdentity: (host, peer) =>
+            checkServerIdentity(host, peer) ??
+            checkNotAnotherServer(name, peer) ??
+            (options.isRevoked(peer) ? retiredError(name) : undefined),
         },
       };
     },

@@ -16,7 +16,7 @@ export class NodeAccess {
   readonly podTunnel: FindPodTunnel;
   readonly kubelets: NodeConnector;
   /** Absent while the API server starts, which already needs `podTunnel`. */
-  #objects: ControlPlane['core']['objects'] | undefined;
+  #plane: ControlPlane | undefined;
 
   constructor({ keeper }: ServerIdentity, clock: Clock) {
     this.tunnels = new TunnelServer(clock);
@@ -25,6 +25,7 @@ export class NodeAccess {
     this.kubelets = kubeletConnector({
       tunnel,
       node: (name) => this.#find(nodes, '', name),
+      isRevoked: (certificate) => this.#plane?.revocation.nodes.refusesCertificate(certificate) ?? true,
       credentials: () => ({ certificateAuthority: keeper.current.caBundle, client: keeper.current.kubeletClient }),
     });
   }
@@ -32,7 +33,7 @@ export class NodeAccess {
   /** Starts looking nodes and pods up in `plane`, and returns its handler of logs, exec and proxies. */
   connect(plane: ControlPlane): ReturnType<typeof createConnector> {
     const { tunnels, kubelets, podTunnel } = this;
-    this.#objects = plane.core.objects;
+    this.#plane = plane;
     return createConnector({
       ...plane,
       nodes: kubelets,
@@ -41,7 +42,7 @@ export class NodeAccess {
   }
 
   #find<T extends KubeObject>(type: ResourceType<T>, namespace: string, name: string): T | undefined {
-    const object = this.#objects?.get(type.group, type.version, type.resource, namespace, name);
+    const object = this.#plane?.core.objects.get(type.group, type.version, type.resource, namespace, name);
     return object && isKind(object, type) ? object : undefined;
   }
 }

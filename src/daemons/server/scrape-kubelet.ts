@@ -12,7 +12,8 @@ let agent: Agent | undefined;
 
 /** Returns the body of a GET to a kubelet. */
 export async function scrapeKubelet({ tls, ...destination }: KubeletAddress, path: string): Promise<string> {
-  agent ??= tunnelAgent({ keepAlive: true, timeout: 30_000 });
+  // A resumed TLS session would skip the check for a revoked certificate.
+  agent ??= tunnelAgent({ keepAlive: true, timeout: 30_000, maxCachedSessions: 0 });
   const signal = AbortSignal.timeout(TIMEOUT_MS);
   const response = await new Promise<IncomingMessage>((resolve, reject) => {
     request({ ...destination, ...tls, path, agent, signal }, resolve)

@@ -128,6 +128,7 @@ export function ensureCertificates(
           usage: 'server auth',
           dns: [node.name],
           ips: node.ips,
+          serialPrefix: readSerialPrefix(dir, node.name),
         }),
       },
     }),

@@ -93,6 +93,8 @@ export async function join(options: JoinOptions): Promise<JoinedNode> {
     return refusal;
   };
   let tokenClient: Client | undefined;
+  /** A node that needs the token may have been retired, which revoked its serving certificate too. */
+  let hasUsedToken = false;
   /** Undefined if the server rejects the token. */
   const authenticate = async (bearer: string) => {
     await tokenClient?.close();
@@ -116,6 +118,7 @@ export async function join(options: JoinOptions): Promise<JoinedNode> {
     }
     const bootstrap = token && (await authenticate(token));
     if (bootstrap) {
+      hasUsedToken = true;
       log.info('requesting a client certificate with the bootstrap token; a rejoin can take 40 s');
       return bootstrap;
     }
@@ -180,6 +183,8 @@ export async function join(options: JoinOptions): Promise<JoinedNode> {
     },
   };
 
+  if (hasUsedToken) rmSync(joinPath(paths.kubeletCertificates, 'kubelet-server-current.pem'), { force: true });
+  hasUsedToken = false;
   const serving = new CertificateManager({
     ...common,
     name: 'kubelet-server',
@@ -199,7 +204,8 @@ export async function join(options: JoinOptions): Promise<JoinedNode> {
   client.onChange(() => {
     notify();
     // Ends the backoff of requests that failed for lack of a valid client certificate.
-    if (!serving.current || !isInDate(serving.current.cert, clock.now())) serving.renew();
+    if (hasUsedToken || !serving.current || !isInDate(serving.current.cert, clock.now())) serving.renew();
+    hasUsedToken = false;
   });
   let keyRecord: Timer | undefined;
   let informer: Informer<ConfigMap> | undefined;
