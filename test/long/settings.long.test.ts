@@ -144,12 +144,15 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('a change of settings', { t
     const whoami =
       'kubectl --kubeconfig=/dev/null -s https://127.0.0.1:6443 --insecure-skip-tls-verify --token=t auth whoami';
     expect(await one.sh(whoami)).toContain('alice');
-    expect(await one.sh('skiff backup with-files.tar.gz')).toMatch(/Keep a copy of .*pss\.json/);
+    expect(await one.sh('rm pss.json; skiff status')).toMatch(/pss\.json .* is gone/);
+    await one.sh('skiff down --force; skiff up; skiff backup with-files.tar.gz');
+    expect(await one.refusal(pod)).toContain('PodSecurity');
     const restored = await one.sh(
       'skiff down --force; echo t,mallory,2 >tokens.csv; skiff restore with-files.tar.gz; skiff up',
     );
     expect(restored).toContain("tokens.csv differs from the backup's file");
     expect(await one.sh(whoami)).toContain('alice');
+    expect(await one.refusal(pod)).toContain('PodSecurity');
   });
 
   test('applies to a joined node too', async () => {

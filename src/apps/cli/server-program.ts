@@ -13,7 +13,7 @@ function withoutGoneFiles(argv: readonly string[]): readonly string[] {
   const values = SettingValues.fromArgs(argv);
   const dataDir = values.get('data-dir');
   const gone = dataDir && argv[2] === 'server' ? goneFiles(clusterPaths(dataDir), values) : [];
-  for (const { name, path, copy } of gone) console.error(`Warning: --${name}: ${path} is gone, so ${copy} is used.`);
+  for (const { name, lost, copy } of gone) console.error(`Warning: --${name}: ${lost} is gone, so ${copy} is used.`);
   return withCopiesOfGoneFiles(argv, gone);
 }
 

@@ -10,7 +10,7 @@ import { isErrno } from '../../lib/errors/errno.ts';
 import { makeDirectorySync } from '../../lib/fs/make-directory.ts';
 import { silent } from '../../lib/log.ts';
 import type { Progress } from '../../lib/progress.ts';
-import { describeNestedFiles } from '../cluster-settings/exports.ts';
+import { describeUnsharedFiles } from '../cluster-settings/exports.ts';
 import { resolveSymlinks, unlessErrno } from '../data-dir/files.ts';
 import { noClusterError } from '../data-dir/no-cluster.ts';
 import { type ClusterPaths, clusterPaths } from '../data-dir/paths.ts';
@@ -96,8 +96,8 @@ export async function backup(options: BackupOptions): Promise<void> {
   if (!options.volumes && (await listVolumes(paths.localVolumes)).length > 0) {
     progress.say(`The local volumes in ${paths.localVolumes} are not included: add --volumes for that.`);
   }
-  const nested = describeNestedFiles(new SettingValues(unlessDamaged(() => readSettings(paths.dataDir))?.serverFlags));
-  if (nested) progress.say(`Keep a copy of ${nested} yourself: a backup has only the files that flags name.`);
+  const server = new SettingValues(unlessDamaged(() => readSettings(paths.dataDir))?.serverFlags);
+  for (const { message, remedy } of describeUnsharedFiles(server)) progress.say(`Warning: ${message}. ${remedy}`);
   progress.say(encryption ? ENCRYPTED_NOTE : UNENCRYPTED_NOTE);
   if (contents.gaps.length > 0) alert(`${describeGaps(contents.gaps)}\nTo fail in this case, add --strict.`);
   if (replaced) progress.say(replaced);

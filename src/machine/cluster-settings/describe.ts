@@ -6,6 +6,7 @@ import type { SettingValues } from '../settings/values.ts';
 import { printable } from './machines/annotations.ts';
 import { type Entry, valuesIn } from './model/entries.ts';
 import type { SettingsRecord } from './model/record.ts';
+import { describeUnsharedFiles } from './unshared-files.ts';
 import { editedUnusedFiles } from './unused-files.ts';
 
 export const namesOfEntries = (entries: readonly Entry[]): string => entries.map(({ name }) => `--${name}`).join(', ');
@@ -30,12 +31,14 @@ export const describeExceptions = (paths: ClusterPaths, record: SettingsRecord):
     exceptionsRemedy(paths),
   ].join('\n');
 
-/** One warning for each file whose edit has no effect. */
-export const describeUnusedFiles = (
+/** One warning for each file whose edit has no effect, or that the store lacks. */
+export const describeFileProblems = (
   paths: ClusterPaths,
   server: SettingValues,
-): { message: string; remedy: string }[] =>
-  editedUnusedFiles(paths, server).map(({ name, path }) => ({
+): { message: string; remedy: string }[] => [
+  ...editedUnusedFiles(paths, server).map(({ name, path }) => ({
     message: `${path} was edited, but --${name} uses the content that another server gave it`,
     remedy: `To give the whole cluster this file instead: ${commandFor(paths, `up --server-flag ${shellQuote(`${name}=${path}`)}`)}`,
-  }));
+  })),
+  ...describeUnsharedFiles(server),
+];

@@ -6,9 +6,8 @@ import type { Component } from '../settings/model/flags.ts';
 import { findSetting } from '../settings/table.ts';
 import type { SettingValues } from '../settings/values.ts';
 import { readLastStart } from '../supervisor/launch-record.ts';
-import { digestOfFile } from './content.ts';
-import { nestedKey, startedCopy, withAbsoluteFiles } from './files.ts';
-import { nestedFiles } from './nested-files.ts';
+import { changedParts, digestOfFile, lostPart, partsKey } from './content.ts';
+import { startedCopy, withAbsoluteFiles } from './files.ts';
 
 export interface EditedFile {
   /** Of the setting. */
@@ -29,23 +28,20 @@ export function editedFiles(
   if (!last) return [];
   const started = withAbsoluteFiles(component, last);
   const current = withAbsoluteFiles(component, { args: values.args, cwd: last.cwd });
-  const nested = component === 'server' ? nestedFiles(current) : new Map<string, string[]>();
   return Object.entries(last.files ?? {}).flatMap(([name, digests]) => {
     const files = current.byName.get(name) ?? [];
     if (samePathsOnly && files.join() !== started.byName.get(name)?.join()) return [];
     // A file that has gone or cannot be read twice, such as a pipe, counts as unchanged.
-    const isEdited = (file: string, i: number) => digests[i] && (digestOfFile(file) ?? digests[i]) !== digests[i];
+    const parts = last.files?.[partsKey(name)];
+    const isEdited = (file: string, i: number) =>
+      digests[i] && (digestOfFile(file, name) ?? digests[i]) !== digests[i] && !lostPart(file, name, parts);
     // It reloads them, and another program may renew them at any time.
     if (findSetting(component, name)?.isRenewable) return [];
-    const before = last.files?.[nestedKey(name)] ?? [];
-    const inner = files.some(isEdited)
-      ? []
-      : (nested.get(name) ?? []).filter((file, i) => before[i] && digestOfFile(file) !== before[i]);
-    if (!files.some(isEdited) && inner.length === 0) return [];
+    if (!files.some(isEdited)) return [];
     const previous = files.map((file, i) => {
       const copy = startedCopy(paths, name, digests[i] ?? '');
       return `${name}=${isEdited(file, i) && existsSync(copy) ? copy : file}`;
     });
-    return { name, paths: [...files.filter(isEdited), ...inner], previous };
+    return { name, paths: files.filter(isEdited).flatMap((file) => changedParts(file, name, parts)), previous };
   });
 }

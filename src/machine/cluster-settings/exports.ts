@@ -1,7 +1,7 @@
 // What other components may import from machine/cluster-settings.
 export {
   describeExceptions,
-  describeUnusedFiles,
+  describeFileProblems,
   describeValues,
   exceptionsRemedy,
   listExceptions,
@@ -28,7 +28,6 @@ export { awaitOutcome, isOff, outcomeOf, sendRequest } from './machines/requests
 export { changedNames, type Entry, isShared, valuesIn } from './model/entries.ts';
 export { afterFailure, agreementOn, merge, nextRecord } from './model/merge.ts';
 export { changesBetween, concernsAgents, entriesFor, revisionOf, type SettingsRecord } from './model/record.ts';
-export { describeNestedFiles } from './nested-files.ts';
 export { reportFailure } from './report-failure.ts';
 export { withRestoredFiles } from './restore.ts';
 export { catchUp, followSettings, isManaged } from './server-follower.ts';
@@ -36,4 +35,5 @@ export { inTime, openSharedStore, withSharedStore } from './shared-store.ts';
 export { deleteUnusedFiles, flagsFor, storeFiles } from './stored-files.ts';
 export { ownEndpoint, readRecord, readServers, updateRecord, writeReport } from './stored-record.ts';
 export { readTurn, tryTurn } from './turn.ts';
+export { describeUnsharedFiles } from './unshared-files.ts';
 export { rememberSources } from './unused-files.ts';

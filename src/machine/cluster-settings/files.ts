@@ -1,11 +1,11 @@
 // The files that settings name, and this machine's copies of them.
 
 import { readdirSync, rmSync, statSync } from 'node:fs';
-import { join, resolve } from 'node:path';
-import { replaceFile } from '../../lib/fs/replace-file.ts';
+import { basename, dirname, join, resolve } from 'node:path';
 import { unlessErrno } from '../data-dir/files.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
 import { claimRunDir } from '../data-dir/run-dir.ts';
+import { writeSettingFile } from '../data-dir/setting-files.ts';
 import { readSettings } from '../data-dir/settings.ts';
 import type { Component } from '../settings/model/flags.ts';
 import { components } from '../settings/model/flags.ts';
@@ -13,10 +13,9 @@ import { findSetting } from '../settings/table.ts';
 import { SettingValues } from '../settings/values.ts';
 import type { Launch } from '../supervisor/launch-record.ts';
 import { readLastStart } from '../supervisor/launch-record.ts';
-import { contentOf, digestOfFile } from './content.ts';
+import { contentOf, digestOfFile, lostPart, partsKey, partsOf } from './content.ts';
 import { isSupervised } from './machines/background.ts';
 import { digestOf, isShared } from './model/entries.ts';
-import { nestedFiles } from './nested-files.ts';
 
 /** Of each cluster setting, besides those in use: a saved `skiff config view -o yaml` may name them. */
 const KEPT_COPIES = 10;
@@ -45,9 +44,6 @@ export const startedCopy = (paths: ClusterPaths, setting: string, digest: string
 
 const runCopiesDir = ({ runDir }: ClusterPaths) => join(runDir, 'started-with');
 
-/** Among a start's digests, the key of the files that a setting's file names. */
-export const nestedKey = (setting: string): string => `${setting}/nested`;
-
 /** By setting, one for each value. Empty for a file that could not be read. */
 type FileDigests = Readonly<Record<string, readonly string[]>>;
 
@@ -58,24 +54,27 @@ export function snapshotFiles(paths: ClusterPaths, component: Component, launch:
   if (files.length === 0) return undefined;
   const keep = isSupervised(paths, component) && (component === 'agent' || readSettings(paths.dataDir) !== undefined);
   const last = readLastStart(paths.dataDir, component)?.files;
+  const hasGone = (name: string, path: string) =>
+    isShared(name) && lostPart(path, name, last?.[partsKey(name)]) !== undefined;
   const snapshot = (name: string, path: string, index: number) => {
     // A file that has gone is replaced by its copy.
-    const content =
-      contentOf(path) ??
-      (isShared(name) ? contentOf(startedCopy(paths, name, last?.[name]?.[index] ?? '')) : undefined);
+    const content = contentOf(hasGone(name, path) ? startedCopy(paths, name, last?.[name]?.[index] ?? '') : path, name);
     if (!content) return '';
     const digest = digestOf(content);
-    if (keep && digestOfFile(startedCopy(paths, name, digest)) !== digest)
+    if (keep && digestOfFile(startedCopy(paths, name, digest), name) !== digest)
       unlessErrno(['ENOSPC', 'EROFS'], () => {
         if (!isShared(name)) claimRunDir(paths);
-        replaceFile(startedCopy(paths, name, digest), content);
+        writeSettingFile(startedCopy(paths, name, digest), content);
       });
     return digest;
   };
-  const nested = component === 'server' ? [...nestedFiles(values)] : [];
+  const parts = (name: string, path: string) =>
+    hasGone(name, path) ? (last?.[partsKey(name)] ?? []) : partsOf(path, name);
   return Object.fromEntries([
     ...files.map(([name, all]) => [name, all.map((path, index) => snapshot(name, path, index))] as const),
-    ...nested.map(([name, all]) => [nestedKey(name), all.map((path) => digestOfFile(path) ?? '')] as const),
+    ...files
+      .filter(([name]) => findSetting(component, name)?.namesFiles)
+      .map(([name, all]) => [partsKey(name), all.flatMap((path) => parts(name, path))] as const),
   ]);
 }
 
@@ -90,5 +89,6 @@ export function pruneCopies(paths: ClusterPaths, flags: readonly string[]): void
   const newestFirst = unusedIn(copiesDir(paths)).sort((a, b) => statSync(b).mtimeMs - statSync(a).mtimeMs);
   const bySetting = [...Map.groupBy(newestFirst, (file) => file.slice(0, -32)).values()];
   for (const file of [...unusedIn(runCopiesDir(paths)), ...bySetting.flatMap((files) => files.slice(KEPT_COPIES))])
-    rmSync(file);
+    for (const name of readdirSync(dirname(file)))
+      if (name === basename(file) || name.replace(/-\d+$/, '') === basename(file)) rmSync(join(dirname(file), name));
 }

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import type { ClusterPaths } from '../data-dir/paths.ts';
 import type { SettingValues } from '../settings/values.ts';
 import { readLastStart } from '../supervisor/launch-record.ts';
+import { lostPart, partsKey } from './content.ts';
 import { startedCopy, withAbsoluteFiles } from './files.ts';
 import { isShared } from './model/entries.ts';
 
@@ -10,6 +11,8 @@ export interface GoneFile {
   /** Of the setting. */
   readonly name: string;
   readonly path: string;
+  /** `path`, or a file that it names. */
+  readonly lost: string;
   readonly copy: string;
 }
 
@@ -19,8 +22,9 @@ export function goneFiles(paths: ClusterPaths, server: SettingValues): GoneFile[
   return Object.entries(last?.files ?? {}).flatMap(([name, digests]) =>
     (isShared(name) ? (server.byName.get(name) ?? []) : []).flatMap((path) => {
       const digest = digests[started?.byName.get(name)?.indexOf(path) ?? -1];
-      const copy = digest && !existsSync(path) && startedCopy(paths, name, digest);
-      return copy && existsSync(copy) ? { name, path, copy } : [];
+      const lost = digest && lostPart(path, name, last?.files?.[partsKey(name)]);
+      const copy = digest && startedCopy(paths, name, digest);
+      return lost && copy && existsSync(copy) ? { name, path, lost, copy } : [];
     }),
   );
 }

@@ -38,13 +38,15 @@ export const writeAgreement = (paths: ClusterPaths, agreed: Agreement): void =>
 export function storedEntries(paths: ClusterPaths, serverFlags: readonly string[] | undefined): Entry[] {
   const values = new SettingValues(serverFlags);
   const gone = goneFiles(paths, values);
-  return entriesOf(values, (path) => digestOfFile(gone.find((one) => one.path === path)?.copy ?? path));
+  return entriesOf(values, (path, name) =>
+    digestOfFile(gone.find((one) => one.name === name && one.path === path)?.copy ?? path, name),
+  );
 }
 
 /** Those of a server that runs with `serverFlags`. Its files may have been edited since it started. */
 export function startedEntries({ dataDir }: ClusterPaths, serverFlags: readonly string[] | undefined): Entry[] {
   const known = readLastStart(dataDir, 'server')?.files;
-  return entriesOf(new SettingValues(serverFlags), (path, name, i) => known?.[name]?.[i] || digestOfFile(path));
+  return entriesOf(new SettingValues(serverFlags), (path, name, i) => known?.[name]?.[i] || digestOfFile(path, name));
 }
 
 /** What this server received when it joined, as "NAME=VALUE". */

@@ -1,16 +1,15 @@
 // Takes the files that settings name out of a backup.
 
 import { existsSync } from 'node:fs';
-import { dirname, join, relative, resolve } from 'node:path';
-import { replaceFile } from '../../lib/fs/replace-file.ts';
+import { join } from 'node:path';
 import type { ClusterPaths } from '../data-dir/paths.ts';
-import { SettingValues } from '../settings/values.ts';
+import { writeSettingFile } from '../data-dir/setting-files.ts';
+import type { SettingValues } from '../settings/values.ts';
 import { digestOfFile } from './content.ts';
 import { copiesDir, copyName } from './files.ts';
 import { FILES_PREFIX, RECORD_KEY } from './keys.ts';
 import { valuesIn } from './model/entries.ts';
 import { decodeRecord, entriesFor } from './model/record.ts';
-import { nestedFiles } from './nested-files.ts';
 import { unsealFile } from './stored-files.ts';
 
 export interface BackedUpSettings {
@@ -39,23 +38,17 @@ export function withRestoredFiles(
   const locate = (name: string, text: string, index: number) => {
     const digest = valuesIn(entries, name)[index]?.digest;
     const content =
-      digest && digestOfFile(text) !== digest && unsealFile(records.get(FILES_PREFIX + digest), digest, frontProxyKey);
+      digest &&
+      digestOfFile(text, name) !== digest &&
+      unsealFile(records.get(FILES_PREFIX + digest), digest, frontProxyKey);
     if (!content) return text;
     const [staged, copy] = [
       join(target.staged(), copyName(name, digest)),
       join(copiesDir(target.paths), copyName(name, digest)),
     ];
-    replaceFile(staged, content);
+    writeSettingFile(staged, content, copy);
     if (existsSync(text))
       target.note(`Warning: ${text} differs from the backup's file. It is unchanged, and --${name} now names ${copy}.`);
-    const needed = nestedFiles(new SettingValues([`${name}=${staged}`])).get(name) ?? [];
-    const inPlace = (path: string) =>
-      path.startsWith(`${dirname(staged)}/`) ? resolve(dirname(copy), relative(dirname(staged), path)) : path;
-    const missing = needed.map(inPlace).filter((path) => !existsSync(path));
-    if (missing.length > 0)
-      target.note(
-        `Warning: the file of --${name} names ${missing.join(', ')}, which the backup lacks. Put that there before the start.`,
-      );
     return copy;
   };
   return [...values.byName].flatMap(([name, texts]) => texts.map((text, i) => `${name}=${locate(name, text, i)}`));

@@ -2,8 +2,8 @@
 import { join } from 'node:path';
 import { prefixEnd, type Store } from '../../control-plane/store/store.ts';
 import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
-import { replaceFile } from '../../lib/fs/replace-file.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
+import { writeSettingFile } from '../data-dir/setting-files.ts';
 import { read } from '../pki/key-pairs.ts';
 import { sealingCipher } from '../pki/sealing-cipher.ts';
 import { contentOf, digestOfFile } from './content.ts';
@@ -11,9 +11,7 @@ import { copiesDir, copyName, startedCopy } from './files.ts';
 import { FILES_PREFIX } from './keys.ts';
 import { digestOf, type Entry, type Value, valuesIn } from './model/entries.ts';
 import { filesOf, type SettingsRecord } from './model/record.ts';
-
-/** etcd refuses requests above 1.5 MiB. */
-const MAX_SHARED_BYTES = 2 ** 20;
+import { MAX_SHARED_BYTES } from './unshared-files.ts';
 
 const sealingKey = ({ certificates }: ClusterPaths) => read(join(certificates, 'front-proxy-ca.key')) ?? '';
 
@@ -34,7 +32,7 @@ export async function storeFiles(store: Store, paths: ClusterPaths, entries: rea
   for (const { name, text, digest } of entries.flatMap(({ name, values }) => values.map((one) => ({ name, ...one })))) {
     if (digest === undefined || (await fetchFile(store, paths, digest))) continue;
     const content = [text, startedCopy(paths, name, digest)]
-      .map(contentOf)
+      .map((path) => contentOf(path, name))
       .find((one) => one && digestOf(one) === digest);
     if (!content || content.length > MAX_SHARED_BYTES) continue;
     const value = sealingCipher(sealingKey(paths), FILES_PREFIX).encrypt(content, digest);
@@ -62,14 +60,14 @@ export async function flagsFor(
     if (digest === undefined) return text;
     const copy = join(copiesDir(paths), copyName(name, digest));
     const candidates = [text, ...valuesIn(own, name).map((value) => value.text), copy];
-    const found = candidates.find((path) => digestOfFile(path) === digest);
+    const found = candidates.find((path) => digestOfFile(path, name) === digest);
     if (found) return found;
     const content = await fetchFile(store, paths, digest);
     if (!content)
       throw new ConfigurationError(
-        `--${name}: the store does not have ${text}, which may be larger than 1 MiB. Copy it to the same path on this server.`,
+        `--${name}: the store does not have ${text}, which may be larger than 1 MiB. Copy it to the same path on this server, with the files that it names.`,
       );
-    replaceFile(copy, content);
+    writeSettingFile(copy, content);
     return copy;
   };
   const flags: string[] = [];

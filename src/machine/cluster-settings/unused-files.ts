@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path';
 import { stateFile } from '../../lib/fs/state-file.ts';
 import { unlessErrno } from '../data-dir/files.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
+import { readSettingFile } from '../data-dir/setting-files.ts';
 import type { SettingValues } from '../settings/values.ts';
 import { digestOfFile } from './content.ts';
 import { copiesDir } from './files.ts';
@@ -47,9 +48,9 @@ export function editedUnusedFiles(paths: ClusterPaths, server: SettingValues): {
   return Object.entries(sourcesFile.read(pathOf(paths)) ?? {}).flatMap(([name, sources]) => {
     const used = server.byName.get(name) ?? [];
     if (!used.some((path) => dirname(path) === copiesDir(paths))) return [];
-    const isUnused = (path: string) => !used.map(digestOfFile).includes(digestOfFile(path));
-    return sources
-      .filter((path) => changedAt(path) > changedAt(pathOf(paths)) && isUnused(path))
-      .map((path) => ({ name, path }));
+    const isUnused = (path: string) => !used.some((one) => digestOfFile(one, name) === digestOfFile(path, name));
+    const isEdited = (path: string) =>
+      readSettingFile(path, name).files.some((file) => changedAt(file.path) > changedAt(pathOf(paths)));
+    return sources.filter((path) => isEdited(path) && isUnused(path)).map((path) => ({ name, path }));
   });
 }

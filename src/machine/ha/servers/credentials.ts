@@ -59,6 +59,11 @@ function encryptionKeys({ encryption = [] }: Credentials, resource: string): rea
   return lists.find((keys) => keys.length > 0) ?? [PLAINTEXT];
 }
 
+export interface Mismatch {
+  readonly credential: string;
+  readonly remedy: string;
+}
+
 /**
  * Names the first credential that `writer` uses and `reader` does not accept, with the remedy. A rotation passes this
  * test at every step if each server accepts the new key before any server uses it.
@@ -67,7 +72,7 @@ export function findMismatch(
   writer: Credentials,
   reader: Credentials,
   { ignorePlaintext = false } = {},
-): { readonly credential: string; readonly remedy: string } | undefined {
+): Mismatch | undefined {
   if (writer.frontProxyCa !== reader.frontProxyCa) {
     return { credential: 'front proxy CA', remedy: 'Use the same pki/front-proxy-ca.crt and .key on all servers' };
   }
@@ -77,6 +82,14 @@ export function findMismatch(
       remedy: 'Use the same pki/sa.key on all servers, or list both keys in --service-account-key-file on all of them',
     };
   }
+  return findEncryptionMismatch(writer, reader, ignorePlaintext);
+}
+
+export function findEncryptionMismatch(
+  writer: Credentials,
+  reader: Credentials,
+  ignorePlaintext = false,
+): Mismatch | undefined {
   for (const { resource } of [...(writer.encryption ?? []), ...(reader.encryption ?? [])]) {
     const [used = PLAINTEXT] = encryptionKeys(writer, resource);
     if ((ignorePlaintext && used === PLAINTEXT) || encryptionKeys(reader, resource).includes(used)) continue;

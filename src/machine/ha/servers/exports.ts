@@ -2,7 +2,7 @@
 export { syncFrontProxyRotation } from './front-proxy-rotation.ts';
 export { parseServerToken } from './join-bundle.ts';
 export { fetchBundle, type JoinFlags, joinCluster } from './join-server.ts';
-export { Membership } from './membership.ts';
+export { findUnreadableWrites, Membership } from './membership.ts';
 export { type ReloadableServer, reloadWhenInvalidated } from './reload.ts';
 export { requireClusterPki } from './shared-authority.ts';
 

@@ -23,7 +23,7 @@ export const sharedPkiFiles = [
 export interface JoinBundle {
   /** By name in `sharedPkiFiles`. */
   readonly pki: Readonly<Record<string, string>>;
-  /** Here the value of a file flag is the file's text. */
+  /** Here the value of a file flag is the file's text, packed with the files that it names. */
   readonly flags?: readonly Flag[];
   /** Set if Skiff runs the cluster's etcd: its CA, and the members to join through. */
   readonly etcd?: KeyPair & Partial<Invitation>;

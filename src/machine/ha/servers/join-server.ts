@@ -9,6 +9,7 @@ import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
 import { replaceFile } from '../../../lib/fs/replace-file.ts';
 import { claimDataDir } from '../../data-dir/ownership.ts';
 import { clusterPaths } from '../../data-dir/paths.ts';
+import { writeSettingFile } from '../../data-dir/setting-files.ts';
 import {
   type Flag,
   fetchPinnedClusterInfo,
@@ -86,7 +87,7 @@ export async function joinCluster(options: JoinFlags): Promise<SharedFlags | und
       if (!flag.isFile) return flag;
       const repeated = all.findIndex(({ name }) => name === flag.name) < i;
       const value = encodeURIComponent(flag.name) + (repeated ? `.${i}` : '');
-      replaceFile(join(dir, value), flag.value ?? '');
+      writeSettingFile(join(dir, value), Buffer.from(flag.value ?? ''));
       return { ...flag, value };
     });
   // Last, so that an interrupted join is repeated.

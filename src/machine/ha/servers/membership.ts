@@ -17,7 +17,7 @@ import type { CertificateRenewer } from '../../pki/certificate-renewer.ts';
 import { publicKeyHash } from '../../pki/key-pairs.ts';
 import { serverUrl } from '../../pki/server-url.ts';
 import { ROTATION_KEY, syncCaRotation } from './ca-rotation.ts';
-import { type Credentials, describeCredentials, findMismatch } from './credentials.ts';
+import { type Credentials, describeCredentials, findEncryptionMismatch, findMismatch } from './credentials.ts';
 import { newestKey, readRotations, syncFrontProxyRotation } from './front-proxy-rotation.ts';
 import { removeOverdueServers } from './overdue-servers.ts';
 import { successorOfKey, syncServiceAccountRotation } from './service-account-rotation.ts';
@@ -40,6 +40,20 @@ const format = recordFormat<Credentials & ServerAddress>('Server', {
   },
   EncryptionKeys: { resource: { type: 'string' }, keys: { list: 'string' } },
 });
+
+/** A start refuses encryption keys that do not fit the other servers', but a reload of the file cannot. */
+export async function findUnreadableWrites(store: Store): Promise<{ message: string; remedy: string } | undefined> {
+  const servers = (await store.range(SERVERS, prefixEnd(SERVERS))).items.map(({ value }) => format.decode(value));
+  for (const writer of servers) {
+    for (const reader of servers) {
+      const mismatch = findEncryptionMismatch(writer, reader);
+      if (!mismatch) continue;
+      const message = `${serverUrl(reader)} cannot read what ${serverUrl(writer)} writes: it lacks that server's ${mismatch.credential}`;
+      return { message, remedy: `${mismatch.remedy}. Keep every key until all objects are rewritten.` };
+    }
+  }
+  return undefined;
+}
 
 export interface MembershipOptions {
   readonly store: Store;

@@ -7,6 +7,7 @@ import { readTextFile } from '../../../lib/fs/text-file.ts';
 import { readFloatingServer } from '../../data-dir/floating-server.ts';
 import { commandFor } from '../../data-dir/invocation.ts';
 import { type ClusterPaths, clusterPaths } from '../../data-dir/paths.ts';
+import { readSettingFile } from '../../data-dir/setting-files.ts';
 import {
   createBootstrapToken,
   ensureTokenBootstrapping,
@@ -81,9 +82,13 @@ function collectBundle(pkiDir: string, flags: readonly Flag[]): JoinBundle {
     const text = read(join(pkiDir, name));
     if (text !== undefined) pki[name] = text;
   }
-  const inline = (flag: Flag) =>
-    flag.isFile ? { ...flag, value: readTextFile(flag.value ?? '', `--${flag.name}`) } : flag;
-  return { pki, flags: flags.map(inline) };
+  return { pki, flags: flags.map((flag) => (flag.isFile ? { ...flag, value: textOf(flag) } : flag)) };
+}
+
+function textOf({ name, value = '' }: Flag): string {
+  const { content, files } = readSettingFile(value, name);
+  const namesFiles = files.slice(1).some((file) => file.content);
+  return content && namesFiles ? content.toString() : readTextFile(value, `--${name}`);
 }
 
 function withEtcd(paths: ClusterPaths, bundle: JoinBundle): JoinBundle {

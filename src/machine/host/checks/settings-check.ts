@@ -1,7 +1,7 @@
 import type { Store } from '../../../control-plane/store/store.ts';
 import type { CheckResult } from '../../../lib/check-result.ts';
 import {
-  describeUnusedFiles,
+  describeFileProblems,
   editedFiles,
   exceptionsRemedy,
   goneFiles,
@@ -13,6 +13,7 @@ import {
   withSharedStore,
 } from '../../cluster-settings/exports.ts';
 import { commandFor } from '../../data-dir/invocation.ts';
+import { findUnreadableWrites } from '../../ha/servers/exports.ts';
 import { type Installation, valuesOf } from '../../supervisor/installation.ts';
 import { failed } from './checks.ts';
 
@@ -29,11 +30,11 @@ export async function checkClusterSettings(installation: Installation): Promise<
       `To apply it${settings ? ', and have it in backups' : ''}: ${commandFor(paths, 'up')}`,
     ),
   );
-  for (const { name: flag, path, copy } of goneFiles(paths, valuesOf(installation, 'server')))
+  for (const { name: flag, lost, copy } of goneFiles(paths, valuesOf(installation, 'server')))
     local.push(
-      warning(`${path} (--${flag}) is gone`, `The server uses ${copy} until you put it back or change the setting.`),
+      warning(`${lost} (--${flag}) is gone`, `The server uses ${copy} until you put it back or change the setting.`),
     );
-  for (const { message, remedy } of describeUnusedFiles(paths, valuesOf(installation, 'server')))
+  for (const { message, remedy } of describeFileProblems(paths, valuesOf(installation, 'server')))
     local.push(warning(message, remedy));
   if (!settings) return components.includes('server') ? [] : local;
   // Other checks report an etcd that does not answer.
@@ -45,12 +46,18 @@ export async function checkClusterSettings(installation: Installation): Promise<
 }
 
 async function checkServers(store: Store, { paths }: Installation): Promise<CheckResult[]> {
-  const [record, servers] = await Promise.all([readRecord(store), readServers(store)]);
-  if (!record) return [];
+  const [record, servers, unreadable] = await Promise.all([
+    readRecord(store),
+    readServers(store),
+    findUnreadableWrites(store),
+  ]);
+  const keys = unreadable ? [failed(name, unreadable.message, unreadable.remedy)] : [];
+  if (!record) return keys;
   const reports = servers.flatMap(({ isRunning, report }) => (isRunning && report) || []);
   const behind = reports.filter(({ revision }) => revision !== revisionOf(record)).map(({ server }) => server);
   const pending = [...behind, ...(record.agentsPending ? ['the agents'] : [])];
   return [
+    ...keys,
     ...reports.flatMap(({ server, revision, error }) =>
       error && revision === revisionOf(record)
         ? failed(

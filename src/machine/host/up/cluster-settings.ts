@@ -11,8 +11,7 @@ import {
   concernsAgents,
   deleteUnusedFiles,
   describeExceptions,
-  describeNestedFiles,
-  describeUnusedFiles,
+  describeFileProblems,
   type Entry,
   entriesFor,
   flagsFor,
@@ -137,7 +136,7 @@ export const shareSettings: Step = {
     const { paths, settings, previous } = run.installation;
     pruneCopies(paths, valuesOf(run.installation, 'server').flags);
     if (!settings) return;
-    for (const { message, remedy } of describeUnusedFiles(paths, valuesOf(run.installation, 'server')))
+    for (const { message, remedy } of describeFileProblems(paths, valuesOf(run.installation, 'server')))
       run.progress.say(`Warning: ${message}. ${remedy}`);
     const entries = startedEntries(paths, settings.serverFlags);
     try {
@@ -180,9 +179,6 @@ async function share(run: Run, store: Store, { nodeName }: ClusterSettings, entr
   if (isChanged || missing.length > 0)
     run.done.rollout = { revision: revisionOf(after), restartsAgents: after.agentsPending !== undefined };
   run.done.changed ||= isChanged;
-  const nested = run.done.changed && describeNestedFiles(valuesOf(run.installation, 'server'));
-  if (nested)
-    run.done.notes.push(`Warning: each server needs its own ${nested}. After an edit, run "skiff up" on each.`);
   const needingStop = changesBetween(before?.settings ?? after.settings, after.settings).filter(needsStop);
   if (needingStop.length > 0)
     run.done.notes.push(`For ${namesOf(needingStop)}, also stop and start Skiff on every other machine.`);

@@ -13,6 +13,8 @@ export type Scope = 'cluster' | 'server' | 'node';
  */
 export type Change = 'restart' | 'nodes' | 'stopped' | 'never';
 
+export type FileFormat = 'admission' | 'webhooks' | 'kubeconfig' | 'scheduler';
+
 export interface Declaration {
   readonly type: SettingType;
   /** The placeholder in the help. Default: that of the type. */
@@ -28,8 +30,8 @@ export interface Declaration {
   readonly isInherited?: boolean;
   /** Of a setting that the cluster keeps when its flag is left out: the value that undoes it. */
   readonly resetValue?: string;
-  /** Its file may name further files. */
-  readonly namesFiles?: boolean;
+  /** Its file may name further files, in this format. */
+  readonly namesFiles?: FileFormat;
   /** The process reloads its file, which another program may renew. An edit is no change of the setting. */
   readonly isRenewable?: boolean;
   /** The file that it names holds keys or credentials. */

@@ -6,7 +6,7 @@ export const admissionSettings = section('Admission:', 'cluster', {
   'disable-admission-plugins': { type: list, help: 'Admission plugins to disable' },
   'admission-control-config-file': {
     type: file,
-    namesFiles: true,
+    namesFiles: 'admission',
     help: 'AdmissionConfiguration file with plugin settings',
   },
   'default-not-ready-toleration-seconds': {

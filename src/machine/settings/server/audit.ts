@@ -56,7 +56,7 @@ export const auditSettings = section('Audit:', 'cluster', {
   'audit-log-compress': { type: boolean, help: 'Compress rotated logs with gzip' },
   'audit-webhook-config-file': {
     type: file,
-    namesFiles: true,
+    namesFiles: 'kubeconfig',
     help: 'Kubeconfig for the audit webhook',
     isSecret: true,
   },

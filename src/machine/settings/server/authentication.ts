@@ -27,7 +27,7 @@ export const authenticationSettings = section('Authentication:', 'cluster', {
   'authentication-config': { type: file, help: 'AuthenticationConfiguration file: JWT issuers and anonymous access' },
   'authentication-token-webhook-config-file': {
     type: file,
-    namesFiles: true,
+    namesFiles: 'kubeconfig',
     help: 'Kubeconfig for the token authentication webhook',
     isSecret: true,
   },

@@ -10,13 +10,13 @@ export const authorizationSettings = section('Authorization:', 'cluster', {
   },
   'authorization-config': {
     type: file,
-    namesFiles: true,
+    namesFiles: 'webhooks',
     help: 'AuthorizationConfiguration file, instead of --authorization-mode; reloaded on change',
   },
   'authorization-policy-file': { type: file, help: 'ABAC policy file, one JSON object per line' },
   'authorization-webhook-config-file': {
     type: file,
-    namesFiles: true,
+    namesFiles: 'kubeconfig',
     help: 'Kubeconfig for the authorization webhook',
     isSecret: true,
   },

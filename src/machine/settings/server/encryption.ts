@@ -12,7 +12,8 @@ export const encryptionSettings = section('Encryption at rest:', 'server', {
     type: file,
     help: 'EncryptionConfiguration file: resources to encrypt and their providers',
     isSecret: true,
-    // Not a setting of the cluster: the keys must not be in the store that they protect, or in its backups.
+    // Not a setting of the cluster: the keys must not be in the store that they protect, or in its backups. A rotation also needs
+    // each step on all servers before the next. Servers compare fingerprints of the keys instead.
     isInherited: true,
   },
   'encryption-provider-config-automatic-reload': {

@@ -68,6 +68,7 @@ export const generalSettings = section(undefined, 'cluster', {
   },
   'scheduler-config': {
     type: file,
+    namesFiles: 'scheduler',
     help: 'KubeSchedulerConfiguration file, as for kube-scheduler --config',
     upHeading: 'Control plane:',
   },
