@@ -21,12 +21,19 @@ export async function followCredentials(
     applyKey();
     keeper.onChange(applyKey);
   }
+  let wasOpen = false;
+  let isRetired = false;
   const retirements = new Retirements({
     store,
     clock,
     log,
     apply(nodes) {
       revocation.setNodes(nodes);
+      // A server that is being retired still reads etcd, and must not give its own nodes the successor's prefix.
+      const isClosed = nodes.some(({ name, serialPrefix }) => name === flags.nodeName && !serialPrefix);
+      isRetired = nodes.some(({ name }) => name === flags.nodeName) && (isRetired || (wasOpen && isClosed));
+      wasOpen = !isClosed;
+      if (isRetired) return;
       try {
         if (storeSerialPrefixes(paths.certificates, nodes)) keeper.check();
       } catch (error) {
