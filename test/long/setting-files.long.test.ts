@@ -148,7 +148,8 @@ server-flag:
     await b.sh('kubectl get secret kept');
     write(a, { 'keys.json': encryption('two', 'one') });
     const problem = `https://${b.address}:6443 cannot read what https://${a.address}:6443 writes`;
-    await eventually(async () => expect(await b.refusal('skiff status')).toContain(problem), patience);
+    await eventually(async () => expect(await status(b)).toContain(problem), patience);
+    await b.refusal('skiff status');
     write(a, { 'keys.json': encryption('one') });
     await eventually(() => b.sh('skiff status'), patience);
   });
@@ -160,7 +161,7 @@ server-flag:
     expect(said).toContain('The change of --token-auth-file is stored, and is applied then.');
     const started = Date.now();
     expect(await a.sh('skiff config view')).toContain('new.csv');
-    expect(Date.now() - started).toBeLessThan(60_000);
+    expect(Date.now() - started).toBeLessThan(40_000);
     expect(await a.refusal(`skiff config diff ${CONF}/skiff.yaml`)).toContain('needs a majority of its members');
     await b.powerOn();
     await b.sh('skiff up');
