@@ -13,6 +13,6 @@ test('a setting that can change on a running cluster has a probe, and any other 
   for (const setting of Object.values(settingsOf).flat()) {
     const hasProbe = cases.some((one) => one.setting === setting && 'isEffective' in one.entry);
     const hasOtherValues = setting.type.choices?.length !== 1;
-    expect(hasProbe, setting.name).toBe(hasOtherValues && ['restart', 'nodes'].includes(setting.change));
+    expect(hasProbe, setting.name).toBe(hasOtherValues && ['restart', 'nodes', 'pods'].includes(setting.change));
   }
 });

@@ -158,11 +158,6 @@ describe.skipIf(reason !== undefined)('skiff up, down, status and reset', () => 
   });
 
   it('reject changes to immutable settings', async () => {
-    const port = await up('--secure-port', '7443');
-    expect(port.code).toBe(1);
-    expect(port.stderr).toBe(
-      `skiff: The cluster runs with port 6443, not 7443. Other machines and kubeconfig files would go on connecting to the old one. To change that, stop it first: ./skiff down --data-dir ${cluster.dataDir}\n`,
-    );
     for (const [flag, made] of [
       ['--cluster-cidr', 'the pod range 10.244.0.0/16'],
       ['--service-cluster-ip-range', 'the service range 10.96.0.0/16'],

@@ -34,6 +34,32 @@ describe.skipIf(whyNot).each(['embedded', 'etcd'] as const)('on the %s store', (
   });
   afterAll(() => cluster?.remove());
 
+  const state = () =>
+    cluster.sh('cat /var/lib/skiff/cluster.json /run/skiff/server.pid.command /run/skiff/agent.pid.command');
+
+  for (const { component, setting, entry } of cases) {
+    if (!('to' in entry) || (entry.store ?? 'embedded') !== store) continue;
+    test.skipIf(entry.isUnsupported)(`${store} switch: ${setting.name} of the ${component}`, async () => {
+      const expectEffect = (expected: boolean) =>
+        eventually(async () => expect(await entry.isEffective(cluster)).toBe(expected), { withinMs: 40_000 });
+      await entry.prepare?.(cluster);
+      await expectEffect(false);
+      if (entry.needsNewPods) {
+        const before = await state();
+        expect(await cluster.machine.refusal(`skiff up --max-pods 9 ${entry.to}`)).toContain(entry.needsNewPods);
+        expect(await state()).toBe(before);
+        await cluster.expectWitnessesUndisturbed();
+      }
+      const flag = entry.needsNewPods ? '--recreate-pods' : '';
+      await cluster.sh(`skiff up ${entry.to} ${flag}`);
+      await expectEffect(true);
+      await cluster.sh(`skiff up ${entry.back} ${flag}`);
+      await expectEffect(false);
+      if (entry.needsNewPods) await cluster.startWitnesses(store);
+      await cluster.expectWitnessesUndisturbed();
+    });
+  }
+
   // One node is enough for these.
   if (store === 'etcd') {
     test('a container that loses its exclusive CPU gets its CPU limit', async () => {
@@ -55,8 +81,6 @@ describe.skipIf(whyNot).each(['embedded', 'etcd'] as const)('on the %s store', (
     });
 
     test('a value that cannot be applied is refused with nothing touched', async () => {
-      const state = () =>
-        cluster.sh('cat /var/lib/skiff/cluster.json /run/skiff/server.pid.command /run/skiff/agent.pid.command');
       const before = await state();
       for (const { setting, entry } of cases) {
         if (!('refused' in entry)) continue;

@@ -52,8 +52,8 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('a change of settings', { t
     const before = [await pids(), await stored()];
     await one.sh(`printf 'apiVersion: kubelet.config.k8s.io/v1beta1\\nkind: KubeletConfiguration\\n' >kubelet.yaml
       printf 'userNamespaces: {idsPerPod: 131072}\\n' >>kubelet.yaml`);
-    expect(await one.refusal('skiff up --cluster-domain example.test --max-pods 9')).toContain(
-      'Running pods search the old domain, which is in their resolv.conf. To change that, stop it first',
+    expect(await one.refusal('skiff up --agent-flag selinux=true --max-pods 9')).toContain(
+      'Running containers and their volumes keep the labels that they started with. With --recreate-pods',
     );
     expect(await one.refusal('skiff up --kubelet-config kubelet.yaml')).toContain("The kubelet's userNamespaces");
     expect([await pids(), await stored()]).toEqual(before);

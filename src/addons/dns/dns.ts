@@ -23,6 +23,8 @@ export interface DnsOptions {
   readonly informers: InformerFactory;
   /** "cluster.local" */
   readonly clusterDomain: string;
+  /** See `ZoneOptions`. */
+  readonly formerDomains?: readonly string[];
   /** Listen addresses, each for UDP and TCP. Port 0 picks a free port. */
   readonly bind: readonly { readonly address: string; readonly port: number; readonly inherited?: SocketPair }[];
   /** Applies from the first query on. */
@@ -78,7 +80,7 @@ export async function startDns(options: DnsOptions): Promise<DnsServer> {
     random: options.random ?? Math.random,
   };
   const zones = [
-    new ClusterZone(zoneOptions),
+    new ClusterZone({ ...zoneOptions, formerDomains: options.formerDomains }),
     new ClusterZone({ ...zoneOptions, clusterDomain: 'clusterset.local', imports: true }),
   ] as const;
   const zone: Pick<ClusterZone, 'answer'> = {

@@ -3,6 +3,7 @@ import type { Running } from '../../kube/component-base/component.ts';
 import { dnsServiceIP, NODE_DNS_PORT } from '../../kube/component-base/service-addresses.ts';
 import { untilAborted } from '../../lib/async/until-aborted.ts';
 import { isErrno } from '../../lib/errors/errno.ts';
+import { formerDomains, recordDomain } from '../../node/dataplane/cluster-domains.ts';
 import { dnsClientReader } from '../../node/dataplane/dns-clients.ts';
 import { addressOfPair, offeredSockets, type SocketPair } from '../../node/dataplane/socket-handover.ts';
 import { CUSTOM_CONFIG_MAP, DNS_CONFIG_MAP, watchConfigMap } from './config-map.ts';
@@ -30,8 +31,10 @@ export async function startNodeDns(context: NodeAddonContext): Promise<Running> 
   const serviceIPs = [serviceIP];
   const ranges = `${serviceClusterIpRange},${clusterCidr}`.split(',');
   const clientAt = dnsClientReader(context.runDir);
+  recordDomain(context.runDir, clusterDomain);
+  const domains = { clusterDomain, formerDomains: formerDomains(context.runDir, clusterDomain) };
   const server: NodeDns = new NodeDns(
-    { informers, clock, log, resolvConf, clusterDomain, serviceIPs, ranges, metrics, clientAt },
+    { informers, clock, log, resolvConf, ...domains, serviceIPs, ranges, metrics, clientAt },
     { offered: () => offeredSockets(context.runDir), configSynced },
   );
   const configMap = watchConfigMap(informers, DNS_CONFIG_MAP, (map) => {

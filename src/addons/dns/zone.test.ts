@@ -102,6 +102,7 @@ beforeEach(async () => {
     services: cluster.informers.informer(services),
     slices: cluster.informers.informer(endpointslices),
     clusterDomain: 'cluster.local',
+    formerDomains: ['old.test', 'old.cluster.local'],
     ranges: ['10.96.0.0/12', '10.244.0.0/16'],
     serverIPs: ['10.96.0.10'],
     random: () => 0,
@@ -112,6 +113,12 @@ beforeEach(async () => {
 const svc = 'default.svc.cluster.local';
 const NODATA = 'NOERROR SOA';
 const NXDOMAIN = 'NXDOMAIN SOA';
+
+test.each(['old.test', 'old.cluster.local'])('the former domain %s has the same names', async (domain) => {
+  expect(await ask(`web.default.svc.${domain}`, 'A')).toEqual([`web.default.svc.${domain} 30 A 10.96.0.50`]);
+  // A pod tries its search domains for outside names too.
+  expect(await ask(`example.com.${domain}`, 'A')).toEqual([NXDOMAIN]);
+});
 
 describe('records of the DNS service discovery specification', () => {
   const table: [string, keyof typeof TYPE, string[]][] = [

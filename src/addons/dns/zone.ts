@@ -22,6 +22,8 @@ export interface ZoneOptions {
   readonly slices: Informer<EndpointSlice>;
   /** "cluster.local" */
   readonly clusterDomain: string;
+  /** They have the same names, for pods that were started with them. */
+  readonly formerDomains?: readonly string[];
   /** Serves imported Services (KEP-1645) instead of the cluster's own, and only while there are any. */
   readonly imports?: boolean;
   /** The cluster's CIDRs. Reverse lookups of unknown addresses in them are answered locally, not forwarded. */
@@ -84,14 +86,17 @@ interface ServiceView {
 export class ClusterZone {
   readonly #options: ZoneOptions;
   readonly #domain: string;
-  readonly #domainLabels: readonly string[];
+  /** The labels of each domain, the longest first. */
+  readonly #domains: readonly (readonly string[])[];
   readonly #views = new Map<string, ServiceView>();
   readonly #unsubscribe: (() => void)[];
 
   constructor(options: ZoneOptions) {
     this.#options = options;
     this.#domain = options.clusterDomain.toLowerCase().replace(/\.$/, '');
-    this.#domainLabels = this.#domain.split('.');
+    this.#domains = [this.#domain, ...(options.formerDomains ?? [])]
+      .map((domain) => domain.split('.'))
+      .sort((a, b) => b.length - a.length);
     options.services.addIndex(ADDRESS_INDEX, clusterIPsOf);
     options.services.addIndex(IMPORT_INDEX, ({ metadata: { namespace, labels } }) =>
       labels?.[IMPORT_NAME_LABEL] ? ['', `${namespace}/${labels[IMPORT_NAME_LABEL]}`] : [],
@@ -159,9 +164,11 @@ export class ClusterZone {
 
   /** The labels in front of the cluster's domain. */
   #inside(labels: readonly string[]): readonly string[] | undefined {
-    const start = labels.length - this.#domainLabels.length;
-    if (start < 0 || !this.#domainLabels.every((label, i) => labels[start + i] === label)) return undefined;
-    return labels.slice(0, start);
+    for (const domain of this.#domains) {
+      const start = labels.length - domain.length;
+      if (start >= 0 && domain.every((label, i) => labels[start + i] === label)) return labels.slice(0, start);
+    }
+    return undefined;
   }
 
   #forward(inside: readonly string[], name: string, type: number, client?: DnsClient): ZoneAnswer {

@@ -85,7 +85,7 @@ export async function connectAgent(options: AgentFlags, log: Logger, manager: Co
   if (address.current !== likelyIP) credentials.setNodeIPs?.([address.current]);
   credentials.start(client);
   const informers = manager.add('informers', new InformerFactory(proxyClient, { clock, log }));
-  servers.follow(informers);
+  servers.follow(informers, () => credentials.followServer?.(servers));
   const clientFor = (impersonate: string, userAgent: string) =>
     createHttpClient({ config: credentials.node, impersonate, userAgent, ...connection });
   return {

@@ -6,6 +6,7 @@ import { readTextFile } from '../../lib/fs/text-file.ts';
 import {
   bootstrapTokenPattern,
   hasJoined,
+  type JoinedNode,
   type JoinOptions,
   join,
   type ServingIdentity,
@@ -20,6 +21,8 @@ export interface NodeCredentials {
   readonly serving: ServingIdentity | undefined;
   /** Only for a joined node: a local server reissues the serving certificate itself. */
   setNodeIPs?(ips: readonly string[]): void;
+  /** Only for a joined node. */
+  readonly followServer?: JoinedNode['followServer'];
   /** Only for a joined node: how many requests for each certificate have failed. */
   renewalFailures?(): { readonly client: number; readonly server: number };
   /** Starts certificate rotation. */

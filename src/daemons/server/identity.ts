@@ -7,6 +7,7 @@ import { followHostAddress, type HostAddress, offlineAddress } from '../../machi
 import { primaryFamily } from '../../machine/addressing/ip-range.ts';
 import { CertificateRenewer } from '../../machine/pki/certificate-renewer.ts';
 import { apiServerNames } from '../../machine/pki/certificates.ts';
+import { formerDomains } from '../../node/dataplane/cluster-domains.ts';
 import type { ServerConfig } from './config.ts';
 import type { Runtime } from './runtime.ts';
 
@@ -35,9 +36,10 @@ export function startIdentity(
     'address',
     followHostAddress({ fixed: flags.advertiseAddress, family, offline, clock }),
   );
+  const formerNames = formerDomains(paths.runDir, clusterDomain).map((domain) => `kubernetes.default.svc.${domain}`);
   const wantedNames = () => ({
     clusterDomain,
-    hostnames: [hostname(), ...flags.tlsSan.filter((san) => !isIP(san))],
+    hostnames: [hostname(), ...formerNames, ...flags.tlsSan.filter((san) => !isIP(san))],
     ips: [
       kubernetesServiceIP(flags.serviceClusterIpRange),
       advertise.current,

@@ -67,10 +67,13 @@ export async function readServers(store: Store): Promise<ServerState[]> {
       (await store.range(prefix, prefixEnd(prefix))).items.map((one) => [one.key.slice(prefix.length), one.value]),
     );
   const [running, reports] = await Promise.all([list(SERVERS_PREFIX), list(REPORTS_PREFIX)]);
-  return [...new Set([...running.keys(), ...reports.keys()])].sort().map((endpoint) => {
+  const all = [...new Set([...running.keys(), ...reports.keys()])].sort().map((endpoint) => {
     const report = reports.get(endpoint);
     return { endpoint, isRunning: running.has(endpoint), report: report && decodeReport(report) };
   });
+  // A server that has moved leaves a report under its old endpoint.
+  const active = all.flatMap(({ isRunning, report }) => (isRunning && report?.server) || []);
+  return all.filter(({ isRunning, report }) => isRunning || !active.includes(report?.server ?? ''));
 }
 
 function decodeReport(bytes: Buffer): Report {

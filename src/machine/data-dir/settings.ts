@@ -8,7 +8,7 @@ import { overlap } from '../../node/dataplane/range-conflicts.ts';
 import { checkClusterRanges, defaultRanges, parseNodeIPs, readLoadBalancerAddresses } from '../addressing/ip-range.ts';
 import type { Component } from '../settings/model/flags.ts';
 import { hasValue, overrideFlags, type StoredFlags } from '../settings/model/flags.ts';
-import { reasons } from '../settings/model/reasons.ts';
+import type { SettingName } from '../settings/table.ts';
 import { SettingValues } from '../settings/values.ts';
 import { isNodeName, type WorkerSettings, withNodeCount } from './worker-settings.ts';
 
@@ -28,6 +28,38 @@ export interface ClusterSettings extends StoredFlags {
   readonly workers?: readonly WorkerSettings[];
   /** Of a server that has joined: `serverFlags` includes what it inherited. */
   readonly hasInheritedFlags?: boolean;
+  /** After a rename, until the node has taken over the volumes of this one. */
+  readonly formerNodeName?: string;
+}
+
+type Identity = Pick<ClusterSettings, 'securePort' | 'nodeName' | 'nodeIp'>;
+
+/** The settings that a failed change takes back. */
+export type ChangeableSettings = StoredFlags & Partial<Identity>;
+
+export const identityOf = <T extends Partial<Identity>>({
+  securePort,
+  nodeName,
+  nodeIp,
+}: T): Pick<T, keyof Identity> => ({
+  securePort,
+  nodeName,
+  nodeIp,
+});
+
+/** With the port, name and address as the flags that the table of settings has for them. */
+export function allFlags({ serverFlags = [], agentFlags = [], ...own }: ChangeableSettings): StoredFlags {
+  const flag = (name: SettingName, value: string | number | undefined) => (value ? [`${name}=${value}`] : []);
+  const name = flag('node-name', own.nodeName);
+  return {
+    serverFlags: [
+      ...flag('secure-port', own.securePort),
+      ...flag('advertise-address', own.nodeIp),
+      ...name,
+      ...serverFlags,
+    ],
+    agentFlags: [...flag('node-ip', own.nodeIp), ...name, ...agentFlags],
+  };
 }
 
 /** What a command asks for. */
@@ -57,21 +89,13 @@ export const rangeSettings = [
   { key: 'clusterCidr', label: 'pod range', flag: 'cluster-cidr' },
 ] as const;
 
-/** Settings that can change while the cluster is stopped. */
-const mutableSettings = [
-  { key: 'securePort', label: 'port', reason: reasons.address },
-  { key: 'nodeName', label: 'node name', reason: reasons.nodeName },
-  { key: 'nodeIp', label: 'node address', reason: reasons.nodeAddress },
-  { key: 'nodeCidr', label: 'node range', reason: reasons.nodeAddress },
-] as const;
-
 const fileOf = (dataDir: string) => join(dataDir, 'cluster.json');
 
-const settingsFile = stateFile<ClusterSettings & { readonly proven?: StoredFlags | undefined }>({
+const settingsFile = stateFile<ClusterSettings & { readonly proven?: ChangeableSettings | undefined }>({
   schema: {
     decode: (fields) => ({
       ...decodeSettings(fields),
-      ...(fields.has('proven') && { proven: decodeFlags(fields.object('proven')) }),
+      ...(fields.has('proven') && { proven: decodeProven(fields.object('proven')) }),
     }),
   },
   version: 1,
@@ -90,17 +114,29 @@ export function readSettings(dataDir: string): ClusterSettings | undefined {
   return settings;
 }
 
-/** The flags that are known to work, while the stored ones have not been tried. Both keys are present. */
-export function readProvenFlags(dataDir: string): StoredFlags | undefined {
-  const proven = settingsFile.read(fileOf(dataDir))?.proven;
-  return proven && onlyFlags(proven);
+/** The flags that are known to work, while the stored ones have not been tried. Every key is present. */
+export function readProvenFlags(dataDir: string): (StoredFlags & Identity) | undefined {
+  const stored = settingsFile.read(fileOf(dataDir));
+  if (!stored?.proven) return undefined;
+  const { serverFlags, agentFlags, securePort = stored.securePort, nodeName, nodeIp } = stored.proven;
+  return { serverFlags, agentFlags, ...(nodeName ? { securePort, nodeName, nodeIp } : identityOf(stored)) };
 }
 
-export function storeSettings(dataDir: string, settings: ClusterSettings, proven?: StoredFlags): void {
-  settingsFile.write(fileOf(dataDir), { ...settings, proven: proven && onlyFlags(proven) });
+export function storeSettings(dataDir: string, settings: ClusterSettings, proven?: ChangeableSettings): void {
+  const kept = proven && { serverFlags: proven.serverFlags, agentFlags: proven.agentFlags, ...identityOf(proven) };
+  settingsFile.write(fileOf(dataDir), { ...settings, proven: kept });
 }
 
-const onlyFlags = ({ serverFlags, agentFlags }: StoredFlags): StoredFlags => ({ serverFlags, agentFlags });
+const decodeIdentity = (fields: Fields): Identity => ({
+  securePort: fields.number('securePort'),
+  nodeName: fields.string('nodeName'),
+  ...(fields.has('nodeIp') && { nodeIp: fields.string('nodeIp') }),
+});
+
+const decodeProven = (fields: Fields): ChangeableSettings => ({
+  ...decodeFlags(fields),
+  ...(fields.has('nodeName') && decodeIdentity(fields)),
+});
 
 function decodeFlags(fields: Fields): StoredFlags {
   const flags = (key: string) => {
@@ -120,9 +156,8 @@ function decodeSettings(fields: Fields): ClusterSettings {
     return { name: entry.string('name'), index: entry.number('index') };
   };
   return {
-    securePort: fields.number('securePort'),
-    nodeName: fields.string('nodeName'),
-    ...(fields.has('nodeIp') && { nodeIp: fields.string('nodeIp') }),
+    ...decodeIdentity(fields),
+    ...(fields.has('formerNodeName') && { formerNodeName: fields.string('formerNodeName') }),
     serviceClusterIpRange: fields.string('serviceClusterIpRange'),
     clusterCidr: fields.string('clusterCidr'),
     ...decodeFlags(fields),
@@ -138,7 +173,7 @@ export const stopFirst = (command: string | undefined): string =>
 
 /**
  * The settings for this start: `asked`, else `stored`, else the defaults. Throws a ConfigurationError for invalid
- * values, for a change of an address range and, while the cluster is `running`, of its port or its node's name or addresses.
+ * values, for a change of an address range and, while the cluster is `running`, of its nodes' range.
  */
 export function resolveSettings(
   stored: ClusterSettings | undefined,
@@ -158,9 +193,11 @@ export function resolveSettings(
   const ordinal = asked.ordinal ?? base.ordinal ?? 0;
   const named = asked.workers ?? base.workers ?? [];
   const workers = asked.nodes === undefined ? named : withNodeCount(named, nodeName, asked.nodes);
+  const formerNodeName = [stored?.formerNodeName, stored?.nodeName].find((name) => name && name !== nodeName);
   const settings: ClusterSettings = {
     securePort: asked.securePort ?? base.securePort,
     nodeName,
+    ...(formerNodeName && { formerNodeName }),
     ...(nodeIp !== undefined && { nodeIp }),
     serviceClusterIpRange: asked.serviceClusterIpRange ?? base.serviceClusterIpRange,
     clusterCidr: asked.clusterCidr ?? base.clusterCidr,
@@ -181,19 +218,12 @@ export function resolveSettings(
         `To use ${settings[key]}, create another cluster with --name.`,
     );
   }
-  const changes = options.running ? describeChanges(stored, settings) : undefined;
-  if (changes) throw new ConfigurationError(`${changes} ${stopFirst(options.stopCommand)}`);
-  return settings;
-}
-
-function describeChanges(before: ClusterSettings, after: ClusterSettings): string | undefined {
   // A running cluster may get its first node network.
-  const changed = mutableSettings.filter(
-    ({ key }) => before[key] !== after[key] && (key !== 'nodeCidr' || before[key]),
-  );
-  if (changed.length === 0) return undefined;
-  const values = changed.map(({ key, label }) => `${label} ${before[key] ?? 'auto'}, not ${after[key] ?? 'auto'}`);
-  return [`The cluster runs with ${values.join(' and ')}.`, ...new Set(changed.map(({ reason }) => reason))].join(' ');
+  if (options.running && stored.nodeCidr && stored.nodeCidr !== nodeCidr)
+    throw new ConfigurationError(
+      `The nodes of this machine have addresses in ${stored.nodeCidr}, not ${nodeCidr}. ${stopFirst(options.stopCommand)}`,
+    );
+  return settings;
 }
 
 function validate(settings: ClusterSettings): void {

@@ -1,4 +1,5 @@
-import { existsSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
 import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
 import { removeTree } from '../../lib/fs/remove-tree.ts';
 import type { Progress } from '../../lib/progress.ts';
@@ -104,36 +105,55 @@ export async function stopInstallation(
   progress: Progress,
   wait: PodWait | 'skip' = {},
 ): Promise<void> {
-  const { paths, ownership, components } = installation;
-  const workers = allWorkers(installation);
+  const { paths, components } = installation;
   try {
-    if (hadAgent(installation)) {
-      const agents = [installation, ...workers].map((node) => () => stopComponent(node.paths, 'agent'));
-      const stopAgents = () => progress.step(workers.length > 0 ? 'Node agents' : 'Node agent', () => runAll(agents));
-      if (wait === 'skip') await stopAgents();
-      else
-        await stopPodsThen(
-          stoppingNodes(installation, [firstNodeOf(installation), ...workers]),
-          wait,
-          progress,
-          stopAgents,
-        );
-      await progress.step('Containers and network', async () => {
-        const network = await firstNodeNetwork(paths);
-        await runAll([
-          () => tearDownNode(paths, ownership, network),
-          ...workers.map((node) => () => stopWorker(node)),
-        ]).finally(() => network === 'own' && removeNodeNetwork(paths));
-        removeRuntimeDirs(paths);
-      });
-      if (await areKernelNamesLocked(paths.clusterId))
-        progress.say('Kept the interfaces and nftables tables: another Skiff agent with the same name uses them.');
-    }
+    if (hadAgent(installation)) await stopNodes(installation, progress, wait, () => removeNodeNetwork(paths));
   } finally {
     if (components.join() !== 'agent') await progress.step('Control plane', () => stopComponent(paths, 'server'));
     await stopMember(paths, progress);
   }
   if (existsSync(paths.runDir)) await removeTree(paths.runDir);
+}
+
+/** The entries of the run directory that are not the node's. */
+const MACHINE_ENTRY = /^(server|etcd|agent-follow|started-with|request-outcome|owner|upgrade|undone)\b/;
+
+/** Stops the agents and pods as `down` does. The server keeps running, and the bridge that may have its address stays. */
+export async function stopOnlyNodes(installation: Installation, progress: Progress): Promise<void> {
+  const { runDir } = installation.paths;
+  // An explicit timeout spares the advice to pass --timeout, which `up` lacks.
+  await stopNodes(installation, progress, { timeoutSeconds: Infinity });
+  for (const name of readdirSync(runDir)) if (!MACHINE_ENTRY.test(name)) await removeTree(join(runDir, name));
+}
+
+async function stopNodes(
+  installation: Installation,
+  progress: Progress,
+  wait: PodWait | 'skip',
+  removeBridge?: () => Promise<void>,
+): Promise<void> {
+  const { paths, ownership } = installation;
+  const workers = allWorkers(installation);
+  const agents = [installation, ...workers].map((node) => () => stopComponent(node.paths, 'agent'));
+  const stopAgents = () => progress.step(workers.length > 0 ? 'Node agents' : 'Node agent', () => runAll(agents));
+  if (wait === 'skip') await stopAgents();
+  else
+    await stopPodsThen(
+      stoppingNodes(installation, [firstNodeOf(installation), ...workers]),
+      wait,
+      progress,
+      stopAgents,
+    );
+  await progress.step('Containers and network', async () => {
+    const network = await firstNodeNetwork(paths);
+    await runAll([
+      () => tearDownNode(paths, ownership, network),
+      ...workers.map((node) => () => stopWorker(node)),
+    ]).finally(() => network === 'own' && removeBridge?.());
+    removeRuntimeDirs(paths);
+  });
+  if (await areKernelNamesLocked(paths.clusterId))
+    progress.say('Kept the interfaces and nftables tables: another Skiff agent with the same name uses them.');
 }
 
 /** Lets every task finish before it throws the first failure. */

@@ -25,6 +25,8 @@ export interface Attempt {
   readonly startedAt: number;
 }
 
+const startRank = ({ component, worker }: SkiffProcess) => (component === 'server' ? 0 : worker ? 2 : 1);
+
 /** Returns what the user needs to know. The store is not restored, so the writes made in between stay. */
 export async function goBack(attempt: Attempt, restarts: Restarts, hasExited: boolean): Promise<string> {
   const { installation, progress, startedAt } = attempt;
@@ -35,7 +37,7 @@ export async function goBack(attempt: Attempt, restarts: Restarts, hasExited: bo
   const isMigrated = storeMigratedSince(paths, startedAt) !== undefined;
   const able = touched
     .filter(({ previous, component }) => previous && !(isMigrated && component === 'server'))
-    .toSorted((a, b) => Number(a.worker !== undefined) - Number(b.worker !== undefined));
+    .toSorted((a, b) => startRank(a) - startRank(b));
   const [first] = able;
   try {
     if (first) progress.say(`The new ${what} failed. Going back${isUpgrade ? ` to ${first.build}` : ''}.`);

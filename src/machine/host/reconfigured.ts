@@ -12,20 +12,23 @@ import { servedMinor } from './setup/check-server.ts';
 import { pendingChange } from './setup/flag-change.ts';
 import type { Prepared } from './setup/prepare.ts';
 import { gainsNodeNetwork } from './start.ts';
+import type { UpgradeFlags } from './upgrade/flags.ts';
 import type { SkiffProcess } from './upgrade/processes.ts';
 import { workerLaunch } from './workers.ts';
 
 export interface Reconfiguration {
   readonly processes: readonly SkiffProcess[];
   readonly changed: readonly ChangedSetting[];
+  /** As it ran before. */
+  readonly before: Installation;
 }
 
 export async function withChangedSettings(
   installation: Prepared,
   found: readonly SkiffProcess[],
-  ignoreEdits: readonly Component[] = [],
+  { ignoreEdits = [], recreatePods }: UpgradeFlags,
 ): Promise<Reconfiguration> {
-  if (gainsNodeNetwork(installation)) return { processes: found, changed: [] };
+  if (gainsNodeNetwork(installation)) return { processes: found, changed: [], before: installation };
   const { changed: flags = [], before = installation } = pendingChange(installation, installation.previous) ?? {};
   const isSupervised = (component: Component) =>
     found.some((one) => one.component === component && !one.worker && one.mode !== 'foreground');
@@ -46,7 +49,7 @@ export async function withChangedSettings(
   ];
   const kept = { server: await keptByCluster(before, changed), agent: [] };
   const processes = found.map((one) => {
-    if (!mustRestart(one.component, changed)) return one;
+    if (!mustRestart(one.component, changed) && !(recreatePods && one.component === 'agent')) return one;
     if (one.isOutdated) return { ...one, isReconfigured: true };
     const { args } =
       one.worker && before.settings
@@ -56,7 +59,7 @@ export async function withChangedSettings(
     const back = new SettingValues(overrideFlags(SettingValues.fromArgs(args).flags, extra));
     return { ...one, isReconfigured: true, previous: { ...one.launch, args: extra.length > 0 ? back.args : args } };
   });
-  return { processes, changed };
+  return { processes, changed, before };
 }
 
 /** The cluster keeps these when their flag is left out, so the way back must name their present values. */

@@ -2,16 +2,27 @@ import { AGENT_VERSION_ANNOTATION } from '../../kube/api/contracts/node-agent.ts
 import { UNRECORDED_BUILD } from '../../kube/api/contracts/version-skew.ts';
 import { nodes } from '../../kube/api/core/v1.gen.ts';
 import { untilAborted } from '../../lib/async/until-aborted.ts';
+import { messageOf } from '../../lib/errors/message-of.ts';
 import type { Progress } from '../../lib/progress.ts';
 import { findSocketPair } from '../../node/dataplane/socket-handover.ts';
 import { readNetworkRecord } from '../../node/network/exports.ts';
 import { commandFor } from '../data-dir/invocation.ts';
 import { logFile } from '../data-dir/log-files.ts';
-import { componentTitles, type Installation, valuesOf } from '../supervisor/installation.ts';
+import { readSettings } from '../data-dir/settings.ts';
+import {
+  componentTitles,
+  type Installation,
+  nodeIdentity,
+  valuesOf,
+  withSettings,
+} from '../supervisor/installation.ts';
 import { readLastStart, restartArgs, writeLaunch } from '../supervisor/launch-record.ts';
 import { componentState, startComponent, stopComponent } from '../supervisor/supervision.ts';
+import { stopOnlyNodes } from './down.ts';
 import { failureMessage, fileSize, recentLines } from './logs/log-reader.ts';
 import { isPartitioned } from './nodes/network.ts';
+import { provisionWorkers } from './nodes/provision.ts';
+import { nodeNetworkOf } from './nodes/topology.ts';
 import { type Start, StartError, waitUntilNodeReady, waitUntilReady } from './readiness.ts';
 import { StartDeadline } from './start-deadline.ts';
 import { connectToCluster } from './upgrade/cluster-builds.ts';
@@ -22,9 +33,11 @@ import { type StandIn, startStandIn } from './upgrade/stand-in.ts';
 const SETTLE_SECONDS = 30;
 const PATCH_TIMEOUT_MS = 5000;
 
-/** Restarts processes with this command's build and settings, and with their previous ones. Containers are not touched. */
+/** Restarts processes with this command's build and settings, and with their previous ones. Only `stopPods` touches containers. */
 export class Restarts {
-  readonly #installation: Installation;
+  /** With the settings that it is starting. */
+  #installation: Installation;
+  #hasStoppedPods = false;
   readonly #progress: Progress;
   readonly #standIns = new Map<SkiffProcess, StandIn>();
   /** The processes that were stopped, each with its latest start. */
@@ -44,9 +57,16 @@ export class Restarts {
     await this.#start([server], ({ launch }) => launch);
   }
 
+  /** `before` has the settings that the pods run with. The agents start again with `agents` or `goBack`. */
+  async stopPods(agents: readonly SkiffProcess[], before: Installation): Promise<void> {
+    this.#hasStoppedPods = true;
+    for (const agent of agents) this.#starts.set(agent, { time: 0, logSize: 0 });
+    await stopOnlyNodes(before, this.#progress);
+  }
+
   /** All at once: the workers' DNS servers reach the host's resolver through a relay in the first node's agent. */
   async agents(agents: readonly SkiffProcess[]): Promise<void> {
-    const connected = agents.filter(({ worker }) => !worker || !isPartitioned(worker));
+    const connected = agents.filter(({ worker }) => !this.#hasStoppedPods && (!worker || !isPartitioned(worker)));
     await Promise.all(
       connected.map(async (agent) =>
         this.#standIns.set(agent, await startStandIn(this.#installation, agent, this.#progress)),
@@ -64,7 +84,13 @@ export class Restarts {
 
   /** Starts the previous build of `processes`, each of which must have one. */
   async goBack(processes: readonly SkiffProcess[]): Promise<void> {
+    if (this.#hasStoppedPods)
+      await stopOnlyNodes(this.#installation, this.#progress).catch((error: unknown) =>
+        this.#progress.say(`Warning: ${messageOf(error)}`),
+      );
     for (const one of processes.toReversed()) await this.#stop(one);
+    const { paths, settings } = this.#installation;
+    if (settings) this.#installation = withSettings(this.#installation, readSettings(paths.dataDir) ?? settings);
     const failures: unknown[] = [];
     for (const one of processes) {
       // Else the previous server would refuse the data as a downgrade.
@@ -96,20 +122,33 @@ export class Restarts {
   }
 
   async #start(group: readonly SkiffProcess[], launchOf: (one: SkiffProcess) => BuildLaunch): Promise<void> {
+    await this.#provision(group);
     for (const one of group) {
       this.#starts.set(one, { time: Date.now(), logSize: fileSize(logFile(one.paths, one.component)) });
       await startComponent(one.paths, one.component, launchOf(one));
     }
     for (const one of group) {
-      const title = one.component === 'server' ? 'Control plane' : `Node ${one.nodeName}`;
+      const title =
+        one.component === 'server'
+          ? 'Control plane'
+          : `Node ${one.worker?.name ?? nodeIdentity(this.#installation).name}`;
       await this.#progress.step(title, (detail) => this.#waitFor(one, launchOf(one), detail));
     }
+  }
+
+  /** A worker's kubeconfig has the server's address and port, and its namespaces end with its pods. */
+  async #provision(group: readonly SkiffProcess[]): Promise<void> {
+    const { paths, settings } = this.#installation;
+    const network = nodeNetworkOf(paths, settings);
+    const workers = group.flatMap(({ worker, isReconfigured }) => (isReconfigured && worker) || []);
+    if (settings && network && workers.length > 0) await provisionWorkers(paths, network, workers, settings.securePort);
   }
 
   async #waitFor(one: SkiffProcess, { script, args }: BuildLaunch, detail: (text: string) => void): Promise<void> {
     const { paths, component, worker } = one;
     const { time = 0, logSize = 0 } = this.#starts.get(one) ?? {};
     const standIn = this.#standIns.get(one);
+    const isConnected = !worker || standIn !== undefined || this.#hasStoppedPods;
     const start = {
       logSize,
       // Only the agent's own renewal of the Lease shows that it runs.
@@ -119,7 +158,7 @@ export class Restarts {
     };
     const kubeconfig = this.#installation.paths.adminKubeconfig;
     if (!worker) await waitUntilReady(this.#installation, component, start, detail);
-    else if (standIn) await waitUntilNodeReady({ ...worker, kubeconfig, logs: this.#logs(one) }, start, detail);
+    else if (isConnected) await waitUntilNodeReady({ ...worker, kubeconfig, logs: this.#logs(one) }, start, detail);
     const { pid = 0 } = await componentState(paths, component);
     const isRecorded = () => {
       if (script !== one.launch.script && one.build === UNRECORDED_BUILD) return true;
@@ -130,7 +169,7 @@ export class Restarts {
     const servesDns = () => !standIn?.dns || isDnsOff || findSocketPair(pid) !== undefined;
     const deadline = new StartDeadline(SETTLE_SECONDS);
     // A partitioned worker cannot get ready, and a full disk has no room for the record.
-    while ((standIn || !worker) && !(isRecorded() && servesDns()) && !deadline.hasPassed) {
+    while (isConnected && !(isRecorded() && servesDns()) && !deadline.hasPassed) {
       await this.#requireAlive(one, pid);
       await deadline.nextPoll();
     }

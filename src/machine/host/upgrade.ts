@@ -16,7 +16,9 @@ import { StartError } from './readiness.ts';
 import { withChangedSettings } from './reconfigured.ts';
 import { Restarts } from './restarts.ts';
 import { confirmFlags, undoFlags } from './setup/flag-change.ts';
+import { succeedFormerNode } from './setup/node-rename.ts';
 import type { Prepared } from './setup/prepare.ts';
+import { announceMove, requireFollowed } from './setup/server-move.ts';
 import { startComponents } from './start.ts';
 import { refuseDowngrade } from './upgrade/downgrade.ts';
 import { trackEncryption } from './upgrade/encrypted-since.ts';
@@ -50,7 +52,7 @@ export async function startOrUpgrade(
     ? workersOf(paths, settings).map((node) => ({ node, launch: workerLaunch(paths, settings, node) }))
     : [];
   const found = await findProcesses(installation, workers, script);
-  const { processes, changed } = await withChangedSettings(installation, found, flags.ignoreEdits);
+  const { processes, changed, before } = await withChangedSettings(installation, found, flags);
   const outdated = processes.filter(({ isOutdated }) => isOutdated);
   const moves = (one: SkiffProcess) =>
     options.moveToSystemd && one.mode !== 'systemd' && isSystemdRunning() && hasUnit(one.paths, one.component);
@@ -64,7 +66,7 @@ export async function startOrUpgrade(
   const from = [...new Set(outdated.map(({ build }) => build))].join(' and ');
   const backup = outdated.length > 0 ? await prepare(installation, processes, from, options) : undefined;
   if (changed.length > 0 && running.some(({ isReconfigured }) => isReconfigured))
-    progress.say(`Applying ${namesOf(changed)}. Containers keep running.`);
+    progress.say(`Applying ${namesOf(changed)}. ${fateOfPods(options)}`);
   selectScript(paths.dataDir, script);
   // File times lag behind the clock by up to a tick.
   const attempt = { installation, progress, backup, startedAt: Date.now() - 100 };
@@ -79,19 +81,25 @@ export async function startOrUpgrade(
   // The steps of a restart are not shown twice.
   const withoutSteps: Progress = { ...silentProgress, say: (text) => progress.say(text) };
   const work = async () => {
-    if (running.length > 0) await restart(attempt, processes, running, start);
+    if (running.length > 0) await restart(attempt, { all: processes, running, before }, start, flags);
     const startsMore = processes.some((one) => one.mode === 'stopped' && !running.includes(one));
     return start(installation.components, running.length > 0 && !startsMore ? withoutSteps : progress);
   };
-  const started = await (running.length > 0 && !options.isResumed ? resumedIfKilled(paths, script, work) : work());
+  const started = await (running.length > 0 && !options.isResumed
+    ? resumedIfKilled(paths, script, flags, work)
+    : work());
   confirmFlags(installation);
   forgetUpgrade(paths);
+  await succeedFormerNode(paths, progress, flags.recreatePods);
   if (outdated.length > 0) progress.say(`Skiff ${skiffBuild} runs in place of ${from}.`);
   const caution = backup?.endsWith('.age') ? NEEDS_IDENTITY : "It contains the cluster's CA keys and Secrets.";
   if (backup) progress.say(`The backup from before is ${backup}. ${caution}`);
   pruneBackups(paths, backup, options);
   return { started, restarted: running.length > 0 };
 }
+
+const fateOfPods = ({ recreatePods }: UpgradeFlags) =>
+  recreatePods ? 'The pods of this machine stop and start again.' : 'Containers keep running.';
 
 /** With more backups than this, an upgrade says how to delete them. */
 const MANY_BACKUPS = 3;
@@ -122,7 +130,7 @@ async function prepare(cluster: Installation, all: readonly SkiffProcess[], from
   for (const one of outdated) await refuseForeignUnit(one);
   const irreversible = outdated.filter(({ previous, worker, mode }) => !previous && !worker && mode !== 'stopped');
   await Promise.all(irreversible.map(refuseBrokenBuild));
-  const pods = outdated.some(({ mode }) => mode !== 'stopped') ? ' Containers keep running.' : '';
+  const pods = outdated.some(({ mode }) => mode !== 'stopped') ? ` ${fateOfPods(options)}` : '';
   options.progress.say(`Changing from Skiff ${from} to ${skiffBuild}.${pods}`);
   const server = outdated.find(({ component }) => component === 'server');
   const backup = server && !options.skipBackup ? await backUpBeforeUpgrade(server, options.progress) : undefined;
@@ -131,30 +139,41 @@ async function prepare(cluster: Installation, all: readonly SkiffProcess[], from
   return backup;
 }
 
-async function restart(
-  attempt: Attempt,
-  all: readonly SkiffProcess[],
-  running: readonly SkiffProcess[],
-  start: Start,
-): Promise<void> {
-  const { paths } = attempt.installation;
+interface Machine {
+  readonly all: readonly SkiffProcess[];
+  /** Those to restart. */
+  readonly running: readonly SkiffProcess[];
+  readonly before: Installation;
+}
+
+async function restart(attempt: Attempt, { all, running, before }: Machine, start: Start, flags: UpgradeFlags) {
+  const { paths, settings } = attempt.installation;
   const server = all.find(({ component }) => component === 'server');
   const agents = running.filter(({ component }) => component === 'agent');
   if (server?.mode === 'stopped' && !running.includes(server)) await start(['server'], attempt.progress);
   // A fault from before must not undo an upgrade, which may be its cure.
   const hadDataPath = agents.some(({ worker }) => !worker) && !(await dataPathFailure(paths));
-  const hadNodeAccess = server?.isReconfigured && !(await nodeAccessFailure(attempt.installation));
+  const hadNodeAccess = server?.isReconfigured && !(await nodeAccessFailure(before));
   const restarts = new Restarts(attempt.installation, attempt.progress);
   await uninterrupted(attempt.progress, async () => {
     try {
+      const isServing = server?.mode !== 'stopped';
+      const followers =
+        isServing && settings && before.settings ? await announceMove(paths, before.settings, settings) : [];
+      if (flags.recreatePods) await restarts.stopPods(agents, before);
       if (server && running.includes(server)) await restarts.server(server);
       if (hadNodeAccess) await requireNodeAccess(attempt.installation);
       await restarts.agents(agents);
       if (hadDataPath) await attempt.progress.step('Pod network and DNS', () => waitForDataPath(paths));
+      if (followers.length > 0) await attempt.progress.step('Other nodes', () => requireFollowed(paths, followers));
       await restarts.verify();
     } catch (error) {
       await undoFlags(attempt.installation, [...new Set(running.map(({ component }) => component))]);
-      throw new Error(`${messageOf(error)}\n${await goBack(attempt, restarts, error instanceof StartError)}`);
+      const outcome = await goBack(attempt, restarts, error instanceof StartError);
+      await succeedFormerNode(paths, attempt.progress, flags.recreatePods).catch((failure: unknown) =>
+        attempt.progress.say(`Warning: cannot remove the Node of the new name: ${messageOf(failure)}`),
+      );
+      throw new Error(`${messageOf(error)}\n${outcome}`);
     } finally {
       await restarts.close();
     }

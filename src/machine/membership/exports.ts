@@ -5,7 +5,14 @@ export { FloatingAddress } from './floating-address/holder.ts';
 export { canManageAddresses, kernelLink } from './floating-address/kernel.ts';
 export { fetchPinnedClusterInfo, publicKeyPin } from './join/ca-pinning.ts';
 export { ensureNodeAccess, ensureTokenBootstrapping, refreshClusterInfo } from './join/cluster-info.ts';
-export { bootstrapTokenPattern, hasJoined, type JoinOptions, join, type ServingIdentity } from './join/join.ts';
+export {
+  bootstrapTokenPattern,
+  hasJoined,
+  type JoinedNode,
+  type JoinOptions,
+  join,
+  type ServingIdentity,
+} from './join/join.ts';
 export { KnownServers } from './join/known-servers.ts';
 export { watchKubeconfig, watchServing } from './join/local-credentials.ts';
 export {

@@ -22,7 +22,7 @@ const nodeSettings = section(undefined, 'node', {
     value: 'name',
     help: 'Name of this node',
     default: 'the host name',
-    change: 'stopped',
+    change: 'pods',
     reason: reasons.nodeName,
   },
   'node-ip': {
@@ -30,8 +30,6 @@ const nodeSettings = section(undefined, 'node', {
     value: 'address',
     help: 'IP address of this node, or one per IP family',
     default: 'that of the default route',
-    change: 'stopped',
-    reason: reasons.nodeAddress,
   },
   'cluster-cidr': {
     type: text,

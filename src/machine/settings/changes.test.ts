@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import { changedSettings, mustRestart, needsStop } from './changes.ts';
+import { changedSettings, mustRestart, needsNewPods } from './changes.ts';
 import type { StoredFlags } from './model/flags.ts';
 import { settingsOf } from './table.ts';
 
 const outcome = (before: StoredFlags, after: StoredFlags) => {
   const changed = changedSettings(before, after);
-  if (changed.some(needsStop)) return 'stop';
+  if (changed.some(needsNewPods)) return 'new pods';
   return (['server', 'agent'] as const).filter((component) => mustRestart(component, changed)).join();
 };
 
@@ -15,11 +15,13 @@ test.each([
   [[], ['backup-interval=1h'], 'server'],
   [['backup-interval=1h'], [], 'server'],
   [[], ['kubernetes-version=1.37'], 'server,agent'],
-  [[], ['cluster-domain=example.test'], 'stop'],
+  [[], ['cluster-domain=example.test'], 'server,agent'],
+  [['secure-port=6443'], ['secure-port=7443'], 'server,agent'],
+  [['node-name=a'], ['node-name=b'], 'new pods'],
   [['disable=proxy'], ['disable=dns', 'disable=proxy'], 'server'],
   [['disable=dns'], ['disable=dns,proxy'], 'server,agent'],
   [['disable=network-policy'], [], 'server,agent'],
-  [['disable=pod-network,network-policy'], [], 'stop'],
+  [['disable=pod-network,network-policy'], [], 'new pods'],
   [['of-a-later-release=1'], [], 'server'],
 ])('from the server flags %j to %j: %s', (before, after, expected) => {
   expect(outcome({ serverFlags: before }, { serverFlags: after })).toBe(expected);
@@ -27,11 +29,11 @@ test.each([
 
 test('a flag that both processes have restarts only the one that got it', () => {
   expect(outcome({}, { agentFlags: ['log-level=debug'] })).toBe('agent');
-  expect(outcome({}, { agentFlags: ['container-runtime-endpoint=/run/other.sock'] })).toBe('stop');
+  expect(outcome({}, { agentFlags: ['container-runtime-endpoint=/run/other.sock'] })).toBe('new pods');
 });
 
-test('each setting that a running cluster cannot change says why', () => {
-  for (const { name, change, stoppedFor, reason } of Object.values(settingsOf).flat())
-    if (stoppedFor || change === 'stopped' || change === 'never') expect(reason, name).toMatch(/^[A-Z].+\.$/);
+test('each setting for which a restart is not enough says why', () => {
+  for (const { name, change, podsFor, reason } of Object.values(settingsOf).flat())
+    if (podsFor || ['pods', 'stopped', 'never'].includes(change)) expect(reason, name).toMatch(/^[A-Z].+\.$/);
     else expect(reason, name).toBeUndefined();
 });

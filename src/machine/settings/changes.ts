@@ -19,7 +19,7 @@ function changeOf(setting: Setting | undefined, before: readonly string[], after
   if (!setting) return 'restart';
   const has = (values: readonly string[], item: string) => values.join().split(',').includes(item);
   const differs = (item: string) => has(before, item) !== has(after, item);
-  if (setting.stoppedFor?.some(differs)) return 'stopped';
+  if (setting.podsFor?.some(differs)) return 'pods';
   return setting.nodesFor?.some(differs) ? 'nodes' : setting.change;
 }
 
@@ -34,7 +34,7 @@ export function changedSettings(before: StoredFlags, after: StoredFlags): Change
   });
 }
 
-export const needsStop = ({ change }: ChangedSetting): boolean => change === 'stopped' || change === 'never';
+export const needsNewPods = ({ change }: ChangedSetting): boolean => change === 'pods';
 
 /** Whether a running process of this kind must restart. */
 export const mustRestart = (component: Component, changed: readonly ChangedSetting[]): boolean =>

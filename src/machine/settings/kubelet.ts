@@ -11,7 +11,7 @@ const onMachine = {
   'max-pods': { type: { ...text, json: 'integer' }, upHeading },
   'pod-max-pids': { type: { ...text, json: 'integer' } },
   'pod-manifest-path': { type: dir, upHeading },
-  'container-runtime-endpoint': { change: 'stopped', reason: reasons.runtime },
+  'container-runtime-endpoint': { change: 'pods', reason: reasons.runtime },
   'resolv-conf': { type: file, upHeading: 'Networking:' },
   'allowed-unsafe-sysctls': { upHeading },
 } satisfies Readonly<Record<string, Partial<Declaration>>>;
@@ -39,7 +39,7 @@ export const kubeletSettings = section(undefined, 'node', {
   selinux: {
     type: boolean,
     help: "Give containers SELinux labels; needs the host's container policy",
-    change: 'stopped',
+    change: 'pods',
     reason: 'Running containers and their volumes keep the labels that they started with.',
   },
   'image-credential-provider-config': { type: file, help: 'CredentialProviderConfig, or a directory of them' },

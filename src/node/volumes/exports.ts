@@ -1,5 +1,12 @@
 // What other components may import from node/volumes.
-export { type ClusterVolume, clusterVolumesOf, listClusterVolumes, titleOf } from './cluster-volumes.ts';
+export {
+  type ClusterVolume,
+  clusterVolumesOf,
+  listClusterVolumes,
+  reread,
+  titleOf,
+  updateVolume,
+} from './cluster-volumes.ts';
 export { thawAbandoned } from './images/freeze.ts';
 export { hostProblem } from './images/loop-devices.ts';
 export { SizedPodVolumes } from './images/pod-volumes.ts';

@@ -73,6 +73,14 @@ export class Cluster {
     const { user } = JSON.parse(await this.sh('kubectl config view --raw --flatten -o json')).users[0];
     const pem = (name: string) => Buffer.from(user[`client-${name}-data`], 'base64');
     this.#admin = { cert: pem('certificate'), key: pem('key') };
+    await this.startWitnesses(store);
+    await this.sh('kubectl expose pod witness-one --name witness');
+  }
+
+  /** Replaces those that exist. */
+  async startWitnesses(store: Store): Promise<void> {
+    // With a grace period, this waits until their host ports are free.
+    await this.sh('kubectl delete pod witness-one witness-one-2 --ignore-not-found --grace-period=1');
     for (const nodeName of store === 'etcd' ? ['one'] : ['one', 'one-2']) {
       const server = {
         command: ['httpd', '-f', '-p', '80', '-h', '/etc'],
@@ -80,9 +88,7 @@ export class Cluster {
       };
       await this.json(PODS, { body: podWith(`witness-${nodeName}`, { nodeName }, server) });
     }
-    await this.sh(
-      'kubectl expose pod witness-one --name witness; kubectl wait --for=condition=Ready pod --all --timeout=120s',
-    );
+    await this.sh('kubectl wait --for=condition=Ready pod --all --timeout=120s');
     const token = await this.sh('kubectl exec witness-one -- cat /var/run/secrets/kubernetes.io/serviceaccount/token');
     this.#witnesses = { containers: await this.#containers(), token };
   }

@@ -34,7 +34,18 @@ export interface Refusal {
   readonly message?: string;
 }
 
-export type Entry = Probe | Refusal;
+/** A change that runs alone, because it moves the API server, renames the node or replaces the pods. */
+export interface Switch extends Pick<Probe, 'store' | 'prepare' | 'isEffective'> {
+  /** Arguments of `skiff up`. */
+  readonly to: string;
+  readonly back: string;
+  /** Part of the refusal without --recreate-pods. Absent: containers keep running. */
+  readonly needsNewPods?: string;
+  /** This host cannot run with the value. */
+  readonly isUnsupported?: boolean;
+}
+
+export type Entry = Probe | Refusal | Switch;
 export type Entries = Entry | readonly Entry[];
 
 /** An entry for each setting of a section. */

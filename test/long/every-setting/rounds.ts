@@ -42,7 +42,7 @@ function areCompatible(a: Case<Probe>, b: Case<Probe>): boolean {
 export function roundsOn(store: Store): Case<Probe>[][] {
   const rounds: Case<Probe>[][] = [];
   for (const { entry, ...rest } of cases) {
-    if ('refused' in entry || (entry.store ?? 'embedded') !== store) continue;
+    if (!('value' in entry) || (entry.store ?? 'embedded') !== store) continue;
     const one = { ...rest, entry };
     const round = rounds.find((others) => others.every((other) => areCompatible(one, other)));
     if (round) round.push(one);

@@ -5,6 +5,7 @@ import { isError } from '../../../lib/errors/is-error.ts';
 import { noClusterError } from '../../../machine/data-dir/no-cluster.ts';
 import { clusterPaths } from '../../../machine/data-dir/paths.ts';
 import { loadHostConfigFile, loadHostConfigView } from '../../../machine/host/exports.ts';
+import { recreatePodsOption } from '../flags/upgrade.ts';
 import { configSchema } from './config-schema.ts';
 import { dataDirOption, upCommand } from './lifecycle.ts';
 
@@ -29,21 +30,25 @@ export function configCommand(): Command {
   };
   for (const [mode, description] of Object.entries(actions)) {
     const command = config.command(mode).description(description).argument('<file>', FILE_HELP);
+    if (mode === 'apply') command.addOption(recreatePodsOption());
     command
       .option(...dataDirOption)
       .addHelpText(
         'after',
         "\nA setting that the file leaves out returns to its default. The machine's name, addresses and nodes stay.",
       )
-      .action(async (file: string, { dataDir }: { dataDir: string }) => {
+      .action(async (file: string, { dataDir, recreatePods }: { dataDir: string; recreatePods?: boolean }) => {
         // The file may select the cluster too.
         const selected = command.getOptionValueSource('dataDir') === 'default' ? [] : [`--data-dir=${dataDir}`];
         if (selected.length > 0 && !existsSync(dataDir)) throw noClusterError(clusterPaths(dataDir));
         // Through `up`, which also knows the container driver.
         await config.parent
-          ?.parseAsync(['up', `--config=${file}`, `--declared=${mode}`, ...selected], {
-            from: 'user',
-          })
+          ?.parseAsync(
+            ['up', `--config=${file}`, `--declared=${mode}`, ...selected, ...(recreatePods ? ['--recreate-pods'] : [])],
+            {
+              from: 'user',
+            },
+          )
           .catch((error: unknown) => {
             // The user has typed no such flag.
             if (isError(error)) error.message = error.message.replace(/^--config: /, '');

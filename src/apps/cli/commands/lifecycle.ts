@@ -38,15 +38,17 @@ Examples:
   command.addOption(new Option('--resume-upgrade', 'Continue an upgrade whose command was killed').hideHelp());
   command.addOption(declaredOption());
   return command.description('Start a cluster in the background and wait until it is ready').action(async () => {
+    const { recreatePods } = command.opts<{ recreatePods?: boolean }>();
     if (command.getOptionValue('resumeUpgrade'))
-      return (await loadHostUp()).resumeUpgrade(readUpFlags(command).dataDir, consoleProgress());
+      return (await loadHostUp()).resumeUpgrade(readUpFlags(command).dataDir, consoleProgress(), recreatePods);
     const { upMachine } = await loadHaUp();
     const resolvePaths = (flag: string, dir: string) => mapFlagPaths('server', flag, (path) => resolve(dir, path));
     const options = { ...readUpFlags(command), upgrade: readUpgradeFlags(command), resolvePaths };
     const [request, mode] = [readMachineFlags(command), declaredMode(command)];
-    const asked = { ...request, settings: options.settings };
+    const asked = { ...request, settings: options.settings, isApplied: mode === 'apply' };
     const { settings, etcdFlags } = mode ? await showPlan(options.dataDir, asked) : asked;
     if (mode === 'diff') return;
+    if (recreatePods) await (await import('./compose-save-volumes.ts')).saveComposeVolumes(options, console.error);
     await upMachine(
       { ...options, settings, isDeclared: mode === 'apply', progress: consoleProgress() },
       { ...request, etcdFlags },

@@ -3,7 +3,10 @@ import { parseCount, UsageError } from '../../../kube/component-base/cli/usage-e
 import type { UpgradeFlags } from '../../../machine/host/exports.ts';
 import { readFlagFile } from './flag-file.ts';
 
-export const UPGRADE_GROUP = 'Upgrades (not stored):';
+export const UPGRADE_GROUP = 'Upgrades and restarts (not stored):';
+
+export const recreatePodsOption = () =>
+  new Option('--recreate-pods', "Stop this machine's pods and start them again, as some settings need");
 
 const options = () => [
   new Option('--skip-backup', 'Take no backup before changing to this build'),
@@ -11,6 +14,7 @@ const options = () => [
     parseCount,
   ),
   new Option('--allow-downgrade', 'Start a control plane whose data a newer minor version has used'),
+  recreatePodsOption(),
 ];
 
 export function addUpgradeFlags(command: Command): Command {
@@ -20,19 +24,22 @@ export function addUpgradeFlags(command: Command): Command {
 
 /** Each is a decision about one upgrade, so a --config file, which is used again, may not set it. */
 export function readUpgradeFlags(command: Command): UpgradeFlags {
-  const { config, skipBackup, keepUpgradeBackups, allowDowngrade } = command.opts<UpgradeFlags & { config?: string }>();
+  const { config, skipBackup, keepUpgradeBackups, allowDowngrade, recreatePods } = command.opts<
+    UpgradeFlags & { config?: string }
+  >();
   const names = options().map((option) => option.name());
   const stored = config && names.find((name) => readFlagFile(config, command.options).has(name));
   if (stored) throw new UsageError(`--config: ${config}: remove ${stored}, and pass --${stored} when you need it`);
-  return { skipBackup, keepUpgradeBackups, allowDowngrade };
+  return { skipBackup, keepUpgradeBackups, allowDowngrade, recreatePods };
 }
 
 /** The same as arguments of another `skiff up`. */
 export function upgradeArgs(command: Command): string[] {
-  const { skipBackup, keepUpgradeBackups, allowDowngrade } = readUpgradeFlags(command);
+  const { skipBackup, keepUpgradeBackups, allowDowngrade, recreatePods } = readUpgradeFlags(command);
   return [
     ...(skipBackup ? ['--skip-backup'] : []),
     ...(keepUpgradeBackups ? [`--keep-upgrade-backups=${keepUpgradeBackups}`] : []),
     ...(allowDowngrade ? ['--allow-downgrade'] : []),
+    ...(recreatePods ? ['--recreate-pods'] : []),
   ];
 }

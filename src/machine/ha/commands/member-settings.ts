@@ -1,6 +1,5 @@
 import { hostname } from 'node:os';
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
-import { commandFor } from '../../data-dir/invocation.ts';
 import { defaultSettings } from '../../data-dir/settings.ts';
 import { isPortFree } from '../../host/exports.ts';
 import type { Installation } from '../../supervisor/installation.ts';
@@ -29,7 +28,7 @@ export async function memberSettings(installation: Installation, request: Machin
   const { paths, settings } = installation;
   if (settings?.nodeCidr && !settings.nodeIp) {
     throw new ConfigurationError(
-      `Only this host reaches the address of this server. Run "${commandFor(paths, 'down')}", and repeat the command with --node-ip ADDRESS.`,
+      `Only this host reaches the address of this server. Repeat the command with --node-ip ADDRESS.`,
     );
   }
   const stored = readMember(paths);

@@ -185,8 +185,11 @@ async function ensureMember(
   const previous = session.member;
   session.member = updateMember(paths, changes);
   const change = wasRunning ? undefined : await takeInstalledEtcd(session, progress);
+  // A running server would move the member back. It takes the member to a new address when it restarts.
+  const isServing = (await componentState(paths, 'server')).mode !== 'stopped';
+  const running = (isServing && pendingChange(prepared, prepared.previous)?.before) || prepared;
   const start = async (detail: (text: string) => void): Promise<unknown> => {
-    await startMember(session, addressFlags(prepared), detail);
+    await startMember(session, addressFlags(running), detail);
     detail('waiting for a quorum');
     // The others reach a member at a new address or port only once its server has told them.
     const awaitsServer = previous.peers.length > 0 && clientUrl(previous) !== clientUrl(session.member);

@@ -41,7 +41,7 @@ export function foreignNetworkProblem(
   const cluster = clusterOf(paths);
   const settings = readSettings(cluster.dataDir);
   const flags = handOverFlags(settings?.serverFlags ?? []);
-  const restart = (more: string) => `"${commandFor(cluster, 'down')} && ${commandFor(cluster, `up${more}`)}"`;
+  const restart = (more: string) => `"${commandFor(cluster, `up --recreate-pods${more}`)}"`;
   const handOver = settings
     ? `run ${restart(` ${flags}`)}`
     : `start the servers with ${flags}, then run ${restart('')} here`;

@@ -16,7 +16,7 @@ import {
   withSharedStore,
 } from '../../cluster-settings/exports.ts';
 import { commandFor } from '../../data-dir/invocation.ts';
-import { type ClusterSettings, type RequestedSettings, resolveSettings } from '../../data-dir/settings.ts';
+import { allFlags, type ClusterSettings, type RequestedSettings, resolveSettings } from '../../data-dir/settings.ts';
 import { readMember } from '../../ha/etcd/exports.ts';
 import type { Component } from '../../settings/model/flags.ts';
 import { components, hasValue, overrideFlags, type StoredFlags } from '../../settings/model/flags.ts';
@@ -25,7 +25,7 @@ import { type Installation, launchOf, valuesOf } from '../../supervisor/installa
 import { componentState } from '../../supervisor/supervision.ts';
 import { hasUnit } from '../../supervisor/systemd.ts';
 import { checkServerSettings } from '../setup/check-server.ts';
-import { requireLiveChange } from '../setup/live-change.ts';
+import { requireLiveChange, whyNewPods } from '../setup/live-change.ts';
 import { agentArgs } from '../setup/recorded-flags.ts';
 import { optionalFlags, requireInstallation } from './current.ts';
 import { flagsAfter, keptWithoutKey, withResets } from './declared.ts';
@@ -44,6 +44,8 @@ export interface Declared {
   readonly ha: boolean;
   readonly service: boolean;
   readonly etcdPort: number | undefined;
+  /** `up` follows, which itself refuses what needs new pods. */
+  readonly isApplied?: boolean;
   readonly join: { readonly role: Component } | undefined;
 }
 
@@ -72,6 +74,7 @@ export async function planConfig(dataDir: string, file: Declared): Promise<Plan>
   const identity =
     stored && next ? compare(identityOf(stored), identityOf(next)) : agentIdentityChanges(installation, settings);
   if (running) await requireLiveChange(paths, before, after);
+  const newPods = running && whyNewPods(paths, allFlags({ ...stored, ...before }), allFlags({ ...next, ...after }));
   if (stored && next && states[0]?.mode !== 'stopped') await checkServerSettings(paths, stored, next);
   const storedEtcd = readMember(paths)?.flags ?? [];
   const etcdFlags = withResets('etcd', storedEtcd, file.etcdFlags);
@@ -92,7 +95,13 @@ export async function planConfig(dataDir: string, file: Declared): Promise<Plan>
         .map(({ name, paths }) => ({ name, from: paths.join(', '), to: 'its new content', where: HERE })),
     ),
   ];
-  return { ...file, settings, etcdFlags, differences, notes: notesOn(before, file.settings) };
+  return {
+    ...file,
+    settings,
+    etcdFlags,
+    differences,
+    notes: [...notesOn(before, file.settings), ...(newPods && !file.isApplied ? [newPods] : [])],
+  };
 }
 
 /** The keys of `skiff up` that are no settings. A file can only turn these on. */

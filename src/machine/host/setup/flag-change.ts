@@ -2,8 +2,11 @@
 
 import type { ClusterPaths } from '../../data-dir/paths.ts';
 import {
+  allFlags,
+  type ChangeableSettings,
   type ClusterSettings,
   componentArgs,
+  identityOf,
   readProvenFlags,
   readSettings,
   storeSettings,
@@ -15,17 +18,20 @@ import { type Installation, withSettings } from '../../supervisor/installation.t
 import { readLastStart, readLaunch } from '../../supervisor/launch-record.ts';
 import { hasUnit, writeUnit } from '../../supervisor/systemd.ts';
 
+const changesFrom = (before: ChangeableSettings, after: ChangeableSettings) =>
+  changedSettings(allFlags(before), allFlags(after));
+
 /** The flags to go back to if `next` fails. An interrupted command may have left `stored` untried. */
 export function flagsToProve(
   { dataDir }: ClusterPaths,
   stored: ClusterSettings | undefined,
-  next: StoredFlags,
-): StoredFlags | undefined {
+  next: ChangeableSettings,
+): ChangeableSettings | undefined {
   if (!stored) return undefined;
   const hasStarted = (component: Component) =>
     readLastStart(dataDir, component)?.args.join() === componentArgs(stored, component).join();
   const proven = hasStarted('server') && hasStarted('agent') ? undefined : readProvenFlags(dataDir);
-  return proven ?? (changedSettings(stored, next).length > 0 ? stored : undefined);
+  return proven ?? (changesFrom(stored, next).length > 0 ? stored : undefined);
 }
 
 export interface FlagChange {
@@ -35,12 +41,15 @@ export interface FlagChange {
 }
 
 /** What running processes may not have yet. `previous`: the stored settings before this command. */
-export function pendingChange(installation: Installation, previous: StoredFlags | undefined): FlagChange | undefined {
+export function pendingChange(
+  installation: Installation,
+  previous: ChangeableSettings | undefined,
+): FlagChange | undefined {
   const { paths, settings, launches } = installation;
   if (settings) {
     const proven = readProvenFlags(paths.dataDir);
     if (!proven) return undefined;
-    const changed = [proven, previous ?? proven].flatMap((flags) => changedSettings(flags, settings));
+    const changed = [proven, previous ?? proven].flatMap((flags) => changesFrom(flags, settings));
     return { changed, before: withSettings(installation, { ...settings, ...proven }) };
   }
   // A joined node has no settings besides the record of its last start.
@@ -71,10 +80,19 @@ export async function undoFlags(
     const from: StoredFlags = components.includes(component) ? earlier : stored;
     return from[`${component}Flags`];
   };
-  const restored = { ...stored, serverFlags: flagsOf('server'), agentFlags: flagsOf('agent') };
-  storeSettings(paths.dataDir, restored, proven && changedSettings(proven, restored).length > 0 ? proven : undefined);
+  // A server that keeps running keeps its port and address.
+  const identity = identityOf(proven && components.includes('server') ? proven : stored);
+  const restored = {
+    ...stored,
+    ...identity,
+    // The failed node may have registered.
+    ...(identity.nodeName !== stored.nodeName && { formerNodeName: stored.nodeName }),
+    serverFlags: flagsOf('server'),
+    agentFlags: flagsOf('agent'),
+  };
+  storeSettings(paths.dataDir, restored, proven && changesFrom(proven, restored).length > 0 ? proven : undefined);
   for (const component of components)
     if (hasUnit(paths, component))
       await writeUnit(paths, component, { args: componentArgs(restored, component), cwd: '/' });
-  return changedSettings(stored, restored).length > 0;
+  return changesFrom(stored, restored).length > 0;
 }

@@ -24,7 +24,7 @@ const FIXED_FOR_PODS = [
 ] as const;
 
 /** Throws a ConfigurationError if `after` is invalid. */
-export function kubeletFieldsNeedingStop(
+export function kubeletFieldsNeedingNewPods(
   before: StoredFlags,
   after: StoredFlags,
 ): { readonly field: string; readonly reason: string }[] {

@@ -5,13 +5,14 @@ import { editedFiles } from '../../cluster-settings/exports.ts';
 import { commandFor } from '../../data-dir/invocation.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
 import { stopFirst } from '../../data-dir/settings.ts';
-import { type ChangedSetting, changedSettings, namesOf, needsStop } from '../../settings/changes.ts';
+import { type ChangedSetting, changedSettings, namesOf, needsNewPods } from '../../settings/changes.ts';
 import type { StoredFlags } from '../../settings/model/flags.ts';
 import { type Component, overrideFlags } from '../../settings/model/flags.ts';
 import { findSetting } from '../../settings/table.ts';
 import { SettingValues } from '../../settings/values.ts';
 import { componentState } from '../../supervisor/supervision.ts';
-import { kubeletFieldsNeedingStop } from './kubelet-settings.ts';
+import type { UpgradeFlags } from '../upgrade/flags.ts';
+import { kubeletFieldsNeedingNewPods } from './kubelet-settings.ts';
 import { requireTokensKept } from './token-change.ts';
 
 const reasonOf = ({ component, name }: ChangedSetting) => findSetting(component, name)?.reason;
@@ -26,21 +27,52 @@ function asStarted(paths: ClusterPaths, component: Component, stored: StoredFlag
   );
 }
 
-/** Throws a ConfigurationError unless a restart of Skiff's processes is enough. */
+const startedFlags = (paths: ClusterPaths, stored: StoredFlags): StoredFlags => ({
+  serverFlags: asStarted(paths, 'server', stored),
+  agentFlags: asStarted(paths, 'agent', stored),
+});
+
+/** Throws a ConfigurationError unless the running processes can be restarted with `after`. */
 export async function requireLiveChange(paths: ClusterPaths, stored: StoredFlags, after: StoredFlags): Promise<void> {
-  const before = { serverFlags: asStarted(paths, 'server', stored), agentFlags: asStarted(paths, 'agent', stored) };
+  const before = startedFlags(paths, stored);
   const changed = changedSettings(before, after);
   if (changed.length === 0) return;
   const refusal = (problem: string) => new ConfigurationError(`${problem} ${stopFirst(commandFor(paths, 'down'))}`);
   const fixed = changed.find(({ change }) => change === 'never');
   if (fixed) throw new ConfigurationError(`--${fixed.name} cannot change in an existing cluster. ${reasonOf(fixed)}`);
-  const fields = changed.some(({ component }) => component === 'agent') ? kubeletFieldsNeedingStop(before, after) : [];
-  const blocked = changed.some(needsStop)
-    ? changed.filter(needsStop).map((one) => `--${one.name} cannot change while the cluster runs. ${reasonOf(one)}`)
-    : fields.map(({ field, reason }) => `The kubelet's ${field} cannot change while the cluster runs. ${reason}`);
-  if (blocked.length > 0) throw refusal(blocked.join(' '));
+  const blocked = changed.find(({ change }) => change === 'stopped');
+  if (blocked) throw refusal(`--${blocked.name} cannot change while the cluster runs. ${reasonOf(blocked)}`);
   requireTokensKept(paths, before, after);
   for (const component of new Set(changed.map((one) => one.component)))
     if ((await componentState(paths, component)).mode === 'foreground')
       throw refusal(`"skiff ${component}" runs in the foreground with another ${namesOf(changed)}.`);
+}
+
+/** Why this machine's pods cannot outlive the change; undefined if they can. Throws if the kubelet's settings are invalid. */
+export function whyNewPods(paths: ClusterPaths, stored: StoredFlags, after: StoredFlags): string | undefined {
+  const before = startedFlags(paths, stored);
+  const changed = changedSettings(before, after);
+  const fields = changed.some(({ component }) => component === 'agent')
+    ? kubeletFieldsNeedingNewPods(before, after)
+    : [];
+  const causes = new Map([
+    ...fields.map(({ field, reason }) => [reason, `The kubelet's ${field}`] as const),
+    ...changed.filter(needsNewPods).map((one) => [reasonOf(one), `--${one.name}`] as const),
+  ]);
+  if (causes.size === 0) return undefined;
+  const problems = [...causes].map(([reason, subject]) => `${subject} cannot change under running pods. ${reason}`);
+  return `${problems.join(' ')} With --recreate-pods, the pods of this machine stop and start again, and keep their persistent volumes.`;
+}
+
+/** Throws a ConfigurationError if the change needs new pods without `recreatePods`, or they cannot be recreated. */
+export async function requirePodsKept(
+  paths: ClusterPaths,
+  stored: StoredFlags,
+  after: StoredFlags,
+  { recreatePods }: UpgradeFlags = {},
+): Promise<void> {
+  const problem = whyNewPods(paths, stored, after);
+  if (problem && !recreatePods) throw new ConfigurationError(problem);
+  if (recreatePods && (await componentState(paths, 'agent')).mode === 'foreground')
+    throw new ConfigurationError(`"skiff agent" runs in the foreground. ${stopFirst(commandFor(paths, 'down'))}`);
 }

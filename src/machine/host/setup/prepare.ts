@@ -1,5 +1,4 @@
 import { existsSync } from 'node:fs';
-import { nodes } from '../../../kube/api/core/v1.gen.ts';
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
 import { isHostLocal } from '../../../lib/net/ip.ts';
 import { localAddresses } from '../../../lib/net/local-addresses.ts';
@@ -21,9 +20,11 @@ import { type ClusterPaths, clusterPaths } from '../../data-dir/paths.ts';
 import { MACHINE_RESET_COST } from '../../data-dir/reset-cost.ts';
 import { claimRunDir, requireOwnInstance } from '../../data-dir/run-dir.ts';
 import {
+  allFlags,
   type ClusterSettings,
   defaultSettings,
   firstNodeIp,
+  identityOf,
   type RequestedSettings,
   rangeSettings,
   resolveSettings,
@@ -32,7 +33,6 @@ import {
 import { isWorkerDir } from '../../data-dir/worker-dirs.ts';
 import { readMember } from '../../ha/etcd/exports.ts';
 import { readFlagsFile, readFloatingAddress, sharedFlagsFile } from '../../membership/exports.ts';
-import { withClient } from '../../pki/connect.ts';
 import { components, overrideFlags } from '../../settings/model/flags.ts';
 import { SettingValues } from '../../settings/values.ts';
 import { isInitialized } from '../../state-checks/store-record.ts';
@@ -56,9 +56,11 @@ import { allocateOrdinal, allocateRanges, reservedRanges, takenRanges } from './
 import { checkServerSettings } from './check-server.ts';
 import { flagsToProve } from './flag-change.ts';
 import { checkKubeletSettings } from './kubelet-settings.ts';
-import { requireLiveChange } from './live-change.ts';
+import { requireLiveChange, requirePodsKept } from './live-change.ts';
+import { requireRenamable } from './node-rename.ts';
 import { findOtherClusters } from './other-clusters.ts';
 import { agentArgs, serverSettings } from './recorded-flags.ts';
+import { requireMovable } from './server-move.ts';
 
 export interface UpOptions {
   readonly dataDir: string;
@@ -164,8 +166,12 @@ async function withAgentFlags(installation: Installation, options: UpOptions): P
     throw new ConfigurationError(
       `To rename this node, move its volumes to another, reset it and join it again. ${MACHINE_RESET_COST}`,
     );
+  const [from, to] = [{ agentFlags: before.flags }, { agentFlags: after.flags }];
   if (!options.isBackground && (await componentState(paths, 'agent')).mode !== 'stopped')
-    await requireLiveChange(paths, { agentFlags: before.flags }, { agentFlags: after.flags });
+    await requireLiveChange(paths, from, to);
+  if (!options.isBackground && existsSync(paths.runDir)) await requirePodsKept(paths, from, to, options.upgrade);
+  if (after.get('node-ip') !== before.get('node-ip'))
+    for (const address of after.items('node-ip')) await checkNodeIp(address);
   return { ...installation, launches: { agent: { ...launch, args } } };
 }
 
@@ -179,7 +185,11 @@ async function prepareStandalone(found: Installation, options: UpOptions): Promi
     );
   }
   for (const component of components) launchOf(installation, component);
-  if (!components.includes('agent')) return installation;
+  if (!components.includes('agent')) {
+    if (options.upgrade?.recreatePods)
+      throw new ConfigurationError('This machine runs no pods: remove --recreate-pods.');
+    return installation;
+  }
   checkNode();
   for (const warning of await checkInstalledPrograms()) options.progress.say(`Warning: ${warning}`);
   if (nodeIdentity(installation).kubeconfig) return installation;
@@ -206,11 +216,10 @@ async function prepareCluster(
   if (states[components.indexOf('agent')]?.mode === 'stopped') await requireKernelNamesFree(paths.clusterId);
   const stored = found?.settings;
   const running = states.some(({ mode }) => mode !== 'stopped');
-  if (running && stored && !readMember(paths)) await refuseToStrandJoinedNodes(paths, stored, options.settings);
   // Other `up`s wait until this one has stored its choice and claimed its run directory.
   const locked = await withLock('/run', silentProgress, async () => {
     const settings = await chooseSettings(paths, found, options, running);
-    if (running && stored && !options.isBackground) await requireLiveChange(paths, stored, settings);
+    if (stored && !options.isBackground) await checkChange(paths, stored, settings, options, running);
     checkFloatingAddress(settings, options.settings);
     if (stored && states[0]?.mode !== 'stopped' && !options.isBackground)
       await checkServerSettings(paths, stored, settings);
@@ -221,18 +230,43 @@ async function prepareCluster(
     for (const warning of startsNodes ? checkKubeletSettings(settings) : [])
       options.progress.say(`Warning: ${warning}`);
     for (const address of settings.nodeIp?.split(',') ?? []) await checkNodeIp(address);
-    if (states[0]?.mode === 'stopped')
+    if (states[0]?.mode === 'stopped' || settings.securePort !== stored?.securePort)
       await checkPort(settings.securePort, new SettingValues(settings.serverFlags).get('bind-address') ?? '0.0.0.0');
+    if (stored && states[0]?.mode !== 'stopped') {
+      await requireMovable(paths, stored, settings, options.progress);
+      await requireRenamable(paths, stored, settings);
+    }
     const claimed = claimDataDir(paths, ...components);
     refuseForeignWorkerDirs(paths, settings, stored);
     if (options.name !== undefined) claimName(claimed, options.name);
     if (!stored && !found?.launches.server && settings.hasInheritedFlags) agreeOnInherited(paths, settings);
-    storeSettings(paths.dataDir, settings, flagsToProve(paths, stored, settings));
+    // A plain start has no way back to another port, name or address.
+    const before =
+      stored && (running && !gainsNodeCidr(stored, settings) ? stored : { ...stored, ...identityOf(settings) });
+    storeSettings(paths.dataDir, settings, flagsToProve(paths, before, settings));
     claimRunDir(paths);
     return withSettings({ paths, ownership: findOwnership(paths) ?? claimed }, settings);
   });
   if (!locked) throw new ConfigurationError('/run does not exist: create it.');
   return locked.result;
+}
+
+const gainsNodeCidr = (stored: ClusterSettings, next: ClusterSettings) => Boolean(next.nodeCidr && !stored.nodeCidr);
+
+async function checkChange(
+  paths: ClusterPaths,
+  stored: ClusterSettings,
+  next: ClusterSettings,
+  { upgrade }: UpOptions,
+  running: boolean,
+): Promise<void> {
+  if (running) await requireLiveChange(paths, allFlags(stored), allFlags(next));
+  // Containers also outlive a stopped agent.
+  if (!existsSync(paths.runDir)) return;
+  // An interrupted command may have stored a change that the pods do not have.
+  await requirePodsKept(paths, allFlags(flagsToProve(paths, stored, stored) ?? stored), allFlags(next), upgrade);
+  if (upgrade?.recreatePods && gainsNodeCidr(stored, next))
+    throw new ConfigurationError('Add the nodes in a command of its own, without --recreate-pods.');
 }
 
 /** A mistyped address must not cost a restart. */
@@ -249,19 +283,6 @@ function refuseForeignWorkerDirs(paths: ClusterPaths, settings: ClusterSettings,
   const dir = added.map((node) => node.paths.dataDir).find((path) => existsSync(path) && !isWorkerDir(path));
   if (dir)
     throw new ConfigurationError(`${dir} was not created by Skiff. Move it away, or give the node another name.`);
-}
-
-/** The first worker node moves the API server to an address that only this host can reach. */
-async function refuseToStrandJoinedNodes(paths: ClusterPaths, stored: ClusterSettings, asked: RequestedSettings) {
-  if (firstNodeIp(stored) || !(asked.workers || asked.nodeCidr || (asked.nodes ?? 1) > 1)) return;
-  const { items } = await withClient(paths.adminKubeconfig, (client) => client.resource(nodes).list(''));
-  const joined = items.find(
-    ({ metadata, status }) => metadata.name !== stored.nodeName && status.daemonEndpoints?.kubeletEndpoint?.Port,
-  );
-  if (!joined) return;
-  throw new ConfigurationError(
-    `Node ${joined.metadata.name} joined at this host's address. To keep it, first run "${commandFor(paths, 'down')}" and "${commandFor(paths, 'up --node-ip ADDRESS')}".`,
-  );
 }
 
 /** The stored and requested settings, with free ports and ranges for what they leave open. */

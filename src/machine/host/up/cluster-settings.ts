@@ -7,7 +7,6 @@ import {
   afterFailure,
   agreementOn,
   changedNames,
-  changesBetween,
   concernsAgents,
   deleteUnusedFiles,
   describeExceptions,
@@ -38,7 +37,7 @@ import {
 } from '../../cluster-settings/exports.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
 import { type ClusterSettings, readSettings, storeSettings } from '../../data-dir/settings.ts';
-import { namesOf, needsStop } from '../../settings/changes.ts';
+import { readMember } from '../../ha/etcd/exports.ts';
 import { hasValue, overrideFlags } from '../../settings/model/flags.ts';
 import { valuesOf, withSettings } from '../../supervisor/installation.ts';
 import { componentState } from '../../supervisor/supervision.ts';
@@ -51,7 +50,11 @@ const TURN_POLL_MS = 250;
 const TURN_PATIENCE_MS = 900_000;
 
 async function connect(run: Run): Promise<Store | undefined> {
-  const store = run.done.store ?? (await openSharedStore(run.installation.paths));
+  const { paths } = run.installation;
+  const address = readMember(paths)?.address;
+  if (address !== run.done.memberAddress) run.done.store = undefined;
+  run.done.memberAddress = address;
+  const store = run.done.store ?? (await openSharedStore(paths));
   if (store && !run.done.store) run.cleanUps.push(() => store.close());
   run.done.store = store;
   return store;
@@ -179,8 +182,5 @@ async function share(run: Run, store: Store, { nodeName }: ClusterSettings, entr
   if (isChanged || missing.length > 0)
     run.done.rollout = { revision: revisionOf(after), restartsAgents: after.agentsPending !== undefined };
   run.done.changed ||= isChanged;
-  const needingStop = changesBetween(before?.settings ?? after.settings, after.settings).filter(needsStop);
-  if (needingStop.length > 0)
-    run.done.notes.push(`For ${namesOf(needingStop)}, also stop and start Skiff on every other machine.`);
   if (after.exceptions.length > 0) run.done.notes.push(`Warning: ${describeExceptions(paths, after)}`);
 }

@@ -7,10 +7,12 @@ import { defaultNetworkFlags } from '../../addressing/network-settings.ts';
 import type { ClusterSettings } from '../../data-dir/settings.ts';
 import { overriddenFlags, readNetworkConfig, type StickyFlag, stickyFlags } from '../../membership/exports.ts';
 import { withClient } from '../../pki/connect.ts';
+import { changedSettings, namesOf, needsNewPods } from '../../settings/changes.ts';
 import { SettingValues } from '../../settings/values.ts';
 import { clearTextWarning } from '../checks/wireguard-checks.ts';
 import { dataPathFailure, waitForDataPath } from '../data-path.ts';
 import { pollInterval } from '../start-deadline.ts';
+import { localNodeNames, nodeBuilds } from '../upgrade/cluster-builds.ts';
 import type { Step } from './step.ts';
 
 /** For running agents to reconnect to a restarted server and publish their keys. */
@@ -24,6 +26,19 @@ export const awaitDataPath: Step = {
     if (done.started) return progress.step('Pod network and DNS', () => waitForDataPath(paths));
     const failure = await dataPathFailure(paths);
     if (failure) progress.say(`Warning: ${failure}`);
+  },
+};
+
+/** Each machine's pods stop only when its own administrator asks for it. */
+export const noteOtherMachines: Step = {
+  async apply({ installation, isBackground, progress }) {
+    const { paths, previous, settings } = installation;
+    if (!previous || !settings || isBackground) return;
+    const shared = changedSettings(previous, settings).filter((one) => needsNewPods(one) && one.component === 'server');
+    if (shared.length === 0) return;
+    const { items } = await withClient(paths.adminKubeconfig, (client) => client.resource(nodes).list(''));
+    if (nodeBuilds(items).length > localNodeNames(installation).length)
+      progress.say(`For ${namesOf(shared)}, also run "skiff up --recreate-pods" on every other machine.`);
   },
 };
 

@@ -25,6 +25,8 @@ export interface Run extends Pick<UpOptions, 'isDeclared' | 'isBackground'> {
     isRunning?: boolean;
     /** The etcd that the servers share. */
     store?: Store;
+    /** Where this server's etcd member was when `store` was opened. */
+    memberAddress?: string;
     /** The revision of the cluster's settings that this run takes. */
     taking?: { readonly revision: string; readonly isOnlyChange: boolean };
     /** A change that other machines have yet to take. */

@@ -10,7 +10,7 @@ import { isUpgradeUnfinished } from '../upgrade/resume.ts';
 import { startOrUpgrade } from '../upgrade.ts';
 import { shareSettings, takeClusterSettings, takeTurn } from './cluster-settings.ts';
 import { configureKubectl, warnOfFloatingAddress } from './kubectl.ts';
-import { awaitDataPath, noteExternalPodNetwork, warnOfNetworkSettings } from './network.ts';
+import { awaitDataPath, noteExternalPodNetwork, noteOtherMachines, warnOfNetworkSettings } from './network.ts';
 import { runProcesses, warnOfFullDisks, warnOfOtherBuilds } from './processes.ts';
 import { reportReadiness, reportSettings } from './report.ts';
 import { enableEncryption, requestEncryption } from './secrets-encryption.ts';
@@ -34,6 +34,7 @@ const steps: readonly Step[] = [
   warnOfFloatingAddress,
   warnOfUnusedTaints,
   noteExternalPodNetwork,
+  noteOtherMachines,
   reportSettings,
 ];
 
@@ -69,14 +70,14 @@ export async function runSteps(installation: Prepared, options: UpOptions): Prom
 }
 
 /** `up --resume-upgrade`: continues a restart whose command was killed, unless another command has dealt with it. */
-export async function resumeUpgrade(dataDir: string, progress: Progress): Promise<void> {
+export async function resumeUpgrade(dataDir: string, progress: Progress, recreatePods = false): Promise<void> {
   const paths = clusterPaths(dataDir);
   process.umask(0o022);
   await withLock(paths.dataDir, progress, async () => {
     const found = isUpgradeUnfinished(paths) ? findInstallation(paths) : undefined;
     if (!found) return;
     // The killed command has made these decisions, and taken the backup.
-    const flags = { isResumed: true, skipBackup: true, allowDowngrade: true };
+    const flags = { isResumed: true, skipBackup: true, allowDowngrade: true, recreatePods };
     await startOrUpgrade({ ...found, previous: found.settings, wasDown: false }, progress, flags);
   });
 }

@@ -11,6 +11,8 @@ export interface UpgradeFlags {
   readonly isResumed?: boolean;
   /** Also restart the running agents, for new credentials or for settings that they read from the server. */
   readonly restartAgents?: boolean;
+  /** Stop the pods of this machine before its agents restart, as `skiff down` does. */
+  readonly recreatePods?: boolean;
   /** Also restart the processes that have a systemd unit and run outside it. */
   readonly moveToSystemd?: boolean;
 }

@@ -1,5 +1,6 @@
 // A server can be ready for its administrator and still lock every node out.
 import { nodes } from '../../../kube/api/core/v1.gen.ts';
+import { unlessNotFound } from '../../../kube/api/machinery/errors.ts';
 import { realClock } from '../../../lib/async/clock.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import { withClient } from '../../pki/connect.ts';
@@ -11,7 +12,11 @@ const PATIENCE_MS = 10_000;
 export async function nodeAccessFailure(installation: Installation): Promise<string | undefined> {
   const { name, kubeconfig } = nodeIdentity(installation);
   if (!kubeconfig) return 'it has no credentials';
-  return withClient(kubeconfig, (client) => client.resource(nodes).get('', name)).then(() => undefined, messageOf);
+  // A renamed node has not registered yet.
+  return withClient(kubeconfig, (client) => client.resource(nodes).get('', name).catch(unlessNotFound)).then(
+    () => undefined,
+    messageOf,
+  );
 }
 
 export async function requireNodeAccess(installation: Installation): Promise<void> {

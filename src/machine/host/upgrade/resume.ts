@@ -7,6 +7,7 @@ import type { ClusterPaths } from '../../data-dir/paths.ts';
 import { claimRunDir } from '../../data-dir/run-dir.ts';
 import { skiffCommandLine } from '../../supervisor/launch-record.ts';
 import { leaveSession } from '../../supervisor/supervision.ts';
+import type { UpgradeFlags } from './flags.ts';
 
 /** Exists while an upgrade is unfinished. `skiff down` and a reboot remove it with the run directory. */
 export const upgradeLog = ({ runDir }: ClusterPaths) => join(runDir, 'upgrade.log');
@@ -26,9 +27,15 @@ export function markUndone(paths: ClusterPaths): void {
 }
 
 /** If this process dies during `work`, the build of `script` continues the upgrade in the background, once. */
-export async function resumedIfKilled<T>(paths: ClusterPaths, script: string, work: () => Promise<T>): Promise<T> {
+export async function resumedIfKilled<T>(
+  paths: ClusterPaths,
+  script: string,
+  { recreatePods }: UpgradeFlags,
+  work: () => Promise<T>,
+): Promise<T> {
   claimRunDir(paths);
-  const command = skiffCommandLine(['up', '--resume-upgrade', '--data-dir', paths.dataDir], script);
+  const args = ['up', '--resume-upgrade', '--data-dir', paths.dataDir, ...(recreatePods ? ['--recreate-pods'] : [])];
+  const command = skiffCommandLine(args, script);
   const log = openSync(upgradeLog(paths), 'w', 0o600);
   const watchdog = spawn('/bin/sh', ['-c', 'read -r _ || exec "$@"', 'skiff-upgrade-watchdog', ...command], {
     cwd: '/',

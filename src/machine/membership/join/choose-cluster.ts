@@ -17,6 +17,7 @@ import type { ClusterPaths } from '../../data-dir/paths.ts';
 import { read } from '../../pki/key-pairs.ts';
 import { isInDate } from '../../pki/validity.ts';
 import { fetchPinnedClusterInfo } from './ca-pinning.ts';
+import { KnownServers } from './known-servers.ts';
 
 export interface ClusterFlags {
   readonly paths: ClusterPaths;
@@ -57,9 +58,15 @@ export async function chooseCluster(flags: ClusterFlags): Promise<ChosenCluster>
   const named = caCertHash ? [caCertHash.toLowerCase()] : pinsOf(certificateAuthority ?? '');
   if (named.length === 0 || named.some((pin) => trusted.includes(pin))) {
     const ca = renewedCopy(known.ca, flags);
-    if (server !== known.server)
+    if (server === known.server) return { server, ca, isKnown: true };
+    try {
       await requireReachable(server, await freshCa(server, ca, clock).catch(() => ca), clock);
-    return { server, ca, isKnown: true };
+      return { server, ca, isKnown: true };
+    } catch (error) {
+      // A stored command line still names the URL from before the server moved.
+      if (!new KnownServers(paths.agentDir, log).urls().includes(server)) throw error;
+      return { server: known.server, ca, isKnown: true };
+    }
   }
   try {
     const found = await discover(server, flags);

@@ -52,6 +52,8 @@ export interface JoinedNode {
   readonly serving: ServingIdentity;
   /** Requests a serving certificate for the node's new addresses. */
   setNodeIPs(ips: readonly string[]): void;
+  /** Stores the server's new URL, if it has one, for later starts and for this machine's commands. */
+  followServer(servers: Pick<KnownServers, 'successorOf'>): void;
   /** How many requests for each certificate have failed. */
   renewalFailures(): { readonly client: number; readonly server: number };
   stop(): Promise<void>;
@@ -148,9 +150,10 @@ export async function join(options: JoinOptions): Promise<JoinedNode> {
     const bootstrap = createHttpClient({ config, userAgent: 'kubelet-bootstrap', clock });
     await requireSupportedSkew('agent', bootstrap, config).finally(() => bootstrap.close());
   }
+  let storedServer = cluster.server;
   const saveKubeconfig = () => {
     const credentials = { certificateFile: client.path };
-    const entry = { name: subject.commonName, server: cluster.server, certificateAuthority: ca, credentials };
+    const entry = { name: subject.commonName, server: storedServer, certificateAuthority: ca, credentials };
     replaceFile(paths.kubeletKubeconfig, buildKubeconfig(entry));
   };
   client.onChange(() => void tokenClient?.close());
@@ -220,6 +223,13 @@ export async function join(options: JoinOptions): Promise<JoinedNode> {
       },
     },
     setNodeIPs: (ips) => serving.setNames({ dns: [nodeName], ips }),
+    followServer({ successorOf }) {
+      const server = successorOf(storedServer);
+      if (!server) return;
+      log.info({ server }, 'the API server has moved');
+      storedServer = server;
+      saveKubeconfig();
+    },
     renewalFailures: () => ({ client: client.failures, server: serving.failures }),
     start(nodeClient) {
       asNode = nodeClient;

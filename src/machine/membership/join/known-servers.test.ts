@@ -34,6 +34,11 @@ test('a known server counts as stopped only while the kubernetes EndpointSlice o
   };
   expect(await stoppedAfter('https://a,https://b')).toEqual([]);
   expect(await stoppedAfter('https://b')).toEqual(['https://a']);
+  expect(['https://a', 'https://b', 'https://load-balancer'].map(known.successorOf)).toEqual([
+    'https://b',
+    undefined,
+    undefined,
+  ]);
   expect(new KnownServers(dir, silent).isStopped('https://a')).toBe(false);
   expect(await stoppedAfter('https://a,https://b')).toEqual([]);
 });

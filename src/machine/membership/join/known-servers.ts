@@ -44,13 +44,16 @@ export class KnownServers {
   /** A known server that the cluster no longer lists. */
   readonly isStopped = (url: string): boolean => this.#urls.includes(url) && this.#running?.includes(url) === false;
 
-  follow(informers: InformerFactory): void {
-    informers
-      .informer(endpointslices)
-      .addHandler({ onAdd: (slice) => this.#learn(slice), onUpdate: (_, slice) => this.#learn(slice) });
+  /** The URL of the cluster's only server, if that has taken the place of `url`. */
+  readonly successorOf = (url: string): string | undefined =>
+    this.isStopped(url) && this.#running?.length === 1 ? this.#running[0] : undefined;
+
+  follow(informers: InformerFactory, onChange = () => {}): void {
+    const learn = (slice: EndpointSlice) => this.#learn(slice, onChange);
+    informers.informer(endpointslices).addHandler({ onAdd: learn, onUpdate: (_, slice) => learn(slice) });
   }
 
-  #learn({ metadata: { namespace, name, annotations } }: EndpointSlice): void {
+  #learn({ metadata: { namespace, name, annotations } }: EndpointSlice, onChange: () => void): void {
     const running = annotations?.[SERVERS_ANNOTATION];
     if (namespace !== 'default' || name !== 'kubernetes' || !running) return;
     this.#running = running.split(',').filter(isServerUrl);
@@ -58,6 +61,7 @@ export class KnownServers {
     this.#urls = [...new Set([...this.#running, ...this.#urls])].slice(0, MAX_SERVERS);
     try {
       serversFile.write(this.#file, this.#urls);
+      onChange();
     } catch (error) {
       this.#log.warn({ err: error, file: this.#file }, 'failed to save the list of API servers');
     }

@@ -8,10 +8,11 @@ export type Scope = 'cluster' | 'server' | 'node';
  *
  * - `restart`: a restart of the process that has the flag. Containers keep running.
  * - `nodes`: also one of the node agents, which read the value from the server when they start.
- * - `stopped`: a stopped machine, because running pods or other machines depend on the old value.
+ * - `pods`: also new pods, which takes `--recreate-pods`: no running container survives the change.
+ * - `stopped`: a stopped machine, because the server would go on with other data.
  * - `never`: another cluster.
  */
-export type Change = 'restart' | 'nodes' | 'stopped' | 'never';
+export type Change = 'restart' | 'nodes' | 'pods' | 'stopped' | 'never';
 
 export type FileFormat = 'admission' | 'webhooks' | 'kubeconfig' | 'scheduler';
 
@@ -38,11 +39,11 @@ export interface Declaration {
   readonly isSecret?: boolean;
   /** Default: `restart`. */
   readonly change?: Change;
-  /** Items of a list that need a stopped machine to be added or removed. */
-  readonly stoppedFor?: readonly string[];
+  /** Items of a list that need new pods when they are added or removed. */
+  readonly podsFor?: readonly string[];
   /** Items of a list that need the node agents restarted when they are added or removed. */
   readonly nodesFor?: readonly string[];
-  /** Why a running cluster cannot change it, in one sentence. The refusal and the reference print it. */
+  /** Why a restart is not enough, in one sentence. The refusal and the reference print it. */
   readonly reason?: string;
   /** Makes it a flag of `skiff up` too, in this section of the help. The others need --server-flag or --agent-flag. */
   readonly upHeading?: string;

@@ -14,7 +14,7 @@ const own = section('etcd, for high availability:', 'server', {
     help: 'Prefix of all keys, so that clusters can share an etcd',
     default: '/registry',
     change: 'stopped',
-    reason: "The cluster's objects are under the old prefix.",
+    reason: "The cluster's objects are under the old prefix, so another one is another cluster.",
   },
   'etcd-cafile': { type: file, help: 'CA certificate that verifies the etcd members' },
   'etcd-certfile': { type: file, help: 'Client certificate for etcd' },

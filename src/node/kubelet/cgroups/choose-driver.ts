@@ -30,7 +30,7 @@ export function chooseCgroupDriver(host: CgroupHost, required?: CgroupDriverName
     );
   if (required && driverInUse && required !== driverInUse)
     throw new ConfigurationError(
-      `This node runs with the ${driverInUse} cgroup driver. To change to ${required}, first stop the node and its pods; see "skiff help down".`,
+      `This node runs with the ${driverInUse} cgroup driver. To change to ${required}, first stop the node and its pods; see --recreate-pods in "skiff help up".`,
     );
   return required ?? driverInUse ?? (host.systemdManagesCgroups ? 'systemd' : 'cgroupfs');
 }

@@ -3,6 +3,7 @@ import { registries } from '../mocks.ts';
 import type { Entries } from '../probe.ts';
 import { happens, unique } from '../tools.ts';
 import { logLevel } from './general.ts';
+import * as switches from './switches.ts';
 
 /** Lets the first node try to pull a new image, and returns its name once that has failed. */
 export async function failedPull(cluster: Cluster, registry: string): Promise<string> {
@@ -18,8 +19,8 @@ const pullReachesMock = (registry: string) => async (cluster: Cluster) =>
   cluster.mocks.callsWith(await failedPull(cluster, registry)).length > 0;
 
 export const agent: Readonly<Record<string, Entries>> = {
-  'node-name': { refused: '--node-name other' },
-  'node-ip': { refused: '--node-ip 192.168.1.99' },
+  'node-name': switches.nodeName('etcd'),
+  'node-ip': switches.nodeIp,
   'cluster-cidr': { refused: '--cluster-cidr 10.245.0.0/16' },
   'service-cluster-ip-range': { refused: '--service-cluster-ip-range 10.97.0.0/16' },
   'proxy-healthz-bind-address': {

@@ -7,6 +7,7 @@ import { ADDRESS } from '../mocks.ts';
 import type { Probe, ProbesOf } from '../probe.ts';
 import { happens, unique } from '../tools.ts';
 import { handshake } from './serving.ts';
+import * as switches from './switches.ts';
 
 const SERVICES = '/api/v1/namespaces/default/services';
 
@@ -44,8 +45,8 @@ export const general: ProbesOf<typeof generalSettings> = {
     needs: { 'floating-address': '' },
     isEffective: async (cluster) => !(await cluster.succeeds('curl -sk https://127.0.0.1:6443/livez')),
   },
-  'secure-port': { refused: '--secure-port 7443' },
-  'advertise-address': { refused: '--node-ip 192.168.1.99', message: 'The cluster runs with node address' },
+  'secure-port': switches.securePort,
+  'advertise-address': switches.advertiseAddress,
   'floating-address': {
     value: '192.168.1.50',
     store: 'etcd',
@@ -98,7 +99,7 @@ export const general: ProbesOf<typeof generalSettings> = {
       );
     },
   },
-  'cluster-domain': { refused: '--cluster-domain example.test' },
+  'cluster-domain': switches.clusterDomain,
   disable: [
     {
       value: 'dns',
@@ -125,7 +126,7 @@ export const general: ProbesOf<typeof generalSettings> = {
         return cluster.succeeds(`kubectl exec witness-one -- timeout 2 wget -qO- ${status.podIP}/hostname`);
       },
     },
-    { refused: '--disable pod-network,network-policy' },
+    switches.podNetwork,
   ],
   'pod-routing': { value: 'vxlan', isEffective: hasTunnel('dstport 4789') },
   'vxlan-port': {
@@ -151,7 +152,7 @@ export const general: ProbesOf<typeof generalSettings> = {
     needs: { 'registry-port': '5055' },
     isEffective: (cluster) => answersOnLan(cluster, `http://${ADDRESS}:5055/v2/`),
   },
-  'node-name': { refused: '--node-name other' },
+  'node-name': switches.nodeName('embedded'),
   'tls-san': {
     value: 'api.test',
     needs: { 'tls-cert-file': '' },

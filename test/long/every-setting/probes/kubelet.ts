@@ -4,6 +4,7 @@ import { eventually } from '../../../support/eventually.ts';
 import { type Cluster, PODS, podWith } from '../cluster.ts';
 import type { Entries, Probe } from '../probe.ts';
 import { failedPull } from './agent.ts';
+import * as switches from './switches.ts';
 
 export const oneCpu = { resources: { limits: { cpu: '1', memory: '32Mi' } } };
 
@@ -61,6 +62,7 @@ export const kubelet: Readonly<Record<string, Entries>> = {
       prepare: (cluster) => cluster.write('kubelet.json', kubeletConfig({ healthzPort: 10_779 })),
       isEffective: (cluster) => cluster.succeeds('curl -sf 127.0.0.1:10779/healthz'),
     },
+    switches.userNamespaces,
   ],
   'kubelet-config-dir': {
     value: 'kubelet.d',
@@ -71,7 +73,7 @@ export const kubelet: Readonly<Record<string, Entries>> = {
     value: 'disk=ssd',
     isEffective: async (cluster) => (await cluster.node()).metadata.labels?.disk === 'ssd',
   },
-  selinux: { refused: '--agent-flag selinux=true' },
+  selinux: [{ refused: '--agent-flag selinux=true' }, switches.selinux],
   'image-credential-provider-config': credentialPlugin('image-credential-provider-config'),
   'image-credential-provider-bin-dir': credentialPlugin('image-credential-provider-bin-dir'),
   'register-with-taints': {
@@ -121,7 +123,7 @@ export const kubelet: Readonly<Record<string, Entries>> = {
     isEffective: async (cluster) =>
       /"evictionSoftGracePeriod":\{"memory.available":"24h/.test(await cluster.text('/api/v1/nodes/one/proxy/configz')),
   },
-  'container-runtime-endpoint': { refused: '--agent-flag container-runtime-endpoint=/run/other.sock' },
+  'container-runtime-endpoint': switches.runtimeEndpoint,
   'resolv-conf': {
     value: 'resolv.conf',
     prepare: (cluster) => cluster.write('resolv.conf', 'nameserver 192.168.1.1\nsearch given.test\n'),

@@ -1,0 +1,49 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { claimDataDir } from '../../data-dir/ownership.ts';
+import { clusterPaths } from '../../data-dir/paths.ts';
+import {
+  allFlags,
+  type ClusterSettings,
+  defaultSettings,
+  type RequestedSettings,
+  readProvenFlags,
+  readSettings,
+  resolveSettings,
+  storeSettings,
+} from '../../data-dir/settings.ts';
+import { withSettings } from '../../supervisor/installation.ts';
+import { flagsToProve, pendingChange, undoFlags } from './flag-change.ts';
+import { whyNewPods } from './live-change.ts';
+
+const previous: ClusterSettings = { ...defaultSettings, nodeName: 'a' };
+
+function change(asked: RequestedSettings) {
+  const paths = clusterPaths(mkdtempSync(join(tmpdir(), 'skiff-change-')));
+  onTestFinished(() => rmSync(paths.dataDir, { recursive: true }));
+  const ownership = claimDataDir(paths, 'up');
+  const next = resolveSettings(previous, asked, { running: true });
+  storeSettings(paths.dataDir, next, flagsToProve(paths, previous, next));
+  const refusal = whyNewPods(paths, allFlags(previous), allFlags(next));
+  return { ...withSettings({ paths, ownership }, next), previous, refusal };
+}
+
+test('a new port and address keep the pods, and are taken back after a failure', async () => {
+  const installation = change({ securePort: 7443, nodeIp: '192.0.2.1' });
+  expect(installation.refusal).toBeUndefined();
+  expect(pendingChange(installation, previous)?.before.settings).toEqual(previous);
+  expect(await undoFlags(installation, ['server', 'agent'])).toBe(true);
+  expect(readSettings(installation.paths.dataDir)).toEqual(previous);
+  expect(readProvenFlags(installation.paths.dataDir)).toBeUndefined();
+});
+
+test('a new name needs new pods, and the other name is remembered in both directions', async () => {
+  const installation = change({ nodeName: 'b' });
+  const { dataDir } = installation.paths;
+  expect(installation.refusal).toMatch(/^--node-name cannot change under running pods\. [^.]+\. With --recreate-pods/);
+  expect(readSettings(dataDir)).toMatchObject({ nodeName: 'b', formerNodeName: 'a' });
+  await undoFlags(installation, ['server', 'agent']);
+  expect(readSettings(dataDir)).toMatchObject({ nodeName: 'a', formerNodeName: 'b' });
+});
