@@ -96,6 +96,7 @@ export const customResources: Subject = {
   collection,
   mediaType: 'application/json',
   statusPatchType: 'application/merge-patch+json',
+  deleteOptions: Buffer.from('{"kind":"DeleteOptions","apiVersion":"v1"}'),
   async install(admin) {
     await admin.create('/apis/apiextensions.k8s.io/v1/customresourcedefinitions', definition);
     while ((await admin.request('GET', collection)).status !== 200) await sleep(50);

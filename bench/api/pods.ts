@@ -33,6 +33,7 @@ export const pods: Subject = {
   collection: `/api/v1/namespaces/${NAMESPACE}/pods`,
   mediaType: 'application/vnd.kubernetes.protobuf',
   statusPatchType: 'application/strategic-merge-patch+json',
+  deleteOptions: encodeProtoEnvelope({ apiVersion: 'v1', kind: 'DeleteOptions' }, Buffer.alloc(0)),
   object: (i) => ({
     metadata: metadataOf(i),
     spec: { schedulerName: 'nobody', containers: containerNames.map((name) => container(name, i)) },

@@ -11,6 +11,8 @@ export interface Subject {
   readonly collection: string;
   readonly mediaType: string;
   readonly statusPatchType: string;
+  /** Empty DeleteOptions, which client-go sends as a body. */
+  readonly deleteOptions: Buffer;
   /** Runs first, as an administrator. */
   install?(admin: Client): Promise<void>;
   object(i: number): JsonObject;
@@ -21,8 +23,9 @@ export interface Subject {
 }
 
 export const appOf = (i: number): string => `app-${Math.floor(i / GROUP_SIZE)}`;
-/** Scattered, so that creates do not arrive in key order. */
-export const nameOf = (i: number): string => `w${(Math.imul(i + 1, 0x9e3779b1) >>> 0).toString(36)}-${appOf(i)}`;
+const hashOf = (n: number): string => (Math.imul(n + 1, 0x9e3779b1) >>> 0).toString(36);
+/** As a ReplicaSet names its pods. The watch cache finds siblings by name, and treats them differently from other objects. */
+export const nameOf = (i: number): string => `${appOf(i)}-${hashOf(Math.floor(i / GROUP_SIZE))}-${hashOf(i)}`;
 
 export const metadataOf = (i: number): JsonObject => ({
   name: nameOf(i),

@@ -9,11 +9,11 @@ import { appOf, GROUP_SIZE, NAMESPACE, nameOf, type Subject } from './subject.ts
 const USER = 'deployer';
 export const USERS = `${USER},${USER},2\n`;
 const IN_FLIGHT = 32;
-const LISTS_IN_FLIGHT = 4;
 const WATCHERS = 3;
-const GETS_PER_OBJECT = 4;
-const FULL_LISTS = 20;
-const LABEL_LISTS = 500;
+const GETS_PER_OBJECT = 2;
+/** Each kind of list is measured this often, after one object of each group has changed. */
+const LIST_ROUNDS = 8;
+const LABEL_LISTS_PER_ROUND = 25;
 const TABLE = 'application/json;as=Table;v=v1;g=meta.k8s.io,application/json';
 
 export interface Cost {
@@ -76,6 +76,18 @@ function relabelled(object: JsonObject, i: number): JsonObject {
   return { ...object, metadata: { ...metadata, labels: Object.assign({ revision: `r-${i}` }, metadata.labels) } };
 }
 
+type OnData = (request: number, chunk: Buffer) => void;
+
+function combined(a: Cost, b: Cost | undefined): Cost {
+  if (!b) return a;
+  const requests = a.requests + b.requests;
+  return {
+    cpuMs: (a.cpuMs * a.requests + b.cpuMs * b.requests) / requests,
+    perSecond: requests / (a.requests / a.perSecond + b.requests / b.perSecond),
+    requests,
+  };
+}
+
 class Run {
   readonly costs = new Map<string, Cost>();
   readonly #plane: ControlPlane;
@@ -119,27 +131,43 @@ class Run {
       write('PUT', path(i), subject.encode(relabelled(subject.decode(Buffer.concat(chunks)), i))),
     );
     await this.#measure('Update', updates);
-    await this.#measure('First list', [read(collection)]);
+    const listChanged = () => this.#measure('List, all changed', [read(collection)]);
+    await listChanged();
     const patches = times(objects, (i) =>
       write('PATCH', `${path(i)}/status`, json(subject.statusPatch(i)), subject.statusPatchType),
     );
     await this.#measure('Patch status', patches);
+    await listChanged();
     const applies = times(objects, (i) => {
       const body = json(subject.applyConfiguration(i));
       return write('PATCH', `${path(i)}?fieldManager=applier&force=true`, body, 'application/apply-patch+yaml');
     });
     await this.#measure('Server-side apply', applies);
+    await listChanged();
     const gets = times(objects * GETS_PER_OBJECT, (i) => read(path(i % objects)));
     await this.#measure('Get', gets);
-    const lists = times(FULL_LISTS, () => read(collection));
-    await this.#measure('List all', lists, LISTS_IN_FLIGHT);
-    const byLabel = times(LABEL_LISTS, (i) =>
-      read(`${collection}?labelSelector=app%3D${appOf((i * GROUP_SIZE) % objects)}`),
+    const groups = Math.ceil(objects / GROUP_SIZE);
+    let round = 0;
+    const measureLists = async (row: string, lists: () => readonly ApiRequest[]): Promise<void> => {
+      for (let i = 0; i < LIST_ROUNDS; i++) {
+        const patch = json({ metadata: { annotations: { 'example.com/round': `${++round}` } } });
+        const changed = (group: number) => path((group * GROUP_SIZE + round) % objects);
+        await this.#send(
+          times(groups, (group) => write('PATCH', changed(group), patch, 'application/merge-patch+json')),
+        );
+        await this.#untilIdle();
+        await this.#measure(row, lists(), 1);
+      }
+    };
+    await measureLists('List, 2 % changed', () => [read(collection)]);
+    await measureLists(`List ${GROUP_SIZE} by label`, () =>
+      times(LABEL_LISTS_PER_ROUND, (i) => {
+        const group = (round * LABEL_LISTS_PER_ROUND + i) % groups;
+        return read(`${collection}?labelSelector=app%3D${appOf(group * GROUP_SIZE)}`);
+      }),
     );
-    await this.#measure(`List ${GROUP_SIZE} by label`, byLabel, LISTS_IN_FLIGHT);
-    const tables = times(FULL_LISTS, () => read(collection, TABLE));
-    await this.#measure('List as Table', tables, LISTS_IN_FLIGHT);
-    const deletes = times(objects, (i): ApiRequest => ({ method: 'DELETE', path: path(i), accept }));
+    await measureLists('List as Table', () => [read(collection, TABLE)]);
+    const deletes = times(objects, (i) => write('DELETE', path(i), subject.deleteOptions));
     await this.#measure('Delete', deletes);
   }
 
@@ -162,20 +190,20 @@ class Run {
     });
   }
 
-  async #measure(
-    row: string,
-    requests: readonly ApiRequest[],
-    inFlight = IN_FLIGHT,
-    onData: (i: number, chunk: Buffer) => void = () => {},
-  ): Promise<void> {
+  async #send(requests: readonly ApiRequest[], inFlight = IN_FLIGHT, onData?: OnData): Promise<void> {
     const queue = requests.entries();
     const send = async (): Promise<void> => {
-      for (const [i, request] of queue) await this.#connection.send(request, (chunk) => onData(i, chunk));
+      for (const [i, request] of queue) await this.#connection.send(request, (chunk) => onData?.(i, chunk));
     };
+    await Promise.all(times(inFlight, send));
+  }
+
+  /** A row that is measured again gets the mean of all its requests. */
+  async #measure(row: string, requests: readonly ApiRequest[], inFlight?: number, onData?: OnData): Promise<void> {
     const watched = this.#watchers.map(({ bytes }) => bytes);
     const cpu = this.#cpuSeconds();
     const start = performance.now();
-    await Promise.all(times(inFlight, send));
+    await this.#send(requests, inFlight, onData);
     const perSecond = (requests.length * 1000) / (performance.now() - start);
     // Watch events, informers and garbage collection that follow the last response belong to this row.
     await this.#untilIdle();
@@ -184,7 +212,7 @@ class Run {
       throw new Error(`${row}: a watcher received no events`);
     }
     const cost = { cpuMs: ((this.#cpuSeconds() - cpu) * 1000) / requests.length, perSecond, requests: requests.length };
-    this.costs.set(row, cost);
+    this.costs.set(row, combined(cost, this.costs.get(row)));
     await this.#report(row, cost, this.peakBytes());
   }
 
