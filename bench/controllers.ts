@@ -1,19 +1,25 @@
 /**
  * Measures the lifecycle of one large Deployment, then the cost of 10,000 idle Deployments. The API server,
  * controllers, scheduler, simulated nodes and store run in this process, without HTTP or disk. Usage: node
- * bench/controllers.ts [REPLICAS] [NODES] [IDLE] [exposed]. `exposed` adds a Service and a PodDisruptionBudget.
+ * bench/controllers.ts [REPLICAS] [NODES] [IDLE] [exposed] [--build DIR]. `exposed` adds a Service and a
+ * PodDisruptionBudget. `--build` measures the built package in DIR instead of the source.
  */
+import { resolve } from 'node:path';
+import { parseArgs } from 'node:util';
 import { type Deployment, deployments } from '../src/kube/api/apps/v1.gen.ts';
 import { pods, services } from '../src/kube/api/core/v1.gen.ts';
 import type { Draft } from '../src/kube/api/machinery/resource.ts';
 import { poddisruptionbudgets } from '../src/kube/api/policy/v1.gen.ts';
 import { silent } from '../src/lib/log.ts';
-import { InformerFactory, startCluster } from '../src/testing/cluster/index.ts';
 
-const REPLICAS = Number(process.argv[2] ?? 5_000);
-const NODES = Number(process.argv[3] ?? 100);
-const IDLE = Number(process.argv[4] ?? 10_000);
-const EXPOSED = process.argv[5] === 'exposed';
+const { values, positionals } = parseArgs({ allowPositionals: true, options: { build: { type: 'string' } } });
+const { InformerFactory, startCluster }: typeof import('../src/testing/cluster/index.ts') = await import(
+  values.build ? resolve(values.build, 'dist/testing.mjs') : '../src/testing/cluster/index.ts'
+);
+const REPLICAS = Number(positionals[0] ?? 5_000);
+const NODES = Number(positionals[1] ?? 100);
+const IDLE = Number(positionals[2] ?? 10_000);
+const EXPOSED = positionals[3] === 'exposed';
 const REST_SECONDS = 10;
 
 // The cluster's own timers do not keep a process alive.

@@ -17,6 +17,7 @@ const programs = [
   'network-policy',
   'overload',
   'proxy',
+  'release',
   'simulator',
 ];
 

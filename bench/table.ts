@@ -11,3 +11,9 @@ export const rate = (n: number): string => `${n < 100 ? n.toFixed(1) : Math.roun
 
 export const median = (values: readonly number[]): number =>
   values.toSorted((a, b) => a - b)[values.length >> 1] ?? Number.NaN;
+
+/** The title, and the median, lowest and highest ratio. */
+export const ratioRow = (title: string, ratios: readonly number[]): string[] => [
+  title,
+  ...[median(ratios), Math.min(...ratios), Math.max(...ratios)].map((ratio) => ratio.toFixed(3)),
+];

@@ -16,7 +16,8 @@ test('every Vitest project and every harness has a part, and each harness gets t
   const commands = partsOf().flatMap((part) => ('command' in part ? [part.command] : []));
   const programs = Object.values(harnesses).map(({ program }) => program);
   expect(commands.flat()).toEqual(expect.arrayContaining([...programs, '--soak']));
-  for (const command of commands) expect(command).toContain('4711');
+  // The benchmark draws no random cases.
+  expect(commands.filter((command) => !command.includes('4711'))).toEqual([[process.execPath, 'bench/release.ts']]);
 });
 
 test('the harnesses are those that package.json names', () => {

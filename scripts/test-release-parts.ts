@@ -12,6 +12,7 @@ const programsOf = (seed: string, peer: string): Readonly<Record<string, readonl
     Object.entries(harnesses).map(([name, harness]) => [name, commandOf(harness, harness.releaseArgs(seed, peer))]),
   ),
   soak: commandOf(harnesses['node-stress'], ['--soak', '--seed', seed]),
+  bench: [process.execPath, 'bench/release.ts'],
 });
 
 export type Part = { readonly name: string } & (

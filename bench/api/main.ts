@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { parseArgs } from 'node:util';
 import { Kubernetes, peerVersions } from '../kubernetes.ts';
 import { type ControlPlane, Server } from '../server.ts';
-import { median, megabytes, printTable, rate } from '../table.ts';
+import { megabytes, printTable, rate, ratioRow } from '../table.ts';
 import { customResources } from './custom-resources.ts';
 import { pods } from './pods.ts';
 import type { Subject } from './subject.ts';
@@ -102,10 +102,11 @@ async function printAgainstBaseline(subject: Subject, baseline: string): Promise
   for (let pair = 0; pair < pairs; pair++) {
     runs.push(await (flags.together ? measureTogether : measureInTurn)(subject, baseline, pair));
   }
-  const row = (title: string, figure: (result: Result) => number) => {
-    const ratios = runs.map(([own, old]) => figure(own) / figure(old));
-    return [title, ...[median(ratios), Math.min(...ratios), Math.max(...ratios)].map((ratio) => ratio.toFixed(3))];
-  };
+  const row = (title: string, figure: (result: Result) => number) =>
+    ratioRow(
+      title,
+      runs.map(([own, old]) => figure(own) / figure(old)),
+    );
   const rows = [...(runs[0]?.[0].costs.keys() ?? [])];
   printTable([
     [`${subject.title}, ratio to the baseline`, 'Median', 'Lowest', 'Highest'],
