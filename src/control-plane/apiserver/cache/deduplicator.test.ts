@@ -7,7 +7,7 @@ import { MemoryStore } from '../../store/memory.ts';
 import type { RangeOptions, Store } from '../../store/store.ts';
 import { StoreView } from '../../store/store-view.ts';
 import { LOAD_PAGE, WatchCaches } from './caches.ts';
-import { MAX_RECENT_BYTES, MIN_DEDUPLICATED } from './deduplicator.ts';
+import { LARGE_RESOURCE, MAX_RECENT_BYTES, MIN_DEDUPLICATED } from './deduplicator.ts';
 import { Entry, EntryPut } from './entry.ts';
 
 const prefix = '/registry/things/';
@@ -40,14 +40,13 @@ const put = (store: Store, name: string, text = 'x'.repeat(200)) =>
 test('written siblings share their values, and their bytes read the same after they are packed', async () => {
   const store = new MemoryStore();
   await load(store);
-  for (let i = 0; i < MIN_DEDUPLICATED; i++) await put(store, `other${i}`);
+  for (let i = 0; i < LARGE_RESOURCE; i++) await put(store, `other${i}`);
   const size = 32 * 1024;
   const written: { entry: Entry; json: Buffer; object: KubeObject }[] = [];
   for (let i = 0; i < MAX_RECENT_BYTES / size + 16; i++) {
     const entry = await write(store, thing(`app${i % 2}-${i}`, String(i % 2).repeat(size)));
     written.push({ entry, json: entry.json, object: entry.object });
   }
-  // A family is recognized at its second member.
   const [, , first, second, third] = written.map(({ entry }) => entry);
   expect(envOf(third)).toBe(envOf(first));
   expect(envOf(second)).not.toEqual(envOf(first));
@@ -62,6 +61,25 @@ test('written siblings share their values, and their bytes read the same after t
     const updated = await write(store, { ...object, metadata }, entry);
     expect(JSON.parse(updated.json.toString())).toEqual(updated.object);
   }
+});
+
+test('written siblings are packed only once the resource is large, and then the earlier ones too', async () => {
+  const store = new MemoryStore();
+  const cache = await load(store);
+  for (let i = 0; i < MIN_DEDUPLICATED; i++) await put(store, `other${i}`);
+  const size = 32 * 1024;
+  const early: Entry[] = [];
+  for (let i = 0; i < MAX_RECENT_BYTES / size + 16; i++)
+    early.push(await write(store, thing(`z-${i}`, 'z'.repeat(size))));
+  const texts = early.map(({ json }) => json.toString());
+  // A family is recognized at its second member.
+  expect(envOf(early[2])).toBe(envOf(early[1]));
+  expect(early.filter(({ isPacked }) => isPacked)).toEqual([]);
+  for (let i = 0; cache.size < LARGE_RESOURCE; i++) await put(store, `more${i}`);
+  for (let i = 0; i < 2 * early.length; i++) await write(store, thing(`new-${i}`, 'n'));
+  // One of them is the template.
+  expect(early.filter(({ isPacked }) => !isPacked)).toHaveLength(1);
+  expect(early.every(({ json }, i) => json.toString() === texts[i])).toBe(true);
 });
 
 test('objects without siblings are left alone in a resource of moderate size', async () => {

@@ -1,4 +1,5 @@
 import type { KubeObject } from '../../../kube/api/machinery/resource.ts';
+import { getOrCreate } from '../../../lib/collections/get-or-create.ts';
 import { LruMap } from '../../../lib/collections/lru-map.ts';
 import { SizedQueue } from '../../../lib/collections/sized-queue.ts';
 import type { KeyValue } from '../../store/store.ts';
@@ -8,8 +9,11 @@ import { Templates } from './templates.ts';
 
 /** A resource with fewer objects has little to gain, and is left alone. */
 export const MIN_DEDUPLICATED = 500;
-/** Objects without siblings share less and cost about a tenth more CPU per write, which pays only in a larger one. */
-const MIN_FOR_UNRELATED = 10_000;
+/**
+ * Packing a written object costs a tenth of the write's CPU time and slows every list, and so does sharing between
+ * objects that are not siblings. Both pay only in a resource of this size.
+ */
+export const LARGE_RESOURCE = 10_000;
 const MAX_FAMILIES = 8192;
 /** The latest writes keep their JSON, because most are read or replaced soon. */
 export const MAX_RECENT_BYTES = 4 * 1024 * 1024;
@@ -22,6 +26,7 @@ interface Collection {
   readonly prefix: string;
   readonly size: number;
   get(key: string): Entry | undefined;
+  values(): Iterable<Entry>;
 }
 
 interface Written {
@@ -41,6 +46,8 @@ export class Deduplicator {
   readonly #siblings = new LruMap<string, KubeObject>(MAX_SIBLINGS, undefined, MAX_SIBLING_BYTES);
   /** Per family: the key of its only known member, or true. */
   readonly #members = new LruMap<string, string | true>(MAX_FAMILIES);
+  /** Per large resource: the keys of objects that are still whole from the time when it was small. */
+  readonly #earlier = new WeakMap<Collection, string[]>();
 
   /** Like `Entry.fromStore`, for the value that replaces `previous` in the collection. */
   entryOf(collection: Collection, kv: KeyValue, previous?: Entry): Entry {
@@ -60,13 +67,17 @@ export class Deduplicator {
     this.#siblings.set(inFamily, object, bytes);
     this.#siblings.set(inResource, object, bytes);
     // A store in memory leaves its entries unserialized.
-    if (decoded.size > 0) this.#packLater({ collection, entry: decoded, bytes });
+    if (decoded.size === 0) return decoded;
+    if (collection.size >= LARGE_RESOURCE) {
+      this.#packLater({ collection, entry: decoded, bytes });
+      this.#packOneEarlier(collection);
+    } else if (collection.size < LARGE_RESOURCE / 2) this.#earlier.delete(collection);
     return decoded;
   }
 
   #isWorthwhile({ size }: Collection, key: string): boolean {
     if (size < MIN_DEDUPLICATED) return false;
-    if (size >= MIN_FOR_UNRELATED) return true;
+    if (size >= LARGE_RESOURCE) return true;
     const family = familyOf(key);
     const known = this.#members.get(family);
     if (known !== true && known !== key) this.#members.set(family, known === undefined ? key : true);
@@ -81,8 +92,22 @@ export class Deduplicator {
     }
   }
 
+  #packOneEarlier(collection: Collection): void {
+    const keys = getOrCreate(this.#earlier, collection, () => wholeKeys(collection));
+    const key = keys.pop();
+    const entry = key && collection.get(key);
+    if (entry) this.#pack(collection, entry);
+  }
+
   #pack({ prefix }: Collection, entry: Entry): void {
-    const packed = entry.size <= MAX_SPANNED_BYTES && this.#templates.pack(prefix, familyOf(entry.key), entry.json);
+    if (entry.isPacked || entry.size > MAX_SPANNED_BYTES) return;
+    const packed = this.#templates.pack(prefix, familyOf(entry.key), entry.json);
     if (packed) entry.pack(packed);
   }
+}
+
+function wholeKeys(collection: Collection): string[] {
+  const keys: string[] = [];
+  for (const entry of collection.values()) if (!entry.isPacked) keys.push(entry.key);
+  return keys;
 }
