@@ -20,7 +20,6 @@ const memory = new Slab();
 /** Holds the JSON of packed entries while it is read. */
 const expansions = new Slab();
 const noLabels: Readonly<Record<string, string>> = Object.freeze({});
-let lastSerial = 0;
 
 /** An object's stored text, split by `changedSections`. */
 export type Sections = readonly (string | Uint8Array)[];
@@ -33,8 +32,6 @@ export type Sections = readonly (string | Uint8Array)[];
  */
 export class Entry implements Stored {
   readonly key: string;
-  /** Unique in this process: a cache key that keeps nothing alive. */
-  readonly serial = ++lastSerial;
   /** It is an object's current version in the watch cache, so a reference to it costs no memory. */
   isCached = false;
   #revision = 0;
@@ -44,6 +41,9 @@ export class Entry implements Stored {
   #delta = '';
   /** Concurrent and repeated lists share a packed entry's JSON, until a full garbage collection finds it unused. */
   #expanded: WeakRef<Buffer> | undefined;
+  #protobuf: Buffer | WeakRef<Buffer> | undefined;
+  #protobufSize = 0;
+  #isProtobufReleased = false;
   /** Offset of the resourceVersion's digits in the JSON. */
   #at = 0;
   #metadataEnd = 0;
@@ -176,6 +176,28 @@ export class Entry implements Stored {
     this.#template = template;
     this.#delta = delta;
     this.#json = undefined;
+    this.releaseProtobuf();
+  }
+
+  /** The object's protobuf envelope, if it was kept. Watchers, responses and lists share it. */
+  get protobuf(): Buffer | undefined {
+    return this.#protobuf instanceof WeakRef ? this.#protobuf.deref() : this.#protobuf;
+  }
+
+  /** The length of the object's protobuf message, or 0 if it was never kept. */
+  get protobufSize(): number {
+    return this.#protobufSize;
+  }
+
+  /** Drops the protobuf, and holds a later one weakly: a list would otherwise take more memory than packing saves. */
+  releaseProtobuf(): void {
+    this.#isProtobufReleased = true;
+    this.#protobuf = undefined;
+  }
+
+  keepProtobuf(envelope: Buffer, messageSize: number): void {
+    this.#protobuf = this.#isProtobufReleased ? new WeakRef(envelope) : envelope;
+    this.#protobufSize = messageSize;
   }
 
   /** Whether reading `json` allocates and fills a buffer. */

@@ -161,6 +161,8 @@ export class WatchCache {
     }
     if (current) this.#count(current, 1);
     if (previous) this.#count(previous, -1);
+    // The budgets for events and lists count only the JSON of the versions that they keep alive.
+    previous?.releaseProtobuf();
     this.#index.update(change.key, previous, current);
     const event = new CacheEvent(change.key, change.revision, current, previous);
     reportGarbage(event.bytes);

@@ -30,7 +30,6 @@ import {
   readPatch,
   readReplacement,
 } from './encoding/bodies.ts';
-import { compressedList, MAX_AHEAD_BYTES } from './encoding/compressed-list.ts';
 import { isCustom, isRendered, listBody, partialMetadata, renderedParts } from './encoding/encode.ts';
 import { COMPRESS_FROM } from './encoding/gzip.ts';
 import { documentParts, listDocument } from './encoding/list-document.ts';
@@ -52,7 +51,7 @@ import { authorize } from './request/authorize.ts';
 import { countList } from './request/count-list.ts';
 import type { Request } from './request/request.ts';
 import { acceptsGzip, commonHeaders, respondGzip, respondJson, warningHeader } from './request/response.ts';
-import { streamGzip, streamResponse } from './request/stream-response.ts';
+import { streamResponse } from './request/stream-response.ts';
 import type { Route } from './route.ts';
 import { joinParts } from './transport/chunks.ts';
 import { nameInSelector, type RequestInfo } from './transport/request-info.ts';
@@ -424,11 +423,10 @@ async function respondList(
 ): Promise<void> {
   const { exchange, warnings } = request;
   checkTransform(rep, found.resource, true);
-  const aheadBytes = rep.mediaType === 'application/vnd.kubernetes.protobuf' ? MAX_AHEAD_BYTES : 0;
   countList(
     exchange,
     found.items,
-    { isRendered: isRendered(rep), aheadBytes, isDeletion: request.info.verb === 'deletecollection' },
+    { isRendered: isRendered(rep), isDeletion: request.info.verb === 'deletecollection' },
     services.clock,
   );
   if (exchange.claim.isClosed) return;
@@ -443,8 +441,6 @@ async function respondList(
   );
   const headers = commonHeaders(exchange, rep.mediaType);
   if (warnings.length > 0) headers.warning = warningHeader(warnings);
-  const compressed = acceptsGzip(exchange) && compressedList(found, rep, options || undefined);
-  if (compressed) return streamGzip(exchange, 200, headers, compressed);
   if (options) return streamResponse(exchange, 200, headers, documentParts(tableDocument(found, options), rep));
   if (rep.mediaType === 'application/vnd.kubernetes.protobuf')
     return streamResponse(exchange, 200, headers, await protobufListParts(found, rep));

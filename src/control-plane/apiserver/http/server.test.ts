@@ -70,6 +70,19 @@ describe.each(['http1', 'http2'] as const)('over %s', (version) => {
     expect(short.headers['content-encoding']).toBeUndefined();
   });
 
+  test.each([
+    ['JSON', 'application/json'],
+    ['protobuf', 'application/vnd.kubernetes.protobuf'],
+    ['a Table', 'application/json;as=Table;g=meta.k8s.io;v=v1'],
+  ])('a compressed list in %s equals the plain one', async (_, accept) => {
+    for (let i = 0; i < 300; i++) server.core.put('configmaps', configMap(`c${i}`, { ä: String(i).repeat(500) }));
+    const url = `${path}?includeObject=Object`;
+    const plain = await send('GET', url, { accept });
+    const answer = await send('GET', url, { accept, 'accept-encoding': 'gzip' });
+    expect(answer.headers['content-encoding']).toBe('gzip');
+    expect(gunzipSync(answer.body).equals(plain.body)).toBe(true);
+  });
+
   test('serves PartialObjectMetadata', async () => {
     server.core.put('configmaps', configMap('a', { tricky: '}{"\\"' }));
     const accept = 'application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1';
@@ -452,4 +465,16 @@ test('shutdown does not wait for a TLS handshake', async () => {
   expect((await other.http1('GET', '/version')).status).toBe(200);
   await other.stop();
   expect(await closed).toEqual([false]);
+});
+
+test('concurrent lists arrive whole with any flow control window', async () => {
+  for (let i = 0; i < 300; i++) server.core.put('configmaps', configMap(`c${i}`, { a: String(i).repeat(1500) }));
+  const expected = (await server.http1('GET', path)).body;
+  const answers = [2 ** 24, 65_535, 100_001, 300_000].map(async (initialWindowSize) => {
+    const session = server.session({ initialWindowSize });
+    await once(session, 'connect');
+    if (initialWindowSize > 100_001) session.setLocalWindowSize(2 ** 25);
+    return Promise.all([ask(session, 'GET', path), ask(session, 'GET', path)]);
+  });
+  for (const { body } of (await Promise.all(answers)).flat()) expect(body.equals(expected)).toBe(true);
 });

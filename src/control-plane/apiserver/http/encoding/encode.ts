@@ -9,7 +9,6 @@ import { metadataJson } from '../../cache/stored-text.ts';
 import { storedForm } from '../../conversion/versions.ts';
 import type { ServedResource, Stored, StoredList } from '../../interfaces/core.ts';
 import { type Part, withPauses } from '../transport/chunks.ts';
-import { framedBodies } from '../transport/framed.ts';
 import { indentJson } from './indent-json.ts';
 import type { Representation } from './negotiate.ts';
 import { yamlParts, yamlText } from './yaml-text.ts';
@@ -68,11 +67,11 @@ export function listBody(list: StoredList): readonly Uint8Array[] {
     itemPartsOf.set(items, parts);
   }
   const [head, tail] = listEnds(list);
-  return [head, ...framedBodies.of(items, parts), tail];
+  return [head, ...parts, tail];
 }
 
 /** The bytes before a list's first item and after its last. */
-export function listEnds(list: StoredList): readonly [head: Buffer, tail: Buffer] {
+function listEnds(list: StoredList): readonly [head: Buffer, tail: Buffer] {
   const { resource, items } = list;
   const [kind, apiVersion, meta] = [listKindOf(resource), apiVersionOf(resource), listMeta(list, true)];
   if (isCustom(resource)) {
@@ -83,7 +82,7 @@ export function listEnds(list: StoredList): readonly [head: Buffer, tail: Buffer
   return [Buffer.from(items.length === 0 ? head : `${head}{`), LIST_END];
 }
 
-/** Cached by item array, which the watch cache reuses while nothing changes. */
+/** Concurrent lists share their parts, since the watch cache reuses its array of items while nothing changes. */
 const itemPartsOf = new WeakMap<readonly Stored[], Uint8Array[]>();
 
 function itemParts(items: readonly Stored[], separator: Buffer, part: (json: Buffer) => Buffer): Uint8Array[] {

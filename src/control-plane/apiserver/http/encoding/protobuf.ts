@@ -12,34 +12,19 @@ import {
   writeProtoEnvelope,
   writeProtoMessage,
 } from '../../../../kube/schema/protobuf/protobuf.ts';
-import type { ProtoWriter } from '../../../../kube/schema/protobuf/protobuf-wire.ts';
 import type { Model } from '../../../../kube/schema/resolve.ts';
 import { timeSlices } from '../../../../lib/async/time-slices.ts';
 import { Entry } from '../../cache/entry.ts';
 import { storedForm } from '../../conversion/versions.ts';
 import type { ServedResource, Stored, StoredList, WatchEventType } from '../../interfaces/core.ts';
 import { shownMetadata } from './encode.ts';
-import { EncodingCache } from './encoding-cache.ts';
 import { mediaTypes, type Representation } from './negotiate.ts';
 
-/** Listed or large objects. Other versions are usually sent only once, when they are written. */
-const messages = new EncodingCache();
 const LARGE_MESSAGE_BYTES = 32 * 1024;
-const metadataMessages = new EncodingCache();
 
 interface Kind {
   readonly apiVersion: string;
   readonly kind: string;
-}
-
-/** Encodes the object, or a subresource's response such as a Scale or Status. */
-function message(resource: ServedResource, stored: Stored): Buffer {
-  let bytes = messages.get(stored);
-  if (!bytes) {
-    bytes = encodeProtoMessage(schemaOf(resource, stored.object), stored.object);
-    messages.set(stored, bytes);
-  }
-  return bytes;
 }
 
 function schemaOf(resource: ServedResource, { apiVersion, kind }: Kind): ObjectSchema {
@@ -55,80 +40,81 @@ function schemaOfKind(types: Model, apiVersion: string, kind: string): ObjectSch
 }
 
 function metadataMessage(resource: ServedResource, stored: Stored): Buffer {
-  let bytes = metadataMessages.get(stored);
-  if (!bytes) {
-    const origin = storedForm(stored);
-    const metadata = shownMetadata(resource, origin) ?? origin.object.metadata;
-    bytes = encodeProtoMessage(model.type('meta/v1.PartialObjectMetadata'), { metadata });
-    metadataMessages.set(stored, bytes);
-  }
+  const origin = storedForm(stored);
+  const metadata = shownMetadata(resource, origin) ?? origin.object.metadata;
+  return encodeProtoMessage(model.type('meta/v1.PartialObjectMetadata'), { metadata });
+}
+
+/**
+ * Encodes the object, or a subresource's response such as a Scale or Status. An entry keeps the result. A packed one does
+ * so only if it is large or `listed`, since other clients then tend to ask for it at the same time.
+ */
+function envelope(resource: ServedResource, stored: Stored, listed: boolean): Buffer {
+  const kept = stored instanceof Entry && stored.protobuf;
+  if (kept) return kept;
+  const { object } = stored;
+  let size = 0;
+  const bytes = encoded((writer) =>
+    writeProtoEnvelope(object, writer, () => {
+      writeProtoMessage(schemaOf(resource, object), object, writer);
+      size = writer.length - AFTER_RAW.length;
+    }),
+  );
+  if (stored instanceof Entry && (listed || !stored.isPacked || size >= LARGE_MESSAGE_BYTES))
+    stored.keepProtobuf(bytes, size);
   return bytes;
 }
 
-/** Envelopes sent to watchers in this event loop turn, reused for the writer's response. */
-const justSent = new Map<Stored, Buffer>();
-
-function writeObject(resource: ServedResource, stored: Stored, rep: Representation, writer: ProtoWriter): void {
-  if (rep.as !== '') {
-    const gvk = { apiVersion: `meta.k8s.io/${rep.metaVersion}`, kind: 'PartialObjectMetadata' };
-    writeProtoEnvelope(gvk, writer, () => writer.raw(metadataMessage(resource, stored)));
-    return;
-  }
-  const kept = messages.get(stored);
-  const own = { apiVersion: apiVersionOf(resource), kind: resource.data.kind };
-  // With a cached message, avoid parsing the object just for its kind.
-  const gvk = kept && stored instanceof Entry ? own : stored.object;
-  writeProtoEnvelope(gvk, writer, () => {
-    if (kept) return writer.raw(kept);
-    const end = writer.length;
-    writeProtoMessage(schemaOf(resource, gvk), stored.object, writer);
-    const size = writer.length - end;
-    if (size >= LARGE_MESSAGE_BYTES) messages.set(stored, Buffer.from(writer.finish().subarray(0, size)));
-  });
+export function encodeObject(resource: ServedResource, stored: Stored, rep: Representation, listed = false): Buffer {
+  if (rep.as === '') return envelope(resource, stored, listed);
+  const gvk = { apiVersion: `meta.k8s.io/${rep.metaVersion}`, kind: 'PartialObjectMetadata' };
+  return encodeProtoEnvelope(gvk, metadataMessage(resource, stored));
 }
-
-export const encodeObject = (resource: ServedResource, stored: Stored, rep: Representation): Buffer =>
-  (rep.as === '' && justSent.get(stored)) || encoded((writer) => writeObject(resource, stored, rep, writer));
 
 const LIST_META = 1;
 const LIST_ITEMS = 2;
 
-/** A list starts with its total length, so all items are encoded first, in time slices, and then streamed. */
+/**
+ * A list starts with its total length, so all items are measured first, in time slices. The list holds no encodings, to
+ * bound its memory: an item whose entry has not kept one is encoded again when its turn comes.
+ */
 export async function protobufListParts(list: StoredList, rep: Representation): Promise<Generator<Buffer, void>> {
-  const messageOf = rep.as === '' ? message : metadataMessage;
-  const items: Buffer[] = [];
+  const isWhole = rep.as === '';
+  const messageOf = (stored: Stored) => (isWhole ? listedMessage : metadataMessage)(list.resource, stored);
   let length = 0;
   const slice = timeSlices.request.begin();
   for (const stored of list.items) {
     if (slice.over) await slice.next();
-    const item = messageOf(list.resource, stored);
-    items.push(item);
-    length += field(LIST_ITEMS, item.length).length + item.length;
+    const size = (isWhole && stored instanceof Entry && stored.protobufSize) || messageOf(stored).length;
+    length += field(LIST_ITEMS, size).length + size;
   }
   const partial = { apiVersion: `meta.k8s.io/${rep.metaVersion}`, kind: 'PartialObjectMetadataList' };
-  return listParts(protobufListEnds(list, length, rep.as === '' ? undefined : partial), items);
+  return listParts(listEnds(list, length, isWhole ? undefined : partial), list.items, messageOf);
 }
 
-function* listParts([head, tail]: readonly [Buffer, Buffer], items: readonly Buffer[]): Generator<Buffer, void> {
+function listedMessage(resource: ServedResource, stored: Stored): Buffer {
+  const bytes = envelope(resource, stored, true);
+  if (!(stored instanceof Entry)) return openProto(bytes).raw;
+  const end = bytes.length - AFTER_RAW.length;
+  return bytes.subarray(end - stored.protobufSize, end);
+}
+
+function* listParts(
+  [head, tail]: readonly [Buffer, Buffer],
+  items: readonly Stored[],
+  messageOf: (stored: Stored) => Buffer,
+): Generator<Buffer, void> {
   yield head;
-  for (const item of items) {
-    yield field(LIST_ITEMS, item.length);
-    yield item;
+  for (const stored of items) {
+    const message = messageOf(stored);
+    yield field(LIST_ITEMS, message.length);
+    yield message;
   }
   yield tail;
 }
 
-/** Encodes items as fields of a list message. */
-export function* protobufItems(resource: ServedResource, items: readonly Stored[]): Generator<Buffer, void> {
-  for (const stored of items) {
-    const item = message(resource, stored);
-    yield field(LIST_ITEMS, item.length);
-    yield item;
-  }
-}
-
 /** The bytes before and after a list's items, which take `itemBytes`. */
-export function protobufListEnds(
+function listEnds(
   { resource, resourceVersion, remainingItemCount, continue: next }: StoredList,
   itemBytes: number,
   gvk: Kind = { apiVersion: apiVersionOf(resource), kind: `${resource.data.kind}List` },
@@ -151,27 +137,15 @@ const ENVELOPE_RAW = 2;
 const AFTER_RAW = Buffer.from([0x1a, 0, 0x22, 0]);
 
 /** Encodes a watch event. `listed` marks an initial event, which every new watch requests again. */
-export function protobufFrame(
+export const protobufFrame = (
   resource: ServedResource,
   rep: Representation,
   type: WatchEventType,
   stored: Stored,
   listed: boolean,
-): Buffer {
-  if (listed && rep.as === '') message(resource, stored);
-  let envelopeBytes = 0;
-  const bytes = frame(type, (writer) => {
-    writeObject(resource, stored, rep, writer);
-    envelopeBytes = writer.length;
-  });
-  if (!listed && rep.as === '') {
-    if (justSent.size === 0) setImmediate(() => justSent.clear());
-    justSent.set(stored, bytes.subarray(bytes.length - envelopeBytes));
-  }
-  return bytes;
-}
+): Buffer => frame(type, encodeObject(resource, stored, rep, listed));
 
-export const protobufError = (status: Status): Buffer => frame('ERROR', (writer) => writer.raw(encodeStatus(status)));
+export const protobufError = (status: Status): Buffer => frame('ERROR', encodeStatus(status));
 
 export function encodeStatus(status: Status): Buffer {
   const schema = model.type('meta/v1.Status');
@@ -185,16 +159,14 @@ const RAW_BYTES = 1;
 const LENGTH_PREFIX = Buffer.alloc(4);
 
 /** A length-prefixed WatchEvent, whose object has its own envelope. */
-function frame(type: string, writeEnvelope: (writer: ProtoWriter) => void): Buffer {
-  const bytes = encoded((writer) => {
-    writeEnvelope(writer);
-    writer.message(RAW_BYTES, 0);
+function frame(type: string, object: Buffer): Buffer {
+  return encoded((writer) => {
+    writer.bytes(RAW_BYTES, object);
     writer.message(EVENT_OBJECT, 0);
     writer.string(EVENT_TYPE, type);
+    LENGTH_PREFIX.writeUInt32BE(writer.length);
     writer.raw(LENGTH_PREFIX);
   });
-  bytes.writeUInt32BE(bytes.length - LENGTH_PREFIX.length);
-  return bytes;
 }
 
 /** The header of a length-delimited field. */

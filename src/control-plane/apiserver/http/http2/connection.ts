@@ -6,8 +6,6 @@ import { timeSlices } from '../../../../lib/async/time-slices.ts';
 import type { Claim } from '../../../../lib/memory/memory-budget.ts';
 import { UNCOUNTED_BYTES } from '../../in-flight/costs.ts';
 import type { Exchange } from '../transport/exchange.ts';
-import type { FramedBlock } from '../transport/framed.ts';
-import { writeBufferBudget } from '../transport/write-buffer-budget.ts';
 import { ClosedStreams } from './closed-streams.ts';
 import { FrameReader } from './frame-reader.ts';
 import {
@@ -503,12 +501,7 @@ export class Http2Connection {
         this.#waiting.add(stream);
         return;
       }
-      const { block } = stream;
-      if (block && block.payload <= Math.min(window, writeBufferBudget.share)) {
-        this.#lend(stream, block);
-        continue;
-      }
-      const size = Math.min(stream.together, window, this.#peerFrame);
+      const size = Math.min(stream.queued, window, this.#peerFrame);
       const flags = stream.endsWith(size) ? flag.endStream : 0;
       const at = output.data(stream.id, size, flags, this.#peerFrame);
       stream.take(output.room, at, size);
@@ -517,21 +510,6 @@ export class Http2Connection {
     }
     this.#waiting.delete(stream);
     stream.drained();
-  }
-
-  /** Sends a pre-framed block without copying. Only its frame headers are written. */
-  #lend(stream: Http2Stream, block: FramedBlock): void {
-    block.busy = true;
-    const ends = stream.endsWith(block.payload);
-    block.eachFrame((at, length, last) => {
-      writeFrameHeader(block.bytes, at, length, frameType.data, last && ends ? flag.endStream : 0, stream.id);
-    });
-    stream.skip(block);
-    this.#sendWindow -= block.payload;
-    this.#output.lend(block.bytes, () => {
-      block.busy = false;
-    });
-    this.#flushSoon();
   }
 
   #pumpAll(): void {

@@ -15,8 +15,6 @@ interface Part {
   readonly bytes: Buffer;
   /** Recycled after the bytes are written. */
   readonly block: Buffer | undefined;
-  /** Called when the bytes are written or dropped. */
-  readonly done?: () => void;
 }
 
 /**
@@ -119,13 +117,6 @@ export class Output {
     this.#start = this.#used;
   }
 
-  /** Queues bytes without copying. They must not change until `done` is called. */
-  lend(bytes: Buffer, done: () => void): void {
-    this.#retire(false);
-    this.#full.push({ bytes, block: undefined, done });
-    this.#fullBytes += bytes.length;
-  }
-
   /** Writes the buffered bytes once the previous write has finished. */
   flush(): void {
     if (this.#writing) return;
@@ -141,7 +132,7 @@ export class Output {
   /** Writes everything at once and ends the socket. */
   end(): void {
     this.#retire(false);
-    for (const { bytes, done } of this.#full) this.#socket.write(bytes, done);
+    for (const { bytes } of this.#full) this.#socket.write(bytes);
     this.#full = [];
     this.#fullBytes = 0;
     this.#socket.end();
@@ -151,7 +142,6 @@ export class Output {
     const part = this.#writing;
     this.#writing = undefined;
     this.#share.end();
-    part?.done?.();
     if (error) return;
     if (part?.block && spare.length < MAX_SPARE) spare.push(part.block);
     if (this.#full.length > 0) this.flush();
@@ -169,7 +159,6 @@ export class Output {
   drop(): void {
     clearTimeout(this.#shrinking);
     this.#share.end();
-    for (const { done } of this.#full) done?.();
     this.#full = [];
     this.#fullBytes = 0;
   }

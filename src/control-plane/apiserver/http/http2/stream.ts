@@ -13,7 +13,6 @@ import {
   type ResponseHeaders,
   type ResponseStream,
 } from '../transport/exchange.ts';
-import { blockOf, type FramedBlock } from '../transport/framed.ts';
 import { type ErrorCode, errorCode, STREAM_WINDOW } from './frames.ts';
 import { fieldBound, writeField, writeStatus } from './hpack.ts';
 import type { RequestHead } from './request-headers.ts';
@@ -77,8 +76,6 @@ export class Http2Stream implements Exchange, ResponseStream {
   #queue: Uint8Array[] = [];
   /** A complete response, used instead of the queue. Never mutated, so that many streams can share it. */
   #body: readonly Uint8Array[] | undefined;
-  /** The response is in pre-framed blocks, so no frame may span two parts. */
-  #aligned = false;
   #head = 0;
   queued = 0;
   /** How much of the chunk at `#head` is sent. */
@@ -271,7 +268,6 @@ export class Http2Stream implements Exchange, ResponseStream {
       return;
     }
     this.#body = body;
-    this.#aligned = body[1] !== undefined && blockOf(body[1]) !== undefined;
     this.queued = length;
     this.#connection.pump(this);
   }
@@ -337,27 +333,6 @@ export class Http2Stream implements Exchange, ResponseStream {
     return this.#ended && size === this.queued;
   }
 
-  /** Maximum size of the next frame, regardless of flow control. */
-  get together(): number {
-    if (!this.#aligned) return this.queued;
-    return (this.#body?.[this.#head]?.length ?? 0) - this.#offset;
-  }
-
-  /** The next block, if it can be sent without copying. */
-  get block(): FramedBlock | undefined {
-    if (!this.#aligned || this.#offset > 0) return undefined;
-    const block = blockOf(this.#body?.[this.#head] ?? NOTHING);
-    return block?.busy ? undefined : block;
-  }
-
-  /** Advances past a block that was sent without copying. */
-  skip(block: FramedBlock): void {
-    this.sendWindow -= block.payload;
-    this.queued -= block.payload;
-    this.#head += block.frames;
-    this.#taken();
-  }
-
   /** Moves the next `size` bytes into `room`. */
   take(room: Buffer, start: number, size: number): void {
     this.sendWindow -= size;
@@ -377,10 +352,6 @@ export class Http2Stream implements Exchange, ResponseStream {
         this.#head++;
       }
     }
-    this.#taken();
-  }
-
-  #taken(): void {
     this.claim.touch();
     if (this.queued > 0) {
       if (this.#body) return;

@@ -34,12 +34,7 @@ async function setUp(f: ReturnType<typeof coreFixture>) {
 test('a list of any size fits, until too many of its objects have been replaced', async () => {
   await using f = coreFixture();
   const { clock, claim, list, rewrite } = await setUp(f);
-  countList(
-    { claim, onClose() {} },
-    (await list()).items,
-    { isRendered: false, aheadBytes: 0, isDeletion: false },
-    clock,
-  );
+  countList({ claim, onClose() {} }, (await list()).items, { isRendered: false, isDeletion: false }, clock);
   await rewrite(0, 3);
   await clock.advance(1000);
   expect(Math.floor(claim.bytes / MIB)).toBe(4);

@@ -8,7 +8,7 @@ import type { Exchange } from '../transport/exchange.ts';
 const ITEM_BYTES = 128;
 /** A packed entry, or a converted object that shares most of its values. */
 const ENTRY_BYTES = 512;
-/** The chunks that are being compressed and sent. */
+/** zlib's state, and the chunks that are being compressed and sent. */
 const CHUNKS_BYTES = 512 * 1024;
 const RECOUNT_MS = 500;
 
@@ -28,8 +28,6 @@ function measure(items: readonly Stored[]): { total: number; largest: number; ow
 export interface ListCost {
   /** Items are parsed or copied as they are sent. */
   readonly isRendered: boolean;
-  /** The most that the encoding prepares before it sends. */
-  readonly aheadBytes: number;
   /** The request has deleted the items, and must be able to say so however large they are. */
   readonly isDeletion: boolean;
 }
@@ -50,8 +48,7 @@ export function countList(
     if (total > UNCOUNTED_BYTES) claim.addEstimate(total + largest * (cost.isRendered ? PARSED_FACTOR : 0));
     return;
   }
-  const encoding =
-    CHUNKS_BYTES + largest * (cost.isRendered ? PARSED_FACTOR : 1) + Math.min(total / 4, cost.aheadBytes);
+  const encoding = CHUNKS_BYTES + largest * (cost.isRendered ? PARSED_FACTOR : 1);
   claim.addOverhead(claim.limited(encoding + converted + items.length * ITEM_BYTES));
   if (cost.isDeletion) {
     claim.addEstimate(own);

@@ -1,5 +1,5 @@
 import { timeSlices } from '../../../../lib/async/time-slices.ts';
-import { compressChunk, gzipChunker, gzipStream, type Segment, type Segments } from '../encoding/gzip.ts';
+import { gzipChunker, gzipStream } from '../encoding/gzip.ts';
 import { CHUNK_BYTES, Chunker, PAUSE, type Part } from '../transport/chunks.ts';
 import type { Exchange, ResponseHeaders } from '../transport/exchange.ts';
 import { acceptsGzip, packedHeaders } from './response.ts';
@@ -29,22 +29,8 @@ export async function streamResponse(
   const second = await next();
   if (!first || !second) return exchange.respond(status, headers, first ? [first] : []);
   const all = chain([first, second], chunks);
-  if (packing) return streamGzip(exchange, status, headers, compressed(all));
+  if (packing) return send(exchange, status, packedHeaders(headers), gzipStream(all));
   return send(exchange, status, headers, all, plainChunker);
-}
-
-export const streamGzip = (
-  exchange: Exchange,
-  status: number,
-  headers: ResponseHeaders,
-  segments: Segments,
-): Promise<void> => send(exchange, status, packedHeaders(headers), gzipStream(segments));
-
-async function* compressed(chunks: Iterable<Uint8Array>): AsyncGenerator<Segment, void> {
-  for (const chunk of chunks) {
-    if (chunk === PAUSE) await timeSlices.request.next();
-    else yield await compressChunk(chunk);
-  }
 }
 
 function* chain<T>(start: readonly T[], rest: Iterable<T>): Generator<T, void> {
