@@ -11,10 +11,13 @@ import { printTable, ratioRow } from './table.ts';
 const API_PAIRS = 3;
 const ROLLOUT_PAIRS = 5;
 
-const { positionals } = parseArgs({ allowPositionals: true });
+const { values, positionals } = parseArgs({
+  allowPositionals: true,
+  options: { objects: { type: 'string', default: '5000' } },
+});
 const [commit = releases.at(-1)?.commit, ...extra] = positionals;
-if (!commit || extra.length > 0) {
-  console.error('usage: npm run bench -- release [COMMIT]');
+if (!commit || extra.length > 0 || !/^[1-9]\d*$/.test(values.objects)) {
+  console.error('usage: npm run bench -- release [COMMIT] [--objects COUNT]');
   process.exit(2);
 }
 
@@ -25,7 +28,7 @@ const run = (program: string, ...args: string[]) =>
 
 /** CPU time per pod, by phase. The builds share one core, so that a change in the machine's speed affects both. */
 async function rollout(build: string): Promise<Map<string, number>> {
-  const command = [process.execPath, path('controllers.ts'), '5000', '100', '0', '--build', build];
+  const command = [process.execPath, path('controllers.ts'), values.objects, '100', '0', '--build', build];
   const { stdout } = await promisify(execFile)('taskset', ['--cpu-list', '0', ...command]);
   const phases = [...stdout.matchAll(/^(\S+): .* (\d+) µs in all$/gm)];
   if (phases.length === 0) throw new Error(`controllers.ts printed no figures:\n${stdout}`);
@@ -47,7 +50,7 @@ try {
   // The command builds itself on first use.
   execFileSync(await checkOutRelease(commit, directory), ['version'], { stdio: ['ignore', 'ignore', 'inherit'] });
   console.log(`The baseline is commit ${commit}. A ratio above 1 means that this build costs more.`);
-  const together = ['--baseline', join(directory, 'dist/skiff.mjs'), '--together'];
+  const together = ['--baseline', join(directory, 'dist/skiff.mjs'), '--together', '--objects', values.objects];
   run('api/main.ts', ...together, '--kind', 'pods', '--pairs', String(API_PAIRS));
   run('api/main.ts', ...together, '--kind', 'custom', '--pairs', '1');
   await printRollouts(directory);
