@@ -63,9 +63,11 @@ test('written siblings share their values, and their bytes read the same after t
   }
 });
 
-test('written siblings are packed only once the resource is large, and then the earlier ones too', async () => {
+test('written siblings are packed only once any resource is large, and then the earlier ones too', async () => {
   const store = new MemoryStore();
-  const cache = await load(store);
+  const caches = new WatchCaches({ store, clock: new FakeClock(), log: silent });
+  for (const each of [prefix, '/registry/many/'])
+    await caches.of({ prefix: each, strategy: {}, data: { namespaced: false } });
   for (let i = 0; i < MIN_DEDUPLICATED; i++) await put(store, `other${i}`);
   const size = 32 * 1024;
   const early: Entry[] = [];
@@ -75,8 +77,9 @@ test('written siblings are packed only once the resource is large, and then the 
   // A family is recognized at its second member.
   expect(envOf(early[2])).toBe(envOf(early[1]));
   expect(early.filter(({ isPacked }) => isPacked)).toEqual([]);
-  for (let i = 0; cache.size < LARGE_RESOURCE; i++) await put(store, `more${i}`);
-  for (let i = 0; i < 2 * early.length; i++) await write(store, thing(`new-${i}`, 'n'));
+  const { value } = Entry.forWrite('', thing('m', 'm'));
+  for (let i = 0; i <= LARGE_RESOURCE; i++) await store.txn([{ type: 'put', key: `/registry/many/m${i}`, value }]);
+  for (let i = 0; i < MIN_DEDUPLICATED; i++) await write(store, thing(`new-${i}`, 'n'));
   // One of them is the template.
   expect(early.filter(({ isPacked }) => !isPacked)).toHaveLength(1);
   expect(early.every(({ json }, i) => json.toString() === texts[i])).toBe(true);

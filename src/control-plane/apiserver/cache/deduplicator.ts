@@ -1,5 +1,4 @@
 import type { KubeObject } from '../../../kube/api/machinery/resource.ts';
-import { getOrCreate } from '../../../lib/collections/get-or-create.ts';
 import { LruMap } from '../../../lib/collections/lru-map.ts';
 import { SizedQueue } from '../../../lib/collections/sized-queue.ts';
 import type { KeyValue } from '../../store/store.ts';
@@ -11,7 +10,7 @@ import { Templates } from './templates.ts';
 export const MIN_DEDUPLICATED = 500;
 /**
  * Packing a written object costs a tenth of the write's CPU time and slows every list, and so does sharing between
- * objects that are not siblings. Both pay only in a resource of this size.
+ * objects that are not siblings. Both pay only once a resource has this many objects.
  */
 export const LARGE_RESOURCE = 10_000;
 const MAX_FAMILIES = 8192;
@@ -35,6 +34,14 @@ interface Written {
   readonly bytes: number;
 }
 
+/** A resource with objects that were written while none was large. */
+interface Skipped {
+  /** Weak, because the cache of a deleted CRD is dropped. */
+  readonly collection: WeakRef<Collection>;
+  /** The objects that are yet to be packed, once that has begun. */
+  keys?: string[];
+}
+
 /** Controllers name their objects OWNER-SUFFIX. A wrong guess costs only memory. */
 const familyOf = (key: string): string => key.slice(0, Math.max(key.lastIndexOf('-'), key.lastIndexOf('/')));
 
@@ -46,11 +53,15 @@ export class Deduplicator {
   readonly #siblings = new LruMap<string, KubeObject>(MAX_SIBLINGS, undefined, MAX_SIBLING_BYTES);
   /** Per family: the key of its only known member, or true. */
   readonly #members = new LruMap<string, string | true>(MAX_FAMILIES);
-  /** Per large resource: the keys of objects that are still whole from the time when it was small. */
-  readonly #earlier = new WeakMap<Collection, string[]>();
+  /** The prefixes of the large resources. While there is one, the writes of all resources are packed. */
+  readonly #large = new Set<string>();
+  /** By prefix. */
+  readonly #skipped = new Map<string, Skipped>();
 
   /** Like `Entry.fromStore`, for the value that replaces `previous` in the collection. */
   entryOf(collection: Collection, kv: KeyValue, previous?: Entry): Entry {
+    if (collection.size >= LARGE_RESOURCE) this.#large.add(collection.prefix);
+    else if (collection.size < LARGE_RESOURCE / 2) this.#large.delete(collection.prefix);
     if (!this.#isWorthwhile(collection, kv.key)) return Entry.fromStore(kv);
     const { decoded } = kv;
     if (!(decoded instanceof Entry)) {
@@ -68,10 +79,11 @@ export class Deduplicator {
     this.#siblings.set(inResource, object, bytes);
     // A store in memory leaves its entries unserialized.
     if (decoded.size === 0) return decoded;
-    if (collection.size >= LARGE_RESOURCE) {
+    if (this.#large.size > 0) {
       this.#packLater({ collection, entry: decoded, bytes });
-      this.#packOneEarlier(collection);
-    } else if (collection.size < LARGE_RESOURCE / 2) this.#earlier.delete(collection);
+      this.#packOneSkipped();
+    } else if (!this.#skipped.has(collection.prefix))
+      this.#skipped.set(collection.prefix, { collection: new WeakRef(collection) });
     return decoded;
   }
 
@@ -92,11 +104,16 @@ export class Deduplicator {
     }
   }
 
-  #packOneEarlier(collection: Collection): void {
-    const keys = getOrCreate(this.#earlier, collection, () => wholeKeys(collection));
-    const key = keys.pop();
-    const entry = key && collection.get(key);
-    if (entry) this.#pack(collection, entry);
+  #packOneSkipped(): void {
+    const [first] = this.#skipped;
+    if (!first) return;
+    const [prefix, skipped] = first;
+    const collection = skipped.collection.deref();
+    skipped.keys ??= collection ? wholeKeys(collection) : [];
+    const key = skipped.keys.pop();
+    const entry = key && collection?.get(key);
+    if (collection && entry) this.#pack(collection, entry);
+    if (skipped.keys.length === 0) this.#skipped.delete(prefix);
   }
 
   #pack({ prefix }: Collection, entry: Entry): void {
