@@ -65,7 +65,7 @@ async function startCluster() {
     version++;
     await team(`create configmap v${version} --from-literal=a=${randomText(40_000)}`);
     await team(`set image deployment/web web=web:${version}`);
-    expect(await team('rollout status deployment/web --timeout=180s')).toContain('successfully rolled out');
+    expect(await team('rollout status deployment/web --timeout=120s')).toContain('successfully rolled out');
   }
 
   /** Rolls out under a load, once `isReady` has resolved. */
@@ -85,8 +85,9 @@ async function startCluster() {
       const started = performance.now();
       await rollOut();
       const seconds = ((performance.now() - started) / 1000).toFixed(1);
+      const used = /^skiff_memory_used_bytes.* (\d+)$/m.exec(await admin('get --raw /metrics'))?.[1];
       console.log(
-        `${name}: rollout ${seconds} s, peak ${Math.round(peak / MIB)} MiB, ${JSON.stringify(load.statuses)}`,
+        `${name}: rollout ${seconds} s, peak ${Math.round(peak / MIB)} MiB, last measured ${Math.round(Number(used) / MIB)} MiB, ${JSON.stringify(load.statuses)}`,
       );
     } finally {
       load.stop();

@@ -14,8 +14,8 @@ import { guardMemory, startMemoryGuard } from './memory-guard.ts';
 
 const MIB = 1024 * 1024;
 
-/** A server at 80 % of its limit, whose freed memory stays in use until the heap is compacted. */
-async function fullServer(limitBytes = 10 * MIB, share = 0.8) {
+/** A server near its limit, whose freed memory stays in use until the heap is compacted. */
+async function fullServer(limitBytes = 10 * MIB, share = 0.91) {
   const clock = new FakeClock();
   const server = await memoryServer({ clock, namespaces: ['ns', 'large', 'medium'] });
   const heap = { live: share * limitBytes, used: share * limitBytes };
@@ -113,15 +113,15 @@ test('namespaces are refused in the order of their size, and the largest is name
   expect(checkMemory(lines.join('\n'))[0]?.message).toContain(
     'first in namespace large (8 MiB, largest kind: ConfigMap)',
   );
-  expect(await refused(0.8)).toEqual(['large', 'medium']);
-  expect(await refused(0.86)).toEqual(['large', 'medium', 'ns']);
+  expect(await refused(0.82)).toEqual(['large', 'medium']);
+  expect(await refused(0.91)).toEqual(['large', 'medium', 'ns']);
   expect(await refused(0.5)).toEqual([]);
   expect(memory.setUnderPressure.mock.calls).toEqual([[true], [true], [false]]);
 });
 
 test("only an administrator learns another namespace's name from a refusal", async () => {
   const { create, use, as, client } = await sharedServer();
-  await use(0.86);
+  await use(0.91);
   const names = async (by: typeof client) =>
     String(await create('ns', 1, by).catch(String)).includes('namespace large');
   expect([await names(as('admin', 'system:masters')), await names(as('jane')), await names(client)]).toEqual([
@@ -133,7 +133,7 @@ test("only an administrator learns another namespace's name from a refusal", asy
 
 test("a namespace that leaks Leases does not use up another's reserve", async () => {
   const { client, use } = await sharedServer();
-  await use(0.86);
+  await use(0.91);
   const lease = (namespace: string) =>
     client
       .resource(leases)

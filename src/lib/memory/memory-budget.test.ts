@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { testSeed } from '../../../test/support/seed.ts';
 import { FakeClock } from '../async/clock.ts';
-import { type Claim, MAX_WAIT_MS, MemoryBudget, type Tenant } from './memory-budget.ts';
+import { type Claim, MAX_UPLOAD_BYTES, MAX_WAIT_MS, MemoryBudget, type Tenant } from './memory-budget.ts';
 
 const KIB = 1024;
 const [BUFFERS, WORK] = [1024 * KIB, 400 * KIB];
@@ -116,6 +116,20 @@ test('a new request is refused before a started one of its size is evicted', () 
   const { hold } = setUp();
   const uploads = Array.from({ length: 5 }, () => hold(jane, 250 * KIB, true));
   expect(uploads.map(({ isClosed }) => isClosed)).toEqual([false, false, false, true, true]);
+});
+
+test("a tenant's uploads are limited however large the budget is", () => {
+  const budget = new MemoryBudget({ bufferBytes: 100 * MAX_UPLOAD_BYTES, workBytes: WORK }, new FakeClock());
+  const upload = (tenant: Tenant) => {
+    const claim = budget.open(tenant);
+    claim.addUpload(MAX_UPLOAD_BYTES / 2);
+    return claim;
+  };
+  const claims = [jane, jane, jane, joe].map(upload);
+  expect(claims.map(({ isClosed }) => isClosed)).toEqual([false, false, true, false]);
+  claims[0]?.close();
+  void claims[1]?.startWork(1);
+  expect([jane, jane, jane].map((tenant) => upload(tenant).isClosed)).toEqual([false, false, true]);
 });
 
 test('a connection goes only after its requests', () => {

@@ -19,6 +19,8 @@ export interface BudgetSize {
 const RESERVE_SHARE = 1 / 4;
 /** An eviction frees some slack, so that the next byte does not start another. */
 const EVICT_DOWN_TO = 15 / 16;
+/** For one tenant's large uploads. However much memory there is, more at once would not be written sooner. */
+export const MAX_UPLOAD_BYTES = 96 * 1024 * 1024;
 /** A claim that waits longer for its work is evicted. */
 export const MAX_WAIT_MS = 15_000;
 
@@ -26,6 +28,7 @@ export const MAX_WAIT_MS = 15_000;
 class Account {
   readonly tenant: Tenant;
   bytes = 0;
+  uploadBytes = 0;
   /** Unordered. Each claim knows its index, which makes removal cheaper than in a Set. */
   readonly claims: Claim[] = [];
   /** Objects that its claims retain. Each counts once. */
@@ -181,6 +184,8 @@ export class Claim {
   #index: number;
   #children = 0;
   #data = 0;
+  /** The part of `#data` that is a large upload. */
+  #upload = 0;
   #overhead = 0;
   #unsent = 0;
   #retained: Set<object> | undefined;
@@ -234,6 +239,19 @@ export class Claim {
     this.#changed(bytes);
   }
 
+  /** Like `add`, but also evicts this claim if its tenant exceeds MAX_UPLOAD_BYTES. */
+  addUpload(bytes: number): void {
+    if (this.isClosed) return;
+    this.#countUpload(bytes);
+    if (this.#account.uploadBytes > MAX_UPLOAD_BYTES && !this.tenant.isPrivileged) this.evict();
+    else this.add(bytes);
+  }
+
+  #countUpload(bytes: number): void {
+    this.#upload += bytes;
+    this.#account.uploadBytes += bytes;
+  }
+
   /** Adds at most `maxEstimateBytes`. */
   addEstimate(bytes: number): void {
     this.add(this.limited(bytes));
@@ -281,8 +299,10 @@ export class Claim {
   /** Its parent moves too. Call it before anything is retained or work starts. */
   moveTo(tenant: Tenant): void {
     if (this.isClosed || tenant.name === this.tenant.name) return;
+    const upload = this.#upload;
     this.#leave();
     this.#account = this.#budget.accountOf(tenant);
+    this.#countUpload(upload);
     this.#index = this.#account.claims.push(this) - 1;
     this.#changed(this.#ownBytes);
     this.#parent?.moveTo(tenant);
@@ -310,6 +330,7 @@ export class Claim {
     this.#permit = this.#budget.acquireWork(this.tenant, bytes, () => {
       this.#stopWaiting?.();
       this.add(-this.#data);
+      this.#countUpload(-this.#upload);
       this.#begin();
     });
     return promise;
@@ -355,6 +376,7 @@ export class Claim {
   #leave(): void {
     const { claims } = this.#account;
     this.#budget.count(this.#account, -this.#ownBytes);
+    this.#countUpload(-this.#upload);
     const last = claims.pop();
     if (last && last !== this) {
       claims[this.#index] = last;

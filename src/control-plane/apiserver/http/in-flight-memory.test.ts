@@ -81,12 +81,12 @@ test('an upload that was refused is not executed when its rest arrives', async (
   expect(server.core.calls.filter(({ method }) => method === 'create')).toHaveLength(2);
 });
 
-test('HTTP/2 uploads without a length count as they arrive, and all is returned with the connection', async () => {
+test('HTTP/2 uploads without a length are refused early, and all is returned with the connection', async () => {
   const { memory, server } = await start();
   const session = server.session();
   const streams = Array.from({ length: 8 }, () => session.request({ ':method': 'POST', ':path': path, ...as('jane') }));
   const statuses = statusesOf(streams);
-  for (const stream of streams) stream.write(Buffer.alloc(2 * MIB, ' '));
+  for (const stream of streams) stream.write(Buffer.alloc(MIB / 2, ' '));
   await expect.poll(() => statuses.length).toBeGreaterThanOrEqual(5);
   expect(new Set(statuses)).toEqual(new Set([429]));
   session.destroy();

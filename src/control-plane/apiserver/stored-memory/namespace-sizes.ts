@@ -33,7 +33,7 @@ export function namespaceSizes(
 }
 
 /** The shares of a limit at which no namespace may grow. From 80% of its heap, V8 may abort. */
-const FULL_SHARE = { heap: 0.78, process: 0.85 } as const;
+const FULL_SHARE = { heap: 0.78, process: 0.9 } as const;
 /** A namespace below this share of the limit is not what fills the memory, even if it is the largest. */
 const SMALL_SHARE = 1 / 32;
 

@@ -6,6 +6,7 @@ import { timeSlices } from '../../../../lib/async/time-slices.ts';
 import type { Claim } from '../../../../lib/memory/memory-budget.ts';
 import { UNCOUNTED_BYTES } from '../../in-flight/costs.ts';
 import type { Exchange } from '../transport/exchange.ts';
+import { uploadPace } from '../transport/upload-pace.ts';
 import { ClosedStreams } from './closed-streams.ts';
 import { FrameReader } from './frame-reader.ts';
 import {
@@ -67,6 +68,8 @@ export class Http2Connection {
   );
   /** Input that waits for a slice of `firstRequests`. */
   #held: Buffer[] | undefined;
+  /** It waits for its turn in `uploadPace`. */
+  #isPaced = false;
   #settled = false;
   readonly #ids = new ClosedStreams();
   #closing = false;
@@ -102,6 +105,7 @@ export class Http2Connection {
     socket.on('data', (chunk: Buffer) => {
       if (this.#held || (this.#ids.last === 0 && firstRequests.over)) this.#hold(chunk);
       else this.#receive(chunk);
+      uploadPace.read(this, chunk.length);
     });
     socket.on('end', () => socket.destroy());
     socket.on('close', () => this.#die());
@@ -183,6 +187,16 @@ export class Http2Connection {
   }
 
   /* ---- receiving ---- */
+
+  pause(): void {
+    this.#isPaced = true;
+    this.#socket.pause();
+  }
+
+  resume(): void {
+    this.#isPaced = false;
+    if (this.#output.pending <= MAX_WAITING) this.#socket.resume();
+  }
 
   #hold(chunk: Buffer): void {
     this.#socket.pause();
@@ -546,7 +560,7 @@ export class Http2Connection {
   #written(): void {
     if (this.#dead) return;
     this.#controls = 0;
-    if (this.#socket.isPaused() && this.#output.pending < MAX_WAITING / 2) this.#socket.resume();
+    if (this.#socket.isPaused() && !this.#isPaced && this.#output.pending < MAX_WAITING / 2) this.#socket.resume();
     if (this.#waiting.size > 0) this.#pumpAll();
     if (this.#output.pending > 0) this.#output.flush();
     else if (this.#streams.size === 0) this.#endIfDone();

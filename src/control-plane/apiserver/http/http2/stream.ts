@@ -182,7 +182,7 @@ export class Http2Stream implements Exchange, ResponseStream {
     if (ends) this.#receiving = false;
     if (body.length > 0) {
       this.#received ??= new BodyBuffer(this.claim);
-      this.#received.add(body, ends);
+      this.#received.add(body, ends, this.#expected);
     }
     this.#progress();
     return undefined;

@@ -1,6 +1,12 @@
+import { defaultLimits } from '../../../../kube/component-base/http/limits.ts';
 import type { Claim } from '../../../../lib/memory/memory-budget.ts';
+import { SMALL_WRITE_BYTES } from '../../in-flight/costs.ts';
 
 const NOTHING = Buffer.alloc(0);
+
+/** A large body of unknown length counts as the largest, so that it is refused early instead of when it is nearly sent. */
+const roomFor = (bytes: number): number =>
+  bytes > SMALL_WRITE_BYTES && bytes <= defaultLimits.bodyBytes ? defaultLimits.bodyBytes : bytes * 2;
 
 /**
  * Collects a request body in one buffer, which counts against the request's claim. A list of chunks would cost far more
@@ -21,12 +27,14 @@ export class BodyBuffer {
     if (bytes <= this.#counted) return;
     const more = bytes - this.#counted;
     this.#counted = bytes;
-    this.#claim.add(more);
+    if (bytes > SMALL_WRITE_BYTES) this.#claim.addUpload(more);
+    else this.#claim.add(more);
   }
 
-  add(chunk: Buffer, isLast: boolean): void {
+  /** `remaining` is what a declared length leaves after this chunk. */
+  add(chunk: Buffer, isLast: boolean, remaining = Number.POSITIVE_INFINITY): void {
     const length = this.length + chunk.length;
-    if (length > this.#counted) this.expect(isLast ? length : length * 2);
+    if (length > this.#counted) this.expect(isLast ? length : Math.min(length + remaining, roomFor(length)));
     if (this.#claim.isClosed) return;
     if (isLast && this.length === 0) this.#bytes = chunk;
     else {

@@ -18,6 +18,7 @@ import {
   type Upgrade,
 } from './exchange.ts';
 import { originForm } from './origin-form.ts';
+import { uploadPace } from './upload-pace.ts';
 import { ConnectionBudget, writeBufferBudget } from './write-buffer-budget.ts';
 
 /**
@@ -271,6 +272,7 @@ class Http1Exchange implements Exchange {
       if (this.#continues) this.#response.writeContinue();
       this.#continues = false;
       const take = (chunk: Buffer) => {
+        uploadPace.read(request, chunk.length);
         if (body.length + chunk.length > limit) stop(new BodyTooLargeError());
         else body.add(chunk, body.length + chunk.length === declared);
       };
@@ -376,7 +378,7 @@ class Http1Exchange implements Exchange {
     }, LINGER_MS);
     request.once('end', () => response.end());
     response.once('close', () => clearTimeout(timer));
-    request.resume();
+    request.on('data', ({ length }: Buffer) => uploadPace.read(request, length)).resume();
   }
 
   abort(): void {
