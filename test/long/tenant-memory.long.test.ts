@@ -65,7 +65,7 @@ async function startCluster() {
     version++;
     await team(`create configmap v${version} --from-literal=a=${randomText(40_000)}`);
     await team(`set image deployment/web web=web:${version}`);
-    expect(await team('rollout status deployment/web --timeout=120s')).toContain('successfully rolled out');
+    expect(await team('rollout status deployment/web --timeout=90s')).toContain('successfully rolled out');
   }
 
   /** Rolls out under a load, once `isReady` has resolved. */
@@ -83,7 +83,8 @@ async function startCluster() {
     try {
       await isReady(load);
       const started = performance.now();
-      await rollOut();
+      // The other loads are worth running too.
+      expect.soft(await rollOut().catch(String), name).toBeUndefined();
       const seconds = ((performance.now() - started) / 1000).toFixed(1);
       const used = /^skiff_memory_used_bytes.* (\d+)$/m.exec(await admin('get --raw /metrics'))?.[1];
       console.log(

@@ -85,7 +85,7 @@ export { createSecurity } from './security.ts';
 export { type ServerAddress, ServerAddresses } from './server-addresses.ts';
 export { type Core, createCore } from './server-core.ts';
 export { modelHash, withStoredDefaults } from './stored-defaults.ts';
-export { allowedBytes, type NamespaceSize } from './stored-memory/namespace-sizes.ts';
+export { allowedBytes, type NamespaceSize, smallBytes } from './stored-memory/namespace-sizes.ts';
 export type { StoredMemory } from './stored-memory/stored-memory.ts';
 export { setPodDefaults } from './strategies/core/pod-defaults.ts';
 export { strategies } from './strategies/index.ts';

@@ -99,19 +99,19 @@ test('namespaces are refused in the order of their size, and the largest is name
   const refused = async (share: number) => {
     await use(share);
     const names = ['large', 'medium', 'ns'];
-    const results = await Promise.allSettled(names.map((namespace) => create(namespace)));
+    const results = await Promise.allSettled(names.map((namespace) => create(namespace, MIB / 2)));
     return names.filter((_, i) => results[i]?.status === 'rejected');
   };
   expect(await refused(0.65)).toEqual([]);
   expect(await refused(0.71)).toEqual(['large']);
   await expect(create('large')).rejects.toMatchObject({
     code: 507,
-    message: expect.stringContaining('in namespace large (8 MiB, largest kind: ConfigMap)'),
+    message: expect.stringContaining('in namespace large (9 MiB, largest kind: ConfigMap)'),
   });
   const lines: string[] = [];
   registry.render(lines);
   expect(checkMemory(lines.join('\n'))[0]?.message).toContain(
-    'first in namespace large (8 MiB, largest kind: ConfigMap)',
+    'first in namespace large (9 MiB, largest kind: ConfigMap)',
   );
   expect(await refused(0.82)).toEqual(['large', 'medium']);
   expect(await refused(0.91)).toEqual(['large', 'medium', 'ns']);
@@ -123,12 +123,27 @@ test("only an administrator learns another namespace's name from a refusal", asy
   const { create, use, as, client } = await sharedServer();
   await use(0.91);
   const names = async (by: typeof client) =>
-    String(await create('ns', 1, by).catch(String)).includes('namespace large');
+    String(await create('ns', MIB / 2, by).catch(String)).includes('namespace large');
   expect([await names(as('admin', 'system:masters')), await names(as('jane')), await names(client)]).toEqual([
     true,
     false,
     false,
   ]);
+});
+
+test('a small namespace can write a little however full the memory is, and again after it had room', async () => {
+  const { create, use } = await sharedServer();
+  const accepted = async () => {
+    const results = [];
+    for (let i = 0; i < 3; i++) results.push(await create('ns', 150_000).then(Boolean, () => false));
+    return results;
+  };
+  await use(0.95);
+  expect(await accepted()).toEqual([true, true, false]);
+  await use(0.72);
+  await create('ns');
+  await use(0.95);
+  expect(await accepted()).toEqual([true, true, false]);
 });
 
 test("a namespace that leaks Leases does not use up another's reserve", async () => {
@@ -141,7 +156,8 @@ test("a namespace that leaks Leases does not use up another's reserve", async ()
   await expect(async () => {
     for (let i = 0; i < 100; i++) await lease('large');
   }).rejects.toMatchObject({ code: 507 });
-  for (let i = 0; i < 20; i++) await lease('ns');
+  // More than the slack of a small namespace.
+  for (let i = 0; i < 80; i++) await lease('ns');
 });
 
 test("under pressure, the oldest Events of the namespace with the most are dropped, and no other's", async () => {

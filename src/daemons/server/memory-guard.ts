@@ -7,6 +7,7 @@ import {
   type InFlightMemory,
   isEssential,
   type NamespaceSize,
+  smallBytes,
 } from '../../control-plane/apiserver/exports.ts';
 import { ApiError } from '../../kube/api/machinery/errors.ts';
 import { loopbackUser, type UserInfo } from '../../kube/component-base/authentication/user.ts';
@@ -62,6 +63,8 @@ export function guardMemory(
   read = memoryUse,
 ): Running & Pick<MemoryPressure, 'level'> {
   const reserve = new GrowthReserve();
+  /** For any write of small namespaces, since another tenant's requests can fill the memory for a while. */
+  const slack = new GrowthReserve();
   const stored = core.storedMemory;
   const trimmer = new EventTrimmer(stored, { clock, log, registry });
   let peakLiveBytes = 0;
@@ -81,6 +84,7 @@ export function guardMemory(
     },
     onChange(level, use) {
       reserve.refill();
+      slack.refill();
       const effect = level === 'critical' ? ', and refuses creates and growing updates' : '';
       const isShort = level !== 'normal';
       if (isShort)
@@ -129,7 +133,11 @@ export function guardMemory(
     const sizes = currentSizes();
     const [largest] = sizes.values();
     const own = sizes.get(object.metadata.namespace ?? '');
-    if ((own?.bytes ?? 0) + growthOf(object, old) < allowedBytes(largest?.bytes ?? 0, use)) return;
+    const bytes = (own?.bytes ?? 0) + growthOf(object, old);
+    // What was written from the slack is part of the measured use by now.
+    if (allowedBytes(0, use) > smallBytes(use) / 2) slack.refill();
+    if (bytes < allowedBytes(largest?.bytes ?? 0, use)) return;
+    if (bytes < smallBytes(use) && slack.take('any', object, old, use.limitBytes)) return;
     if (isEssential(resource, object, old) && reserve.take(resource, object, old, use.limitBytes)) return;
     refused.add('');
     const where = own && (own.namespace !== '' || mayKnowOthers(user)) ? ` in ${describeStored(own)}` : '';

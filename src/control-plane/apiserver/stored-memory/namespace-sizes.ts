@@ -34,14 +34,15 @@ export function namespaceSizes(
 
 /** The shares of a limit at which no namespace may grow. From 80% of its heap, V8 may abort. */
 const FULL_SHARE = { heap: 0.78, process: 0.9 } as const;
-/** A namespace below this share of the limit is not what fills the memory, even if it is the largest. */
-const SMALL_SHARE = 1 / 32;
+/** A namespace below this size is not what fills the memory, even if it is the largest. */
+export const smallBytes = ({ limitBytes }: MemoryUse): number => limitBytes / 32;
 
 /**
  * The size up to which a namespace may grow under critical pressure. It starts at half of the largest and falls to
  * nothing as memory fills, so a larger namespace is always refused before a smaller one.
  */
-export function allowedBytes(largestBytes: number, { kind, usedBytes, limitBytes }: MemoryUse): number {
+export function allowedBytes(largestBytes: number, use: MemoryUse): number {
+  const { kind, usedBytes, limitBytes } = use;
   const left = (FULL_SHARE[kind] - usedBytes / limitBytes) / (FULL_SHARE[kind] - CRITICAL_SHARE);
-  return Math.max(largestBytes / 2, limitBytes * SMALL_SHARE) * Math.min(Math.max(left, 0), 1);
+  return Math.max(largestBytes / 2, smallBytes(use)) * Math.min(Math.max(left, 0), 1);
 }
