@@ -149,10 +149,14 @@ const operations: Record<string, (scenario: Scenario, step: number) => Promise<v
   },
   async restore(s, step) {
     if (s.backup === undefined) await operations.backup?.(s, step);
+    for (const node of ['a', 'c']) await s.a.sh(`kubectl exec ${node} -- sh -c 'echo later >/d/data'`);
     for (const server of s.servers) await server.sh('skiff down --force');
     await s.kill(s.b, 'skiff restore all.tar.gz', 4);
     await s.b.sh('skiff restore all.tar.gz; skiff up');
     for (const server of s.servers.filter((one) => one !== s.b)) await server.join(s.b, 'server');
+    // A pod without a controller keeps the old data until it is deleted.
+    await s.b.sh('kubectl delete pod a c');
+    for (const node of ['a', 'c']) await s.b.sh('kubectl apply -f -', volumeOn(node));
     await s.settle(s.backup ?? '');
   },
 };
