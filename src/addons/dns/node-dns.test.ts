@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { FakeCluster } from '../../../test/support/proxy-fixtures.ts';
 import type { NodeDnsServer } from '../../kube/component-base/addon.ts';
 import { realClock } from '../../lib/async/clock.ts';
@@ -12,7 +12,7 @@ test("a stopping agent's rules go on leading to its DNS port, which the next age
   const runDir = mkdtempSync(join(tmpdir(), 'skiff-node-dns-'));
   onTestFinished(() => rmSync(runDir, { recursive: true }));
   const { informers } = new FakeCluster(realClock);
-  let server: NodeDnsServer;
+  const setDnsServer = vi.fn();
   const running = await startNodeDns({
     informers,
     clock: realClock,
@@ -22,10 +22,9 @@ test("a stopping agent's rules go on leading to its DNS port, which the next age
     serviceClusterIpRange: '10.96.0.0/16',
     clusterCidr: '10.244.0.0/16',
     clusterDomain: 'cluster.local',
-    async setDnsServer(one) {
-      server = one;
-    },
+    setDnsServer,
   });
+  const server: NodeDnsServer = setDnsServer.mock.lastCall?.[0];
   const listening = server.listenOn('127.0.53.1');
   informers.start();
   const address = await listening;
