@@ -15,6 +15,11 @@ const MIN_WORK_MS = 500;
 const WORK_PER_COLLECTION = 20;
 /** A collection that pauses longer is repeated only after real work. A large cluster's heartbeats do not count. */
 const MAX_ROUTINE_PAUSE_MS = 100;
+/** The share of a core below which only heartbeats run, so that a pause delays nobody. */
+const RESTING_LOAD = 0.03;
+/** A resting process with a small heap is compacted after this much growth, and at most this often. */
+const RESTING_GROWTH_BYTES = 6 * 1024 * 1024;
+const RESTING_INTERVAL_MS = 60_000;
 
 const LARGE_OBJECT_BYTES = 128 * 1024;
 /** Above this, a full collection pauses too long, and V8's own slack is small next to the heap. */
@@ -51,6 +56,9 @@ export function startMemoryReclaimer(memory: ProcessMemory, clock: Clock): Timer
   let peak = 0;
   let collected = false;
   let pauseMs = 0;
+  let sinceCollectionMs = RESTING_INTERVAL_MS;
+  /** Resident memory after the last collection. Until the first, the garbage of the start counts as growth. */
+  let settled = 0;
 
   const tick = (): void => {
     const allocated = memory.allocatedBytes();
@@ -59,15 +67,24 @@ export function startMemoryReclaimer(memory: ProcessMemory, clock: Clock): Timer
       memory.trim();
       peak = 0;
     }
+    if (collected) settled = memory.residentBytes();
     peak = Math.max(peak, allocated);
+    sinceCollectionMs += RECLAIM_INTERVAL_MS;
     const cpu = memory.cpuMs();
     const idle = cpu - lastCpu < RECLAIM_INTERVAL_MS * IDLE_LOAD;
     if (idle && pauseMs > MAX_ROUTINE_PAUSE_MS) collectAtCpu += cpu - lastCpu;
-    collected = idle && cpu >= collectAtCpu && memory.residentBytes() > baseline + MIN_GROWTH_BYTES;
+    const isAfterBurst = idle && cpu >= collectAtCpu && memory.residentBytes() > baseline + MIN_GROWTH_BYTES;
+    const hasGrownAtRest =
+      cpu - lastCpu < RECLAIM_INTERVAL_MS * RESTING_LOAD &&
+      sinceCollectionMs >= RESTING_INTERVAL_MS &&
+      memory.heapUsedBytes() <= MAX_COMPACTED_HEAP_BYTES &&
+      memory.residentBytes() > settled + RESTING_GROWTH_BYTES;
+    collected = isAfterBurst || hasGrownAtRest;
     if (collected) memory.collectGarbage();
     if (collected && memory.heapUsedBytes() <= MAX_COMPACTED_HEAP_BYTES) memory.compactHeap();
     lastCpu = memory.cpuMs();
     if (collected) {
+      sinceCollectionMs = 0;
       pauseMs = lastCpu - cpu;
       collectAtCpu = lastCpu + Math.max(MIN_WORK_MS, pauseMs * WORK_PER_COLLECTION);
     }
