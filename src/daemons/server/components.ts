@@ -324,6 +324,7 @@ function identityLease(context: Context): Running | undefined {
     client,
     hostname: context.hostname ?? hostname(),
     instance,
+    shared: Boolean(context.shared),
     clock,
     log: log.child({ component: 'apiserver' }),
   });

@@ -9,6 +9,8 @@ import type { Logger } from '../../lib/log.ts';
 /** As kube-apiserver's: a lease that lasts an hour, renewed every ten seconds. */
 const DURATION_SECONDS = 3600;
 const RENEW_MS = 10_000;
+/** Nobody can read a sole server's Lease while that server is down, and each renewal is a synced write. */
+const SOLE_RENEW_MS = 300_000;
 const NAMESPACE = 'kube-system';
 
 export interface IdentityLeaseOptions {
@@ -16,6 +18,8 @@ export interface IdentityLeaseOptions {
   readonly hostname: string;
   /** Distinguishes this server process from others on the same machine. */
   readonly instance: string;
+  /** Whether other servers may use the same store. */
+  readonly shared: boolean;
   readonly clock: Clock;
   readonly log: Logger;
 }
@@ -25,7 +29,7 @@ export interface IdentityLeaseOptions {
  * https://kubernetes.io/docs/concepts/architecture/leases/#api-server-identity
  */
 export function keepIdentityLease(options: IdentityLeaseOptions): { stop(): Promise<void> } {
-  const { client, hostname, instance, clock, log } = options;
+  const { client, hostname, instance, shared, clock, log } = options;
   const stopped = new AbortController();
   const name = identityOf(hostname);
   const api = client.resource(leases);
@@ -42,8 +46,12 @@ export function keepIdentityLease(options: IdentityLeaseOptions): { stop(): Prom
   };
   const run = async (): Promise<void> => {
     while (!stopped.signal.aborted) {
-      await renew().catch((error: unknown) => log.warn({ err: error }, 'the lease of this API server was not renewed'));
-      await clock.sleep(RENEW_MS, stopped.signal);
+      let waitMs = shared ? RENEW_MS : SOLE_RENEW_MS;
+      await renew().catch((error: unknown) => {
+        log.warn({ err: error }, 'the lease of this API server was not renewed');
+        waitMs = RENEW_MS;
+      });
+      await clock.sleep(waitMs, stopped.signal);
     }
   };
   const over = run();
