@@ -63,6 +63,11 @@ export class Kubernetes implements ControlPlane {
     return this.#processes.map(({ pid = 0 }) => pid);
   }
 
+  /** An administrator's. It exists once the clients have started. */
+  get kubeconfig(): string {
+    return this.#path('kubeconfig');
+  }
+
   get storeFile(): string {
     return this.#path('etcd/member/snap/db');
   }

@@ -26,11 +26,18 @@ const kernelSettings = {
   'kernel/keys/root_maxbytes': 25_000_000,
 };
 
-/** Runs this program again on a private host, and there calls `run`. Everything it starts ends with that host. */
-export async function onPrivateHost(run: (testbed: Testbed) => Promise<void>): Promise<never> {
+/** `onEmptyHost` with a running server. */
+export const onPrivateHost = (run: (testbed: Testbed) => Promise<void>): Promise<never> =>
+  onEmptyHost(async (dir) => run(await Testbed.start(dir)));
+
+/**
+ * Runs this program again on a private host, and there calls `run` with a directory that has busybox.tar. Everything it
+ * starts ends with that host.
+ */
+export async function onEmptyHost(run: (dir: string) => Promise<void>): Promise<never> {
   const dir = process.env.BENCH_PRIVATE_HOST;
   if (dir) {
-    await run(new Testbed(dir, await Server.start('', ['--node-name', NODE])));
+    await run(dir);
     process.exit();
   }
   const reason = whyNoContainers();
@@ -64,9 +71,13 @@ export class Testbed {
   readonly #dir: string;
   #hasImage = false;
 
-  constructor(dir: string, server: Server) {
+  private constructor(dir: string, server: Server) {
     this.#dir = dir;
     this.server = server;
+  }
+
+  static async start(dir: string): Promise<Testbed> {
+    return new Testbed(dir, await Server.start('', ['--node-name', NODE]));
   }
 
   /** containerd outlives the agent that started it. */
@@ -86,8 +97,11 @@ export class Testbed {
     return node;
   }
 
-  /** `bin` has kubelet and kube-proxy. They run with their defaults, except for what a private host requires. */
-  startKubernetes(bin: string): Promise<RunningNode> {
+  /**
+   * `bin` has kubelet and kube-proxy. They run with their defaults, except for what a private host requires.
+   * With `kubeconfig`, they belong to that cluster instead of this server's.
+   */
+  startKubernetes(bin: string, kubeconfig?: string): Promise<RunningNode> {
     const paths = clusterPaths(this.server.dataDir);
     const file = (name: string, text: string) => {
       writeFileSync(join(this.#dir, name), text);
@@ -114,12 +128,12 @@ export class Testbed {
     };
     const kubelet = [
       `--config=${file('kubelet.json', JSON.stringify(config))}`,
-      `--kubeconfig=${paths.nodeKubeconfig}`,
+      `--kubeconfig=${kubeconfig ?? paths.nodeKubeconfig}`,
       // cAdvisor asks containerd about each container's cgroup.
       `--containerd=${paths.containerd.socket}`,
     ];
     const proxy = [
-      `--kubeconfig=${paths.proxyKubeconfig}`,
+      `--kubeconfig=${kubeconfig ?? paths.proxyKubeconfig}`,
       '--proxy-mode=nftables',
       '--cluster-cidr=10.244.0.0/16',
       // These would change limits of the whole machine.

@@ -22,6 +22,13 @@ function cpuSecondsOfProcess(pid: number): number {
   return seconds + (Number(fields[13]) + Number(fields[14])) / 100;
 }
 
+/** A process's share of physical memory (PSS) in bytes, and the part of it that no file backs. */
+export function proportionalBytes(pid: number): { readonly total: number; readonly anonymous: number } {
+  const rollup = unlessErrno(['ENOENT', 'ESRCH'], () => readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8')) ?? '';
+  const field = (name: string) => Number(new RegExp(`^${name}: +(\\d+) kB`, 'm').exec(rollup)?.[1] ?? 0) * 1024;
+  return { total: field('Pss'), anonymous: field('Pss_Anon') };
+}
+
 /** The percentage of a core that each group of processes uses during the next `seconds`. */
 export async function percentOfCore(groups: readonly (readonly number[])[], seconds: number): Promise<number[]> {
   const before = groups.map(cpuSecondsOf);
