@@ -6,6 +6,7 @@ import { FakeCluster } from '../../../test/support/proxy-fixtures.ts';
 import type { NodeDnsServer } from '../../kube/component-base/addon.ts';
 import { realClock } from '../../lib/async/clock.ts';
 import { silent } from '../../lib/log.ts';
+import { Registry } from '../../lib/metrics.ts';
 import { startNodeDns } from './node-dns.ts';
 
 test("a stopping agent's rules go on leading to its DNS port, which the next agent inherits", async () => {
@@ -23,6 +24,7 @@ test("a stopping agent's rules go on leading to its DNS port, which the next age
     clusterCidr: '10.244.0.0/16',
     clusterDomain: 'cluster.local',
     setDnsServer,
+    metrics: new Registry(),
   });
   const server: NodeDnsServer = setDnsServer.mock.lastCall?.[0];
   const listening = server.listenOn('127.0.53.1');

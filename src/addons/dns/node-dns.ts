@@ -15,7 +15,9 @@ import { type CustomConfig, noCustomConfig } from './rules/server-block.ts';
 /** A server of an earlier release does not let nodes read coredns-custom. */
 const CUSTOM_SYNC_MS = 2000;
 
-export async function startNodeDns(context: NodeAddonContext): Promise<Running> {
+type DnsContext = Omit<NodeAddonContext, 'client' | 'nodeName' | 'clusterId' | 'logFile' | 'reservePorts'>;
+
+export async function startNodeDns(context: DnsContext): Promise<Running> {
   const {
     informers,
     clock,
