@@ -8,7 +8,7 @@ export interface ApiRequest {
   readonly body?: Buffer;
 }
 
-/** One HTTP/2 connection with client-go's headers and flow control windows. Responses are not decoded. */
+/** One HTTP/2 connection with client-go's headers and flow control windows. */
 export class Connection {
   readonly #session: ClientHttp2Session;
   readonly #token: string;
@@ -53,7 +53,9 @@ export class Connection {
       'user-agent': 'deployer/v1.0.0 (linux/amd64) kubernetes/$Format',
       ...(body && { 'content-type': contentType, 'content-length': body.length }),
     });
-    stream.end(body);
+    // Go writes the headers and the body separately, so a server may see a request before its body.
+    if (body) setImmediate(() => setImmediate(() => stream.end(body)));
+    else stream.end();
     return stream;
   }
 

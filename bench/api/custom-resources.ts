@@ -109,4 +109,9 @@ export const customResources: Subject = {
   applyConfiguration: (i) => application(i, 2),
   encode: (object) => Buffer.from(JSON.stringify(object)),
   decode: (response) => JSON.parse(response.toString()),
+  readEvent(bytes) {
+    const length = bytes.indexOf('\n') + 1;
+    if (length > 0) customResources.decode(bytes.subarray(0, length));
+    return length;
+  },
 };

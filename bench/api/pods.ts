@@ -52,4 +52,11 @@ export const pods: Subject = {
   }),
   encode: (object) => encodeProtoEnvelope(type, encodeProtoMessage(schema, object)),
   decode: (response) => decodeProtoMessage(schema, openProto(response).raw),
+  readEvent(bytes) {
+    const length = bytes.length < 4 ? Number.POSITIVE_INFINITY : 4 + bytes.readUInt32BE();
+    if (bytes.length < length) return 0;
+    // The object's envelope is the last field of the event.
+    pods.decode(bytes.subarray(bytes.indexOf('k8s\0', 4), length));
+    return length;
+  },
 };

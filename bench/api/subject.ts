@@ -20,6 +20,8 @@ export interface Subject {
   applyConfiguration(i: number): JsonObject;
   encode(object: JsonObject): Buffer;
   decode(response: Buffer): JsonObject;
+  /** Decodes the first event of a watch, and returns its length. That is 0 if the event is incomplete. */
+  readEvent(bytes: Buffer): number;
 }
 
 export const appOf = (i: number): string => `app-${Math.floor(i / GROUP_SIZE)}`;

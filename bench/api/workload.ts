@@ -76,7 +76,7 @@ function relabelled(object: JsonObject, i: number): JsonObject {
   return { ...object, metadata: { ...metadata, labels: Object.assign({ revision: `r-${i}` }, metadata.labels) } };
 }
 
-type OnData = (request: number, chunk: Buffer) => void;
+type OnObject = (request: number, response: JsonObject) => void;
 
 function combined(a: Cost, b: Cost | undefined): Cost {
   if (!b) return a;
@@ -124,14 +124,13 @@ class Run {
     await this.#untilIdle();
 
     const creates = times(objects, (i) => write('POST', collection, subject.encode(subject.object(i))));
-    const created = times(objects, (): Buffer[] => []);
-    await this.#measure('Create', creates, IN_FLIGHT, (i, chunk) => created[i]?.push(Buffer.from(chunk)));
+    const updates: ApiRequest[] = [];
+    await this.#measure('Create', creates, IN_FLIGHT, (i, created) => {
+      updates[i] = write('PUT', path(i), subject.encode(relabelled(created, i)));
+    });
     if (createOnly) return;
-    const updates = created.map((chunks, i) =>
-      write('PUT', path(i), subject.encode(relabelled(subject.decode(Buffer.concat(chunks)), i))),
-    );
     await this.#measure('Update', updates);
-    const listChanged = () => this.#measure('List, all changed', [read(collection)]);
+    const listChanged = () => this.#measure('List, all changed', [read(collection)], 1);
     await listChanged();
     const patches = times(objects, (i) =>
       write('PATCH', `${path(i)}/status`, json(subject.statusPatch(i)), subject.statusPatchType),
@@ -174,12 +173,16 @@ class Run {
   #watch(request: ApiRequest): void {
     const watcher = { connection: new Connection(this.#plane.url, USER), bytes: 0 };
     this.#watchers.push(watcher);
-    const count = (chunk: Buffer): void => {
+    let unread = Buffer.alloc(0);
+    const read = (chunk: Buffer): void => {
       watcher.bytes += chunk.length;
+      unread = Buffer.concat([unread, chunk]);
+      for (let length = 1; length > 0; unread = unread.subarray(length)) length = this.#subject.readEvent(unread);
     };
     const follow = async (): Promise<void> => {
       for (;;) {
-        await watcher.connection.send(request, count);
+        await watcher.connection.send(request, read);
+        unread = Buffer.alloc(0);
         if (this.#closed) return;
         // Servers drop watchers that fall behind. The events in between are lost, which favours that server.
         console.error('The server ended a watch; starting another');
@@ -190,20 +193,28 @@ class Run {
     });
   }
 
-  async #send(requests: readonly ApiRequest[], inFlight = IN_FLIGHT, onData?: OnData): Promise<void> {
+  /** Lists are sent one at a time, and only they are not decoded. */
+  async #send(requests: readonly ApiRequest[], inFlight = IN_FLIGHT, onObject?: OnObject): Promise<void> {
     const queue = requests.entries();
     const send = async (): Promise<void> => {
-      for (const [i, request] of queue) await this.#connection.send(request, (chunk) => onData?.(i, chunk));
+      for (const [i, request] of queue) {
+        const chunks: Buffer[] = [];
+        await this.#connection.send(request, (chunk) => chunks.push(chunk));
+        // A client that decodes nothing keeps the server's queues full, where requests share part of their cost.
+        if (inFlight === 1) continue;
+        const object = this.#subject.decode(Buffer.concat(chunks));
+        onObject?.(i, object);
+      }
     };
     await Promise.all(times(inFlight, send));
   }
 
   /** A row that is measured again gets the mean of all its requests. */
-  async #measure(row: string, requests: readonly ApiRequest[], inFlight?: number, onData?: OnData): Promise<void> {
+  async #measure(row: string, requests: readonly ApiRequest[], inFlight?: number, onObject?: OnObject): Promise<void> {
     const watched = this.#watchers.map(({ bytes }) => bytes);
     const cpu = this.#cpuSeconds();
     const start = performance.now();
-    await this.#send(requests, inFlight, onData);
+    await this.#send(requests, inFlight, onObject);
     const perSecond = (requests.length * 1000) / (performance.now() - start);
     // Watch events, informers and garbage collection that follow the last response belong to this row.
     await this.#untilIdle();
