@@ -152,10 +152,14 @@ describe.skipIf(whyNot)('a server and an agent', { timeout: 400_000 }, () => {
     await b.sh('skiff down --force');
     await a.sh('kubectl wait --for=condition=Ready=Unknown node/b --timeout=90s');
     expect(await a.refusal('skiff up --secure-port 6443')).toContain('Node b is off');
-    expect(await a.sh('skiff down --force; skiff up --secure-port 6443 --node-name a')).toContain(
-      'default/data-keeper-0',
-    );
-    await a.sh('kubectl label node a place=here; kubectl delete node c');
+    await a.sh('kubectl taint node c kept=yes:PreferNoSchedule; skiff down --force');
+    const taken = await a.refusal('skiff up --secure-port 6443 --node-name b');
+    expect(taken).toContain('so this one stays c');
+    expect(await a.sh('skiff up --secure-port 6443 --node-name a')).toContain('default/data-keeper-0');
+    await a.sh(/kubectl label .*/.exec(taken)?.[0] ?? 'false');
+    expect(await a.sh('kubectl get node b --show-labels')).not.toContain('control-plane');
+    expect(await a.sh('kubectl get node a -o jsonpath={.spec.taints[*].key}')).toBe('kept');
+    await a.sh('kubectl delete node c');
     await expectData();
     await b.join(a, 'agent');
     await expectServing(a, 'b');

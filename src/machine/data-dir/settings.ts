@@ -193,6 +193,10 @@ export function resolveSettings(
   const ordinal = asked.ordinal ?? base.ordinal ?? 0;
   const named = asked.workers ?? base.workers ?? [];
   const workers = asked.nodes === undefined ? named : withNodeCount(named, nodeName, asked.nodes);
+  if (stored?.formerNodeName && ![stored.nodeName, stored.formerNodeName].includes(nodeName))
+    throw new ConfigurationError(
+      `The rename from ${stored.formerNodeName} to ${stored.nodeName} is not finished. First run the command without --node-name.`,
+    );
   const formerNodeName = [stored?.formerNodeName, stored?.nodeName].find((name) => name && name !== nodeName);
   const settings: ClusterSettings = {
     securePort: asked.securePort ?? base.securePort,

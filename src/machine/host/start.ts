@@ -1,5 +1,6 @@
 // Starts the stopped processes of a machine, and waits until they are ready.
 import { ensureDefaultStorageClass } from '../../control-plane/controllers/exports.ts';
+import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
 import { messageOf } from '../../lib/errors/message-of.ts';
 import { type Progress, withoutSteps } from '../../lib/progress.ts';
 import { commandFor } from '../data-dir/invocation.ts';
@@ -15,6 +16,7 @@ import { fileSize } from './logs/log-reader.ts';
 import { workersOf } from './nodes/topology.ts';
 import { StartError, waitUntilReady } from './readiness.ts';
 import { undoFlags } from './setup/flag-change.ts';
+import { prepareRenamedNode } from './setup/node-rename.ts';
 import type { Prepared } from './setup/prepare.ts';
 import { type StartedWorker, startWorkers, waitForWorkers } from './workers.ts';
 
@@ -47,6 +49,7 @@ export async function startComponents(
     const start = stopped
       ? { time: Date.now(), logSize: fileSize(logFile(paths, component)) }
       : { time: 0, logSize: 0 };
+    if (component === 'agent' && stopped) await takeNewName(installation, progress);
     try {
       await progress.step(title, async (detail) => {
         // All agents start at once. This also creates the bridge that has the first node's address.
@@ -68,6 +71,14 @@ export async function startComponents(
   }
   await waitForWorkers(paths, workers, progress);
   return startedAny || workers.some(({ start }) => start);
+}
+
+async function takeNewName(installation: Prepared, progress: Progress): Promise<void> {
+  await prepareRenamedNode(installation.paths).catch(async (error: unknown) => {
+    // The server has started with the name that was refused.
+    if (error instanceof ConfigurationError) await rollBack(installation, 'server', progress);
+    throw error;
+  });
 }
 
 /** Leaves no crash loop behind, and no stored flag that would make the next start fail too. */

@@ -16,7 +16,7 @@ import { StartError } from './readiness.ts';
 import { withChangedSettings } from './reconfigured.ts';
 import { Restarts } from './restarts.ts';
 import { confirmFlags, undoFlags } from './setup/flag-change.ts';
-import { succeedFormerNode } from './setup/node-rename.ts';
+import { prepareRenamedNode, succeedFormerNode } from './setup/node-rename.ts';
 import type { Prepared } from './setup/prepare.ts';
 import { announceMove, requireFollowed } from './setup/server-move.ts';
 import { startComponents } from './start.ts';
@@ -163,6 +163,7 @@ async function restart(attempt: Attempt, { all, running, before }: Machine, star
       if (flags.recreatePods) await restarts.stopPods(agents, before);
       if (server && running.includes(server)) await restarts.server(server);
       if (hadNodeAccess) await requireNodeAccess(attempt.installation);
+      if (agents.length > 0) await prepareRenamedNode(paths);
       await restarts.agents(agents);
       if (hadDataPath) await attempt.progress.step('Pod network and DNS', () => waitForDataPath(paths));
       if (followers.length > 0) await attempt.progress.step('Other nodes', () => requireFollowed(paths, followers));

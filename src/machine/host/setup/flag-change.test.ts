@@ -44,6 +44,7 @@ test('a new name needs new pods, and the other name is remembered in both direct
   const { dataDir } = installation.paths;
   expect(installation.refusal).toMatch(/^--node-name cannot change under running pods\. [^.]+\. With --recreate-pods/);
   expect(readSettings(dataDir)).toMatchObject({ nodeName: 'b', formerNodeName: 'a' });
+  expect(() => resolveSettings(readSettings(dataDir), { nodeName: 'c' }, { running: true })).toThrow('not finished');
   await undoFlags(installation, ['server', 'agent']);
   expect(readSettings(dataDir)).toMatchObject({ nodeName: 'a', formerNodeName: 'b' });
 });

@@ -2,16 +2,20 @@
 
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { CONTROL_PLANE_LABEL } from '../../../kube/api/contracts/control-plane-label.ts';
 import { type Node, nodes } from '../../../kube/api/core/v1.gen.ts';
+import { HOSTNAME_LABEL } from '../../../kube/api/helpers/local-volumes.ts';
 import { unlessNotFound } from '../../../kube/api/machinery/errors.ts';
 import type { Client } from '../../../kube/client/client.ts';
 import { retryOnConflict } from '../../../kube/client/retry.ts';
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
+import { localAddresses } from '../../../lib/net/local-addresses.ts';
 import type { Progress } from '../../../lib/progress.ts';
 import { listClusterVolumes, reread, titleOf, updateVolume } from '../../../node/volumes/exports.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
 import { type ClusterSettings, readProvenFlags, readSettings, storeSettings } from '../../data-dir/settings.ts';
 import { withClient } from '../../pki/connect.ts';
+import { joinedKeyOf } from '../retire/plan.ts';
 import { volumesOn } from '../retire/volumes.ts';
 
 const API_TIMEOUT_MS = 120_000;
@@ -28,14 +32,49 @@ export async function requireRenamable(paths: ClusterPaths, stored: ClusterSetti
     const bound = old && (await volumesOn(client, [old])).find(({ isMovable }) => !isMovable);
     if (bound)
       throw new ConfigurationError(
-        `The node keeps its name, because ${bound.title} is bound to it. First change that volume's nodeAffinity to allow ${nodeName} too.`,
+        `The node keeps its name, because ${bound.title} is bound to it. A nodeAffinity cannot be edited: with the reclaim policy Retain, first replace that PersistentVolume by one that allows ${nodeName} too.`,
       );
   });
 }
 
 /**
- * Gives the running node the volumes of the Node that it was. With `replaces`, it also gets that Node's labels and
- * taints, and that Node is deleted, so that its pods are replaced at once. Safe to repeat.
+ * Between the server's start and the agent's: gives the new Node the labels and taints of the former one, so that no pod
+ * arrives that these would keep away. A stopped machine learns only now whether the name is free, and else takes it back.
+ */
+export async function prepareRenamedNode(paths: ClusterPaths): Promise<void> {
+  const settings = readSettings(paths.dataDir);
+  const former = settings?.formerNodeName;
+  if (!settings || !former) return;
+  const { nodeName: name } = settings;
+  const prepare = async (client: Client) => {
+    const [node, old] = [await findNode(client, name), await findNode(client, former)];
+    if (node && isElsewhere(node, localAddresses())) {
+      const restored = { ...settings, nodeName: former, formerNodeName: undefined };
+      storeSettings(paths.dataDir, restored, readProvenFlags(paths.dataDir));
+      throw new ConfigurationError(takenName(node, former));
+    }
+    if (!old) return;
+    if (node) await client.resource(nodes).update({ ...node, ...inherited(node, old) });
+    else await client.resource(nodes).create('', inherited({ metadata: { name }, spec: {} }, old));
+  };
+  await withClient(paths.adminKubeconfig, (client) => retryOnConflict(() => prepare(client)), API_TIMEOUT_MS);
+}
+
+function isElsewhere({ status: { addresses = [] } }: Node, local: readonly string[]): boolean {
+  const ips = addresses.filter(({ type }) => type === 'InternalIP');
+  return ips.length > 0 && !ips.some(({ address }) => local.includes(address));
+}
+
+function takenName(node: Node, former: string): string {
+  const { name } = node.metadata;
+  const problem = `--node-name ${name}: the cluster has a Node of that name at another address, so this one stays ${former}. Choose another name, or delete that Node.`;
+  if (!joinedKeyOf(node)) return problem;
+  return `${problem}\nThis server may have labelled that agent. When the cluster runs again: kubectl label node ${name} ${CONTROL_PLANE_LABEL}-`;
+}
+
+/**
+ * Gives the running node the volumes of the Node that it was. With `replaces`, that Node is deleted, so that its pods are
+ * replaced at once. Safe to repeat.
  */
 export async function succeedFormerNode(paths: ClusterPaths, progress: Progress, replaces = false): Promise<void> {
   const settings = readSettings(paths.dataDir);
@@ -53,25 +92,24 @@ export async function succeedFormerNode(paths: ClusterPaths, progress: Progress,
     for (const { title } of await volumesOn(client, [old]))
       progress.say(`Warning: ${title} is still bound to the Node ${former}, and no pod can use it.`);
     if (!replaces) return progress.say(`The Node ${former} stays, with its pods, until you delete it.`);
-    await retryOnConflict(async () =>
-      client.resource(nodes).update(inheriting(await client.resource(nodes).get('', settings.nodeName), old)),
-    );
     await client.resource(nodes).delete('', former).catch(unlessNotFound);
   };
   await withClient(paths.adminKubeconfig, succeed, API_TIMEOUT_MS);
   storeSettings(paths.dataDir, { ...settings, formerNodeName: undefined }, readProvenFlags(paths.dataDir));
 }
 
-/** `node` with what an administrator has set on `old`. */
-export function inheriting(node: Node, old: Node): Node {
-  const own = node.spec.taints ?? [];
+/** The metadata and spec of `node`, with what an administrator has set on `old`. */
+function inherited<Metadata extends Partial<Node['metadata']> & { readonly name: string }>(
+  { metadata, spec }: { readonly metadata: Metadata; readonly spec: Node['spec'] },
+  old: Node,
+) {
+  const own = spec.taints ?? [];
   const taints = (old.spec.taints ?? []).filter(
     ({ key, effect }) =>
       !key.startsWith('node.kubernetes.io/') && !own.some((one) => one.key === key && one.effect === effect),
   );
   return {
-    ...node,
-    metadata: { ...node.metadata, labels: { ...old.metadata.labels, ...node.metadata.labels } },
-    spec: { ...node.spec, taints: [...own, ...taints], ...(old.spec.unschedulable && { unschedulable: true }) },
+    metadata: { ...metadata, labels: { ...old.metadata.labels, [HOSTNAME_LABEL]: metadata.name, ...metadata.labels } },
+    spec: { ...spec, taints: [...own, ...taints], ...(old.spec.unschedulable && { unschedulable: true }) },
   };
 }

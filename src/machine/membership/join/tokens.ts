@@ -42,7 +42,7 @@ export function joinWarning(dataDir: string): string | undefined {
   const paths = clusterPaths(dataDir);
   const settings = findInstallation(paths)?.settings;
   if (!settings?.nodeCidr || settings.nodeIp) return undefined;
-  return `Warning: only this host reaches the API server's address. For other machines, first run "${commandFor(paths, 'down')}" and "${commandFor(paths, 'up --node-ip ADDRESS')}".`;
+  return `Warning: only this host reaches the API server's address. For other machines, first run "${commandFor(paths, 'up --node-ip ADDRESS')}".`;
 }
 
 /** Of several servers, only this one is known to be alive. */
