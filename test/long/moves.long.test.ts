@@ -130,7 +130,10 @@ describe.skipIf(whyNot)('a server and an agent', { timeout: 400_000 }, () => {
     await expectData();
     await a.sh(`echo 'node-name: c' >renamed.yaml`);
     expect(await a.sh('skiff config diff renamed.yaml')).toContain('With --recreate-pods');
+    await a.sh('kubectl annotate node a my/note=1');
     expect(await a.sh('skiff config apply renamed.yaml --recreate-pods')).toContain('default/data-keeper-0');
+    expect(await a.sh('kubectl get node c -o jsonpath={..annotations.my/note}')).toBe('1');
+    expect(await a.sh('kubectl get pods -A -o name --field-selector spec.nodeName=a')).toBe('');
     expect(await a.sh('kubectl get nodes -o name')).toBe('node/b\nnode/c');
     await expectData();
     await expectServing(a, 'c');
@@ -199,5 +202,11 @@ describe.skipIf(whyNot ?? whyNoProgram('etcd'))('servers with etcd', { timeout: 
     expect(await b.sh('skiff config view')).toContain('api.test');
     expect(await a.sh('skiff etcd members')).toMatch(/^d /m);
     for (const machine of [a, b]) await machine.sh('skiff status');
+  });
+
+  test('a server that is only renamed has its member renamed, and is retired with it', async () => {
+    await c.sh('skiff up --node-name e --recreate-pods');
+    expect(await a.sh('skiff etcd members')).toMatch(/^e /m);
+    expect(await a.sh('skiff node retire e --yes --force')).toContain('Remove e from etcd');
   });
 });

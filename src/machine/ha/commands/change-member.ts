@@ -1,5 +1,6 @@
 // `skiff up` with --etcd-flag, --etcd-port or --upgrade-etcd, on a member that runs.
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
+import { messageOf } from '../../../lib/errors/message-of.ts';
 import type { Progress } from '../../../lib/progress.ts';
 import { skiffBuild } from '../../../lib/version.ts';
 import { backUpBeforeUpgrade, type UpOptions, uninterrupted } from '../../host/exports.ts';
@@ -11,6 +12,7 @@ import {
   requireRestartable,
   type Session,
   stepDown,
+  survey,
   upgradeMember,
   votersOf,
 } from '../etcd/exports.ts';
@@ -36,6 +38,16 @@ export async function applyMemberSettings(
   const { members } = await requireRestartable(session);
   await stopComponent(paths, 'server');
   await stepDown(session, members);
+}
+
+/** etcd publishes a member's name when it starts, and `skiff node retire` finds a server's member by its node's name. */
+export async function publishMemberName(session: Session, progress: Progress): Promise<void> {
+  const { id, name, flags } = session.member;
+  const published = (await survey(session)).members.find((one) => one.id === id)?.name;
+  if (!published || published === name) return;
+  await uninterrupted(progress, () => changeFlags(session, flags, progress)).catch((error: unknown) =>
+    progress.say(`Warning: the etcd member is still named ${published}, until the next "up". ${messageOf(error)}`),
+  );
 }
 
 export function upgradeEtcd(session: Session, { progress, upgrade }: UpOptions): Promise<void> {

@@ -51,7 +51,7 @@ import {
   survey,
   updateMember,
 } from '../etcd/exports.ts';
-import { applyMemberSettings, upgradeEtcd } from './change-member.ts';
+import { applyMemberSettings, publishMemberName, upgradeEtcd } from './change-member.ts';
 import { createStore } from './convert.ts';
 import { secureLeftovers } from './leftovers.ts';
 import { addressFlags, memberSettings } from './member-settings.ts';
@@ -140,6 +140,7 @@ async function runMember(
       await applyMemberSettings(session, settings, progress, () => startOrUpgrade(prepared, progress, options.upgrade));
     await ensureMember(session, prepared, settings, progress, wasRunning);
     await start();
+    await publishMemberName(session, progress);
     if (request.upgradeEtcd) await upgradeEtcd(session, options);
   }
   const { members } = await survey(session);

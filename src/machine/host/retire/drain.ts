@@ -9,6 +9,18 @@ import { needsEviction, podName } from './plan.ts';
 export const podsOn = async (client: Client, node: string): Promise<readonly Pod[]> =>
   (await client.resource(pods).list('', { fieldSelector: `spec.nodeName=${node}` })).items;
 
+/** For a node whose kubelet will not confirm that its pods have stopped. */
+export async function deleteNodeAndPods(client: Client, node: string): Promise<void> {
+  // Before its pods, which a DaemonSet would create again.
+  await client.resource(nodes).delete('', node).catch(unlessNotFound);
+  await inParallel(await podsOn(client, node), ({ metadata: { namespace = '', name, uid } }) =>
+    client
+      .resource(pods)
+      .delete(namespace, name, { gracePeriodSeconds: 0, preconditions: { uid } })
+      .catch(unlessNotFound),
+  );
+}
+
 /** Cordons the nodes, and tries once to evict each of their pods. Returns the pods that are not gone, with the reasons. */
 export async function evictPods(client: Client, names: readonly string[]): Promise<string[]> {
   const cordon = { type: 'merge', body: { spec: { unschedulable: true } } } as const;

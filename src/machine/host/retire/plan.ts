@@ -81,6 +81,8 @@ export function listed(lines: readonly string[]): string {
 export const listVolumes = (volumes: readonly LocalVolume[]): string =>
   listed(volumes.map(({ title, node }) => `${title} on ${node}`));
 
+const repelsPods = ({ spec }: Node) => spec.taints?.some(({ effect }) => effect !== 'PreferNoSchedule') ?? false;
+
 /** Each loss that no flag allows. `command` gives this command with one more flag. */
 export function objections(
   { pods, volumes, others }: Contents,
@@ -90,6 +92,7 @@ export function objections(
   const found: string[] = [];
   const targets = others
     .filter((node) => isNodeReady(node) && !node.spec.unschedulable)
+    .toSorted((a, b) => Number(repelsPods(a)) - Number(repelsPods(b)))
     .map(({ metadata }) => metadata.name);
   const { moveVolumesTo: target } = flags;
   if (target !== undefined && !targets.includes(target))

@@ -83,7 +83,7 @@ async function vacate(
   const all = await listNodes(cluster);
   const machine = nodesOfMachine(all, name);
   const node = machine.find(({ metadata }) => metadata.name === name);
-  const isMember = await hasRemovableMember(cluster, name);
+  const isMember = await hasRemovableMember(cluster, name, node);
   if (!node && !isMember && wasRetired) return undefined;
   if (!node && !isMember && !flags.yes) {
     throw new ConfigurationError(

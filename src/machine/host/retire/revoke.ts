@@ -1,13 +1,11 @@
 import { randomBytes } from 'node:crypto';
 import { nodeUserPrefix } from '../../../control-plane/controllers/exports.ts';
 import { certificatesigningrequests } from '../../../kube/api/certificates/v1.gen.ts';
-import { nodes, pods } from '../../../kube/api/core/v1.gen.ts';
 import { unlessNotFound } from '../../../kube/api/machinery/errors.ts';
 import type { Client } from '../../../kube/client/client.ts';
-import { inParallel } from '../../../lib/async/in-parallel.ts';
 import { type Retirement, storeRetirement } from '../../membership/exports.ts';
 import { adminConfig, asAdmin, type Cluster, waitFor, waitForServers } from './cluster.ts';
-import { podsOn } from './drain.ts';
+import { deleteNodeAndPods } from './drain.ts';
 
 /** It retries, because this command changes etcd's members and restarts them. */
 export const store = (
@@ -52,12 +50,5 @@ async function deleteObjects(client: Client, node: string): Promise<void> {
       await requests.patch('', metadata.name, { type: 'merge', body: { metadata: { finalizers: null } } });
     await requests.delete('', metadata.name).catch(unlessNotFound);
   }
-  // Before its pods, which a DaemonSet would create again.
-  await client.resource(nodes).delete('', node).catch(unlessNotFound);
-  await inParallel(await podsOn(client, node), ({ metadata: { namespace = '', name, uid } }) =>
-    client
-      .resource(pods)
-      .delete(namespace, name, { gracePeriodSeconds: 0, preconditions: { uid } })
-      .catch(unlessNotFound),
-  );
+  await deleteNodeAndPods(client, node);
 }

@@ -15,10 +15,13 @@ import { listClusterVolumes, reread, titleOf, updateVolume } from '../../../node
 import type { ClusterPaths } from '../../data-dir/paths.ts';
 import { type ClusterSettings, readProvenFlags, readSettings, storeSettings } from '../../data-dir/settings.ts';
 import { withClient } from '../../pki/connect.ts';
-import { joinedKeyOf } from '../retire/plan.ts';
+import { deleteNodeAndPods, podsOn } from '../retire/drain.ts';
+import { joinedKeyOf, listed, podName } from '../retire/plan.ts';
 import { volumesOn } from '../retire/volumes.ts';
 
 const API_TIMEOUT_MS = 120_000;
+/** These describe the state of one Node, and its components write them again. */
+const OWN_ANNOTATION = /(^|\.)(kubernetes\.io|k8s\.io|skiff\.(dev|io))\//;
 
 const findNode = (client: Client, name: string) => client.resource(nodes).get('', name).catch(unlessNotFound);
 
@@ -26,7 +29,8 @@ const findNode = (client: Client, name: string) => client.resource(nodes).get(''
 export async function requireRenamable(paths: ClusterPaths, stored: ClusterSettings, { nodeName }: ClusterSettings) {
   if (nodeName === stored.nodeName) return;
   await withClient(paths.adminKubeconfig, async (client) => {
-    if (nodeName !== stored.formerNodeName && (await findNode(client, nodeName)))
+    const named = await findNode(client, nodeName);
+    if (named && isElsewhere(named, localAddresses()))
       throw new ConfigurationError(`--node-name ${nodeName}: the cluster has a Node of that name. Choose another.`);
     const old = await findNode(client, stored.nodeName);
     const bound = old && (await volumesOn(client, [old])).find(({ isMovable }) => !isMovable);
@@ -38,8 +42,8 @@ export async function requireRenamable(paths: ClusterPaths, stored: ClusterSetti
 }
 
 /**
- * Between the server's start and the agent's: gives the new Node the labels and taints of the former one, so that no pod
- * arrives that these would keep away. A stopped machine learns only now whether the name is free, and else takes it back.
+ * Between the server's start and the agent's: gives the new Node the settings of the former one, so that no pod
+ * arrives that its taints would keep away. A stopped machine learns only now whether the name is free, and else takes it back.
  */
 export async function prepareRenamedNode(paths: ClusterPaths): Promise<void> {
   const settings = readSettings(paths.dataDir);
@@ -91,8 +95,14 @@ export async function succeedFormerNode(paths: ClusterPaths, progress: Progress,
     if (!old) return;
     for (const { title } of await volumesOn(client, [old]))
       progress.say(`Warning: ${title} is still bound to the Node ${former}, and no pod can use it.`);
-    if (!replaces) return progress.say(`The Node ${former} stays, with its pods, until you delete it.`);
-    await client.resource(nodes).delete('', former).catch(unlessNotFound);
+    const pinned = (await podsOn(client, former)).filter(({ spec }) => spec.nodeSelector?.[HOSTNAME_LABEL] === former);
+    if (pinned.length > 0)
+      progress.say(
+        `Warning: these select the hostname ${former}, so edit their workloads:${listed(pinned.map(podName))}`,
+      );
+    if (!replaces)
+      return progress.say(`The Node ${former} stays, with its pods. To delete it: kubectl delete node ${former}`);
+    await deleteNodeAndPods(client, former);
   };
   await withClient(paths.adminKubeconfig, succeed, API_TIMEOUT_MS);
   storeSettings(paths.dataDir, { ...settings, formerNodeName: undefined }, readProvenFlags(paths.dataDir));
@@ -108,8 +118,10 @@ function inherited<Metadata extends Partial<Node['metadata']> & { readonly name:
     ({ key, effect }) =>
       !key.startsWith('node.kubernetes.io/') && !own.some((one) => one.key === key && one.effect === effect),
   );
+  const labels = { ...old.metadata.labels, [HOSTNAME_LABEL]: metadata.name, ...metadata.labels };
+  const others = Object.entries(old.metadata.annotations ?? {}).filter(([key]) => !OWN_ANNOTATION.test(key));
   return {
-    metadata: { ...metadata, labels: { ...old.metadata.labels, [HOSTNAME_LABEL]: metadata.name, ...metadata.labels } },
+    metadata: { ...metadata, labels, annotations: { ...Object.fromEntries(others), ...metadata.annotations } },
     spec: { ...spec, taints: [...own, ...taints], ...(old.spec.unschedulable && { unschedulable: true }) },
   };
 }

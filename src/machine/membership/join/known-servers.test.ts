@@ -42,3 +42,32 @@ test('a known server counts as stopped only while the kubernetes EndpointSlice o
   expect(new KnownServers(dir, silent).isStopped('https://a')).toBe(false);
   expect(await stoppedAfter('https://a,https://b')).toEqual([]);
 });
+
+test('the only server is followed back to its old port when a restore has removed the annotation', async () => {
+  const dir = mkdtempSync(join(tmpdir(), 'skiff-servers-'));
+  onTestFinished(() => rmSync(dir, { recursive: true }));
+  const clock = new FakeClock();
+  const api = new FakeCluster(clock);
+  const known = new KnownServers(dir, silent);
+  known.follow(api.informers);
+  api.informers.start();
+  const publish = async (port: number, annotations = {}) => {
+    const identity = {
+      namespace: 'default',
+      name: 'kubernetes',
+      uid: 'u',
+      resourceVersion: '1',
+      creationTimestamp: '',
+    };
+    const type = { apiVersion: 'discovery.k8s.io/v1', kind: 'EndpointSlice' };
+    const servers = { endpoints: [{ addresses: ['192.0.2.1'] }], ports: [{ port }] };
+    const slice = { ...type, metadata: { ...identity, annotations }, ...servers };
+    api.put(endpointslices, slice);
+    await clock.advance(10);
+  };
+  await publish(6443);
+  expect(known.urls()).toEqual([]);
+  await publish(7443, { [SERVERS_ANNOTATION]: 'https://192.0.2.1:7443' });
+  await publish(6443);
+  expect(known.successorOf('https://192.0.2.1:7443')).toBe('https://192.0.2.1:6443');
+});

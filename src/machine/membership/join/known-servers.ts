@@ -3,7 +3,7 @@ import { type EndpointSlice, endpointslices } from '../../../kube/api/discovery/
 import type { InformerFactory } from '../../../kube/client/informer.ts';
 import { stateFile } from '../../../lib/fs/state-file.ts';
 import type { Logger } from '../../../lib/log.ts';
-import { SERVERS_ANNOTATION } from '../../pki/server-url.ts';
+import { SERVERS_ANNOTATION, serverUrl } from '../../pki/server-url.ts';
 
 const MAX_SERVERS = 16;
 
@@ -23,6 +23,9 @@ const serversFile = stateFile<readonly string[]>({
   onDamage: 'discard',
   ifUnreadable: 'damaged',
 });
+
+const endpointUrls = ({ endpoints = [], ports: [{ port } = {}] = [] }: EndpointSlice): string[] =>
+  port ? endpoints.flatMap(({ addresses }) => addresses.map((address) => serverUrl({ address, port }))) : [];
 
 /** The API servers that an agent can fail over to. They are kept on disk, for a start while its own server is down. */
 export class KnownServers {
@@ -53,9 +56,12 @@ export class KnownServers {
     informers.informer(endpointslices).addHandler({ onAdd: learn, onUpdate: (_, slice) => learn(slice) });
   }
 
-  #learn({ metadata: { namespace, name, annotations } }: EndpointSlice, onChange: () => void): void {
-    const running = annotations?.[SERVERS_ANNOTATION];
-    if (namespace !== 'default' || name !== 'kubernetes' || !running) return;
+  #learn(slice: EndpointSlice, onChange: () => void): void {
+    const { namespace, name, annotations } = slice.metadata;
+    if (namespace !== 'default' || name !== 'kubernetes') return;
+    // A restore of a backup from before the server moved takes the annotation away.
+    const running = annotations?.[SERVERS_ANNOTATION] ?? (this.#urls.length > 0 && endpointUrls(slice).join());
+    if (!running) return;
     this.#running = running.split(',').filter(isServerUrl);
     // A stopped server stays at the end of the list: after an outage it may be the first one back.
     this.#urls = [...new Set([...this.#running, ...this.#urls])].slice(0, MAX_SERVERS);
