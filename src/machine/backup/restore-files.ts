@@ -145,7 +145,7 @@ function dropDamagedSettings(dir: string): string[] {
 function hostSpecificFlags({ args, cwd }: Launch, copies: string): string[] {
   return [...SettingValues.fromArgs(args).byName].flatMap(([name, values]) => {
     if (name === 'node-ip' || name === 'advertise-address')
-      return `The settings include --${name}=${values.at(-1)}; change that on another host.`;
+      return `The settings include --${name}=${values.at(-1)}; on another host, change that with --node-ip.`;
     if (!components.some((component) => findSetting(component, name)?.type.names === 'file')) return [];
     const missing = values
       .map((value) => resolve(cwd, value))

@@ -26,7 +26,8 @@ export function parseComponentFlag(component: Component, text: string, baseDir =
   const name = flagName(given);
   const refusal = (problem: string) => new UsageError(`--${component}-flag ${name}: ${problem}.`);
   if (!given.includes('=')) throw refusal('write it as NAME=VALUE');
-  if (!isSettableByFlag(name)) throw refusal('"skiff up" sets it itself');
+  if (!isSettableByFlag(name))
+    throw refusal(`"skiff up" sets it itself, from its --${name === 'advertise-address' ? 'node-ip' : name}`);
   if (forJoining.includes(name)) throw refusal(`to join another cluster, run "skiff ${component}" with it`);
   const setting = findSetting(component, name);
   if (!setting) throw refusal(`"skiff ${component}" has no such flag (see skiff ${component} --help)`);
