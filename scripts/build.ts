@@ -84,7 +84,7 @@ const leaders = ['federation/hub/hub', 'queues/controllers/start', 'grid/start']
 const programs = await Promise.all([
   build({
     ...script,
-    entryPoints: { program: 'src/apps/cli/program.ts' },
+    entryPoints: { program: 'src/apps/cli/main-program.ts' },
     plugins: [narrowEntryFiles, inlineShellScripts],
     // The launcher runs the commands that import these from the other two bundles.
     external: [

@@ -2,7 +2,7 @@ import { chmodSync, mkdtempSync, readdirSync, readFileSync, rmSync, utimesSync, 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { compileCached } from './code-cache.ts';
+import { compileCached, loadCached } from './code-cache.ts';
 
 /** A program that has run once. */
 function saved() {
@@ -21,6 +21,14 @@ test('the next start with the same use loads the cache', () => {
   expect(compile().script.runInThisContext()).toBe(1);
   expect(compile().save).toBeUndefined();
   expect(compile('agent').save).toBeDefined();
+});
+
+test('a library gets its module and require, and is cached', () => {
+  const { program, directory } = saved();
+  writeFileSync(program, 'module.exports = require("other") + 1; // no line end');
+  const load = () => loadCached(program, (name) => name.length, directory, 'compose');
+  load().save?.();
+  expect(load()).toEqual({ exports: 6, save: undefined });
 });
 
 test('a copy of the program uses the same cache', () => {

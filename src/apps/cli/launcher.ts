@@ -1,13 +1,16 @@
 #!/usr/bin/env node
 // The built command: runs one of the bundles beside it, with the code cache of an earlier run.
 import { join } from 'node:path';
+import { getOrCreate } from '../../lib/collections/get-or-create.ts';
 import { codeCacheDirectory } from '../../lib/fs/code-cache-files.ts';
 import { beforeTuning } from '../../lib/memory/heap-tuner.ts';
 import { type PackageRequire, packageRequire } from '../../lib/package-require.ts';
-import { compileCached } from './code-cache.ts';
+import { compileCached, loadCached } from './code-cache.ts';
 
 /** Long enough for a server to handle its first requests, so that their code is cached too. */
 const SAVE_AFTER_MS = 1000;
+/** Compose asks containerd for its images on every `up`. */
+const GRPC_LIBRARIES = ['@grpc/grpc-js', 'protobufjs'];
 
 // program.js lacks the code of the other bundles, so "skiff -- server" must not reach it.
 const words = process.argv.slice(process.argv[2] === '--' ? 3 : 2);
@@ -24,23 +27,35 @@ const { script, save } = compileCached(
   asksForHelp ? 'command' : (component ?? composeCommand ?? 'command'),
 );
 // scripts/build.ts wraps the bundle in this function.
-const load: (require: PackageRequire, url: string) => typeof import('./program.ts') = script.runInThisContext();
-let pendingSave: (() => void) | undefined;
+const load: (require: PackageRequire, url: string) => typeof import('./main-program.ts') = script.runInThisContext();
+const unsaved = [save];
+let isStarted = false;
 // V8 would reject a cache that was taken with other flags.
-if (save) beforeTuning(saveCodeCache);
+if (save) beforeTuning(saveCodeCaches);
+const plainRequire = packageRequire(import.meta.url);
 // No top-level await: an old Node must be able to parse this file to reach the version check.
-void load(packageRequire(import.meta.url), import.meta.url)
+void load(composeCommand ? withCachedGrpc(composeCommand) : plainRequire, import.meta.url)
   .run(process.argv)
   .then(scheduleSave);
 
-function scheduleSave(): void {
-  if (!save || process.exitCode) return;
-  pendingSave = save;
-  process.once('exit', saveCodeCache);
-  setTimeout(saveCodeCache, SAVE_AFTER_MS).unref();
+function withCachedGrpc(use: string): PackageRequire {
+  const loaded = new Map<string, unknown>();
+  const loadLibrary = (name: string) => {
+    const file = join(import.meta.dirname, 'node_modules', name, 'index.js');
+    const library = loadCached(file, plainRequire, codeCacheDirectory(), use);
+    unsaved.push(library.save);
+    return library.exports;
+  };
+  return (name) => (GRPC_LIBRARIES.includes(name) ? getOrCreate(loaded, name, loadLibrary) : plainRequire(name));
 }
 
-function saveCodeCache(): void {
-  pendingSave?.();
-  pendingSave = undefined;
+function scheduleSave(): void {
+  if (!unsaved.some(Boolean) || process.exitCode) return;
+  isStarted = true;
+  process.once('exit', saveCodeCaches);
+  setTimeout(saveCodeCaches, SAVE_AFTER_MS).unref();
+}
+
+function saveCodeCaches(): void {
+  if (isStarted) for (const saveOne of unsaved.splice(0)) saveOne?.();
 }

@@ -2,5 +2,5 @@
 import { enableCompileCache } from 'node:module';
 
 enableCompileCache();
-const { run } = await import('./program.ts');
+const { run } = await import('./main-program.ts');
 await run(process.argv);

@@ -35,7 +35,7 @@ import { composeCommand } from './compose/command.ts';
 import { addSynonyms } from './conventions.ts';
 import { addDriverRouting } from './driver/routing.ts';
 import { addClusterSelection } from './flags/cluster.ts';
-import { configure, runProgram } from './run-program.ts';
+import { configure } from './run-program.ts';
 
 const ADDON_GROUP = 'Add-ons:';
 
@@ -94,5 +94,3 @@ First steps:
   configure(program);
   return program;
 }
-
-export const run = (argv: readonly string[]): Promise<void> => runProgram(createProgram, argv);

@@ -6,10 +6,8 @@ import { DRIVER_HOST_VARIABLE, type DriverHost, driverHost } from '../../../mach
 import { driverRecordFile } from '../../../machine/data-dir/driver-record.ts';
 import { resolveSymlinks } from '../../../machine/data-dir/files.ts';
 import { commandFor } from '../../../machine/data-dir/invocation.ts';
-import { readUpFlags } from '../commands/up-flags.ts';
 import { lineage } from '../flags/lineage.ts';
 import { recordOptions } from './command-line.ts';
-import { routeOf } from './routes.ts';
 
 /** Takes over the commands for a cluster of the container driver, before their own actions. Call it after `addClusterSelection`. */
 export function addDriverRouting(program: Command): void {
@@ -29,8 +27,9 @@ function endWithInput(host: DriverHost): void {
   process.stdin.unref?.();
 }
 
-function dataDirOf(name: string, action: Command): string | undefined {
-  return name === 'service install' ? readUpFlags(action).dataDir : action.opts<{ dataDir?: string }>().dataDir;
+async function dataDirOf(name: string, action: Command): Promise<string | undefined> {
+  if (name !== 'service install') return action.opts<{ dataDir?: string }>().dataDir;
+  return (await import('../commands/up-flags.ts')).readUpFlags(action).dataDir;
 }
 
 /** Undefined lets the command's own action run. */
@@ -38,9 +37,10 @@ async function route(action: Command): Promise<number | undefined> {
   const path = lineage(action).map((command) => command.name());
   const name = path.join(' ');
   if (name === 'up' || name === 'restore') return (await import('./create.ts'))[name](action);
-  const given = dataDirOf(name, action);
+  const given = await dataDirOf(name, action);
   if (!given || !existsSync(driverRecordFile(given))) return undefined;
   const dataDir = resolveSymlinks(given);
+  const { routeOf } = await import('./routes.ts');
   const found = routeOf(path) ?? { refusal: `See "${commandFor({ dataDir }, 'status')}"` };
   if (found === 'host') return undefined;
   if (typeof found === 'object')

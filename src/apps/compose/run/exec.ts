@@ -1,6 +1,5 @@
 // A client of pods/exec over a WebSocket.
 import type { Readable } from 'node:stream';
-import { WebSocket } from 'ws';
 import { CHANNELS, EXTENDED_EXEC, type ExecControl } from '../../../kube/api/contracts/extended-exec.ts';
 import { type Pod, pods } from '../../../kube/api/core/v1.gen.ts';
 import type { ClientConfig } from '../../../kube/client/http/config.ts';
@@ -48,6 +47,7 @@ export async function exec(
   for (const word of command) query.append('command', word);
   const { namespace = '', name } = pod.metadata;
   const tls = { ca, cert, key, servername: serverName, rejectUnauthorized: !insecureSkipTlsVerify };
+  const { WebSocket } = await import('ws');
   signal?.throwIfAborted();
   const socket = new WebSocket(
     `${server.replace(/\/$/, '')}${resourcePath(pods, namespace, name, 'exec')}?${query}`,

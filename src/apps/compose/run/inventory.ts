@@ -141,8 +141,9 @@ export async function listWorkloads(session: Pick<Session, 'client' | 'project'>
   return lists.flat();
 }
 
-export async function podsOf(session: Session, service: string): Promise<Pod[]> {
-  return (await listOwn(session, pods)).filter((pod) => serviceOf(pod) === service);
+export async function podsOf({ client, project }: Session, service: string): Promise<readonly Pod[]> {
+  const labelSelector = `${PROJECT_LABEL}=${project},${SERVICE_LABEL}=${service}`;
+  return (await client.resource(pods).list(objectName(project), { labelSelector })).items;
 }
 
 /** The name of the Deployment, DaemonSet or Job that runs a pod. */

@@ -22,7 +22,7 @@ import { podSnapshots } from './changes.ts';
 import { requestStart, rerunJob, rerunNotice, stopInstances } from './control.ts';
 import { checkPostStart } from './hooks.ts';
 import { type Instance, instancesOf, isLeaving, isOutOfRestarts } from './instances.ts';
-import { listWorkloads, podsOf, remove, type Session, workloadNameOf } from './inventory.ts';
+import { type FoundWorkload, podsOf, remove, type Session, workloadNameOf } from './inventory.ts';
 import { apply, existing } from './preflight.ts';
 import {
   type Condition,
@@ -88,11 +88,12 @@ export class Rollout {
     this.#name = workload.service.name;
   }
 
-  async start(mode: StartMode): Promise<void> {
+  /** `workloads` are those that the project has. */
+  async start(mode: StartMode, workloads: readonly FoundWorkload[]): Promise<void> {
     const session = this.#session;
     const { name, members, service } = this.#workload;
     this.#mode = mode;
-    const [all, workloads] = await Promise.all([podsOf(session, this.#name), listWorkloads(session)]);
+    const all = await podsOf(session, this.#name);
     const template = workloads.find((one) => one.name === name)?.template;
     const before = all.filter((pod) => workloadNameOf(pod) === name);
     const wasCreatedOnly = template && controlOf(template, objectName(this.#name))?.stop !== undefined;
@@ -104,8 +105,9 @@ export class Rollout {
     if (mode.createOnly && template && !replaces) return;
     if (replaces && session.graceSeconds !== undefined && !service.deploy.update)
       await stopInstances(session, instancesOf(before), session.graceSeconds);
-    if (mode.recreate === 'always' || wasCreatedOnly || mode.createOnly) await this.#remove();
-    await this.#apply();
+    const removes = mode.recreate === 'always' || wasCreatedOnly || mode.createOnly;
+    if (removes) await this.#remove();
+    await this.#apply(replaces || removes ? undefined : all);
     if (mode.createOnly) await this.#untilCreated();
     else for (const member of members) await this.until('service_started', member.name);
   }
@@ -171,7 +173,8 @@ export class Rollout {
     if (current) await remove(this.#session, { ...manifest, metadata: current.metadata });
   }
 
-  async #apply(): Promise<void> {
+  /** `listed` are the service's pods, if nothing has been done to them since they were listed. */
+  async #apply(listed?: readonly Pod[]): Promise<void> {
     const session = this.#session;
     const { template, kind, service } = this.#workload;
     const metadata = {
@@ -193,7 +196,7 @@ export class Rollout {
       ...withSpareRestart(this.#workload),
       template: { metadata, spec },
     });
-    const current = this.#current(await podsOf(session, this.#name));
+    const current = this.#current(listed ?? (await podsOf(session, this.#name)));
     // A container that has run is restarted in its pod instead, which keeps its files.
     const stuck = current.filter((pod) => isStuck(pod) && instancesOf([pod]).every(({ state }) => state === 'created'));
     const hasEnded = (pod: Pod) =>

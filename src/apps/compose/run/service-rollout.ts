@@ -76,13 +76,14 @@ export class ServiceRollout {
   async #start(workloads: readonly Workload[], mode: StartMode): Promise<void> {
     const session = this.#session;
     const manifests = workloads.map((workload) => workloadManifest(session.project, workload));
-    for (const manifest of manifests) await existingOwn(session, manifest);
+    const found = await listWorkloads(session);
+    const live = new Set(found.filter(({ metadata }) => !metadata.deletionTimestamp).map(keyOf));
+    for (const manifest of manifests) if (!live.has(keyOf(manifest))) await existingOwn(session, manifest);
     for (const claim of workloads.flatMap(({ claims }) => claims)) await ensureClaim(session, claim);
     // Remove workloads of another kind, and those of scaled-down replicas. Their claims stay.
     const wanted = new Set(manifests.map(keyOf));
-    const stale = (await listWorkloads(session)).filter(
-      (one) => isWorkloadOf(one, this.#name) && !wanted.has(keyOf(one)),
-    );
+    const stale = found.filter((one) => isWorkloadOf(one, this.#name) && !wanted.has(keyOf(one)));
+    const kept = found.filter((one) => !stale.includes(one));
     if (mode.recreate === 'never' && stale.some((one) => workloads.some(({ name }) => name === one.name)))
       throw new Error(
         `${this.#name}: its restart policy has changed, which needs a new container: leave out --no-recreate`,
@@ -95,7 +96,7 @@ export class ServiceRollout {
     const step = parallelism || workloads.length;
     for (let i = 0; i < workloads.length; i += step) {
       const batch = this.#rollouts.slice(i, i + step);
-      await allSettled(batch.map((rollout) => rollout.start(mode)));
+      await allSettled(batch.map((rollout) => rollout.start(mode, kept)));
       if (i + step >= workloads.length || mode.createOnly || !batch.some(({ hasReplaced }) => hasReplaced)) continue;
       await allSettled(batch.map((rollout) => rollout.until('service_healthy', this.#name)));
       await session.clock.sleep(delay * 1000);
