@@ -67,6 +67,15 @@ test("unfinished uploads give way to another user's, and their client is told wh
   expect(String((await once(first, 'data'))[0])).toMatch(/^HTTP\/1.1 429 /);
 });
 
+test("on a large server, one user's uploads stop at their own limit", async () => {
+  const memory = new MemoryBudget({ bufferBytes: 1024 * MIB, workBytes: 1024 * MIB }, realClock);
+  const { raw, create } = await start({ memory });
+  for (let i = 0; i < 32; i++) await raw(upload(3 * MIB));
+  await expect.poll(() => memory.bytesOf(jane)).toBeGreaterThan(99 * MIB);
+  const statuses = [await create('jane', MIB), await create('jane', 1), await create('joe', MIB)];
+  expect(statuses.map(({ status }) => status)).toEqual([429, 201, 201]);
+});
+
 test('an upload that was refused is not executed when its rest arrives', async () => {
   const { memory, server, raw, create } = await start();
   const body = JSON.stringify(configMap('late', 2.9e6));
