@@ -8,6 +8,7 @@ import { HOSTNAME_LABEL } from '../../../kube/api/helpers/local-volumes.ts';
 import { unlessNotFound } from '../../../kube/api/machinery/errors.ts';
 import type { Client } from '../../../kube/client/client.ts';
 import { retryOnConflict } from '../../../kube/client/retry.ts';
+import { CLIENT_KEY_ANNOTATION } from '../../../kube/component-base/authentication/node-recovery-token.ts';
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
 import { localAddresses } from '../../../lib/net/local-addresses.ts';
 import type { Progress } from '../../../lib/progress.ts';
@@ -16,7 +17,7 @@ import type { ClusterPaths } from '../../data-dir/paths.ts';
 import { type ClusterSettings, readProvenFlags, readSettings, storeSettings } from '../../data-dir/settings.ts';
 import { withClient } from '../../pki/connect.ts';
 import { deleteNodeAndPods, podsOn } from '../retire/drain.ts';
-import { joinedKeyOf, listed, podName } from '../retire/plan.ts';
+import { listed, podName } from '../retire/plan.ts';
 import { volumesOn } from '../retire/volumes.ts';
 
 const API_TIMEOUT_MS = 120_000;
@@ -72,7 +73,7 @@ function isElsewhere({ status: { addresses = [] } }: Node, local: readonly strin
 function takenName(node: Node, former: string): string {
   const { name } = node.metadata;
   const problem = `--node-name ${name}: the cluster has a Node of that name at another address, so this one stays ${former}. Choose another name, or delete that Node.`;
-  if (!joinedKeyOf(node)) return problem;
+  if (!node.metadata.annotations?.[CLIENT_KEY_ANNOTATION]) return problem;
   return `${problem}\nThis server may have labelled that agent. When the cluster runs again: kubectl label node ${name} ${CONTROL_PLANE_LABEL}-`;
 }
 
