@@ -101,8 +101,7 @@ export async function succeedFormerNode(paths: ClusterPaths, progress: Progress,
       progress.say(
         `Warning: these select the hostname ${former}, so edit their workloads:${listed(pinned.map(podName))}`,
       );
-    if (!replaces)
-      return progress.say(`The Node ${former} stays, with its pods. To delete it: kubectl delete node ${former}`);
+    if (!replaces) return progress.say(`The Node ${former} stays, with its pods, until you delete it.`);
     await deleteNodeAndPods(client, former);
   };
   await withClient(paths.adminKubeconfig, succeed, API_TIMEOUT_MS);
