@@ -44,7 +44,7 @@ export class Connection {
   }
 
   #open({ method, path, accept, contentType, body }: ApiRequest): ClientHttp2Stream {
-    const stream = this.#session.request({
+    const headers = {
       ':method': method,
       ':path': path,
       accept,
@@ -52,7 +52,9 @@ export class Connection {
       authorization: `Bearer ${this.#token}`,
       'user-agent': 'deployer/v1.0.0 (linux/amd64) kubernetes/$Format',
       ...(body && { 'content-type': contentType, 'content-length': body.length }),
-    });
+    };
+    // Node would end a DELETE before its body.
+    const stream = this.#session.request(headers, { endStream: false });
     // Go writes the headers and the body separately, so a server may see a request before its body.
     if (body) setImmediate(() => setImmediate(() => stream.end(body)));
     else stream.end();
