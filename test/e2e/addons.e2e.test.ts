@@ -43,7 +43,7 @@ describe.skipIf(reason !== undefined)('skiff addon', () => {
     await eventually(async () => expect(await cluster.kubectl('events --for pod/new')).toContain(file));
     expect(await cluster.kubectl('get pod new -o jsonpath={.status.podIP}')).toBe('');
     const { stdout } = await cluster.skiff('status');
-    expect(stdout).toContain('up --disable metrics-server,pod-network,network-policy');
+    expect(stdout).toContain('up --recreate-pods --disable metrics-server,pod-network,network-policy');
     expect(stdout).toMatch(/node node-a +ready/);
     await cluster.namespace.run('sh', ['-c', /"(mv [^"]+)"/.exec(stdout)?.[1] ?? 'false']);
     await cluster.kubectl('wait --for=condition=Ready pod/new --timeout=30s');
