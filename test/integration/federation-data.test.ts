@@ -323,7 +323,9 @@ describe('existing copies', () => {
       b.reachable = true;
     }
     await expect.poll(() => status(statefulsets, 'db')).toContain('"summary":"b=1"');
-    expect([await a.names(statefulsets, ns), await unmanaged()]).toEqual([[], []]);
+    // The report of unmanaged copies is written apart from the Placement.
+    await expect.poll(unmanaged).toEqual([]);
+    expect(await a.names(statefulsets, ns)).toEqual([]);
   });
 
   test('a new workload goes where its claim has data', async () => {
