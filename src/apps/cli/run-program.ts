@@ -4,8 +4,6 @@ import { isError } from '../../lib/errors/is-error.ts';
 import { messageOf } from '../../lib/errors/message-of.ts';
 import { showRequestedHelp, usageMessage } from './conventions.ts';
 
-const LINGER_MS = 2000;
-
 /** Commander does not pass these settings on to added commands. Without the override, it would exit with 1. */
 export function configure(command: Command): void {
   const help = new Help();
@@ -67,8 +65,5 @@ export async function runProgram(
     process.exitCode = error instanceof UsageError ? 2 : 1;
   } finally {
     clearInterval(keepAlive);
-    // grpc-js cannot cancel a connection attempt, which lasts up to two minutes if an etcd member's machine is off.
-    if (argv[2] === 'config' || argv[2] === 'status')
-      process.stdout.write('', () => setTimeout(() => process.exit(), LINGER_MS).unref());
   }
 }

@@ -1,8 +1,6 @@
 import type { X509Certificate } from 'node:crypto';
-import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
-import { connect } from 'node:tls';
 import type { Client } from '@grpc/grpc-js';
+import { handshake } from './handshake.ts';
 import { createClient, type EtcdTls } from './member.ts';
 import { type Header, type Method, method, revisionRequest, rpc } from './proto.ts';
 
@@ -102,7 +100,7 @@ export class EtcdAdmin implements Disposable {
 
   /** The verified certificate that the member presents now. */
   async certificate(url: string): Promise<X509Certificate> {
-    const certificate = await handshake(new URL(url), this.#tls);
+    const certificate = await handshake(new URL(url), this.#tls, AbortSignal.timeout(PROBE_TIMEOUT_MS));
     if (!certificate) throw new Error(`${url} presented no certificate`);
     return certificate;
   }
@@ -154,7 +152,7 @@ export class EtcdAdmin implements Disposable {
   }
 
   async #call<In, Out>(url: string, called: Method<In, Out>, request: In, timeoutMs = CHANGE_TIMEOUT_MS): Promise<Out> {
-    if (!this.#clients.has(url)) await handshake(new URL(url), this.#tls);
+    if (!this.#clients.has(url)) await handshake(new URL(url), this.#tls, AbortSignal.timeout(PROBE_TIMEOUT_MS));
     const client = this.#clients.get(url) ?? createClient(new URL(url), this.#tls);
     this.#clients.set(url, client);
     const { path, requestSerialize, responseDeserialize } = called;
@@ -168,20 +166,5 @@ export class EtcdAdmin implements Disposable {
         reject(new Error(error?.details));
       });
     });
-  }
-}
-
-/**
- * Rejects unless the member completes a TLS handshake in time. grpc-js cannot abort a connection attempt, whose socket
- * would keep a command from exiting for minutes if the member is dead, and for ever if it is frozen.
- */
-async function handshake({ hostname, port }: URL, { caFile, certFile, keyFile }: Required<EtcdTls>) {
-  const [ca, cert, key] = [caFile, certFile, keyFile].map((file) => readFileSync(file));
-  const socket = connect({ host: hostname.replace(/^\[|\]$/g, ''), port: Number(port), ca, cert, key });
-  try {
-    await once(socket, 'secureConnect', { signal: AbortSignal.timeout(PROBE_TIMEOUT_MS) });
-    return socket.getPeerX509Certificate();
-  } finally {
-    socket.on('error', () => {}).destroy();
   }
 }

@@ -6,6 +6,7 @@ import { messageOf } from '../../../lib/errors/message-of.ts';
 import type { Logger } from '../../../lib/log.ts';
 import { StoreUnavailableError } from '../store.ts';
 import { NotProcessedError, OutcomeUnknownError } from './errors.ts';
+import { handshake } from './handshake.ts';
 import { type EtcdTls, MemberConnection } from './member.ts';
 import {
   type Method,
@@ -179,6 +180,9 @@ export class EtcdClient {
   async #search(signal: AbortSignal): Promise<MemberConnection | undefined> {
     const { log } = this.#options;
     const attempt = async (url: string, lost: AbortSignal) => {
+      // gRPC reports a failure again, in its own words.
+      await handshake(new URL(url), this.#options, lost).catch(() => {});
+      lost.throwIfAborted();
       const member = new MemberConnection(url, this.#options);
       lost.addEventListener('abort', () => member.close());
       await member.call(rpc.range, revisionRequest);

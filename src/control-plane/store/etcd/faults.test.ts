@@ -1,3 +1,5 @@
+import { once } from 'node:events';
+import { createServer, type Socket } from 'node:net';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { unmet, whyNoProgram } from '../../../../test/support/hosts/requirements.ts';
 import { Etcd } from '../../../../test/support/test-etcd.ts';
@@ -43,6 +45,17 @@ describe.skipIf(unmet(whyNoProgram('etcd')))('EtcdStore', () => {
     onTestFinished(() => relay.close());
     return { relay, url: `http://127.0.0.1:${relay.port}` };
   };
+
+  test('leaves no connection to a frozen member, which would keep a command from exiting', async () => {
+    const sockets: Socket[] = [];
+    const frozen = createServer((socket) => sockets.push(socket.on('error', () => {}).resume())).listen(0, '127.0.0.1');
+    await once(frozen, 'listening');
+    onTestFinished(() => void frozen.close());
+    const { port } = frozen.address() as { port: number };
+    await open({ servers: [`https://127.0.0.1:${port}`, etcd.url] });
+    expect(sockets).not.toHaveLength(0);
+    await expect.poll(() => sockets.every(({ closed }) => closed)).toBe(true);
+  });
 
   test('after a lost response, reads and watches go on and the write is not repeated', async () => {
     const [first, second] = [await relayed(), await relayed()];
