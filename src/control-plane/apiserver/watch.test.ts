@@ -182,6 +182,30 @@ describe('watch', () => {
     expect(patient.ended).toBe(false);
   });
 
+  test('a reader that pauses in the initial state gets it unchanged, before later events', async () => {
+    await using f = coreFixture();
+    const maps = f.client.resource(configmaps);
+    for (const name of ['a', 'b', 'c']) await maps.create('one', map(name));
+    const lines: string[] = [];
+    const session = await f.core.watch(
+      f.context,
+      f.target('configmaps', ''),
+      {},
+      {
+        startsPaused: true,
+        event(type, { object, revision }) {
+          if (lines.push(`${type} ${object.metadata.name} ${revision}`) === 1) session.pause();
+        },
+        end() {},
+      },
+    );
+    session.resume();
+    await maps.delete('one', 'c');
+    expect([lines, session.queued]).toEqual([['ADDED a 2'], 3]);
+    session.resume();
+    expect(lines).toEqual(['ADDED a 2', 'ADDED b 3', 'ADDED c 4', 'DELETED c 5']);
+  });
+
   test('a reader replaying history can pause indefinitely', async () => {
     await using f = coreFixture();
     const maps = f.client.resource(configmaps);

@@ -51,8 +51,10 @@ export class Watcher {
   #paused: boolean;
   #draining = false;
   #ended = false;
+  /** The objects of the initial state that are still to be sent, last first. They go before the queue. */
+  #state: Stored[] = [];
   readonly #queue: Backlog<Queued>;
-  /** Number of queued initial events, which do not count against the limit. */
+  /** Number of queued events from before the watch began, which do not count against the limit. */
   #initial = 0;
   #onTaken: (() => void) | undefined;
   /** Set if the watch ends once the queue has drained. */
@@ -68,7 +70,7 @@ export class Watcher {
   }
 
   get queued(): number {
-    return this.#queue.length;
+    return this.#state.length + this.#queue.length;
   }
 
   /** The last revision this watch has seen. */
@@ -86,9 +88,12 @@ export class Watcher {
   begin(entries: readonly Entry[], events: readonly CacheEvent[]): void {
     const view = this.#options.view;
     this.#initial = Number.POSITIVE_INFINITY;
-    for (const entry of entries) this.#send('ADDED', view ? view(entry) : entry);
+    if (entries.length > 0 && !this.#ended) {
+      this.#state = (view ? entries.map((entry) => view(entry)) : [...entries]).reverse();
+      this.#drain();
+    }
     for (const event of events) this.deliver(event);
-    this.#initial = this.queued;
+    this.#initial = this.#queue.length;
   }
 
   deliver(event: CacheEvent): void {
@@ -149,7 +154,7 @@ export class Watcher {
     if (this.#ended) return;
     const previous = event?.previous;
     if (!this.#paused && !this.#draining && this.queued === 0) this.#hand(type, stored, previous);
-    else if (this.queued - this.#initial >= MAX_QUEUED || this.#queue.bytes >= MAX_QUEUED_BYTES) this.stop();
+    else if (this.#queue.length - this.#initial >= MAX_QUEUED || this.#queue.bytes >= MAX_QUEUED_BYTES) this.stop();
     else {
       this.#queue.push({
         type,
@@ -165,6 +170,13 @@ export class Watcher {
     if (this.#draining) return;
     this.#draining = true;
     while (!this.#paused && this.queued > 0) {
+      const listed = this.#state.pop();
+      if (listed) {
+        // An emptied array keeps its capacity.
+        if (this.#state.length === 0) this.#state = [];
+        this.#hand('ADDED', listed, undefined);
+        continue;
+      }
       const item = this.#queue.shift();
       if (this.#initial > 0) this.#initial--;
       if (item?.stored) this.#hand(item.type, item.stored, item.previous);
@@ -192,6 +204,7 @@ export class Watcher {
 
   #finish(error: Error | undefined): void {
     this.#ended = true;
+    this.#state = [];
     this.#queue.clear();
     this.#options.onEnd(this);
     try {
