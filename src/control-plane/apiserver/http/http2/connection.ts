@@ -8,34 +8,40 @@ import { UNCOUNTED_BYTES } from '../../in-flight/costs.ts';
 import type { Exchange } from '../transport/exchange.ts';
 import { uploadPace } from '../transport/upload-pace.ts';
 import { ClosedStreams } from './closed-streams.ts';
+import {
+  checkGoaway,
+  checkPing,
+  checkPriority,
+  dependsOnItself,
+  goawayPayload,
+  numberPayload,
+  readSettings,
+  readWindowIncrement,
+  settingsPayload,
+} from './control-frames.ts';
 import { FrameReader } from './frame-reader.ts';
 import {
   ConnectionError,
   DEFAULT_WINDOW,
   type ErrorCode,
   errorCode,
-  FRAME_LIMIT,
   flag,
   frameType,
-  HEADER_BYTES,
   MAX_WINDOW,
   STREAM_WINDOW,
   setting,
   unpad,
-  writeFrameHeader,
 } from './frames.ts';
 import { HpackDecoder, HpackError } from './hpack.ts';
-import { Output } from './output.ts';
 import { HeaderBlock } from './request-headers.ts';
 import { ResetRateLimiter } from './reset-rate-limiter.ts';
+import { Sender } from './sender.ts';
 import { Http2Stream } from './stream.ts';
 
 /** The receive window shared by all streams of a connection. */
 const CONNECTION_WINDOW = 4 * 1024 * 1024;
 /** Reading pauses above this many unsent bytes, since flow control does not limit bodyless responses. */
 const MAX_WAITING = 512 * 1024;
-/** Maximum number of control frames queued for a client that does not read. */
-const MAX_CONTROL = 1000;
 const MAX_CONTINUATIONS = 32;
 const LINGER_MS = 500;
 /** A response after a pause this long is sent at once. Others wait for the end of the turn, to share a write. */
@@ -58,7 +64,7 @@ export class Http2Connection {
   readonly connection: Connection;
   readonly claim: Claim;
   readonly #decoder = new HpackDecoder();
-  readonly #output: Output;
+  readonly #sender: Sender;
   readonly #streams = new Map<number, Http2Stream>();
   readonly #resetLimiter = new ResetRateLimiter();
 
@@ -75,21 +81,14 @@ export class Http2Connection {
   #closing = false;
   #lingering: NodeJS.Timeout | undefined;
   #dead = false;
-  #controls = 0;
 
   /** A header block that awaits CONTINUATION frames. */
   #block: { stream: number; parts: Buffer[]; bytes: number; endStream: boolean; valid: boolean } | undefined;
 
-  #peerFrame = FRAME_LIMIT;
   #peerStreamWindow = DEFAULT_WINDOW;
-  #sendWindow = DEFAULT_WINDOW;
   #receiveWindow = CONNECTION_WINDOW;
   #consumed = 0;
-
-  #flushing = false;
   #lastResponseAt = 0;
-  /** Streams blocked on flow control or the socket, in round-robin order. */
-  readonly #waiting = new Set<Http2Stream>();
 
   constructor(connection: Connection, limits: Limits, handle: (exchange: Exchange) => void, claim: Claim) {
     this.connection = connection;
@@ -98,7 +97,7 @@ export class Http2Connection {
     this.#socket = connection.socket;
     this.#limits = limits;
     this.#handle = handle;
-    this.#output = new Output(connection.socket, () => this.#written());
+    this.#sender = new Sender(connection.socket, { flushed: () => this.#flushed(), written: () => this.#written() });
     const socket = connection.socket;
     socket.setTimeout(limits.headersTimeoutMs);
     socket.on('timeout', () => this.#idle());
@@ -141,15 +140,14 @@ export class Http2Connection {
     this.#dead = true;
     clearTimeout(this.#lingering);
     this.#frames.stop();
-    this.#output.drop();
+    this.#sender.drop();
     for (const stream of [...this.#streams.values()]) stream.lost();
     this.#streams.clear();
-    this.#waiting.clear();
   }
 
   #endIfDone(): void {
     if (!this.#closing || this.#lingering || this.#streams.size > 0 || this.#dead) return;
-    this.#output.end();
+    this.#sender.end();
     // Close the socket if the client does not.
     this.#socket.setTimeout(this.#limits.shutdownMs, () => this.#socket.destroy());
   }
@@ -157,32 +155,22 @@ export class Http2Connection {
   #fail(code: ErrorCode, why: string): void {
     if (this.#dead) return;
     this.#goaway(code, why);
-    this.#output.end();
+    this.#sender.end();
     this.#die();
     this.#socket.setTimeout(1000, () => this.#socket.destroy());
   }
 
   #goaway(code: ErrorCode, why: string): void {
-    const debug = Buffer.from(why);
-    const payload = Buffer.alloc(8 + debug.length);
-    payload.writeUInt32BE(this.#ids.last, 0);
-    payload.writeUInt32BE(code, 4);
-    debug.copy(payload, 8);
-    this.#frame(frameType.goaway, 0, 0, payload);
+    this.#sender.frame(frameType.goaway, 0, 0, goawayPayload(this.#ids.last, code, why));
   }
 
   #settings(): void {
-    const pairs: readonly (readonly [number, number])[] = [
+    const payload = settingsPayload([
       [setting.maxConcurrentStreams, this.#limits.concurrentStreams],
       [setting.initialWindowSize, STREAM_WINDOW],
       [setting.maxHeaderListSize, this.#limits.headerBytes],
-    ];
-    const payload = Buffer.alloc(pairs.length * 6);
-    pairs.forEach(([id, value], i) => {
-      payload.writeUInt16BE(id, i * 6);
-      payload.writeUInt32BE(value, i * 6 + 2);
-    });
-    this.#frame(frameType.settings, 0, 0, payload);
+    ]);
+    this.#sender.frame(frameType.settings, 0, 0, payload);
     this.#windowUpdate(0, CONNECTION_WINDOW - DEFAULT_WINDOW);
   }
 
@@ -195,7 +183,7 @@ export class Http2Connection {
 
   resume(): void {
     this.#isPaced = false;
-    if (this.#output.pending <= MAX_WAITING) this.#socket.resume();
+    if (this.#sender.pending <= MAX_WAITING) this.#socket.resume();
   }
 
   #hold(chunk: Buffer): void {
@@ -217,7 +205,7 @@ export class Http2Connection {
     if (this.#dead) return;
     try {
       this.#frames.read(chunk);
-      if (this.#output.pending > MAX_WAITING) this.#socket.pause();
+      if (this.#sender.pending > MAX_WAITING) this.#socket.pause();
       this.#countBuffers();
     } catch (error) {
       if (error instanceof ConnectionError) this.#fail(error.code, error.message);
@@ -227,7 +215,7 @@ export class Http2Connection {
   }
 
   #countBuffers(): void {
-    const bytes = this.#output.pending + (this.#block?.bytes ?? 0);
+    const bytes = this.#sender.pending + (this.#block?.bytes ?? 0);
     this.claim.setBuffered(bytes > UNCOUNTED_BYTES ? bytes : 0);
   }
 
@@ -250,9 +238,7 @@ export class Http2Connection {
         this.#continuation(flags, payload);
         break;
       case frameType.priority:
-        if (id === 0) throw new ConnectionError(errorCode.protocol, 'PRIORITY');
-        if (payload.length !== 5) throw new ConnectionError(errorCode.frameSize, 'PRIORITY');
-        if (dependsOnItself(id, payload)) throw new ConnectionError(errorCode.protocol, 'a stream depends on itself');
+        checkPriority(id, payload);
         this.#resetLimiter.spend();
         break;
       case frameType.rstStream:
@@ -262,11 +248,11 @@ export class Http2Connection {
         this.#peerSettings(flags, id, payload);
         break;
       case frameType.ping:
-        this.#ping(flags, id, payload);
+        checkPing(id, payload);
+        if (!(flags & flag.ack)) this.#sender.control(frameType.ping, flag.ack, 0, payload);
         break;
       case frameType.goaway:
-        if (id !== 0) throw new ConnectionError(errorCode.protocol, 'GOAWAY');
-        if (payload.length < 8) throw new ConnectionError(errorCode.frameSize, 'GOAWAY');
+        checkGoaway(id, payload);
         this.shutdown();
         break;
       case frameType.windowUpdate:
@@ -380,52 +366,31 @@ export class Http2Connection {
   }
 
   #peerSettings(flags: number, id: number, payload: Buffer): void {
-    if (id !== 0) throw new ConnectionError(errorCode.protocol, 'SETTINGS');
-    if (flags & flag.ack ? payload.length > 0 : payload.length % 6 !== 0)
-      throw new ConnectionError(errorCode.frameSize, 'SETTINGS');
-    if (flags & flag.ack) return;
-    for (let i = 0; i < payload.length; i += 6) {
-      const value = payload.readUInt32BE(i + 2);
-      switch (payload.readUInt16BE(i)) {
-        case setting.initialWindowSize: {
-          if (value > MAX_WINDOW) throw new ConnectionError(errorCode.flowControl, 'SETTINGS');
-          const delta = value - this.#peerStreamWindow;
-          this.#peerStreamWindow = value;
-          for (const stream of this.#streams.values()) {
-            stream.sendWindow += delta;
-            if (stream.sendWindow > MAX_WINDOW) throw new ConnectionError(errorCode.flowControl, 'SETTINGS');
-          }
-          break;
-        }
-        case setting.maxFrameSize:
-          if (value < FRAME_LIMIT || value > 0xff_ffff) throw new ConnectionError(errorCode.protocol, 'SETTINGS');
-          // Larger frames would save little header overhead and use more memory.
-          this.#peerFrame = Math.min(value, 64 * 1024);
-          break;
-        case setting.enablePush:
-          if (value > 1) throw new ConnectionError(errorCode.protocol, 'SETTINGS');
-          break;
-      }
+    const settings = readSettings(flags, id, payload);
+    if (!settings) return;
+    for (const [name, value] of settings) {
+      if (name === setting.initialWindowSize) this.#resizeStreamWindows(value);
+      else if (name === setting.maxFrameSize) this.#sender.allowFrames(value);
     }
     this.#resetLimiter.spend();
-    this.#control(frameType.settings, flag.ack, 0, Buffer.alloc(0));
-    this.#pumpAll();
+    this.#sender.control(frameType.settings, flag.ack, 0, Buffer.alloc(0));
+    this.#sender.pumpAll();
   }
 
-  #ping(flags: number, id: number, payload: Buffer): void {
-    if (id !== 0) throw new ConnectionError(errorCode.protocol, 'PING');
-    if (payload.length !== 8) throw new ConnectionError(errorCode.frameSize, 'PING');
-    if (!(flags & flag.ack)) this.#control(frameType.ping, flag.ack, 0, payload);
+  #resizeStreamWindows(bytes: number): void {
+    const delta = bytes - this.#peerStreamWindow;
+    this.#peerStreamWindow = bytes;
+    for (const stream of this.#streams.values()) {
+      stream.sendWindow += delta;
+      if (stream.sendWindow > MAX_WINDOW) throw new ConnectionError(errorCode.flowControl, 'SETTINGS');
+    }
   }
 
   #peerWindow(id: number, payload: Buffer): void {
-    if (payload.length !== 4) throw new ConnectionError(errorCode.frameSize, 'WINDOW_UPDATE');
-    const increment = payload.readUInt32BE(0) & MAX_WINDOW;
+    const increment = readWindowIncrement(payload);
     if (id === 0) {
       if (increment === 0) throw new ConnectionError(errorCode.protocol, 'WINDOW_UPDATE');
-      this.#sendWindow += increment;
-      if (this.#sendWindow > MAX_WINDOW) throw new ConnectionError(errorCode.flowControl, 'WINDOW_UPDATE');
-      this.#pumpAll();
+      this.#sender.growWindow(increment);
       return;
     }
     if (this.#ids.stateOf(id) === 'idle') throw new ConnectionError(errorCode.protocol, 'WINDOW_UPDATE');
@@ -452,25 +417,8 @@ export class Http2Connection {
     return this.#dead;
   }
 
-  #frame(type: number, flags: number, id: number, payload: Buffer): void {
-    const output = this.#output;
-    output.reserve(HEADER_BYTES + payload.length);
-    const at = writeFrameHeader(output.room, output.at, payload.length, type, flags, id);
-    output.room.set(payload, at);
-    output.commit(at + payload.length);
-    this.#flushSoon();
-  }
-
-  /** Bounded, because replies to control frames pile up if the client does not read. */
-  #control(type: number, flags: number, id: number, payload: Buffer): void {
-    if (++this.#controls > MAX_CONTROL) throw new ConnectionError(errorCode.enhanceYourCalm, 'too many control frames');
-    this.#frame(type, flags, id, payload);
-  }
-
   #windowUpdate(id: number, increment: number): void {
-    const payload = Buffer.alloc(4);
-    payload.writeUInt32BE(increment, 0);
-    this.#frame(frameType.windowUpdate, 0, id, payload);
+    this.#sender.frame(frameType.windowUpdate, 0, id, numberPayload(increment));
   }
 
   growWindow(stream: Http2Stream, increment: number): void {
@@ -478,103 +426,49 @@ export class Http2Connection {
   }
 
   #refuse(id: number, code: ErrorCode): void {
-    const payload = Buffer.alloc(4);
-    payload.writeUInt32BE(code, 0);
     this.#ids.resetByServer(id);
-    this.#control(frameType.rstStream, 0, id, payload);
+    this.#sender.control(frameType.rstStream, 0, id, numberPayload(code));
   }
 
   resetStream(stream: Http2Stream, code: ErrorCode): void {
-    const payload = Buffer.alloc(4);
-    payload.writeUInt32BE(code, 0);
     this.#ids.resetByServer(stream.id);
-    this.#frame(frameType.rstStream, 0, stream.id, payload);
+    this.#sender.frame(frameType.rstStream, 0, stream.id, numberPayload(code));
     stream.lost();
     this.forget(stream);
   }
 
-  /** Sends HEADERS. `write` encodes the fields and returns their end offset; it needs at most `bound` bytes. */
   sendHeaders(stream: Http2Stream, bound: number, write: (room: Buffer, at: number) => number, ends: boolean): void {
-    const output = this.#output;
-    output.reserve(HEADER_BYTES + bound);
-    const { room, at } = output;
-    const payload = at + HEADER_BYTES;
-    const end = write(room, payload);
-    const flags = flag.endHeaders | (ends ? flag.endStream : 0);
-    writeFrameHeader(room, at, end - payload, frameType.headers, flags, stream.id);
-    output.commit(end);
-    this.#flushSoon();
+    this.#sender.headers(stream.id, bound, write, ends);
   }
 
-  /** Sends as much of a stream's data as flow control and the socket allow. */
   pump(stream: Http2Stream): void {
-    const output = this.#output;
-    while (stream.pending) {
-      const window = Math.min(this.#sendWindow, stream.sendWindow);
-      if ((window <= 0 && stream.queued > 0) || output.isCongested) {
-        this.#waiting.add(stream);
-        return;
-      }
-      const size = Math.min(stream.queued, window, this.#peerFrame);
-      const flags = stream.endsWith(size) ? flag.endStream : 0;
-      const at = output.data(stream.id, size, flags, this.#peerFrame);
-      stream.take(output.room, at, size);
-      this.#sendWindow -= size;
-      this.#flushSoon();
-    }
-    this.#waiting.delete(stream);
-    stream.drained();
-  }
-
-  #pumpAll(): void {
-    for (const stream of [...this.#waiting]) {
-      if (this.#sendWindow <= 0 || this.#output.isCongested) return;
-      // Move to the end of the queue, so that long responses take turns.
-      this.#waiting.delete(stream);
-      this.pump(stream);
-    }
+    this.#sender.pump(stream);
   }
 
   /** Removes a stream that is closed in both directions. */
   forget(stream: Http2Stream): void {
-    this.#waiting.delete(stream);
+    this.#sender.forget(stream);
     if (!this.#streams.delete(stream.id)) return;
     this.consumed(stream.unread);
-    if (this.#streams.size === 0 && this.#closing) this.#flushSoon();
+    if (this.#streams.size === 0 && this.#closing) this.#sender.flushSoon();
     const now = performance.now();
-    if (now - this.#lastResponseAt > QUIET_MS) afterMicrotasks(this.#flush);
+    if (now - this.#lastResponseAt > QUIET_MS) afterMicrotasks(this.#sender.flush);
     this.#lastResponseAt = now;
   }
 
-  readonly #flush = (): void => {
-    this.#flushing = false;
-    if (this.#dead) return;
-    this.#output.flush();
+  #flushed(): void {
     this.#countBuffers();
-    if (this.#streams.size === 0) {
-      this.#output.rest();
-      this.#endIfDone();
-    }
-  };
+    if (this.#streams.size > 0) return;
+    this.#sender.rest();
+    this.#endIfDone();
+  }
 
   #written(): void {
-    if (this.#dead) return;
-    this.#controls = 0;
-    if (this.#socket.isPaused() && !this.#isPaced && this.#output.pending < MAX_WAITING / 2) this.#socket.resume();
-    if (this.#waiting.size > 0) this.#pumpAll();
-    if (this.#output.pending > 0) this.#output.flush();
-    else if (this.#streams.size === 0) this.#endIfDone();
+    const { pending } = this.#sender;
+    if (this.#socket.isPaused() && !this.#isPaced && pending < MAX_WAITING / 2) this.#socket.resume();
+    if (pending === 0) this.#endIfDone();
     this.#countBuffers();
   }
-
-  /** Flushes at the end of the event loop turn, so that its responses share one write. */
-  #flushSoon(): void {
-    if (this.#flushing) return;
-    this.#flushing = true;
-    setImmediate(this.#flush);
-  }
 }
-
-const dependsOnItself = (id: number, priority: Buffer) => (priority.readUInt32BE(0) & 0x7fff_ffff) === id;
 
 const headersTooLarge = Buffer.from('Request Header Fields Too Large\n');

@@ -1,9 +1,8 @@
 import type { Writable } from 'node:stream';
-import { ConnectionBudget, writeBufferBudget } from '../transport/write-buffer-budget.ts';
+import { LARGE_LIMIT, writeLimits } from '../transport/write-limits.ts';
 import { frameType, HEADER_BYTES, writeFrameHeader } from './frames.ts';
 
 const SMALLEST = 4 * 1024;
-const LARGEST = 256 * 1024;
 /** A block that has grown is given up after this long, since a connection with watches is never idle. */
 const SHRINK_MS = 1000;
 
@@ -35,7 +34,6 @@ export class Output {
   #dataStream = 0;
   #dataAt = 0;
   #shrinking: NodeJS.Timeout | undefined;
-  readonly #share = new ConnectionBudget();
 
   /** `written` is called when all flushed bytes have been written. */
   constructor(socket: Writable, written: () => void) {
@@ -48,9 +46,15 @@ export class Output {
     return this.#fullBytes + this.#used - this.#start;
   }
 
-  /** The connection has used its share of the write buffer budget. */
+  /** A whole write is buffered or in flight. */
   get isCongested(): boolean {
-    return this.#share.fullWith(this.pending);
+    const bytes = this.pending + (this.#writing?.bytes.length ?? 0);
+    return bytes >= writeLimits.of(this.#socket, bytes);
+  }
+
+  /** How much of `size` bytes of DATA one write can take. */
+  fit(size: number): number {
+    return Math.min(size, writeLimits.of(this.#socket, HEADER_BYTES + size) - HEADER_BYTES);
   }
 
   /** Reserves `bytes` contiguous bytes. Write them into `room` at `at`, then pass the end offset to `commit`. */
@@ -58,9 +62,9 @@ export class Output {
     if (this.#used + bytes <= this.#block.length) return;
     this.#retire(true);
     // Blocks grow for busy connections, so that thousands of quiet ones stay small.
-    this.#size = Math.min(this.#size * 2, writeBufferBudget.share);
+    this.#size = Math.min(this.#size * 2, writeLimits.of(this.#socket, this.#size * 2));
     const size = Math.max(this.#size, bytes);
-    this.#block = (size === LARGEST ? spare.pop() : undefined) ?? Buffer.allocUnsafeSlow(size);
+    this.#block = (size === LARGE_LIMIT ? spare.pop() : undefined) ?? Buffer.allocUnsafeSlow(size);
     this.#start = 0;
     this.#used = 0;
     if (size > 2 * SMALLEST) this.#shrinking ??= setTimeout(this.#shrink, SHRINK_MS).unref();
@@ -112,7 +116,7 @@ export class Output {
     this.#dataStream = 0;
     const bytes = this.#block.subarray(this.#start, this.#used);
     if (bytes.length === 0) return;
-    this.#full.push({ bytes, block: finished && this.#block.length === LARGEST ? this.#block : undefined });
+    this.#full.push({ bytes, block: finished && this.#block.length === LARGE_LIMIT ? this.#block : undefined });
     this.#fullBytes += bytes.length;
     this.#start = this.#used;
   }
@@ -125,7 +129,6 @@ export class Output {
     if (!part) return;
     this.#writing = part;
     this.#fullBytes -= part.bytes.length;
-    this.#share.begin(part.bytes.length);
     this.#socket.write(part.bytes, this.#done);
   }
 
@@ -141,7 +144,6 @@ export class Output {
   readonly #done = (error?: Error | null): void => {
     const part = this.#writing;
     this.#writing = undefined;
-    this.#share.end();
     if (error) return;
     if (part?.block && spare.length < MAX_SPARE) spare.push(part.block);
     if (this.#full.length > 0) this.flush();
@@ -158,7 +160,6 @@ export class Output {
   /** Discards pending output after the socket has closed. */
   drop(): void {
     clearTimeout(this.#shrinking);
-    this.#share.end();
     this.#full = [];
     this.#fullBytes = 0;
   }

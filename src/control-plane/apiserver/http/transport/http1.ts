@@ -19,7 +19,7 @@ import {
 } from './exchange.ts';
 import { originForm } from './origin-form.ts';
 import { uploadPace } from './upload-pace.ts';
-import { ConnectionBudget, writeBufferBudget } from './write-buffer-budget.ts';
+import { writeLimits } from './write-limits.ts';
 
 /**
  * How long a client may keep sending its body after an early response. Closing a connection with unread bytes resets
@@ -325,9 +325,7 @@ class Http1Exchange implements Exchange {
   /** Sends a long body in chunks with backpressure, reusing one buffer. */
   #writeBody(body: readonly Uint8Array[]): void {
     const response = this.#response;
-    const own = new ConnectionBudget();
-    this.onClose(() => own.end());
-    let room = NOTHING;
+    const room = Buffer.allocUnsafeSlow(writeLimits.of(this.#request.socket, SHORT));
     let at = 0;
     let offset = 0;
     const writeMore = (): void => {
@@ -335,12 +333,10 @@ class Http1Exchange implements Exchange {
         this.#end();
         return;
       }
-      const { share } = writeBufferBudget;
-      if (room.length !== share) room = Buffer.allocUnsafeSlow(share);
       let size = 0;
-      while (size < share && at < body.length) {
+      while (size < room.length && at < body.length) {
         const part = body[at] ?? NOTHING;
-        const some = Math.min(part.length - offset, share - size);
+        const some = Math.min(part.length - offset, room.length - size);
         room.set(part.subarray(offset, offset + some), size);
         size += some;
         offset += some;
@@ -348,9 +344,7 @@ class Http1Exchange implements Exchange {
         offset = 0;
         at++;
       }
-      own.begin(size);
       response.write(room.subarray(0, size), () => {
-        own.end();
         this.claim.touch();
         writeMore();
       });
