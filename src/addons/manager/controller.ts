@@ -67,12 +67,15 @@ export function startAddonController(options: AddonControllerOptions): AddonLoop
   return startAddonLoop(options, {
     name: 'addon-controller',
     subscribe(trigger) {
-      const notify = ({ metadata: { namespace, name } }: ConfigMap) => {
-        if (namespace === ADDON_NAMESPACE && (name === ADDON_SETTINGS || name === ADDON_STATUS)) trigger();
+      const notify = ({ metadata: { name } }: ConfigMap) => {
+        if (name === ADDON_SETTINGS || name === ADDON_STATUS) trigger();
       };
       const handler = { onAdd: notify, onUpdate: notify, onDelete: notify };
       trigger();
-      return [informers.informer(configmaps).addHandler(handler), ...rbac.onChange(trigger)];
+      return [
+        informers.informer(configmaps, { namespace: ADDON_NAMESPACE }).addHandler(handler),
+        ...rbac.onChange(trigger),
+      ];
     },
     reconcile: () => reconcile().finally(options.onGranted),
     afterStop: () => runner.stop(),

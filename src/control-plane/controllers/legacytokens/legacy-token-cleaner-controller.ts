@@ -5,6 +5,7 @@ import { isConflict, isNotFound } from '../../../kube/api/machinery/errors.ts';
 import { timeToMs } from '../../../kube/schema/scalars/time.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';
+import { tokenSecrets } from '../shared/token-secrets.ts';
 import { dayOf, parseDay, trackedSince, trackingMap } from './legacy-token-tracking-controller.ts';
 
 const DAY = 86_400_000;
@@ -18,7 +19,7 @@ const UNUSED_MS = 365 * DAY;
  */
 export function startLegacyTokenCleanerController(context: ControllerContext, unusedMs = UNUSED_MS): ControllerHandle {
   const { client, clock, informers } = context;
-  const allSecrets = informers.informer(secrets);
+  const tokens = tokenSecrets(informers);
   const accounts = informers.informer(serviceaccounts);
   const allPods = informers.informer(pods);
   const tracking = trackingMap(context);
@@ -54,7 +55,7 @@ export function startLegacyTokenCleanerController(context: ControllerContext, un
   return startReconciler(context, {
     name: 'legacy-service-account-token-cleaner',
     workers: 1,
-    waitFor: [allSecrets, accounts, allPods, tracking.informer],
+    waitFor: [tokens, accounts, allPods, tracking.informer],
     observe: (queue) => {
       queue.add('all');
       return [];
@@ -64,7 +65,7 @@ export function startLegacyTokenCleanerController(context: ControllerContext, un
       const now = clock.now();
       const since = trackedSince(tracking.current());
       if (since === undefined || now < since + unusedMs) return;
-      for (const secret of allSecrets.store.list()) {
+      for (const secret of tokens.store.list()) {
         const step = nextStep(secret, now, unusedMs);
         if (step === 'keep' || !isGenerated(secret) || isMounted(secret)) continue;
         try {

@@ -3,8 +3,8 @@ import { isNotFound, isReason } from '../../../kube/api/machinery/errors.ts';
 import { REPLACED_TOKEN_ANNOTATION, tokenHash } from '../../../kube/component-base/authentication/replaced-token.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';
+import { tokenSecrets } from '../shared/token-secrets.ts';
 
-const TYPE = 'kubernetes.io/service-account-token';
 const NAME = 'kubernetes.io/service-account.name';
 const UID = 'kubernetes.io/service-account.uid';
 
@@ -17,7 +17,7 @@ export function startServiceAccountTokensController(context: ControllerContext):
   const { client, legacyToken, rootCA } = context;
   if (!legacyToken) return { stop: async () => {} };
   const accounts = context.informers.informer(serviceaccounts);
-  const informer = context.informers.informer(secrets);
+  const informer = tokenSecrets(context.informers);
 
   /** The account that a Secret names, if its UID matches. */
   const accountOf = async ({ metadata }: Secret): Promise<ServiceAccount | undefined> => {
@@ -59,7 +59,7 @@ export function startServiceAccountTokensController(context: ControllerContext):
   const reconcile = async (key: string): Promise<void> => {
     const [namespace = '', name = ''] = key.split('/');
     const secret = informer.store.get(namespace, name);
-    if (secret?.type !== TYPE || secret.metadata.deletionTimestamp !== undefined) return;
+    if (!secret || secret.metadata.deletionTimestamp !== undefined) return;
     try {
       const account = await accountOf(secret);
       if (account) await fill(secret, account);
@@ -75,9 +75,7 @@ export function startServiceAccountTokensController(context: ControllerContext):
     workers: 2,
     waitFor: [accounts, informer],
     observe: (queue) => {
-      const add = ({ type, metadata }: Secret) => {
-        if (type === TYPE) queue.add(`${metadata.namespace}/${metadata.name}`);
-      };
+      const add = ({ metadata }: Secret) => queue.add(`${metadata.namespace}/${metadata.name}`);
       const addAll = (namespace: string, account: string) => {
         for (const secret of informer.store.list(namespace))
           if (secret.metadata.annotations?.[NAME] === account) add(secret);
