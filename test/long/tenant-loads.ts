@@ -248,3 +248,20 @@ export const fill = (load: Load): Promise<void> =>
     JSON_TYPE,
     JSON.stringify({ metadata: { generateName: 'fill-' }, data: { text: randomText(900_000) } }),
   ]);
+
+/** As a Helm release that is upgraded in a loop. */
+export const fillWithSecrets = (load: Load): Promise<void> =>
+  writes(load, 8, () => [
+    'greedy',
+    'POST',
+    `${NAMESPACE}/secrets`,
+    JSON_TYPE,
+    JSON.stringify({ metadata: { generateName: 'release-' }, data: { release: randomText(400_000) } }),
+  ]);
+
+/** Lists that are read to their end, as those of `helm list`. */
+export function listSecrets(load: Load, accept: string): Promise<void> {
+  const send = load.http2();
+  const headers = { accept, 'accept-encoding': 'gzip' };
+  return load.repeat(25, () => closed(send('greedy', 'GET', `${NAMESPACE}/secrets`, headers).end()));
+}

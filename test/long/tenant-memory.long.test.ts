@@ -4,12 +4,12 @@ import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
-import { configmaps } from '../../src/kube/api/core/v1.gen.ts';
+import { configmaps, secrets } from '../../src/kube/api/core/v1.gen.ts';
 import { outputOf } from '../../src/lib/process/run.ts';
 import { kubectlProgram, unmet, whyNoKubectl, whyNoRoot } from '../support/hosts/requirements.ts';
 import { checkoutCommand } from '../support/hosts/skiff-cluster.ts';
 import { CGROUPS, startLimitedServer } from './limited-server.ts';
-import { fill, LARGE_MAPS, Load, loads, randomText } from './tenant-loads.ts';
+import { fill, fillWithSecrets, LARGE_MAPS, Load, listSecrets, loads, randomText } from './tenant-loads.ts';
 
 const MIB = 1024 * 1024;
 /** How long a load runs before the other team starts. */
@@ -135,3 +135,19 @@ test.skipIf(isSkipped)(
     expect(server.log()).not.toContain('request failed');
   },
 );
+
+test.skipIf(isSkipped)('a server full of Secrets survives their lists, and refuses more after a restart', async () => {
+  const { server, admin, under } = await startCluster();
+  const isRefused = (load: Load) => server.until(async () => expect(load.statuses[507]).toBeGreaterThan(20));
+  const count = async () => (await server.client.resource(secrets).list('greedy', { metadataOnly: true })).items.length;
+  await under('Secrets', fillWithSecrets, isRefused);
+  for (const accept of ['application/vnd.kubernetes.protobuf', 'application/yaml', 'application/json'])
+    await under(`lists as ${accept}`, (load) => listSecrets(load, accept));
+  const before = await count();
+  await server.restart();
+  await server.until(() => admin('get --raw /readyz'));
+  await under('Secrets after a restart', fillWithSecrets, isRefused);
+  // A new process has less fragmented memory.
+  expect(await count()).toBeLessThan(before * 1.25);
+  expect(await admin('-n greedy create quota secrets --hard=count/secrets=10')).toContain('created');
+});

@@ -51,6 +51,7 @@ export { readServingFlags, ServingFiles, type ServingFlags } from './http/servin
 export { parseRequestInfo } from './http/transport/request-info.ts';
 export { versionInfo } from './http/version.ts';
 export { InFlightMemory } from './in-flight/budget.ts';
+export { tenantOf } from './in-flight/tenant.ts';
 export { createInProcessClient } from './in-process-client.ts';
 export type { Authorizer } from './interfaces/authorizer.ts';
 export type {
@@ -69,6 +70,7 @@ export type {
   WatchParameters,
   WriteParameters,
 } from './interfaces/core.ts';
+export { deniedBy } from './interfaces/denial.ts';
 export { checkStoredObjects } from './kube-storage/check.ts';
 export { KubeStorage } from './kube-storage/kube-storage.ts';
 export type { Loss } from './kube-storage/version-losses.ts';
@@ -85,7 +87,7 @@ export { createSecurity } from './security.ts';
 export { type ServerAddress, ServerAddresses } from './server-addresses.ts';
 export { type Core, createCore } from './server-core.ts';
 export { modelHash, withStoredDefaults } from './stored-defaults.ts';
-export { allowedBytes, type NamespaceSize, smallBytes } from './stored-memory/namespace-sizes.ts';
+export { allowedBytes, mayUseSlack, type NamespaceSize, smallBytes } from './stored-memory/namespace-sizes.ts';
 export type { StoredMemory } from './stored-memory/stored-memory.ts';
 export { setPodDefaults } from './strategies/core/pod-defaults.ts';
 export { strategies } from './strategies/index.ts';

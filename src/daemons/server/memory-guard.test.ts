@@ -2,7 +2,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { memoryServer } from '../../../test/support/memory-server.ts';
 import { createInProcessClient } from '../../control-plane/apiserver/exports.ts';
 import { leases } from '../../kube/api/coordination/v1.gen.ts';
-import { configmaps, events } from '../../kube/api/core/v1.gen.ts';
+import { configmaps, events, namespaces, resourcequotas } from '../../kube/api/core/v1.gen.ts';
 import { COMBINED_WARNINGS } from '../../kube/api/machinery/combined-warnings.ts';
 import { createEventRecorder } from '../../kube/client/recorder.ts';
 import { FakeClock } from '../../lib/async/clock.ts';
@@ -119,6 +119,14 @@ test('namespaces are refused in the order of their size, and the largest is name
   expect(memory.setUnderPressure.mock.calls).toEqual([[true], [true], [false]]);
 });
 
+test('a refused namespace can be given a ResourceQuota', async () => {
+  const { create, use, client } = await sharedServer();
+  await use(0.91);
+  await expect(create('large')).rejects.toMatchObject({ code: 507 });
+  const quota = { metadata: { name: 'q' }, spec: { hard: { 'count/configmaps': '10' } } };
+  expect(await client.resource(resourcequotas).create('large', quota)).toMatchObject(quota);
+});
+
 test("only an administrator learns another namespace's name from a refusal", async () => {
   const { create, use, as, client } = await sharedServer();
   await use(0.91);
@@ -144,6 +152,27 @@ test('a small namespace can write a little however full the memory is, and again
   await create('ns');
   await use(0.95);
   expect(await accepted()).toEqual([true, true, false]);
+});
+
+test('a user who fills the memory through many namespaces leaves the largest one room for a rollout', async () => {
+  const { create, use, as, client } = await sharedServer();
+  const previews = Array.from({ length: 40 }, (_, i) => `pr-${i}`);
+  for (const name of previews) {
+    await client.resource(namespaces).create('', { metadata: { name } });
+    await create(name, 900_000);
+  }
+  await use(0.95);
+  const [greedy, team] = [as('greedy'), as('team')];
+  let accepted = 0;
+  for (const name of previews)
+    accepted += await create(name, 50_000, greedy).then(
+      () => 1,
+      () => 0,
+    );
+  expect(accepted).toBe(8);
+  await create('large', 40_000, team);
+  for (let i = 0; i < 20; i++) await create('large', 4000);
+  await expect(create('large', 100_000, team)).rejects.toMatchObject({ code: 507 });
 });
 
 test("a namespace that leaks Leases does not use up another's reserve", async () => {

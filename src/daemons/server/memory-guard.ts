@@ -1,13 +1,16 @@
 import {
   allowedBytes,
   type Core,
+  deniedBy,
   type GrowthGuard,
   GrowthReserve,
   growthOf,
   type InFlightMemory,
   isEssential,
+  mayUseSlack,
   type NamespaceSize,
   smallBytes,
+  tenantOf,
 } from '../../control-plane/apiserver/exports.ts';
 import { ApiError } from '../../kube/api/machinery/errors.ts';
 import { loopbackUser, type UserInfo } from '../../kube/component-base/authentication/user.ts';
@@ -63,7 +66,7 @@ export function guardMemory(
   read = memoryUse,
 ): Running & Pick<MemoryPressure, 'level'> {
   const reserve = new GrowthReserve();
-  /** For any write of small namespaces, since another tenant's requests can fill the memory for a while. */
+  /** For the writes of namespaces that are not what fills the memory. */
   const slack = new GrowthReserve();
   const stored = core.storedMemory;
   const trimmer = new EventTrimmer(stored, { clock, log, registry });
@@ -72,6 +75,7 @@ export function guardMemory(
     clock,
     read,
     collect() {
+      stored.releaseEncodings();
       // Buffers are freed in the background, and a second collection waits for that.
       memory.collectGarbage();
       memory.collectGarbage();
@@ -117,34 +121,41 @@ export function guardMemory(
         lines.push(sample(memoryMetrics.stored, labelText({ kind, namespace }), bytes));
     },
   });
-  let summed: { at: number; grown: number; sizes: ReadonlyMap<string, NamespaceSize> } | undefined;
+  let summed: { at: number; grown: number; sizes: ReadonlyMap<string, NamespaceSize>; totalBytes: number } | undefined;
   const currentSizes = () => {
     if (
       !summed ||
       Math.abs(clock.now() - summed.at) >= RESUM_MS ||
       summed.grown > pressure.use.limitBytes * RESUM_SHARE
-    )
-      summed = { at: clock.now(), grown: 0, sizes: new Map(stored.namespaces().map((size) => [size.namespace, size])) };
-    return summed.sizes;
+    ) {
+      const all = stored.namespaces();
+      const totalBytes = all.reduce((sum, { bytes }) => sum + bytes, 0);
+      summed = { at: clock.now(), grown: 0, sizes: new Map(all.map((size) => [size.namespace, size])), totalBytes };
+    }
+    return summed;
   };
   const check: GrowthGuard['check'] = (resource, object, old, user) => {
     if (pressure.level !== 'critical') return;
     const { use } = pressure;
-    const sizes = currentSizes();
+    const { sizes, totalBytes } = currentSizes();
     const [largest] = sizes.values();
     const own = sizes.get(object.metadata.namespace ?? '');
-    const bytes = (own?.bytes ?? 0) + growthOf(object, old);
+    const growth = growthOf(object, old);
+    const bytes = (own?.bytes ?? 0) + growth;
     // What was written from the slack is part of the measured use by now.
     if (allowedBytes(0, use) > smallBytes(use) / 2) slack.refill();
     if (bytes < allowedBytes(largest?.bytes ?? 0, use)) return;
-    if (bytes < smallBytes(use) && slack.take('any', object, old, use.limitBytes)) return;
+    // A user gets one part of the slack for all its namespaces. Controllers work for everyone, and get one for each.
+    const tenant = tenantOf(user);
+    const owner = tenant.isPrivileged ? undefined : tenant.name;
+    if (mayUseSlack({ bytes, growth, totalBytes }, use) && slack.take('any', object, old, use.limitBytes, owner))
+      return;
     if (isEssential(resource, object, old) && reserve.take(resource, object, old, use.limitBytes)) return;
     refused.add('');
     const where = own && (own.namespace !== '' || mayKnowOthers(user)) ? ` in ${describeStored(own)}` : '';
     const cause = own !== largest && mayKnowOthers(user) ? mostStored(sizes.values()) : '';
-    throw insufficientStorage(
-      `not enough memory to store more${where}: ${describeMemory(use)}. ${memoryRemedy(use)}${cause}`,
-    );
+    const message = `not enough memory to store more${where}: ${describeMemory(use)}. ${memoryRemedy(use)}${cause}`;
+    throw deniedBy(insufficientStorage(message), { by: 'memory' });
   };
   core.limitGrowth({
     check,

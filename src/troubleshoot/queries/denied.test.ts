@@ -188,6 +188,11 @@ describe('audit log', () => {
     );
   });
 
+  it('has the writes that a full memory refused', async () => {
+    const full = event('six', 'jane', 507, 'not enough memory to store more', { 'refusal.skiff.dev/by': 'memory' });
+    expect(await explained({}, forbidden, full)).toContain("Stored objects fill the server's memory");
+  });
+
   it("may be any cluster's, so its commands fail until the user names one", async () => {
     const text = await explained({ last: 3, showRisky: true }, forbidden, stranger, policy);
     const commands = text

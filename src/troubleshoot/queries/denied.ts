@@ -122,7 +122,7 @@ export async function explanationOf(
     return { ...explained, why: [`Denied by admission plugin ${plugin}.`, ...explained.why] };
   }
   if (by === 'authenticator' || code === 401) return explainAuthentication(request, kubectl);
-  if (by === 'memory') return memoryShare;
+  if (by === 'memory') return code === 507 ? fullMemory : memoryShare;
   if (by === 'limit' || code === 429) return explainLimit(request, kubectl);
   return explainAuthorization(request, kubectl);
 }
@@ -143,6 +143,15 @@ const memoryShare: Explanation = {
   why: ["The user's connections, uploads and unread responses exceeded their share of the server's memory."],
   remedy: [
     'Retry after the time in the Retry-After header, with fewer requests and watches at once.',
+    "Or give the server's machine or cgroup more memory.",
+  ],
+  risk: SAFE,
+};
+
+const fullMemory: Explanation = {
+  why: ["Stored objects fill the server's memory, and the largest namespaces are refused first."],
+  remedy: [
+    'Delete objects in the namespace that "skiff status" names. A ResourceQuota there keeps it from filling again.',
     "Or give the server's machine or cgroup more memory.",
   ],
   risk: SAFE,

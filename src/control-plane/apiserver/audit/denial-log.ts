@@ -82,7 +82,7 @@ export class DenialLog {
 
 function isDenial(error: ApiError, refusal: Denial | undefined): boolean {
   const { code } = error;
-  if (code === 401 || code === 403 || code === 429) return true;
+  if (code === 401 || code === 403 || code === 429 || refusal?.by === 'memory') return true;
   return refusal?.by === 'admission plugin' && code !== 404 && code < 500;
 }
 

@@ -7,7 +7,7 @@ export type Denial =
   | { readonly by: 'authenticator'; readonly why: string }
   | { readonly by: 'authorizer'; readonly attributes: AuthorizerAttributes; readonly reason: string }
   | { readonly by: 'admission plugin'; readonly plugin: string }
-  /** The user's requests exceed their share of the memory in flight. */
+  /** The user's requests exceed their share of the memory in flight (429), or the namespace may store no more (507). */
   | { readonly by: 'memory' }
   /** Overload. Has the classification if API Priority and Fairness is on. */
   | { readonly by: 'limit'; readonly flowSchema?: string; readonly priorityLevel?: string };

@@ -23,6 +23,8 @@ const essentialBytes = new Map([
   ['leases.coordination.k8s.io', SMALL_STATUS_BYTES],
   // Kubelets renew their certificates with these.
   ['certificatesigningrequests.certificates.k8s.io', SMALL_STATUS_BYTES],
+  // A quota stops the client that fills the namespace.
+  ['resourcequotas', SMALL_STATUS_BYTES],
   // Otherwise pods that restart with their node would not return to their Services.
   ['endpoints', ENDPOINTS_BYTES],
   ['endpointslices.discovery.k8s.io', ENDPOINTS_BYTES],
@@ -48,21 +50,21 @@ const RESERVE_SHARE = 1 / 256;
 /** For the small updates of all resources together, since CRDs can add any number of resources. */
 const UPDATES_SHARE = 1 / 128;
 
-/** Bytes taken by namespace. Each may take as much as all leave of twice the limit, so none can use up the others' part. */
+/** Bytes taken by each namespace or tenant. Each may take as much as all leave of twice the limit, so none can use up the others' part. */
 class Tally {
-  readonly #byNamespace = new Map<string, number>();
+  readonly #byOwner = new Map<string, number>();
   #total = 0;
 
-  of(namespace: string): number {
-    return this.#byNamespace.get(namespace) ?? 0;
+  of(owner: string): number {
+    return this.#byOwner.get(owner) ?? 0;
   }
 
-  fits(namespace: string, growth: number, limit: number): boolean {
-    return growth <= 0 || this.of(namespace) + growth <= 2 * limit - (this.#total + growth);
+  fits(owner: string, growth: number, limit: number): boolean {
+    return growth <= 0 || this.of(owner) + growth <= 2 * limit - (this.#total + growth);
   }
 
-  add(namespace: string, growth: number): void {
-    if (growth !== 0) this.#byNamespace.set(namespace, this.of(namespace) + growth);
+  add(owner: string, growth: number): void {
+    if (growth !== 0) this.#byOwner.set(owner, this.of(owner) + growth);
     this.#total += growth;
   }
 }
@@ -73,7 +75,13 @@ export class GrowthReserve {
   #usedByUpdates = new Tally();
 
   /** Whether the write fits. One that shrinks an object returns its bytes, so a status may change back and forth. */
-  take(resource: string, object: KubeObject, old: KubeObject | undefined, limitBytes: number): boolean {
+  take(
+    resource: string,
+    object: KubeObject,
+    old: KubeObject | undefined,
+    limitBytes: number,
+    owner = object.metadata.namespace ?? '',
+  ): boolean {
     const isDeleting = object.metadata.deletionTimestamp !== undefined;
     if (isDeleting && old?.metadata.deletionTimestamp === undefined) return true;
     // Other writes must not use up what a deletion needs to finish, or what keeps nodes and Services working.
@@ -82,13 +90,12 @@ export class GrowthReserve {
     const isProtected = endsDeletion || resource === 'nodes/status' || essentialBytes.has(resource) || isWarning;
     const isSummary = isWarning && object.metadata.annotations?.[COMBINED_WARNINGS] !== undefined;
     const key = endsDeletion || isSummary ? `final ${resource}` : resource;
-    const { namespace = '' } = object.metadata;
     const used = getOrCreate(this.#used, key, () => new Tally());
-    const growth = Math.max(growthOf(object, old), -used.of(namespace));
-    if (!used.fits(namespace, growth, limitBytes * RESERVE_SHARE)) return false;
-    if (!isProtected && !this.#usedByUpdates.fits(namespace, growth, limitBytes * UPDATES_SHARE)) return false;
-    used.add(namespace, growth);
-    if (!isProtected) this.#usedByUpdates.add(namespace, growth);
+    const growth = Math.max(growthOf(object, old), -used.of(owner));
+    if (!used.fits(owner, growth, limitBytes * RESERVE_SHARE)) return false;
+    if (!isProtected && !this.#usedByUpdates.fits(owner, growth, limitBytes * UPDATES_SHARE)) return false;
+    used.add(owner, growth);
+    if (!isProtected) this.#usedByUpdates.add(owner, growth);
     return true;
   }
 

@@ -46,3 +46,14 @@ export function allowedBytes(largestBytes: number, use: MemoryUse): number {
   const left = (FULL_SHARE[kind] - usedBytes / limitBytes) / (FULL_SHARE[kind] - CRITICAL_SHARE);
   return Math.max(largestBytes / 2, smallBytes(use)) * Math.min(Math.max(left, 0), 1);
 }
+
+/** Enough for a workload's objects and an ordinary ConfigMap. */
+const ROLLOUT_WRITE_BYTES = 64 * 1024;
+const DOMINANT_SHARE = 1 / 4;
+
+/**
+ * Whether a refused write may still come from the slack. Another team can fill the memory through many namespaces, which
+ * leaves a bystander as the largest. `bytes` is the namespace's size with the write's `growth`.
+ */
+export const mayUseSlack = (size: { bytes: number; growth: number; totalBytes: number }, use: MemoryUse): boolean =>
+  size.bytes < smallBytes(use) || (size.growth <= ROLLOUT_WRITE_BYTES && size.bytes < size.totalBytes * DOMINANT_SHARE);

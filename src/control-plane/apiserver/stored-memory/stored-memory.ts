@@ -51,6 +51,12 @@ export class StoredMemory {
     return dropped;
   }
 
+  /** Lets a garbage collection free the objects' protobuf, which is made again on demand. */
+  releaseEncodings(): void {
+    for (const prefix of new Set(Array.from(this.#resources.all(), (resource) => resource.prefix)))
+      for (const entry of this.#caches.peek(prefix)?.values() ?? []) entry.releaseProtobuf();
+  }
+
   /** Limits the recent changes that are kept for resuming watches. Older ones are read from the store. */
   limitHistory(bytes: number): void {
     this.#caches.limitRings(bytes);
