@@ -1,5 +1,5 @@
 /**
- * The part of ingress.ts that runs in the cluster's network namespace: KUBECONFIG ADDRESS (create FROM TO | time).
+ * The part of ingress.ts that runs in the cluster's network namespace: KUBECONFIG ADDRESS (create | time) FROM TO [PAUSE_MS].
  * Each route is an Ingress with a host, a Service and an EndpointSlice of its own.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -11,12 +11,11 @@ import { connect } from '../src/machine/pki/connect.ts';
 import { send } from '../test/support/haproxy.ts';
 import { ingressOf } from '../test/support/ingress-fixtures.ts';
 
-const SAMPLES = 11;
 /** Longer than Traefik's throttle of 2 s, so that it applies each change at once. */
 const PAUSE_MS = 2500;
 const WRITERS = 16;
 
-const [kubeconfig = '', address = '', command, from, to] = process.argv.slice(2);
+const [kubeconfig = '', address = '', command, from, to, pauseMs = PAUSE_MS] = process.argv.slice(2);
 const client = connect(kubeconfig, 'bench');
 
 async function createBackend(name: string): Promise<void> {
@@ -40,8 +39,9 @@ async function untilServed(name: string, intervalMs: number): Promise<void> {
   while ((await reply())?.status !== 200) await sleep(intervalMs);
 }
 
+const prefix = command === 'create' ? 'r' : 'new';
+const names = Array.from({ length: Number(to) - Number(from) }, (_, i) => `${prefix}${Number(from) + i}`);
 if (command === 'create') {
-  const names = Array.from({ length: Number(to) - Number(from) }, (_, i) => `r${Number(from) + i}`);
   const queue = names.values();
   const work = async () => {
     for (const name of queue) await createBackend(name).then(() => createIngress(name));
@@ -49,10 +49,9 @@ if (command === 'create') {
   await Promise.all(Array.from({ length: WRITERS }, work));
   for (const name of names.slice(-4 * WRITERS)) await untilServed(name, 100);
 } else {
-  const names = Array.from({ length: SAMPLES }, (_, i) => `new${i}`);
   for (const name of names) await createBackend(name);
   for (const name of names) {
-    await sleep(PAUSE_MS);
+    await sleep(Number(pauseMs));
     const started = performance.now();
     await createIngress(name);
     await untilServed(name, 3);

@@ -2,16 +2,14 @@
  * Compares Skiff's ingress with Traefik: node bench/ingress.ts --traefik PROGRAM [--routes N] [--many N]. Needs root and
  * h2load. Each serves the same objects in a cluster of its own, in a network namespace with no way out.
  */
-import { once } from 'node:events';
-import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { proxyProcesses } from '../src/addons/ingress/haproxy/processes.ts';
 import { proxyDirOf } from '../src/addons/ingress/node/names.ts';
 import { clusterPaths } from '../src/machine/data-dir/paths.ts';
 import { machineParts, usage } from '../test/support/hosts/machine-parts.ts';
-import { SkiffCluster } from '../test/support/hosts/skiff-cluster.ts';
+import { type IngressCluster, withIngressCluster } from './ingress-cluster.ts';
+import { median } from './table.ts';
 
 const { values } = parseArgs({
   options: {
@@ -31,41 +29,16 @@ const TRAEFIK_FLAGS = [
   '--entrypoints.websecure.http.tls=true',
   '--providers.kubernetesingress',
 ];
-const BACKEND =
-  'frontend backend\n  mode http\n  timeout client 60s\n  bind :9000\n  http-request return status 200 content-type text/plain string ';
+const SAMPLES = 11;
 const ROUNDS = 3;
 const REQUESTS = 60_000;
 /** Both runtimes return memory to the system with a delay. */
 const REST_MS = 45_000;
 
-const median = (numbers: readonly number[]) => numbers.toSorted((a, b) => a - b)[numbers.length >> 1] ?? Number.NaN;
 const megabytes = (pids: readonly number[]) => pids.reduce((sum, pid) => sum + usage(pid).rssKb / 1024, 0);
 
-async function measure(peer: string | undefined) {
-  const cluster = await SkiffCluster.create('bench-ingress');
-  const { namespace } = cluster;
-  const children: ReturnType<typeof namespace.spawn>[] = [];
-  const start = (program: string, args: readonly string[]) => {
-    const child = namespace.spawn(program, args, cluster.env);
-    children.push(child);
-    child.stdout?.resume();
-    child.stderr?.resume();
-    return child.pid ?? 0;
-  };
-  const output = async (program: string, ...args: string[]) => {
-    const { code, stdout, stderr } = await namespace.run(program, args, { timeoutMs: 900_000 });
-    if (code !== 0) throw new Error(`${program} failed: ${stdout}${stderr}`);
-    return stdout;
-  };
+async function measure({ cluster, start, output, client }: IngressCluster, peer?: string) {
   const paths = clusterPaths(cluster.dataDir);
-  const client = (...args: string[]) =>
-    output(
-      process.execPath,
-      join(import.meta.dirname, 'ingress-client.ts'),
-      paths.adminKubeconfig,
-      namespace.address,
-      ...args,
-    );
   const throughput = async (pid: number, ...args: string[]) => {
     const rates: number[] = [];
     const before = usage(pid).cpuMs;
@@ -76,31 +49,25 @@ async function measure(peer: string | undefined) {
     }
     return { rate: median(rates), cpuUs: ((usage(pid).cpuMs - before) * 1000) / (ROUNDS * REQUESTS) };
   };
-  try {
-    await cluster.up(...(peer ? ['--disable', 'ingress'] : []));
-    const config = join(cluster.home, 'backend.cfg');
-    writeFileSync(config, `${BACKEND}${'x'.repeat(1000)}\n`);
-    start('haproxy', ['-db', '-f', config]);
-    const peerPid = peer && start(peer, TRAEFIK_FLAGS);
-    await client('create', '0', routes);
-    const newRouteMs = median((await client('time')).trim().split('\n').map(Number));
-    const proxyPids = () => (peerPid ? [peerPid] : proxyProcesses(proxyDirOf(paths)));
-    const [pid = 0] = proxyPids();
-    const http1 = await throughput(pid, '--h1', 'http://127.0.0.1/');
-    const http2 = await throughput(pid, 'https://127.0.0.1/');
-    await client('create', routes, many);
-    await sleep(REST_MS);
-    const { server, agent } = machineParts(cluster);
-    const proxyMb = megabytes(proxyPids());
-    return { newRouteMs, http1, http2, proxyMb, serverMb: megabytes([server]), agentMb: megabytes([agent]) };
-  } finally {
-    await Promise.all(children.map((child) => child.kill('SIGKILL') && once(child, 'exit')));
-    await cluster.remove();
-  }
+  const peerPid = peer && start(peer, TRAEFIK_FLAGS);
+  await client('create', '0', routes);
+  const newRouteMs = median((await client('time', '0', String(SAMPLES))).trim().split('\n').map(Number));
+  const proxyPids = () => (peerPid ? [peerPid] : proxyProcesses(proxyDirOf(paths)));
+  const [pid = 0] = proxyPids();
+  const http1 = await throughput(pid, '--h1', 'http://127.0.0.1/');
+  const http2 = await throughput(pid, 'https://127.0.0.1/');
+  await client('create', routes, many);
+  await sleep(REST_MS);
+  const { server, agent } = machineParts(cluster);
+  const proxyMb = megabytes(proxyPids());
+  return { newRouteMs, http1, http2, proxyMb, serverMb: megabytes([server]), agentMb: megabytes([agent]) };
 }
 
-const skiff = await measure(undefined);
-const peer = await measure(traefik);
+const name = 'bench-ingress';
+const skiff = await withIngressCluster({ name }, measure);
+const peer = await withIngressCluster({ name, flags: ['--disable', 'ingress'] }, (cluster) =>
+  measure(cluster, traefik),
+);
 const row = (name: string, ours: number, theirs: number) =>
   [name, { Skiff: Math.round(ours), Traefik: Math.round(theirs), ratio: Number((ours / theirs).toFixed(2)) }] as const;
 // Skiff's controller runs inside these two processes.

@@ -5,19 +5,32 @@ import { dirname, join } from 'node:path';
 import { parseArgs, promisify } from 'node:util';
 import { checkOutRelease } from '../test/support/hosts/programs/package.ts';
 import { releases } from '../test/support/hosts/requirements.ts';
-import { temporaryDirectory } from './server.ts';
-import { printTable, ratioRow } from './table.ts';
+import { converge, withFederation } from './federation-hub.ts';
+import { type IngressCluster, withIngressCluster } from './ingress-cluster.ts';
+import { pinToFirstCore, temporaryDirectory } from './server.ts';
+import { median, printTable, ratioRow } from './table.ts';
 
 const API_PAIRS = 3;
 const ROLLOUT_PAIRS = 5;
+const HUB_PAIRS = 3;
+const MEMBERS = 10;
+const ROUTE_TURNS = 5;
+const ROUTES_PER_TURN = 5;
+const ROUTE_PAUSE_MS = 700;
+const PARTS = ['api', 'rollout', 'federation', 'ingress', 'start'];
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
-  options: { objects: { type: 'string', default: '5000' } },
+  options: { objects: { type: 'string', default: '5000' }, only: { type: 'string', default: PARTS.join() } },
 });
 const [commit = releases.at(-1)?.commit, ...extra] = positionals;
-if (!commit || extra.length > 0 || !/^[1-9]\d*$/.test(values.objects)) {
-  console.error('usage: npm run bench -- release [COMMIT] [--objects COUNT]');
+const parts = values.only.split(',');
+if (!commit || extra.length > 0 || !/^[1-9]\d*$/.test(values.objects) || parts.some((part) => !PARTS.includes(part))) {
+  console.error(`usage: npm run bench -- release [COMMIT] [--objects COUNT] [--only ${PARTS.join()}]`);
+  process.exit(2);
+}
+if (parts.includes('ingress') && process.getuid?.() !== 0) {
+  console.error('The part "ingress" starts clusters. Run this as root, or name the other parts with --only.');
   process.exit(2);
 }
 
@@ -45,16 +58,70 @@ async function printRollouts(baseline: string): Promise<void> {
   ]);
 }
 
+/** The CPU time of two hubs that converge at the same time on one core, as a ratio. */
+function hubRatio(baseline: string, count: number): Promise<number> {
+  return withFederation(MEMBERS, (own) =>
+    withFederation(
+      MEMBERS,
+      async (old) => {
+        for (const { server } of [own, old]) pinToFirstCore(server.pid);
+        const [ours, theirs] = await Promise.all([converge(own, count), converge(old, count)]);
+        return ours.busy / theirs.busy;
+      },
+      baseline,
+    ),
+  );
+}
+
+async function printHubs(baseline: string): Promise<void> {
+  const count = Math.ceil(Number(values.objects) / 10);
+  const ratios: number[] = [];
+  for (let i = 0; i < HUB_PAIRS; i++) ratios.push(await hubRatio(baseline, count));
+  printTable([
+    ['Federation hub, ratio to the baseline', 'Median', 'Lowest', 'Highest'],
+    ratioRow(`CPU for ${count} Deployments in ${MEMBERS} members`, ratios),
+  ]);
+}
+
+/** The clusters take turns, because this is a latency, which another cluster's work would add to. */
+async function printNewRoutes(own: IngressCluster, old: IngressCluster): Promise<void> {
+  const routes = String(Math.ceil(Number(values.objects) / 5));
+  for (const { client } of [own, old]) await client('create', '0', routes);
+  const time = async ({ client }: IngressCluster, turn: number) => {
+    const range = [turn * ROUTES_PER_TURN, (turn + 1) * ROUTES_PER_TURN];
+    return median((await client('time', ...[...range, ROUTE_PAUSE_MS].map(String))).trim().split('\n').map(Number));
+  };
+  const pairs: [own: number, old: number][] = [];
+  for (let turn = 0; turn < ROUTE_TURNS; turn++) pairs.push([await time(own, turn), await time(old, turn)]);
+  const [ours, theirs] = [median(pairs.map(([own]) => own)), median(pairs.map(([, old]) => old))];
+  printTable([
+    ['New ingress route, ratio to the baseline', 'Median', 'Lowest', 'Highest'],
+    ratioRow(
+      `among ${routes}: ${ours.toFixed()} ms against ${theirs.toFixed()} ms`,
+      pairs.map(([own, old]) => own / old),
+    ),
+  ]);
+}
+
 const directory = temporaryDirectory();
 try {
+  const command = await checkOutRelease(commit, directory);
   // The command builds itself on first use.
-  execFileSync(await checkOutRelease(commit, directory), ['version'], { stdio: ['ignore', 'ignore', 'inherit'] });
+  execFileSync(command, ['version'], { stdio: ['ignore', 'ignore', 'inherit'] });
+  const program = join(directory, 'dist/skiff.mjs');
   console.log(`The baseline is commit ${commit}. A ratio above 1 means that this build costs more.`);
-  const together = ['--baseline', join(directory, 'dist/skiff.mjs'), '--together', '--objects', values.objects];
-  run('api/main.ts', ...together, '--kind', 'pods', '--pairs', String(API_PAIRS));
-  run('api/main.ts', ...together, '--kind', 'custom', '--pairs', '1');
-  await printRollouts(directory);
-  run('start.ts', '--baseline', directory);
+  if (parts.includes('api')) {
+    const together = ['--baseline', program, '--together', '--objects', values.objects];
+    run('api/main.ts', ...together, '--kind', 'pods', '--pairs', String(API_PAIRS));
+    run('api/main.ts', ...together, '--kind', 'custom', '--pairs', '1');
+  }
+  if (parts.includes('rollout')) await printRollouts(directory);
+  if (parts.includes('federation')) await printHubs(program);
+  if (parts.includes('ingress'))
+    await withIngressCluster({ name: 'bench-own' }, (own) =>
+      withIngressCluster({ name: 'bench-old', command }, (old) => printNewRoutes(own, old)),
+    );
+  if (parts.includes('start')) run('start.ts', '--baseline', directory);
 } finally {
   rmSync(directory, { recursive: true, force: true });
 }

@@ -1,4 +1,4 @@
-import { type ChildProcess, spawn } from 'node:child_process';
+import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { existsSync, mkdtempSync, openSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { request } from 'node:https';
 import { tmpdir } from 'node:os';
@@ -151,6 +151,10 @@ function isReady(url: string): Promise<boolean> {
       .once('error', () => done(false))
       .end();
   });
+}
+
+export function pinToFirstCore(pid: number): void {
+  execFileSync('taskset', ['--all-tasks', '--cpu-list', '--pid', '0', String(pid)]);
 }
 
 export function childrenOf(pid: number): number[] {
