@@ -7,7 +7,8 @@ import type { Problem } from '../model/model.ts';
 import { listenerProblem, type Socket } from '../model/sockets.ts';
 import { LiveState, type ServerLookup } from './live-state.ts';
 import { renderRouteMetrics } from './metrics.ts';
-import { type Plan, planProxy } from './plan.ts';
+import type { Plan } from './plan.ts';
+import { PlanCache } from './plan-cache.ts';
 import { hasIPv6, portProblem, portsOf } from './ports.ts';
 import { HaproxyProcess, type ProcessOptions } from './process.ts';
 import { ask, execute } from './runtime-api.ts';
@@ -49,6 +50,7 @@ export class Haproxy {
   readonly #subrequests: SubrequestRouter;
   readonly #fallbackPem: string;
   readonly #ipv6 = hasIPv6();
+  readonly #plans = new PlanCache();
   /** Fragments of the plan that HAProxy has refused. */
   readonly #rejected = new Set<string>();
   /** Absent if the process may differ from any known state. */
@@ -73,7 +75,10 @@ export class Haproxy {
     const { accessLog } = input;
     const options = { ipv6, accessLog, jail: this.#process.settings.jail, fallbackPem: this.#fallbackPem };
     const planWithout = async (rejected: ReadonlySet<string>) =>
-      this.#subrequests.route(await runSteps(planProxy(sockets, { ...options, rejected })), { ...input, sockets });
+      this.#subrequests.route(await runSteps(this.#plans.plan(sockets, { ...options, rejected })), {
+        ...input,
+        sockets,
+      });
     const endpoints: ServerLookup = ({ service, destination, profile }) => {
       if (profile.relay) return NO_ENDPOINTS;
       if (destination) return this.#subrequests.endpointsOf(destination);

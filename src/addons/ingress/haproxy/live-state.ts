@@ -196,6 +196,7 @@ interface Diff {
 }
 
 function diffMap(file: string, before: ReadonlyMap<string, string>, after: ReadonlyMap<string, string>): Diff {
+  if (before === after) return { set: [], remove: [] };
   const added: string[] = [];
   const changed: Command[] = [];
   const remove: Command[] = [];
@@ -204,7 +205,8 @@ function diffMap(file: string, before: ReadonlyMap<string, string>, after: Reado
     if (old === undefined) added.push(`${key} ${value}`);
     else if (old !== value) changed.push({ line: `set map ${file} ${commandWord(key)} ${value}` });
   }
-  for (const key of before.keys()) if (!after.has(key)) remove.push({ line: `del map ${file} ${commandWord(key)}` });
+  if (before.size + added.length > after.size)
+    for (const key of before.keys()) if (!after.has(key)) remove.push({ line: `del map ${file} ${commandWord(key)}` });
   return { set: [...payloadCommands(`add map ${file}`, added), ...changed], remove };
 }
 

@@ -58,6 +58,26 @@ const RULES_PER_STEP = 32;
 
 const compiledRules = new WeakMap<HttpRule, CompiledRule>();
 const keyPairIds = new WeakMap<KeyPair, string>();
+const targetFragments = new WeakMap<Target, string>();
+
+const profilesOf = ({ entries, subrequests = [] }: Target) => [
+  ...new Set([...entries.map(([, { profile }]) => profile), ...subrequests.map(({ backend }) => backend.profile)]),
+];
+
+/** One fragment for all profiles, because none of them is in the configuration without the others. */
+const fragmentOf = (target: Target): string =>
+  profilesOf(target)
+    .map(({ id }) => id)
+    .join();
+
+/** The map finds the longest prefix, so a rule that an earlier one covers must stay out of it. */
+function isShadowed(pathKey: string, earlier: ReadonlySet<string>, partialLengths: ReadonlySet<number>): boolean {
+  for (const length of partialLengths) if (earlier.has(pathKey.slice(0, length))) return true;
+  for (let end = pathKey.indexOf('/'); end >= 0; end = pathKey.indexOf('/', end + 1)) {
+    if (earlier.has(pathKey.slice(0, end + 1))) return true;
+  }
+  return earlier.has(pathKey);
+}
 
 function compileRule(rule: HttpRule): CompiledRule {
   const { path, method, headers, query } = rule.match;
@@ -190,6 +210,7 @@ class Planner {
 
   *#addRules(vhost: string, rules: readonly HttpRule[], conditions: string[]): Steps<void> {
     let rank = 0;
+    const pathKeys = new Set<string>();
     const partialLengths = new Set<number>();
     for (const rule of rules) {
       if (++this.#rules % RULES_PER_STEP === 0) yield;
@@ -206,21 +227,13 @@ class Planner {
       if (matchId) {
         conditions.push(...conditionLines(vhost, rank, rule, `c${conditions.length}`));
         this.paths.set(`${vhost}@${rank++}@`, `0|${this.#httpRoute(rule, target)}`);
-      } else if (pathKey && !this.#isShadowed(vhost, pathKey, partialLengths)) {
+      } else if (pathKey && !isShadowed(pathKey, pathKeys, partialLengths)) {
+        pathKeys.add(pathKey);
         if (rule.match.path.partial) partialLengths.add(pathKey.length);
         this.paths.set(vhost + pathKey, `${rank}|${this.#httpRoute(rule, target)}`);
       }
     }
     if (rank > 0 && !this.paths.has(`${vhost}/`)) this.paths.set(`${vhost}/`, `${rank}|`);
-  }
-
-  /** The map finds the longest prefix, so a rule that an earlier one covers must stay out of it. */
-  #isShadowed(vhost: string, pathKey: string, partialLengths: ReadonlySet<number>): boolean {
-    for (const length of partialLengths) if (this.paths.has(vhost + pathKey.slice(0, length))) return true;
-    for (let end = pathKey.indexOf('/'); end >= 0; end = pathKey.indexOf('/', end + 1)) {
-      if (this.paths.has(vhost + pathKey.slice(0, end + 1))) return true;
-    }
-    return this.paths.has(vhost + pathKey);
   }
 
   #httpRoute({ source, match }: HttpRule, target: Target): string {
@@ -234,11 +247,10 @@ class Planner {
 
   #addTarget(source: ObjectRef, wanted: Target, failing: () => Target): string {
     if (wanted.problem) this.#report(source, wanted.problem);
-    const profiles = new Set(wanted.entries.map(([, { profile }]) => profile));
-    for (const { backend } of wanted.subrequests ?? []) profiles.add(backend.profile);
-    // One fragment for all, because none of them is in the configuration without the others.
-    const fragment = Array.from(profiles, ({ id }) => id).join();
-    const checksNames = profiles.values().some(({ backendText }) => backendText.includes(ALT_NAMES_FILTER));
+    const fragment = getOrCreate(targetFragments, wanted, fragmentOf);
+    const checksNames =
+      this.#options.rejected.has(fragment) &&
+      profilesOf(wanted).some(({ backendText }) => backendText.includes(ALT_NAMES_FILTER));
     const what = checksNames ? 'subjectAltNames, which need HAProxy 2.6' : 'the settings of a rule';
     const { name, entries, subrequests } = this.#admit(fragment, source, what) ? wanted : failing();
     for (const subrequest of subrequests ?? []) this.subrequests.set(subrequest.name, subrequest);

@@ -3,6 +3,7 @@ import { isNodeReady } from '../../../kube/api/helpers/node-conditions.ts';
 import { type PolicyRule, rolebindings, roles } from '../../../kube/api/rbac/v1.gen.ts';
 import type { AddonContext } from '../../../kube/component-base/addon.ts';
 import { deepEqual } from '../../../kube/schema/json/equal.ts';
+import { timeSlices } from '../../../lib/async/time-slices.ts';
 import type { NodeReport, SourceDefinition, Translation } from '../model/source.ts';
 import { type Loop, startLoop } from '../state/loop.ts';
 import { reportsIn, SOURCES_KEY, STATUS, type StatusWatch } from '../state/status.ts';
@@ -38,6 +39,8 @@ export function startController(
   const translator = new Translator({ ...context, changed: main.trigger }, definitions);
 
   async function reconcile(): Promise<void> {
+    // The nodes' watch events are sent first, so that nodes and leader translate at the same time.
+    await timeSlices.request.next();
     const result = await translator.translate(activeSources());
     if (!result) return;
     const serving = [...result.bySource].flatMap(([name, { listeners }]) => (listeners.length > 0 ? name : []));

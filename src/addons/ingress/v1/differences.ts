@@ -16,6 +16,7 @@ interface Input {
 }
 
 export function reportDifferences({ ingresses, uses, hosts, certificates }: Input, report: Report): void {
+  if (ingresses.every(({ dialect = 'skiff' }) => dialect === 'skiff')) return;
   const viewsOf = (wanted: TranslatedIngress['dialect']) =>
     hosts.flatMap(({ hostname, first, last }): HostView[] => {
       const own = uses.get(hostname)?.ingresses.filter(({ dialect }) => dialect === wanted) ?? [];

@@ -36,6 +36,7 @@ export function ownersCertificates(input: Input, report: Report): Certificate[] 
   const ofIngresses = ingresses.flatMap(({ source, certificates }) =>
     certificates.map((certificate) => ({ source, certificate, party: source.namespace, ...certificate })),
   );
+  if (ofIngresses.length + ofGateways.length === 0) return [];
   const byParty = firstOffers([...ofIngresses, ...ofGateways], (name, { party }) => `${party} ${name}`);
   const defaultNames = new Set(defaultPair?.dnsNames);
   const sharing = new Map<Hostname, (namespace: string) => boolean>();

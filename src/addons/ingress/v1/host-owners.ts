@@ -1,8 +1,9 @@
 // The first namespace to use a host owns it. Ages alone cannot tell which that was, because an old Ingress can be edited
 // to name another namespace's host, so the leader records the owners.
-import { configmaps } from '../../../kube/api/core/v1.gen.ts';
+import { type ConfigMap, configmaps } from '../../../kube/api/core/v1.gen.ts';
 import { isNotFound } from '../../../kube/api/machinery/errors.ts';
 import type { Client } from '../../../kube/client/client.ts';
+import { getOrCreate } from '../../../lib/collections/get-or-create.ts';
 import type { Hostname } from '../model/model.ts';
 import type { References } from '../model/source.ts';
 import { lineSize, RecordSpace } from './record-space.ts';
@@ -19,10 +20,20 @@ type RecordKey = 'owners' | 'bindings' | 'upgrades';
 /** The namespace of each host, or `GATEWAY`. */
 export type HostOwners = ReadonlyMap<Hostname, string>;
 
+const parsed = new WeakMap<ConfigMap, Map<RecordKey, HostOwners>>();
+
 export function recordedOwners(references: References, key: RecordKey = 'owners'): HostOwners {
-  const text = references.configMap(OWNERS.namespace, OWNERS.name)?.data?.[key] ?? '';
-  return new Map(Array.from(text.matchAll(/^(\S+) (\S+)$/gm), ([, host = '', namespace = '']) => [host, namespace]));
+  const record = references.configMap(OWNERS.namespace, OWNERS.name);
+  if (!record) return new Map();
+  const keys = getOrCreate(parsed, record, () => new Map());
+  return getOrCreate(keys, key, () => {
+    const lines = (record.data?.[key] ?? '').matchAll(/^(\S+) (\S+)$/gm);
+    return new Map(Array.from(lines, ([, host = '', namespace = '']) => [host, namespace]));
+  });
 }
+
+export const isSameRecord = (a: HostOwners, b: HostOwners): boolean =>
+  a === b || (a.size === b.size && a.entries().every(([host, owner]) => b.get(host) === owner));
 
 /** The owners that fit the record. Recorded hosts come first, so that new ones cannot push them out. */
 export function ownersToRecord(recorded: HostOwners, current: HostOwners): HostOwners {
@@ -41,8 +52,7 @@ export async function recordOwners(
   current: HostOwners,
   key: RecordKey = 'owners',
 ): Promise<void> {
-  if (current.size === recorded.size && current.entries().every(([host, owner]) => recorded.get(host) === owner))
-    return;
+  if (isSameRecord(recorded, current)) return;
   const owners = Array.from(current, ([host, namespace]) => `${host} ${namespace}\n`).join('');
   const api = client.resource(configmaps);
   const { namespace, name } = OWNERS;

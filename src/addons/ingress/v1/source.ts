@@ -7,7 +7,8 @@ import { dialectOf, ownClassLookup } from './classes/class.ts';
 import { ServedClasses } from './classes/served-class.ts';
 import { ownersToRecord, recordedOwners, recordOwners } from './host-owners.ts';
 import { isolatedNamespaces } from './isolated-namespaces.ts';
-import { mergeIngresses, oldestFirst } from './merge.ts';
+import { oldestFirst } from './merge.ts';
+import { MergeCache } from './merge-cache.ts';
 import { StatusWriter } from './status-writer.ts';
 import { TraefikWatch } from './traefik/watch.ts';
 import { TranslationCache } from './translation-cache.ts';
@@ -48,6 +49,7 @@ export async function startIngressSource(context: SourceContext): Promise<RouteS
   if (hasTraefikClass()) await traefik.start();
   const servedClasses = new ServedClasses();
   const cache = new TranslationCache(new ObjectGuard('ingress', changed));
+  const merges = new MergeCache();
   let writer: StatusWriter | undefined;
   const changesController = (before: Ingress, ingress: Ingress) => {
     const classes = classInformer.store.list();
@@ -85,7 +87,7 @@ export async function startIngressSource(context: SourceContext): Promise<RouteS
       const unserved = ingressInformer.store.list().filter((one) => !classOf(one) && lacksController(one, classes));
       const translated = guardUnserved(alone, unserved.sort(oldestFirst));
       const recorded = recordedOwners(references);
-      const merged = mergeIngresses(translated, references, settings, recorded, later, ({ namespace, name }) =>
+      const merged = merges.merge(translated, references, settings, later, ({ namespace, name }) =>
         Number(ingressInformer.store.get(namespace, name)?.metadata.resourceVersion ?? 0),
       );
       const bindings = currentBindings(references, own, merged.bindings, { clusterDomain, now: context.clock.now() });
