@@ -13,7 +13,7 @@ export const nextGroupSize = (size: number, fitting: number, max: number): numbe
 export class GroupSize {
   value = 1;
 
-  observe(runs: number, ms: number): void {
-    this.value = nextGroupSize(this.value, (runs * GROUP_MS) / ms, MAX_GROUP);
+  observe(runs: number, ms: number, scale: number): void {
+    this.value = nextGroupSize(this.value, (runs * GROUP_MS * scale) / ms, MAX_GROUP * scale);
   }
 }

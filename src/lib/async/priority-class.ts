@@ -8,6 +8,8 @@ export interface TimeSlice {
 export interface SliceScheduler {
   /** Whether work never yields for having taken long. */
   readonly isUntimed: boolean;
+  /** The factor by which slices and groups are longer than usual. */
+  readonly scale: number;
   /** Milliseconds since a reading of `performance.now()`, or 0 while untimed. */
   elapsedSince(began: number): number;
   /** Asks for `beginIteration` in the next event loop iteration. */

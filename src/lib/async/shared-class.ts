@@ -35,7 +35,7 @@ export class SharedClass implements PriorityClass, TimeSlice {
     if (this.#scheduler.isUntimed) return false;
     const now = performance.now();
     if (this.#until === undefined) {
-      this.#until = now + this.#sliceMs;
+      this.#until = now + this.#sliceMs * this.#scheduler.scale;
       this.#scheduler.wake();
     }
     return now > this.#until;
@@ -108,7 +108,7 @@ export class SharedClass implements PriorityClass, TimeSlice {
     }
     const began = performance.now();
     afterMicrotasks(() => {
-      group.observe(runs, this.#scheduler.elapsedSince(began));
+      group.observe(runs, this.#scheduler.elapsedSince(began), this.#scheduler.scale);
       this.#admit();
     });
   }

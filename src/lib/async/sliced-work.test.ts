@@ -96,3 +96,18 @@ test('mapInSlices yields when the slice is used up', async () => {
   expect(meter.longest).toBe(9);
   expect(doubled).toEqual(numbers(100).map((i) => i * 2));
 });
+
+test('lengthened slices hold eight times the work, until the last caller ends that', async () => {
+  const longestTurn = async () => {
+    await settle();
+    const meter = meterStalls();
+    await settleInSlices(numbers(400), async () => meter.spend(0.5));
+    return meter.longest;
+  };
+  const [first, second] = [timeSlices.lengthen(), timeSlices.lengthen()];
+  first();
+  const lengthened = await longestTurn().finally(second);
+  expect(lengthened).toBeGreaterThan(64);
+  expect(lengthened).toBeLessThanOrEqual(128);
+  expect(await longestTurn()).toBeLessThanOrEqual(16);
+});

@@ -16,7 +16,7 @@ export class SlicedGroups {
       groups.push(Promise.allSettled(group.map(async (item) => run(item))));
       next += group.length;
       await new Promise<void>(afterMicrotasks);
-      this.#size.observe(group.length, timeSlices.elapsedSince(began));
+      this.#size.observe(group.length, timeSlices.elapsedSince(began), timeSlices.scale);
     }
     return (await Promise.all(groups)).flat();
   }

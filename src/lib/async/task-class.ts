@@ -37,15 +37,19 @@ export class TaskSlice implements TimeSlice {
  */
 export class TaskClass implements PriorityClass {
   readonly scheduler: SliceScheduler;
-  readonly sliceMs: number;
   /** Iterations in which the class has been served so far. */
   served = 0;
+  readonly #sliceMs: number;
   readonly #waiting: (() => void)[] = [];
   #due = 0;
 
   constructor(scheduler: SliceScheduler, sliceMs: number) {
     this.scheduler = scheduler;
-    this.sliceMs = sliceMs;
+    this.#sliceMs = sliceMs;
+  }
+
+  get sliceMs(): number {
+    return this.#sliceMs * this.scheduler.scale;
   }
 
   /** Starts the first slice of a task. */

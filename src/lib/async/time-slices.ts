@@ -10,6 +10,7 @@ export type { TaskSlice } from './task-class.ts';
 
 /** Once the slices of an event loop iteration have taken this long, the remaining classes wait for the next one. */
 export const ITERATION_MS = 12;
+const LENGTHENED_SCALE = 8;
 
 /**
  * Shares the thread among all long work of a process. In each event loop iteration it gives one slice to each priority
@@ -45,6 +46,7 @@ export class TimeSlices implements SliceScheduler {
   #isAwake = false;
   #isServing = false;
   #untimed = 0;
+  #lengthened = 0;
 
   get isUntimed(): boolean {
     return this.#untimed > 0;
@@ -54,6 +56,16 @@ export class TimeSlices implements SliceScheduler {
   stopTiming(): () => void {
     this.#untimed++;
     return () => void this.#untimed--;
+  }
+
+  get scale(): number {
+    return this.#lengthened > 0 ? LENGTHENED_SCALE : 1;
+  }
+
+  /** Until the result is called, slices are long. That saves CPU time where no client on the network waits for the thread. */
+  lengthen(): () => void {
+    this.#lengthened++;
+    return () => void this.#lengthened--;
   }
 
   elapsedSince(began: number): number {

@@ -34,6 +34,7 @@ export async function start(options: TestClusterOptions): Promise<TestCluster> {
 async function startUnder(options: TestClusterOptions, manager: ComponentManager): Promise<TestCluster> {
   const { clock = realClock, log = silent, random } = options;
   if (random && clock instanceof FakeClock) manager.defer('untimed-turns', timeSlices.stopTiming());
+  if (!options.https) manager.defer('long-slices', timeSlices.lengthen());
   const simulation = options.simulation
     ? (await loadKubeletReadSimulation()).readSimulation(options.simulation, 'simulation')
     : {};
