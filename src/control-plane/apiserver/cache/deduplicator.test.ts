@@ -94,6 +94,18 @@ test('objects without siblings are left alone in a resource of moderate size', a
   expect(envs.size).toBe(3);
 });
 
+test.each([
+  [MIN_DEDUPLICATED, 2],
+  [LARGE_RESOURCE, 1],
+])('in a store in memory with %i objects, two siblings hold %i copies of a value', async (count, copies) => {
+  const store = new MemoryStore();
+  await load(store);
+  for (let i = 0; i < count; i++) await put(store, `other${i}`);
+  const entries = ['a-1', 'a-2', 'a-3'].map((name) => Entry.forWrite(prefix + name, thing(name, 'same')));
+  for (const entry of entries) await store.txn([new EntryPut(entry, 0)]);
+  expect(new Set(entries.slice(1).map(envOf)).size).toBe(copies);
+});
+
 test("a sibling does not inherit what another object's client sent as empty", async () => {
   const store = new MemoryStore();
   await load(store);

@@ -62,8 +62,10 @@ export class Deduplicator {
   entryOf(collection: Collection, kv: KeyValue, previous?: Entry): Entry {
     if (collection.size >= LARGE_RESOURCE) this.#large.add(collection.prefix);
     else if (collection.size < LARGE_RESOURCE / 2) this.#large.delete(collection.prefix);
-    if (!this.#isWorthwhile(collection, kv.key)) return Entry.fromStore(kv);
     const { decoded } = kv;
+    // A store in memory is a test's, which needs speed more than memory until it is large.
+    const isInMemory = decoded instanceof Entry && !decoded.isSerialized;
+    if ((isInMemory && this.#large.size === 0) || !this.#isWorthwhile(collection, kv.key)) return Entry.fromStore(kv);
     if (!(decoded instanceof Entry)) {
       const entry = Entry.fromStore(kv);
       this.#pack(collection, entry);
@@ -77,8 +79,7 @@ export class Deduplicator {
     const { object, bytes } = decoded;
     this.#siblings.set(inFamily, object, bytes);
     this.#siblings.set(inResource, object, bytes);
-    // A store in memory leaves its entries unserialized.
-    if (decoded.size === 0) return decoded;
+    if (isInMemory) return decoded;
     if (this.#large.size > 0) {
       this.#packLater({ collection, entry: decoded, bytes });
       this.#packOneSkipped();

@@ -151,6 +151,11 @@ export class Entry implements Stored {
     if (this.#value) this.#splice(this.#value);
   }
 
+  /** Whether a store has asked for the bytes of this write. A store in memory does not. */
+  get isSerialized(): boolean {
+    return this.#value !== undefined || this.#size > 0;
+  }
+
   #splice(value: Buffer): Buffer {
     const at = resourceVersionOffset(value);
     const version = versionText(this.#revision);
