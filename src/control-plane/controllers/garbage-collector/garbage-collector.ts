@@ -50,6 +50,7 @@ export function startGarbageCollector(context: ControllerContext): ControllerHan
           name: queue.name,
           queue,
           workers: WORKERS,
+          grouped: true,
           clock,
           log,
           reconcile,

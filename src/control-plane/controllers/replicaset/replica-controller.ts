@@ -121,9 +121,12 @@ class ReplicaController<T extends KubeObject> {
 
   /** Ignores pods that have ended or are terminating. */
   #isFullyReady(set: T): boolean {
+    const { replicas = 0 } = this.#kind.replicas(set).spec;
+    // This runs for each change of a pod, and the tally has an entry for each second in which pods became ready.
+    if (countControlledBy(this.pods, set) < replicas) return false;
     const active = podTallyOf(this.pods, set).filter(({ one }) => isPodActive(one));
     const count = active.reduce((sum, pods) => sum + pods.count, 0);
-    return count === this.#kind.replicas(set).spec.replicas && active.every(({ one }) => isPodReady(one));
+    return count === replicas && active.every(({ one }) => isPodReady(one));
   }
 
   async reconcile(key: string, queue: WorkQueue): Promise<void> {

@@ -81,6 +81,7 @@ export class SimulatedPods {
       name: 'simulated-nodes',
       queue: this.#queue,
       workers: WORKERS,
+      grouped: true,
       log,
       reconcile: (key) => this.#reconcile(key),
     });
