@@ -14,9 +14,9 @@ const resource = table.find('', 'v1', 'configmaps');
 if (!resource) throw new Error('configmaps are not served');
 const protobuf = { ...plainJson, mediaType: 'application/vnd.kubernetes.protobuf' } as const;
 
-function configMap(name: string): Entry {
+function configMap(name: string, text = name.repeat(200)): Entry {
   const metadata = { name, uid: 'u', resourceVersion: '', creationTimestamp: '2026-01-01T00:00:00Z' };
-  const object = { kind: 'ConfigMap', apiVersion: 'v1', metadata, data: { ä: name.repeat(200) } };
+  const object = { kind: 'ConfigMap', apiVersion: 'v1', metadata, data: { ä: text } };
   const entry = Entry.forWrite(`/registry/configmaps/ns/${name}`, object);
   entry.commit(7);
   return entry;
@@ -58,4 +58,19 @@ test('a list is whole although a garbage collection frees the encodings of its p
   const list = { metadata: { resourceVersion: '7' }, items: items.map(({ object }) => object) };
   const message = encodeProtoMessage(model.type('core/v1.ConfigMapList'), list);
   expect(Buffer.concat([...parts])).toEqual(encodeProtoEnvelope({ apiVersion: 'v1', kind: 'ConfigMapList' }, message));
+});
+
+test.each([2 ** 7, 2 ** 14, 2 ** 21])('a list is exact for items of about %i bytes', async (bytes) => {
+  const overhead = encodeProtoMessage(resource.schema, configMap('a', 'x'.repeat(bytes)).object).length - bytes;
+  const items = Array.from({ length: 8 }, (_, i) => configMap('a', 'x'.repeat(bytes - overhead - 2 + i)));
+  const sizes = items.map(({ object }) => encodeProtoMessage(resource.schema, object).length);
+  expect(sizes).toEqual(expect.arrayContaining([bytes - 1, bytes]));
+  const list = { metadata: { resourceVersion: '7' }, items: items.map(({ object }) => object) };
+  const message = encodeProtoMessage(model.type('core/v1.ConfigMapList'), list);
+  const expected = encodeProtoEnvelope({ apiVersion: 'v1', kind: 'ConfigMapList' }, message);
+  // The second list finds the encodings of the first.
+  for (const _ of [1, 2]) {
+    const parts = await protobufListParts({ resource, items, resourceVersion: '7' }, protobuf);
+    expect(Buffer.concat([...parts]).equals(expected)).toBe(true);
+  }
 });

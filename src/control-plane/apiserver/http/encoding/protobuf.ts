@@ -78,38 +78,42 @@ const LIST_ITEMS = 2;
  * A list starts with its total length, so all items are measured first, in time slices. The list holds no encodings, to
  * bound its memory: an item whose entry has not kept one is encoded again when its turn comes.
  */
-export async function protobufListParts(list: StoredList, rep: Representation): Promise<Generator<Buffer, void>> {
+export async function protobufListParts(list: StoredList, rep: Representation): Promise<Generator<Uint8Array, void>> {
   const isWhole = rep.as === '';
-  const messageOf = (stored: Stored) => (isWhole ? listedMessage : metadataMessage)(list.resource, stored);
+  const itemOf = isWhole ? wholeItem : metadataItem;
   let length = 0;
   const slice = timeSlices.request.begin();
   for (const stored of list.items) {
-    if (slice.over) await slice.next();
-    const size = (isWhole && stored instanceof Entry && stored.protobufSize) || messageOf(stored).length;
-    length += field(LIST_ITEMS, size).length + size;
+    const known = isWhole && stored instanceof Entry ? stored.protobufSize : 0;
+    if (known === 0 && slice.over) await slice.next();
+    length += known > 0 ? fieldBytes(known) : itemOf(list.resource, stored).length;
   }
   const partial = { apiVersion: `meta.k8s.io/${rep.metaVersion}`, kind: 'PartialObjectMetadataList' };
-  return listParts(listEnds(list, length, isWhole ? undefined : partial), list.items, messageOf);
+  return listParts(listEnds(list, length, isWhole ? undefined : partial), list, itemOf);
 }
 
-function listedMessage(resource: ServedResource, stored: Stored): Buffer {
+/** An element of a list's `items`, with its tag and length. */
+type ItemOf = (resource: ServedResource, stored: Stored) => Uint8Array;
+
+const asItem = (message: Buffer): Buffer => Buffer.concat([field(LIST_ITEMS, message.length), message]);
+
+const metadataItem: ItemOf = (resource, stored) => asItem(metadataMessage(resource, stored));
+
+/** An envelope's `raw` has the same tag as a list's `items`, so that field is the item. */
+const wholeItem: ItemOf = (resource, stored) => {
   const bytes = envelope(resource, stored, true);
-  if (!(stored instanceof Entry)) return openProto(bytes).raw;
+  if (!(stored instanceof Entry)) return asItem(openProto(bytes).raw);
   const end = bytes.length - AFTER_RAW.length;
-  return bytes.subarray(end - stored.protobufSize, end);
-}
+  return bytes.subarray(end - fieldBytes(stored.protobufSize), end);
+};
 
 function* listParts(
   [head, tail]: readonly [Buffer, Buffer],
-  items: readonly Stored[],
-  messageOf: (stored: Stored) => Buffer,
-): Generator<Buffer, void> {
+  { resource, items }: StoredList,
+  itemOf: ItemOf,
+): Generator<Uint8Array, void> {
   yield head;
-  for (const stored of items) {
-    const message = messageOf(stored);
-    yield field(LIST_ITEMS, message.length);
-    yield message;
-  }
+  for (const stored of items) yield itemOf(resource, stored);
   yield tail;
 }
 
@@ -180,6 +184,9 @@ function field(tag: number, length: number): Buffer {
   bytes.push(rest);
   return Buffer.from(bytes);
 }
+
+/** The size of a length-delimited field with its header. A byte of the length holds seven bits. */
+const fieldBytes = (length: number): number => 1 + Math.ceil((32 - Math.clz32(length | 1)) / 7) + length;
 
 /** Decodes a protobuf body to JSON, by the kind in its envelope. Throws ProtobufError. */
 export function decodeProtobuf(bytes: Buffer, limited = true, types = model): object {
