@@ -83,6 +83,20 @@ describe.each(['http1', 'http2'] as const)('over %s', (version) => {
     expect(gunzipSync(answer.body).equals(plain.body)).toBe(true);
   });
 
+  test.each([100, 128, 1024, 2048].flatMap((kib) => [kib * 1024, kib * 1024 + 1]))(
+    'a list of %i bytes is whole, and compressed only above 128 KiB',
+    async (bytes) => {
+      server.core.put('configmaps', configMap('a', { text: 'x' }));
+      const missing = bytes - (await send('GET', path)).body.length;
+      server.core.put('configmaps', configMap('a', { text: 'x'.repeat(missing + 1) }));
+      const plain = await send('GET', path);
+      expect(plain.body.length).toBe(bytes);
+      const { headers, body } = await send('GET', path, { 'accept-encoding': 'gzip' });
+      expect(headers['content-encoding']).toBe(bytes > 128 * 1024 ? 'gzip' : undefined);
+      expect((headers['content-encoding'] ? gunzipSync(body) : body).equals(plain.body)).toBe(true);
+    },
+  );
+
   test('serves PartialObjectMetadata', async () => {
     server.core.put('configmaps', configMap('a', { tricky: '}{"\\"' }));
     const accept = 'application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1';

@@ -1,5 +1,6 @@
 import { apiVersionOf } from '../../../../kube/api/machinery/resource.ts';
 import { parseExactJson } from '../../../../kube/schema/json/json.ts';
+import { timeSlices } from '../../../../lib/async/time-slices.ts';
 import { Entry } from '../../cache/entry.ts';
 import type { Stored, StoredList } from '../../interfaces/core.ts';
 import { LARGE_BYTES } from '../../registry/object-size.ts';
@@ -58,14 +59,21 @@ export const documentParts = (document: LongDocument, rep: Representation): Gene
 
 const BYTES_PER_PAUSE = 256 * 1024;
 
-/** Decides when to yield, by input size: a short row may require parsing a large object. */
+/**
+ * Decides when to yield, by input size: a short row may require parsing a large object. Small objects are mostly parsed
+ * already, and a pause would cost more than their rows, so they use up a time slice first.
+ */
 function pauses(items: readonly Stored[]): (index: number) => boolean {
   let bytes = 0;
+  let slice = timeSlices.request.begin();
   return (index) => {
     const item = items[index - 1];
-    if (item instanceof Entry) bytes += item.bytes;
+    const size = item instanceof Entry ? item.bytes : 0;
+    bytes += size;
     if (bytes < BYTES_PER_PAUSE) return false;
     bytes = 0;
+    if (size < LARGE_BYTES && !slice.over) return false;
+    slice = timeSlices.request.begin();
     return true;
   };
 }

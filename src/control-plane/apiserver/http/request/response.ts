@@ -3,7 +3,7 @@ import { gzip } from 'node:zlib';
 import type { ApiError } from '../../../../kube/api/machinery/errors.ts';
 import { auditIdOf } from '../../audit/audit-id.ts';
 import { NEWLINE, render } from '../encoding/encode.ts';
-import { COMPRESS_FROM, GZIP_LEVEL } from '../encoding/gzip.ts';
+import { COMPRESS_FROM, gzipOptions } from '../encoding/gzip.ts';
 import { negotiate, plainJson, type Representation, wantsPretty, withPretty } from '../encoding/negotiate.ts';
 import { encodeStatus } from '../encoding/protobuf.ts';
 import type { Exchange, ResponseHeaders } from '../transport/exchange.ts';
@@ -71,7 +71,7 @@ export async function respondGzip(
   const bytes = claim.limited(body.length + ZLIB_BYTES);
   claim.add(bytes);
   if (claim.isClosed) return;
-  const packed = await compress(body, { level: GZIP_LEVEL });
+  const packed = await compress(body, gzipOptions);
   claim.add(-bytes);
   exchange.respond(status, packedHeaders(headers), [packed]);
 }

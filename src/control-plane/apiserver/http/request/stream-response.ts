@@ -1,8 +1,8 @@
 import { timeSlices } from '../../../../lib/async/time-slices.ts';
-import { gzipChunker, gzipStream } from '../encoding/gzip.ts';
+import { COMPRESS_FROM, gzipStream, withGzipChunker } from '../encoding/gzip.ts';
 import { CHUNK_BYTES, Chunker, PAUSE, type Part } from '../transport/chunks.ts';
 import type { Exchange, ResponseHeaders } from '../transport/exchange.ts';
-import { acceptsGzip, packedHeaders } from './response.ts';
+import { acceptsGzip, packedHeaders, respondGzip } from './response.ts';
 
 const plainChunker = new Chunker(CHUNK_BYTES);
 
@@ -11,30 +11,41 @@ const plainChunker = new Chunker(CHUNK_BYTES);
  * time. Short responses are sent whole, with a Content-Length. If producing a chunk fails, the response is aborted so
  * that the client notices.
  */
-export async function streamResponse(
+export function streamResponse(
   exchange: Exchange,
   status: number,
   headers: ResponseHeaders,
   parts: Iterable<Part>,
 ): Promise<void> {
-  const packing = acceptsGzip(exchange);
-  const chunks = (packing ? gzipChunker : plainChunker).chunks(parts);
-  const next = async () => {
-    let { value } = chunks.next();
-    for (; value === PAUSE; { value } = chunks.next()) await timeSlices.request.next();
-    return value;
-  };
-  const first = await next();
-  if (first && first.length >= CHUNK_BYTES) await timeSlices.request.next();
-  const second = await next();
-  if (!first || !second) return exchange.respond(status, headers, first ? [first] : []);
-  const all = chain([first, second], chunks);
-  if (packing) return send(exchange, status, packedHeaders(headers), gzipStream(all));
-  return send(exchange, status, headers, all, plainChunker);
+  const respond = (chunker: Chunker) => respondInChunks(exchange, status, headers, parts, chunker);
+  return acceptsGzip(exchange) ? withGzipChunker(respond) : respond(plainChunker);
 }
 
-function* chain<T>(start: readonly T[], rest: Iterable<T>): Generator<T, void> {
-  yield* start;
+const beginSlice = () => timeSlices.request.begin();
+
+async function respondInChunks(
+  exchange: Exchange,
+  status: number,
+  headers: ResponseHeaders,
+  parts: Iterable<Part>,
+  chunker: Chunker,
+): Promise<void> {
+  const chunks = chunker.chunks(parts, beginSlice);
+  let { value: first } = chunks.next();
+  for (; first === PAUSE; { value: first } = chunks.next()) await timeSlices.request.next();
+  if (!first) return exchange.respond(status, headers, []);
+  if (first.length === chunker.size) {
+    const all = chain(first, chunks);
+    if (chunker === plainChunker) return send(exchange, status, headers, all, chunker);
+    return send(exchange, status, packedHeaders(headers), gzipStream(all, chunker));
+  }
+  if (first.length <= COMPRESS_FROM) return exchange.respond(status, headers, [first]);
+  await respondGzip(exchange, status, headers, first);
+  chunker.recycle(first);
+}
+
+function* chain<T>(first: T, rest: Iterable<T>): Generator<T, void> {
+  yield first;
   yield* rest;
 }
 

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { testSeed } from '../../../../../test/support/seed.ts';
-import { Chunker, joinParts } from './chunks.ts';
+import { CHUNK_BYTES, Chunker, joinParts, PAUSE } from './chunks.ts';
 
 test('chunks hold the same bytes as the parts, also in recycled buffers', () => {
   const chunker = new Chunker(16);
@@ -20,4 +20,24 @@ test('chunks hold the same bytes as the parts, also in recycled buffers', () => 
     }),
     { seed: testSeed(22) },
   );
+});
+
+test('filling a large chunk pauses each time its slice is over', () => {
+  let produced = 0;
+  function* parts() {
+    for (; produced < 10 * CHUNK_BYTES; produced += 1024) yield 'x'.repeat(1024);
+  }
+  const beginSlice = () => {
+    const began = produced;
+    return {
+      get over() {
+        return produced - began > 2.5 * CHUNK_BYTES;
+      },
+    };
+  };
+  const chunks = [...new Chunker(16 * CHUNK_BYTES).chunks(parts(), beginSlice)];
+  expect(chunks.map((chunk) => (chunk === PAUSE ? 'pause' : chunk.length))).toEqual([
+    ...['pause', 'pause', 'pause'],
+    10 * CHUNK_BYTES,
+  ]);
 });

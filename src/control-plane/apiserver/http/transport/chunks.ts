@@ -39,50 +39,62 @@ const MAX_SPARE_BYTES = 2 * 1024 * 1024;
  * however short-lived, which would cost more than the response itself.
  */
 export class Chunker {
-  readonly #size: number;
+  readonly size: number;
   readonly #spare: ArrayBufferLike[] = [];
 
   readonly #own = new WeakSet<ArrayBufferLike>();
 
   constructor(size: number) {
-    this.#size = size;
+    this.size = size;
   }
 
-  *chunks(parts: Iterable<Part>): Generator<Buffer, void> {
-    const size = this.#size;
+  /** Every chunk but the last is full. With `beginSlice`, filling a large one pauses whenever a slice is over. */
+  *chunks(parts: Iterable<Part>, beginSlice?: () => { readonly over: boolean }): Generator<Buffer, void> {
+    const { size } = this;
+    let slice = beginSlice?.();
+    let unchecked = 0;
     let chunk = this.#take();
     let at = 0;
+    // Consecutive strings are written together, because each write is a call into Node.
+    let text = '';
     for (const part of parts) {
-      if (part === PAUSE) yield PAUSE;
+      unchecked += part.length;
+      if (part === PAUSE || (unchecked >= CHUNK_BYTES && slice?.over)) {
+        yield PAUSE;
+        slice = beginSlice?.();
+      }
+      unchecked %= CHUNK_BYTES;
       // UTF-8 takes at most three bytes for a UTF-16 unit.
-      if (typeof part === 'string' && part.length * 3 < size - at) {
-        at += chunk.write(part, at);
+      if (typeof part === 'string' && (text.length + part.length) * 3 < size - at) {
+        text += part;
         continue;
       }
+      if (text !== '') at += chunk.write(text, at);
+      text = '';
       let rest = typeof part === 'string' ? Buffer.from(part) : part;
       while (rest.length >= size - at) {
         chunk.set(rest.subarray(0, size - at), at);
         rest = rest.subarray(size - at);
         yield chunk;
-        [chunk, at] = [this.#take(), 0];
+        [chunk, at, slice] = [this.#take(), 0, beginSlice?.()];
       }
       chunk.set(rest, at);
       at += rest.length;
     }
+    at += chunk.write(text, at);
     // Copy a short remainder, so that a slow reader does not hold a whole buffer for it.
-    const last = at < size / 8 ? Buffer.from(chunk.subarray(0, at)) : chunk.subarray(0, at);
+    const last = at <= size / 8 ? Buffer.from(chunk.subarray(0, at)) : chunk.subarray(0, at);
     if (last.buffer !== chunk.buffer) this.recycle(chunk);
     if (at > 0) yield last;
   }
 
   /** Returns a chunk that is no longer referenced to the pool. */
   recycle(chunk: Uint8Array): void {
-    if (this.#own.has(chunk.buffer) && this.#spare.length * this.#size < MAX_SPARE_BYTES)
-      this.#spare.push(chunk.buffer);
+    if (this.#own.has(chunk.buffer) && this.#spare.length * this.size < MAX_SPARE_BYTES) this.#spare.push(chunk.buffer);
   }
 
   #take(): Buffer {
-    const buffer = this.#spare.pop() ?? Buffer.allocUnsafeSlow(this.#size).buffer;
+    const buffer = this.#spare.pop() ?? Buffer.allocUnsafeSlow(this.size).buffer;
     this.#own.add(buffer);
     return Buffer.from(buffer);
   }
