@@ -1,4 +1,5 @@
 import { Admitter } from '../../src/addons/queues/admission/admitter.ts';
+import type { History } from '../../src/addons/queues/admission/history.ts';
 import type {
   Amounts,
   Config,
@@ -42,7 +43,11 @@ export class Simulation {
   readonly running = new Map<string, Running & { readonly request: Waiting }>();
   readonly stopping = new Set<string>();
   readonly preemptions: Extract<Decision, { type: 'preempt' }>[] = [];
-  readonly #config: Config;
+  /** Passed to each pass. */
+  maxSearches: number | undefined;
+  /** Called before a decision takes effect. */
+  onDecision: (decision: Decision) => void = () => {};
+  #config: Config;
   #serial = 0;
 
   constructor(cohorts: readonly NodeConfig[], queues: readonly QueueConfig[]) {
@@ -68,8 +73,9 @@ export class Simulation {
   }
 
   decide(): Decision[] {
-    const decisions = this.admitter.decide(this.now);
+    const decisions = this.admitter.decide(this.now, { maxSearches: this.maxSearches });
     for (const decision of decisions) {
+      this.onDecision(decision);
       const { key } = decision;
       if (decision.type === 'admit') {
         const request = this.waiting.get(key);
@@ -100,8 +106,22 @@ export class Simulation {
     this.admitter.delete(key);
   }
 
-  restart(): void {
-    this.admitter = new Admitter(this.#config);
+  setPriority(key: string, priority: number): void {
+    const [waiting, running] = [this.waiting.get(key), this.running.get(key)];
+    if (waiting) this.#wait({ ...waiting, priority });
+    if (!running) return;
+    const entry = { ...running, priority, request: { ...running.request, priority } };
+    this.running.set(key, entry);
+    this.admitter.set({ ...entry, evicted: this.stopping.has(key) });
+  }
+
+  reconfigure(queues: readonly QueueConfig[], cohorts = this.#config.cohorts): void {
+    this.#config = { ...this.#config, queues, cohorts };
+    this.restart(this.admitter.history);
+  }
+
+  restart(history?: History): void {
+    this.admitter = new Admitter(this.#config, history);
     for (const entry of this.waiting.values()) this.admitter.set(entry);
     for (const entry of this.running.values()) this.admitter.set({ ...entry, evicted: this.stopping.has(entry.key) });
   }

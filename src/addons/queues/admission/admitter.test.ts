@@ -255,6 +255,56 @@ describe('preemption', () => {
   );
 });
 
+describe('a backlog', () => {
+  /** The owner uses 2 of its 4 CPUs, and has 600 workloads of different sizes that cannot start. */
+  function backlog(borrowed: number) {
+    const cluster = new Simulation(
+      [],
+      [queue('a', { cpu: 4000 }, { parent: 'ab', ...reclaim }), queue('b', { cpu: 0 }, { parent: 'ab' })],
+    );
+    cluster.submit('a', { cpu: 2000 });
+    const [borrower] = cluster.submit('b', { cpu: borrowed });
+    cluster.settle();
+    for (let i = 0; i < 600; i++) cluster.submit('a', { cpu: 3000 + i });
+    return { cluster, borrower };
+  }
+
+  test('does not keep a later workload from reclaiming, or let a still later one take its place', () => {
+    const { cluster, borrower } = backlog(1000);
+    const [by] = cluster.submit('a', { cpu: 2000 });
+    cluster.submit('a', { cpu: 1000 });
+    expect(cluster.decide()).toEqual([]);
+    cluster.settle();
+    expect(cluster.preemptions).toMatchObject([{ key: borrower, by }]);
+    expect(cluster.runningKeys()).toEqual(['a-0', by]);
+  });
+
+  test('is searched to its end although the queues change before every pass', () => {
+    const { cluster, borrower } = backlog(2000);
+    const [by] = cluster.submit('a', { cpu: 1000 });
+    for (let pass = 0; pass < 3; pass++) {
+      cluster.submit('b', { cpu: 5000 + pass });
+      cluster.reconfigure([...cluster.admitter.queues.values()].map(({ config }) => config));
+      cluster.decide();
+    }
+    expect(cluster.preemptions).toMatchObject([{ key: borrower, by }]);
+  });
+});
+
+test('each victim of a long chain of preemptions may preempt in turn', () => {
+  const cluster = new Simulation([], [queue('a', { cpu: 1 }, { preemption: { withinClusterQueue: 'LowerPriority' } })]);
+  const keys = cluster.submit('a', { cpu: 1 }, { copies: 2 });
+  cluster.settle();
+  for (let priority = 1; priority < 10; priority++) {
+    const key = keys[priority % 2] ?? '';
+    cluster.setPriority(key, priority);
+    cluster.decide();
+    for (const victim of cluster.stopping) cluster.stop(victim);
+    cluster.decide();
+    expect(cluster.runningKeys()).toEqual([key]);
+  }
+});
+
 describe('starvation', () => {
   /** Small workloads keep coming and last 4 s, at staggered times. Returns the second in which the large one starts. */
   function startOfLarge(cluster: Simulation, small: string, large: string): number | undefined {

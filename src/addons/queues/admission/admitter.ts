@@ -1,5 +1,6 @@
 import { getOrCreate } from '../../../lib/collections/get-or-create.ts';
-import { History, Pass, type PassOptions, type Tree } from './pass.ts';
+import { History } from './history.ts';
+import { Pass, type PassOptions, type Tree } from './pass.ts';
 import { Queue } from './queue.ts';
 import { buildForest, type TreeNode } from './tree.ts';
 import type { Config, Decision, Entry } from './types.ts';
@@ -25,6 +26,7 @@ export class Admitter {
     const forest = buildForest(config);
     this.cohorts = forest.cohorts;
     this.history = history;
+    history.configure(config);
     for (const queueConfig of config.queues) {
       const node = forest.queues.get(queueConfig.name);
       if (!node) continue;
@@ -46,7 +48,12 @@ export class Admitter {
   }
 
   treeOf({ node }: Queue): Tree {
-    return getOrCreate(this.#trees, node.root, (root) => ({ root, queues: [], dueAt: 0 }));
+    return getOrCreate(this.#trees, node.root, (root) => ({
+      root,
+      queues: [],
+      dueAt: 0,
+      version: this.history.nextVersion(),
+    }));
   }
 
   /** Adds or replaces a workload. One whose queue does not exist is left out. */
@@ -57,23 +64,21 @@ export class Admitter {
     if (!queue) return;
     if (!('usage' in entry)) this.history.migratingTo.delete(entry.key);
     this.#queueOf.set(entry.key, queue);
-    if (queue.set(entry)) this.treeOf(queue).dueAt = 0;
+    if (queue.set(entry)) this.#touch(this.treeOf(queue));
   }
 
   delete(key: string): void {
-    this.history.blockedSince.delete(key);
-    this.history.chainLength.delete(key);
-    this.history.migratingTo.delete(key);
+    this.history.forget(key);
     const queue = this.#queueOf.get(key);
     if (!queue) return;
     this.#queueOf.delete(key);
     queue.delete(key);
-    this.treeOf(queue).dueAt = 0;
+    this.#touch(this.treeOf(queue));
   }
 
   /** Call when nodes may have more room. */
   retry(): void {
-    for (const tree of this.#trees.values()) tree.dueAt = 0;
+    for (const tree of this.#trees.values()) this.#touch(tree);
   }
 
   decide(now: number, options: PassOptions = {}): Decision[] {
@@ -88,5 +93,10 @@ export class Admitter {
       break;
     }
     return decisions;
+  }
+
+  #touch(tree: Tree): void {
+    tree.dueAt = 0;
+    tree.version = this.history.nextVersion();
   }
 }

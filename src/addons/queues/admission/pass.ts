@@ -1,6 +1,7 @@
 import { Heap } from '../../../lib/collections/heap.ts';
 import { book, type Charges, fits, isHeld, someCharge } from './account.ts';
 import { type Menu, type Selection, selectFlavors } from './flavors.ts';
+import type { History, Sweep } from './history.ts';
 import { Migrations } from './migration.ts';
 import { largestPart, reduced, slackOf } from './partial.ts';
 import { findVictims, type Victim } from './preemption.ts';
@@ -16,6 +17,8 @@ export interface PassOptions {
   readonly placer?: Placer;
   /** Stop after the first admission. */
   readonly admitOne?: boolean;
+  /** How many searches for victims may fail in each queue. Default: as many as keep the pass short. */
+  readonly maxSearches?: number;
 }
 
 /** Queues that share quota. */
@@ -24,25 +27,12 @@ export interface Tree {
   readonly queues: Queue[];
   /** When the next pass is needed. */
   dueAt: number;
+  /** Changes with its workloads. */
+  version: number;
 }
 
-/** What passes remember of workloads, by key. It outlives a configuration. */
-export class History {
-  /** Since when a workload has been overtaken at the head of its queue. */
-  readonly blockedSince = new Map<string, number>();
-  /** The length of the chain of preemptions that led to its last eviction. */
-  readonly chainLength = new Map<string, number>();
-  /** The flavor for which a stopping workload was evicted. */
-  readonly migratingTo = new Map<string, string>();
-}
-
-/**
- * The last victim of a chain this long preempts nobody. Shares, priorities and ages together can form a cycle, and this
- * ends it: every preemption replaces a waiting workload with ones further down a chain.
- */
-const MAX_CHAIN_LENGTH = 3;
-/** Searching for victims is the costly step, so this limits how many blocked shapes of a queue try it per pass. */
-const MAX_PREEMPTION_ATTEMPTS = 16;
+/** A search for victims is the costly step, and its cost grows with the workloads that have quota. */
+const searchesAmong = (holders: number) => Math.max(16, Math.min(256, Math.floor(4096 / holders)));
 /** Keeps a pass short. Another one follows. */
 const MAX_STEPS = 500;
 
@@ -63,13 +53,18 @@ interface Line {
   readonly queue: Queue;
   /** The shapes that have not failed in this pass, each with its oldest workload. */
   readonly shapes: Heap<{ readonly shape: Shape; readonly entry: Waiting }>;
-  failures: number;
+  readonly sweep: Sweep;
+  /** How many more searches may fail. */
+  searches: number;
+  /** A shape has not had its search, which the next pass makes. */
+  isCut: boolean;
   proposal?: Proposal;
 }
 
 /**
  * Allocates the free quota of one tree, one workload at a time, each time to the queue that ranks first
- * (`compareRanks`).
+ * (`compareRanks`). A queue that runs out of searches for victims admits nothing behind that point, and the next pass
+ * goes on from there.
  */
 export class Pass {
   readonly #tree: Tree;
@@ -94,13 +89,9 @@ export class Pass {
     tree.dueAt = Number.POSITIVE_INFINITY;
     const migrations = new Migrations(tree.queues, this.#history.migratingTo);
     for (const queue of tree.queues) for (const claim of [...queue.claims.values()]) this.#admit(claim);
-    for (const queue of tree.queues) this.#open(queue);
-    for (let next = this.#winner(tree.root); next && !this.#isDone; next = this.#winner(tree.root)) {
-      // Others may have taken the quota since. If the proposal still stands, it wins again.
-      if (next.step === this.#step) this.#commit(next);
-      if (this.#step - this.#holds.length >= MAX_STEPS) break;
-      this.#propose(next.line);
-    }
+    const holders = tree.queues.reduce((sum, queue) => sum + queue.holders.size, 0);
+    for (const queue of tree.queues) this.#open(queue, this.#options.maxSearches ?? searchesAmong(holders));
+    this.#continueSweeps(this.#takeTurns());
     // Waiting workloads go first, and have another turn if this pass changed anything.
     if (tree.dueAt > this.#now) {
       const moves = migrations.start();
@@ -108,8 +99,33 @@ export class Pass {
       if (moves.length > 0) tree.dueAt = this.#now;
     }
     migrations.end();
+    if (tree.dueAt > this.#now) this.#history.chains.end(tree.queues);
     for (const charges of this.#holds) book(charges, -1, 'held');
     return this.#decisions;
+  }
+
+  /** Returns whether it stopped at the turn of a queue that does not know yet which workload is next. */
+  #takeTurns(): boolean {
+    const { root } = this.#tree;
+    for (let next = this.#winner(root); next && !this.#isDone; next = this.#winner(root)) {
+      // Others may have taken the quota since. If the proposal still stands, it wins again.
+      if (next.step === this.#step) {
+        if (next.line.isCut && next.starvingSince === undefined) return true;
+        this.#commit(next);
+      }
+      if (this.#step - this.#holds.length >= MAX_STEPS) break;
+      this.#propose(next.line);
+    }
+    return false;
+  }
+
+  /** A sweep goes on whatever changes meanwhile, so that it reaches the end of any backlog. Then it is repeated. */
+  #continueSweeps(isInterrupted: boolean): void {
+    const tree = this.#tree;
+    for (const { sweep, isCut } of this.#lines.values()) {
+      sweep.isComplete = !isCut && !isInterrupted;
+      if (isCut || sweep.version !== tree.version) tree.dueAt = this.#now;
+    }
   }
 
   /** Admits a claim if its quota, and its room on the nodes, are free already. */
@@ -124,14 +140,20 @@ export class Pass {
     } else if (placer?.refusal(claim.podSets, [])) claim.queue.evict(claim);
   }
 
-  #open(queue: Queue): void {
+  #open(queue: Queue, searches: number): void {
+    const { sweeps } = this.#history;
+    const { version } = this.#tree;
+    let sweep = sweeps.get(queue.config.name);
+    if (!sweep || (sweep.isComplete && sweep.version !== version))
+      sweep = { failed: new Set(), version, isComplete: true };
+    sweeps.set(queue.config.name, sweep);
     queue.blocked = undefined;
-    if (queue.inactive || queue.shapes.size === 0) return;
+    if (queue.inactive || queue.shapes.size === 0) return void sweeps.delete(queue.config.name);
     const shapes: Line['shapes'] = new Heap(
       (a, b) => queue.compare(a.entry, b.entry) < 0,
       ({ shape }) => shape.id,
     );
-    const line = { queue, shapes, failures: 0 };
+    const line = { queue, shapes, sweep, searches, isCut: false };
     for (const shape of queue.shapes.values()) advance(line, shape);
     this.#lines.set(queue.node, line);
     this.#propose(line);
@@ -142,11 +164,7 @@ export class Pass {
     line.proposal = undefined;
     for (let first = line.shapes.peek(); first; first = line.shapes.peek()) {
       const { shape, entry } = first;
-      const mayPreempt = line.failures < MAX_PREEMPTION_ATTEMPTS && this.#chainLength(entry) < MAX_CHAIN_LENGTH;
-      const search = () => this.#search(queue, shape, entry, mayPreempt);
-      const { examine } = this.#options;
-      // Later shapes get only a quota check, without preemption, and there may be thousands of them.
-      const selection = examine && line.failures < MAX_PREEMPTION_ATTEMPTS ? examine(entry.key, search) : search();
+      const selection = this.#examine(line, shape, entry);
       const turn = selection ? { selection } : this.#whenBlocked(queue, shape, entry);
       if (turn) {
         line.proposal = { line, shape, entry, step: this.#step, ...turn };
@@ -156,10 +174,48 @@ export class Pass {
     }
   }
 
-  #search(queue: Queue, shape: Shape, entry: Waiting, mayPreempt: boolean): Selection<Victim> | undefined {
+  #examine(line: Line, shape: Shape, entry: Waiting): Selection<Victim> | undefined {
+    const { queue, sweep } = line;
+    const hasFailed = sweep.failed.has(shape.id);
+    // Only a quota check, which is too simple to need a guard. There may be thousands of these.
+    if (hasFailed || line.searches <= 0) {
+      if (!queue.preempts) shape.refusal = undefined;
+      const selection = this.#search(queue, shape, () => undefined);
+      // A later flavor may fit, although the policy is to preempt in an earlier one.
+      const isOpen = !selection || shape.menu.choices.some(({ length }) => length > 1) || selection.menu !== shape.menu;
+      if (queue.preempts && !hasFailed && isOpen) line.isCut = true;
+      return selection;
+    }
+    const { queues } = this.#tree;
+    const search = (spared: readonly string[]) =>
+      this.#search(queue, shape, (charges) => findVictims({ entry, queue, queues, spared }, charges));
+    const work = () => {
+      shape.refusal = shape.spares = undefined;
+      const selection = search([]);
+      if (!selection?.victims.length) return selection;
+      const spared = this.#history.chains.spared(entry, queues);
+      shape.spares = spared.find((key) => selection.victims.some(({ holder }) => holder.entry.key === key));
+      return shape.spares ? search(spared) : selection;
+    };
+    const { examine } = this.#options;
+    const selection = examine ? examine(entry.key, work) : work();
+    if (selection) {
+      shape.spares = undefined;
+      return selection;
+    }
+    line.searches--;
+    if (queue.preempts) sweep.failed.add(shape.id);
+    return undefined;
+  }
+
+  #search(
+    queue: Queue,
+    shape: Shape,
+    preempt: (charges: Charges) => Victim[] | undefined,
+  ): Selection<Victim> | undefined {
     const victimsFor = (charges: Charges) => {
       if (fits(charges, 'planned')) return isHeld(charges) ? undefined : [];
-      return mayPreempt ? findVictims({ entry, queue, queues: this.#tree.queues }, charges) : undefined;
+      return preempt(charges);
     };
     const select = (menu: Menu) =>
       selectFlavors(menu, queue.node, queue.config.flavorPolicy, (charges, options) => {
@@ -174,7 +230,6 @@ export class Pass {
         shape.refusal = refusal;
         return undefined;
       });
-    shape.refusal = undefined;
     return select(shape.menu) ?? largestPart(shape.menu.podSets, (part) => select(queue.menuOf(part)));
   }
 
@@ -219,10 +274,6 @@ export class Pass {
     return best?.proposal;
   }
 
-  #chainLength({ key }: Waiting): number {
-    return this.#history.chainLength.get(key) ?? 0;
-  }
-
   #commit({ line, shape, entry, selection, starvingSince }: Proposal): void {
     const { queue } = line;
     const { charges, victims } = selection;
@@ -234,12 +285,13 @@ export class Pass {
       return;
     }
     for (const { holder, reason } of victims) {
-      this.#history.chainLength.set(holder.entry.key, this.#chainLength(entry) + 1);
+      this.#history.chains.record(entry, holder.entry);
       if (holder.queue.evict(holder))
         this.#decisions.push({ type: 'preempt', key: holder.entry.key, by: entry.key, reason });
     }
     // Run another pass: failed shapes may fit into the leftover quota, or find victims now that shares have changed.
     this.#tree.dueAt = this.#now;
+    this.#tree.version = this.#history.nextVersion();
     this.#admit(queue.claim(entry, selection));
     this.#history.blockedSince.delete(entry.key);
     if (queue.blocked?.key === entry.key) queue.blocked = undefined;
@@ -261,7 +313,6 @@ function advance({ shapes }: Line, shape: Shape): void {
 }
 
 function skip(line: Line, shape: Shape): void {
-  line.failures++;
   line.shapes.remove(shape.id);
   while (line.queue.config.strict && line.shapes.size > 0) line.shapes.pop();
 }

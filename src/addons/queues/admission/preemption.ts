@@ -14,6 +14,8 @@ export interface Preemptor {
   readonly entry: Waiting;
   readonly queue: Queue;
   readonly queues: readonly Queue[];
+  /** The keys of workloads that it must not preempt. */
+  readonly spared: readonly string[];
 }
 
 /**
@@ -21,7 +23,15 @@ export interface Preemptor {
  * go before the queue's own workloads. Leaves the accounts as they were.
  */
 export function findVictims(preemptor: Preemptor, charges: Charges): Victim[] | undefined {
-  const search = new Search(preemptor, charges);
+  const search = new Search(preemptor, charges, true);
+  // Reclaiming one resource lowers a rival's share, which may then protect its use of another.
+  return (
+    victimsOf(search, charges) ??
+    (search.hasReclaimedInPart ? victimsOf(new Search(preemptor, charges, false), charges) : undefined)
+  );
+}
+
+function victimsOf(search: Search, charges: Charges): Victim[] | undefined {
   const taken: Victim[] = [];
   while (!fits(charges, 'planned')) {
     const victim = search.next();
@@ -50,12 +60,16 @@ interface Side {
 }
 
 class Search {
+  /** It has reclaimed one resource for a preemptor that borrows another. */
+  hasReclaimedInPart = false;
+  readonly #reclaimsInPart: boolean;
   readonly #preemptor: Preemptor;
   readonly #charges: Charges;
   /** The workloads that the policies allow and that are not taken yet, the most expendable first. */
   readonly #candidates = new Map<Queue, Holder[]>();
 
-  constructor(preemptor: Preemptor, charges: Charges) {
+  constructor(preemptor: Preemptor, charges: Charges, reclaimsInPart: boolean) {
+    this.#reclaimsInPart = reclaimsInPart;
     this.#preemptor = preemptor;
     this.#charges = charges;
   }
@@ -90,14 +104,18 @@ class Search {
       if (!side) return [];
       const isOwn = (shortage: Account) => ![...side.borrowing].some(sameSlot(shortage));
       // Only what is short counts. Two owners that each borrow the other's resource would evict each other in turn.
-      const entitled = sides[0]?.withinQuota || shortages.every((one) => isOwn(one) || relieved.includes(one));
+      const entitled =
+        sides[0]?.withinQuota ||
+        (this.#reclaimsInPart && shortages.every((one) => isOwn(one) || relieved.includes(one)));
       const lent = entitled ? relieved.filter(isOwn) : [];
       return [{ queue, top, side, relieved, lent, share: top.share(), ownShare: queue.node.share() }];
     });
     rivals.sort((a, b) => b.share - a.share || b.ownShare - a.ownShare);
     for (const { queue, lent } of rivals) {
       const holder = lent.length > 0 && this.#candidatesOf(queue).find((one) => usesAny(one, lent));
-      if (holder) return { holder, reason: 'InCohortReclamation' };
+      if (!holder) continue;
+      this.hasReclaimedInPart ||= !sides?.[0]?.withinQuota;
+      return { holder, reason: 'InCohortReclamation' };
     }
     for (const { queue, top, side, relieved, share } of rivals) {
       if (share <= side.share) continue;
@@ -122,12 +140,13 @@ class Search {
 
   #candidatesOf(queue: Queue): Holder[] {
     return getOrCreate(this.#candidates, queue, () => {
-      const { entry: preemptor, queue: own } = this.#preemptor;
+      const { entry: preemptor, queue: own, spared } = this.#preemptor;
       const { withinClusterQueue = 'Never', reclaimWithinCohort = 'Never' } = own.config.preemption;
       const policy = queue === own ? withinClusterQueue : reclaimWithinCohort;
       if (policy === 'Never') return [];
       const allowed = ({ entry, state }: Holder) =>
         state !== 'evicted' &&
+        !spared.includes(entry.key) &&
         (policy === 'Any' ||
           entry.priority < preemptor.priority ||
           (policy === 'LowerOrNewerEqualPriority' && compareEntries(preemptor, entry) < 0));

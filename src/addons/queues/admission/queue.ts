@@ -13,6 +13,8 @@ export interface Shape {
   readonly entries: Heap<Waiting>;
   /** Set if it had quota in the last pass, but the nodes had no room. */
   refusal?: string;
+  /** The key of the workload that it could preempt, if that did not continue a cycle. */
+  spares?: string;
 }
 
 /** A workload that counts against the quota. */
@@ -56,6 +58,11 @@ export class Queue {
     this.#nodeLabels = nodeLabels;
     const message = `the parents of Cohort ${config.parent} form a cycle, or are more than ${MAX_DEPTH}`;
     this.inactive = config.parent !== undefined && !node.parent ? { reason: 'CohortCycle', message } : config.inactive;
+  }
+
+  get preempts(): boolean {
+    const { withinClusterQueue = 'Never', reclaimWithinCohort = 'Never' } = this.config.preemption;
+    return withinClusterQueue !== 'Never' || reclaimWithinCohort !== 'Never';
   }
 
   get waitingCount(): number {

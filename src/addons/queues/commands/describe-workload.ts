@@ -9,7 +9,7 @@ import { formatAmount, formatShare } from '../model/amounts.ts';
 import { configOf } from '../model/config.ts';
 import { entryOf } from '../model/entries.ts';
 import type { Setup } from '../model/setup.ts';
-import { BLOCKED, NO_ROOM_REASON, whyWaiting } from '../model/waiting.ts';
+import { BLOCKED, CYCLE_REASON, NO_ROOM_REASON, whyWaiting } from '../model/waiting.ts';
 
 export interface Explanation {
   readonly lines: readonly string[];
@@ -92,7 +92,7 @@ export function describeWorkload(
     ),
   ];
   const stored = conditionOf(workload, 'QuotaReserved');
-  const why = [NO_ROOM_REASON, BLOCKED.reason].includes(stored?.reason ?? '')
+  const why = [NO_ROOM_REASON, CYCLE_REASON, BLOCKED.reason].includes(stored?.reason ?? '')
     ? stored
     : whyWaiting(admitter, entry.key, true);
   const lines = [

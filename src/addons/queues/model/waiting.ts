@@ -11,6 +11,7 @@ const STOPPING = 'evicted workloads are still stopping';
 
 /** Reasons that only the controller can know, so `skiff explain` takes them from the condition. */
 export const NO_ROOM_REASON = 'NoRoomOnNodes';
+export const CYCLE_REASON = 'PreemptionCycle';
 export const BLOCKED: Cause = {
   reason: 'WaitingForPodsReady',
   message: 'blockAdmission is set, and the pods of an admitted workload are not ready yet',
@@ -39,6 +40,10 @@ export function whyWaiting(admitter: Admitter, key: string, live = false): Cause
   const never = [...menu.problems, ...unmet((option) => excesses(queue, option))];
   if (never.length > 0) return { reason: 'Inadmissible', message: join(never) };
   if (shape.refusal) return { reason: NO_ROOM_REASON, message: shape.refusal };
+  if (shape.spares) {
+    const message = `it has preempted Workload ${shape.spares} and was preempted as a result, so doing that again would form a cycle; change a priority or a quota, or wait for one of them to finish`;
+    return { reason: CYCLE_REASON, message };
+  }
   const lacking = join(unmet((option) => shortages(queue, option, live)));
   if (queue.blocked?.key === key && queue.blocked.holding)
     return { reason: HOLDING_REASON, message: join([lacking, 'freed quota is held for it'].filter(Boolean)) };
