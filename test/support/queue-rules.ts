@@ -85,6 +85,8 @@ export class Rules {
         Math.max(0, usageOf(queue, resource, after) - (nominalOf(queue, resource) - lendableOf(queue, resource)));
       return (
         borrowedBy(own, resource, after) > (quotaOf(own, resource)?.borrowingLimit ?? Number.POSITIVE_INFINITY) ||
+        // Kueue's pages assume this. It adds something only after an edit.
+        total((queue) => usageOf(queue, resource, after)) > total((queue) => nominalOf(queue, resource)) ||
         (shared(own) > 0 && total(shared) > total((queue) => lendableOf(queue, resource)))
       );
     });

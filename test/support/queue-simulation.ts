@@ -83,7 +83,8 @@ export class Simulation {
         this.waiting.delete(key);
         const { podSets: _, ...rest } = request;
         const usage = decision.podSets.flatMap((podSet) => podSet.usage);
-        this.running.set(key, { ...rest, request, usage, admittedAt: this.now, evicted: false });
+        const cohorts = this.admitter.queueOf(key)?.cohorts;
+        this.running.set(key, { ...rest, request, usage, cohorts, admittedAt: this.now, evicted: false });
       } else {
         if (!this.running.has(key) || this.stopping.has(key)) throw new Error(`${key} was preempted, but does not run`);
         this.stopping.add(key);

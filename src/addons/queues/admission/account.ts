@@ -23,6 +23,10 @@ export class Account {
   /** The part of `total` that is not lent. */
   #kept = 0;
   #limit: number;
+  /** What the accounts below it do not lend. */
+  #keptBelow = 0;
+  /** All usage at or below it. After an edit, borrowers may be using quota that is no longer lent. */
+  readonly #gross: Record<Ledger, number> = { actual: 0, planned: 0, held: 0 };
 
   constructor(owner: string, flavor: string, resource: string, parent: Account | undefined) {
     this.owner = owner;
@@ -44,24 +48,28 @@ export class Account {
     this.#limit = this.total + (this.parent ? borrowingLimit : 0);
     const lent = Math.min(this.total, lendingLimit);
     this.#kept = this.total - lent;
-    if (this.parent) this.parent.total += lent;
+    if (!this.parent) return;
+    this.parent.total += lent;
+    this.parent.#keptBelow += this.#kept + this.#keptBelow;
   }
 
   borrowed(ledger: Ledger = 'planned'): number {
     return Math.max(0, this.used[ledger] - this.total);
   }
 
-  charge(ledger: Ledger, amount: number): void {
+  /** `gross` is the whole charge, of which `amount` reaches this account. */
+  charge(ledger: Ledger, amount: number, gross = amount): void {
     const passed = this.#passedUp(ledger, amount);
     this.used[ledger] += amount;
-    if (passed !== 0) this.parent?.charge(ledger, passed);
+    this.#gross[ledger] += gross;
+    this.parent?.charge(ledger, passed, gross);
   }
 
   /** The lowest account whose limit a charge would exceed. */
-  overflow(ledger: Ledger, amount: number): Account | undefined {
-    if (amount <= 0) return undefined;
-    if (this.used[ledger] + amount > this.#limit) return this;
-    return this.parent?.overflow(ledger, this.#passedUp(ledger, amount));
+  overflow(ledger: Ledger, amount: number, gross = amount): Account | undefined {
+    if (gross <= 0) return undefined;
+    if ((amount > 0 && this.used[ledger] + amount > this.#limit) || gross > this.#grossRoom(ledger)) return this;
+    return this.parent?.overflow(ledger, this.#passedUp(ledger, amount), gross);
   }
 
   /** Whether a charge would use held quota. A hold never blocks another queue's nominal quota. */
@@ -79,8 +87,19 @@ export class Account {
 
   /** The largest charge that fits now. */
   available(): number {
+    let room = this.#lentRoom();
+    for (let above = this.parent; above; above = above.parent) room = Math.min(room, above.#grossRoom('planned'));
+    return Math.max(0, room);
+  }
+
+  #grossRoom(ledger: Ledger): number {
+    return this.#limit + this.#keptBelow - this.#gross[ledger];
+  }
+
+  #lentRoom(): number {
     const { planned } = this.used;
-    const reach = Math.max(0, this.#kept - planned) + (this.parent?.available() ?? Number.POSITIVE_INFINITY);
+    const reach =
+      Math.max(0, this.#kept - planned) + (this.parent ? this.parent.#lentRoom() : Number.POSITIVE_INFINITY);
     return Math.max(0, Math.min(this.#limit - planned, reach));
   }
 

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { cohort, queue, Simulation } from '../../../../test/support/queue-simulation.ts';
+import type { QueueConfig } from './types.ts';
 
 const GB = 1e9;
 const reclaim = { preemption: { reclaimWithinCohort: 'Any' } } as const;
@@ -253,6 +254,45 @@ describe('preemption', () => {
       expect(cluster.settle().a ?? 0).toBe(expected);
     },
   );
+});
+
+describe('an edit while a guest borrows all 4 CPUs of an owner', () => {
+  const owner = (more = {}, lendingLimit?: number) =>
+    queue('a', { cpu: { nominal: 4, lendingLimit } }, { parent: 'ab', ...more });
+  const guest = (cpu: number, parent?: string) => queue('b', { cpu }, { parent });
+  const edits = (more = {}) =>
+    [
+      ['deleting the guest', [owner(more)]],
+      ['taking the guest out of the cohort', [owner(more), guest(0)]],
+      ['moving the guest to another cohort', [owner(more), guest(0, 'other')]],
+      ["lowering the owner's lendingLimit", [owner(more, 0), guest(0, 'ab')]],
+    ] as const;
+  function edited(queues: readonly QueueConfig[]) {
+    const cluster = new Simulation([], [owner(), guest(0, 'ab')]);
+    cluster.submit('b', { cpu: 2 }, { copies: 2 });
+    cluster.settle();
+    cluster.reconfigure(queues);
+    cluster.submit('a', { cpu: 2 }, { copies: 2 });
+    return cluster;
+  }
+
+  test.each(edits())('%s frees quota only as its workloads end, also after a restart', (_, queues) => {
+    const cluster = edited(queues);
+    expect(cluster.settle()).toEqual({ b: 2 });
+    cluster.restart();
+    cluster.finish('b-0');
+    expect(cluster.settle()).toEqual({ a: 1, b: 1 });
+    cluster.finish('b-1');
+    expect(cluster.settle()).toEqual({ a: 2 });
+  });
+
+  test.each(edits(reclaim))('%s lets the owner reclaim', (_, queues) => {
+    expect(edited(queues).settle()).toEqual({ a: 2 });
+  });
+
+  test("leaves the cohort what the guest's own quota does not cover", () => {
+    expect(edited([owner(), guest(2, 'other')]).settle()).toEqual({ a: 1, b: 2 });
+  });
 });
 
 describe('a backlog', () => {

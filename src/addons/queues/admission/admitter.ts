@@ -1,5 +1,6 @@
 import { getOrCreate } from '../../../lib/collections/get-or-create.ts';
 import { History } from './history.ts';
+import { Leavers } from './leavers.ts';
 import { Pass, type PassOptions, type Tree } from './pass.ts';
 import { Queue } from './queue.ts';
 import { buildForest, type TreeNode } from './tree.ts';
@@ -21,10 +22,12 @@ export class Admitter {
   readonly history: History;
   readonly #trees = new Map<TreeNode, Tree>();
   readonly #queueOf = new Map<string, Queue>();
+  readonly #leavers: Leavers;
 
   constructor(config: Config, history = new History()) {
     const forest = buildForest(config);
     this.cohorts = forest.cohorts;
+    this.#leavers = new Leavers(forest.cohorts, (remnant) => this.treeOf(remnant).queues.push(remnant));
     this.history = history;
     history.configure(config);
     for (const queueConfig of config.queues) {
@@ -38,13 +41,17 @@ export class Admitter {
 
   /** When `decide` has something to do if nothing changes; infinite for never. */
   get dueAt(): number {
-    let dueAt = Number.POSITIVE_INFINITY;
+    let dueAt = this.#leavers.hasChanges ? 0 : Number.POSITIVE_INFINITY;
     for (const tree of this.#trees.values()) dueAt = Math.min(dueAt, tree.dueAt);
     return dueAt;
   }
 
   queueOf(key: string): Queue | undefined {
     return this.#queueOf.get(key);
+  }
+
+  isEvicted(key: string): boolean {
+    return this.#countedIn(key).some(({ holders }) => holders.get(key)?.state === 'evicted');
   }
 
   treeOf({ node }: Queue): Tree {
@@ -56,11 +63,13 @@ export class Admitter {
     }));
   }
 
-  /** Adds or replaces a workload. One whose queue does not exist is left out. */
+  /** Adds or replaces a workload. One whose queue does not exist counts only in the cohort that admitted it. */
   set(entry: Entry): void {
     const queue = this.queues.get(entry.queue);
     const before = this.#queueOf.get(entry.key);
     if (before && before !== queue) this.delete(entry.key);
+    this.#leavers.delete(entry.key);
+    if ('usage' in entry) this.#leavers.add(entry, queue);
     if (!queue) return;
     if (!('usage' in entry)) this.history.migratingTo.delete(entry.key);
     this.#queueOf.set(entry.key, queue);
@@ -69,6 +78,7 @@ export class Admitter {
 
   delete(key: string): void {
     this.history.forget(key);
+    this.#leavers.delete(key);
     const queue = this.#queueOf.get(key);
     if (!queue) return;
     this.#queueOf.delete(key);
@@ -81,11 +91,20 @@ export class Admitter {
     for (const tree of this.#trees.values()) this.#touch(tree);
   }
 
+  /** Charges cohorts for the ClusterQueues that have left them. `decide` does it too. */
+  chargeLeavers(): void {
+    for (const remnant of this.#leavers.charge()) this.#touch(this.treeOf(remnant));
+  }
+
   decide(now: number, options: PassOptions = {}): Decision[] {
+    this.chargeLeavers();
     const decisions: Decision[] = [];
     for (const tree of [...this.#trees.values()].filter(({ dueAt }) => dueAt <= now)) {
       const own = new Pass(tree, this.history, now, options).run();
-      for (const decision of own) decisions.push(decision);
+      for (const decision of own) {
+        decisions.push(decision);
+        if (decision.type !== 'admit' && this.#leavers.remnantOf(decision.key)) this.#evictEverywhere(decision.key);
+      }
       if (!options.admitOne || !own.some(({ type }) => type === 'admit')) continue;
       // The other trees go first next time.
       this.#trees.delete(tree.root);
@@ -93,6 +112,18 @@ export class Admitter {
       break;
     }
     return decisions;
+  }
+
+  #countedIn(key: string): Queue[] {
+    return [this.#queueOf.get(key) ?? [], this.#leavers.remnantOf(key) ?? []].flat();
+  }
+
+  #evictEverywhere(key: string): void {
+    for (const queue of this.#countedIn(key)) {
+      const holder = queue.holders.get(key);
+      if (holder) queue.evict(holder);
+      this.#touch(this.treeOf(queue));
+    }
   }
 
   #touch(tree: Tree): void {

@@ -188,7 +188,9 @@ export class Pass {
     }
     const { queues } = this.#tree;
     const search = (spared: readonly string[]) =>
-      this.#search(queue, shape, (charges) => findVictims({ entry, queue, queues, spared }, charges));
+      this.#search(queue, shape, (charges) =>
+        entry.doubt ? undefined : findVictims({ entry, queue, queues, spared }, charges),
+      );
     const work = () => {
       shape.refusal = shape.spares = undefined;
       const selection = search([]);
@@ -237,9 +239,9 @@ export class Pass {
   #whenBlocked(
     queue: Queue,
     shape: Shape,
-    { key }: Waiting,
+    { key, doubt }: Waiting,
   ): Pick<Proposal, 'selection' | 'starvingSince'> | undefined {
-    if (queue.blocked && queue.blocked.key !== key) return undefined;
+    if (doubt || (queue.blocked && queue.blocked.key !== key)) return undefined;
     // Held quota would not make room on the nodes.
     if (shape.refusal) return undefined;
     const slack = slackOf(shape.menu.podSets);

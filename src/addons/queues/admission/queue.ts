@@ -32,7 +32,8 @@ export interface Claim extends Holder {
   readonly podSets: readonly Assignment[];
 }
 
-const shapeId = ({ priority, podSets, localQueue }: Waiting): string => JSON.stringify([priority, podSets, localQueue]);
+const shapeId = ({ priority, podSets, localQueue, doubt }: Waiting): string =>
+  JSON.stringify([priority, podSets, localQueue, doubt]);
 
 /** The workloads of a ClusterQueue. Keeps the accounts in step with them. */
 export class Queue {
@@ -58,6 +59,11 @@ export class Queue {
     this.#nodeLabels = nodeLabels;
     const message = `the parents of Cohort ${config.parent} form a cycle, or are more than ${MAX_DEPTH}`;
     this.inactive = config.parent !== undefined && !node.parent ? { reason: 'CohortCycle', message } : config.inactive;
+  }
+
+  /** The names of those above it, from the lowest. */
+  get cohorts(): string[] {
+    return this.node.path.slice(1).map(({ config }) => config.name);
   }
 
   get preempts(): boolean {

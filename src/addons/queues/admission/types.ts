@@ -115,11 +115,15 @@ interface Queued {
 
 export interface Waiting extends Queued {
   readonly podSets: readonly PodSetRequest[];
+  /** Why it may be unable to use quota. It then takes only what is free: it preempts nothing, and nothing is held for it. */
+  readonly doubt?: string;
 }
 
 export interface Running extends Queued {
   readonly usage: readonly Usage[];
   readonly admittedAt: number;
+  /** Those above its queue when it was admitted, from the lowest. */
+  readonly cohorts?: readonly string[];
   /** It has been evicted, and keeps its quota until its pods have stopped. */
   readonly evicted: boolean;
   /** Flavors that it moves to when they have room, the best first. */

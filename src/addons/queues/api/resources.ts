@@ -118,7 +118,7 @@ export interface TopologyAssignment {
   }[];
 }
 
-/** Set after `waitForPodsReady` has evicted a workload. */
+/** Set after an eviction with a backoff. */
 export interface RequeueState {
   readonly count?: number;
   readonly requeueAt?: string;
@@ -150,6 +150,8 @@ export interface Admission {
 export interface WorkloadStatus {
   readonly conditions?: readonly Condition[];
   readonly admission?: Admission;
+  /** Those above its ClusterQueue when it was admitted, from the lowest. Kueue does not have this field. */
+  readonly cohorts?: readonly string[];
   readonly requeueState?: RequeueState;
   /** Pods that need no quota any more, by pod set. */
   readonly reclaimablePods?: readonly { readonly name: string; readonly count: number }[];

@@ -1,5 +1,6 @@
 import { conditionsSchema, defineCrd, schema } from '../../../kube/component-base/crd-schema.ts';
 import type { JsonObject } from '../../../kube/schema/json/json.ts';
+import { MAX_DEPTH } from '../admission/tree.ts';
 import { GROUP, MAX_POD_SETS } from './names.ts';
 import { workloads } from './resources.ts';
 import { byName, int32, NO_ADMISSION_CHECKS, NO_MULTIKUEUE, objectName, quantity, resourceName } from './schemas.ts';
@@ -124,6 +125,9 @@ const status = object('', {
     { clusterQueue: objectName(''), podSetAssignments: list('', assignment, byName(MAX_POD_SETS)) },
     { required: ['clusterQueue', 'podSetAssignments'] },
   ),
+  cohorts: list('The cohorts that its quota came from. They count it even if its ClusterQueue leaves them.', string(), {
+    maxItems: MAX_DEPTH,
+  }),
   reclaimablePods: list(
     'Pods that need no quota any more.',
     object('', { name: string(), count: int32('', { minimum: 0 }) }, { required: ['name', 'count'] }),
@@ -135,8 +139,8 @@ const status = object('', {
   preemptionGates: unsupported('objects', NO_MULTIKUEUE),
   unhealthyNodes: unsupported('objects', NOT_RECORDED),
   accumulatedPastExecutionTimeSeconds: unsupported('integer', NOT_RECORDED),
-  requeueState: object('Set when its pods were not ready in time.', {
-    count: int32('How often that happened.', { minimum: 0 }),
+  requeueState: object('Set after an eviction with a backoff.', {
+    count: int32('How often its pods were refused, or not ready in time.', { minimum: 0 }),
     requeueAt: string('When it is queued again.', { format: 'date-time' }),
   }),
   resourceRequests: unsupported('objects', NOT_RECORDED),

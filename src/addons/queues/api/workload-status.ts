@@ -50,7 +50,14 @@ function withConditions(workload: Workload, now: number, ...changes: readonly Ch
 
 const NOT_READY = 'Not all pods are ready or have succeeded';
 
-export function admitted(workload: Workload, admission: Admission, now: number, awaitPods = false): Workload {
+export interface Reservation {
+  readonly admission: Admission;
+  readonly cohorts?: readonly string[];
+  /** Its controller will report when its pods are ready. */
+  readonly awaitPods?: boolean;
+}
+
+export function admitted(workload: Workload, { admission, cohorts, awaitPods }: Reservation, now: number): Workload {
   const message = `Admitted by ClusterQueue ${admission.clusterQueue}`;
   const past = (['Evicted', 'Preempted'] as const).flatMap((type): Change[] => {
     const old = conditionOf(workload, type);
@@ -61,7 +68,7 @@ export function admitted(workload: Workload, admission: Admission, now: number, 
   if (awaitPods) past.push(['PodsReady', 'False', { reason: 'WaitForStart', message: NOT_READY }]);
   const conditions = workload.status?.conditions?.filter(({ type }) => type !== 'PodsReady');
   return withConditions(
-    { ...workload, status: { ...workload.status, conditions, admission } },
+    { ...workload, status: { ...workload.status, conditions, admission, cohorts } },
     now,
     ['QuotaReserved', 'True', { reason: 'QuotaReserved', message }],
     ['Admitted', 'True', { reason: 'Admitted', message }],
@@ -102,7 +109,7 @@ export function withPodsReady(workload: Workload, isReady: boolean, now: number)
 
 /** Gives up the quota of an evicted workload whose pods have stopped. */
 export function released(workload: Workload, now: number): Workload {
-  const { admission: _, ...status } = workload.status ?? {};
+  const { admission: _, cohorts: __, ...status } = workload.status ?? {};
   const message = conditionOf(workload, 'Evicted')?.message ?? '';
   return withConditions(
     { ...workload, status },

@@ -53,6 +53,7 @@ export function describeWorkload(
     const queue = admitter.queueOf(key);
     if (queue && isHolding(one)) queue.blocked = { key, holding: true };
   }
+  admitter.chargeLeavers();
   const own = admitter.queueOf(entry.key);
   if (!own) return textOnly(`${title} is not in line.`);
   const { queues } = admitter.treeOf(own);

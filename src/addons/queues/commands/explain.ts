@@ -21,7 +21,8 @@ export interface Subject {
   readonly name: string;
 }
 
-const OPTIONAL = /^(deviceclasses|resourceclaim.*|resourceslices|topologies|queueconfigurations)$/;
+const OPTIONAL =
+  /^(deviceclasses|resourceclaim.*|resourceslices|topologies|queueconfigurations|resourcequotas|serviceaccounts|priorityclasses)$/;
 const DISABLED = 'The add-on is disabled, so nothing is admitted. Run "skiff addon enable queues".';
 
 /** Why something waits for quota. Undefined for a pod that is not at the add-on's gate. */

@@ -20,6 +20,8 @@ interface Listeners {
 const edited = ({ metadata: a }: KubeObject, { metadata: b }: KubeObject) =>
   a.generation !== b.generation || !deepEqual(a.annotations, b.annotations);
 
+const isReplaced = (a: KubeObject, b: KubeObject) => a.metadata.uid !== b.metadata.uid;
+
 const BY_CLAIM = 'claim';
 
 /** The keys of the ResourceClaims and ResourceClaimTemplates that it names. */
@@ -46,6 +48,7 @@ export function watchInputs(context: Context, { onConfiguration, onWorkload, onR
   watch(context, informers.clusterqueues, onConfiguration, edited);
   watch(context, informers.queueconfigurations, onConfiguration, edited);
   watch(context, informers.runtimeclasses, onConfiguration);
+  watch(context, informers.priorityclasses, onConfiguration, isReplaced);
   watch(context, informers.deviceclasses, onConfiguration);
   watch(context, informers.resourceslices, () => {
     if (settingsOf(setup).resources?.deviceClassMappings?.some(({ sources }) => sources?.length)) onConfiguration();
@@ -56,6 +59,13 @@ export function watchInputs(context: Context, { onConfiguration, onWorkload, onR
   };
   watch(context, informers.namespaces, ({ metadata }) => observeAll(metadata.name));
   watch(context, informers.limitranges, ({ metadata }) => observeAll(metadata.namespace));
+  watch(context, informers.serviceaccounts, ({ metadata }) => observeAll(metadata.namespace), isReplaced);
+  watch(
+    context,
+    informers.resourcequotas,
+    ({ metadata }) => observeAll(metadata.namespace),
+    (a, b) => !deepEqual(a.spec, b.spec),
+  );
   watch(context, informers.localqueues, ({ metadata }) => observeAll(metadata.namespace), edited);
   const onUsage = ({ spec }: LocalQueue) =>
     ordersByUsage(setup.clusterqueues.get('', spec.clusterQueue)) && onConfiguration();
@@ -69,8 +79,8 @@ export function watchInputs(context: Context, { onConfiguration, onWorkload, onR
   const onClaim = (claim: KubeObject) => {
     for (const workload of informers.workloads.store.byIndex(BY_CLAIM, keyOf(claim))) onWorkload(keyOf(workload));
   };
-  watch(context, informers.resourceclaimtemplates, onClaim, (a, b) => a.metadata.uid !== b.metadata.uid);
-  watch(context, informers.resourceclaims, onClaim, (a, b) => a.metadata.uid !== b.metadata.uid);
+  watch(context, informers.resourceclaimtemplates, onClaim, isReplaced);
+  watch(context, informers.resourceclaims, onClaim, isReplaced);
   watch(context, informers.workloads, (workload) => onWorkload(keyOf(workload)));
   const count = (before: Workload, after: Workload) => metrics.changed(before, after, clock.now());
   manager.defer('workload-metrics', informers.workloads.addHandler({ onUpdate: count }));

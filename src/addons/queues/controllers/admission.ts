@@ -14,7 +14,15 @@ import type { Examine } from '../admission/pass.ts';
 import type { Cause, Decision, PreemptionReason } from '../admission/types.ts';
 import { SOURCE_ANNOTATION } from '../api/names.ts';
 import { type Workload, workloads } from '../api/resources.ts';
-import { conditionOf, isFinished, isHolding, isStopping, pending, released } from '../api/workload-status.ts';
+import {
+  activeAdmission,
+  conditionOf,
+  isFinished,
+  isHolding,
+  isStopping,
+  pending,
+  released,
+} from '../api/workload-status.ts';
 import { configOf } from '../model/config.ts';
 import { admissionOf, entryOf, whyEvict } from '../model/entries.ts';
 import { NodeRoom } from '../model/node-room.ts';
@@ -162,11 +170,23 @@ export class AdmissionController {
     if (workload && awaitsPods(workload)) this.#unready.add(key);
     else this.#unready.delete(key);
     if (!workload) return;
-    if (workload !== stored || mayRelease(workload) || this.#retryStep(workload)) this.#writes.add(key);
+    if (workload !== stored || mayRelease(workload) || this.#retryStep(workload) || this.#lacksCohorts(workload))
+      this.#writes.add(key);
     const dueAt = workload.status?.admission
       ? readyDeadline(workload, settingsOf(this.#setup).waitForPodsReady, this.#uptime.countsFrom)
       : requeueTime(workload);
     if (dueAt > now && Number.isFinite(dueAt)) this.#timers.addAfter(key, Math.min(dueAt - now, MAX_DELAY_MS));
+  }
+
+  #cohortsOf(key: string): string[] | undefined {
+    const cohorts = this.#admitter.queueOf(key)?.cohorts;
+    return cohorts?.length ? cohorts : undefined;
+  }
+
+  /** An earlier release has admitted it, or a client with Kueue's types has dropped the field. */
+  #lacksCohorts(workload: Workload): boolean {
+    if (!activeAdmission(workload) || workload.status?.cohorts) return false;
+    return this.#cohortsOf(keyOf(workload)) !== undefined;
   }
 
   /** A workload that is out of retries is deactivated, and then starts counting anew. */
@@ -218,7 +238,7 @@ export class AdmissionController {
         .map((one) => this.#intents.apply(one, now))
         .filter(({ status }) => status?.admission),
     });
-    return new NodeRoom(this.#setup, view, (key) => this.#admitter.queueOf(key)?.holders.get(key)?.state === 'evicted');
+    return new NodeRoom(this.#setup, view, (key) => this.#admitter.isEvicted(key));
   }
 
   #carryOut(decision: Decision): void {
@@ -226,7 +246,8 @@ export class AdmissionController {
     if (!stored) return;
     if (decision.type === 'admit') {
       const awaitPods = settingsOf(this.#setup).waitForPodsReady !== undefined && hasController(stored);
-      this.#intents.add(stored, { admission: admissionOf(decision.queue, decision.podSets), awaitPods });
+      const admission = admissionOf(decision.queue, decision.podSets);
+      this.#intents.add(stored, { reservation: { admission, cohorts: this.#cohortsOf(decision.key), awaitPods } });
       if (awaitPods) this.#unready.add(decision.key);
     } else if (decision.type === 'migrate') {
       const message = `Restarted in flavor ${decision.flavor}, which its ClusterQueue prefers`;
@@ -256,7 +277,8 @@ export class AdmissionController {
     const stored = this.#stored(key);
     if (!stored) return;
     const now = clock.now();
-    const { admission, eviction } = this.#intents.get(key) ?? {};
+    const { reservation, eviction } = this.#intents.get(key) ?? {};
+    const admission = reservation?.admission;
     const retryStep = admission ? undefined : this.#retryStep(stored);
     if (retryStep === 'deactivate') {
       await client
@@ -268,6 +290,7 @@ export class AdmissionController {
     }
     let next = this.#intents.apply(stored, now);
     if (retryStep === 'reset') next = { ...next, status: { ...next.status, requeueState: undefined } };
+    if (this.#lacksCohorts(next)) next = { ...next, status: { ...next.status, cohorts: this.#cohortsOf(key) } };
     if (!admission && mayRelease(next)) next = released(next, now);
     const cause = next === stored ? this.#newCause(stored) : undefined;
     if (cause) next = pending(stored, cause, now);

@@ -7,8 +7,20 @@ import { MAIN_POD_SET } from '../api/sources.ts';
 import type { JobKind } from './job-kind.ts';
 import { resumed, withoutAdmission } from './job-template.ts';
 
-export const podsNeeded = ({ spec: { parallelism = 1, completions }, status }: Job): number =>
-  completions === undefined ? parallelism : Math.max(0, Math.min(parallelism, completions - (status.succeeded ?? 0)));
+/** `failedIndexes` is written like "0,2-5". */
+const failedIndexCount = ({ status: { failedIndexes } }: Job): number =>
+  (failedIndexes ? failedIndexes.split(',') : []).reduce((sum, range) => {
+    const [first = 0, last = first] = range.split('-').map(Number);
+    return sum + last - first + 1;
+  }, 0);
+
+export function podsNeeded(job: Job): number {
+  const { parallelism = 1, completions } = job.spec;
+  const { succeeded = 0, active = 0 } = job.status;
+  // Without completions, no pod is created after the first success.
+  if (completions === undefined) return succeeded > 0 ? Math.min(parallelism, active) : parallelism;
+  return Math.max(0, Math.min(parallelism, completions - succeeded - failedIndexCount(job)));
+}
 
 export const batchJobKind: JobKind<Job> = {
   type: jobs,
@@ -34,7 +46,8 @@ export const batchJobKind: JobKind<Job> = {
   isReady(job) {
     const { ready = 0, succeeded = 0, uncountedTerminatedPods } = job.status;
     const { parallelism = 1, completions = parallelism } = job.spec;
-    return ready + succeeded + (uncountedTerminatedPods?.succeeded?.length ?? 0) >= Math.min(parallelism, completions);
+    const done = succeeded + (uncountedTerminatedPods?.succeeded?.length ?? 0) + failedIndexCount(job);
+    return ready + done >= Math.min(parallelism, completions) || (succeeded > 0 && ready >= podsNeeded(job));
   },
   resumed(job, workload, grants) {
     const grant = grants.get(MAIN_POD_SET);

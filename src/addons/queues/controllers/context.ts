@@ -1,6 +1,14 @@
 import { statefulsets } from '../../../kube/api/apps/v1.gen.ts';
 import { jobs } from '../../../kube/api/batch/v1.gen.ts';
-import { limitranges, namespaces, nodes, pods } from '../../../kube/api/core/v1.gen.ts';
+import {
+  events,
+  limitranges,
+  namespaces,
+  nodes,
+  pods,
+  resourcequotas,
+  serviceaccounts,
+} from '../../../kube/api/core/v1.gen.ts';
 import type { KubeObject } from '../../../kube/api/machinery/resource.ts';
 import { runtimeclasses } from '../../../kube/api/node/v1.gen.ts';
 import {
@@ -36,6 +44,9 @@ export const openInformers = (factory: InformerFactory) => ({
   workloads: factory.informer(workloads),
   namespaces: factory.informer(namespaces),
   limitranges: factory.informer(limitranges),
+  resourcequotas: factory.informer(resourcequotas),
+  serviceaccounts: factory.informer(serviceaccounts),
+  refusals: factory.informer(events, { fieldSelector: 'reason=FailedCreate,involvedObject.kind=Job' }),
   runtimeclasses: factory.informer(runtimeclasses),
   priorityclasses: factory.informer(priorityclasses),
   topologies: factory.informer(topologies),

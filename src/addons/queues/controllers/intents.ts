@@ -1,11 +1,16 @@
 import { keyOf } from '../../../kube/client/store.ts';
-import type { Admission, Workload } from '../api/resources.ts';
-import { activeAdmission, admitted, type Eviction, evicted, isFinished } from '../api/workload-status.ts';
+import type { Workload } from '../api/resources.ts';
+import {
+  activeAdmission,
+  admitted,
+  type Eviction,
+  evicted,
+  isFinished,
+  type Reservation,
+} from '../api/workload-status.ts';
 
 interface Intent {
-  readonly admission?: Admission;
-  /** With the admission: its controller will report when its pods are ready. */
-  readonly awaitPods?: boolean;
+  readonly reservation?: Reservation;
   readonly eviction?: Eviction;
 }
 
@@ -30,9 +35,9 @@ export class Intents {
   settle(key: string, stored: Workload | undefined): void {
     const intent = this.#intents.get(key);
     if (!intent) return;
-    const { admission, eviction, uid, generation } = intent;
+    const { reservation, eviction, uid, generation } = intent;
     if (stored?.metadata.uid === uid && !isFinished(stored)) {
-      if (admission && !stored.status?.admission && stored.metadata.generation === generation) return;
+      if (reservation && !stored.status?.admission && stored.metadata.generation === generation) return;
       if (eviction && activeAdmission(stored)) {
         this.#intents.set(key, { eviction, uid, generation });
         return;
@@ -43,8 +48,8 @@ export class Intents {
 
   /** The Workload as it will be; the same object if nothing is outstanding. */
   apply(stored: Workload, now: number): Workload {
-    const { admission, awaitPods, eviction } = this.#intents.get(keyOf(stored)) ?? {};
-    const workload = admission ? admitted(stored, admission, now, awaitPods) : stored;
+    const { reservation, eviction } = this.#intents.get(keyOf(stored)) ?? {};
+    const workload = reservation ? admitted(stored, reservation, now) : stored;
     return eviction ? evicted(workload, eviction, now) : workload;
   }
 }

@@ -3,15 +3,20 @@ import { pods } from '../../../kube/api/core/v1.gen.ts';
 import { unlessNotFound } from '../../../kube/api/machinery/errors.ts';
 import { controlledBy, indexByController } from '../../../kube/client/controller-ref.ts';
 import { deepEqual } from '../../../kube/schema/json/equal.ts';
+import { timeToMs } from '../../../kube/schema/scalars/time.ts';
 import { JOB_UID_LABEL, QUEUE_LABEL } from '../api/names.ts';
 import type { Admission, PodSet, Workload, WorkloadSpec } from '../api/resources.ts';
 import { topologyRequestOf } from '../api/sources.ts';
 import { conditionOf, finished, isFinished, isStopping, reclaimableIn, released } from '../api/workload-status.ts';
+import { refusalEviction } from '../model/pod-refusals.ts';
 import type { Context } from './context.ts';
 import type { Grant, JobKind, JobPodSet, Suspendable } from './job-kind.ts';
 import { wasResumed } from './job-template.ts';
 import { FLAVOR_DELETED, type OwnedWorkloads, stoppedAt } from './owned-workloads.ts';
+import type { RefusedPods } from './refused-pods.ts';
 
+/** How long after its admission a Job may be refused all pods, so that a brief outage of a webhook does not evict it. */
+const REFUSAL_GRACE_MS = 10_000;
 /** Retry interval while the informer lacks a pod that the API server has. */
 const STALE_RETRY_MS = 1000;
 
@@ -34,8 +39,10 @@ export class JobReconciler<T extends Suspendable> {
   readonly #context: Context;
   readonly #owned: OwnedWorkloads;
   readonly #kind: JobKind<T>;
+  readonly #refused: RefusedPods;
 
-  constructor(context: Context, owned: OwnedWorkloads, kind: JobKind<T>) {
+  constructor(context: Context, owned: OwnedWorkloads, refused: RefusedPods, kind: JobKind<T>) {
+    this.#refused = refused;
     this.#context = context;
     this.#owned = owned;
     this.#kind = kind;
@@ -86,7 +93,12 @@ export class JobReconciler<T extends Suspendable> {
     return undefined;
   }
 
-  async #run(job: T, podSets: readonly JobPodSet[], workload: Workload, admission: Admission): Promise<undefined> {
+  async #run(
+    job: T,
+    podSets: readonly JobPodSet[],
+    workload: Workload,
+    admission: Admission,
+  ): Promise<number | undefined> {
     const [owned, kind] = [this.#owned, this.#kind];
     const parts = podSets.flatMap((own) => {
       const podSet = workload.spec.podSets.find(({ name }) => name === own.name);
@@ -115,6 +127,11 @@ export class JobReconciler<T extends Suspendable> {
       const message = `Admitted by ClusterQueue ${admission.clusterQueue}`;
       return this.#update(kind.resumed(job, workload.metadata.name, grants), 'Started', message);
     }
+    const since = timeToMs(conditionOf(workload, 'Admitted')?.lastTransitionTime ?? job.metadata.creationTimestamp);
+    const error = this.#refused.errorOf(job, since);
+    const now = this.#context.clock.now();
+    if (error && now < since + REFUSAL_GRACE_MS) return since + REFUSAL_GRACE_MS;
+    if (error) return owned.evict(workload, refusalEviction(workload, error, now));
     let next = owned.withReadiness(workload, kind.isReady(job));
     if (parts.some(({ own, granted }) => own.inUse < granted)) {
       const reclaimablePods = parts

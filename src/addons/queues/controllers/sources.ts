@@ -30,6 +30,7 @@ import { JobReconciler } from './jobs.ts';
 import { jobSetKind } from './jobset-kind.ts';
 import { OwnedWorkloads } from './owned-workloads.ts';
 import { PodReconciler } from './pods.ts';
+import { RefusedPods } from './refused-pods.ts';
 import { ScaledGroupReconciler } from './scaled-groups.ts';
 
 const BY_TEMPLATE = 'queue-claim-template';
@@ -46,8 +47,9 @@ export function startSourceControllers(context: Context, addon: AddonContext): v
   const queue = new WorkQueue({ name: 'queues-sources', clock, rateLimiter: new ExponentialLimiter(5, 60_000) });
   const owned = new OwnedWorkloads(context);
   const gated = manager.add('pods', new GatedPods(context));
-  const jobs = new JobReconciler(context, owned, batchJobKind);
-  const jobSets = new JobReconciler(context, owned, jobSetKind);
+  const refused = new RefusedPods(context);
+  const jobs = new JobReconciler(context, owned, refused, batchJobKind);
+  const jobSets = new JobReconciler(context, owned, refused, jobSetKind);
   const pods = new PodReconciler(context, owned, gated);
   const groups = new ScaledGroupReconciler(context, owned, gated);
   const enqueue = (key: string | undefined) => key !== undefined && queue.add(key);
@@ -81,6 +83,12 @@ export function startSourceControllers(context: Context, addon: AddonContext): v
     'jobsets',
     new OptionalInformer<JobSet>(addon, jobsets, onAnyChange(onOwner('jobset')), enqueueAll),
   );
+  watch(context, informers.refusals, ({ involvedObject: { namespace = '', name = '' } }) => {
+    const job = informers.jobs.store.get(namespace, name);
+    const owner = job && controllerOf(job);
+    const key = owner?.kind === jobsets.kind ? sourceKey(namespace, 'jobset', owner.name) : undefined;
+    for (const one of [sourceKey(namespace, 'job', name), key]) if (one && owned.of(one).length > 0) queue.add(one);
+  });
   watch(context, informers.queueconfigurations, enqueueAll);
   watch(context, informers.pods, (pod) => {
     enqueue(podSource(pod));

@@ -17,6 +17,7 @@ import {
 import { amountOf, formatAmount } from './amounts.ts';
 import { UncountableDevices } from './devices.ts';
 import { ordersByUsage } from './past-usage.ts';
+import { refusalOf } from './pod-refusals.ts';
 import { betterFlavorsOf, NoTopology, podSetsOf } from './pod-sets.ts';
 import { isOutOfRetries, readyDeadline, requeuedAt, requeueTime, timeoutEviction } from './pods-ready.ts';
 import { type Setup, settingsOf } from './setup.ts';
@@ -48,6 +49,7 @@ export function entryOf(workload: Workload, setup: Setup, now: number): Entry | 
       usage: usageOf(workload, status.admission),
       admittedAt: (since && Date.parse(since)) || queuedAt,
       evicted: isStopping(workload),
+      cohorts: status.cohorts,
     };
   }
   if (metadata.deletionTimestamp) return inadmissible('it is being deleted');
@@ -56,7 +58,8 @@ export function entryOf(workload: Workload, setup: Setup, now: number): Entry | 
   if (requeueTime(workload) > now)
     return {
       reason: 'Pending',
-      message: `its pods were not ready in time, so it waits until ${status?.requeueState?.requeueAt}`,
+      message:
+        `it backs off until ${status?.requeueState?.requeueAt}. ${conditionOf(workload, 'Evicted')?.message ?? ''}`.trim(),
     };
   if (!spec.queueName) return inadmissible('spec.queueName is not set');
   const local = setup.localqueues.get(namespace, spec.queueName);
@@ -68,7 +71,10 @@ export function entryOf(workload: Workload, setup: Setup, now: number): Entry | 
   try {
     if (!labelSelector(queue.spec?.namespaceSelector).matches(setup.namespaces.get('', namespace)?.metadata.labels))
       return inadmissible(`the namespaceSelector of ClusterQueue ${name} does not match namespace ${namespace}`);
-    return { ...queuedIn(queue), queue: name, podSets: podSetsOf(workload, queue, setup) };
+    const podSets = podSetsOf(workload, queue, setup);
+    const refusal = refusalOf(workload, setup);
+    if (refusal?.isCertain) return inadmissible(refusal.message);
+    return { ...queuedIn(queue), queue: name, podSets, doubt: refusal?.message };
   } catch (error) {
     if (error instanceof UncountableDevices || error instanceof NoTopology) return inadmissible(error.message);
     // The schemas check neither selectors nor all of a pod template.

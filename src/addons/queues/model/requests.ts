@@ -21,34 +21,45 @@ export function isTooLarge({ containers, initContainers = [] }: PodSpec): boolea
   return all.length * Math.max(1, names.size) > MAX_CONTAINERS_TIMES_RESOURCES;
 }
 
+/** A template with the requests and limits that the API server will give its pods. */
+export function withDefaultResources(spec: PodSpec, limitRanges: readonly LimitRange[]): PodSpec {
+  if (isTooLarge(spec))
+    throw new Error(`its containers times its resource names exceed ${MAX_CONTAINERS_TIMES_RESOURCES}`);
+  // The first LimitRange to give a default wins.
+  const items = limitRanges
+    .toReversed()
+    .flatMap((range) => range.spec.limits ?? [])
+    .filter(({ type }) => type === 'Container');
+  const defaults = (field: 'default' | 'defaultRequest') =>
+    Object.fromEntries(items.flatMap((item) => Object.entries(item[field] ?? {})));
+  const [defaultRequests, defaultLimits] = [defaults('defaultRequest'), defaults('default')];
+  const withDefaults = ({ resources, ...container }: Container): Container => ({
+    ...container,
+    resources: {
+      requests: asText({ ...defaultRequests, ...resources?.limits, ...resources?.requests }),
+      limits: asText({ ...defaultLimits, ...resources?.limits }),
+    },
+  });
+  const defaulted = {
+    ...spec,
+    containers: spec.containers.map(withDefaults),
+    initContainers: spec.initContainers?.map(withDefaults),
+  };
+  if (!spec.resources) return defaulted;
+  const { limits, requests } = spec.resources;
+  const whole = asText({ ...limits, ...(limits && containerTotals(defaulted, 'requests')), ...requests });
+  return { ...defaulted, resources: { requests: whole, limits: asText(limits) } };
+}
+
 /** What a pod of a template will request once the API server has applied its defaults. Leaves out zeros. */
 export function requestsOf(
   spec: PodSpec,
   limitRanges: readonly LimitRange[],
   runtimeClass: RuntimeClass | undefined,
 ): Amounts {
-  if (isTooLarge(spec))
-    throw new Error(`its containers times its resource names exceed ${MAX_CONTAINERS_TIMES_RESOURCES}`);
-  // The first LimitRange to give a default wins.
-  const defaults = Object.fromEntries(
-    limitRanges
-      .toReversed()
-      .flatMap((range) => range.spec.limits ?? [])
-      .flatMap(({ type, defaultRequest = {} }) => (type === 'Container' ? Object.entries(defaultRequest) : [])),
-  );
-  const withDefaults = (container: Container): Container => ({
-    ...container,
-    resources: { requests: asText({ ...defaults, ...container.resources?.limits, ...container.resources?.requests }) },
-  });
-  const defaulted = {
-    containers: spec.containers.map(withDefaults),
-    initContainers: spec.initContainers?.map(withDefaults),
-    overhead: asText(spec.overhead ?? runtimeClass?.overhead?.podFixed),
-  };
-  const { limits, requests } = spec.resources ?? {};
-  const whole = asText({ ...limits, ...(limits && containerTotals(defaulted, 'requests')), ...requests });
+  const overhead = asText(spec.overhead ?? runtimeClass?.overhead?.podFixed);
   return Object.fromEntries(
-    Object.entries(podTotals({ ...defaulted, resources: { requests: whole } }, 'requests'))
+    Object.entries(podTotals({ ...withDefaultResources(spec, limitRanges), overhead }, 'requests'))
       .map(([resource, quantity]) => [resource, amountOf(resource, quantity)] as const)
       .filter(([, amount]) => amount > 0),
   );

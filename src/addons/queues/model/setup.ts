@@ -1,4 +1,4 @@
-import { limitranges, namespaces } from '../../../kube/api/core/v1.gen.ts';
+import { limitranges, namespaces, resourcequotas, serviceaccounts } from '../../../kube/api/core/v1.gen.ts';
 import type { KubeObject, ResourceType } from '../../../kube/api/machinery/resource.ts';
 import { runtimeclasses } from '../../../kube/api/node/v1.gen.ts';
 import {
@@ -7,6 +7,7 @@ import {
   resourceclaimtemplates,
   resourceslices,
 } from '../../../kube/api/resource/v1.gen.ts';
+import { priorityclasses } from '../../../kube/api/scheduling/v1.gen.ts';
 import type { Lister } from '../../../kube/client/store.ts';
 import { parseDuration } from '../../../kube/schema/scalars/duration.ts';
 import { CONFIGURATION_NAME, queueconfigurations, type Settings } from '../api/configuration.ts';
@@ -24,6 +25,9 @@ export const setupFrom = (read: <T extends KubeObject>(type: ResourceType<T>) =>
   queueconfigurations: read(queueconfigurations),
   namespaces: read(namespaces),
   limitranges: read(limitranges),
+  resourcequotas: read(resourcequotas),
+  serviceaccounts: read(serviceaccounts),
+  priorityclasses: read(priorityclasses),
   runtimeclasses: read(runtimeclasses),
   deviceclasses: read(deviceclasses),
   resourceclaims: read(resourceclaims),

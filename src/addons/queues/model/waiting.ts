@@ -47,7 +47,11 @@ export function whyWaiting(admitter: Admitter, key: string, live = false): Cause
   const lacking = join(unmet((option) => shortages(queue, option, live)));
   if (queue.blocked?.key === key && queue.blocked.holding)
     return { reason: HOLDING_REASON, message: join([lacking, 'freed quota is held for it'].filter(Boolean)) };
-  if (lacking) return pending(lacking);
+  const doubt = shape.entries.peek()?.doubt;
+  if (lacking)
+    return pending(
+      doubt ? `${lacking}, and it preempts nothing. ${doubt[0]?.toUpperCase()}${doubt.slice(1)}` : lacking,
+    );
   if (strict && queue.first()?.key !== key) return pending(`ClusterQueue ${name} is StrictFIFO, and others are ahead`);
   const { queues } = admitter.treeOf(queue);
   if (queues.some(({ blocked }) => blocked?.holding)) return pending('the free quota is held for a starving workload');

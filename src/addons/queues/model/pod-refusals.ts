@@ -1,0 +1,118 @@
+import { type Pod, type PodSpec, pods } from '../../../kube/api/core/v1.gen.ts';
+import { podViolations } from '../../../kube/api/helpers/limit-ranges.ts';
+import { quantityOf } from '../../../kube/api/helpers/pod-resources.ts';
+import { describeReasons, violations } from '../../../kube/api/pod-security/levels.ts';
+import { describe, policyOf } from '../../../kube/api/pod-security/policy.ts';
+import { missingRequests, quotaCounts, usageOf } from '../../../kube/api/quota/usage.ts';
+import { compareQuantities } from '../../../kube/schema/scalars/quantity.ts';
+import { formatTime } from '../../../kube/schema/scalars/time.ts';
+import type { Workload } from '../api/resources.ts';
+import { parseSourceKey, workloadSource } from '../api/sources.ts';
+import { conditionOf, type Eviction, reclaimableIn } from '../api/workload-status.ts';
+import { withDefaultResources } from './requests.ts';
+import type { Setup } from './setup.ts';
+
+// Why the API server would refuse the pods of a workload. A dry run would need the right to create any pod.
+
+const REFUSED_REASON = 'PodsRefused';
+const MAX_BACKOFF_SECONDS = 600;
+const OPEN = { level: 'privileged', version: 'latest' } as const;
+
+export interface Refusal {
+  readonly message: string;
+  /** False if a webhook or an exemption may let the pods through, or the cause may have gone. */
+  readonly isCertain: boolean;
+}
+
+export function refusalOf(workload: Workload, setup: Setup): Refusal | undefined {
+  const source = workloadSource(workload);
+  // The pods of other sources exist already.
+  if (source && !['job', 'jobset'].includes(parseSourceKey(source).kind)) return undefined;
+  const ranges = setup.limitranges.list(workload.metadata.namespace ?? '');
+  if (!source && ranges.length === 0) return undefined;
+  let doubt: string | undefined;
+  for (const { name, count, template } of workload.spec.podSets) {
+    if (count <= reclaimableIn(workload, name)) continue;
+    const spec = withDefaultResources(template.spec, ranges);
+    const pod: Pod = { apiVersion: 'v1', kind: 'Pod', metadata: workload.metadata, spec, status: {} };
+    const why = outsideRanges(pod, setup) ?? (source && (missingObject(pod, setup) ?? aboveQuota(pod, setup)));
+    if (why) return { message: `no pod of pod set ${name} can be created: ${why}`, isCertain: true };
+    if (source) doubt ??= insecure(pod, setup) ?? withoutRequests(pod, setup);
+  }
+  if (doubt) return { message: `its pods are likely to be refused: ${doubt}`, isCertain: false };
+  const { status, reason, message } = conditionOf(workload, 'Evicted') ?? {};
+  if (status !== 'True' || reason !== REFUSED_REASON) return undefined;
+  return { message: `${message}; delete its Workload once that is mended`, isCertain: false };
+}
+
+/** For an admitted Job that has no pod, because the API server has answered with `error`. */
+export function refusalEviction({ status }: Workload, error: string, now: number): Eviction {
+  const count = (status?.requeueState?.count ?? 0) + 1;
+  const seconds = Math.min(10 * 2 ** (count - 1), MAX_BACKOFF_SECONDS);
+  return {
+    reason: REFUSED_REASON,
+    message: `Its pods were refused: ${error}`,
+    requeueState: { count, requeueAt: formatTime(now + seconds * 1000) },
+  };
+}
+
+function outsideRanges({ metadata: { namespace = '' }, spec }: Pod, setup: Setup): string | undefined {
+  const ranges = setup.limitranges.list(namespace);
+  for (const range of ranges) {
+    const [first] = podViolations(range, spec);
+    if (first) return `LimitRange ${range.metadata.name}: ${first}`;
+  }
+  return ranges.length > 0 ? aboveLimit(spec) : undefined;
+}
+
+/** A LimitRange's default limit can be below a container's own request. */
+function aboveLimit({ containers, initContainers = [] }: PodSpec): string | undefined {
+  for (const { name, resources: { requests = {}, limits = {} } = {} } of [...containers, ...initContainers]) {
+    for (const [resource, request] of Object.entries(requests)) {
+      const limit = quantityOf(limits, resource);
+      if (limit !== undefined && compareQuantities(request, limit) > 0)
+        return `container ${name} requests ${request} ${resource}, but its limit, by a LimitRange's default, is ${limit}`;
+    }
+  }
+  return undefined;
+}
+
+/** A list that is empty has not been read, or is not used by this server. */
+function missingObject({ metadata: { namespace = '' }, spec }: Pod, setup: Setup): string | undefined {
+  const { runtimeClassName: runtime, priorityClassName: priority, serviceAccountName: account } = spec;
+  if (runtime && !setup.runtimeclasses.get('', runtime)) return `RuntimeClass ${runtime} does not exist`;
+  if (priority && !setup.priorityclasses.get('', priority) && setup.priorityclasses.list().length > 0)
+    return `PriorityClass ${priority} does not exist`;
+  if (account && !setup.serviceaccounts.get(namespace, account) && setup.serviceaccounts.list(namespace).length > 0)
+    return `ServiceAccount ${account} does not exist`;
+  return undefined;
+}
+
+const quotasOn = (pod: Pod, setup: Setup) =>
+  setup.resourcequotas.list(pod.metadata.namespace ?? '').filter(({ spec = {} }) => quotaCounts(spec, pods, pod));
+
+function aboveQuota(pod: Pod, setup: Setup): string | undefined {
+  for (const { metadata, spec: { hard = {} } = {} } of quotasOn(pod, setup)) {
+    for (const [resource, amount] of Object.entries(usageOf(pods, pod))) {
+      const limit = quantityOf(hard, resource);
+      if (limit !== undefined && compareQuantities(amount, limit) > 0)
+        return `ResourceQuota ${metadata.name} allows ${limit} ${resource}, and one pod needs ${amount}`;
+    }
+  }
+  return undefined;
+}
+
+function withoutRequests(pod: Pod, setup: Setup): string | undefined {
+  for (const { metadata, spec } of quotasOn(pod, setup)) {
+    const problem = missingRequests(pod, spec?.hard ?? {});
+    if (problem) return `ResourceQuota ${metadata.name}: ${problem}`;
+  }
+  return undefined;
+}
+
+function insecure({ metadata: { namespace = '' }, spec }: Pod, setup: Setup): string | undefined {
+  const labels = setup.namespaces.get('', namespace)?.metadata.labels;
+  const { enforce } = policyOf(labels, { enforce: OPEN, audit: OPEN, warn: OPEN }).policy;
+  const broken = violations(enforce, spec);
+  return broken.length > 0 ? `they violate PodSecurity "${describe(enforce)}": ${describeReasons(broken)}` : undefined;
+}

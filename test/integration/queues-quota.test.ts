@@ -1,0 +1,119 @@
+import { afterAll, beforeAll, describe, test } from 'vitest';
+import { setAddon } from '../../src/addons/manager/commands.ts';
+import { PRIORITY_LABEL } from '../../src/addons/queues/api/names.ts';
+import { clusterqueues, workloadpriorityclasses, workloads } from '../../src/addons/queues/api/resources.ts';
+import { namespaces, resourcequotas, serviceaccounts } from '../../src/kube/api/core/v1.gen.ts';
+import { limitranges, pods, realClock, startCluster, type TestCluster } from '../../src/testing/cluster/index.ts';
+import { Team } from '../support/queues.ts';
+
+const soon = { timeout: 40_000, interval: 50 };
+const cpu = (amount: number) => ({ cpu: String(amount) });
+const high = { [PRIORITY_LABEL]: 'high' };
+
+let cluster: TestCluster;
+beforeAll(async () => {
+  const simulation = { podStages: [{ run: '1h' }] };
+  cluster = await startCluster({ addons: ['queues'], capacity: { cpu: '1000', pods: '500' }, simulation });
+  await cluster.client.resource(workloadpriorityclasses).create('', { metadata: { name: 'high' }, value: 100 });
+});
+afterAll(() => cluster.stop());
+
+const newTeam = async (...setup: Parameters<Team['setUp']>) =>
+  new Team(cluster.client, await cluster.createNamespace()).setUp(...setup);
+const why = async (team: Team, name: string) => (await team.condition(name, 'QuotaReserved'))?.message;
+const metadata = { name: 'rule' };
+const limit = (item: object) => (team: Team) =>
+  team.client.resource(limitranges).create(team.name, { metadata, spec: { limits: [{ type: 'Container', ...item }] } });
+const cap = (hard: Record<string, string>) => (team: Team) =>
+  team.client.resource(resourcequotas).create(team.name, { metadata, spec: { hard } });
+
+/** A team whose Job "valid" uses 2 of its 4 CPUs, and can be preempted. */
+async function busyTeam(): Promise<Team> {
+  const team = await newTeam(cpu(4), { preemption: { withinClusterQueue: 'LowerPriority' } });
+  await team.submit('valid', cpu(2));
+  await cluster.waitFor(async () => (await team.running()).length > 0, soon.timeout);
+  return team;
+}
+
+describe.concurrent('a Job that can have no pod', () => {
+  const restrict = ({ client, name }: Team) =>
+    client.resource(namespaces).patch('', name, {
+      type: 'merge',
+      body: { metadata: { labels: { 'pod-security.kubernetes.io/enforce': 'restricted' } } },
+    });
+
+  test.for<readonly [string, ((team: Team) => Promise<unknown>)?, object?]>([
+    ['LimitRange rule: maximum cpu usage per Container is 2', limit({ max: cpu(2) })],
+    ['LimitRange rule: minimum cpu usage per Pod is 5', limit({ type: 'Pod', min: cpu(5) })],
+    ['LimitRange rule: cpu max limit to request ratio', limit({ default: cpu(9), maxLimitRequestRatio: cpu(2) })],
+    ["requests 4 cpu, but its limit, by a LimitRange's default, is 3", limit({ default: cpu(3) })],
+    ['ResourceQuota rule allows 3 requests.cpu, and one pod needs 4', cap({ 'requests.cpu': '3' })],
+    ['ResourceQuota rule: must specify memory', cap({ memory: '1Gi' })],
+    ['violate PodSecurity "restricted:latest"', restrict],
+    ['RuntimeClass none does not exist', undefined, { runtimeClassName: 'none' }],
+    ['PriorityClass none does not exist', undefined, { priorityClassName: 'none' }],
+    ['ServiceAccount none does not exist', undefined, { serviceAccountName: 'none' }],
+  ])('evicts nothing and says: %s', async ([message, prepare, podSpec], { expect }) => {
+    const team = await busyTeam();
+    await prepare?.(team);
+    await team.submit('bad', cpu(4), { labels: high, podSpec });
+    await expect.poll(() => why(team, 'bad'), soon).toContain(message);
+    expect(await team.condition('valid', 'Evicted')).toBeUndefined();
+  });
+
+  test('starts once the cause has gone', async ({ expect }) => {
+    const team = await busyTeam();
+    await team.submit('late', cpu(4), { labels: high, podSpec: { serviceAccountName: 'rule' } });
+    await expect.poll(() => why(team, 'late'), soon).toContain('ServiceAccount rule does not exist');
+    await team.client.resource(serviceaccounts).create(team.name, { metadata });
+    await expect.poll(team.running, soon).toEqual(['late']);
+  });
+
+  test('gives its quota back if the refusal could not be foreseen', async ({ expect }) => {
+    const team = await busyTeam();
+    await cap({ pods: '1' })(team);
+    await cluster.waitFor(async () => (await team.client.resource(resourcequotas).get(team.name, 'rule')).status?.used);
+    await team.submit('bad', cpu(2));
+    await expect.poll(() => why(team, 'bad'), soon).toMatch(/Its pods were refused: .*exceeded quota: rule/);
+    expect(await team.condition('bad', 'Evicted')).toMatchObject({ reason: 'PodsRefused' });
+    await team.client.resource(resourcequotas).delete(team.name, 'rule');
+    await expect.poll(team.running, soon).toEqual(['bad', 'valid']);
+  }, 90_000);
+});
+
+test.concurrent.for([
+  ['Failed', { completionMode: 'Indexed', backoffLimitPerIndex: 0 }],
+  ['Succeeded', { completions: undefined }],
+] as const)('a pod that has %s and will not be replaced frees its quota', async ([phase, spec], { expect }) => {
+  const team = await newTeam(cpu(2));
+  await team.submit('first', cpu(1), { pods: 2, spec });
+  await expect
+    .poll(async () => (await team.pods()).map(({ status }) => status.phase), soon)
+    .toEqual(['Running', 'Running']);
+  await team.submit('second', cpu(1));
+  const name = (await team.pods())[0]?.metadata.name ?? '';
+  await team.client
+    .resource(pods)
+    .patch(team.name, name, { type: 'merge', body: { status: { phase } } }, { subresource: 'status' });
+  await expect.poll(team.running, soon).toEqual(['first', 'second']);
+});
+
+test('a cohort counts the workloads of a deleted ClusterQueue, also those of an earlier release', async ({
+  expect,
+}) => {
+  const [owner, guest] = [await newTeam(cpu(4), { cohortName: 'lab' }), await newTeam(cpu(0), { cohortName: 'lab' })];
+  await guest.submit('borrower', cpu(4));
+  await expect.poll(guest.running, soon).toEqual(['borrower']);
+  await setAddon(cluster.client, 'queues', 'disabled', realClock);
+  const name = (await guest.workload('borrower'))?.metadata.name ?? '';
+  const body = { status: { cohorts: null } };
+  await guest.client.resource(workloads).patch(guest.name, name, { type: 'merge', body }, { subresource: 'status' });
+  await setAddon(cluster.client, 'queues', 'enabled', realClock);
+  await expect.poll(async () => (await guest.workload('borrower'))?.status?.cohorts, soon).toEqual(['lab']);
+  await guest.client.resource(clusterqueues).delete('', guest.name);
+  await owner.submit('own', cpu(4));
+  await expect.poll(() => why(owner, 'own'), soon).toContain('insufficient cpu quota in flavor default of Cohort lab');
+  await owner.editQueue({ spec: { preemption: { reclaimWithinCohort: 'Any' } } });
+  await expect.poll(owner.running, soon).toEqual(['own']);
+  expect(await guest.running()).toEqual([]);
+});
