@@ -41,7 +41,7 @@ const roomOf = ({ metadata, spec, status }: Node) => [
 
 /** Tells the admission controller about changes to what it decides on. */
 export function watchInputs(context: Context, { onConfiguration, onWorkload, onRoom }: Listeners): void {
-  const { informers, setup, manager, metrics, clock } = context;
+  const { informers, setup, arrivals, manager, metrics, clock } = context;
   watch(context, informers.resourceflavors, onConfiguration, edited);
   watch(context, informers.topologies, onConfiguration, edited);
   watch(context, informers.cohorts, onConfiguration, edited);
@@ -81,7 +81,11 @@ export function watchInputs(context: Context, { onConfiguration, onWorkload, onR
   };
   watch(context, informers.resourceclaimtemplates, onClaim, isReplaced);
   watch(context, informers.resourceclaims, onClaim, isReplaced);
-  watch(context, informers.workloads, (workload) => onWorkload(keyOf(workload)));
+  arrivals.onTurn = onWorkload;
+  watch(context, informers.workloads, (workload) => {
+    arrivals.arrive(keyOf(workload));
+    onWorkload(keyOf(workload));
+  });
   const count = (before: Workload, after: Workload) => metrics.changed(before, after, clock.now());
   manager.defer('workload-metrics', informers.workloads.addHandler({ onUpdate: count }));
 

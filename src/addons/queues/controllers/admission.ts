@@ -163,7 +163,8 @@ export class AdmissionController {
       workload = this.#intents.apply(stored, now);
     }
     const entry = workload && this.#entryOf(workload);
-    if (entry && 'key' in entry) this.#examine(key, () => this.#admitter.set(entry));
+    const isEarly = !workload?.status?.admission && this.#context.arrivals.isEarly(key);
+    if (entry && 'key' in entry && !isEarly) this.#examine(key, () => this.#admitter.set(entry));
     else this.#admitter.delete(key);
     if (entry && !('usage' in entry)) this.unreported.add(key);
     else this.unreported.delete(key);

@@ -33,6 +33,7 @@ import {
   workloads,
 } from '../api/resources.ts';
 import type { Setup } from '../model/setup.ts';
+import type { Arrivals } from './arrivals.ts';
 import type { QueueMetrics } from './metrics.ts';
 
 export const openInformers = (factory: InformerFactory) => ({
@@ -65,6 +66,7 @@ export interface Context extends Omit<AddonContext, 'informers'> {
   /** Synced. */
   readonly informers: ReturnType<typeof openInformers>;
   readonly setup: Setup;
+  readonly arrivals: Arrivals;
   readonly metrics: QueueMetrics;
   readonly recorder: EventRecorder;
   /** Stops what the controllers start. */

@@ -77,7 +77,11 @@ export class OwnedWorkloads {
         ownerReferences: [{ ...newControllerRef(owner), blockOwnerDeletion: false }],
       }),
     };
+    const { arrivals } = this.#context;
+    const key = `${namespace}/${metadata.name}`;
+    const isFirstTry = arrivals.expect(key);
     await this.#api.create(namespace, { metadata: { ...metadata, annotations }, spec }).catch((error: unknown) => {
+      if (isFirstTry) arrivals.arrive(key);
       if (!isAlreadyExists(error) && !isNamespaceTerminating(error)) throw error;
     });
   }

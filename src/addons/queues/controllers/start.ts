@@ -6,6 +6,7 @@ import { FIELD_MANAGER } from '../api/names.ts';
 import { install } from '../install/install.ts';
 import { setupFrom } from '../model/setup.ts';
 import { AdmissionController } from './admission.ts';
+import { Arrivals } from './arrivals.ts';
 import { openInformers } from './context.ts';
 import { QueueMetrics } from './metrics.ts';
 import { startSourceControllers } from './sources.ts';
@@ -20,7 +21,8 @@ export function startQueues(addon: AddonContext & Pick<ServerServices, 'metrics'
     const recorder = manager.add('recorder', createEventRecorder({ client, component: FIELD_MANAGER, clock, log }));
     const setup = setupFrom((type) => factory.informer(type).store);
     const metrics = manager.add('metrics', new QueueMetrics(addon.metrics));
-    const context = { client, clock, log, informers, setup, metrics, recorder, manager };
+    const arrivals = manager.add('arrivals', new Arrivals(clock));
+    const context = { client, clock, log, informers, setup, arrivals, metrics, recorder, manager };
     startStatusController(context, new AdmissionController(context));
     startSourceControllers(context, addon);
     return manager;
