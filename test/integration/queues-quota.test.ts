@@ -74,7 +74,7 @@ describe.concurrent('a Job that can have no pod', () => {
     await cap({ pods: '1' })(team);
     await cluster.waitFor(async () => (await team.client.resource(resourcequotas).get(team.name, 'rule')).status?.used);
     await team.submit('bad', cpu(2));
-    await expect.poll(() => why(team, 'bad'), soon).toMatch(/Its pods were refused: .*exceeded quota: rule/);
+    await expect.poll(() => why(team, 'bad'), soon).toMatch(/its pods were refused: .*exceeded quota: rule/);
     expect(await team.condition('bad', 'Evicted')).toMatchObject({ reason: 'PodsRefused' });
     await team.client.resource(resourcequotas).delete(team.name, 'rule');
     await expect.poll(team.running, soon).toEqual(['bad', 'valid']);

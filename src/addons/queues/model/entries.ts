@@ -55,12 +55,11 @@ export function entryOf(workload: Workload, setup: Setup, now: number): Entry | 
   if (metadata.deletionTimestamp) return inadmissible('it is being deleted');
   if (spec.active === false) return inadmissible('spec.active of its Workload is false');
   if (isOutOfRetries(workload, waitForPodsReady)) return inadmissible('it has reached the backoffLimitCount');
-  if (requeueTime(workload) > now)
-    return {
-      reason: 'Pending',
-      message:
-        `it backs off until ${status?.requeueState?.requeueAt}. ${conditionOf(workload, 'Evicted')?.message ?? ''}`.trim(),
-    };
+  if (requeueTime(workload) > now) {
+    const why = conditionOf(workload, 'Evicted')?.message ?? 'It has been evicted';
+    const message = `${why.charAt(0).toLowerCase()}${why.slice(1)}, so it waits until ${status?.requeueState?.requeueAt}`;
+    return { reason: 'Pending', message };
+  }
   if (!spec.queueName) return inadmissible('spec.queueName is not set');
   const local = setup.localqueues.get(namespace, spec.queueName);
   if (!local) return inadmissible(`LocalQueue ${spec.queueName} does not exist in namespace ${namespace}`);
