@@ -4,20 +4,11 @@ import { jobsets } from '../../src/addons/queues/api/jobset.ts';
 import * as names from '../../src/addons/queues/api/names.ts';
 import { cohorts, localqueues, resourceflavors, topologies, workloads } from '../../src/addons/queues/api/resources.ts';
 import { BLOCKED } from '../../src/addons/queues/model/waiting.ts';
-import { customresourcedefinitions } from '../../src/kube/api/apiextensions/v1.gen.ts';
 import { events, pods } from '../../src/kube/api/core/v1.gen.ts';
 import { newControllerRef } from '../../src/kube/api/machinery/owner-references.ts';
 import { resourceclaims, resourceclaimtemplates } from '../../src/kube/api/resource/v1.gen.ts';
-import { defineCrd, schema } from '../../src/kube/component-base/crd-schema.ts';
-import { waitUntilEstablished } from '../../src/kube/component-base/install-crds.ts';
-import {
-  deployments,
-  jobs,
-  realClock,
-  startCluster,
-  statefulsets,
-  type TestCluster,
-} from '../../src/testing/cluster/index.ts';
+import { deployments, jobs, startCluster, statefulsets, type TestCluster } from '../../src/testing/cluster/index.ts';
+import { defineJobSets } from '../support/queued-kinds.ts';
 import { podSpec, quotaOf, Team } from '../support/queues.ts';
 
 const cpu = (amount: number) => ({ cpu: String(amount) });
@@ -248,9 +239,7 @@ describe.concurrent('queues', () => {
   });
 
   test('suspend a JobSet until all its Jobs fit', async ({ expect }) => {
-    const crd = defineCrd(jobsets, { description: '', properties: { spec: { type: 'object', ...schema.any() } } });
-    await cluster.client.resource(customresourcedefinitions).create('', crd);
-    await waitUntilEstablished(cluster.client, crd.metadata.name, realClock);
+    await defineJobSets(cluster.client);
     const team = await newTeam(cpu(4));
     const api = team.client.resource(jobsets);
     const job = (name: string, replicas: number) => ({

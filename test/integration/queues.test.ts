@@ -13,6 +13,7 @@ import {
   WORKLOAD_ANNOTATION,
 } from '../../src/addons/queues/api/names.ts';
 import {
+  admissionchecks,
   clusterqueues,
   cohorts,
   localqueues,
@@ -374,10 +375,20 @@ describe.concurrent('writes are rejected', () => {
   });
 
   test.for([
+    [clusterqueues, { admissionChecksStrategy: {} }, 'spec.admissionChecksStrategy.admissionChecks: Required'],
     [
       clusterqueues,
-      { admissionChecksStrategy: {} },
-      'spec.admissionChecksStrategy: Invalid value: not supported by Skiff',
+      {
+        resourceGroups: resources({}),
+        admissionChecksStrategy: { admissionChecks: [{ name: 'a', onFlavors: ['g'] }] },
+      },
+      'onFlavors may name only',
+    ],
+    [admissionchecks, { controllerName: 'kueue.x-k8s.io/multikueue' }, 'MultiKueue is not supported by Skiff'],
+    [
+      admissionchecks,
+      { controllerName: 'kueue.x-k8s.io/provisioning-request' },
+      'provisioning controller is not supported',
     ],
     [clusterqueues, { admissionScope: {} }, 'admissionMode: Required'],
     [clusterqueues, { resourceGroups: resources({ nominalQuota: -1 }) }, 'nominalQuota'],
@@ -392,7 +403,7 @@ describe.concurrent('writes are rejected', () => {
     [resourceflavors, { nodeLabels: { 'a b': 'c' } }, 'must be label names'],
     [resourceflavors, { topologyName: 'Racks' }, 'topologyName'],
     [resourceflavors, { tolerations: [{ value: 'a' }] }, 'Equal needs a key'],
-    [workloads, workload({ maximumExecutionTimeSeconds: 1 }), 'set activeDeadlineSeconds'],
+    [workloads, workload({ maximumExecutionTimeSeconds: 0 }), 'maximumExecutionTimeSeconds'],
     [workloads, workload({}, { minCount: 0 }), 'minCount'],
     [workloads, workload({}, { template: { spec: podSpec(cpu('-1')) } }), 'requests.cpu'],
   ] as const)('case %#', async ([type, spec, message], { expect }) => {

@@ -6,8 +6,10 @@ import { promisify } from 'node:util';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { queueconfigurations } from '../../src/addons/queues/api/configuration.ts';
 import { workloads } from '../../src/addons/queues/api/resources.ts';
+import { domainOf } from '../../src/addons/queues/api/workload-status.ts';
 import { pods, startCluster, type TestCluster } from '../../src/testing/cluster/index.ts';
 import { kubectlProgram, whyNoKubectl } from '../support/hosts/requirements.ts';
+import { defineJobSets } from '../support/queued-kinds.ts';
 import { Team } from '../support/queues.ts';
 import { devices, examples, nodeGroups, refused } from './kueue-examples.ts';
 
@@ -124,7 +126,42 @@ describe.skipIf(reason !== undefined)("Kueue's documentation, unchanged", () => 
     },
   );
 
-  test('the files that need admission checks are rejected', async () => {
+  test('a queue is inactive until the admission checks that it names exist', async () => {
+    await kubectl('apply -f admin/minimal-cq.yaml');
+    await poll(() => kubectl('get cq -o jsonpath={..message}')).toBe('AdmissionCheck sample-prov does not exist');
+  });
+
+  test.each([
+    ['admin/single-clusterqueue-setup', 'sample-jobset', '1 2'],
+    ['tas/sample-queues', 'sample-jobset-tas-required', '4 b1 r1'],
+  ])('with %s, the JobSet %s is admitted and resumed', async (setup, set, granted) => {
+    await defineJobSets(cluster.client);
+    await kubectl(`apply -f ${setup}.yaml`);
+    const queue = await kubectl('get cq -o jsonpath={.items[0].metadata.name}');
+    const local = `{apiVersion: kueue.x-k8s.io/v1beta2, kind: LocalQueue, metadata: {name: user-queue}, spec: {clusterQueue: ${queue}}}`;
+    await kubectl('apply -f -', `---\n${local}`);
+    await kubectl(`create -f jobs/${set}.yaml`);
+    await poll(() => kubectl('get jobsets -o jsonpath={.items[0].spec.suspend}')).toBe('false');
+    const assignments = (await cluster.client.resource(workloads).list('')).items[0]?.status?.admission
+      ?.podSetAssignments;
+    expect(assignments?.flatMap((one) => [one.resourceUsage?.cpu, ...Object.values(domainOf(one))]).join(' ')).toBe(
+      granted,
+    );
+  });
+
+  test.each([
+    ['validating', "The label 'kueue.x-k8s.io/queue-name' is either missing"],
+    ['enforce-requests', 'must specify resource requests or limits'],
+  ])('the %s policy refuses a plain Job, and lets a queued one run', async (name, message) => {
+    await kubectl(`create -f sample-${name}-policy.yaml -f sample-${name}-policy-binding.yaml`);
+    await kubectl('label namespace default kueue-managed=true');
+    await poll(() => kubectl('create job plain --image=app --dry-run=server').catch(String)).toContain(message);
+    await kubectl('create -f admin/single-clusterqueue-setup.yaml -f jobs/sample-job.yaml');
+    await poll(() => kubectl('get jobs -o jsonpath={..succeeded}')).toBe('3');
+  });
+
+  test('the files that need MultiKueue, provisioning or topology slices are rejected', async () => {
+    await defineJobSets(cluster.client);
     for (const [file, message] of Object.entries(refused))
       await expect(kubectl(`create --dry-run=server -f ${file}.yaml`)).rejects.toThrow(message);
   });

@@ -117,12 +117,14 @@ export const examples: readonly Example[] = [
   { files: ['tas/sample-gpu-queues', 'tas/sample-job-unconstrained'], usage: [{ cpu: '6' }], started: 6 },
 ];
 
-const NO_CHECKS = 'spec.admissionChecksStrategy: Invalid value: not supported by Skiff';
+const NO_MULTIKUEUE = 'MultiKueue is not supported by Skiff';
+const NO_SLICES = /podset-slice-[\w-]+ is not supported by Skiff/;
 
 export const refused = {
-  'admin/minimal-cq': NO_CHECKS,
-  'multikueue/multikueue-setup': NO_CHECKS,
-  'multikueue/tas/manager-setup': NO_CHECKS,
-  'provisioning/provisioning-setup': NO_CHECKS,
-  'sample-admission-check': 'no matches for kind "AdmissionCheck"',
+  'multikueue/multikueue-setup': NO_MULTIKUEUE,
+  'multikueue/tas/manager-setup': NO_MULTIKUEUE,
+  'provisioning/provisioning-setup': "Kueue's provisioning controller is not supported by Skiff",
+  'sample-admission-check': 'no matches for kind "ProvisioningRequestConfig"',
+  'jobs/sample-jobset-tas-sliced': NO_SLICES,
+  'jobs/sample-jobset-tas-combined': NO_SLICES,
 };

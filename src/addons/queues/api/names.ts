@@ -6,6 +6,8 @@ export const FIELD_MANAGER = 'skiff-queues';
 export const QUEUE_LABEL = `${GROUP}/queue-name`;
 /** On a Job or pod: its WorkloadPriorityClass. */
 export const PRIORITY_LABEL = `${GROUP}/priority-class`;
+/** On a Job or pod: for how many seconds in all it may be admitted. */
+export const MAX_TIME_LABEL = `${GROUP}/max-exec-time-seconds`;
 /** On a pod that was gated at its creation. */
 export const MANAGED_LABEL = `${GROUP}/managed`;
 export const GATE = `${GROUP}/admission`;
@@ -47,6 +49,7 @@ export const ADMITTED_BY_ANNOTATION = `${OWN_GROUP}/admitted-by`;
 export const HOLD_AFTER_ANNOTATION = `${OWN_GROUP}/hold-after-seconds`;
 
 export const MAX_POD_SETS = 18;
+export const MAX_CHECKS = 8;
 
 export const RESOURCES = [
   'resourceflavors',
@@ -56,10 +59,11 @@ export const RESOURCES = [
   'workloadpriorityclasses',
   'workloads',
   'topologies',
+  'admissionchecks',
 ] as const;
 
 /** A CRD that Kueue has and the add-on lacks. It reveals a Kueue that was installed over the add-on's CRDs. */
-export const KUEUE_ONLY_CRD = `admissionchecks.${GROUP}`;
+export const KUEUE_ONLY_CRD = `multikueueconfigs.${GROUP}`;
 
 const policy = (name: string) => `skiff-queues-${name}`;
 /** Each has a binding of the same name. */

@@ -1,4 +1,5 @@
 import { conditionsSchema, defineCrd, labelSelectorSchema, schema } from '../../../kube/component-base/crd-schema.ts';
+import { MAX_CHECKS } from './names.ts';
 import {
   clusterqueues,
   cohorts,
@@ -9,20 +10,18 @@ import {
 } from './resources.ts';
 import {
   byName,
+  EFFECTS,
   int32,
-  LABEL_KEY,
-  LABEL_NAME,
-  NO_ADMISSION_CHECKS,
+  labelValue,
+  nodeLabels,
   objectName,
   oneOf,
   quantity,
   resourceName,
+  toleration,
 } from './schemas.ts';
 
-const { string, integer, list, map, object, rules, unsupported } = schema;
-
-const EFFECTS = ['NoSchedule', 'PreferNoSchedule', 'NoExecute'];
-const labelValue = string('', { maxLength: 63, pattern: `^(${LABEL_NAME})?$` });
+const { string, integer, list, map, object, rules } = schema;
 
 const taint = object(
   '',
@@ -35,37 +34,12 @@ const taint = object(
   { required: ['key', 'effect'] },
 );
 
-const toleration = object(
-  '',
-  {
-    key: string('', { maxLength: 317, pattern: `^(${LABEL_KEY})?$` }),
-    operator: schema.enum('', ['Equal', 'Exists']),
-    value: labelValue,
-    effect: schema.enum('', ['', ...EFFECTS]),
-    tolerationSeconds: integer(),
-  },
-  rules(
-    [
-      "self.?operator.orValue('') == 'Exists' ? self.?value.orValue('') == '' : self.?key.orValue('') != ''",
-      'operator Exists takes no value, and Equal needs a key',
-    ],
-    [
-      "!has(self.tolerationSeconds) || self.?effect.orValue('') == 'NoExecute'",
-      'tolerationSeconds needs effect NoExecute',
-    ],
-  ),
-);
-
 const flavorCrd = defineCrd(resourceflavors, {
   description: 'A kind of node, such as spot or on-demand, that queues have quota for.',
   shortNames: ['flavor', 'flavors', 'rf'],
   properties: {
     spec: object('', {
-      nodeLabels: {
-        ...map('Added to the node selector of admitted pods.', labelValue),
-        maxProperties: 8,
-        ...rules(['self.all(key, !format.qualifiedName().validate(key).hasValue())', 'the keys must be label names']),
-      },
+      nodeLabels: nodeLabels('Added to the node selector of admitted pods.'),
       nodeTaints: list('Only pods that tolerate these get the flavor.', taint, { maxItems: 8 }),
       tolerations: list('Added to admitted pods.', toleration, { maxItems: 8 }),
       topologyName: objectName('A Topology. Workloads then also wait until the nodes have room for all their pods.'),
@@ -152,8 +126,8 @@ const usage = list(
 const queueStatus = {
   conditions: conditionsSchema,
   pendingWorkloads: integer('Workloads that wait for quota.'),
-  admittedWorkloads: integer('Workloads that have quota and have not finished.'),
-  reservingWorkloads: integer('The same as admittedWorkloads.'),
+  admittedWorkloads: integer('Those of reservingWorkloads that have passed their admission checks.'),
+  reservingWorkloads: integer('Workloads that have quota and have not finished.'),
   flavorsUsage: usage,
   flavorsReservation: usage,
 };
@@ -218,6 +192,25 @@ const admissionScope = object(
   { required: ['admissionMode'] },
 );
 
+const admissionChecksStrategy = object(
+  'Checks that a workload must pass after it has got quota.',
+  {
+    admissionChecks: list(
+      '',
+      object(
+        '',
+        {
+          name: objectName('An AdmissionCheck.'),
+          onFlavors: list('It applies to workloads in these flavors. Default: all.', objectName(''), { maxItems: 64 }),
+        },
+        { required: ['name'] },
+      ),
+      { minItems: 1, ...byName(MAX_CHECKS) },
+    ),
+  },
+  { required: ['admissionChecks'] },
+);
+
 const concurrentAdmissionPolicy = object(
   'Restarts running workloads in an earlier flavor when that has room.',
   {
@@ -260,7 +253,7 @@ const clusterQueueCrd = defineCrd(clusterqueues, {
       preemption,
       flavorFungibility,
       stopPolicy,
-      admissionChecksStrategy: unsupported('object', NO_ADMISSION_CHECKS),
+      admissionChecksStrategy,
       admissionScope,
       concurrentAdmissionPolicy,
     }),

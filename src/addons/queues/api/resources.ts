@@ -21,6 +21,14 @@ export interface Topology extends KubeObject {
   readonly spec: { readonly levels: readonly { readonly nodeLabel: string }[] };
 }
 
+export interface AdmissionCheck extends KubeObject {
+  readonly spec: {
+    readonly controllerName: string;
+    readonly parameters?: { readonly apiGroup: string; readonly kind: string; readonly name: string };
+  };
+  readonly status?: { readonly conditions?: readonly Condition[] };
+}
+
 export interface QuotaSpec {
   readonly fairSharing?: { readonly weight?: Quantity };
   readonly resourceGroups?: readonly {
@@ -70,6 +78,9 @@ export interface ClusterQueue extends KubeObject {
     readonly preemption?: PreemptionPolicy;
     readonly flavorFungibility?: FlavorPolicy;
     readonly stopPolicy?: StopPolicy;
+    readonly admissionChecksStrategy?: {
+      readonly admissionChecks: readonly { readonly name: string; readonly onFlavors?: readonly string[] }[];
+    };
     readonly admissionScope?: { readonly admissionMode: 'UsageBasedAdmissionFairSharing' | 'NoAdmissionFairSharing' };
     readonly concurrentAdmissionPolicy?: {
       readonly migration: {
@@ -138,6 +149,7 @@ export interface WorkloadSpec {
   readonly queueName?: string;
   readonly podSets: readonly PodSet[];
   readonly active?: boolean;
+  readonly maximumExecutionTimeSeconds?: number;
   readonly priority?: number;
   readonly priorityClassRef?: { readonly group: string; readonly kind: string; readonly name: string };
 }
@@ -147,7 +159,26 @@ export interface Admission {
   readonly podSetAssignments: readonly PodSetAssignment[];
 }
 
+export interface PodSetUpdate {
+  readonly name: string;
+  readonly nodeSelector?: Readonly<Record<string, string>>;
+  readonly tolerations?: readonly Toleration[];
+}
+
+export interface CheckState {
+  readonly name: string;
+  readonly state: 'Pending' | 'Ready' | 'Retry' | 'Rejected';
+  readonly lastTransitionTime: string;
+  readonly message: string;
+  readonly requeueAfterSeconds?: number;
+  readonly retryCount?: number;
+  readonly podSetUpdates?: readonly PodSetUpdate[];
+}
+
 export interface WorkloadStatus {
+  readonly admissionChecks?: readonly CheckState[];
+  /** How long it was admitted before its last eviction. */
+  readonly accumulatedPastExecutionTimeSeconds?: number;
   readonly conditions?: readonly Condition[];
   readonly admission?: Admission;
   /** Those above its ClusterQueue when it was admitted, from the lowest. Kueue does not have this field. */
@@ -170,6 +201,7 @@ const define = <T extends KubeObject>(
 
 export const resourceflavors = define<ResourceFlavor>('ResourceFlavor', 'resourceflavors');
 export const topologies = define<Topology>('Topology', 'topologies');
+export const admissionchecks = define<AdmissionCheck>('AdmissionCheck', 'admissionchecks');
 export const cohorts = define<Cohort>('Cohort', 'cohorts');
 export const clusterqueues = define<ClusterQueue>('ClusterQueue', 'clusterqueues');
 export const localqueues = define<LocalQueue>('LocalQueue', 'localqueues', true);

@@ -3,6 +3,8 @@ import type { JsonObject } from '../../../kube/schema/json/json.ts';
 
 // Parts that several of the CRDs share.
 
+const { string, integer, object, rules } = schema;
+
 export const quantity = (description = ''): JsonObject => ({
   description,
   anyOf: [{ type: 'integer' }, { type: 'string' }],
@@ -18,8 +20,8 @@ export const objectName = (description: string): JsonObject =>
     pattern: '^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$',
   });
 
-export const LABEL_NAME = '[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?';
-export const LABEL_KEY = `([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?${LABEL_NAME}`;
+const LABEL_NAME = '[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?';
+const LABEL_KEY = `([a-z0-9]([-a-z0-9.]*[a-z0-9])?/)?${LABEL_NAME}`;
 /** The name of a resource or label. */
 export const resourceName = (description = ''): JsonObject =>
   schema.string(description, { maxLength: 317, pattern: `^${LABEL_KEY}$` });
@@ -38,5 +40,34 @@ export const oneOf = (description: string, fallback: string, ...others: readonly
   default: fallback,
 });
 
-export const NO_ADMISSION_CHECKS = 'there are no admission checks, so remove it';
+export const EFFECTS = ['NoSchedule', 'PreferNoSchedule', 'NoExecute'];
+export const labelValue = string('', { maxLength: 63, pattern: `^(${LABEL_NAME})?$` });
+
+export const nodeLabels = (description: string): JsonObject => ({
+  ...schema.map(description, labelValue),
+  maxProperties: 8,
+  ...rules(['self.all(key, !format.qualifiedName().validate(key).hasValue())', 'the keys must be label names']),
+});
+
+export const toleration = object(
+  '',
+  {
+    key: string('', { maxLength: 317, pattern: `^(${LABEL_KEY})?$` }),
+    operator: schema.enum('', ['Equal', 'Exists']),
+    value: labelValue,
+    effect: schema.enum('', ['', ...EFFECTS]),
+    tolerationSeconds: integer(),
+  },
+  rules(
+    [
+      "self.?operator.orValue('') == 'Exists' ? self.?value.orValue('') == '' : self.?key.orValue('') != ''",
+      'operator Exists takes no value, and Equal needs a key',
+    ],
+    [
+      "!has(self.tolerationSeconds) || self.?effect.orValue('') == 'NoExecute'",
+      'tolerationSeconds needs effect NoExecute',
+    ],
+  ),
+);
+
 export const NO_MULTIKUEUE = 'use the federation add-on for several clusters';

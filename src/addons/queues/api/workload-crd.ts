@@ -1,9 +1,9 @@
 import { conditionsSchema, defineCrd, schema } from '../../../kube/component-base/crd-schema.ts';
 import type { JsonObject } from '../../../kube/schema/json/json.ts';
 import { MAX_DEPTH } from '../admission/tree.ts';
-import { GROUP, MAX_POD_SETS } from './names.ts';
+import { GROUP, MAX_CHECKS, MAX_POD_SETS } from './names.ts';
 import { workloads } from './resources.ts';
-import { byName, int32, NO_ADMISSION_CHECKS, NO_MULTIKUEUE, objectName, quantity, resourceName } from './schemas.ts';
+import { byName, int32, NO_MULTIKUEUE, nodeLabels, objectName, quantity, resourceName, toleration } from './schemas.ts';
 
 const { string, list, map, object, rules, unsupported } = schema;
 
@@ -98,7 +98,9 @@ const spec = object(
       },
       { required: ['group', 'kind', 'name'] },
     ),
-    maximumExecutionTimeSeconds: unsupported('integer', 'set activeDeadlineSeconds on the Job or pod'),
+    maximumExecutionTimeSeconds: int32('It is deactivated when it has been admitted for this long in all.', {
+      minimum: 1,
+    }),
     preemptionGates: unsupported('objects', NO_MULTIKUEUE),
   },
   {
@@ -113,8 +115,41 @@ const assignment = object('', {
   flavors: map('The flavor of each resource.', string()),
   resourceUsage: amounts,
   topologyAssignment,
-  delayedTopologyRequest: unsupported('string', NO_ADMISSION_CHECKS),
+  delayedTopologyRequest: unsupported('string', 'a domain is chosen with the quota, so remove it'),
 });
+
+const ONLY_PLACEMENT = 'an admission check can add only a nodeSelector and tolerations';
+
+const podSetUpdate = object(
+  '',
+  {
+    name: podSetName,
+    nodeSelector: nodeLabels(''),
+    tolerations: list('', toleration, { maxItems: 8 }),
+    labels: unsupported('object', ONLY_PLACEMENT),
+    annotations: unsupported('object', ONLY_PLACEMENT),
+  },
+  { required: ['name'] },
+);
+
+const checkState = object(
+  '',
+  {
+    name: objectName('An AdmissionCheck.'),
+    state: schema.enum('Retry evicts the workload, and Rejected deactivates it.', [
+      'Pending',
+      'Ready',
+      'Retry',
+      'Rejected',
+    ]),
+    lastTransitionTime: string('', { format: 'date-time' }),
+    message: string('', { maxLength: 32_768 }),
+    requeueAfterSeconds: int32('With Retry: how long after lastTransitionTime it is queued again.', { minimum: 0 }),
+    retryCount: int32('How often the state has been Retry.', { minimum: 0 }),
+    podSetUpdates: list('Added to the pods when they start.', podSetUpdate, { maxItems: MAX_POD_SETS }),
+  },
+  { required: ['name', 'state', 'lastTransitionTime', 'message'] },
+);
 
 const NOT_RECORDED = 'it is not recorded, so leave it out';
 
@@ -133,12 +168,12 @@ const status = object('', {
     object('', { name: string(), count: int32('', { minimum: 0 }) }, { required: ['name', 'count'] }),
     byName(MAX_POD_SETS),
   ),
-  admissionChecks: unsupported('objects', NO_ADMISSION_CHECKS),
+  admissionChecks: list('Their controllers set them while it has quota.', checkState, byName(MAX_CHECKS)),
   clusterName: unsupported('string', NO_MULTIKUEUE),
   nominatedClusterNames: unsupported('strings', NO_MULTIKUEUE),
   preemptionGates: unsupported('objects', NO_MULTIKUEUE),
   unhealthyNodes: unsupported('objects', NOT_RECORDED),
-  accumulatedPastExecutionTimeSeconds: unsupported('integer', NOT_RECORDED),
+  accumulatedPastExecutionTimeSeconds: int32('How long it was admitted before its last eviction.', { minimum: 0 }),
   requeueState: object('Set after an eviction with a backoff.', {
     count: int32('How often its pods were refused, or not ready in time.', { minimum: 0 }),
     requeueAt: string('When it is queued again.', { format: 'date-time' }),

@@ -1,6 +1,7 @@
 import { findCondition, setCondition } from '../../../kube/api/machinery/conditions.ts';
+import { formatTime, timeToMs } from '../../../kube/schema/scalars/time.ts';
 import type { Cause } from '../admission/types.ts';
-import type { Admission, PodSetAssignment, RequeueState, Workload } from './resources.ts';
+import type { Admission, CheckState, PodSetAssignment, RequeueState, Workload } from './resources.ts';
 
 type ConditionType = 'QuotaReserved' | 'Admitted' | 'Evicted' | 'Preempted' | 'Finished' | 'PodsReady';
 
@@ -23,9 +24,33 @@ export const isHolding = (workload: Workload): boolean =>
 export const isStopping = (workload: Workload): boolean =>
   workload.status?.admission !== undefined && isTrue(workload, 'Evicted') && !isFinished(workload);
 
-/** Its admission, if its pods may run. */
+/** Its admission, unless it is giving it up. Its pods may run unless it `awaitsChecks`. */
 export const activeAdmission = (workload: Workload): Admission | undefined =>
   isTrue(workload, 'Evicted') || isFinished(workload) ? undefined : workload.status?.admission;
+
+/** It counts against the quota, but has not passed its admission checks. */
+export const isOnlyReserved = (workload: Workload): boolean =>
+  workload.status?.admission !== undefined &&
+  conditionOf(workload, 'Admitted')?.status === 'False' &&
+  !isFinished(workload);
+
+export const awaitsChecks = (workload: Workload): boolean => isOnlyReserved(workload) && !isTrue(workload, 'Evicted');
+
+/** Since when its pods may run, if they may. */
+export function admittedSince(workload: Workload): number | undefined {
+  const { status, lastTransitionTime } = conditionOf(workload, 'Admitted') ?? {};
+  return status === 'True' && lastTransitionTime && activeAdmission(workload)
+    ? timeToMs(lastTransitionTime)
+    : undefined;
+}
+
+export const pendingCheck = (name: string, now: number, retryCount?: number): CheckState => ({
+  name,
+  state: 'Pending',
+  lastTransitionTime: formatTime(now),
+  message: '',
+  retryCount,
+});
 
 export const reclaimableIn = ({ status }: Workload, podSet: string): number =>
   status?.reclaimablePods?.find(({ name }) => name === podSet)?.count ?? 0;
@@ -53,40 +78,80 @@ const NOT_READY = 'Not all pods are ready or have succeeded';
 export interface Reservation {
   readonly admission: Admission;
   readonly cohorts?: readonly string[];
+  /** The names of the admission checks that it must pass. */
+  readonly checks: readonly string[];
   /** Its controller will report when its pods are ready. */
   readonly awaitPods?: boolean;
 }
 
-export function admitted(workload: Workload, { admission, cohorts, awaitPods }: Reservation, now: number): Workload {
-  const message = `Admitted by ClusterQueue ${admission.clusterQueue}`;
+/** Gives it quota, and admits it unless it has checks to pass. What they said of an earlier reservation does not count. */
+export function reserved(
+  workload: Workload,
+  { admission, cohorts, checks, awaitPods = false }: Reservation,
+  now: number,
+): Workload {
   const past = (['Evicted', 'Preempted'] as const).flatMap((type): Change[] => {
     const old = conditionOf(workload, type);
     return old?.status === 'True'
       ? [[type, 'False', { reason: 'QuotaReserved', message: `Previously: ${old.message}` }]]
       : [];
   });
-  if (awaitPods) past.push(['PodsReady', 'False', { reason: 'WaitForStart', message: NOT_READY }]);
-  const conditions = workload.status?.conditions?.filter(({ type }) => type !== 'PodsReady');
-  return withConditions(
-    { ...workload, status: { ...workload.status, conditions, admission, cohorts } },
+  // Another controller may have released it without updating Admitted, whose time must be that of this admission.
+  const conditions = workload.status?.conditions?.filter(
+    ({ type, status }) => type !== 'PodsReady' && (type !== 'Admitted' || status === 'False'),
+  );
+  const retriesOf = (name: string) => workload.status?.admissionChecks?.find((one) => one.name === name)?.retryCount;
+  const admissionChecks =
+    checks.length > 0 ? checks.map((name) => pendingCheck(name, now, retriesOf(name))) : undefined;
+  const message = `${admissionChecks ? 'Quota reserved in' : 'Admitted by'} ClusterQueue ${admission.clusterQueue}`;
+  const next = withConditions(
+    { ...workload, status: { ...workload.status, conditions, admission, cohorts, admissionChecks } },
     now,
     ['QuotaReserved', 'True', { reason: 'QuotaReserved', message }],
-    ['Admitted', 'True', { reason: 'Admitted', message }],
     ...past,
   );
+  if (!admissionChecks) return passedChecks(next, now, awaitPods);
+  const cause = { reason: 'UnsatisfiedChecks', message: 'Not all of its admission checks are ready' };
+  return withConditions(next, now, ['Admitted', 'False', cause]);
 }
+
+export function passedChecks(workload: Workload, now: number, awaitPods: boolean): Workload {
+  const message = `Admitted by ClusterQueue ${workload.status?.admission?.clusterQueue}`;
+  const unready: Change[] = awaitPods ? [['PodsReady', 'False', { reason: 'WaitForStart', message: NOT_READY }]] : [];
+  return withConditions(workload, now, ['Admitted', 'True', { reason: 'Admitted', message }], ...unready);
+}
+
+export const DEACTIVATED_REASON = 'Deactivated';
 
 export interface Eviction extends Cause {
   /** The reason of the Preempted condition. */
   readonly preemption?: string;
+  /** The reason of its event, if that differs. */
+  readonly event?: string;
   readonly requeueState?: RequeueState;
 }
 
 export function evicted(workload: Workload, eviction: Eviction, now: number): Workload {
   const { preemption, message, requeueState } = eviction;
   const details: Change[] = preemption ? [['Preempted', 'True', { reason: preemption, message }]] : [];
-  const next = requeueState ? { ...workload, status: { ...workload.status, requeueState } } : workload;
-  return withConditions(next, now, ['Evicted', 'True', eviction], ...details);
+  const old = workload.status;
+  const since = admittedSince(workload);
+  const seconds = since === undefined ? 0 : Math.max(0, Math.floor(now / 1000) - since / 1000);
+  const total = (old?.accumulatedPastExecutionTimeSeconds ?? 0) + seconds;
+  const isDeactivated = eviction.reason === DEACTIVATED_REASON;
+  // A rejection stands until it has deactivated the workload.
+  const admissionChecks = old?.admissionChecks?.map((check) =>
+    check.state === 'Rejected' && !isDeactivated
+      ? check
+      : pendingCheck(check.name, now, check.state === 'Retry' ? (check.retryCount ?? 0) + 1 : check.retryCount),
+  );
+  const status = {
+    ...old,
+    requeueState: requeueState ?? old?.requeueState,
+    accumulatedPastExecutionTimeSeconds: isDeactivated ? undefined : total || undefined,
+    admissionChecks,
+  };
+  return withConditions({ ...workload, status }, now, ['Evicted', 'True', eviction], ...details);
 }
 
 /** The same object if its PodsReady condition says so already. */

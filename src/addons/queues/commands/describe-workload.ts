@@ -4,7 +4,8 @@ import type { Queue } from '../admission/queue.ts';
 import { compareEntries, type Usage, type Waiting } from '../admission/types.ts';
 import { SOURCE_ANNOTATION } from '../api/names.ts';
 import type { Workload } from '../api/resources.ts';
-import { conditionOf, isHolding } from '../api/workload-status.ts';
+import { awaitsChecks, conditionOf, isHolding } from '../api/workload-status.ts';
+import { describeCheck } from '../model/admission-checks.ts';
 import { formatAmount, formatShare } from '../model/amounts.ts';
 import { configOf } from '../model/config.ts';
 import { entryOf } from '../model/entries.ts';
@@ -37,6 +38,11 @@ export function describeWorkload(
       return textOnly(
         `${title} was evicted, and keeps its quota until its pods have stopped.`,
         `${eviction?.message}.`,
+      );
+    if (awaitsChecks(workload))
+      return textOnly(
+        `${title} has quota in ClusterQueue ${entry.queue}, and waits for its admission checks.`,
+        ...(workload.status?.admissionChecks ?? []).map((check) => `${describeCheck(check)}.`),
       );
     return textOnly(`${title} is admitted by ClusterQueue ${entry.queue}, with ${describeUsage(entry.usage)}.`);
   }

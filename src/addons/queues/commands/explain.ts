@@ -22,7 +22,7 @@ export interface Subject {
 }
 
 const OPTIONAL =
-  /^(deviceclasses|resourceclaim.*|resourceslices|topologies|queueconfigurations|resourcequotas|serviceaccounts|priorityclasses)$/;
+  /^(deviceclasses|resourceclaim.*|resourceslices|topologies|admissionchecks|queueconfigurations|resourcequotas|serviceaccounts|priorityclasses)$/;
 const DISABLED = 'The add-on is disabled, so nothing is admitted. Run "skiff addon enable queues".';
 
 /** Why something waits for quota. Undefined for a pod that is not at the add-on's gate. */

@@ -4,7 +4,7 @@ import { isConditionTrue } from '../../../kube/api/machinery/conditions.ts';
 import type { KubeObject } from '../../../kube/api/machinery/resource.ts';
 import { keyOf } from '../../../kube/client/store.ts';
 import { deepEqual } from '../../../kube/schema/json/equal.ts';
-import type { LocalQueue, Workload } from '../api/resources.ts';
+import type { AdmissionCheck, LocalQueue, Workload } from '../api/resources.ts';
 import { ordersByUsage } from '../model/past-usage.ts';
 import { settingsOf } from '../model/setup.ts';
 import { type Context, watch } from './context.ts';
@@ -21,6 +21,8 @@ const edited = ({ metadata: a }: KubeObject, { metadata: b }: KubeObject) =>
   a.generation !== b.generation || !deepEqual(a.annotations, b.annotations);
 
 const isReplaced = (a: KubeObject, b: KubeObject) => a.metadata.uid !== b.metadata.uid;
+
+const isActive = ({ status }: AdmissionCheck) => isConditionTrue(status?.conditions, 'Active');
 
 const BY_CLAIM = 'claim';
 
@@ -44,6 +46,7 @@ export function watchInputs(context: Context, { onConfiguration, onWorkload, onR
   const { informers, setup, arrivals, manager, metrics, clock } = context;
   watch(context, informers.resourceflavors, onConfiguration, edited);
   watch(context, informers.topologies, onConfiguration, edited);
+  watch(context, informers.admissionchecks, onConfiguration, (a, b) => isActive(a) !== isActive(b));
   watch(context, informers.cohorts, onConfiguration, edited);
   watch(context, informers.clusterqueues, onConfiguration, edited);
   watch(context, informers.queueconfigurations, onConfiguration, edited);

@@ -16,17 +16,22 @@ import { SOURCE_ANNOTATION } from '../api/names.ts';
 import { type Workload, workloads } from '../api/resources.ts';
 import {
   activeAdmission,
+  admittedSince,
+  awaitsChecks,
   conditionOf,
   isFinished,
   isHolding,
+  isOnlyReserved,
   isStopping,
   pending,
   released,
 } from '../api/workload-status.ts';
+import { checksFor, withChecks } from '../model/admission-checks.ts';
 import { configOf } from '../model/config.ts';
+import { executionDeadline, whyDeactivate, withoutPast } from '../model/deactivation.ts';
 import { admissionOf, entryOf, whyEvict } from '../model/entries.ts';
 import { NodeRoom } from '../model/node-room.ts';
-import { awaitsPods, isOutOfRetries, readyDeadline, requeueTime } from '../model/pods-ready.ts';
+import { awaitsPods, readyDeadline, requeueTime } from '../model/pods-ready.ts';
 import { type Setup, settingsOf } from '../model/setup.ts';
 import { BLOCKED, whyWaiting } from '../model/waiting.ts';
 import { watchInputs } from './admission-inputs.ts';
@@ -62,7 +67,7 @@ export class AdmissionController {
   readonly #setup: Setup;
   readonly #passes: WorkQueue;
   readonly #writes: WorkQueue;
-  /** Workloads with a timeout or a backoff. */
+  /** Workloads with a timeout, a time limit or a backoff. */
   readonly #timers: WorkQueue;
   /** Admitted workloads whose pods are not all ready. */
   readonly #unready = new Set<string>();
@@ -171,11 +176,10 @@ export class AdmissionController {
     if (workload && awaitsPods(workload)) this.#unready.add(key);
     else this.#unready.delete(key);
     if (!workload) return;
-    if (workload !== stored || mayRelease(workload) || this.#retryStep(workload) || this.#lacksCohorts(workload))
+    if (workload !== stored || this.#deactivation(workload, now) || this.#advanced(workload, now) !== workload)
       this.#writes.add(key);
-    const dueAt = workload.status?.admission
-      ? readyDeadline(workload, settingsOf(this.#setup).waitForPodsReady, this.#uptime.countsFrom)
-      : requeueTime(workload);
+    const readyBy = readyDeadline(workload, settingsOf(this.#setup).waitForPodsReady, this.#uptime.countsFrom);
+    const dueAt = workload.status?.admission ? Math.min(readyBy, executionDeadline(workload)) : requeueTime(workload);
     if (dueAt > now && Number.isFinite(dueAt)) this.#timers.addAfter(key, Math.min(dueAt - now, MAX_DELAY_MS));
   }
 
@@ -184,17 +188,22 @@ export class AdmissionController {
     return cohorts?.length ? cohorts : undefined;
   }
 
-  /** An earlier release has admitted it, or a client with Kueue's types has dropped the field. */
-  #lacksCohorts(workload: Workload): boolean {
-    if (!activeAdmission(workload) || workload.status?.cohorts) return false;
-    return this.#cohortsOf(keyOf(workload)) !== undefined;
+  #awaitsPods(workload: Workload): boolean {
+    return settingsOf(this.#setup).waitForPodsReady !== undefined && hasController(workload);
   }
 
-  /** A workload that is out of retries is deactivated, and then starts counting anew. */
-  #retryStep(workload: Workload): 'deactivate' | 'reset' | undefined {
-    if (!workload.status?.requeueState || workload.status.admission || isFinished(workload)) return undefined;
-    if (workload.spec.active === false) return 'reset';
-    return isOutOfRetries(workload, settingsOf(this.#setup).waitForPodsReady) ? 'deactivate' : undefined;
+  #deactivation(workload: Workload, now: number): Cause | undefined {
+    return workload.spec.active === false ? undefined : whyDeactivate(workload, this.#setup, now);
+  }
+
+  /** With the changes of status that need no decision of the admitter; the same object if there are none. */
+  #advanced(workload: Workload, now: number): Workload {
+    if (mayRelease(workload)) return released(workload, now);
+    if (!activeAdmission(workload)) return withoutPast(workload);
+    // An earlier release has admitted it, or a client with Kueue's types has dropped the field.
+    const cohorts = workload.status?.cohorts ? undefined : this.#cohortsOf(keyOf(workload));
+    const next = cohorts ? { ...workload, status: { ...workload.status, cohorts } } : workload;
+    return withChecks(next, this.#setup, now, this.#awaitsPods(workload));
   }
 
   async #decide(): Promise<void> {
@@ -246,10 +255,13 @@ export class AdmissionController {
     const stored = this.#stored(decision.key);
     if (!stored) return;
     if (decision.type === 'admit') {
-      const awaitPods = settingsOf(this.#setup).waitForPodsReady !== undefined && hasController(stored);
+      const awaitPods = this.#awaitsPods(stored);
       const admission = admissionOf(decision.queue, decision.podSets);
-      this.#intents.add(stored, { reservation: { admission, cohorts: this.#cohortsOf(decision.key), awaitPods } });
-      if (awaitPods) this.#unready.add(decision.key);
+      const checks = checksFor(admission, this.#setup);
+      this.#intents.add(stored, {
+        reservation: { admission, checks, cohorts: this.#cohortsOf(decision.key), awaitPods },
+      });
+      if (awaitPods && checks.length === 0) this.#unready.add(decision.key);
     } else if (decision.type === 'migrate') {
       const message = `Restarted in flavor ${decision.flavor}, which its ClusterQueue prefers`;
       this.#intents.add(stored, { eviction: { reason: 'FlavorMigration', message } });
@@ -279,25 +291,23 @@ export class AdmissionController {
     if (!stored) return;
     const now = clock.now();
     const { reservation, eviction } = this.#intents.get(key) ?? {};
-    const admission = reservation?.admission;
-    const retryStep = admission ? undefined : this.#retryStep(stored);
-    if (retryStep === 'deactivate') {
-      await client
-        .resource(workloads)
-        .update({ ...stored, spec: { ...stored.spec, active: false } })
-        .catch(unlessNotFound);
-      const message = 'Its pods were never ready within the backoffLimitCount; set spec.active to true to try again';
-      return recorder.event(stored, 'Warning', 'RequeuingLimitExceeded', message);
+    const api = client.resource(workloads);
+    const deactivation = reservation ? undefined : this.#deactivation(stored, now);
+    if (deactivation) {
+      await api.update({ ...stored, spec: { ...stored.spec, active: false } }).catch(unlessNotFound);
+      const message = `${deactivation.message}; set spec.active to true to try again`;
+      return recorder.event(stored, 'Warning', deactivation.reason, message);
     }
     let next = this.#intents.apply(stored, now);
-    if (retryStep === 'reset') next = { ...next, status: { ...next.status, requeueState: undefined } };
-    if (this.#lacksCohorts(next)) next = { ...next, status: { ...next.status, cohorts: this.#cohortsOf(key) } };
-    if (!admission && mayRelease(next)) next = released(next, now);
+    if (!reservation) next = this.#advanced(next, now);
     const cause = next === stored ? this.#newCause(stored) : undefined;
     if (cause) next = pending(stored, cause, now);
-    if (next === stored || !(await client.resource(workloads).updateStatus(next).catch(unlessNotFound))) return;
-    if (admission) recorder.event(stored, 'Normal', 'Admitted', `Admitted by ClusterQueue ${admission.clusterQueue}`);
-    if (eviction) recorder.event(stored, 'Normal', eviction.reason, eviction.message);
+    if (next === stored || !(await api.updateStatus(next).catch(unlessNotFound))) return;
+    if (reservation || (awaitsChecks(stored) && admittedSince(next) !== undefined)) {
+      const { type = '', message = '' } = conditionOf(next, isOnlyReserved(next) ? 'QuotaReserved' : 'Admitted') ?? {};
+      recorder.event(stored, 'Normal', type, message);
+    }
+    if (eviction) recorder.event(stored, 'Normal', eviction.event ?? eviction.reason, eviction.message);
   }
 }
 

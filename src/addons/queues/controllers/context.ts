@@ -24,6 +24,7 @@ import type { AddonContext } from '../../../kube/component-base/addon.ts';
 import type { ComponentManager } from '../../../kube/component-base/component.ts';
 import { queueconfigurations } from '../api/configuration.ts';
 import {
+  admissionchecks,
   clusterqueues,
   cohorts,
   localqueues,
@@ -38,6 +39,7 @@ import type { QueueMetrics } from './metrics.ts';
 
 export const openInformers = (factory: InformerFactory) => ({
   resourceflavors: factory.informer(resourceflavors),
+  admissionchecks: factory.informer(admissionchecks),
   cohorts: factory.informer(cohorts),
   clusterqueues: factory.informer(clusterqueues),
   localqueues: factory.informer(localqueues),

@@ -1,12 +1,6 @@
 import { type Job, jobs } from '../../../kube/api/batch/v1.gen.ts';
 import { unlessNotFound } from '../../../kube/api/machinery/errors.ts';
-import {
-  ADDED_ANNOTATION,
-  PRIORITY_LABEL,
-  QUEUE_LABEL,
-  SCALED_BY_ANNOTATION,
-  WORKLOAD_ANNOTATION,
-} from '../api/names.ts';
+import { ADDED_ANNOTATION, QUEUE_LABEL, SCALED_BY_ANNOTATION, WORKLOAD_ANNOTATION } from '../api/names.ts';
 import { isStopping } from '../api/workload-status.ts';
 import { batchJobKind, podsNeeded } from './batch-job-kind.ts';
 import type { Context } from './context.ts';
@@ -18,7 +12,7 @@ import type { ScaledGroupReconciler } from './scaled-groups.ts';
 function withGatedPods(job: Job): Job {
   const { name, labels = {}, annotations } = job.metadata;
   const { metadata, spec } = job.spec.template;
-  const inherited = Object.entries(labels).filter(([key]) => key === QUEUE_LABEL || key === PRIORITY_LABEL);
+  const inherited = Object.entries(labels).filter(([key]) => key === QUEUE_LABEL);
   // A Job's pod with this annotation is not gated.
   const { [WORKLOAD_ANNOTATION]: _, ...podAnnotations } = metadata?.annotations ?? {};
   const template = {
@@ -46,15 +40,17 @@ export async function reconcileElasticJob(
 ): Promise<number | undefined> {
   const update = (next: Job) => client.resource(jobs).update(next).catch(unlessNotFound);
   if (!job || !isQueued(job) || batchJobKind.outcome(job) || job.metadata.deletionTimestamp)
-    return groups.reconcile(key, 0);
+    return groups.reconcile(key, undefined);
+  const labels = { ...job.spec.template.metadata?.labels, ...job.metadata.labels };
+  const scaler = { object: job, size: podsNeeded(job), labels };
   if (batchJobKind.isIdle(job)) {
     // Any pod can join the group. Evicted ones that the suspension has not stopped are deleted.
-    const retryAt = await groups.reconcile(key, podsNeeded(job));
+    const retryAt = await groups.reconcile(key, scaler);
     if (!owned.of(key).some(isStopping)) await update(withGatedPods(job));
     return retryAt;
   }
   let isSuspended = job.spec.suspend;
-  return groups.reconcile(key, podsNeeded(job), async (why = 'Its Workload has been deleted') => {
+  return groups.reconcile(key, scaler, async (why = 'Its Workload has been deleted') => {
     if (isSuspended) return;
     isSuspended = true;
     if (await update({ ...job, spec: { ...job.spec, suspend: true } })) recorder.event(job, 'Normal', 'Stopped', why);

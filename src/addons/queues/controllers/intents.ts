@@ -2,11 +2,11 @@ import { keyOf } from '../../../kube/client/store.ts';
 import type { Workload } from '../api/resources.ts';
 import {
   activeAdmission,
-  admitted,
   type Eviction,
   evicted,
   isFinished,
   type Reservation,
+  reserved,
 } from '../api/workload-status.ts';
 
 interface Intent {
@@ -49,7 +49,7 @@ export class Intents {
   /** The Workload as it will be; the same object if nothing is outstanding. */
   apply(stored: Workload, now: number): Workload {
     const { reservation, eviction } = this.#intents.get(keyOf(stored)) ?? {};
-    const workload = reservation ? admitted(stored, reservation, now) : stored;
+    const workload = reservation ? reserved(stored, reservation, now) : stored;
     return eviction ? evicted(workload, eviction, now) : workload;
   }
 }

@@ -7,7 +7,15 @@ import { timeToMs } from '../../../kube/schema/scalars/time.ts';
 import { JOB_UID_LABEL, QUEUE_LABEL } from '../api/names.ts';
 import type { Admission, PodSet, Workload, WorkloadSpec } from '../api/resources.ts';
 import { topologyRequestOf } from '../api/sources.ts';
-import { conditionOf, finished, isFinished, isStopping, reclaimableIn, released } from '../api/workload-status.ts';
+import {
+  awaitsChecks,
+  conditionOf,
+  finished,
+  isFinished,
+  isStopping,
+  reclaimableIn,
+  released,
+} from '../api/workload-status.ts';
 import { refusalEviction } from '../model/pod-refusals.ts';
 import type { Context } from './context.ts';
 import type { Grant, JobKind, JobPodSet, Suspendable } from './job-kind.ts';
@@ -67,29 +75,29 @@ export class JobReconciler<T extends Suspendable> {
 
     const podSets = kind.podSets(job);
     const specs = podSets.map(({ template }) => template.spec);
-    const priority = owned.priorityOf(
+    const terms = owned.termsOf(
       key,
       job,
       specs.find((spec) => spec.priorityClassName) ?? specs[0] ?? { containers: [] },
     );
     const admission = workload?.status?.admission;
     if (workload && admission && !isStopping(workload)) {
-      if (priority && (await owned.updateSpec(workload, priority))) return undefined;
+      if (terms && (await owned.updateSpec(workload, terms))) return undefined;
       return this.#run(job, podSets, workload, admission);
     }
     if (!job.spec.suspend) {
       const why = workload && conditionOf(workload, 'Evicted')?.message;
-      return this.#update({ ...job, spec: { ...job.spec, suspend: true } }, 'Stopped', why ?? 'It has no quota');
+      return this.#suspend(job, why ?? 'It has no quota');
     }
     if (workload && admission) return this.#release(job, workload);
     if (wasResumed(job) && kind.isIdle(job)) return this.#update(kind.withoutAdmission(job));
     const spec: WorkloadSpec = {
       queueName: job.metadata.labels?.[QUEUE_LABEL],
       podSets: podSets.map((one) => podSetOf(one, one.needed + (workload ? reclaimableIn(workload, one.name) : 0))),
-      ...priority,
+      ...terms,
     };
     if (workload) await owned.updateSpec(workload, spec);
-    else if (priority) await owned.create(key, spec, job);
+    else if (terms) await owned.create(key, spec, job);
     return undefined;
   }
 
@@ -116,11 +124,13 @@ export class JobReconciler<T extends Suspendable> {
         reason: 'JobChanged',
         message: `The ${kind.type.kind} has changed since it was admitted`,
       });
+    if (awaitsChecks(workload))
+      return job.spec.suspend ? undefined : this.#suspend(job, 'It waits for its admission checks');
     if (job.spec.suspend) {
       if (!kind.isIdle(job)) return undefined;
       const grants = new Map<string, Grant>();
       for (const { podSet, assignment, granted } of parts) {
-        const placement = owned.placementOf(podSet.template.spec, assignment);
+        const placement = owned.placementOf(podSet.template.spec, workload, assignment);
         if (!placement) return owned.evict(workload, FLAVOR_DELETED);
         grants.set(podSet.name, { placement, count: granted });
       }
@@ -156,6 +166,10 @@ export class JobReconciler<T extends Suspendable> {
     const { items } = await client.resource(pods).list(namespace, { labelSelector: kind.podSelector(job) });
     if (stoppedAt(items.filter((pod) => kind.owns(job, pod))) > clock.now()) return clock.now() + STALE_RETRY_MS;
     return this.#owned.updateStatus(released(workload, clock.now()));
+  }
+
+  #suspend(job: T, why: string): Promise<undefined> {
+    return this.#update({ ...job, spec: { ...job.spec, suspend: true } }, 'Stopped', why);
   }
 
   async #update(job: T, reason?: string, message = ''): Promise<undefined> {

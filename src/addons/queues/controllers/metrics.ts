@@ -4,7 +4,7 @@ import { defaultBounds, exponential, type Family, type Labels, labelText, Regist
 import type { Admitter } from '../admission/admitter.ts';
 import type { Queue } from '../admission/queue.ts';
 import type { Workload } from '../api/resources.ts';
-import { conditionOf, isFinished, isStopping } from '../api/workload-status.ts';
+import { conditionOf, isFinished, isOnlyReserved, isStopping } from '../api/workload-status.ts';
 import { unitsOf } from '../model/amounts.ts';
 
 // Names and labels are those of https://kueue.sigs.k8s.io/docs/reference/metrics/
@@ -26,6 +26,7 @@ export class QueueMetrics implements Family {
   readonly #events = new Registry();
   #admitter: Admitter | undefined;
   #pending: ReadonlyMap<string, number> = new Map();
+  #unadmittedIn: (queue: string) => number = () => 0;
 
   constructor(registry: Registry | undefined) {
     this.#slot = registry ? slotIn(registry) : {};
@@ -36,9 +37,9 @@ export class QueueMetrics implements Family {
     if (this.#slot.family === this) this.#slot.family = undefined;
   }
 
-  /** `pending`: by ClusterQueue, including workloads that are not in line. */
-  follow(admitter: Admitter, pending: ReadonlyMap<string, number>): void {
-    [this.#admitter, this.#pending] = [admitter, pending];
+  /** `pending`: by ClusterQueue, including workloads that are not in line. `unadmittedIn` counts those that wait for admission checks. */
+  follow(admitter: Admitter, pending: ReadonlyMap<string, number>, unadmittedIn: (queue: string) => number): void {
+    [this.#admitter, this.#pending, this.#unadmittedIn] = [admitter, pending, unadmittedIn];
   }
 
   attempted(hasAdmitted: boolean, seconds: number): void {
@@ -61,15 +62,21 @@ export class QueueMetrics implements Family {
     if (!admission) return;
     const events = this.#events;
     const queue = { cluster_queue: admission.clusterQueue, priority_class: after.spec.priorityClassRef?.name ?? '' };
-    if (!before.status?.admission) {
-      const labels = labelsOf(queue);
+    const count = (step: 'admitted' | 'quota_reserved', wait: 'admission' | 'quota_reserved', what: string) => {
       const requeued = conditionOf(before, 'Evicted') && conditionOf(before, 'QuotaReserved')?.lastTransitionTime;
       const waited = Math.max(0, now - timeToMs(requeued || after.metadata.creationTimestamp)) / 1000;
-      events.counter('kueue_admitted_workloads_total', 'Admitted workloads.').add(labels);
-      events.counter('kueue_quota_reserved_workloads_total', 'Workloads that got quota.').add(labels);
-      for (const name of ['kueue_admission_wait_time_seconds', 'kueue_quota_reserved_wait_time_seconds'])
-        events.histogram(name, 'Time from creation or requeueing to admission.', WAIT_BOUNDS).observe(labels, waited);
-    }
+      events.counter(`kueue_${step}_workloads_total`, `Workloads that ${what}.`).add(labelsOf(queue));
+      events
+        .histogram(
+          `kueue_${wait}_wait_time_seconds`,
+          `Time from creation or requeueing until workloads ${what}.`,
+          WAIT_BOUNDS,
+        )
+        .observe(labelsOf(queue), waited);
+    };
+    if (!before.status?.admission) count('quota_reserved', 'quota_reserved', 'got quota');
+    if ((!before.status?.admission || isOnlyReserved(before)) && conditionOf(after, 'Admitted')?.status === 'True')
+      count('admitted', 'admission', 'were admitted');
     if (isStopping(after) && !isStopping(before)) {
       const reason = conditionOf(after, 'Evicted')?.reason ?? '';
       const cause = reason === 'PodsReadyTimeout' ? conditionOf(after, 'PodsReady')?.reason : undefined;
@@ -85,7 +92,8 @@ export class QueueMetrics implements Family {
     this.#events.render(lines);
     const gauges = new Registry();
     const set: SetGauge = (name, help, labels, value) => gauges.gauge(name, help).set(labelsOf(labels), value);
-    for (const [name, queue] of this.#admitter?.queues ?? []) describeQueue(set, queue, this.#pending.get(name) ?? 0);
+    for (const [name, queue] of this.#admitter?.queues ?? [])
+      describeQueue(set, queue, this.#pending.get(name) ?? 0, this.#unadmittedIn(name));
     for (const [cohort, node] of this.#admitter?.cohorts ?? [])
       set(
         'kueue_cohort_weighted_share',
@@ -99,7 +107,7 @@ export class QueueMetrics implements Family {
 
 type SetGauge = (name: string, help: string, labels: Labels, value: number) => void;
 
-function describeQueue(set: SetGauge, queue: Queue, pending: number): void {
+function describeQueue(set: SetGauge, queue: Queue, pending: number, unadmitted: number): void {
   const { config, node, holders, claims, inactive } = queue;
   const own = { cluster_queue: config.name };
   const inCohort = { cohort: config.parent ?? '', ...own };
@@ -108,8 +116,9 @@ function describeQueue(set: SetGauge, queue: Queue, pending: number): void {
   const active = Math.min(pending, untried);
   for (const [status, count] of Object.entries({ active, inadmissible: pending - active }))
     set('kueue_pending_workloads', 'Workloads that wait for quota.', { ...own, status }, count);
-  for (const name of ['kueue_admitted_active_workloads', 'kueue_reserving_active_workloads'])
-    set(name, 'Workloads that have quota and have not finished.', own, holders.size - claims.size);
+  const reserving = holders.size - claims.size;
+  set('kueue_admitted_active_workloads', 'Admitted workloads that have not finished.', own, reserving - unadmitted);
+  set('kueue_reserving_active_workloads', 'Workloads that have quota and have not finished.', own, reserving);
   for (const status of ['pending', 'active', 'terminating'])
     set(
       'kueue_cluster_queue_status',

@@ -7,10 +7,18 @@ import type { KubeObject } from '../../../kube/api/machinery/resource.ts';
 import type { ResourceClient } from '../../../kube/client/client.ts';
 import { deepEqual } from '../../../kube/schema/json/equal.ts';
 import { timeToMs } from '../../../kube/schema/scalars/time.ts';
-import { GROUP, JOB_UID_LABEL, PRIORITY_LABEL, QUEUED_AT_ANNOTATION, SOURCE_ANNOTATION } from '../api/names.ts';
+import {
+  GROUP,
+  JOB_UID_LABEL,
+  MAX_TIME_LABEL,
+  PRIORITY_LABEL,
+  QUEUED_AT_ANNOTATION,
+  SOURCE_ANNOTATION,
+} from '../api/names.ts';
 import { type PodSetAssignment, type Workload, type WorkloadSpec, workloads } from '../api/resources.ts';
 import { parseSourceKey, workloadSource } from '../api/sources.ts';
-import { domainOf, type Eviction, evicted, withPodsReady } from '../api/workload-status.ts';
+import { awaitsChecks, domainOf, type Eviction, evicted, withPodsReady } from '../api/workload-status.ts';
+import { updatesFor } from '../model/admission-checks.ts';
 import { settingsOf } from '../model/setup.ts';
 import type { Context } from './context.ts';
 
@@ -44,7 +52,8 @@ export const stoppedAt = (pods: readonly Pod[]): number =>
     )
     .reduce((a, b) => Math.max(a, b), 0);
 
-type Priority = Pick<WorkloadSpec, 'priority' | 'priorityClassRef'>;
+/** What labels decide, and may change at any time. */
+type Terms = Pick<WorkloadSpec, 'priority' | 'priorityClassRef' | 'maximumExecutionTimeSeconds'>;
 
 /** The Workloads that the add-on makes for Jobs and pods. */
 export class OwnedWorkloads {
@@ -103,7 +112,9 @@ export class OwnedWorkloads {
   /** With its PodsReady condition brought up to date, if waitForPodsReady is configured. */
   withReadiness(workload: Workload, isReady: boolean): Workload {
     const { setup, clock } = this.#context;
-    return settingsOf(setup).waitForPodsReady ? withPodsReady(workload, isReady, clock.now()) : workload;
+    return settingsOf(setup).waitForPodsReady && !awaitsChecks(workload)
+      ? withPodsReady(workload, isReady, clock.now())
+      : workload;
   }
 
   evict(workload: Workload, eviction: Eviction): Promise<undefined> {
@@ -114,24 +125,31 @@ export class OwnedWorkloads {
     await this.#api.delete(namespace, name, { preconditions: { uid } }).catch(unlessNotFound);
   }
 
-  /** From the WorkloadPriorityClass, or else from the pods' PriorityClass. Records an event if that is missing. */
-  priorityOf(source: string, object: KubeObject, { priorityClassName, priority }: PodSpec): Priority | undefined {
+  /** The priority is from the WorkloadPriorityClass, or else from the pods' PriorityClass. Records an event if that is missing. */
+  termsOf(
+    source: string,
+    object: KubeObject,
+    { priorityClassName, priority }: PodSpec,
+    labels = object.metadata.labels,
+  ): Terms | undefined {
+    const seconds = labels?.[MAX_TIME_LABEL] ?? '';
+    const limit = { maximumExecutionTimeSeconds: /^[1-9][0-9]{0,8}$/.test(seconds) ? Number(seconds) : undefined };
     const { workloadpriorityclasses, priorityclasses } = this.#context.informers;
-    const own = object.metadata.labels?.[PRIORITY_LABEL];
+    const own = labels?.[PRIORITY_LABEL];
     const name =
       own || priorityClassName || priorityclasses.store.list().find((one) => one.globalDefault)?.metadata.name;
-    if (!name) return { priority: 0, priorityClassRef: undefined };
+    if (!name) return { ...limit, priority: 0, priorityClassRef: undefined };
     const [group, kind, value] = own
       ? [GROUP, 'WorkloadPriorityClass', workloadpriorityclasses.store.get('', name)?.value]
       : ['scheduling.k8s.io', 'PriorityClass', priority ?? priorityclasses.store.get('', name)?.value];
-    if (value !== undefined) return { priority: value, priorityClassRef: { group, kind, name } };
+    if (value !== undefined) return { ...limit, priority: value, priorityClassRef: { group, kind, name } };
     this.withoutPriority.add(source);
     this.#context.recorder.event(object, 'Warning', 'PriorityClassNotFound', `${kind} ${name} does not exist`);
     return undefined;
   }
 
-  /** What the assigned flavors add to a pod. Undefined if one of them has been deleted. */
-  placementOf(spec: PodSpec, assignment: PodSetAssignment): Placement | undefined {
+  /** What the assigned flavors and the admission checks add to a pod. Undefined if a flavor has been deleted. */
+  placementOf(spec: PodSpec, workload: Workload, assignment: PodSetAssignment): Placement | undefined {
     const labels = Object.entries(domainOf(assignment));
     const tolerations: Toleration[] = [];
     for (const name of new Set(Object.values(assignment.flavors ?? {}))) {
@@ -139,6 +157,10 @@ export class OwnedWorkloads {
       if (!flavor) return undefined;
       labels.push(...Object.entries(flavor.spec?.nodeLabels ?? {}));
       tolerations.push(...(flavor.spec?.tolerations ?? []).map(withoutEmptyFields));
+    }
+    for (const update of updatesFor(workload, assignment.name)) {
+      labels.push(...Object.entries(update.nodeSelector ?? {}));
+      tolerations.push(...(update.tolerations ?? []).map(withoutEmptyFields));
     }
     return {
       nodeSelector: Object.fromEntries(labels.filter(([key]) => !Object.hasOwn(spec.nodeSelector ?? {}, key))),

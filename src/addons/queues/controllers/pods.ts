@@ -1,10 +1,25 @@
 import type { Pod } from '../../../kube/api/core/v1.gen.ts';
 import { isPodActive, isPodReady, isPodTerminal } from '../../../kube/api/helpers/pod-status.ts';
 import { deepEqual } from '../../../kube/schema/json/equal.ts';
-import { JOB_UID_LABEL, MAX_POD_SETS, QUEUE_LABEL, RETRIABLE_ANNOTATION } from '../api/names.ts';
+import {
+  JOB_UID_LABEL,
+  MAX_POD_SETS,
+  MAX_TIME_LABEL,
+  PRIORITY_LABEL,
+  QUEUE_LABEL,
+  RETRIABLE_ANNOTATION,
+} from '../api/names.ts';
 import type { Admission, Workload } from '../api/resources.ts';
 import { groupProblem, groupSize, isGated, parseSourceKey } from '../api/sources.ts';
-import { activeAdmission, conditionOf, finished, isFinished, reclaimableIn, released } from '../api/workload-status.ts';
+import {
+  activeAdmission,
+  awaitsChecks,
+  conditionOf,
+  finished,
+  isFinished,
+  reclaimableIn,
+  released,
+} from '../api/workload-status.ts';
 import { requeueTime } from '../model/pods-ready.ts';
 import type { Context } from './context.ts';
 import { admittedBy, type GatedPods, podSetLike, roleOf, ungated } from './gated-pods.ts';
@@ -65,7 +80,15 @@ export class PodReconciler {
     }
 
     const admission = workload && activeAdmission(workload);
-    if (workload && admission) return this.#run(workload, admission, waiting, started);
+    if (workload && admission) {
+      const terms = this.#termsOf(
+        key,
+        members.filter((pod) => !pod.metadata.deletionTimestamp),
+      );
+      return terms && (await owned.updateSpec(workload, terms))
+        ? undefined
+        : this.#run(workload, admission, waiting, started);
+    }
     const at = stoppedAt(started);
     if (at === Number.POSITIVE_INFINITY) {
       if (!workload && !this.#pods.deleted.has(key)) return this.#pods.warnUncounted(started);
@@ -77,6 +100,21 @@ export class PodReconciler {
     // Its backoff would be lost if the Workload went while the replacements are being created.
     if (workload && requeueTime(workload) > now) return requeueTime(workload);
     return this.#enqueue(key, workload, waiting, groupSize(first) - succeeded, single);
+  }
+
+  /** A group has those of its oldest pod. */
+  #termsOf(key: string, [first, ...others]: readonly Pod[]) {
+    if (!first) return undefined;
+    for (const label of [PRIORITY_LABEL, MAX_TIME_LABEL]) {
+      const own = first.metadata.labels?.[label];
+      const differing = others.filter(({ metadata }) => (metadata.labels?.[label] ?? own) !== own);
+      this.#pods.warn(
+        differing,
+        'LabelIgnored',
+        `The group has the label ${label} of its oldest pod, ${first.metadata.name}; change it on all pods`,
+      );
+    }
+    return this.#owned.termsOf(key, first, first.spec);
   }
 
   /** A Workload waits only while all pods that it needs exist. */
@@ -101,13 +139,13 @@ export class PodReconciler {
         'InvalidPodGroup',
         `A group may have at most ${MAX_POD_SETS} different kinds of pods`,
       );
-    const priority = this.#owned.priorityOf(key, first, first.spec);
-    const spec = { queueName: first.metadata.labels?.[QUEUE_LABEL], podSets, ...priority };
+    const terms = this.#termsOf(key, waiting);
+    const spec = { queueName: first.metadata.labels?.[QUEUE_LABEL], podSets, ...terms };
     const { namespace, name } = parseSourceKey(key);
     if (workload) await this.#owned.updateSpec(workload, spec);
     else if (!owner && this.#context.informers.workloads.store.get(namespace, name))
       this.#pods.warn(waiting, 'InvalidPodGroup', `Another Workload is named ${name}; rename the group`);
-    else if (priority) await this.#owned.create(key, spec, owner);
+    else if (terms) await this.#owned.create(key, spec, owner);
     return undefined;
   }
 
@@ -136,7 +174,7 @@ export class PodReconciler {
       const room = needed - own.filter((pod) => stoppedAt([pod]) > now).length;
       isReady &&= own.filter((pod) => isPodActive(pod) && isPodReady(pod)).length >= needed;
       for (const pod of waitingBy.get(name)?.splice(0, Math.max(0, room)) ?? []) {
-        const placement = this.#owned.placementOf(pod.spec, assignment);
+        const placement = this.#owned.placementOf(pod.spec, workload, assignment);
         if (!placement) return this.#owned.evict(workload, FLAVOR_DELETED);
         starting.push(ungated(pod, workload, placement));
       }
@@ -148,6 +186,7 @@ export class PodReconciler {
         reason: 'PodsChanged',
         message: 'A pod was changed or deleted before it started',
       });
+    if (awaitsChecks(workload)) return undefined;
     await this.#pods.update(starting);
     let next = this.#owned.withReadiness(workload, isReady);
     if (!deepEqual(reclaimablePods, workload.status?.reclaimablePods ?? []))

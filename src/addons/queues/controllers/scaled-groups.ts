@@ -1,10 +1,12 @@
 import type { Pod } from '../../../kube/api/core/v1.gen.ts';
 import { isPodActive, isPodReady } from '../../../kube/api/helpers/pod-status.ts';
+import type { KubeObject } from '../../../kube/api/machinery/resource.ts';
 import { QUEUE_LABEL, QUEUED_AT_ANNOTATION } from '../api/names.ts';
 import type { PodSet, PodSetAssignment, Workload } from '../api/resources.ts';
 import { isGated } from '../api/sources.ts';
 import {
   activeAdmission,
+  awaitsChecks,
   conditionOf,
   domainOf,
   isFinished,
@@ -15,6 +17,13 @@ import {
 import type { Context } from './context.ts';
 import { admittedBy, type GatedPods, podSetLike, roleOf, ungated } from './gated-pods.ts';
 import { FLAVOR_DELETED, type OwnedWorkloads, stoppedAt, withPlacement } from './owned-workloads.ts';
+
+/** A StatefulSet or an elastic Job. Its pods may have been created with labels that it no longer has. */
+export interface Scaler {
+  readonly object: KubeObject;
+  readonly size: number;
+  readonly labels: Readonly<Record<string, string>> | undefined;
+}
 
 /** An admitted Workload of a group. It has one pod set. */
 interface Slice {
@@ -53,7 +62,7 @@ export class ScaledGroupReconciler {
    */
   async reconcile(
     key: string,
-    size: number,
+    scaler: Scaler | undefined,
     stopPods?: (why: string | undefined) => Promise<undefined>,
   ): Promise<number | undefined> {
     const [owned, pods] = [this.#owned, this.#pods];
@@ -62,6 +71,7 @@ export class ScaledGroupReconciler {
     const all = owned.of(key).sort((a, b) => queuedAt(a) - queuedAt(b));
     const ended = all.find(isFinished);
     if (ended) return owned.delete(ended);
+    if (scaler && (await this.#follow(key, scaler, members, all))) return undefined;
     const started = members.filter((pod) => !isGated(pod) && stoppedAt([pod]) > now);
     const startedBy = Map.groupBy(started, admittedBy);
     const stop = (own: readonly Pod[], why?: string) =>
@@ -89,22 +99,54 @@ export class ScaledGroupReconciler {
     const starting: Pod[] = [];
     for (const pod of pods.waitingOf(members)) {
       const slice = slices.find((one) => one.pods.length < one.size && accepts(one, pod));
-      const placement = slice && owned.placementOf(pod.spec, slice.assignment);
+      const placement = slice && owned.placementOf(pod.spec, slice.workload, slice.assignment);
       if (slice && !placement) return owned.evict(slice.workload, FLAVOR_DELETED);
-      if (slice && placement) starting.push(ungated(pod, slice.workload, placement));
+      if (slice && placement && !awaitsChecks(slice.workload)) starting.push(ungated(pod, slice.workload, placement));
       (slice?.pods ?? waiting).push(pod);
     }
     await pods.update(starting);
 
     const wanted = Math.max(
-      size - uncounted.filter(isPodActive).length,
+      (scaler?.size ?? 0) - uncounted.filter(isPodActive).length,
       members.filter(isPodActive).length - uncounted.length,
     );
     if (await this.#shrink(slices, wanted, waiting.length > 0)) return undefined;
     // An evicted Workload comes back in its old place, so it is not replaced meanwhile.
-    if (!all.some(isStopping)) await this.#grow(key, all, slices, wanted - totalSize(slices), waiting[0]);
+    if (!all.some(isStopping)) await this.#grow(key, scaler, all, slices, wanted - totalSize(slices), waiting[0]);
     const ends = started.map((pod) => stoppedAt([pod])).filter(Number.isFinite);
     return ends.length > 0 ? ends.reduce((a, b) => Math.min(a, b)) : undefined;
+  }
+
+  /** Passes changed labels on, and returns whether it wrote. A rollout would not, because it waits for gated pods to be ready. */
+  async #follow(
+    key: string,
+    { object, labels }: Scaler,
+    members: readonly Pod[],
+    all: readonly Workload[],
+  ): Promise<boolean> {
+    const queue = labels?.[QUEUE_LABEL];
+    const moved = members.filter(
+      (pod) => isGated(pod) && isPodActive(pod) && pod.metadata.labels?.[QUEUE_LABEL] !== queue,
+    );
+    if (queue !== undefined && moved.length > 0) {
+      await this.#pods.update(
+        moved.map((pod) => ({
+          ...pod,
+          metadata: { ...pod.metadata, labels: { ...pod.metadata.labels, [QUEUE_LABEL]: queue } },
+        })),
+      );
+      return true;
+    }
+    for (const workload of all) {
+      const terms = this.#owned.termsOf(
+        key,
+        object,
+        workload.spec.podSets[0]?.template.spec ?? { containers: [] },
+        labels,
+      );
+      if (terms && (await this.#owned.updateSpec(workload, terms))) return true;
+    }
+    return false;
   }
 
   /** Returns spare quota, the newest first, and reports readiness. Spare quota that waiting pods cannot use is outdated. */
@@ -132,6 +174,7 @@ export class ScaledGroupReconciler {
   /** Keeps one waiting Workload for the pods that have no quota. */
   async #grow(
     key: string,
+    scaler: Scaler | undefined,
     all: readonly Workload[],
     slices: readonly Slice[],
     missing: number,
@@ -145,10 +188,10 @@ export class ScaledGroupReconciler {
     const like = first ? inSameDomain(podSetLike(first, 0), slices) : old;
     if (missing <= 0 || !like) return;
     const podSets = [{ ...like, count: missing + (pending ? reclaimableIn(pending, like.name) : 0) }];
-    const priority = first && owned.priorityOf(key, first, first.spec);
-    const spec = { queueName: first?.metadata.labels?.[QUEUE_LABEL] ?? pending?.spec.queueName, podSets, ...priority };
+    const terms = first && owned.termsOf(key, first, first.spec, scaler?.labels);
+    const spec = { queueName: first?.metadata.labels?.[QUEUE_LABEL] ?? pending?.spec.queueName, podSets, ...terms };
     if (pending) await owned.updateSpec(pending, spec);
-    else if (first && priority) await owned.create(key, spec, undefined, first.metadata.uid);
+    else if (first && terms) await owned.create(key, spec, undefined, first.metadata.uid);
   }
 }
 

@@ -10,7 +10,7 @@ import type { AddonContext } from '../../../kube/component-base/addon.ts';
 import { OptionalInformer, onAnyChange } from '../../../kube/component-base/optional-informer.ts';
 import { getOrCreate } from '../../../lib/collections/get-or-create.ts';
 import { type JobSet, jobsets } from '../api/jobset.ts';
-import { QUEUE_LABEL, SCALED_BY_ANNOTATION, WORKLOAD_ANNOTATION } from '../api/names.ts';
+import { QUEUE_LABEL, WORKLOAD_ANNOTATION } from '../api/names.ts';
 import type { Workload } from '../api/resources.ts';
 import {
   isGated,
@@ -32,6 +32,7 @@ import { OwnedWorkloads } from './owned-workloads.ts';
 import { PodReconciler } from './pods.ts';
 import { RefusedPods } from './refused-pods.ts';
 import { ScaledGroupReconciler } from './scaled-groups.ts';
+import { reconcileStatefulSet } from './stateful-sets.ts';
 
 const BY_TEMPLATE = 'queue-claim-template';
 
@@ -137,11 +138,8 @@ export function startSourceControllers(context: Context, addon: AddonContext): v
       await sets.settled;
       return jobSets.reconcile(key, sets.get(namespace, name));
     }
-    if (kind === 'statefulset') {
-      const { spec, metadata } = informers.statefulsets.store.get(namespace, name) ?? {};
-      const isGroup = spec?.template.metadata?.annotations?.[SCALED_BY_ANNOTATION] && !metadata?.deletionTimestamp;
-      return groups.reconcile(key, isGroup ? (spec.replicas ?? 1) : 0);
-    }
+    if (kind === 'statefulset')
+      return reconcileStatefulSet(gated, groups, key, informers.statefulsets.store.get(namespace, name));
     if (kind !== 'job' && kind !== 'elasticjob') return pods.reconcile(key);
     const named = informers.jobs.store.get(namespace, name);
     const job = named && jobSource(named) === key ? named : undefined;

@@ -7,8 +7,15 @@ import { deepEqual } from '../../../kube/schema/json/equal.ts';
 import type { Admitter } from '../admission/admitter.ts';
 import type { TreeNode } from '../admission/tree.ts';
 import type { Cause, Usage } from '../admission/types.ts';
-import { clusterqueues, cohorts, type FlavorUsage, localqueues, type QueueStatus } from '../api/resources.ts';
-import { isFinished } from '../api/workload-status.ts';
+import {
+  clusterqueues,
+  cohorts,
+  type FlavorUsage,
+  localqueues,
+  type QueueStatus,
+  type Workload,
+} from '../api/resources.ts';
+import { isFinished, isOnlyReserved } from '../api/workload-status.ts';
 import { formatAmount } from '../model/amounts.ts';
 import { usageOf } from '../model/entries.ts';
 import { samplingMs, UsageAverage } from '../model/past-usage.ts';
@@ -22,6 +29,7 @@ const INTERVAL_MS = 1000;
 const MAX_REASONS_WRITTEN = 50;
 const MAX_REASONS_CHECKED = 2000;
 const BY_QUEUE = 'unfinished-by-queue';
+const BY_RESERVATION = 'unadmitted-by-cluster-queue';
 
 /** Writes the status of queues and cohorts, and triggers condition updates for pending workloads. */
 export function startStatusController(context: Context, admission: AdmissionController): void {
@@ -29,6 +37,9 @@ export function startStatusController(context: Context, admission: AdmissionCont
   const queue = new WorkQueue({ name: 'queues-status', clock });
   informers.workloads.addIndex(BY_QUEUE, (workload) =>
     isFinished(workload) ? [] : [`${workload.metadata.namespace}/${workload.spec.queueName}`],
+  );
+  informers.workloads.addIndex(BY_RESERVATION, (workload) =>
+    isOnlyReserved(workload) ? [workload.status?.admission?.clusterQueue ?? ''] : [],
   );
   admission.onChange = () => queue.add(REPORT);
   /** The workloads whose reasons change without an event of their own. */
@@ -94,13 +105,14 @@ function* statusWrites(
     );
 
   const pendingIn = new Map<string, number>();
-  metrics.follow(admitter, pendingIn);
+  const unadmittedIn = (name: string) => informers.workloads.store.byIndex(BY_RESERVATION, name);
+  metrics.follow(admitter, pendingIn, (name) => unadmittedIn(name).length);
   const earlier = new Map(averages);
   averages.clear();
   for (const local of informers.localqueues.store.list()) {
     const { clusterQueue: name, stopPolicy = 'None' } = local.spec;
     const all = informers.workloads.store.byIndex(BY_QUEUE, `${local.metadata.namespace}/${local.metadata.name}`);
-    const running = all.flatMap((one) => (one.status?.admission ? [usageOf(one, one.status.admission)] : []));
+    const running = usagesOf(all);
     const pendingWorkloads = all.filter(({ spec, status }) => !status?.admission && spec.active !== false).length;
     pendingIn.set(name, (pendingIn.get(name) ?? 0) + pendingWorkloads);
     const queue = admitter.queues.get(name);
@@ -109,7 +121,6 @@ function* statusWrites(
     else if (!queue) inactive = { reason: 'ClusterQueueDoesNotExist', message: `ClusterQueue ${name} does not exist` };
     else if (queue.inactive)
       inactive = { reason: 'ClusterQueueIsInactive', message: `ClusterQueue ${name} is inactive` };
-    const usage = queue ? flavorUsage(queue.node, running.flat()) : [];
     const { uid } = local.metadata;
     const average = queue?.config.usageOrder && (earlier.get(uid) ?? new UsageAverage(local, clock.now()));
     if (average) averages.set(uid, average);
@@ -118,7 +129,7 @@ function* statusWrites(
       ...(past && { fairSharing: { admissionFairSharingStatus: past } }),
       conditions: active(local, inactive),
       pendingWorkloads,
-      ...counts(running.length, usage),
+      ...counts(running.length, all.filter(isOnlyReserved), queue?.node, running.flat()),
     });
   }
   for (const object of informers.clusterqueues.store.list()) {
@@ -127,7 +138,7 @@ function* statusWrites(
     yield write(clusterqueues, object, {
       conditions: active(object, queue.inactive),
       pendingWorkloads: pendingIn.get(object.metadata.name) ?? 0,
-      ...counts(queue.holders.size - queue.claims.size, flavorUsage(queue.node)),
+      ...counts(queue.holders.size - queue.claims.size, unadmittedIn(object.metadata.name), queue.node),
       ...shareOf(queue.node),
     });
   }
@@ -137,30 +148,42 @@ function* statusWrites(
   }
 }
 
-const counts = (admitted: number, usage: readonly FlavorUsage[]) => ({
-  admittedWorkloads: admitted,
-  reservingWorkloads: admitted,
-  flavorsUsage: usage,
-  flavorsReservation: usage,
+const usagesOf = (all: readonly Workload[]): Usage[][] =>
+  all.flatMap((one) => (one.status?.admission ? [usageOf(one, one.status.admission)] : []));
+
+/** `unadmitted` are those of the `reserving` workloads that wait for admission checks. */
+const counts = (
+  reserving: number,
+  unadmitted: readonly Workload[],
+  node: TreeNode | undefined,
+  part?: readonly Usage[],
+) => ({
+  admittedWorkloads: Math.max(0, reserving - unadmitted.length),
+  reservingWorkloads: reserving,
+  flavorsUsage: node ? flavorUsage(node, part, usagesOf(unadmitted).flat()) : [],
+  flavorsReservation: node ? flavorUsage(node, part, []) : [],
 });
 
 const shareOf = (node: TreeNode) => ({
   fairSharing: { weightedShare: node.shareInThousandths() },
 });
 
-/** The usage of a ClusterQueue, or of the given part of it. */
-function flavorUsage(node: TreeNode, part?: readonly Usage[]): FlavorUsage[] {
+/** The usage of a ClusterQueue, or of the given part of it, without `less`. */
+function flavorUsage(node: TreeNode, part: readonly Usage[] | undefined, less: readonly Usage[]): FlavorUsage[] {
+  const excluded = node.charges(less);
   const charges = part && node.charges(part);
   return [...Map.groupBy(node.config.quotas, ({ flavor }) => flavor)].map(([flavor, quotas]) => ({
     name: flavor,
     resources: quotas.map(({ resource: name }) => {
       const account = node.account(flavor, name);
-      if (charges) return { name, total: formatAmount(name, charges.get(account) ?? 0) };
-      return {
-        name,
-        total: formatAmount(name, account.used.actual),
-        borrowed: formatAmount(name, account.borrowed('actual')),
-      };
+      const used = Math.max(
+        0,
+        (charges ? (charges.get(account) ?? 0) : account.used.actual) - (excluded.get(account) ?? 0),
+      );
+      const total = formatAmount(name, used);
+      return charges
+        ? { name, total }
+        : { name, total, borrowed: formatAmount(name, Math.max(0, used - account.total)) };
     }),
   }));
 }

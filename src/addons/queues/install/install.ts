@@ -11,6 +11,7 @@ import { clusterroles } from '../../../kube/api/rbac/v1.gen.ts';
 import type { Client } from '../../../kube/client/client.ts';
 import { installCrds, OWNER_LABEL } from '../../../kube/component-base/install-crds.ts';
 import type { Clock } from '../../../lib/async/clock.ts';
+import { admissionCheckCrd } from '../api/admission-check-crd.ts';
 import { configurationCrd } from '../api/configuration.ts';
 import { ADDON, FIELD_MANAGER, GROUP, KUEUE_ONLY_CRD, RESOURCES, USER_ROLES } from '../api/names.ts';
 import { queueCrds } from '../api/queue-crds.ts';
@@ -46,7 +47,10 @@ export async function refuseBesideKueue(client: Client): Promise<void> {
 /** Creates or upgrades the CRDs, admission policies and user roles. */
 export async function install(client: Client, clock: Clock): Promise<void> {
   await refuseBesideKueue(client);
-  await installCrds(client, clock, { addon: ADDON, crds: [...queueCrds, workloadCrd, configurationCrd] });
+  await installCrds(client, clock, {
+    addon: ADDON,
+    crds: [...queueCrds, admissionCheckCrd, workloadCrd, configurationCrd],
+  });
   const apply = (type: ResourceType, name: string, body: object) =>
     client.resource(type).patch('', name, { type: 'apply', body }, { fieldManager: FIELD_MANAGER, force: true });
   for (const [type, name, spec] of policyObjects) await apply(type, name, { metadata: { name }, spec });

@@ -7,6 +7,7 @@ import {
   ELASTIC_ANNOTATION,
   GATE,
   MANAGED_LABEL,
+  MAX_TIME_LABEL,
   PARALLELISM_ANNOTATION,
   POLICIES,
   PRIORITY_LABEL,
@@ -57,7 +58,8 @@ const removeFromTemplate = (map: 'labels' | 'annotations', key: string) =>
 const labelTemplate = (
   more = '',
 ) => `Object{spec: Object.spec{template: Object.spec.template{metadata: Object.spec.template.metadata{labels: {
-  '${QUEUE_LABEL}': object.metadata.labels['${QUEUE_LABEL}'], ?'${PRIORITY_LABEL}': ${label(PRIORITY_LABEL)}}${more}}}}}`;
+  '${QUEUE_LABEL}': object.metadata.labels['${QUEUE_LABEL}'], ?'${PRIORITY_LABEL}': ${label(PRIORITY_LABEL)},
+  ?'${MAX_TIME_LABEL}': ${label(MAX_TIME_LABEL)}}${more}}}}}`;
 /** The owner has just lost a label, and its template has the copy. */
 const lost = (key: string) =>
   `(!${label(key)}.hasValue() && ${label(key, 'oldObject')}.hasValue() && ${inTemplate('labels', key)} == ${label(key, 'oldObject')})`;
@@ -155,7 +157,9 @@ export const mutatingPolicies: readonly { name: string; policy: object; binding?
       matchConditions: [{ name: 'has-copies', expression: `request.kind.kind == 'Deployment' || ${isGroup()}` }],
       ...patching(
         [
-          ...[QUEUE_LABEL, PRIORITY_LABEL].map((key) => when(lost(key), removeFromTemplate('labels', key))),
+          ...[QUEUE_LABEL, PRIORITY_LABEL, MAX_TIME_LABEL].map((key) =>
+            when(lost(key), removeFromTemplate('labels', key)),
+          ),
           when(`${lost(QUEUE_LABEL)} && ${isGroup()}`, removeFromTemplate('annotations', SCALED_BY_ANNOTATION)),
         ].join(' + '),
       ),

@@ -14,6 +14,7 @@ import {
   HOLD_AFTER_ANNOTATION,
   MANAGED_LABEL,
   MAX_POD_SETS,
+  MAX_TIME_LABEL,
   MIN_PARALLELISM_ANNOTATION,
   PARALLELISM_ANNOTATION,
   POLICIES,
@@ -53,6 +54,13 @@ const isName = (key: string) =>
     `the label ${key} must be a lowercase DNS name`,
   );
 
+const isTimeLimit = check(
+  unlessOld(sameLabel(MAX_TIME_LABEL), `${label(MAX_TIME_LABEL)}.orValue('1').matches('^[1-9][0-9]{0,8}$')`),
+  `the label ${MAX_TIME_LABEL} must be a number of seconds from 1 to 999999999`,
+);
+/** Every kind of workload may have these. */
+const COMMON_LABELS = [QUEUE_LABEL, PRIORITY_LABEL, MAX_TIME_LABEL];
+
 /** Rejects newly added labels and annotations of Kueue that have no effect here. */
 function onlyKeys(supported: readonly string[], ...paths: string[]) {
   const keys = (of: string) =>
@@ -82,6 +90,7 @@ const topologyOnTemplate = check(
 /** For kinds that wait with `spec.suspend`. */
 const suspensionChecks = (kind: string) => [
   isName(QUEUE_LABEL),
+  isTimeLimit,
   topologyOnTemplate,
   onUpdate(
     `${isSuspended('oldObject')} || ${sameLabel(QUEUE_LABEL)}`,
@@ -99,7 +108,7 @@ const suspensionChecks = (kind: string) => [
 ];
 
 const jobKeys = onlyKeys(
-  [QUEUE_LABEL, PRIORITY_LABEL, WORKLOAD_ANNOTATION, MIN_PARALLELISM_ANNOTATION, ELASTIC_ANNOTATION, ...TOPOLOGY_KEYS],
+  [...COMMON_LABELS, WORKLOAD_ANNOTATION, MIN_PARALLELISM_ANNOTATION, ELASTIC_ANNOTATION, ...TOPOLOGY_KEYS],
   'metadata',
   'spec.template.?metadata',
 );
@@ -131,13 +140,21 @@ const checkJobs = {
   ],
 };
 
-const jobSetKeys = onlyKeys([QUEUE_LABEL, PRIORITY_LABEL], 'metadata');
+const jobSetKeys = onlyKeys(COMMON_LABELS, 'metadata');
 const everyPodTemplate = (test: (metadata: string) => string) =>
   `oldObject != null || object.spec.?replicatedJobs.orValue([]).all(j, ${test('j.template.spec.template.?metadata')})`;
 const checkJobSets = {
   matchConstraints: byQueueLabel(rule(jobsets, WRITES)),
   matchConditions: [notByAddon],
-  variables: jobSetKeys.variables,
+  variables: [
+    ...jobSetKeys.variables,
+    {
+      name: 'unsupportedOnPods',
+      expression: `object.spec.?replicatedJobs.orValue([]).map(j, j.template.spec.template.?metadata.?annotations.orValue({})
+        .map(k, string(k)).filter(k, k.startsWith('${GROUP}/') && !(k in ${JSON.stringify([WORKLOAD_ANNOTATION, ...TOPOLOGY_KEYS])})))
+        .filter(keys, size(keys) > 0)`,
+    },
+  ],
   validations: [
     jobSetKeys.validation,
     ...suspensionChecks(jobsets.kind),
@@ -150,21 +167,17 @@ const checkJobSets = {
       `a queued JobSet needs from 1 to ${MAX_POD_SETS} replicatedJobs`,
     ),
     check(everyPodTemplate(oneTopology), ONE_TOPOLOGY),
-    check(
-      everyPodTemplate(
-        (metadata) =>
-          `${metadata}.?annotations.orValue({}).all(k, !k.startsWith('${GROUP}/') || k in ${JSON.stringify([WORKLOAD_ANNOTATION, ...TOPOLOGY_KEYS])})`,
-      ),
-      `of Kueue's annotations on pod templates, Skiff supports only ${TOPOLOGY_KEYS.join(', ')}`,
-    ),
+    {
+      expression: 'oldObject != null || size(variables.unsupportedOnPods) == 0',
+      messageExpression: `variables.unsupportedOnPods[0][0] + ' is not supported by Skiff; remove it'`,
+    },
   ],
 };
 
 const isGated = (of: string) => `${of}.spec.?schedulingGates.orValue([]).exists(g, g.name == '${GATE}')`;
 const podKeys = onlyKeys(
   [
-    QUEUE_LABEL,
-    PRIORITY_LABEL,
+    ...COMMON_LABELS,
     MANAGED_LABEL,
     GROUP_LABEL,
     GROUP_SIZE_ANNOTATION,
@@ -182,6 +195,11 @@ const checkPods = {
     podKeys.validation,
     isName(QUEUE_LABEL),
     isName(GROUP_LABEL),
+    isTimeLimit,
+    onUpdate(
+      `!${annotation(SCALED_BY_ANNOTATION)}.hasValue() || ${[PRIORITY_LABEL, MAX_TIME_LABEL].map(sameLabel).join(' && ')}`,
+      `this pod has the labels ${PRIORITY_LABEL} and ${MAX_TIME_LABEL} of its StatefulSet or Job; change them there`,
+    ),
     check(`oldObject != null || ${oneTopology('object.metadata')}`, ONE_TOPOLOGY),
     check(
       unlessOld(
@@ -211,7 +229,7 @@ const checkPods = {
 };
 
 const statefulSetKeys = onlyKeys(
-  [QUEUE_LABEL, PRIORITY_LABEL, GROUP_LABEL, GROUP_SIZE_ANNOTATION, RETRIABLE_ANNOTATION, ...TOPOLOGY_KEYS],
+  [...COMMON_LABELS, GROUP_LABEL, GROUP_SIZE_ANNOTATION, RETRIABLE_ANNOTATION, ...TOPOLOGY_KEYS],
   'spec.template.?metadata',
 );
 const checkStatefulSets = {
@@ -220,6 +238,18 @@ const checkStatefulSets = {
   validations: [
     statefulSetKeys.validation,
     isName(QUEUE_LABEL),
+    isTimeLimit,
+    ...COMMON_LABELS.map((key) =>
+      onUpdate(
+        `${sameLabel(key)} || !${label(key)}.hasValue() || ${label(key)} == object.spec.template.?metadata.?labels[?'${key}']`,
+        `the pods of this StatefulSet are queued by the labels of their template, so set ${key} there`,
+      ),
+    ),
+    onUpdate(
+      `${sameLabel(QUEUE_LABEL)} || (object.spec.?updateStrategy.?rollingUpdate.?partition.orValue(0) == 0 &&
+        (object.spec.?updateStrategy.?type.orValue('') != 'OnDelete' || oldObject.?status.?readyReplicas.orValue(0) == 0))`,
+      `its updateStrategy would keep pods from following the label ${QUEUE_LABEL}; use RollingUpdate without a partition`,
+    ),
     check(
       `object.spec.template.?metadata.?annotations[?'${SCALED_BY_ANNOTATION}'].orValue('') != 'statefulset/'`,
       'a queued StatefulSet needs a name, not a generateName',
@@ -272,6 +302,11 @@ const checkQueues = {
       `object.?spec.?concurrentAdmissionPolicy.?migration.?constraints.?lastAcceptableFlavorName
         .optMap(name, variables.groups.exists(g, g.flavors.exists(f, f.name == name))).orValue(true)`,
       'lastAcceptableFlavorName must be a flavor of this ClusterQueue',
+    ),
+    check(
+      `object.?spec.?admissionChecksStrategy.?admissionChecks.orValue([]).all(c, c.?onFlavors.orValue([])
+        .all(name, size(variables.groups) == 0 || variables.groups.exists(g, g.flavors.exists(f, f.name == name))))`,
+      'onFlavors may name only flavors of this ClusterQueue',
     ),
     check(
       `${annotation(HOLD_AFTER_ANNOTATION)}.orValue('0').matches('^([0-9]{1,9}|never)$')`,

@@ -36,7 +36,7 @@ const warnProvisioning = {
   validations: [
     {
       expression: `!object.metadata.?annotations.orValue({}).exists(k, k.startsWith('provreq.${GROUP}/'))`,
-      message: `provreq.${GROUP} annotations have no effect, because Skiff has no admission checks; remove them`,
+      message: `provreq.${GROUP} annotations have no effect, because Skiff has no provisioning controller; remove them`,
     },
   ],
 };

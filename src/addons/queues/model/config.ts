@@ -3,6 +3,7 @@ import { messageOf } from '../../../lib/errors/message-of.ts';
 import type { Cause, Config, QueueConfig } from '../admission/types.ts';
 import { HOLD_AFTER_ANNOTATION } from '../api/names.ts';
 import type { ClusterQueue } from '../api/resources.ts';
+import { unusableCheck } from './admission-checks.ts';
 import { cohortNode, queueNode } from './node-config.ts';
 import { ordersByUsage, usageOrderOf } from './past-usage.ts';
 import { type Setup, settingsOf } from './setup.ts';
@@ -38,7 +39,7 @@ function queueConfig(queue: ClusterQueue, setup: Setup): QueueConfig {
           settingsOf(setup),
         )
       : undefined,
-    inactive: whyInactive(queue, setup),
+    inactive: whyInactive(queue, setup) ?? unusableCheck(queue, setup),
   };
 }
 

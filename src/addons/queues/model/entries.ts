@@ -5,22 +5,28 @@ import type { CountsFrom } from '../../../lib/async/uptime.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import type { Assignment, Cause, Entry, Usage } from '../admission/types.ts';
 import { QUEUED_AT_ANNOTATION } from '../api/names.ts';
-import type { Admission, ClusterQueue, TopologyAssignment, Workload } from '../api/resources.ts';
+import type { Admission, ClusterQueue, StopPolicy, TopologyAssignment, Workload } from '../api/resources.ts';
 import {
   activeAdmission,
+  awaitsChecks,
   conditionOf,
+  DEACTIVATED_REASON,
   type Eviction,
   isFinished,
   isStopping,
   reclaimableIn,
 } from '../api/workload-status.ts';
+import { retryEviction } from './admission-checks.ts';
 import { amountOf, formatAmount } from './amounts.ts';
+import { whyDeactivate } from './deactivation.ts';
 import { UncountableDevices } from './devices.ts';
 import { ordersByUsage } from './past-usage.ts';
 import { refusalOf } from './pod-refusals.ts';
 import { betterFlavorsOf, NoTopology, podSetsOf } from './pod-sets.ts';
-import { isOutOfRetries, readyDeadline, requeuedAt, requeueTime, timeoutEviction } from './pods-ready.ts';
+import { readyDeadline, requeuedAt, requeueTime, timeoutEviction } from './pods-ready.ts';
 import { type Setup, settingsOf } from './setup.ts';
+
+const INACTIVE = 'spec.active of its Workload is false';
 
 const inadmissible = (message: string): Cause => ({ reason: 'Inadmissible', message });
 
@@ -53,8 +59,12 @@ export function entryOf(workload: Workload, setup: Setup, now: number): Entry | 
     };
   }
   if (metadata.deletionTimestamp) return inadmissible('it is being deleted');
-  if (spec.active === false) return inadmissible('spec.active of its Workload is false');
-  if (isOutOfRetries(workload, waitForPodsReady)) return inadmissible('it has reached the backoffLimitCount');
+  if (spec.active === false) {
+    const { status, reason, message } = conditionOf(workload, 'Evicted') ?? {};
+    return inadmissible((status === 'True' && reason === DEACTIVATED_REASON && message) || INACTIVE);
+  }
+  const deactivation = whyDeactivate(workload, setup, now);
+  if (deactivation) return inadmissible(deactivation.message);
   if (requeueTime(workload) > now) {
     const why = conditionOf(workload, 'Evicted')?.message ?? 'It has been evicted';
     const message = `${why.charAt(0).toLowerCase()}${why.slice(1)}, so it waits until ${status?.requeueState?.requeueAt}`;
@@ -86,20 +96,31 @@ export function whyEvict(workload: Workload, setup: Setup, now: number, countsFr
   const admission = activeAdmission(workload);
   if (!admission) return undefined;
   const { active, queueName = '' } = workload.spec;
-  if (active === false) return { reason: 'Deactivated', message: 'spec.active of its Workload is false' };
+  const deactivation = whyDeactivate(workload, setup, now);
+  if (active === false)
+    return { reason: DEACTIVATED_REASON, message: deactivation ? `${INACTIVE}. ${deactivation.message}` : INACTIVE };
+  // The deactivation comes first, so that the eviction names it.
+  if (deactivation) return undefined;
+  const retry = retryEviction(workload);
+  if (retry) return retry;
   const { waitForPodsReady } = settingsOf(setup);
   if (waitForPodsReady && readyDeadline(workload, waitForPodsReady, countsFrom) <= now)
     return timeoutEviction(workload, waitForPodsReady, now);
   const replaced = replacedClaim(workload, setup);
   if (replaced) return { reason: 'DevicesChanged', message: `${replaced} has been replaced since it was admitted` };
-  const drained = (kind: string, name: string) => ({
-    reason: `${kind}Stopped`,
-    message: `${kind} ${name} is being drained`,
-  });
-  if (setup.clusterqueues.get('', admission.clusterQueue)?.spec?.stopPolicy === 'HoldAndDrain')
-    return drained('ClusterQueue', admission.clusterQueue);
+  const queue = setup.clusterqueues.get('', admission.clusterQueue);
   const local = setup.localqueues.get(workload.metadata.namespace ?? '', queueName);
-  return local?.spec.stopPolicy === 'HoldAndDrain' ? drained('LocalQueue', queueName) : undefined;
+  // A workload that has not started gives its quota back to a queue that admits nothing.
+  const isWaiting = awaitsChecks(workload);
+  const stopped = (kind: string, name: string, policy: StopPolicy | 'deleted' = 'None') => {
+    if (policy === 'HoldAndDrain') return { reason: `${kind}Stopped`, message: `${kind} ${name} is being drained` };
+    if (policy === 'None' || !isWaiting) return undefined;
+    return { reason: `${kind}Stopped`, message: `${kind} ${name} is ${policy === 'Hold' ? 'on hold' : policy}` };
+  };
+  return (
+    stopped('ClusterQueue', admission.clusterQueue, queue ? queue.spec?.stopPolicy : 'deleted') ??
+    stopped('LocalQueue', queueName, local?.spec.stopPolicy)
+  );
 }
 
 /** Claims and their templates are immutable, but a new one of the same name could ask for more devices. */

@@ -11,7 +11,7 @@ import { priorityclasses } from '../../../kube/api/scheduling/v1.gen.ts';
 import type { Lister } from '../../../kube/client/store.ts';
 import { parseDuration } from '../../../kube/schema/scalars/duration.ts';
 import { CONFIGURATION_NAME, queueconfigurations, type Settings } from '../api/configuration.ts';
-import { clusterqueues, cohorts, localqueues, resourceflavors, topologies } from '../api/resources.ts';
+import { admissionchecks, clusterqueues, cohorts, localqueues, resourceflavors, topologies } from '../api/resources.ts';
 
 export type Objects<T extends KubeObject> = Pick<Lister<T>, 'get' | 'list'>;
 
@@ -19,6 +19,7 @@ export type Objects<T extends KubeObject> = Pick<Lister<T>, 'get' | 'list'>;
 export const setupFrom = (read: <T extends KubeObject>(type: ResourceType<T>) => Objects<T>) => ({
   resourceflavors: read(resourceflavors),
   topologies: read(topologies),
+  admissionchecks: read(admissionchecks),
   cohorts: read(cohorts),
   clusterqueues: read(clusterqueues),
   localqueues: read(localqueues),
