@@ -47,3 +47,59 @@ test('accepts rounding differences, and rejects a single number outside the tole
     { seed: testSeed(7) },
   );
 });
+
+const long = '7'.repeat(100_000);
+
+test.each([
+  ['integers that are one double', '18446744073709551000', '18446744073709551557', 0, 1e-9, false],
+  ['fractions that are one double', '0.10000000000000000001', '0.1', 1e-25, 0, false],
+  ['numbers that underflow', '1e-400', '9e-400', 1e-3, 0, false],
+  ['subnormal numbers', '3e-324', '7e-324', 1e-3, 0, false],
+  ['numbers that overflow', '1e999', '1.0001e999', 1e-3, 0, true],
+  ['a difference of exactly the tolerance', '1.1', '1.0', 0, 0.1, true],
+  ['a difference just above it', '0.3', `-0.${'0'.repeat(5000)}1`, 0, 0.3, false],
+  ['distant exponents, inside', '1', '1e-99999999999999999999', 0, 1, true],
+  ['distant exponents, outside', '1', '-1e-99999999999999999999', 0, 1, false],
+  ['exponents that are one double', '1e9007199254740992', '1e9007199254740993', 0.5, 0, false],
+  ['zeros', '-0e999999999999', '.0', 1e-9, 0, true],
+  ['long numbers, inside', `${long}1`, `${long}2`, 0, 1, true],
+  ['long numbers, outside', `${long}1`, `${long}3`, 0, 1, false],
+  ['an exponent of over 400 digits, which makes a word', `1e-${long}`, '0', 0, 1, false],
+])('compares exactly: %s', (_, left, right, relative, absolute, expected) => {
+  expect([agree(left, right, relative, absolute), agree(right, left, relative, absolute)]).toEqual([
+    expected,
+    expected,
+  ]);
+});
+
+test('decides as integer arithmetic does, at the edge of either tolerance', () => {
+  const SCALE = 10n ** 40n;
+  const abs = (value: bigint) => (value < 0n ? -value : value);
+  const sample = fc.record({
+    value: fc.integer({ min: 1, max: 500 }).chain((n) => fc.bigInt(-(10n ** BigInt(n)), 10n ** BigInt(n))),
+    mantissa: fc.integer({ min: 1, max: 499 }),
+    places: fc.integer({ min: 3, max: 40 }),
+    isRelative: fc.boolean(),
+    direction: fc.constantFrom(-1n, 1n),
+    excess: fc.bigInt(-2n, 2n),
+  });
+  fc.assert(
+    fc.property(sample, ({ value, mantissa, places, isRelative, direction, excess }) => {
+      // All integers here count units of 1e-40.
+      const units = BigInt(mantissa) * 10n ** BigInt(40 - places);
+      const other = value + direction * (isRelative ? (abs(value) * units) / SCALE : units) + excess;
+      const larger = abs(value) > abs(other) ? abs(value) : abs(other);
+      const expected = abs(value - other) * SCALE <= units * (isRelative ? larger : SCALE);
+      const tolerance = Number(`${mantissa}e-${places}`);
+      const [relative, absolute] = isRelative ? [tolerance, 0] : [0, tolerance];
+      expect(agree(`${value}e-40`, `${other}.0E-040`, relative, absolute)).toBe(expected);
+    }),
+    { seed: testSeed(8), numRuns: 1000 },
+  );
+});
+
+test('pauses within a long number, after a number of steps that grows only with its length', () => {
+  const steps = [...compareWithin(`${long}1`, `${long}3`, { relativeTolerance: 0, absoluteTolerance: 1 })].length;
+  expect(steps).toBeGreaterThan(long.length / 200);
+  expect(steps).toBeLessThan(long.length / 10);
+});
