@@ -15,7 +15,12 @@ export interface RpcOptions {
   /** Seconds of work to ask for. */
   readonly seconds?: number;
   /** Tasks to report, with the stderr of those that failed. */
-  readonly reports?: readonly { readonly name: string; readonly error?: string; readonly stderr?: string }[];
+  readonly reports?: readonly {
+    readonly name: string;
+    readonly error?: string;
+    readonly stderr?: string;
+    readonly status?: number;
+  }[];
 }
 
 const agent = new Agent({ keepAlive: true });
@@ -47,6 +52,10 @@ export class Volunteer {
   readonly url: string;
   readonly key: string;
   hostId = 0;
+  sequence = 0;
+  /** More elements of host_info, and of the request. */
+  extra = { host: '', request: '' };
+  readonly #uploaded = new Set<string>();
   host = { platform: 'x86_64-pc-linux-gnu', cpus: 4, memory: 2 ** 33, disk: 2 ** 36 };
   /** Received and not reported. */
   readonly held = new Set<string>();
@@ -60,8 +69,9 @@ export class Volunteer {
   requestXml({ seconds = 0, reports = [] }: RpcOptions): string {
     const { platform, cpus, memory, disk } = this.host;
     const results = reports.map(
-      ({ name, error, stderr = error }) => `<result>
-  <name>${name}</name><exit_status>${error ? 1 : 0}</exit_status><state>${error ? 3 : 5}</state>
+      ({ name, error, stderr = error, status = error ? 1 : 0 }) => `<result>
+  <name>${name}</name><exit_status>${status}</exit_status><state>${status ? 3 : 5}</state>
+  ${this.#uploaded.delete(name) ? `<file_info><name>${name}</name></file_info>` : ''}
   <stderr_out><core_client_version>7.20.5</core_client_version><![CDATA[\n<stderr_txt>\n${stderr ?? ''}\n</stderr_txt>\n]]></stderr_out>
 </result>\n`,
     );
@@ -69,6 +79,7 @@ export class Volunteer {
     return `<scheduler_request>
 <authenticator>${this.key}</authenticator>
 <hostid>${this.hostId}</hostid>
+<rpc_seqno>${this.sequence++}</rpc_seqno>${this.extra.request}
 <cpu_req_secs>${seconds}</cpu_req_secs>
 <platform_name>${platform}</platform_name>
 ${this.lastReply && '<code_sign_key>1024</code_sign_key>'}
@@ -76,7 +87,7 @@ ${this.lastReply && '<code_sign_key>1024</code_sign_key>'}
 ${PREFERENCES}<ram_max_used_idle_pct>90.000000</ram_max_used_idle_pct>
 </global_preferences></working_global_preferences>
 <time_stats>\n${STATISTICS}</time_stats>
-<host_info>${HARDWARE}<p_ncpus>${cpus}</p_ncpus><m_nbytes>${memory}</m_nbytes><d_free>${disk}</d_free></host_info>
+<host_info>${HARDWARE}${this.extra.host}<p_ncpus>${cpus}</p_ncpus><m_nbytes>${memory}</m_nbytes><d_free>${disk}</d_free></host_info>
 ${results.join('')}<other_results>${others.join('')}</other_results>
 </scheduler_request>\n`;
   }
@@ -87,6 +98,7 @@ ${results.join('')}<other_results>${others.join('')}</other_results>
     const text = body.toString();
     if (status !== 200) throw new Error(`the scheduler answered ${status}: ${text}`);
     this.lastReply = text;
+    if (text.includes('<hostid>')) this.sequence = 0;
     this.hostId = Number(/<hostid>(\d+)/.exec(text)?.[1] ?? this.hostId);
     const tasks = [...text.matchAll(/<name>([^<]+)<\/name>\n<upload_url>([^<]+)</g)].map(
       ([, name = '', uploadUrl = '']) => {
@@ -105,7 +117,11 @@ ${results.join('')}<other_results>${others.join('')}</other_results>
     size = Buffer.byteLength(output),
   ): Promise<string> {
     const header = `<data_server_request>\n<file_upload>\n<file_info>\n<name>${name}</name>\n</file_info>\n<nbytes>${size}</nbytes>\n<offset>0</offset>\n<data>\n`;
-    return (await httpCall(uploadUrl, Buffer.concat([Buffer.from(header), Buffer.from(output)]))).body.toString();
+    const reply = (
+      await httpCall(uploadUrl, Buffer.concat([Buffer.from(header), Buffer.from(output)]))
+    ).body.toString();
+    if (reply.includes('<status>0<')) this.#uploaded.add(name);
+    return reply;
   }
 
   /** Asks for work, computes, uploads and reports until the server has none. Returns the number of tasks. */

@@ -75,6 +75,8 @@ export interface BatchStatus {
   readonly running?: number;
   readonly accounts?: readonly AccountScore[];
   readonly tasks?: readonly TaskProgress[];
+  /** Tasks that were taken back at no cost to their accounts. */
+  readonly released?: readonly { readonly reason: string; readonly tasks: number }[];
   readonly recentErrors?: readonly TaskError[];
   readonly conditions?: readonly Condition[];
 }
@@ -94,6 +96,10 @@ export const batches: ResourceType<Batch> = {
 
 export const isFinished = (phase: BatchPhase | undefined): boolean =>
   phase === 'Succeeded' || phase === 'Failed' || phase === 'Cancelled';
+
+/** Conditions that a batch has only while they are true. */
+export const STALLED = 'Stalled';
+export const RESTORED = 'Restored';
 
 export const MAX_INPUTS = 1_000_000;
 export const QUANTITY_PATTERN = '^[1-9][0-9]{0,5}(Ki|Mi|Gi|k|M|G)?$';

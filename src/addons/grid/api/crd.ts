@@ -146,6 +146,10 @@ const status = object('Progress.', {
       message: string(),
     }),
   ),
+  released: list(
+    'Tasks that were taken back at no cost to their accounts.',
+    object('', { reason: string(), tasks: integer() }),
+  ),
   recentErrors: list(
     'The last tasks that failed.',
     object('', { input: string(), account: string(), message: string('Written by the volunteer.') }),

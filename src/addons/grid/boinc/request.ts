@@ -1,4 +1,6 @@
+import { hash } from 'node:crypto';
 import { platformOfBoinc } from '../api/platforms.ts';
+import type { HostClaim } from '../core/hosts.ts';
 import type { Host } from '../core/match.ts';
 import { ElementReader } from './xml.ts';
 
@@ -7,8 +9,13 @@ const MAX_ENTRIES = 2048;
 const MAX_PLATFORMS = 16;
 const MAX_CPUS = 256;
 const MAX_NAME = 128;
+const MAX_UPLOADS = 16;
 /** The client's RESULT_FILES_UPLOADED. */
 const UPLOADED = '5';
+const HOST_INFO = 'scheduler_request/host_info/';
+const INSTALLATION = ['host_cpid', 'p_ncpus', 'p_vendor', 'p_model', 'os_name', 'os_version'];
+const MACHINE = ['domain_name', 'ip_addr', 'os_name', 'p_model', 'm_nbytes'];
+const TRAITS = new Set([...INSTALLATION, ...MACHINE].map((name) => HOST_INFO + name));
 
 export interface Report {
   readonly name: string;
@@ -16,6 +23,8 @@ export interface Report {
   readonly succeeded: boolean;
   readonly status: string;
   readonly stderr: string;
+  /** The files whose upload the server confirmed to the client. */
+  readonly uploads: readonly string[];
 }
 
 /** An application version that the client keeps. `app` is a batch's UID. */
@@ -52,6 +61,10 @@ export class SchedulerRequest {
   #appVersion = { app: '', platform: '', version: 0 };
   /** Of the estimate or trickle message that is being read. */
   #subject = { name: '', time: 0 };
+  #sequence: number | undefined;
+  #sharesMachine = false;
+  readonly #traits = new Map<string, string>();
+  readonly #uploads: string[] = [];
   #cpus = 0;
   #memory = 0;
   #memoryShare = 1;
@@ -68,7 +81,21 @@ export class SchedulerRequest {
     return { platforms, cpus: this.#cpus, memory: this.#memory * this.#memoryShare, disk: this.#disk };
   }
 
+  get claim(): HostClaim {
+    const trait = (name: string) => this.#traits.get(HOST_INFO + name) ?? '';
+    const digest = (names: readonly string[]) =>
+      hash('sha256', JSON.stringify(names.map(trait)), 'base64').slice(0, 22);
+    return {
+      id: this.hostId,
+      sequence: this.#sequence,
+      sharesMachine: this.#sharesMachine,
+      installation: trait('host_cpid') && digest(INSTALLATION),
+      machine: MACHINE.every(trait) ? digest(MACHINE) : '',
+    };
+  }
+
   #read(path: string, text: string): void {
+    if (TRAITS.has(path)) this.#traits.set(path, text);
     switch (path) {
       case 'scheduler_request':
         this.complete = true;
@@ -78,6 +105,12 @@ export class SchedulerRequest {
         break;
       case 'scheduler_request/hostid':
         this.hostId = /^\d{1,10}$/.test(text) ? Number(text) : 0;
+        break;
+      case 'scheduler_request/rpc_seqno':
+        this.#sequence = amount(text);
+        break;
+      case 'scheduler_request/allow_multiple_clients':
+        this.#sharesMachine = text === '1';
         break;
       case 'scheduler_request/cpu_req_secs':
         this.wantedSeconds = amount(text);
@@ -148,6 +181,9 @@ export class SchedulerRequest {
       case 'scheduler_request/result/stderr_out':
         this.#report.stderr = text;
         break;
+      case 'scheduler_request/result/file_info/name':
+        if (this.#uploads.length < MAX_UPLOADS) this.#uploads.push(text.slice(0, MAX_NAME));
+        break;
       case 'scheduler_request/result':
         this.#addReport();
     }
@@ -162,8 +198,9 @@ export class SchedulerRequest {
   #addReport(): void {
     const { name, state, status, stderr } = this.#report;
     this.#report = { name: '', state: '', status: '', stderr: '' };
+    const uploads = this.#uploads.splice(0);
     if (this.reports.length === MAX_ENTRIES) return;
     const succeeded = state === UPLOADED && status === '0';
-    this.reports.push({ name, succeeded, status, stderr });
+    this.reports.push({ name, succeeded, status, stderr, uploads });
   }
 }

@@ -38,7 +38,7 @@ const missingOutput = ({ boinc }: Spec) =>
     : 'the task was reported without an output';
 
 /** The cause, then the end of stderr. The client or the wrapper puts the cause in a message element. */
-export function describeFailure({ succeeded, status, stderr }: Report, spec: Spec): string {
+export function describeFailure({ succeeded, status, stderr }: Omit<Report, 'uploads'>, spec: Spec): string {
   const text = decode(stderr);
   const start = text.lastIndexOf('<message>');
   const end = start < 0 ? -1 : text.indexOf('</message>', start);

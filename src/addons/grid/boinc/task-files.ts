@@ -6,7 +6,7 @@ import { hasShell } from '../api/platforms.ts';
 import type { Task } from '../core/quorum.ts';
 import type { StoredFile } from '../project/batch-files.ts';
 import type { BatchRun } from '../project/batch-run.ts';
-import type { Caller, Project } from '../project/project.ts';
+import { type Caller, isSameSecret, type Project } from '../project/project.ts';
 import { outputTooLarge } from './task-errors.ts';
 import { GUARDED_PROGRAM, guardScript, wrapperScript } from './wrapper.ts';
 
@@ -97,12 +97,17 @@ export interface Named {
   readonly attempt: number;
 }
 
-/** Undefined unless the name is of a running batch that the caller may work on. */
-export function parseName(project: Project, caller: Caller, name: string): Named | undefined {
+function resolveName(project: Project, caller: Caller, name: string): Named | undefined {
   const [, uid = '', kind = '', index, attempt] = NAME.exec(name) ?? [];
   const run = project.runs.get(uid);
-  if (!run?.active || (caller.batch ?? uid) !== uid) return undefined;
+  if (!run || (caller.batch ?? uid) !== uid) return undefined;
   return { run, kind, index: Number(index), attempt: Number(attempt) };
+}
+
+/** Undefined unless the name is of a running batch that the caller may work on. */
+export function parseName(project: Project, caller: Caller, name: string): Named | undefined {
+  const named = resolveName(project, caller, name);
+  return named?.run.active ? named : undefined;
 }
 
 export interface Assignment {
@@ -117,13 +122,30 @@ export function findTask(project: Project, caller: Caller, name: string): Assign
   return named && task?.state === 'running' && task.account === caller.account ? { run: named.run, task } : undefined;
 }
 
-/** A file that one of the caller's running tasks needs. */
-export function findFile({ run, kind, index }: Named, { account }: Caller): StoredFile | Wrapper | undefined {
-  const { files, spec, ledger } = run;
-  if (!ledger.participants.get(account)?.running.size) return undefined;
+/** Whether the server once sent the caller a task with this file, whatever has become of the task. */
+export function wasGranted(project: Project, { account, grant = '' }: Caller, name: string): boolean {
+  const [, uid, kind, index] = NAME.exec(name) ?? [];
+  const unit = kind === 'input' || kind === 'task' ? Number(index) : Number.parseInt(grant, 10);
+  return uid !== undefined && isSameSecret(project.grant(account, uid, unit), grant);
+}
+
+/** Worker pods have no grants, and neither have tasks from earlier releases. */
+function isNeeded({ run: { ledger }, kind, index }: Named, { account }: Caller): boolean {
+  if (kind !== 'input') return Boolean(ledger.participants.get(account)?.running.size);
+  return ledger.tasksOf(index).some((task) => task.account === account && task.state === 'running');
+}
+
+function fileOf({ run, kind, index }: Named): StoredFile | Wrapper | undefined {
+  const { files, spec } = run;
   if (kind === 'wrapper') return wrapperOf(run);
   if (kind === 'program') return files.programs.get(spec.platforms[index] ?? '');
   if (kind === 'shared' || kind === 'app') return files[kind][index];
-  const isOwn = ledger.tasksOf(index).some((task) => task.account === account && task.state === 'running');
-  return kind === 'input' && isOwn ? files.inputs[index] : undefined;
+  return kind === 'input' ? files.inputs[index] : undefined;
+}
+
+/** A file of a task that the caller has been sent. A client backs off for each download that fails, so the task may have ended. */
+export function findFile(project: Project, caller: Caller, name: string) {
+  const named = resolveName(project, caller, name);
+  const file = named && (wasGranted(project, caller, name) || isNeeded(named, caller)) && fileOf(named);
+  return named && file ? { data: named.run.data, file } : undefined;
 }

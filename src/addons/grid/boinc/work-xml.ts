@@ -82,11 +82,16 @@ function workunit(run: BatchRun, unit: number, references: readonly Xml[]): Xml 
 }
 
 /** The elements of a scheduler reply that describe tasks. */
-export function workXml(dispatches: readonly Dispatch[], transferUrl: string, signer: CodeSigner): Xml[] {
+export function workXml(
+  dispatches: readonly Dispatch[],
+  urlOf: (dispatch: Dispatch) => string,
+  signer: CodeSigner,
+): Xml[] {
   const described = new Set<string>();
   const isNew = (name: string) => !described.has(name) && described.add(name);
   return dispatches.flatMap((dispatch) => {
     const { run, task, platform, program } = dispatch;
+    const transferUrl = urlOf(dispatch);
     const name = taskName(run, task);
     const files = filesOf(run, task.unit, program);
     const downloads = files

@@ -1,6 +1,8 @@
 // Texts about batches that the command line and the dashboard share.
+
+import { findCondition } from '../../../kube/api/machinery/conditions.ts';
 import { formatDuration, humanDuration } from '../../../kube/schema/scalars/duration.ts';
-import type { Batch, BatchSpec, TaskProgress } from '../api/batch.ts';
+import { type Batch, type BatchSpec, RESTORED, type TaskProgress } from '../api/batch.ts';
 
 function describeValidation({ quorum, relativeTolerance, absoluteTolerance }: BatchSpec): string {
   if (quorum === 1) return 'none: one result for each input';
@@ -28,12 +30,15 @@ export const taskRow = ({ input, account, percent, remainingSeconds, message }: 
 
 export function batchFacts(batch: Batch): (readonly [name: string, value: string])[] {
   const { spec, status } = batch;
-  return [
+  const facts: (readonly [string, string | undefined])[] = [
     ['Phase', [status?.phase ?? 'Uploading', status?.message].filter(Boolean).join(': ')],
     ['Progress', describeProgress(batch)],
+    ['Restored', findCondition(status?.conditions, RESTORED)?.message],
+    ['Reissued', status?.released?.map(({ reason, tasks }) => `${tasks} because ${reason}`).join('; ')],
     ['Validation', describeValidation(spec)],
     ['Platforms', spec.platforms.join(', ')],
     ['Task', `${spec.cpus} CPU, ${spec.memory} memory, ${spec.disk} disk, output up to ${spec.maxOutput}`],
     ['Deadline', formatDuration(BigInt(spec.deadlineSeconds) * 1_000_000_000n)],
   ];
+  return facts.flatMap(([name, value]) => (value ? [[name, value] as const] : []));
 }

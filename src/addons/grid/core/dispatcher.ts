@@ -25,6 +25,8 @@ export class Dispatcher implements LedgerObserver {
   /** No entry before this one needs a task. */
   #head = 0;
   readonly #positions = new Map<string, Position>();
+  /** Until they ask again, with new credentials. */
+  readonly #revoked = new Set<string>();
 
   /** Create it before events are replayed into the ledger. */
   constructor(ledger: Ledger) {
@@ -40,10 +42,15 @@ export class Dispatcher implements LedgerObserver {
     this.#position(account).retries.add(unit);
   }
 
+  revoked(account: string): void {
+    this.#revoked.add(account);
+  }
+
   next(account: string, host: number, now: number): Task | undefined {
     const ledger = this.#ledger;
     const position = this.#position(account);
     position.lastSeen = now;
+    this.#revoked.delete(account);
     if (this.#isThrottled(account, now)) return undefined;
     const fresh = ledger.units.length < ledger.rules.units ? ledger.units.length : undefined;
     const unit = this.#replica(account, position) ?? fresh ?? this.#retry(account, position, now);
@@ -61,7 +68,7 @@ export class Dispatcher implements LedgerObserver {
   }
 
   #isNewTo(account: string, unit: number): boolean {
-    return this.#ledger.tasksOf(unit).every((task) => task.account !== account);
+    return this.#ledger.tasksOf(unit).every((task) => task.account !== account || task.state === 'released');
   }
 
   #replica(account: string, position: Position): number | undefined {
@@ -83,7 +90,8 @@ export class Dispatcher implements LedgerObserver {
       const tasks = ledger.tasksOf(unit);
       const holdsOne = tasks.some((task) => task.account === account && ['running', 'returned'].includes(task.state));
       if (tasks.length === 0 || holdsOne) retries.delete(unit);
-      else if (ledger.wanted.has(unit) && !this.#othersCouldTake(unit, now)) return unit;
+      else if (ledger.wanted.has(unit) && (this.#isNewTo(account, unit) || !this.#othersCouldTake(unit, now)))
+        return unit;
     }
     return undefined;
   }
@@ -91,11 +99,11 @@ export class Dispatcher implements LedgerObserver {
   #othersCouldTake(unit: number, now: number): boolean {
     const { participants, rules } = this.#ledger;
     const since = now - rules.deadlineMs;
-    for (const [account, { lastSeen }] of this.#positions)
-      if (lastSeen > since && this.#isNewTo(account, unit)) return true;
+    const couldTake = (account: string, at: number) =>
+      at > since && !this.#revoked.has(account) && this.#isNewTo(account, unit);
+    for (const [account, { lastSeen }] of this.#positions) if (couldTake(account, lastSeen)) return true;
     // After a restart, only the journal tells who is active.
-    for (const [account, { lastAssigned }] of participants)
-      if (lastAssigned > since && this.#isNewTo(account, unit)) return true;
+    for (const [account, { lastAssigned }] of participants) if (couldTake(account, lastAssigned)) return true;
     return false;
   }
 }

@@ -1,8 +1,8 @@
 // What a batch's journal records. Replaying the events restores its state, so their form is a storage format.
 import type { FileRole } from '../api/endpoints.ts';
 
-/** `revoked` is not the input's fault, so it does not count towards maxFailures. */
-export type FailureCause = 'error' | 'timeout' | 'revoked';
+/** `revoked` and `released` are not the input's fault, so they do not count towards maxFailures. */
+export type FailureCause = 'error' | 'timeout' | 'revoked' | 'released';
 
 /** A unit is the index of an input. A task is a unit and the index of one attempt at it. */
 export type TaskEvent =
@@ -15,7 +15,13 @@ export type TaskEvent =
 
 export type FileEvent = readonly ['file', role: FileRole, name: string, offset: number, size: number, md5: string];
 
-export type BatchEvent = TaskEvent | FileEvent;
+/** A host that has got a task, with its fingerprint. */
+export type HostEvent = readonly ['host', account: string, id: number, installation: string, machine: string];
+
+/** The identity of the journal's file, which a restore changes, and the time of the last restore or 0. */
+export type OriginEvent = readonly ['origin', identity: string, restoredAt: number];
+
+export type BatchEvent = TaskEvent | FileEvent | HostEvent | OriginEvent;
 
 /** The `typeof` of each field. */
 const shapes = new Map([
@@ -26,6 +32,8 @@ const shapes = new Map([
   ['validate', 'string,number,number'],
   ['abandon', 'string,number,string'],
   ['file', 'string,string,string,number,number,string'],
+  ['host', 'string,string,number,string,string'],
+  ['origin', 'string,string,number'],
 ]);
 
 export const isBatchEvent = (value: unknown): value is BatchEvent =>

@@ -33,9 +33,12 @@ export interface LedgerObserver {
   /** The unit needs another task, and needed none before. */
   reopened(unit: number): void;
   failed(task: Task): void;
+  revoked(account: string): void;
 }
 
 const RECENT_ERRORS = 5;
+/** Of one unit by one account. It keeps an account from taking and dropping a task for ever. */
+const MAX_RELEASES = 10;
 const NONE: readonly number[] = [];
 
 /**
@@ -53,6 +56,8 @@ export class Ledger {
   readonly wanted = new Set<number>();
   readonly disputed = new Set<number>();
   readonly recentErrors: UnitError[] = [];
+  /** How many tasks were released, by the reason. */
+  readonly released = new Map<string, number>();
   validated = 0;
   failed = 0;
   observer: LedgerObserver | undefined;
@@ -110,17 +115,29 @@ export class Ledger {
     this.#settle(task.unit, message);
   }
 
-  /** Fails up to `limit` tasks whose deadline has passed. */
-  expire(now: number, limit: number): void {
+  /** Takes a running task back, at no cost to its account or its unit. `reason` is one of a few fixed texts. */
+  release(task: Task, reason: string): void {
+    const earlier = this.tasksOf(task.unit).filter(
+      ({ account, state }) => account === task.account && state === 'released',
+    );
+    if (earlier.length < MAX_RELEASES) this.fail(task, 'released', reason);
+    else this.fail(task, 'error', `the account has lost more than ${MAX_RELEASES} tasks of this input: ${reason}`);
+  }
+
+  /** Ends up to `limit` tasks whose deadline has passed. Those that have an excuse are released. */
+  expire(now: number, limit: number, excuse?: (task: Task) => string | undefined): void {
     let count = 0;
     for (const task of this.running) {
       if (task.deadline > now || count++ === limit) return;
-      this.fail(task, 'timeout', 'the deadline passed');
+      const reason = excuse?.(task);
+      if (reason) this.release(task, reason);
+      else this.fail(task, 'timeout', 'the deadline passed');
     }
   }
 
   /** Withdraws an account's running tasks and the outputs that no quorum has confirmed yet. */
   revoke(account: string): void {
+    this.observer?.revoked(account);
     if (!this.participants.has(account)) return;
     for (let unit = 0; unit < this.units.length; unit++) {
       for (const task of this.tasksOf(unit)) if (task.account === account) this.fail(task, 'revoked', '');
@@ -189,7 +206,8 @@ export class Ledger {
     const { unit, account } = task;
     this.#end(task, cause);
     this.observer?.failed(task);
-    if (cause === 'revoked') return;
+    if (cause === 'released') this.released.set(message, (this.released.get(message) ?? 0) + 1);
+    if (cause === 'revoked' || cause === 'released') return;
     const participant = this.participant(account);
     participant.streak++;
     participant[cause === 'error' ? 'errors' : 'timeouts']++;

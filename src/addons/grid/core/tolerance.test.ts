@@ -88,8 +88,8 @@ test('decides as integer arithmetic does, at the edge of either tolerance', () =
       // All integers here count units of 1e-40.
       const units = BigInt(mantissa) * 10n ** BigInt(40 - places);
       const other = value + direction * (isRelative ? (abs(value) * units) / SCALE : units) + excess;
-      const larger = abs(value) > abs(other) ? abs(value) : abs(other);
-      const expected = abs(value - other) * SCALE <= units * (isRelative ? larger : SCALE);
+      const bases = isRelative ? [abs(value), abs(other)] : [SCALE];
+      const expected = bases.some((base) => abs(value - other) * SCALE <= units * base);
       const tolerance = Number(`${mantissa}e-${places}`);
       const [relative, absolute] = isRelative ? [tolerance, 0] : [0, tolerance];
       expect(agree(`${value}e-40`, `${other}.0E-040`, relative, absolute)).toBe(expected);

@@ -8,6 +8,8 @@ const ANONYMOUS = { perSecond: 5, burst: 100 };
 const AUTHENTICATED = { perSecond: 200, burst: 2000, concurrent: 64 };
 /** Parsing this much XML counts as one more request. */
 const BYTES_PER_REQUEST = 4096;
+/** A client gives a transfer up after five minutes of silence. */
+const HOLD = { ms: 240_000, stepMs: 1000, concurrent: 256 };
 const TRACKED = 20_000;
 
 const slowDown = () => new HttpError(503, 'too many requests; try again later');
@@ -16,7 +18,7 @@ const slowDown = () => new HttpError(503, 'too many requests; try again later');
 export class RateLimits {
   readonly #clock: Clock;
   readonly #addresses = new LruMap<string, TokenBucket>(TRACKED);
-  readonly #accounts = new LruMap<string, { readonly bucket: TokenBucket; open: number }>(TRACKED);
+  readonly #accounts = new LruMap<string, { readonly bucket: TokenBucket; open: number; held: number }>(TRACKED);
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -31,12 +33,29 @@ export class RateLimits {
   /** Throws if the account is over its limits. */
   admitAccount(account: string, { response }: Exchange): void {
     const { perSecond, burst, concurrent } = AUTHENTICATED;
-    const create = () => ({ bucket: new TokenBucket(this.#clock, perSecond, burst), open: 0 });
+    const create = () => ({ bucket: new TokenBucket(this.#clock, perSecond, burst), open: 0, held: 0 });
     const usage = getOrCreate(this.#accounts, account, create);
-    if (usage.open >= concurrent || !usage.bucket.tryAccept()) throw slowDown();
+    if (usage.open - usage.held >= concurrent || !usage.bucket.tryAccept()) throw slowDown();
     if (response.closed) return;
     usage.open++;
     response.once('close', () => usage.open--);
+  }
+
+  /**
+   * Leaves an admitted request unanswered until `isReady`, the client leaves or some minutes pass. A client backs off
+   * after each failed transfer, but not while it waits. Held requests do not keep the account from making others.
+   */
+  async hold(account: string, { response }: Exchange, isReady: () => Promise<boolean>): Promise<void> {
+    const usage = this.#accounts.get(account);
+    if (!usage || usage.held >= HOLD.concurrent) return;
+    const end = this.#clock.now() + HOLD.ms;
+    response.setTimeout(2 * HOLD.ms);
+    usage.held++;
+    try {
+      while (!response.closed && this.#clock.now() < end && !(await isReady())) await this.#clock.sleep(HOLD.stepMs);
+    } finally {
+      usage.held--;
+    }
   }
 
   /** Throws if an admitted account sends XML too fast. The parser shares a thread with the API server. */

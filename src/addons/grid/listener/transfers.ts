@@ -1,27 +1,38 @@
 import { pipeline } from 'node:stream/promises';
 import { outputTooLarge } from '../boinc/task-errors.ts';
-import { type Assignment, findFile, findTask, parseName } from '../boinc/task-files.ts';
+import { type Assignment, findFile, findTask, wasGranted } from '../boinc/task-files.ts';
 import { readUpload, uploadReply } from '../boinc/upload.ts';
 import type { Caller, Project } from '../project/project.ts';
 import { CHUNK_BYTES } from '../storage/data-file.ts';
 import { bodyOf, type Exchange, HttpError, sendXml } from './exchange.ts';
+import type { RateLimits } from './rate-limits.ts';
 
 /** The batch's own limit applies once the header has named the task. */
 export const MAX_UPLOAD_BYTES = 2 ** 30 + 2 ** 13;
 
 export const unknownTask = (): HttpError => new HttpError(404, 'this account has no such running task');
 
-export async function download(project: Project, caller: Caller, name: string, exchange: Exchange): Promise<void> {
+export async function download(
+  project: Project,
+  limits: RateLimits,
+  caller: Caller,
+  name: string,
+  exchange: Exchange,
+): Promise<void> {
   const { request, response } = exchange;
-  const named = parseName(project, caller, name);
-  const file = named && findFile(named, caller);
-  if (!named || !file) throw new HttpError(404, 'no running task of this account needs such a file');
+  const found = findFile(project, caller, name);
+  if (!found && wasGranted(project, caller, name)) {
+    // The client ends the transfer itself once its next scheduler request has aborted the task.
+    await limits.hold(caller.account, exchange, async () => false);
+    throw new HttpError(503, 'the batch was deleted');
+  }
+  if (!found) throw new HttpError(404, 'no running task of this account needs such a file');
+  const { data, file } = found;
   const total = file.size;
   // Clients resume with this one form of range.
   const start = Number(/^bytes=(\d{1,15})-$/.exec(request.headers.range ?? '')?.[1] ?? 0);
   if (start > 0 && start >= total) throw new HttpError(416, `the file has ${total} bytes`);
   const size = total - start;
-  const { data } = named.run;
   const small =
     'bytes' in file
       ? file.bytes.subarray(start)
@@ -35,6 +46,14 @@ export async function download(project: Project, caller: Caller, name: string, e
   else if ('offset' in file) await pipeline(data.chunks({ offset: file.offset + start, size }), response);
 }
 
+/** If there is none, the batch waits until there is. */
+async function hasRoom(project: Project, { run, task }: Assignment, size: number): Promise<boolean> {
+  if (await project.disk.hasRoomFor(size)) return true;
+  run.awaitedBytes = Math.max(run.awaitedBytes, size);
+  run.deadlines.refuseUpload(task, project.clock.now());
+  return false;
+}
+
 /** Throws an HttpError if the output is not stored. */
 export async function storeOutput(
   project: Project,
@@ -43,18 +62,25 @@ export async function storeOutput(
   body: AsyncIterable<Buffer>,
 ): Promise<void> {
   if (size > run.maxOutputBytes) throw new HttpError(413, outputTooLarge(run.spec));
-  if (!(await project.hasRoomFor(size))) throw new HttpError(507, "the server's disk is nearly full");
+  if (!(await hasRoom(project, { run, task }, size))) throw new HttpError(507, "the server's disk is nearly full");
   const refusal = await run.storeOutput(task, size, body);
   if (refusal === 'busy') throw new HttpError(503, 'another upload of this output is in progress');
   if (refusal) throw new HttpError(400, 'the output does not have the announced size');
 }
 
 /** BOINC's file upload handler, which reports errors in its body. */
-export async function upload(project: Project, caller: Caller, exchange: Exchange): Promise<void> {
+export async function upload(project: Project, limits: RateLimits, caller: Caller, exchange: Exchange): Promise<void> {
   try {
     const { name, file } = await readUpload(bodyOf(exchange, MAX_UPLOAD_BYTES));
     const assignment = findTask(project, caller, name);
-    if (!assignment) throw unknownTask();
+    if (!assignment) {
+      if (!wasGranted(project, caller, name)) throw unknownTask();
+      // The task is no longer wanted, and a refusal would make the client back off.
+      for await (const _ of file?.body ?? []);
+      return sendXml(exchange, uploadReply('stored', { file_size: 0 }));
+    }
+    if (file && file.size <= assignment.run.maxOutputBytes)
+      await limits.hold(caller.account, exchange, () => hasRoom(project, assignment, file.size));
     if (file) await storeOutput(project, assignment, file.size, file.body);
     else await assignment.run.flush();
     // A client that missed the reply to its upload learns from the size that it is done.

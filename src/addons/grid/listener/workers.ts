@@ -26,7 +26,7 @@ function awaitsOtherPod({ ledger, spec }: BatchRun, { account }: Caller): boolea
 export async function nextTask(project: Project, caller: Caller, machine: string, exchange: Exchange): Promise<void> {
   const run = project.runs.get(caller.batch ?? '');
   if (!run || run.cancelled || run.ledger.finished) return send(exchange, 410, 'the batch has ended\n');
-  if (!run.active) return send(exchange, 202, '');
+  if (!run.active || !(await project.canStore(run))) return send(exchange, 202, '');
   // Only the platform is matched here: the scheduler has checked the pod's resource requests.
   const match = matchHost(run.needs, { ...run.needs, platforms: [platformOfMachine(machine) ?? 'this architecture'] });
   if ('problem' in match) throw new HttpError(409, match.problem);

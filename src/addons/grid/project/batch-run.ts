@@ -3,10 +3,13 @@ import { join } from 'node:path';
 import { quantityUnits } from '../../../kube/schema/scalars/quantity.ts';
 import { KeyedLock } from '../../../lib/async/keyed-lock.ts';
 import { timeSlices } from '../../../lib/async/time-slices.ts';
+import { messageOf } from '../../../lib/errors/message-of.ts';
 import { fsyncPath } from '../../../lib/fs/fsync.ts';
 import type { Batch, BatchSpec } from '../api/batch.ts';
+import { Deadlines } from '../core/deadlines.ts';
 import { Dispatcher } from '../core/dispatcher.ts';
-import type { BatchEvent } from '../core/events.ts';
+import type { BatchEvent, HostEvent, OriginEvent } from '../core/events.ts';
+import type { Fingerprint } from '../core/hosts.ts';
 import { Ledger } from '../core/ledger.ts';
 import type { Needs } from '../core/match.ts';
 import type { Extent, Task } from '../core/quorum.ts';
@@ -36,11 +39,19 @@ export class BatchRun {
   readonly data: DataFile;
   readonly ledger: Ledger;
   readonly dispatcher: Dispatcher;
+  readonly deadlines: Deadlines;
+  /** The hosts that have got a task, by account and ID. */
+  readonly hosts = new Map<string, HostEvent>();
   readonly slowStart: SlowStart;
   readonly progress = new Progress();
   cancelled: boolean;
   /** Why the last host that asked got no task. */
   mismatch = '';
+  /** The size of an upload that waits for room on the disk. */
+  awaitedBytes = 0;
+  /** Why the last commit failed, until one succeeds. */
+  writeError: string | undefined;
+  #origin: OriginEvent | undefined;
   readonly #locks = new KeyedLock();
   /** A task gets one extent however often it retries, which bounds the disk space that an account can take. */
   readonly #uploads = new WeakMap<Task, { readonly extent: Extent; busy: boolean }>();
@@ -57,8 +68,7 @@ export class BatchRun {
         const hasExtent = event[0] === 'file' || event[0] === 'upload';
         if (hasExtent && !data.contains({ offset: event[3], size: event[4] }))
           throw new Error(`${paths.data} is truncated`);
-        if (event[0] === 'file') run.files.apply(event);
-        else run.ledger.apply(event);
+        run.#apply(event);
       };
       run.#journal = await Journal.open(paths.journal, replay, () => data.sync());
       fsyncPath(dir);
@@ -81,6 +91,7 @@ export class BatchRun {
     const rules = { quorum, maxFailures, units, deadlineMs: deadlineSeconds * 1000 };
     this.ledger = new Ledger(rules, (event) => this.#journal?.append(event));
     this.dispatcher = new Dispatcher(this.ledger);
+    this.deadlines = new Deadlines(this.ledger, spec.estimatedSeconds * 1000);
     this.slowStart = new SlowStart(rules.deadlineMs);
   }
 
@@ -108,8 +119,34 @@ export class BatchRun {
     return (this.active && this.ledger.participants.get(account)?.running) || [];
   }
 
+  /** When the batch was last restored from a backup before its end, or 0. */
+  get restoredAt(): number {
+    return this.#origin?.[2] ?? 0;
+  }
+
+  /** Notes what happened while the files were closed. */
+  resume(now: number): void {
+    const identity = this.#journal?.identity ?? '';
+    if (this.#origin?.[1] !== identity && !this.cancelled && !this.ledger.finished)
+      this.#emit(['origin', identity, this.#origin ? now : 0]);
+    if (this.restoredAt > 0) this.deadlines.record('Restored', this.restoredAt);
+    if (this.ledger.running.size > 0) this.deadlines.record('ServerDown', now);
+  }
+
+  /** Lets a later start recognize the host, should it detach while it has tasks. */
+  noteHost(account: string, id: number, { installation, machine }: Fingerprint): void {
+    const [, , , ...known] = this.hosts.get(`${account} ${id}`) ?? ['host', account, id, '', ''];
+    if (known[0] !== installation || known[1] !== machine) this.#emit(['host', account, id, installation, machine]);
+  }
+
   async flush(): Promise<void> {
-    await this.#journal?.flush();
+    try {
+      await this.#journal?.flush();
+      this.writeError = undefined;
+    } catch (error) {
+      this.writeError = messageOf(error);
+      throw error;
+    }
   }
 
   addFiles(parts: readonly Part[]): Promise<void> {
@@ -165,6 +202,18 @@ export class BatchRun {
   async close(): Promise<void> {
     this.cancelled = true;
     await Promise.resolve(this.#journal?.close()).finally(() => this.data.close());
+  }
+
+  #apply(event: BatchEvent): void {
+    if (event[0] === 'file') this.files.apply(event);
+    else if (event[0] === 'host') this.hosts.set(`${event[1]} ${event[2]}`, event);
+    else if (event[0] === 'origin') this.#origin = event;
+    else this.ledger.apply(event);
+  }
+
+  #emit(event: BatchEvent): void {
+    this.#apply(event);
+    this.#journal?.append(event);
   }
 
   async #agree({ output: left }: Task, { output: right }: Task): Promise<boolean> {

@@ -1,3 +1,4 @@
+import { isConditionTrue } from '../../../kube/api/machinery/conditions.ts';
 import { unlessNotFound } from '../../../kube/api/machinery/errors.ts';
 import { runController } from '../../../kube/client/controller.ts';
 import { keyOf, splitKey } from '../../../kube/client/store.ts';
@@ -6,14 +7,12 @@ import type { AddonContext } from '../../../kube/component-base/addon.ts';
 import type { Running } from '../../../kube/component-base/component.ts';
 import { deepEqual } from '../../../kube/schema/json/equal.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
-import { type Batch, type BatchStatus, batches, isFinished } from '../api/batch.ts';
+import { type Batch, type BatchStatus, batches, isFinished, STALLED } from '../api/batch.ts';
 import type { Project } from './project.ts';
+import { review } from './review.ts';
 import { statusOf, withConditions } from './status.ts';
 
 const INTERVAL_MS = 1000;
-const EXPIRIES_PER_INTERVAL = 5000;
-/** After an outage, clients need time to come back with what they finished during it. */
-const MAX_GRACE_MS = 3_600_000;
 
 /**
  * Reconciles the files with the Batch objects, expires tasks and publishes progress. Resolves once the stored batches
@@ -47,23 +46,31 @@ export async function startBatchController(
     const message = 'kept the files of a grid batch that is not in the cluster store; remove them if it was deleted';
     log.warn({ files: project.filesOf(uid) }, message);
   }
-  const started = clock.now();
 
   async function observe(batch: Batch): Promise<BatchStatus> {
     const { metadata, spec } = batch;
+    const plain = (status: BatchStatus) => withConditions(status, batch, clock.now());
     const damage = damaged.get(metadata.uid);
-    if (damage) return { phase: 'Failed', message: damage.message };
+    if (damage) return plain({ phase: 'Failed', message: damage.message });
     const run = project.runs.get(metadata.uid);
-    if (!run && spec.cancelled) return { phase: 'Cancelled' };
-    if (!run) return { phase: 'Uploading', message: 'the batch has no files yet; "skiff grid submit" uploads them' };
+    if (!run && spec.cancelled) return plain({ phase: 'Cancelled' });
+    if (!run)
+      return plain({ phase: 'Uploading', message: 'the batch has no files yet; "skiff grid submit" uploads them' });
     run.cancelled ||= spec.cancelled;
-    if (run.active && clock.now() - started > Math.min(run.ledger.rules.deadlineMs, MAX_GRACE_MS))
-      run.ledger.expire(clock.now(), EXPIRIES_PER_INTERVAL);
-    const status = statusOf(run);
-    await run.flush();
-    if (!isFinished(status.phase)) queue.addAfter(run.key, INTERVAL_MS);
-    const problem = run.active && listenerProblem();
-    return problem ? { ...status, message: problem } : status;
+    const stall = await review(project, run, listenerProblem());
+    if (stall && !isConditionTrue(batch.status?.conditions, STALLED)) log.warn({ batch: run.key }, stall.message);
+    const current = statusOf(run);
+    // Progress that is not on disk must not be published.
+    const status = await run.flush().then(
+      () => current,
+      (error: unknown): BatchStatus => ({
+        phase: 'Running',
+        ...batch.status,
+        message: `the server cannot write to its disk: ${messageOf(error)}`,
+      }),
+    );
+    if (!isFinished(status.phase) || run.writeError) queue.addAfter(run.key, INTERVAL_MS);
+    return withConditions(status, batch, clock.now(), { stall, restoredAt: run.restoredAt });
   }
 
   async function reconcile(key: string): Promise<void> {
@@ -76,7 +83,7 @@ export async function startBatchController(
       damaged.delete(uid);
     }
     if (!batch) return;
-    const status = withConditions(await observe(batch), batch, clock.now());
+    const status = await observe(batch);
     if (!deepEqual(status, batch.status)) await api.updateStatus({ ...batch, status });
   }
 

@@ -77,7 +77,7 @@ export function batchEndpoints(project: Project, addresses: Addresses, client: C
     const parts = decodeParts(body);
     const batch = await client.resource(batches).get(namespace, name);
     if (batch.spec.cancelled || isFinished(batch.status?.phase)) throw errors.badRequest('the batch has ended');
-    if (!(await project.hasRoomFor(parts.reduce((sum, { size, offset }) => sum + size - offset, 0))))
+    if (!(await project.disk.hasRoomFor(parts.reduce((sum, { size, offset }) => sum + size - offset, 0))))
       throw errors.forbidden(
         batches,
         name,

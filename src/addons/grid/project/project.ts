@@ -1,29 +1,36 @@
-import { createHmac, timingSafeEqual } from 'node:crypto';
-import { mkdir, readdir, rm, statfs } from 'node:fs/promises';
+import { createHmac, randomInt, timingSafeEqual } from 'node:crypto';
+import { mkdir, readdir, rm } from 'node:fs/promises';
 import type { Clock } from '../../../lib/async/clock.ts';
 import { KeyedLock } from '../../../lib/async/keyed-lock.ts';
 import { getOrCreate } from '../../../lib/collections/get-or-create.ts';
 import type { Batch, Score } from '../api/batch.ts';
 import { GRID_FILE } from '../api/names.ts';
+import { Hosts } from '../core/hosts.ts';
 import { type AccountRecord, Accounts, addScores } from '../storage/accounts.ts';
+import { Disk, freeBytes } from '../storage/disk.ts';
 import { type Keys, loadKeys } from '../storage/keys.ts';
 import { BatchRun, batchPaths } from './batch-run.ts';
 
 /** Every batch is held in memory until it is deleted. */
 const MAX_BATCHES = 1000;
 const MAX_UNITS = 2_000_000;
-/** Disk space reserved for the cluster store. */
-const MIN_FREE_BYTES = 2 ** 29;
 
 /** The identity behind a token: a volunteer's account, or a worker pod of one batch. */
 export interface Caller {
   readonly account: string;
   /** The UID of a worker pod's batch. */
   readonly batch?: string;
+  /** From the URL of a volunteer's transfer. It has not been verified. */
+  readonly grant?: string;
 }
 
 /** Cannot collide with a volunteer's account name, which has no slash. */
 export const podAccount = (index: number): string => `pod/${index}`;
+
+export function isSameSecret(expected: string, given: string): boolean {
+  const [a, b] = [Buffer.from(expected), Buffer.from(given)];
+  return a.length === b.length && timingSafeEqual(a, b);
+}
 
 export class ProjectFullError extends Error {}
 
@@ -32,6 +39,8 @@ export class Project {
   readonly keys: Keys;
   readonly accounts: Accounts;
   readonly clock: Clock;
+  readonly disk: Disk;
+  readonly hosts = new Hosts(() => randomInt(1, 2 ** 31));
   /** By UID. */
   readonly runs = new Map<string, BatchRun>();
   /** When each account last asked for work, since the start. */
@@ -40,14 +49,14 @@ export class Project {
   readonly #dir: string;
   readonly #lock = new KeyedLock();
   readonly #tokens = new WeakMap<AccountRecord, string>();
-  #free = { bytes: 0, at: Number.NEGATIVE_INFINITY };
 
-  static async open(dir: string, clock: Clock): Promise<Project> {
+  static async open(dir: string, clock: Clock, measure = () => freeBytes(dir)): Promise<Project> {
     await mkdir(dir, { recursive: true, mode: 0o700 });
-    return new Project(dir, await loadKeys(dir, clock.now()), Accounts.load(dir), clock);
+    return new Project(dir, await loadKeys(dir, clock.now()), Accounts.load(dir), new Disk(measure, clock), clock);
   }
 
-  private constructor(dir: string, keys: Keys, accounts: Accounts, clock: Clock) {
+  private constructor(dir: string, keys: Keys, accounts: Accounts, disk: Disk, clock: Clock) {
+    this.disk = disk;
     this.#dir = dir;
     this.keys = keys;
     this.accounts = accounts;
@@ -76,6 +85,9 @@ export class Project {
           `the grid holds at most ${MAX_BATCHES} batches and ${MAX_UNITS} inputs; fetch the results of finished batches and then delete those, which erases their files`,
         );
       const run = await BatchRun.open(this.#dir, batch);
+      run.resume(this.clock.now());
+      for (const [, account, id, installation, machine] of run.hosts.values())
+        this.hosts.remember(account, id, { installation, machine });
       // A crash may have come between the revocation and its events.
       for (const { name, keyHash } of this.accounts.list()) if (!keyHash) run.ledger.revoke(name);
       this.runs.set(run.uid, run);
@@ -121,12 +133,17 @@ export class Project {
     await Promise.all([...this.runs.values()].map((run) => run.flush()));
   }
 
-  async hasRoomFor(bytes: number): Promise<boolean> {
-    if (Math.abs(this.clock.now() - this.#free.at) > 1000) {
-      const { bavail, bsize } = await statfs(this.#dir);
-      this.#free = { bytes: bavail * bsize, at: this.clock.now() };
-    }
-    return this.#free.bytes - bytes > MIN_FREE_BYTES;
+  /** Whether a batch's outputs could be stored now. If not, it sends no tasks, and its deadlines wait. */
+  async canStore(run: BatchRun): Promise<boolean> {
+    const canStore = (await this.disk.hasRoomFor(run.awaitedBytes)) && run.writeError === undefined;
+    if (canStore) run.awaitedBytes = 0;
+    else run.deadlines.record('DiskFull', this.clock.now());
+    return canStore;
+  }
+
+  /** Proves that an account was sent a task of this unit, even after a restore or the batch's deletion. */
+  grant(account: string, uid: string, unit: number): string {
+    return `${unit}-${this.#mac(`task ${account} ${uid} ${unit}`)}`;
   }
 
   /** For the URLs of a volunteer's transfers. It changes with the account key, and does not reveal it. */
@@ -141,10 +158,7 @@ export class Project {
 
   authenticate(token: string): Caller | undefined {
     const [name = '', mac = '', index] = token.split('~');
-    const equals = (expected: string) => {
-      const [a, b] = [Buffer.from(expected), Buffer.from(`${name}~${mac}`)];
-      return a.length === b.length && timingSafeEqual(a, b);
-    };
+    const equals = (expected: string) => isSameSecret(expected, `${name}~${mac}`);
     if (index === undefined) {
       const account = this.accounts.get(name);
       return account?.keyHash && equals(this.accountToken(account)) ? { account: name } : undefined;

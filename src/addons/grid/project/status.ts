@@ -1,6 +1,8 @@
 import { setCondition } from '../../../kube/api/machinery/conditions.ts';
-import type { AccountScore, Batch, BatchPhase, BatchStatus } from '../api/batch.ts';
+import { formatTime } from '../../../kube/schema/scalars/time.ts';
+import { type AccountScore, type Batch, type BatchPhase, type BatchStatus, RESTORED, STALLED } from '../api/batch.ts';
 import type { BatchRun } from './batch-run.ts';
+import type { Stall } from './review.ts';
 
 const MAX_ACCOUNTS = 50;
 
@@ -19,6 +21,7 @@ function messageFor(run: BatchRun, phase: BatchPhase): string | undefined {
     return `${files.inputs.length} of ${spec.inputs} inputs are uploaded; if "skiff grid submit" has ended, delete the batch and submit it again`;
   if (phase === 'Failed')
     return `${ledger.failed} of ${spec.inputs} inputs failed; "skiff grid results" lists them, and "skiff grid retry" runs them again`;
+  if (phase === 'Cancelled') return 'the batch was cancelled; hosts drop its tasks, and no volunteer is charged';
   if (phase !== 'Running') return undefined;
   const error = ledger.validated === 0 && ledger.recentErrors.at(-1);
   const waiting =
@@ -50,6 +53,7 @@ export function statusOf(run: BatchRun): BatchStatus {
     running: active ? ledger.running.size : 0,
     accounts: accounts.slice(0, MAX_ACCOUNTS),
     ...(tasks.length > 0 && { tasks }),
+    ...(ledger.released.size > 0 && { released: [...ledger.released].map(([reason, tasks]) => ({ reason, tasks })) }),
     recentErrors: ledger.recentErrors.map(({ unit, ...error }) => ({
       input: inputName(unit),
       ...error,
@@ -57,14 +61,33 @@ export function statusOf(run: BatchRun): BatchStatus {
   };
 }
 
-/** Adds the conditions that Jobs have, for `kubectl wait`. */
-export function withConditions(status: BatchStatus, batch: Batch, now: number): BatchStatus {
+interface Faults {
+  readonly stall?: Stall;
+  readonly restoredAt?: number;
+}
+
+/** Adds the conditions that Jobs have, for `kubectl wait`, and one for each fault of the project. */
+export function withConditions(
+  status: BatchStatus,
+  batch: Batch,
+  now: number,
+  { stall, restoredAt }: Faults = {},
+): BatchStatus {
   const { phase, message = '' } = status;
   const holds = { Complete: phase === 'Succeeded', Failed: phase === 'Failed' || phase === 'Cancelled' };
-  let conditions = batch.status?.conditions;
+  let conditions: BatchStatus['conditions'] = batch.status?.conditions?.filter(({ type }) => type !== STALLED || stall);
   for (const [type, value] of Object.entries(holds)) {
     const condition = { type, status: value ? 'True' : 'False', reason: phase, message: value ? message : '' };
     conditions = setCondition(conditions, condition, now);
   }
-  return { ...status, conditions };
+  if (restoredAt) {
+    const text = `restored from a backup at ${formatTime(restoredAt)}; later results are computed again, and no volunteer is charged`;
+    conditions = setCondition(conditions, { type: RESTORED, status: 'True', reason: RESTORED, message: text }, now);
+  }
+  if (!stall) return { ...status, conditions };
+  return {
+    ...status,
+    message: stall.message,
+    conditions: setCondition(conditions, { type: STALLED, status: 'True', ...stall }, now),
+  };
 }

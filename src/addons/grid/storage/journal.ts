@@ -15,6 +15,8 @@ const checksum = (json: string | Buffer) => crc32(json).toString(16).padStart(CH
  * all, and every prefix of the file is a valid state. Backups rely on that.
  */
 export class Journal {
+  /** Tells this file from a copy of it, such as a restored one. */
+  readonly identity: string;
   readonly #file: FileHandle;
   readonly #beforeCommit: () => Promise<void>;
   #size: number;
@@ -45,14 +47,16 @@ export class Journal {
         size += line.length + 1;
       }
       await file.truncate(size);
-      return new Journal(file, size, beforeCommit);
+      const { ino, birthtimeNs } = await file.stat({ bigint: true });
+      return new Journal(file, `${ino} ${birthtimeNs}`, size, beforeCommit);
     } catch (error) {
       await file.close();
       throw error;
     }
   }
 
-  private constructor(file: FileHandle, size: number, beforeCommit: () => Promise<void>) {
+  private constructor(file: FileHandle, identity: string, size: number, beforeCommit: () => Promise<void>) {
+    this.identity = identity;
     this.#file = file;
     this.#size = size;
     this.#beforeCommit = beforeCommit;

@@ -1,0 +1,31 @@
+import { findCondition } from '../../../kube/api/machinery/conditions.ts';
+import type { Client } from '../../../kube/client/client.ts';
+import type { CheckResult } from '../../../lib/check-result.ts';
+import { type Batch, batches, RESTORED, STALLED } from '../api/batch.ts';
+
+const name = 'grid';
+
+/** The first batch that has the condition, and how many others do. */
+function firstWith(all: readonly Batch[], type: string) {
+  const [batch, ...others] = all.filter(({ status }) => findCondition(status?.conditions, type));
+  if (!batch) return undefined;
+  const { namespace, name } = batch.metadata;
+  const subject = `batch ${namespace}/${name}${others.length > 0 ? ` and ${others.length} more` : ''}`;
+  const text = `${subject}: ${findCondition(batch.status?.conditions, type)?.message}`;
+  return { text, command: `skiff grid status ${name} -n ${namespace}` };
+}
+
+export function gridChecks(all: readonly Batch[]): CheckResult[] {
+  const stalled = firstWith(all, STALLED);
+  if (stalled) return [{ name, healthy: false, message: stalled.text, remedy: `See "${stalled.command}".` }];
+  const phases = Map.groupBy(all, ({ status }) => (status?.phase ?? 'Uploading').toLowerCase());
+  const counts = [...phases].map(([phase, { length }]) => `${length} ${phase}`).join(', ');
+  const restored = firstWith(phases.get('running') ?? [], RESTORED);
+  return [
+    { name, healthy: true, message: [`batches: ${counts || 'none'}`, restored?.text].filter(Boolean).join('; ') },
+  ];
+}
+
+/** The grid's line of `skiff status`. */
+export const checkGrid = async (client: Client): Promise<CheckResult[]> =>
+  gridChecks((await client.resource(batches).list('')).items);

@@ -1,0 +1,26 @@
+import type { BatchRun } from './batch-run.ts';
+import type { Project } from './project.ts';
+
+/** Why a running batch cannot go on until an administrator or its submitter acts. */
+export interface Stall {
+  readonly reason: 'DiskFull' | 'ListenerDown';
+  readonly message: string;
+}
+
+const NO_CHARGE = 'Until then no task expires, and no volunteer is charged';
+
+/** Expires the tasks of a running batch, unless a fault of the project holds them up. Returns that fault. */
+export async function review(project: Project, run: BatchRun, listenerProblem?: string): Promise<Stall | undefined> {
+  if (!run.active) return undefined;
+  const now = project.clock.now();
+  if (listenerProblem) run.deadlines.record('ListenerDown', now);
+  if (!(await project.canStore(run))) {
+    const cause = run.writeError
+      ? `the server cannot write to its disk: ${run.writeError}`
+      : "the server's disk is nearly full: outputs must leave 512Mi free";
+    return { reason: 'DiskFull', message: `${cause}; free some space for the grid's folder. ${NO_CHARGE}` };
+  }
+  if (listenerProblem) return { reason: 'ListenerDown', message: listenerProblem };
+  run.deadlines.expire(now);
+  return undefined;
+}
