@@ -8,7 +8,7 @@ import { createHttpClient } from '../../src/kube/client/http/http-client.ts';
 import { loadKubeconfig } from '../../src/kube/client/http/kubeconfig.ts';
 import { realClock } from '../../src/lib/async/clock.ts';
 import { startCluster } from '../../src/testing/cluster/index.ts';
-import { gridUser, writeFiles } from '../support/grid-fixture.ts';
+import { gridUser, readFiles, writeFiles } from '../support/grid-fixture.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'skiff-grid-test-'));
 const at = (name: string) => join(dir, name);
@@ -59,6 +59,34 @@ test('a task without an output fails with its stderr, and a retry runs only such
   expect((await user.results('some-retry')).files).toEqual({ b: '1500000', c: '0' });
 });
 
+test('folders of input files become folders of results, and a retry keeps the layout', async () => {
+  const cases = writeFiles(at('cases'), { 'a/x': '1', 'a/y': '2', 'a-b/c/x': '3', 'a-b/c/y': '4' });
+  const flags = ['--program', at('run.sh'), '--inputs', cases, '--quorum=1', '--max-failures=1', '--input-file=y'];
+  await expect(grid('submit', 'fit', ...flags)).rejects.toThrow('each input is a subfolder with only y');
+  await expect(grid('submit', 'fit', ...flags, '--input-file=x', '--input-file=z')).rejects.toThrow(
+    'a/z": no such file',
+  );
+  await grid(
+    'submit',
+    'fit',
+    ...flags,
+    '--input-file=x',
+    '--output-file=large',
+    '--output-file=small',
+    '--max-output=2Mi',
+  );
+  const bob = await user.invite('bob');
+  const files = await bob.rpc({ seconds: 3600 });
+  const large = 'x'.repeat(1_500_000);
+  for (const [index, file] of files.slice(0, 2).entries()) await bob.upload(file, index === 0 ? large : '');
+  await bob.rpc({ reports: files.filter((_, index) => index % 2 === 0) });
+  await expect(grid('results', 'fit', at('fit'))).rejects.toThrow(/^1 inputs failed/);
+  expect(readFiles(at('fit'))).toEqual({ 'a/large': large, 'a/small': '' });
+  await grid('retry', 'fit');
+  const { spec } = await client.resource(batches).get('default', 'fit-retry');
+  expect(spec).toMatchObject({ inputs: 1, inputFiles: ['y', 'x'], outputFiles: ['large', 'small'] });
+});
+
 test('a Windows host gets no script, and at first two tasks of a signed program', async () => {
   await submit('script', 'run.sh');
   await submit('native', 'a.exe', '--boinc', '--app-file', at('a.exe'), '--', 'a b');
@@ -79,6 +107,10 @@ test.each([
   ['a.exe', ['--boinc', '--', 'a<b'], 'must be printable ASCII'],
   ['a.exe', ['--boinc', '--output-name=IN'], 'must differ'],
   ['a.exe', ['--boinc', '--output-name=stderr.txt'], 'must not contain'],
+  ['run.sh', ['--output-file=x', '--output-file=X'], 'must differ from the others'],
+  ['run.sh', ['--output-file=input'], 'has the name of an input'],
+  ['run.sh', ['--output-file=a b'], 'should match'],
+  ['a.exe', ['--boinc', '--output-file=x', '--output-name=y'], 'logical names already'],
   ['a.exe', ['--boinc', '--file', at('out')], 'has that name'],
 ])('refuses %s with unusable flags (%#)', (program, flags, message) =>
   expect(submit('bad', program, ...flags)).rejects.toThrow(message),

@@ -48,9 +48,6 @@ export async function gridProject(spec: Partial<BatchSpec> = {}, files = PLAIN_F
     return { dir, project, run: await project.openBatch(batch), route: createRouter(project, silent) };
   };
   let current = await open(join(root, 'grid'));
-  await current.run.addFiles(
-    files.map(([role, name, text]) => ({ role, name, size: text.length, offset: 0, bytes: Buffer.from(text) })),
-  );
   const server = createServer((request, response) => current.route(request, response)).listen(0, '127.0.0.1');
   await once(server, 'listening');
   const address = server.address();
@@ -60,6 +57,9 @@ export async function gridProject(spec: Partial<BatchSpec> = {}, files = PLAIN_F
     await current.project.stop();
     rmSync(root, { recursive: true });
   });
+  await current.run.addFiles(
+    files.map(([role, name, text]) => ({ role, name, size: text.length, offset: 0, bytes: Buffer.from(text) })),
+  );
   return {
     root,
     url,

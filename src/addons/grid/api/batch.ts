@@ -15,6 +15,8 @@ export interface BatchSpec {
   readonly args: readonly string[];
   readonly boinc?: BoincFiles;
   readonly executables?: readonly string[];
+  readonly inputFiles?: readonly string[];
+  readonly outputFiles?: readonly string[];
   readonly cpus: number;
   readonly memory: string;
   readonly disk: string;

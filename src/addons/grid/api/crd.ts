@@ -3,6 +3,7 @@ import type { JsonObject } from '../../../kube/schema/json/json.ts';
 import { batches, MAX_INPUTS, QUANTITY_PATTERN } from './batch.ts';
 import { MAX_SHARED_FILES, PLAIN_NAME_PATTERN, RESERVED_NAME_PATTERN } from './endpoints.ts';
 import { ANY_PLATFORM, hasShell, platforms } from './platforms.ts';
+import { MAX_TASK_FILES } from './task-layout.ts';
 
 const { string, integer, list, object, rules } = schema;
 const MAX_SECONDS = 90 * 86_400;
@@ -25,6 +26,8 @@ const fileName = (description: string, more: JsonObject = {}) =>
 /** Printable ASCII that survives the client's command line, and its state file, which it writes without escaping. */
 const BOINC_ARGUMENT = String.raw`^[ !#-%\x27-;=?-~]*[ !#-%\x27-;=?-\[\]-~]$`;
 
+const taskFiles = (description: string) => list(description, fileName(''), { minItems: 1, maxItems: MAX_TASK_FILES });
+
 const fixedFields = {
   platforms: list(
     'The platforms that have a program.',
@@ -35,7 +38,7 @@ const fixedFields = {
       'x-kubernetes-list-type': 'set',
     },
   ),
-  inputs: integer('The number of input files. The program runs for each.', { minimum: 1, maximum: MAX_INPUTS }),
+  inputs: integer('The number of inputs. The program runs for each.', { minimum: 1, maximum: MAX_INPUTS }),
   args: list('Arguments of the program.', string('', { maxLength: 1024, pattern: '^[^\\x00]*$' }), {
     default: [],
     maxItems: 64,
@@ -45,10 +48,12 @@ const fixedFields = {
     output: fileName('', { default: 'out' }),
   }),
   executables: list('The shared files that are executable.', fileName(''), { maxItems: MAX_SHARED_FILES }),
+  inputFiles: taskFiles('Present if each input is a folder. These are its files.'),
+  outputFiles: taskFiles('Present if a result is a folder. The program writes these files.'),
   cpus: count('CPUs that a task uses.', 1, 1, 128),
   memory: bytes('Memory that a task needs.', '128Mi'),
   disk: bytes('Scratch space that a task needs.', '100Mi'),
-  maxOutput: bytes('Size limit of one output.', '1Mi'),
+  maxOutput: bytes('Size limit of each output file.', '1Mi'),
   estimatedSeconds: count('Typical run time of a task. It decides how many a host gets at once.', 60, 1, MAX_SECONDS),
   deadlineSeconds: count('Time after which an unfinished task is reissued.', 86_400, 10, MAX_SECONDS),
   quorum: count('How many accounts must return the same output.', 2, 1, 10),
@@ -58,7 +63,14 @@ const fixedFields = {
   pods: count('How many worker pods may take tasks. The submitter creates them.', 0, 0, 1000),
 };
 
+const OPTIONAL_FIELDS = ['boinc', 'executables', 'inputFiles', 'outputFiles'];
 const isFree = (name: string) => `!${name}.contains('..') && !${name}.matches(r'(?i)${RESERVED_NAME_PATTERN}')`;
+const differ = (a: string, b: string) => `${a}.lowerAscii() != ${b}.lowerAscii()`;
+
+const taskFileRule = (field: string, flag: string): [string, string] => [
+  `!has(self.${field}) || self.${field}.all(a, ${isFree('a')} && self.${field}.exists_one(b, !(${differ('a', 'b')})))`,
+  `each ${flag} must differ from the others in more than case, and must not contain "..", or be boinc_*, init_data.xml or stderr.txt`,
+];
 
 const spec = object(
   'The work. Only `cancelled` can change.',
@@ -79,8 +91,8 @@ const spec = object(
     required: ['platforms', 'inputs'],
     ...rules(
       [
-        'has(self.boinc) == has(oldSelf.boinc) && has(self.executables) == has(oldSelf.executables)',
-        'boinc and executables are immutable; submit a new batch',
+        OPTIONAL_FIELDS.map((name) => `has(self.${name}) == has(oldSelf.${name})`).join(' && '),
+        `${OPTIONAL_FIELDS.join(', ')} are immutable; submit a new batch`,
       ],
       [
         `has(self.boinc) || self.platforms.all(p, p in ${JSON.stringify(platforms.filter(hasShell))})`,
@@ -102,6 +114,16 @@ const spec = object(
       [
         `!has(self.boinc) || ${isFree('self.boinc.input')} && ${isFree('self.boinc.output')}`,
         '--input-name and --output-name must not contain "..", or be boinc_*, init_data.xml or stderr.txt',
+      ],
+      taskFileRule('inputFiles', '--input-file'),
+      taskFileRule('outputFiles', '--output-file'),
+      [
+        `!has(self.outputFiles) || self.outputFiles.all(o, has(self.inputFiles) ? self.inputFiles.all(i, ${differ('i', 'o')}) : has(self.boinc) ? ${differ('self.boinc.input', 'o')} : o.lowerAscii() != 'input')`,
+        'an --output-file has the name of an input; rename it',
+      ],
+      [
+        `!has(self.inputFiles) || has(self.outputFiles) || !has(self.boinc) || self.inputFiles.all(i, ${differ('i', 'self.boinc.output')})`,
+        'an --input-file has the name of the output; set another --output-name',
       ],
       ['self.estimatedSeconds < self.deadlineSeconds', 'the estimated run time must be shorter than the deadline'],
       [

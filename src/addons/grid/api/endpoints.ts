@@ -50,7 +50,10 @@ export interface FilePart {
   readonly data: string;
 }
 
-/** POST batches/NAME/files. A program is named PLATFORM, and an app file PLATFORM/NAME. Inputs come last, sorted. */
+/**
+ * POST batches/NAME/files. A program is named PLATFORM, and an app file PLATFORM/NAME. Inputs come last, sorted.
+ * With spec.inputFiles, each input has the files INPUT/NAME, in that field's order.
+ */
 export interface FileUpload {
   readonly parts: readonly (FilePart & { readonly role: FileRole })[];
 }
@@ -60,9 +63,10 @@ export interface ResultCursor {
   readonly offset: number;
 }
 
-/** GET batches/NAME/results?input=0&offset=0. Results have the names of their inputs. */
+/** GET batches/NAME/results?input=0&offset=0. Results have the names of their inputs, and the cursor counts files. */
 export interface ResultPage {
-  readonly parts: readonly (FilePart & { readonly sha256: string })[];
+  /** `more`: another file of the same result follows. */
+  readonly parts: readonly (FilePart & { readonly sha256: string; readonly more?: true })[];
   readonly failures: readonly { readonly name: string; readonly message: string }[];
   readonly next?: ResultCursor;
 }

@@ -1,9 +1,10 @@
 // What a scheduler request says about the tasks that its host has had.
 import { faults } from '../core/deadlines.ts';
+import { uploadedFile } from '../core/quorum.ts';
 import type { Caller, Project } from '../project/project.ts';
 import type { Report, SchedulerRequest } from './request.ts';
 import { describeFailure } from './task-errors.ts';
-import { type Assignment, findTask } from './task-files.ts';
+import { type Assignment, findTask, outputName } from './task-files.ts';
 
 /** The client's exit statuses. */
 const ABORTED_BY_PROJECT = '202';
@@ -12,7 +13,8 @@ const HELD_UP = ['-186', '-187', '200'];
 
 /** Why a task that has no result is not the volunteer's failure, if it is not. */
 function excuse({ run, task }: Assignment, { status, uploads }: Report): string | undefined {
-  if (uploads.length > 0 && !task.output && run.restoredAt > 0) return faults.Restored;
+  const isLost = (index: number) => uploads.includes(outputName(run, task, index)) && !uploadedFile(task, index);
+  if (run.restoredAt > 0 && run.outputPaths.keys().some(isLost)) return faults.Restored;
   if (status === ABORTED_BY_PROJECT) return 'the server had told the host to drop the task';
   return HELD_UP.includes(status) ? run.deadlines.excuse(task) : undefined;
 }
@@ -27,8 +29,9 @@ async function takeReport(found: Assignment, report: Report, hostId: number): Pr
     return;
   }
   if (run.spec.boinc) run.slowStart.record(task, succeeded);
-  if (succeeded) await run.complete(task);
-  else run.ledger.fail(task, 'error', describeFailure(report, run.spec));
+  if (succeeded) return run.complete(task);
+  const missing = run.outputPaths.findIndex((_, index) => !uploadedFile(task, index));
+  run.ledger.fail(task, 'error', describeFailure(report, run.spec, missing));
 }
 
 export async function takeReports(

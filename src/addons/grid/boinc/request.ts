@@ -1,5 +1,6 @@
 import { hash } from 'node:crypto';
 import { platformOfBoinc } from '../api/platforms.ts';
+import { MAX_TASK_FILES } from '../api/task-layout.ts';
 import type { HostClaim } from '../core/hosts.ts';
 import type { Host } from '../core/match.ts';
 import { ElementReader } from './xml.ts';
@@ -9,7 +10,6 @@ const MAX_ENTRIES = 2048;
 const MAX_PLATFORMS = 16;
 const MAX_CPUS = 256;
 const MAX_NAME = 128;
-const MAX_UPLOADS = 16;
 /** The client's RESULT_FILES_UPLOADED. */
 const UPLOADED = '5';
 const HOST_INFO = 'scheduler_request/host_info/';
@@ -182,7 +182,7 @@ export class SchedulerRequest {
         this.#report.stderr = text;
         break;
       case 'scheduler_request/result/file_info/name':
-        if (this.#uploads.length < MAX_UPLOADS) this.#uploads.push(text.slice(0, MAX_NAME));
+        if (this.#uploads.length < MAX_TASK_FILES) this.#uploads.push(text.slice(0, MAX_NAME));
         break;
       case 'scheduler_request/result':
         this.#addReport();

@@ -5,7 +5,7 @@ import type { Report } from './request.ts';
 const MAX_MESSAGE = 300;
 const MAX_CAUSE = 150;
 
-type Spec = Pick<BatchSpec, 'maxOutput' | 'boinc'>;
+type Spec = Pick<BatchSpec, 'maxOutput' | 'boinc' | 'outputFiles'>;
 
 export const outputTooLarge = ({ maxOutput }: Spec): string =>
   `the output is larger than maxOutput (${maxOutput}); raise --max-output`;
@@ -32,13 +32,22 @@ function explain(message: string, spec: Spec): string {
   return message.replace(/<\/?\w+>/g, ' ');
 }
 
-const missingOutput = ({ boinc }: Spec) =>
-  boinc
+function missingOutput({ boinc, outputFiles }: Spec, index: number): string {
+  if (outputFiles) return `the program wrote no file "${outputFiles[index]}"; check --output-file`;
+  return boinc
     ? `the program wrote no file "${boinc.output}"; check --output-name`
     : 'the task was reported without an output';
+}
 
-/** The cause, then the end of stderr. The client or the wrapper puts the cause in a message element. */
-export function describeFailure({ succeeded, status, stderr }: Omit<Report, 'uploads'>, spec: Spec): string {
+/**
+ * The cause, then the end of stderr. The client or the wrapper puts the cause in a message element.
+ * `missing` is the first output file that has not arrived.
+ */
+export function describeFailure(
+  { succeeded, status, stderr }: Omit<Report, 'uploads'>,
+  spec: Spec,
+  missing = 0,
+): string {
   const text = decode(stderr);
   const start = text.lastIndexOf('<message>');
   const end = start < 0 ? -1 : text.indexOf('</message>', start);
@@ -47,7 +56,7 @@ export function describeFailure({ succeeded, status, stderr }: Omit<Report, 'upl
   const output = printable(rest.replace(/<\/?stderr_txt>/g, ' '));
   // A long stderr pushes the client's message out of what is read.
   const isWhole = output !== '' && text.includes('<stderr_txt>');
-  const fallback = succeeded ? missingOutput(spec) : isWhole ? '' : `exit status ${status}`;
+  const fallback = succeeded ? missingOutput(spec, missing) : isWhole ? '' : `exit status ${status}`;
   const cause = printable(message === undefined ? fallback : explain(message, spec), MAX_CAUSE);
   return [cause, output].filter(Boolean).join(': ');
 }

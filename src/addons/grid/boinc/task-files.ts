@@ -3,6 +3,7 @@ import { hash } from 'node:crypto';
 import { getOrCreate } from '../../../lib/collections/get-or-create.ts';
 import { splitAppFileName } from '../api/endpoints.ts';
 import { hasShell } from '../api/platforms.ts';
+import { inputNames, slotPath } from '../api/task-layout.ts';
 import type { Task } from '../core/quorum.ts';
 import type { StoredFile } from '../project/batch-files.ts';
 import type { BatchRun } from '../project/batch-run.ts';
@@ -10,14 +11,17 @@ import { type Caller, isSameSecret, type Project } from '../project/project.ts';
 import { outputTooLarge } from './task-errors.ts';
 import { GUARDED_PROGRAM, guardScript, wrapperScript } from './wrapper.ts';
 
-const NAME = /^([0-9a-f-]{36})_([a-z]+)_([0-9a-f]{1,32})(?:_(\d{1,4}))?(?:\.[a-z]{3})?$/;
+const NAME = /^([0-9a-f-]{36})_([a-z]+)_([0-9a-f]{1,32})(?:_(\d{1,4}))?(?:_(\d{1,2}))?(?:\.[a-z]{3})?$/;
 /** Windows decides by these how to run a file. */
 const WINDOWS_SUFFIX = /\.(exe|bat|cmd)$/;
 
 export const unitName = ({ uid }: BatchRun, unit: number): string => `${uid}_unit_${unit}`;
 
-/** Also the name of its output. */
 export const taskName = ({ uid }: BatchRun, { unit, attempt }: Task): string => `${uid}_task_${unit}_${attempt}`;
+
+const numbered = (name: string, index: number) => (index === 0 ? name : `${name}_${index}`);
+
+export const outputName = (run: BatchRun, task: Task, index: number): string => numbered(taskName(run, task), index);
 
 export interface Wrapper {
   readonly name: string;
@@ -33,7 +37,10 @@ export const wrapperOf = (run: BatchRun): Wrapper =>
   getOrCreate(wrappers, run, () => {
     const { args, boinc, executables } = run.spec;
     const limit = { bytes: run.maxOutputBytes, message: outputTooLarge(run.spec) };
-    const bytes = Buffer.from(boinc ? guardScript(boinc.output, limit) : wrapperScript(args, { executables, limit }));
+    const outputs = run.outputPaths;
+    const bytes = Buffer.from(
+      boinc ? guardScript(outputs, limit) : wrapperScript(args, { executables, limit, outputs }),
+    );
     const md5 = hash('md5', bytes);
     return { name: `${run.uid}_wrapper_${md5}`, bytes, size: bytes.length, md5 };
   });
@@ -73,20 +80,23 @@ export function applicationFiles(run: BatchRun, program: string): HostFile[] {
 export function filesOf(run: BatchRun, unit: number, program: string): HostFile[] {
   const { uid, files } = run;
   const { boinc, executables = [] } = run.spec;
-  const input = files.inputs[unit];
-  const inputPath = boinc?.input ?? 'work/input';
+  const names = inputNames(run.spec);
   return [
     ...(hasShell(program) ? programFile(run, program, boinc ? GUARDED_PROGRAM : 'program') : []),
     ...files.shared.map((file, index) => ({
       name: `${uid}_shared_${index}`,
-      path: boinc ? file.name : `work/${file.name}`,
+      path: slotPath(run.spec, file.name),
       file,
       executable: executables.includes(file.name),
       common: true,
     })),
-    ...(input
-      ? [{ name: `${uid}_input_${unit}`, path: inputPath, file: input, executable: false, common: false }]
-      : []),
+    ...files.inputsOf(unit).map((file, index) => ({
+      name: numbered(`${uid}_input_${unit}`, index),
+      path: slotPath(run.spec, names[index] ?? ''),
+      file,
+      executable: false,
+      common: false,
+    })),
   ];
 }
 
@@ -95,13 +105,21 @@ export interface Named {
   readonly kind: string;
   readonly index: number;
   readonly attempt: number;
+  /** Which of a task's input or output files. */
+  readonly part: number;
 }
 
 function resolveName(project: Project, caller: Caller, name: string): Named | undefined {
-  const [, uid = '', kind = '', index, attempt] = NAME.exec(name) ?? [];
+  const [, uid = '', kind = '', index, attempt, part] = NAME.exec(name) ?? [];
   const run = project.runs.get(uid);
   if (!run || (caller.batch ?? uid) !== uid) return undefined;
-  return { run, kind, index: Number(index), attempt: Number(attempt) };
+  return {
+    run,
+    kind,
+    index: Number(index),
+    attempt: Number(attempt),
+    part: Number((kind === 'input' ? attempt : part) ?? 0),
+  };
 }
 
 /** Undefined unless the name is of a running batch that the caller may work on. */
@@ -115,11 +133,17 @@ export interface Assignment {
   readonly task: Task;
 }
 
-/** The caller's own running task of this name. */
-export function findTask(project: Project, caller: Caller, name: string): Assignment | undefined {
+export interface OutputSlot extends Assignment {
+  readonly part: number;
+}
+
+/** The caller's own running task that has this name, or an output file of this name. */
+export function findTask(project: Project, caller: Caller, name: string): OutputSlot | undefined {
   const named = parseName(project, caller, name);
-  const task = named?.kind === 'task' ? named.run.ledger.tasksOf(named.index)[named.attempt] : undefined;
-  return named && task?.state === 'running' && task.account === caller.account ? { run: named.run, task } : undefined;
+  if (named?.kind !== 'task' || named.part >= named.run.outputPaths.length) return undefined;
+  const { run, index, attempt, part } = named;
+  const task = run.ledger.tasksOf(index)[attempt];
+  return task?.state === 'running' && task.account === caller.account ? { run, task, part } : undefined;
 }
 
 /** Whether the server once sent the caller a task with this file, whatever has become of the task. */
@@ -135,12 +159,12 @@ function isNeeded({ run: { ledger }, kind, index }: Named, { account }: Caller):
   return ledger.tasksOf(index).some((task) => task.account === account && task.state === 'running');
 }
 
-function fileOf({ run, kind, index }: Named): StoredFile | Wrapper | undefined {
+function fileOf({ run, kind, index, part }: Named): StoredFile | Wrapper | undefined {
   const { files, spec } = run;
   if (kind === 'wrapper') return wrapperOf(run);
   if (kind === 'program') return files.programs.get(spec.platforms[index] ?? '');
   if (kind === 'shared' || kind === 'app') return files[kind][index];
-  return kind === 'input' ? files.inputs[index] : undefined;
+  return kind === 'input' ? files.inputsOf(index)[part] : undefined;
 }
 
 /** A file of a task that the caller has been sent. A client backs off for each download that fails, so the task may have ended. */

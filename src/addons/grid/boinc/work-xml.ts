@@ -2,7 +2,15 @@ import { getOrCreate } from '../../../lib/collections/get-or-create.ts';
 import type { BatchRun } from '../project/batch-run.ts';
 import type { AppVersion } from './request.ts';
 import type { CodeSigner } from './signing.ts';
-import { type Assignment, applicationFiles, filesOf, type HostFile, taskName, unitName } from './task-files.ts';
+import {
+  type Assignment,
+  applicationFiles,
+  filesOf,
+  type HostFile,
+  outputName,
+  taskName,
+  unitName,
+} from './task-files.ts';
 import { element, fields, type Xml } from './xml.ts';
 
 export interface Dispatch extends Assignment {
@@ -15,7 +23,7 @@ export interface Dispatch extends Assignment {
 /** The speed assumed for every host, which converts BOINC's operation counts into seconds. */
 const FLOPS = 1e9;
 /** Raise it when the wrapper changes: a client never updates the files of a version that it knows. */
-const VERSION = 102;
+const VERSION = 103;
 const RETIRED_VERSION = 9999;
 const MAX_RETIRED_PER_REPLY = 64;
 
@@ -97,11 +105,14 @@ export function workXml(
     const downloads = files
       .filter((file) => isNew(file.name))
       .map((one) => fileInfo(one, transferUrl, fields({ md5_cksum: one.file.md5, sticky: one.common })));
+    const outputs = run.outputPaths.map((path, index) => ({ name: outputName(run, task, index), path }));
     const deadline = Math.floor(task.deadline / 1000);
     return [
       ...(isNew(run.uid) ? application(dispatch, transferUrl, signer) : []),
       ...downloads,
-      element('file_info', [fields({ name, upload_url: `${transferUrl}/upload`, max_nbytes: run.maxOutputBytes })]),
+      ...outputs.map(({ name }) =>
+        element('file_info', [fields({ name, upload_url: `${transferUrl}/upload`, max_nbytes: run.maxOutputBytes })]),
+      ),
       workunit(
         run,
         task.unit,
@@ -111,7 +122,7 @@ export function workXml(
         fields({ name, wu_name: unitName(run, task.unit), report_deadline: deadline, report_immediately: true }),
         fields({ platform, version_num: VERSION }),
         // Optional, because a failed task has none and must not look failed to the client.
-        copied(name, run.spec.boinc?.output ?? 'output', true),
+        ...outputs.map(({ name, path }) => copied(name, path, true)),
       ]),
     ];
   });

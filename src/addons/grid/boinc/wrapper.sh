@@ -7,7 +7,11 @@ chmod +x program 2>/dev/null
 while [ $((task_executables -= 1)) -ge 0 ]; do chmod +x "work/$1" 2>/dev/null; shift; done
 rm -f stopped boinc_finish_called
 export SKIFF_PROGRESS_FILE="$PWD/progress" SKIFF_CHECKPOINT_FILE="$PWD/checkpoint"
-run() { cd work && exec "$@" <input >../output 2>../errors; }
+stdin=input stdout=../output
+[ -e work/input ] || stdin=/dev/null
+# shellcheck disable=SC2154 # wrapper.ts sets it
+[ "$task_outputs" = output ] || stdout=/dev/null
+run() { cd work && exec "$@" <"$stdin" >"$stdout" 2>../errors; }
 # A process group of its own, so that signals reach the program's children.
 if command -v setsid >/dev/null; then run setsid ../program "$@" & else set -m; run ../program "$@" & fi
 task=$!

@@ -12,24 +12,29 @@ export interface WrapperOptions {
   /** Shared files that need their mode restored. */
   readonly executables?: readonly string[];
   readonly limit?: OutputLimit;
+  /** Paths without spaces or patterns. The file "output" is the program's stdout. */
+  readonly outputs?: readonly string[];
 }
 
 /** Where the guard expects the program. The client's own files have this prefix, so no user's file may. */
 export const GUARDED_PROGRAM = 'boinc_program';
 
-const outputVariables = (output: string, limit: OutputLimit | undefined) => ({
-  task_output: output,
+const outputVariables = (outputs: readonly string[], limit: OutputLimit | undefined) => ({
+  task_outputs: outputs.join(' '),
   task_max_bytes: limit?.bytes ?? '',
   task_too_large: limit?.message ?? '',
 });
 
 /** For a program that has BOINC's library. */
-export const guardScript = (output: string, limit: OutputLimit): string =>
-  scriptFile(FINISH + GUARD, { variables: { ...outputVariables(output, limit), task_program: GUARDED_PROGRAM } });
+export const guardScript = (outputs: readonly string[], limit: OutputLimit): string =>
+  scriptFile(FINISH + GUARD, { variables: { ...outputVariables(outputs, limit), task_program: GUARDED_PROGRAM } });
 
 /** For an ordinary program. */
-export const wrapperScript = (args: readonly string[], { executables = [], limit }: WrapperOptions = {}): string =>
+export const wrapperScript = (
+  args: readonly string[],
+  { executables = [], limit, outputs = ['output'] }: WrapperOptions = {},
+): string =>
   scriptFile(FINISH + WRAPPER, {
-    variables: { ...outputVariables('output', limit), task_executables: executables.length },
+    variables: { ...outputVariables(outputs, limit), task_executables: executables.length },
     args: [...executables, ...args],
   });

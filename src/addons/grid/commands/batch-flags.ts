@@ -27,6 +27,8 @@ export interface BatchFlags extends GridFlags, Readonly<Partial<Record<Valued, s
   readonly boinc?: boolean;
   readonly inputName?: string;
   readonly outputName?: string;
+  readonly inputFile?: readonly string[];
+  readonly outputFile?: readonly string[];
   readonly image?: string;
 }
 
@@ -88,6 +90,8 @@ export function specOf(
   const spec = {
     args: args.length > 0 ? args : earlier.args,
     boinc: boincOf(flags, earlier),
+    inputFiles: flags.inputFile?.length ? flags.inputFile : earlier.inputFiles,
+    outputFiles: flags.outputFile?.length ? flags.outputFile : earlier.outputFiles,
     quorum: count('quorum') ?? earlier.quorum,
     relativeTolerance: real('relativeTolerance') ?? earlier.relativeTolerance,
     absoluteTolerance: real('absoluteTolerance') ?? earlier.absoluteTolerance,
@@ -100,6 +104,10 @@ export function specOf(
     maxFailures: count('maxFailures') ?? earlier.maxFailures,
     pods: count('pods') ?? earlier.pods,
   };
+  if ((spec.inputFiles && flags.inputName !== undefined) || (spec.outputFiles && flags.outputName !== undefined))
+    throw new UsageError(
+      '--input-file and --output-file are logical names already: omit --input-name and --output-name.',
+    );
   if (spec.pods && flags.pods === undefined && !flags.image)
     throw new UsageError('the batch had worker pods: give their --image again, or --pods 0.');
   if (Boolean(spec.pods) !== Boolean(flags.image)) throw new UsageError('--pods and --image must be given together.');

@@ -11,6 +11,12 @@ function addSettings(command: Command, showDefaults: boolean): Command {
     showDefaults ? `${description} (default: ${value})` : description;
   return command
     .addOption(repeatedOption('--file <file>', 'File that every task gets in its working directory (repeatable)'))
+    .addOption(
+      repeatedOption(
+        '--output-file <name>',
+        'File that the program writes as its result, in place of stdout (repeatable)',
+      ),
+    )
     .option('--quorum <n>', text('Number of accounts that must return the same output', '2'))
     .option('--relative-tolerance <x>', text('Numbers in outputs agree if they differ by this share', 'exact'))
     .option('--absolute-tolerance <x>', text('Numbers in outputs agree if they differ by this much', 'exact'))
@@ -19,7 +25,7 @@ function addSettings(command: Command, showDefaults: boolean): Command {
     .option('--cpus <n>', text('CPUs that a task uses', '1'))
     .option('--memory <quantity>', text('Memory that a task needs', '128Mi'))
     .option('--disk <quantity>', text('Scratch space that a task needs', '100Mi'))
-    .option('--max-output <quantity>', text('Size limit of one output', '1Mi'))
+    .option('--max-output <quantity>', text('Size limit of each output file', '1Mi'))
     .option('--max-failures <n>', text('Errors, timeouts and disagreements after which an input fails', '5'))
     .option('--pods <n>', text('Number of low-priority pods that also work on the batch', '0'))
     .option('--image <image>', 'Image of those pods; it needs sh, curl and what the program needs')
@@ -59,6 +65,9 @@ export function defineGrid(grid: Command, host: CommandHost): void {
     .argument('[args...]', 'Arguments of the program')
     .addOption(programOption().makeOptionMandatory())
     .requiredOption('--inputs <dir>', 'Folder of input files')
+    .addOption(
+      repeatedOption('--input-file <name>', 'Each input is a subfolder with this file, among others (repeatable)'),
+    )
     .action(async (name, args, flags) => (await import('./submit.ts')).submit(host, name, args, flags));
   addSettings(submit, true);
   const retry = withBatchFlags(grid.command('retry'))

@@ -36,6 +36,8 @@ export function batchFacts(batch: Batch): (readonly [name: string, value: string
     ['Restored', findCondition(status?.conditions, RESTORED)?.message],
     ['Reissued', status?.released?.map(({ reason, tasks }) => `${tasks} because ${reason}`).join('; ')],
     ['Validation', describeValidation(spec)],
+    ['Input files', spec.inputFiles?.join(', ')],
+    ['Output files', spec.outputFiles?.join(', ')],
     ['Platforms', spec.platforms.join(', ')],
     ['Task', `${spec.cpus} CPU, ${spec.memory} memory, ${spec.disk} disk, output up to ${spec.maxOutput}`],
     ['Deadline', formatDuration(BigInt(spec.deadlineSeconds) * 1_000_000_000n)],

@@ -1,6 +1,6 @@
 // Finds and checks the files of a submission before anything is created.
 import { closeSync, openSync, readdirSync, readSync, statSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { basename, join, posix } from 'node:path';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import { MAX_INPUTS } from '../api/batch.ts';
 import { type FileRole, fileNameProblem, MAX_FILE_BYTES, MAX_SHARED_FILES } from '../api/endpoints.ts';
@@ -85,13 +85,41 @@ export function findShared(paths: readonly string[]): LocalFile[] {
   return files;
 }
 
-/** Every file below `dir`, in the order that the server expects. `hidden` counts skipped names that start with a dot. */
-export function findInputs(dir: string): { readonly inputs: LocalFile[]; readonly hidden: number } {
+const byName = (a: { readonly name: string }, b: { readonly name: string }) => (a.name < b.name ? -1 : 1);
+
+/** The files by folder, and in each in the order of `names`. Throws unless each folder has exactly those. */
+function groupByFolder(dir: string, files: readonly LocalFile[], names: readonly string[]): LocalFile[] {
+  const folders = [...Map.groupBy(files, ({ name }) => posix.dirname(name))].map(([name, own]) => ({ name, own }));
+  return folders.sort(byName).flatMap(({ name: folder, own }) => {
+    const stray = own.find(({ name }) => folder === '.' || !names.includes(posix.basename(name)));
+    if (stray)
+      throw new Error(
+        `${JSON.stringify(stray.path)}: with --input-file, each input is a subfolder with only ${names.join(', ')}; move the file away`,
+      );
+    return names.map(
+      (name) =>
+        own.find((file) => file.name === `${folder}/${name}`) ??
+        localFile('input', `${folder}/${name}`, join(dir, folder, name)),
+    );
+  });
+}
+
+/**
+ * Every file below `dir`, in the order that the server expects. With `names`, each input is a folder of those files.
+ * `hidden` counts skipped names that start with a dot.
+ */
+export function findInputs(
+  dir: string,
+  names?: readonly string[],
+): { readonly inputs: LocalFile[]; readonly hidden: number } {
   if (!statSync(dir, { throwIfNoEntry: false })?.isDirectory()) throw new Error(`--inputs ${dir}: not a folder`);
   const inputs: LocalFile[] = [];
   let hidden = 0;
   const visit = (prefix: string) => {
-    for (const entry of readdirSync(join(dir, prefix), { withFileTypes: true })) {
+    const entries = readdirSync(join(dir, prefix), { withFileTypes: true });
+    if (names && entries.every(({ name }) => name.startsWith('.')))
+      throw new Error(`${JSON.stringify(join(dir, prefix))}: the folder lacks ${names.join(', ')}`);
+    for (const entry of entries) {
       const name = `${prefix}${entry.name}`;
       if (entry.name.startsWith('.')) hidden++;
       else if (entry.isDirectory()) visit(`${name}/`);
@@ -101,5 +129,5 @@ export function findInputs(dir: string): { readonly inputs: LocalFile[]; readonl
   };
   visit('');
   if (inputs.length === 0) throw new Error(`--inputs ${dir}: the folder has no files`);
-  return { inputs: inputs.sort((a, b) => (a.name < b.name ? -1 : 1)), hidden };
+  return { inputs: names ? groupByFolder(dir, inputs, names) : inputs.sort(byName), hidden };
 }

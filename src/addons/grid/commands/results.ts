@@ -1,6 +1,6 @@
 import { createHash, type Hash } from 'node:crypto';
 import { appendFileSync, createReadStream, existsSync, renameSync, rmSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import type { Client } from '../../../kube/client/client.ts';
 import { resourcePath } from '../../../kube/client/http/paths.ts';
 import { isJsonObject } from '../../../kube/schema/json/json.ts';
@@ -40,7 +40,8 @@ export async function gatherResults(client: Client, gathering: Gathering): Promi
   let hash: Hash | undefined;
 
   async function write(part: ResultPage['parts'][number]): Promise<void> {
-    if (fileNameProblem('input', part.name))
+    // The name of an output file comes on top of its input's, so only the latter has the length limit.
+    if ([part.name.replace(/\/[^/]*$/, ''), basename(part.name)].some((name) => fileNameProblem('input', name)))
       throw new Error(`the server sent the invalid name ${JSON.stringify(part.name)}`);
     const path = join(dir, part.name);
     const bytes = Buffer.from(part.data, 'base64');
@@ -55,7 +56,7 @@ export async function gatherResults(client: Client, gathering: Gathering): Promi
         `${path} exists with other contents; choose another folder. With --overwrite those contents are lost`,
       );
     renameSync(partial, path);
-    results++;
+    if (!part.more) results++;
   }
 
   try {

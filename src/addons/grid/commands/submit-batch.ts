@@ -20,6 +20,9 @@ export interface Submission {
   readonly onProgress?: (text: string) => void;
 }
 
+export const countInputs = ({ files, spec }: Submission): number =>
+  files.filter(({ role }) => role === 'input').length / (spec.inputFiles?.length ?? 1);
+
 type Part = FileUpload['parts'][number];
 
 /** Reads synchronously, which is several times faster for many small files. */
@@ -58,7 +61,7 @@ export async function submitBatch(client: Client, submission: Submission): Promi
   const spec = {
     ...submission.spec,
     platforms: named('program'),
-    inputs: named('input').length,
+    inputs: countInputs(submission),
     ...(executables.length > 0 && { executables }),
   };
   const batch = await api.create(namespace, { metadata: { name }, spec }).catch((error: unknown) => {

@@ -4,7 +4,7 @@ import { consoleProgress } from '../../../kube/component-base/cli/progress.ts';
 import { type BatchFlags, commonFiles, specOf } from './batch-flags.ts';
 import { onGrid } from './connect.ts';
 import { findInputs } from './local-files.ts';
-import { type Submission, submitBatch } from './submit-batch.ts';
+import { countInputs, type Submission, submitBatch } from './submit-batch.ts';
 
 export function abortOnInterrupt(): AbortSignal {
   const interrupted = new AbortController();
@@ -14,10 +14,9 @@ export function abortOnInterrupt(): AbortSignal {
 
 /** Submits with a progress line, and says what to do next. */
 export async function upload(client: Client, submission: Submission, flags: BatchFlags): Promise<void> {
-  const { name, files } = submission;
+  const { name } = submission;
   const progress = consoleProgress();
-  const inputs = files.filter(({ role }) => role === 'input');
-  const { batch, job } = await progress.step(`Upload ${inputs.length} inputs`, (onProgress) =>
+  const { batch, job } = await progress.step(`Upload ${countInputs(submission)} inputs`, (onProgress) =>
     submitBatch(client, { ...submission, image: flags.image, onProgress }),
   );
   const where = flags.namespace ? ` -n ${flags.namespace}` : '';
@@ -34,7 +33,7 @@ export async function submit(
 ): Promise<void> {
   const spec = specOf(flags, args);
   const common = commonFiles(flags);
-  const { inputs, hidden } = findInputs(flags.inputs);
+  const { inputs, hidden } = findInputs(flags.inputs, spec.inputFiles);
   if (hidden > 0) consoleProgress().say(`Skipping ${hidden} names in ${flags.inputs} that start with a dot.`);
   const signal = abortOnInterrupt();
   await onGrid(host, flags, (client, namespace) =>

@@ -7,6 +7,7 @@ import { type Batch, batches } from '../api/batch.ts';
 import type { WorkerAccess } from '../api/endpoints.ts';
 import { IDLE_PRIORITY } from '../api/names.ts';
 import { ANY_PLATFORM } from '../api/platforms.ts';
+import { outputPaths } from '../api/task-layout.ts';
 import { EXIT, WORKER_SCRIPT } from './worker-script.ts';
 
 /** Memory for the shell and curl. */
@@ -24,7 +25,13 @@ function podSpec(batch: Batch, image: string, url: string): Draft<PodSpec> {
   if (!portable && architectures.length === 0) throw new Error('--pods needs a program for Linux');
   const matchExpressions = [{ key: 'kubernetes.io/arch', operator: 'In' as const, values: architectures }];
   const bytes = `${Math.ceil((quantityUnits(memory) + OVERHEAD_BYTES) / 2 ** 20)}Mi`;
-  const env = { GRID_URL: url, GRID_SECRET: '/grid', GRID_DEADLINE: String(deadlineSeconds), HOME: '/work' };
+  const env = {
+    GRID_URL: url,
+    GRID_SECRET: '/grid',
+    GRID_DEADLINE: String(deadlineSeconds),
+    GRID_OUTPUTS: outputPaths(batch.spec).join(' '),
+    HOME: '/work',
+  };
   return {
     restartPolicy: 'Never',
     priorityClassName: IDLE_PRIORITY,

@@ -14,7 +14,20 @@ prepare() {
   read -r task
   while read -r name target; do
     [ -e "cache/$name" ] || { call "files/$name" -f -o part && mv part "cache/$name"; } || return 1
-    if [ "$target" = work/input ]; then mv "cache/$name" "slot/$target"; else cp "cache/$name" "slot/$target"; fi || return 1
+    case $name in *_input_*) mv "cache/$name" "slot/$target" ;; *) cp "cache/$name" "slot/$target" ;; esac || return 1
+  done
+}
+
+report() { { echo "$1"; tail -c 250 errors; } >report; call "error/$task" -T report; }
+
+deliver() {
+  for file in $GRID_OUTPUTS; do
+    [ -f "slot/$file" ] || { report "the program wrote no file \"${file#work/}\"; check --output-file"; return; }
+  done
+  index=0
+  for file in $GRID_OUTPUTS; do
+    call "output/${task}_$index" -f -T "slot/$file" --retry 10 --retry-connrefused || return
+    index=$((index + 1))
   done
 }
 
@@ -36,6 +49,5 @@ while :; do
   status=$?
   kill $!
   echo "$task: exit status $status"
-  if [ "$status" -eq 0 ]; then call "output/$task" -T slot/output --retry 10 --retry-connrefused || pause
-  else { echo "process exited with code $status"; tail -c 250 errors; } >report; call "error/$task" -T report || pause; fi
+  if [ "$status" -eq 0 ]; then deliver; else report "process exited with code $status"; fi || pause
 done

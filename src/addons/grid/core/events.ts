@@ -8,6 +8,7 @@ export type FailureCause = 'error' | 'timeout' | 'revoked' | 'released';
 export type TaskEvent =
   | readonly ['assign', unit: number, account: string, host: number, deadline: number]
   | readonly ['upload', unit: number, attempt: number, offset: number, size: number, sha256: string]
+  | readonly ['part', unit: number, attempt: number, offset: number, size: number, sha256: string, index: number]
   | readonly ['return', unit: number, attempt: number, agreesWith: readonly number[]]
   | readonly ['fail', unit: number, attempt: number, cause: FailureCause, message: string]
   | readonly ['validate', unit: number, attempt: number]
@@ -27,6 +28,7 @@ export type BatchEvent = TaskEvent | FileEvent | HostEvent | OriginEvent;
 const shapes = new Map([
   ['assign', 'string,number,string,number,number'],
   ['upload', 'string,number,number,number,number,string'],
+  ['part', 'string,number,number,number,number,string,number'],
   ['return', 'string,number,number,object'],
   ['fail', 'string,number,number,string,string'],
   ['validate', 'string,number,number'],

@@ -1,10 +1,20 @@
 import { getOrCreate } from '../../../lib/collections/get-or-create.ts';
 import type { FailureCause, TaskEvent } from './events.ts';
-import { assess, type Output, type QuorumRules, supporters, type Task } from './quorum.ts';
+import {
+  assess,
+  type Output,
+  type OutputFile,
+  type QuorumRules,
+  supporters,
+  type Task,
+  uploadedFile,
+} from './quorum.ts';
 
 export interface LedgerRules extends QuorumRules {
   readonly units: number;
   readonly deadlineMs: number;
+  /** Of each task. The default is 1. */
+  readonly outputFiles?: number;
 }
 
 /** A finished unit keeps only its result, or the reason why it has none. */
@@ -96,8 +106,10 @@ export class Ledger {
     return this.#task(unit, this.tasksOf(unit).length - 1);
   }
 
-  upload(task: Task, { offset, size, sha256 }: Output): void {
-    if (task.state === 'running' && !task.output) this.#emit(['upload', task.unit, task.attempt, offset, size, sha256]);
+  upload(task: Task, { offset, size, sha256 }: OutputFile, index = 0): void {
+    if (task.state !== 'running' || uploadedFile(task, index)) return;
+    const fields = [task.unit, task.attempt, offset, size, sha256] as const;
+    this.#emit((this.rules.outputFiles ?? 1) > 1 ? ['part', ...fields, index] : ['upload', ...fields]);
   }
 
   /** Accepts a task's uploaded output. `agreeing` are the returned tasks of its unit with an equivalent one. */
@@ -152,6 +164,8 @@ export class Ledger {
     else {
       const task = this.#task(unit, event[2]);
       if (event[0] === 'upload') task.output = { offset: event[3], size: event[4], sha256: event[5] };
+      else if (event[0] === 'part')
+        this.#addPart(task, event[6], { offset: event[3], size: event[4], sha256: event[5] });
       else if (event[0] === 'fail') this.#failTask(task, event[3], event[4]);
       else if (event[0] === 'validate') this.#validate(task);
       else {
@@ -194,6 +208,13 @@ export class Ledger {
     const participant = this.participant(account);
     participant.running.add(task);
     participant.lastAssigned = deadline - this.rules.deadlineMs;
+  }
+
+  #addPart(task: Task, index: number, file: OutputFile): void {
+    task.parts ??= [];
+    task.parts[index] = file;
+    const [first, ...others] = task.parts.filter((part) => part !== undefined);
+    if (first && others.length + 1 === this.rules.outputFiles) task.output = { ...first, others };
   }
 
   #end(task: Task, state: Task['state']): void {

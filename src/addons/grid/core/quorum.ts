@@ -7,10 +7,17 @@ export interface Extent {
   readonly size: number;
 }
 
-export interface Output extends Extent {
+export interface OutputFile extends Extent {
   /** Base64. */
   readonly sha256: string;
 }
+
+/** The first file, with any others. Most outputs are one file, and millions of them are kept in memory. */
+export interface Output extends OutputFile {
+  readonly others?: readonly OutputFile[];
+}
+
+export const filesOfOutput = (output: Output): readonly OutputFile[] => [output, ...(output.others ?? [])];
 
 export interface Task {
   readonly unit: number;
@@ -21,10 +28,16 @@ export interface Task {
   readonly deadline: number;
   /** `dropped`: the unit finished without it. */
   state: 'running' | 'returned' | 'dropped' | FailureCause;
+  /** Set once all its files have arrived. */
   output: Output | undefined;
+  /** The files that have arrived, if there are several. */
+  parts?: (OutputFile | undefined)[];
   /** The attempts, among those returned before it, whose outputs agree with this one. */
   agreesWith: readonly number[];
 }
+
+export const uploadedFile = ({ output, parts }: Task, index: number): OutputFile | undefined =>
+  parts ? parts[index] : index === 0 ? output : undefined;
 
 export interface QuorumRules {
   readonly quorum: number;

@@ -1,7 +1,8 @@
 import { pipeline } from 'node:stream/promises';
 import { outputTooLarge } from '../boinc/task-errors.ts';
-import { type Assignment, findFile, findTask, wasGranted } from '../boinc/task-files.ts';
+import { type Assignment, findFile, findTask, type OutputSlot, parseName, wasGranted } from '../boinc/task-files.ts';
 import { readUpload, uploadReply } from '../boinc/upload.ts';
+import { uploadedFile } from '../core/quorum.ts';
 import type { Caller, Project } from '../project/project.ts';
 import { CHUNK_BYTES } from '../storage/data-file.ts';
 import { bodyOf, type Exchange, HttpError, sendXml } from './exchange.ts';
@@ -21,7 +22,7 @@ export async function download(
 ): Promise<void> {
   const { request, response } = exchange;
   const found = findFile(project, caller, name);
-  if (!found && wasGranted(project, caller, name)) {
+  if (!found && wasGranted(project, caller, name) && !parseName(project, caller, name)) {
     // The client ends the transfer itself once its next scheduler request has aborted the task.
     await limits.hold(caller.account, exchange, async () => false);
     throw new HttpError(503, 'the batch was deleted');
@@ -57,13 +58,13 @@ async function hasRoom(project: Project, { run, task }: Assignment, size: number
 /** Throws an HttpError if the output is not stored. */
 export async function storeOutput(
   project: Project,
-  { run, task }: Assignment,
+  { run, task, part }: OutputSlot,
   size: number,
   body: AsyncIterable<Buffer>,
 ): Promise<void> {
   if (size > run.maxOutputBytes) throw new HttpError(413, outputTooLarge(run.spec));
   if (!(await hasRoom(project, { run, task }, size))) throw new HttpError(507, "the server's disk is nearly full");
-  const refusal = await run.storeOutput(task, size, body);
+  const refusal = await run.storeOutput(task, size, body, part);
   if (refusal === 'busy') throw new HttpError(503, 'another upload of this output is in progress');
   if (refusal) throw new HttpError(400, 'the output does not have the announced size');
 }
@@ -84,7 +85,7 @@ export async function upload(project: Project, limits: RateLimits, caller: Calle
     if (file) await storeOutput(project, assignment, file.size, file.body);
     else await assignment.run.flush();
     // A client that missed the reply to its upload learns from the size that it is done.
-    sendXml(exchange, uploadReply('stored', { file_size: assignment.task.output?.size ?? 0 }));
+    sendXml(exchange, uploadReply('stored', { file_size: uploadedFile(assignment.task, assignment.part)?.size ?? 0 }));
   } catch (error) {
     if (!(error instanceof HttpError)) throw error;
     sendXml(exchange, uploadReply(error.status >= 500 ? 'retry' : 'refused', { message: error.message }));

@@ -50,7 +50,8 @@ export async function returnOutput(project: Project, caller: Caller, name: strin
     if (error instanceof HttpError && error.status < 500) run.ledger.fail(task, 'error', error.message);
     throw error;
   }
-  await run.complete(task);
+  // A pod uploads the files in order, and a pod that took its place uploads them all again.
+  if (assignment.part === run.outputPaths.length - 1) await run.complete(task);
   await run.flush();
   send(exchange, 200, '');
 }

@@ -12,6 +12,7 @@ import {
   RESERVED_NAME_PATTERN,
   splitAppFileName,
 } from '../api/endpoints.ts';
+import { inputNames, outputNames } from '../api/task-layout.ts';
 import type { FileEvent } from '../core/events.ts';
 import type { Extent } from '../core/quorum.ts';
 import type { DataFile } from '../storage/data-file.ts';
@@ -63,7 +64,9 @@ export class BatchFiles {
   /** Named PLATFORM/NAME. */
   readonly app: StoredFile[] = [];
   readonly shared: StoredFile[] = [];
+  /** The files of all units, `perUnit` for each. */
   readonly inputs: StoredFile[] = [];
+  readonly perUnit: number;
   readonly #spec: BatchSpec;
   readonly #data: DataFile;
   #incoming: Incoming | undefined;
@@ -71,10 +74,30 @@ export class BatchFiles {
   constructor(spec: BatchSpec, data: DataFile) {
     this.#spec = spec;
     this.#data = data;
+    this.perUnit = inputNames(spec).length;
   }
 
   get complete(): boolean {
-    return this.inputs.length === this.#spec.inputs;
+    return this.inputs.length === this.#spec.inputs * this.perUnit;
+  }
+
+  inputsOf(unit: number): StoredFile[] {
+    return this.inputs.slice(unit * this.perUnit, (unit + 1) * this.perUnit);
+  }
+
+  get largestUnitBytes(): number {
+    let [largest, sum] = [0, 0];
+    for (const [index, { size }] of this.inputs.entries()) {
+      sum = index % this.perUnit === 0 ? size : sum + size;
+      largest = Math.max(largest, sum);
+    }
+    return largest;
+  }
+
+  /** The name of a unit's file or folder; "" if there is no such unit. */
+  nameOf(unit: number): string {
+    const name = this.inputs[unit * this.perUnit]?.name ?? '';
+    return this.#spec.inputFiles ? name.slice(0, name.lastIndexOf('/')) : name;
   }
 
   apply([, role, name, offset, size, md5]: FileEvent): void {
@@ -114,25 +137,37 @@ export class BatchFiles {
     }
     if (role === 'input') {
       if (this.programs.size < this.#spec.platforms.length) return 'upload the programs first';
-      if (name <= (this.inputs.at(-1)?.name ?? '')) return 'upload the inputs in ascending order, each once';
-      return fileNameProblem(role, name);
+      return this.#orderProblem(name) ?? fileNameProblem(role, name);
     }
     if (this[role].length === MAX_SHARED_FILES) return `a batch has at most ${MAX_SHARED_FILES} ${role} files`;
     if (this[role].some((file) => file.name === name)) return 'it was uploaded already';
-    return fileNameProblem(role, name) ?? this.#boincProblem(role, name);
+    return fileNameProblem(role, name) ?? this.#clashProblem(role, name);
+  }
+
+  #orderProblem(name: string): string | undefined {
+    const index = this.inputs.length % this.perUnit;
+    const unit = (this.inputs.length - index) / this.perUnit;
+    const expected = this.#spec.inputFiles?.[index];
+    const suffix = expected === undefined ? '' : `/${expected}`;
+    const own = name.slice(0, name.length - suffix.length);
+    if (!name.endsWith(suffix) || (index > 0 && own !== this.nameOf(unit)))
+      return `the next file of an input must be ${expected}; upload its files in the order of spec.inputFiles`;
+    return own <= this.nameOf(unit - 1) ? 'upload the inputs in ascending order, each once' : undefined;
   }
 
   /** A BOINC program's files share one folder with the client's, on file systems that may ignore case. */
-  #boincProblem(role: 'app' | 'shared', name: string): string | undefined {
+  #clashProblem(role: 'app' | 'shared', name: string): string | undefined {
     const { boinc, platforms } = this.#spec;
-    if (!boinc) return role === 'app' ? 'app files need --boinc' : undefined;
+    const ofTask = [...inputNames(this.#spec), ...outputNames(this.#spec)];
+    if (!boinc && role === 'app') return 'app files need --boinc';
+    if (!boinc) return ofTask.includes(name) ? 'an input or output file has that name; rename it' : undefined;
     const { platform, logicalName } = splitAppFileName(name);
     if (role === 'app' && !platforms.includes(platform)) return 'its platform has no program; add a --program for it';
     if (new RegExp(RESERVED_NAME_PATTERN, 'i').test(logicalName)) return 'the BOINC client uses that name; rename it';
     const neighbours = this.app
       .map((file) => splitAppFileName(file.name))
       .filter((other) => role === 'shared' || other.platform === platform);
-    const taken = [boinc.input, boinc.output, ...this.shared.map((file) => file.name)];
+    const taken = [...ofTask, ...this.shared.map((file) => file.name)];
     return [...taken, ...neighbours.map((other) => other.logicalName)].some(
       (other) => other.toLowerCase() === logicalName.toLowerCase(),
     )

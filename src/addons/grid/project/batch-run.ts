@@ -3,16 +3,18 @@ import { join } from 'node:path';
 import { quantityUnits } from '../../../kube/schema/scalars/quantity.ts';
 import { KeyedLock } from '../../../lib/async/keyed-lock.ts';
 import { timeSlices } from '../../../lib/async/time-slices.ts';
+import { getOrCreate } from '../../../lib/collections/get-or-create.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import { fsyncPath } from '../../../lib/fs/fsync.ts';
 import type { Batch, BatchSpec } from '../api/batch.ts';
+import { outputPaths } from '../api/task-layout.ts';
 import { Deadlines } from '../core/deadlines.ts';
 import { Dispatcher } from '../core/dispatcher.ts';
 import type { BatchEvent, HostEvent, OriginEvent } from '../core/events.ts';
 import type { Fingerprint } from '../core/hosts.ts';
 import { Ledger } from '../core/ledger.ts';
 import type { Needs } from '../core/match.ts';
-import type { Extent, Task } from '../core/quorum.ts';
+import { type Extent, filesOfOutput, type OutputFile, type Task, uploadedFile } from '../core/quorum.ts';
 import { SlowStart } from '../core/slow-start.ts';
 import { compareWithin } from '../core/tolerance.ts';
 import { DataFile } from '../storage/data-file.ts';
@@ -35,6 +37,7 @@ export class BatchRun {
   readonly key: string;
   readonly spec: BatchSpec;
   readonly maxOutputBytes: number;
+  readonly outputPaths: readonly string[];
   readonly files: BatchFiles;
   readonly data: DataFile;
   readonly ledger: Ledger;
@@ -53,8 +56,8 @@ export class BatchRun {
   writeError: string | undefined;
   #origin: OriginEvent | undefined;
   readonly #locks = new KeyedLock();
-  /** A task gets one extent however often it retries, which bounds the disk space that an account can take. */
-  readonly #uploads = new WeakMap<Task, { readonly extent: Extent; busy: boolean }>();
+  /** A file gets one extent however often it retries, which bounds the disk space that an account can take. */
+  readonly #uploads = new WeakMap<Task, Map<number, { readonly extent: Extent; busy: boolean }>>();
   #journal: Journal | undefined;
   #needs: Needs | undefined;
 
@@ -65,7 +68,7 @@ export class BatchRun {
     try {
       const run = new BatchRun(uid, `${namespace}/${name}`, spec, data);
       const replay = (event: BatchEvent) => {
-        const hasExtent = event[0] === 'file' || event[0] === 'upload';
+        const hasExtent = event[0] === 'file' || event[0] === 'upload' || event[0] === 'part';
         if (hasExtent && !data.contains({ offset: event[3], size: event[4] }))
           throw new Error(`${paths.data} is truncated`);
         run.#apply(event);
@@ -86,9 +89,16 @@ export class BatchRun {
     this.data = data;
     this.cancelled = spec.cancelled;
     this.maxOutputBytes = quantityUnits(spec.maxOutput);
+    this.outputPaths = outputPaths(spec);
     this.files = new BatchFiles(spec, data);
     const { quorum, maxFailures, inputs: units, deadlineSeconds } = spec;
-    const rules = { quorum, maxFailures, units, deadlineMs: deadlineSeconds * 1000 };
+    const rules = {
+      quorum,
+      maxFailures,
+      units,
+      deadlineMs: deadlineSeconds * 1000,
+      outputFiles: this.outputPaths.length,
+    };
     this.ledger = new Ledger(rules, (event) => this.#journal?.append(event));
     this.dispatcher = new Dispatcher(this.ledger);
     this.deadlines = new Deadlines(this.ledger, spec.estimatedSeconds * 1000);
@@ -109,8 +119,8 @@ export class BatchRun {
       memory: quantityUnits(spec.memory),
       disk:
         quantityUnits(spec.disk) +
-        this.maxOutputBytes +
-        2 * (largest(files.programs.values()) + largest(files.inputs) + shared()),
+        this.outputPaths.length * this.maxOutputBytes +
+        2 * (largest(files.programs.values()) + files.largestUnitBytes + shared()),
     };
     return this.#needs;
   }
@@ -159,11 +169,16 @@ export class BatchRun {
     });
   }
 
-  /** Stores a running task's output. The first complete one counts. */
-  async storeOutput(task: Task, size: number, body: AsyncIterable<Buffer>): Promise<UploadRefusal | undefined> {
-    if (task.output) return this.flush().then(() => undefined);
-    const upload = this.#uploads.get(task) ?? { extent: this.data.reserve(size), busy: false };
-    this.#uploads.set(task, upload);
+  /** Stores a file of a running task's output. The first complete one counts. */
+  async storeOutput(
+    task: Task,
+    size: number,
+    body: AsyncIterable<Buffer>,
+    index = 0,
+  ): Promise<UploadRefusal | undefined> {
+    if (uploadedFile(task, index)) return this.flush().then(() => undefined);
+    const uploads = getOrCreate(this.#uploads, task, () => new Map());
+    const upload = getOrCreate(uploads, index, () => ({ extent: this.data.reserve(size), busy: false }));
     if (upload.busy) return 'busy';
     if (size > upload.extent.size) return 'wrong-size';
     upload.busy = true;
@@ -178,8 +193,8 @@ export class BatchRun {
         written += chunk.length;
       }
       if (written < size) return 'wrong-size';
-      this.ledger.upload(task, { offset, size, sha256: hash.digest('base64') });
-      this.#uploads.delete(task);
+      this.ledger.upload(task, { offset, size, sha256: hash.digest('base64') }, index);
+      uploads.delete(index);
     } finally {
       upload.busy = false;
     }
@@ -218,6 +233,15 @@ export class BatchRun {
 
   async #agree({ output: left }: Task, { output: right }: Task): Promise<boolean> {
     if (!left || !right) return false;
+    const others = filesOfOutput(right);
+    for (const [index, file] of filesOfOutput(left).entries()) {
+      const other = others[index];
+      if (!other || !(await this.#filesAgree(file, other))) return false;
+    }
+    return true;
+  }
+
+  async #filesAgree(left: OutputFile, right: OutputFile): Promise<boolean> {
     if (left.sha256 === right.sha256) return true;
     if (this.spec.relativeTolerance === 0 && this.spec.absoluteTolerance === 0) return false;
     const text = async (extent: Extent) => (await this.data.read(extent)).toString('latin1');

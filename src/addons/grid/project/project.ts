@@ -3,7 +3,7 @@ import { mkdir, readdir, rm } from 'node:fs/promises';
 import type { Clock } from '../../../lib/async/clock.ts';
 import { KeyedLock } from '../../../lib/async/keyed-lock.ts';
 import { getOrCreate } from '../../../lib/collections/get-or-create.ts';
-import type { Batch, Score } from '../api/batch.ts';
+import type { Batch, BatchSpec, Score } from '../api/batch.ts';
 import { GRID_FILE } from '../api/names.ts';
 import { Hosts } from '../core/hosts.ts';
 import { type AccountRecord, Accounts, addScores } from '../storage/accounts.ts';
@@ -14,6 +14,9 @@ import { BatchRun, batchPaths } from './batch-run.ts';
 /** Every batch is held in memory until it is deleted. */
 const MAX_BATCHES = 1000;
 const MAX_UNITS = 2_000_000;
+
+const weightOf = ({ inputs, inputFiles, outputFiles }: BatchSpec) =>
+  inputs * Math.max(inputFiles?.length ?? 1, outputFiles?.length ?? 1);
 
 /** The identity behind a token: a volunteer's account, or a worker pod of one batch. */
 export interface Caller {
@@ -79,10 +82,10 @@ export class Project {
     return this.#lock.run('', async () => {
       const open = this.runs.get(batch.metadata.uid);
       if (open) return open;
-      const units = [...this.runs.values()].reduce((sum, { spec }) => sum + spec.inputs, batch.spec.inputs);
+      const units = [...this.runs.values(), batch].reduce((sum, { spec }) => sum + weightOf(spec), 0);
       if (this.runs.size >= MAX_BATCHES || units > MAX_UNITS)
         throw new ProjectFullError(
-          `the grid holds at most ${MAX_BATCHES} batches and ${MAX_UNITS} inputs; fetch the results of finished batches and then delete those, which erases their files`,
+          `the grid holds at most ${MAX_BATCHES} batches and ${MAX_UNITS} inputs, where an input or result of several files counts once for each; fetch the results of finished batches and then delete those, which erases their files`,
         );
       const run = await BatchRun.open(this.#dir, batch);
       run.resume(this.clock.now());

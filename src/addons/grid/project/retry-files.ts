@@ -9,7 +9,7 @@ export async function retryPage({ files, ledger, data }: BatchRun, cursor: Resul
     ...files.shared.map((file) => ({ role: 'shared' as const, file })),
   ];
   const inputAt = (index: number) => {
-    const [file, unit] = [files.inputs[index], ledger.units[index]];
+    const [file, unit] = [files.inputs[index], ledger.units[Math.floor(index / files.perUnit)]];
     const hasResult = typeof unit === 'object' && !Array.isArray(unit);
     return file && !hasResult ? { role: 'input' as const, file } : undefined;
   };

@@ -18,7 +18,7 @@ function phaseOf({ files, ledger, cancelled }: BatchRun): BatchPhase {
 function messageFor(run: BatchRun, phase: BatchPhase): string | undefined {
   const { ledger, spec, files, mismatch } = run;
   if (phase === 'Uploading')
-    return `${files.inputs.length} of ${spec.inputs} inputs are uploaded; if "skiff grid submit" has ended, delete the batch and submit it again`;
+    return `${Math.floor(files.inputs.length / files.perUnit)} of ${spec.inputs} inputs are uploaded; if "skiff grid submit" has ended, delete the batch and submit it again`;
   if (phase === 'Failed')
     return `${ledger.failed} of ${spec.inputs} inputs failed; "skiff grid results" lists them, and "skiff grid retry" runs them again`;
   if (phase === 'Cancelled') return 'the batch was cancelled; hosts drop its tasks, and no volunteer is charged';
@@ -41,7 +41,7 @@ export function statusOf(run: BatchRun): BatchStatus {
       return { name, credit, invalid, errors, timeouts, running: active ? running.size : 0 };
     })
     .sort((a, b) => tasksOf(b) - tasksOf(a) || a.name.localeCompare(b.name));
-  const inputName = (unit: number) => files.inputs[unit]?.name ?? '';
+  const inputName = (unit: number) => files.nameOf(unit);
   const tasks = active ? run.progress.list(ledger.running, inputName) : [];
   return {
     phase,

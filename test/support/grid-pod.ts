@@ -1,0 +1,19 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync } from 'node:fs';
+import { join } from 'node:path';
+import { onTestFinished } from 'vitest';
+import { writeFiles } from './grid-fixture.ts';
+
+/** Runs the script of a batch's pod with this machine's sh and curl, in a new folder below `root`. Resolves with its exit code. */
+export async function runPodScript(root: string, script: string, token: string, env: Record<string, string>) {
+  const secret = writeFiles(mkdtempSync(join(root, 'secret-')), { token, 'ca.crt': '', script });
+  const child = spawn('sh', [join(secret, 'script')], {
+    cwd: mkdtempSync(join(root, 'pod-')),
+    env: { PATH: process.env.PATH, GRID_SECRET: secret, JOB_COMPLETION_INDEX: '0', ...env },
+    stdio: 'ignore',
+  });
+  onTestFinished(() => void child.kill());
+  const [code] = await once(child, 'exit');
+  return code;
+}
