@@ -108,6 +108,8 @@ test.each([
   ['a.exe', ['--boinc', '--output-name=IN'], 'must differ'],
   ['a.exe', ['--boinc', '--output-name=stderr.txt'], 'must not contain'],
   ['run.sh', ['--output-file=x', '--output-file=X'], 'must differ from the others'],
+  ['run.sh', ['--gpu-memory=1Gi'], 'needs --gpu'],
+  ['run.sh', ['--gpu=nvidia', '--pods=1', '--image=x'], 'worker pods have no GPU'],
   ['run.sh', ['--output-file=input'], 'has the name of an input'],
   ['run.sh', ['--output-file=a b'], 'should match'],
   ['a.exe', ['--boinc', '--output-file=x', '--output-name=y'], 'logical names already'],

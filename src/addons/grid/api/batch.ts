@@ -8,6 +8,11 @@ export interface BoincFiles {
   readonly output: string;
 }
 
+export interface GpuRequest {
+  readonly type: string;
+  readonly memory?: string;
+}
+
 /** crd.ts describes the fields and their defaults. */
 export interface BatchSpec {
   readonly platforms: readonly string[];
@@ -18,6 +23,7 @@ export interface BatchSpec {
   readonly inputFiles?: readonly string[];
   readonly outputFiles?: readonly string[];
   readonly cpus: number;
+  readonly gpu?: GpuRequest;
   readonly memory: string;
   readonly disk: string;
   readonly maxOutput: string;

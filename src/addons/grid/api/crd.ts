@@ -51,6 +51,17 @@ const fixedFields = {
   inputFiles: taskFiles('Present if each input is a folder. These are its files.'),
   outputFiles: taskFiles('Present if a result is a folder. The program writes these files.'),
   cpus: count('CPUs that a task uses.', 1, 1, 128),
+  gpu: object(
+    'Present if a task needs one GPU.',
+    {
+      type: string('nvidia, amd, intel, apple, or the type under which the client lists another device.', {
+        pattern: '^\\w([\\w .()+-]*[\\w)])?$',
+        maxLength: 64,
+      }),
+      memory: string('Memory that the device must report.', { pattern: QUANTITY_PATTERN, maxLength: 8 }),
+    },
+    { required: ['type'] },
+  ),
   memory: bytes('Memory that a task needs.', '128Mi'),
   disk: bytes('Scratch space that a task needs.', '100Mi'),
   maxOutput: bytes('Size limit of each output file.', '1Mi'),
@@ -63,7 +74,7 @@ const fixedFields = {
   pods: count('How many worker pods may take tasks. The submitter creates them.', 0, 0, 1000),
 };
 
-const OPTIONAL_FIELDS = ['boinc', 'executables', 'inputFiles', 'outputFiles'];
+const OPTIONAL_FIELDS = ['boinc', 'executables', 'inputFiles', 'outputFiles', 'gpu'];
 const isFree = (name: string) => `!${name}.contains('..') && !${name}.matches(r'(?i)${RESERVED_NAME_PATTERN}')`;
 const differ = (a: string, b: string) => `${a}.lowerAscii() != ${b}.lowerAscii()`;
 
@@ -115,6 +126,7 @@ const spec = object(
         `!has(self.boinc) || ${isFree('self.boinc.input')} && ${isFree('self.boinc.output')}`,
         '--input-name and --output-name must not contain "..", or be boinc_*, init_data.xml or stderr.txt',
       ],
+      ['!has(self.gpu) || self.pods == 0', 'worker pods have no GPU; omit --pods'],
       taskFileRule('inputFiles', '--input-file'),
       taskFileRule('outputFiles', '--output-file'),
       [

@@ -36,6 +36,22 @@ function reconcileHeld(run: BatchRun, { account, request, identity }: Asking, no
   return own;
 }
 
+/** The CPUs, or the devices of one type. The client asks for work for each separately. */
+interface Resource {
+  readonly boincType?: string;
+  seconds: number;
+  idle: number;
+  /** The share of its limit that the host holds, over all batches. */
+  load: number;
+}
+
+/** By GPU type; the CPUs have none. */
+const resourcesOf = ({ wantedSeconds, idleCpus, coprocessors }: SchedulerRequest) =>
+  new Map<string | undefined, Resource>([
+    [undefined, { seconds: wantedSeconds, idle: idleCpus, load: 0 }],
+    ...coprocessors.list.map((device) => [device.type, { ...device, load: 0 }] as const),
+  ]);
+
 export function assignWork(project: Project, asking: Asking) {
   const { account, request, identity, blocked } = asking;
   const { host, claim } = request;
@@ -46,10 +62,12 @@ export function assignWork(project: Project, asking: Asking) {
   const runs = [...project.runs.values()].filter(({ active }) => active);
   runs.sort((a, b) => a.ledger.running.size - b.ledger.running.size);
   const held = new Map(runs.map((run) => [run, reconcileHeld(run, asking, now)]));
-  /** The share of its limit that the host holds, over all batches. */
-  let load = runs.reduce((sum, run) => sum + (held.get(run)?.length ?? 0) / (hostLimit(run.needs, host) || 1), 0);
+  const resources = resourcesOf(request);
+  for (const [{ needs }, { length }] of held) {
+    const resource = resources.get(needs.gpu?.type);
+    if (resource) resource.load += length / (hostLimit(needs, host) || 1);
+  }
   let room = MAX_TASKS_PER_ACCOUNT - project.scoreOf(account).running;
-  let { wantedSeconds, idleCpus } = request;
   for (const run of runs) {
     const match = matchHost(run.needs, host);
     if ('problem' in match) {
@@ -63,11 +81,14 @@ export function assignWork(project: Project, asking: Asking) {
     }
     const platform = request.boincPlatforms.find((name) => platformOfBoinc(name) === match.platform) ?? '';
     const { program } = match;
+    const resource = resources.get(run.needs.gpu?.type);
+    if (!resource) continue;
+    const target = { run, platform, program, gpuType: resource.boincType };
+    const instances = run.spec.gpu ? 1 : run.spec.cpus;
     const own = held.get(run) ?? [];
     // These were in a reply that never arrived, or the volunteer has reset the project.
     const lost = own.filter((task) => !request.held.has(taskName(run, task)));
-    for (const task of lost.slice(0, MAX_TASKS_PER_REPLY - dispatches.length))
-      dispatches.push({ run, task, platform, program });
+    for (const task of lost.slice(0, MAX_TASKS_PER_REPLY - dispatches.length)) dispatches.push({ ...target, task });
     const share = 1 / hostLimit(run.needs, host);
     // Without a wrapper nothing is queued, because queued tasks would fail during the backoff and lengthen it.
     let allowed = hasShell(program)
@@ -75,20 +96,20 @@ export function assignWork(project: Project, asking: Asking) {
       : Math.min(run.slowStart.limit(account.name, identity.id, own, now), parallelTasks(run.needs, host)) - own.length;
     while (
       allowed-- > 0 &&
-      (wantedSeconds > 0 || idleCpus > 0) &&
-      load + share / 2 < 1 &&
+      (resource.seconds > 0 || resource.idle > 0) &&
+      resource.load + share / 2 < 1 &&
       room > 0 &&
       dispatches.length < MAX_TASKS_PER_REPLY
     ) {
       const task = run.dispatcher.next(account.name, identity.id, now);
       if (!task) break;
       run.noteHost(account.name, identity.id, claim);
-      dispatches.push({ run, task, platform, program });
-      wantedSeconds -= run.spec.estimatedSeconds * run.spec.cpus;
-      idleCpus -= run.spec.cpus;
-      load += share;
+      dispatches.push({ ...target, task });
+      resource.seconds -= run.spec.estimatedSeconds * instances;
+      resource.idle -= instances;
+      resource.load += share;
       room--;
     }
   }
-  return { dispatches, problems, holds: load > 0 };
+  return { dispatches, problems, holds: resources.values().some(({ load }) => load > 0) };
 }

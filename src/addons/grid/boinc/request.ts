@@ -3,7 +3,8 @@ import { platformOfBoinc } from '../api/platforms.ts';
 import { MAX_TASK_FILES } from '../api/task-layout.ts';
 import type { HostClaim } from '../core/hosts.ts';
 import type { Host } from '../core/match.ts';
-import { ElementReader } from './xml.ts';
+import { Coprocessors } from './coprocessors.ts';
+import { amountOf, ElementReader } from './xml.ts';
 
 /** Limit per list. A client reports the rest in its next request. */
 const MAX_ENTRIES = 2048;
@@ -34,8 +35,6 @@ export interface AppVersion {
   readonly version: number;
 }
 
-const amount = (text: string) => (Number(text) > 0 ? Math.min(Number(text), Number.MAX_SAFE_INTEGER) : 0);
-
 /** What Skiff uses of a scheduler request. Nothing in it is trusted. */
 export class SchedulerRequest {
   authenticator = '';
@@ -47,6 +46,7 @@ export class SchedulerRequest {
   /** The root element has ended. */
   complete = false;
   readonly boincPlatforms: string[] = [];
+  readonly coprocessors = new Coprocessors();
   readonly reports: Report[] = [];
   /** The names of the tasks that the client holds and does not report yet. */
   readonly held = new Set<string>();
@@ -78,7 +78,13 @@ export class SchedulerRequest {
 
   get host(): Host {
     const platforms = this.boincPlatforms.flatMap((name) => platformOfBoinc(name) ?? []);
-    return { platforms, cpus: this.#cpus, memory: this.#memory * this.#memoryShare, disk: this.#disk };
+    return {
+      platforms,
+      cpus: this.#cpus,
+      memory: this.#memory * this.#memoryShare,
+      disk: this.#disk,
+      gpus: this.coprocessors.list,
+    };
   }
 
   get claim(): HostClaim {
@@ -96,6 +102,7 @@ export class SchedulerRequest {
 
   #read(path: string, text: string): void {
     if (TRAITS.has(path)) this.#traits.set(path, text);
+    this.coprocessors.read(path, text);
     switch (path) {
       case 'scheduler_request':
         this.complete = true;
@@ -107,16 +114,16 @@ export class SchedulerRequest {
         this.hostId = /^\d{1,10}$/.test(text) ? Number(text) : 0;
         break;
       case 'scheduler_request/rpc_seqno':
-        this.#sequence = amount(text);
+        this.#sequence = amountOf(text);
         break;
       case 'scheduler_request/allow_multiple_clients':
         this.#sharesMachine = text === '1';
         break;
       case 'scheduler_request/cpu_req_secs':
-        this.wantedSeconds = amount(text);
+        this.wantedSeconds = amountOf(text);
         break;
       case 'scheduler_request/cpu_req_instances':
-        this.idleCpus = amount(text);
+        this.idleCpus = amountOf(text);
         break;
       case 'scheduler_request/code_sign_key':
         this.hasCodeSigningKey = true;
@@ -126,16 +133,16 @@ export class SchedulerRequest {
         if (this.boincPlatforms.length < MAX_PLATFORMS) this.boincPlatforms.push(text.slice(0, MAX_NAME));
         break;
       case 'scheduler_request/host_info/p_ncpus':
-        this.#cpus = Math.min(Math.floor(amount(text)), MAX_CPUS);
+        this.#cpus = Math.min(Math.floor(amountOf(text)), MAX_CPUS);
         break;
       case 'scheduler_request/host_info/m_nbytes':
-        this.#memory = amount(text);
+        this.#memory = amountOf(text);
         break;
       case 'scheduler_request/host_info/d_free':
-        this.#disk = amount(text);
+        this.#disk = amountOf(text);
         break;
       case 'scheduler_request/working_global_preferences/global_preferences/ram_max_used_idle_pct':
-        this.#memoryShare = Math.min(amount(text) / 100, 1) || 1;
+        this.#memoryShare = Math.min(amountOf(text) / 100, 1) || 1;
         break;
       case 'scheduler_request/other_results/other_result/name':
         if (this.held.size < MAX_ENTRIES) this.held.add(text.slice(0, MAX_NAME));
@@ -150,7 +157,7 @@ export class SchedulerRequest {
         this.#appVersion.platform = text.slice(0, MAX_NAME);
         break;
       case 'scheduler_request/app_versions/app_version/version_num':
-        this.#appVersion.version = amount(text);
+        this.#appVersion.version = amountOf(text);
         break;
       case 'scheduler_request/app_versions/app_version':
         if (this.appVersions.length < MAX_ENTRIES) this.appVersions.push({ ...this.#appVersion });
@@ -160,10 +167,10 @@ export class SchedulerRequest {
         this.#subject.name = text.slice(0, MAX_NAME);
         break;
       case 'scheduler_request/in_progress_results/ip_result/time_remaining':
-        if (this.remaining.size < MAX_ENTRIES) this.remaining.set(this.#subject.name, amount(text));
+        if (this.remaining.size < MAX_ENTRIES) this.remaining.set(this.#subject.name, amountOf(text));
         break;
       case 'scheduler_request/msg_from_host/time':
-        this.#subject.time = amount(text);
+        this.#subject.time = amountOf(text);
         this.hasTrickles = true;
         break;
       case 'scheduler_request/msg_from_host/fraction_done':

@@ -18,6 +18,8 @@ export interface Dispatch extends Assignment {
   readonly platform: string;
   /** The batch's platform whose program it gets. */
   readonly program: string;
+  /** The client's name for the device that the task uses. */
+  readonly gpuType?: string;
 }
 
 /** The speed assumed for every host, which converts BOINC's operation counts into seconds. */
@@ -39,7 +41,7 @@ const fileInfo = ({ name, file, executable }: HostFile, transferUrl: string, mor
   ]);
 
 /** A batch is a BOINC application. Its files are linked, not copied, because BOINC's wrapper runs no others. */
-function application({ run, platform, program }: Dispatch, transferUrl: string, signer: CodeSigner): Xml[] {
+function application({ run, platform, program, gpuType }: Dispatch, transferUrl: string, signer: CodeSigner): Xml[] {
   const files = applicationFiles(run, program);
   const signature = ({ file }: HostFile) => getOrCreate(signatures, file, () => signer.sign(file.md5));
   return [
@@ -49,6 +51,7 @@ function application({ run, platform, program }: Dispatch, transferUrl: string, 
       // From API version 6 on, control messages go through a file.
       fields({ app_name: run.uid, version_num: VERSION, api_version: '7.20.0', platform }),
       fields({ avg_ncpus: run.spec.cpus, flops: FLOPS }),
+      gpuType !== undefined && element('coproc', [fields({ type: gpuType, count: 1 })]),
       ...files.map(({ name, path }) =>
         element('file_ref', [fields({ file_name: name, open_name: path || undefined, main_program: !path })]),
       ),

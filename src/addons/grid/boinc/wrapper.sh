@@ -7,6 +7,9 @@ chmod +x program 2>/dev/null
 while [ $((task_executables -= 1)) -ge 0 ]; do chmod +x "work/$1" 2>/dev/null; shift; done
 rm -f stopped boinc_finish_called
 export SKIFF_PROGRESS_FILE="$PWD/progress" SKIFF_CHECKPOINT_FILE="$PWD/checkpoint"
+# The client numbers the devices of each type from 0, and writes -1 for a task that uses none.
+device=$(sed -n 's/^<gpu_device_num>\([0-9]*\)<.*/\1/p' init_data.xml 2>/dev/null)
+[ -z "$device" ] || export SKIFF_GPU_DEVICE="$device"
 stdin=input stdout=../output
 [ -e work/input ] || stdin=/dev/null
 # shellcheck disable=SC2154 # wrapper.ts sets it

@@ -43,6 +43,10 @@ export class ElementReader {
   }
 }
 
+/** An element's text as a number that is not negative; 0 if it is none. */
+export const amountOf = (text: string): number =>
+  Number(text) > 0 ? Math.min(Number(text), Number.MAX_SAFE_INTEGER) : 0;
+
 /** Markup, which `element` does not escape. */
 export interface Xml {
   readonly markup: string;

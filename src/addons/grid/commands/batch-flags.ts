@@ -14,6 +14,7 @@ type Valued =
   | 'deadline'
   | 'estimate'
   | 'cpus'
+  | 'gpuMemory'
   | 'memory'
   | 'disk'
   | 'maxOutput'
@@ -29,6 +30,7 @@ export interface BatchFlags extends GridFlags, Readonly<Partial<Record<Valued, s
   readonly outputName?: string;
   readonly inputFile?: readonly string[];
   readonly outputFile?: readonly string[];
+  readonly gpu?: string;
   readonly image?: string;
 }
 
@@ -87,6 +89,8 @@ export function specOf(
   const bytes = reader('a whole quantity such as 512Mi or 2Gi', (text) => text.match(QUANTITY_PATTERN)?.[0]);
   const deadlineSeconds = seconds('deadline') ?? earlier.deadlineSeconds;
   const defaultEstimate = deadlineSeconds && Math.min(Math.ceil(deadlineSeconds / 4), DEFAULT_ESTIMATE_SECONDS);
+  const gpuType = flags.gpu ?? earlier.gpu?.type;
+  if (gpuType === undefined && flags.gpuMemory !== undefined) throw new UsageError('--gpu-memory needs --gpu.');
   const spec = {
     args: args.length > 0 ? args : earlier.args,
     boinc: boincOf(flags, earlier),
@@ -98,6 +102,7 @@ export function specOf(
     deadlineSeconds,
     estimatedSeconds: seconds('estimate') ?? earlier.estimatedSeconds ?? defaultEstimate,
     cpus: count('cpus') ?? earlier.cpus,
+    gpu: gpuType === undefined ? undefined : { type: gpuType, memory: bytes('gpuMemory') ?? earlier.gpu?.memory },
     memory: bytes('memory') ?? earlier.memory,
     disk: bytes('disk') ?? earlier.disk,
     maxOutput: bytes('maxOutput') ?? earlier.maxOutput,

@@ -23,6 +23,8 @@ function addSettings(command: Command, showDefaults: boolean): Command {
     .option('--deadline <duration>', text('Time after which an unfinished task is reissued', '24h'))
     .option('--estimate <duration>', text('Typical run time of a task', '1m, or a quarter of the deadline'))
     .option('--cpus <n>', text('CPUs that a task uses', '1'))
+    .option('--gpu <type>', 'Each task needs one GPU: nvidia, amd, intel, apple, or a type that clients declare')
+    .option('--gpu-memory <quantity>', 'Memory that the GPU must have')
     .option('--memory <quantity>', text('Memory that a task needs', '128Mi'))
     .option('--disk <quantity>', text('Scratch space that a task needs', '100Mi'))
     .option('--max-output <quantity>', text('Size limit of each output file', '1Mi'))

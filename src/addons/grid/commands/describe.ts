@@ -40,6 +40,7 @@ export function batchFacts(batch: Batch): (readonly [name: string, value: string
     ['Output files', spec.outputFiles?.join(', ')],
     ['Platforms', spec.platforms.join(', ')],
     ['Task', `${spec.cpus} CPU, ${spec.memory} memory, ${spec.disk} disk, output up to ${spec.maxOutput}`],
+    ['GPU', spec.gpu && [spec.gpu.type, spec.gpu.memory].filter(Boolean).join(' with ')],
     ['Deadline', formatDuration(BigInt(spec.deadlineSeconds) * 1_000_000_000n)],
   ];
   return facts.flatMap(([name, value]) => (value ? [[name, value] as const] : []));

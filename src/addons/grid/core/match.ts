@@ -1,15 +1,28 @@
 import { ANY_PLATFORM, hasShell } from '../api/platforms.ts';
 
-/** What a host says about itself. Sizes are bytes. */
-export interface Host {
-  /** In order of preference. */
+/** Sizes are bytes. */
+interface Resources {
+  /** A host's are in order of preference. */
   readonly platforms: readonly string[];
   readonly cpus: number;
   readonly memory: number;
   readonly disk: number;
 }
 
-export interface Needs extends Host {
+/** A host's devices of one type, which is in lower case. `memory` is that of each, or 0 if it is unknown. */
+export interface Gpu {
+  readonly type: string;
+  readonly count: number;
+  readonly memory: number;
+}
+
+/** What a host says about itself. */
+export interface Host extends Resources {
+  readonly gpus?: readonly Gpu[];
+}
+
+export interface Needs extends Resources {
+  readonly gpu?: Omit<Gpu, 'count'>;
   readonly estimatedSeconds: number;
   readonly deadlineSeconds: number;
 }
@@ -21,6 +34,16 @@ const MAX_QUEUE_PER_CPU = 8;
 
 const mebibytes = (bytes: number) => `${Math.ceil(bytes / 2 ** 20)}Mi`;
 
+const gpuFor = ({ gpu }: Needs, { gpus }: Host) => gpu && gpus?.find(({ type }) => type === gpu.type);
+
+function gpuProblem(needs: Needs, host: Host): string | undefined {
+  const [wanted, device] = [needs.gpu, gpuFor(needs, host)];
+  if (!wanted) return undefined;
+  if (!device) return `a task needs a GPU of the type ${wanted.type} and the host reports none`;
+  if (device.memory >= wanted.memory) return undefined;
+  return `a task needs ${mebibytes(wanted.memory)} of GPU memory and the host reports ${device.memory > 0 ? mebibytes(device.memory) : 'no size'}`;
+}
+
 export function matchHost(needs: Needs, host: Host): Match {
   const native = host.platforms.find((platform) => needs.platforms.includes(platform));
   const platform = native ?? (needs.platforms.includes(ANY_PLATFORM) ? host.platforms.find(hasShell) : undefined);
@@ -30,11 +53,14 @@ export function matchHost(needs: Needs, host: Host): Match {
     if (host[kind] < needs[kind])
       return { problem: `a task needs ${mebibytes(needs[kind])} of ${kind} and the host has ${mebibytes(host[kind])}` };
   }
-  return { platform, program: native ?? ANY_PLATFORM };
+  const problem = gpuProblem(needs, host);
+  return problem ? { problem } : { platform, program: native ?? ANY_PLATFORM };
 }
 
-export const parallelTasks = (needs: Needs, host: Host): number =>
-  Math.floor(Math.min(host.cpus / needs.cpus, host.memory / needs.memory));
+export function parallelTasks(needs: Needs, host: Host): number {
+  const devices = needs.gpu ? (gpuFor(needs, host)?.count ?? 0) : Number.POSITIVE_INFINITY;
+  return Math.floor(Math.min(host.cpus / needs.cpus, host.memory / needs.memory, devices));
+}
 
 /** How many tasks a host may hold: no more than it can finish in half the deadline. */
 export function hostLimit(needs: Needs, host: Host): number {

@@ -116,6 +116,7 @@ export class BatchRun {
     const shared = () => [...files.shared, ...files.app].reduce((sum, { size }) => sum + size, 0);
     this.#needs ??= {
       ...spec,
+      gpu: spec.gpu && { type: spec.gpu.type.toLowerCase(), memory: quantityUnits(spec.gpu.memory ?? '0') },
       memory: quantityUnits(spec.memory),
       disk:
         quantityUnits(spec.disk) +
