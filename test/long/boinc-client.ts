@@ -29,7 +29,7 @@ export function commandIn(root: string, program: string): string[] {
 }
 
 /** The first two keep the client from contacting its makers and a search engine. */
-const config = (altPlatform: string) => `<cc_config><options>
+const config = (altPlatform: string, options: string) => `<cc_config><options>
 <no_info_fetch>1</no_info_fetch>
 <dont_contact_ref_site>1</dont_contact_ref_site>
 <allow_multiple_clients>1</allow_multiple_clients>
@@ -38,6 +38,7 @@ const config = (altPlatform: string) => `<cc_config><options>
 <no_priority_change>1</no_priority_change>
 <ncpus>1</ncpus>
 ${altPlatform && `<alt_platform>${altPlatform}</alt_platform>`}
+${options}
 </options></cc_config>
 `;
 
@@ -50,8 +51,8 @@ const PREFERENCES = `<global_preferences>
 `;
 
 /** What a client's data directory needs before its first start. */
-export const clientFiles = (altPlatform = '') => ({
-  'cc_config.xml': config(altPlatform),
+export const clientFiles = (altPlatform = '', options = '') => ({
+  'cc_config.xml': config(altPlatform, options),
   'global_prefs_override.xml': PREFERENCES,
   'gui_rpc_auth.cfg': 'test',
 });
@@ -67,17 +68,20 @@ export class BoincClient {
   readonly #port = String(nextPort++);
   readonly #child: ChildProcess;
 
-  /** `path` goes before the PATH of its tasks. The folder `systemStore` replaces /etc/ssl/certs for this client alone. */
+  /**
+   * `path` goes before the PATH of its tasks. The folder `systemStore` replaces /etc/ssl/certs for this client alone.
+   * `options` are more elements for cc_config.xml.
+   */
   constructor(
     namespace: NetworkNamespace,
     root: string,
     dir: string,
-    { ca = '', path = '', systemStore = '', altPlatform = '' } = {},
+    { ca = '', path = '', systemStore = '', altPlatform = '', options = '' } = {},
   ) {
     this.#namespace = namespace;
     this.#root = root;
     this.#env = { PATH: [path, '/usr/bin:/bin'].filter(Boolean).join(':') };
-    writeFiles(dir, { ...clientFiles(altPlatform), ...(ca && { 'ca-bundle.crt': ca }) });
+    writeFiles(dir, { ...clientFiles(altPlatform, options), ...(ca && { 'ca-bundle.crt': ca }) });
     // Shorter than its backoffs of minutes after a failed request.
     const retries = ['sched', 'pers'].flatMap((kind) => [
       `--${kind}_retry_delay_min`,

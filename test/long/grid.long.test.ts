@@ -287,6 +287,40 @@ describe.skipIf(reason !== undefined)('the grid add-on of the installed package'
     await clients.get('ada')?.command('--set_network_mode', 'always');
   });
 
+  test("a project's validator runs in a Job, and one that hangs validates nothing until it is replaced", async () => {
+    writeFiles(cluster.home, {
+      'worker.tar': await workerImage(),
+      'judged/a': 'one',
+      'copy.sh': '#!/bin/sh\ncat\n',
+      'hangs.sh': '#!/bin/sh\necho valid; exec sleep 600\n',
+      'checks.sh': '#!/bin/sh\ncmp -s "$2" "$3" && echo valid\n',
+    });
+    await cluster.skiffOutput('image', 'load', at('worker.tar'));
+    const images = ['--image', WORKER_IMAGE, '--validator-image', WORKER_IMAGE];
+    const task = ['--program', at('copy.sh'), '--inputs', at('judged'), '--quorum=1', '--pods=1'];
+    await cluster.skiffOutput(
+      'grid',
+      'submit',
+      'judged',
+      ...task,
+      ...images,
+      '--validator',
+      at('hangs.sh'),
+      '--validator-timeout=3s',
+    );
+    await poll(() => status('judged')).toMatchObject({
+      validated: 0,
+      message: expect.stringContaining('it was killed'),
+    });
+    expect((await cluster.skiff('status')).stdout).toMatch(/grid.*batch default\/judged: .*it was killed/);
+    await cluster.skiffOutput('grid', 'cancel', 'judged');
+    await cluster.skiffOutput('grid', 'retry', 'judged', ...images, '--validator', at('checks.sh'));
+    await cluster.skiffOutput('grid', 'results', 'judged-retry', at('judged-results'), '--wait');
+    expect(readFiles(at('judged-results'))).toEqual({ a: 'one' });
+    await poll(() => cluster.kubectl(['get', 'jobs'])).toMatch(/judged-retry-validator-\w+ +Complete/);
+    await cluster.kubectl(['delete', 'batch', 'judged', 'judged-retry']);
+  });
+
   test('a user who may submit batches cannot start pods through one', async () => {
     await cluster.kubectl([
       'create',
@@ -305,6 +339,8 @@ describe.skipIf(reason !== undefined)('the grid add-on of the installed package'
     await expect(submitPrimes('denied', '--pods', '1', '--image', WORKER_IMAGE, ...kubeconfig)).rejects.toThrow(
       'forbidden',
     );
+    const validator = ['--validator', join(example, 'count-primes.sh'), '--validator-image', WORKER_IMAGE];
+    await expect(submitPrimes('denied', ...validator, ...kubeconfig)).rejects.toThrow(/(secrets|jobs).* is forbidden/);
     await submitPrimes('denied', '--quorum', '3', ...kubeconfig);
     expect(await cluster.skiffOutput('grid', 'cancel', 'denied', ...kubeconfig)).toContain('Cancelled denied');
     const overview = await cluster.skiffOutput('grid', 'status', ...kubeconfig);

@@ -32,6 +32,7 @@ export interface BatchSpec {
   readonly quorum: number;
   readonly relativeTolerance: number;
   readonly absoluteTolerance: number;
+  readonly validator?: { readonly timeoutSeconds: number };
   readonly maxFailures: number;
   readonly pods: number;
   readonly cancelled: boolean;

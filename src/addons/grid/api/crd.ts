@@ -70,11 +70,14 @@ const fixedFields = {
   quorum: count('How many accounts must return the same output.', 2, 1, 10),
   relativeTolerance: tolerance('Numbers agree if they differ by at most this share of the larger.', { maximum: 0.5 }),
   absoluteTolerance: tolerance('Numbers agree if they differ by at most this much.'),
+  validator: object("Present if the project's own program judges the outputs. The submitter creates its Job.", {
+    timeoutSeconds: count('Time after which one run of it is ended.', 300, 1, 86_400),
+  }),
   maxFailures: count('An input fails after this many errors, timeouts and disagreeing outputs.', 5, 1, 100),
   pods: count('How many worker pods may take tasks. The submitter creates them.', 0, 0, 1000),
 };
 
-const OPTIONAL_FIELDS = ['boinc', 'executables', 'inputFiles', 'outputFiles', 'gpu'];
+const OPTIONAL_FIELDS = ['boinc', 'executables', 'inputFiles', 'outputFiles', 'gpu', 'validator'];
 const isFree = (name: string) => `!${name}.contains('..') && !${name}.matches(r'(?i)${RESERVED_NAME_PATTERN}')`;
 const differ = (a: string, b: string) => `${a}.lowerAscii() != ${b}.lowerAscii()`;
 
@@ -127,6 +130,10 @@ const spec = object(
         '--input-name and --output-name must not contain "..", or be boinc_*, init_data.xml or stderr.txt',
       ],
       ['!has(self.gpu) || self.pods == 0', 'worker pods have no GPU; omit --pods'],
+      [
+        '!has(self.validator) || self.relativeTolerance == 0.0 && self.absoluteTolerance == 0.0',
+        'a validator compares the outputs itself; omit the tolerance, or set it to 0',
+      ],
       taskFileRule('inputFiles', '--input-file'),
       taskFileRule('outputFiles', '--output-file'),
       [
@@ -165,7 +172,7 @@ const status = object('Progress.', {
       name: string(),
       running: integer(),
       credit: integer('Results that a quorum confirmed.'),
-      invalid: integer('Results that a quorum contradicted.'),
+      invalid: integer('Results that a quorum contradicted or the validator rejected.'),
       errors: integer(),
       timeouts: integer(),
     }),

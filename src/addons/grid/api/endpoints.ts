@@ -37,7 +37,7 @@ export const accounts: ResourceType<Account> = {
   namespaced: false,
 };
 
-export const fileRoles = ['program', 'app', 'shared', 'input'] as const;
+export const fileRoles = ['program', 'app', 'shared', 'validator', 'input'] as const;
 export type FileRole = (typeof fileRoles)[number];
 
 /** A piece of a file. Files are sent one after the other, and the pieces of each in order. */
@@ -51,7 +51,7 @@ export interface FilePart {
 }
 
 /**
- * POST batches/NAME/files. A program is named PLATFORM, and an app file PLATFORM/NAME. Inputs come last, sorted.
+ * POST batches/NAME/files. A program or validator is named PLATFORM, and an app file PLATFORM/NAME. Inputs come last, sorted.
  * With spec.inputFiles, each input has the files INPUT/NAME, in that field's order.
  */
 export interface FileUpload {
@@ -76,7 +76,7 @@ export interface RetryPage extends FileUpload {
   readonly next?: ResultCursor;
 }
 
-/** POST batches/NAME/workers. */
+/** POST batches/NAME/workers and batches/NAME/validator. */
 export interface WorkerAccess {
   readonly url: string;
   readonly token: string;

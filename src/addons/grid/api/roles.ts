@@ -15,7 +15,7 @@ export const userRoles = [
     labels: {},
     rules: [
       { apiGroups, resources: ['batches'], verbs: [...read, 'create', 'update', 'patch', 'delete'] },
-      { apiGroups, resources: ['batches/files', 'batches/workers'], verbs: ['create'] },
+      { apiGroups, resources: ['batches/files', 'batches/workers', 'batches/validator'], verbs: ['create'] },
       { apiGroups, resources: ['batches/files', 'batches/results'], verbs: ['get'] },
     ],
   },

@@ -4,7 +4,7 @@ import { getOrCreate } from '../../../lib/collections/get-or-create.ts';
 import { splitAppFileName } from '../api/endpoints.ts';
 import { hasShell } from '../api/platforms.ts';
 import { inputNames, slotPath } from '../api/task-layout.ts';
-import type { Task } from '../core/quorum.ts';
+import { type Extent, type Task, uploadedFile } from '../core/quorum.ts';
 import type { StoredFile } from '../project/batch-files.ts';
 import type { BatchRun } from '../project/batch-run.ts';
 import { type Caller, isSameSecret, type Project } from '../project/project.ts';
@@ -20,6 +20,11 @@ export const unitName = ({ uid }: BatchRun, unit: number): string => `${uid}_uni
 export const taskName = ({ uid }: BatchRun, { unit, attempt }: Task): string => `${uid}_task_${unit}_${attempt}`;
 
 const numbered = (name: string, index: number) => (index === 0 ? name : `${name}_${index}`);
+
+export const inputName = ({ uid }: BatchRun, unit: number, index: number): string =>
+  numbered(`${uid}_input_${unit}`, index);
+
+export const sharedName = ({ uid }: BatchRun, index: number): string => `${uid}_shared_${index}`;
 
 export const outputName = (run: BatchRun, task: Task, index: number): string => numbered(taskName(run, task), index);
 
@@ -78,20 +83,20 @@ export function applicationFiles(run: BatchRun, program: string): HostFile[] {
 
 /** What is copied into a task's folder, besides the application's files. */
 export function filesOf(run: BatchRun, unit: number, program: string): HostFile[] {
-  const { uid, files } = run;
+  const { files } = run;
   const { boinc, executables = [] } = run.spec;
   const names = inputNames(run.spec);
   return [
     ...(hasShell(program) ? programFile(run, program, boinc ? GUARDED_PROGRAM : 'program') : []),
     ...files.shared.map((file, index) => ({
-      name: `${uid}_shared_${index}`,
+      name: sharedName(run, index),
       path: slotPath(run.spec, file.name),
       file,
       executable: executables.includes(file.name),
       common: true,
     })),
     ...files.inputsOf(unit).map((file, index) => ({
-      name: numbered(`${uid}_input_${unit}`, index),
+      name: inputName(run, unit, index),
       path: slotPath(run.spec, names[index] ?? ''),
       file,
       executable: false,
@@ -167,9 +172,19 @@ function fileOf({ run, kind, index, part }: Named): StoredFile | Wrapper | undef
   return kind === 'input' ? files.inputsOf(index)[part] : undefined;
 }
 
+function validatorFile(named: Named): Extent | Wrapper | undefined {
+  const { run, kind, index, attempt, part } = named;
+  if (kind === 'validator') return run.files.validator[0];
+  const task = run.ledger.tasksOf(index)[attempt];
+  return kind === 'task' ? task && uploadedFile(task, part) : fileOf(named);
+}
+
 /** A file of a task that the caller has been sent. A client backs off for each download that fails, so the task may have ended. */
 export function findFile(project: Project, caller: Caller, name: string) {
   const named = resolveName(project, caller, name);
-  const file = named && (wasGranted(project, caller, name) || isNeeded(named, caller)) && fileOf(named);
-  return named && file ? { data: named.run.data, file } : undefined;
+  if (!named) return undefined;
+  const file = caller.isValidator
+    ? validatorFile(named)
+    : (wasGranted(project, caller, name) || isNeeded(named, caller)) && fileOf(named);
+  return file ? { data: named.run.data, file } : undefined;
 }

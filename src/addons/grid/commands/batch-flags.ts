@@ -4,7 +4,7 @@ import { parseDuration } from '../../../kube/schema/scalars/duration.ts';
 import { type BatchSpec, QUANTITY_PATTERN } from '../api/batch.ts';
 import type { FileRole } from '../api/endpoints.ts';
 import type { GridFlags } from './connect.ts';
-import { findAppFiles, findPrograms, findShared, type LocalFile } from './local-files.ts';
+import { findAppFiles, findPrograms, findShared, findValidator, type LocalFile } from './local-files.ts';
 import type { Submission } from './submit-batch.ts';
 
 type Valued =
@@ -15,6 +15,7 @@ type Valued =
   | 'estimate'
   | 'cpus'
   | 'gpuMemory'
+  | 'validatorTimeout'
   | 'memory'
   | 'disk'
   | 'maxOutput'
@@ -31,6 +32,8 @@ export interface BatchFlags extends GridFlags, Readonly<Partial<Record<Valued, s
   readonly inputFile?: readonly string[];
   readonly outputFile?: readonly string[];
   readonly gpu?: string;
+  readonly validator?: string;
+  readonly validatorImage?: string;
   readonly image?: string;
 }
 
@@ -62,6 +65,7 @@ export function commonFiles(flags: BatchFlags, earlier: readonly LocalFile[] = [
     ...programs,
     ...(flags.appFile?.length ? findAppFiles(flags.appFile, platforms) : kept('app')),
     ...(flags.file?.length ? findShared(flags.file) : kept('shared')),
+    ...(flags.validator === undefined ? kept('validator') : [findValidator(flags.validator)]),
   ];
 }
 
@@ -91,6 +95,13 @@ export function specOf(
   const defaultEstimate = deadlineSeconds && Math.min(Math.ceil(deadlineSeconds / 4), DEFAULT_ESTIMATE_SECONDS);
   const gpuType = flags.gpu ?? earlier.gpu?.type;
   if (gpuType === undefined && flags.gpuMemory !== undefined) throw new UsageError('--gpu-memory needs --gpu.');
+  const hasValidator = flags.validator !== undefined || earlier.validator !== undefined;
+  if (hasValidator && !flags.validatorImage)
+    throw new UsageError(
+      'a validator needs --validator-image: an image with sh, curl, timeout and what the validator needs.',
+    );
+  if (!hasValidator && (flags.validatorImage ?? flags.validatorTimeout) !== undefined)
+    throw new UsageError('--validator-image and --validator-timeout need --validator.');
   const spec = {
     args: args.length > 0 ? args : earlier.args,
     boinc: boincOf(flags, earlier),
@@ -106,6 +117,9 @@ export function specOf(
     memory: bytes('memory') ?? earlier.memory,
     disk: bytes('disk') ?? earlier.disk,
     maxOutput: bytes('maxOutput') ?? earlier.maxOutput,
+    validator: hasValidator
+      ? { timeoutSeconds: seconds('validatorTimeout') ?? earlier.validator?.timeoutSeconds }
+      : undefined,
     maxFailures: count('maxFailures') ?? earlier.maxFailures,
     pods: count('pods') ?? earlier.pods,
   };

@@ -4,7 +4,9 @@ import { findCondition } from '../../../kube/api/machinery/conditions.ts';
 import { formatDuration, humanDuration } from '../../../kube/schema/scalars/duration.ts';
 import { type Batch, type BatchSpec, RESTORED, type TaskProgress } from '../api/batch.ts';
 
-function describeValidation({ quorum, relativeTolerance, absoluteTolerance }: BatchSpec): string {
+function describeValidation({ quorum, relativeTolerance, absoluteTolerance, validator }: BatchSpec): string {
+  if (validator)
+    return `the project's validator${quorum > 1 ? `, by which ${quorum} accounts agree` : ' checks one result for each input'}`;
   if (quorum === 1) return 'none: one result for each input';
   const tolerances = [
     ...(relativeTolerance > 0 ? [`${relativeTolerance} relative`] : []),

@@ -39,7 +39,7 @@ function readHeader(path: string): Buffer {
 }
 
 /** `operand` is FILE or PLATFORM=FILE. */
-function findProgram(operand: string): LocalFile {
+function findProgram(operand: string, flag = '--program'): LocalFile {
   const [, given, path = operand] = PLATFORM_OPERAND.exec(operand) ?? [];
   const file = localFile('program', 'program', path);
   try {
@@ -52,7 +52,7 @@ function findProgram(operand: string): LocalFile {
       throw new Error(detected === ANY_PLATFORM ? `${name} runs no scripts` : `it is a program for ${detected}`);
     return { ...file, name };
   } catch (error) {
-    throw new Error(`--program ${operand}: ${messageOf(error)}`);
+    throw new Error(`${flag} ${operand}: ${messageOf(error)}`);
   }
 }
 
@@ -62,9 +62,16 @@ function requireDistinct(files: readonly LocalFile[], what: string): void {
 }
 
 export function findPrograms(operands: readonly string[]): LocalFile[] {
-  const programs = operands.map(findProgram);
+  const programs = operands.map((operand) => findProgram(operand));
   requireDistinct(programs, 'programs for the platform');
   return programs;
+}
+
+export function findValidator(operand: string): LocalFile {
+  const file = findProgram(operand, '--validator');
+  if (file.name !== ANY_PLATFORM && !file.name.startsWith('linux/'))
+    throw new Error(`--validator ${operand}: it runs in a pod; give a script or a program for Linux`);
+  return { ...file, role: 'validator' };
 }
 
 /** Each operand is PLATFORM=FILE, or FILE for all of `all`. */

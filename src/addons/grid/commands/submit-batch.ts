@@ -3,19 +3,23 @@ import { isAlreadyExists } from '../../../kube/api/machinery/errors.ts';
 import type { Client } from '../../../kube/client/client.ts';
 import { type Batch, type BatchSpec, type BoincFiles, batches } from '../api/batch.ts';
 import { type FileUpload, PAGE } from '../api/endpoints.ts';
+import { createBatchJob } from './batch-job.ts';
 import type { LocalFile } from './local-files.ts';
-import { createWorkers } from './worker-pods.ts';
+import { validatorJob } from './validator-job.ts';
+import { workersJob } from './worker-pods.ts';
 
 export interface Submission {
   readonly namespace: string;
   readonly name: string;
   /** Inputs come last. */
   readonly files: readonly LocalFile[];
-  readonly spec: Partial<Omit<BatchSpec, 'platforms' | 'inputs' | 'executables' | 'boinc'>> & {
+  readonly spec: Partial<Omit<BatchSpec, 'platforms' | 'inputs' | 'executables' | 'boinc' | 'validator'>> & {
+    readonly validator?: Partial<BatchSpec['validator']>;
     readonly boinc?: Partial<BoincFiles>;
   };
   /** The image of the worker pods. */
   readonly image?: string;
+  readonly validatorImage?: string;
   readonly signal?: AbortSignal;
   readonly onProgress?: (text: string) => void;
 }
@@ -52,9 +56,12 @@ function* pages(files: readonly LocalFile[]): Iterable<Part[]> {
   if (parts.length > 0) yield parts;
 }
 
-/** Creates the Batch and uploads its files; a failure deletes it again. Returns it, and the name of its worker Job. */
-export async function submitBatch(client: Client, submission: Submission): Promise<{ batch: Batch; job?: string }> {
-  const { namespace, name, files, image, signal, onProgress } = submission;
+/** Creates the Batch and uploads its files; a failure deletes it again. Returns it, and the names of its Jobs. */
+export async function submitBatch(
+  client: Client,
+  submission: Submission,
+): Promise<{ batch: Batch; job?: string; validator?: string }> {
+  const { namespace, name, files, image, validatorImage, signal, onProgress } = submission;
   const api = client.resource(batches);
   const named = (role: LocalFile['role']) => files.filter((file) => file.role === role).map((file) => file.name);
   const executables = files.filter((file) => file.role === 'shared' && file.executable).map((file) => file.name);
@@ -68,9 +75,17 @@ export async function submitBatch(client: Client, submission: Submission): Promi
     if (!isAlreadyExists(error)) throw error;
     throw new Error(`the batch ${name} exists; choose another name, since deleting it erases its results`);
   });
+  const [platform] = named('validator');
+  const createJobs = async (dryRun: boolean) => ({
+    job: image && (await createBatchJob(client, batch, workersJob(batch, image), dryRun)),
+    validator:
+      validatorImage &&
+      platform &&
+      (await createBatchJob(client, batch, validatorJob(batch, validatorImage, platform), dryRun)),
+  });
   try {
     // Find a missing permission before the upload, not after it.
-    if (image) await createWorkers(client, batch, image, true);
+    await createJobs(true);
     let done = 0;
     for (const parts of pages(files)) {
       signal?.throwIfAborted();
@@ -78,7 +93,7 @@ export async function submitBatch(client: Client, submission: Submission): Promi
       done += parts.filter(({ offset }) => offset === 0).length;
       onProgress?.(`${done} of ${files.length} files`);
     }
-    return { batch, job: image && (await createWorkers(client, batch, image, false)) };
+    return { batch, ...(await createJobs(false)) };
   } catch (error) {
     // Report the original error. If the deletion fails too, the Batch's status says what to do.
     await api.delete(namespace, name, { preconditions: { uid: batch.metadata.uid } }).catch(() => {});

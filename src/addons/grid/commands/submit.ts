@@ -16,12 +16,13 @@ export function abortOnInterrupt(): AbortSignal {
 export async function upload(client: Client, submission: Submission, flags: BatchFlags): Promise<void> {
   const { name } = submission;
   const progress = consoleProgress();
-  const { batch, job } = await progress.step(`Upload ${countInputs(submission)} inputs`, (onProgress) =>
-    submitBatch(client, { ...submission, image: flags.image, onProgress }),
+  const { batch, job, validator } = await progress.step(`Upload ${countInputs(submission)} inputs`, (onProgress) =>
+    submitBatch(client, { ...submission, image: flags.image, validatorImage: flags.validatorImage, onProgress }),
   );
   const where = flags.namespace ? ` -n ${flags.namespace}` : '';
   progress.say(`Submitted ${name} for ${batch.spec.platforms.join(', ')}, with a quorum of ${batch.spec.quorum}.`);
   if (job) progress.say(`The Job ${job} runs its worker pods.`);
+  if (validator) progress.say(`The Job ${validator} runs its validator.`);
   progress.say(`Collect the results with: skiff grid results ${name} DIR --wait${where}`);
 }
 

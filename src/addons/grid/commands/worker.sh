@@ -1,22 +1,7 @@
 #!/bin/sh
-# What a worker pod runs, in an empty folder. It needs a POSIX shell and curl. See ../listener/workers.ts.
+# What a worker pod runs, after pod.sh. See ../listener/workers.ts.
 # shellcheck disable=SC2154 # worker-script.ts sets the exit codes
-command -v curl >/dev/null || { echo 'the image has no curl; choose another with --image' >&2; exit "$misconfigured"; }
-base="$GRID_URL$(cat "$GRID_SECRET/token")~$JOB_COMPLETION_INDEX"
-call() { path=$1; shift; curl -sS --connect-timeout 10 --speed-time 60 --speed-limit 1 --cacert "$GRID_SECRET/ca.crt" "$@" "$base/$path"; }
 limit=; command -v timeout >/dev/null && limit="timeout $GRID_DEADLINE"
-# As process 1, the shell would ignore the signal.
-trap 'exit 143' TERM
-pause() { sleep 5 & wait $!; }
-
-prepare() {
-  chmod -R u+rwX slot 2>/dev/null; rm -rf slot; mkdir -p slot/work cache
-  read -r task
-  while read -r name target; do
-    [ -e "cache/$name" ] || { call "files/$name" -f -o part && mv part "cache/$name"; } || return 1
-    case $name in *_input_*) mv "cache/$name" "slot/$target" ;; *) cp "cache/$name" "slot/$target" ;; esac || return 1
-  done
-}
 
 report() { { echo "$1"; tail -c 250 errors; } >report; call "error/$task" -T report; }
 
@@ -34,7 +19,7 @@ deliver() {
 blocking=0
 while :; do
   case $(call "next/$(uname -m)" -X POST -o reply -w '%{http_code}') in
-    200) blocking=0; prepare <reply || { pause; continue; } ;;
+    200) blocking=0; { read -r task; prepare; } <reply || { pause; continue; } ;;
     410) cat reply; exit 0 ;;
     404 | 409) cat reply >&2; exit "$misconfigured" ;;
     423)

@@ -88,7 +88,9 @@ export class Dispatcher implements LedgerObserver {
     const ledger = this.#ledger;
     for (const unit of retries) {
       const tasks = ledger.tasksOf(unit);
-      const holdsOne = tasks.some((task) => task.account === account && ['running', 'returned'].includes(task.state));
+      const holdsOne = tasks.some(
+        (task) => task.account === account && ['running', 'submitted', 'returned'].includes(task.state),
+      );
       if (tasks.length === 0 || holdsOne) retries.delete(unit);
       else if (ledger.wanted.has(unit) && (this.#isNewTo(account, unit) || !this.#othersCouldTake(unit, now)))
         return unit;

@@ -2,13 +2,14 @@
 import type { FileRole } from '../api/endpoints.ts';
 
 /** `revoked` and `released` are not the input's fault, so they do not count towards maxFailures. */
-export type FailureCause = 'error' | 'timeout' | 'revoked' | 'released';
+export type FailureCause = 'error' | 'timeout' | 'invalid' | 'revoked' | 'released';
 
 /** A unit is the index of an input. A task is a unit and the index of one attempt at it. */
 export type TaskEvent =
   | readonly ['assign', unit: number, account: string, host: number, deadline: number]
   | readonly ['upload', unit: number, attempt: number, offset: number, size: number, sha256: string]
   | readonly ['part', unit: number, attempt: number, offset: number, size: number, sha256: string, index: number]
+  | readonly ['submit', unit: number, attempt: number]
   | readonly ['return', unit: number, attempt: number, agreesWith: readonly number[]]
   | readonly ['fail', unit: number, attempt: number, cause: FailureCause, message: string]
   | readonly ['validate', unit: number, attempt: number]
@@ -29,6 +30,7 @@ const shapes = new Map([
   ['assign', 'string,number,string,number,number'],
   ['upload', 'string,number,number,number,number,string'],
   ['part', 'string,number,number,number,number,string,number'],
+  ['submit', 'string,number,number'],
   ['return', 'string,number,number,object'],
   ['fail', 'string,number,number,string,string'],
   ['validate', 'string,number,number'],

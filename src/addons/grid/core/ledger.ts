@@ -2,6 +2,7 @@ import { getOrCreate } from '../../../lib/collections/get-or-create.ts';
 import type { FailureCause, TaskEvent } from './events.ts';
 import {
   assess,
+  isPending,
   type Output,
   type OutputFile,
   type QuorumRules,
@@ -49,6 +50,7 @@ export interface LedgerObserver {
 const RECENT_ERRORS = 5;
 /** Of one unit by one account. It keeps an account from taking and dropping a task for ever. */
 const MAX_RELEASES = 10;
+const SCORES = { error: 'errors', timeout: 'timeouts', invalid: 'invalid' } as const;
 const NONE: readonly number[] = [];
 
 /**
@@ -62,6 +64,8 @@ export class Ledger {
   readonly participants = new Map<string, Participant>();
   /** In the order of their deadlines. */
   readonly running = new Set<Task>();
+  /** The tasks that wait for the validator. */
+  readonly submitted = new Set<Task>();
   /** Started units that need another task. */
   readonly wanted = new Set<number>();
   readonly disputed = new Set<number>();
@@ -112,9 +116,14 @@ export class Ledger {
     this.#emit((this.rules.outputFiles ?? 1) > 1 ? ['part', ...fields, index] : ['upload', ...fields]);
   }
 
+  /** Ends the volunteer's part of a task whose output the validator must judge. */
+  submit(task: Task): void {
+    if (task.state === 'running' && task.output) this.#emit(['submit', task.unit, task.attempt]);
+  }
+
   /** Accepts a task's uploaded output. `agreeing` are the returned tasks of its unit with an equivalent one. */
   complete(task: Task, agreeing: readonly Task[]): void {
-    if (task.state !== 'running') return;
+    if (!isPending(task)) return;
     if (task.output) {
       this.#emit(['return', task.unit, task.attempt, agreeing.map(({ attempt }) => attempt)]);
       this.#settle(task.unit, '');
@@ -122,7 +131,11 @@ export class Ledger {
   }
 
   fail(task: Task, cause: FailureCause, message: string): void {
-    if (task.state !== 'running' && !(task.state === 'returned' && cause === 'revoked')) return;
+    const isLive =
+      cause === 'revoked'
+        ? isPending(task) || task.state === 'returned'
+        : task.state === (cause === 'invalid' ? 'submitted' : 'running');
+    if (!isLive) return;
     this.#emit(['fail', task.unit, task.attempt, cause, message]);
     this.#settle(task.unit, message);
   }
@@ -167,6 +180,7 @@ export class Ledger {
       else if (event[0] === 'part')
         this.#addPart(task, event[6], { offset: event[3], size: event[4], sha256: event[5] });
       else if (event[0] === 'fail') this.#failTask(task, event[3], event[4]);
+      else if (event[0] === 'submit') this.#end(task, 'submitted');
       else if (event[0] === 'validate') this.#validate(task);
       else {
         this.#end(task, 'returned');
@@ -219,6 +233,8 @@ export class Ledger {
 
   #end(task: Task, state: Task['state']): void {
     task.state = state;
+    if (state === 'submitted') this.submitted.add(task);
+    else this.submitted.delete(task);
     this.running.delete(task);
     this.participant(task.account).running.delete(task);
   }
@@ -231,8 +247,8 @@ export class Ledger {
     if (cause === 'revoked' || cause === 'released') return;
     const participant = this.participant(account);
     participant.streak++;
-    participant[cause === 'error' ? 'errors' : 'timeouts']++;
-    if (cause === 'error' && this.recentErrors.push({ unit, account, message }) > RECENT_ERRORS)
+    participant[SCORES[cause]]++;
+    if (cause !== 'timeout' && this.recentErrors.push({ unit, account, message }) > RECENT_ERRORS)
       this.recentErrors.shift();
   }
 
@@ -251,7 +267,7 @@ export class Ledger {
 
   #finish(unit: number, outcome: Output | string): void {
     if (!Array.isArray(this.units[unit])) throw new Error(`unit ${unit} is not open`);
-    for (const task of this.tasksOf(unit)) if (task.state === 'running') this.#end(task, 'dropped');
+    for (const task of this.tasksOf(unit)) if (isPending(task)) this.#end(task, 'dropped');
     this.units[unit] = outcome;
     if (typeof outcome === 'string') this.failed++;
     else this.validated++;

@@ -26,8 +26,8 @@ export interface Task {
   readonly host: number;
   /** Milliseconds since the epoch. */
   readonly deadline: number;
-  /** `dropped`: the unit finished without it. */
-  state: 'running' | 'returned' | 'dropped' | FailureCause;
+  /** `submitted`: it waits for the validator. `dropped`: the unit finished without it. */
+  state: 'running' | 'submitted' | 'returned' | 'dropped' | FailureCause;
   /** Set once all its files have arrived. */
   output: Output | undefined;
   /** The files that have arrived, if there are several. */
@@ -35,6 +35,9 @@ export interface Task {
   /** The attempts, among those returned before it, whose outputs agree with this one. */
   agreesWith: readonly number[];
 }
+
+/** Whether it is still open what becomes of the task's output. */
+export const isPending = ({ state }: Task): boolean => state === 'running' || state === 'submitted';
 
 export const uploadedFile = ({ output, parts }: Task, index: number): OutputFile | undefined =>
   parts ? parts[index] : index === 0 ? output : undefined;
@@ -65,8 +68,8 @@ export function assess(tasks: readonly Task[], { quorum, maxFailures }: QuorumRu
   let leader: Task | undefined;
   let [support, running, returned, failures] = [0, 0, 0, 0];
   for (const task of tasks) {
-    if (task.state === 'running') running++;
-    else if (task.state === 'error' || task.state === 'timeout') failures++;
+    if (isPending(task)) running++;
+    else if (task.state === 'error' || task.state === 'timeout' || task.state === 'invalid') failures++;
     else if (task.state === 'returned') {
       returned++;
       const { length } = supporters(task, tasks);

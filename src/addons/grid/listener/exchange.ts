@@ -2,6 +2,8 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { reportWrite } from '../../../lib/memory/heap-tuner.ts';
 import type { Xml } from '../boinc/xml.ts';
 
+const MAX_TEXT_BYTES = 4096;
+
 /** An error whose message may be sent to the client. BOINC retries after a 5xx and gives a transfer up after a 4xx. */
 export class HttpError extends Error {
   readonly status: number;
@@ -41,4 +43,11 @@ export async function* bodyOf({ request }: Exchange, maxBytes: number): AsyncIte
     if (total > maxBytes) throw new HttpError(413, `the request is larger than ${maxBytes} bytes`);
     yield chunk;
   }
+}
+
+/** A pod's short report. */
+export async function textOf(exchange: Exchange): Promise<string> {
+  const chunks: Buffer[] = [];
+  for await (const chunk of bodyOf(exchange, MAX_TEXT_BYTES)) chunks.push(chunk);
+  return Buffer.concat(chunks).toString();
 }

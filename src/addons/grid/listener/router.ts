@@ -11,6 +11,7 @@ import type { AccountRecord } from '../storage/accounts.ts';
 import { bodyOf, type Exchange, HttpError, send, sendXml } from './exchange.ts';
 import { RateLimits } from './rate-limits.ts';
 import { download, upload } from './transfers.ts';
+import { nextQuestion, takeVerdict } from './validator.ts';
 import { nextTask, returnError, returnOutput, takeProgress } from './workers.ts';
 
 const MAX_REQUEST_BYTES = 2 ** 21;
@@ -84,6 +85,11 @@ export function createRouter(project: Project, log: Logger): RequestListener {
     if (!caller) return anonymous(`${method} ${path}`, query, exchange);
     limits.admitAccount(`${caller.batch ?? ''}${caller.account}`, exchange);
     if (method === 'GET' && action === 'files') return download(project, limits, caller, name, exchange);
+    if (caller.isValidator) {
+      if (method === 'POST' && action === 'question') return nextQuestion(project, caller, exchange);
+      if (method === 'PUT' && action === 'verdict') return takeVerdict(project, caller, name, exchange);
+      throw new HttpError(404, 'no such path');
+    }
     if (method === 'POST' && action === 'upload' && !caller.batch) return upload(project, limits, caller, exchange);
     if (method === 'POST' && action === 'next' && caller.batch) return nextTask(project, caller, name, exchange);
     if (method === 'PUT' && action === 'output' && caller.batch) return returnOutput(project, caller, name, exchange);

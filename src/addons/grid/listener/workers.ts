@@ -5,10 +5,8 @@ import { filesOf, findTask, taskName, wrapperOf } from '../boinc/task-files.ts';
 import { matchHost } from '../core/match.ts';
 import type { BatchRun } from '../project/batch-run.ts';
 import { type Caller, type Project, podAccount } from '../project/project.ts';
-import { bodyOf, type Exchange, HttpError, send } from './exchange.ts';
+import { bodyOf, type Exchange, HttpError, send, textOf } from './exchange.ts';
 import { MAX_UPLOAD_BYTES, storeOutput, unknownTask } from './transfers.ts';
-
-const MAX_TEXT_BYTES = 4096;
 
 /** Whether an idle pod could take a waiting unit. If that pod does not ask for it, it is probably Pending. */
 function awaitsOtherPod({ ledger, spec }: BatchRun, { account }: Caller): boolean {
@@ -54,12 +52,6 @@ export async function returnOutput(project: Project, caller: Caller, name: strin
   if (assignment.part === run.outputPaths.length - 1) await run.complete(task);
   await run.flush();
   send(exchange, 200, '');
-}
-
-async function textOf(exchange: Exchange): Promise<string> {
-  const chunks: Buffer[] = [];
-  for await (const chunk of bodyOf(exchange, MAX_TEXT_BYTES)) chunks.push(chunk);
-  return Buffer.concat(chunks).toString();
 }
 
 export async function returnError(project: Project, caller: Caller, name: string, exchange: Exchange): Promise<void> {

@@ -64,6 +64,8 @@ export class BatchFiles {
   /** Named PLATFORM/NAME. */
   readonly app: StoredFile[] = [];
   readonly shared: StoredFile[] = [];
+  /** At most one, named by its platform. */
+  readonly validator: StoredFile[] = [];
   /** The files of all units, `perUnit` for each. */
   readonly inputs: StoredFile[] = [];
   readonly perUnit: number;
@@ -135,7 +137,10 @@ export class BatchFiles {
       if (!this.#spec.platforms.includes(name)) return 'it is not in spec.platforms';
       return this.programs.has(name) ? 'it was uploaded already' : undefined;
     }
+    const lacksValidator = this.#spec.validator !== undefined && this.validator.length === 0;
+    if (role === 'validator') return lacksValidator ? undefined : 'a batch has one, and only with spec.validator';
     if (role === 'input') {
+      if (lacksValidator) return 'upload the validator first';
       if (this.programs.size < this.#spec.platforms.length) return 'upload the programs first';
       return this.#orderProblem(name) ?? fileNameProblem(role, name);
     }

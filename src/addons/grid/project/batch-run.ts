@@ -17,6 +17,7 @@ import type { Needs } from '../core/match.ts';
 import { type Extent, filesOfOutput, type OutputFile, type Task, uploadedFile } from '../core/quorum.ts';
 import { SlowStart } from '../core/slow-start.ts';
 import { compareWithin } from '../core/tolerance.ts';
+import { Validation } from '../core/validation.ts';
 import { DataFile } from '../storage/data-file.ts';
 import { Journal } from '../storage/journal.ts';
 import { BatchFiles, type Part } from './batch-files.ts';
@@ -45,6 +46,8 @@ export class BatchRun {
   readonly deadlines: Deadlines;
   /** The hosts that have got a task, by account and ID. */
   readonly hosts = new Map<string, HostEvent>();
+  /** Present if the project has its own validator. */
+  readonly validation: Validation | undefined;
   readonly slowStart: SlowStart;
   readonly progress = new Progress();
   cancelled: boolean;
@@ -102,6 +105,7 @@ export class BatchRun {
     this.ledger = new Ledger(rules, (event) => this.#journal?.append(event));
     this.dispatcher = new Dispatcher(this.ledger);
     this.deadlines = new Deadlines(this.ledger, spec.estimatedSeconds * 1000);
+    this.validation = spec.validator && new Validation(this.ledger, spec.validator.timeoutSeconds * 1000);
     this.slowStart = new SlowStart(rules.deadlineMs);
   }
 
@@ -206,6 +210,7 @@ export class BatchRun {
   /** Compares a finished task's output with the others of its unit. One comparison runs at a time, to bound memory. */
   complete(task: Task): Promise<void> {
     return this.#locks.run('compare', async () => {
+      if (this.validation && task.output) return this.cancelled ? undefined : this.ledger.submit(task);
       const agreeing: Task[] = [];
       for (const other of this.ledger.tasksOf(task.unit)) {
         if (task.state === 'running' && other.state === 'returned' && (await this.#agree(task, other)))

@@ -109,7 +109,13 @@ export function batchEndpoints(project: Project, addresses: Addresses, client: C
     if (spec.pods === 0) throw errors.badRequest('the batch takes no worker pods: spec.pods is 0');
     return { ...addresses.forPods(), token: project.workerToken(metadata.uid) };
   };
+  const validator = async ({ namespace, name }: EndpointRequest): Promise<WorkerAccess> => {
+    const { metadata, spec } = await client.resource(batches).get(namespace, name);
+    if (!spec.validator) throw errors.badRequest('the batch takes no validator: it has no spec.validator');
+    return { ...addresses.forPods(), token: project.validatorToken(metadata.uid) };
+  };
   return [
+    { type: batches, subresource: 'validator', verb: 'create', handle: validator },
     { type: batches, subresource: 'files', verb: 'create', handle: upload },
     { type: batches, subresource: 'files', verb: 'get', handle: retryFiles },
     { type: batches, subresource: 'results', verb: 'get', handle: results },

@@ -23,6 +23,8 @@ export interface Caller {
   readonly account: string;
   /** The UID of a worker pod's batch. */
   readonly batch?: string;
+  /** The validator of `batch`, which may read its outputs and takes no tasks. */
+  readonly isValidator?: boolean;
   /** From the URL of a volunteer's transfer. It has not been verified. */
   readonly grant?: string;
 }
@@ -159,6 +161,11 @@ export class Project {
     return `${uid}~${this.#mac(`workers ${uid}`)}`;
   }
 
+  /** The pod appends "~validator". */
+  validatorToken(uid: string): string {
+    return `${uid}~${this.#mac(`validator ${uid}`)}`;
+  }
+
   authenticate(token: string): Caller | undefined {
     const [name = '', mac = '', index] = token.split('~');
     const equals = (expected: string) => isSameSecret(expected, `${name}~${mac}`);
@@ -166,6 +173,10 @@ export class Project {
       const account = this.accounts.get(name);
       return account?.keyHash && equals(this.accountToken(account)) ? { account: name } : undefined;
     }
+    if (index === 'validator')
+      return equals(this.validatorToken(name))
+        ? { account: 'pod/validator', batch: name, isValidator: true }
+        : undefined;
     // The pods of a deleted batch must learn that it is over.
     const pods = this.runs.get(name)?.spec.pods ?? Number.POSITIVE_INFINITY;
     const isPod = /^\d{1,3}$/.test(index) && Number(index) < pods && equals(this.workerToken(name));

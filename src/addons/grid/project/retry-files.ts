@@ -7,6 +7,7 @@ export async function retryPage({ files, ledger, data }: BatchRun, cursor: Resul
     ...[...files.programs.values()].map((file) => ({ role: 'program' as const, file })),
     ...files.app.map((file) => ({ role: 'app' as const, file })),
     ...files.shared.map((file) => ({ role: 'shared' as const, file })),
+    ...files.validator.map((file) => ({ role: 'validator' as const, file })),
   ];
   const inputAt = (index: number) => {
     const [file, unit] = [files.inputs[index], ledger.units[Math.floor(index / files.perUnit)]];

@@ -23,6 +23,8 @@ function messageFor(run: BatchRun, phase: BatchPhase): string | undefined {
     return `${ledger.failed} of ${spec.inputs} inputs failed; "skiff grid results" lists them, and "skiff grid retry" runs them again`;
   if (phase === 'Cancelled') return 'the batch was cancelled; hosts drop its tasks, and no volunteer is charged';
   if (phase !== 'Running') return undefined;
+  if (ledger.running.size === 0 && ledger.submitted.size > 0)
+    return `${ledger.submitted.size} outputs wait for the validator`;
   const error = ledger.validated === 0 && ledger.recentErrors.at(-1);
   const waiting =
     ledger.units.length < spec.inputs
