@@ -111,6 +111,17 @@ describe('a restore', () => {
     expect(released).toEqual([{ reason: 'the server was restored from a backup', tasks: 1 }]);
   });
 
+  test('that the journal does not show is not charged either', async () => {
+    const grid = await gridProject();
+    const ada = grid.invite('ada');
+    const task = await takeOne(ada);
+    await ada.upload(task, 'ONE');
+    for (const one of grid.run.ledger.running) one.output = undefined;
+    await ada.rpc({ reports: [task] });
+    const { released } = await expectFinishedWithoutCharge(grid, ada);
+    expect(released).toEqual([{ reason: 'the server lacked an output that the host had uploaded', tasks: 1 }]);
+  });
+
   test('charges no timeout to a host that had finished and left, even after another restart', async () => {
     const grid = await gridProject();
     const [ada, bob] = [grid.invite('ada'), grid.invite('bob')];
@@ -128,10 +139,14 @@ describe('a restore', () => {
     const backup = grid.backup();
     const second = await takeOne(ada);
     await grid.restart(DAY, backup);
-    expect((await httpCall(second.inputUrl)).body.toString()).toBe('two');
+    const download = httpCall(second.inputUrl);
     expect(await ada.upload(second, 'discarded')).toContain('<status>0<');
     ada.held.delete(first.name);
     expect(await ada.rpc({ reports: [second] })).toEqual([]);
+    expect(await ada.rpc({ seconds: 600 })).toHaveLength(2);
+    await grid.clock.advance(1000);
+    expect((await download).body.toString()).toBe('two');
+    ada.held.clear();
     await expectFinishedWithoutCharge(grid, ada);
   });
 });
@@ -148,17 +163,15 @@ test.each([
   expect(status.conditions).toHaveLength(2);
 });
 
-test('transfers of a cancelled batch succeed, and downloads of a deleted one wait for the abort', async () => {
+test.each(['cancelled', 'deleted'])('uploads for a %s batch succeed, and downloads wait for the abort', async (how) => {
   const grid = await gridProject();
   const ada = grid.invite('ada');
   const task = await takeOne(ada);
-  grid.run.cancelled = true;
-  expect((await httpCall(task.inputUrl)).body.toString()).toBe('one');
+  if (how === 'deleted') await grid.project.deleteBatch(grid.run.uid);
+  else grid.run.cancelled = true;
   expect(await ada.upload(task, 'ONE')).toContain('<status>0<');
   expect((await httpCall(task.inputUrl.replace(/_0$/, '_1'))).status).toBe(404);
   expect(statusLine(grid, await grid.status())?.message).toBe('batches: 1 cancelled');
-  await grid.project.deleteBatch(grid.run.uid);
-  expect(await ada.upload(task, 'ONE')).toContain('<status>0<');
   const sleep = vi.spyOn(grid.clock, 'sleep');
   // More than an account's limit of open requests.
   const downloads = Array.from({ length: 70 }, () => httpCall(task.inputUrl));

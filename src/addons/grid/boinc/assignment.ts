@@ -7,7 +7,7 @@ import type { BatchRun } from '../project/batch-run.ts';
 import type { Project } from '../project/project.ts';
 import type { AccountRecord } from '../storage/accounts.ts';
 import type { SchedulerRequest } from './request.ts';
-import { taskName } from './task-files.ts';
+import { findTask } from './task-files.ts';
 import type { Dispatch } from './work-xml.ts';
 
 const MAX_TASKS_PER_ACCOUNT = 1024;
@@ -22,12 +22,17 @@ export interface Asking {
 }
 
 /** The host's tasks in a batch. Those that it has lost and cannot get again are released. */
-function reconcileHeld(run: BatchRun, { account, request, identity }: Asking, now: number): Task[] {
+function reconcileHeld(
+  run: BatchRun,
+  { account, request, identity }: Asking,
+  listed: ReadonlySet<Task>,
+  now: number,
+): Task[] {
   const own: Task[] = [];
   const fits = !('problem' in matchHost(run.needs, request.host));
   for (const task of [...run.runningTasks(account.name)]) {
     // A copy of a client holds tasks that were sent to the original.
-    if (request.held.has(taskName(run, task))) own.push(task);
+    if (listed.has(task)) own.push(task);
     else if (task.host === identity.former) run.ledger.release(task, 'the host was detached or lost its state');
     else if (task.host !== identity.id) continue;
     else if (fits && task.deadline - now >= run.ledger.rules.deadlineMs / 2) own.push(task);
@@ -61,7 +66,10 @@ export function assignWork(project: Project, asking: Asking) {
   // The batch with the fewest running tasks goes first, so that batches share the hosts.
   const runs = [...project.runs.values()].filter(({ active }) => active);
   runs.sort((a, b) => a.ledger.running.size - b.ledger.running.size);
-  const held = new Map(runs.map((run) => [run, reconcileHeld(run, asking, now)]));
+  const listed = new Set(
+    [...request.held].flatMap((name) => findTask(project, { account: account.name }, name)?.task ?? []),
+  );
+  const held = new Map(runs.map((run) => [run, reconcileHeld(run, asking, listed, now)]));
   const resources = resourcesOf(request);
   for (const [{ needs }, { length }] of held) {
     const resource = resources.get(needs.gpu?.type);
@@ -87,7 +95,7 @@ export function assignWork(project: Project, asking: Asking) {
     const instances = run.spec.gpu ? 1 : run.spec.cpus;
     const own = held.get(run) ?? [];
     // These were in a reply that never arrived, or the volunteer has reset the project.
-    const lost = own.filter((task) => !request.held.has(taskName(run, task)));
+    const lost = own.filter((task) => !listed.has(task));
     for (const task of lost.slice(0, MAX_TASKS_PER_REPLY - dispatches.length)) dispatches.push({ ...target, task });
     const share = 1 / hostLimit(run.needs, host);
     // Without a wrapper nothing is queued, because queued tasks would fail during the backoff and lengthen it.

@@ -114,10 +114,11 @@ export interface Named {
   readonly part: number;
 }
 
-function resolveName(project: Project, caller: Caller, name: string): Named | undefined {
+/** Undefined unless the name is of a running batch that the caller may work on. */
+export function parseName(project: Project, caller: Caller, name: string): Named | undefined {
   const [, uid = '', kind = '', index, attempt, part] = NAME.exec(name) ?? [];
   const run = project.runs.get(uid);
-  if (!run || (caller.batch ?? uid) !== uid) return undefined;
+  if (!run?.active || (caller.batch ?? uid) !== uid) return undefined;
   return {
     run,
     kind,
@@ -125,12 +126,6 @@ function resolveName(project: Project, caller: Caller, name: string): Named | un
     attempt: Number(attempt),
     part: Number((kind === 'input' ? attempt : part) ?? 0),
   };
-}
-
-/** Undefined unless the name is of a running batch that the caller may work on. */
-export function parseName(project: Project, caller: Caller, name: string): Named | undefined {
-  const named = resolveName(project, caller, name);
-  return named?.run.active ? named : undefined;
 }
 
 export interface Assignment {
@@ -158,7 +153,6 @@ export function wasGranted(project: Project, { account, grant = '' }: Caller, na
   return uid !== undefined && isSameSecret(project.grant(account, uid, unit), grant);
 }
 
-/** Worker pods have no grants, and neither have tasks from earlier releases. */
 function isNeeded({ run: { ledger }, kind, index }: Named, { account }: Caller): boolean {
   if (kind !== 'input') return Boolean(ledger.participants.get(account)?.running.size);
   return ledger.tasksOf(index).some((task) => task.account === account && task.state === 'running');
@@ -179,12 +173,9 @@ function validatorFile(named: Named): Extent | Wrapper | undefined {
   return kind === 'task' ? task && uploadedFile(task, part) : fileOf(named);
 }
 
-/** A file of a task that the caller has been sent. A client backs off for each download that fails, so the task may have ended. */
+/** Undefined unless the caller needs a file of this name now. The name may still be of no file. */
 export function findFile(project: Project, caller: Caller, name: string) {
-  const named = resolveName(project, caller, name);
-  if (!named) return undefined;
-  const file = caller.isValidator
-    ? validatorFile(named)
-    : (wasGranted(project, caller, name) || isNeeded(named, caller)) && fileOf(named);
-  return file ? { data: named.run.data, file } : undefined;
+  const named = parseName(project, caller, name);
+  if (!named || !(caller.isValidator || isNeeded(named, caller))) return undefined;
+  return { data: named.run.data, file: caller.isValidator ? validatorFile(named) : fileOf(named) };
 }

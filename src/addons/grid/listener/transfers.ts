@@ -1,6 +1,6 @@
 import { pipeline } from 'node:stream/promises';
 import { outputTooLarge } from '../boinc/task-errors.ts';
-import { type Assignment, findFile, findTask, type OutputSlot, parseName, wasGranted } from '../boinc/task-files.ts';
+import { type Assignment, findFile, findTask, type OutputSlot, wasGranted } from '../boinc/task-files.ts';
 import { readUpload, uploadReply } from '../boinc/upload.ts';
 import { uploadedFile } from '../core/quorum.ts';
 import type { Caller, Project } from '../project/project.ts';
@@ -21,14 +21,14 @@ export async function download(
   exchange: Exchange,
 ): Promise<void> {
   const { request, response } = exchange;
-  const found = findFile(project, caller, name);
-  if (!found && wasGranted(project, caller, name) && !parseName(project, caller, name)) {
-    // The client ends the transfer itself once its next scheduler request has aborted the task.
-    await limits.hold(caller.account, exchange, async () => false);
-    throw new HttpError(503, 'the batch was deleted');
+  const find = () => findFile(project, caller, name);
+  if (!find() && wasGranted(project, caller, name)) {
+    // A refusal would make the client back off. It ends the transfer itself once a scheduler reply has aborted the task.
+    await limits.hold(caller.account, exchange, async () => find() !== undefined);
+    if (!find()) throw new HttpError(503, 'the task has ended');
   }
-  if (!found) throw new HttpError(404, 'no running task of this account needs such a file');
-  const { data, file } = found;
+  const { data, file } = find() ?? {};
+  if (!data || !file) throw new HttpError(404, 'no running task of this account needs such a file');
   const total = file.size;
   // Clients resume with this one form of range.
   const start = Number(/^bytes=(\d{1,15})-$/.exec(request.headers.range ?? '')?.[1] ?? 0);
