@@ -24,7 +24,8 @@ test.skipIf(reason !== undefined)(
     const plain = await attach('plain');
     await poll(() => plain.log).toContain('a task needs a GPU of the type fpga and the host reports none');
 
-    const options = '<coproc><type>FPGA</type><count>1</count><device_nums>3</device_nums></coproc>';
+    const options =
+      '<no_gpus>0</no_gpus><coproc><type>FPGA</type><count>1</count><device_nums>3</device_nums></coproc>';
     const equipped = await attach('equipped', { options });
     await poll(() => status('fit')).toMatchObject({
       phase: 'Failed',
