@@ -187,6 +187,17 @@ export function storeConformance(
       expect((await store.range('x'.repeat(5000), 'y')).count).toBe(0);
     });
 
+    test('a page ends soon after its bytes are reached, and still counts all keys', async () => {
+      const { store } = await fresh();
+      for (let i = 100; i < 160; i++) ok(await store.txn([put(`/p/${i}`, 'x'.repeat(1000))]));
+      for (const partialCount of [false, true]) {
+        const { items, count } = await store.range('/p/', prefixEnd('/p/'), { limit: 100, maxBytes: 1, partialCount });
+        expect(items[0]?.key).toBe('/p/100');
+        expect(items.length).toBeLessThan(40);
+        expect(count).toBeGreaterThan(partialCount ? items.length : 59);
+      }
+    });
+
     test('ranges are in byte order, exclude their end, and count all keys', async () => {
       const { store } = await fresh();
       const keys = ['/p/a', '/p/b', '/p/b/c', '/p/ä', '/p/\u{ffff}', '/p/\u{1f600}', '/q'];

@@ -61,6 +61,10 @@ class Written implements KeyValue {
   get value(): Buffer {
     return this.#put.value;
   }
+
+  get bytes(): number {
+    return bytesOf(this.#put);
+  }
 }
 
 /** An in-memory store for tests. */
@@ -116,14 +120,16 @@ export class MemoryStore implements Store {
     const revision = options.revision || this.#revision;
     const items: KeyValue[] = [];
     let count = 0;
+    let bytesLeft = options.maxBytes ?? Number.POSITIVE_INFINITY;
     for (const key of this.#unordered) this.#ordered.set(key, key);
     this.#unordered.clear();
     for (const key of this.#ordered.range(start, end)) {
       const value = this.#at(key, revision);
       if (!value) continue;
       count++;
-      if (options.countOnly || (options.limit && items.length >= options.limit)) continue;
+      if (options.countOnly || bytesLeft <= 0 || (options.limit && items.length >= options.limit)) continue;
       items.push(options.keysOnly ? { ...value, value: EMPTY, decoded: undefined } : value);
+      if (!options.keysOnly) bytesLeft -= value instanceof Written ? value.bytes : value.value.length;
     }
     return { items, count, revision };
   }

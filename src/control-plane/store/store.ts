@@ -47,6 +47,8 @@ export interface RangeOptions {
   readonly revision?: number;
   /** 0 means no limit. */
   readonly limit?: number;
+  /** Also ends the page soon after its values have reached this size. It then has at least one item. */
+  readonly maxBytes?: number;
   /** Leave values out (they are empty). */
   readonly keysOnly?: boolean;
   readonly countOnly?: boolean;

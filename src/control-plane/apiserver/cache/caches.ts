@@ -17,6 +17,8 @@ export type CachedResource = Pick<ServedResource, 'prefix' | 'strategy'> & {
 const ROOT = '/registry/';
 /** A resource is loaded in pages, so that its stored values die young. */
 export const LOAD_PAGE = 1000;
+/** A page is a copy of its objects. */
+export const PAGE_BYTES = 4 * 1024 * 1024;
 /** How long a read waits for the cache to reach a revision. */
 const FRESHNESS_WAIT_MS = 3000;
 const RELOAD_RETRY_MS = 1000;
@@ -275,7 +277,8 @@ export class WatchCaches {
   }
 
   async #readPages({ prefix, data, strategy }: CachedResource, limit: number): Promise<WatchCache> {
-    let page = await this.#store.range(prefix, prefixEnd(prefix), { limit, partialCount: true });
+    const options = limit > 0 ? { limit, maxBytes: PAGE_BYTES, partialCount: true } : {};
+    let page = await this.#store.range(prefix, prefixEnd(prefix), options);
     const { revision } = page;
     const select = strategy.selectableFields;
     const cache = new WatchCache(
@@ -292,7 +295,7 @@ export class WatchCaches {
       }
       const last = page.items.at(-1);
       if (!last || page.count <= page.items.length) return cache;
-      page = await this.#store.range(`${last.key}\0`, cache.end, { limit, revision, partialCount: true });
+      page = await this.#store.range(`${last.key}\0`, cache.end, { ...options, revision });
     }
   }
 }

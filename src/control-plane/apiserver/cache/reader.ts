@@ -19,7 +19,7 @@ import type {
   StoredList,
   WatchParameters,
 } from '../interfaces/core.ts';
-import { LOAD_PAGE, type WatchCaches } from './caches.ts';
+import { LOAD_PAGE, PAGE_BYTES, type WatchCaches } from './caches.ts';
 import { type ContinueToken, decodeContinue, encodeContinue, expiredContinue } from './continue-token.ts';
 import { Entry } from './entry.ts';
 import { History } from './history.ts';
@@ -37,9 +37,6 @@ const BOOKMARK_MS = 60_000;
 const LAST_BOOKMARK_MS = 2_000;
 /** A watch without timeoutSeconds lasts between one and two times this long, to spread reconnects. */
 const MIN_WATCH_MS = 30 * 60_000;
-
-/** About this much is read from the store's history at a time. */
-const HISTORY_READ_BYTES = 4 * 1024 * 1024;
 
 /** Objects matched against a selector between clock checks. */
 const OBJECTS_PER_CHECK = 50;
@@ -196,15 +193,12 @@ export class Reader {
     if (revision < this.#store.compactedRevision) throw tooOld();
     const snapshot = snapshotAt(cache, revision);
     if (snapshot) return fromCache(snapshot, start, end, selection, limit, revision);
-    const fitting = Math.ceil(
-      HISTORY_READ_BYTES / cache.averageBytes(end === cache.end ? '' : cache.namespaceOf(start)),
-    );
-    const chunk = Math.min(fitting, limit > 0 ? Math.max(limit, selection.all ? 0 : 500) : LOAD_PAGE);
+    const chunk = limit > 0 ? Math.max(limit, selection.all ? 0 : 500) : LOAD_PAGE;
     const entries: Entry[] = [];
     let copied = 0;
     try {
       for (let from = start; ; ) {
-        const options = { revision, limit: chunk, partialCount: limit === 0 };
+        const options = { revision, limit: chunk, maxBytes: PAGE_BYTES, partialCount: limit === 0 };
         const range = await this.#store.range(from, end, options).catch((error: unknown) => {
           throw error instanceof CompactedError ? tooOld() : error;
         });

@@ -185,16 +185,6 @@ export class WatchCache {
     return this.#usage;
   }
 
-  /** Of a namespace's objects, or of all for "". At least 1. */
-  averageBytes(namespace: string): number {
-    let [objects, bytes] = [0, 0];
-    for (const usage of namespace === '' ? this.#usage.values() : [this.#usage.get(namespace) ?? noUsage()]) {
-      objects += usage.objects;
-      bytes += usage.bytes;
-    }
-    return Math.max(bytes / objects || 0, 1);
-  }
-
   #show(event: CacheEvent): void {
     for (const watcher of this.#all) watcher.deliver(event);
     if (this.#byNamespace.size > 0) {

@@ -129,10 +129,11 @@ export class EtcdStore implements Store {
 
   async range(start: string, end: string, options: RangeOptions = {}): Promise<RangeResult> {
     this.#checkOpen();
-    const { revision = 0, limit, keysOnly, countOnly } = options;
+    const { revision = 0, limit, keysOnly, countOnly, maxBytes } = options;
     if (tooLong(start)) return { items: [], count: 0, revision: revision || (await this.revision()) };
     const { keys } = this.#codec;
-    return this.#read({ key: keys.toEtcd(start), rangeEnd: keys.toEtcd(end), limit, keysOnly, countOnly }, revision);
+    const request = { key: keys.toEtcd(start), rangeEnd: keys.toEtcd(end), limit, keysOnly, countOnly };
+    return this.#read(request, revision, maxBytes);
   }
 
   async txn(operations: readonly Operation[]): Promise<TxnResult> {
@@ -183,8 +184,9 @@ export class EtcdStore implements Store {
     this.#disconnect(this.#failure);
   }
 
-  async #read(request: RangeRequest, revision: number): Promise<RangeResult> {
+  async #read(request: RangeRequest, revision: number, maxBytes = Number.POSITIVE_INFINITY): Promise<RangeResult> {
     this.#checkNotCompacted(revision);
+    let bytes = 0;
     const codec = this.#codec;
     const items: KeyValue[] = [];
     const result = { items, count: 0, revision };
@@ -192,7 +194,11 @@ export class EtcdStore implements Store {
       for await (const page of readPages(this.#client, { ...request, revision: codec.revisions.toEtcd(revision) })) {
         result.count ||= Number(page.count);
         result.revision ||= codec.revision(page.header.revision);
-        for (const kv of page.kvs) items.push(codec.keyValue(kv));
+        for (const kv of page.kvs) {
+          items.push(codec.keyValue(kv));
+          bytes += kv.value.length;
+        }
+        if (bytes >= maxBytes) break;
       }
     } catch (error) {
       throw this.#withRevisions(error, result.revision);

@@ -165,7 +165,8 @@ export class LmdbStore implements Store {
       .flatMap(([key, { position }]) => (position > 0 ? [[key, position] as const] : []))
       .sort(([a], [b]) => compareKeys(a, b));
     const items: KeyValue[] = [];
-    const limit = options.limit || Number.POSITIVE_INFINITY;
+    let limit = options.limit || Number.POSITIVE_INFINITY;
+    let bytesLeft = options.maxBytes ?? Number.POSITIVE_INFINITY;
     let count = 0;
     const take = (key: string, position: number, record: IndexRecord | undefined) => {
       if (count++ >= limit) return;
@@ -173,6 +174,8 @@ export class LmdbStore implements Store {
       if (!change) throw missingValue(this.#tables.file, key);
       const value = options.keysOnly ? EMPTY : this.#value(key, position, read);
       items.push(keyValue(key, position, change, value));
+      bytesLeft -= value.length;
+      if (bytesLeft <= 0) limit = count;
     };
     let next = 0;
     for (const { key, record } of this.#tables.entries(start, end, read)) {
