@@ -13,18 +13,21 @@ const HEAP_MB = 104;
 const MIN_HEAP_MB = 24;
 /** A thread's young generation, code and copy of the job. */
 const THREAD_MB = 32;
-/** A worker leaves this share of the process's limit free. */
+/** A worker leaves this share of the process's limit free. It exceeds its heap while V8 ends it. */
 const SPARE_SHARE = 0.18;
 /** From this much memory, two tenants' jobs run at once. */
 const TWO_THREADS_FROM_BYTES = 1536 * MIB;
 
 let threads: FairSemaphore | undefined;
 
-/** The heap that a new worker can fill without getting the process killed. */
-export function workerHeapMb(usedBytes: number, limitBytes: number): number {
-  const freeMb = Math.floor((limitBytes * (1 - SPARE_SHARE) - usedBytes) / MIB);
-  return Math.max(MIN_HEAP_MB, Math.min(HEAP_MB, freeMb - THREAD_MB));
+/** The heap that a new worker can fill without getting the process killed. Undefined if no worker fits. */
+export function workerHeapMb(usedBytes: number, limitBytes: number): number | undefined {
+  const heapMb = Math.floor((limitBytes * (1 - SPARE_SHARE) - usedBytes) / MIB) - THREAD_MB;
+  return heapMb >= MIN_HEAP_MB ? Math.min(HEAP_MB, heapMb) : undefined;
 }
+
+const tooLittleMemory = () =>
+  errors.tooManyRequests('the server has too little free memory for a request of this size; try again later', 5);
 
 export interface WorkerJob<Job> {
   readonly program: string | URL;
@@ -45,7 +48,7 @@ export async function runWorkerJob<Job, Result>({
   threads ??= new FairSemaphore(availableBytes() >= TWO_THREADS_FROM_BYTES ? 2 : 1);
   const turn = Promise.withResolvers<void>();
   const permit = threads.acquire((claim?.tenant ?? inProcess).name, 1, turn.resolve);
-  let heapMb = HEAP_MB;
+  let heapMb: number | undefined = HEAP_MB;
   try {
     if (claim) claim.isWaiting = true;
     await turn.promise;
@@ -54,13 +57,11 @@ export async function runWorkerJob<Job, Result>({
     const job = await prepare();
     const process = memoryUse().find(({ kind }) => kind === 'process');
     if (process) heapMb = workerHeapMb(process.usedBytes, process.limitBytes);
+    if (heapMb === undefined) throw tooLittleMemory();
     return await runInWorker<Result>(program, job, { heapMb, timeoutMs });
   } catch (error) {
     if (!(error instanceof WorkerLimitError && error.isOutOfMemory) || heapMb === HEAP_MB) throw error;
-    throw errors.tooManyRequests(
-      'the server has too little free memory for a request of this size; try again later',
-      5,
-    );
+    throw tooLittleMemory();
   } finally {
     if (claim) claim.isWaiting = false;
     permit.release();
