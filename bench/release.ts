@@ -13,7 +13,6 @@ import { median, printTable, ratioRow } from './table.ts';
 const API_PAIRS = 3;
 const ROLLOUT_PAIRS = 5;
 const HUB_PAIRS = 3;
-const MEMBERS = 10;
 const ROUTE_TURNS = 5;
 const ROUTES_PER_TURN = 5;
 const ROUTE_PAUSE_MS = 700;
@@ -34,6 +33,8 @@ if (parts.includes('ingress') && process.getuid?.() !== 0) {
   process.exit(2);
 }
 
+/** A size for the default of 5,000 objects, in proportion to `--objects`. */
+const scaled = (size: number): number => Math.ceil((size * Number(values.objects)) / 5000);
 const own = dirname(import.meta.dirname);
 const path = (program: string): string => join(import.meta.dirname, program);
 const run = (program: string, ...args: string[]) =>
@@ -59,10 +60,10 @@ async function printRollouts(baseline: string): Promise<void> {
 }
 
 /** The CPU time of two hubs that converge at the same time on one core, as a ratio. */
-function hubRatio(baseline: string, count: number): Promise<number> {
-  return withFederation(MEMBERS, (own) =>
+function hubRatio(baseline: string, members: number, count: number): Promise<number> {
+  return withFederation(members, (own) =>
     withFederation(
-      MEMBERS,
+      members,
       async (old) => {
         for (const { server } of [own, old]) pinToFirstCore(server.pid);
         const [ours, theirs] = await Promise.all([converge(own, count), converge(old, count)]);
@@ -74,18 +75,18 @@ function hubRatio(baseline: string, count: number): Promise<number> {
 }
 
 async function printHubs(baseline: string): Promise<void> {
-  const count = Math.ceil(Number(values.objects) / 10);
+  const [members, count] = [scaled(10), scaled(500)];
   const ratios: number[] = [];
-  for (let i = 0; i < HUB_PAIRS; i++) ratios.push(await hubRatio(baseline, count));
+  for (let i = 0; i < HUB_PAIRS; i++) ratios.push(await hubRatio(baseline, members, count));
   printTable([
     ['Federation hub, ratio to the baseline', 'Median', 'Lowest', 'Highest'],
-    ratioRow(`CPU for ${count} Deployments in ${MEMBERS} members`, ratios),
+    ratioRow(`CPU for ${count} Deployments in ${members} members`, ratios),
   ]);
 }
 
 /** The clusters take turns, because this is a latency, which another cluster's work would add to. */
 async function printNewRoutes(own: IngressCluster, old: IngressCluster): Promise<void> {
-  const routes = String(Math.ceil(Number(values.objects) / 5));
+  const routes = String(scaled(1000));
   for (const { client } of [own, old]) await client('create', '0', routes);
   const time = async ({ client }: IngressCluster, turn: number) => {
     const range = [turn * ROUTES_PER_TURN, (turn + 1) * ROUTES_PER_TURN];
