@@ -197,6 +197,16 @@ async function start(context: HubContext, manager: ComponentManager): Promise<vo
   }
   manager.add(
     'planner',
-    runResyncedController({ name: queue.name, queue, workers: 16, clock, log, reconcile, objectOf, isUnfinished }),
+    runResyncedController({
+      name: queue.name,
+      queue,
+      workers: 16,
+      grouped: true,
+      clock,
+      log,
+      reconcile,
+      objectOf,
+      isUnfinished,
+    }),
   );
 }

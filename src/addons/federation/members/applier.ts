@@ -83,6 +83,7 @@ export class Applier implements Running {
       name,
       queue: this.queue,
       workers: 8,
+      grouped: true,
       clock,
       log,
       reconcile: (key) => this.#reconcile(key),
