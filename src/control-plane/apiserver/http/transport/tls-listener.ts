@@ -7,6 +7,7 @@ import type { Claim, MemoryBudget } from '../../../../lib/memory/memory-budget.t
 import { ConnectionCount } from '../../../../lib/net/connection-count.ts';
 import { CONNECTION_BYTES } from '../../in-flight/costs.ts';
 import { unauthenticated } from '../../in-flight/tenant.ts';
+import { afterFirstBytes } from './first-bytes.ts';
 import { HandshakeQueue } from './handshake-queue.ts';
 
 interface TlsListenerOptions {
@@ -26,6 +27,12 @@ interface TlsListener {
   close(): Promise<void>;
 }
 
+/**
+ * Node keeps a TLS read buffer of 64 KiB for each connection, but one of 16 KiB if the ClientHello was read before. Uploads
+ * then need more system calls, so that is only done beyond this many connections.
+ */
+export const MANY_CONNECTIONS = 256;
+
 const endpointsOf = (socket: Socket): string => `${socket.remoteAddress} ${socket.remotePort} ${socket.localAddress}`;
 
 /** Accepts connections within the limits, and queues their TLS handshakes. */
@@ -34,6 +41,7 @@ export function createTlsListener(options: TlsListenerOptions): TlsListener {
   const connections = new ConnectionCount(limits);
   /** By `endpointsOf`, since a TLSSocket does not name the socket that it wraps. */
   const handshaking = new Map<string, { readonly socket: Socket; readonly claim: Claim }>();
+  let started = 0;
   let choose = contextChooser(options.tls);
   const tls = createTlsServer(
     {
@@ -59,12 +67,17 @@ export function createTlsListener(options: TlsListenerOptions): TlsListener {
       const claim = options.memory.open(unauthenticated);
       claim.onEvicted = () => socket.destroy();
       handshaking.set(key, { socket, claim });
+      started++;
       socket.once('close', () => {
+        started--;
         handshaking.delete(key);
         claim.close();
       });
       claim.addOverhead(CONNECTION_BYTES);
-      if (!claim.isClosed) tls.emit('connection', socket);
+      if (claim.isClosed) return;
+      const shakeHands = () => void tls.emit('connection', socket);
+      if (started <= MANY_CONNECTIONS) shakeHands();
+      else afterFirstBytes(socket, limits.handshakeTimeoutMs, shakeHands, onHandshakeFailure);
     },
     timeoutMs: limits.handshakeTimeoutMs,
     onTimeout: onHandshakeFailure,
