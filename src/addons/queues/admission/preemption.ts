@@ -23,6 +23,9 @@ export interface Preemptor {
  * go before the queue's own workloads. Leaves the accounts as they were.
  */
 export function findVictims(preemptor: Preemptor, charges: Charges): Victim[] | undefined {
+  const { withinClusterQueue = 'Never' } = preemptor.queue.config.preemption;
+  const staying = (account: Account) => (withinClusterQueue === 'Never' ? account.used.planned : 0);
+  if (someCharge(charges, (account, amount) => staying(account) + amount > account.maximum())) return undefined;
   const search = new Search(preemptor, charges, true);
   // Reclaiming one resource lowers a rival's share, which may then protect its use of another.
   return (

@@ -33,7 +33,7 @@ export function overviewOf(queues: readonly ClusterQueue[], cohorts: readonly Co
   const forest = buildForest({ queues: queues.map(queueNode), cohorts: cohorts.map(cohortNode) });
   const statuses = new Map(queues.map(({ metadata, status }) => [forest.queues.get(metadata.name), status]));
   for (const [node, status] of statuses) {
-    for (const { name: flavor, resources } of status?.flavorsUsage ?? []) {
+    for (const { name: flavor, resources } of status?.flavorsReservation ?? status?.flavorsUsage ?? []) {
       for (const { name, total } of resources) node?.account(flavor, name).charge('planned', amountOf(name, total));
     }
   }
