@@ -43,7 +43,7 @@ type Collector = Pick<ReturnType<typeof processMemory>, 'collectGarbage' | 'comp
 
 interface Server {
   readonly core: Pick<Core, 'limitGrowth' | 'storedMemory'>;
-  readonly memory: Pick<InFlightMemory, 'setUnderPressure'>;
+  readonly memory: Pick<InFlightMemory, 'setUnderPressure' | 'onLargeGrowth'>;
 }
 
 /** Guards this process's memory, unless SKIFF_DISABLE_TUNING turns that off. */
@@ -101,6 +101,7 @@ export function guardMemory(
       trimmer.keep(isShort ? keptBytes(use) : undefined);
     },
   });
+  inFlight.onLargeGrowth = (bytes) => pressure.allocated(bytes);
   const refused = registry.counter('skiff_memory_refused_writes_total', '[ALPHA] Writes refused for lack of memory.');
   registry.add({
     render(lines) {

@@ -21,6 +21,7 @@ const RESERVE_SHARE = 1 / 4;
 const EVICT_DOWN_TO = 15 / 16;
 /** For one tenant's large uploads. However much memory there is, more at once would not be written sooner. */
 export const MAX_UPLOAD_BYTES = 96 * 1024 * 1024;
+const LARGE_GROWTH_BYTES = 32 * 1024;
 /** A claim that waits longer for its work is evicted. */
 export const MAX_WAIT_MS = 15_000;
 
@@ -47,6 +48,8 @@ class Account {
 export class MemoryBudget {
   readonly clock: Clock;
   onEviction: ((tenant: Tenant) => void) | undefined;
+  /** Called for each large addition to a claim. An evicted one's memory stays in use until a garbage collection. */
+  onLargeGrowth?: (bytes: number) => void;
   /** Orders the claims by their last activity. */
   ticks = 0;
   readonly #accounts = new Map<string, Account>();
@@ -389,5 +392,6 @@ export class Claim {
     this.#budget.count(this.#account, bytes);
     this.touch();
     if (bytes > 0) this.#budget.enforce(this);
+    if (bytes >= LARGE_GROWTH_BYTES) this.#budget.onLargeGrowth?.(bytes);
   }
 }

@@ -70,6 +70,16 @@ export class MemoryPressure {
     if (this.#sinceCheck >= Math.max(CHECK_AFTER_BYTES, free / MEMORY_PER_BYTE / 8)) this.#check();
   }
 
+  /** Counts a buffer that will soon be garbage, because one turn of the event loop can make hundreds. */
+  allocated(bytes: number): void {
+    this.#untilUrgentBytes -= bytes * MEMORY_PER_BYTE;
+    if (this.#untilUrgentBytes > 0) return;
+    this.#read();
+    if (this.#untilUrgentBytes > 0) return;
+    this.#options.collect();
+    this.#read(true);
+  }
+
   stop(): void {
     this.#timer?.stop();
   }
