@@ -72,3 +72,14 @@ test("live memory near the process's limit causes no further collections", async
   await clock.advance(10_000);
   expect(state.collections).toBeLessThanOrEqual(5);
 });
+
+test('buffers that one turn leaves behind are collected before they reach the limit', () => {
+  const { state, pressure } = setUp();
+  let peak = 0;
+  for (let i = 0; i < 1000; i++) {
+    state.garbage += 2;
+    peak = Math.max(peak, state.live + state.garbage);
+    pressure.allocated(MIB);
+  }
+  expect([peak, state.collections]).toEqual([168, 12]);
+});
