@@ -1,6 +1,6 @@
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
@@ -50,7 +50,8 @@ describe('the pause program', () => {
     const dir = mkdtempSync(join(tmpdir(), 'skiff-pause-'));
     try {
       const file = join(dir, 'pause');
-      writeFileSync(file, pauseProgram('amd64'), { mode: 0o755 });
+      // Another test's child would inherit a descriptor of this process, and the start would fail with ETXTBSY.
+      execFileSync('sh', ['-c', 'cat >"$0" && chmod +x "$0"', file], { input: pauseProgram('amd64') });
       const child = spawn(file, { stdio: 'ignore' });
       const exit = once(child, 'exit');
       await once(child, 'spawn');
@@ -67,7 +68,8 @@ describe('the pause program', () => {
     const dir = mkdtempSync(join(tmpdir(), 'skiff-pause-'));
     try {
       const file = join(dir, 'pause');
-      writeFileSync(file, pauseProgram('amd64'), { mode: 0o755 });
+      // Another test's child would inherit a descriptor of this process, and the start would fail with ETXTBSY.
+      execFileSync('sh', ['-c', 'cat >"$0" && chmod +x "$0"', file], { input: pauseProgram('amd64') });
       // The shell starts a child that exits on input, then execs pause, which inherits that child.
       const child = spawn('/bin/sh', ['-c', 'exec 3<&0; (read x <&3) & exec "$0" </dev/null', file], {
         stdio: ['pipe', 'ignore', 'ignore'],
