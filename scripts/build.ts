@@ -80,7 +80,11 @@ const script = {
 /** Shared by the bundles. Each is a file in dist/node_modules, so that an install need not fetch its package. */
 const onDemand = ['@grpc/grpc-js', 'protobufjs', 'ws', 'dns-packet', 'tar-stream', 're2js', 'age-encryption'];
 /** The largest leaders of add-ons. The catalogue refers to them, but only a server starts them. */
-const leaders = ['federation/hub/hub', 'queues/controllers/start', 'grid/start'].map((f) => `./src/addons/${f}.ts`);
+const leaders = ['federation/hub/hub', 'queues/controllers/start', 'grid/start', 'ingress/leader/activation'].map(
+  (f) => `./src/addons/${f}.ts`,
+);
+/** Only an agent starts it. */
+const ingressProxy = './src/addons/ingress/node/activation.ts';
 const programs = await Promise.all([
   build({
     ...script,
@@ -91,6 +95,7 @@ const programs = await Promise.all([
       ...common.external,
       ...onDemand,
       ...leaders,
+      ingressProxy,
       ...['daemons/server', 'daemons/agent', 'testing/envtest'].map((f) => `./src/${f}/run.ts`),
     ],
   }),
@@ -104,7 +109,7 @@ const programs = await Promise.all([
     ...script,
     entryPoints: { server: 'src/apps/cli/server-program.ts' },
     plugins: [narrowEntryFiles, inlineShellScripts, withoutAddonCli],
-    external: [...common.external, ...onDemand],
+    external: [...common.external, ...onDemand, ingressProxy],
   }),
   build({ ...script, entryPoints: { kubectl: 'src/apps/cli/kubectl-program.ts' }, plugins: [narrowEntryFiles] }),
   build({
