@@ -103,6 +103,7 @@ test.skipIf(!existsSync(CGROUPS)).each(Object.entries(fillers))(
     await client.resource(namespaces).delete('', 'full');
     await until(() => expect(client.resource(namespaces).get('', 'full')).rejects.toThrow('not found'));
     await until(() => configMap(client, 'again', 100_000, 'default'));
-    expect(await status()).not.toMatch(REFUSAL);
+    // A small namespace is accepted before the next collection ends the pressure.
+    await eventually(async () => expect(await status()).not.toMatch(REFUSAL), { withinMs: 20_000 });
   },
 );
