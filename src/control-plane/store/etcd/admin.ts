@@ -1,7 +1,8 @@
 import type { X509Certificate } from 'node:crypto';
 import type { Client } from '@grpc/grpc-js';
+import type { EtcdTls } from './endpoint.ts';
 import { handshake } from './handshake.ts';
-import { createClient, type EtcdTls } from './member.ts';
+import { createClient } from './member.ts';
 import { type Header, type Method, method, revisionRequest, rpc } from './proto.ts';
 
 const PROBE_TIMEOUT_MS = 2_000;

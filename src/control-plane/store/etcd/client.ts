@@ -5,9 +5,10 @@ import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import type { Logger } from '../../../lib/log.ts';
 import { StoreUnavailableError } from '../store.ts';
+import type { EtcdTls } from './endpoint.ts';
 import { NotProcessedError, OutcomeUnknownError } from './errors.ts';
 import { handshake } from './handshake.ts';
-import { type EtcdTls, MemberConnection } from './member.ts';
+import { MemberConnection } from './member.ts';
 import {
   type Method,
   type RangeRequest,

@@ -2,7 +2,7 @@ import { isIP } from 'node:net';
 import { checkServerIdentity } from 'node:tls';
 import { Client, type ClientDuplexStream, connectivityState, credentials, Metadata } from '@grpc/grpc-js';
 import { realClock } from '../../../lib/async/clock.ts';
-import { readBounded } from '../../../lib/fs/text-file.ts';
+import { type EtcdTls, readEndpoint } from './endpoint.ts';
 import { NotProcessedError, toStoreError } from './errors.ts';
 import { type Method, type Response, rpc, type WatchRequest, type WatchResponse } from './proto.ts';
 
@@ -10,13 +10,6 @@ const REQUEST_TIMEOUT_MS = 30_000;
 const MAX_RESPONSE_BYTES = 64 << 20;
 /** A proposal sent to a deposed leader is lost, and etcd takes seven seconds to say so. */
 const LEADER_CHANGE_GRACE_MS = 500;
-
-/** PEM files. They are read for every connection, so renewed certificates need no restart. */
-export interface EtcdTls {
-  readonly caFile?: string;
-  readonly certFile?: string;
-  readonly keyFile?: string;
-}
 
 interface Cancellable {
   cancel(): void;
@@ -107,7 +100,7 @@ function requireLeader(): Metadata {
   return metadata;
 }
 
-export function createClient({ protocol, hostname, port }: URL, { caFile, certFile, keyFile }: EtcdTls): Client {
+export function createClient(url: URL, tls: EtcdTls): Client {
   const options = {
     'grpc.max_receive_message_length': MAX_RESPONSE_BYTES,
     'grpc.max_send_message_length': -1,
@@ -116,13 +109,13 @@ export function createClient({ protocol, hostname, port }: URL, { caFile, certFi
     'grpc.enable_channelz': 0,
     'grpc.service_config_disable_resolution': 1,
   };
-  if (protocol === 'http:') return new Client(`${hostname}:${port || 80}`, credentials.createInsecure(), options);
-  const read = (file: string | undefined) => (file ? Buffer.from(readBounded(file)) : null);
-  const host = hostname.replace(/^\[|\]$/g, '');
-  const secure = credentials.createSsl(read(caFile), read(keyFile), read(certFile), {
+  const { host, port, pem } = readEndpoint(url, tls);
+  const target = `${url.hostname}:${port}`;
+  if (!pem) return new Client(target, credentials.createInsecure(), options);
+  const secure = credentials.createSsl(pem.ca, pem.key, pem.cert, {
     checkServerIdentity: (_, certificate) => checkServerIdentity(host, certificate),
   });
   // grpc-js always sends SNI, where an IP address is forbidden (DEP0123). The certificate is still checked against `host`.
   const serverName = isIP(host) !== 0 && { 'grpc.ssl_target_name_override': 'etcd' };
-  return new Client(`${hostname}:${port || 443}`, secure, { ...options, ...serverName });
+  return new Client(target, secure, { ...options, ...serverName });
 }
