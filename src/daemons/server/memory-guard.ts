@@ -149,9 +149,10 @@ export function guardMemory(
     // A user gets one part of the slack for all its namespaces. Controllers work for everyone, and get one for each.
     const tenant = tenantOf(user);
     const owner = tenant.isPrivileged ? undefined : tenant.name;
-    if (mayUseSlack({ bytes, growth, totalBytes }, use) && slack.take('any', object, old, use.limitBytes, owner))
-      return;
-    if (isEssential(resource, object, old) && reserve.take(resource, object, old, use.limitBytes)) return;
+    const write = { resource, object, old, growth };
+    const hasSlack = mayUseSlack({ bytes, growth, totalBytes }, use);
+    if (hasSlack && slack.take({ ...write, resource: 'any' }, use.limitBytes, owner)) return;
+    if (isEssential(write) && reserve.take(write, use.limitBytes)) return;
     refused.add('');
     const where = own && (own.namespace !== '' || mayKnowOthers(user)) ? ` in ${describeStored(own)}` : '';
     const cause = own !== largest && mayKnowOthers(user) ? mostStored(sizes.values()) : '';

@@ -37,12 +37,20 @@ const isWarningEvent = (resource: string, object: KubeObject): boolean =>
 export const growthOf = (object: KubeObject, old: KubeObject | undefined): number =>
   old ? jsonGrowth(old, object) : jsonSize(object);
 
+interface Write {
+  readonly resource: string;
+  readonly object: KubeObject;
+  readonly old: KubeObject | undefined;
+  /** From `growthOf`. */
+  readonly growth: number;
+}
+
 /** Whether a write is accepted while memory is short, because the cluster needs it to keep running or to shrink. */
-export function isEssential(resource: string, object: KubeObject, old: KubeObject | undefined): boolean {
+export function isEssential({ resource, object, old, growth }: Write): boolean {
   if (resource === 'nodes/status') return true;
-  if (isWarningEvent(resource, object)) return growthOf(object, old) <= SMALL_STATUS_BYTES;
+  if (isWarningEvent(resource, object)) return growth <= SMALL_STATUS_BYTES;
   const ofUpdate = resource.endsWith('/status') ? SMALL_STATUS_BYTES : SMALL_UPDATE_BYTES;
-  return growthOf(object, old) <= (essentialBytes.get(resource) ?? (old ? ofUpdate : 0));
+  return growth <= (essentialBytes.get(resource) ?? (old ? ofUpdate : 0));
 }
 
 /** Per resource and namespace. An object takes several times the memory of its JSON. */
@@ -75,13 +83,8 @@ export class GrowthReserve {
   #usedByUpdates = new Tally();
 
   /** Whether the write fits. One that shrinks an object returns its bytes, so a status may change back and forth. */
-  take(
-    resource: string,
-    object: KubeObject,
-    old: KubeObject | undefined,
-    limitBytes: number,
-    owner = object.metadata.namespace ?? '',
-  ): boolean {
+  take(write: Write, limitBytes: number, owner = write.object.metadata.namespace ?? ''): boolean {
+    const { resource, object, old } = write;
     const isDeleting = object.metadata.deletionTimestamp !== undefined;
     if (isDeleting && old?.metadata.deletionTimestamp === undefined) return true;
     // Other writes must not use up what a deletion needs to finish, or what keeps nodes and Services working.
@@ -91,7 +94,7 @@ export class GrowthReserve {
     const isSummary = isWarning && object.metadata.annotations?.[COMBINED_WARNINGS] !== undefined;
     const key = endsDeletion || isSummary ? `final ${resource}` : resource;
     const used = getOrCreate(this.#used, key, () => new Tally());
-    const growth = Math.max(growthOf(object, old), -used.of(owner));
+    const growth = Math.max(write.growth, -used.of(owner));
     if (!used.fits(owner, growth, limitBytes * RESERVE_SHARE)) return false;
     if (!isProtected && !this.#usedByUpdates.fits(owner, growth, limitBytes * UPDATES_SHARE)) return false;
     used.add(owner, growth);
