@@ -13,6 +13,7 @@ function setUp(isWarm = true, hasMaglev = true) {
     allocatedBytes: () => sizes.heap * 1e6,
     residentBytes: () => (sizes.heap + sizes.unaccounted) * 1e6,
     trim: () => void calls.push('trim'),
+    deprioritizeHelperThreads: () => void calls.push('nice'),
     setFlag: (flag) => void calls.push(flag),
   });
   onTestFinished(stop);
@@ -53,7 +54,7 @@ test('makes collections proportional to a large heap, once', () => {
   const write = setUp();
   expect([100, 300, 400].map((heap) => write({ heap }))).toEqual([
     [],
-    ['--external-memory-accounted-in-global-limit', '--heap-growing-percent=40'],
+    ['--external-memory-accounted-in-global-limit', 'nice', '--heap-growing-percent=40'],
     [],
   ]);
 });
@@ -73,6 +74,7 @@ test('tunes a process that reports no writes', async () => {
       ...sizes,
       hasMaglev: false,
       trim() {},
+      deprioritizeHelperThreads() {},
       setFlag: (flag) => flags.push(flag),
     }).stop,
   );

@@ -43,6 +43,7 @@ export interface TunableHeap {
   allocatedBytes(): number;
   trim(): void;
   setFlag(flag: string): void;
+  deprioritizeHelperThreads(): void;
 }
 
 /**
@@ -73,6 +74,8 @@ export function startHeapTuner(heap: TunableHeap): Timer {
       hasLargeHeap = true;
       // By default V8 collects after every 64 MB of new buffers, so the cost of a write would grow with the heap.
       heap.setFlag('--external-memory-accounted-in-global-limit');
+      // Marking now takes a second or more. On two cores, its four threads would leave requests a third of one.
+      heap.deprioritizeHelperThreads();
     }
     // V8 would let garbage pile up to three times the live heap. A small heap that only grows has little of it.
     if (replaces || hasLargeHeap) setOnce('--heap-growing-percent=40');

@@ -3,6 +3,7 @@ import { runInNewContext } from 'node:vm';
 import { messageOf } from '../errors/message-of.ts';
 import type { Logger } from '../log.ts';
 import type { TunableHeap } from './heap-tuner.ts';
+import { deprioritizeHelperThreads } from './helper-threads.ts';
 import { libcFunction } from './libc.ts';
 import type { ProcessMemory } from './memory-reclaimer.ts';
 import { disabledTunings } from './tuning.ts';
@@ -37,6 +38,7 @@ const systemCalls = {
   setFlag: setFlagsFromString,
   collectGarbage,
   compactHeap: (): void => exposedGc()?.({ type: 'major', execution: 'sync', flavor: 'last-resort' }),
+  deprioritizeHelperThreads,
   loadMallocTrim,
 };
 export type SystemCalls = typeof systemCalls;
@@ -54,6 +56,13 @@ export function processMemory(
     hasMaglev: Boolean(Reflect.get(process.config.variables, 'v8_enable_maglev')),
     setFlag(flag) {
       if (!disabled.has('v8-flags')) system.setFlag(flag);
+    },
+    deprioritizeHelperThreads() {
+      try {
+        if (!disabled.has('thread-priority')) system.deprioritizeHelperThreads();
+      } catch (error) {
+        log.info({ error: messageOf(error) }, 'cannot lower the priority of the garbage collection threads');
+      }
     },
     residentBytes: process.memoryUsage.rss,
     allocatedBytes() {

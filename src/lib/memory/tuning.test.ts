@@ -7,7 +7,7 @@ import { disabledTunings } from './tuning.ts';
 test('reads a list of tunings, or all', () => {
   expect([...disabledTunings('')]).toEqual([]);
   expect([...disabledTunings('madvise, v8-flags')]).toEqual(['v8-flags', 'madvise']);
-  expect(disabledTunings('all').size).toBe(5);
+  expect(disabledTunings('all').size).toBe(6);
 });
 
 test.each(['1', 'all,trim', 'madvise,'])('refuses %j and lists the names', (value) => {
@@ -17,17 +17,20 @@ test.each(['1', 'all,trim', 'madvise,'])('refuses %j and lists the names', (valu
 test.each<[Tuning, string[]]>([
   ['madvise', []],
   ['v8-flags', ['setFlag']],
+  ['thread-priority', ['deprioritizeHelperThreads']],
   ['forced-gc', ['collectGarbage', 'compactHeap']],
   ['malloc-trim', ['loadMallocTrim']],
 ])('disabling %s omits the calls %j', (tuning, omitted) => {
   const calls = {
     setFlag: vi.fn(),
+    deprioritizeHelperThreads: vi.fn(),
     collectGarbage: vi.fn(),
     compactHeap: vi.fn(),
     loadMallocTrim: vi.fn(() => () => {}),
   } satisfies SystemCalls;
   const memory = processMemory(silent, new Set([tuning]), calls);
   memory.setFlag('--flag');
+  memory.deprioritizeHelperThreads();
   memory.collectGarbage();
   memory.compactHeap();
   memory.trim();

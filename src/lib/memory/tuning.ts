@@ -1,6 +1,6 @@
 import { ConfigurationError } from '../errors/configuration-error.ts';
 
-const tunings = ['v8-flags', 'forced-gc', 'malloc-trim', 'madvise', 'memory-guard'] as const;
+const tunings = ['v8-flags', 'thread-priority', 'forced-gc', 'malloc-trim', 'madvise', 'memory-guard'] as const;
 
 /** A way in which Skiff manages its process's memory. docs/reference/diagnostics.md describes them. */
 export type Tuning = (typeof tunings)[number];
