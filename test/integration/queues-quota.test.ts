@@ -1,9 +1,12 @@
 import { afterAll, beforeAll, describe, test } from 'vitest';
 import { setAddon } from '../../src/addons/manager/commands.ts';
-import { PRIORITY_LABEL } from '../../src/addons/queues/api/names.ts';
+import { JOBSET_NAME_LABEL, jobsets } from '../../src/addons/queues/api/jobset.ts';
+import { FINALIZER, PRIORITY_LABEL } from '../../src/addons/queues/api/names.ts';
 import { clusterqueues, workloadpriorityclasses, workloads } from '../../src/addons/queues/api/resources.ts';
 import { namespaces, resourcequotas, serviceaccounts } from '../../src/kube/api/core/v1.gen.ts';
-import { limitranges, pods, realClock, startCluster, type TestCluster } from '../../src/testing/cluster/index.ts';
+import { newControllerRef } from '../../src/kube/api/machinery/owner-references.ts';
+import { jobs, limitranges, pods, realClock, startCluster, type TestCluster } from '../../src/testing/cluster/index.ts';
+import { defineJobSets, NAME, type QueuedKind, queuedKinds } from '../support/queued-kinds.ts';
 import { Team } from '../support/queues.ts';
 
 const soon = { timeout: 40_000, interval: 50 };
@@ -12,9 +15,10 @@ const high = { [PRIORITY_LABEL]: 'high' };
 
 let cluster: TestCluster;
 beforeAll(async () => {
-  const simulation = { podStages: [{ run: '1h' }] };
+  const simulation = { podStages: [{ selector: 'slow=yes', run: '1h', termination: '1h' }, { run: '1h' }] };
   cluster = await startCluster({ addons: ['queues'], capacity: { cpu: '1000', pods: '500' }, simulation });
   await cluster.client.resource(workloadpriorityclasses).create('', { metadata: { name: 'high' }, value: 100 });
+  await defineJobSets(cluster.client);
 });
 afterAll(() => cluster.stop());
 
@@ -98,6 +102,120 @@ test.concurrent.for([
   await expect.poll(team.running, soon).toEqual(['first', 'second']);
 });
 
+describe.concurrent('quota stays with the pods', () => {
+  const edit = (team: Team, pod: string, body: object) =>
+    team.client.resource(pods).patch(team.name, pod, { type: 'merge', body });
+
+  /** Returns a function that lets the pods end. Until then, they stay when they are deleted. */
+  async function slowToStop(team: Team, count = 1) {
+    const isStarted = async () =>
+      (await team.pods()).filter(({ status }) => status.phase === 'Running').length === count;
+    await cluster.waitFor(isStarted, soon.timeout);
+    const names = (await team.pods()).map((pod) => pod.metadata.name);
+    for (const name of names) await edit(team, name, { metadata: { labels: { slow: 'yes' } } });
+    return () =>
+      Promise.all(names.map((name) => team.client.resource(pods).delete(team.name, name, { gracePeriodSeconds: 0 })));
+  }
+
+  /** A team whose only CPU is taken by an object of this kind. */
+  async function fullTeam(kind: QueuedKind) {
+    const team = await newTeam(cpu(1), { preemption: { withinClusterQueue: 'LowerPriority' } });
+    await kind.create(team);
+    await cluster.waitFor(() => kind.isRunning(team), soon.timeout);
+    if (kind.type === jobsets) {
+      // Plays the JobSet controller.
+      const set = await team.client.resource(jobsets).get(team.name, NAME);
+      const labels = { [JOBSET_NAME_LABEL]: NAME };
+      for (const { metadata, spec } of set.spec.replicatedJobs?.map((one) => one.template.spec.template) ?? [])
+        await team.client.resource(jobs).create(team.name, {
+          metadata: { name: 'child', labels, ownerReferences: [newControllerRef(set)] },
+          spec: { template: { metadata: { ...metadata, labels }, spec } },
+        });
+    }
+    return team;
+  }
+  const isTerminating = async (team: Team) => (await team.pods()).some((pod) => pod.metadata.deletionTimestamp);
+  const waits = async (team: Team, labels = {}) => {
+    await team.submit('next', cpu(1), { labels });
+    return (await cluster.waitFor(() => team.condition('next', 'QuotaReserved'), soon.timeout)).status === 'False';
+  };
+
+  for (const propagationPolicy of ['Background', 'Foreground'] as const)
+    test.for(queuedKinds)(`of a $name through their grace period: ${propagationPolicy}`, async (kind, { expect }) => {
+      const team = await fullTeam(kind);
+      const end = await slowToStop(team);
+      await team.client.resource(kind.type).delete(team.name, NAME, { propagationPolicy });
+      await cluster.waitFor(() => isTerminating(team), soon.timeout);
+      expect(await waits(team)).toBe(true);
+      await end();
+      await expect.poll(team.running, soon).toEqual(['next']);
+      await expect.poll(() => team.workloads(), soon).toHaveLength(1);
+    });
+
+  test.for(queuedKinds.filter(({ type }) => type !== jobsets))(
+    'of a $name whose Workload is deleted',
+    async (kind, { expect }) => {
+      const team = await fullTeam(kind);
+      const end = await slowToStop(team);
+      await team.client.resource(workloads).delete(team.name, (await team.workloads())[0]?.metadata.name ?? '');
+      await cluster.waitFor(() => isTerminating(team), soon.timeout);
+      expect(await waits(team, high)).toBe(true);
+      await end();
+      await expect.poll(team.running, soon).toEqual(['next']);
+    },
+  );
+
+  test.for(queuedKinds.filter(({ type }) => type !== pods))(
+    'that a $name has orphaned, until they are preempted',
+    async (kind, { expect }) => {
+      const team = await fullTeam(kind);
+      await slowToStop(team);
+      const api = team.client.resource(kind.type);
+      await api.delete(team.name, NAME, { propagationPolicy: 'Orphan' });
+      await cluster.waitFor(async () => (await api.list(team.name)).items.length === 0, soon.timeout);
+      expect([await waits(team), await isTerminating(team)]).toEqual([true, false]);
+      await team.editJob('next', { metadata: { labels: high } });
+      await expect.poll(() => isTerminating(team), soon).toBe(true);
+    },
+  );
+
+  test('of a Job that is replaced, and returns as its orphans end', async ({ expect }) => {
+    const team = await newTeam(cpu(2));
+    await team.submit('job', cpu(1), { pods: 2 });
+    await slowToStop(team, 2);
+    const [first] = await team.pods();
+    await team.client.resource(jobs).delete(team.name, 'job', { propagationPolicy: 'Orphan' });
+    await cluster.waitFor(async () => (await team.client.resource(jobs).list(team.name)).items.length === 0);
+    await team.submit('job', cpu(1));
+    await expect.poll(() => team.queueStatus(), soon).toMatchObject({ admittedWorkloads: 1, pendingWorkloads: 1 });
+    await team.client.resource(pods).delete(team.name, first?.metadata.name ?? '', { gracePeriodSeconds: 0 });
+    await expect.poll(() => team.queueStatus(), soon).toMatchObject({ admittedWorkloads: 2, pendingWorkloads: 0 });
+  });
+
+  test('that a lower parallelism stops', async ({ expect }) => {
+    const team = await newTeam(cpu(2));
+    await team.submit('job', cpu(1), { pods: 2 });
+    const end = await slowToStop(team, 2);
+    await team.editJob('job', { spec: { parallelism: 1 } });
+    await cluster.waitFor(async () => (await team.client.resource(jobs).get(team.name, 'job')).status.active === 1);
+    expect(await waits(team)).toBe(true);
+    await end();
+    await expect.poll(team.running, soon).toContain('next');
+  });
+
+  test('of a JobSet that has failed', async ({ expect }) => {
+    const kind = queuedKinds.find(({ type }) => type === jobsets);
+    const team = await fullTeam(kind ?? expect.unreachable());
+    const end = await slowToStop(team);
+    const body = { status: { conditions: [{ type: 'Failed', status: 'True' }] } };
+    await team.client.resource(jobsets).patch(team.name, NAME, { type: 'merge', body });
+    await team.deleteJob('child');
+    expect(await waits(team)).toBe(true);
+    await end();
+    await expect.poll(() => team.condition(NAME, 'Finished'), soon).toMatchObject({ reason: 'Failed' });
+  });
+});
+
 test('a cohort counts the workloads of a deleted ClusterQueue, also those of an earlier release', async ({
   expect,
 }) => {
@@ -106,10 +224,13 @@ test('a cohort counts the workloads of a deleted ClusterQueue, also those of an 
   await expect.poll(guest.running, soon).toEqual(['borrower']);
   await setAddon(cluster.client, 'queues', 'disabled', realClock);
   const name = (await guest.workload('borrower'))?.metadata.name ?? '';
+  // Nothing would remove a finalizer now.
+  expect((await guest.workload('borrower'))?.metadata.finalizers ?? []).toEqual([]);
   const body = { status: { cohorts: null } };
   await guest.client.resource(workloads).patch(guest.name, name, { type: 'merge', body }, { subresource: 'status' });
   await setAddon(cluster.client, 'queues', 'enabled', realClock);
   await expect.poll(async () => (await guest.workload('borrower'))?.status?.cohorts, soon).toEqual(['lab']);
+  await expect.poll(async () => (await guest.workload('borrower'))?.metadata.finalizers, soon).toEqual([FINALIZER]);
   await guest.client.resource(clusterqueues).delete('', guest.name);
   await owner.submit('own', cpu(4));
   await expect.poll(() => why(owner, 'own'), soon).toContain('insufficient cpu quota in flavor default of Cohort lab');

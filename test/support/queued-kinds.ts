@@ -58,7 +58,8 @@ export const queuedKinds: readonly QueuedKind[] = [
 ];
 
 export async function defineJobSets(client: Client): Promise<void> {
-  const crd = defineCrd(jobsets, { description: '', properties: { spec: { type: 'object', ...schema.any() } } });
+  const anything = { type: 'object', ...schema.any() };
+  const crd = defineCrd(jobsets, { description: '', properties: { spec: anything, status: anything } });
   await client.resource(customresourcedefinitions).create('', crd);
   await waitUntilEstablished(client, crd.metadata.name, realClock);
 }

@@ -63,6 +63,6 @@ export const queues: Addon = {
       ],
     },
     startOnLeader: async (context) => (await import('./controllers/start.ts')).startQueues(context),
-    cleanUp: async ({ client }) => (await import('./install/install.ts')).removePolicies(client),
+    cleanUp: async ({ client }) => (await import('./install/install.ts')).uninstall(client),
   },
 };

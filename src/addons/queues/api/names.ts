@@ -45,6 +45,8 @@ export const PARALLELISM_ANNOTATION = `${OWN_GROUP}/parallelism`;
 export const SCALED_BY_ANNOTATION = `${OWN_GROUP}/scaled-by`;
 /** On a pod that has been ungated: the UID of its Workload. */
 export const ADMITTED_BY_ANNOTATION = `${OWN_GROUP}/admitted-by`;
+/** On a Workload that the add-on made. It keeps a deleted one counted until its pods have stopped. */
+export const FINALIZER = `${OWN_GROUP}/pods-running`;
 /** On a ClusterQueue: seconds until quota is held for a blocked workload, or "never". */
 export const HOLD_AFTER_ANNOTATION = `${OWN_GROUP}/hold-after-seconds`;
 

@@ -1,6 +1,7 @@
 import { findCondition, setCondition } from '../../../kube/api/machinery/conditions.ts';
 import { formatTime, timeToMs } from '../../../kube/schema/scalars/time.ts';
 import type { Cause } from '../admission/types.ts';
+import { FINALIZER } from './names.ts';
 import type { Admission, CheckState, PodSetAssignment, RequeueState, Workload } from './resources.ts';
 
 type ConditionType = 'QuotaReserved' | 'Admitted' | 'Evicted' | 'Preempted' | 'Finished' | 'PodsReady';
@@ -20,13 +21,26 @@ export const isFinished = (workload: Workload): boolean => isTrue(workload, 'Fin
 export const isHolding = (workload: Workload): boolean =>
   conditionOf(workload, 'QuotaReserved')?.reason === HOLDING_REASON;
 
-/** Evicted, and still holding its quota. */
+export const hasFinalizer = ({ metadata }: Workload): boolean => metadata.finalizers?.includes(FINALIZER) ?? false;
+
+export function withoutFinalizer(workload: Workload): Workload {
+  const finalizers = workload.metadata.finalizers?.filter((name) => name !== FINALIZER);
+  return { ...workload, metadata: { ...workload.metadata, finalizers } };
+}
+
+const mustStop = (workload: Workload) =>
+  isTrue(workload, 'Evicted') || (workload.metadata.deletionTimestamp !== undefined && hasFinalizer(workload));
+
+export const whyStopping = (workload: Workload): string =>
+  (isTrue(workload, 'Evicted') && conditionOf(workload, 'Evicted')?.message) || 'Its Workload has been deleted';
+
+/** Evicted or deleted, and still holding its quota. */
 export const isStopping = (workload: Workload): boolean =>
-  workload.status?.admission !== undefined && isTrue(workload, 'Evicted') && !isFinished(workload);
+  workload.status?.admission !== undefined && mustStop(workload) && !isFinished(workload);
 
 /** Its admission, unless it is giving it up. Its pods may run unless it `awaitsChecks`. */
 export const activeAdmission = (workload: Workload): Admission | undefined =>
-  isTrue(workload, 'Evicted') || isFinished(workload) ? undefined : workload.status?.admission;
+  mustStop(workload) || isFinished(workload) ? undefined : workload.status?.admission;
 
 /** It counts against the quota, but has not passed its admission checks. */
 export const isOnlyReserved = (workload: Workload): boolean =>
@@ -34,7 +48,7 @@ export const isOnlyReserved = (workload: Workload): boolean =>
   conditionOf(workload, 'Admitted')?.status === 'False' &&
   !isFinished(workload);
 
-export const awaitsChecks = (workload: Workload): boolean => isOnlyReserved(workload) && !isTrue(workload, 'Evicted');
+export const awaitsChecks = (workload: Workload): boolean => isOnlyReserved(workload) && !mustStop(workload);
 
 /** Since when its pods may run, if they may. */
 export function admittedSince(workload: Workload): number | undefined {

@@ -4,7 +4,7 @@ import type { Queue } from '../admission/queue.ts';
 import { compareEntries, type Usage, type Waiting } from '../admission/types.ts';
 import { SOURCE_ANNOTATION } from '../api/names.ts';
 import type { Workload } from '../api/resources.ts';
-import { awaitsChecks, conditionOf, isHolding } from '../api/workload-status.ts';
+import { awaitsChecks, conditionOf, isHolding, whyStopping } from '../api/workload-status.ts';
 import { describeCheck } from '../model/admission-checks.ts';
 import { formatAmount, formatShare } from '../model/amounts.ts';
 import { configOf } from '../model/config.ts';
@@ -37,7 +37,7 @@ export function describeWorkload(
     if (entry.evicted)
       return textOnly(
         `${title} was evicted, and keeps its quota until its pods have stopped.`,
-        `${eviction?.message}.`,
+        `${whyStopping(workload)}.`,
       );
     if (awaitsChecks(workload))
       return textOnly(

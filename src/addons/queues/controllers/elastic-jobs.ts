@@ -50,7 +50,7 @@ export async function reconcileElasticJob(
     return retryAt;
   }
   let isSuspended = job.spec.suspend;
-  return groups.reconcile(key, scaler, async (why = 'Its Workload has been deleted') => {
+  return groups.reconcile(key, scaler, async (why) => {
     if (isSuspended) return;
     isSuspended = true;
     if (await update({ ...job, spec: { ...job.spec, suspend: true } })) recorder.event(job, 'Normal', 'Stopped', why);

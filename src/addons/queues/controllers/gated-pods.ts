@@ -59,8 +59,6 @@ export function ungated(pod: Pod, workload: Workload, placement: Placement): Pod
 
 /** The pods that wait, or have waited, at the add-on's scheduling gate. */
 export class GatedPods {
-  /** By source: the UIDs of admitted Workloads that were seen being deleted. */
-  readonly deleted = new Map<string, Set<string>>();
   readonly #context: Context;
   readonly #pods: AssumeCache<Pod>;
 
@@ -102,7 +100,7 @@ export class GatedPods {
   }
 
   /** Deletes the running pods, since a pod cannot be suspended. */
-  async evict(all: readonly Pod[], why = 'Its Workload has been deleted'): Promise<undefined> {
+  async evict(all: readonly Pod[], why: string): Promise<undefined> {
     const { client, recorder } = this.#context;
     await this.#each(all.filter(isPodActive), async (pod) => {
       const { namespace = '', name, uid } = pod.metadata;

@@ -15,18 +15,18 @@ import {
   isStopping,
   reclaimableIn,
   released,
+  whyStopping,
 } from '../api/workload-status.ts';
 import { refusalEviction } from '../model/pod-refusals.ts';
 import type { Context } from './context.ts';
 import type { Grant, JobKind, JobPodSet, Suspendable } from './job-kind.ts';
 import { wasResumed } from './job-template.ts';
-import { FLAVOR_DELETED, type OwnedWorkloads, stoppedAt } from './owned-workloads.ts';
+import type { Leftovers } from './leftovers.ts';
+import { FLAVOR_DELETED, type OwnedWorkloads, STALE_RETRY_MS, stoppedAt } from './owned-workloads.ts';
 import type { RefusedPods } from './refused-pods.ts';
 
 /** How long after its admission a Job may be refused all pods, so that a brief outage of a webhook does not evict it. */
 const REFUSAL_GRACE_MS = 10_000;
-/** Retry interval while the informer lacks a pod that the API server has. */
-const STALE_RETRY_MS = 1000;
 
 /** A Job that was started while the add-on was off is left to run. */
 export const isQueued = (job: Suspendable): boolean =>
@@ -48,8 +48,10 @@ export class JobReconciler<T extends Suspendable> {
   readonly #owned: OwnedWorkloads;
   readonly #kind: JobKind<T>;
   readonly #refused: RefusedPods;
+  readonly #leftovers: Leftovers;
 
-  constructor(context: Context, owned: OwnedWorkloads, refused: RefusedPods, kind: JobKind<T>) {
+  constructor(context: Context, owned: OwnedWorkloads, refused: RefusedPods, leftovers: Leftovers, kind: JobKind<T>) {
+    this.#leftovers = leftovers;
     this.#refused = refused;
     this.#context = context;
     this.#owned = owned;
@@ -59,17 +61,26 @@ export class JobReconciler<T extends Suspendable> {
 
   /** Returns when to requeue, if no event will trigger it. */
   async reconcile(key: string, job: T | undefined): Promise<number | undefined> {
-    const [owned, kind] = [this.#owned, this.#kind];
-    const uid = job && isQueued(job) ? job.metadata.uid : undefined;
-    const stale = owned.of(key).find(({ metadata }) => !uid || metadata.labels?.[JOB_UID_LABEL] !== uid);
-    if (stale) return owned.delete(stale);
-    if (!job || !uid || job.metadata.deletionTimestamp) return undefined;
-    const [workload] = owned.of(key);
+    const live = job?.metadata.deletionTimestamp ? undefined : job;
+    const queued = live && isQueued(live) ? live : undefined;
+    const isOwn = ({ metadata }: Workload) =>
+      live !== undefined && metadata.labels?.[JOB_UID_LABEL] === live.metadata.uid;
+    const all = this.#owned.of(key);
+    const own = queued && all.find(isOwn);
+    const times: (number | undefined)[] = [];
+    for (const stale of all) if (stale !== own) times.push(await this.#leftovers.retire(stale, isOwn(stale)));
+    if (queued) times.push(await this.#reconcileQueued(key, queued, own));
+    return Math.min(...times.map((at) => at ?? Number.POSITIVE_INFINITY));
+  }
 
+  async #reconcileQueued(key: string, job: T, workload: Workload | undefined): Promise<number | undefined> {
+    const [owned, kind] = [this.#owned, this.#kind];
     const outcome = kind.outcome(job);
     if (outcome) {
       if (!workload || isFinished(workload)) return undefined;
-      return owned.updateStatus(finished(workload, outcome, this.#context.clock.now()));
+      // A JobSet ends before the pods that it has no more use for.
+      const at = workload.status?.admission ? await this.#leftovers.outlast(workload) : 0;
+      return at > 0 ? at : owned.updateStatus(finished(workload, outcome, this.#context.clock.now()));
     }
     if (workload && isFinished(workload)) return owned.delete(workload);
 
@@ -86,7 +97,7 @@ export class JobReconciler<T extends Suspendable> {
       return this.#run(job, podSets, workload, admission);
     }
     if (!job.spec.suspend) {
-      const why = workload && conditionOf(workload, 'Evicted')?.message;
+      const why = workload && (admission ? whyStopping(workload) : conditionOf(workload, 'Evicted')?.message);
       return this.#suspend(job, why ?? 'It has no quota');
     }
     if (workload && admission) return this.#release(job, workload);
@@ -143,13 +154,20 @@ export class JobReconciler<T extends Suspendable> {
     if (error && now < since + REFUSAL_GRACE_MS) return since + REFUSAL_GRACE_MS;
     if (error) return owned.evict(workload, refusalEviction(workload, error, now));
     let next = owned.withReadiness(workload, kind.isReady(job));
-    if (parts.some(({ own, granted }) => own.inUse < granted)) {
+    const isSmaller = parts.some(({ own, granted }) => own.inUse < granted);
+    // After a scale-down, a Job no longer counts the pods that it has deleted as active.
+    const alive = isSmaller
+      ? controlledBy(this.#context.informers.pods, job).filter((pod) => stoppedAt([pod]) > now)
+      : [];
+    const inUse = (own: JobPodSet) => Math.max(own.inUse, alive.length);
+    if (parts.some(({ own, granted }) => inUse(own) < granted)) {
       const reclaimablePods = parts
-        .map(({ own: { name, inUse }, podSet, granted }) => ({ name, count: podSet.count - Math.min(inUse, granted) }))
+        .map(({ own, podSet, granted }) => ({ name: own.name, count: podSet.count - Math.min(inUse(own), granted) }))
         .filter(({ count }) => count > 0);
       next = { ...next, status: { ...next.status, reclaimablePods } };
     }
-    return next === workload ? undefined : owned.updateStatus(next);
+    if (next !== workload) return owned.updateStatus(next);
+    return alive.reduce((at, pod) => Math.min(at, stoppedAt([pod])), Number.POSITIVE_INFINITY);
   }
 
   async #release(job: T, workload: Workload): Promise<number | undefined> {

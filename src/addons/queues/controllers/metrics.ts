@@ -77,7 +77,7 @@ export class QueueMetrics implements Family {
     if (!before.status?.admission) count('quota_reserved', 'quota_reserved', 'got quota');
     if ((!before.status?.admission || isOnlyReserved(before)) && conditionOf(after, 'Admitted')?.status === 'True')
       count('admitted', 'admission', 'were admitted');
-    if (isStopping(after) && !isStopping(before)) {
+    if (isStopping(after) && !isStopping(before) && !after.metadata.deletionTimestamp) {
       const reason = conditionOf(after, 'Evicted')?.reason ?? '';
       const cause = reason === 'PodsReadyTimeout' ? conditionOf(after, 'PodsReady')?.reason : undefined;
       events

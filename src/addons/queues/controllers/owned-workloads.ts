@@ -8,6 +8,7 @@ import type { ResourceClient } from '../../../kube/client/client.ts';
 import { deepEqual } from '../../../kube/schema/json/equal.ts';
 import { timeToMs } from '../../../kube/schema/scalars/time.ts';
 import {
+  FINALIZER,
   GROUP,
   JOB_UID_LABEL,
   MAX_TIME_LABEL,
@@ -17,7 +18,16 @@ import {
 } from '../api/names.ts';
 import { type PodSetAssignment, type Workload, type WorkloadSpec, workloads } from '../api/resources.ts';
 import { parseSourceKey, workloadSource } from '../api/sources.ts';
-import { awaitsChecks, domainOf, type Eviction, evicted, withPodsReady } from '../api/workload-status.ts';
+import {
+  awaitsChecks,
+  domainOf,
+  type Eviction,
+  evicted,
+  hasFinalizer,
+  isFinished,
+  withoutFinalizer,
+  withPodsReady,
+} from '../api/workload-status.ts';
 import { updatesFor } from '../model/admission-checks.ts';
 import { settingsOf } from '../model/setup.ts';
 import type { Context } from './context.ts';
@@ -25,6 +35,8 @@ import type { Context } from './context.ts';
 const BY_SOURCE = 'source';
 /** A pod on a lost node never ends. Its quota is released this long after its grace period. */
 const LOST_POD_MS = 30_000;
+/** Retry interval while the informer lacks a pod that the API server has. */
+export const STALE_RETRY_MS = 1000;
 
 export const FLAVOR_DELETED = { reason: 'FlavorNotFound', message: 'Its ResourceFlavor has been deleted' };
 
@@ -81,6 +93,7 @@ export class OwnedWorkloads {
     const unique = owner?.metadata.uid ?? seed;
     const metadata = {
       name: unique ? `${kind}-${name.slice(0, 200).replace(/[-.]+$/, '')}-${shortHash(unique, 5)}` : name,
+      finalizers: [FINALIZER],
       ...(owner && {
         labels: { [JOB_UID_LABEL]: owner.metadata.uid },
         ownerReferences: [{ ...newControllerRef(owner), blockOwnerDeletion: false }],
@@ -121,8 +134,29 @@ export class OwnedWorkloads {
     return this.updateStatus(evicted(workload, eviction, this.#context.clock.now()));
   }
 
-  async delete({ metadata: { namespace = '', name, uid } }: Workload): Promise<undefined> {
-    await this.#api.delete(namespace, name, { preconditions: { uid } }).catch(unlessNotFound);
+  /** Frees its quota at once, so its pods must have stopped. */
+  async delete(workload: Workload): Promise<undefined> {
+    const { namespace = '', name, uid, deletionTimestamp } = workload.metadata;
+    if (hasFinalizer(workload)) await this.#api.update(withoutFinalizer(workload)).catch(unlessNotFound);
+    if (!deletionTimestamp) await this.#api.delete(namespace, name, { preconditions: { uid } }).catch(unlessNotFound);
+  }
+
+  /**
+   * Lets deleted Workloads go that have no quota, and protects those with quota that were made by an earlier release or
+   * before the add-on was last disabled. Returns whether it wrote.
+   */
+  async keepFinalizers(source: string): Promise<boolean> {
+    for (const workload of this.of(source)) {
+      const { metadata, status } = workload;
+      const hasQuota = status?.admission !== undefined && !isFinished(workload);
+      if (metadata.deletionTimestamp && !hasQuota && hasFinalizer(workload)) await this.delete(workload);
+      else if (!metadata.deletionTimestamp && hasQuota && !hasFinalizer(workload)) {
+        const finalizers = [...(metadata.finalizers ?? []), FINALIZER];
+        await this.#api.update({ ...workload, metadata: { ...metadata, finalizers } }).catch(unlessNotFound);
+      } else continue;
+      return true;
+    }
+    return false;
   }
 
   /** The priority is from the WorkloadPriorityClass, or else from the pods' PriorityClass. Records an event if that is missing. */

@@ -14,11 +14,11 @@ import { groupProblem, groupSize, isGated, parseSourceKey } from '../api/sources
 import {
   activeAdmission,
   awaitsChecks,
-  conditionOf,
   finished,
   isFinished,
   reclaimableIn,
   released,
+  whyStopping,
 } from '../api/workload-status.ts';
 import { requeueTime } from '../model/pods-ready.ts';
 import type { Context } from './context.ts';
@@ -55,7 +55,7 @@ export class PodReconciler {
     if (stale) return owned.delete(stale);
     const [workload] = owned.of(key);
     const [first] = members;
-    if (!first) return void this.#pods.deleted.delete(key);
+    if (!first) return undefined;
     const waiting = this.#pods.waitingOf(members);
     const started = members.filter((pod) => !isGated(pod));
 
@@ -91,10 +91,9 @@ export class PodReconciler {
     }
     const at = stoppedAt(started);
     if (at === Number.POSITIVE_INFINITY) {
-      if (!workload && !this.#pods.deleted.has(key)) return this.#pods.warnUncounted(started);
-      return this.#pods.evict(started, workload && conditionOf(workload, 'Evicted')?.message);
+      if (!workload) return this.#pods.warnUncounted(started);
+      return this.#pods.evict(started, whyStopping(workload));
     }
-    this.#pods.deleted.delete(key);
     if (at > now) return at;
     if (workload?.status?.admission) return owned.updateStatus(released(workload, now));
     // Its backoff would be lost if the Workload went while the replacements are being created.

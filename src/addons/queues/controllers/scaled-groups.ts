@@ -7,12 +7,12 @@ import { isGated } from '../api/sources.ts';
 import {
   activeAdmission,
   awaitsChecks,
-  conditionOf,
   domainOf,
   isFinished,
   isStopping,
   reclaimableIn,
   released,
+  whyStopping,
 } from '../api/workload-status.ts';
 import type { Context } from './context.ts';
 import { admittedBy, type GatedPods, podSetLike, roleOf, ungated } from './gated-pods.ts';
@@ -63,7 +63,7 @@ export class ScaledGroupReconciler {
   async reconcile(
     key: string,
     scaler: Scaler | undefined,
-    stopPods?: (why: string | undefined) => Promise<undefined>,
+    stopPods?: (why: string) => Promise<undefined>,
   ): Promise<number | undefined> {
     const [owned, pods] = [this.#owned, this.#pods];
     const now = this.#context.clock.now();
@@ -74,20 +74,14 @@ export class ScaledGroupReconciler {
     if (scaler && (await this.#follow(key, scaler, members, all))) return undefined;
     const started = members.filter((pod) => !isGated(pod) && stoppedAt([pod]) > now);
     const startedBy = Map.groupBy(started, admittedBy);
-    const stop = (own: readonly Pod[], why?: string) =>
-      stopPods && own.some(isPodActive) ? stopPods(why) : pods.evict(own, why);
 
     const uncounted = started.filter((pod) => !all.some(({ metadata }) => metadata.uid === admittedBy(pod)));
-    const orphaned = uncounted.filter((pod) => pods.deleted.get(key)?.has(admittedBy(pod) ?? ''));
-    if (orphaned.length > 0) await stop(orphaned);
-    else {
-      pods.deleted.delete(key);
-      pods.warnUncounted(uncounted);
-    }
+    pods.warnUncounted(uncounted);
     for (const workload of all.filter(isStopping)) {
       const own = startedBy.get(workload.metadata.uid);
       if (!own) return owned.updateStatus(released(workload, now));
-      await stop(own, conditionOf(workload, 'Evicted')?.message);
+      const why = whyStopping(workload);
+      await (stopPods && own.some(isPodActive) ? stopPods(why) : pods.evict(own, why));
     }
 
     const slices = all.flatMap((workload): Slice[] => {

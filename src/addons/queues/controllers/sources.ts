@@ -1,4 +1,5 @@
 import type { Pod } from '../../../kube/api/core/v1.gen.ts';
+import { isPodActive } from '../../../kube/api/helpers/pod-status.ts';
 import { isReason } from '../../../kube/api/machinery/errors.ts';
 import { controllerOf } from '../../../kube/api/machinery/owner-references.ts';
 import type { KubeObject, ResourceType } from '../../../kube/api/machinery/resource.ts';
@@ -8,10 +9,8 @@ import { keyOf } from '../../../kube/client/store.ts';
 import { WorkQueue } from '../../../kube/client/work-queue.ts';
 import type { AddonContext } from '../../../kube/component-base/addon.ts';
 import { OptionalInformer, onAnyChange } from '../../../kube/component-base/optional-informer.ts';
-import { getOrCreate } from '../../../lib/collections/get-or-create.ts';
 import { type JobSet, jobsets } from '../api/jobset.ts';
 import { QUEUE_LABEL, WORKLOAD_ANNOTATION } from '../api/names.ts';
-import type { Workload } from '../api/resources.ts';
 import {
   isGated,
   jobSource,
@@ -28,6 +27,7 @@ import { reconcileElasticJob } from './elastic-jobs.ts';
 import { GatedPods } from './gated-pods.ts';
 import { JobReconciler } from './jobs.ts';
 import { jobSetKind } from './jobset-kind.ts';
+import { Leftovers } from './leftovers.ts';
 import { OwnedWorkloads } from './owned-workloads.ts';
 import { PodReconciler } from './pods.ts';
 import { RefusedPods } from './refused-pods.ts';
@@ -49,18 +49,19 @@ export function startSourceControllers(context: Context, addon: AddonContext): v
   const owned = new OwnedWorkloads(context);
   const gated = manager.add('pods', new GatedPods(context));
   const refused = new RefusedPods(context);
-  const jobs = new JobReconciler(context, owned, refused, batchJobKind);
-  const jobSets = new JobReconciler(context, owned, refused, jobSetKind);
+  const leftovers = new Leftovers(context, owned, gated);
+  const jobs = new JobReconciler(context, owned, refused, leftovers, batchJobKind);
+  const jobSets = new JobReconciler(context, owned, refused, leftovers, jobSetKind);
   const pods = new PodReconciler(context, owned, gated);
   const groups = new ScaledGroupReconciler(context, owned, gated);
   const enqueue = (key: string | undefined) => key !== undefined && queue.add(key);
 
-  const onDelete = (workload: Workload) => {
-    const key = workloadSource(workload);
-    if (key && workload.status?.admission && gated.membersOf(key).length > 0)
-      getOrCreate(gated.deleted, key, () => new Set()).add(workload.metadata.uid);
+  /** For a pod or pod template of an admitted Job or JobSet, which may have been deleted since. */
+  const enqueueAdmitted = (namespace = '', annotations?: Readonly<Record<string, string>>) => {
+    const name = annotations?.[WORKLOAD_ANNOTATION];
+    const workload = name === undefined ? undefined : informers.workloads.store.get(namespace, name);
+    if (workload?.status?.admission && !isFinished(workload)) enqueue(workloadSource(workload));
   };
-  manager.defer('deleted-workloads', informers.workloads.addHandler({ onDelete }));
   watch(context, informers.workloads, (workload) => enqueue(workloadSource(workload)));
   const onOwner =
     (kind: SourceKind) =>
@@ -73,6 +74,7 @@ export function startSourceControllers(context: Context, addon: AddonContext): v
   };
   watch(context, informers.jobs, (job) => {
     const own = jobSource(job);
+    enqueueAdmitted(job.metadata.namespace, job.spec.template.metadata?.annotations);
     // A Job of the other kind may have been replaced.
     for (const kind of ['job', 'elasticjob'] as const) {
       const key = sourceKey(job.metadata.namespace, kind, job.metadata.name);
@@ -93,11 +95,11 @@ export function startSourceControllers(context: Context, addon: AddonContext): v
   watch(context, informers.queueconfigurations, enqueueAll);
   watch(context, informers.pods, (pod) => {
     enqueue(podSource(pod));
-    const { namespace = '', annotations } = pod.metadata;
+    const { namespace = '', name, annotations } = pod.metadata;
     if (annotations?.[WORKLOAD_ANNOTATION] === undefined) return;
-    // An evicted Job releases its quota when its last pod has stopped.
-    const job = informers.jobs.store.get(namespace, controllerOf(pod)?.name ?? '');
-    if (job?.spec.suspend) queue.add(sourceKey(namespace, 'job', job.metadata.name));
+    // Quota is released as pods stop, and an orphan may have to be stopped.
+    if (!isPodActive(pod) || !controllerOf(pod) || !informers.pods.store.get(namespace, name))
+      enqueueAdmitted(namespace, annotations);
   });
   informers.pods.addIndex(BY_TEMPLATE, awaitedTemplates);
   watch(context, informers.resourceclaimtemplates, (template) => {
@@ -132,6 +134,7 @@ export function startSourceControllers(context: Context, addon: AddonContext): v
   }
 
   async function reconcileSource(key: string): Promise<number | undefined> {
+    if (await owned.keepFinalizers(key)) return undefined;
     const { namespace, kind, name } = parseSourceKey(key);
     if (kind === 'jobset') {
       // Before the first list, every JobSet would look deleted.
@@ -155,7 +158,8 @@ export function startSourceControllers(context: Context, addon: AddonContext): v
         recorder.event(object, 'Warning', 'QueueingFailed', error.message);
       throw error;
     });
-    if (retryAt !== undefined) queue.addAfter(key, Math.min(retryAt - clock.now(), 3_600_000));
+    if (retryAt !== undefined && Number.isFinite(retryAt))
+      queue.addAfter(key, Math.min(retryAt - clock.now(), 3_600_000));
   }
   manager.add(
     queue.name,

@@ -15,10 +15,14 @@ import { admissionCheckCrd } from '../api/admission-check-crd.ts';
 import { configurationCrd } from '../api/configuration.ts';
 import { ADDON, FIELD_MANAGER, GROUP, KUEUE_ONLY_CRD, RESOURCES, USER_ROLES } from '../api/names.ts';
 import { queueCrds } from '../api/queue-crds.ts';
+import { workloads } from '../api/resources.ts';
 import { workloadCrd } from '../api/workload-crd.ts';
+import { hasFinalizer, withoutFinalizer } from '../api/workload-status.ts';
 import { mutatingPolicies } from './mutating-policies.ts';
 import { validatingPolicies } from './validating-policies.ts';
 import { warningPolicies } from './warning-policies.ts';
+
+const WRITES_AT_ONCE = 100;
 
 /** Policies before their bindings. */
 const policyObjects: readonly (readonly [type: ResourceType, name: string, spec: object])[] = [
@@ -60,7 +64,14 @@ export async function install(client: Client, clock: Clock): Promise<void> {
   }
 }
 
-export async function removePolicies(client: Client): Promise<void> {
+/** Removes the policies, and the finalizers that nothing would remove any more. */
+export async function uninstall(client: Client): Promise<void> {
   for (const [type, name] of policyObjects.toReversed())
     await client.resource(type).delete('', name).catch(unlessNotFound);
+  const api = client.resource(workloads);
+  const held = (await api.list('').catch(unlessNotFound))?.items.filter(hasFinalizer) ?? [];
+  for (let start = 0; start < held.length; start += WRITES_AT_ONCE) {
+    const batch = held.slice(start, start + WRITES_AT_ONCE);
+    await Promise.all(batch.map((workload) => api.update(withoutFinalizer(workload)).catch(unlessNotFound)));
+  }
 }

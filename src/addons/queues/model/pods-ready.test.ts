@@ -7,7 +7,7 @@ import { readyDeadline } from './pods-ready.ts';
 test('the timeout of a workload whose pods are not ready starts again after a restart', () => {
   const lastTransitionTime = '2026-01-01T00:00:00Z';
   const conditions = [{ type: 'PodsReady', status: 'False', lastTransitionTime }];
-  const workload = { status: { admission: {}, conditions } } as unknown as Workload; // no other field is read
+  const workload = { metadata: {}, status: { admission: {}, conditions } } as unknown as Workload; // no other field is read
   const since = Date.parse(lastTransitionTime);
   const deadline = (startedAt: number) =>
     readyDeadline(workload, { timeout: '1m' }, new Uptime(new FakeClock(since + startedAt)).countsFrom) - since;
