@@ -1,13 +1,15 @@
 import { afterAll, beforeAll, describe, test } from 'vitest';
+import { jobsets } from '../../src/addons/queues/api/jobset.ts';
 import { admissionchecks, type CheckState, resourceflavors, workloads } from '../../src/addons/queues/api/resources.ts';
 import { explainQueued } from '../../src/addons/queues/commands/explain.ts';
 import { formatTime } from '../../src/kube/schema/scalars/time.ts';
-import { startCluster, type TestCluster } from '../../src/testing/cluster/index.ts';
+import { jobs, startCluster, type TestCluster } from '../../src/testing/cluster/index.ts';
 import { defineJobSets, NAME, queuedKinds } from '../support/queued-kinds.ts';
 import { quotaOf, Team } from '../support/queues.ts';
 
 const soon = { timeout: 40_000, interval: 100 };
 const cpu = { cpu: '1' };
+const added = { labels: { budget: 'lab' }, annotations: { 'example.com/request': 'one' } };
 
 const createCheck = (name: string) =>
   cluster.client
@@ -64,15 +66,20 @@ describe.concurrent('admission checks', () => {
       });
     expect(await states(team)).toEqual(['budget Pending']);
     expect([await kind.isRunning(team), await team.running()]).toEqual([false, []]);
-    await answer(team, 'Ready', { podSetUpdates: [] });
+    const name = (await statusOf(team))?.admission?.podSetAssignments[0]?.name;
+    await answer(team, 'Ready', { podSetUpdates: [{ name, ...added }] });
     await expect.poll(() => kind.isRunning(team), soon).toBe(true);
+    const set = kind.type === jobsets ? await team.client.resource(jobsets).get(team.name, NAME) : undefined;
+    const pod = set?.spec.replicatedJobs?.[0]?.template.spec.template ?? (await team.pods())[0];
+    expect(pod?.metadata).toMatchObject(added);
   });
 
   test('must all be ready, and add to the placement of the pods', async ({ expect }) => {
     const team = await newTeam(strategy('budget', 'licence'));
     await team.submit(NAME, cpu);
     const update = (more: object) => answer(team, 'Ready', { podSetUpdates: [{ name: 'main', ...more }] });
-    await expect(update({ labels: { a: 'b' } })).rejects.toThrow('can add only a nodeSelector and tolerations');
+    await expect(update({ labels: { 'kueue.x-k8s.io/queue-name': 'b' } })).rejects.toThrow('are reserved');
+    await expect(update({ annotations: { 'a b': 'c' } })).rejects.toThrow('must be label names');
     await update({ nodeSelector: { zone: 'a' } });
     expect(
       (await explainQueued(team.client, Date.now(), { kind: 'job', namespace: team.name, name: NAME }))?.lines,
@@ -88,8 +95,8 @@ describe.concurrent('admission checks', () => {
 
   test('evict with Retry, and are asked again after their delay', async ({ expect }) => {
     const team = await newTeam();
-    await team.submit(NAME, cpu);
-    await answer(team, 'Ready');
+    const { spec } = await team.submit(NAME, cpu);
+    await answer(team, 'Ready', { podSetUpdates: [{ name: 'main', ...added }] });
     await expect.poll(team.running, soon).toEqual([NAME]);
     const now = Math.floor(Date.now() / 1000) * 1000;
     await answer(team, 'Retry', { requeueAfterSeconds: 3, lastTransitionTime: formatTime(now) });
@@ -99,11 +106,22 @@ describe.concurrent('admission checks', () => {
     );
     expect((await statusOf(team))?.admissionChecks).toMatchObject([{ state: 'Pending', retryCount: 1 }]);
     expect(await team.running()).toEqual([]);
+    await answer(team, 'Ready');
+    await expect.poll(team.running, soon).toEqual([NAME]);
+    // What the check added for the first admission has gone.
+    const { metadata } = (await team.client.resource(jobs).get(team.name, NAME)).spec.template;
+    expect(metadata?.labels).toEqual(spec.template.metadata?.labels);
+    expect(metadata?.annotations).not.toHaveProperty(['example.com/request']);
   });
 
   test.for([
     ['Rejected', {}, 'AdmissionCheck budget is Rejected: so I say'],
     ['Ready', { podSetUpdates: [{ name: 'main', nodeSelector: { zone: 'b' } }] }, 'which needs zone=a'],
+    [
+      'Ready',
+      { podSetUpdates: [{ name: 'main', labels: { 'job-name': 'b' } }] },
+      'would change job-name in the labels',
+    ],
   ] as const)('deactivate with %s and %j', async ([state, more, message], { expect }) => {
     const team = await newTeam();
     await team.submit(NAME, cpu, { podSpec: { nodeSelector: { zone: 'a' } } });

@@ -37,7 +37,7 @@ export const OWN_GROUP = 'queues.skiff.dev';
 export const SOURCE_ANNOTATION = `${OWN_GROUP}/source`;
 /** On such a Workload: its place in line, since creationTimestamp has only seconds. Microseconds since the epoch. */
 export const QUEUED_AT_ANNOTATION = `${OWN_GROUP}/queued-at`;
-/** On a Job that the add-on resumed: the node selector and tolerations that its flavors added, as JSON. */
+/** On a Job that the add-on resumed: what its flavors and admission checks added to its pod template, as JSON. */
 export const ADDED_ANNOTATION = `${OWN_GROUP}/added`;
 /** On a Job that runs with fewer pods than it asked for: its own parallelism. */
 export const PARALLELISM_ANNOTATION = `${OWN_GROUP}/parallelism`;

@@ -43,10 +43,15 @@ export const oneOf = (description: string, fallback: string, ...others: readonly
 export const EFFECTS = ['NoSchedule', 'PreferNoSchedule', 'NoExecute'];
 export const labelValue = string('', { maxLength: 63, pattern: `^(${LABEL_NAME})?$` });
 
+export const LABEL_KEYS: [rule: string, message: string] = [
+  'self.all(key, !format.qualifiedName().validate(key).hasValue())',
+  'the keys must be label names',
+];
+
 export const nodeLabels = (description: string): JsonObject => ({
   ...schema.map(description, labelValue),
   maxProperties: 8,
-  ...rules(['self.all(key, !format.qualifiedName().validate(key).hasValue())', 'the keys must be label names']),
+  ...rules(LABEL_KEYS),
 });
 
 export const toleration = object(

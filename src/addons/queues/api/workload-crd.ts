@@ -1,9 +1,20 @@
 import { conditionsSchema, defineCrd, schema } from '../../../kube/component-base/crd-schema.ts';
 import type { JsonObject } from '../../../kube/schema/json/json.ts';
 import { MAX_DEPTH } from '../admission/tree.ts';
-import { GROUP, MAX_CHECKS, MAX_POD_SETS } from './names.ts';
+import { GROUP, MAX_CHECKS, MAX_POD_SETS, OWN_GROUP } from './names.ts';
 import { workloads } from './resources.ts';
-import { byName, int32, NO_MULTIKUEUE, nodeLabels, objectName, quantity, resourceName, toleration } from './schemas.ts';
+import {
+  byName,
+  int32,
+  LABEL_KEYS,
+  labelValue,
+  NO_MULTIKUEUE,
+  nodeLabels,
+  objectName,
+  quantity,
+  resourceName,
+  toleration,
+} from './schemas.ts';
 
 const { string, list, map, object, rules, unsupported } = schema;
 
@@ -118,7 +129,18 @@ const assignment = object('', {
   delayedTopologyRequest: unsupported('string', 'a domain is chosen with the quota, so remove it'),
 });
 
-const ONLY_PLACEMENT = 'an admission check can add only a nodeSelector and tolerations';
+const podMetadata = (value: JsonObject): JsonObject => ({
+  ...schema.map('', value),
+  maxProperties: 8,
+  ...rules(
+    LABEL_KEYS,
+    // These decide which quota a pod runs on.
+    [
+      `self.all(key, !key.startsWith('${GROUP}/') && !key.startsWith('${OWN_GROUP}/'))`,
+      `the keys of ${GROUP} and ${OWN_GROUP} are reserved; use a prefix of your own`,
+    ],
+  ),
+});
 
 const podSetUpdate = object(
   '',
@@ -126,8 +148,8 @@ const podSetUpdate = object(
     name: podSetName,
     nodeSelector: nodeLabels(''),
     tolerations: list('', toleration, { maxItems: 8 }),
-    labels: unsupported('object', ONLY_PLACEMENT),
-    annotations: unsupported('object', ONLY_PLACEMENT),
+    labels: podMetadata(labelValue),
+    annotations: podMetadata(string('', { maxLength: 1024 })),
   },
   { required: ['name'] },
 );

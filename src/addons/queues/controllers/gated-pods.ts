@@ -11,7 +11,7 @@ import { isGated, podSource, topologyRequestOf } from '../api/sources.ts';
 import { outdatedClaim } from '../model/devices.ts';
 import { isTooLarge } from '../model/requests.ts';
 import type { Context } from './context.ts';
-import { type Placement, shortHash, withPlacement } from './owned-workloads.ts';
+import { type Placement, shortHash, withMetadata, withPlacement } from './owned-workloads.ts';
 
 const BY_SOURCE = 'queue-source';
 const WRITES_AT_ONCE = 100;
@@ -52,7 +52,7 @@ export function ungated(pod: Pod, workload: Workload, placement: Placement): Pod
   };
   return {
     ...pod,
-    metadata: { ...pod.metadata, annotations },
+    metadata: withMetadata({ ...pod.metadata, annotations }, placement),
     spec: { ...withPlacement(pod.spec, placement), schedulingGates },
   };
 }

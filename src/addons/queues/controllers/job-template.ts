@@ -5,7 +5,7 @@ import type { KubeObject } from '../../../kube/api/machinery/resource.ts';
 import { isJsonContainer, isJsonObject } from '../../../kube/schema/json/json.ts';
 import { jsonParse } from '../../../lib/json-parse.ts';
 import { ADDED_ANNOTATION, PARALLELISM_ANNOTATION, WORKLOAD_ANNOTATION } from '../api/names.ts';
-import { type Placement, withPlacement } from './owned-workloads.ts';
+import { type Placement, withMetadata, withPlacement } from './owned-workloads.ts';
 
 export const wasResumed = ({ metadata }: KubeObject): boolean => metadata.annotations?.[ADDED_ANNOTATION] !== undefined;
 
@@ -45,22 +45,30 @@ export const admittedTemplate = (
   workload: string,
   placement: Placement,
 ): PodTemplateSpec => ({
-  metadata: { ...metadata, annotations: { ...metadata?.annotations, [WORKLOAD_ANNOTATION]: workload } },
+  metadata: withMetadata(
+    { ...metadata, annotations: { ...metadata?.annotations, [WORKLOAD_ANNOTATION]: workload } },
+    placement,
+  ),
   spec: withPlacement(spec, placement),
 });
 
 /** Undoes `admittedTemplate`, given the recorded placement. */
 export function ownTemplate({ metadata, spec }: PodTemplateSpec, record: unknown): PodTemplateSpec {
-  const added = addedIn(record);
+  const added = isJsonObject(record) ? record : {};
   const { [WORKLOAD_ANNOTATION]: _, ...podAnnotations } = metadata?.annotations ?? {};
-  const labels = Object.entries(spec.nodeSelector ?? {}).filter(([key, value]) => added.nodeSelector[key] !== value);
-  const addedTolerations = new Set(added.tolerations.map(stableStringify));
+  const addedTolerations = new Set(
+    (Array.isArray(added.tolerations) ? added.tolerations : []).filter(isFlat).map(stableStringify),
+  );
   const tolerations = spec.tolerations?.filter((own) => !addedTolerations.has(stableStringify(own)));
   return {
-    metadata: { ...metadata, annotations: podAnnotations },
+    metadata: {
+      ...metadata,
+      ...(added.labels !== undefined && { labels: without(metadata?.labels, added.labels) }),
+      annotations: without(podAnnotations, added.annotations) ?? {},
+    },
     spec: {
       ...spec,
-      nodeSelector: labels.length > 0 ? Object.fromEntries(labels) : undefined,
+      nodeSelector: without(spec.nodeSelector, added.nodeSelector),
       tolerations: tolerations?.length ? tolerations : undefined,
     },
   };
@@ -78,10 +86,10 @@ export function parseRecord(text: string): unknown {
   }
 }
 
-function addedIn(value: unknown): { nodeSelector: Readonly<Record<string, unknown>>; tolerations: readonly unknown[] } {
-  const { nodeSelector, tolerations } = isJsonObject(value) ? value : {};
-  return {
-    nodeSelector: isJsonObject(nodeSelector) ? nodeSelector : {},
-    tolerations: Array.isArray(tolerations) ? tolerations.filter(isFlat) : [],
-  };
+function without(
+  map: Readonly<Record<string, string>> | undefined,
+  added: unknown,
+): Record<string, string> | undefined {
+  const own = Object.entries(map ?? {}).filter(([key, value]) => !isJsonObject(added) || added[key] !== value);
+  return own.length > 0 ? Object.fromEntries(own) : undefined;
 }

@@ -22,7 +22,7 @@ import type { Context } from './context.ts';
 import type { Grant, JobKind, JobPodSet, Suspendable } from './job-kind.ts';
 import { wasResumed } from './job-template.ts';
 import type { Leftovers } from './leftovers.ts';
-import { FLAVOR_DELETED, type OwnedWorkloads, STALE_RETRY_MS, stoppedAt } from './owned-workloads.ts';
+import { type OwnedWorkloads, STALE_RETRY_MS, stoppedAt } from './owned-workloads.ts';
 import type { RefusedPods } from './refused-pods.ts';
 
 /** How long after its admission a Job may be refused all pods, so that a brief outage of a webhook does not evict it. */
@@ -140,9 +140,9 @@ export class JobReconciler<T extends Suspendable> {
     if (job.spec.suspend) {
       if (!kind.isIdle(job)) return undefined;
       const grants = new Map<string, Grant>();
-      for (const { podSet, assignment, granted } of parts) {
-        const placement = owned.placementOf(podSet.template.spec, workload, assignment);
-        if (!placement) return owned.evict(workload, FLAVOR_DELETED);
+      for (const { own, podSet, assignment, granted } of parts) {
+        const placement = owned.placementOf(own.template, workload, assignment);
+        if ('spec' in placement) return owned.updateStatus(placement);
         grants.set(podSet.name, { placement, count: granted });
       }
       const message = `Admitted by ClusterQueue ${admission.clusterQueue}`;

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import type { Pod, PodSpec, Toleration } from '../../../kube/api/core/v1.gen.ts';
+import type { Pod, PodSpec, PodTemplateSpec, Toleration } from '../../../kube/api/core/v1.gen.ts';
 import { isPodTerminal } from '../../../kube/api/helpers/pod-status.ts';
 import { isAlreadyExists, isNamespaceTerminating, unlessNotFound } from '../../../kube/api/machinery/errors.ts';
 import { newControllerRef } from '../../../kube/api/machinery/owner-references.ts';
@@ -28,7 +28,7 @@ import {
   withoutFinalizer,
   withPodsReady,
 } from '../api/workload-status.ts';
-import { updatesFor } from '../model/admission-checks.ts';
+import { metadataFor, type PodMetadata, updatesFor } from '../model/admission-checks.ts';
 import { settingsOf } from '../model/setup.ts';
 import type { Context } from './context.ts';
 
@@ -38,13 +38,13 @@ const LOST_POD_MS = 30_000;
 /** Retry interval while the informer lacks a pod that the API server has. */
 export const STALE_RETRY_MS = 1000;
 
-export const FLAVOR_DELETED = { reason: 'FlavorNotFound', message: 'Its ResourceFlavor has been deleted' };
+const FLAVOR_DELETED = { reason: 'FlavorNotFound', message: 'Its ResourceFlavor has been deleted' };
 
 export const shortHash = (text: string, length: number): string =>
   createHash('sha256').update(text).digest('hex').slice(0, length);
 
-/** What flavors add to a pod. */
-export interface Placement {
+/** What flavors and admission checks add to a pod. */
+export interface Placement extends PodMetadata {
   readonly nodeSelector: Readonly<Record<string, string>>;
   readonly tolerations: readonly Toleration[];
 }
@@ -53,6 +53,12 @@ export const withPlacement = (spec: PodSpec, { nodeSelector, tolerations }: Plac
   ...spec,
   ...(Object.keys(nodeSelector).length > 0 && { nodeSelector: { ...spec.nodeSelector, ...nodeSelector } }),
   ...(tolerations.length > 0 && { tolerations: [...(spec.tolerations ?? []), ...tolerations] }),
+});
+
+export const withMetadata = <T extends PodMetadata>(own: T, { labels, annotations }: PodMetadata): T => ({
+  ...own,
+  ...(labels && { labels: { ...own.labels, ...labels } }),
+  ...(annotations && { annotations: { ...own.annotations, ...annotations } }),
 });
 
 /** The time from which none of the pods needs quota; infinite while one is not being deleted. */
@@ -182,13 +188,20 @@ export class OwnedWorkloads {
     return undefined;
   }
 
-  /** What the assigned flavors and the admission checks add to a pod. Undefined if a flavor has been deleted. */
-  placementOf(spec: PodSpec, workload: Workload, assignment: PodSetAssignment): Placement | undefined {
+  /** What the assigned flavors and the admission checks add to a pod. If the pod cannot start, the Workload with a status that says why. */
+  placementOf(
+    { metadata = {}, spec }: PodTemplateSpec,
+    workload: Workload,
+    assignment: PodSetAssignment,
+  ): Placement | Workload {
+    const now = this.#context.clock.now();
+    const added = metadataFor(workload, assignment.name, metadata, now);
+    if ('spec' in added) return added;
     const labels = Object.entries(domainOf(assignment));
     const tolerations: Toleration[] = [];
     for (const name of new Set(Object.values(assignment.flavors ?? {}))) {
       const flavor = this.#context.informers.resourceflavors.store.get('', name);
-      if (!flavor) return undefined;
+      if (!flavor) return evicted(workload, FLAVOR_DELETED, now);
       labels.push(...Object.entries(flavor.spec?.nodeLabels ?? {}));
       tolerations.push(...(flavor.spec?.tolerations ?? []).map(withoutEmptyFields));
     }
@@ -197,6 +210,7 @@ export class OwnedWorkloads {
       tolerations.push(...(update.tolerations ?? []).map(withoutEmptyFields));
     }
     return {
+      ...added,
       nodeSelector: Object.fromEntries(labels.filter(([key]) => !Object.hasOwn(spec.nodeSelector ?? {}, key))),
       tolerations: tolerations.filter((one) => !spec.tolerations?.some((own) => deepEqual(own, one))),
     };

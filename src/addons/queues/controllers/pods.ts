@@ -23,7 +23,7 @@ import {
 import { requeueTime } from '../model/pods-ready.ts';
 import type { Context } from './context.ts';
 import { admittedBy, type GatedPods, podSetLike, roleOf, ungated } from './gated-pods.ts';
-import { FLAVOR_DELETED, type OwnedWorkloads, stoppedAt } from './owned-workloads.ts';
+import { type OwnedWorkloads, stoppedAt } from './owned-workloads.ts';
 
 const hasSucceeded = ({ status }: Pod) => status.phase === 'Succeeded';
 const byRole = (pods: readonly Pod[], workload?: Workload) => Map.groupBy(pods, (pod) => roleOf(pod, workload));
@@ -173,8 +173,8 @@ export class PodReconciler {
       const room = needed - own.filter((pod) => stoppedAt([pod]) > now).length;
       isReady &&= own.filter((pod) => isPodActive(pod) && isPodReady(pod)).length >= needed;
       for (const pod of waitingBy.get(name)?.splice(0, Math.max(0, room)) ?? []) {
-        const placement = this.#owned.placementOf(pod.spec, workload, assignment);
-        if (!placement) return this.#owned.evict(workload, FLAVOR_DELETED);
+        const placement = this.#owned.placementOf(pod, workload, assignment);
+        if ('spec' in placement) return this.#owned.updateStatus(placement);
         starting.push(ungated(pod, workload, placement));
       }
     }

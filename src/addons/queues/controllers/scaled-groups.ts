@@ -16,7 +16,7 @@ import {
 } from '../api/workload-status.ts';
 import type { Context } from './context.ts';
 import { admittedBy, type GatedPods, podSetLike, roleOf, ungated } from './gated-pods.ts';
-import { FLAVOR_DELETED, type OwnedWorkloads, stoppedAt, withPlacement } from './owned-workloads.ts';
+import { type OwnedWorkloads, stoppedAt, withPlacement } from './owned-workloads.ts';
 
 /** A StatefulSet or an elastic Job. Its pods may have been created with labels that it no longer has. */
 export interface Scaler {
@@ -93,8 +93,8 @@ export class ScaledGroupReconciler {
     const starting: Pod[] = [];
     for (const pod of pods.waitingOf(members)) {
       const slice = slices.find((one) => one.pods.length < one.size && accepts(one, pod));
-      const placement = slice && owned.placementOf(pod.spec, slice.workload, slice.assignment);
-      if (slice && !placement) return owned.evict(slice.workload, FLAVOR_DELETED);
+      const placement = slice && owned.placementOf(pod, slice.workload, slice.assignment);
+      if (placement && 'spec' in placement) return owned.updateStatus(placement);
       if (slice && placement && !awaitsChecks(slice.workload)) starting.push(ungated(pod, slice.workload, placement));
       (slice?.pods ?? waiting).push(pod);
     }

@@ -66,13 +66,46 @@ export function retryEviction(workload: Workload): Eviction | undefined {
 
 /** Why its checks will never let it start. */
 export function rejectionOf(workload: Workload, setup: Setup): Cause | undefined {
-  const rejected = statesOf(workload).find(({ state }) => state === 'Rejected');
-  const message = rejected ? describeCheck(rejected).slice(0, 2048) : conflictIn(workload, setup);
+  const check = statesOf(workload).find(({ state }) => state === 'Rejected');
+  const message = check ? describeCheck(check).slice(0, 2048) : conflictIn(workload, setup);
   return message === undefined ? undefined : { reason: 'AdmissionCheckRejected', message };
 }
 
 export const updatesFor = (workload: Workload, podSet: string): PodSetUpdate[] =>
   statesOf(workload).flatMap(({ podSetUpdates = [] }) => podSetUpdates.filter(({ name }) => name === podSet));
+
+export type PodMetadata = Pick<PodSetUpdate, 'labels' | 'annotations'>;
+
+/**
+ * The labels and annotations that its checks add to a pod. If one would change a value, the Workload is returned with that
+ * check rejected. `conflictIn` cannot tell, because a pod set has no metadata.
+ */
+export function metadataFor(workload: Workload, podSet: string, own: PodMetadata, now: number): PodMetadata | Workload {
+  const added = { labels: new Map<string, string>(), annotations: new Map<string, string>() };
+  for (const check of statesOf(workload)) {
+    for (const field of ['labels', 'annotations'] as const) {
+      const updates = (check.podSetUpdates ?? []).filter(({ name }) => name === podSet);
+      for (const [key, value] of updates.flatMap((update) => Object.entries(update[field] ?? {}))) {
+        const known = Object.hasOwn(own[field] ?? {}, key) ? own[field]?.[key] : added[field].get(key);
+        if (known === undefined) added[field].set(key, value);
+        else if (known !== value)
+          return rejected(workload, check, `it would change ${key} in the ${field} of pod set ${podSet}`, now);
+      }
+    }
+  }
+  const { labels, annotations } = added;
+  return {
+    ...(labels.size > 0 && { labels: Object.fromEntries(labels) }),
+    ...(annotations.size > 0 && { annotations: Object.fromEntries(annotations) }),
+  };
+}
+
+function rejected(workload: Workload, check: CheckState, message: string, now: number): Workload {
+  if (check.state === 'Rejected') return workload;
+  const next: CheckState = { ...check, state: 'Rejected', message, lastTransitionTime: formatTime(now) };
+  const admissionChecks = statesOf(workload).map((one) => (one === check ? next : one));
+  return { ...workload, status: { ...workload.status, admissionChecks } };
+}
 
 /** A check may only add to a node selector. */
 function conflictIn(workload: Workload, setup: Setup): string | undefined {
