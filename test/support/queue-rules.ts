@@ -1,6 +1,6 @@
-// Kueue's documented rules for flat cohorts and one flavor, written for clarity and without the add-on's code:
-// https://kueue.sigs.k8s.io/docs/concepts/cluster_queue/ and https://kueue.sigs.k8s.io/docs/concepts/preemption/
-import type { Amounts, QueueConfig } from '../../src/addons/queues/admission/types.ts';
+// Kueue's documented rules, written for clarity and without the add-on's code. See the pages cluster_queue, cohort,
+// fair_sharing and preemption under https://kueue.sigs.k8s.io/docs/concepts/
+import type { Amounts, NodeConfig, QueueConfig, Usage } from '../../src/addons/queues/admission/types.ts';
 
 export interface Work {
   readonly key: string;
@@ -9,94 +9,230 @@ export interface Work {
   readonly queuedAt: number;
   readonly admittedAt?: number;
   readonly amounts: Amounts;
+  /** The flavors that it cannot run on. */
+  readonly excluded: readonly string[];
+  /** Empty while it waits. */
+  readonly usage: readonly Usage[];
 }
 
+type Slot = Pick<Usage, 'flavor' | 'resource'>;
+
 const sum = (values: readonly number[]) => values.reduce((a, b) => a + b, 0);
-const quotaOf = (queue: QueueConfig, resource: string) => queue.quotas.find((one) => one.resource === resource);
-const nominalOf = (queue: QueueConfig, resource: string) => quotaOf(queue, resource)?.nominal ?? 0;
-const lendableOf = (queue: QueueConfig, resource: string) =>
-  quotaOf(queue, resource)?.lendingLimit ?? nominalOf(queue, resource);
-const usageOf = (queue: QueueConfig, resource: string, running: readonly Work[]) =>
-  sum(running.map((one) => (one.queue === queue.name ? (one.amounts[resource] ?? 0) : 0)));
-const borrowedBy = (queue: QueueConfig, resource: string, running: readonly Work[]) =>
-  Math.max(0, usageOf(queue, resource, running) - nominalOf(queue, resource));
+const isSlot = (a: Slot) => (b: Slot) => a.flavor === b.flavor && a.resource === b.resource;
+const amountIn = ({ usage }: Work, slot: Slot) => sum(usage.filter(isSlot(slot)).map(({ amount }) => amount));
 
 export const isAhead = (a: Work, b: Work): boolean =>
   a.priority > b.priority || (a.priority === b.priority && a.queuedAt < b.queuedAt);
 
-/** The rules as they apply to one waiting workload. */
-export class Rules {
-  readonly #work: Work;
-  readonly #own: QueueConfig;
-  readonly #cohort: readonly QueueConfig[];
+/** A tree of Cohorts and ClusterQueues, whose names all differ. Everything is worked out anew from the running workloads. */
+export class Quotas {
+  readonly queues: readonly QueueConfig[];
+  readonly #nodes: readonly NodeConfig[];
 
-  constructor(queues: readonly QueueConfig[], work: Work) {
-    const own = queues.find(({ name }) => name === work.queue);
-    if (!own) throw new Error(`no queue ${work.queue}`);
-    this.#work = work;
-    this.#own = own;
-    this.#cohort = queues.filter(({ parent }) => parent === own.parent);
+  constructor(cohorts: readonly NodeConfig[], queues: readonly QueueConfig[]) {
+    this.queues = queues;
+    this.#nodes = [...cohorts, ...queues];
   }
 
-  fits(running: readonly Work[]): boolean {
-    return this.#lacking(running).length === 0;
+  /** The node of this name, and those above it. */
+  path(name: string | undefined): NodeConfig[] {
+    const node = this.#nodes.find((one) => one.name === name);
+    return node ? [node, ...this.path(node.parent)] : [];
+  }
+
+  children({ name }: NodeConfig): NodeConfig[] {
+    return this.#nodes.filter(({ parent }) => parent === name);
+  }
+
+  borrowed(node: NodeConfig, slot: Slot, running: readonly Work[]): number {
+    return Math.max(0, this.#used(node, slot, running) - this.#owned(node, slot));
+  }
+
+  /** Whether the workloads break a limit that applies to a queue. */
+  isExceeded(queue: QueueConfig, slot: Slot, running: readonly Work[]): boolean {
+    const path = this.path(queue.name);
+    // Usage within what a node does not lend is of no concern to those above it.
+    const last = path.findIndex((node) => this.#used(node, slot, running) <= this.#kept(node, slot));
+    const concerned = last < 0 ? path : path.slice(0, last + 1);
+    return (
+      concerned.some((node) => this.borrowed(node, slot, running) > this.#borrowingLimit(node, slot)) ||
+      // Kueue's pages assume this. It adds something only after an edit.
+      path.some((node) => this.#overdrawn(node, slot, running) > this.#borrowingLimit(node, slot))
+    );
+  }
+
+  /** The largest fraction that it borrows of what its cohort can give of a resource, over its weight. */
+  share(node: NodeConfig, running: readonly Work[]): number {
+    const [, parent] = this.path(node.name);
+    if (!parent) return 0;
+    const slots = new Map(this.#nodes.flatMap(({ quotas }) => quotas).map((one) => [one.flavor + one.resource, one]));
+    const shares = [...Map.groupBy(slots.values(), ({ resource }) => resource).values()].map((flavors) => {
+      const borrowed = sum(flavors.map((slot) => this.borrowed(node, slot, running)));
+      return borrowed && borrowed / (sum(flavors.map((slot) => this.#reach(parent, slot))) || borrowed);
+    });
+    return Math.max(...shares) / node.weight;
+  }
+
+  /** Its nominal quota, and what its members lend. */
+  #owned(node: NodeConfig, slot: Slot): number {
+    const lent = this.children(node).map((child) => this.#owned(child, slot) - this.#kept(child, slot));
+    return (node.quotas.find(isSlot(slot))?.nominal ?? 0) + sum(lent);
+  }
+
+  #kept(node: NodeConfig, slot: Slot): number {
+    const limit = node.quotas.find(isSlot(slot))?.lendingLimit;
+    return limit === undefined ? 0 : Math.max(0, this.#owned(node, slot) - limit);
+  }
+
+  #borrowingLimit(node: NodeConfig, slot: Slot): number {
+    return node.parent ? (node.quotas.find(isSlot(slot))?.borrowingLimit ?? Number.POSITIVE_INFINITY) : 0;
+  }
+
+  #used(node: NodeConfig, slot: Slot, running: readonly Work[]): number {
+    const passedUp = (child: NodeConfig) => Math.max(0, this.#used(child, slot, running) - this.#kept(child, slot));
+    return this.#usedItself(node, slot, running) + sum(this.children(node).map(passedUp));
+  }
+
+  #usedItself({ name }: NodeConfig, slot: Slot, running: readonly Work[]): number {
+    return sum(running.filter(({ queue }) => queue === name).map((one) => amountIn(one, slot)));
+  }
+
+  /** All usage of its subtree, less all nominal quota. */
+  #overdrawn(node: NodeConfig, slot: Slot, running: readonly Work[]): number {
+    const own = this.#usedItself(node, slot, running) - (node.quotas.find(isSlot(slot))?.nominal ?? 0);
+    return own + sum(this.children(node).map((child) => this.#overdrawn(child, slot, running)));
+  }
+
+  /** What it can use if nothing else runs. */
+  #reach(node: NodeConfig, slot: Slot): number {
+    const [, parent] = this.path(node.name);
+    const most = this.#owned(node, slot) + this.#borrowingLimit(node, slot);
+    return parent ? Math.min(most, this.#kept(node, slot) + this.#reach(parent, slot)) : most;
+  }
+}
+
+/** What it takes to start in a flavor. */
+export interface Outcome {
+  readonly usage: readonly Usage[];
+  readonly preempts: boolean;
+  readonly borrows: boolean;
+}
+
+/** The rules as they apply to one waiting workload. */
+export class Rules {
+  readonly #quotas: Quotas;
+  readonly #work: Work;
+  readonly #own: QueueConfig;
+
+  constructor(quotas: Quotas, work: Work) {
+    const own = quotas.queues.find(({ name }) => name === work.queue);
+    if (!own) throw new Error(`no queue ${work.queue}`);
+    this.#quotas = quotas;
+    this.#work = work;
+    this.#own = own;
+  }
+
+  /** For each resource group that it needs, its usage in each flavor that it may have. */
+  options(): Usage[][][] {
+    const { amounts, excluded } = this.#work;
+    return this.#own.groups.flatMap(({ resources, flavors }) => {
+      const wanted = Object.entries(amounts).filter(([resource]) => resources.includes(resource));
+      const usageIn = (flavor: string) => wanted.map(([resource, amount]) => ({ flavor, resource, amount }));
+      return wanted.length > 0 ? [flavors.filter((flavor) => !excluded.includes(flavor)).map(usageIn)] : [];
+    });
+  }
+
+  fits(usage: readonly Usage[], running: readonly Work[]): boolean {
+    return this.#lacking(usage, running).length === 0;
   }
 
   /** Whether the policies of its queue let it preempt a workload. */
   mayPreempt(other: Work): boolean {
     const { withinClusterQueue, reclaimWithinCohort } = this.#own.preemption;
-    if (!this.#cohort.some(({ name }) => name === other.queue)) return false;
+    if (this.#quotas.path(other.queue).at(-1) !== this.#quotas.path(this.#own.name).at(-1)) return false;
     const policy = other.queue === this.#own.name ? withinClusterQueue : reclaimWithinCohort;
     if (policy === 'LowerOrNewerEqualPriority') return isAhead(this.#work, other);
     return policy === 'Any' || (policy === 'LowerPriority' && other.priority < this.#work.priority);
   }
 
-  /** Whether it fits, at once or after preemptions with the strategy LessThanOrEqualToFinalShare. */
+  /** Whether it fits in the flavors that its queue prefers, at once or after preemptions. */
   canStart(running: readonly Work[]): boolean {
-    if (this.fits(running)) return true;
-    const lacking = this.#lacking(running);
+    const chosen = this.options().map((group) => this.prefer(group.map((usage) => this.outcome(usage, running))));
+    const usage = chosen.flatMap((one) => one?.usage ?? []);
+    return !chosen.includes(undefined) && this.#victims(usage, running) !== undefined;
+  }
+
+  outcome(
+    usage: readonly Usage[],
+    running: readonly Work[],
+    victims = this.#victims(usage, running),
+  ): Outcome | undefined {
+    if (!victims) return undefined;
+    const after = [...running.filter((one) => !victims.includes(one)), { ...this.#work, usage }];
+    const borrows = usage.some((slot) => this.#quotas.borrowed(this.#own, slot, after) > 0);
+    return { usage, preempts: !this.fits(usage, running), borrows };
+  }
+
+  /** Flavor fungibility: where the search through a group's flavors stops, and the best up to there. */
+  prefer(outcomes: readonly (Outcome | undefined)[]): Outcome | undefined {
+    const { whenCanBorrow = 'MayStopSearch', whenCanPreempt = 'TryNextFlavor', preference } = this.#own.flavorPolicy;
+    const feasible = outcomes.filter((one) => one !== undefined);
+    const last = feasible.findIndex(
+      ({ preempts, borrows }) =>
+        (!preempts || whenCanPreempt === 'MayStopSearch') && (!borrows || whenCanBorrow === 'MayStopSearch'),
+    );
+    const order = preference === 'PreemptionOverBorrowing' ? ['', 'P', 'B', 'PB'] : ['', 'B', 'P', 'PB'];
+    const rank = ({ preempts, borrows }: Outcome) => order.indexOf((preempts ? 'P' : '') + (borrows ? 'B' : ''));
+    return (last < 0 ? feasible : feasible.slice(0, last + 1)).sort((a, b) => rank(a) - rank(b))[0];
+  }
+
+  /** Takes targets until it fits, and then spares those that it can, from the last. */
+  #victims(usage: readonly Usage[], running: readonly Work[]): Work[] | undefined {
+    let victims: Work[] = [];
+    const without = (gone: readonly Work[]) => running.filter((one) => !gone.includes(one));
+    while (!this.fits(usage, without(victims))) {
+      const victim = this.#nextVictim(usage, without(victims));
+      if (!victim) return undefined;
+      victims.push(victim);
+    }
+    for (const victim of victims.toReversed()) {
+      const others = victims.filter((one) => one !== victim);
+      if (this.fits(usage, without(others))) victims = others;
+    }
+    return victims;
+  }
+
+  /** With the strategy LessThanOrEqualToFinalShare. Two queues are compared by the children of their lowest common cohort. */
+  #nextVictim(usage: readonly Usage[], running: readonly Work[]): Work | undefined {
+    const quotas = this.#quotas;
+    const lacking = this.#lacking(usage, running);
     const candidates = running
-      .filter((one) => this.mayPreempt(one) && lacking.some((resource) => one.amounts[resource]))
+      .filter((one) => this.mayPreempt(one) && lacking.some((slot) => amountIn(one, slot)))
       .sort((a, b) => a.priority - b.priority || (b.admittedAt ?? 0) - (a.admittedAt ?? 0) || b.queuedAt - a.queuedAt);
-    const without = (victim: Work) => running.filter((one) => one !== victim);
-    const ownShare = this.#share(this.#own, [...running, this.#work]);
-    const target = this.#cohort
-      .filter((queue) => queue !== this.#own)
-      .sort((a, b) => this.#share(b, running) - this.#share(a, running))
-      .flatMap((queue) =>
-        candidates.filter(
-          (one) =>
-            one.queue === queue.name &&
-            lacking.some((resource) => one.amounts[resource] && borrowedBy(queue, resource, running) > 0) &&
-            ownShare < this.#share(queue, running) &&
-            ownShare <= this.#share(queue, without(one)),
-        ),
-      );
-    const victim = target[0] ?? candidates.find((one) => one.queue === this.#own.name);
-    return victim !== undefined && this.canStart(without(victim));
+    const ownPath = quotas.path(this.#own.name);
+    const isFair = (victim: Work) => {
+      const branch = quotas.path(victim.queue).filter((node) => !ownPath.includes(node));
+      const theirs = branch.at(-1);
+      const ours = ownPath.find(({ parent }) => parent === theirs?.parent);
+      const borrows = (slot: Slot) => branch.every((node) => quotas.borrowed(node, slot, running) > 0);
+      if (!theirs || !ours || !lacking.some((slot) => amountIn(victim, slot) && borrows(slot))) return false;
+      const share = quotas.share(ours, [...running, { ...this.#work, usage }]);
+      const rest = running.filter((one) => one !== victim);
+      return share < quotas.share(theirs, running) && share <= quotas.share(theirs, rest);
+    };
+    const search = (node: NodeConfig): Work | undefined => {
+      const children = quotas.children(node).sort((a, b) => quotas.share(b, running) - quotas.share(a, running));
+      for (const child of children) {
+        const victim = search(child);
+        if (victim) return victim;
+      }
+      return candidates.find((one) => one.queue === node.name && isFair(one));
+    };
+    return search(ownPath.at(-1) ?? this.#own) ?? candidates.find((one) => one.queue === this.#own.name);
   }
 
-  #lacking(running: readonly Work[]): string[] {
-    const [own, cohort] = [this.#own, this.#cohort];
-    const after = [...running, this.#work];
-    return Object.keys(this.#work.amounts).filter((resource) => {
-      const total = (of: (queue: QueueConfig) => number) => sum(cohort.map(of));
-      const shared = (queue: QueueConfig) =>
-        Math.max(0, usageOf(queue, resource, after) - (nominalOf(queue, resource) - lendableOf(queue, resource)));
-      return (
-        borrowedBy(own, resource, after) > (quotaOf(own, resource)?.borrowingLimit ?? Number.POSITIVE_INFINITY) ||
-        // Kueue's pages assume this. It adds something only after an edit.
-        total((queue) => usageOf(queue, resource, after)) > total((queue) => nominalOf(queue, resource)) ||
-        (shared(own) > 0 && total(shared) > total((queue) => lendableOf(queue, resource)))
-      );
-    });
-  }
-
-  #share(queue: QueueConfig, running: readonly Work[]): number {
-    const shares = queue.quotas.map(({ resource }) => {
-      const borrowed = borrowedBy(queue, resource, running);
-      return borrowed && borrowed / (sum(this.#cohort.map((one) => lendableOf(one, resource))) || borrowed);
-    });
-    return Math.max(...shares) / queue.weight;
+  #lacking(usage: readonly Usage[], running: readonly Work[]): Slot[] {
+    const after = [...running, { ...this.#work, usage }];
+    return usage.filter((slot) => this.#quotas.isExceeded(this.#own, slot, after));
   }
 }

@@ -34,6 +34,13 @@ export const queue = (name: string, quotas: Quotas, more: Partial<QueueConfig> =
   ...more,
 });
 
+interface Submission {
+  readonly copies?: number;
+  readonly priority?: number;
+  /** A flavor that it cannot run on. */
+  readonly excluded?: string;
+}
+
 /** Plays the API server and the Jobs for an Admitter. Its maps are the stored state, which outlives `restart`. */
 export class Simulation {
   now = 0;
@@ -56,7 +63,7 @@ export class Simulation {
   }
 
   /** Returns the keys, "QUEUE-SERIAL". */
-  submit(name: string, requests: Amounts, { copies = 1, priority = 0 } = {}): string[] {
+  submit(name: string, requests: Amounts, { copies = 1, priority = 0, excluded }: Submission = {}): string[] {
     const amounts = Object.fromEntries(Object.entries(requests).filter(([, amount]) => amount > 0));
     return Array.from({ length: copies }, () => {
       const queuedAt = this.#serial++;
@@ -66,7 +73,7 @@ export class Simulation {
         queue: name,
         priority,
         queuedAt,
-        podSets: [{ name: 'main', count: 1, amounts, excluded: {} }],
+        podSets: [{ name: 'main', count: 1, amounts, excluded: excluded ? { [excluded]: 'is excluded' } : {} }],
       });
       return key;
     });

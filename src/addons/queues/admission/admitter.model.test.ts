@@ -1,97 +1,147 @@
+import { isDeepStrictEqual } from 'node:util';
 import { expect, test } from 'vitest';
-import { isAhead, Rules, type Work } from '../../../../test/support/queue-rules.ts';
-import { queue, Simulation } from '../../../../test/support/queue-simulation.ts';
+import { isAhead, Quotas, Rules, type Work } from '../../../../test/support/queue-rules.ts';
+import { Simulation } from '../../../../test/support/queue-simulation.ts';
+import { Dice, flatWorld, treeWorld, type World } from '../../../../test/support/queue-worlds.ts';
 import { testSeeds } from '../../../../test/support/seed.ts';
-import { seededRandom } from '../../../lib/seeded-random.ts';
-import type { Waiting } from './types.ts';
+import type { Decision, NodeConfig, QueueConfig, Usage, Waiting } from './types.ts';
 
 const SEEDS = Number(process.env.QUEUE_SEEDS ?? 40);
-const ONCE_FAILED = [149, 219];
 
-const workOf = (entry: Waiting, admittedAt?: number): Work => ({
+const workOf = (entry: Waiting, usage: readonly Usage[] = [], admittedAt?: number): Work => ({
   ...entry,
   admittedAt,
+  usage,
   amounts: entry.podSets[0]?.amounts ?? {},
+  excluded: Object.keys(entry.podSets[0]?.excluded ?? {}),
 });
 
-/** Runs a random history, and returns where the admitter departs from the rules. */
-function compare(seed: number) {
-  const random = seededRandom(seed);
-  const below = (n: number) => Math.floor(random() * n);
-  const pick = <T>(first: T, ...others: T[]): T => others[below(others.length + 1)] ?? first;
-  const quota = () => {
-    const nominal = below(12);
-    const limit = (most: number) => (below(4) === 0 ? below(most + 1) : undefined);
-    return { nominal, borrowingLimit: limit(8), lendingLimit: limit(nominal) };
-  };
-  const randomQueue = (name: string) =>
-    queue(
-      name,
-      { cpu: quota(), gpu: quota() },
-      {
-        parent: 'all',
-        weight: pick(1, 1, 2),
-        strict: below(6) === 0,
-        preemption: {
-          reclaimWithinCohort: pick('Never', 'LowerPriority', 'Any', 'Any'),
-          withinClusterQueue: pick('Never', 'LowerPriority', 'LowerOrNewerEqualPriority'),
-        },
-      },
-    );
-  let queues = Array.from({ length: 2 + below(3) }, (_, i) => randomQueue(`q${i}`));
-  const cluster = new Simulation([], queues);
-  // Cuts passes short, as a backlog of thousands would.
-  cluster.maxSearches = pick(1, 3, 16);
-  const waiting = () => [...cluster.waiting.values()].map((entry) => workOf(entry));
-  const running = () => [...cluster.running.values()].map(({ request, admittedAt }) => workOf(request, admittedAt));
-  const find = (key: string) => [...waiting(), ...running()].find((one) => one.key === key);
-  const faults: string[] = [];
-  let cycles = 0;
-  cluster.onDecision = (decision) => {
-    const work = find(decision.key);
-    const by = decision.type === 'preempt' ? find(decision.by) : undefined;
-    if (!work) faults.push(`${decision.key} does not exist`);
-    else if (by && !new Rules(queues, by).mayPreempt(work)) faults.push(`${by.key} may not preempt ${work.key}`);
-    else if (!by && !new Rules(queues, work).fits(running())) faults.push(`${work.key} does not fit`);
-  };
+/** Notes where the admitter departs from the rules. */
+class Comparison extends Simulation {
+  readonly faults: string[] = [];
+  quotas: Quotas;
+  cycles = 0;
+  /** How many choices between flavors were compared. */
+  choices = 0;
+  /** No preemption is under way, so the admitter and the rules see the same usage. */
+  #isCalm = true;
 
-  for (let step = 0; step < 80 && faults.length === 0; step++) {
-    cluster.now += 1000;
-    const [dice, name] = [below(20), `q${below(queues.length)}`];
-    const anyOf = (all: readonly Work[]) => all[below(all.length)]?.key ?? '';
-    if (dice < 11) cluster.submit(name, { cpu: 1 + below(9), gpu: pick(0, 0, 1, 4) }, { priority: below(3) });
-    else if (dice < 13) cluster.finish(anyOf(running()));
-    else if (dice < 14) cluster.finish(anyOf(waiting()));
-    // Its pods have failed, and it is queued again.
-    else if (dice < 15) cluster.stop(anyOf(running()));
-    else if (dice < 18) cluster.setPriority(anyOf([...waiting(), ...running()]), below(5));
-    else if (dice < 19) cluster.restart();
-    else {
-      queues = queues.map((one) => (one.name === name ? randomQueue(name) : one));
-      cluster.reconfigure(queues);
+  constructor(cohorts: readonly NodeConfig[], queues: readonly QueueConfig[]) {
+    super(cohorts, queues);
+    this.quotas = new Quotas(cohorts, queues);
+    this.onDecision = (decision) => this.#check(decision);
+  }
+
+  get allWaiting(): Work[] {
+    return [...this.waiting.values()].map((entry) => workOf(entry));
+  }
+
+  get allRunning(): Work[] {
+    return [...this.running.values()].map(({ request, usage, admittedAt }) => workOf(request, usage, admittedAt));
+  }
+
+  override decide(): Decision[] {
+    this.#isCalm = this.stopping.size === 0 && this.admitter.queues.values().every(({ claims }) => claims.size === 0);
+    return super.decide();
+  }
+
+  checkWaiting(): void {
+    const [all, running] = [this.allWaiting, this.allRunning];
+    for (const work of all) {
+      const own = this.admitter.queueOf(work.key);
+      if (own?.config.strict && all.some((other) => other.queue === work.queue && isAhead(other, work))) continue;
+      if (!new Rules(this.quotas, work).canStart(running)) continue;
+      if (own?.shapeOf(work.key)?.spares) this.cycles++;
+      else this.faults.push(`${work.key} could start`);
     }
-    if (below(3) === 0) {
+  }
+
+  #check(decision: Decision): void {
+    const running = this.allRunning;
+    const find = (key: string) => [...this.allWaiting, ...running].find((one) => one.key === key);
+    const [work, starter] = [find(decision.key), find(decision.type === 'preempt' ? decision.by : decision.key)];
+    if (!work || !starter) return void this.faults.push(`${decision.key} does not exist`);
+    const rules = new Rules(this.quotas, starter);
+    if (decision.type === 'admit') {
+      const usage = decision.podSets.flatMap((podSet) => podSet.usage);
+      if (!rules.fits(usage, running)) this.faults.push(`${work.key} does not fit`);
+      this.#checkFlavors(rules, work, usage, running);
+      return;
+    }
+    if (!rules.mayPreempt(work)) this.faults.push(`${starter.key} may not preempt ${work.key}`);
+    // With several groups, the rules do not say whether the victims for one count as gone for the next.
+    const claim = rules.options().length === 1 && this.admitter.queueOf(starter.key)?.claims.get(starter.key);
+    const usage = claim ? claim.podSets.flatMap((podSet) => podSet.usage) : [];
+    if (claim && rules.outcome(usage, running)) this.#checkFlavors(rules, starter, usage, running);
+    this.#isCalm = false;
+  }
+
+  #checkFlavors(rules: Rules, { key }: Work, usage: readonly Usage[], running: readonly Work[]): void {
+    const taken = rules.options().map((group) => {
+      const own = group.find((option) => option.every((one) => usage.some((other) => isDeepStrictEqual(one, other))));
+      if (!own) this.faults.push(`${key} has no flavor for a resource group`);
+      return { group, own };
+    });
+    if (!this.#isCalm) return;
+    const best = taken.map(({ group }) => rules.prefer(group.map((option) => rules.outcome(option, running))));
+    if (best.length > 1 && best.some((one) => one?.preempts)) return;
+    for (const [i, { group, own }] of taken.entries()) {
+      if (group.length > 1) this.choices++;
+      if (best[i]?.usage !== own) this.faults.push(`${key} got ${own?.[0]?.flavor}, not ${best[i]?.usage[0]?.flavor}`);
+    }
+  }
+}
+
+/** Runs a random history. */
+function compare(worldOf: (dice: Dice) => World, seed: number) {
+  const dice = new Dice(seed);
+  const world = worldOf(dice);
+  let cohorts = world.cohorts();
+  let queues = Array.from({ length: world.queueCount }, (_, i) => world.queue(`q${i}`));
+  const cluster = new Comparison(cohorts, queues);
+  // Cuts passes short, as a backlog of thousands would.
+  cluster.maxSearches = dice.pick(1, 3, 16);
+  const anyOf = (all: readonly Work[]) => all[dice.below(all.length)]?.key ?? '';
+  let step = 0;
+  for (; step < 80 && cluster.faults.length === 0; step++) {
+    cluster.now += 1000;
+    const [roll, name] = [dice.below(20), `q${dice.below(queues.length)}`];
+    if (roll < 11) {
+      const { amounts, excluded } = world.request();
+      cluster.submit(name, amounts, { priority: dice.below(3), excluded });
+    } else if (roll < 13) cluster.finish(anyOf(cluster.allRunning));
+    else if (roll < 14) cluster.finish(anyOf(cluster.allWaiting));
+    // Its pods have failed, and it is queued again.
+    else if (roll < 15) cluster.stop(anyOf(cluster.allRunning));
+    else if (roll < 18) cluster.setPriority(anyOf([...cluster.allWaiting, ...cluster.allRunning]), dice.below(5));
+    else if (roll < 19) cluster.restart();
+    else {
+      queues = queues.map((one) => (one.name === name ? world.queue(name) : one));
+      if (name === 'q0') cohorts = world.cohorts();
+      cluster.quotas = new Quotas(cohorts, queues);
+      cluster.reconfigure(queues, cohorts);
+    }
+    if (dice.below(3) === 0) {
       cluster.decide();
       continue;
     }
     for (const key of cluster.stopping) cluster.stop(key);
     cluster.settle();
-    const [all, started] = [waiting(), running()];
-    for (const work of all) {
-      const own = cluster.admitter.queueOf(work.key);
-      if (own?.config.strict && all.some((other) => other.queue === work.queue && isAhead(other, work))) continue;
-      if (!new Rules(queues, work).canStart(started)) continue;
-      if (own?.shapeOf(work.key)?.spares) cycles++;
-      else faults.push(`${work.key} could start in step ${step}`);
-    }
+    cluster.checkWaiting();
   }
-  return { faults: faults.map((fault) => `seed ${seed}: ${fault}`), cycles, preemptions: cluster.preemptions.length };
+  const { cycles, choices, preemptions } = cluster;
+  const faults = cluster.faults.map((fault) => `seed ${seed}, step ${step}: ${fault}`);
+  return { faults, cycles, choices, preemptions: preemptions.length };
 }
 
-test("what can start by Kueue's rules does start, and nothing else, over submissions, failures and edits", () => {
-  const results = [...testSeeds(SEEDS, 1), ...ONCE_FAILED].map(compare);
+test.for([
+  { name: 'a flat cohort', world: flatWorld, onceFailed: [149, 219], choosing: 0 },
+  { name: 'trees of cohorts with several flavors', world: treeWorld, onceFailed: [], choosing: SEEDS / 2 },
+])("what can start by Kueue's rules does start, and nothing else: $name", ({ world, onceFailed, choosing }) => {
+  const results = [...testSeeds(SEEDS, 1), ...onceFailed].map((seed) => compare(world, seed));
   expect(results.flatMap(({ faults }) => faults)).toEqual([]);
   expect(results.filter(({ preemptions }) => preemptions > 0).length).toBeGreaterThan(SEEDS / 2);
+  expect(results.filter(({ choices }) => choices > 0).length).toBeGreaterThanOrEqual(choosing);
   // The rules themselves can go round in a circle, but that must not become an excuse.
   expect(results.filter(({ cycles }) => cycles > 0).length).toBeLessThan(SEEDS / 20);
 });
