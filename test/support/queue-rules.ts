@@ -19,7 +19,7 @@ type Slot = Pick<Usage, 'flavor' | 'resource'>;
 
 const sum = (values: readonly number[]) => values.reduce((a, b) => a + b, 0);
 const isSlot = (a: Slot) => (b: Slot) => a.flavor === b.flavor && a.resource === b.resource;
-const amountIn = ({ usage }: Work, slot: Slot) => sum(usage.filter(isSlot(slot)).map(({ amount }) => amount));
+const amountIn = ({ usage }: Work, slot: Slot) => usage.find(isSlot(slot))?.amount ?? 0;
 
 export const isAhead = (a: Work, b: Work): boolean =>
   a.priority > b.priority || (a.priority === b.priority && a.queuedAt < b.queuedAt);
@@ -28,10 +28,16 @@ export const isAhead = (a: Work, b: Work): boolean =>
 export class Quotas {
   readonly queues: readonly QueueConfig[];
   readonly #nodes: readonly NodeConfig[];
+  readonly #children: ReadonlyMap<string | undefined, NodeConfig[]>;
+  /** The flavors of each resource. */
+  readonly #slots: readonly Slot[][];
 
   constructor(cohorts: readonly NodeConfig[], queues: readonly QueueConfig[]) {
     this.queues = queues;
     this.#nodes = [...cohorts, ...queues];
+    this.#children = Map.groupBy(this.#nodes, ({ parent }) => parent);
+    const slots = new Map(this.#nodes.flatMap(({ quotas }) => quotas).map((one) => [one.flavor + one.resource, one]));
+    this.#slots = [...Map.groupBy(slots.values(), ({ resource }) => resource).values()];
   }
 
   /** The node of this name, and those above it. */
@@ -40,8 +46,8 @@ export class Quotas {
     return node ? [node, ...this.path(node.parent)] : [];
   }
 
-  children({ name }: NodeConfig): NodeConfig[] {
-    return this.#nodes.filter(({ parent }) => parent === name);
+  children({ name }: NodeConfig): readonly NodeConfig[] {
+    return this.#children.get(name) ?? [];
   }
 
   borrowed(node: NodeConfig, slot: Slot, running: readonly Work[]): number {
@@ -65,8 +71,7 @@ export class Quotas {
   share(node: NodeConfig, running: readonly Work[]): number {
     const [, parent] = this.path(node.name);
     if (!parent) return 0;
-    const slots = new Map(this.#nodes.flatMap(({ quotas }) => quotas).map((one) => [one.flavor + one.resource, one]));
-    const shares = [...Map.groupBy(slots.values(), ({ resource }) => resource).values()].map((flavors) => {
+    const shares = this.#slots.map((flavors) => {
       const borrowed = sum(flavors.map((slot) => this.borrowed(node, slot, running)));
       return borrowed && borrowed / (sum(flavors.map((slot) => this.#reach(parent, slot))) || borrowed);
     });
@@ -94,7 +99,9 @@ export class Quotas {
   }
 
   #usedItself({ name }: NodeConfig, slot: Slot, running: readonly Work[]): number {
-    return sum(running.filter(({ queue }) => queue === name).map((one) => amountIn(one, slot)));
+    let total = 0;
+    for (const one of running) if (one.queue === name) total += amountIn(one, slot);
+    return total;
   }
 
   /** All usage of its subtree, less all nominal quota. */
@@ -220,8 +227,12 @@ export class Rules {
       const rest = running.filter((one) => one !== victim);
       return share < quotas.share(theirs, running) && share <= quotas.share(theirs, rest);
     };
+    const hasCandidate = (node: NodeConfig) => candidates.some((one) => quotas.path(one.queue).includes(node));
     const search = (node: NodeConfig): Work | undefined => {
-      const children = quotas.children(node).sort((a, b) => quotas.share(b, running) - quotas.share(a, running));
+      const children = quotas
+        .children(node)
+        .filter(hasCandidate)
+        .sort((a, b) => quotas.share(b, running) - quotas.share(a, running));
       for (const child of children) {
         const victim = search(child);
         if (victim) return victim;

@@ -19,7 +19,7 @@ export class Dice {
     return Math.floor(this.#random() * n);
   }
 
-  pick<T>(first: T, ...others: T[]): T {
+  pick<const T>(first: T, ...others: T[]): T {
     return others[this.below(others.length + 1)] ?? first;
   }
 }

@@ -405,3 +405,28 @@ describe('starvation', () => {
     expect(cluster.runningKeys()).toEqual(['a-2']);
   });
 });
+
+test('with PreemptionOverBorrowing, a full queue preempts its own workload and does not borrow a later flavor', () => {
+  const quotas = (fixed: number, spot: number) => [
+    { flavor: 'fixed', resource: 'cpu', nominal: fixed },
+    { flavor: 'spot', resource: 'cpu', nominal: spot },
+  ];
+  const team = queue(
+    'team',
+    {},
+    {
+      parent: 'all',
+      quotas: quotas(4, 0),
+      groups: [{ resources: ['cpu'], flavors: ['fixed', 'spot'] }],
+      preemption: { withinClusterQueue: 'LowerPriority' },
+      flavorPolicy: { whenCanBorrow: 'TryNextFlavor', preference: 'PreemptionOverBorrowing' },
+    },
+  );
+  const cluster = new Simulation([cohort('all', {}, { quotas: quotas(0, 4) })], [team]);
+  cluster.submit('team', { cpu: 4 });
+  cluster.settle();
+  cluster.submit('team', { cpu: 4 }, { priority: 1 });
+  cluster.settle();
+  const flavorOf = (key: string) => cluster.running.get(key)?.usage[0]?.flavor;
+  expect([flavorOf('team-0'), flavorOf('team-1')]).toEqual(['spot', 'fixed']);
+});

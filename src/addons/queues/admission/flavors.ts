@@ -70,7 +70,7 @@ export interface Selection<V> {
  * Picks an option from each choice in turn. `victimsFor` returns the workloads to preempt so that the charges fit, or
  * undefined if they cannot fit.
  */
-export function selectFlavors<V>(
+export function selectFlavors<V extends { readonly holder: { readonly charges: Charges } }>(
   menu: Menu,
   node: TreeNode,
   policy: FlavorPolicy,
@@ -89,7 +89,10 @@ export function selectFlavors<V>(
       const borrowing = borrowingLevels(charges);
       const borrows = option.usage.some(({ flavor, resource }) => {
         const account = node.account(flavor, resource);
-        return account.borrowingLevels(charges.get(account) ?? 0) > 0;
+        // Taking the place of the queue's own workloads is not borrowing.
+        let amount = charges.get(account) ?? 0;
+        for (const { holder } of victims) amount -= holder.charges.get(account) ?? 0;
+        return account.borrowingLevels(amount) > 0;
       });
       const preempts = victims.length > selection.victims.length;
       const [borrowingCost, preemptionCost] = policy.preference === 'PreemptionOverBorrowing' ? [2, 1] : [1, 2];
