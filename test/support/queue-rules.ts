@@ -1,6 +1,7 @@
 // Kueue's documented rules, written for clarity and without the add-on's code. See the pages cluster_queue, cohort,
 // fair_sharing and preemption under https://kueue.sigs.k8s.io/docs/concepts/
 import type { Amounts, NodeConfig, QueueConfig, Usage } from '../../src/addons/queues/admission/types.ts';
+import { memoized } from '../../src/lib/collections/lookup.ts';
 
 export interface Work {
   readonly key: string;
@@ -164,8 +165,10 @@ export class Rules {
 
   /** Whether it fits in the flavors that its queue prefers, at once or after preemptions. */
   canStart(running: readonly Work[]): boolean {
-    const chosen = this.options().map((group) => this.prefer(group.map((usage) => this.outcome(usage, running))));
-    const usage = chosen.flatMap((one) => one?.usage ?? []);
+    const chosen = this.options().map((group) =>
+      group.length === 1 ? group[0] : this.prefer(group.map((usage) => this.outcome(usage, running)))?.usage,
+    );
+    const usage = chosen.flatMap((one) => one ?? []);
     return !chosen.includes(undefined) && this.#victims(usage, running) !== undefined;
   }
 
@@ -217,22 +220,23 @@ export class Rules {
       .filter((one) => this.mayPreempt(one) && lacking.some((slot) => amountIn(one, slot)))
       .sort((a, b) => a.priority - b.priority || (b.admittedAt ?? 0) - (a.admittedAt ?? 0) || b.queuedAt - a.queuedAt);
     const ownPath = quotas.path(this.#own.name);
+    const shareNow = memoized((node: NodeConfig) => quotas.share(node, running));
+    const shareWithIt = memoized((node: NodeConfig) => quotas.share(node, [...running, { ...this.#work, usage }]));
     const isFair = (victim: Work) => {
       const branch = quotas.path(victim.queue).filter((node) => !ownPath.includes(node));
       const theirs = branch.at(-1);
       const ours = ownPath.find(({ parent }) => parent === theirs?.parent);
       const borrows = (slot: Slot) => branch.every((node) => quotas.borrowed(node, slot, running) > 0);
       if (!theirs || !ours || !lacking.some((slot) => amountIn(victim, slot) && borrows(slot))) return false;
-      const share = quotas.share(ours, [...running, { ...this.#work, usage }]);
       const rest = running.filter((one) => one !== victim);
-      return share < quotas.share(theirs, running) && share <= quotas.share(theirs, rest);
+      return shareWithIt(ours) < shareNow(theirs) && shareWithIt(ours) <= quotas.share(theirs, rest);
     };
     const hasCandidate = (node: NodeConfig) => candidates.some((one) => quotas.path(one.queue).includes(node));
     const search = (node: NodeConfig): Work | undefined => {
       const children = quotas
         .children(node)
         .filter(hasCandidate)
-        .sort((a, b) => quotas.share(b, running) - quotas.share(a, running));
+        .sort((a, b) => shareNow(b) - shareNow(a));
       for (const child of children) {
         const victim = search(child);
         if (victim) return victim;
