@@ -27,6 +27,14 @@ test.each([
   ['1e308', '1e999', false],
   ['1e308', 'Infinity', false],
   ['1', 'nan', false],
+  ['\xef\xbb\xbf1.0000', '\xef\xbb\xbf1.0001', true],
+  ['\xef\xbb\xbf1', '1', true],
+  ['a;0,001', 'a;0,1', false],
+  ['1,000000e+05', '1,000000e+09', false],
+  ['1,0e5', '1,0e9', false],
+  ['1,050000', '1,050001', true],
+  ['1,0.5,0', '1,0.50001,0.0', true],
+  ['a,007', 'a,7', true],
 ])('compares %j and %j with a relative tolerance of 0.1 %%: %s', (left, right, expected) => {
   expect([agree(left, right, 1e-3), agree(right, left, 1e-3)]).toEqual([expected, expected]);
 });

@@ -7,6 +7,9 @@ export interface Tolerance {
 
 /** Separators of CSV, JSON and the like are tokens of their own. Whitespace only separates. */
 const TOKEN = /[,;:=()[\]{}"]|[^ \t\r\n,;:=()[\]{}"]+/g;
+const PADDED = /^0(\d+|\d*[eE].*)$/;
+/** That of UTF-8, in a text that was read as Latin-1. */
+const BYTE_ORDER_MARK = /^\xef\xbb\xbf/;
 const TOKENS_PER_STEP = 2000;
 /** Several times the rounding error of a double. */
 const MARGIN = 2 ** -50;
@@ -30,16 +33,27 @@ function* exactlyAgree(left: string, right: string, tolerance: Tolerance): Gener
   return false;
 }
 
+/**
+ * Whether two numbers that follow a digit and a comma show that the comma is a decimal one, and differ in scale. As
+ * fields, the ends of "0,001" and "0,1" would be equal, and so would those of "1,0e5" and "1,0e9".
+ */
+function differAsFractions(left: string, right: string): boolean {
+  const scaleOf = (token: string) => token.replace(/^\d+/, ({ length }) => String(length));
+  return (PADDED.test(left) || PADDED.test(right)) && scaleOf(left) !== scaleOf(right);
+}
+
 /** Whether two texts have the same words, and numbers within the tolerance. Yields so that the caller can pause. */
 export function* compareWithin(left: string, right: string, tolerance: Tolerance): Generator<void, boolean> {
-  const others = right.matchAll(TOKEN);
+  const text = left.replace(BYTE_ORDER_MARK, '');
+  const others = right.replace(BYTE_ORDER_MARK, '').matchAll(TOKEN);
   let count = 0;
-  for (const [token] of left.matchAll(TOKEN)) {
+  for (const { 0: token, index } of text.matchAll(TOKEN)) {
     const other = others.next().value?.[0];
     if (other === undefined) return false;
     if (++count % TOKENS_PER_STEP === 0) yield;
     if (token === other) continue;
     if (!isDecimal(token) || !isDecimal(other)) return false;
+    if (text[index - 1] === ',' && /\d/.test(text[index - 2] ?? '') && differAsFractions(token, other)) return false;
     if (!clearlyAgree(Number(token), Number(other), tolerance) && !(yield* exactlyAgree(token, other, tolerance)))
       return false;
   }
