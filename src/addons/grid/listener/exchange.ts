@@ -32,6 +32,17 @@ export function send({ request, response }: Exchange, status: number, body: stri
 
 export const sendXml = (exchange: Exchange, { markup }: Xml): void => send(exchange, 200, markup, 'text/xml');
 
+/** Sends a reply without ending it. A client acts only on one that has ended, so destroying the response withdraws it. */
+export function beginXml({ response }: Exchange, { markup }: Xml): void {
+  response.writeHead(200, {
+    'content-type': 'text/xml; charset=utf-8',
+    'x-content-type-options': 'nosniff',
+    // Tells nginx to pass the reply on as it comes.
+    'x-accel-buffering': 'no',
+  });
+  response.write(markup);
+}
+
 /** The request's body. Leaving the loop early keeps the connection, so that an error can still be sent. */
 export async function* bodyOf({ request }: Exchange, maxBytes: number): AsyncIterable<Buffer> {
   const chunks: AsyncIterable<Buffer> = request.iterator({ destroyOnReturn: false });

@@ -8,8 +8,7 @@ const ANONYMOUS = { perSecond: 5, burst: 100 };
 const AUTHENTICATED = { perSecond: 200, burst: 2000, concurrent: 64 };
 /** Parsing this much XML counts as one more request. */
 const BYTES_PER_REQUEST = 4096;
-/** A client gives a transfer up after five minutes of silence. */
-const HOLD = { ms: 240_000, stepMs: 1000, concurrent: 256 };
+const HOLD = { stepMs: 1000, idleMs: 480_000, concurrent: 256 };
 const TRACKED = 20_000;
 
 const slowDown = () => new HttpError(503, 'too many requests; try again later');
@@ -42,14 +41,14 @@ export class RateLimits {
   }
 
   /**
-   * Leaves an admitted request unanswered until `isReady`, the client leaves or some minutes pass. A client backs off
+   * Leaves an admitted request unfinished until `isReady`, the client leaves or `limitMs` pass. A client backs off
    * after each failed transfer, but not while it waits. Held requests do not keep the account from making others.
    */
-  async hold(account: string, { response }: Exchange, isReady: () => Promise<boolean>): Promise<void> {
+  async hold(account: string, { response }: Exchange, limitMs: number, isReady: () => Promise<boolean>): Promise<void> {
     const usage = this.#accounts.get(account);
     if (!usage || usage.held >= HOLD.concurrent) return;
-    const end = this.#clock.now() + HOLD.ms;
-    response.setTimeout(2 * HOLD.ms);
+    const end = this.#clock.now() + limitMs;
+    response.setTimeout(HOLD.idleMs);
     usage.held++;
     try {
       while (!response.closed && this.#clock.now() < end && !(await isReady())) await this.#clock.sleep(HOLD.stepMs);
