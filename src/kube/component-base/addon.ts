@@ -77,6 +77,9 @@ export interface AddonData {
   readonly backup?: AddonBackup;
 }
 
+/** The modification time that a restore gives an add-on's files. The add-on can tell from it that they were restored. */
+export const RESTORED_FILE_TIME = 0;
+
 /** Backups copy a running server without pausing it, so each file must be replaced atomically or only appended to. */
 export interface AddonBackup {
   /** The backup format that introduced these files. Take the highest plus 1, so that older releases ask for an upgrade. */

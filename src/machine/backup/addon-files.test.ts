@@ -36,6 +36,7 @@ test("a restore replaces the grid's files and keeps the old ones, and a reset re
   expect(await target.values()).toEqual(await source.values());
   expect(readFiles(target.path('grid'))).toEqual({ ...files(1), 'mine.txt': 'mine' });
   expect(statSync(target.path('grid/grid-keys.json')).mode & 0o777).toBe(0o600);
+  expect(statSync(target.path(`grid/${batch(1)}.journal`)).mtimeMs).toBe(0);
   const [kept = ''] = readdirSync(target.path('rollback'));
   expect(readFiles(join(target.path('rollback'), kept, 'grid'))).toEqual(files(2));
 

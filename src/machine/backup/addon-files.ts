@@ -2,7 +2,7 @@
 import { open, readdir, stat } from 'node:fs/promises';
 import { join, posix } from 'node:path';
 import { addons } from '../../addons/catalog.ts';
-import type { Addon, AddonBackup } from '../../kube/component-base/addon.ts';
+import { type Addon, type AddonBackup, RESTORED_FILE_TIME } from '../../kube/component-base/addon.ts';
 import { ignoreErrno, isErrno } from '../../lib/errors/errno.ts';
 import { type AddEntry, type Entry, exactChunks, fileEntry } from './archive.ts';
 import { writeSparse } from './unpack-volumes.ts';
@@ -75,6 +75,7 @@ export async function unpackAddonFiles(area: AddonArea, entries: AsyncIterable<E
     for await (const entry of entries) {
       await using file = await open(join(dir, posix.basename(entry.name)), 'wx', 0o600);
       await writeSparse(file, entry);
+      await file.utimes(new Date(RESTORED_FILE_TIME), new Date(RESTORED_FILE_TIME));
       await file.sync();
     }
   } catch (error) {

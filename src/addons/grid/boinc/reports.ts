@@ -14,7 +14,7 @@ const HELD_UP = ['-186', '-187', '200'];
 /** Why a task that has no result is not the volunteer's failure, if it is not. */
 function excuse({ run, task }: Assignment, { status, uploads }: Report): string | undefined {
   const isLost = (index: number) => uploads.includes(outputName(run, task, index)) && !uploadedFile(task, index);
-  // A journal from an earlier release does not show that it was restored.
+  // A journal without an origin does not show that it was copied back.
   if (run.outputPaths.keys().some(isLost))
     return run.restoredAt > 0 ? faults.Restored : 'the server lacked an output that the host had uploaded';
   if (status === ABORTED_BY_PROJECT) return 'the server had told the host to drop the task';

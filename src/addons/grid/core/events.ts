@@ -15,6 +15,15 @@ export type TaskEvent =
   | readonly ['validate', unit: number, attempt: number]
   | readonly ['abandon', unit: number, message: string];
 
+/** Release 0.2.0 takes an unknown cause for a timeout, so a release is stored as a revocation that has a message. */
+export const toStored = (event: TaskEvent): TaskEvent =>
+  event[0] === 'fail' && event[3] === 'released' ? ['fail', event[1], event[2], 'revoked', event[4]] : event;
+
+export const fromStored = (event: TaskEvent): TaskEvent =>
+  event[0] === 'fail' && event[3] === 'revoked' && event[4]
+    ? ['fail', event[1], event[2], 'released', event[4]]
+    : event;
+
 export type FileEvent = readonly ['file', role: FileRole, name: string, offset: number, size: number, md5: string];
 
 /** A host that has got a task, with its fingerprint. */

@@ -10,7 +10,7 @@ import type { Batch, BatchSpec } from '../api/batch.ts';
 import { outputPaths } from '../api/task-layout.ts';
 import { Deadlines } from '../core/deadlines.ts';
 import { Dispatcher } from '../core/dispatcher.ts';
-import type { BatchEvent, HostEvent, OriginEvent } from '../core/events.ts';
+import { type BatchEvent, fromStored, type HostEvent, type OriginEvent, toStored } from '../core/events.ts';
 import type { Fingerprint } from '../core/hosts.ts';
 import { Ledger } from '../core/ledger.ts';
 import type { Needs } from '../core/match.ts';
@@ -58,6 +58,9 @@ export class BatchRun {
   /** Why the last commit failed, until one succeeds. */
   writeError: string | undefined;
   #origin: OriginEvent | undefined;
+  /** Release 0.2.0 refuses a journal with a host or an origin. Until `#recordFrom`, they are only kept in memory. */
+  #holdsBack = false;
+  #recordFrom = 0;
   readonly #locks = new KeyedLock();
   /** A file gets one extent however often it retries, which bounds the disk space that an account can take. */
   readonly #uploads = new WeakMap<Task, Map<number, { readonly extent: Extent; busy: boolean }>>();
@@ -102,7 +105,7 @@ export class BatchRun {
       deadlineMs: deadlineSeconds * 1000,
       outputFiles: this.outputPaths.length,
     };
-    this.ledger = new Ledger(rules, (event) => this.#journal?.append(event));
+    this.ledger = new Ledger(rules, (event) => this.#journal?.append(toStored(event)));
     this.dispatcher = new Dispatcher(this.ledger);
     this.deadlines = new Deadlines(this.ledger, spec.estimatedSeconds * 1000);
     this.validation = spec.validator && new Validation(this.ledger, spec.validator.timeoutSeconds * 1000);
@@ -139,13 +142,22 @@ export class BatchRun {
     return this.#origin?.[2] ?? 0;
   }
 
-  /** Notes what happened while the files were closed. */
-  resume(now: number): void {
-    const identity = this.#journal?.identity ?? '';
-    if (this.#origin?.[1] !== identity && !this.cancelled && !this.ledger.finished)
-      this.#emit(['origin', identity, this.#origin ? now : 0]);
+  /** Notes what happened while the files were closed. Until `undoableUntil`, an earlier release may open them again. */
+  resume(now: number, undoableUntil: number): void {
+    const { identity = '', wasRestored = false } = this.#journal?.origin ?? {};
+    this.#holdsBack = !this.#origin && !wasRestored && now < undoableUntil;
+    this.#recordFrom = undoableUntil;
+    if ((wasRestored || this.#origin?.[1] !== identity) && !this.cancelled && !this.ledger.finished)
+      this.#emit(['origin', identity, wasRestored || this.#origin ? now : 0]);
     if (this.restoredAt > 0) this.deadlines.record('Restored', this.restoredAt);
     if (this.ledger.running.size > 0) this.deadlines.record('ServerDown', now);
+  }
+
+  /** Records what `resume` has held back, once its time has come. */
+  catchUp(now: number): void {
+    if (!this.#holdsBack || now < this.#recordFrom) return;
+    this.#holdsBack = false;
+    for (const event of [this.#origin, ...this.hosts.values()]) if (event) this.#journal?.append(event);
   }
 
   /** Lets a later start recognize the host, should it detach while it has tasks. */
@@ -229,12 +241,12 @@ export class BatchRun {
     if (event[0] === 'file') this.files.apply(event);
     else if (event[0] === 'host') this.hosts.set(`${event[1]} ${event[2]}`, event);
     else if (event[0] === 'origin') this.#origin = event;
-    else this.ledger.apply(event);
+    else this.ledger.apply(fromStored(event));
   }
 
-  #emit(event: BatchEvent): void {
+  #emit(event: HostEvent | OriginEvent): void {
     this.#apply(event);
-    this.#journal?.append(event);
+    if (!this.#holdsBack) this.#journal?.append(event);
   }
 
   async #agree({ output: left }: Task, { output: right }: Task): Promise<boolean> {

@@ -15,6 +15,9 @@ import { BatchRun, batchPaths } from './batch-run.ts';
 const MAX_BATCHES = 1000;
 const MAX_UNITS = 2_000_000;
 
+/** Far longer than an upgrade, which goes back to the previous build if it fails. */
+const UNDOABLE_MS = 3_600_000;
+
 const weightOf = ({ inputs, inputFiles, outputFiles }: BatchSpec) =>
   inputs * Math.max(inputFiles?.length ?? 1, outputFiles?.length ?? 1);
 
@@ -52,15 +55,20 @@ export class Project {
   readonly lastSeen = new Map<string, number>();
   onOpened: ((run: BatchRun) => void) | undefined;
   readonly #dir: string;
+  readonly #undoableUntil: number;
   readonly #lock = new KeyedLock();
   readonly #tokens = new WeakMap<AccountRecord, string>();
 
   static async open(dir: string, clock: Clock, measure = () => freeBytes(dir)): Promise<Project> {
     await mkdir(dir, { recursive: true, mode: 0o700 });
-    return new Project(dir, await loadKeys(dir, clock.now()), Accounts.load(dir), new Disk(measure, clock), clock);
+    // Any start on existing files may be that of an upgrade.
+    const undoableUntil = (await readdir(dir)).length > 0 ? clock.now() + UNDOABLE_MS : 0;
+    const keys = await loadKeys(dir, clock.now());
+    return new Project(dir, keys, Accounts.load(dir), new Disk(measure, clock), clock, undoableUntil);
   }
 
-  private constructor(dir: string, keys: Keys, accounts: Accounts, disk: Disk, clock: Clock) {
+  private constructor(dir: string, keys: Keys, accounts: Accounts, disk: Disk, clock: Clock, undoableUntil: number) {
+    this.#undoableUntil = undoableUntil;
     this.disk = disk;
     this.#dir = dir;
     this.keys = keys;
@@ -90,7 +98,7 @@ export class Project {
           `the grid holds at most ${MAX_BATCHES} batches and ${MAX_UNITS} inputs, where an input or result of several files counts once for each; fetch the results of finished batches and then delete those, which erases their files`,
         );
       const run = await BatchRun.open(this.#dir, batch);
-      run.resume(this.clock.now());
+      run.resume(this.clock.now(), this.#undoableUntil);
       for (const [, account, id, installation, machine] of run.hosts.values())
         this.hosts.remember(account, id, { installation, machine });
       // A crash may have come between the revocation and its events.

@@ -27,6 +27,7 @@ function validatorStall({ validation, ledger, files }: BatchRun, now: number): S
 export async function review(project: Project, run: BatchRun, listenerProblem?: string): Promise<Stall | undefined> {
   if (!run.active) return undefined;
   const now = project.clock.now();
+  run.catchUp(now);
   if (listenerProblem) run.deadlines.record('ListenerDown', now);
   if (!(await project.canStore(run))) {
     const cause = run.writeError

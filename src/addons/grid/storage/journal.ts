@@ -1,6 +1,7 @@
 import { constants, createReadStream } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 import { crc32 } from 'node:zlib';
+import { RESTORED_FILE_TIME } from '../../../kube/component-base/addon.ts';
 import { jsonParse } from '../../../lib/json-parse.ts';
 import { type BatchEvent, isBatchEvent } from '../core/events.ts';
 import { writeAt } from './data-file.ts';
@@ -10,13 +11,19 @@ const CHECKSUM_LENGTH = 8;
 
 const checksum = (json: string | Buffer) => crc32(json).toString(16).padStart(CHECKSUM_LENGTH, '0');
 
+interface Origin {
+  /** Tells the file from a copy of it. */
+  readonly identity: string;
+  /** `skiff restore` has written the file, and nothing has since. */
+  readonly wasRestored: boolean;
+}
+
 /**
  * An append-only file of events. Each commit is one line, a CRC-32 and a JSON array, so it is replayed whole or not at
  * all, and every prefix of the file is a valid state. Backups rely on that.
  */
 export class Journal {
-  /** Tells this file from a copy of it, such as a restored one. */
-  readonly identity: string;
+  readonly origin: Origin;
   readonly #file: FileHandle;
   readonly #beforeCommit: () => Promise<void>;
   #size: number;
@@ -46,17 +53,18 @@ export class Journal {
         for (const event of events) replay(event);
         size += line.length + 1;
       }
-      await file.truncate(size);
-      const { ino, birthtimeNs } = await file.stat({ bigint: true });
-      return new Journal(file, `${ino} ${birthtimeNs}`, size, beforeCommit);
+      const stats = await file.stat({ bigint: true });
+      if (stats.size > size) await file.truncate(size);
+      const wasRestored = Number(stats.mtimeMs) === RESTORED_FILE_TIME;
+      return new Journal(file, { identity: `${stats.ino} ${stats.birthtimeNs}`, wasRestored }, size, beforeCommit);
     } catch (error) {
       await file.close();
       throw error;
     }
   }
 
-  private constructor(file: FileHandle, identity: string, size: number, beforeCommit: () => Promise<void>) {
-    this.identity = identity;
+  private constructor(file: FileHandle, origin: Origin, size: number, beforeCommit: () => Promise<void>) {
+    this.origin = origin;
     this.#file = file;
     this.#size = size;
     this.#beforeCommit = beforeCommit;
