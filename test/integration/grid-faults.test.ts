@@ -1,8 +1,14 @@
+import { readFileSync, utimesSync, writeFileSync } from 'node:fs';
+import { type IncomingMessage, request } from 'node:http';
+import { finished } from 'node:stream/promises';
+import { crc32 } from 'node:zlib';
 import { describe, expect, test, vi } from 'vitest';
 import type { BatchStatus } from '../../src/addons/grid/api/batch.ts';
 import { gridChecks } from '../../src/addons/grid/commands/status-checks.ts';
+import { batchPaths } from '../../src/addons/grid/project/batch-run.ts';
+import { messageOf } from '../../src/lib/errors/message-of.ts';
 import { gridProject } from '../support/grid-project.ts';
-import { httpCall, Volunteer } from '../support/grid-volunteer.ts';
+import { httpCall, type SentTask, uploadHeader, Volunteer } from '../support/grid-volunteer.ts';
 
 type Grid = Awaited<ReturnType<typeof gridProject>>;
 
@@ -14,6 +20,20 @@ async function takeOne(volunteer: Volunteer) {
   if (!task) throw new Error(`no task: ${volunteer.lastReply}`);
   return task;
 }
+
+/** Resolves when the reply begins. `text` is what has arrived of it. */
+const beginUpload = (task: SentTask, output: string, size = output.length) =>
+  new Promise<{ readonly response: IncomingMessage; text: string }>((resolve, reject) => {
+    request(task.uploadUrl, { method: 'POST' }, (response) => {
+      const reply = { response, text: '' };
+      response.on('data', (chunk) => {
+        reply.text += chunk;
+      });
+      resolve(reply);
+    })
+      .on('error', reject)
+      .end(uploadHeader(task.name, size) + output);
+  });
 
 async function expectFinishedWithoutCharge(grid: Grid, volunteer: Volunteer): Promise<BatchStatus> {
   await volunteer.work(upper);
@@ -53,16 +73,48 @@ describe('a full disk', () => {
     expect(statusLine(grid, end)).toEqual({ name: 'grid', healthy: true, message: 'batches: 1 succeeded' });
   });
 
+  test('keeps an upload alive beyond the timeout of the client, and ends its reply once it is stored', async () => {
+    const grid = await gridProject({ deadlineSeconds: DAY });
+    const ada = grid.invite('ada');
+    const task = await takeOne(ada);
+    grid.disk.free = 0;
+    await grid.status(2);
+    const reply = await beginUpload(task, 'ONE');
+    for (let minute = 1; minute <= 12; minute++) {
+      await grid.status(60);
+      await expect.poll(() => reply.text.length).toBeGreaterThan(minute * 60 * 10);
+    }
+    expect(reply.response.complete).toBe(false);
+    grid.disk.free = 2 ** 40;
+    await grid.status(2);
+    await expect.poll(() => reply.response.complete).toBe(true);
+    expect(reply.text.slice(0, 4095)).toContain('<status>0<');
+    await ada.rpc({ reports: [task] });
+    expect(await grid.status()).toMatchObject({ validated: 1, accounts: [{ errors: 0 }] });
+  });
+
+  test('withdraws the reply of a waiting upload that turns out to be incomplete', async () => {
+    const grid = await gridProject();
+    const task = await takeOne(grid.invite('ada'));
+    grid.disk.free = 0;
+    await grid.status(2);
+    const { response } = await beginUpload(task, 'ON', 3);
+    const ended = finished(response).catch(messageOf);
+    grid.disk.free = 2 ** 40;
+    await grid.status(2);
+    expect(await ended).toBe('aborted');
+  });
+
   test('that has room only for small outputs reissues a task whose client has backed off', async () => {
     const grid = await gridProject({ deadlineSeconds: DAY });
     const ada = grid.invite('ada');
     const task = await takeOne(ada);
     grid.disk.free = 2 ** 29 + 2;
     expect((await grid.status(2)).conditions).toHaveLength(2);
-    const upload = ada.upload(task, 'ONE');
-    await expect.poll(() => grid.run.awaitedBytes).toBe(3);
+    const { response } = await beginUpload(task, 'ONE');
+    response.destroy();
+    await expect.poll(() => grid.clock.advance(1000).then(grid.openRequests)).toBe(0);
     expect((await grid.status(300)).conditions?.at(-1)).toMatchObject({ type: 'Stalled', reason: 'DiskFull' });
-    expect(await upload).toContain('<status>1<');
     grid.disk.free = 2 ** 40;
     expect(await grid.status(599)).toMatchObject({ running: 1 });
     expect((await grid.status(2)).released).toEqual([{ reason: "the server's disk was full", tasks: 1 }]);
@@ -148,6 +200,48 @@ describe('a restore', () => {
     expect((await download).body.toString()).toBe('two');
     ada.held.clear();
     await expectFinishedWithoutCharge(grid, ada);
+  });
+});
+
+describe('a journal of release 0.2.0', () => {
+  /** Opens a copy of the batch without the records that the release lacks. */
+  async function upgraded(prepare: (journal: string) => void = () => {}) {
+    const grid = await gridProject();
+    const dir = grid.backup();
+    const { journal } = batchPaths(dir, grid.run.uid);
+    const records = () =>
+      readFileSync(journal, 'utf8')
+        .split('\n')
+        .flatMap((line) => (line ? JSON.parse(line.slice(8)) : []));
+    const json = JSON.stringify(records().filter(([kind]) => kind === 'file'));
+    writeFileSync(journal, `${crc32(json).toString(16).padStart(8, '0')}${json}\n`);
+    prepare(journal);
+    await grid.restart(10, dir);
+    const kinds = () => new Set(records().map((event) => (event[0] === 'fail' ? event[3] : event[0])));
+    return { grid, kinds };
+  }
+
+  test('gets no record that the release cannot read until an hour after the start', async () => {
+    const { grid, kinds } = await upgraded();
+    const ada = grid.invite('ada');
+    ada.extra.host = '<host_cpid>c</host_cpid>';
+    await ada.rpc({ reports: [{ ...(await takeOne(ada)), status: 202 }] });
+    await grid.restart();
+    await takeOne(ada);
+    const status = await grid.status(3599);
+    expect(status.released).toEqual([{ reason: 'the server had told the host to drop the task', tasks: 1 }]);
+    expect(status.conditions).toHaveLength(2);
+    await grid.run.flush();
+    expect(kinds()).toEqual(new Set(['file', 'assign', 'revoked']));
+    await grid.status(1);
+    await grid.run.flush();
+    expect(kinds()).toEqual(new Set(['file', 'assign', 'revoked', 'origin', 'host']));
+  });
+
+  test('that a restore has written is named as restored, also after a restart', async () => {
+    const { grid } = await upgraded((journal) => utimesSync(journal, 0, 0));
+    await grid.restart(10);
+    expect(statusLine(grid, await grid.status())?.message).toContain('restored from a backup at 2026-01-01T00:00:10Z');
   });
 });
 

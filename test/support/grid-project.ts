@@ -48,7 +48,12 @@ export async function gridProject(spec: Partial<BatchSpec> = {}, files = PLAIN_F
     return { dir, project, run: await project.openBatch(batch), route: createRouter(project, silent) };
   };
   let current = await open(join(root, 'grid'));
-  const server = createServer((request, response) => current.route(request, response)).listen(0, '127.0.0.1');
+  let openRequests = 0;
+  const server = createServer((request, response) => {
+    openRequests++;
+    response.once('close', () => openRequests--);
+    current.route(request, response);
+  }).listen(0, '127.0.0.1');
   await once(server, 'listening');
   const address = server.address();
   const url = `http://127.0.0.1:${typeof address === 'object' && address?.port}/`;
@@ -71,6 +76,7 @@ export async function gridProject(spec: Partial<BatchSpec> = {}, files = PLAIN_F
     get run() {
       return current.run;
     },
+    openRequests: () => openRequests,
     invite: (name: string) => new Volunteer(url, current.project.accounts.invite(name, clock.now()).accountKey),
     /** Lets time pass, and returns what the controller would then publish. */
     async status(seconds = 0) {

@@ -37,6 +37,9 @@ export function httpCall(url: string, body?: string | Buffer, options: RequestOp
   });
 }
 
+export const uploadHeader = (name: string, size: number): string =>
+  `<data_server_request>\n<file_upload>\n<file_info>\n<name>${name}</name>\n</file_info>\n<nbytes>${size}</nbytes>\n<offset>0</offset>\n<data>\n`;
+
 const filler = (count: number) =>
   Array.from({ length: count }, (_, i) => `    <unused_setting_${i}>1000.000000</unused_setting_${i}>\n`).join('');
 
@@ -116,7 +119,7 @@ ${results.join('')}<other_results>${others.join('')}</other_results>
     output: string | Buffer,
     size = Buffer.byteLength(output),
   ): Promise<string> {
-    const header = `<data_server_request>\n<file_upload>\n<file_info>\n<name>${name}</name>\n</file_info>\n<nbytes>${size}</nbytes>\n<offset>0</offset>\n<data>\n`;
+    const header = uploadHeader(name, size);
     const reply = (
       await httpCall(uploadUrl, Buffer.concat([Buffer.from(header), Buffer.from(output)]))
     ).body.toString();
