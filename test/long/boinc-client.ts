@@ -70,13 +70,13 @@ export class BoincClient {
 
   /**
    * `path` goes before the PATH of its tasks. The folder `systemStore` replaces /etc/ssl/certs for this client alone.
-   * `options` are more elements for cc_config.xml.
+   * `options` are more elements for cc_config.xml. With `stockDelays`, it backs off as a volunteer's does.
    */
   constructor(
     namespace: NetworkNamespace,
     root: string,
     dir: string,
-    { ca = '', path = '', systemStore = '', altPlatform = '', options = '' } = {},
+    { ca = '', path = '', systemStore = '', altPlatform = '', options = '', stockDelays = false } = {},
   ) {
     this.#namespace = namespace;
     this.#root = root;
@@ -89,7 +89,7 @@ export class BoincClient {
       `--${kind}_retry_delay_max`,
       '5',
     ]);
-    const args = ['--dir', dir, '--gui_rpc_port', this.#port, ...retries];
+    const args = ['--dir', dir, '--gui_rpc_port', this.#port, ...(stockDelays ? [] : retries)];
     const withStore = ['unshare', '--mount', 'sh', '-c', 'mount --bind "$0" /etc/ssl/certs && exec "$@"', systemStore];
     const [command = '', ...rest] = [...(systemStore ? withStore : []), ...commandIn(root, 'boinc'), ...args];
     this.#child = namespace.spawn(command, rest, this.#env);
