@@ -154,7 +154,7 @@ test("what can start by Kueue's rules does start, and nothing else, over submiss
 
 test('so it does in trees of cohorts with several flavors, and in the flavor that the rules prefer', () => {
   const count = Math.ceil(SEEDS / 4);
-  const seedsWith = compareAll(treeWorld, [...testSeeds(count, 1), 39, 287]);
+  const seedsWith = compareAll(treeWorld, [...testSeeds(count, 1), 39, 219, 287]);
   expect(seedsWith('preemptions')).toBeGreaterThan(count / 2);
   expect(seedsWith('choices')).toBeGreaterThan(count / 2);
   // About one history in fifteen has a cycle.

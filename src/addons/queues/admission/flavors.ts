@@ -103,8 +103,15 @@ export function selectFlavors<V extends { readonly holder: { readonly charges: C
         (preempts && policy.whenCanPreempt !== 'MayStopSearch');
       if (!goOn) break;
     }
-    if (!best) return undefined;
-    selection = best.selection;
+    const [only, another] = options;
+    if (best) selection = best.selection;
+    else if (!only || another || options === menu.choices.at(-1)) return undefined;
+    else if (selection.options.some((other) => disagree(only, other))) return undefined;
+    else {
+      // The search for the last choice covers this one too, and victims for the whole may exist where none do for a part.
+      const charges = node.charges(only.usage, selection.charges);
+      selection = { ...selection, options: [...selection.options, only], charges };
+    }
   }
   return selection;
 }
