@@ -91,7 +91,8 @@ export class Watchers {
     watcher.seen = revision;
     try {
       if (wanted.length > 0) watcher.sink.changes(wanted);
-      else watcher.sink.progress?.(revision);
+      // A commit can end with changes outside the range, and readers wait for its last revision.
+      if (wanted.at(-1)?.revision !== revision && this.#all.has(watcher)) watcher.sink.progress?.(revision);
     } catch (error) {
       this.#logger.error({ err: error, start: watcher.start }, 'Store watcher failed; ending its watch');
       this.#end(watcher, asError(error));
