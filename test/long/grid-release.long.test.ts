@@ -1,4 +1,5 @@
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
@@ -39,6 +40,7 @@ test.skipIf(reason !== undefined)(
     await poll(() => status('old')).toMatchObject({ validated: 1, running: 2 });
     await skiff('backup', at('old.tar.gz'));
 
+    const lastStart = readFileSync(at('data/skiff-server.json'));
     await whileStopped(undefined, SKIFF);
     await update();
     await client.command('--project', loopbackUrl, 'detach');
@@ -47,7 +49,8 @@ test.skipIf(reason !== undefined)(
     await poll(() => status('old')).toMatchObject({ validated: 2, running: 1, released: [{ tasks: 2 }] });
     expect((await status('old'))?.conditions).toHaveLength(2);
 
-    await whileStopped(undefined, release);
+    // An upgrade that is undone puts this record back, or the release would refuse the data as a downgrade.
+    await whileStopped(() => writeFile(at('data/skiff-server.json'), lastStart), release);
     await update();
     writeFiles(at('go'), { c: '' });
     const accounts = [{ credit: 3, errors: 0, timeouts: 0 }];
