@@ -264,7 +264,7 @@ test.each(['cancelled', 'deleted'])('uploads for a %s batch succeed, and downloa
   if (how === 'deleted') await grid.project.deleteBatch(grid.run.uid);
   else grid.run.cancelled = true;
   expect(await ada.upload(task, 'ONE')).toContain('<status>0<');
-  expect((await httpCall(task.inputUrl.replace(/_0$/, '_1'))).status).toBe(404);
+  expect((await httpCall(task.inputUrl.replace('_0?', '_1?'))).status).toBe(404);
   expect(statusLine(grid, await grid.status())?.message).toBe('batches: 1 cancelled');
   const sleep = vi.spyOn(grid.clock, 'sleep');
   // More than an account's limit of open requests.

@@ -43,7 +43,7 @@ test('a host gets each input file, and a task that lacks an output file fails wi
   await ada.rpc({ seconds: 1 });
   const urls = [...ada.lastReply.matchAll(/<download_url>([^<]+_input_[^<]+)</g)].map(([, url = '']) => url);
   expect(await Promise.all(urls.map(async (url) => (await httpCall(url)).body.toString()))).toEqual(['2', '1']);
-  expect((await httpCall(`${urls[0]}_2`)).status).toBe(404);
+  expect((await httpCall(`${urls[0]}`.replace('?', '_2?'))).status).toBe(404);
   ada.held.clear();
   await deliver(ada, ['12', undefined]);
   const message = 'the program wrote no file "log"; check --output-file';

@@ -197,7 +197,7 @@ describe('a volunteer', () => {
     await grid.submit('private', { a: 'secret', b: 'other' }, { quorum: 1 });
     const [owner, other] = [await invite(), await invite()];
     const [task, own] = [await firstTask(owner), await firstTask(other)];
-    expect((await httpCall(own.inputUrl.replace(/_1$/, '_0'))).status).toBe(404);
+    expect((await httpCall(own.inputUrl.replace('_1?', '_0?'))).status).toBe(404);
     for (const name of [task.name, '../../grid-keys.json'])
       expect(await other.upload({ ...own, name }, 'forged')).toContain('<status>-1<');
     await other.rpc({ reports: [{ name: task.name, error: 'forged' }] });

@@ -106,7 +106,7 @@ ${results.join('')}<other_results>${others.join('')}</other_results>
     const tasks = [...text.matchAll(/<name>([^<]+)<\/name>\n<upload_url>([^<]+)</g)].map(
       ([, name = '', uploadUrl = '']) => {
         const input = name.replace(/_task_(\d+)_\d+$/, '_input_$1');
-        return { name, uploadUrl, inputUrl: uploadUrl.replace(/upload$/, `files/${input}`) };
+        return { name, uploadUrl, inputUrl: uploadUrl.replace(/upload(?=\?)/, `files/${input}`) };
       },
     );
     for (const { name } of tasks) this.held.add(name);

@@ -50,8 +50,11 @@ export async function schedule(
     ]);
   }
 
-  const transferUrl = ({ run, task }: Dispatch) =>
-    `${url}${project.accountToken(account)}/${project.grant(account.name, run.uid, task.unit)}`;
+  // Release 0.2.0 ignores the query, so it can serve these transfers if an upgrade is undone.
+  const transferUrl =
+    ({ run, task }: Dispatch) =>
+    (path: string) =>
+      `${url}${project.accountToken(account)}/${path}?grant=${project.grant(account.name, run.uid, task.unit)}`;
   const named = (tag: string, names: readonly string[]) => names.map((name) => element(tag, [fields({ name })]));
   const reported = request.reports.map(({ name }) => name);
   const unwanted = [...request.held].filter((name) => !findTask(project, caller, name));

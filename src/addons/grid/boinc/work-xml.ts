@@ -22,6 +22,8 @@ export interface Dispatch extends Assignment {
   readonly gpuType?: string;
 }
 
+type TransferUrl = (path: string) => string;
+
 /** The speed assumed for every host, which converts BOINC's operation counts into seconds. */
 const FLOPS = 1e9;
 /** Raise it when the wrapper changes: a client never updates the files of a version that it knows. */
@@ -34,14 +36,18 @@ const signatures = new WeakMap<HostFile['file'], string>();
 const copied = (name: string, path: string, optional = false) =>
   element('file_ref', [fields({ file_name: name, open_name: path, copy_file: true, optional })]);
 
-const fileInfo = ({ name, file, executable }: HostFile, transferUrl: string, more: Xml) =>
+const fileInfo = ({ name, file, executable }: HostFile, transferUrl: TransferUrl, more: Xml) =>
   element('file_info', [
-    fields({ name, download_url: `${transferUrl}/files/${name}`, nbytes: file.size, executable }),
+    fields({ name, download_url: transferUrl(`files/${name}`), nbytes: file.size, executable }),
     more,
   ]);
 
 /** A batch is a BOINC application. Its files are linked, not copied, because BOINC's wrapper runs no others. */
-function application({ run, platform, program, gpuType }: Dispatch, transferUrl: string, signer: CodeSigner): Xml[] {
+function application(
+  { run, platform, program, gpuType }: Dispatch,
+  transferUrl: TransferUrl,
+  signer: CodeSigner,
+): Xml[] {
   const files = applicationFiles(run, program);
   const signature = ({ file }: HostFile) => getOrCreate(signatures, file, () => signer.sign(file.md5));
   return [
@@ -95,7 +101,7 @@ function workunit(run: BatchRun, unit: number, references: readonly Xml[]): Xml 
 /** The elements of a scheduler reply that describe tasks. */
 export function workXml(
   dispatches: readonly Dispatch[],
-  urlOf: (dispatch: Dispatch) => string,
+  urlOf: (dispatch: Dispatch) => TransferUrl,
   signer: CodeSigner,
 ): Xml[] {
   const described = new Set<string>();
@@ -114,7 +120,7 @@ export function workXml(
       ...(isNew(run.uid) ? application(dispatch, transferUrl, signer) : []),
       ...downloads,
       ...outputs.map(({ name }) =>
-        element('file_info', [fields({ name, upload_url: `${transferUrl}/upload`, max_nbytes: run.maxOutputBytes })]),
+        element('file_info', [fields({ name, upload_url: transferUrl('upload'), max_nbytes: run.maxOutputBytes })]),
       ),
       workunit(
         run,

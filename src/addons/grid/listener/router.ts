@@ -77,9 +77,8 @@ export function createRouter(project: Project, log: Logger): RequestListener {
     const { method, url = '' } = exchange.request;
     const [path = '', query = ''] = url.split('?', 2);
     if (method === 'POST' && path === '/scheduler') return schedulerRpc(exchange);
-    const [, token = '', ...rest] = path.split('/', 5);
-    const grant = /^\d/.test(rest[0] ?? '') ? rest.shift() : undefined;
-    const [action, name = ''] = rest;
+    const [, token = '', action, name = ''] = path.split('/', 4);
+    const grant = new URLSearchParams(query).get('grant') ?? undefined;
     const known = project.authenticate(token);
     const caller = known && !known.batch ? { ...known, grant } : known;
     if (!caller) return anonymous(`${method} ${path}`, query, exchange);
