@@ -2,12 +2,20 @@ import { expect, test } from 'vitest';
 import { coreFixture } from '../../../../test/support/core-fixture.ts';
 import { leases } from '../../../kube/api/coordination/v1.gen.ts';
 import { configmaps } from '../../../kube/api/core/v1.gen.ts';
-import { GrowthReserve, isEssential } from './growth.ts';
+import type { KubeObject } from '../../../kube/api/machinery/resource.ts';
+import { GrowthReserve, growthOf, isEssential } from './growth.ts';
 
 const sized = (bytes: number) => ({
   apiVersion: 'v1',
   kind: 'Any',
   metadata: { name: 'a', uid: '1', resourceVersion: '1', creationTimestamp: '', annotations: { a: 'x'.repeat(bytes) } },
+});
+
+const write = (resource: string, object: KubeObject, old: KubeObject | undefined) => ({
+  resource,
+  object,
+  old,
+  growth: growthOf(object, old),
 });
 
 test.each([
@@ -29,7 +37,7 @@ test.each([
   ['pods/status', 50_000, 0, false],
   ['nodes/status', 50_000, 0, true],
 ])('%s of %i bytes over %s is essential: %s', (resource, bytes, before, essential) => {
-  expect(isEssential(resource, sized(bytes), before === undefined ? undefined : sized(before))).toBe(essential);
+  expect(isEssential(write(resource, sized(bytes), before === undefined ? undefined : sized(before)))).toBe(essential);
 });
 
 test('while growth is refused, an object that exists gets AlreadyExists, and a Lease is created', async () => {
@@ -38,7 +46,7 @@ test('while growth is refused, an object that exists gets AlreadyExists, and a L
   await create('a');
   f.core.limitGrowth({
     check(resource, object, old) {
-      if (!isEssential(resource, object, old)) throw new Error('no memory');
+      if (!isEssential(write(resource, object, old))) throw new Error('no memory');
     },
   });
   await expect(create('a')).rejects.toThrow('already exists');
@@ -60,7 +68,7 @@ test('the guard learns how much each write adds', async () => {
 
 test('one resource cannot exceed its reserve, or use up that of another', () => {
   const reserve = new GrowthReserve();
-  const take = (resource: string) => reserve.take(resource, sized(4000), undefined, 256 * 10_000);
+  const take = (resource: string) => reserve.take(write(resource, sized(4000), undefined), 256 * 10_000);
   expect(['endpoints', 'endpoints', 'endpoints', 'leases.coordination.k8s.io'].map(take)).toEqual([
     true,
     true,
@@ -76,7 +84,8 @@ const LIMIT = 256_000;
 
 test('small updates are limited per resource and in total, and shrinking returns bytes', () => {
   const reserve = new GrowthReserve();
-  const update = (resource: string, bytes: number) => reserve.take(resource, sized(1000 + bytes), sized(1000), LIMIT);
+  const update = (resource: string, bytes: number) =>
+    reserve.take(write(resource, sized(1000 + bytes), sized(1000)), LIMIT);
   expect([600, 600, -300, 600].map((bytes) => update('a', bytes))).toEqual([true, false, true, true]);
   expect([update('b', 900), update('c', 900), update('c', 0)]).toEqual([true, false, true]);
   expect([update('nodes/status', 900), update('nodes/status', 900)]).toEqual([true, false]);
@@ -91,10 +100,10 @@ test('a deletion starts and finishes when the reserve is used up', () => {
     metadata: { ...sized(bytes).metadata, deletionTimestamp: 'now' },
   });
   for (const resource of ['pods', 'pods/status'])
-    expect(reserve.take(resource, sized(1000), sized(0), LIMIT)).toBe(true);
-  expect(reserve.take('pods', deleting(0), sized(0), LIMIT)).toBe(true);
-  expect(reserve.take('pods/status', deleting(900), deleting(0), LIMIT)).toBe(true);
-  expect(reserve.take('pods', deleting(900), deleting(0), LIMIT)).toBe(false);
+    expect(reserve.take(write(resource, sized(1000), sized(0)), LIMIT)).toBe(true);
+  expect(reserve.take(write('pods', deleting(0), sized(0)), LIMIT)).toBe(true);
+  expect(reserve.take(write('pods/status', deleting(900), deleting(0)), LIMIT)).toBe(true);
+  expect(reserve.take(write('pods', deleting(900), deleting(0)), LIMIT)).toBe(false);
 });
 
 test.each([
@@ -104,5 +113,5 @@ test.each([
   ['secrets', 'Warning', false],
 ])('creating %s of type %s is essential: %s', (resource, type, essential) => {
   const object = { ...sized(100), type };
-  expect(isEssential(resource, object, undefined)).toBe(essential);
+  expect(isEssential(write(resource, object, undefined))).toBe(essential);
 });
