@@ -1,8 +1,10 @@
+import { readFile } from 'node:fs/promises';
 import type { NodeAddonContext } from '../../kube/component-base/addon.ts';
 import type { Running } from '../../kube/component-base/component.ts';
 import { dnsServiceIP, NODE_DNS_PORT } from '../../kube/component-base/service-addresses.ts';
 import { untilAborted } from '../../lib/async/until-aborted.ts';
 import { isErrno } from '../../lib/errors/errno.ts';
+import { HOST_NAMES, hostGatewayIn } from '../../lib/net/host-gateway.ts';
 import { formerDomains, recordDomain } from '../../node/dataplane/cluster-domains.ts';
 import { dnsClientReader } from '../../node/dataplane/dns-clients.ts';
 import { addressOfPair, offeredSockets, type SocketPair } from '../../node/dataplane/socket-handover.ts';
@@ -39,10 +41,16 @@ export async function startNodeDns(context: DnsContext): Promise<Running> {
     { informers, clock, log, resolvConf, ...domains, serviceIPs, ranges, metrics, clientAt },
     { offered: () => offeredSockets(context.runDir), configSynced },
   );
+  // Only a node in a container has such an entry.
+  const gateway = hostGatewayIn(await readFile('/etc/hosts', 'utf8').catch(() => ''));
+  const machineHosts = gateway ? HOST_NAMES.map((name) => [name, [gateway]] as const) : [];
+  const configure = (config: DnsConfig) =>
+    server.configure({ ...config, hosts: new Map([...machineHosts, ...config.hosts]) }, server.custom);
+  configure(emptyConfig);
   const configMap = watchConfigMap(informers, DNS_CONFIG_MAP, (map) => {
     const { config, problems } = parseDnsConfig(map?.data ?? {}, clusterDomain, server.config);
     if (problems.length > 0) log.warn({ problems }, 'invalid DNS configuration');
-    server.configure(config, server.custom);
+    configure(config);
   });
   let custom: ParsedCustom | undefined;
   const customMap = watchConfigMap(informers, CUSTOM_CONFIG_MAP, (map) => {

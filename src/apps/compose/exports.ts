@@ -17,6 +17,7 @@ export {
   buildsBeforeStart,
   explicitPulls,
   type ImageFlags,
+  imagesFromEngine,
   imagesOf,
   type PullRequest,
   pullsBeforeStart,
@@ -27,15 +28,16 @@ export { removeLogins, storeLogins } from './images/pull-secret.ts';
 export { locateForDown } from './model/down-project.ts';
 export { type LoadOptions, loadProject } from './model/project.ts';
 export { profilesIn, resolvedFile } from './model/resolved-file.ts';
-export type { Project, Service } from './model/types.ts';
+export type { Mount, Project, Service } from './model/types.ts';
 export { EXIT_CODE_ANNOTATION } from './run/annotations.ts';
 export { removeAfterExit } from './run/auto-remove.ts';
 export { podSnapshots } from './run/changes.ts';
 export { setControl, stopInstances } from './run/control.ts';
+export { fillVolume, namedVolumes, newVolumes } from './run/copy-volumes.ts';
 export { checkSharedContainers } from './run/docker-checks.ts';
 export { reportContainers } from './run/docker-progress.ts';
 export { down, removeServices } from './run/down.ts';
-export { portsInUse } from './run/host-ports.ts';
+export { portProblems, portsInUse } from './run/host-ports.ts';
 export { chooseInstance, type Instance, instancesOf, isLeaving } from './run/instances.ts';
 export {
   type Connection,
@@ -43,6 +45,7 @@ export {
   type HookRunner,
   listOwn,
   listWorkloads,
+  type NodeFiles,
   POLL_MS,
   type Session,
   serviceOf,
@@ -65,7 +68,7 @@ export {
 } from './run/ps.ts';
 export { NotReadyError } from './run/rollout.ts';
 export { scaleServices, selectServices } from './run/selection.ts';
-export { servicesToRecreate, up } from './run/up.ts';
+export { servicesToRecreate, type UpOptions, up } from './run/up.ts';
 export { containerActions } from './watch/containers.ts';
 export { realFiles } from './watch/files.ts';
 export { type Trigger, triggersOf } from './watch/rules.ts';

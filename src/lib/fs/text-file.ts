@@ -41,8 +41,8 @@ export function readTextFile(path: string, flag: string, maxBytes = MAX_FILE_BYT
 
 /** Like `readTextFile`, but throws the underlying error. Reads pipes too, so the size is not known in advance. */
 export function readBounded(path: string, maxBytes = MAX_FILE_BYTES): string {
-  // A parent that is Node gives a socket as standard input, which cannot be opened by name.
-  const isStdinSocket = path === '/dev/stdin' && fstatSync(0).isSocket();
+  // A parent that is Node gives a socket as standard input, which cannot be opened by name. Windows has no such name.
+  const isStdinSocket = path === '/dev/stdin' && (process.platform === 'win32' || fstatSync(0).isSocket());
   const file = isStdinSocket ? 0 : openSync(path, 'r');
   try {
     const buffer = Buffer.allocUnsafe(CHUNK_BYTES);

@@ -22,6 +22,7 @@ import { type EtcdFlags, openEtcd, usesEtcd } from '../state-checks/open-etcd.ts
 import { checkDriver, explainDamage } from '../state-checks/state-check.ts';
 import { isInitialized, readStoreRecord } from '../state-checks/store-record.ts';
 import { type EncryptionFlags, readEncryptionKeys } from './age-keys.ts';
+import { ENCRYPTED_NOTE, UNENCRYPTED_NOTE } from './notes.ts';
 import { planVolumes } from './pack-cluster-volumes.ts';
 import { listVolumes } from './pack-volumes.ts';
 import { describeGaps, installBackup } from './partial.ts';
@@ -33,9 +34,6 @@ import { STDIO } from './stdio.ts';
 import { type BackupSource, readClusterFiles, streamBackup, writeBackup } from './writer.ts';
 
 const MAX_WARNINGS = 20;
-export const UNENCRYPTED_NOTE =
-  "The file contains the cluster's CA keys and Secrets: keep it private, or encrypt it with --recipient.";
-export const ENCRYPTED_NOTE = 'The backup is encrypted. Keep its key off this machine: a restore needs it.';
 
 export interface CommandOptions extends EtcdFlags {
   readonly file: string;

@@ -1,5 +1,6 @@
 // The arguments with which the engine creates a cluster's container.
 import { createHash } from 'node:crypto';
+import { HOST_NAMES } from '../../lib/net/host-gateway.ts';
 import { DRIVER_HOST_VARIABLE, REGISTRY_PORT_VARIABLE } from '../data-dir/driver-host.ts';
 import type { DriverRecord } from '../data-dir/driver-record.ts';
 import { COVERED_DIR, type DriverShares, SHARES_VARIABLE } from '../data-dir/driver-shares.ts';
@@ -21,6 +22,8 @@ const STOP_TIMEOUT_SECONDS = 660;
 export interface ContainerSpec {
   readonly record: DriverRecord;
   readonly isPodman: boolean;
+  /** The engine is asked for the host's address, as host.docker.internal. */
+  readonly namesHost?: boolean;
   readonly image: { readonly name: string; readonly id: string };
   readonly mounts: readonly string[];
   /** Those that are kept from pods, and the user's home directory. */
@@ -71,6 +74,7 @@ export function containerArgs(spec: ContainerSpec) {
     volumeFlag(record, isPodman),
     // Rootless Podman's default, pasta, would copy the host's address.
     ...(isPodman ? ['--network=bridge', '--http-proxy=false', '--systemd=false'] : []),
+    ...(spec.namesHost ? [`--add-host=${HOST_NAMES[0]}:host-gateway`] : []),
     ...projectDirFlags(spec),
     ...mounts.map((dir) => mountFlag('type=bind', `source=${dir}`, `target=${nodePath(dir)}`)),
     ...ports.map((port) => `--publish=${formatPort(port)}`),

@@ -1,11 +1,11 @@
 // `skiff image load NAME`: an image from Docker's or Podman's own store.
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
 import { messageOf } from '../../lib/errors/message-of.ts';
 import { parseImageName } from '../../node/container-runtime/oci/image-name.ts';
 import { type EngineName, engineNames } from '../data-dir/driver-record.ts';
+import { scratchDirectory } from '../host/exports.ts';
 import { Engine, EngineMissingError } from './engine.ts';
 
 /** Anything else is a file, so that a mistyped one keeps its own error. */
@@ -38,16 +38,20 @@ export async function withImageArchive<T>(
       (error: unknown) => void (error instanceof EngineMissingError || answers.push(messageOf(error))),
     );
     if (!id) continue;
-    const dir = mkdtempSync(join(tmpdir(), 'skiff-image-'));
-    try {
-      const file = join(dir, 'image.tar');
-      await engine.run(['save', `--output=${file}`, id]);
-      const isName = !argument.includes('@') && !id.replace('sha256:', '').startsWith(argument.replace('sha256:', ''));
-      return await use(file, isName ? argument : undefined);
-    } finally {
-      rmSync(dir, { recursive: true, force: true });
-    }
+    const isName = !argument.includes('@') && !id.replace('sha256:', '').startsWith(argument.replace('sha256:', ''));
+    return withSavedImage(engine, id, (file) => use(file, isName ? argument : undefined));
   }
   if (answers.length === 0) return use(argument);
   throw new ConfigurationError(`cannot load ${argument}: there is no such file, and ${answers.join('; ')}`);
+}
+
+/** Calls `use` with a temporary archive of the engine's image. */
+export async function withSavedImage<T>(engine: Engine, id: string, use: (file: string) => Promise<T>): Promise<T> {
+  const { path, remove } = scratchDirectory();
+  try {
+    await engine.run(['save', `--output=${join(path, 'image.tar')}`, id]);
+    return await use(join(path, 'image.tar'));
+  } finally {
+    remove();
+  }
 }

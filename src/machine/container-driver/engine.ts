@@ -5,6 +5,7 @@ import { once } from 'node:events';
 import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
 import { isErrno } from '../../lib/errors/errno.ts';
 import { messageOf } from '../../lib/errors/message-of.ts';
+import { Fields } from '../../lib/json-fields.ts';
 import { jsonParse } from '../../lib/json-parse.ts';
 import { runProgram } from '../../lib/process/run.ts';
 import { hasSysResourceCapability } from '../../node/container-runtime/util/sys-resource.ts';
@@ -63,9 +64,14 @@ export class Engine {
   }
 
   /** The ID of an image; undefined if the engine does not have it. */
-  imageId(reference: string): Promise<string | undefined> {
-    return this.run(['image', 'inspect', '--format', '{{.Id}}', '--', reference]).then(
-      (id) => id.trim(),
+  async imageId(reference: string): Promise<string | undefined> {
+    return (await this.inspectImage(reference))?.string('Id');
+  }
+
+  /** Undefined if the engine does not have it. */
+  inspectImage(reference: string): Promise<Fields | undefined> {
+    return this.run(['image', 'inspect', '--', reference]).then(
+      (text) => new Fields([jsonParse(text)].flat()[0]),
       (error: unknown) => (/no such image|not known/i.test(messageOf(error)) ? undefined : Promise.reject(error)),
     );
   }
@@ -77,15 +83,19 @@ export class Engine {
     );
   }
 
-  /** Podman's containers inherit this process's limits, unless it is remote. As root, it assumes that it may raise them. */
   #withLimits(args: readonly string[]): readonly string[] {
     const [command = '', ...rest] = args;
-    if (this.name !== 'podman' || !['build', 'create', 'run'].includes(command)) return args;
+    return ['build', 'create', 'run'].includes(command) ? [command, ...this.limitFlags(), ...rest] : args;
+  }
+
+  /** Podman's containers inherit this process's limits, unless it is remote. As root, it assumes that it may raise them. */
+  limitFlags(): string[] {
+    if (this.name !== 'podman') return [];
     const isLocalRoot =
       process.platform === 'linux' &&
       process.getuid?.() === 0 &&
       !(process.env.CONTAINER_HOST || process.env.CONTAINER_CONNECTION);
-    return isLocalRoot && !hasSysResourceCapability() ? [command, ...ulimitFlags(readLimits()), ...rest] : args;
+    return isLocalRoot && !hasSysResourceCapability() ? ulimitFlags(readLimits()) : [];
   }
 
   #missing(error: unknown): Error | undefined {

@@ -1,15 +1,15 @@
 // Runs the Skiff of the node image for a command of the host.
+import type { ChildProcess } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
-import { homedir } from 'node:os';
 import type { Readable } from 'node:stream';
 import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
 import { DRIVER_HOST_VARIABLE, type DriverHost } from '../data-dir/driver-host.ts';
-import { resolveSymlinks } from '../data-dir/files.ts';
 import { clusterSelector, commandFor, skiffCommand } from '../data-dir/invocation.ts';
 import { type DriverCluster, findContainer } from './container.ts';
 import { CLUSTER_LABEL, volumeFlag } from './container-spec.ts';
-import { hiddenDirs, readableDirs } from './project-dirs.ts';
-import { mountFlags, nodePath } from './shared-paths.ts';
+import type { Engine } from './engine.ts';
+import { hiddenDirs } from './project-dirs.ts';
+import { nodePath } from './shared-paths.ts';
 
 const MAX_CAPTURED_BYTES = 4 << 20;
 
@@ -18,16 +18,13 @@ export type Target = { readonly container: string } | { readonly image: string }
 
 export interface ExecOptions {
   /** A file descriptor; 0 is this process's input. Without one, the command is interrupted when this process ends. */
-  readonly input?: number;
+  readonly input?: number | 'pipe';
   readonly output?: number | 'capture';
   readonly errors?: 'capture';
-  readonly workdir?: string;
   /** It sees the project directories, in a mount namespace of its own. It must not start a node. */
   readonly readsFiles?: boolean;
   /** Runs in place of skiff-node, in the cluster's container. */
   readonly program?: readonly string[] | undefined;
-  /** The user's variables, for Compose files and builds. */
-  readonly env?: NodeJS.ProcessEnv;
 }
 
 /** A path for a file that exists in the container only while a command runs. */
@@ -47,42 +44,40 @@ export function execArgs(
 }
 
 /** `args` are those of image/skiff-node. */
-export async function execInNode(
+export function spawnInNode(
   cluster: DriverCluster,
   target: Target,
   args: readonly string[],
   options: ExecOptions = {},
-) {
-  const { input, output, errors, workdir, env = {} } = options;
-  const { mounts } = cluster.record;
+): ChildProcess {
+  const { input, output, errors } = options;
   // A terminal delivers Ctrl-C itself, and lets the command redraw its progress.
   const isTerminal = [process.stdin, process.stdout, process.stderr].every(({ isTTY }) => isTTY);
   const tty = isTerminal && input === undefined && output === undefined && !errors;
   const host: DriverHost = {
     command: skiffCommand(),
     selector: clusterSelector(cluster),
-    shared: readableDirs(cluster.record).map(nodePath),
-    mountFlags: mountFlags(mounts),
-    home: nodePath(resolveSymlinks(homedir())),
-    env,
     onInputEnd: tty || input !== undefined ? '' : 'SIGTERM',
   };
   const hidden = options.readsFiles && 'container' in target ? hiddenDirs(cluster.record).map(nodePath) : [];
-  const wrapper = hidden.length > 0 ? ['with-project-dirs', ...hidden, '--', workdir ?? '/'] : [];
-  const flags = [...(tty ? ['--tty'] : []), ...(workdir && hidden.length === 0 ? [`--workdir=${workdir}`] : [])];
-  const child = cluster.engine.spawn([...execArgs(cluster, target, flags, options.program), ...wrapper, ...args], {
+  const wrapper = hidden.length > 0 ? ['with-project-dirs', ...hidden, '--', '/'] : [];
+  const engineArgs = execArgs(cluster, target, tty ? ['--tty'] : [], options.program);
+  return cluster.engine.spawn([...engineArgs, ...wrapper, ...args], {
     stdio: [tty ? 0 : (input ?? 'pipe'), output === 'capture' ? 'pipe' : (output ?? 1), errors ? 'pipe' : 2],
     env: { ...process.env, [DRIVER_HOST_VARIABLE]: JSON.stringify(host), DOCKER_CLI_HINTS: 'false' },
   });
-  const [code, stdout, stderr] = await Promise.all([
-    cluster.engine.wait(child),
-    capture(child.stdout),
-    capture(child.stderr),
-  ]);
+}
+
+export const execInNode = (cluster: DriverCluster, target: Target, args: readonly string[], options?: ExecOptions) =>
+  outcomeOf(cluster.engine, spawnInNode(cluster, target, args, options));
+
+/** The exit code, and the output that was piped. */
+export async function outcomeOf(engine: Engine, child: ChildProcess) {
+  const [code, stdout, stderr] = await Promise.all([engine.wait(child), capture(child.stdout), capture(child.stderr)]);
   return { code, stdout, stderr };
 }
 
-async function capture(stream: Readable | null): Promise<string> {
+export async function capture(stream: Readable | null): Promise<string> {
   let text = '';
   for await (const chunk of stream?.setEncoding('utf8') ?? []) if (text.length < MAX_CAPTURED_BYTES) text += chunk;
   return text;

@@ -1,13 +1,22 @@
 // What other components may import from machine/container-driver.
-export { type DriverCluster, driverCluster, ensureVolume } from './container.ts';
+export { buildForDriver } from './build.ts';
+export { serveCalls } from './calls.ts';
+export { type DriverCluster, driverCluster, ensureVolume, findContainer } from './container.ts';
+export { copiesThrough, filesThrough, imagesThrough } from './driver-nodes.ts';
 export { withImageArchive } from './engine-images.ts';
+export { type VolumeSource, volumeSource } from './engine-volumes.ts';
 export { execInNode, runningTarget, scratchPath } from './exec.ts';
 export { forwarderStatus, startForwarder, stopForwarder } from './forwarder-control.ts';
 export { copyKubeconfig, createHostDir } from './host-dir.ts';
 export { down, reset, status } from './lifecycle.ts';
-export { readableDirs } from './project-dirs.ts';
+export { serveBuild } from './node-build.ts';
+export { NodeLink, SERVICE_VERSION } from './node-link.ts';
+export { nodeService } from './node-service.ts';
+export type { PublishedPort } from './ports.ts';
+export { readableDirs, sharedPath, whyNotShared } from './project-dirs.ts';
 export { chooseDriver, containerOnlyFlags, type DriverFlags } from './settings.ts';
-export { isShared, isWithin, mountFlags, nodePath, notSharedMessage } from './shared-paths.ts';
+export { compareImages, copyImages } from './shared-images.ts';
+export { ENGINE_SOCKET, isShared, isWithin, mountProblem, nodePath } from './shared-paths.ts';
 export { type DriverRequest, planCluster } from './up.ts';
 export { volumeTarget } from './volume-target.ts';
 

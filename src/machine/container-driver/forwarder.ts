@@ -40,7 +40,12 @@ export async function runForwarder(cluster: DriverCluster, clock: Clock, onReady
   const statusInformer = new Informer(client.resource(configmaps), selector, { clock, log: silent });
   const informers = [serviceInformer, podInformer, statusInformer];
   const wanted = () =>
-    localhostPorts(serviceInformer.store.list(), podInformer.store.list(), statusInformer.store.get(namespace, name));
+    localhostPorts(
+      serviceInformer.store.list(),
+      podInformer.store.list(),
+      statusInformer.store.get(namespace, name),
+      cluster.record,
+    );
   for (const informer of informers) informer.start();
   const listeners = new PortListeners({
     published: (await findContainer(cluster))?.ports ?? [],

@@ -49,6 +49,7 @@ it('finds the ports of load balancers, node ports, Gateways and the host ports o
       metadata: makePod({}).metadata,
       data: { node: JSON.stringify({ sockets, problems: [] }) },
     },
+    { hostname: 'skiff' },
   );
   expect(found.map(tunnelTarget)).toEqual(['3', '3 UDP', '81', '5353 UDP node', '8443', '30002', '30003']);
 });

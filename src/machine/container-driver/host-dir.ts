@@ -51,6 +51,7 @@ export async function newRecord(
     mounts: [],
     projectDirs: hasMounts ? [] : defaults.filter((dir) => existsSync(dir)),
     publish: [],
+    opensComposePorts: true,
     hasVolume: false,
   };
 }

@@ -1,12 +1,12 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
-import { createServer } from 'node:net';
+import { createServer, isIPv6 } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { Clock } from '../../lib/async/clock.ts';
 import { isErrno } from '../../lib/errors/errno.ts';
 import { messageOf } from '../../lib/errors/message-of.ts';
 import { type Forward, UdpFlows } from './datagrams.ts';
-import { type LocalhostPort, MAX_PORTS } from './localhost-ports.ts';
+import { ALL_ADDRESSES, type LocalhostPort, MAX_PORTS } from './localhost-ports.ts';
 import { LOOPBACK, type PublishedPort, portName, probePort } from './ports.ts';
 import { tunnelTarget } from './stdio-tunnel.ts';
 
@@ -34,9 +34,11 @@ export interface ListenerOptions {
   readonly clock: Clock;
 }
 
-/** Keeps a listener on the host's loopback for each wanted port that the engine does not publish. */
+const keyOf = (port: LocalhostPort) => `${port.listenOn ?? LOOPBACK} ${tunnelTarget(port)}`;
+
+/** Keeps a listener on the host for each wanted port that the engine does not publish. */
 export class PortListeners {
-  /** The functions that close them, by tunnel target. */
+  /** The functions that close them, by `keyOf`. */
   readonly #listeners = new Map<string, () => void>();
   readonly #options: ListenerOptions;
   readonly #flows: UdpFlows;
@@ -50,13 +52,13 @@ export class PortListeners {
   async sync(all: readonly LocalhostPort[]): Promise<ForwarderStatus> {
     const published = new Set(this.#options.published.map(({ nodePort, protocol }) => portName(nodePort, protocol)));
     const wanted = all.filter(({ port, protocol }) => !published.has(portName(port, protocol)));
-    const targets = new Set(wanted.map(tunnelTarget));
+    const targets = new Set(wanted.map(keyOf));
     for (const [target, close] of this.#listeners) {
       if (targets.has(target)) continue;
       close();
       this.#listeners.delete(target);
     }
-    const isOpen = (one: LocalhostPort) => this.#listeners.has(tunnelTarget(one));
+    const isOpen = (one: LocalhostPort) => this.#listeners.has(keyOf(one));
     const missing = wanted.filter((one) => !isOpen(one));
     const reserved = missing.length > 0 ? await this.#options.reserved().catch(messageOf) : new Map();
     const problems: string[] = [];
@@ -72,7 +74,7 @@ export class PortListeners {
   }
 
   async #listen(wanted: LocalhostPort, reserved: ReservedPorts): Promise<string | undefined> {
-    const { port, protocol } = wanted;
+    const { port, protocol, listenOn = LOOPBACK } = wanted;
     if (protocol !== 'TCP' && protocol !== 'UDP') return 'only TCP and UDP are forwarded';
     const name = portName(port, protocol);
     if (reserved.has(name))
@@ -84,21 +86,22 @@ export class PortListeners {
       // Linux refuses to share a port with a wildcard listener. Other systems would let this take its connections.
       if (protocol === 'TCP' && process.platform !== 'linux' && (await probePort(port)) === 'taken') return TAKEN;
       this.#listeners.set(
-        target,
-        await (protocol === 'TCP' ? listenTcp(port, forward) : this.#listenUdp(port, forward)),
+        keyOf(wanted),
+        await (protocol === 'TCP' ? listenTcp(listenOn, port, forward) : this.#listenUdp(listenOn, port, forward)),
       );
       return undefined;
     } catch (error) {
       if (isErrno(error, 'EADDRINUSE')) return TAKEN;
+      if (isErrno(error, 'EADDRNOTAVAIL')) return `this machine does not have the address ${listenOn}; name another`;
       if (!isErrno(error, 'EACCES')) return messageOf(error);
       const sysctl = `set the sysctl net.ipv4.ip_unprivileged_port_start=${port}, or, unless the engine is rootless, `;
       return `this user may not listen on it; ${process.platform === 'linux' ? sysctl : ''}run "${this.#options.publishCommand(name)}"`;
     }
   }
 
-  async #listenUdp(port: number, forward: Forward): Promise<() => void> {
-    const socket = createSocket('udp4');
-    await once(socket.bind({ port, address: LOOPBACK, exclusive: true }), 'listening').catch((error: unknown) => {
+  async #listenUdp(address: string, port: number, forward: Forward): Promise<() => void> {
+    const socket = createSocket(isIPv6(address) ? 'udp6' : 'udp4');
+    await once(socket.bind({ port, address, exclusive: true }), 'listening').catch((error: unknown) => {
       socket.close();
       throw error;
     });
@@ -108,10 +111,12 @@ export class PortListeners {
   }
 }
 
-async function listenTcp(port: number, forward: Forward): Promise<() => void> {
+async function listenTcp(address: string, port: number, forward: Forward): Promise<() => void> {
   const server = createServer({ allowHalfOpen: true, noDelay: true }, forward);
   server.maxConnections = MAX_CONNECTIONS_PER_PORT;
-  await once(server.listen({ port, host: LOOPBACK, exclusive: true }), 'listening');
+  // Without a host, it listens on IPv6 too where the machine has that.
+  const host = address === ALL_ADDRESSES ? undefined : address;
+  await once(server.listen({ port, host, exclusive: true }), 'listening');
   // A failed accept concerns one connection only.
   server.on('error', () => {});
   return () => server.close();

@@ -1,6 +1,11 @@
 // Which directories a new container gets for Compose and builds only, and which for all pods.
+import { statSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
 import type { DriverRecord } from '../data-dir/driver-record.ts';
-import { isShared, outermost } from './shared-paths.ts';
+import { resolveSymlinks } from '../data-dir/files.ts';
+import { commandFor } from '../data-dir/invocation.ts';
+import { isShared, mountFlags, nodePath, notSharedMessage, outermost } from './shared-paths.ts';
 
 /** On a node image whose entry point hides project directories from pods. */
 export const PROJECT_DIRS_LABEL = 'dev.skiff.project-dirs';
@@ -11,6 +16,23 @@ export const hiddenDirs = ({ projectDirs = [], mounts }: Pick<DriverRecord, 'pro
 
 /** All that commands in the container can read. */
 export const readableDirs = (record: DriverRecord): string[] => [...hiddenDirs(record), ...record.mounts];
+
+interface Cluster {
+  readonly dataDir: string;
+  readonly record: DriverRecord;
+}
+
+/** Cause and remedy for a path that the container does not have. */
+export const whyNotShared = (cluster: Cluster, path: string): string =>
+  notSharedMessage(path, mountFlags(cluster.record.mounts), (subcommand) => commandFor(cluster, subcommand));
+
+/** The container's path of a file of the host. Throws if it is not shared. */
+export function sharedPath(cluster: Cluster, given: string): string {
+  const path = resolveSymlinks(given);
+  if (isShared(path, readableDirs(cluster.record))) return nodePath(path);
+  const dir = statSync(path, { throwIfNoEntry: false })?.isDirectory() ? path : dirname(path);
+  throw new ConfigurationError(whyNotShared(cluster, dir));
+}
 
 /**
  * The record for a new container. An earlier release stored the default directories like those of `--mount`, so the one

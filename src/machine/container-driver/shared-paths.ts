@@ -10,6 +10,9 @@ const nodeDirectories = [
   ...['/var/cache/skiff', '/var/lib/skiff', '/var/run', COVERED_DIR],
 ];
 
+/** The one path in a system directory that `--mount` takes. Engines in a virtual machine have their socket there too. */
+export const ENGINE_SOCKET = '/var/run/docker.sock';
+
 export const isWithin = (path: string, dir: string): boolean =>
   path === dir || path.startsWith(dir.endsWith('/') ? dir : `${dir}/`);
 
@@ -24,6 +27,7 @@ export function nodePath(hostPath: string): string {
 /** Why a directory cannot be shared, if so. */
 export function mountProblem(hostPath: string): string | undefined {
   const path = nodePath(hostPath);
+  if (path === ENGINE_SOCKET) return undefined;
   if (!path.startsWith('/')) return 'it is not on a local drive';
   const hidden = nodeDirectories.find((dir) => isWithin(dir, path) || isWithin(path, dir));
   return hidden && `the node needs its own ${hidden}`;

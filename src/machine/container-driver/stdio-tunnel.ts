@@ -27,9 +27,11 @@ export async function nodeAddresses(): Promise<NodeAddresses> {
   return { node, localhost: (await canRewritePackets(run)) ? LOOPBACK : node };
 }
 
-/** "8080", "53 UDP" or "53 UDP node". */
-export const tunnelTarget = ({ port, protocol, onNodeAddress }: Omit<LocalhostPort, 'owner'>): string =>
-  protocol === 'TCP' ? String(port) : `${port} ${protocol}${onNodeAddress ? ' node' : ''}`;
+/** "8080", "53 UDP", "53 UDP node" or "8080 TCP ADDRESS PORT". The relay of an earlier release reads only the first three. */
+export function tunnelTarget({ port, protocol, onNodeAddress, remote }: Omit<LocalhostPort, 'owner'>): string {
+  if (remote) return `${port} ${protocol} ${remote.address} ${remote.port}`;
+  return protocol === 'TCP' ? String(port) : `${port} ${protocol}${onNodeAddress ? ' node' : ''}`;
+}
 
 /** The container's end. The target of a stream is a port of the node. Resolves when the other end is gone. */
 export async function serveTunnel(readable: Readable, writable: Writable, addresses: NodeAddresses): Promise<void> {
@@ -37,9 +39,10 @@ export async function serveTunnel(readable: Readable, writable: Writable, addres
   const dial = serveDials(() => true);
   new WebSocketServer({ server }).on('connection', (socket) => {
     new Multiplexer(socket, (stream, target, connected) => {
-      const [, port, where] = /^(\d+) UDP( node)?$/.exec(target) ?? [];
-      if (port) relayDatagrams(stream, where ? addresses.node : addresses.localhost, Number(port));
-      else dial(stream, `${addresses.localhost} ${target}`, connected);
+      const [own, protocol, where = addresses.localhost, port = own] = target.split(' ');
+      const address = where === 'node' ? addresses.node : where;
+      if (protocol === 'UDP') relayDatagrams(stream, address, Number(port));
+      else dial(stream, `${address} ${port}`, connected);
     });
   });
   const connection = Duplex.from({ readable, writable });

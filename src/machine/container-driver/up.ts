@@ -2,6 +2,7 @@ import { existsSync, statSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
 import { messageOf } from '../../lib/errors/message-of.ts';
+import { isOlderThan } from '../../lib/process/program-versions.ts';
 import type { Progress } from '../../lib/progress.ts';
 import { type EngineName, readDriverRecord, writeDriverRecord } from '../data-dir/driver-record.ts';
 import { resolveSymlinks } from '../data-dir/files.ts';
@@ -29,6 +30,7 @@ import { ensureNodeImage, nodeImageName } from './node-image.ts';
 import { LOOPBACK, planPorts, probePort } from './ports.ts';
 import { hiddenDirs, PROJECT_DIRS_LABEL, readableDirs, withProjectDirs } from './project-dirs.ts';
 import { type DriverFlags, portFlags, withFlags } from './settings.ts';
+import { ENGINE_SOCKET } from './shared-paths.ts';
 
 export interface DriverRequest {
   readonly dataDir: string;
@@ -46,7 +48,8 @@ export async function planCluster({ dataDir, name, driver, flags, info: known }:
   const problem = engineProblem(driver, info);
   if (problem) throw new ConfigurationError(problem);
   for (const dir of flags.mounts?.filter(Boolean) ?? [])
-    if (!statSync(dir, { throwIfNoEntry: false })) throw new ConfigurationError(`--mount ${dir}: it does not exist.`);
+    if (dir !== ENGINE_SOCKET && !statSync(dir, { throwIfNoEntry: false }))
+      throw new ConfigurationError(`--mount ${dir}: it does not exist.`);
   const stored = readDriverRecord(dataDir);
   const container = stored && (await findContainer(driverCluster(dataDir, stored)));
   const record = withFlags(
@@ -131,11 +134,13 @@ async function start({ name, progress }: DriverRequest, plan: Awaited<ReturnType
   return progress.step(`Container ${record.container} (${engine.name})`, async () => {
     const { record: before } = await ensureVolume(previous);
     const cluster = driverCluster(dataDir, { ...record, hasVolume: before.hasVolume });
+    // Podman adds the name by itself, also behind Docker's API, where it has a version of its own.
+    const namesHost = !info.isPodman && !isOlderThan(info.version, '20.10');
     const projectDirs = { dirs: hiddenDirs(record), home };
     await startContainer(
       cluster,
       container,
-      { record, isPodman: info.isPodman, image, mounts: record.mounts, projectDirs, ports, variables },
+      { record, isPodman: info.isPodman, namesHost, image, mounts: record.mounts, projectDirs, ports, variables },
       ca.certificates,
     );
     // Only now, so that a flag with which the container cannot start is not stored.
@@ -148,12 +153,13 @@ async function start({ name, progress }: DriverRequest, plan: Awaited<ReturnType
 async function planShares({ engine, record: asked }: DriverCluster, image: string, home: string) {
   const format = `--format={{index .Config.Labels "${PROJECT_DIRS_LABEL}"}}`;
   const imageHides = (await engine.run(['image', 'inspect', format, image])).trim() === 'hidden';
+  const exists = (dir: string) => dir === ENGINE_SOCKET || existsSync(dir);
   const notes = readableDirs(asked)
-    .filter((dir) => !existsSync(dir))
+    .filter((dir) => !exists(dir))
     .map((dir) => `${dir} is gone, and no longer shared.`);
   if (!imageHides && hiddenDirs(asked).length > 0)
     notes.push(`The node image is of an earlier release, so pods can reach ${hiddenDirs(asked).join(' and ')}.`);
-  const present = { mounts: asked.mounts.filter(existsSync), projectDirs: asked.projectDirs?.filter(existsSync) };
+  const present = { mounts: asked.mounts.filter(exists), projectDirs: asked.projectDirs?.filter(existsSync) };
   return { record: withProjectDirs({ ...asked, ...present }, home, imageHides), notes };
 }
 

@@ -23,12 +23,14 @@ export interface DriverRecord {
   readonly baseImage?: string;
   /** Directories of the host that all pods can mount. */
   readonly mounts: readonly string[];
-  /** Directories of the host for Compose, builds and the files in flags. Earlier releases had them in `mounts`. */
+  /** Directories of the host for Compose's bind mounts and the files in flags. Earlier releases had them in `mounts`. */
   readonly projectDirs?: readonly string[];
   /** The workloads have yet to be granted the paths that they name in `projectDirs`. */
   readonly adoptsPaths?: true;
   /** "ADDRESS:HOST_PORT:NODE_PORT/PROTOCOL" */
   readonly publish: readonly string[];
+  /** Compose ports listen on the addresses that the file names. In clusters of earlier releases, they stay on loopback. */
+  readonly opensComposePorts?: true;
   /** Whether the volume was created. A volume that is missing after that is an error, not a new cluster. */
   readonly hasVolume: boolean;
 }
@@ -56,6 +58,7 @@ function decode(fields: Fields): DriverRecord {
     ...(fields.has('projectDirs') && { projectDirs: fields.strings('projectDirs') }),
     ...(fields.has('adoptsPaths') && { adoptsPaths: true }),
     publish: fields.strings('publish'),
+    ...(fields.has('opensComposePorts') && { opensComposePorts: true }),
     hasVolume: fields.has('hasVolume'),
   };
 }

@@ -37,6 +37,23 @@ export function driverCommand(): Command {
       await serveTunnel(process.stdin, process.stdout, await nodeAddresses());
       process.exit(0);
     });
+  const service = () => import('./driver-service.ts');
+  driver
+    .command('serve <version>')
+    .description("Answer the host's calls on standard input")
+    .action(async (version: string) => (await service()).serve(version));
+  driver
+    .command('save <image>')
+    .description('Write an archive of a loaded image to standard output')
+    .action(async (image: string) => (await service()).save(image));
+  driver
+    .command('build')
+    .description('Build the image that standard input describes')
+    .action(async () => (await service()).build());
+  driver
+    .command('unpack <directory>')
+    .description("Unpack standard input beside a volume's directory")
+    .action(async (directory: string) => (await service()).unpack(directory));
   const projectDirs = () => import('./driver-project-dirs.ts');
   driver
     .command('hide [up-flags...]')

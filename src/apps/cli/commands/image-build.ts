@@ -3,10 +3,9 @@
 import { resolve } from 'node:path';
 import { UsageError } from '../../../kube/component-base/cli/usage-error.ts';
 import { fileProblem } from '../../../lib/fs/text-file.ts';
-import { clusterPaths } from '../../../machine/data-dir/paths.ts';
-import { buildImage, withClusterImages } from '../../../machine/host/exports.ts';
 import { realHost } from '../../compose/exports.ts';
-import { type BuildFlags, buildOptionsOf, userEnv } from '../flags/build.ts';
+import { type BuildFlags, buildOptionsOf } from '../flags/build.ts';
+import { localNodes } from './local-nodes.ts';
 
 export interface ImageBuildFlags extends BuildFlags {
   readonly dataDir: string;
@@ -57,9 +56,9 @@ export async function build(context: string, flags: ImageBuildFlags): Promise<vo
     context: resolve(context),
     dockerfile: file && resolve(file),
     target,
-    secrets: new Map(secret.map((text) => readSecret(text, userEnv()))),
+    secrets: new Map(secret.map((text) => readSecret(text, process.env))),
     contexts: new Map(buildContext.map(readContext)),
   };
-  await withClusterImages(dataDir, (images) => buildImage(clusterPaths(dataDir), images, tag, request));
+  await localNodes(dataDir).build(tag, request);
   console.log(`Built ${tag}`);
 }

@@ -3,6 +3,7 @@ import { versionLine } from '../commands/version.ts';
 import { addBuild } from './commands/build.ts';
 import { addConfig } from './commands/config.ts';
 import { addConvert } from './commands/convert.ts';
+import { addCopyVolumes } from './commands/copy-volumes.ts';
 import { addCp } from './commands/cp.ts';
 import { addCreate } from './commands/create.ts';
 import { addDown } from './commands/down.ts';
@@ -78,6 +79,7 @@ const SUBCOMMANDS = [
   lazy(addLs, async () => (await import('./actions/ls.ts')).ls),
   lazy(addConfig, async () => (await import('./actions/config.ts')).config),
   lazy(addConvert, async () => (await import('./actions/convert.ts')).convert),
+  lazy(addCopyVolumes, async () => (await import('./actions/copy-volumes.ts')).copyVolumes),
   addVersion,
   addUnsupported,
 ];

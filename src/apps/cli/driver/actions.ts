@@ -11,6 +11,7 @@ import {
   forwarderStatus,
   reset,
   runningTarget,
+  sharedPath,
   startForwarder,
   status,
   stopForwarder,
@@ -18,12 +19,9 @@ import {
 } from '../../../machine/container-driver/exports.ts';
 import { readDriverRecord } from '../../../machine/data-dir/driver-record.ts';
 import { formatStatus } from '../../../machine/host/exports.ts';
-import { hasContext } from '../commands/admin-kubeconfig.ts';
-import { lineage } from '../flags/lineage.ts';
 import type { StopFlags } from '../flags/stop.ts';
 import { commandLine } from './command-line.ts';
-import { buildImage, loadImages, sharedPath, writeArchive } from './files.ts';
-import { composeEnvironment } from './logins.ts';
+import { loadImages, writeArchive } from './files.ts';
 
 type Action = (cluster: DriverCluster, command: Command) => Promise<number | undefined>;
 
@@ -50,14 +48,6 @@ const ownActions: Readonly<Record<string, Action>> = {
   backup: writeArchive,
   diagnostics: writeArchive,
   'image load': loadImages,
-  'image build': buildImage,
-  'compose up': composeUp,
-  'compose build': composeUp,
-  'compose watch': composeUp,
-  'compose create': composeUp,
-  'compose scale': composeUp,
-  'compose start': composeUp,
-  'compose run': composeUp,
   'certs rotate': replaceCertificates,
   'certs renew': replaceCertificates,
 };
@@ -69,29 +59,6 @@ async function replaceCertificates(cluster: DriverCluster, command: Command): Pr
   if (await forwarderStatus(cluster.dataDir))
     await stopForwarder(cluster.dataDir).then(() => startForwarder(cluster.dataDir));
   return code;
-}
-
-/**
- * `compose up` builds images and fills volumes, so it runs on the node, unless a context selects the cluster.
- */
-async function composeUp(cluster: DriverCluster, command: Command): Promise<number | undefined> {
-  if (hasContext(command.opts())) return undefined;
-  const given = (key: string): string[] => lineage(command).flatMap((one) => one.getOptionValue(key) ?? []);
-  const readsInput = given('file').includes('-');
-  const usesCwd = given('projectDirectory').length === 0 && (given('file').length === 0 || readsInput);
-  const args = inNode(cluster, command);
-  const options = {
-    workdir: usesCwd ? sharedPath(cluster, '.') : undefined,
-    input: readsInput || (command.name() === 'run' && !(process.stdin.isTTY && process.stdout.isTTY)) ? 0 : undefined,
-    env: await composeEnvironment(command),
-    readsFiles: true,
-  };
-  const target = await runningTarget(cluster);
-  if (!(await forwarderStatus(cluster.dataDir))) await startForwarder(cluster.dataDir);
-  const { code } = await execInNode(cluster, target, args, options);
-  const problems = (await forwarderStatus(cluster.dataDir))?.problems ?? [];
-  for (const problem of problems) console.error(`Warning: ${problem}`);
-  return code || (problems.length > 0 && command.getOptionValue('strict') ? 1 : 0);
 }
 
 export async function runAction(name: string, route: 'node' | 'volume' | 'own', dataDir: string, command: Command) {

@@ -24,28 +24,18 @@ export interface Rewrite {
   readonly omit?: readonly string[];
   /** Translates the value of a flag that names a file or directory. */
   readonly path: (value: string) => string;
-  /** By flag: translates the paths within its value. */
-  readonly embedded?: Readonly<Record<string, (value: string) => string>>;
   readonly operands?: readonly string[];
 }
 
-/** The --name of `compose run` names a container. */
-const selectsCluster = (option: Option) => option.name() === 'name' && !option.flags.includes('<container>');
-
-export function commandLine(action: Command, { omit = [], path, embedded, operands = action.args }: Rewrite): string[] {
+export function commandLine(action: Command, { omit = [], path, operands = action.args }: Rewrite): string[] {
   const word = ({ option, value }: GivenOption) => {
     if (value === undefined) return `--${option.name()}`;
-    const translate = embedded?.[option.name()];
-    if (translate) return `--${option.name()}=${translate(value)}`;
     return `--${option.name()}=${/<(file|dir)>/.test(option.flags) && value !== '-' ? path(value) : value}`;
   };
   const words = lineage(action).flatMap((command) => [
     command.name(),
     ...(given.get(command) ?? [])
-      .filter(
-        ({ option }) =>
-          !['data-dir', 'context', 'kubeconfig', ...omit].includes(option.name()) && !selectsCluster(option),
-      )
+      .filter(({ option }) => !['data-dir', 'name', 'context', 'kubeconfig', ...omit].includes(option.name()))
       .map(word),
   ]);
   return [...words, '--', ...operands];

@@ -1,7 +1,8 @@
 // `up` and `restore`, which choose the driver of a new cluster.
 
 import { existsSync } from 'node:fs';
-import { dirname, resolve } from 'node:path';
+import { homedir } from 'node:os';
+import { dirname, join, resolve } from 'node:path';
 import type { Command } from 'commander';
 import { consoleProgress } from '../../../kube/component-base/cli/progress.ts';
 import { UsageError } from '../../../kube/component-base/cli/usage-error.ts';
@@ -12,9 +13,11 @@ import {
   containerOnlyFlags,
   type DriverFlags,
   type DriverRequest,
+  ENGINE_SOCKET,
   isWithin,
   loadDriverEngine,
   loadDriverUp,
+  sharedPath,
 } from '../../../machine/container-driver/exports.ts';
 import { readDriverRecord } from '../../../machine/data-dir/driver-record.ts';
 import { resolveSymlinks } from '../../../machine/data-dir/files.ts';
@@ -38,6 +41,12 @@ function parseDriver(source: string, text: string | undefined): DriverFlags['dri
   return driver;
 }
 
+/** No shell has expanded the "~" in a file, or in --mount=~/src. */
+export function mountPath(given: string, base: string, home = homedir()): string {
+  if (given === '' || given === ENGINE_SOCKET) return given;
+  return resolveSymlinks(/^~([\\/]|$)/.test(given) ? join(home, given.slice(1)) : resolve(base, given));
+}
+
 export function readDriverFlags(command: Command): DriverFlags {
   const { config } = command.opts<{ config?: string }>();
   const options = command.options.filter((option) => option.name() !== 'config');
@@ -51,7 +60,7 @@ export function readDriverFlags(command: Command): DriverFlags {
     driver: parseDriver('--driver', values('driver')?.[0]),
     image: values('image')?.[0],
     baseImage: values('base-image', 'baseImage')?.[0],
-    mounts: values('mount')?.map((dir) => dir && resolveSymlinks(resolve(base, dir))),
+    mounts: values('mount')?.map((dir) => mountPath(dir, base)),
     publish: values('publish'),
   };
 }
@@ -128,7 +137,7 @@ export async function up(command: Command): Promise<number | undefined> {
   }
   if (settings.nodeIp !== undefined)
     throw new UsageError("--node-ip: the node has its container's address. To serve other machines, use --publish.");
-  const [driver, { sharedPath }] = await Promise.all([loadDriverUp(), import('./files.ts')]);
+  const driver = await loadDriverUp();
   // The node's own data directory is a good place for an audit log.
   return (mode === 'diff' ? driver.preview : driver.up)(request, (cluster) => [
     ...nodeUpArgs(settings, (path) => (isWithin(path, systemDataDir) ? path : sharedPath(cluster, path))),

@@ -1,8 +1,8 @@
 // The commands of the container driver that read or write the user's files.
 
-import { closeSync, existsSync, fstatSync, openSync, rmSync, statSync } from 'node:fs';
+import { closeSync, existsSync, fstatSync, openSync, rmSync } from 'node:fs';
 import { open, writeFile } from 'node:fs/promises';
-import { basename, dirname, posix, relative, resolve, sep } from 'node:path';
+import { dirname } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import type { Command } from 'commander';
 import { consoleProgress } from '../../../kube/component-base/cli/progress.ts';
@@ -33,34 +33,17 @@ import {
   type DriverRequest,
   ensureVolume,
   execInNode,
-  isShared,
-  mountFlags,
-  nodePath,
-  notSharedMessage,
   planCluster,
-  readableDirs,
   runningTarget,
   scratchPath,
+  sharedPath,
   volumeTarget,
   withImageArchive,
 } from '../../../machine/container-driver/exports.ts';
 import { resolveSymlinks } from '../../../machine/data-dir/files.ts';
-import { commandFor } from '../../../machine/data-dir/invocation.ts';
 import { checkBackupFile } from '../commands/backup.ts';
 import { readLoadArguments } from '../commands/image.ts';
 import { commandLine } from './command-line.ts';
-import { buildEnvironment } from './logins.ts';
-
-/** The container's path of a file of the host. Throws if it is not shared. */
-export function sharedPath(cluster: DriverCluster, given: string): string {
-  const path = resolveSymlinks(given);
-  const { mounts } = cluster.record;
-  if (isShared(path, readableDirs(cluster.record))) return nodePath(path);
-  const dir = statSync(path, { throwIfNoEntry: false })?.isDirectory() ? path : dirname(path);
-  throw new ConfigurationError(
-    notSharedMessage(dir, mountFlags(mounts), (subcommand) => commandFor(cluster, subcommand)),
-  );
-}
 
 function openInput(file: string): number {
   try {
@@ -173,42 +156,4 @@ export async function loadImages(cluster: DriverCluster, command: Command): Prom
     if (code !== 0) exitCode = 1;
   }
   return exitCode;
-}
-
-/** A context or Dockerfile that is not shared is copied into the container for the build. */
-export async function buildImage(cluster: DriverCluster, command: Command): Promise<number> {
-  const { engine, record } = cluster;
-  const target = await runningTarget(cluster);
-  const context = resolveSymlinks(command.args[0] ?? '.');
-  if (!statSync(context, { throwIfNoEntry: false })?.isDirectory())
-    throw new ConfigurationError(`the build context ${context} is not a directory: correct the path`);
-  const copies = new Map<string, string>();
-  const path = (given: string): string => {
-    const file = resolveSymlinks(given);
-    if (isShared(file, readableDirs(record))) return nodePath(file);
-    const inContext = relative(context, file).split(sep);
-    if (file !== context && inContext[0] !== '..' && resolve(context, ...inContext) === file)
-      return posix.join(path(context), ...inContext);
-    const copy = copies.get(file) ?? `${scratchPath()}-${basename(file).replace(/\W/g, '_')}`;
-    copies.set(file, copy);
-    return copy;
-  };
-  // A secret is never copied to the container's disk.
-  const embedded = {
-    secret: (text: string) =>
-      text.includes('type=env')
-        ? text
-        : text.replace(/(?<=(?:^|,)(?:src|source)=)[^,]+/, (file) => sharedPath(cluster, file)),
-    ssh: (text: string) => text.replace(/(?<==).+/, (file) => sharedPath(cluster, file)),
-    'build-context': (text: string) => text.replace(/(?<=^[^=]*=)(?![a-z][a-z+-]*:\/\/|git@).+/, path),
-  };
-  const args = commandLine(command, { path, embedded, operands: [path(context)] });
-  const env = await buildEnvironment(command, context);
-  try {
-    for (const [file, copy] of copies) await engine.run(['cp', file, `${target.container}:${copy}`]);
-    return (await execInNode(cluster, target, ['skiff', ...args], { env, readsFiles: true })).code;
-  } finally {
-    if (copies.size > 0)
-      await engine.run(['exec', target.container, 'rm', '-rf', '--one-file-system', ...copies.values()]);
-  }
 }

@@ -13,7 +13,7 @@ import { addClusterSelection } from '../flags/cluster.ts';
 import { lineage } from '../flags/lineage.ts';
 import { createProgram } from '../program.ts';
 import { commandLine, recordOptions } from './command-line.ts';
-import { nodeUpArgs } from './create.ts';
+import { mountPath, nodeUpArgs } from './create.ts';
 import { routeOf } from './routes.ts';
 
 const leaves = (command: Command): Command[] =>
@@ -62,6 +62,16 @@ it.each([
     throw commandLine(action, { path: (path) => `/node/${path}` }).join(' ');
   });
   await expect(program.parseAsync(typed.split(' '), { from: 'user' })).rejects.toBe(expected);
+});
+
+it.each([
+  ['~/src', '/users/jo/src'],
+  ['~', '/users/jo'],
+  ['~src', '/config/~src'],
+  ['', ''],
+  ['/var/run/docker.sock', '/var/run/docker.sock'],
+])('reads the mount "%s"', (given, expected) => {
+  expect(mountPath(given, '/config', '/users/jo')).toBe(expected);
 });
 
 it('translates the files in the flags of up', () => {

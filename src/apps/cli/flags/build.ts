@@ -2,7 +2,6 @@
 
 import { type Command, Option } from 'commander';
 import { repeatedOption } from '../../../kube/component-base/cli/values.ts';
-import { driverHost } from '../../../machine/data-dir/driver-host.ts';
 import { type BuilderName, type BuildRequest, builderNames } from '../../../machine/host/exports.ts';
 
 export interface BuildFlags {
@@ -32,9 +31,6 @@ export const withBuildFlags = (command: Command): Command =>
     .option('--pull', 'Pull base images even if they are cached')
     .option('-q, --quiet', "Show the builder's output only if it fails");
 
-/** The user's variables, also in the container driver's container. */
-export const userEnv = () => driverHost()?.env ?? process.env;
-
 export function buildOptionsOf({
   buildArg = [],
   ssh,
@@ -45,7 +41,7 @@ export function buildOptionsOf({
 }: BuildFlags): Omit<BuildRequest, 'context'> {
   const args = new Map<string, string>();
   for (const [name = '', ...parts] of buildArg.map((text) => text.split('='))) {
-    const value = parts.length > 0 ? parts.join('=') : userEnv()[name];
+    const value = parts.length > 0 ? parts.join('=') : process.env[name];
     if (value !== undefined) args.set(name, value);
   }
   return { args, ssh, builder, noCache: !cache, pull, quiet };

@@ -1,10 +1,11 @@
 import { createHash } from 'node:crypto';
+import { COMPOSE_PROJECT_LABEL } from '../../../kube/api/contracts/docker-network.ts';
 import { labelValueProblems } from '../../../kube/api/machinery/names.ts';
 import { apiVersionOf, type Draft, type KubeObject, type ResourceType } from '../../../kube/api/machinery/resource.ts';
 import type { Place } from '../file/tree.ts';
 import type { Resource, Service, Strings } from '../model/types.ts';
 
-export const PROJECT_LABEL = 'compose.skiff.dev/project';
+export const PROJECT_LABEL = COMPOSE_PROJECT_LABEL;
 export const SERVICE_LABEL = 'compose.skiff.dev/service';
 /** On a workload: the services that it depends on, so that `down` needs no file for its order. */
 export const DEPENDS_ON_ANNOTATION = 'compose.skiff.dev/depends-on';

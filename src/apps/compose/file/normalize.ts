@@ -1,5 +1,5 @@
 // Rewrites a file with long syntax and absolute paths only, so that files merge regardless of how they were written.
-import { join, resolve } from 'node:path';
+import { posix, win32 } from 'node:path';
 import { longPorts, longVolume } from './short-syntax.ts';
 import { entriesOf, itemsOf, mapEntries, mappingAt, type Tree, textOf, type Warn } from './tree.ts';
 
@@ -13,8 +13,15 @@ type Rule = (tree: Tree) => Tree;
 
 const isRemoteContext = (context: string): boolean => /^([a-z][a-z+-]*:\/\/|git@|github\.com\/|service:)/.test(context);
 
-export function resolvePath(path: string, { base, home }: Directories): string {
-  return /^~(\/|$)/.test(path) ? join(home, path.slice(1)) : resolve(base, path);
+const isOnWindows = ({ base }: Directories) => !base.startsWith('/') && win32.isAbsolute(base);
+
+export function resolvePath(path: string, directories: Directories): string {
+  const { base, home } = directories;
+  if (!isOnWindows(directories))
+    return /^~(\/|$)/.test(path) ? posix.join(home, path.slice(1)) : posix.resolve(base, path);
+  if (/^~([\\/]|$)/.test(path)) return win32.join(home, path.slice(1));
+  // Such as /etc/localtime, which is on no drive.
+  return path.startsWith('/') ? posix.normalize(path) : win32.resolve(base, path);
 }
 
 const fields =
@@ -67,7 +74,8 @@ const hostList: Rule = (tree) => {
 export function normalize(file: Tree, directories: Directories, warn: Warn): Tree {
   const path: Rule = (tree) => ({ ...tree, value: resolvePath(textOf(tree), directories) });
   const volume: Rule = (item) => {
-    const long = typeof item.value === 'string' ? longVolume(item.value, item.at, warn) : item;
+    const long =
+      typeof item.value === 'string' ? longVolume(item.value, item.at, warn, isOnWindows(directories)) : item;
     return entriesOf(long).get('type')?.value === 'bind' ? fields({ source: path })(long) : long;
   };
   const sources = eachItem((item) => asMapping(item, 'source'));

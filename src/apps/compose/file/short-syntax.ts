@@ -37,16 +37,18 @@ const PROPAGATION = /^r?(private|shared|slave)$/;
 const VOLUME_OPTION = /^(r[ow]|[zZ]|nocopy|cached|delegated|consistent)$/;
 
 /** [SOURCE:]TARGET[:OPTIONS] */
-export function longVolume(text: string, at: Place, warn: Warn): Tree {
-  if (/^[a-z]:\\/i.test(text)) throw new ComposeError(at, 'a Windows path cannot be mounted: use a relative path');
-  const [source = '', target, flags, ...extra] = text.split(':');
+export function longVolume(text: string, at: Place, warn: Warn, onWindows = false): Tree {
+  // "c:/data" and "c:/data:ro" mount the volume c.
+  const hasDrive = /^[a-z]:(\\|\/[^:]*:\/)/i.test(text) && (onWindows || text[2] === '\\');
+  if (hasDrive && !onWindows) throw new ComposeError(at, 'a Windows path cannot be mounted: use a relative path');
+  const [source = '', target, flags, ...extra] = text.split(hasDrive ? /(?<!^.):/ : ':');
   if (target === undefined) return mappingAt(at, { type: 'volume', target: source });
   if (!source || !target || extra.length > 0) throw new ComposeError(at, `"${text}" is not [SOURCE:]TARGET[:OPTIONS]`);
   const options = flags?.split(',') ?? [];
   const unknown = options.find((option) => !VOLUME_OPTION.test(option) && !PROPAGATION.test(option));
   if (unknown !== undefined) warn(at, `"${unknown}" is not a volume option, such as ro or rw, so it is ignored`);
   const common = { source, target, read_only: options.includes('ro') ? 'true' : undefined };
-  if (!/^[./~]/.test(source)) {
+  if (!hasDrive && !/^[./~]/.test(source)) {
     const volume = options.includes('nocopy') ? mappingAt(at, { nocopy: 'true' }) : undefined;
     return mappingAt(at, { type: 'volume', ...common, volume });
   }

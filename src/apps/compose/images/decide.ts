@@ -41,6 +41,16 @@ export const imagesOf = (service: Service): string[] => [service.image, ...furth
 const builderOf = (services: readonly Service[], image: string) =>
   services.find((service) => service.build && service.image === image)?.name;
 
+/** For `up`: the images that the container engine may supply. Those that are built, or pulled in any case, are left out. */
+export function imagesFromEngine(services: readonly Service[], flags: ImageFlags): string[] {
+  const isRenewed = (service: Service) => {
+    const pull = flags.pull ?? service.imagePolicy.pull;
+    return (service.build && flags.build !== false) || pull === 'always' || pull === 'refresh';
+  };
+  const renewed = new Set(services.filter(isRenewed).map(({ image }) => image));
+  return [...new Set(services.flatMap(imagesOf))].filter((image) => !renewed.has(image));
+}
+
 /** One per image. "always" wins. */
 const unique = (requests: readonly PullRequest[]): PullRequest[] =>
   [...Map.groupBy(requests, ({ image }) => image).values()].flatMap(

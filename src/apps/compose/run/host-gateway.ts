@@ -4,14 +4,19 @@ import type { Workload } from '../convert/workload.ts';
 import { ComposeError } from '../file/tree.ts';
 import type { Session } from './inventory.ts';
 
-/** Resolves "host-gateway" in `extra_hosts` to the address of the oldest node, which is the host of `skiff up`. */
-export async function withHostGateway({ client }: Session, workload: Workload): Promise<Workload> {
-  const hosts = workload.members.flatMap(({ networking }) => networking.gatewayHosts);
-  if (!hosts[0]) return workload;
+/** The host of `skiff up`. */
+async function oldestNodeAddress({ client }: Session): Promise<string | undefined> {
   const [node] = (await client.resource(nodes).list('')).items.toSorted((a, b) =>
     (a.metadata.creationTimestamp ?? '').localeCompare(b.metadata.creationTimestamp ?? ''),
   );
-  const ip = node?.status.addresses?.find(({ type }) => type === 'InternalIP')?.address;
+  return node?.status.addresses?.find(({ type }) => type === 'InternalIP')?.address;
+}
+
+/** Resolves "host-gateway" in `extra_hosts` to the address of the user's machine. */
+export async function withHostGateway(session: Session, workload: Workload): Promise<Workload> {
+  const hosts = workload.members.flatMap(({ networking }) => networking.gatewayHosts);
+  if (!hosts[0]) return workload;
+  const ip = await (session.hostAddress?.() ?? oldestNodeAddress(session));
   if (!ip) throw new ComposeError(hosts[0].at, 'no node has an address yet: see "skiff status"');
   return {
     ...workload,

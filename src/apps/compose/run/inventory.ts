@@ -71,6 +71,8 @@ export interface Session {
   /** Replaces the services' stop_grace_period. */
   readonly graceSeconds?: number | undefined;
   readonly nodeFiles?: NodeFiles;
+  /** The address of the user's machine, if that is not a node. */
+  readonly hostAddress?: (() => Promise<string>) | undefined;
   /** Without it, the nodes run the pre_stop hooks. */
   readonly hooks?: HookRunner;
   /** The content of /proc/self/mountinfo in a running container. Undefined if it cannot be read. */

@@ -25,6 +25,7 @@ export async function selectInstances(
 export async function listReplicas(
   session: Pick<Session, 'client' | 'project'>,
   names: readonly string[],
+  onHost = (publisher: Publisher) => publisher,
 ): Promise<Replica[]> {
   const [found, all] = await Promise.all([selectInstances(session, names), listOwn(session, services)]);
   return found.map((instance) => {
@@ -35,7 +36,7 @@ export async function listReplicas(
       image: container.image ?? '',
       status: statusOf(instance),
       restarts: status?.restartCount ?? 0,
-      ports: publishersOf(instance, all).map(formatPublisher),
+      ports: publishersOf(instance, all).map(onHost).map(formatPublisher),
     };
   });
 }

@@ -1,5 +1,5 @@
 // Decides what a changed path means for each service.
-import { posix, relative, sep } from 'node:path';
+import { isAbsolute, join, posix, relative, resolve, sep } from 'node:path';
 import ignoreModule from '@balena/dockerignore';
 import { ComposeError, type Warn } from '../file/tree.ts';
 import type { Service, WatchRule } from '../model/types.ts';
@@ -59,9 +59,9 @@ function patternsAt(base: string, patterns: readonly string[]) {
 }
 
 function ignoreFileOf({ build }: Service, files: RuleFiles) {
-  if (!build?.context.startsWith('/')) return patternsAt('/', []);
-  const own = `${posix.resolve(build.context, build.dockerfile ?? 'Dockerfile')}.dockerignore`;
-  const lines = (files.readText(own) ?? files.readText(posix.join(build.context, '.dockerignore')) ?? '').split('\n');
+  if (!build || !isAbsolute(build.context)) return patternsAt('/', []);
+  const own = `${resolve(build.context, build.dockerfile ?? 'Dockerfile')}.dockerignore`;
+  const lines = (files.readText(own) ?? files.readText(join(build.context, '.dockerignore')) ?? '').split('\n');
   // As in Docker Compose, a file that lists only what an image needs does not limit what is watched.
   return patternsAt(files.realPath(build.context), lines.some((line) => line.trim() === '*') ? [] : lines);
 }

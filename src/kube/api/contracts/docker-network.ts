@@ -25,3 +25,6 @@ export const MAX_HOSTNAME = 64;
 
 /** Unlike a DNS subdomain, it may have capitals and "_". */
 export const isHostsFileName = (name: string): boolean => /^\w[\w.-]{0,252}$/.test(name);
+
+/** On the objects of a Compose project, with its name. */
+export const COMPOSE_PROJECT_LABEL = 'compose.skiff.dev/project';

@@ -9,7 +9,6 @@ import { jsonParse } from '../../../lib/json-parse.ts';
 import { searchPath } from '../../../lib/process/find-program.ts';
 import { runProgram } from '../../../lib/process/run.ts';
 import { canonicalRegistry, parseImageName } from '../../../node/container-runtime/oci/image-name.ts';
-import { driverHost } from '../../data-dir/driver-host.ts';
 import { type Account, asAccount, sudoUser } from '../kubeconfig/sudo-user.ts';
 import { qualify } from './lookup.ts';
 
@@ -49,7 +48,7 @@ function sourcesIn(env: NodeJS.ProcessEnv): Source[] {
     read: () => (owner ? asAccount(owner, () => readBounded(name)) : readBounded(name)),
   });
   const home = env.HOME ?? homedir();
-  const [inline, runtimeDir] = [(driverHost(env)?.env ?? env)[AUTH_CONFIG_VARIABLE], env.XDG_RUNTIME_DIR];
+  const [inline, runtimeDir] = [env[AUTH_CONFIG_VARIABLE], env.XDG_RUNTIME_DIR];
   const docker = env.DOCKER_CONFIG
     ? [
         file(join(env.DOCKER_CONFIG, 'config.json'), account),

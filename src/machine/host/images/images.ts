@@ -1,8 +1,11 @@
-import { existsSync } from 'node:fs';
+import { createWriteStream, existsSync } from 'node:fs';
 import { access, constants } from 'node:fs/promises';
+import { pipeline } from 'node:stream/promises';
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
 import { isErrno } from '../../../lib/errors/errno.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
+import { jsonParse } from '../../../lib/json-parse.ts';
+import { run } from '../../../lib/process/run.ts';
 import { ImageStore } from '../../../node/container-runtime/containerd/image-store.ts';
 import { CriClient } from '../../../node/container-runtime/cri/client.ts';
 import {
@@ -20,7 +23,7 @@ import { noClusterError } from '../../data-dir/no-cluster.ts';
 import { type ClusterPaths, clusterPaths } from '../../data-dir/paths.ts';
 import { findInstallation, nodeIdentity } from '../../supervisor/installation.ts';
 import { clearImageRemovals, pendingImageRemovals, requestImageRemovals } from '../nodes/image-removals.ts';
-import { copyImages, planImageSync } from '../nodes/image-sync.ts';
+import { copyImages, exportImages, planImageSync } from '../nodes/image-sync.ts';
 import { isAttached } from '../nodes/network.ts';
 import { workersOf } from '../nodes/topology.ts';
 
@@ -30,8 +33,12 @@ export interface ClusterImage extends ImageSummary {
 }
 
 /** The images of all running nodes on this host. Stopped nodes catch up when they start. */
-export interface ClusterImages {
-  load(file: string, name: string | undefined): Promise<LoadResult>;
+export interface ClusterImages<Loaded = LoadResult> {
+  load(file: string, name: string | undefined): Promise<Loaded>;
+  /** Writes an archive of a loaded image. */
+  save(name: string, file: string): Promise<void>;
+  /** An image's ID is the digest of its configuration. CRI returns only the OCI fields, which lack HEALTHCHECK. */
+  configuration(id: string): Promise<unknown>;
   list(): Promise<ClusterImage[]>;
   remove(reference: string, force: boolean): Promise<string[]>;
 }
@@ -79,6 +86,9 @@ export async function withClusterImages(dataDir: string, use: (images: ClusterIm
         await onEach(others, (node) => copyImages(first.socket, node, result.names));
         return result;
       },
+      save: async (name, file) => pipeline((await exportImages(first.socket, [name]))(), createWriteStream(file)),
+      configuration: async (id) =>
+        jsonParse(await run('ctr', ['--address', first.socket, '--namespace', 'k8s.io', 'content', 'get', id])),
       list: () => (workers.length === 0 ? listImages(first) : listEverywhere(runtimes)),
       async remove(reference, force) {
         const removed = await (others.length === 0

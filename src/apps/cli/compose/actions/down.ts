@@ -1,5 +1,4 @@
 import { UsageError } from '../../../../kube/component-base/cli/usage-error.ts';
-import { withClusterImages } from '../../../../machine/host/exports.ts';
 import {
   type Connection,
   listWorkloads,
@@ -11,6 +10,7 @@ import {
   down as takeDown,
 } from '../../../compose/exports.ts';
 import { hasContext } from '../../commands/admin-kubeconfig.ts';
+import { localNodes } from '../../commands/local-nodes.ts';
 import type { DownFlags } from '../commands/down.ts';
 import { withContainers } from '../shared/containers.ts';
 import { loadOptions, projectHost } from '../shared/project.ts';
@@ -55,7 +55,7 @@ async function thenRemoveImages(
   if (hasContext(flags))
     throw new UsageError('--rmi needs a node on this machine: leave it out, and see "skiff help image rm"');
   const names = imagesToRemove(session.project, { ...selection, rmi, workloads: await listWorkloads(session) });
-  await withClusterImages(dataDir, async (images) => {
+  await localNodes(dataDir).withImages(async (images) => {
     await remove();
     await removeImages(session, images, names);
   });

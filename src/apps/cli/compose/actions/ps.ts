@@ -5,6 +5,7 @@ import { type Instance, listOwn, listReplicas, publishersOf, type Replica } from
 import type { PsFlags } from '../commands/ps.ts';
 import { containerRow, formatRows } from '../shared/container-list.ts';
 import { ofServices, withContainers } from '../shared/containers.ts';
+import { portLocator } from '../shared/driver.ts';
 import { projectNameOf } from '../shared/project.ts';
 import { connected } from '../shared/session.ts';
 
@@ -38,7 +39,10 @@ export async function ps(flags: PsFlags, names: readonly string[]): Promise<void
       states.length > 0 ? states.includes(one.state) && (flags.all || one.index > 0) : flags.all || isActive(one),
     );
     const published = await listOwn(session, services);
-    const rows = shown.map((one) => containerRow(one, publishersOf(one, published), session.clock.now(), flags.trunc));
+    const onHost = await portLocator(flags);
+    const rows = shown.map((one) =>
+      containerRow(one, publishersOf(one, published).map(onHost), session.clock.now(), flags.trunc),
+    );
     const lines = flags.quiet
       ? shown.map(({ id }) => id)
       : flags.services
@@ -50,7 +54,9 @@ export async function ps(flags: PsFlags, names: readonly string[]): Promise<void
 
 async function listPods(flags: PsFlags, services: readonly string[]): Promise<void> {
   const project = projectNameOf(flags);
-  const replicas = await connected(flags, project, (session) => listReplicas(session, services));
+  const replicas = await connected(flags, project, async (session) =>
+    listReplicas(session, services, await portLocator(flags)),
+  );
   if (flags.output === 'json') console.log(JSON.stringify(replicas, null, 2));
   else if (replicas.length > 0) console.log(replicaTable(replicas));
   else console.error(`The project ${project} has no ${services.length > 0 ? 'such ' : ''}containers.`);

@@ -15,11 +15,11 @@ import {
   removeServices,
   selectInstances,
   stopInstances,
-  up,
   withOneOff,
 } from '../../../compose/exports.ts';
 import { clusterConfig } from '../../commands/admin-kubeconfig.ts';
 import type { RunFlags } from '../commands/run.ts';
+import { bringUp } from '../shared/bring-up.ts';
 import { prepareImages } from '../shared/images.ts';
 import { load, projectHost } from '../shared/project.ts';
 import { COMMAND_LINE, runOverrides } from '../shared/run-overrides.ts';
@@ -59,7 +59,7 @@ export async function run(flags: RunFlags, [service = '', ...words]: readonly st
         ['SIGINT', 'SIGTERM', 'SIGHUP'],
         () => interrupted.abort(),
         () =>
-          up({ ...session, signal: interrupted.signal }, application, {
+          bringUp({ ...session, signal: interrupted.signal }, flags, application, {
             prepareImages: (all) => prepareImages(session, flags, all),
             wait: false,
             removeOrphans: flags.removeOrphans ?? flags.removesOrphansOnUp ?? false,

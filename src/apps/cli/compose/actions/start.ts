@@ -1,5 +1,6 @@
 import { dependencyGraph, start as startAll } from '../../../compose/exports.ts';
 import type { StartFlags } from '../commands/start.ts';
+import { checkForwarding } from '../shared/bring-up.ts';
 import { ofServices, withContainers } from '../shared/containers.ts';
 import { limited } from '../shared/session.ts';
 
@@ -24,5 +25,6 @@ export const start = (flags: StartFlags, services: readonly string[]): Promise<u
         existing,
       );
     }
-    return startAll(limited(session, flags), instances, { file, wait: flags.wait });
+    await startAll(limited(session, flags), instances, { file, wait: flags.wait });
+    return checkForwarding(flags);
   });

@@ -2,20 +2,19 @@ import { isShellJob } from '../../../../lib/process/shell-job.ts';
 import { causesOfFailedWait } from '../../../../troubleshoot/causes/exports.ts';
 import {
   type Application,
-  up as bringUp,
   checkSharedContainers,
   convertProject,
   listReplicas,
   located,
   NotReadyError,
   objectName,
-  portsInUse,
   scaleServices,
   selectServices,
   servicesToRecreate,
 } from '../../../compose/exports.ts';
-import { hasContext } from '../../commands/admin-kubeconfig.ts';
 import type { UpFlags } from '../commands/up.ts';
+import { bringUp, checkPorts } from '../shared/bring-up.ts';
+import { portLocator } from '../shared/driver.ts';
 import { prepareImages } from '../shared/images.ts';
 import { load } from '../shared/project.ts';
 import { connected, waitMs } from '../shared/session.ts';
@@ -28,18 +27,11 @@ export async function up(flags: UpFlags, services: readonly string[]): Promise<n
   const { project } = application;
   const watching = flags.watch ? await import('../shared/watching.ts') : undefined;
   const triggers = watching?.triggersToWatch(project, flags) ?? [];
-  for (const { at, published } of !hasContext(flags) ? await portsInUse(application.project) : []) {
-    const problem = located(
-      at,
-      `another program listens on port ${published}, so localhost:${published} does not reach this service`,
-    );
-    if (flags.strict) throw new Error(problem);
-    console.error(`Warning: ${problem}`);
-  }
   return connected(flags, project.name, async (session) => {
+    await checkPorts(session, flags, project);
     if (flags.deps === false && services.length > 0) await checkSharedContainers(session, project, services);
     const start = (signal?: AbortSignal, onImages?: () => void) =>
-      bringUp({ ...session, signal, graceSeconds: flags.timeout }, application, {
+      bringUp({ ...session, signal, graceSeconds: flags.timeout }, flags, application, {
         prepareImages: async (all) => {
           const images = await prepareImages(
             session,
@@ -75,7 +67,8 @@ export async function up(flags: UpFlags, services: readonly string[]): Promise<n
       return (await import('../shared/attached.ts')).runAttached(session, flags, { project, named: services }, run);
     await start();
     // Docker Compose prints nothing to standard output, but Skiff has always printed the list.
-    if (flags.progress !== 'quiet' && !flags.dockerDefaults) console.log(replicaTable(await listReplicas(session, [])));
+    if (flags.progress !== 'quiet' && !flags.dockerDefaults)
+      console.log(replicaTable(await listReplicas(session, [], await portLocator(flags))));
     if (!flags.detach && !flags.wait && flags.start !== false)
       console.error('The services run in the background. To stay attached in a script, add --attach-dependencies.');
     return 0;

@@ -1,20 +1,14 @@
 // Gets a project's images into the nodes: by the builder on this machine, or from registries.
 
 import { pods } from '../../../../kube/api/core/v1.gen.ts';
-import { clusterPaths } from '../../../../machine/data-dir/paths.ts';
-import {
-  type BuildRequest,
-  buildImage,
-  type ClusterImage,
-  findImage,
-  imageConfiguration,
-  withClusterImages,
-} from '../../../../machine/host/exports.ts';
+import { compareImages, copyImages } from '../../../../machine/container-driver/exports.ts';
+import { type BuildRequest, type ClusterImage, findImage } from '../../../../machine/host/exports.ts';
 import {
   type BuildTarget,
   buildsBeforeStart,
   type Connection,
   type ImageFlags,
+  imagesFromEngine,
   imagesOf,
   type LocalImage,
   lastPullOf,
@@ -25,8 +19,10 @@ import {
   type Service,
 } from '../../../compose/exports.ts';
 import { hasContext } from '../../commands/admin-kubeconfig.ts';
+import { localNodes } from '../../commands/local-nodes.ts';
 import { localDataDir } from '../../flags/context-cluster.ts';
 import type { ProjectFlags } from '../commands/flags.ts';
+import { driverOf } from './driver.ts';
 import { pullFailure, shareLogins } from './logins.ts';
 import { dockerReporter } from './session.ts';
 
@@ -43,14 +39,14 @@ export function buildImages(
   overrides: Partial<BuildRequest>,
   signal?: AbortSignal,
 ): Promise<void> {
-  const dataDir = localDataDir(flags);
+  const nodes = localNodes(localDataDir(flags));
   const report = overrides.quiet ? undefined : dockerReporter(flags);
-  return withClusterImages(dataDir, async (images) => {
+  return nodes.withImages(async () => {
     for (const { name, image, build } of targets) {
       signal?.throwIfAborted();
       if (!overrides.quiet) console.error(`${name}: building ${image}`);
       report?.(` Image ${image} Building`);
-      await buildImage(clusterPaths(dataDir), images, image, {
+      await nodes.build(image, {
         ...build,
         ...overrides,
         args: new Map([...build.args, ...(overrides.args ?? [])]),
@@ -66,12 +62,14 @@ export function buildImages(
 /** Without builds, a server that has no node on this machine is fine, and the result is undefined. */
 async function listLocal(flags: ProjectFlags, hasBuilds: boolean): Promise<ClusterImage[] | undefined> {
   let found: ClusterImage[] | undefined;
-  if (!hasBuilds && hasContext(flags)) return found;
-  await withClusterImages(localDataDir(flags), async (images) => {
-    found = await images.list();
-  }).catch((error: unknown) => {
-    if (hasBuilds) throw error;
-  });
+  if (!hasBuilds && hasContext(flags) && !driverOf(flags)) return found;
+  await localNodes(localDataDir(flags))
+    .withImages(async (images) => {
+      found = await images.list();
+    })
+    .catch((error: unknown) => {
+      if (hasBuilds) throw error;
+    });
   return found;
 }
 
@@ -82,6 +80,9 @@ export async function prepareImages(
   services: readonly Service[],
 ): Promise<Map<string, LocalImage>> {
   const hasBuilds = flags.build !== false && services.some(({ build }) => build);
+  const link = driverOf(flags);
+  const report = flags.quietPull || flags.progress === 'quiet' ? () => {} : connection.report;
+  if (link) await copyImages(link, await compareImages(link, imagesFromEngine(services, flags)), report);
   const local = await listLocal(flags, hasBuilds);
   const before = local ?? [];
   const isPresent = (image: string) => findImage(before, image) !== undefined;
@@ -120,16 +121,19 @@ export async function prepareImages(
 
 async function describe({ dataDir }: ProjectFlags, present: readonly ClusterImage[], services: readonly Service[]) {
   const loaded = present.filter((image) => image.loaded);
-  const entries = [...new Set(services.map(({ image }) => image))].map(
-    async (image): Promise<[string, LocalImage][]> => {
+  const described = new Map<string, LocalImage>();
+  if (present.length === 0) return described;
+  await localNodes(dataDir).withImages(async (images) => {
+    const entries = [...new Set(services.map(({ image }) => image))].map(async (image) => {
       const found = findImage(loaded, image) ?? findImage(present, image);
-      if (!found) return [];
-      const configuration = await imageConfiguration(clusterPaths(dataDir), found).catch((error: unknown) => {
+      if (!found) return;
+      const configuration = await images.configuration(found.id).catch((error: unknown) => {
         // Only another node may have pulled it. That node reports its volumes.
         if (found.loaded) throw error;
       });
-      return [[image, { id: found.id, configuration, pulled: !found.loaded }]];
-    },
-  );
-  return new Map((await Promise.all(entries)).flat());
+      described.set(image, { id: found.id, configuration, pulled: !found.loaded });
+    });
+    await Promise.all(entries);
+  });
+  return described;
 }

@@ -1,7 +1,4 @@
 import { messageOf } from '../../../../lib/errors/message-of.ts';
-import { driverHost } from '../../../../machine/data-dir/driver-host.ts';
-import { systemDataDir } from '../../../../machine/data-dir/paths.ts';
-import { grantPath } from '../../../../machine/host/exports.ts';
 import { parseImageName } from '../../../../node/container-runtime/oci/image-name.ts';
 import {
   type Application,
@@ -22,7 +19,6 @@ import {
   type Warn,
 } from '../../../compose/exports.ts';
 import type { ProjectFlags } from '../commands/flags.ts';
-import { checkSharedPaths, withDriverHost } from './driver.ts';
 
 export const loadOptions = ({ file, envFile, profile, projectName, projectDirectory }: ProjectFlags): LoadOptions => ({
   files: file,
@@ -42,8 +38,7 @@ export function projectHost(): Host {
     input ??= real.readText(path);
     return input;
   };
-  const driver = driverHost();
-  return driver ? withDriverHost({ ...real, readText }, driver) : { ...real, readText };
+  return { ...real, readText };
 }
 
 export function load(
@@ -57,16 +52,12 @@ export function load(
   let application: Application;
   try {
     const blocked = purpose === 'up' ? refuse : warn;
-    const driver = driverHost();
-    const host = projectHost();
-    const project = loadProject({ ...loadOptions(flags), services, overrides }, host, warn, blocked);
-    const mounted = driver ? checkSharedPaths(project.services, host, driver, warn) : [];
+    const project = loadProject({ ...loadOptions(flags), services, overrides }, projectHost(), warn, blocked);
     checkImageNames(project.services, blocked);
     if (purpose === 'convert')
       for (const { at } of project.services.flatMap(({ networking }) => networking.gatewayHosts))
         warn(at, 'only "skiff compose up" knows the address of host-gateway, so it is left out');
     application = convertProject(project, warn, blocked);
-    for (const path of purpose === 'up' ? mounted : []) grantPath(systemDataDir, application.namespace.name, path);
     for (const { service, replica } of purpose === 'convert' ? application.workloads : [])
       if (replica === undefined)
         warn(

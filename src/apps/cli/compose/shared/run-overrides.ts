@@ -31,7 +31,8 @@ function treeOf(value: Exclude<Value, undefined>, path: string): Tree {
 }
 
 const quiet = () => {};
-const VOLUME_NAME = /^\w[\w.-]*(?=:)/;
+/** Not the drive of a Windows path. */
+const VOLUME_NAME = /^(?![a-z]:(\\|\/[^:]*:\/))\w[\w.-]*(?=:)/i;
 
 /** The keys of the file's volumes, by key and by their names in Docker, such as PROJECT_KEY. */
 function volumeKeys(source: ProjectSource, host: Host): Map<string, string> {

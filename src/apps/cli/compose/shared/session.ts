@@ -1,10 +1,13 @@
 import { extendedCommand } from '../../../../kube/api/contracts/extended-exec.ts';
 import type { ClientConfig } from '../../../../kube/client/http/config.ts';
 import { realClock } from '../../../../lib/async/clock.ts';
+import { runningTarget } from '../../../../machine/container-driver/exports.ts';
 import { TransientVolumes } from '../../../../machine/host/exports.ts';
 import { type Connection, exec, type HookRunner, readMountInfo, type Session } from '../../../compose/exports.ts';
 import { withCluster } from '../../commands/admin-kubeconfig.ts';
+import { localNodes } from '../../commands/local-nodes.ts';
 import type { ProjectFlags } from '../commands/flags.ts';
+import { driverOf } from './driver.ts';
 
 /** The longest delay of a timer. Builds and followed logs have no time limit. */
 const NO_TIMEOUT_MS = 2 ** 31 - 1;
@@ -51,6 +54,7 @@ export async function connected<T>(
   project: string,
   work: (session: Omit<Session, 'deadline'>) => Promise<T>,
 ): Promise<T> {
+  const link = driverOf(flags);
   return withCluster(
     flags,
     (client, config) =>
@@ -60,10 +64,15 @@ export async function connected<T>(
         clock: realClock,
         report: (line) => (flags.progress === 'quiet' && STEP.test(line) ? undefined : console.error(line)),
         reportDocker: dockerReporter(flags),
-        nodeFiles: new TransientVolumes(flags.dataDir),
+        nodeFiles: link ? localNodes(flags.dataDir).files : new TransientVolumes(flags.dataDir),
+        hostAddress: link && (() => link.call('hostAddress')),
         hooks: hookRunner(config, flags),
         readMountInfo: (pod, container) => readMountInfo(config, pod, container),
       }),
     NO_TIMEOUT_MS,
-  );
+  ).catch(async (error: unknown) => {
+    // A stopped container or engine is the cause, and has a better message.
+    if (link) await runningTarget(link.cluster);
+    throw error;
+  });
 }

@@ -1,6 +1,6 @@
 // Connects `watch` and `up --watch` to the cluster and the builder.
 
-import { findImage, withClusterImages } from '../../../../machine/host/exports.ts';
+import { findImage } from '../../../../machine/host/exports.ts';
 import {
   ComposeError,
   type Connection,
@@ -13,12 +13,13 @@ import {
   selectServices,
   type Trigger,
   triggersOf,
-  up,
   type WatchOptions,
   watchServices,
 } from '../../../compose/exports.ts';
 import { clusterConfig } from '../../commands/admin-kubeconfig.ts';
+import { localNodes } from '../../commands/local-nodes.ts';
 import { localDataDir } from '../../flags/context-cluster.ts';
+import { bringUp } from './bring-up.ts';
 import { type PrepareFlags, prepareImages } from './images.ts';
 import { removeWhenUnused } from './remove-images.ts';
 import { waitMs } from './session.ts';
@@ -54,8 +55,9 @@ export function upWithBuilds(
     service.build && isRebuilt(service)
       ? { ...service, imagePolicy: { ...service.imagePolicy, pull: 'build' } }
       : service;
-  return up(
+  return bringUp(
     connection,
+    flags,
     convertProject(project, () => {}),
     {
       prepareImages: (all) =>
@@ -75,7 +77,7 @@ export async function watchProject(
 ): Promise<void> {
   const { clock, report, reportDocker } = connection;
   const rebuild = (services: readonly Service[]) =>
-    withClusterImages(localDataDir(flags), async (images) => {
+    localNodes(localDataDir(flags)).withImages(async (images) => {
       const before = await images.list();
       const selected = selectServices(
         project,

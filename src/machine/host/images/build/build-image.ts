@@ -1,45 +1,69 @@
 // Builds an image and loads it into the nodes.
 import { existsSync, statSync, writeFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { isAbsolute, join, resolve } from 'node:path';
 import { readTextFile } from '../../../../lib/fs/text-file.ts';
 import { driverHost } from '../../../data-dir/driver-host.ts';
 import type { ClusterPaths } from '../../../data-dir/paths.ts';
-import { findCredentials, registriesOf } from '../docker-credentials.ts';
+import { type Credentials, findCredentials, registriesOf } from '../docker-credentials.ts';
 import type { ClusterImage, ClusterImages } from '../images.ts';
 import { findImage, IMAGE_CONTEXT, qualify } from '../lookup.ts';
 import { buildahBuilder, buildahVersion } from './buildah.ts';
 import { dockerBuilder, dockerProblem } from './docker.ts';
 import { baseImages, featuresOf } from './dockerfile.ts';
-import { type Builder, type BuildRequest, builderNames } from './job.ts';
+import {
+  type Builder,
+  type BuilderName,
+  type BuildJob,
+  type BuildPlan,
+  type BuildRequest,
+  builderNames,
+} from './job.ts';
 import { BuilderFailedError } from './process.ts';
 import { scratchDirectory } from './scratch.ts';
 import { selectBuilder, titleOf } from './select.ts';
 
-export async function buildImage(
+/** With a builder of the nodes' own machine. `logins` replaces the search for the user's logins. */
+export function buildImage(
   paths: ClusterPaths,
   images: ClusterImages,
   name: string,
   request: BuildRequest,
+  logins?: Credentials,
+): Promise<void> {
+  return buildWith(images, name, request, async ({ text, bases }) => {
+    const choice = await builderFor(paths, text, request);
+    const loadedBases = loadedAmong(await images.list(), bases);
+    const remote = bases.filter((base) => !loadedBases.has(base));
+    return { ...choice, loadedBases, credentials: logins ?? (await findCredentials(registriesOf(remote))) };
+  });
+}
+
+/** The IDs of those of `names` that were loaded into the nodes. */
+export const loadedAmong = (images: readonly ClusterImage[], names: readonly string[]): Map<string, string> =>
+  new Map(
+    names.flatMap((name) => {
+      const image = findImage(images, name);
+      return image?.loaded ? [[name, image.id]] : [];
+    }),
+  );
+
+export async function buildWith(
+  images: ClusterImages<unknown>,
+  name: string,
+  request: BuildRequest,
+  plan: (dockerfile: Pick<BuildJob, 'text' | 'bases'>) => Promise<BuildPlan>,
 ): Promise<void> {
   const tag = checkTag(name);
   const tags = [...new Set([tag, ...(request.tags ?? []).map(checkTag)])];
   checkSshAgent(request);
   const { text, bases, ...local } = readDockerfile(request);
-  const { builder, shortfall } = await builderFor(paths, text, request);
-  const before = await images.list();
-  const loadedBases = new Map(
-    bases.flatMap((base) => {
-      const image = findImage(before, base);
-      return image?.loaded ? [[base, image.id]] : [];
-    }),
-  );
-  const credentials = await findCredentials(registriesOf(bases.filter((base) => !loadedBases.has(base))));
+  const { builder, shortfall, loadedBases, credentials } = await plan({ text, bases });
   const { path: scratch, remove } = scratchDirectory();
   try {
     const dockerfile =
       request.dockerfileInline === undefined ? (local.path ?? request.dockerfile) : join(scratch, 'Dockerfile');
     if (request.dockerfileInline !== undefined) writeFileSync(join(scratch, 'Dockerfile'), text);
-    const job = { paths, tag, request, dockerfile, text, bases, loadedBases, credentials, scratch };
+    const job = { images, tag, request, dockerfile, text, bases, loadedBases, credentials, scratch };
     await builder(job, async ({ id, save }) => {
       const current = await images.list();
       const missing = tags.filter((one) => !isOnEveryNode(current, one, id));
@@ -62,10 +86,11 @@ function checkTag(name: string): string {
 }
 
 function checkSshAgent({ ssh = [] }: BuildRequest): void {
-  if (process.env.SSH_AUTH_SOCK || ssh.every((entry) => entry.includes('='))) return;
+  // Windows' agent has a fixed address.
+  if (process.env.SSH_AUTH_SOCK || process.platform === 'win32' || ssh.every((entry) => entry.includes('='))) return;
   const remedy = driverHost()
-    ? "the cluster's container cannot reach yours"
-    : 'start one, and use "sudo --preserve-env=SSH_AUTH_SOCK"';
+    ? "the builder in the cluster's container cannot reach yours"
+    : `start one${process.getuid?.() === 0 ? ', and use "sudo --preserve-env=SSH_AUTH_SOCK"' : ''}`;
   throw new Error(
     `the build needs an SSH agent, but SSH_AUTH_SOCK is not set: ${remedy}. Or name a key, as in default=FILE.`,
   );
@@ -91,16 +116,21 @@ export function readDockerfile(request: BuildRequest): { path: string | undefine
   return { path, text, bases: [...new Set(names.flatMap((base) => qualify(base) ?? []))] };
 }
 
+/** Undefined if the user has left the choice to Skiff. */
+export function wantedBuilder({ builder }: BuildRequest): BuilderName | undefined {
+  const variable = process.env.SKIFF_BUILDER;
+  const preferred = builderNames.find((name) => name === variable);
+  if (variable && !preferred)
+    throw new Error(`SKIFF_BUILDER is "${variable}": set it to one of ${builderNames.join(', ')}`);
+  return builder ?? preferred;
+}
+
 async function builderFor(
   paths: ClusterPaths,
   text: string,
   request: BuildRequest,
 ): Promise<{ builder: Builder; shortfall?: string }> {
-  const variable = process.env.SKIFF_BUILDER;
-  const preferred = builderNames.find((name) => name === variable);
-  if (variable && !preferred)
-    throw new Error(`SKIFF_BUILDER is "${variable}": set it to one of ${builderNames.join(', ')}`);
-  const choice = await selectBuilder(featuresOf(text, request), request.builder ?? preferred, {
+  const choice = await selectBuilder(featuresOf(text, request), wantedBuilder(request), {
     buildahVersion: (name) => buildahVersion(name, paths),
     dockerProblem,
   });
@@ -110,12 +140,12 @@ async function builderFor(
     if (workaround && !request.quiet)
       console.error(`Note: ${name} needs buildah ${buildah}, so with ${titleOf(choice)} ${effect}.`);
   }
-  return { builder: buildahBuilder(choice.name, choice.version, choice.lacking), shortfall: choice.shortfall };
+  return { builder: buildahBuilder(paths, choice.name, choice.version, choice.lacking), shortfall: choice.shortfall };
 }
 
 /** Undefined for a remote context or an inline Dockerfile. */
 function localDockerfile({ context, dockerfile, dockerfileInline }: BuildRequest): string | undefined {
-  if (!context.startsWith('/')) return undefined;
+  if (!isAbsolute(context)) return undefined;
   if (!statSync(context, { throwIfNoEntry: false })?.isDirectory())
     throw new Error(`the build context ${context} is not a directory: correct the path`);
   if (dockerfileInline !== undefined) return undefined;

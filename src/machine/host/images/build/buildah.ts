@@ -1,15 +1,13 @@
 // Builds with buildah, or with Podman, which contains it. Both use the cluster's own layer cache.
 
-import { createWriteStream, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { pipeline } from 'node:stream/promises';
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { isAbsolute, join } from 'node:path';
 import { readTextFile } from '../../../../lib/fs/text-file.ts';
 import { findProgram } from '../../../../lib/process/find-program.ts';
 import { isOlderThan, versionIn } from '../../../../lib/process/program-versions.ts';
 import { runProgram } from '../../../../lib/process/run.ts';
 import type { ClusterPaths } from '../../../data-dir/paths.ts';
 import { findInstallation, valuesOf } from '../../../supervisor/installation.ts';
-import { exportImages } from '../../nodes/image-sync.ts';
 import { authsOf } from '../docker-credentials.ts';
 import { type Feature, withoutLinkFlags } from './dockerfile.ts';
 import type { Builder, BuildJob } from './job.ts';
@@ -57,7 +55,7 @@ export async function buildahVersion(name: BuildahProgram, paths: ClusterPaths):
   return code === 0 ? versionIn(stdout) : undefined;
 }
 
-function writeRegistriesConf({ paths, scratch, bases }: BuildJob): string {
+function writeRegistriesConf(paths: ClusterPaths, { scratch, bases }: BuildJob): string {
   const registries = registryFlagsOf(valuesOf(findInstallation(paths), 'agent'));
   const system = existsSync(SYSTEM_REGISTRIES) ? readFileSync(SYSTEM_REGISTRIES, 'utf8') : '';
   writeFileSync(join(scratch, 'registries.conf'), registriesConf(system, registries, bases));
@@ -71,12 +69,12 @@ export const trimmedPatterns = (text: string): string =>
     .map((line) => line.trim().replace(/^!\s+/, '!'))
     .join('\n');
 
-function ignoreFlags({ dockerfile, request: { context }, scratch }: BuildJob): string[] {
-  if (!context.startsWith('/')) return [];
+export function ignoreFlags({ dockerfile, request: { context }, scratch }: BuildJob): string[] {
+  if (!isAbsolute(context)) return [];
   const candidates = [`${dockerfile}.dockerignore`, join(context, '.containerignore'), join(context, '.dockerignore')];
   const [found, other] = candidates.filter((path) => existsSync(path));
   if (!found) return [];
-  if (other && found.endsWith('/.containerignore') && !readFileSync(found).equals(readFileSync(other)))
+  if (other && found.endsWith('.containerignore') && !readFileSync(found).equals(readFileSync(other)))
     console.error(`Warning: ${other} does not apply, since this builder prefers .containerignore: make them the same`);
   writeFileSync(join(scratch, 'ignore'), trimmedPatterns(readTextFile(found, 'ignore file')));
   return [`--ignorefile=${join(scratch, 'ignore')}`];
@@ -103,15 +101,15 @@ export function withoutMissingAuthFiles(
 
 /** `lacking` are the Dockerfile's features that this version does not have. */
 export const buildahBuilder =
-  (name: BuildahProgram, version: string, lacking: readonly Feature[]): Builder =>
+  (paths: ClusterPaths, name: BuildahProgram, version: string, lacking: readonly Feature[]): Builder =>
   async (job, use) => {
-    const { paths, request, scratch, tag, loadedBases, credentials } = job;
+    const { images, request, scratch, tag, loadedBases, credentials } = job;
     const [idFile, baseArchive, authFile] = [
       join(scratch, 'id'),
       join(scratch, 'base.tar'),
       join(scratch, 'auth.json'),
     ];
-    const conf = writeRegistriesConf(job);
+    const conf = writeRegistriesConf(paths, job);
     // buildah 1.28 ignores drop-ins in --registries-conf-dir, and Podman has only the variable.
     const command = [...commandOf(name, paths), ...(name === 'buildah' ? [`--registries-conf=${conf}`] : [])];
     const env = {
@@ -129,7 +127,7 @@ export const buildahBuilder =
     for (const [base, id] of loadedBases) {
       // Tagging succeeds if the cache has the image already.
       if ((await runProgram('unshare', [...command, 'tag', id.replace('sha256:', ''), base])).code === 0) continue;
-      await pipeline((await exportImages(paths.containerd.socket, [base]))(), createWriteStream(baseArchive));
+      await images.save(base, baseArchive);
       await run(['pull', '--quiet', `docker-archive:${baseArchive}`]);
       rmSync(baseArchive);
     }

@@ -1,6 +1,7 @@
 // Builds with BuildKit, through the user's "docker buildx".
 import { randomUUID } from 'node:crypto';
 import {
+  createReadStream,
   createWriteStream,
   existsSync,
   mkdirSync,
@@ -18,7 +19,6 @@ import { jsonParse } from '../../../../lib/json-parse.ts';
 import { findProgram } from '../../../../lib/process/find-program.ts';
 import { runProgram } from '../../../../lib/process/run.ts';
 import { rewriteArchive } from '../../../../node/container-runtime/images/archive.ts';
-import { exportImages } from '../../nodes/image-sync.ts';
 import { authsOf } from '../docker-credentials.ts';
 import { IMAGE_CONTEXT, qualify } from '../lookup.ts';
 import type { Builder, BuildJob, BuildRequest } from './job.ts';
@@ -28,9 +28,11 @@ const PROBE_TIMEOUT_MS = 10_000;
 
 type Docker = (args: readonly string[], quiet?: boolean) => Promise<void>;
 
+const findDocker = () => findProgram(process.platform === 'win32' ? 'docker.exe' : 'docker');
+
 /** Why Docker cannot build; undefined if it can. */
 export async function dockerProblem(): Promise<string | undefined> {
-  const program = findProgram('docker');
+  const program = findDocker();
   if (!program) return 'Docker is not installed';
   const ask = (...args: string[]) => runProgram(program, args, { timeoutMs: PROBE_TIMEOUT_MS });
   // Podman's "docker" command answers as buildah.
@@ -38,18 +40,19 @@ export async function dockerProblem(): Promise<string | undefined> {
   return (await ask('version')).code === 0 ? undefined : 'the Docker daemon does not answer';
 }
 
-const temporaryTag = () => `localhost/skiff/build:${randomUUID()}`;
+export const temporaryTag = () => `localhost/skiff/build:${randomUUID()}`;
 
 /** Gives Docker a node's image under `tag` only, so that the user's own tags stay as they are. */
-async function lendImage({ paths, scratch }: BuildJob, name: string, tag: string, docker: Docker): Promise<void> {
-  const archive = join(scratch, 'base.tar');
+async function lendImage({ images, scratch }: BuildJob, name: string, tag: string, docker: Docker): Promise<void> {
+  const [saved, archive] = [join(scratch, 'saved.tar'), join(scratch, 'base.tar')];
   const rename = (files: ReadonlyMap<string, string>) => {
     const list: unknown = jsonParse(files.get('manifest.json') ?? '[]');
     const manifests = (Array.isArray(list) ? list : []).filter(isJsonObject);
     return new Map([['manifest.json', JSON.stringify(manifests.map((one) => ({ ...one, RepoTags: [tag] })))]]);
   };
-  const open = await exportImages(paths.containerd.socket, [name]);
-  await pipeline(rewriteArchive(open(), rename), createWriteStream(archive));
+  await images.save(name, saved);
+  await pipeline(rewriteArchive(createReadStream(saved), rename), createWriteStream(archive));
+  rmSync(saved);
   await docker(['load', '--quiet', `--input=${archive}`]);
   rmSync(archive);
 }
@@ -104,7 +107,7 @@ function readConfig(file: string): Record<string, unknown> {
 
 export const dockerBuilder: Builder = async (job, use) => {
   const { request, dockerfile, scratch, loadedBases } = job;
-  const program = findProgram('docker') ?? 'docker';
+  const program = findDocker() ?? 'docker';
   const [result, idFile] = [temporaryTag(), join(scratch, 'id')];
   // An attestation has a time stamp, which would make every build a new image.
   const env = {

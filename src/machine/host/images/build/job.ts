@@ -1,5 +1,5 @@
-import type { ClusterPaths } from '../../../data-dir/paths.ts';
 import type { Credentials } from '../docker-credentials.ts';
+import type { ClusterImages } from '../images.ts';
 
 export const builderNames = ['buildah', 'docker', 'podman'] as const;
 export type BuilderName = (typeof builderNames)[number];
@@ -35,7 +35,7 @@ export interface BuildRequest {
 
 /** A request, with what every builder needs to run it. */
 export interface BuildJob {
-  readonly paths: ClusterPaths;
+  readonly images: Pick<ClusterImages, 'save'>;
   /** Fully qualified. */
   readonly tag: string;
   readonly request: BuildRequest;
@@ -50,6 +50,13 @@ export interface BuildJob {
   readonly credentials: Credentials;
   /** A private directory that is deleted afterwards. */
   readonly scratch: string;
+}
+
+/** How an image is built. */
+export interface BuildPlan extends Pick<BuildJob, 'loadedBases' | 'credentials'> {
+  readonly builder: Builder;
+  /** Cause and remedy, should the builder fail. */
+  readonly shortfall?: string | undefined;
 }
 
 export interface BuiltImage {

@@ -1,0 +1,47 @@
+import { UsageError } from '../../../../kube/component-base/cli/usage-error.ts';
+import { volumeSource } from '../../../../machine/container-driver/exports.ts';
+import { fillVolume, namedVolumes } from '../../../compose/exports.ts';
+import { hasContext } from '../../commands/admin-kubeconfig.ts';
+import { localNodes } from '../../commands/local-nodes.ts';
+import type { ProjectFlags } from '../commands/flags.ts';
+import { driverOf } from '../shared/driver.ts';
+import { load } from '../shared/project.ts';
+import { connected, limited } from '../shared/session.ts';
+
+export async function copyVolumes(flags: ProjectFlags, keys: readonly string[]): Promise<void> {
+  const link = driverOf(flags);
+  if (!link && hasContext(flags))
+    throw new UsageError("This needs the cluster's disks: select it with --name or --data-dir, not with a context.");
+  const application = load({ ...flags, profile: ['*'] }, [], 'config');
+  const all = namedVolumes(application.project);
+  const unknown = keys.find((key) => !all.some(({ volume }) => volume.key === key));
+  if (unknown !== undefined)
+    throw new UsageError(
+      `No service mounts a volume "${unknown}". The project's volumes: ${all.map(({ volume }) => volume.key).join(', ') || 'none'}.`,
+    );
+  const source = volumeSource(link?.cluster);
+  const inEngine = await source.list();
+  const wanted = all.filter(({ volume }) => keys.length === 0 || keys.includes(volume.key));
+  const { found = [], missing = [] } = Object.groupBy(wanted, ({ dockerName }) =>
+    inEngine.includes(dockerName) ? 'found' : 'missing',
+  );
+  if (found.length === 0 || (keys.length > 0 && missing.length > 0))
+    throw new Error(
+      `${source.engineName} has no volume ${missing.map(({ dockerName }) => dockerName).join(' or ') || 'of this project'}: see "${source.engineName} volume ls"`,
+    );
+  for (const { dockerName } of found) {
+    const users = (await source.users(dockerName)).join(' ');
+    if (users)
+      throw new Error(`${dockerName} may change while it is copied. First run: ${source.engineName} stop ${users}`);
+  }
+  const { copies } = localNodes(flags.dataDir);
+  await connected(flags, application.project.name, async (session) => {
+    for (const { volume, dockerName } of found) {
+      const prepare = (directory: string) => source.read(dockerName, (archive) => copies.unpack(directory, archive));
+      await fillVolume(() => limited(session, {}), application, volume, { ...copies, prepare });
+      session.report(`${volume.key}: copied from ${dockerName}`);
+    }
+    for (const { volume, dockerName } of missing)
+      session.report(`${volume.key}: skipped, since ${source.engineName} has no volume ${dockerName}`);
+  });
+}

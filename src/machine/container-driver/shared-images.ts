@@ -1,0 +1,71 @@
+// Gives the nodes the engine's images, as Docker Compose's containers would have them.
+import { messageOf } from '../../lib/errors/message-of.ts';
+import { Fields } from '../../lib/json-fields.ts';
+import { findImage, qualify } from '../host/exports.ts';
+import { imagesThrough } from './driver-nodes.ts';
+import type { Engine } from './engine.ts';
+import { withSavedImage } from './engine-images.ts';
+import { chooseImage } from './image-choice.ts';
+import type { NodeLink } from './node-link.ts';
+
+export interface ComparedImage {
+  /** Fully qualified. */
+  readonly name: string;
+  /** The engine's. */
+  readonly id: string;
+  readonly choice: ReturnType<typeof chooseImage>;
+  /** The engine knows it from a registry. */
+  readonly isPublished: boolean;
+}
+
+const createdOf = (fields: Fields, key: string) => (fields.has(key) && Date.parse(fields.string(key))) || 0;
+
+/** Podman calls an image that was built or imported as NAME "localhost/NAME". */
+async function findInEngine(engine: Engine, name: string) {
+  const local = engine.name === 'podman' ? /^docker\.io\/(?:library\/)?(.*)/.exec(name)?.[1] : undefined;
+  const fields = (local && (await engine.inspectImage(`localhost/${local}`))) || (await engine.inspectImage(name));
+  if (!fields) return undefined;
+  const digests = fields.has('RepoDigests') && !fields.isNull('RepoDigests') ? fields.strings('RepoDigests') : [];
+  return {
+    id: `sha256:${fields.string('Id').replace('sha256:', '')}`,
+    created: createdOf(fields, 'Created'),
+    isPublished: digests.some((digest) => !digest.startsWith('localhost/')),
+  };
+}
+
+/** Those of `names` that the engine has. A name with a digest is left out, since an archive does not keep the digest. */
+export async function compareImages(link: NodeLink, names: readonly string[]): Promise<ComparedImage[]> {
+  const tags = new Set(names.flatMap((name) => (name.includes('@') ? [] : (qualify(name) ?? []))));
+  if (tags.size === 0) return [];
+  const [present, origins] = await Promise.all([link.call('listImages'), link.call('imageOrigins')]);
+  const compared: ComparedImage[] = [];
+  for (const name of tags) {
+    const inEngine = await findInEngine(link.cluster.engine, name);
+    if (!inEngine) continue;
+    const id = findImage(present, name)?.id;
+    // Only another node may have pulled it.
+    const configuration = id && (await link.call('imageConfiguration', id).catch(() => undefined));
+    const origin = origins.find(([copy]) => copy === name)?.[1];
+    const onNodes = id ? { id, origin, created: createdOf(new Fields(configuration), 'created') } : undefined;
+    const choice = chooseImage(inEngine, onNodes);
+    if (choice === 'same' && !origin) await link.call('setImageOrigin', name, inEngine.id);
+    compared.push({ name, id: inEngine.id, choice, isPublished: inEngine.isPublished });
+  }
+  return compared;
+}
+
+/** A failure is only reported, since the image may be in a registry too. */
+export async function copyImages(
+  link: NodeLink,
+  images: readonly ComparedImage[],
+  report: (line: string) => void,
+): Promise<void> {
+  const { engine } = link.cluster;
+  for (const { name, id } of images.filter(({ choice }) => choice === 'engine')) {
+    report(`Copying ${name} from ${engine.name}`);
+    await withSavedImage(engine, id, (file) => imagesThrough(link).load(file, name)).then(
+      () => link.call('setImageOrigin', name, id),
+      (error: unknown) => console.error(`Warning: ${engine.name}'s image ${name} is not used: ${messageOf(error)}`),
+    );
+  }
+}

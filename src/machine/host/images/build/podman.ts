@@ -1,0 +1,69 @@
+// Builds with the user's own Podman: its images, layer cache and logins. It may be the client of a virtual machine.
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { isOlderThan, minimumVersions, versionIn } from '../../../../lib/process/program-versions.ts';
+import { runProgram } from '../../../../lib/process/run.ts';
+import { authsOf } from '../docker-credentials.ts';
+import { ignoreFlags, pullFlag } from './buildah.ts';
+import { temporaryTag } from './docker.ts';
+import type { Feature } from './dockerfile.ts';
+import type { Builder } from './job.ts';
+import { commonFlags, pairFlags, passBuildArgs, pullRemoteBases, runBuilder } from './process.ts';
+
+/** The version of the buildah in Podman. Undefined if Podman does not answer. */
+export async function podmanBuildahVersion(): Promise<string | undefined> {
+  const answer = await runProgram('podman', ['info', '--format={{.Host.BuildahVersion}}']).catch(() => undefined);
+  return answer?.code === 0 ? versionIn(answer.stdout) : undefined;
+}
+
+/** Why Podman cannot build a Dockerfile with `features`; undefined if it can. */
+export function podmanProblem(version: string | undefined, features: readonly Feature[]): string | undefined {
+  if (version === undefined) return 'Podman is not installed, or does not answer';
+  const title = `Podman's buildah ${version}`;
+  if (isOlderThan(version, minimumVersions.buildah)) return `${title} is older than ${minimumVersions.buildah}`;
+  const lacking = features.find(({ buildah }) => !buildah || isOlderThan(version, buildah));
+  return lacking && `${title} is too old for ${lacking.name}`;
+}
+
+/** It cannot use the nodes' images. `limitFlags` are those that the engine's containers need. */
+export const podmanBuilder =
+  (version: string, limitFlags: readonly string[], hasImage: (name: string) => boolean): Builder =>
+  async (job, use) => {
+    const { request, dockerfile, scratch, credentials } = job;
+    const [result, idFile, authFile] = [temporaryTag(), join(scratch, 'id'), join(scratch, 'auth.json')];
+    const env = { ...process.env, ...passBuildArgs(request.args).env };
+    const podman = (args: readonly string[], quiet = true) =>
+      runBuilder('podman', ['podman', ...args], { env, quiet, usesStdout: request.usesStdout });
+    if (credentials.size > 0) writeFileSync(authFile, JSON.stringify({ auths: authsOf(credentials) }), { mode: 0o600 });
+    const authFlags = credentials.size > 0 ? [`--authfile=${authFile}`] : [];
+    // By its full name, since Podman may know no registry for a short one.
+    await pullRemoteBases(job, async (base) => {
+      if (request.pull || !hasImage(base)) await podman(['pull', '--quiet', ...authFlags, base]);
+    });
+    try {
+      const flags = [
+        '--layers',
+        // The OCI format would drop SHELL, ONBUILD and HEALTHCHECK.
+        '--format=docker',
+        `--tag=${result}`,
+        `--iidfile=${idFile}`,
+        ...(dockerfile ? [`--file=${dockerfile}`] : []),
+        ...ignoreFlags(job),
+        ...(request.network ? [`--network=${request.network}`] : []),
+        ...(request.noCache ? ['--no-cache'] : []),
+        pullFlag(version, false),
+        ...authFlags,
+        ...limitFlags,
+        ...commonFlags(job),
+        ...pairFlags('--build-context', request.contexts),
+      ];
+      await podman(['build', ...flags, request.context], request.quiet ?? false);
+      await use({
+        id: `sha256:${readFileSync(idFile, 'utf8').replace('sha256:', '').trim()}`,
+        save: (archive) => podman(['save', '--quiet', `--output=${archive}`, result]),
+      });
+    } finally {
+      // The image stays, since it is the layer cache of the last step.
+      await runProgram('podman', ['untag', result, result]);
+    }
+  };
