@@ -4,6 +4,9 @@ inputs:
   args:
     description: Flags for "skiff up", separated by white space
     default: ""
+  kind:
+    description: With "true", put Skiff on PATH as "kind" too, and start no cluster
+    default: "false"
   package:
     description: Path of a Debian package of Skiff. By default, the action builds the revision in "uses"
     default: ""
@@ -14,4 +17,5 @@ runs:
       run: bash "$GITHUB_ACTION_PATH/scripts/github-action.sh"
       env:
         SKIFF_ARGS: ${{ inputs.args }}
+        SKIFF_KIND: ${{ inputs.kind }}
         SKIFF_PACKAGE: ${{ inputs.package }}

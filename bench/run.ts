@@ -15,6 +15,7 @@ const programs = [
   'grid',
   'ha',
   'ingress',
+  'kind',
   'network-policy',
   'overload',
   'proxy',

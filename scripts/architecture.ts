@@ -201,6 +201,7 @@ export const allowed: Readonly<Record<string, readonly string[]>> = {
 
   'apps/compose': [...apiLibraries, 'kube/client'],
   'apps/crd-types': [...apiLibraries, 'machine/manifests'],
+  'apps/kind': [...libraries, 'node/container-runtime', ...machine('host', 'container-driver')],
   'apps/dashboard': [
     ...libraries,
     'troubleshoot/causes/model',
@@ -240,6 +241,7 @@ export const allowed: Readonly<Record<string, readonly string[]>> = {
     'apps/compose',
     'apps/crd-types',
     'apps/dashboard',
+    'apps/kind',
   ],
 };
 

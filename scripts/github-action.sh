@@ -8,11 +8,17 @@ fail() {
 }
 [ "$(uname)" = Linux ] || fail "Skiff's action needs a Linux runner, such as ubuntu-24.04."
 command -v apt-get >/dev/null || fail "Skiff's action installs packages with apt-get. Use a Debian or Ubuntu runner."
+case ${SKIFF_KIND:-false} in
+  false) ;;
+  true) [ -z "${SKIFF_ARGS:-}" ] || fail "With the input \"kind\", the action starts no cluster: remove the input \"args\"." ;;
+  *) fail "The input \"kind\" must be true or false." ;;
+esac
 
+kept=KUBECONFIG,HTTP_PROXY,HTTPS_PROXY,NO_PROXY,http_proxy,https_proxy,no_proxy
 as_root=()
 if [ "$(id -u)" != 0 ]; then
   sudo -n true || fail "Skiff's action needs root, or sudo without a password."
-  as_root=(sudo -n "--preserve-env=KUBECONFIG,HTTP_PROXY,HTTPS_PROXY,NO_PROXY,http_proxy,https_proxy,no_proxy")
+  as_root=(sudo -n "--preserve-env=$kept")
 fi
 
 if [ -n "${SKIFF_PACKAGE:-}" ]; then
@@ -33,12 +39,21 @@ bin=$RUNNER_TEMP/skiff-bin
 mkdir -p "$bin"
 cat >"$bin/skiff" <<END
 #!/bin/bash
-[ "\${1:-}" != kubectl ] || exec ${skiff@Q} "\$@"
-exec ${as_root[*]} ${skiff@Q} "\$@"
+[ "\${1:-}" != kubectl ] && [ "\$EUID" != 0 ] || exec ${skiff@Q} "\$@"
+case \${1:-} in
+  # Compose files and builds may read any variable. Root must not write to the user's cache or configuration.
+  compose | image) unset "\${!XDG_@}"; exec sudo -n --set-home --preserve-env ${skiff@Q} "\$@" ;;
+esac
+# The job's secrets stay out of the cluster's processes.
+own=("\${!SKIFF_@}" "\${!KIND_@}" "\${!DOCKER_HOST@}")
+IFS=,
+exec sudo -n "--preserve-env=$kept\${own[*]:+,\${own[*]}}" ${skiff@Q} "\$@"
 END
+[ "${SKIFF_KIND:-}" != true ] || printf '#!/bin/bash\nexec %q kind "$@"\n' "$bin/skiff" >"$bin/kind"
 command -v kubectl >/dev/null || printf '#!/bin/bash\nexec %q kubectl "$@"\n' "$skiff" >"$bin/kubectl"
 chmod +x "$bin"/*
 echo "$bin" >>"$GITHUB_PATH"
 
+[ "${SKIFF_KIND:-}" != true ] || exit 0
 read -r -d '' -a args <<<"${SKIFF_ARGS:-}" || true
 "$bin/skiff" up "${args[@]}"

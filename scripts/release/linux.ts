@@ -19,6 +19,7 @@ const { version, description } = packageJson;
 // The flag is that of src/machine/supervisor/process.ts.
 const COMMAND = `#!/bin/sh
 here=$(dirname "$(readlink -f "$0")")
+[ "\${0##*/}" != kind ] || set -- kind "$@"
 exec "$here/node" --max-semi-space-size=16 "$here/dist/skiff.mjs" "$@"
 `;
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 // The built command: runs one of the bundles beside it, with the code cache of an earlier run.
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { getOrCreate } from '../../lib/collections/get-or-create.ts';
 import { codeCacheDirectory } from '../../lib/fs/code-cache-files.ts';
 import { beforeTuning } from '../../lib/memory/heap-tuner.ts';
@@ -12,6 +12,8 @@ const SAVE_AFTER_MS = 1000;
 /** Compose asks containerd for its images on every `up`. */
 const GRPC_LIBRARIES = ['@grpc/grpc-js', 'protobufjs'];
 
+// Through a link named "kind". Messages and child processes must name Skiff itself.
+if (basename(process.argv[1] ?? '') === 'kind') process.argv.splice(1, 1, import.meta.filename, 'kind');
 // program.js lacks the code of the other bundles, so "skiff -- server" must not reach it.
 const words = process.argv.slice(process.argv[2] === '--' ? 3 : 2);
 const asksForHelp = words.includes('--help') || words.includes('-h') || words[0] === 'help';

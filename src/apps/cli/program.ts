@@ -17,6 +17,7 @@ import { explainCommand } from './commands/explain.ts';
 import { generateCommand } from './commands/generate.ts';
 import { imageCommand } from './commands/image.ts';
 import { importCommand } from './commands/import.ts';
+import { kindCommand } from './commands/kind.ts';
 import { kubeconfigCommand } from './commands/kubeconfig.ts';
 import { kubectlCommand } from './commands/kubectl.ts';
 import { downCommand, resetCommand, statusCommand, upCommand } from './commands/lifecycle.ts';
@@ -61,7 +62,15 @@ First steps:
   skiff down                                stop it; data is kept for the next "skiff up"`,
     );
   const groups = {
-    'Clusters:': [upCommand(), downCommand(), resetCommand(), listCommand(), nodeCommand(), addonCommand()],
+    'Clusters:': [
+      upCommand(),
+      downCommand(),
+      resetCommand(),
+      listCommand(),
+      nodeCommand(),
+      addonCommand(),
+      kindCommand(),
+    ],
     'Applications:': [kubectlCommand(), dashboardCommand(), imageCommand(), composeCommand(), packageCommand()],
     'Troubleshooting:': [statusCommand(), explainCommand(), logsCommand(), diagnosticsCommand()],
     'Administration:': [

@@ -14,6 +14,7 @@ import { startNodeKubelet } from './node-kubelet.ts';
 import { startNodeNetwork } from './node-network.ts';
 import { startNodePolicy } from './node-policy.ts';
 import type { AgentFlags } from './options.ts';
+import { forwardPorts } from './port-forwards.ts';
 import { startNodeTunnels } from './tunnel.ts';
 
 /** Starts a node: pod network, Service proxy, NetworkPolicy, add-ons and kubelet. `stop` leaves containers and rules in place. */
@@ -55,6 +56,7 @@ export async function startAgent(options: AgentFlags & { readonly log: Logger })
       reservePorts: network.reservePorts,
     });
     addonsReady.resolve(manager.add('addons', followAddons({ ...context, addons, parts })).ready);
+    await forwardPorts(context, manager);
     manager.add('tunnels', startNodeTunnels(context));
     await startNodeKubelet(context, kubelet, network, policy, manager);
     manager.add('machine-requests', followRequests({ ...context, nodes: agentNodes(context.informers) }));

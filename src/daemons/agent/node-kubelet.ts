@@ -6,6 +6,7 @@ import { dnsServiceIP, hostResolverIP } from '../../kube/component-base/service-
 import { run } from '../../lib/process/run.ts';
 import { cgroupName } from '../../machine/data-dir/cgroups.ts';
 import { projectDirHook, recordExternalRuntime, runtimeDirs, startNodePaths } from '../../machine/host/exports.ts';
+import { parseHostPathAlias } from '../../machine/settings/node-values.ts';
 import { cdiDirOf } from '../../node/container-runtime/containerd/containerd.ts';
 import { socketPath } from '../../node/container-runtime/containerd/external.ts';
 import {
@@ -63,7 +64,8 @@ export async function startNodeKubelet(
   const externalRuntime = context.containerRuntimeEndpoint && socketPath(context.containerRuntimeEndpoint);
   const kind = { externalRuntime, externalPodNetwork };
   const slice = externalRuntime ? undefined : podSlice(`/${cgroupName(paths)}`, config.cgroupDriver || undefined);
-  const nodePaths = await startNodePaths({ paths, kind, slice, clock, log }, manager);
+  const hostPathAliases = context.hostPathAlias?.map(parseHostPathAlias) ?? [];
+  const nodePaths = await startNodePaths({ paths, kind, slice, hostPathAliases, clock, log }, manager);
   const plugins = new PluginWatcher({ rootDir, clock, log: log.child({ component: 'plugins' }) });
   await manager.add('plugin watcher', plugins).start();
   const csi = await startCsi({

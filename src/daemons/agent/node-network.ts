@@ -45,6 +45,7 @@ import { portKey, startProxy, startStatusServers } from '../../node/proxy/export
 import { followDnsPods } from './dns-pods.ts';
 import { NetworkLoops } from './network-loops.ts';
 import { followNodeIPs } from './node-addresses.ts';
+import { forwardedPorts } from './port-forwards.ts';
 import { watchPortGrants } from './port-grants.ts';
 import { removeBlankCacheEntries, removeBlankLeases } from './power-cut-repair.ts';
 import { type ProxyFlags, readProxyFlags } from './proxy-flags.ts';
@@ -194,6 +195,7 @@ export async function startNodeNetwork(options: NodeNetworkOptions): Promise<Nod
     canRewritePackets: rewrites,
     hostPortsOnNodeIPs: options.hostPortAddresses === 'node',
     localhostPriority: options.localhostPriority,
+    forwardedPorts: forwardedPorts(options),
     lacks,
     useEndpointMaps: hasNumgenKeys && !lacks.includes('numgen'),
     reservedPorts: ownPorts(settings, options, externalProxy ? undefined : bindAddresses.healthz?.port),

@@ -18,6 +18,8 @@ export interface AgentOptions extends RegistryFlags, KubeletFlags {
   readonly proxyMetricsBindAddress?: string;
   readonly hostPortAddresses?: 'all' | 'node';
   readonly localhostPriority?: number;
+  readonly hostPathAlias?: readonly string[];
+  readonly forwardPort?: readonly string[];
   readonly clusterCidr: string;
   readonly serviceClusterIpRange: string;
 }

@@ -5,7 +5,12 @@ import type { AgentOptions } from './options.ts';
 
 export type ProxyFlags = Pick<
   AgentOptions,
-  'clusterCidr' | 'proxyHealthzBindAddress' | 'proxyMetricsBindAddress' | 'hostPortAddresses' | 'localhostPriority'
+  | 'clusterCidr'
+  | 'proxyHealthzBindAddress'
+  | 'proxyMetricsBindAddress'
+  | 'hostPortAddresses'
+  | 'localhostPriority'
+  | 'forwardPort'
 >;
 
 /** Where the proxy serves health and metrics: by default on kube-proxy's addresses. Throws a ConfigurationError. */

@@ -1,4 +1,4 @@
-import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
+import { closeSync, fstatSync, openSync, readSync, statSync } from 'node:fs';
 import { ConfigurationError } from '../errors/configuration-error.ts';
 import { isError } from '../errors/is-error.ts';
 import { messageOf } from '../errors/message-of.ts';
@@ -37,6 +37,15 @@ export function readTextFile(path: string, flag: string, maxBytes = MAX_FILE_BYT
   } catch (error) {
     throw new ConfigurationError(`${flag}: ${fileProblem(path, error)}`, { cause: error });
   }
+}
+
+const pipeTexts = new Map<string, string>();
+
+/** Like `readTextFile`, where "-" is standard input. What a pipe has given is kept for further calls. */
+export function readOnce(path: string, flag: string): string {
+  const text = pipeTexts.get(path) ?? readTextFile(path === '-' ? '/dev/stdin' : path, flag);
+  if (path === '-' || !statSync(path).isFile()) pipeTexts.set(path, text);
+  return text;
 }
 
 /** Like `readTextFile`, but throws the underlying error. Reads pipes too, so the size is not known in advance. */

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { HOST_NAMES } from '../../lib/net/host-gateway.ts';
 import { DRIVER_HOST_VARIABLE, REGISTRY_PORT_VARIABLE } from '../data-dir/driver-host.ts';
-import type { DriverRecord } from '../data-dir/driver-record.ts';
+import { type DriverRecord, SYSTEM_MOUNTS_DIR } from '../data-dir/driver-record.ts';
 import { COVERED_DIR, type DriverShares, SHARES_VARIABLE } from '../data-dir/driver-shares.ts';
 import { systemDataDir } from '../data-dir/paths.ts';
 import { formatPort, type PublishedPort } from './ports.ts';
@@ -52,6 +52,12 @@ function projectDirFlags({ projectDirs, mounts }: ContainerSpec): string[] {
   ];
 }
 
+function networkFlags({ record, isPodman }: ContainerSpec): string[] {
+  // Rootless Podman's default, pasta, would copy the host's address.
+  const [network, alias] = record.network?.split(':') ?? (isPodman ? ['bridge'] : []);
+  return [...(network ? [`--network=${network}`] : []), ...(alias ? [`--network-alias=${alias}`] : [])];
+}
+
 /** Podman mounts volumes with nosuid and nodev, which would apply to the images in it. */
 export const volumeFlag = ({ container }: DriverRecord, isPodman: boolean): string =>
   `--volume=${container}:${systemDataDir}${isPodman ? ':suid,exec,dev' : ''}`;
@@ -72,11 +78,14 @@ export function containerArgs(spec: ContainerSpec) {
     `--stop-timeout=${STOP_TIMEOUT_SECONDS}`,
     '--tmpfs=/run:exec,suid,dev,mode=755',
     volumeFlag(record, isPodman),
-    // Rootless Podman's default, pasta, would copy the host's address.
-    ...(isPodman ? ['--network=bridge', '--http-proxy=false', '--systemd=false'] : []),
+    ...networkFlags(spec),
+    ...(isPodman ? ['--http-proxy=false', '--systemd=false'] : []),
     ...(spec.namesHost ? [`--add-host=${HOST_NAMES[0]}:host-gateway`] : []),
     ...projectDirFlags(spec),
     ...mounts.map((dir) => mountFlag('type=bind', `source=${dir}`, `target=${nodePath(dir)}`)),
+    ...(record.systemMounts ?? []).map((path) =>
+      mountFlag('type=bind', `source=${path}`, `target=${SYSTEM_MOUNTS_DIR}${path}`),
+    ),
     ...ports.map((port) => `--publish=${formatPort(port)}`),
     ...Object.keys(variables).map((name) => `--env=${name}`),
     ...(record.registryPort ? [`--env=${REGISTRY_PORT_VARIABLE}=${record.registryPort}`] : []),

@@ -12,7 +12,7 @@ export { down, reset, status } from './lifecycle.ts';
 export { serveBuild } from './node-build.ts';
 export { NodeLink, SERVICE_VERSION } from './node-link.ts';
 export { nodeService } from './node-service.ts';
-export type { PublishedPort } from './ports.ts';
+export { formatPort, type PublishedPort, probePort } from './ports.ts';
 export { readableDirs, sharedPath, whyNotShared } from './project-dirs.ts';
 export { chooseDriver, containerOnlyFlags, type DriverFlags } from './settings.ts';
 export { compareImages, copyImages } from './shared-images.ts';

@@ -10,7 +10,7 @@ import { makeService } from '../../../test/support/proxy-fixtures.ts';
 import { makePod } from '../../control-plane/scheduler/fixtures.testing.ts';
 import type { Pod, Service } from '../../kube/api/core/v1.gen.ts';
 import { FakeClock } from '../../lib/async/clock.ts';
-import { FLOW_IDLE_MS, MAX_FLOW_STREAMS, MAX_FLOWS } from './datagrams.ts';
+import { FLOW_IDLE_MS, MAX_FLOW_STREAMS, MAX_FLOWS } from '../../lib/net/datagrams.ts';
 import { localhostPorts } from './localhost-ports.ts';
 import { type ListenerOptions, PortListeners } from './port-listeners.ts';
 import { loopbackPort } from './ports.ts';

@@ -21,7 +21,7 @@ import { defaultSettings } from '../data-dir/settings.ts';
 import type { DriverCluster } from './container.ts';
 import { execInNode, type Target } from './exec.ts';
 import { forwarderFile } from './forwarder-control.ts';
-import { chooseOrdinal, probePort } from './ports.ts';
+import { chooseOrdinal, probePort, reserveOrdinal } from './ports.ts';
 import { defaultMounts } from './shared-paths.ts';
 
 export const isNamed = ({ hostname }: DriverRecord): boolean => hostname !== 'skiff';
@@ -37,7 +37,7 @@ export async function newRecord(
 ): Promise<DriverRecord> {
   const named = name !== undefined && name !== DEFAULT_CLUSTER;
   const taken = driverDataDirs().flatMap(({ dataDir }) => readDriverRecord(dataDir)?.ordinal ?? []);
-  const ordinal = await chooseOrdinal(named, taken, probePort);
+  const ordinal = await chooseOrdinal(named, taken, probePort, reserveOrdinal);
   const id = randomBytes(16).toString('hex');
   const hostname = named ? `skiff-${name}` : 'skiff';
   const defaults = defaultMounts(resolveSymlinks(homedir()), resolveSymlinks(process.cwd()));

@@ -5,7 +5,7 @@ import type { Duplex } from 'node:stream';
 import type { Clock } from '../../lib/async/clock.ts';
 import { isErrno } from '../../lib/errors/errno.ts';
 import { messageOf } from '../../lib/errors/message-of.ts';
-import { type Forward, UdpFlows } from './datagrams.ts';
+import { type Forward, UdpFlows } from '../../lib/net/datagrams.ts';
 import { ALL_ADDRESSES, type LocalhostPort, MAX_PORTS } from './localhost-ports.ts';
 import { LOOPBACK, type PublishedPort, portName, probePort } from './ports.ts';
 import { tunnelTarget } from './stdio-tunnel.ts';

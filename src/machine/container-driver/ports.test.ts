@@ -78,3 +78,31 @@ it('skips the ordinals of other clusters and of ports in use', async () => {
   expect(await chooseOrdinal(false, [], probe({}))).toBe(0);
   expect(await chooseOrdinal(true, [1], probe({ 6445: 'taken' }))).toBe(3);
 });
+
+describe('a host port that --publish takes', () => {
+  const request: PortRequest = { securePort: 6443, ordinal: 0, publish: [], named: false, rootless: false };
+  const plan = async (...publish: string[]) =>
+    (await planPorts({ ...request, publish }, probe({}))).ports.map(formatPort);
+
+  it('is not given to the ingress too', async () => {
+    expect(await plan('0.0.0.0:80:30080', '443:30443')).toEqual([
+      '127.0.0.1:6443:6443/tcp',
+      '0.0.0.0:80:30080/tcp',
+      '127.0.0.1:443:30443/tcp',
+      '127.0.0.1:18080:80/tcp',
+      '127.0.0.1:18443:443/tcp',
+    ]);
+  });
+
+  it("may widen the API server's, but lead nowhere else", async () => {
+    expect((await plan('0.0.0.0:6443:6443')).filter((port) => port.includes(':6443:'))).toEqual([
+      '0.0.0.0:6443:6443/tcp',
+    ]);
+    await expect(plan('6443:30000')).rejects.toThrow('Choose another port with --secure-port');
+    await expect(plan('81:1', '0.0.0.0:81:2')).rejects.toThrow('need the same port of the host');
+  });
+});
+
+it('skips an ordinal that another command has reserved', async () => {
+  expect(await chooseOrdinal(true, [], probe({}), async (ordinal) => ordinal !== 1)).toBe(2);
+});

@@ -1,5 +1,6 @@
 // The ports that the engine publishes. They are fixed while the container runs; forwarder.ts serves the others.
 
+import { createSocket } from 'node:dgram';
 import { connect, createServer, isIP } from 'node:net';
 import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
 import { isErrno } from '../../lib/errors/errno.ts';
@@ -65,10 +66,40 @@ function accepts(port: number): Promise<boolean> {
   });
 }
 
+const reservedOrdinals = new Set<number>();
+
+/**
+ * Keeps an ordinal from other commands until this process ends, since the engine binds its ports only much later. The lock
+ * is the UDP port with the API server's number: every system has it, for all users, and a crash releases it.
+ */
+export async function reserveOrdinal(ordinal: number): Promise<boolean> {
+  if (reservedOrdinals.has(ordinal)) return true;
+  const socket = createSocket('udp4').unref();
+  const isBound = await new Promise<boolean>((resolve) => {
+    socket.on('error', () => resolve(false));
+    socket.bind({ port: defaultSettings.securePort + ordinal, address: LOOPBACK, exclusive: true }, () =>
+      resolve(true),
+    );
+  });
+  if (isBound) reservedOrdinals.add(ordinal);
+  else socket.close();
+  return isBound;
+}
+
 /** As natively, named clusters leave 0 to the default cluster. Ordinals of the user's stopped clusters stay theirs. */
-export async function chooseOrdinal(named: boolean, taken: readonly number[], probe: Probe): Promise<number> {
+export async function chooseOrdinal(
+  named: boolean,
+  taken: readonly number[],
+  probe: Probe,
+  reserve: (ordinal: number) => Promise<boolean> = async () => true,
+): Promise<number> {
   for (let ordinal = named ? 1 : 0; ordinal <= MAX_ORDINAL; ordinal++)
-    if (!taken.includes(ordinal) && (await probe(defaultSettings.securePort + ordinal)) === 'free') return ordinal;
+    if (
+      !taken.includes(ordinal) &&
+      (await reserve(ordinal)) &&
+      (await probe(defaultSettings.securePort + ordinal)) === 'free'
+    )
+      return ordinal;
   throw new ConfigurationError(
     `No port is free for another API server. Use a cluster that "skiff list" shows, or reset one. ${CLUSTER_RESET_COST}`,
   );
@@ -79,6 +110,14 @@ const fallbackPort = (nodePort: number, ordinal: number) => 18_000 + nodePort + 
 /** The ports of the ingress that the user has not published. */
 const ingressPorts = (given: readonly PublishedPort[]) =>
   [80, 443].filter((nodePort) => !given.some((port) => port.nodePort === nodePort && port.protocol === 'tcp'));
+
+/** The engine refuses a host port twice, unless each is on an address of its own. */
+const collide = (a: PublishedPort, b: PublishedPort) =>
+  a.hostPort === b.hostPort &&
+  a.protocol === b.protocol &&
+  (a.address === b.address || (isIP(a.address) === isIP(b.address) && [a, b].some(isWildcard)));
+
+const isWildcard = ({ address }: PublishedPort) => address === '0.0.0.0' || address === '::';
 
 export interface PortRequest {
   readonly securePort: number;
@@ -104,7 +143,15 @@ export async function planPorts(
   request: PortRequest,
   probe: Probe,
 ): Promise<{ ports: PublishedPort[]; notes: string[] }> {
-  const given = request.publish.map(parsePublish);
+  const given = [...new Set(request.publish)].map(parsePublish);
+  for (const [i, port] of given.entries()) {
+    const other = given.slice(0, i).find((one) => collide(one, port));
+    if (other)
+      throw new ConfigurationError(
+        `--publish ${formatPort(other)} and ${formatPort(port)} need the same port of the host. Give one of them another.`,
+      );
+  }
+  const publisherOf = (port: number) => given.find((one) => collide(one, loopbackPort(port)));
   const problem = async (port: number) => {
     const state = await probe(port);
     if (state === 'taken') return `Port ${port} on ${LOOPBACK} is taken by another program`;
@@ -116,9 +163,14 @@ export async function planPorts(
     [request.securePort, '--secure-port PORT'],
     [request.registryPort, '--registry=PORT'],
   ] as const) {
+    const publisher = port ? publisherOf(port) : undefined;
+    if (publisher && publisher.nodePort !== port)
+      throw new ConfigurationError(
+        `--publish ${formatPort(publisher)} takes port ${port}. Choose another port with ${flag}.`,
+      );
     const reason = port && (await problem(port));
     if (reason) throw new ConfigurationError(`${reason}. Choose another port with ${flag}.`);
-    if (port) ports.push(loopbackPort(port));
+    if (port && !publisher) ports.push(loopbackPort(port));
   }
   for (const { address, hostPort, protocol } of given) {
     const reason = protocol === 'tcp' && [LOOPBACK, '0.0.0.0'].includes(address) && (await problem(hostPort));
@@ -131,12 +183,12 @@ export async function planPorts(
   const notes: string[] = [];
   for (const nodePort of ingressPorts(given)) {
     const fallback = fallbackPort(nodePort, request.ordinal);
-    const reason = request.named ? undefined : await problem(nodePort);
+    const obstacle = async (port: number) => (publisherOf(port) ? `--publish takes port ${port}` : problem(port));
+    const reason = request.named ? undefined : await obstacle(nodePort);
     const hostPort = request.named || reason ? fallback : nodePort;
-    if (hostPort === fallback && (await problem(fallback)))
-      throw new ConfigurationError(
-        `Port ${fallback} on ${LOOPBACK} is taken by another program. Choose another port for the ingress with --publish PORT:${nodePort}.`,
-      );
+    const refusal = hostPort === fallback && (await obstacle(fallback));
+    if (refusal)
+      throw new ConfigurationError(`${refusal}. Choose another port for the ingress with --publish PORT:${nodePort}.`);
     if (reason) notes.push(`${reason}, so the ingress gets port ${hostPort}.`);
     ports.push(loopbackPort(hostPort, nodePort));
   }

@@ -15,6 +15,8 @@ export interface DriverFlags {
   /** Absolute, without symlinks. */
   readonly mounts?: readonly string[];
   readonly publish?: readonly string[];
+  readonly network?: string;
+  readonly systemMounts?: readonly string[];
   readonly securePort?: number;
   /** The server flags of `up`, which may have a registry port. */
   readonly serverFlags?: readonly string[];
@@ -49,6 +51,8 @@ const containerFlags = [
   ['baseImage', '--base-image'],
   ['mounts', '--mount'],
   ['publish', '--publish'],
+  ['network', '--network'],
+  ['systemMounts', '--system-mount'],
 ] as const;
 const settingFlags = [...containerFlags, ['securePort', '--secure-port'], ['registryPort', '--registry']] as const;
 
@@ -79,6 +83,8 @@ export function withFlags(
     mounts: mounts ? outermost(mounts) : stored.mounts,
     ...(mounts && { projectDirs }),
     publish: flags.publish?.filter(Boolean).map(parsePublish).map(formatPort) ?? stored.publish,
+    ...(flags.network !== undefined && { network: flags.network || undefined }),
+    ...(flags.systemMounts && { systemMounts: flags.systemMounts.filter(Boolean) }),
     securePort: flags.securePort ?? stored.securePort,
     registryPort: asked.has('registry-port') ? registryPort({ ...stored, ...flags }) || undefined : stored.registryPort,
   };

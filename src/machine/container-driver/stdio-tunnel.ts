@@ -6,11 +6,11 @@ import { createServer } from 'node:http';
 import { hostname } from 'node:os';
 import { Duplex, type Readable, type Writable } from 'node:stream';
 import { WebSocket, WebSocketServer } from 'ws';
+import { relayDatagrams } from '../../lib/net/datagrams.ts';
 import { joinSockets, whenClosed } from '../../lib/net/sockets.ts';
 import { run } from '../../lib/process/run.ts';
 import { canRewritePackets } from '../../node/dataplane/nft.ts';
 import { Multiplexer, serveDials } from '../../node/tunnel/exports.ts';
-import { relayDatagrams } from './datagrams.ts';
 import type { LocalhostPort } from './localhost-ports.ts';
 import { LOOPBACK } from './ports.ts';
 

@@ -31,9 +31,16 @@ export interface DriverRecord {
   readonly publish: readonly string[];
   /** Compose ports listen on the addresses that the file names. In clusters of earlier releases, they stay on loopback. */
   readonly opensComposePorts?: true;
+  /** "NAME[:ALIAS]" of the engine's network, if not the default one. */
+  readonly network?: string;
+  /** Paths of the engine's machine that the node has below SYSTEM_MOUNTS_DIR. */
+  readonly systemMounts?: readonly string[];
   /** Whether the volume was created. A volume that is missing after that is an error, not a new cluster. */
   readonly hasVolume: boolean;
 }
+
+/** For paths that would hide the node's own, such as /lib/modules. */
+export const SYSTEM_MOUNTS_DIR = '/.system';
 
 export const driverRecordFile = (dataDir: string): string => join(dataDir, 'skiff-driver.json');
 
@@ -59,6 +66,8 @@ function decode(fields: Fields): DriverRecord {
     ...(fields.has('adoptsPaths') && { adoptsPaths: true }),
     publish: fields.strings('publish'),
     ...(fields.has('opensComposePorts') && { opensComposePorts: true }),
+    ...(fields.has('network') && { network: fields.string('network') }),
+    ...(fields.has('systemMounts') && { systemMounts: fields.strings('systemMounts') }),
     hasVolume: fields.has('hasVolume'),
   };
 }

@@ -10,7 +10,7 @@ import type { Component } from '../settings/model/flags.ts';
 import { hasValue, overrideFlags, type StoredFlags } from '../settings/model/flags.ts';
 import type { SettingName } from '../settings/table.ts';
 import { SettingValues } from '../settings/values.ts';
-import { isNodeName, type WorkerSettings, withNodeCount } from './worker-settings.ts';
+import { isNodeName, type WorkerSettings, withNamedWorkers, withNodeCount } from './worker-settings.ts';
 
 /** The options of `skiff up`, stored for later starts. */
 export interface ClusterSettings extends StoredFlags {
@@ -66,6 +66,8 @@ export function allFlags({ serverFlags = [], agentFlags = [], ...own }: Changeab
 export interface RequestedSettings extends Partial<ClusterSettings> {
   /** Number of nodes, the first included. */
   readonly nodes?: number;
+  /** Workers to add unless they exist, separated by commas. */
+  readonly workerNames?: string;
 }
 
 export const nodeCidrs = ({ nodeCidr }: ClusterSettings): string[] => nodeCidr?.split(',') ?? [];
@@ -191,7 +193,7 @@ export function resolveSettings(
   const nodeName = asked.nodeName ?? base.nodeName;
   const nodeCidr = asked.nodeCidr ?? base.nodeCidr;
   const ordinal = asked.ordinal ?? base.ordinal ?? 0;
-  const named = asked.workers ?? base.workers ?? [];
+  const named = withNamedWorkers(asked.workers ?? base.workers ?? [], nodeName, asked.workerNames?.split(',') ?? []);
   const workers = asked.nodes === undefined ? named : withNodeCount(named, nodeName, asked.nodes);
   if (stored?.formerNodeName && ![stored.nodeName, stored.formerNodeName].includes(nodeName))
     throw new ConfigurationError(

@@ -28,6 +28,10 @@ export function withWorker(workers: readonly WorkerSettings[], firstNode: string
   }
 }
 
+/** Appends those of `names` that are missing. */
+export const withNamedWorkers = (workers: readonly WorkerSettings[], firstNode: string, names: readonly string[]) =>
+  names.reduce((all, name) => (all.some((one) => one.name === name) ? all : withWorker(all, firstNode, name)), workers);
+
 /** The workers of a cluster with `count` nodes. Never removes one: which to lose is the user's choice. */
 export function withNodeCount(workers: readonly WorkerSettings[], firstNode: string, count: number): WorkerSettings[] {
   if (count <= workers.length) {

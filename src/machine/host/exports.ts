@@ -16,7 +16,7 @@ export { AUTH_CONFIG_VARIABLE, type Credentials, findCredentials, registriesOf }
 export { type ClusterImage, type ClusterImages, withClusterImages } from './images/images.ts';
 export { findImage, qualify } from './images/lookup.ts';
 export { checkUserKubeconfigs, trackRenewals } from './kubeconfig/kubeconfig-expiry.ts';
-export { addUserContext, removeUserContexts } from './kubeconfig/user-kubeconfig.ts';
+export { addUserContext, removeUserContexts, userKubeconfigFiles } from './kubeconfig/user-kubeconfig.ts';
 export { type ClusterSummary, listClusters } from './list.ts';
 export type { LogsOptions } from './logs/logs.ts';
 export { nextSteps } from './next-steps.ts';
@@ -25,6 +25,7 @@ export { startNodeNetworkController } from './nodes/controller.ts';
 export { issueCredentials } from './nodes/credentials.ts';
 export { exportImages } from './nodes/image-sync.ts';
 export { runOn } from './nodes/namespaces.ts';
+export { startPortForwards } from './nodes/port-forwards.ts';
 export { workersOf } from './nodes/topology.ts';
 export { namedPaths } from './project-dirs/adopt.ts';
 export { type FlagPath, pathsToShow } from './project-dirs/flag-paths.ts';

@@ -6,6 +6,7 @@ import { MAX_ORDINAL } from './model/ordinal.ts';
 import { reasons } from './model/reasons.ts';
 import { section } from './model/setting.ts';
 import { oneOf, repeated, type SettingType, text } from './model/types.ts';
+import { formatPortForward, parseHostPathAlias, parseNodeFlag, parsePortForward } from './node-values.ts';
 
 const localhostPriority: SettingType = {
   json: 'integer',
@@ -73,18 +74,18 @@ const nodeSettings = section(undefined, 'node', {
   'log-level': { type: oneOf(...LOG_LEVELS), value: 'level', help: 'Minimum level of log messages', initial: 'info' },
 });
 
-const registries = (value: string, parse: (text: string) => string): SettingType => ({
+const clearableList = (value: string, parse: (text: string) => string): SettingType => ({
   ...repeated({ ...text, value, parse }),
   isClearable: true,
 });
 
-const mirrors = registries('registry=url', (value) => {
+const mirrors = clearableList('registry=url', (value) => {
   const { registry, url } = parseMirror(value);
   return `${registry}=${url}`;
 });
 
 const authorities: SettingType = {
-  ...registries('registry=file', (value) => {
+  ...clearableList('registry=file', (value) => {
     const { registry, file } = parseRegistryCa(value);
     return `${registry}=${file}`;
   }),
@@ -95,12 +96,33 @@ const authorities: SettingType = {
 const registrySettings = section(undefined, 'node', {
   'registry-mirror': { type: mirrors, help: 'Mirror to try first; a bare URL mirrors docker.io', upHeading: 'Images:' },
   'insecure-registry': {
-    type: registries('host:port', (value) => parseRegistry(value, '--insecure-registry')),
+    type: clearableList('host:port', (value) => parseRegistry(value, '--insecure-registry')),
     help: 'Registry that may use plain HTTP or unverified TLS',
     upHeading: 'Images:',
   },
   'registry-ca': { type: authorities, help: 'PEM file with the CA of a registry or mirror', upHeading: 'Images:' },
 });
 
+const checkedBy = (check: (text: string) => unknown) => (value: string) => {
+  check(value);
+  return value;
+};
+
+const machineSettings = section(undefined, 'node', {
+  'node-flag': {
+    type: clearableList('node:name=value', checkedBy(parseNodeFlag)),
+    help: 'Labels, taints or limits of one node, such as "laptop-2:node-labels=disk=ssd"',
+    upHeading: 'Nodes:',
+  },
+  'host-path-alias': {
+    type: clearableList('path=path[:ro]', checkedBy(parseHostPathAlias)),
+    help: 'Volumes that name the first path get the second, in pods that start later',
+  },
+  'forward-port': {
+    type: clearableList('address:port=node:port', (value) => formatPortForward(parsePortForward(value))),
+    help: 'Relay a port of this machine to one of its nodes; add "/udp" for UDP',
+  },
+});
+
 /** The settings of `skiff agent`. */
-export const agentSettings = [...nodeSettings, ...kubeletSettings, ...registrySettings];
+export const agentSettings = [...nodeSettings, ...kubeletSettings, ...registrySettings, ...machineSettings];

@@ -19,6 +19,8 @@ export interface NodeInfo extends NodeTopology {
   readonly vxlan?: VxlanIdentity;
   /** The ports ("tcp . 10256") of the agent's own servers, with their use. */
   readonly reservedPorts?: ReadonlyMap<string, string>;
+  /** The ports that --forward-port leads to. Workloads get them even if the host listens on the same number. */
+  readonly forwardedPorts?: readonly string[];
   /** Enables localhost ports and MSS clamping. */
   readonly canRewritePackets?: boolean;
   /** A host port without a hostIP answers at `nodeIPs` and localhost, not at every local address. */

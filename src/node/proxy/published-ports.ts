@@ -151,7 +151,7 @@ export class PublishedPorts {
       peerIPs: this.peerIPs,
       clusterRanges: [...info.clusterCIDRs, ...info.serviceCIDRs],
       reserved,
-      listeners: this.#listeners,
+      listeners: new Map([...this.#listeners].filter(([key]) => !info.forwardedPorts?.includes(key))),
       ingress: this.#ingress,
       grants: this.grants,
     };

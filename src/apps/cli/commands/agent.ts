@@ -1,7 +1,9 @@
+import { hostname } from 'node:os';
 import { Command } from 'commander';
 import { type AgentFlags, loadAgent } from '../../../daemons/exports.ts';
 import { defaultDataDir } from '../../../machine/data-dir/paths.ts';
 import { agentSettings } from '../../../machine/settings/agent.ts';
+import { isAddedPerNode, parseNodeFlag } from '../../../machine/settings/node-values.ts';
 import { TOKEN_FILE_HELP, type TokenFlags, takeJoinToken } from '../flags/join-token.ts';
 import { addSettings } from '../flags/settings.ts';
 
@@ -19,7 +21,22 @@ export function agentCommand(): Command {
     async (options: AgentFlags & TokenFlags & { readonly logLevel: string }) => {
       const token = takeJoinToken(options, options.server !== undefined, process.env);
       const { runAgent } = await loadAgent();
-      await runAgent({ ...options, token });
+      await runAgent({ ...options, ...ownOptions(options), token });
     },
+  );
+}
+
+/** The options that --node-flag gives this node. */
+function ownOptions(options: AgentFlags & { readonly nodeFlag?: readonly string[] }): Partial<AgentFlags> {
+  const name = options.nodeName ?? hostname().toLowerCase();
+  const own = (options.nodeFlag ?? []).map(parseNodeFlag).filter(({ node }) => node === name);
+  if (own.length === 0) return {};
+  const parser = addSettings(new Command(), agentSettings);
+  const common = new Map<string, unknown>(Object.entries(options));
+  for (const option of parser.options.filter((one) => isAddedPerNode(one.name())))
+    parser.setOptionValue(option.attributeName(), common.get(option.attributeName()));
+  parser.parseOptions(own.map(({ flag }) => `--${flag}`));
+  return Object.fromEntries(
+    Object.entries(parser.opts()).filter(([key]) => parser.getOptionValueSource(key) === 'cli'),
   );
 }

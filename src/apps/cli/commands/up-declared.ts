@@ -3,8 +3,9 @@
 import { type Command, Option } from 'commander';
 import { table } from '../../../kube/component-base/cli/table.ts';
 import { UsageError } from '../../../kube/component-base/cli/usage-error.ts';
-import { readYamlFile } from '../../../kube/schema/yaml/file.ts';
+import { parseYamlText } from '../../../kube/schema/yaml/file.ts';
 import { type DeclaredConfig, loadHostConfigPlan } from '../../../machine/host/exports.ts';
+import { configText } from '../flags/flag-file.ts';
 
 const modes = ['diff', 'apply'] as const;
 
@@ -14,7 +15,11 @@ export const declaredOption = (): Option =>
 /** Throws for an empty file, which a command that failed leaves behind its ">". */
 export function declaredMode(command: Command): (typeof modes)[number] | undefined {
   const { declared, config } = command.opts<{ declared?: string; config?: string }>();
-  if (declared && config !== undefined && (readYamlFile(config, '--config') ?? undefined) === undefined)
+  if (
+    declared &&
+    config !== undefined &&
+    (parseYamlText(configText(config), `--config: ${config}`) ?? undefined) === undefined
+  )
     throw new UsageError(`${config} is empty. A file that returns every setting to its default has "{}".`);
   return modes.find((mode) => mode === declared);
 }

@@ -85,3 +85,16 @@ it('pins the node address only while the user asks for it', () => {
   const auto = resolveSettings(pinned, { nodeIp: 'auto' }, { running: false });
   expect([...componentArgs(auto, 'server'), ...componentArgs(auto, 'agent')].join()).not.toMatch(/node-ip|advertise/);
 });
+
+it('sends a file of kind to the command that reads it', () => {
+  expect(() => read('kind: Cluster\napiVersion: kind.x-k8s.io/v1alpha4')).toThrow(
+    / kind create cluster --config '.+skiff\.yaml'$/,
+  );
+});
+
+it('names workers, and counts them among --nodes', () => {
+  const { settings } = read('{node-name: a, worker-names: "b,c", nodes: 4}');
+  const first = resolveSettings(undefined, settings, { running: false });
+  expect(first.workers?.map(({ name }) => name)).toEqual(['b', 'c', 'a-4']);
+  expect(resolveSettings(first, settings, { running: true }).workers).toEqual(first.workers);
+});

@@ -19,14 +19,14 @@ const offered = (component: Component) => settingsOf[component].filter(({ upHead
 const helpGroups: Readonly<Record<string, readonly string[]>> = {
   'Images:': ['registry'],
   'Control plane:': ['secure-port', 'server-flag'],
-  'Nodes:': ['node-name', 'agent-flag'],
+  'Nodes:': ['node-name', 'worker-names', 'agent-flag'],
   'Networking:': ['node-ip', 'cluster-cidr', 'service-cluster-ip-range', 'node-cidr'],
 };
 
 /** Adds the flags of `skiff up` and `skiff service install`. Their values stay text until `readUpFlags`. */
 export function addUpFlags(command: Command): Command {
   command
-    .option('--config <file>', 'YAML or JSON file whose keys are these flags; the command line overrides it')
+    .option('--config <file>', 'YAML or JSON file whose keys are these flags, or "-"; the command line overrides it')
     .option('--data-dir <dir>', `Data directory (default: ${defaultDataDir})`)
     .option('--name <cluster>', 'Name of a further cluster on this machine, with its own ports, ranges and context')
     .option('--nodes <count>', 'Number of nodes; each further one gets its own network namespace (default: 1)')
@@ -40,6 +40,7 @@ export function addUpFlags(command: Command): Command {
       'Fixed address of this node, or one per IP family (default: "auto", which follows the default route)',
     )
     .option('--node-name <name>', 'Name of this node (default: the host name)')
+    .option('--worker-names <names>', 'Further nodes with these names, comma-separated; --nodes counts them')
     .option(
       '--service-cluster-ip-range <cidr>',
       'Service CIDR, or one per IP family (default: 10.96.0.0/16, or a free range)',
@@ -127,6 +128,7 @@ function decode(values: FlagValues, baseDir: string): UpFlags {
     name: all('name')[0],
     securePort: parsed('secure-port', parsePort),
     nodes: parsed('nodes', parseCount),
+    workerNames: all('worker-names')[0] || undefined,
     nodeCidr: all('node-cidr')[0],
     nodeIp: all('node-ip')[0],
     nodeName: all('node-name')[0],

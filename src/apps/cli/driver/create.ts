@@ -62,6 +62,8 @@ export function readDriverFlags(command: Command): DriverFlags {
     baseImage: values('base-image', 'baseImage')?.[0],
     mounts: values('mount')?.map((dir) => mountPath(dir, base)),
     publish: values('publish'),
+    network: values('network')?.[0],
+    systemMounts: values('system-mount', 'systemMount'),
   };
 }
 

@@ -21,6 +21,9 @@ export function addDriverFlags(command: Command, defaultDriver: string): Command
       '--publish <port>',
       'Publish [[ADDRESS:]HOST_PORT:]NODE_PORT[/udp]; ADDRESS defaults to 127.0.0.1 (repeatable)',
     ),
+    // For `skiff kind`.
+    new Option('--network <name[:alias]>', "The engine's network for the container").hideHelp(),
+    repeatedOption('--system-mount <path>', "Mount a path of the engine's machine below /.system").hideHelp(),
   ];
   for (const option of options) command.addOption(option.helpGroup('Container driver:'));
   return command;

@@ -1,7 +1,8 @@
 import type { Option } from 'commander';
 import { UsageError } from '../../../kube/component-base/cli/usage-error.ts';
-import { hasSeveralDocuments, readYamlFile } from '../../../kube/schema/yaml/file.ts';
-import { readTextFile } from '../../../lib/fs/text-file.ts';
+import { hasSeveralDocuments, parseYamlText } from '../../../kube/schema/yaml/file.ts';
+import { readOnce } from '../../../lib/fs/text-file.ts';
+import { shellQuote, skiffCommand } from '../../../machine/data-dir/invocation.ts';
 
 /** Values by flag name, as they would be typed on the command line. */
 export type FlagValues = ReadonlyMap<string, readonly string[]>;
@@ -12,13 +13,20 @@ const isMapping = (value: unknown): value is Readonly<Record<string, unknown>> =
 /** Hidden flags are for Skiff's own use. */
 export const fileOptions = (options: readonly Option[]): Option[] => options.filter(({ hidden }) => !hidden);
 
+/** Several groups of flags ask for it, and it may be a pipe. */
+export const configText = (file: string): string => readOnce(file, '--config');
+
 /** Reads a --config file whose keys are the names of `options`. An option with a parser is taken to be repeatable. */
 export function readFlagFile(file: string, all: readonly Option[]): FlagValues {
   const options = fileOptions(all);
   const refusal = (problem: string) => new UsageError(`--config: ${file}: ${problem}`);
-  const document = readYamlFile(file, '--config') ?? {};
-  if (hasSeveralDocuments(readTextFile(file, '--config')))
-    throw refusal('it has more than one YAML document: remove the "---" between them');
+  const text = configText(file);
+  const document = parseYamlText(text, `--config: ${file}`) ?? {};
+  if (isMapping(document) && String(document.apiVersion).startsWith('kind.'))
+    throw refusal(
+      `it is a configuration of kind. Use it with: ${skiffCommand()} kind create cluster --config ${shellQuote(file)}`,
+    );
+  if (hasSeveralDocuments(text)) throw refusal('it has more than one YAML document: remove the "---" between them');
   if (!isMapping(document)) throw refusal('expected a mapping of flag names to values, such as "node-name: dev"');
   const values = new Map<string, string[]>();
   for (const [key, value] of Object.entries(document)) {

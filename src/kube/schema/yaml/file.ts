@@ -10,13 +10,17 @@ import { causeOfError, misreadSpace } from './pasted.ts';
  * Reads the first document of a YAML or JSON file as Kubernetes does (YAML 1.1); null if it is empty. Duplicate keys
  * are rejected. Throws a one-line ConfigurationError with flag, file, line and cause.
  */
-export function readYamlFile(path: string, flag: string): unknown {
+export const readYamlFile = (path: string, flag: string): unknown =>
+  parseYamlText(readTextFile(path, flag), `${flag}: ${path}`);
+
+/** The same for text that has been read. Errors begin with `source`. */
+export function parseYamlText(text: string, source: string): unknown {
   try {
-    const { value, repeated } = parseYamlFile(readTextFile(path, flag));
+    const { value, repeated } = parseYamlFile(text);
     if (repeated.length > 0) throw new YamlError(repeated.join(', '));
     return value;
   } catch (error) {
-    if (error instanceof YamlError) throw new ConfigurationError(`${flag}: ${path}: ${error.message}`);
+    if (error instanceof YamlError) throw new ConfigurationError(`${source}: ${error.message}`);
     throw error;
   }
 }

@@ -29,7 +29,7 @@ const listedFiles = (env: NodeJS.ProcessEnv) =>
     .map((file) => resolve(file));
 
 /** The first file of $KUBECONFIG, else ~/.kube/config; under sudo, that of the invoking user too. */
-function userKubeconfigFiles(env: NodeJS.ProcessEnv): string[] {
+export function userKubeconfigFiles(env: NodeJS.ProcessEnv): string[] {
   const [first] = listedFiles(env);
   if (first) return [first];
   const home = env.HOME || homedir();
@@ -82,6 +82,13 @@ function isUpToDate(file: string, context: string, paths: ClusterPaths): boolean
   }
 }
 
+export interface UserContextOptions {
+  readonly keepCurrent: boolean;
+  readonly env: NodeJS.ProcessEnv;
+  /** Another tool's context name and URL. It replaces an entry of that name, and leaves no current context when it goes. */
+  readonly exactly?: { readonly context: string; readonly server: string };
+}
+
 /**
  * Adds the cluster to the user's kubeconfig as the current context, and records that for `reset`. With `keepCurrent`, a
  * file that already has the cluster stays as it is.
@@ -89,7 +96,7 @@ function isUpToDate(file: string, context: string, paths: ClusterPaths): boolean
 export function addUserContext(
   paths: ClusterPaths,
   ownership: OwnershipRecord,
-  options: { readonly keepCurrent: boolean; readonly env: NodeJS.ProcessEnv },
+  options: UserContextOptions,
 ): { readonly context: string; readonly files: readonly string[] } {
   const files = userKubeconfigFiles(options.env);
   const { server, ca = '', cert = '', key = '', serverName } = userConfig(paths);
@@ -97,10 +104,11 @@ export function addUserContext(
   const preferred =
     ownership.kubeconfigs.find(({ file }) => files.includes(file))?.context ??
     (ownership.name ? `skiff-${ownership.name}` : paths.instance);
-  const context = chooseContextName(texts, preferred, identityOf(paths, ownership));
+  const { exactly } = options;
+  const context = exactly?.context ?? chooseContextName(texts, preferred, identityOf(paths, ownership));
   const entry = {
     name: context,
-    server,
+    server: exactly?.server ?? server,
     certificateAuthority: ca,
     serverName,
     credentials: { certificate: { cert, key } },
@@ -114,7 +122,7 @@ export function addUserContext(
       file,
       context,
       caHash: hashCa(ca),
-      previousContext: current === context ? (earlier?.previousContext ?? '') : current,
+      previousContext: exactly ? '' : current === context ? (earlier?.previousContext ?? '') : current,
       created: earlier?.created ?? missingPaths(resolveSymlinks(file)),
     };
     if (!options.keepCurrent || !isUpToDate(file, context, paths)) edit(file, (text) => mergeKubeconfig(text, entry));

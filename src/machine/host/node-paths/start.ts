@@ -6,7 +6,9 @@ import { moveToScope } from '../../../node/container-runtime/containerd/scope.ts
 import type { NodePaths, PathAliases } from '../../../node/kubelet/exports.ts';
 import { hasExternalPodNetwork, readCniConfigs, standardCniDirs } from '../../../node/network/exports.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
+import type { HostPathAlias } from '../../settings/node-values.ts';
 import { findCniBinDir } from '../checks/preflight.ts';
+import { withAliases } from './aliased-paths.ts';
 import { CniPlugins } from './cni-plugins.ts';
 import { HostPaths } from './host-paths.ts';
 import { lendPlugins } from './lent-plugins.ts';
@@ -27,6 +29,7 @@ export interface NodePathsOptions extends SyncLoopContext {
   readonly kind: NodeKind;
   /** The slice of the pods, with the systemd cgroup driver. */
   readonly slice: string | undefined;
+  readonly hostPathAliases: readonly HostPathAlias[];
 }
 
 export interface StartedNodePaths {
@@ -105,7 +108,10 @@ export async function startNodePaths(options: NodePathsOptions, manager: Compone
     path.startsWith('/run/') ? [[`/var${path}`, own]] : [],
   );
   return {
-    volumes: new HostPaths({ paths, aliases, namespace, privateDirs, beforePluginsAreSeen }),
+    volumes: withAliases(
+      new HostPaths({ paths, aliases, namespace, privateDirs, beforePluginsAreSeen }),
+      options.hostPathAliases,
+    ),
     aliases: { ...aliases, ...Object.fromEntries(belowVar) },
     mountNamespace: namespace?.file,
   };

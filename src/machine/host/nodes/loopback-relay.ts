@@ -41,7 +41,7 @@ export async function startLoopbackRelay(
   };
   child.on('message', ({ index, error }: BindResult, socket) => {
     const endpoint = endpoints[index];
-    if (endpoint && socket instanceof Server) closers.push(relayConnections(socket, endpoint));
+    if (endpoint && socket instanceof Server) closers.push(relayConnections(socket, () => endpoint));
     else if (endpoint && socket instanceof UdpSocket) closers.push(relayQueries(socket, endpoint, clock));
     else log.warn({ endpoint }, `cannot relay a loopback port of the host: ${error}`);
     if (index === endpoints.length - 1) child.send('done', () => {});
@@ -52,14 +52,20 @@ export async function startLoopbackRelay(
   throw new Error(`cannot open sockets in ${netns} (${child.signalCode ?? `exit code ${child.exitCode}`})`);
 }
 
-function relayConnections(server: Server, { host, port }: LoopbackEndpoint): () => void {
+/** A client without a target is disconnected. Returns the function that closes the server and its connections. */
+export function relayConnections(
+  server: Server,
+  targetOf: (client: Socket) => { readonly host: string; readonly port: number } | undefined,
+): () => void {
   const open = new Set<Socket>();
   server.maxConnections = MAX_CONNECTIONS;
   // A failed accept concerns one connection only.
   server.on('error', () => {});
   server.on('connection', (client) => {
+    const target = targetOf(client);
+    if (!target) return void client.destroy();
     client.allowHalfOpen = true;
-    const upstream = connect({ host, port, allowHalfOpen: true, noDelay: true });
+    const upstream = connect({ host: target.host, port: target.port, allowHalfOpen: true, noDelay: true });
     const forward = (from: Socket, to: Socket) => {
       open.add(from);
       from.on('error', () => to.destroy()).on('close', () => open.delete(from));

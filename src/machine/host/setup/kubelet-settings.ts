@@ -4,6 +4,8 @@ import { allFieldFlags, loadKubeletConfig } from '../../../node/kubelet/exports.
 import type { ClusterSettings } from '../../data-dir/settings.ts';
 import { flagName, type StoredFlags } from '../../settings/model/flags.ts';
 import { reasons } from '../../settings/model/reasons.ts';
+import { flagsOfNode, parseNodeFlag, parsePortForward } from '../../settings/node-values.ts';
+import { SettingValues } from '../../settings/values.ts';
 
 /** Reads the kubelet's settings as the agents will. Throws a ConfigurationError. */
 function load({ agentFlags = [] }: StoredFlags) {
@@ -46,5 +48,17 @@ export function checkKubeletSettings(settings: ClusterSettings): readonly string
   const [unique] = (['containerRuntimeEndpoint', 'providerID'] as const).filter((field) => config[field]);
   if (unique && workers.length > 0)
     throw new ConfigurationError(`Several nodes cannot share one ${unique}: remove it from the kubelet configuration.`);
-  return warnings;
+  const nodes = [settings.nodeName, ...workers.map(({ name }) => name)];
+  const named = new Set(
+    new SettingValues(settings.agentFlags).all('node-flag').map((flag) => parseNodeFlag(flag).node),
+  );
+  for (const node of named) load({ agentFlags: flagsOfNode(settings.agentFlags ?? [], node) });
+  const targets = new SettingValues(settings.agentFlags).all('forward-port').map((flag) => parsePortForward(flag).node);
+  const unknown = [...new Set([...named, ...targets])].filter((node) => !nodes.includes(node));
+  return [
+    ...warnings,
+    ...unknown.map(
+      (node) => `A setting names ${node}, which is no node of this machine. Its nodes: ${nodes.join(', ')}.`,
+    ),
+  ];
 }

@@ -108,7 +108,8 @@ function addCompanion(mounts: ContainerMount[], parent: ContainerMount, companio
   if (mounts.some((mount) => resolve(mount.containerPath) === containerPath)) return true;
   // Nested directories hold no mounts, and may be on a private one.
   const propagation = isAbsolute(companion.containerPath) ? parent.propagation : propagations.None;
-  mounts.push({ ...parent, hostPath: companion.hostPath, containerPath, propagation });
+  const readonly = parent.readonly || companion.readOnly === true;
+  mounts.push({ ...parent, hostPath: companion.hostPath, containerPath, readonly, propagation });
   return true;
 }
 
@@ -131,10 +132,12 @@ async function oneMount(
   const { mountPropagation: mode = 'None' } = mount;
   if (mode !== 'None' && volume.written !== undefined)
     await input.hooks?.ensurePropagation(hostPath, mode).catch(asConfigError);
+  const isProtected =
+    volume.written !== undefined && input.hooks?.node.isReadOnly?.(join(volume.written, subPath)) === true;
   const resolved: ContainerMount = {
     hostPath,
     containerPath: containerPath(mount),
-    readonly: (mount.readOnly ?? false) || volume.readOnly,
+    readonly: (mount.readOnly ?? false) || volume.readOnly || isProtected,
     propagation: propagations[mode],
     ...(mount.recursiveReadOnly && { recursiveReadOnly: mount.recursiveReadOnly }),
     ...(volume.keepsHostIds && { keepsHostIds: true }),

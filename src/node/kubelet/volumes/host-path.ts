@@ -46,6 +46,8 @@ export interface CompanionMount {
   readonly hostPath: string;
   /** Absolute, or relative to the volume. */
   readonly containerPath: string;
+  /** Even in a volume that is writable. */
+  readonly readOnly?: boolean;
 }
 
 export interface HostPathUse {
@@ -61,6 +63,8 @@ export interface HostPathUse {
 export interface NodePaths {
   /** Where the agent has the path. */
   locate(written: string, use: HostPathUse): Promise<string>;
+  /** Whether the node lets no pod write to the path. */
+  isReadOnly?(written: string): boolean;
   /** Where the agent has a subPath, unless it is simply below the volume. Pods cannot replace `root`. */
   locateSubPath(
     written: string,

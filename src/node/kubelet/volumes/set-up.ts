@@ -190,7 +190,8 @@ export class VolumeSetUp {
     const unenforcedOptions = options.filter((option) => DROPPED_OPTIONS.includes(option));
     const handle = sizedHandleOf(persistent);
     const csi = handle === undefined && persistentSource(persistent, claim, isClaimReadOnly);
-    const readOnly = isClaimReadOnly || nfs?.readOnly === true || options.includes('ro');
+    const isProtected = source !== undefined && this.#options.hostPathHooks?.node.isReadOnly?.(source.path) === true;
+    const readOnly = isClaimReadOnly || isProtected || nfs?.readOnly === true || options.includes('ro');
     const request = { ...this.#options, pod, name, mountOptions, readOnly, signal };
     if (csi) {
       const published = await this.#csi(pod, volume, csi, signal);

@@ -52,5 +52,28 @@ export const agent: Readonly<Record<string, Entries>> = {
     isEffective: pullReachesMock('127.0.0.1:1'),
   },
   'insecure-registry': { value: registries.insecure, isEffective: pullReachesMock(registries.insecure) },
+  'node-flag': {
+    value: 'one-2:node-labels=pool=second',
+    async isEffective(cluster) {
+      const [first, second] = await Promise.all([cluster.node(), cluster.node('one-2')]);
+      return second.metadata.labels?.pool === 'second' && first.metadata.labels?.pool === undefined;
+    },
+  },
+  'host-path-alias': {
+    value: '/run/aliased=/usr/share:ro',
+    isEffective: (cluster) =>
+      cluster.withPod(
+        { nodeName: 'one', restartPolicy: 'Never', volumes: [{ name: 'v', hostPath: { path: '/run/aliased' } }] },
+        { command: ['ls', '/v/doc'], volumeMounts: [{ name: 'v', mountPath: '/v' }] },
+        async (pod) =>
+          (await happens(async () => /Succeeded|Failed/.test((await pod()).status.phase ?? ''), 60_000)) &&
+          (await pod()).status.phase === 'Succeeded',
+      ),
+  },
+  'forward-port': {
+    value: `127.0.0.1:10779=one-2:${WITNESS_HOST_PORT}`,
+    isEffective: async (cluster) =>
+      (await cluster.sh('curl -s -m 2 127.0.0.1:10779/hostname || true')).includes('witness-one-2'),
+  },
   'registry-ca': { value: `${registries.trusted}=mock-ca.pem`, isEffective: pullReachesMock(registries.trusted) },
 };

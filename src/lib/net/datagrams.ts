@@ -1,7 +1,8 @@
-// UDP through the tunnel: a stream per client, in which each datagram follows its length as uint16.
+// UDP over streams: a stream per client, in which each datagram follows its length as uint16.
 import { createSocket, type RemoteInfo, type Socket } from 'node:dgram';
+import { isIPv6 } from 'node:net';
 import { type Duplex, duplexPair } from 'node:stream';
-import type { Clock, Timer } from '../../lib/async/clock.ts';
+import type { Clock, Timer } from '../async/clock.ts';
 
 /** Of all ports together, so that DNS clients with a new port per query leave streams for TCP. */
 export const MAX_FLOWS = 256;
@@ -37,7 +38,7 @@ const hasRoom = (socket: Socket) => socket.getSendQueueSize() <= MAX_QUEUED_BYTE
 
 /** The node's end of a flow. */
 export function relayDatagrams(stream: Duplex, address: string, port: number): void {
-  const socket = createSocket('udp4');
+  const socket = createSocket(isIPv6(address) ? 'udp6' : 'udp4');
   // After "port unreachable", the client's next datagram starts a new flow.
   socket.on('error', () => stream.destroy());
   stream.once('end', () => stream.destroy()).once('close', () => socket.close());
@@ -48,6 +49,7 @@ export function relayDatagrams(stream: Duplex, address: string, port: number): v
 
 /** Joins a client to a new stream of the tunnel, or destroys it. Resolves when that stream is closed. */
 export type Forward = (client: Duplex) => Promise<void>;
+type ForwardFlow = (stream: Duplex, client: RemoteInfo) => Promise<void>;
 
 interface Flow {
   readonly stream: Duplex;
@@ -66,8 +68,8 @@ export class UdpFlows {
   }
 
   /** Relays what the bound `socket` receives. Returns the function that ends its flows and closes it. */
-  serve(socket: Socket, forward: Forward): () => void {
-    const prefix = `${socket.address().port} `;
+  serve(socket: Socket, forward: ForwardFlow): () => void {
+    const prefix = `${socket.address().address} ${socket.address().port} `;
     socket.on('message', (datagram, client) => {
       const key = `${prefix}${client.address} ${client.port}`;
       if (!this.#flows.has(key) && this.#streams >= MAX_FLOW_STREAMS) return;
@@ -81,7 +83,7 @@ export class UdpFlows {
     };
   }
 
-  #start(key: string, socket: Socket, client: RemoteInfo, forward: Forward): Flow {
+  #start(key: string, socket: Socket, client: RemoteInfo, forward: ForwardFlow): Flow {
     const [oldest] = this.#flows.keys();
     if (oldest && this.#flows.size >= MAX_FLOWS) this.#end(oldest);
     const [stream, peer] = duplexPair();
@@ -92,7 +94,7 @@ export class UdpFlows {
       .once('end', end)
       .once('close', () => peer.destroy());
     this.#streams++;
-    void forward(peer.on('error', end).once('close', end)).finally(() => this.#streams--);
+    void forward(peer.on('error', end).once('close', end), client).finally(() => this.#streams--);
     readDatagrams(stream, (datagram) => {
       this.#touch(key, flow);
       if (hasRoom(socket)) socket.send(datagram, client.port, client.address);

@@ -1,0 +1,27 @@
+// `delete cluster`
+import { existsSync } from 'node:fs';
+import { readDriverRecord } from '../../../machine/data-dir/driver-record.ts';
+import { hasData, type KindCluster, listClusters, readRecord, removeClusterDir } from './clusters.ts';
+import { removeContexts } from './kubeconfig.ts';
+import { removeNetwork } from './network.ts';
+import { type Output, quotedList, warn } from './output.ts';
+import { runSkiff } from './skiff.ts';
+
+/** Does nothing for a name that `skiff kind` has not created, whoever else uses it. */
+export async function deleteCluster(
+  cluster: KindCluster,
+  kubeconfig: string | undefined,
+  output: Output,
+): Promise<void> {
+  if (!existsSync(cluster.dir)) return;
+  const nodes = hasData(cluster) ? (readRecord(cluster)?.nodes ?? []) : undefined;
+  const engine = readDriverRecord(cluster.dataDir)?.driver;
+  try {
+    removeContexts(cluster, kubeconfig);
+  } finally {
+    if (nodes) await runSkiff(cluster, ['reset', '--yes'], output);
+    if (!(await removeClusterDir(cluster))) warn(output, `kept backups or other files in ${cluster.dir}.`);
+    if (engine && listClusters().length === 0) await removeNetwork(engine);
+    if (nodes) output.info(`Deleted nodes: ${quotedList(nodes)}`);
+  }
+}
