@@ -86,6 +86,8 @@ class World {
   readonly #everExternal = new Set<string>();
   /** The UID behind each anonymous volume, by "SERVICE TARGET REPLICA". */
   readonly #anonymous = new Map<string, string>();
+  /** The UIDs of anonymous volumes whose container is gone. No new container may get one. */
+  readonly #retired = new Set<string>();
   #profiles: string[] = [];
   #restore = async () => {};
 
@@ -99,11 +101,17 @@ class World {
   async step(operation: Operation): Promise<number> {
     const before = await this.#claims();
     const covered = operation.type === 'down' && operation.volumes ? await this.#covered(operation) : [];
+    const abandoned = await this.#abandonedBy(operation);
     const completed = await this.#run(operation).then(
       () => true,
       (error: unknown) => (String(error).includes('interrupted') ? false : Promise.reject(error)),
     );
     await this.#settle();
+    // An interrupted command may or may not have got to them.
+    for (const [identity, uid] of abandoned) {
+      if (this.#anonymous.get(identity) === uid) this.#anonymous.delete(identity);
+      if (completed) this.#retired.add(uid);
+    }
     const after = await this.#claims();
     const lost = [...before].filter(([claim, uid]) => after.get(claim) !== uid).map(([claim]) => claim);
     expect(
@@ -116,6 +124,22 @@ class World {
         'volumes left by down -v',
       ).toEqual([]);
     return lost.length;
+  }
+
+  /** The anonymous volumes whose containers the operation removes without replacing them. */
+  async #abandonedBy(operation: Operation): Promise<[string, string][]> {
+    if (operation.type === 'down') return [...this.#anonymous];
+    if (operation.type !== 'up') return [];
+    const [claims, mounts, enabled] = [await this.#claims(), await this.#mounts(), new Map(this.#enabled())];
+    const only = enabled.has(operation.only ?? '') ? operation.only : undefined;
+    const isSelected = (name: string) => !only || name === only || (name === 'a' && this.#donorOf(only));
+    return [...this.#anonymous].filter(([identity, uid]) => {
+      const [name = '', , replica] = identity.split(' ');
+      if (!mounts.some(({ service, claim }) => service === name && claims.get(claim) === uid)) return false;
+      const spec = enabled.get(name);
+      if (!spec) return operation.removeOrphans && !this.#services.has(name);
+      return isSelected(name) && Number(replica) > (spec.kind === 'global' ? 1 : spec.scale);
+    });
   }
 
   async #run(operation: Operation): Promise<void> {
@@ -198,7 +222,7 @@ class World {
     return composeCommands(interruptible, { project: this.#project });
   }
 
-  /** Afterwards each replica has its own anonymous volumes, and they are the ones that it had before. */
+  /** Afterwards each replica has its own anonymous volumes, and they are the ones that it had before, if it existed. */
   async #up({ only, budget, ...flags }: Command<'up'>): Promise<void> {
     const existing = await this.#claims();
     for (const key of this.#external) if (!existing.has(key)) this.#external.delete(key);
@@ -221,6 +245,7 @@ class World {
           const identity = own.includes(target) ? `${name} ${target} ${replica}` : `a ${target} 1`;
           const [uid, earlier] = [claims.get(claimAt(target)), this.#anonymous.get(identity)];
           expect(uid, `the claim of ${identity}`).toEqual(earlier && alive.has(earlier) ? earlier : expect.any(String));
+          expect([...this.#retired], `the claim of ${identity}`).not.toContain(uid);
           this.#anonymous.set(identity, uid ?? '');
         }
       }

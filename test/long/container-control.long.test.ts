@@ -218,9 +218,8 @@ describe.skipIf(skip).each([
       await until('crash', 'terminated');
       await control('crash', { minRestartCount: restartCount + 1 });
       await until('crash', 'running', restartCount + 1);
-      await eventually(async () =>
-        expect(await cluster.kubectl(['events', '--for=pod/crash'])).toContain('WritableLayerLost'),
-      );
+      expect(await eventually(() => cluster.exec('crash', SHOW_LAYER))).toBe(CHANGED_LAYER);
+      expect(await cluster.kubectl(['events', '--for=pod/crash'])).not.toContain('WritableLayerLost');
     },
   );
 });

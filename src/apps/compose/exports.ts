@@ -43,6 +43,7 @@ export {
   type Connection,
   type FoundWorkload,
   type HookRunner,
+  hasObjects,
   listOwn,
   listWorkloads,
   type NodeFiles,

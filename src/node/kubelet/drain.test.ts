@@ -32,6 +32,7 @@ function fakeRuntime(uids: string[], fail: (call: string) => Error | false) {
     if (error) throw error;
   };
   const cri: DrainClient = {
+    endpoint: 'unused',
     listPodSandbox: async (filter) => selected(filter).map((id) => ({ ...common(id), state: 'SANDBOX_NOTREADY' })),
     listContainers: async (filter) => selected(filter).map(container),
     podSandboxStatus: () => Promise.reject(new Error('no sandbox is ready')),

@@ -12,12 +12,19 @@ import { serveStopSocket } from './shutdown/stop-socket.ts';
 /** Lets commands, and a shutdown of the host, stop the node's pods. */
 export async function startNodeStop(
   manager: ComponentManager,
-  { options, workers, cache, cri, podInformer, clock, log }: KubeletCore,
+  { options, workers, cache, cri, podsDir, podInformer, clock, log }: KubeletCore,
   { terminator }: WorkerContext,
 ): Promise<void> {
   const { stopSocket, services = () => [] } = options;
   if (!stopSocket) return;
-  const node = new NodeStop({ workers, cache, terminator, services, log, remove: (pod) => removePod(cri, pod, 0) });
+  const node = new NodeStop({
+    workers,
+    cache,
+    terminator,
+    services,
+    log,
+    remove: (pod) => removePod(cri, pod, 0, podsDir),
+  });
   manager.add('stop socket', await serveStopSocket(stopSocket, () => node.pause()));
   if (shutdownStages(options.config).length === 0 && hasLogind()) {
     const host = new Logind(basename(options.cgroupRoot), { clock, log });

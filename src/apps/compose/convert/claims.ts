@@ -15,7 +15,7 @@ export const claimAnnotations = {
   container: 'compose.skiff.dev/container',
   target: 'compose.skiff.dev/target',
   replica: 'compose.skiff.dev/replica',
-  /** Marks an anonymous volume that `--renew-anon-volumes` replaced, so that it is not mounted again. */
+  /** Marks an anonymous volume whose container is gone, so that it is not mounted again. It is a label, except in 0.2.0. */
   replaced: 'compose.skiff.dev/replaced',
   /** The project that created the claim, while its file calls the volume external. */
   releasedBy: 'compose.skiff.dev/released-by',

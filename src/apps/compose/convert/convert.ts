@@ -8,7 +8,16 @@ import { type Manifest, manifest, objectName, resourceName } from './manifest.ts
 import { networkManifest, servicePolicies } from './networks.ts';
 import { podTemplate } from './pod.ts';
 import { type NodeReplicas, replicaSlots } from './replicas.ts';
-import { type Aliases, aliasesOf, aliasLabels, aliasManifests, checkPorts, serviceManifests } from './services.ts';
+import {
+  type Aliases,
+  aliasesOf,
+  aliasLabels,
+  aliasManifests,
+  checkPorts,
+  containerDnsName,
+  replicaManifests,
+  serviceManifests,
+} from './services.ts';
 import { contentManifest, dataKey } from './storage.ts';
 import { type Workload, workloadKind, workloadManifest } from './workload.ts';
 
@@ -59,6 +68,10 @@ export function convertProject(
   const contents = all(({ files }) => files.map(({ content }) => content));
   const nodeOf = (volume: Volume) =>
     services.flatMap((one) => (claimedVolumes(one).includes(volume) && cluster?.volumeNodes.get(one.name)) || [])[0];
+  const workloads = groups.flatMap((group) => workloadsOf(project, group, aliases, cluster, warn));
+  // Only Skiff's DNS server knows the names of containers, so `convert` leaves them out.
+  const containerName = (service: Service) =>
+    cluster && service.deploy.replicas === 1 ? containerDnsName(name, service, 1) : undefined;
   const application = {
     project,
     namespace: manifest(
@@ -73,10 +86,11 @@ export function convertProject(
       ...contents.flatMap((content) => (content.data ? contentManifest(name, content, content.data) : [])),
       ...all(({ networking }) => networking.networks).map((network) => networkManifest(name, network)),
       ...groups.flatMap(({ service }) => servicePolicies(name, service)),
-      ...groups.flatMap((group) => serviceManifests(name, group, aliases)),
+      ...groups.flatMap((group) => serviceManifests(name, group, aliases, containerName(group.service))),
+      ...(cluster ? workloads : []).flatMap((workload) => replicaManifests(name, workload)),
       ...aliasManifests(name, aliases),
     ],
-    workloads: groups.flatMap((group) => workloadsOf(project, group, aliases, cluster, warn)),
+    workloads,
     external: [
       ...volumes
         .filter(({ external }) => external)

@@ -13,6 +13,7 @@ import type { Warn } from '../file/tree.ts';
 import type { Port, Project, Service } from '../model/types.ts';
 import type { Group } from './groups.ts';
 import { type Manifest, manifest, objectName, PROJECT_LABEL, selectorOf } from './manifest.ts';
+import type { Workload } from './workload.ts';
 
 export const PROTOCOLS = { tcp: 'TCP', udp: 'UDP', sctp: 'SCTP' } as const;
 
@@ -97,7 +98,13 @@ const EXPOSURES: Readonly<Record<Exclude<Exposure, 'host'>, Draft<ServiceSpec>>>
   ephemeral: { type: 'NodePort' },
 };
 
-export function serviceManifests(project: string, { service, members }: Group, aliases: Aliases): Manifest[] {
+/** `containerName` is a further name of the service. */
+export function serviceManifests(
+  project: string,
+  { service, members }: Group,
+  aliases: Aliases,
+  containerName?: string,
+): Manifest[] {
   const identity = { project, at: service.at, service: service.name };
   const selector = selectorOf(project, service);
   const own = [...aliases].filter(([, owners]) => owners.includes(service)).map(([alias]) => alias);
@@ -105,7 +112,8 @@ export function serviceManifests(project: string, { service, members }: Group, a
   // Swarm's name for the replicas themselves.
   const tasks = irregular.find((name) => name === `tasks.${service.name.toLowerCase()}` && resolvesToVip(service));
   const annotations = {
-    [DNS_ALIASES_ANNOTATION]: irregular.filter((name) => name !== tasks).join(',') || undefined,
+    [DNS_ALIASES_ANNOTATION]:
+      [...irregular.filter((name) => name !== tasks), containerName ?? []].flat().join(',') || undefined,
     ...resolveTo([service]),
   };
   const isChecked = members.some(({ healthcheck }) => healthcheck);
@@ -151,6 +159,24 @@ export function serviceManifests(project: string, { service, members }: Group, a
     ...(hasVip ? [manifest(services, vip, { spec: { ...spec, clusterIP: undefined, ports: [VIP_PORT] } })] : []),
     ...(tasks ? [manifest(services, replicas, { spec })] : []),
     ...published,
+  ];
+}
+
+/** PROJECT-SERVICE-INDEX, unless the container has a name of its own or is not on a network. */
+export const containerDnsName = (project: string, { name, networking }: Service, index: number): string | undefined =>
+  networking.containerName || networking.mode ? undefined : `${project}-${name}-${index}`.toLowerCase();
+
+/** The name of one of several replicas that are each a Job. The pods of a Deployment have no numbers. */
+export function replicaManifests(
+  project: string,
+  { kind, name, replica = 1, replicas, service }: Workload,
+): Manifest[] {
+  const alias = containerDnsName(project, service, replica);
+  if (kind !== 'Job' || replicas !== 1 || service.deploy.replicas < 2 || !alias) return [];
+  const identity = { project, at: service.at, service: service.name, name: objectName(`${name}--container`) };
+  const selector = { ...selectorOf(project, service), 'batch.kubernetes.io/job-name': name };
+  return [
+    manifest(services, { ...identity, annotations: { [DNS_ALIASES_ANNOTATION]: alias } }, { spec: headless(selector) }),
   ];
 }
 

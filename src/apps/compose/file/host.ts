@@ -1,6 +1,6 @@
-import { readFileSync, statSync } from 'node:fs';
+import { readFileSync, realpathSync, statSync } from 'node:fs';
 import { homedir } from 'node:os';
-import { relative } from 'node:path';
+import { isAbsolute, relative, resolve } from 'node:path';
 import { fileProblem, readBounded } from '../../../lib/fs/text-file.ts';
 import { ComposeError, type Place } from './tree.ts';
 
@@ -18,8 +18,18 @@ export interface Host {
 /** The size limit of a Secret or ConfigMap. */
 const MAX_CONTENT_BYTES = 1024 * 1024;
 
+/** As in Docker Compose, the shell's spelling counts, so that a project in a link such as "current" has that name. */
+export function workingDirectory(pwd: string | undefined, cwd: string): string {
+  if (!pwd || !isAbsolute(pwd)) return cwd;
+  try {
+    return realpathSync(resolve(pwd)) === realpathSync(cwd) ? resolve(pwd) : cwd;
+  } catch {
+    return cwd;
+  }
+}
+
 export const realHost = (): Host => ({
-  cwd: process.cwd(),
+  cwd: workingDirectory(process.env.PWD, process.cwd()),
   home: homedir(),
   env: process.env,
   kindOf(path) {

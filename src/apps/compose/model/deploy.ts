@@ -2,6 +2,7 @@
 import { ComposeError, type Tree } from '../file/tree.ts';
 import { bytes, count, decimal, Fields, oneOf, parseBytes, parsed, seconds, text, UNSUPPORTED } from './fields.ts';
 import { pidsLimit } from './limits.ts';
+import { ARCHITECTURES, platformConstraints, readPlatform } from './platform.ts';
 import { readLabels } from './resources.ts';
 import type { Amounts, Constraint, Deploy } from './types.ts';
 
@@ -9,10 +10,6 @@ const NODE_ATTRIBUTES = new Map([
   ['node.hostname', 'kubernetes.io/hostname'],
   ['node.platform.os', 'kubernetes.io/os'],
   ['node.platform.arch', 'kubernetes.io/arch'],
-]);
-const ARCHITECTURES = new Map([
-  ['x86_64', 'amd64'],
-  ['aarch64', 'arm64'],
 ]);
 const RESTART = {
   any: 'always',
@@ -31,7 +28,7 @@ export function readDeploy(service: Fields): Deploy {
   const swap = service.get('memswap_limit', (given) => given);
   const limits = { cpus: service.get('cpus', decimal) ?? quota, memory: service.get('mem_limit', bytes) };
   const memory = service.get('mem_reservation', bytes);
-  const platform = service.get('platform', platformConstraints) ?? [];
+  const platform = service.get('platform', readPlatform);
   const tree = service.get('deploy', (given) => given) ?? { at: service.at, value: null };
   return Fields.read(tree, service.warn, 'rollback_config', (deploy): Deploy => {
     const resources = deploy.section('resources', '', (fields) => ({
@@ -56,7 +53,8 @@ export function readDeploy(service: Fields): Deploy {
       limits: { cpus: resources?.limits?.cpus ?? limits.cpus, memory: memoryLimit, pids: resources?.limits?.pids },
       reservations: { cpus: resources?.reservations?.cpus, memory: resources?.reservations?.memory ?? memory },
       update: deploy.section('update_config', 'monitor max_failure_ratio', readUpdate),
-      constraints: [...platform, ...(placement?.constraints ?? [])],
+      platform,
+      constraints: [...platformConstraints(platform), ...(placement?.constraints ?? [])],
       spread: placement?.spread ?? [],
       onePerNode: placement?.onePerNode ?? false,
       labels: readLabels(deploy, 'labels'),
@@ -138,12 +136,4 @@ function constraint(line: string): Constraint | undefined {
     equals: operator === '==',
     value: (label === 'kubernetes.io/arch' && ARCHITECTURES.get(value)) || value,
   };
-}
-
-/** OS[/ARCH[/VARIANT]]. Nodes do not emulate other platforms. */
-function platformConstraints(tree: Tree): Constraint[] {
-  const [os, arch] = text(tree).split('/');
-  return [os !== 'linux' && `node.platform.os==${os}`, arch && `node.platform.arch==${arch}`].flatMap(
-    (line) => (line && constraint(line)) || [],
-  );
 }

@@ -268,6 +268,12 @@ export interface Amounts {
   readonly memory?: number;
 }
 
+export interface Platform {
+  readonly os: string;
+  readonly architecture?: string;
+  readonly at: Place;
+}
+
 export interface Constraint {
   /** A label of Kubernetes nodes. */
   readonly label: string;
@@ -292,6 +298,8 @@ export interface Deploy {
     readonly startFirst: boolean;
     readonly delay?: number;
   };
+  readonly platform?: Platform;
+  /** Including those of `platform`. */
   readonly constraints: readonly Constraint[];
   /** Node labels to spread replicas over. */
   readonly spread: readonly string[];

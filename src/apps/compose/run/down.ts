@@ -8,6 +8,7 @@ import { stopInstances } from './control.ts';
 import { containersToReport, reportChanges } from './docker-progress.ts';
 import { instancesOf } from './instances.ts';
 import {
+  claimsOf,
   type Found,
   type FoundWorkload,
   findOwn,
@@ -23,7 +24,7 @@ import {
 import { type Migration, migrate, planMigrations } from './migrate.ts';
 import { inReverseOrder } from './order.ts';
 import { runPreStop, withHooksOf } from './pre-stop.ts';
-import { isReplaced } from './renew-volumes.ts';
+import { markReplaced, reportRetired, retireVolumesOf } from './renew-volumes.ts';
 import { isAnonymous, reasonToKeep, type VolumeUse } from './volume-fates.ts';
 
 export interface DownOptions {
@@ -36,9 +37,6 @@ export interface DownOptions {
   /** `file` was found in the working directory although -p names the project, so it may be another project's. */
   readonly fileMayBeUnrelated?: boolean;
 }
-
-const claimsOf = ({ template }: FoundWorkload) =>
-  template.spec?.volumes?.flatMap(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName ?? []) ?? [];
 
 /** Stops services in reverse dependency order and removes their objects. The namespace stays, as it may hold others. */
 export async function down(session: Session, options: DownOptions): Promise<void> {
@@ -80,7 +78,11 @@ export async function down(session: Session, options: DownOptions): Promise<void
   const copies = [...labelledWorkloads, ...labelled].filter((found) => !isOwn(found));
   if (copies.length > 0) report(`Kept objects that "up" did not create: ${copies.map(keyOf).join(', ')}`);
 
-  if (!options.volumes) return reportKept(session, await findOwn(session, [persistentvolumeclaims]));
+  if (!options.volumes) {
+    reportKept(session, claims);
+    reportEarlier(session, claims);
+    return retireUnused(session);
+  }
   const running = workloads.filter(({ isScaledToZero }) => !isScaledToZero);
   const attached = new Set(running.filter((one) => isEnabled(serviceOf(one))).flatMap(claimsOf));
   const spared = running.filter((one) => isSpared(serviceOf(one)));
@@ -88,7 +90,12 @@ export async function down(session: Session, options: DownOptions): Promise<void
     ...spared.flatMap((one) => claimsOf(one).map((name) => [name, `the service ${serviceOf(one)}`] as const)),
     ...(await otherUsers(session, claims)),
   ]);
-  await deleteClaims(session, claims, { file, attached, usedBy });
+  const { earlier = [], current = [] } = Object.groupBy(claims, (claim) =>
+    isLabelledReplaced(claim) && !attached.has(claim.name) ? 'earlier' : 'current',
+  );
+  await deleteClaims(session, current, { file, attached, usedBy });
+  reportEarlier(session, earlier);
+  await retireUnused(session);
 }
 
 const hasPreStop = ({ template }: FoundWorkload) =>
@@ -123,7 +130,7 @@ export async function removeServices(
   const migrations = await planMigrations(session, (pod) => !volumes && services.has(serviceOf(pod) ?? ''));
   await removeWorkloads(session, workloads, migrations);
   await Promise.all(supporting.filter(isNamed).map((found) => remove(session, found)));
-  if (!volumes) return;
+  if (!volumes) return retireVolumesOf(session, workloads);
   const attached = new Set(workloads.flatMap(claimsOf));
   const containers = workloads.flatMap(({ template }) => template.spec?.containers.map(({ name }) => name) ?? []);
   // `volumes_from` mounts the anonymous volumes of another service.
@@ -146,6 +153,7 @@ export async function removeServices(
     ...(await otherUsers(session, claims)),
   ]);
   await deleteClaims(session, claims, { file, attached, usedBy });
+  await retireVolumesOf(session, workloads);
 }
 
 async function deleteClaims(session: Session, claims: readonly Found[], use: VolumeUse): Promise<void> {
@@ -192,15 +200,29 @@ async function otherUsers({ client, project }: Session, claims: readonly Found[]
   return users;
 }
 
-function reportKept({ report, project }: Session, claims: readonly Found[]): void {
-  const { named, anonymous, replaced } = Object.groupBy(claims, (claim) => {
-    if (isReplaced(claim)) return 'replaced';
-    return isAnonymous(claim) ? 'anonymous' : 'named';
-  });
-  if (replaced) report(`Kept volumes that --renew-anon-volumes replaced: ${namesOf(replaced)}`);
-  if (named) report(`Kept volumes: ${namesOf(named)} (--volumes deletes them)`);
-  if (anonymous)
+/** Whatever `down` leaves without a container, also after an interrupted one. */
+async function retireUnused(session: Session): Promise<void> {
+  const remaining = (await listWorkloads(session)).filter(isOriginal);
+  const mounted = new Set(remaining.flatMap(claimsOf));
+  const retired = await markReplaced(
+    session,
+    ({ metadata }) => !mounted.has(metadata.name) && !metadata.deletionTimestamp,
+  );
+  reportRetired(session, retired);
+}
+
+const isLabelledReplaced = ({ metadata }: Found) => metadata.labels?.[claimAnnotations.replaced] !== undefined;
+
+/** Each `down` adds to them, so they are only counted. */
+function reportEarlier({ report, project }: Session, claims: readonly Found[]): void {
+  const { length } = claims.filter(isLabelledReplaced);
+  if (length > 0)
     report(
-      `Kept anonymous volumes, which "up" mounts again: ${namesOf(anonymous)} (claims in the namespace ${objectName(project)})`,
+      `Anonymous volumes of earlier containers: ${length}, listed by "kubectl get pvc -n ${objectName(project)} -l ${claimAnnotations.replaced}"`,
     );
+}
+
+function reportKept({ report }: Session, claims: readonly Found[]): void {
+  const named = claims.filter((claim) => !isAnonymous(claim));
+  if (named.length > 0) report(`Kept volumes: ${namesOf(named)} (--volumes deletes them)`);
 }

@@ -2,7 +2,15 @@
 
 import { daemonsets, deployments } from '../../../kube/api/apps/v1.gen.ts';
 import { jobs } from '../../../kube/api/batch/v1.gen.ts';
-import { configmaps, type Pod, type PodTemplateSpec, pods, secrets, services } from '../../../kube/api/core/v1.gen.ts';
+import {
+  configmaps,
+  type Pod,
+  type PodTemplateSpec,
+  persistentvolumeclaims,
+  pods,
+  secrets,
+  services,
+} from '../../../kube/api/core/v1.gen.ts';
 import { unlessNotFound } from '../../../kube/api/machinery/errors.ts';
 import type { KubeObject, ResourceType } from '../../../kube/api/machinery/resource.ts';
 import { networkpolicies } from '../../../kube/api/networking/v1.gen.ts';
@@ -92,6 +100,9 @@ export interface FoundWorkload extends Found {
   readonly isScaledToZero: boolean;
 }
 
+export const claimsOf = ({ template }: FoundWorkload): string[] =>
+  template.spec?.volumes?.flatMap(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName ?? []) ?? [];
+
 export const isWrittenByUp = ({ metadata }: Pick<KubeObject, 'metadata'>): boolean =>
   (metadata.managedFields ?? []).some(({ manager }) => manager === FIELD_MANAGER);
 
@@ -117,6 +128,11 @@ export async function listOwn<T extends KubeObject>(
 ): Promise<readonly T[]> {
   return (await client.resource(type).list(objectName(project), { labelSelector: `${PROJECT_LABEL}=${project}` }))
     .items;
+}
+
+/** Whether the project has a workload or a volume. */
+export async function hasObjects(session: Pick<Session, 'client' | 'project'>): Promise<boolean> {
+  return (await listWorkloads(session)).length > 0 || (await listOwn(session, persistentvolumeclaims)).length > 0;
 }
 
 export async function findOwn(session: Connection, types: readonly ResourceType<KubeObject>[]): Promise<Found[]> {

@@ -3,7 +3,7 @@
 // claims.
 
 import { REQUIRE_MOUNTS_ANNOTATION } from '../../../kube/api/contracts/declared-volumes.ts';
-import { type Pod, pods } from '../../../kube/api/core/v1.gen.ts';
+import { type Pod, persistentvolumeclaims, pods } from '../../../kube/api/core/v1.gen.ts';
 import { volumeAnnotations } from '../../../kube/api/helpers/persistent-volumes.ts';
 import { isPodActive, isPodTerminating } from '../../../kube/api/helpers/pod-status.ts';
 import { anonymousClaim, renamedClaim } from '../convert/claims.ts';
@@ -22,6 +22,7 @@ import {
 } from './inventory.ts';
 import { hasImageVolume } from './mount-info.ts';
 import { claimDirectory, hasStarted } from './node-files.ts';
+import { currentClaims } from './renew-volumes.ts';
 
 export interface Migration {
   readonly service: string;
@@ -51,7 +52,8 @@ export async function planMigrations(
       for (const volume of volumes ?? []) {
         const identity = { owner: volume.container, target: volume.target, replica: i + 1 };
         const claim = anonymousClaim(session.project, identity, { file: 'pod', line: 1, path: pod.metadata.name });
-        migrations.push({ service, pod, volume, claim });
+        const current = currentClaims(await listOwn(session, persistentvolumeclaims));
+        migrations.push({ service, pod, volume, claim: renamedClaim(claim, current(claim.name)) });
       }
     }
   }

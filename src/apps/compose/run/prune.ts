@@ -6,12 +6,14 @@ import {
   findOwn,
   isOriginal,
   listOwn,
+  listWorkloads,
   remove,
   type Session,
   SUPPORTING_TYPES,
   serviceOf,
   WORKLOAD_TYPES,
 } from './inventory.ts';
+import { retireVolumesOf } from './renew-volumes.ts';
 
 /** Removes objects that the files no longer describe. Volumes, and services that are merely not selected, stay. */
 export async function prune(
@@ -39,6 +41,10 @@ export async function prune(
     session.report(`${orphan}: ${why}, ${removeOrphans ? 'removing' : 'but kept (--remove-orphans removes it)'}`);
     if (removeOrphans) others.delete(orphan);
   }
+  const isRemoved = (owner = '') => removeOrphans && orphans.includes(owner) && !oneOffs.has(owner);
+  const removed = orphans.some(isRemoved)
+    ? (await listWorkloads(session)).filter((one) => isOriginal(one) && isRemoved(serviceOf(one)))
+    : [];
   for (const one of found) {
     const owner = serviceOf(one);
     // A service's own rollout replaces its workloads, once its dependencies are ready.
@@ -48,4 +54,5 @@ export async function prune(
     const stays = owner === undefined ? others.size > 0 : others.has(owner);
     if (!stays && !wanted.has(keyOf(one))) await remove(session, one);
   }
+  await retireVolumesOf(session, removed);
 }

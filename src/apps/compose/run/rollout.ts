@@ -2,6 +2,7 @@ import { daemonsets } from '../../../kube/api/apps/v1.gen.ts';
 import { jobs } from '../../../kube/api/batch/v1.gen.ts';
 import { type ContainerControl, controlAnnotation, controlOf } from '../../../kube/api/contracts/container-control.ts';
 import { REQUIRE_MOUNTS_ANNOTATION } from '../../../kube/api/contracts/declared-volumes.ts';
+import { HOLD_ANNOTATION } from '../../../kube/api/contracts/node-stopped.ts';
 import { events, type Pod, type PodTemplateSpec, pods } from '../../../kube/api/core/v1.gen.ts';
 import { isPodActive, isPodTerminal } from '../../../kube/api/helpers/pod-status.ts';
 import { runSecondsAnnotation } from '../../../kube/api/machinery/annotations.ts';
@@ -16,6 +17,7 @@ import {
   containerNameAnnotation,
   imageVolumesAnnotation,
   NO_SHELL_ANNOTATION,
+  ONE_OFF_LABEL,
   REVISION_ANNOTATION,
 } from './annotations.ts';
 import { podSnapshots } from './changes.ts';
@@ -79,6 +81,7 @@ export class Rollout {
   #keptRevision: string | undefined;
   #noShell: readonly string[] = [];
   #hasReplaced = false;
+  #holds = false;
 
   /** `inputs` are the image ID and the resourceVersions of its Secrets and ConfigMaps. */
   constructor(session: Session, workload: Workload, inputs: readonly unknown[]) {
@@ -102,6 +105,8 @@ export class Rollout {
     const replaces = mode.recreate === 'always' || !earlier;
     this.#noShell = earlier ? noShellOf(earlier) : [];
     this.#hasReplaced = all.length > 0 && replaces;
+    // A Job's template is immutable, and those of earlier releases lack the annotation.
+    this.#holds = template && !replaces ? isHolding(template) : mayBeResumed(this.#workload);
     if (mode.createOnly && template && !replaces) return;
     if (replaces && session.graceSeconds !== undefined && !service.deploy.update)
       await stopInstances(session, instancesOf(before), session.graceSeconds);
@@ -182,6 +187,7 @@ export class Rollout {
       annotations: {
         // Simulated nodes complete a Job's pods at once.
         ...(kind === 'Job' && mayBeServer(service) && { [runSecondsAnnotation]: 'Infinity' }),
+        ...(this.#holds && { [HOLD_ANNOTATION]: 'true' }),
         ...controlAnnotations(this.#workload, this.#mode.createOnly),
         ...template.metadata?.annotations,
         ...imageVolumeAnnotations(this.#workload),
@@ -314,6 +320,12 @@ export class Rollout {
     }
   }
 }
+
+/** A stop of the node would end its Job, and Docker can start such a container again with its files. */
+const mayBeResumed = ({ kind, service }: Workload): boolean =>
+  kind === 'Job' && service.deploy.restart?.when === 'never' && !service.labels.has(ONE_OFF_LABEL);
+
+const isHolding = ({ metadata }: PodTemplateSpec) => metadata?.annotations?.[HOLD_ANNOTATION] !== undefined;
 
 /** Annotations that make the kubelet treat the containers as Docker does, which has no default restart policy. */
 function controlAnnotations(workload: Workload, createOnly = false): Record<string, string> {

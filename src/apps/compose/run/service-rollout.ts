@@ -4,11 +4,12 @@ import { reportCappedUlimits } from './capped-ulimits.ts';
 import { ensureClaim } from './claims.ts';
 import { containersToReport, reportChanges, reportCondition } from './docker-progress.ts';
 import { withHostGateway } from './host-gateway.ts';
-import { isWorkloadOf, listWorkloads, remove, type Session } from './inventory.ts';
+import { type FoundWorkload, isWorkloadOf, listWorkloads, remove, type Session } from './inventory.ts';
 import { allSettled } from './order.ts';
 import type { Plan } from './plan.ts';
 import { existingOwn } from './preflight.ts';
 import { type Condition, GOALS } from './progress.ts';
+import { retireVolumesOf } from './renew-volumes.ts';
 import { Rollout, type StartMode, UnmountedVolumesError } from './rollout.ts';
 
 /** Brings up all workloads of one service, and waits for its conditions. */
@@ -89,6 +90,9 @@ export class ServiceRollout {
         `${this.#name}: its restart policy has changed, which needs a new container: leave out --no-recreate`,
       );
     await allSettled(stale.map((one) => remove(session, one)));
+    const isScaledAway = (one: FoundWorkload) =>
+      !one.isScaledToZero && !workloads.some(({ name, replicas }) => name === one.name && replicas > 0);
+    const scaledAway = found.filter((one) => isWorkloadOf(one, this.#name) && isScaledAway(one));
     this.#rollouts = await Promise.all(
       workloads.map(async (workload) => new Rollout(session, await withHostGateway(session, workload), this.#inputs)),
     );
@@ -101,6 +105,7 @@ export class ServiceRollout {
       await allSettled(batch.map((rollout) => rollout.until('service_healthy', this.#name)));
       await session.clock.sleep(delay * 1000);
     }
+    await retireVolumesOf(session, scaledAway);
   }
 }
 

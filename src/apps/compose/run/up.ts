@@ -14,7 +14,7 @@ import { inBatches } from './order.ts';
 import { type LocalImage, Plan } from './plan.ts';
 import { apply, existing, preflight } from './preflight.ts';
 import { prune } from './prune.ts';
-import { markReplaced } from './renew-volumes.ts';
+import { renewVolumes } from './renew-volumes.ts';
 import { NotReadyError, revisionOf } from './rollout.ts';
 import { ServiceRollout } from './service-rollout.ts';
 import { withOtherAliasOwners } from './shared-aliases.ts';
@@ -67,7 +67,7 @@ export async function up(
   reportInheritedVariables(connection, planned.project, images);
   await migrateReplaced(begin(), planned.project, options.removeOrphans);
   const session = begin();
-  if (options.renewAnonVolumes) await markReplaced(session, options.recreate ?? []);
+  if (options.renewAnonVolumes) await renewVolumes(session, options.recreate ?? []);
   const plan = await Plan.create(session, planned.project, images);
   const { application } = plan;
   const { namespace } = application;

@@ -5,6 +5,7 @@ import type { KubeObject } from '../../../kube/api/machinery/resource.ts';
 import { claimAnnotations, claimedVolumes } from '../convert/claims.ts';
 import { objectName } from '../convert/manifest.ts';
 import type { Project, Service, VolumeGroup } from '../model/types.ts';
+import { isReplaced } from './renew-volumes.ts';
 
 type Node = Pick<ApiNode, 'metadata' | 'spec'> & { readonly status: Pick<ApiNode['status'], 'conditions'> };
 type Claim = Pick<KubeObject, 'metadata'>;
@@ -45,8 +46,9 @@ const isMember = ({ services, volumes }: VolumeGroup, service: Service): boolean
 
 const nodeOf = ({ metadata }: Claim) => metadata.annotations?.[volumeAnnotations.selectedNode];
 
-function belongsTo({ services, volumes }: VolumeGroup, { metadata: { name, annotations = {} } }: Claim): boolean {
-  if (annotations[claimAnnotations.replaced] !== undefined) return false;
+function belongsTo({ services, volumes }: VolumeGroup, claim: Claim): boolean {
+  if (isReplaced(claim)) return false;
+  const { name, annotations = {} } = claim.metadata;
   const container = annotations[claimAnnotations.container];
   return container === undefined
     ? volumes.some((volume) => volume === name || objectName(volume) === name)

@@ -8,6 +8,7 @@ import { connectRuntime, drainRuntime, podLogDir, type RuntimePod } from '../../
 import { hasExternalPodNetwork } from '../../../node/network/exports.ts';
 import { readIfPresent } from '../../data-dir/files.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
+import { podsDir } from './runtime-dirs.ts';
 
 const NETWORK_POLLS = 50;
 const POLL_MS = 100;
@@ -41,7 +42,10 @@ export async function drainExternalRuntime(paths: ClusterPaths, graceSeconds: nu
     // The runtime needs the CNI configuration again, to release the pods' addresses.
     const hasNetwork = async () => (await runtime.cri.status()).some((c) => c.type === 'NetworkReady' && c.status);
     for (let i = 0; isOwnNetwork && i < NETWORK_POLLS && !(await hasNetwork()); i++) await realClock.sleep(POLL_MS);
-    await drainRuntime(runtime.cri, realClock, graceSeconds, log, (pod) => isOwnPod(paths, pod));
+    await drainRuntime(runtime.cri, realClock, graceSeconds, log, {
+      isOwn: (pod) => isOwnPod(paths, pod),
+      podsDir: podsDir(paths),
+    });
   } finally {
     runtime.close();
   }

@@ -34,6 +34,7 @@ import { removeNodePaths } from '../node-paths/node-mounts.ts';
 import { drainExternalRuntime } from './external-runtime.ts';
 import { hasOwnContainerd, startOwnContainerd } from './own-containerd.ts';
 import { thawVolumes, unmountPodVolumes } from './pod-mounts.ts';
+import { podsDir } from './runtime-dirs.ts';
 
 /** Between SIGTERM and SIGKILL for containers that `stopPodsThen` has not stopped, as when a cluster is deleted. */
 const GRACE_SECONDS = 5;
@@ -105,7 +106,9 @@ async function stopContainers(paths: ClusterPaths): Promise<void> {
     const cri = new CriClient(socket);
     try {
       // containerd accepts connections before it has recovered its containers.
-      const drained = criReady(cri, realClock).then(() => drainRuntime(cri, realClock, GRACE_SECONDS, log));
+      const drained = criReady(cri, realClock).then(() =>
+        drainRuntime(cri, realClock, GRACE_SECONDS, log, { podsDir: podsDir(paths) }),
+      );
       await untilAborted(drained, AbortSignal.timeout(DRAIN_TIMEOUT_MS));
     } finally {
       cri.close();

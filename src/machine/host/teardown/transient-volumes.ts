@@ -14,6 +14,7 @@ import { unlessErrno } from '../../data-dir/files.ts';
 import { type ClusterPaths, clusterPaths } from '../../data-dir/paths.ts';
 import { findInstallation } from '../../supervisor/installation.ts';
 import { workersOf } from '../nodes/topology.ts';
+import { kubeletDir, podsDir } from './runtime-dirs.ts';
 
 interface Volume {
   readonly container: string;
@@ -21,8 +22,6 @@ interface Volume {
   readonly path: string;
 }
 
-const kubeletDir = ({ agentDir }: ClusterPaths) => join(agentDir, 'kubelet');
-const podsDir = (node: ClusterPaths) => join(kubeletDir(node), 'pods');
 const ctr = ({ containerd }: ClusterPaths, ...args: string[]) =>
   run('ctr', ['--address', containerd.socket, '--namespace', 'k8s.io', ...args]);
 

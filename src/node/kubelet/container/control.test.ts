@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { type ContainerControl, controlAnnotation } from '../../../kube/api/contracts/container-control.ts';
+import { HOLD_ANNOTATION } from '../../../kube/api/contracts/node-stopped.ts';
 import type { Pod } from '../../../kube/api/core/v1.gen.ts';
 import { podStatus } from '../pods/status.ts';
 import { computePodActions } from './actions.ts';
@@ -75,4 +76,21 @@ test("a pending start lifts another container's backoff only for its first run i
     return skipsBackoff(controlled('Always', { minRestartCount: 1 }), runtime([other, instance(a, 'exited')]), other);
   };
   expect([skips('earlier'), skips('s0')]).toEqual([true, false]);
+});
+
+test.each<[string, RuntimePod | undefined]>([
+  ['a stop', undefined],
+  ['a power cut', exited(255, 'Unknown', false)],
+])('a pod that asks for it stays after %s of its node, and can be started again', (_, state) => {
+  const before = statusOf(controlled('Never', {}), running());
+  const holding = (control: ContainerControl, status: Pod['status']) => {
+    const annotations = { [controlAnnotation('a')]: JSON.stringify(control), [HOLD_ANNOTATION]: 'true' };
+    return pod({ restartPolicy: 'Never' }, { annotations }, status);
+  };
+  let status = before;
+  for (let sync = 0; sync < 2; sync++) status = statusOf(holding({}, status), state);
+  expect(outcome(controlled('Never', {}, before), state)).toBe('Failed');
+  expect(outcome(holding({}, status), state)).toBe('Running');
+  expect(outcome(holding({ minRestartCount: 1 }, status), state)).toMatch(/ start$/);
+  expect(outcome(holding({}, before), exited(1))).toBe('Failed');
 });

@@ -5,6 +5,7 @@ import {
   controlOf,
   stopsOnFailure,
 } from '../../../kube/api/contracts/container-control.ts';
+import { HOLD_ANNOTATION } from '../../../kube/api/contracts/node-stopped.ts';
 import type { Pod } from '../../../kube/api/core/v1.gen.ts';
 import { findContainer, type RuntimeContainer, type RuntimePod } from './state.ts';
 
@@ -19,16 +20,23 @@ interface LastRun {
   readonly exit?: { readonly exitCode: number; readonly reason?: string } | undefined;
 }
 
+const VANISHED = { exitCode: 137, reason: 'ContainerStatusUnknown' };
+
 /** The runtime has no instance after `skiff down`, so the pod's status is the fallback. */
 function lastRun(pod: Pod, name: string, instance: RuntimeContainer | undefined): LastRun | undefined {
   if (instance)
     return { restartCount: instance.restartCount, exit: instance.state === 'exited' ? instance : undefined };
   const status = pod.status?.containerStatuses?.find((one) => one.name === name);
-  return status && { restartCount: status.restartCount, exit: status.state.terminated };
+  return (
+    status && { restartCount: status.restartCount, exit: status.state.running ? VANISHED : status.state.terminated }
+  );
 }
 
 /** The reasons for an exit that nobody saw, as after a power failure. */
-const LOST = ['Unknown', 'ContainerStatusUnknown'];
+const LOST = ['Unknown', VANISHED.reason];
+
+const holdsLostContainers = ({ metadata, spec }: Pod) =>
+  spec.restartPolicy === 'Never' && metadata.annotations?.[HOLD_ANNOTATION] === 'true';
 
 /** Whether a container must start or must not. Undefined leaves it to the restart policy. */
 export function controlledStart(pod: Pod, name: string, instance: RuntimeContainer | undefined): boolean | undefined {
@@ -37,8 +45,9 @@ export function controlledStart(pod: Pod, name: string, instance: RuntimeContain
   if (control.stop) return false;
   const last = lastRun(pod, name, instance);
   if (last && last.restartCount < (control.minRestartCount ?? 0)) return true;
-  const hasFailed = last?.exit && last.exit.exitCode !== 0 && !LOST.includes(last.exit.reason ?? '');
-  return hasFailed && stopsOnFailure(control, last.restartCount) ? false : undefined;
+  if (!last?.exit) return undefined;
+  if (LOST.includes(last.exit.reason ?? '')) return holdsLostContainers(pod) ? false : undefined;
+  return last.exit.exitCode !== 0 && stopsOnFailure(control, last.restartCount) ? false : undefined;
 }
 
 const decisions = (pod: Pod, runtime: RuntimePod | undefined) =>

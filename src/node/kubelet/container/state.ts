@@ -21,6 +21,8 @@ export interface RuntimeSandbox {
   readonly createdAt: number;
   /** Of the pod's RuntimeClass, if it was created with one. */
   readonly handler?: string;
+  /** The containers that had a control annotation when it was created. */
+  readonly controlled?: readonly string[];
   /** Empty for pods on the host's network. */
   readonly ips: readonly string[];
 }

@@ -33,6 +33,7 @@ import { createUnlessRefused, sandboxRefusal } from './guarded-sandbox.ts';
 import { hookEvent, runHook } from './hooks.ts';
 import { writeHostsFile } from './hosts-file.ts';
 import type { PodIsolation } from './isolation.ts';
+import { discardKeptLayer, type KeptLayer, keptLayer } from './kept-layers.ts';
 import type { NetworkPolicyHooks } from './network-policy-hooks.ts';
 import { applyProcessLimits, type ProcessLimits, processLimits } from './process-limits.ts';
 import { rroMounts, withRroOption } from './recursive-read-only.ts';
@@ -136,7 +137,9 @@ export class Executor {
     const isolation = await step('CreateContainerConfigError', () => this.#options.isolation(pod, handler));
     const podSandbox = await this.#sandboxConfig(pod, sandbox.attempt, isolation);
     const earlier = keptInstances(request);
-    const keptImage = earlier[0] && (await this.#imageOf(earlier[0]));
+    const kept = await this.#keptLayer(request);
+    const imageId = kept ? kept.imageId : earlier[0] && (await this.#imageIdOf(earlier[0]));
+    const keptImage = imageId ? await cri.imageStatus(imageId) : undefined;
     const ensured = keptImage ? Promise.resolve(keptImage) : images.ensure(pod, container, podSandbox);
     const image = await untilAborted(ensured, signal).catch((error: unknown) => {
       if (error instanceof ImageError) throw new StartError(error.reason, error.message, error.retryAfter);
@@ -175,7 +178,7 @@ export class Executor {
     });
     this.#recordEvent(pod, container.name, 'Normal', 'Created', 'Container created');
     if (containerControl(pod, container.name))
-      await step('CreateContainerError', () => this.#carryOver(request, id, config, earlier));
+      await step('CreateContainerError', () => this.#carryOver(request, id, config, earlier, kept));
     await step('RunContainerError', () => cri.startContainer(id));
     this.#recordEvent(pod, container.name, 'Normal', 'Started', 'Container started');
     if (volumes.unenforcedOptions?.length) {
@@ -187,16 +190,28 @@ export class Executor {
   }
 
   /** The status names the image by a digest, which a later load may have removed. The list has its ID. */
-  async #imageOf({ id, sandboxId }: RuntimeContainer): Promise<Image | undefined> {
-    const { cri } = this.#options;
-    const listed = (await cri.listContainers({ podSandboxId: sandboxId })).find((one) => one.id === id);
-    return listed && cri.imageStatus(listed.imageRef);
+  async #imageIdOf({ id, sandboxId }: RuntimeContainer): Promise<string | undefined> {
+    return (await this.#options.cri.listContainers({ podSandboxId: sandboxId })).find((one) => one.id === id)?.imageRef;
   }
 
-  async #carryOver(request: ContainerStart, id: string, config: ContainerConfig, earlier: readonly RuntimeContainer[]) {
+  async #keptLayer({ pod, container }: ContainerStart): Promise<KeptLayer | undefined> {
+    const { name } = container;
+    if (!containerControl(pod, name)) return undefined;
+    return keptLayer(this.#options.podsDir, podUid(pod), { name, hash: containerHash(container) });
+  }
+
+  async #carryOver(
+    request: ContainerStart,
+    id: string,
+    config: ContainerConfig,
+    earlier: readonly RuntimeContainer[],
+    kept: KeptLayer | undefined,
+  ) {
     const { pod, container, runtime } = request;
-    const { cri, settings } = this.#options;
-    const isKept = earlier.length > 0 && (await carryLayer(earlier, id, (one) => layerOf(cri.endpoint, one)));
+    const { cri, podsDir, settings } = this.#options;
+    const directoryOf = (one: string) => layerOf(cri.endpoint, one);
+    const isKept = (kept || earlier.length > 0) && (await carryLayer(earlier, id, directoryOf, kept?.directory));
+    await discardKeptLayer(podsDir, podUid(pod), container.name);
     if (!isKept && (findContainer(runtime, container.name) || config.metadata.attempt > 0))
       this.#recordEvent(
         pod,

@@ -1,4 +1,5 @@
 // Converts CRI's sandboxes and containers to the kubelet's runtime state.
+import { CONTROL_PREFIX } from '../../../kube/api/contracts/container-control.ts';
 import { jsonParse } from '../../../lib/json-parse.ts';
 import { familyOf, type IPFamily } from '../../../lib/net/ip.ts';
 import { annotations, labels } from '../../container-runtime/cri/labels.ts';
@@ -35,11 +36,17 @@ export function podOf(
   };
 }
 
+function controlledContainers(given: PodSandbox['annotations']): string[] | undefined {
+  const keys = Object.keys(given).filter((key) => key.startsWith(CONTROL_PREFIX));
+  return keys.length > 0 ? keys.map((key) => key.slice(CONTROL_PREFIX.length)) : undefined;
+}
+
 export const sandboxOf = (sandbox: PodSandbox, ips: readonly string[]): RuntimeSandbox => ({
   id: sandbox.id,
   attempt: sandbox.metadata.attempt,
   ready: sandbox.state === 'SANDBOX_READY',
   handler: sandbox.annotations[annotations.runtimeHandler],
+  controlled: controlledContainers(sandbox.annotations),
   createdAt: milliseconds(sandbox.createdAt),
   ips,
 });
