@@ -293,6 +293,15 @@ test.each([
   const able = project(name, { nodeFiles });
   await able[command](file, { removeOrphans: true });
   expect(await able.podNames()).not.toContain(pod);
+  if (command === 'down') {
+    // As after any `down`, a new container gets the volume only on request.
+    const [kept = ''] = await able.claims();
+    expect(able.lines).toContain(
+      `To mount them again: kubectl label pvc -n ${name} ${kept} compose.skiff.dev/replaced-`,
+    );
+    const body = { metadata: { labels: { 'compose.skiff.dev/replaced': null } } };
+    await cluster.client.resource(persistentvolumeclaims).patch(name, kept, { type: 'merge', body });
+  }
   await able.up({ services: { db: { image: 'db' } } }, { removeOrphans: true });
   const [claim = ''] = (await able.pods()).flatMap(claimNamesOf);
   const { spec } = await cluster.client.resource(persistentvolumeclaims).get(name, claim);

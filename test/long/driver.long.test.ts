@@ -277,9 +277,9 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl() ?? whyNoHelm())('the contain
       await sh(
         `${engine} volume create skiff-other; kubectl create configmap saved; skiff backup cluster.tar.gz; skiff reset --yes`,
       );
-      expect(await sh(`${engine} ps -aq; ${engine} volume ls -q; pgrep -f 'driver [f]orward' || true`)).toBe(
-        'skiff-other',
-      );
+      expect(
+        await sh(`${engine} ps -aq; ${engine} volume ls -q | LC_ALL=C sort; pgrep -f 'driver [f]orward' || true`),
+      ).toBe('skiff-other\nskiff.image-cache');
       expect(await sh('ls -d .kube/config .local/share/skiff /var/lib/skiff 2>/dev/null || true')).toBe('');
       expect(await sh(`skiff restore cluster.tar.gz ${create}; skiff up`)).toContain('Not restored: --registry');
       expect(await sh('kubectl get configmap saved -o name')).toBe('configmap/saved');

@@ -41,5 +41,7 @@ test('an Ingress and a load balancer answer on localhost', async () => {
 });
 
 test('down and reset leave nothing', async () => {
-  expect(await asUser('{ skiff down; skiff reset --yes; } >&2; podman ps -aq; podman volume ls -q')).toBe('');
+  expect(await asUser('{ skiff down; skiff reset --yes; } >&2; podman ps -aq; podman volume ls -q')).toBe(
+    'skiff.image-cache',
+  );
 });

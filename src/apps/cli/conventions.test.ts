@@ -178,7 +178,16 @@ describe('cluster selection', () => {
 
   it('reports a missing cluster in the same words, whatever $KUBECONFIG has', async () => {
     // `simulate` waits for a cluster, `scheduler` ends the process, and the others need none or report a check.
-    const tolerant = ['simulate', 'scheduler', 'compose config', 'down', 'reset', 'service uninstall', 'status'];
+    const tolerant = [
+      'simulate',
+      'scheduler',
+      'compose config',
+      'down',
+      'image cache',
+      'reset',
+      'service uninstall',
+      'status',
+    ];
     const commands = onExisting.filter((command) => !within(command, tolerant));
     const stderr = expect.stringMatching(
       /^skiff: No cluster in \S+absent\..* Create one: .* up --data-dir \S+absent\n$/,

@@ -5,6 +5,7 @@ import type { ComponentManager } from '../../kube/component-base/component.ts';
 import { dnsServiceIP, hostResolverIP } from '../../kube/component-base/service-addresses.ts';
 import { run } from '../../lib/process/run.ts';
 import { cgroupName } from '../../machine/data-dir/cgroups.ts';
+import { imageCacheDir } from '../../machine/data-dir/paths.ts';
 import { projectDirHook, recordExternalRuntime, runtimeDirs, startNodePaths } from '../../machine/host/exports.ts';
 import { parseHostPathAlias } from '../../machine/settings/node-values.ts';
 import { cdiDirOf } from '../../node/container-runtime/containerd/containerd.ts';
@@ -109,6 +110,7 @@ export async function startNodeKubelet(
           registries: context,
           seLinux: context.selinux,
         },
+    imageCacheDir: imageCacheDir(process.env),
     rootDir,
     logDir: paths.podLogs,
     logLinksDir: paths.containerLogLinks,

@@ -70,6 +70,7 @@ test('no other source renames a file that it has written', () => {
     'machine/ha/etcd/programs.ts': 'a cloned program, which is run first',
     'machine/host/upgrade/resume.ts': 'a log that a process still writes to',
     'machine/supervisor/builds.ts': 'a directory',
+    'node/container-runtime/cache/directory.ts': 'a cloned or streamed layer, which several nodes may write at once',
     'node/kubelet/volumes/atomic-writer.ts': "the symlink swap of Kubernetes' projected volumes",
     'node/kubelet/volumes/item-links.ts': "a file in a pod's volume, with its owner and mode",
   };

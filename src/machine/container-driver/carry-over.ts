@@ -1,5 +1,6 @@
 import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
 import { COVERED_DIR } from '../data-dir/driver-shares.ts';
+import { systemImageCacheDir } from '../data-dir/paths.ts';
 import { isWithin } from './shared-paths.ts';
 
 /** Written by the engine or by Skiff, which make them again. */
@@ -12,6 +13,7 @@ const transient = [
   '/var/cache/skiff',
   '/var/lib/cni',
   '/var/lib/skiff',
+  systemImageCacheDir,
   COVERED_DIR,
 ];
 

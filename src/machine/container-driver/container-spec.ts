@@ -1,10 +1,10 @@
 // The arguments with which the engine creates a cluster's container.
 import { createHash } from 'node:crypto';
 import { HOST_NAMES } from '../../lib/net/host-gateway.ts';
-import { DRIVER_HOST_VARIABLE, REGISTRY_PORT_VARIABLE } from '../data-dir/driver-host.ts';
+import { DRIVER_HOST_VARIABLE, IMAGE_CACHE_VOLUME, REGISTRY_PORT_VARIABLE } from '../data-dir/driver-host.ts';
 import { type DriverRecord, SYSTEM_MOUNTS_DIR } from '../data-dir/driver-record.ts';
 import { COVERED_DIR, type DriverShares, SHARES_VARIABLE } from '../data-dir/driver-shares.ts';
-import { systemDataDir } from '../data-dir/paths.ts';
+import { systemDataDir, systemImageCacheDir } from '../data-dir/paths.ts';
 import { formatPort, type PublishedPort } from './ports.ts';
 import { nodePath } from './shared-paths.ts';
 
@@ -62,6 +62,8 @@ function networkFlags({ record, isPodman }: ContainerSpec): string[] {
 export const volumeFlag = ({ container }: DriverRecord, isPodman: boolean): string =>
   `--volume=${container}:${systemDataDir}${isPodman ? ':suid,exec,dev' : ''}`;
 
+export const IMAGE_CACHE_FLAG = `--volume=${IMAGE_CACHE_VOLUME}:${systemImageCacheDir}`;
+
 /** For `create`, without the name. */
 export function containerArgs(spec: ContainerSpec) {
   const { record, isPodman, image, mounts, ports, variables } = spec;
@@ -78,6 +80,7 @@ export function containerArgs(spec: ContainerSpec) {
     `--stop-timeout=${STOP_TIMEOUT_SECONDS}`,
     '--tmpfs=/run:exec,suid,dev,mode=755',
     volumeFlag(record, isPodman),
+    IMAGE_CACHE_FLAG,
     ...networkFlags(spec),
     ...(isPodman ? ['--http-proxy=false', '--systemd=false'] : []),
     ...(spec.namesHost ? [`--add-host=${HOST_NAMES[0]}:host-gateway`] : []),

@@ -6,7 +6,7 @@ import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
 import { DRIVER_HOST_VARIABLE, type DriverHost } from '../data-dir/driver-host.ts';
 import { clusterSelector, commandFor, skiffCommand } from '../data-dir/invocation.ts';
 import { type DriverCluster, findContainer } from './container.ts';
-import { CLUSTER_LABEL, volumeFlag } from './container-spec.ts';
+import { CLUSTER_LABEL, IMAGE_CACHE_FLAG, volumeFlag } from './container-spec.ts';
 import type { Engine } from './engine.ts';
 import { hiddenDirs } from './project-dirs.ts';
 import { nodePath } from './shared-paths.ts';
@@ -40,7 +40,15 @@ export function execArgs(
   if ('container' in target) return ['exec', ...common, target.container, ...program];
   const temporary = ['--rm', '--network=none', '--log-driver=none', `--hostname=${record.hostname}`];
   const volume = volumeFlag(record, record.driver === 'podman');
-  return ['run', ...common, ...temporary, `--label=${CLUSTER_LABEL}=${record.id}`, volume, target.image];
+  return [
+    'run',
+    ...common,
+    ...temporary,
+    `--label=${CLUSTER_LABEL}=${record.id}`,
+    volume,
+    IMAGE_CACHE_FLAG,
+    target.image,
+  ];
 }
 
 /** `args` are those of image/skiff-node. */

@@ -31,3 +31,6 @@ export function driverHost(env: NodeJS.ProcessEnv = process.env): DriverHost | u
     onInputEnd: string('onInputEnd'),
   };
 }
+
+/** The engine's volume for the image cache. All clusters mount it, and it outlives them. */
+export const IMAGE_CACHE_VOLUME = 'skiff.image-cache';

@@ -1,6 +1,7 @@
-import { spawn } from 'node:child_process';
 import { closeSync, fstatSync, openSync, statSync } from 'node:fs';
 import { isErrno } from '../../lib/errors/errno.ts';
+import { messageOf } from '../../lib/errors/message-of.ts';
+import { flock } from '../../lib/fs/flock.ts';
 import type { Progress } from '../../lib/progress.ts';
 
 /** The longest that `skiff up` takes. */
@@ -23,9 +24,9 @@ export async function withLock<T>(
     throw error;
   }
   try {
-    if (!(await flock(directory, ['--nonblock']))) {
+    if (!(await lock(directory, ['--nonblock']))) {
       progress.say('Another skiff command holds the lock on this cluster; waiting for it.');
-      if (!(await flock(directory, ['--timeout', String(waitSeconds)]))) {
+      if (!(await lock(directory, ['--timeout', String(waitSeconds)]))) {
         throw new Error(
           `Another skiff command has held the lock on ${dataDir} for ${waitSeconds} s: find it with "lslocks".`,
         );
@@ -41,17 +42,13 @@ export async function withLock<T>(
 /** Whether a command holds the lock. */
 export async function isLocked(dataDir: string): Promise<boolean> {
   const directory = openSync(dataDir, 'r');
-  return !(await flock(directory, ['--nonblock']).finally(() => closeSync(directory)));
+  return !(await lock(directory, ['--nonblock']).finally(() => closeSync(directory)));
 }
 
-/** The lock belongs to the open file description, which flock(1) shares with this process, so it outlives flock. */
-function flock(directory: number, flags: readonly string[]): Promise<boolean> {
-  return new Promise((resolve, reject) => {
-    const child = spawn('flock', ['--exclusive', ...flags, '3'], { stdio: ['ignore', 'ignore', 'inherit', directory] });
-    child.once('error', (error) => reject(new Error(`Cannot lock the cluster: ${error.message}. Install util-linux.`)));
-    child.once('close', (code) => resolve(code === 0));
+const lock = (directory: number, flags: readonly string[]): Promise<boolean> =>
+  flock(directory, ['--exclusive', ...flags]).catch((error: unknown) => {
+    throw new Error(`Cannot lock the cluster: ${messageOf(error)}. Install util-linux.`);
   });
-}
 
 function isStillThere(dataDir: string, directory: number): boolean {
   const held = fstatSync(directory);

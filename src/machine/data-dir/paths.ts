@@ -8,6 +8,15 @@ import { legacySpelling } from './legacy-data-dir.ts';
 import { readOwnership } from './ownership-record.ts';
 
 export const systemDataDir = '/var/lib/skiff';
+/** Its name is that of no cluster's data directory. */
+export const systemImageCacheDir = '/var/lib/skiff.image-cache';
+/** The image cache that the clusters of this machine share. */
+export function imageCacheDir({ SKIFF_IMAGE_CACHE: given }: NodeJS.ProcessEnv): string {
+  if (given && !isAbsolute(given))
+    throw new ConfigurationError('SKIFF_IMAGE_CACHE must be the absolute path of a directory.');
+  return given || systemImageCacheDir;
+}
+
 /** In the data directory of a server for which Skiff runs an etcd member. */
 export const MEMBER_RECORD = 'etcd-member.json';
 

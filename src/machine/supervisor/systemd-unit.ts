@@ -11,6 +11,8 @@ export interface UnitSpec {
   readonly searchPath: string;
   /** The value of SKIFF_DISABLE_TUNING. */
   readonly disabledTunings?: string;
+  /** The value of SKIFF_IMAGE_CACHE. */
+  readonly imageCache?: string;
   /** A command to run before each start. */
   readonly startPre?: readonly string[];
   /** The unit to start after. Default for an agent: its server's. */
@@ -60,6 +62,7 @@ export function renderUnit(spec: UnitSpec): string {
     ...(spec.cwd === '/' ? [] : [`WorkingDirectory=-${escapeSpecifiers(spec.cwd)}/`]),
     `Environment=${quote(`PATH=${spec.searchPath}`)}`,
     ...(spec.disabledTunings ? [`Environment=${quote(`SKIFF_DISABLE_TUNING=${spec.disabledTunings}`)}`] : []),
+    ...(spec.imageCache ? [`Environment=${quote(`SKIFF_IMAGE_CACHE=${spec.imageCache}`)}`] : []),
     `SyslogIdentifier=${instance}-${component}`,
     'Restart=on-failure',
     'RestartSec=2',

@@ -50,6 +50,7 @@ export function unitText(paths: ClusterPaths, component: Component, launch: Laun
     cwd: launch.cwd,
     searchPath,
     disabledTunings,
+    imageCache: process.env.SKIFF_IMAGE_CACHE,
     startsEtcd,
     ...worker,
   });

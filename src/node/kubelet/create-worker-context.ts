@@ -8,6 +8,7 @@ import type { KubeletCore } from './core.ts';
 import { ImageVolumes } from './images/image-volumes.ts';
 import { ImageManager } from './images/manager.ts';
 import { pullSecrets } from './images/pull-secrets.ts';
+import { sharedCache } from './images/shared-cache.ts';
 import type { NodeManagers } from './node-managers.ts';
 import type { WorkerContext } from './pods/worker-context.ts';
 import { ProbeManager, runProbe } from './probes/manager.ts';
@@ -86,16 +87,15 @@ export async function createWorkerContext(core: KubeletCore, managers: NodeManag
   };
 }
 
-function createImageManager(
-  { options, cri, runtime, recorder, clock }: KubeletCore,
-  { credentialProviders, pullRecords }: NodeManagers,
-): ImageManager {
+function createImageManager(core: KubeletCore, { credentialProviders, pullRecords }: NodeManagers): ImageManager {
+  const { options, cri, runtime, recorder, clock } = core;
   return new ImageManager({
     cri,
     recorder,
     clock,
     pullRecords,
     providers: credentialProviders,
+    sharedCache: sharedCache(core),
     async progress() {
       const { transferProgress } = await import('../container-runtime/containerd/transfer-progress.ts');
       return await transferProgress(runtime.socket, runtime.snapshotter);

@@ -36,6 +36,7 @@ export interface GarbageOptions {
   readonly imageStore: Pick<ImageStore, 'list'>;
   /** For an external runtime, whose other images are not this node's to remove. */
   readonly ownImages?: Pick<PullRecords, 'hasAdded' | 'removed'> | undefined;
+  readonly trimSharedCache?: () => Promise<void>;
   readonly cache: Pick<RuntimeCache, 'pods' | 'refresh'>;
   readonly clock: Clock;
   readonly log: Logger;
@@ -129,6 +130,7 @@ export class GarbageCollector {
   /** Removes unused images, least recently used first, while the disk is too full, past their maximum age, or `all`. Loaded images stay. */
   async collectImages(all = false): Promise<void> {
     const { cri, clock, config, imageStore, node, ownImages, recorder } = this.#options;
+    await this.#options.trimSharedCache?.().catch(this.#warn('trim the image cache', {}));
     const now = clock.now();
     const resolved = new Map<string, string | undefined>();
     const used = await this.#usedImages(resolved);

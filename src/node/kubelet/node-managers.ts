@@ -18,6 +18,7 @@ import { EvictionManager } from './eviction/manager.ts';
 import { measurePods } from './eviction/usage.ts';
 import { GarbageCollector } from './gc.ts';
 import { PullRecords } from './images/pull-records.ts';
+import { trimSharedCache } from './images/shared-cache.ts';
 import { verificationPolicy } from './images/verification-policy.ts';
 import { AllocatableEnforcer } from './node/allocatable-enforcer.ts';
 import { observations, pidCapacity } from './node/machine.ts';
@@ -191,6 +192,7 @@ function createGarbageCollector(core: KubeletCore, pullRecords: PullRecords): Ga
     node: nodeReference(core.options.nodeName),
     imageDir,
     imageStore: core.runtime.imageStore,
+    trimSharedCache: () => trimSharedCache(core),
     ownImages: core.runtime.containerd ? undefined : pullRecords,
     podsDir: core.podsDir,
     activePods: () => workers.activePods(),

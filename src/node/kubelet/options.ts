@@ -27,6 +27,8 @@ export interface KubeletOptions {
   /** Needed if `config` has a source of static pods. */
   readonly prepareStaticPod?: PreparePod;
   readonly runtime: RuntimeOptions;
+  /** The image cache that this machine's nodes share. */
+  readonly imageCacheDir?: string;
   /** DATA_DIR/kubelet: `pods/<uid>/...`. */
   readonly rootDir: string;
   /** Logs of containers: `<logDir>/<namespace>_<pod>_<uid>/<container>/<n>.log`. */

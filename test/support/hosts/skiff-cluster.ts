@@ -30,7 +30,13 @@ export class SkiffCluster {
     this.namespace = namespace;
     this.home = home;
     this.dataDir = join(home, 'data');
-    this.env = { ...process.env, HOME: home, KUBECONFIG: join(home, '.kube', 'config'), SKIFF_DRIVER: 'native' };
+    this.env = {
+      ...process.env,
+      HOME: home,
+      KUBECONFIG: join(home, '.kube', 'config'),
+      SKIFF_DRIVER: 'native',
+      SKIFF_IMAGE_CACHE: join(home, 'image-cache'),
+    };
   }
 
   /** `name` goes into the names of the network namespace and the home directory. */

@@ -10,6 +10,7 @@ import { type ClusterImage, type ClusterImages, loadHostImages } from '../../../
 import { withBuildFlags } from '../flags/build.ts';
 import { filterClusterNames } from '../flags/cluster.ts';
 import { tagAmongNames } from './image-load-name.ts';
+import { formatImageSize } from './image-size.ts';
 
 const dataDirOption = ['--data-dir <dir>', 'Data directory of the node', defaultDataDir] as const;
 
@@ -65,6 +66,14 @@ export function imageCommand(): Command {
         for (const name of await images.remove(reference, force)) console.log(`Removed ${name}`);
       }),
     );
+  image
+    .command('cache')
+    .description('Show, prune or limit the cache of pulled images that all clusters of this machine share')
+    .option('--prune', 'Empty the cache; the nodes keep their images')
+    .option('--limit <size>', 'Set its largest size, such as 20Gi; 0 turns it off')
+    .addOption(outputOption())
+    .option(...dataDirOption)
+    .action(async (flags) => (await import('./image-cache.ts')).imageCache(flags));
   image
     .command('import-registries')
     .description("Give this machine's nodes the mirrors, logins and certificates of k3s' registries.yaml")
@@ -131,7 +140,7 @@ async function withImages(dataDir: string, use: (images: ClusterImages) => Promi
 
 function imageTable(images: readonly ClusterImage[]): string {
   const rows = images.flatMap(({ id, repoTags, repoDigests, sizeBytes, loaded, nodes }) => {
-    const size = sizeBytes < 1e6 ? `${Math.ceil(sizeBytes / 1e3)}kB` : `${(sizeBytes / 1e6).toFixed(1)}MB`;
+    const size = formatImageSize(sizeBytes);
     const names = repoTags.length > 0 ? repoTags : [repoDigests[0] ?? '<none>'];
     return names.map((name) => [
       name,

@@ -26,6 +26,7 @@ const routes: Readonly<Record<string, Route>> = {
   upgrade: { refusal: 'It has one machine, which "skiff up" upgrades' },
   [FOLLOW_COMMAND]: { refusal: 'It has one machine' },
   image: 'node',
+  'image cache': 'volume',
   node: 'node',
   token: 'node',
   'secrets-encrypt': 'node',

@@ -6,6 +6,7 @@ import type { Leak } from './leak-collector.ts';
 const PACKAGE = 'containerd.services.leases.v1';
 const proto = `
 service Leases {
+  rpc Create(CreateRequest) returns (Empty);
   rpc List(Empty) returns (ListResponse);
   rpc ListResources(LeaseRequest) returns (ResourcesResponse);
   rpc Delete(LeaseRequest) returns (Empty);
@@ -14,6 +15,7 @@ message Empty {}
 message Time { int64 seconds = 1; int32 nanos = 2; }
 message Lease { string id = 1; Time created_at = 2; map<string, string> labels = 3; }
 message ListResponse { repeated Lease leases = 1; }
+message CreateRequest { string id = 1; map<string, string> labels = 3; }
 message LeaseRequest { string id = 1; bool sync = 2; }
 message Resource { string id = 1; string type = 2; }
 message ResourcesResponse { repeated Resource resources = 1; }
@@ -29,6 +31,7 @@ interface Lease {
 
 /** containerd's leases service. */
 export interface Leases {
+  create(id: string, labels: Readonly<Record<string, string>>): Promise<void>;
   list(): Promise<readonly Lease[]>;
   resources(id: string): Promise<readonly { readonly id: string; readonly type: string }[]>;
   /** Also collects the garbage. */
@@ -44,6 +47,7 @@ export function leasesOf(socket: string): Leases {
     );
   };
   return {
+    create: (id, labels) => call('Create', { id, labels }),
     list: async () => (await call<{ leases: Lease[] }>('List', {})).leases,
     resources: async (id) =>
       (await call<{ resources: { id: string; type: string }[] }>('ListResources', { id })).resources,
@@ -55,7 +59,7 @@ export function leasesOf(socket: string): Leases {
  * Root file systems of containers that an earlier containerd was creating when it was killed. A temporary lease holds
  * each for 24 hours. Leases of pulls stay, so that the next attempt can use their downloads.
  */
-export async function orphanedSnapshots(socket: string, leases: Leases): Promise<Leak[]> {
+export async function orphanedSnapshots(socket: string, leases: Omit<Leases, 'create'>): Promise<Leak[]> {
   const startedAt = (await stat(socket)).mtimeMs;
   const leaks: Leak[] = [];
   for (const { id, createdAt, labels } of await leases.list()) {

@@ -2,6 +2,7 @@ import type { Pod, Secret } from '../../../kube/api/core/v1.gen.ts';
 import type { EventRecorder } from '../../../kube/client/recorder.ts';
 import type { Clock } from '../../../lib/async/clock.ts';
 import { getOrCreate } from '../../../lib/collections/get-or-create.ts';
+import type { CachedPulls } from '../../container-runtime/cache/cached-pulls.ts';
 import type { CriClient } from '../../container-runtime/cri/client.ts';
 import type { Image, PodSandboxConfig } from '../../container-runtime/cri/types.ts';
 import { withDefaultTag } from '../../container-runtime/oci/image-name.ts';
@@ -51,6 +52,7 @@ export interface ImageManagerOptions {
   readonly providers?: { credentialsFor(pod: Pod, image: string): Promise<readonly Credential[]> };
   /** See WatchdogOptions. Absent: stalled pulls are not detected. */
   readonly progress?: () => Promise<string>;
+  readonly sharedCache?: (() => Promise<Pick<CachedPulls, 'turn' | 'pull'>>) | undefined;
   readonly onPulled?: () => void;
   /** Maximum concurrent pulls. */
   readonly parallel?: number;
@@ -140,7 +142,13 @@ export class ImageManager {
     try {
       const stalled = `Pulling image ${JSON.stringify(name)} has made no progress for ${STALL_MS / 1000}s; check its registry`;
       const onStall = () => emitEvent('Warning', 'PullStalled', stalled);
-      const { found, started } = await this.#pull(image, await credentials(), sandbox, onStall);
+      const onWait = () =>
+        emitEvent(
+          'Normal',
+          'PullWaiting',
+          `Waiting for another node of this machine to download ${JSON.stringify(name)}`,
+        );
+      const { found, started } = await this.#pull(image, await credentials(), sandbox, { onStall, onWait });
       allowed.add(found.id);
       const took = `${goMilliseconds(clock.now() - started)} (${goMilliseconds(clock.now() - asked)} including waiting)`;
       emitEvent(
@@ -170,23 +178,28 @@ export class ImageManager {
     image: string,
     credentials: readonly Credential[],
     sandbox: PodSandboxConfig | undefined,
-    reportStall: () => void,
+    report: { readonly onStall: () => void; readonly onWait: () => void },
   ): Promise<{ found: Image; started: number }> {
     const { cri, clock, progress, pullRecords } = this.#options;
+    const cache = this.#options.sharedCache && (await this.#options.sharedCache());
+    const auths = credentials.map(({ auth }) => auth);
+    // Before the slot, which a wait for another node must not hold.
+    const endTurn = cache && (await cache.turn(image, auths, report.onWait));
     let hasSlot = true;
     const freeSlot = () => {
       if (!hasSlot) return;
       hasSlot = false;
+      endTurn?.();
       const next = this.#waiting.shift();
       if (next) next();
       else this.#free++;
     };
     // One hung registry must not hold up the pulls from others.
     const onStall = () => {
-      reportStall();
+      report.onStall();
       freeSlot();
     };
-    const pull = async (credential: Credential | undefined) => {
+    const download = async (credential: Credential | undefined) => {
       const start = (signal?: AbortSignal) => cri.pullImage(image, credential?.auth, sandbox, signal);
       const found = await cri.imageStatus(
         await (progress ? withWatchdog({ clock, progress, onStall }, start) : start()),
@@ -195,6 +208,8 @@ export class ImageManager {
       this.#options.onPulled?.();
       return found;
     };
+    const pull = (credential: Credential | undefined) =>
+      cache ? cache.pull(image, credential?.auth, () => download(credential)) : download(credential);
     if (this.#free > 0) this.#free--;
     else await new Promise<void>((resolve) => this.#waiting.push(resolve));
     const started = clock.now();

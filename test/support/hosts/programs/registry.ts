@@ -11,7 +11,7 @@ import { busyboxImage } from '../workloads/busybox-image.ts';
 export const username = 'puller';
 export const password = 'test:password';
 /** bcrypt (cost 4) of `password`: docker-registry accepts no other hash. */
-const passwordHash = '$2b$04$abcdefghijklmnopqrstuufGXHTMKYaadAKs4GKHKkTM.Iy2uVar2';
+export const passwordHash = '$2b$04$abcdefghijklmnopqrstuufGXHTMKYaadAKs4GKHKkTM.Iy2uVar2';
 
 export interface TestRegistry {
   /** HOST:PORT. By default not loopback, for which containerd skips TLS verification. */
