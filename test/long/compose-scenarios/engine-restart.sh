@@ -7,6 +7,7 @@ END
 mkdir host; echo bound >host/file
 quiet compose up -d
 compose exec -T web sh -c 'echo named >/data/file; echo anonymous >/anonymous/file'
+mark web paused
 quiet compose stop paused
 quiet restart-engine
 answers 8113
@@ -16,3 +17,4 @@ states
 code compose up -d
 states
 show compose exec -T web cat /data/file /anonymous/file
+kept web paused
