@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { parse } from 'yaml';
 import { PrivateHost } from '../support/hosts/private-host.ts';
+import { unpackDebianPackage } from '../support/hosts/programs/containerd-packages.ts';
 import { whyNoContainers, whyNoKubectl, whyNoProgram } from '../support/hosts/requirements.ts';
 
 const repository = join(import.meta.dirname, '../..');
@@ -47,4 +48,25 @@ test.skipIf(whyNoContainers() ?? whyNoKubectl())("the action's step starts a clu
   expect(await host.sh(`${job} SKIFF_ARGS='--nodes 2'; ${run}`)).toContain('The cluster is ready');
   const later = 'PATH=$(tail -1 path):$PATH; skiff kubectl get nodes -o name; skiff reset --yes >&2';
   expect(await host.sh(later)).toBe('node/host\nnode/host-2');
+});
+
+test.skipIf(whyNoContainers())("through sudo, Compose gets the job's variables, and kind its own", async () => {
+  const host = await PrivateHost.create();
+  onTestFinished(() => host.remove());
+  unpackDebianPackage(['sudo'], 'bookworm', join(host.dir, 'sudo'));
+  await host.sh(`chmod 755 .; cp -r sudo/root/etc/pam.d /etc; useradd -m -d "$T/runner" runner
+    mount -t overlay overlay -o "lowerdir=$T/sudo/root/usr:/usr" /usr
+    echo 'runner ALL=(ALL) NOPASSWD:ALL' >/etc/sudoers; echo '127.0.0.1 host' >>/etc/hosts
+    mkdir -p action/scripts; : >action/scripts/install.sh; cp "$REPO/scripts/github-action.sh" action/scripts
+    printf '#!/bin/sh\\nenv >%s/seen; exec %s/skiff "$@"\\n' "$T" "$REPO" >action/skiff; chmod +x action/skiff
+    echo 'services: {web: {image: "app:\${TAG:-latest}"}}' >runner/compose.yaml`);
+  const job =
+    'GITHUB_ACTION_PATH=$T/action RUNNER_TEMP=$T/runner GITHUB_PATH=$T/runner/path TAG=v2 KIND_CLUSTER_NAME=ci';
+  const step = (script: string) =>
+    host.sh(`runuser -u runner -- env -C runner ${job} PATH=$T/runner/skiff-bin:/usr/bin bash -ec '${script}' 2>&1`);
+
+  await step('SKIFF_KIND=true bash $GITHUB_ACTION_PATH/scripts/github-action.sh');
+  expect(await step('skiff compose config')).toContain('app:v2');
+  expect(await step('kind get nodes')).toBe('No kind nodes found for cluster "ci".');
+  expect(await host.sh('cat seen')).not.toContain('TAG=');
 });

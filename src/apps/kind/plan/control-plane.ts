@@ -40,6 +40,7 @@ function serverFlag(draft: Draft, name: string, component: unknown, mounts: Node
 }
 
 function apiServer(draft: Draft, mounts: NodeMounts): Handler {
+  const ownRoutes = draft.noEffect('the API server finds nodes and pods by itself');
   return (component, path) =>
     draft.each(component, path, {
       certSANs(names) {
@@ -52,6 +53,8 @@ function apiServer(draft: Draft, mounts: NodeMounts): Handler {
           ...logging(draft),
           'runtime-config': (value, at) => planFeatures(draft, 'runtimeConfig', splitList(value), at),
           'bind-address': draft.noEffect('the API server listens on all addresses'),
+          'kubelet-preferred-address-types': ownRoutes,
+          'enable-aggregator-routing': ownRoutes,
         },
         (name) =>
           findSetting('server', name) && !isSkiffsOwn(name) ? serverFlag(draft, name, component, mounts) : undefined,

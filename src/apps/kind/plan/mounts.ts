@@ -5,7 +5,7 @@ import { SYSTEM_MOUNTS_DIR } from '../../../machine/data-dir/driver-record.ts';
 import type { Mount } from '../file/config.ts';
 import type { Draft } from './draft.ts';
 
-const NOT_READ = "Skiff's node programs do not read that path, so the mount would have no effect";
+const NOT_READ = "the node's own programs use that path, and Skiff's cannot be given other files there";
 
 /** In kind, a mount at or below these paths is for the node's own programs. The first match applies. */
 const PROGRAM_PATHS: Readonly<Record<string, string>> = {
