@@ -201,7 +201,7 @@ export const allowed: Readonly<Record<string, readonly string[]>> = {
 
   'apps/compose': [...apiLibraries, 'kube/client'],
   'apps/crd-types': [...apiLibraries, 'machine/manifests'],
-  'apps/kind': [...libraries, 'node/container-runtime', ...machine('host', 'container-driver')],
+  'apps/kind': [...libraries, ...machine('data-dir', 'settings', 'pki', 'host', 'container-driver')],
   'apps/dashboard': [
     ...libraries,
     'troubleshoot/causes/model',

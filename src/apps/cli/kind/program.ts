@@ -1,8 +1,8 @@
 // `skiff kind`: the command line of kind, https://kind.sigs.k8s.io. The work is done in src/apps/kind.
 import { Command, CommanderError } from 'commander';
-import { namingFlag, parseWait } from '../../kube/component-base/cli/usage-error.ts';
-import { listOption } from '../../kube/component-base/cli/values.ts';
-import { messageOf } from '../../lib/errors/message-of.ts';
+import { namingFlag, parseWait } from '../../../kube/component-base/cli/usage-error.ts';
+import { listOption } from '../../../kube/component-base/cli/values.ts';
+import { messageOf } from '../../../lib/errors/message-of.ts';
 import {
   type CreateOptions,
   createCluster,
@@ -21,7 +21,7 @@ import {
   quotedList,
   readRecord,
   versionLine,
-} from '../kind/exports.ts';
+} from '../../kind/exports.ts';
 
 const NAME = ['-n, --name <name>', 'Name of the cluster (default: $KIND_CLUSTER_NAME, or kind)'] as const;
 const KUBECONFIG = ['--kubeconfig <file>', 'Kubeconfig to change (default: $KUBECONFIG, or ~/.kube/config)'] as const;
