@@ -9,7 +9,7 @@ import { untilAborted } from '../../lib/async/until-aborted.ts';
 import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
 import { ignoreErrno } from '../../lib/errors/errno.ts';
 import type { Progress } from '../../lib/progress.ts';
-import { VolumeDirectory } from '../../node/volumes/exports.ts';
+import { defaultReserve, VolumeDirectory } from '../../node/volumes/exports.ts';
 import { inheritedFlags, startedCopy, withAbsoluteFiles } from '../cluster-settings/exports.ts';
 import { commandFor } from '../data-dir/invocation.ts';
 import { noClusterError } from '../data-dir/no-cluster.ts';
@@ -29,8 +29,6 @@ import { type RunContext, Target } from './target.ts';
 /** The longest that a timer can wait. Transfers have limits of their own. */
 const COMMAND_TIMEOUT_MS = 2 ** 31 - 1;
 const FIRST_ANSWER_MS = 30_000;
-/** Of the disk, for copies and restored data: the default eviction threshold, and some headroom. */
-const RESERVE = 0.07;
 /** No node can have such a name. */
 const OWNER_PREFIX = '_backups-';
 
@@ -127,7 +125,7 @@ export function withCluster<T>(context: CommandContext, work: (context: ClusterC
 
 /** Runs `work` on a directory of volumes, and deletes what killed commands were working on there. */
 export async function withOwnVolumes<T>(path: string, work: (volumes: VolumeDirectory) => Promise<T>): Promise<T> {
-  const of = (owner: string) => new VolumeDirectory({ path, owner, reserve: (total) => total * RESERVE });
+  const of = (owner: string) => new VolumeDirectory({ path, owner, reserve: defaultReserve });
   const own = of(`${OWNER_PREFIX}${process.pid}`);
   for (const owner of (await readdir(own.workPath('nodes')).catch(ignoreErrno('ENOENT'))) ?? [])
     if (owner.startsWith(OWNER_PREFIX) && !recordOf(Number(owner.slice(OWNER_PREFIX.length))))

@@ -8,6 +8,7 @@ import type { Clock } from '../../lib/async/clock.ts';
 import { messageOf } from '../../lib/errors/message-of.ts';
 import {
   type ClusterVolume,
+  defaultReserve,
   exportVolume,
   inChunksOf,
   NodeVolumes,
@@ -23,8 +24,6 @@ import { LOCAL, streamEntryName } from './volume-streams.ts';
 import type { VolumePlan } from './writer.ts';
 
 const CHUNK_BYTES = 4 * 2 ** 20;
-/** Of the disk, for the temporary copy of a volume in use: the default eviction threshold, and some headroom. */
-const RESERVE = 0.07;
 const MAX_GAPS = 100;
 const MAX_GAP_LENGTH = 1000;
 
@@ -63,7 +62,7 @@ export async function planVolumes(snapshot: Snapshot, options: VolumeBackupOptio
     [...readable.map(({ volume }) => volume), ...remote.beingRestored].map(({ directory }) => directory),
   );
   const images = (await listVolumes(paths.localVolumes)).filter((name) => isImageName(name) && !outdated.has(name));
-  const local = new VolumeDirectory({ path: paths.localVolumes, owner: 'backup', reserve: (total) => total * RESERVE });
+  const local = new VolumeDirectory({ path: paths.localVolumes, owner: 'backup', reserve: defaultReserve });
 
   /** Ends early if the source fails. A failure to write the backup is not caught here. */
   async function* readOrOmit(title: string, name: string, data: AsyncIterable<Buffer>): AsyncIterable<Buffer> {

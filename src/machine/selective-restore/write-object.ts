@@ -21,11 +21,9 @@ const RECREATED: ReadonlySet<string> = new Set([
   'ClusterRoleBinding.rbac.authorization.k8s.io',
 ]);
 
-/** The clock's timers do not keep a command alive, so this holds one that does. */
+/** Rejects if the command is interrupted. */
 export async function pause({ clock, signal }: Pick<RestoreRequest, 'clock' | 'signal'>, ms: number): Promise<void> {
-  const alive = setInterval(() => {}, 60_000);
   await clock.sleep(ms, signal);
-  clearInterval(alive);
   signal.throwIfAborted();
 }
 

@@ -12,7 +12,13 @@ export { thawAbandoned } from './images/freeze.ts';
 export { hostProblem } from './images/loop-devices.ts';
 export { SizedPodVolumes } from './images/pod-volumes.ts';
 export { startUpkeep } from './images/upkeep.ts';
-export { isGeneratedName, PENDING_DIR, PENDING_ID_FILE, VolumeDirectory } from './images/volume-directory.ts';
+export {
+  defaultReserve,
+  isGeneratedName,
+  PENDING_DIR,
+  PENDING_ID_FILE,
+  VolumeDirectory,
+} from './images/volume-directory.ts';
 export { dumpArguments, type LoadRequest, loadVolume, restoreVolume } from './restic/load.ts';
 export {
   type Repository,

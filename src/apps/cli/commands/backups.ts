@@ -6,7 +6,7 @@ import { printable } from '../../../kube/component-base/cli/printable.ts';
 import { consoleProgress } from '../../../kube/component-base/cli/progress.ts';
 import { table } from '../../../kube/component-base/cli/table.ts';
 import { UsageError } from '../../../kube/component-base/cli/usage-error.ts';
-import { listOption, outputOption } from '../../../kube/component-base/cli/values.ts';
+import { outputOption } from '../../../kube/component-base/cli/values.ts';
 import { realClock } from '../../../lib/async/clock.ts';
 import { isErrno } from '../../../lib/errors/errno.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
@@ -21,6 +21,7 @@ import {
 } from '../../../machine/settings/server/backup-values.ts';
 import type { EtcdFlags } from '../../../machine/state-checks/open-etcd.ts';
 import { exec } from '../../compose/exports.ts';
+import { addSelectionFlags, type SelectionFlags, selectionOf } from '../flags/selection.ts';
 import { addEtcdLocation } from './backup.ts';
 import { dataDirOption } from './lifecycle.ts';
 
@@ -38,17 +39,10 @@ interface SetupFlags extends Flags {
   readonly keep?: string;
 }
 
-interface RestoreFlags extends Flags, EtcdFlags {
+interface RestoreFlags extends Flags, EtcdFlags, SelectionFlags {
   readonly backup?: string;
-  readonly namespace?: readonly string[];
-  readonly claim?: string;
   readonly lostNode?: string;
   readonly all?: boolean;
-  readonly toNamespace?: string;
-  readonly toClaim?: string;
-  readonly toNode?: string;
-  readonly overwrite?: boolean;
-  readonly dryRun?: boolean;
 }
 
 const EXAMPLES = `
@@ -97,10 +91,11 @@ export function backupsCommand(): Command {
         );
       }),
     );
-  const restoring = reading('restore', 'Restore a claim, namespaces, the volumes of a lost node, or everything')
-    .option('--backup <id>', 'Default: the newest that has what you select')
-    .addOption(listOption('-n, --namespace <name>', 'Restore this namespace into the running cluster (repeatable)'))
-    .option('--claim <name>', 'Restore only this claim of the namespace')
+  const restoring = reading('restore', 'Restore a claim, namespaces, the volumes of a lost node, or everything').option(
+    '--backup <id>',
+    'Default: the newest that has what you select',
+  );
+  addSelectionFlags(restoring, 'Restore')
     .addOption(
       new Option('--lost-node <name>', 'Restore the volumes of a node that is down on other nodes').conflicts([
         'namespace',
@@ -110,11 +105,6 @@ export function backupsCommand(): Command {
         'overwrite',
       ]),
     )
-    .option('--to-namespace <name>', 'Restore into this namespace')
-    .option('--to-claim <name>', 'Restore the claim under this name')
-    .option('--to-node <name>', 'Node for the volumes')
-    .option('--overwrite', 'Replace objects that differ and the data of claims; the replaced data is kept')
-    .option('--dry-run', 'Only print the plan')
     .addOption(
       new Option('--all', 'Restore everything into a new or stopped cluster, as "skiff restore" does').conflicts(PART),
     )
@@ -184,15 +174,12 @@ async function interruptibly(
     clock: realClock,
     signal: interrupted.signal,
   };
-  // The clock's timers do not keep a command alive.
-  const alive = setInterval(() => {}, 60_000);
   try {
     await work(await loadBackupCommands(), base);
   } catch (error) {
     interrupted.signal.throwIfAborted();
     throw isErrno(error, 'EACCES') ? new Error(`${messageOf(error)}: try again with sudo`) : error;
   } finally {
-    clearInterval(alive);
     for (const signal of signals) process.off(signal, stop);
   }
 }
@@ -242,7 +229,7 @@ function takeBackup(flags: Flags, ifDue = false): Promise<void> {
 }
 
 async function restore(flags: RestoreFlags): Promise<void> {
-  const { namespace: namespaces = [], claim, lostNode, all } = flags;
+  const { lostNode, all } = flags;
   if (!flags.etcdServers?.length && Object.keys(flags).some((name) => name.startsWith('etcd')))
     throw new UsageError('the --etcd-* flags need --etcd-servers with at least one URL');
   const isNewMachine = !existsSync(flags.dataDir);
@@ -252,17 +239,13 @@ async function restore(flags: RestoreFlags): Promise<void> {
   if (all) return withTarget(flags, (commands, context) => commands.rebuild(context, flags));
   if (flags.etcdServers?.length || 'embedded' in flags)
     throw new UsageError('--embedded and the --etcd-* flags need --all');
-  const [namespace, other] = namespaces;
-  if (claim !== undefined && (namespace === undefined || other !== undefined))
-    throw new UsageError('--claim needs exactly one --namespace');
-  if (namespace === undefined && lostNode === undefined)
-    throw new UsageError('select what to restore with --namespace, --lost-node or --all');
-  const selection = namespace !== undefined && claim !== undefined ? { namespace, claim } : { namespaces };
+  if (lostNode !== undefined)
+    return withTarget(flags, (commands, context) =>
+      commands.withCluster(context, (cluster) => commands.restoreLostNode(cluster, lostNode, flags)),
+    );
+  const selection = selectionOf(flags);
+  if (!selection) throw new UsageError('select what to restore with --namespace, --lost-node or --all');
   await withTarget(flags, (commands, context) =>
-    commands.withCluster(context, (cluster) =>
-      lostNode === undefined
-        ? commands.restorePart(cluster, selection, flags)
-        : commands.restoreLostNode(cluster, lostNode, flags),
-    ),
+    commands.withCluster(context, (cluster) => commands.restorePart(cluster, selection, flags)),
   );
 }

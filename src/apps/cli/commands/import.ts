@@ -1,52 +1,40 @@
 import { Command } from 'commander';
 import type { ClusterFlags } from '../../../kube/component-base/addon-cli.ts';
 import { UsageError } from '../../../kube/component-base/cli/usage-error.ts';
-import { listOption } from '../../../kube/component-base/cli/values.ts';
 import { realClock } from '../../../lib/async/clock.ts';
 import { shellQuote } from '../../../lib/shell-quote.ts';
 import { loadImport } from '../../../machine/import/exports.ts';
-import type { Selection } from '../../../machine/selective-restore/exports.ts';
 import { addClientFlags } from '../flags/cluster.ts';
+import { addSelectionFlags, type SelectionFlags, selectionOf } from '../flags/selection.ts';
 import { withCluster } from './admin-kubeconfig.ts';
 
 /** The longest that a timer can wait. Each step has a timeout of its own. */
 const TIMEOUT_MS = 2 ** 31 - 1;
 
-interface ImportFlags extends Omit<ClusterFlags, 'namespace'> {
+interface ImportFlags extends Omit<ClusterFlags, 'namespace'>, SelectionFlags {
   readonly fromKubeconfig?: string;
   readonly fromContext?: string;
-  readonly namespace?: readonly string[];
-  readonly claim?: string;
-  readonly toNamespace?: string;
-  readonly toClaim?: string;
-  readonly toNode?: string;
-  readonly overwrite?: boolean;
-  readonly dryRun?: boolean;
   readonly stopSource?: boolean;
   readonly helperImage: string;
 }
 
 export function importCommand(): Command {
-  return addClientFlags(new Command('import'))
+  const command = addClientFlags(new Command('import'))
     .description('Copy objects, Helm releases and volumes from another Kubernetes, such as k3s')
     .option('--from-kubeconfig <file>', "Kubeconfig of the source (default: kubectl's)")
-    .option('--from-context <name>', 'Context of the source (default: the current one of that file)')
-    .addOption(listOption('-n, --namespace <name>', 'Namespace to import; without one, all are imported (repeatable)'))
-    .option('--claim <name>', 'Import only this claim of the namespace')
-    .option('--to-namespace <name>', 'Import into this namespace')
-    .option('--to-claim <name>', 'Import the claim under this name')
-    .option('--to-node <name>', 'Node for the volumes')
-    .option('--overwrite', 'Replace objects that differ and the data of claims; the replaced data is kept')
+    .option('--from-context <name>', 'Context of the source (default: the current one of that file)');
+  return addSelectionFlags(command, 'Import')
     .option('--stop-source', 'Scale the workloads to 0 and suspend the CronJobs in the source, before the copy')
     .option(
       '--helper-image <image>',
       'Image with sh and tar that reads volumes in the source',
       'docker.io/library/debian:13-slim',
     )
-    .option('--dry-run', 'Only print the plan and what would differ')
     .addHelpText(
       'after',
       `
+Without --namespace, everything is imported. The plan says what would differ.
+
 Examples:
   skiff import --from-kubeconfig k3s.yaml --dry-run
   skiff import --from-context old --namespace shop --stop-source`,
@@ -54,17 +42,9 @@ Examples:
     .action(run);
 }
 
-function selectionOf({ namespace: namespaces, claim }: ImportFlags): Selection {
-  if (namespaces?.length === 0) throw new UsageError('--namespace is empty: give a name, or omit the flag.');
-  if (claim === undefined) return { namespaces: namespaces ?? 'all' };
-  const [namespace, other] = namespaces ?? [];
-  if (namespace === undefined || other !== undefined) throw new UsageError('--claim needs exactly one --namespace.');
-  return { namespace, claim };
-}
-
 async function run(flags: ImportFlags): Promise<void> {
   const { namespace: _, fromKubeconfig: kubeconfig, fromContext: context, ...rest } = flags;
-  const selection = selectionOf(flags);
+  const selection = selectionOf(flags) ?? { namespaces: 'all' as const };
   const interrupted = new AbortController();
   const stop = () => interrupted.abort(new Error('interrupted; run the command again to finish'));
   for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, stop);

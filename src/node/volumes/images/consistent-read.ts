@@ -15,7 +15,7 @@ import { flushDevice, loopDevicesOf, mountPointOf } from './loop-devices.ts';
 import type { VolumeDirectory } from './volume-directory.ts';
 
 /** Longer than a tick of the clock that stamps files. */
-const TIMESTAMP_TICK_MS = 20;
+export const TIMESTAMP_TICK_MS = 20;
 
 /** Returns a function that rejects once the file has been written. */
 async function watchForWrites({ bytes }: Image, handle: FileHandle): Promise<() => Promise<void>> {

@@ -21,6 +21,9 @@ export const PENDING_ID_FILE = '.restore';
 /** Whether Skiff generates such names for volumes and snapshots. No other name reaches the disk. */
 export const isGeneratedName = (name: string): boolean => NAME.test(name);
 
+/** For a command, which does not know the kubelet's settings: the default eviction threshold, and some headroom. */
+export const defaultReserve = (totalBytes: number): number => totalBytes * 0.07;
+
 export class NoRoomError extends Error {}
 
 export interface VolumeDirectoryOptions {

@@ -8,6 +8,7 @@ import { Fields } from '../../../lib/json-fields.ts';
 import { jsonParse } from '../../../lib/json-parse.ts';
 import { runStorageTool } from '../../../lib/process/storage-tool.ts';
 import { freezersOfPods, untilFrozen } from '../images/block-users.ts';
+import { TIMESTAMP_TICK_MS } from '../images/consistent-read.ts';
 import { whilePaused } from '../images/freeze.ts';
 import { requireImage, SLOW_TOOL } from '../images/image.ts';
 import type { VolumeDirectory } from '../images/volume-directory.ts';
@@ -16,8 +17,6 @@ import { type Repository, type ResticOptions, runRestic } from './run.ts';
 
 /** The name of an image's stream in its snapshot. */
 export const IMAGE_FILE = 'image';
-/** Longer than a tick of the clock that stamps files. */
-const TIMESTAMP_TICK_MS = 20;
 /** restic finds the previous snapshot by host and path, and a volume may move. */
 const BACKUP = ['backup', '--json', '--quiet', '--host=skiff'];
 
