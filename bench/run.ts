@@ -20,6 +20,7 @@ const programs = [
   'overload',
   'proxy',
   'release',
+  'saved',
   'simulator',
 ];
 

@@ -141,6 +141,13 @@ export const allowed: Readonly<Record<string, readonly string[]>> = {
     ...machine('addressing', 'backup', 'state-checks', 'ha/etcd', 'ha/servers', 'manifests', 'membership'),
     'machine/cluster-settings',
   ],
+  'machine/saved-cluster': [
+    ...libraries,
+    'control-plane/store',
+    ...node('container-runtime', 'volumes'),
+    ...machineState,
+    ...machine('backup', 'host', 'state-checks'),
+  ],
   'machine/container-driver': [
     ...libraries,
     'node/container-runtime',

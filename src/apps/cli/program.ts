@@ -3,7 +3,7 @@ import { addons } from '../../addons/catalog.ts';
 import { addAddonCommands } from './addon-commands.ts';
 import { addonCommand } from './commands/addon.ts';
 import { agentCommand } from './commands/agent.ts';
-import { backupCommand, restoreCommand } from './commands/backup.ts';
+import { backupCommand, restoreCommand, saveCommand } from './commands/backup.ts';
 import { backupsCommand } from './commands/backups.ts';
 import { certsCommand } from './commands/certs.ts';
 import { addCompletionCommands } from './commands/completion.ts';
@@ -85,6 +85,7 @@ First steps:
       backupsCommand(),
       backupCommand(),
       restoreCommand(),
+      saveCommand(),
       importCommand(),
       volumeCommand(),
     ],

@@ -63,7 +63,8 @@ export async function backup(options: BackupOptions): Promise<void> {
   const encryption = await readEncryptionKeys(options);
   const toOutput = options.file === STDIO;
   const file = toOutput ? 'standard output' : resolveSymlinks(options.file);
-  const { volumes: withVolumes = false, strict, alert = (text: string) => progress.say(text) } = options;
+  const strict = options.strict ? 'no backup was written, because of --strict' : undefined;
+  const { volumes: withVolumes = false, alert = (text: string) => progress.say(text) } = options;
   if (!toOutput) prepareDirectory(file, paths);
   const hadVolumes = !toOutput && (await checkReplaceable(file, withVolumes, encryption));
   let replaced: string | undefined;
@@ -81,7 +82,7 @@ export async function backup(options: BackupOptions): Promise<void> {
   const volumes = (snapshot: Snapshot) => planVolumes(snapshot, { paths, clock, signal, warn, strict });
   const contents = await progress.step('Write and verify the backup', (onProgress) =>
     write({
-      snapshot: () => (usesEtcd(flags) ? etcdSnapshot(flags, clock) : openSnapshot(paths.database)),
+      snapshot: () => openStoreSnapshot(paths, clock, flags),
       files,
       dataDir: paths.dataDir,
       ...(options.volumes && { volumes }),
@@ -119,14 +120,19 @@ function locateStore(paths: ClusterPaths, given: EtcdFlags): EtcdFlags {
   return flags;
 }
 
-function prepareDirectory(file: string, paths: ClusterPaths): void {
+export function prepareDirectory(file: string, paths: ClusterPaths): void {
   if (file.startsWith(`${resolveSymlinks(paths.localVolumes)}/`)) {
     throw new ConfigurationError(`${file} is inside a volume, where a pod could read it: choose another path`);
   }
   makeDirectorySync(dirname(file), 0o700);
 }
 
-async function etcdSnapshot(flags: EtcdFlags, clock: Clock): Promise<Snapshot> {
+export async function openStoreSnapshot(
+  paths: ClusterPaths,
+  clock: Clock,
+  flags = locateStore(paths, {}),
+): Promise<Snapshot> {
+  if (!usesEtcd(flags)) return openSnapshot(paths.database);
   const store = await openEtcd(flags, { clock, log: silent, historyMs: 0 });
   try {
     return { ...(await rangeSnapshot(store)), close: () => store.close() };
@@ -136,7 +142,7 @@ async function etcdSnapshot(flags: EtcdFlags, clock: Clock): Promise<Snapshot> {
   }
 }
 
-function explainFailure(error: unknown, file: string, paths: ClusterPaths): never {
+export function explainFailure(error: unknown, file: string, paths: ClusterPaths): never {
   if (error instanceof CompactedError) {
     throw new Error('etcd compacted the revision that was being read: try again, or raise --etcd-compaction-interval');
   }

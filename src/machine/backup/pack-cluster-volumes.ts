@@ -32,8 +32,8 @@ export interface VolumeBackupOptions {
   readonly clock: Clock;
   readonly signal?: AbortSignal;
   readonly warn: (text: string) => void;
-  /** What cannot be read fails the backup. Otherwise it is left out: scripts for earlier releases rely on a backup. */
-  readonly strict?: boolean;
+  /** What cannot be read fails with this text. Otherwise it is left out: scripts for earlier releases rely on a backup. */
+  readonly strict?: string | undefined;
 }
 
 const noData = (volume: ClusterVolume): string => `${titleOf(volume)}: node ${volume.node} has no data for it`;
@@ -45,7 +45,7 @@ export async function planVolumes(snapshot: Snapshot, options: VolumeBackupOptio
   let gapCount = 0;
   const omit = (text: string) => {
     signal?.throwIfAborted();
-    if (options.strict) throw new Error(`no backup was written, because of --strict; it would lack ${text}`);
+    if (options.strict) throw new Error(`${options.strict}; it would lack ${text}`);
     if (gapCount++ < MAX_GAPS) gaps.push(text.slice(0, MAX_GAP_LENGTH));
   };
   const remote = await findRemoteVolumes(snapshot, paths);

@@ -10,15 +10,17 @@ import { clusterUid, encryptionKeyOf, KEY_PREFIXES, SYSTEM_NAMESPACE_KEY } from 
 import { type AddonArea, addonAreas, areaOf, filesIn } from './addon-files.ts';
 import { openPlaintext } from './age.ts';
 import type { DecryptionKeys } from './age-keys.ts';
-import { type Chunks, type Entry, readArchive, readBody } from './archive.ts';
+import { type Chunks, type Entry, quotedName, readArchive, readBody } from './archive.ts';
 import {
   decodeGaps,
   decodeManifest,
   decodeRecords,
   type Gaps,
+  IMAGE_PREFIX,
   MANIFEST_ENTRY,
   type Manifest,
   PKI_ENTRY,
+  SAVED_ENTRY,
   SETTINGS_ENTRIES,
   STORE_ENTRY,
 } from './format.ts';
@@ -86,34 +88,44 @@ export class BackupReader implements AsyncDisposable {
   }
 
   /** Reads the whole file and checks every name, record and checksum. Call it before the methods that read entries. */
-  async verify(): Promise<BackupContents> {
+  async verify(kind: 'backup' | 'saved cluster' = 'backup'): Promise<BackupContents> {
     try {
       return await verifyEntries(this.#entries());
     } catch (error) {
       if (error instanceof ConfigurationError || this.#signal?.aborted) throw error;
       throw new ConfigurationError(
-        `${this.#name} is damaged or not a Skiff backup (${messageOf(error)}). Nothing was changed; use another backup.`,
+        `${this.#name} is damaged or not a Skiff ${kind} (${messageOf(error)}). Nothing was changed; use another ${kind}.`,
       );
     }
   }
 
   async *records(): AsyncIterable<SnapshotRecord> {
     for await (const entry of this.#entries()) {
-      if (isVolumeData(entry) || areaOf(entry.name)) return;
+      if (isVolumeData(entry) || isImageBlob(entry) || areaOf(entry.name)) return;
       if (STORE_ENTRY.test(entry.name)) yield* decodeRecords(await readBody(entry, MAX_RECORDS_BYTES));
     }
   }
 
   async *addonEntries(area: AddonArea): AsyncIterable<Entry> {
-    for await (const entry of this.#entries()) if (area.entry.test(entry.name)) yield entry;
+    for await (const entry of this.#beforeImages()) if (area.entry.test(entry.name)) yield entry;
   }
 
   async *volumeEntries(): AsyncIterable<Entry> {
-    for await (const entry of this.#entries()) if (entry.name.startsWith('volumes/')) yield entry;
+    for await (const entry of this.#beforeImages()) if (entry.name.startsWith('volumes/')) yield entry;
   }
 
   async *streamEntries(): AsyncIterable<Entry> {
-    for await (const entry of this.#entries()) if (entry.name.startsWith(STREAM_PREFIX)) yield entry;
+    for await (const entry of this.#beforeImages()) if (entry.name.startsWith(STREAM_PREFIX)) yield entry;
+  }
+
+  async *imageEntries(): AsyncIterable<Entry> {
+    for await (const entry of this.#entries()) if (isImageBlob(entry)) yield entry;
+  }
+
+  /** Reads only the first two entries. */
+  async isSavedCluster(): Promise<boolean> {
+    for await (const { name } of this.#entries()) if (name !== MANIFEST_ENTRY) return name === SAVED_ENTRY;
+    return false;
   }
 
   /** Reads up to the first volume entry. */
@@ -126,12 +138,22 @@ export class BackupReader implements AsyncDisposable {
     return this.#file.close();
   }
 
+  async *#beforeImages(): AsyncIterable<Entry> {
+    for await (const entry of this.#entries()) {
+      if (isImageBlob(entry)) return;
+      yield entry;
+    }
+  }
+
   #entries(): AsyncIterable<Entry> {
     return readArchive(this.plaintext(), this.#signal);
   }
 }
 
 const isVolumeData = ({ name }: Entry): boolean => name.startsWith('volumes/') || name.startsWith(STREAM_PREFIX);
+
+const isImageBlob = ({ name, type }: Entry): boolean =>
+  type === 'file' && name.startsWith(IMAGE_PREFIX) && /^[0-9a-f]{64}$/.test(name.slice(IMAGE_PREFIX.length));
 
 async function openRegularFile(path: string): Promise<FileHandle> {
   const stats = await stat(path).catch(ignoreErrno('ENOENT'));
@@ -149,11 +171,17 @@ export async function verifyEntries(entries: AsyncIterable<Entry>): Promise<Back
   const tree = new VolumeTree();
   const streams = new StreamIndex();
   const store = new StoreSummary();
+  let hasImages = false;
   let gaps: Gaps = { gaps: [], truncated: [] };
   for await (const entry of entries) {
     if (!manifest) {
       if (entry.name !== MANIFEST_ENTRY) break;
       manifest = decodeManifest((await readBody(entry, MAX_FILE_BYTES)).toString());
+    } else if (files.has(SAVED_ENTRY) && (hasImages || isImageBlob(entry))) {
+      if (!isImageBlob(entry)) throw new Error(`${quotedName(entry.name)} follows the images`);
+      hasImages = true;
+    } else if (entry.name === SAVED_ENTRY) {
+      files.set(entry.name, (await readBody(entry, MAX_RECORDS_BYTES)).toString());
     } else if (SETTINGS_ENTRIES.includes(entry.name) || PKI_ENTRY.test(entry.name)) {
       files.set(entry.name, (await readBody(entry, MAX_FILE_BYTES)).toString());
     } else if (STORE_ENTRY.test(entry.name) && tree.volumes.length + addonFiles.size + streams.places.size === 0) {
@@ -167,7 +195,7 @@ export async function verifyEntries(entries: AsyncIterable<Entry>): Promise<Back
   for (const name of gaps.truncated) streams.places.delete(name);
   if (!manifest) throw new Error(`it does not start with ${MANIFEST_ENTRY}`);
   const missing = SIGNING_FILES.find((name) => !files.has(`pki/${name}`));
-  if (missing) throw new Error(`it has no pki/${missing}`);
+  if (missing && !files.has(SAVED_ENTRY)) throw new Error(`it has no pki/${missing}`);
   return {
     manifest,
     files,

@@ -44,6 +44,7 @@ async function containsVolumes(file: string, keys: EncryptionKeys | undefined): 
     refuse('exists and is encrypted with another key'),
   );
   await existing.manifest().catch(unknown);
+  if (await existing.isSavedCluster().catch(() => false)) refuse('is a saved cluster, not a backup');
   // A backup that is corrupt before its first volume has no volumes to lose.
   return await existing.hasVolumes().catch(() => false);
 }

@@ -3,6 +3,7 @@ import { basename, dirname, join } from 'node:path';
 import { compareKeys } from '../../control-plane/store/keys.ts';
 import { importFile } from '../../control-plane/store/lmdb/build.ts';
 import type { RestoredRecord } from '../../control-plane/store/snapshot.ts';
+import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
 import { PENDING_DIR } from '../../node/volumes/exports.ts';
 import { commandFor } from '../data-dir/invocation.ts';
 import { withLock } from '../data-dir/lock.ts';
@@ -12,9 +13,10 @@ import { type ClusterPaths, clusterPaths } from '../data-dir/paths.ts';
 import { PENDING_VOLUMES_KEY } from '../state-checks/keys.ts';
 import { usesEtcd } from '../state-checks/open-etcd.ts';
 import { findInstallation, startCommand } from '../supervisor/installation.ts';
-import { addonAreas, filesIn, listAddonFiles, unpackAddonFiles } from './addon-files.ts';
+import { listAddonFiles } from './addon-files.ts';
 import { type DecryptionFlags, readDecryptionKeys } from './age-keys.ts';
 import type { CommandOptions } from './backup.ts';
+import { SAVED_ENTRY } from './format.ts';
 import { describeGaps } from './partial.ts';
 import { BackupReader, describeContents } from './reader.ts';
 import {
@@ -25,6 +27,7 @@ import {
   recipientFlagsOf,
   unlessDamaged,
 } from './recipients.ts';
+import { stageAddonFiles } from './restore-addons.ts';
 import { restoreIntoEtcd } from './restore-etcd.ts';
 import { stageFiles } from './restore-files.ts';
 import {
@@ -67,6 +70,8 @@ export async function restore(given: RestoreOptions): Promise<void> {
   progress.say(describeContents(contents));
   if (contents.gaps.length > 0) progress.say(describeGaps(contents.gaps));
   if (options.verifyOnly) return;
+  if (contents.files.has(SAVED_ENTRY))
+    throw new ConfigurationError('This is a saved cluster, which has no keys. Start it with "skiff up --from FILE".');
   const paths = clusterPaths(options.dataDir);
   requireStopped(paths, contents);
   const ownership = claimDataDir(paths, 'server', ...(contents.files.has('cluster.json') ? ['up' as const] : []));
@@ -88,25 +93,14 @@ export async function restore(given: RestoreOptions): Promise<void> {
 }
 
 async function replaceState(restore: Restore, ownership: OwnershipRecord): Promise<void> {
-  const { options, paths, reader, contents, staging, notes } = restore;
+  const { options, paths, contents, staging, notes } = restore;
   const { progress, clock, signal } = options;
   const revision = Math.max(restoredRevision(contents.manifest, clock.now()), await embeddedRevision(paths));
   const files = stageFiles(contents, options, paths, staging);
   notes.push(...files.notes);
   const recipients = recipientsForRestore(paths, clusterPaths(staging.directory('.')));
   const volumes = await stageVolumes(restore, files.machines, progress, options.outsideVolumes);
-  for (const area of addonAreas.filter((one) => filesIn(one, contents.addonFiles).length > 0)) {
-    await progress.step(`Restore ${area.title}`, () =>
-      unpackAddonFiles(area, reader.addonEntries(area), staging.directory(area.directory)),
-    );
-    notes.push(
-      ...((await area.carryOver?.(join(paths.dataDir, area.directory), staging.directory(area.directory))) ?? []),
-    );
-    if (area.needsEmbeddedStore && usesEtcd(options))
-      notes.push(
-        `Warning: the ${area.addon} add-on does not run on etcd; its files stay in ${join(paths.dataDir, area.directory)}.`,
-      );
-  }
+  await stageAddonFiles(restore, progress, usesEtcd(options));
   const addonFiles = (await listAddonFiles(paths.dataDir)).map((name) => [dirname(name), basename(name)] as const);
   const commit = () => {
     signal?.throwIfAborted();

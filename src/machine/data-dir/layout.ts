@@ -93,7 +93,7 @@ const coreLayout: readonly LayoutEntry[] = [
     'containerd',
     'agent',
     file(/config\.toml|containerd\.log(\.[12])?/, 'agent'),
-    tree(/root|build-cache/, 'agent'),
+    tree(/root|build-cache|saved-images/, 'agent'),
     directory('certs.d', undefined),
     directory('conf.d', undefined),
   ),

@@ -68,6 +68,8 @@ export interface RequestedSettings extends Partial<ClusterSettings> {
   readonly nodes?: number;
   /** Workers to add unless they exist, separated by commas. */
   readonly workerNames?: string;
+  /** For a new cluster, as far as they are free. */
+  readonly preferredRanges?: Pick<ClusterSettings, 'clusterCidr' | 'serviceClusterIpRange'>;
 }
 
 export const nodeCidrs = ({ nodeCidr }: ClusterSettings): string[] => nodeCidr?.split(',') ?? [];

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { leases } from '../../kube/api/coordination/v1.gen.ts';
 import { nodes } from '../../kube/api/core/v1.gen.ts';
 import { findCondition } from '../../kube/api/machinery/conditions.ts';
@@ -6,6 +7,7 @@ import type { Client } from '../../kube/client/client.ts';
 import { untilAborted } from '../../lib/async/until-aborted.ts';
 import { messageOf } from '../../lib/errors/message-of.ts';
 import { silent } from '../../lib/log.ts';
+import { savedImagesDir } from '../../node/container-runtime/images/saved-format.ts';
 import { hasExternalPodNetwork } from '../../node/network/exports.ts';
 import { commandFor } from '../data-dir/invocation.ts';
 import { logFile } from '../data-dir/log-files.ts';
@@ -85,7 +87,7 @@ async function waitFor(
 ): Promise<void> {
   const title = componentTitles[component];
   const lastMessage = () => failureMessage(recentLines(logFile(paths, component), start.logSize)).replace(/\.$/, '');
-  const deadline = new StartDeadline(timeoutSeconds[component]);
+  let deadline = new StartDeadline(timeoutSeconds[component]);
   const pids = new Set<number>();
   for (;;) {
     const { mode, pid } = await componentState(paths, component);
@@ -96,12 +98,15 @@ async function waitFor(
       isNotFound(error) ? 'the node has not registered yet' : messageOf(error),
     );
     if (problem === undefined) return;
+    // The import has a limit of its own.
+    const isImporting = component === 'agent' && existsSync(savedImagesDir(paths.containerd.dir));
+    if (isImporting && deadline.hasPassed) deadline = new StartDeadline(timeoutSeconds[component]);
     if (deadline.hasPassed) {
       throw new Error(
         `The ${title} is not ready after ${deadline.seconds} s: ${problem}. Last message: ${lastMessage()}. Log: ${logs}`,
       );
     }
-    detail(problem);
+    detail(isImporting ? 'importing the saved images' : problem);
     await deadline.nextPoll();
   }
 }

@@ -252,7 +252,7 @@ const unique = (list: readonly string[]): string[] => [...new Set(list)];
 const hasIssuedLeaves = (dir: string): boolean =>
   ['apiserver.key', 'admin.key', 'kube-proxy.key'].some((name) => existsSync(join(dir, name)));
 
-function createSigningKeys(dir: string, now: number): void {
+export function createSigningKeys(dir: string, now: number): void {
   createCa(dir, 'ca', 'kubernetes', now);
   createCa(dir, 'front-proxy-ca', 'front-proxy-ca', now);
   if (['sa.key', 'sa.pub'].some((name) => existsSync(join(dir, name)))) return;

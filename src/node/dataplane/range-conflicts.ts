@@ -1,5 +1,5 @@
 import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
-import { familiesOf, type IPFamily, rangesContain } from '../../lib/net/ip.ts';
+import { familiesOf, familyOfRange, type IPFamily, rangesContain } from '../../lib/net/ip.ts';
 import { type Run, run } from '../../lib/process/run.ts';
 import { kernelNames } from '../dataplane/names.ts';
 import { baseAddress, type HostState, hostRange, isDefaultRoute, isPodLinkName, readHostState } from './host-state.ts';
@@ -75,9 +75,19 @@ const CANDIDATES = {
   'service-cluster-ip-range': { IPv4: [...blocks(10, 96, 16), ...FALLBACKS], IPv6: ipv6Blocks(96, 64, 112) },
 } as const;
 
-/** Keeps the ranges the user chose, and picks the others in the same IP families: the defaults where they are free. */
-export function pickRanges(chosen: Partial<ClusterRanges>, used: readonly UsedRange[]): ClusterRanges {
-  const given = familiesOf((chosen.clusterCidr ?? chosen.serviceClusterIpRange ?? '').split(','));
+/** Keeps the ranges the user chose, and picks the others in the same IP families: the preferred or default ones where they are free. */
+export function pickRanges(
+  chosen: Partial<ClusterRanges>,
+  used: readonly UsedRange[],
+  preferred?: ClusterRanges,
+): ClusterRanges {
+  const wishes = {
+    'cluster-cidr': preferred?.clusterCidr,
+    'service-cluster-ip-range': preferred?.serviceClusterIpRange,
+  };
+  const given = familiesOf(
+    (chosen.clusterCidr ?? chosen.serviceClusterIpRange ?? preferred?.clusterCidr ?? '').split(','),
+  );
   const families: readonly IPFamily[] = given.length > 0 ? given : ['IPv4'];
   const pick = (flag: keyof typeof CANDIDATES, ranges: string | undefined, other = ''): string => {
     if (ranges !== undefined) {
@@ -88,7 +98,8 @@ export function pickRanges(chosen: Partial<ClusterRanges>, used: readonly UsedRa
       );
     }
     const free = families.map((family) => {
-      const candidates = CANDIDATES[flag][family];
+      const wished = wishes[flag]?.split(',').filter((one) => familyOfRange(one) === family) ?? [];
+      const candidates = [...wished, ...CANDIDATES[flag][family]];
       const cidr = candidates.find((one) => !findConflict(one, used) && !overlap(one, other));
       if (cidr) return cidr;
       throw new ConfigurationError(

@@ -8,7 +8,7 @@ export {
   titleOf,
   updateVolume,
 } from './cluster-volumes.ts';
-export { thawAbandoned } from './images/freeze.ts';
+export { thawAbandoned, withPodsPaused } from './images/freeze.ts';
 export { hostProblem } from './images/loop-devices.ts';
 export { SizedPodVolumes } from './images/pod-volumes.ts';
 export { startUpkeep } from './images/upkeep.ts';

@@ -8,6 +8,7 @@ import { isError } from '../../../lib/errors/is-error.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import { type CommandOptions, loadBackup, loadBackupRestore } from '../../../machine/backup/exports.ts';
 import { defaultDataDir } from '../../../machine/data-dir/paths.ts';
+import { loadSaveCluster } from '../../../machine/saved-cluster/exports.ts';
 import { etcdSettings } from '../../../machine/settings/server/etcd.ts';
 import type { EtcdFlags } from '../../../machine/state-checks/open-etcd.ts';
 import { addDriverFlags } from '../flags/driver.ts';
@@ -40,6 +41,25 @@ export function backupCommand(): Command {
         console.error(`This wrote a file named "${file}". Did you mean "skiff backups ${file}"?`);
     },
   );
+}
+
+export function saveCommand(): Command {
+  return new Command('save')
+    .summary('Save a prepared cluster, to start copies of it')
+    .description(
+      'Save the objects, volumes and images of a running cluster. Pods with volumes are paused while those are read.',
+    )
+    .argument('<file>', 'File to write (mode 0600); replaces an older saved cluster. It contains the Secrets')
+    .option('--data-dir <dir>', 'Data directory', defaultDataDir)
+    .addHelpText('after', '\nExamples:\n  skiff save prepared.skiff\n  skiff up --name copy --from prepared.skiff')
+    .action(async (file: string, flags: Flags) => {
+      checkSavedFile(file);
+      await run((await loadSaveCluster()).saveCluster, file, flags, process.stdout);
+    });
+}
+
+export function checkSavedFile(file: string): void {
+  if (file === '' || file === '-') throw new UsageError('name a file: a saved cluster cannot go through a pipe');
 }
 
 export function restoreCommand(): Command {

@@ -2,6 +2,7 @@ import { resolve } from 'node:path';
 import { Command, Option } from 'commander';
 import { consoleProgress } from '../../../kube/component-base/cli/progress.ts';
 import { outputOption } from '../../../kube/component-base/cli/values.ts';
+import { realClock } from '../../../lib/async/clock.ts';
 import { defaultDataDir } from '../../../machine/data-dir/paths.ts';
 import { loadHaUp } from '../../../machine/ha/commands/exports.ts';
 import {
@@ -11,6 +12,7 @@ import {
   loadHostStatus,
   loadHostUp,
 } from '../../../machine/host/exports.ts';
+import { loadUpFrom } from '../../../machine/saved-cluster/exports.ts';
 import { mapFlagPaths } from '../../../machine/settings/table.ts';
 import { loadWorkloadCheck } from '../../../troubleshoot/causes/exports.ts';
 import { addDriverFlags } from '../flags/driver.ts';
@@ -19,11 +21,13 @@ import { type StopFlags, stopTimeoutOf, stopTimeoutOption } from '../flags/stop.
 import { addUpgradeFlags, readUpgradeFlags } from '../flags/upgrade.ts';
 import { declaredMode, declaredOption, showPlan } from './up-declared.ts';
 import { addUpFlags, readUpFlags } from './up-flags.ts';
+import { savedClusterFile } from './up-from.ts';
 
 export const dataDirOption = ['--data-dir <dir>', 'Data directory', defaultDataDir] as const;
 
 export function upCommand(): Command {
   const command = addDriverFlags(addUpFlags(new Command('up')), 'native as root on Linux, else an engine');
+  command.option('--from <file>', 'Create the cluster as a copy of one that "skiff save" wrote');
   addMachineFlags(command);
   addUpgradeFlags(command);
   command.addHelpText(
@@ -44,6 +48,9 @@ Examples:
     const { upMachine } = await loadHaUp();
     const resolvePaths = (flag: string, dir: string) => mapFlagPaths('server', flag, (path) => resolve(dir, path));
     const options = { ...readUpFlags(command), upgrade: readUpgradeFlags(command), resolvePaths };
+    const from = savedClusterFile(command);
+    if (from !== undefined)
+      return (await loadUpFrom()).upFrom(from, { ...options, progress: consoleProgress() }, realClock);
     const [request, mode] = [readMachineFlags(command), declaredMode(command)];
     const asked = { ...request, settings: options.settings, isApplied: mode === 'apply' };
     const { settings, etcdFlags } = mode ? await showPlan(options.dataDir, asked) : asked;

@@ -10,8 +10,9 @@ export type FlagValues = ReadonlyMap<string, readonly string[]>;
 const isMapping = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
-/** Hidden flags are for Skiff's own use. */
-export const fileOptions = (options: readonly Option[]): Option[] => options.filter(({ hidden }) => !hidden);
+/** Hidden flags are for Skiff's own use. A file is used again, and --from works only once. */
+export const fileOptions = (options: readonly Option[]): Option[] =>
+  options.filter(({ hidden, long }) => !hidden && long !== '--from');
 
 /** Several groups of flags ask for it, and it may be a pipe. */
 export const configText = (file: string): string => readOnce(file, '--config');

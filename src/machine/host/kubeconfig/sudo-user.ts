@@ -1,4 +1,5 @@
 import { spawnSync } from 'node:child_process';
+import { closeSync, constants, fchownSync, fstatSync, openSync } from 'node:fs';
 
 export interface Account {
   readonly uid: number;
@@ -27,5 +28,17 @@ export function asAccount<T>(account: Account, work: () => T): T {
   } finally {
     process.seteuid?.(0);
     process.setegid?.(gid);
+  }
+}
+
+/** For a new file that the user asked for. The user may own its directory, so a link in its place is left alone. */
+export function giveToSudoUser(file: string, env = process.env): void {
+  const user = sudoUser(env);
+  if (!user) return;
+  const fd = openSync(file, constants.O_RDONLY | constants.O_NOFOLLOW);
+  try {
+    if (fstatSync(fd).nlink === 1) fchownSync(fd, user.uid, user.gid);
+  } finally {
+    closeSync(fd);
   }
 }

@@ -8,7 +8,7 @@ import {
   type UsedRange,
 } from '../../../node/dataplane/range-conflicts.ts';
 import { CLUSTER_RESET_COST } from '../../data-dir/reset-cost.ts';
-import { type ClusterSettings, defaultSettings } from '../../data-dir/settings.ts';
+import { type ClusterSettings, defaultSettings, type RequestedSettings } from '../../data-dir/settings.ts';
 import { MAX_ORDINAL } from '../../settings/model/ordinal.ts';
 
 export interface OtherCluster {
@@ -62,11 +62,11 @@ export const reservedRanges = (host: HostUsage, named: boolean): UsedRange[] => 
 ];
 
 /** The ranges of a new cluster. A range that the user chose only has to be unused now. */
-export function allocateRanges(chosen: Partial<ClusterSettings>, host: HostUsage, named: boolean): ClusterRanges {
+export function allocateRanges(chosen: RequestedSettings, host: HostUsage, named: boolean): ClusterRanges {
   const given = [chosen.clusterCidr ?? [], chosen.serviceClusterIpRange ?? []].flat();
   const avoided = reservedRanges(host, named).filter((range) => !given.some((cidr) => findConflict(cidr, [range])));
   const nodes = chosen.nodeCidr?.split(',').map((cidr) => ({ cidr, usedBy: '--node-cidr' })) ?? [];
-  return pickRanges(chosen, [...takenRanges(host), ...avoided, ...nodes]);
+  return pickRanges(chosen, [...takenRanges(host), ...avoided, ...nodes], chosen.preferredRanges);
 }
 
 /**

@@ -15,11 +15,15 @@ const MAX_STDERR_BYTES = 64 * 1024;
 export const CTR_TIMEOUT_MS = 6 * 3_600_000;
 
 /** Imports and unpacks a plain tar archive. Rejects with the archive stream's error, else with ctr's. */
-export async function ctrImport({ socket, dataDir }: ImportTarget, open: () => Readable): Promise<void> {
+export async function ctrImport(
+  { socket, dataDir }: ImportTarget,
+  open: () => Readable,
+  extraFlags: readonly string[] = [],
+): Promise<void> {
   const ctr = requireProgram('ctr', 'containerd');
   // ctr 2 defaults to the transfer service, which unpacks for overlayfs only.
   const local = isAtLeast(await versionOf(ctr), 2, 0) ? ['--local'] : [];
-  const flags = [...local, '--snapshotter', await configuredSnapshotter(dataDir)];
+  const flags = [...local, ...extraFlags, '--snapshotter', await configuredSnapshotter(dataDir)];
   const child = spawn(ctr, ['--address', socket, '--namespace', 'k8s.io', 'images', 'import', ...flags, '-'], {
     stdio: ['pipe', 'ignore', 'pipe'],
     timeout: CTR_TIMEOUT_MS,

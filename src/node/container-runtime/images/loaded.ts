@@ -8,7 +8,10 @@ export const LOADED_LABEL = 'skiff.dev/loaded';
 /** Holds images while they are being loaded. */
 export const STAGING_REPOSITORY = 'localhost/skiff/import';
 
-export const namesOf = (image: Image): string[] => [...image.repoTags, ...image.repoDigests];
+export const namesOf = (image: Pick<Image, 'repoTags' | 'repoDigests'>): string[] => [
+  ...image.repoTags,
+  ...image.repoDigests,
+];
 
 export function hasLoadedLabel(image: Image, records: readonly ImageRecord[]): boolean {
   const names = namesOf(image);

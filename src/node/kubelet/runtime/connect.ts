@@ -1,4 +1,4 @@
-import { statSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { chmod, stat } from 'node:fs/promises';
 import { release } from 'node:os';
 import { dirname } from 'node:path';
@@ -27,6 +27,7 @@ import { CriClient } from '../../container-runtime/cri/client.ts';
 import { type RuntimeFeatures, runtimeFeatures } from '../../container-runtime/cri/features.ts';
 import { handlersWithRro } from '../../container-runtime/cri/rro-option.ts';
 import { importPauseImage } from '../../container-runtime/images/import-pause.ts';
+import { savedImagesDir } from '../../container-runtime/images/saved-format.ts';
 import { rpcMessage } from '../../container-runtime/util/grpc.ts';
 import { hostHasSeLinux } from '../util/selinux.ts';
 
@@ -85,6 +86,10 @@ async function connectManaged(options: ManagedOptions, clock: Clock, log: Logger
     return pending;
   };
   await ensureSandboxImage();
+  if (existsSync(savedImagesDir(dataDir))) {
+    const { importSavedImages } = await import('../../container-runtime/images/saved-import.ts');
+    await importSavedImages({ cri: clients.cri, store: clients.imageStore }, dataDir);
+  }
   const { socket } = containerd;
   const recovery = new RecoveryGuard({
     // containerd creates its socket anew at every start.

@@ -8,10 +8,14 @@ import { isImageName } from '../../../kube/api/helpers/sized-volumes.ts';
 import { ignoreErrno } from '../../../lib/errors/errno.ts';
 import { runProgram, systemEnv } from '../../../lib/process/run.ts';
 import { spawnProgram } from '../../../lib/process/spawn-piped.ts';
+import { freezersOfPods, untilFrozen } from './block-users.ts';
 import { findImage, type Image } from './image.ts';
 import { loopDevicesOf, mountPointOf } from './loop-devices.ts';
 import { FREEZE } from './shell-scripts.ts';
 import { isGeneratedName, type VolumeDirectory } from './volume-directory.ts';
+
+/** Has the form of a volume's name, so that an abandoned pause is found, and is none. */
+const ALL_VOLUMES = 'pvc-00000000-0000-0000-0000-000000000000';
 
 /** What the helper stops and locks. */
 type Subject = Pick<Image, 'name' | 'dir' | 'format'>;
@@ -42,6 +46,20 @@ export async function whilePaused<T>(
 ): Promise<T> {
   await volumes.makeWorkDirectory('paused', name);
   return whileFrozen(volumes, directorySubject(volumes, name), freezers, work);
+}
+
+/** Runs `work` while these pods are paused, whatever their volumes are. */
+export async function withPodsPaused<T>(
+  volumes: VolumeDirectory,
+  uids: readonly string[],
+  work: () => Promise<T>,
+): Promise<T> {
+  const freezers = await freezersOfPods(uids);
+  if (freezers.length === 0) return work();
+  return whilePaused(volumes, ALL_VOLUMES, freezers, async () => {
+    for (const freezer of freezers) await untilFrozen(freezer);
+    return work();
+  });
 }
 
 /** Runs `work` while the volume takes no writes. `targets`: its mount point, or the freezers of a block volume's pods. */

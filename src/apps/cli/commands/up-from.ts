@@ -1,0 +1,15 @@
+import type { Command } from 'commander';
+import { UsageError } from '../../../kube/component-base/cli/usage-error.ts';
+import { givenMachineFlag } from '../flags/machine.ts';
+import { checkSavedFile } from './backup.ts';
+
+/** The value of `up --from`. */
+export function savedClusterFile(command: Command): string | undefined {
+  const { from } = command.opts<{ from?: string }>();
+  if (from === undefined) return undefined;
+  checkSavedFile(from);
+  const other = givenMachineFlag(command);
+  if (other)
+    throw new UsageError(`--from creates a cluster on one machine. Run "skiff up" with --${other} afterwards.`);
+  return from;
+}

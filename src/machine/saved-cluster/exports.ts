@@ -1,0 +1,3 @@
+// What other components may import from machine/saved-cluster.
+export const loadSaveCluster = () => import('./save.ts');
+export const loadUpFrom = () => import('./start.ts');

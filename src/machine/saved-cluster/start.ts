@@ -1,0 +1,149 @@
+// `skiff up --from`.
+import { randomUUID } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { importFile } from '../../control-plane/store/lmdb/build.ts';
+import { dataFile } from '../../control-plane/store/lmdb/environment.ts';
+import type { Clock } from '../../lib/async/clock.ts';
+import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
+import { isErrno } from '../../lib/errors/errno.ts';
+import { messageOf } from '../../lib/errors/message-of.ts';
+import type { Progress } from '../../lib/progress.ts';
+import {
+  type BackupContents,
+  BackupReader,
+  finishInterruptedRestore,
+  restoredRecord,
+  SAVED_ENTRY,
+  Staging,
+  stageAddonFiles,
+  stageVolumes,
+} from '../backup/exports.ts';
+import { commandFor, shellQuote } from '../data-dir/invocation.ts';
+import { claimDataDir, findOwnership } from '../data-dir/ownership.ts';
+import { type ClusterPaths, clusterPaths } from '../data-dir/paths.ts';
+import type { ClusterSettings } from '../data-dir/settings.ts';
+import { markWorkerDir } from '../data-dir/worker-dirs.ts';
+import { reset, type UpOptions, up, workersOf } from '../host/exports.ts';
+import { createSigningKeys } from '../pki/certificates.ts';
+import { isInitialized, writeStoreRecord } from '../state-checks/store-record.ts';
+import { findInstallation } from '../supervisor/installation.ts';
+import { addressTranslator } from './addresses.ts';
+import { awaitPods } from './await-pods.ts';
+import { CopyRecords } from './copy-records.ts';
+import { type Description, decodeDescription } from './description.ts';
+import { unpackImages } from './images.ts';
+import { someOf } from './notes.ts';
+import { settingsOfCopy } from './settings.ts';
+
+export interface SavedCluster extends AsyncDisposable {
+  readonly reader: BackupReader;
+  readonly contents: BackupContents;
+  readonly description: Description;
+}
+
+/** Reads the whole file, and changes nothing. */
+export async function openSavedCluster(file: string, progress: Progress): Promise<SavedCluster> {
+  const reader = await BackupReader.open(file);
+  try {
+    const contents = await progress.step('Verify the saved cluster', () => reader.verify('saved cluster'));
+    const text = contents.files.get(SAVED_ENTRY);
+    if (text === undefined)
+      throw new ConfigurationError(
+        `${file} is a backup, and --from needs a file of "skiff save". To restore it, run: skiff restore ${shellQuote(file)}`,
+      );
+    const description = decodeDescription(text);
+    return { reader, contents, description, [Symbol.asyncDispose]: () => reader[Symbol.asyncDispose]() };
+  } catch (error) {
+    await reader[Symbol.asyncDispose]();
+    throw error;
+  }
+}
+
+export const existsError = (dataDir: string): Error =>
+  new ConfigurationError(
+    `--from creates a new cluster, and ${dataDir} has one. Add --name with a new name, or start that one without --from.`,
+  );
+
+/** A start that was killed before it had stored anything can be repeated. */
+function requireNew(paths: ClusterPaths): void {
+  finishInterruptedRestore(paths);
+  const isAgent = findInstallation(paths)?.components.join() === 'agent';
+  if (isAgent || isInitialized(paths) || existsSync(dataFile(paths.database))) throw existsError(paths.dataDir);
+}
+
+export async function upFrom(file: string, options: UpOptions, clock: Clock): Promise<void> {
+  const { progress } = options;
+  const paths = clusterPaths(options.dataDir);
+  requireNew(paths);
+  await using saved = await openSavedCluster(file, progress);
+  const settings = settingsOfCopy(saved.description, options.settings, existsSync);
+  const isFirstUse = findOwnership(paths) === undefined;
+  let copy: CopyRecords | undefined;
+  let isUnpacking = false;
+  const around: UpOptions['around'] = async (prepared, start) => {
+    requireNew(paths);
+    if (!prepared.settings) throw existsError(paths.dataDir);
+    isUnpacking = true;
+    copy = await unpack(saved, prepared.paths, prepared.settings, progress, clock);
+    isUnpacking = false;
+    await start();
+  };
+  await up({ ...options, settings, around }).catch(async (error: unknown) => {
+    if (!isUnpacking) throw error;
+    if (isFirstUse) await reset({ dataDir: paths.dataDir, confirmed: true, progress: { ...progress, say() {} } });
+    throw isErrno(error, 'ENOSPC', 'EDQUOT') ? new Error(`${paths.dataDir} has no room: ${messageOf(error)}`) : error;
+  });
+  const asked = [...(options.settings.serverFlags ?? []), ...(options.settings.agentFlags ?? [])];
+  const omitted = saved.description.omitted.filter((name) => !asked.some((flag) => flag.startsWith(`${name}=`)));
+  if (omitted.length > 0)
+    progress.say(`The copy does not have these settings of the original: ${someOf(omitted.map((one) => `--${one}`))}.`);
+  const changed = copy?.readdressed.map((key) => key.slice('/registry/'.length)) ?? [];
+  if (changed.length > 0) progress.say(`The copy has other address ranges, which changed ${someOf(changed)}.`);
+  await awaitPods(paths, copy?.readyPods ?? new Set(), progress, commandFor(paths, 'explain'));
+}
+
+async function unpack(
+  saved: SavedCluster,
+  paths: ClusterPaths,
+  settings: ClusterSettings,
+  progress: Progress,
+  clock: Clock,
+) {
+  const { reader, contents, description } = saved;
+  const copy = new CopyRecords({
+    translateAddresses: addressTranslator(description, settings),
+    uids: { from: contents.clusterUid ?? randomUUID(), to: randomUUID() },
+    nodes: new Set(description.nodes.map(({ name }) => name)),
+  });
+  const workers = workersOf(paths, settings);
+  for (const worker of workers) {
+    claimDataDir(worker.paths, 'agent');
+    markWorkerDir(worker.paths.dataDir);
+  }
+  const nodes = description.nodes.map((node) => ({
+    ...node,
+    paths: workers.find(({ name }) => name === node.name)?.paths ?? paths,
+  }));
+  const staging = new Staging(paths.dataDir, 'before-copy');
+  await staging.clean();
+  try {
+    const restore = { paths, reader, contents, staging, notes: [] };
+    const volumes = await stageVolumes(restore, undefined, progress);
+    await stageAddonFiles(restore, progress, false);
+    await progress.step('Restore images', () => unpackImages(reader.imageEntries(), nodes));
+    // `skiff save` has named the volumes that are not in the file.
+    const placement = { names: volumes.here, pending: volumes.pending, dir: paths.localVolumes };
+    async function* records() {
+      for await (const record of reader.records())
+        yield restoredRecord(copy.convert(record), { ...placement, onNotIncluded() {}, onUnreadable() {} });
+    }
+    await importFile(staging.directory('db'), records(), { after: contents.manifest.revision, now: clock.now() });
+    createSigningKeys(staging.directory('pki'), clock.now());
+    writeStoreRecord(staging.directory('.'), {});
+    staging.commit([]);
+    finishInterruptedRestore(paths);
+  } finally {
+    await staging.clean();
+  }
+  return copy;
+}
