@@ -10,12 +10,21 @@ inputs:
   package:
     description: Path of a Debian package of Skiff. By default, the action builds the revision in "uses"
     default: ""
+  from:
+    description: Path of a file from "skiff save". If it exists, the cluster starts as a copy of it
+    default: ""
+outputs:
+  copied:
+    description: Whether the cluster started from that file, as "true" or "false"
+    value: ${{ steps.up.outputs.copied }}
 runs:
   using: composite
   steps:
-    - shell: bash
+    - id: up
+      shell: bash
       run: bash "$GITHUB_ACTION_PATH/scripts/github-action.sh"
       env:
         SKIFF_ARGS: ${{ inputs.args }}
         SKIFF_KIND: ${{ inputs.kind }}
+        SKIFF_FROM: ${{ inputs.from }}
         SKIFF_PACKAGE: ${{ inputs.package }}

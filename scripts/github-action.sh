@@ -56,4 +56,11 @@ echo "$bin" >>"$GITHUB_PATH"
 
 [ "${SKIFF_KIND:-}" != true ] || exit 0
 read -r -d '' -a args <<<"${SKIFF_ARGS:-}" || true
+copied=false
+if [ -e "${SKIFF_FROM:-}" ]; then
+  args+=("--from=$SKIFF_FROM") copied=true
+elif [ -n "${SKIFF_FROM:-}" ]; then
+  echo "$SKIFF_FROM does not exist yet, so the cluster starts empty."
+fi
 "$bin/skiff" up "${args[@]}"
+echo "copied=$copied" >>"${GITHUB_OUTPUT:-/dev/null}"

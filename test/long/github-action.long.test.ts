@@ -22,13 +22,14 @@ test.skipIf(whyNoProgram('micromamba'))('the workflows and the action pass actio
   for (const name of ['.git', '.github/workflows']) mkdirSync(join(dir, name), { recursive: true });
   cpSync(join(repository, 'action.yml'), join(dir, 'action.yml'));
   cpSync(join(repository, '.github/workflows'), join(dir, '.github/workflows'), { recursive: true });
-  const example = /```yaml\n(.*?)```/s.exec(readFileSync(join(repository, 'docs/guides/ci.md'), 'utf8'))?.[1] ?? '';
+  const guide = readFileSync(join(repository, 'docs/guides/ci.md'), 'utf8');
+  const [example = '', cached = ''] = guide.match(/(?<=```yaml\n)on: push.*?(?=```)/gs) ?? [];
   const lintWorkflow = (text: string) => {
     writeFileSync(join(dir, '.github/workflows/example.yml'), text.replace('OWNER/skiff@COMMIT', './'));
     return lint('actionlint', shellcheck);
   };
 
-  expect(lintWorkflow(example)).toMatchObject({ status: 0, stdout: '' });
+  for (const text of [example, cached]) expect(lintWorkflow(text)).toMatchObject({ status: 0, stdout: '' });
   expect(lintWorkflow(example.replace('args:', 'flags:')).stdout).toContain('input "flags" is not defined');
   expect(lint('shellcheck', join(repository, 'scripts/github-action.sh'))).toMatchObject({ status: 0, stdout: '' });
 });
@@ -48,6 +49,12 @@ test.skipIf(whyNoContainers() ?? whyNoKubectl())("the action's step starts a clu
   expect(await host.sh(`${job} SKIFF_ARGS='--nodes 2'; ${run}`)).toContain('The cluster is ready');
   const later = 'PATH=$(tail -1 path):$PATH; skiff kubectl get nodes -o name; skiff reset --yes >&2';
   expect(await host.sh(later)).toBe('node/host\nnode/host-2');
+
+  const caching = `${job} SKIFF_FROM='a cache/prepared' GITHUB_OUTPUT=$T/output; ${run} >&2`;
+  await host.sh(`${caching}; kubectl create configmap prepared; skiff save "$SKIFF_FROM"; skiff reset --yes`);
+  expect(await host.sh(`${caching}; kubectl get configmap prepared -o name; cat output`)).toBe(
+    'configmap/prepared\ncopied=false\ncopied=true',
+  );
 });
 
 test.skipIf(whyNoContainers())("through sudo, Compose gets the job's variables, and kind its own", async () => {

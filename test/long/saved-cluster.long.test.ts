@@ -99,7 +99,7 @@ describe.skipIf(skip)('a saved cluster', () => {
   });
 
   test('has copies that restart, and that a reset removes whole', async () => {
-    await host.sh('skiff reset --yes; skiff reset --name b --yes');
+    await host.sh('skiff reset --yes; rm -r /var/lib/skiff/backups; rmdir /var/lib/skiff; skiff reset --name b --yes');
     expect(await host.sh('ls /var/lib | grep skiff')).toBe('skiff-a');
     await host.sh(
       `skiff down --name a; skiff up --name a; ${kubectl('a')} delete pod db-0; ${kubectl('a')} rollout status sts/db`,

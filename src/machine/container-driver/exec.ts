@@ -12,6 +12,7 @@ import { hiddenDirs } from './project-dirs.ts';
 import { nodePath } from './shared-paths.ts';
 
 const MAX_CAPTURED_BYTES = 4 << 20;
+const COPY_TIMEOUT_MS = 3_600_000;
 
 /** Where a command runs: in the cluster's container, or in a temporary one on the volume of a stopped cluster. */
 export type Target = { readonly container: string } | { readonly image: string };
@@ -29,6 +30,22 @@ export interface ExecOptions {
 
 /** A path for a file that exists in the container only while a command runs. */
 export const scratchPath = (): string => `/var/cache/skiff/tmp/${randomUUID()}`;
+
+/** Runs `work` with the path of the file's copy in the running container. */
+export async function withCopyInNode<T>(
+  { engine, record }: DriverCluster,
+  file: string | undefined,
+  work: (copy: string | undefined) => Promise<T>,
+): Promise<T> {
+  if (file === undefined) return work(undefined);
+  const copy = scratchPath();
+  try {
+    await engine.run(['cp', file, `${record.container}:${copy}`], { timeout: COPY_TIMEOUT_MS });
+    return await work(copy);
+  } finally {
+    await engine.run(['exec', record.container, 'rm', '-f', copy]);
+  }
+}
 
 export function execArgs(
   { record }: DriverCluster,

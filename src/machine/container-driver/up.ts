@@ -22,7 +22,7 @@ import {
 import { proxyVariables } from './container-spec.ts';
 import { Engine } from './engine.ts';
 import { type EngineInfo, engineProblem } from './engine-info.ts';
-import { execInNode, runningTarget } from './exec.ts';
+import { execInNode, runningTarget, withCopyInNode } from './exec.ts';
 import { extraCa } from './extra-ca.ts';
 import { forwarderStatus, startForwarder, stopForwarder } from './forwarder-control.ts';
 import { copyKubeconfig, createHostDir, isNamed, newRecord } from './host-dir.ts';
@@ -39,6 +39,8 @@ export interface DriverRequest {
   /** If the caller has asked the engine already. */
   readonly info?: EngineInfo;
   readonly flags: DriverFlags;
+  /** The real path of a saved cluster. */
+  readonly from?: string | undefined;
   readonly progress: Progress;
 }
 
@@ -76,7 +78,9 @@ export async function up(
   if (plan.container?.status === 'paused') await plan.cluster.engine.run(['unpause', plan.container.id]);
   const cluster = started ? await start(request, plan) : plan.cluster;
   const target = { container: cluster.record.container };
-  const { code } = await execInNode(cluster, target, ['up', ...portFlags(cluster.record), ...args]);
+  const { code } = await withCopyInNode(cluster, request.from, (copy) =>
+    execInNode(cluster, target, ['up', ...portFlags(cluster.record), ...args, ...(copy ? [`--from=${copy}`] : [])]),
+  );
   // A workload that cannot start without its files may be why `up` has failed.
   const adoption = cluster.record.adoptsPaths ? await adoptPaths(cluster) : 0;
   // The container keeps running: its logs tell why, and what did start may be of use.

@@ -6,7 +6,7 @@ import type { Ranges } from './description.ts';
 
 /** A JSON escape comes first, so that the "n" of "\n" does not hide the start of an address. */
 const TOKEN =
-  /\\(?:u[0-9a-f]{4}|.)|((?<![\d.])\d{1,3}(?:\.\d{1,3}){3}(?!\.?\d)|(?<![0-9a-f:])[0-9a-f]{1,4}(?::[0-9a-f]{0,4}){2,7}(?![0-9a-f:]))(?:\/(\d{1,3})(?!\d))?/gi;
+  /\\(?:u[0-9a-f]{4}|.)|((?<![\d.])\d{1,3}(?:\.\d{1,3}){3}(?!\.?\d)|(?<!(?<!\\)[0-9a-f:])[0-9a-f]{1,4}(?::[0-9a-f]{0,4}){2,7}(?![0-9a-f:]))(?:\/(\d{1,3})(?!\d))?/gi;
 
 const prefixOf = (cidr: string) => Number(cidr.split('/')[1]);
 

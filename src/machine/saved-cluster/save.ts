@@ -13,7 +13,6 @@ import type { Progress } from '../../lib/progress.ts';
 import { listClusterVolumes, podsUsing, VolumeDirectory, withPodsPaused } from '../../node/volumes/exports.ts';
 import {
   type AddEntry,
-  BackupReader,
   explainFailure,
   loadBackupWriter,
   openStoreSnapshot,
@@ -23,7 +22,7 @@ import {
   settingsIn,
 } from '../backup/exports.ts';
 import { resolveSymlinks } from '../data-dir/files.ts';
-import { commandFor, shellQuote } from '../data-dir/invocation.ts';
+import { commandFor } from '../data-dir/invocation.ts';
 import { noClusterError } from '../data-dir/no-cluster.ts';
 import { type ClusterPaths, clusterPaths } from '../data-dir/paths.ts';
 import { type ClusterSettings, readSettings } from '../data-dir/settings.ts';
@@ -32,6 +31,7 @@ import { withAdminClient } from '../pki/admin-client.ts';
 import { overrideFlags } from '../settings/model/flags.ts';
 import { SettingValues } from '../settings/values.ts';
 import { type Description, SAVED_FORMAT } from './description.ts';
+import { requireSavedOrEmpty } from './file.ts';
 import { type Blobs, describeNode, type LocalNode, packBlobs } from './images.ts';
 import { sharedPaths, someOf } from './notes.ts';
 import { type ReadSecret, savedValue } from './saved-records.ts';
@@ -69,15 +69,6 @@ export async function saveCluster(options: SaveOptions): Promise<void> {
     (client) => save({ ...options, file }, paths, settings, client),
     TIMEOUT_MS,
   );
-}
-
-/** `skiff save` replaces only its own files. */
-export async function requireSavedOrEmpty(file: string): Promise<void> {
-  const stats = statSync(file, { throwIfNoEntry: false });
-  if (!stats || (stats.isFile() && stats.size === 0)) return;
-  await using reader = await BackupReader.open(file).catch(() => undefined);
-  if (await reader?.isSavedCluster().catch(() => false)) return;
-  throw new ConfigurationError(`${file} exists and is not a saved cluster: choose another name, or move it away.`);
 }
 
 async function save(options: SaveOptions, paths: ClusterPaths, settings: ClusterSettings, client: Client) {
@@ -131,7 +122,6 @@ async function save(options: SaveOptions, paths: ClusterPaths, settings: Cluster
     `Wrote ${file} (${megabytes} MB): ${contents.records} objects, ${contents.volumes.length} volumes and ${images} images.`,
   );
   progress.say(SECRETS_NOTE);
-  progress.say(`Start a copy with: skiff up --name copy --from ${shellQuote(file)}`);
 }
 
 /** Also those that the server has inherited. Encryption may have been turned on without a flag. */

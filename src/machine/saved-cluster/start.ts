@@ -4,21 +4,17 @@ import { existsSync } from 'node:fs';
 import { importFile } from '../../control-plane/store/lmdb/build.ts';
 import { dataFile } from '../../control-plane/store/lmdb/environment.ts';
 import type { Clock } from '../../lib/async/clock.ts';
-import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
 import { isErrno } from '../../lib/errors/errno.ts';
 import { messageOf } from '../../lib/errors/message-of.ts';
 import type { Progress } from '../../lib/progress.ts';
 import {
-  type BackupContents,
-  BackupReader,
   finishInterruptedRestore,
   restoredRecord,
-  SAVED_ENTRY,
   Staging,
   stageAddonFiles,
   stageVolumes,
 } from '../backup/exports.ts';
-import { commandFor, shellQuote } from '../data-dir/invocation.ts';
+import { commandFor } from '../data-dir/invocation.ts';
 import { claimDataDir, findOwnership } from '../data-dir/ownership.ts';
 import { type ClusterPaths, clusterPaths } from '../data-dir/paths.ts';
 import type { ClusterSettings } from '../data-dir/settings.ts';
@@ -30,39 +26,10 @@ import { findInstallation } from '../supervisor/installation.ts';
 import { addressTranslator } from './addresses.ts';
 import { awaitPods } from './await-pods.ts';
 import { CopyRecords } from './copy-records.ts';
-import { type Description, decodeDescription } from './description.ts';
+import { existsError, openSavedCluster, type SavedCluster } from './file.ts';
 import { unpackImages } from './images.ts';
 import { someOf } from './notes.ts';
 import { settingsOfCopy } from './settings.ts';
-
-export interface SavedCluster extends AsyncDisposable {
-  readonly reader: BackupReader;
-  readonly contents: BackupContents;
-  readonly description: Description;
-}
-
-/** Reads the whole file, and changes nothing. */
-export async function openSavedCluster(file: string, progress: Progress): Promise<SavedCluster> {
-  const reader = await BackupReader.open(file);
-  try {
-    const contents = await progress.step('Verify the saved cluster', () => reader.verify('saved cluster'));
-    const text = contents.files.get(SAVED_ENTRY);
-    if (text === undefined)
-      throw new ConfigurationError(
-        `${file} is a backup, and --from needs a file of "skiff save". To restore it, run: skiff restore ${shellQuote(file)}`,
-      );
-    const description = decodeDescription(text);
-    return { reader, contents, description, [Symbol.asyncDispose]: () => reader[Symbol.asyncDispose]() };
-  } catch (error) {
-    await reader[Symbol.asyncDispose]();
-    throw error;
-  }
-}
-
-export const existsError = (dataDir: string): Error =>
-  new ConfigurationError(
-    `--from creates a new cluster, and ${dataDir} has one. Add --name with a new name, or start that one without --from.`,
-  );
 
 /** A start that was killed before it had stored anything can be repeated. */
 function requireNew(paths: ClusterPaths): void {

@@ -25,11 +25,13 @@ import { findOwnership } from '../../../machine/data-dir/ownership.ts';
 import { clusterPaths, defaultDataDir, systemDataDir } from '../../../machine/data-dir/paths.ts';
 import type { RequestedSettings } from '../../../machine/data-dir/settings.ts';
 import { loadHostPreflight } from '../../../machine/host/exports.ts';
+import { loadSavedFile } from '../../../machine/saved-cluster/exports.ts';
 import { overrideFlags } from '../../../machine/settings/model/flags.ts';
 import { mapFlagPaths } from '../../../machine/settings/table.ts';
 import { SettingValues } from '../../../machine/settings/values.ts';
 import { declaredMode } from '../commands/up-declared.ts';
 import { readUpFlags } from '../commands/up-flags.ts';
+import { savedClusterFile } from '../commands/up-from.ts';
 import { driverNames } from '../flags/driver.ts';
 import { readFlagFile } from '../flags/flag-file.ts';
 import { givenMachineFlag } from '../flags/machine.ts';
@@ -140,12 +142,21 @@ export async function up(command: Command): Promise<number | undefined> {
   if (settings.nodeIp !== undefined)
     throw new UsageError("--node-ip: the node has its container's address. To serve other machines, use --publish.");
   const driver = await loadDriverUp();
+  const from = savedClusterFile(command);
+  if (from !== undefined) {
+    const { existsError, openSavedCluster } = await loadSavedFile();
+    if (existsSync(clusterPaths(dataDir).adminKubeconfig)) throw existsError(dataDir);
+    await using _verified = await openSavedCluster(from, request.progress);
+  }
   // The node's own data directory is a good place for an audit log.
-  return (mode === 'diff' ? driver.preview : driver.up)(request, (cluster) => [
-    ...nodeUpArgs(settings, (path) => (isWithin(path, systemDataDir) ? path : sharedPath(cluster, path))),
-    ...upgradeArgs(command),
-    ...(mode ? [`--declared=${mode}`] : []),
-  ]);
+  return (mode === 'diff' ? driver.preview : driver.up)(
+    { ...request, from: from && resolveSymlinks(from) },
+    (cluster) => [
+      ...nodeUpArgs(settings, (path) => (isWithin(path, systemDataDir) ? path : sharedPath(cluster, path))),
+      ...upgradeArgs(command),
+      ...(mode ? [`--declared=${mode}`] : []),
+    ],
+  );
 }
 
 /** On Linux anybody can restore a control plane, so only --driver makes a new cluster one of the container driver. */

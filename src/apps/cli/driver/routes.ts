@@ -16,6 +16,7 @@ const routes: Readonly<Record<string, Route>> = {
   status: 'own',
   backup: 'own',
   restore: 'own',
+  save: 'own',
   diagnostics: 'own',
   'image load': 'own',
   'image build': 'host',

@@ -1,0 +1,52 @@
+// `skiff save` and `skiff up --from` in Docker, as a user without root.
+import { chmodSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { BASE_IMAGE, EngineHost } from '../support/hosts/engine-host.ts';
+import { engineFiles } from '../support/hosts/programs/engine-files.ts';
+import { installTarball, packTarball } from '../support/hosts/programs/package.ts';
+import { whyNoContainers, whyNoKubectl } from '../support/hosts/requirements.ts';
+import { busyboxImage } from '../support/hosts/workloads/busybox-image.ts';
+import { podManifest } from '../support/hosts/workloads/image-pods.ts';
+import { claimOf } from '../support/hosts/workloads/node-agent.ts';
+
+test.skipIf(whyNoContainers() ?? whyNoKubectl())(
+  'a cluster that was saved in the container driver starts there and natively',
+  async () => {
+    const dir = mkdtempSync(join(tmpdir(), 'skiff-saved-'));
+    onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
+    const command = await installTarball(await packTarball(dir), join(dir, 'new'));
+    const image = await busyboxImage();
+    onTestFinished(() => rmSync(dirname(image), { recursive: true }));
+    for (const path of [dir, dirname(image), image]) chmodSync(path, 0o755);
+    const host = await EngineHost.create('docker', engineFiles('docker'), command);
+    onTestFinished(() => host.machine.remove());
+    const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'standard' } }];
+    const container = { command: ['sleep', '9999'], volumeMounts: [{ name: 'data', mountPath: '/data' }] };
+    const items = [claimOf('standard'), podManifest('app', container, { volumes, terminationGracePeriodSeconds: 0 })];
+    await host.sh(`skiff up --base-image ${BASE_IMAGE}; skiff image load ${image}`);
+    await host.sh('kubectl apply -f -', JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
+    await host.sh(
+      "kubectl wait --for=condition=Ready pod/app --timeout=200s; kubectl exec app -- sh -c 'echo seeded >/data/file'",
+    );
+
+    const saved = await host.sh("skiff save 'my cluster'; stat -c '%U %a' 'my cluster'; realpath 'my cluster'");
+    expect(saved).toMatch(/Wrote \/.*\/my cluster .*Secrets.*\ndev 600\n/s);
+    const cut = await host.attempt("head -c 9000 'my cluster' >cut; skiff up --name bad --from cut");
+    expect(cut.stderr).toContain('damaged');
+    expect(await host.sh('docker ps -aq | wc -l; docker volume ls -q | wc -l; skiff list | grep -c bad || :')).toBe(
+      '1\n1\n0',
+    );
+
+    await host.sh(`skiff up --name copy --base-image ${BASE_IMAGE} --from 'my cluster'`);
+    expect(await host.sh('kubectl config current-context; kubectl exec app -- cat /data/file')).toMatch(
+      /^skiff-.+\nseeded$/,
+    );
+    expect((await host.attempt("skiff up --name copy --from 'my cluster'")).stderr).toContain('creates a new cluster');
+
+    await host.machine.sh(`skiff up --from '${saved.split('\n').at(-1)}'`);
+    expect(await host.machine.sh('kubectl exec app -- cat /data/file')).toBe('seeded');
+  },
+  1_800_000,
+);
