@@ -127,6 +127,7 @@ export const allowed: Readonly<Record<string, readonly string[]>> = {
   ],
   'machine/backup-repository': [
     ...libraries,
+    'control-plane/store',
     'node/volumes',
     ...machineState,
     ...machine('backup', 'cluster-settings', 'selective-restore', 'state-checks'),

@@ -1,5 +1,6 @@
 // A server's part: it starts `skiff backups run` when a backup is due. Every server does, and a Lease lets one work.
 // The server itself never touches the target, so no fault there can block it.
+import { untilThawed } from '../../control-plane/store/lmdb/lock-page.ts';
 import { REPOSITORY_SCHEDULE } from '../../kube/api/contracts/backup-status.ts';
 import {
   declareBackupSchedule,
@@ -12,6 +13,7 @@ import { SyncLoop, type SyncLoopContext } from '../../kube/client/sync-loop.ts';
 import type { Running } from '../../kube/component-base/component.ts';
 import { messageOf } from '../../lib/errors/message-of.ts';
 import { runProgram } from '../../lib/process/run.ts';
+import { clusterPaths } from '../data-dir/paths.ts';
 import { DEFAULT_SCHEDULE, parseBackupSchedule, parseLocation } from '../settings/server/backup-values.ts';
 import { skiffCommandLine } from '../supervisor/launch-record.ts';
 import type { RepositoryFlags } from './config.ts';
@@ -68,6 +70,7 @@ export function startRepositorySchedule(options: ScheduleOptions): Running {
 }
 
 export async function runBackupCommand(dataDir: string, signal: AbortSignal): Promise<void> {
+  await untilThawed(clusterPaths(dataDir).database);
   const [program, ...args] = skiffCommandLine(['backups', 'run', `--data-dir=${dataDir}`, '--if-due']);
   const limits = { timeoutMs: MAX_RUN_MS, gracePeriodMs: GRACE_MS };
   const outcome = await runProgram(program, args, { cwd: '/', signal, ...limits });

@@ -35,6 +35,8 @@ export interface DirectoryOptions {
   readonly signal?: AbortSignal;
   /** A job fails after this long without progress. */
   readonly patienceMs?: number;
+  /** Awaited before each child is started. */
+  readonly untilForkable?: () => Promise<void>;
 }
 
 /** Long enough for a sleeping disk to spin up. */
@@ -84,6 +86,7 @@ export class ChildDirectory implements BackupDirectory {
   /** Returns the child's lines. */
   async #run(job: string, args: readonly string[], feed?: Produce): Promise<string[]> {
     const { clock, signal: stopped, patienceMs = PATIENCE_MS } = this.#options;
+    await this.#options.untilForkable?.();
     stopped?.throwIfAborted();
     if (this.#pid !== undefined) throw new Error(`the disk still does not answer process ${this.#pid}`);
     const child = spawn(process.execPath, [entryFile('directory-child', import.meta.url), job, this.path, ...args], {

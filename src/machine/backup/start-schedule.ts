@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import { hostname } from 'node:os';
 import { resolve } from 'node:path';
+import { untilThawed } from '../../control-plane/store/lmdb/lock-page.ts';
 import type { Snapshot } from '../../control-plane/store/snapshot.ts';
 import { archiveScheduleOf } from '../../kube/api/contracts/backup-status.ts';
 import { declareBackupSchedule, readBackupStatuses, recordBackupResult } from '../../kube/client/backup-status.ts';
@@ -63,7 +64,11 @@ export function startSchedule(
     .slice(0, 8);
   const stopped = new AbortController();
   const running = runSchedule({
-    directory: new ChildDirectory(resolve(flags.backupDir ?? paths.backups), { clock, signal: stopped.signal }),
+    directory: new ChildDirectory(resolve(flags.backupDir ?? paths.backups), {
+      clock,
+      signal: stopped.signal,
+      untilForkable: () => untilThawed(paths.database),
+    }),
     prefix: `skiff-${hostname()}-${cluster}`,
     encrypted,
     intervalMs,

@@ -1,5 +1,7 @@
 import { fstatSync, futimes, readdirSync, statSync } from 'node:fs';
+import { utimes } from 'node:fs/promises';
 import { libcFunction } from '../../../lib/memory/libc.ts';
+import { lockFile } from './environment.ts';
 
 /** cachestat(2), of Linux 6.5. It has this number on every architecture that Skiff runs on. */
 const SYS_CACHESTAT = 451;
@@ -11,8 +13,8 @@ let syscall: ReturnType<typeof libcFunction> | undefined;
 
 /**
  * Every transaction begins and ends with a write to LMDB's mapped lock file. If that page is clean, the write faults, and
- * on a frozen file system the fault waits for the thaw. On whichever thread, it holds the lock of the address space
- * meanwhile, so the process stops at its next mmap(2). A freeze cleans every page, so a dirty one is safe.
+ * on a frozen file system the fault waits for the thaw. On another thread, it still stops the process at its next
+ * fork(2), and before Linux 6.7 at its next mmap(2). A freeze cleans every page, so a dirty one is safe.
  */
 export class LockPage {
   /** LMDB's own descriptor, because closing another would release the process's locks on the file. */
@@ -52,6 +54,10 @@ export class LockPage {
     return this.#waiting;
   }
 }
+
+/** For a server that is about to start a program: resolves once the disk of a store, if there is one, is not frozen. */
+export const untilThawed = (directory: string): Promise<void> =>
+  utimes(lockFile(directory), new Date(), new Date()).catch(() => {}); // a disk that refuses writes is not frozen
 
 function descriptorOf(file: string): number | undefined {
   const { dev, ino } = statSync(file);
