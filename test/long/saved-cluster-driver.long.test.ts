@@ -45,7 +45,7 @@ test.skipIf(whyNoContainers() ?? whyNoKubectl())(
     );
     expect((await host.attempt("skiff up --name copy --from 'my cluster'")).stderr).toContain('creates a new cluster');
 
-    await host.machine.sh(`skiff up --from '${saved.split('\n').at(-1)}'`);
+    await host.machine.sh(`skiff up --secure-port 7443 --from '${saved.split('\n').at(-1)}'`);
     expect(await host.machine.sh('kubectl exec app -- cat /data/file')).toBe('seeded');
   },
   1_800_000,
