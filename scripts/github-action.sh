@@ -15,6 +15,8 @@ case ${SKIFF_KIND:-false} in
 esac
 
 kept=KUBECONFIG,HTTP_PROXY,HTTPS_PROXY,NO_PROXY,http_proxy,https_proxy,no_proxy
+[ "${SKIFF_KIND:-}" != true ] || [ -z "${SKIFF_FROM:-}" ] || fail "With the input \"kind\" the action starts no cluster: remove \"from\"."
+
 as_root=()
 if [ "$(id -u)" != 0 ]; then
   sudo -n true || fail "Skiff's action needs root, or sudo without a password."

@@ -16,8 +16,8 @@ export { AUTH_CONFIG_VARIABLE, type Credentials, findCredentials, registriesOf }
 export { type ClusterImage, type ClusterImages, withClusterImages } from './images/images.ts';
 export { findImage, qualify } from './images/lookup.ts';
 export { checkUserKubeconfigs, trackRenewals } from './kubeconfig/kubeconfig-expiry.ts';
-export { addUserContext, removeUserContexts, userKubeconfigFiles } from './kubeconfig/user-kubeconfig.ts';
 export { giveToSudoUser } from './kubeconfig/sudo-user.ts';
+export { addUserContext, removeUserContexts, userKubeconfigFiles } from './kubeconfig/user-kubeconfig.ts';
 export { type ClusterSummary, listClusters } from './list.ts';
 export type { LogsOptions } from './logs/logs.ts';
 export { nextSteps } from './next-steps.ts';

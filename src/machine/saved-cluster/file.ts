@@ -43,4 +43,3 @@ export async function requireSavedOrEmpty(file: string): Promise<void> {
   if (await reader?.isSavedCluster().catch(() => false)) return;
   throw new ConfigurationError(`${file} exists and is not a saved cluster: choose another name, or move it away.`);
 }
-

@@ -7,13 +7,7 @@ import type { Clock } from '../../lib/async/clock.ts';
 import { isErrno } from '../../lib/errors/errno.ts';
 import { messageOf } from '../../lib/errors/message-of.ts';
 import type { Progress } from '../../lib/progress.ts';
-import {
-  finishInterruptedRestore,
-  restoredRecord,
-  Staging,
-  stageAddonFiles,
-  stageVolumes,
-} from '../backup/exports.ts';
+import { finishInterruptedRestore, restoredRecord, Staging, stageAddonFiles, stageVolumes } from '../backup/exports.ts';
 import { commandFor } from '../data-dir/invocation.ts';
 import { claimDataDir, findOwnership } from '../data-dir/ownership.ts';
 import { type ClusterPaths, clusterPaths } from '../data-dir/paths.ts';
