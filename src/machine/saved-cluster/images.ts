@@ -36,7 +36,7 @@ export async function describeNode({ name, index, paths }: LocalNode, blobs: Blo
     const { images, rewritten, incomplete } = planImages(contentIn(dir), all, records);
     if (incomplete.length > 0)
       throw new ConfigurationError(
-        `Node ${name} lacks the layer files of ${incomplete.join(', ')}. Remove each with "skiff image rm", and pull or load it again.`,
+        `Node ${name} lacks the layer files of ${incomplete.join(', ')}. Pull or load each again, after removing it as "skiff help image" describes.`,
       );
     for (const digest of images.flatMap(digestsOf))
       blobs.set(digest, rewritten.get(digest) ?? contentPath(dir, digest));

@@ -22,7 +22,6 @@ import { formatStatus } from '../../../machine/host/exports.ts';
 import type { StopFlags } from '../flags/stop.ts';
 import { commandLine } from './command-line.ts';
 import { loadImages, writeArchive } from './files.ts';
-import { save } from './save.ts';
 
 type Action = (cluster: DriverCluster, command: Command) => Promise<number | undefined>;
 
@@ -46,7 +45,7 @@ const ownActions: Readonly<Record<string, Action>> = {
     console.log(command.getOptionValue('output') === 'json' ? JSON.stringify(report, null, 2) : formatStatus(report));
     return report.healthy ? 0 : 1;
   },
-  save,
+  save: writeArchive,
   backup: writeArchive,
   diagnostics: writeArchive,
   'image load': loadImages,

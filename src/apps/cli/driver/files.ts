@@ -41,7 +41,8 @@ import {
   withImageArchive,
 } from '../../../machine/container-driver/exports.ts';
 import { resolveSymlinks } from '../../../machine/data-dir/files.ts';
-import { checkBackupFile } from '../commands/backup.ts';
+import { loadSavedFile } from '../../../machine/saved-cluster/exports.ts';
+import { checkBackupFile, checkSavedFile } from '../commands/backup.ts';
 import { readLoadArguments } from '../commands/image.ts';
 import { commandLine } from './command-line.ts';
 
@@ -70,21 +71,24 @@ function printAs(
 /** The keys stay on the host, which encrypts and decrypts: a stopped cluster shares no files with it. */
 const KEY_FLAGS = ['recipient', 'recipients-file', 'passphrase-file', 'identity'];
 
-/** `backup` and `diagnostics`. The file appears complete or not at all, and belongs to the user. */
+/** `backup`, `save` and `diagnostics`. The file appears complete or not at all, and belongs to the user. */
 export async function writeArchive(cluster: DriverCluster, command: Command): Promise<number> {
   const [given = ''] = command.args;
   const isBackup = command.name() === 'backup';
+  const isSave = command.name() === 'save';
+  if (isSave) checkSavedFile(given);
   const toOutput = isBackup && given === STDIO;
   const file = toOutput ? 'standard output' : resolveSymlinks(given);
   const withVolumes = command.getOptionValue('volumes') === true;
   const keys = isBackup ? await readEncryptionKeys(command.opts<EncryptionFlags>()) : undefined;
   if (isBackup) checkBackupFile(given, process.stdout);
+  else if (isSave) await (await loadSavedFile()).requireSavedOrEmpty(file);
   else if (existsSync(file))
     throw new ConfigurationError(`${file} exists already: choose another name, or move that file away.`);
   const hadVolumes = isBackup && !toOutput && (await checkReplaceable(file, withVolumes, keys));
-  if (isBackup && !toOutput) makeDirectorySync(dirname(file), 0o700);
+  if (isSave || (isBackup && !toOutput)) makeDirectorySync(dirname(file), 0o700);
   const messages = toOutput ? process.stderr : process.stdout;
-  const target = await volumeTarget(cluster, consoleProgress(messages));
+  const target = await (isSave ? runningTarget(cluster) : volumeTarget(cluster, consoleProgress(messages)));
   const [scratch, temporary] = [scratchPath(), `${file}.${process.pid}.new`];
   const args = commandLine(command, {
     omit: KEY_FLAGS,
