@@ -65,14 +65,18 @@ export class Engine {
 
   /** The ID of an image; undefined if the engine does not have it. */
   async imageId(reference: string): Promise<string | undefined> {
-    return (await this.inspectImage(reference))?.string('Id');
+    return (await this.#inspectImage(reference, '--format', '{{.Id}}'))?.trim();
   }
 
   /** Undefined if the engine does not have it. */
-  inspectImage(reference: string): Promise<Fields | undefined> {
-    return this.run(['image', 'inspect', '--', reference]).then(
-      (text) => new Fields([jsonParse(text)].flat()[0]),
-      (error: unknown) => (/no such image|not known/i.test(messageOf(error)) ? undefined : Promise.reject(error)),
+  async inspectImage(reference: string): Promise<Fields | undefined> {
+    const text = await this.#inspectImage(reference);
+    return text === undefined ? undefined : new Fields([jsonParse(text)].flat()[0]);
+  }
+
+  #inspectImage(reference: string, ...flags: string[]): Promise<string | undefined> {
+    return this.run(['image', 'inspect', ...flags, '--', reference]).catch((error: unknown) =>
+      /no such image|not known/i.test(messageOf(error)) ? undefined : Promise.reject(error),
     );
   }
 
