@@ -8,7 +8,6 @@ import { cachedDebianPackages } from '../support/hosts/programs/containerd-packa
 import { password, passwordHash, username } from '../support/hosts/programs/registry.ts';
 import { busyboxImage } from '../support/hosts/workloads/busybox-image.ts';
 
-/** The second is on the host's own address, which a worker reaches without being told that it is a mirror. */
 const [OPEN, PRIVATE] = ['127.0.0.1:5000', '192.168.77.2:5001'];
 const CACHE = '/var/lib/skiff.image-cache';
 const programsOf = (suite: string) => join(cachedDebianPackages(`containerd-${suite}`, ['containerd'], suite), 'bin');
@@ -21,9 +20,10 @@ describe.skipIf(process.getuid?.() !== 0).each([
   let host: PrivateHost;
   let pods = 0;
   const kubectl = (cluster: string) => `kubectl --kubeconfig /var/lib/skiff-${cluster}/admin.kubeconfig`;
+  // With --insecure-registry, a refused pull would report only its attempt with TLS.
   const up = (cluster: string, flags = '') =>
     host.sh(
-      `skiff up --name ${cluster} --disable ingress --registry-mirror http://${OPEN} --insecure-registry ${PRIVATE} ${flags}`,
+      `skiff up --name ${cluster} --disable ingress --registry-mirror http://${OPEN} --registry-mirror ${PRIVATE}=http://${PRIVATE} ${flags}`,
     );
 
   async function push(registry: string, name: string, marker: string): Promise<string> {

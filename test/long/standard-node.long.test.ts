@@ -76,7 +76,7 @@ describe.skipIf(skip)('a standard node', { timeout: 400_000 }, () => {
 
     await host.sh('skiff reset --yes; skiff reset --yes --name b');
     expect(await host.sh('ls -A /var/log; ls -A /opt; ls -d /etc/cni /var/lib/skiff* 2>/dev/null || true')).toBe(
-      'host.log',
+      'host.log\n/var/lib/skiff.image-cache',
     );
   });
 

@@ -8,7 +8,6 @@ import type { KubeletCore } from './core.ts';
 import { ImageVolumes } from './images/image-volumes.ts';
 import { ImageManager } from './images/manager.ts';
 import { pullSecrets } from './images/pull-secrets.ts';
-import { sharedCache } from './images/shared-cache.ts';
 import type { NodeManagers } from './node-managers.ts';
 import type { WorkerContext } from './pods/worker-context.ts';
 import { ProbeManager, runProbe } from './probes/manager.ts';
@@ -21,6 +20,7 @@ import { runtimeHandler } from './runtime/runtime-class.ts';
 import { Terminator } from './runtime/terminator.ts';
 import { thermalThrottlePaths } from './runtime/thermal-paths.ts';
 import { hostIdPool, UserNamespaces } from './runtime/user-namespaces.ts';
+import { sharedCache } from './shared-image-cache.ts';
 import { corruptionReporter } from './util/corrupted-checkpoint.ts';
 import { systemMounter } from './volumes/util/mounter.ts';
 
