@@ -299,7 +299,9 @@ export class PodWorker {
       // A container that exits with 0 would complete the pod while the new sandbox waits for its backoff.
       const backoff = actions.createSandbox ? this.#retries.remaining('sandbox') : 0;
       if (backoff > 0) return this.#untilDeadline(pod, backoff);
-      this.#interruptStop = () => this.#step.abort(new Error('the control annotation has changed'));
+      // The stop of a sandbox cannot be called off, and a container that was started meanwhile would fail in it.
+      if (!actions.killPod || runtime.containers.some(({ state }) => state === 'running'))
+        this.#interruptStop = () => this.#step.abort(new Error('the control annotation has changed'));
       const wait = await this.#killer.kill(pod, runtime, actions, this.#podIPs(runtime), signal).finally(() => {
         this.#interruptStop = undefined;
         if (signal.aborted) this.#retries.reset();
