@@ -39,6 +39,7 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('Compose in the container d
     // The engine's older image does not replace one that was built for the cluster.
     await sh(`printf 'FROM app:dev\\nRUN echo three >>/word' >Dockerfile; skiff image build -t app:dev .`);
     expect(await sh(word)).toBe('one\nthree');
+    expect(await sh('compose -f compose.yaml run --rm -T -v ./:/w app ls /w')).toBe('Dockerfile\ncompose.yaml');
     await sh('compose down --rmi all');
     expect(await sh('skiff image ls')).not.toContain('app:dev');
     expect(await sh('docker run --rm app:dev cat /word')).toBe('one');

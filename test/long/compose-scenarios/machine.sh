@@ -15,7 +15,6 @@ quiet compose -f compose.yaml up -d
 compose ls -q | grep -x machine
 show compose -f compose.yaml exec -T web cat /data/file
 show ls deploy
-show compose -f compose.yaml run --rm -T -v ./:/w web ls /w/data
 retry compose exec -T web wget -qO- http://host.docker.internal:8112/
 kill $own
 for file in passwd os-release; do compose exec -T web cat /host/$file | cmp - /etc/$file && echo "$file is the machine's"; done

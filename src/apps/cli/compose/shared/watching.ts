@@ -79,11 +79,9 @@ export async function watchProject(
   const rebuild = (services: readonly Service[]) =>
     localNodes(localDataDir(flags)).withImages(async (images) => {
       const before = await images.list();
-      const selected = selectServices(
-        project,
-        services.map(({ name }) => name),
-      );
-      await upWithBuilds({ ...connection, signal }, flags, selected, (service) => services.includes(service));
+      const names = services.map(({ name }) => name);
+      const selected = selectServices(project, names);
+      await upWithBuilds({ ...connection, signal }, flags, selected, ({ name }) => names.includes(name));
       const after = flags.prune === false ? [] : await images.list();
       for (const { name, image } of services) {
         const old = after.find(({ id, repoTags }) => repoTags.length === 0 && id === findImage(before, image)?.id);
