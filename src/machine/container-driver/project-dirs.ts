@@ -1,4 +1,4 @@
-// Which directories a new container gets for Compose and builds only, and which for all pods.
+// Which directories a new container gets for Compose's bind mounts only, and which for all pods.
 import { statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { ConfigurationError } from '../../lib/errors/configuration-error.ts';

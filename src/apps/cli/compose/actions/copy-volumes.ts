@@ -1,6 +1,6 @@
 import { UsageError } from '../../../../kube/component-base/cli/usage-error.ts';
-import { volumeSource } from '../../../../machine/container-driver/exports.ts';
-import { fillVolume, namedVolumes } from '../../../compose/exports.ts';
+import { type VolumeSource, volumeSource } from '../../../../machine/container-driver/exports.ts';
+import { fillVolume, type NamedVolume, namedVolumes } from '../../../compose/exports.ts';
 import { hasContext } from '../../commands/admin-kubeconfig.ts';
 import { localNodes } from '../../commands/local-nodes.ts';
 import type { ProjectFlags } from '../commands/flags.ts';
@@ -19,23 +19,11 @@ export async function copyVolumes(flags: ProjectFlags, keys: readonly string[]):
     throw new UsageError(
       `No service mounts a volume "${unknown}". The project's volumes: ${all.map(({ volume }) => volume.key).join(', ') || 'none'}.`,
     );
-  const source = volumeSource(link?.cluster);
-  const inEngine = await source.list();
   const wanted = all.filter(({ volume }) => keys.length === 0 || keys.includes(volume.key));
-  const { found = [], missing = [] } = Object.groupBy(wanted, ({ dockerName }) =>
-    inEngine.includes(dockerName) ? 'found' : 'missing',
-  );
-  if (found.length === 0 || (keys.length > 0 && missing.length > 0))
-    throw new Error(
-      `${source.engineName} has no volume ${missing.map(({ dockerName }) => dockerName).join(' or ') || 'of this project'}: see "${source.engineName} volume ls"`,
-    );
-  for (const { dockerName } of found) {
-    const users = (await source.users(dockerName)).join(' ');
-    if (users)
-      throw new Error(`${dockerName} may change while it is copied. First run: ${source.engineName} stop ${users}`);
-  }
+  const source = volumeSource(link?.cluster);
   const { copies } = localNodes(flags.dataDir);
   await connected(flags, application.project.name, async (session) => {
+    const { found, missing } = await findInEngine(source, wanted, keys.length > 0);
     for (const { volume, dockerName } of found) {
       const prepare = (directory: string) => source.read(dockerName, (archive) => copies.unpack(directory, archive));
       await fillVolume(() => limited(session, {}), application, volume, { ...copies, prepare });
@@ -44,4 +32,22 @@ export async function copyVolumes(flags: ProjectFlags, keys: readonly string[]):
     for (const { volume, dockerName } of missing)
       session.report(`${volume.key}: skipped, since ${source.engineName} has no volume ${dockerName}`);
   });
+}
+
+/** Throws before anything is copied if a volume cannot be. */
+async function findInEngine(source: VolumeSource, wanted: readonly NamedVolume[], needsAll: boolean) {
+  const inEngine = await source.list();
+  const { found = [], missing = [] } = Object.groupBy(wanted, ({ dockerName }) =>
+    inEngine.includes(dockerName) ? 'found' : 'missing',
+  );
+  if (found.length === 0 || (needsAll && missing.length > 0))
+    throw new Error(
+      `${source.engineName} has no volume ${missing.map(({ dockerName }) => dockerName).join(' or ') || 'of this project'}: see "${source.engineName} volume ls"`,
+    );
+  for (const { dockerName } of found) {
+    const users = (await source.users(dockerName)).join(' ');
+    if (users)
+      throw new Error(`${dockerName} may change while it is copied. First run: ${source.engineName} stop ${users}`);
+  }
+  return { found, missing };
 }
