@@ -35,9 +35,11 @@ test.skipIf(whyNoContainers() ?? whyNoKubectl())(
     expect(saved).toMatch(/Wrote \/.*\/my cluster .*Secrets.*\ndev 600\n/s);
     const cut = await host.attempt("head -c 9000 'my cluster' >cut; skiff up --name bad --from cut");
     expect(cut.stderr).toContain('damaged');
-    expect(await host.sh('docker ps -aq | wc -l; docker volume ls -q | wc -l; skiff list | grep -c bad || :')).toBe(
-      '1\n1\n0',
-    );
+    expect(
+      await host.sh(
+        'docker ps -aq | wc -l; docker volume ls -q | grep -cvx skiff.image-cache; skiff list | grep -c bad || :',
+      ),
+    ).toBe('1\n1\n0');
 
     await host.sh(`skiff up --name copy --base-image ${BASE_IMAGE} --from 'my cluster'`);
     expect(await host.sh('kubectl config current-context; kubectl exec app -- cat /data/file')).toMatch(
