@@ -240,6 +240,7 @@ export const allowed: Readonly<Record<string, readonly string[]>> = {
       'host',
       'import',
       'manifests',
+      'saved-cluster',
       'selective-restore',
       'membership',
     ),
