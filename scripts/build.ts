@@ -2,7 +2,7 @@
 import { chmodSync, cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire, isBuiltin } from 'node:module';
 import { basename } from 'node:path';
-import { type BuildOptions, build, type Plugin } from 'esbuild';
+import { type BuildOptions, build, type Plugin, transform } from 'esbuild';
 import { buildDashboard } from './build-dashboard.ts';
 import { commitOf } from './commit.ts';
 import { narrowEntryFiles } from './entry-files.ts';
@@ -48,6 +48,15 @@ const withoutAddonCli: Plugin = {
   },
 };
 
+/** For packages, which several bundles repeat. Their top-level functions and classes keep their names, for stack traces. */
+const shortenLocalNames: Plugin = {
+  name: 'shorten-local-names',
+  setup: (bundler) =>
+    bundler.onLoad({ filter: /node_modules.*\.[cm]?js$/ }, async ({ path }) => ({
+      contents: (await transform(readFileSync(path), { minifyIdentifiers: true })).code,
+    })),
+};
+
 const common = {
   bundle: true,
   platform: 'node',
@@ -91,7 +100,7 @@ const programs = await Promise.all([
   build({
     ...script,
     entryPoints: { program: 'src/apps/cli/main-program.ts' },
-    plugins: [narrowEntryFiles, inlineShellScripts],
+    plugins: [shortenLocalNames, narrowEntryFiles, inlineShellScripts],
     // The launcher runs the commands that import these from the other two bundles.
     external: [
       ...common.external,
@@ -104,13 +113,13 @@ const programs = await Promise.all([
   build({
     ...script,
     entryPoints: { agent: 'src/apps/cli/agent-program.ts' },
-    plugins: [narrowEntryFiles, inlineShellScripts, withoutAddonCli],
+    plugins: [shortenLocalNames, narrowEntryFiles, inlineShellScripts, withoutAddonCli],
     external: [...common.external, ...onDemand, ...leaders],
   }),
   build({
     ...script,
     entryPoints: { server: 'src/apps/cli/server-program.ts' },
-    plugins: [narrowEntryFiles, inlineShellScripts, withoutAddonCli],
+    plugins: [shortenLocalNames, narrowEntryFiles, inlineShellScripts, withoutAddonCli],
     external: [...common.external, ...onDemand, ...nodeParts],
   }),
   build({ ...script, entryPoints: { kubectl: 'src/apps/cli/kubectl-program.ts' }, plugins: [narrowEntryFiles] }),
@@ -130,7 +139,7 @@ const modules = {
   format: 'esm',
   minifyWhitespace: true,
   lineLimit: 500,
-  plugins: [narrowEntryFiles, inlineShellScripts, lazyBuiltins, withoutAddonCli],
+  plugins: [shortenLocalNames, narrowEntryFiles, inlineShellScripts, lazyBuiltins, withoutAddonCli],
 } satisfies BuildOptions;
 const launcher = await build({
   ...modules,
