@@ -12,6 +12,7 @@ import { Registry } from '../../lib/metrics.ts';
 import { localAddresses } from '../../lib/net/local-addresses.ts';
 import { formatNetworkSettings } from '../../machine/addressing/network-settings.ts';
 import { defaultRegistryAddress } from '../../machine/data-dir/driver-host.ts';
+import { readSettings } from '../../machine/data-dir/settings.ts';
 import { Membership, type ReloadableServer, reloadWhenInvalidated } from '../../machine/ha/servers/exports.ts';
 import { announceRegistry, loadRegistryProcess } from '../../machine/host/exports.ts';
 import {
@@ -156,7 +157,7 @@ const processGuards = ({ paths }: ServerConfig, runtime: Runtime): Component<Con
     name: 'crash-guard',
     start(plane) {
       runtime.manager.defer('crash-marker', () => removeMarker(paths));
-      const files = { ...paths, crashMarker: placeMarker(paths) };
+      const files = { ...paths, crashMarker: placeMarker(paths, readSettings(paths.dataDir) !== undefined) };
       return startCrashGuard({ ...runtime, paths: files, client: plane.client('kube-apiserver') });
     },
   },

@@ -8,19 +8,20 @@ const TMPFS_MAGIC = 0x01021994;
 type Paths = Pick<ClusterPaths, 'crashMarker' | 'runDir' | 'instance'>;
 
 /** Beside the run directory, because the existence of that says that the cluster is up. */
-function markerInMemory({ runDir, instance }: Paths): string | undefined {
+function markerBesideRunDir({ runDir, instance }: Paths): string | undefined {
   const dir = process.getuid?.() === 0 ? dirname(runDir) : process.env.XDG_RUNTIME_DIR;
   return dir && join(dir, `${instance}.crash-marker`);
 }
 
 /**
  * The marker is written synchronously before each reconcile, so on a frozen disk it would stop the whole server. It need
- * not outlast a reboot, and goes to the data directory only where there is no run directory in memory.
+ * not outlast a reboot, so it goes beside the run directory if that is in memory, or if `skiff up` restarts the server.
+ * Otherwise a container that is replaced after each crash would lose it.
  */
-export function placeMarker(paths: Paths): string {
-  const path = markerInMemory(paths);
+export function placeMarker(paths: Paths, isSupervised: boolean): string {
+  const path = markerBesideRunDir(paths);
   try {
-    if (!path || statfsSync(dirname(path)).type !== TMPFS_MAGIC) return paths.crashMarker;
+    if (!path || !(isSupervised || statfsSync(dirname(path)).type === TMPFS_MAGIC)) return paths.crashMarker;
     writeFileSync(path, '', { flag: 'a', mode: 0o600 });
     // An earlier release may have crashed.
     if (existsSync(paths.crashMarker)) {
@@ -35,6 +36,6 @@ export function placeMarker(paths: Paths): string {
 
 /** For a server that has stopped. */
 export function removeMarker(paths: Paths): void {
-  const path = markerInMemory(paths);
+  const path = markerBesideRunDir(paths);
   if (path && existsSync(path)) rmSync(path, { force: true });
 }
