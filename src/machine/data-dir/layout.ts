@@ -43,6 +43,7 @@ const coreLayout: readonly LayoutEntry[] = [
   file(/skiff-(ownership|server|agent)\.json/),
   file('cluster.json', 'up'),
   file('role-change.json', 'up'),
+  file('saved-kubelet-config.json', 'up'),
   directory('settings', undefined, file(/(agreed|sources)\.json|[a-z0-9-]+-[0-9a-f]{32}/, 'up')),
   directory('builds', 'up', file('selected.json', 'up'), tree(BUILD_DIR)),
   // worker-dirs.ts decides which of its children are Skiff's.

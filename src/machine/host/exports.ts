@@ -27,6 +27,7 @@ export { issueCredentials } from './nodes/credentials.ts';
 export { exportImages } from './nodes/image-sync.ts';
 export { runOn } from './nodes/namespaces.ts';
 export { startPortForwards } from './nodes/port-forwards.ts';
+export { claimWorkerDir } from './nodes/provision.ts';
 export { workersOf } from './nodes/topology.ts';
 export { namedPaths } from './project-dirs/adopt.ts';
 export { type FlagPath, pathsToShow } from './project-dirs/flag-paths.ts';

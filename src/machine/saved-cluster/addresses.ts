@@ -8,16 +8,25 @@ import type { Ranges } from './description.ts';
 const TOKEN =
   /\\(?:u[0-9a-f]{4}|.)|((?<![\d.])\d{1,3}(?:\.\d{1,3}){3}(?!\.?\d)|(?<!(?<!\\)[0-9a-f:])[0-9a-f]{1,4}(?::[0-9a-f]{0,4}){2,7}(?![0-9a-f:]))(?:\/(\d{1,3})(?!\d))?/gi;
 
-const prefixOf = (cidr: string) => Number(cidr.split('/')[1]);
+export const prefixOf = (cidr: string) => Number(cidr.split('/')[1]);
 
-/** Each address keeps its offset in its range. The function throws for one that the new range has no room for. */
-export function addressTranslator(from: Ranges, to: Ranges): (json: string) => string {
-  const moves = rangeSettings.flatMap(({ key, flag }) =>
+export interface RangeMove {
+  readonly old: string;
+  readonly next: string;
+  readonly flag: string;
+}
+
+export const rangeMoves = (from: Ranges, to: Ranges): RangeMove[] =>
+  rangeSettings.flatMap(({ key, flag }) =>
     from[key].split(',').flatMap((old) => {
       const next = to[key].split(',').find((range) => familyOfRange(range) === familyOfRange(old));
       return next === undefined || next === old ? [] : { old, next, flag };
     }),
   );
+
+/** Each address keeps its offset in its range. The function throws for one that the new range has no room for. */
+export function addressTranslator(from: Ranges, to: Ranges): (json: string) => string {
+  const moves = rangeMoves(from, to);
   const translate = (
     token: string,
     address: string | undefined,

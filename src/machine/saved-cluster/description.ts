@@ -29,6 +29,8 @@ export interface Description extends Ranges {
   readonly agentFlags: readonly string[];
   /** The names of the flags that a copy does not get. */
   readonly omitted: readonly string[];
+  /** The text of a --kubelet-config that is deleted with the original. */
+  readonly kubeletConfig?: string;
 }
 
 export function decodeDescription(text: string): Description {
@@ -51,5 +53,6 @@ export function decodeDescription(text: string): Description {
     serverFlags: fields.strings('serverFlags'),
     agentFlags: fields.strings('agentFlags'),
     omitted: fields.strings('omitted'),
+    ...(fields.has('kubeletConfig') && { kubeletConfig: fields.string('kubeletConfig') }),
   };
 }

@@ -1,6 +1,6 @@
 // `skiff save`.
 import { existsSync, statSync } from 'node:fs';
-import { rename } from 'node:fs/promises';
+import { readFile, rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Snapshot } from '../../control-plane/store/snapshot.ts';
 import { isSimulated } from '../../kube/api/contracts/simulated-usage.ts';
@@ -33,9 +33,9 @@ import { SettingValues } from '../settings/values.ts';
 import { type Description, SAVED_FORMAT } from './description.ts';
 import { requireSavedOrEmpty } from './file.ts';
 import { type Blobs, describeNode, type LocalNode, packBlobs } from './images.ts';
-import { sharedPaths, someOf } from './notes.ts';
+import { sharedPaths, someOf, unfinishedPods } from './notes.ts';
 import { type ReadSecret, savedValue } from './saved-records.ts';
-import { savedFlags } from './settings.ts';
+import { generatedKubeletConfig, savedFlags } from './settings.ts';
 
 /** The longest that a timer can wait. */
 const TIMEOUT_MS = 2 ** 31 - 1;
@@ -77,11 +77,13 @@ async function save(options: SaveOptions, paths: ClusterPaths, settings: Cluster
   await requireOneMachine(client, local);
   const { readClusterFiles, writeBackup } = await loadBackupWriter();
   const blobs: Blobs = new Map();
+  const kubeletConfig = generatedKubeletConfig(settings, paths.dataDir);
   const description: Description = {
     format: SAVED_FORMAT,
     clusterCidr: settings.clusterCidr,
     serviceClusterIpRange: settings.serviceClusterIpRange,
     ...savedFlags(effectiveFlags(readClusterFiles(paths))),
+    ...(kubeletConfig && { kubeletConfig: await readFile(kubeletConfig, 'utf8') }),
     nodes: await Promise.all(local.map((node) => describeNode(node, blobs))),
   };
   const warnings: string[] = [];
@@ -97,6 +99,8 @@ async function save(options: SaveOptions, paths: ClusterPaths, settings: Cluster
     };
     return { ...plan, pack };
   };
+  // Before the snapshot: a pod that ends during the save may be running in it.
+  const { items: allPods } = await client.resource(pods).list('');
   const contents = await progress.step('Save objects, volumes and images', (onProgress) => {
     const source = {
       snapshot: async () => withSavedRecords(await openStoreSnapshot(paths, clock), readSecret),
@@ -110,11 +114,17 @@ async function save(options: SaveOptions, paths: ClusterPaths, settings: Cluster
     return writeBackup(file, source, install).catch((error: unknown) => explainFailure(error, file, paths));
   });
   const shared = sharedPaths(
-    (await client.resource(pods).list('')).items,
+    allPods,
     (await client.resource(persistentvolumes).list('')).items,
     paths.localVolumes,
+    description.agentFlags,
   );
   if (shared.length > 0) warn(`these paths of the machine are not saved, and its copies share them: ${someOf(shared)}`);
+  const unfinished = unfinishedPods(allPods);
+  if (unfinished.length > 0)
+    warn(
+      `each copy runs these unfinished pods from their start, on volumes that they may have changed: ${someOf(unfinished)}`,
+    );
   for (const text of warnings) progress.say(`Warning: ${text}.`);
   const images = new Set(description.nodes.flatMap((node) => node.images.map(({ blobs: [id] }) => id))).size;
   const megabytes = Math.ceil(statSync(file).size / 1e6);

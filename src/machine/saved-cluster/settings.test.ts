@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { settingsOf } from '../settings/table.ts';
-import { savedFlags, settingsOfCopy } from './settings.ts';
+import { generatedKubeletConfig, savedFlags, settingsOfCopy } from './settings.ts';
 
 const saved = {
   format: 1,
@@ -18,6 +18,23 @@ test('a copy gets no setting that names a place for output', () => {
   const { serverFlags: kept, omitted } = savedFlags({ serverFlags });
   expect(kept).toEqual(['feature-gates=A=true']);
   expect(omitted).toContain('backup-repository');
+});
+
+test('a copy does not take the ports that lead to the original', () => {
+  expect(savedFlags({ agentFlags: ['forward-port=127.0.0.1:80=node-1:80/tcp', 'max-pods=20'] })).toMatchObject({
+    agentFlags: ['max-pods=20'],
+    omitted: ['forward-port'],
+  });
+});
+
+test.each([
+  ['/var/lib/skiff.kind/dev/files/kubelet.json', true],
+  ['/home/user/.local/share/skiff.kind/dev/files/kubelet.json', true],
+  ['/var/lib/skiff-a/saved-kubelet-config.json', true],
+  ['/etc/kubelet.json', false],
+])('the kubelet configuration %s is saved: %s', (file, isSaved) => {
+  const found = generatedKubeletConfig({ agentFlags: [`kubelet-config=${file}`] }, '/var/lib/skiff-a');
+  expect(found).toBe(isSaved ? file : undefined);
 });
 
 test('the command line overrides the saved settings', () => {

@@ -1,15 +1,17 @@
 // Which settings a copy gets. No I/O.
+import { join } from 'node:path';
 import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
 import { familiesOf } from '../../lib/net/ip.ts';
 import { type RequestedSettings, rangeSettings } from '../data-dir/settings.ts';
 import { components, flagName, hasValue, overrideFlags, type StoredFlags } from '../settings/model/flags.ts';
 import { mapFlagPaths } from '../settings/table.ts';
+import { SettingValues } from '../settings/values.ts';
 import type { Description } from './description.ts';
 
 /** With these, copies would share addresses, a store, files that they write, or credentials. */
 const OF_THE_ORIGINAL = [
   /^(bind|advertise|floating|registry-bind|proxy-healthz-bind|proxy-metrics-bind)-address$/,
-  /^(secure|registry|vxlan|wireguard)-port$/,
+  /^(secure|registry|vxlan|wireguard|forward)-port$/,
   /^(load-balancer-ip-range|node-ip|host-port-addresses|localhost-priority)$/,
   /^(etcd|backup|audit|encryption-provider)-/,
   /^(tls-(cert-file|private-key-file|sni-cert-key)|token-auth-file|(requestheader-)?client-ca-file)$/,
@@ -27,6 +29,15 @@ export function savedFlags({
     agentFlags: agentFlags.filter(isPortable),
     omitted: [...new Set([...serverFlags, ...agentFlags].filter((flag) => !isPortable(flag)).map(flagName))],
   };
+}
+
+export const ownKubeletConfig = (dataDir: string): string => join(dataDir, 'saved-kubelet-config.json');
+
+/** The --kubelet-config, if Skiff wrote it: for `skiff kind`, or for a copy. It is deleted with its cluster. */
+export function generatedKubeletConfig({ agentFlags }: StoredFlags, dataDir: string): string | undefined {
+  const file = new SettingValues(agentFlags).get('kubelet-config') ?? '';
+  const isOfKind = /\/skiff\.kind\/[^/]+\/files\/kubelet\.json$/.test(file);
+  return isOfKind || file === ownKubeletConfig(dataDir) ? file : undefined;
 }
 
 /** Throws for what the command line cannot change, and for a setting whose file is not on this machine. */

@@ -6,24 +6,26 @@ import { dataFile } from '../../control-plane/store/lmdb/environment.ts';
 import type { Clock } from '../../lib/async/clock.ts';
 import { isErrno } from '../../lib/errors/errno.ts';
 import { messageOf } from '../../lib/errors/message-of.ts';
+import { replaceFile } from '../../lib/fs/replace-file.ts';
 import type { Progress } from '../../lib/progress.ts';
 import { finishInterruptedRestore, restoredRecord, Staging, stageAddonFiles, stageVolumes } from '../backup/exports.ts';
 import { commandFor } from '../data-dir/invocation.ts';
-import { claimDataDir, findOwnership } from '../data-dir/ownership.ts';
+import { findOwnership } from '../data-dir/ownership.ts';
 import { type ClusterPaths, clusterPaths } from '../data-dir/paths.ts';
-import type { ClusterSettings } from '../data-dir/settings.ts';
-import { markWorkerDir } from '../data-dir/worker-dirs.ts';
-import { reset, type UpOptions, up, workersOf } from '../host/exports.ts';
+import { type ClusterSettings, readSettings, storeSettings } from '../data-dir/settings.ts';
+import { claimWorkerDir, reset, type UpOptions, up, workersOf } from '../host/exports.ts';
 import { createSigningKeys } from '../pki/certificates.ts';
+import { overrideFlags, type StoredFlags } from '../settings/model/flags.ts';
 import { isInitialized, writeStoreRecord } from '../state-checks/store-record.ts';
 import { findInstallation } from '../supervisor/installation.ts';
-import { addressTranslator } from './addresses.ts';
+import { addressTranslator, rangeMoves } from './addresses.ts';
 import { awaitPods } from './await-pods.ts';
 import { CopyRecords } from './copy-records.ts';
+import type { Description } from './description.ts';
 import { existsError, openSavedCluster, type SavedCluster } from './file.ts';
 import { unpackImages } from './images.ts';
 import { someOf } from './notes.ts';
-import { settingsOfCopy } from './settings.ts';
+import { ownKubeletConfig, settingsOfCopy } from './settings.ts';
 
 /** A start that was killed before it had stored anything can be repeated. */
 function requireNew(paths: ClusterPaths): void {
@@ -37,19 +39,30 @@ export async function upFrom(file: string, options: UpOptions, clock: Clock): Pr
   const paths = clusterPaths(options.dataDir);
   requireNew(paths);
   await using saved = await openSavedCluster(file, progress);
-  const settings = settingsOfCopy(saved.description, options.settings, existsSync);
+  const { kubeletConfig } = saved.description;
+  const ownFile = kubeletConfig === undefined ? undefined : ownKubeletConfig(paths.dataDir);
+  const agentFlags = overrideFlags(saved.description.agentFlags, ownFile ? [`kubelet-config=${ownFile}`] : []);
+  const description = { ...saved.description, agentFlags };
+  const settings = settingsOfCopy(description, options.settings, (path) => path === ownFile || existsSync(path));
+  const beforeChecks = () => {
+    requireNew(paths);
+    if (ownFile) replaceFile(ownFile, kubeletConfig ?? '');
+  };
   const isFirstUse = findOwnership(paths) === undefined;
   let copy: CopyRecords | undefined;
   let isUnpacking = false;
   const around: UpOptions['around'] = async (prepared, start) => {
-    requireNew(paths);
     if (!prepared.settings) throw existsError(paths.dataDir);
     isUnpacking = true;
     copy = await unpack(saved, prepared.paths, prepared.settings, progress, clock);
     isUnpacking = false;
-    await start();
+    await start().catch((error: unknown) => {
+      keepSavedFlags(paths, description);
+      progress.say(`The copy exists, with the saved settings. Start it without --from: ${commandFor(paths, 'up')}`);
+      throw error;
+    });
   };
-  await up({ ...options, settings, around }).catch(async (error: unknown) => {
+  await up({ ...options, settings, beforeChecks, around }).catch(async (error: unknown) => {
     if (!isUnpacking) throw error;
     if (isFirstUse) await reset({ dataDir: paths.dataDir, confirmed: true, progress: { ...progress, say() {} } });
     throw isErrno(error, 'ENOSPC', 'EDQUOT') ? new Error(`${paths.dataDir} has no room: ${messageOf(error)}`) : error;
@@ -60,7 +73,19 @@ export async function upFrom(file: string, options: UpOptions, clock: Clock): Pr
     progress.say(`The copy does not have these settings of the original: ${someOf(omitted.map((one) => `--${one}`))}.`);
   const changed = copy?.readdressed.map((key) => key.slice('/registry/'.length)) ?? [];
   if (changed.length > 0) progress.say(`The copy has other address ranges, which changed ${someOf(changed)}.`);
+  if (copy && copy.staleSecrets.length > 0)
+    progress.say(
+      `Warning: these Secrets keep addresses of the original, which may lead to it: ${someOf(copy.staleSecrets)}. Use the names of Services in them.`,
+    );
   await awaitPods(paths, copy?.readyPods ?? new Set(), progress, commandFor(paths, 'explain'));
+}
+
+/** A new cluster forgets the flags of a process that failed to start. A copy must forget only the command line's. */
+function keepSavedFlags({ dataDir }: ClusterPaths, saved: Description): void {
+  const stored = readSettings(dataDir);
+  if (!stored) return;
+  const kept = (key: keyof StoredFlags) => overrideFlags(saved[key], stored[key]);
+  storeSettings(dataDir, { ...stored, serverFlags: kept('serverFlags'), agentFlags: kept('agentFlags') });
 }
 
 async function unpack(
@@ -73,14 +98,12 @@ async function unpack(
   const { reader, contents, description } = saved;
   const copy = new CopyRecords({
     translateAddresses: addressTranslator(description, settings),
+    moves: rangeMoves(description, settings),
     uids: { from: contents.clusterUid ?? randomUUID(), to: randomUUID() },
     nodes: new Set(description.nodes.map(({ name }) => name)),
   });
   const workers = workersOf(paths, settings);
-  for (const worker of workers) {
-    claimDataDir(worker.paths, 'agent');
-    markWorkerDir(worker.paths.dataDir);
-  }
+  workers.forEach(claimWorkerDir);
   const nodes = description.nodes.map((node) => ({
     ...node,
     paths: workers.find(({ name }) => name === node.name)?.paths ?? paths,

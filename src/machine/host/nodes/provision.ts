@@ -10,6 +10,14 @@ import { ensureNamespaces } from './namespaces.ts';
 import { applyNodeTable, isAttached, syncNodeLinks } from './network.ts';
 import type { NodeNetwork, WorkerNode } from './topology.ts';
 
+export function claimWorkerDir({ paths }: WorkerNode): void {
+  claimDataDir(paths);
+  markWorkerDir(paths.dataDir);
+  // Volume names are unique in the cluster, so nodes share one directory, which backups cover and `node remove` keeps.
+  const volumes = join(paths.dataDir, 'volumes');
+  if (!lstatSync(volumes, { throwIfNoEntry: false })) symlinkSync('../../volumes', volumes);
+}
+
 /** Creates what the agents of these worker nodes need in order to start: directories, credentials, namespaces, links. */
 export async function provisionWorkers(
   cluster: ClusterPaths,
@@ -21,12 +29,7 @@ export async function provisionWorkers(
   for (const node of nodes) {
     // "rm -rf" under a running node deletes the marker file, but not the pods' mount points.
     if (!isAttached(node)) requireWorkerDirFree(node.paths.dataDir);
-    claimDataDir(node.paths);
-    markWorkerDir(node.paths.dataDir);
-    // Volume names are unique in the cluster, so nodes share one directory, which backups cover and `node remove`
-    // keeps.
-    const volumes = join(node.paths.dataDir, 'volumes');
-    if (!lstatSync(volumes, { throwIfNoEntry: false })) symlinkSync('../../volumes', volumes);
+    claimWorkerDir(node);
     claimRunDir(node.paths);
     issueCredentials(cluster, node, server, Date.now());
   }

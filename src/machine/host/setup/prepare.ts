@@ -76,6 +76,8 @@ export interface UpOptions {
   readonly isBackground?: boolean;
   /** Makes the paths in a server's "NAME=VALUE" flag absolute. */
   readonly resolvePaths?: (flag: string, baseDir: string) => string;
+  /** Runs under the lock, before the settings are checked. */
+  readonly beforeChecks?: () => void;
   /** Runs under the lock, and calls `start` to do the command's work. */
   readonly around?: (prepared: Prepared, start: () => Promise<void>) => Promise<void>;
 }
@@ -118,6 +120,7 @@ export async function withPrepared(
       finishInterruptedRestore(paths);
       migrateSettings(paths);
       const ownership = claimDataDir(paths, 'up');
+      request.beforeChecks?.();
       const found = findInstallation(paths);
       const wasDown = !existsSync(paths.runDir);
       const { settings } = request;
