@@ -57,6 +57,11 @@ describe('nodes', () => {
     expect(() => plan({}, { image })).toThrow(`image ${image}: its tag must name a Kubernetes version from 1.34`);
   });
 
+  it('names an unsupported version together with the other refused settings', () => {
+    const file = { nodes: [{ image: 'kindest/node:v1.27.3' }], networking: { dnsSearch: ['example.com'] } };
+    expect(() => plan(file)).toThrow(/image kindest\/node:v1\.27\.3: .*\n.*networking\.dnsSearch/);
+  });
+
   it('gives InitConfiguration to the first node and JoinConfiguration to the others, in both forms of arguments', () => {
     const file = {
       ...patches(

@@ -36,18 +36,22 @@ export interface Plan {
 }
 
 /** Skiff runs no node image: its tag selects the version. */
-function versionOf(images: readonly string[]): Minor {
-  const minors = images.filter(Boolean).map((image) => {
-    const [, tag = ''] = /:(v?1\.\d+(?:\.\d+)?)(?:[-+_][^/@]*)?(?:@.*)?$/.exec(image) ?? [];
-    const minor = findMinor(tag);
-    if (minor !== undefined) return minor;
-    throw new ConfigurationError(
-      `image ${image}: its tag must name a Kubernetes version from ${supportedRange}. To override it, add --image kindest/node:v${minorVersion(newClusterMinor)}.0`,
+function minorOf(image: string): Minor | undefined {
+  const [, tag = ''] = /:(v?1\.\d+(?:\.\d+)?)(?:[-+_][^/@]*)?(?:@.*)?$/.exec(image) ?? [];
+  return findMinor(tag);
+}
+
+function draftFor(images: readonly string[], machine: Machine): Draft {
+  const minors = images.flatMap((image) => minorOf(image) ?? []);
+  const draft = new Draft(machine, minors[0] ?? newClusterMinor);
+  for (const image of images.filter((one) => one && minorOf(one) === undefined))
+    draft.refuse(
+      `image ${image}`,
+      `its tag must name a Kubernetes version from ${supportedRange}. To override it, add --image kindest/node:v${minorVersion(newClusterMinor)}.0`,
     );
-  });
   if (new Set(minors).size > 1)
-    throw new ConfigurationError('image: all nodes must have the same minor version. To choose one, use --image.');
-  return minors[0] ?? newClusterMinor;
+    draft.refuse('image', 'all nodes must have the same minor version. To choose one, use --image');
+  return draft;
 }
 
 /** NAME-control-plane, NAME-worker, NAME-worker2 */
@@ -99,7 +103,7 @@ function planNodes(draft: Draft, cluster: string, config: KindConfig) {
 /** `image` overrides those of the nodes. Throws a ConfigurationError that names everything that Skiff cannot do. */
 export function planCluster(cluster: string, config: KindConfig, image: string, machine: Machine): Plan {
   const images = image ? [image] : config.nodes.map((node) => node.image);
-  const draft = new Draft(machine, versionOf(images));
+  const draft = draftFor(images, machine);
   for (const custom of images.filter((one) => one && !/(^|\/)kindest\/node:/.test(one)))
     draft.warn(`image ${custom}`, 'only its tag counts, so the nodes lack whatever was added to it');
   if (config.hasFurtherDocuments) draft.warn('The file', 'as in kind, only its first YAML document counts');
