@@ -7,6 +7,8 @@ import { prepare, REGISTRY, startRegistry, use } from './prepared-cluster.ts';
 
 const skip = whyNoContainers() ?? whyNoKubectl() ?? whyNoProgram('docker-registry', 'skopeo', 'openssl');
 const kubectl = (name: string) => `kubectl --kubeconfig /var/lib/skiff${name && `-${name}`}/admin.kubeconfig`;
+/** The image cache outlives clusters. */
+const CLUSTER_DIRS = 'ls /var/lib | grep skiff | grep -vxF skiff.image-cache';
 const LEGACY_TOKEN =
   '{apiVersion: v1, kind: Secret, type: kubernetes.io/service-account-token, metadata: {name: legacy, namespace: operator, annotations: {kubernetes.io/service-account.name: default}}}';
 
@@ -55,7 +57,7 @@ describe.skipIf(skip)('a saved cluster', () => {
     expect(await refusal('backup --volumes prepared.skiff')).toContain('is a saved cluster');
     const small = 'up --name bad --from prepared.skiff --cluster-cidr 10.50.0.0/24';
     expect(await refusal(small)).toContain('does not fit into 10.50.0.0/24');
-    expect(await host.sh('ls /var/lib | grep skiff')).toBe('skiff');
+    expect(await host.sh(CLUSTER_DIRS)).toBe('skiff');
   });
 
   test('starts twice beside the original, offline, with consistent data and its own addresses', async () => {
@@ -100,7 +102,7 @@ describe.skipIf(skip)('a saved cluster', () => {
 
   test('has copies that restart, and that a reset removes whole', async () => {
     await host.sh('skiff reset --yes; rm -r /var/lib/skiff/backups; rmdir /var/lib/skiff; skiff reset --name b --yes');
-    expect(await host.sh('ls /var/lib | grep skiff')).toBe('skiff-a');
+    expect(await host.sh(CLUSTER_DIRS)).toBe('skiff-a');
     await host.sh(
       `skiff down --name a; skiff up --name a; ${kubectl('a')} delete pod db-0; ${kubectl('a')} rollout status sts/db`,
     );
