@@ -136,6 +136,14 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('Compose in the container d
     await sh('compose down');
   });
 
+  it('neither builds nor pulls for a platform that no node has', async () => {
+    const { attempt } = await project('foreign', {
+      services: { app: { ...idle, build: '.', platform: 'linux/s390x' } },
+    });
+    for (const command of ['build', 'pull'])
+      expect((await attempt(`compose ${command}`)).stderr).toContain('no node is linux/s390x');
+  });
+
   it('says that the cluster is stopped', async () => {
     const { attempt } = await project('stopped', { services: { app: idle } });
     await host.sh('skiff down');

@@ -12,16 +12,20 @@ import { clusterPaths, systemDataDir } from '../data-dir/paths.ts';
 import {
   type ClusterImages,
   type Grant,
+  GrantHolder,
   grantPath,
+  pathsInUse,
   storeFileCopy,
   TransientVolumes,
   volumeCopies,
   withClusterImages,
 } from '../host/exports.ts';
+import { withClient } from '../pki/connect.ts';
 
 /** On an image that was copied from the engine: its digest here, and its ID there. It lapses when the tag moves. */
 const ORIGIN_LABEL = 'skiff.dev/engine-image';
 const LOOKUP_TIMEOUT_MS = 2000;
+const LIST_TIMEOUT_MS = 30_000;
 
 async function withImages<T>(use: (images: ClusterImages) => Promise<T>): Promise<T> {
   const result = Promise.withResolvers<T>();
@@ -45,6 +49,7 @@ async function hostAddress(): Promise<string> {
 }
 
 const files = new TransientVolumes(systemDataDir);
+const holder = new GrantHolder(systemDataDir);
 
 /** Arguments and results are JSON. After an incompatible change, raise `SERVICE_VERSION`. */
 export const nodeService = {
@@ -78,6 +83,15 @@ export const nodeService = {
   async grant(namespace: string, grants: readonly Grant[]): Promise<void> {
     for (const { path, target } of grants) grantPath(systemDataDir, namespace, path, target);
   },
+  holdGrants: (namespace: string) => holder.hold(namespace),
+  releaseGrants: (namespace: string) =>
+    holder.release(namespace, () =>
+      withClient(
+        clusterPaths(systemDataDir).adminKubeconfig,
+        (client) => pathsInUse(client, namespace),
+        LIST_TIMEOUT_MS,
+      ),
+    ),
   storeCopy: async (namespace: string, path: string, base64: string, mode: number) =>
     storeFileCopy(systemDataDir, namespace, path, Buffer.from(base64, 'base64'), mode),
   hasFiles: volumeCopies.hasFiles,

@@ -1,5 +1,5 @@
 import { jobs } from '../../../kube/api/batch/v1.gen.ts';
-import { namespaces, nodes, persistentvolumeclaims, type Service, services } from '../../../kube/api/core/v1.gen.ts';
+import { namespaces, persistentvolumeclaims, type Service, services } from '../../../kube/api/core/v1.gen.ts';
 import { ApiError, unlessNotFound } from '../../../kube/api/machinery/errors.ts';
 import type { KubeObject } from '../../../kube/api/machinery/resource.ts';
 import { isJsonObject } from '../../../kube/schema/json/json.ts';
@@ -11,7 +11,7 @@ import { exposureOf, PROTOCOLS } from '../convert/services.ts';
 import { ComposeError } from '../file/tree.ts';
 import { FIELD_MANAGER, type Session, serviceOf } from './inventory.ts';
 import { inBatches } from './order.ts';
-import { checkPlatforms } from './platforms.ts';
+import { checkClusterPlatforms } from './platforms.ts';
 
 export function apply(
   { client, project }: Session,
@@ -57,9 +57,10 @@ export async function preflight(session: Session, application: Application): Pro
   const namespace = await client.resource(namespaces).get('', objectName(project)).catch(unlessNotFound);
   if (namespace?.metadata.deletionTimestamp)
     throw new Error(`the namespace ${objectName(project)} is being deleted: try again when it is gone`);
-  const { services: selected } = application.project;
-  if (selected.some(({ deploy }) => deploy.platform))
-    checkPlatforms(selected, (await client.resource(nodes).list('')).items);
+  await checkClusterPlatforms(
+    session,
+    application.project.services.filter(({ deploy }) => deploy.replicas !== 0),
+  );
   for (const reference of application.external)
     checkExternal(reference, await existing(session, reference), objectName(project));
   checkPortsAreFree(application, (await client.resource(services).list('')).items);

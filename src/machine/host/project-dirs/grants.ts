@@ -1,8 +1,10 @@
 // The paths in project directories that the pods of a namespace may mount.
 import { createHash } from 'node:crypto';
-import { chmodSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { chmodSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { type FileHandle, open } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { makeDirectorySync } from '../../../lib/fs/make-directory.ts';
+import { isWithin } from '../../../lib/fs/mount-table.ts';
 import { stateFile } from '../../../lib/fs/state-file.ts';
 import { resolveSymlinks, unlessErrno } from '../../data-dir/files.ts';
 
@@ -43,9 +45,37 @@ export function storeFileCopy(dataDir: string, namespace: string, path: string, 
   return file;
 }
 
-export function readGrants(dataDir: string, namespace: string): Grant[] {
+function filesOf(dataDir: string, namespace: string, extension: string): string[] {
   const dir = dirOf(dataDir, namespace);
   return (unlessErrno(['ENOENT'], () => readdirSync(dir)) ?? [])
-    .filter((name) => name.endsWith('.json'))
-    .flatMap((name) => grantFile.read(join(dir, name)) ?? []);
+    .filter((name) => name.endsWith(`.${extension}`))
+    .map((name) => join(dir, name));
 }
+
+export const readGrants = (dataDir: string, namespace: string): Grant[] =>
+  filesOf(dataDir, namespace, 'json').flatMap((file) => grantFile.read(file) ?? []);
+
+export const hasGrants = (dataDir: string, namespace: string): boolean =>
+  ['json', 'copy'].some((extension) => filesOf(dataDir, namespace, extension).length > 0);
+
+/** The innermost grant that holds `path`, and the name under which it does. */
+export function grantFor(grants: readonly Grant[], path: string): { grant: Grant; name: string } | undefined {
+  // A symlink outside the project directories leads to a grant's target.
+  return [
+    ...grants.map((grant) => ({ grant, name: grant.path })),
+    ...grants.map((grant) => ({ grant, name: grant.target })),
+  ]
+    .filter(({ name }) => isWithin(name, path))
+    .sort((a, b) => b.name.length - a.name.length)[0];
+}
+
+/** Removes the grants and the copies that none of `paths` needs. */
+export function keepGrantsFor(dataDir: string, namespace: string, paths: readonly string[]): void {
+  const grants = readGrants(dataDir, namespace);
+  const needed = new Set(paths.map((path) => grantFor(grants, path)?.grant));
+  for (const grant of grants) if (!needed.has(grant)) rmSync(fileFor(dataDir, namespace, grant.path, 'json'));
+  for (const copy of filesOf(dataDir, namespace, 'copy')) if (!paths.includes(copy)) rmSync(copy);
+}
+
+export const openGrantLock = (dataDir: string, namespace: string): Promise<FileHandle> =>
+  open(fileFor(dataDir, namespace, '', 'lock'), 'a', 0o600);

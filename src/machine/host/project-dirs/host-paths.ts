@@ -7,7 +7,7 @@ import type { HostPathHooks } from '../../../node/kubelet/exports.ts';
 import { COVERED_DIR, type DriverShares } from '../../data-dir/driver-shares.ts';
 import { shellQuote } from '../../data-dir/invocation.ts';
 import { systemDataDir } from '../../data-dir/paths.ts';
-import { type Grant, readGrants } from './grants.ts';
+import { type Grant, grantFor, readGrants } from './grants.ts';
 import { hiddenShares, stagePath } from './mounts.ts';
 
 /** The project directory that keeps `path` from pods, if any. */
@@ -16,10 +16,8 @@ export const projectDirOf = ({ projectDirs, mounts }: DriverShares, path: string
 
 /** The granted directory or file that holds `path`, and the path within it. Throws with the remedy if there is none. */
 export function locateGranted(grants: readonly Grant[], path: string, projectDir: string) {
-  // A symlink outside the project directories leads to a grant's target.
-  const byEitherName = grants.flatMap((one) => [one, { ...one, path: one.target }]);
-  const [grant] = byEitherName.filter((one) => isWithin(one.path, path)).sort((a, b) => b.path.length - a.path.length);
-  if (grant) return { root: grant.target, rest: relative(grant.path, path) };
+  const found = grantFor(grants, path);
+  if (found) return { root: found.grant.target, rest: relative(found.name, path) };
   throw new Error(
     `${path} is in ${projectDir} of the cluster's host, where pods get only what their Compose project names. Run "skiff compose up" for the project, or stop the cluster and add to "skiff up": --mount ${shellQuote(path)}`,
   );

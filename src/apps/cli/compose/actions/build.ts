@@ -1,13 +1,14 @@
 import { UsageError } from '../../../../kube/component-base/cli/usage-error.ts';
-import { buildOrder } from '../../../compose/exports.ts';
+import { buildOrder, checkClusterPlatforms } from '../../../compose/exports.ts';
 import { buildOptionsOf } from '../../flags/build.ts';
 import type { ComposeBuildFlags } from '../commands/build.ts';
 import { buildImages } from '../shared/images.ts';
 import { loadServices } from '../shared/project.ts';
+import { connected } from '../shared/session.ts';
 import { exitCodeOfSignal, withSignals } from '../shared/terminal.ts';
 
 export async function build(flags: ComposeBuildFlags, named: readonly string[]): Promise<number> {
-  const { services } = loadServices(flags, named, flags.withDependencies);
+  const { name, services } = loadServices(flags, named, flags.withDependencies);
   // Docker Compose pushes only the images that the file names.
   if (flags.push && services.some(({ build, imagePolicy }) => build && (imagePolicy.isNamed || build.tags.length > 0)))
     throw new UsageError(
@@ -18,6 +19,8 @@ export async function build(flags: ComposeBuildFlags, named: readonly string[]):
     console.error('Warning: none of the services has "build"');
     return 0;
   }
+  const bound = services.filter(({ build, deploy }) => build && deploy.platform);
+  if (bound.length > 0) await connected(flags, name, (connection) => checkClusterPlatforms(connection, bound));
   const options = buildOptionsOf(flags);
   const quiet = options.quiet || flags.progress === 'quiet';
   const interrupted = new AbortController();

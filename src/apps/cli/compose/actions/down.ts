@@ -13,6 +13,8 @@ import { hasContext } from '../../commands/admin-kubeconfig.ts';
 import { localNodes } from '../../commands/local-nodes.ts';
 import type { DownFlags } from '../commands/down.ts';
 import { withContainers } from '../shared/containers.ts';
+import { driverOf } from '../shared/driver.ts';
+import { revokeUnusedPaths } from '../shared/driver-project.ts';
 import { loadOptions, projectHost } from '../shared/project.ts';
 import { type ImageSelection, imagesToRemove, removeImages } from '../shared/remove-images.ts';
 import { connected, limited } from '../shared/session.ts';
@@ -30,6 +32,7 @@ export async function down(flags: Omit<DownFlags, 'waitTimeout'>, services: read
         takeDown(limited(session, flags), { volumes, removeOrphans, onlyEnabled: flags.dockerDefaults, ...found }),
       );
       if ((await listWorkloads(session)).length === 0) await removeLogins(session);
+      await revokeUnusedPaths(driverOf(flags), name);
     });
   await withContainers(flags, services, async ({ session, file, selected }) => {
     const guest = selected.find(
@@ -41,6 +44,7 @@ export async function down(flags: Omit<DownFlags, 'waitTimeout'>, services: read
     await thenRemoveImages(session, flags, { file, services: all }, () =>
       removeServices(limited(session, flags), all, { volumes: volumes ? 'all' : undefined, file }),
     );
+    await revokeUnusedPaths(driverOf(flags), session.project);
   });
 }
 

@@ -1,4 +1,4 @@
-import { explicitPulls, pullImages } from '../../../compose/exports.ts';
+import { checkClusterPlatforms, explicitPulls, pullImages } from '../../../compose/exports.ts';
 import type { PullFlags } from '../commands/pull.ts';
 import { pullFailure, shareLogins } from '../shared/logins.ts';
 import { loadServices } from '../shared/project.ts';
@@ -11,6 +11,7 @@ export async function pull(flags: PullFlags, named: readonly string[]): Promise<
   if (pulls.length === 0) return;
   const failures = await connected(flags, name, async (connection) => {
     const pulling = services.filter((service) => !skipped.has(service.name));
+    await checkClusterPlatforms(connection, pulling);
     const hasCredentials = await shareLogins(
       connection,
       pulling,

@@ -2,6 +2,8 @@ import { createInterface } from 'node:readline';
 import { type Instance, removeServices, selectInstances, serviceOf, stop } from '../../../compose/exports.ts';
 import type { RmFlags } from '../commands/rm.ts';
 import { withContainers } from '../shared/containers.ts';
+import { driverOf } from '../shared/driver.ts';
+import { revokeUnusedPaths } from '../shared/driver-project.ts';
 import { limited } from '../shared/session.ts';
 
 async function confirm(question: string): Promise<boolean> {
@@ -36,6 +38,7 @@ export const rm = (flags: RmFlags, services: readonly string[]): Promise<void> =
       else if (!(await confirm(message))) return;
       const volumes = flags.volumes ? 'anonymous' : undefined;
       await removeServices(limited(session, {}), new Set(removable.map(([owner]) => owner)), { volumes, file });
+      await revokeUnusedPaths(driverOf(flags), session.project);
     },
     { deletesVolumes: flags.volumes },
   );

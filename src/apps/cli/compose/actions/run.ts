@@ -20,6 +20,8 @@ import {
 import { clusterConfig } from '../../commands/admin-kubeconfig.ts';
 import type { RunFlags } from '../commands/run.ts';
 import { bringUp } from '../shared/bring-up.ts';
+import { driverOf } from '../shared/driver.ts';
+import { revokeUnusedPaths } from '../shared/driver-project.ts';
 import { prepareImages } from '../shared/images.ts';
 import { load, projectHost } from '../shared/project.ts';
 import { COMMAND_LINE, runOverrides } from '../shared/run-overrides.ts';
@@ -84,6 +86,7 @@ export async function run(flags: RunFlags, [service = '', ...words]: readonly st
           report: (line: string) => line.endsWith(': removed') || session.report(line),
         };
         await removeServices(limited(quiet, {}), new Set([name]), { volumes: 'anonymous' });
+        await revokeUnusedPaths(driverOf(flags), session.project);
       } else if (code === undefined) {
         await stopInstances(session, [(await own()) ?? []].flat());
       }

@@ -16,7 +16,7 @@ import { hasContext } from '../../commands/admin-kubeconfig.ts';
 import type { ProjectFlags } from '../commands/flags.ts';
 import { driverOf } from './driver.ts';
 import { hostPortsOf, placePorts } from './driver-ports.ts';
-import { forwardingProblems, hostNetworkNotes, shareProject } from './driver-project.ts';
+import { forwardingProblems, hostNetworkNotes, revokeUnusedPaths, shareProject } from './driver-project.ts';
 import { engineVolumeNotes } from './engine-volumes.ts';
 
 /** `watch` starts a project again and again. */
@@ -64,9 +64,13 @@ export async function bringUp(
   options: UpOptions,
 ): Promise<void> {
   const link = driverOf(flags);
-  const placed = link ? await forDriver(link, flags, application.project) : application;
-  const notes = await engineVolumeNotes(connection, flags, application.project);
-  // Last, so that the output of builds does not bury them.
-  await up(connection, placed, options).finally(() => warn(notes));
+  try {
+    const placed = link ? await forDriver(link, flags, application.project) : application;
+    const notes = await engineVolumeNotes(connection, flags, application.project);
+    // Last, so that the output of builds does not bury them.
+    await up(connection, placed, options).finally(() => warn(notes));
+  } finally {
+    await revokeUnusedPaths(link, connection.project);
+  }
   await checkForwarding(flags);
 }

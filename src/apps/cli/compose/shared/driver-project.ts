@@ -1,5 +1,6 @@
 // Prepares a cluster of the container driver for a project that was read on the user's machine.
 import { statSync } from 'node:fs';
+import { messageOf } from '../../../../lib/errors/message-of.ts';
 import {
   forwarderStatus,
   type NodeLink,
@@ -21,10 +22,14 @@ function readSystemFile(path: string): SystemFile | undefined {
   }
 }
 
-/** Lets the project's pods mount the paths that it names. Returns the project with the container's paths. */
+/**
+ * Lets the project's pods mount the paths that it names. Returns the project with the container's paths.
+ * Call `revokeUnusedPaths` afterwards.
+ */
 export async function shareProject(link: NodeLink, given: Project, warn: Warn): Promise<Project> {
   const { cluster } = link;
   const namespace = objectName(given.name);
+  await link.call('holdGrants', namespace);
   const { project, grants } = await placeMounts(
     given,
     {
@@ -39,6 +44,16 @@ export async function shareProject(link: NodeLink, given: Project, warn: Warn): 
   );
   await link.call('grant', namespace, grants);
   return project;
+}
+
+/** Only warns of a failure, which must not hide the command's own result. */
+export async function revokeUnusedPaths(link: NodeLink | undefined, project: string): Promise<void> {
+  const namespace = objectName(project);
+  await link?.call('releaseGrants', namespace).catch((error: unknown) => {
+    console.error(
+      `Warning: pods in namespace ${namespace} can still mount paths that the project no longer uses, until its next "up" or "down": ${messageOf(error)}`,
+    );
+  });
 }
 
 export const hostNetworkNotes = ({ services }: Project): string[] =>
