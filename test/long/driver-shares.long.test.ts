@@ -10,7 +10,7 @@ import { engineFiles } from '../support/hosts/programs/engine-files.ts';
 import { checkOutRelease } from '../support/hosts/programs/package.ts';
 import { whyNoContainers, whyNoKubectl } from '../support/hosts/requirements.ts';
 import { busyboxImage } from '../support/hosts/workloads/busybox-image.ts';
-import { type Mounted, mountPods } from './mount-pods.ts';
+import { idleContainer, type Mounted, mountPods } from './mount-pods.ts';
 
 const POLL = { timeout: 120_000, interval: 1000 };
 
@@ -127,6 +127,22 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())("the driver's home director
         await expect.poll(() => events(name), POLL).toMatch(/FailedMount.*only what their Compose project names/);
       }
       expect(await sh('ls -d created 2>/dev/null || true')).toBe('');
+    });
+
+    it("refuses the node's mounts of the projects' paths", async () => {
+      const paths = 'project-dirs/hidden/paths';
+      await create('staged', [[{ hostPath: { path: `/run/${paths}` } }, { mountPath: '/m' }]]);
+      await create('staged-part', [[{ hostPath: { path: '/run' } }, { mountPath: '/m', subPath: paths }]]);
+      for (const name of ['staged', 'staged-part'])
+        await expect.poll(() => events(name), POLL).toContain('which only their own pods get');
+    });
+
+    it('takes a path away once the project no longer names it', async () => {
+      const late = { volumes: [{ name: 'v', hostPath: { path: `${home}/gone/files` } }] };
+      const file = { services: { a: { image: 'busybox:1.36', command: 'true', volumes: ['./files:/files'] } } };
+      await sh(`mkdir gone; cd gone; echo '${JSON.stringify(file)}' >compose.yaml; skiff compose up -d; skiff compose down
+        kubectl run late -n gone --image busybox:1.36 --overrides '${JSON.stringify({ spec: { ...late, containers: [idleContainer('late', [{ name: 'v', mountPath: '/m' }])] } })}'`);
+      await expect.poll(() => events('late -n gone'), POLL).toContain('only what their Compose project names');
     });
 
     it('gives a restarted service the files that were replaced, and syncs watched ones', async () => {

@@ -6,7 +6,7 @@ import { dnsServiceIP, hostResolverIP } from '../../kube/component-base/service-
 import { run } from '../../lib/process/run.ts';
 import { cgroupName } from '../../machine/data-dir/cgroups.ts';
 import { imageCacheDir } from '../../machine/data-dir/paths.ts';
-import { projectDirHook, recordExternalRuntime, runtimeDirs, startNodePaths } from '../../machine/host/exports.ts';
+import { projectDirHooks, recordExternalRuntime, runtimeDirs, startNodePaths } from '../../machine/host/exports.ts';
 import { parseHostPathAlias } from '../../machine/settings/node-values.ts';
 import { cdiDirOf } from '../../node/container-runtime/containerd/containerd.ts';
 import { socketPath } from '../../node/container-runtime/containerd/external.ts';
@@ -126,7 +126,7 @@ export async function startNodeKubelet(
       metrics: context.metrics,
       csi: csi.volumes,
       sized: sized.pods,
-      hostPathHooks: { node: nodePaths.volumes, reach: projectDirHook(), ensurePropagation },
+      hostPathHooks: { node: nodePaths.volumes, ...projectDirHooks(), ensurePropagation },
       localVolumesDir: paths.localVolumes,
     }),
     devices: { plugins, runDir: paths.containerd.runDir, cdiDir, hostPaths: nodePaths.aliases },

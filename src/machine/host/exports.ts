@@ -31,7 +31,7 @@ export { claimWorkerDir } from './nodes/provision.ts';
 export { workersOf } from './nodes/topology.ts';
 export { type FlagPath, pathsToShow } from './project-dirs/flag-paths.ts';
 export { type Grant, grantPath, storeFileCopy } from './project-dirs/grants.ts';
-export { projectDirHook } from './project-dirs/host-paths.ts';
+export { projectDirHooks } from './project-dirs/host-paths.ts';
 export { hideProjectDirs, showPath } from './project-dirs/mounts.ts';
 export { namedPaths, pathsInUse } from './project-dirs/named-paths.ts';
 export { GrantHolder } from './project-dirs/revoke.ts';

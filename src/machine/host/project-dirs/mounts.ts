@@ -12,7 +12,7 @@ import { MOUNTS } from './shell-scripts.ts';
 const RUN_DIR = '/run/project-dirs';
 const SHARES_FILE = join(RUN_DIR, 'shares.json');
 /** Unbindable, so that a mount of / or /run leaves it out. */
-const HIDDEN_DIR = join(RUN_DIR, 'hidden');
+export const HIDDEN_DIR = join(RUN_DIR, 'hidden');
 /** Shared, so that a mount made in another namespace arrives here. */
 const PATHS_DIR = join(HIDDEN_DIR, 'paths');
 

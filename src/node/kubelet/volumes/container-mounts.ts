@@ -165,6 +165,7 @@ async function mountSubPath(
   const inVolume =
     volume.writer === 'kubelet' && namesOf(subPath).length > 0 ? await itemPath(volume.path, subPath) : subPath;
   const [root, path] = nested ? [nested.root, nested.rest] : [volume.path, inVolume];
+  await hooks?.checkSubPath?.(root, path).catch(asConfigError);
   if (path === '') return root;
   const subject = `for volumeMount ${quote(mount.name)} of container ${quote(container.name)}`;
   try {

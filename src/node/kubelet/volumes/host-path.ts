@@ -87,6 +87,8 @@ export interface HostPathHooks {
    * start. `create`: a missing directory may be created. Rejects with the remedy if the pod may not have it.
    */
   readonly reach?: ((path: string, namespace: string, create: boolean) => Promise<string>) | undefined;
+  /** Rejects with the remedy if no pod may have this part of the volume at `root`. */
+  readonly checkSubPath?: (root: string, subPath: string) => Promise<void>;
   /** `path` is resolved. Rejects with the remedy if that propagation is impossible. */
   ensurePropagation(path: string, mode: 'HostToContainer' | 'Bidirectional'): Promise<void>;
 }
