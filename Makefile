@@ -1,7 +1,8 @@
 # Two commands are all the set-up there is: `make up` and `make test`.
 NODE := node_modules/.bin/node
+RELEASE_ARGS = $(if $(JOBS),--jobs=$(JOBS)) $(if $(filter-out 0,$(KEEP)),--keep) $(PARTS)
 
-.PHONY: up down test test-unit test-integration test-e2e test-long test-vm test-release coverage check docs docs-serve install install-docs install-npm install-test build dist bench clean
+.PHONY: up down test test-unit test-integration test-e2e test-long test-vm test-release test-release-results coverage check docs docs-serve install install-docs install-npm install-test build dist bench clean
 
 up: install ## a one-node cluster on this machine, and a kubectl context for it
 	@./skiff up
@@ -33,9 +34,12 @@ test-vm: ## cgroup v2, systemd and reboots, in a virtual machine under software 
 	@sh scripts/install.sh vm
 	@$(NODE) scripts/test.ts vm $(DIR)
 
-test-release: ## everything outside CI, with a fresh seed; PARTS="long:compose fuzz" selects, SEED repeats
+test-release: ## every suite that has not passed on this source; CONTRIBUTING.md explains PARTS, JOBS, KEEP and SEED
 	@sh scripts/install.sh vm
-	@$(NODE) scripts/test-release.ts $(PARTS)
+	@set -f; $(NODE) scripts/test-release.ts $(RELEASE_ARGS)
+
+test-release-results: install-npm ## the recorded results of test-release; runs nothing
+	@set -f; $(NODE) scripts/test-release.ts --list $(RELEASE_ARGS)
 
 check: install-docs ## types, lint, floating promises, generated types, import rules and the manual's site
 	@$(NODE) scripts/check.ts

@@ -10,14 +10,25 @@ import { root } from './test-run.ts';
 const partsOf = (...args: string[]) => releaseParts(args, '4711', '/peer');
 const read = (file: string) => readFileSync(join(root, file), 'utf8');
 
+const namesOf = (...args: string[]) => partsOf(...args).map(({ name }) => name);
+
 test('every Vitest project and every harness has a part, and each harness gets the seed', () => {
-  const names = partsOf().flatMap((part) => ('project' in part ? part.project : []));
-  expect(names.sort()).toEqual(Object.keys(projects).sort());
-  const commands = partsOf().flatMap((part) => ('command' in part ? [part.command] : []));
+  const commands = partsOf().map(({ command }) => command);
+  const suites = commands.filter((command) => command.includes('scripts/test.ts'));
+  expect([...new Set(suites.map((command) => command[2]))].sort()).toEqual(Object.keys(projects).sort());
   const programs = Object.values(harnesses).map(({ program }) => program);
   expect(commands.flat()).toEqual(expect.arrayContaining([...programs, '--soak']));
   // The benchmark draws no random cases.
-  expect(commands.filter((command) => !command.includes('4711'))).toEqual([[process.execPath, 'bench/release.ts']]);
+  expect(commands.filter((command) => !suites.includes(command) && !command.includes('4711'))).toEqual([
+    [process.execPath, 'bench/release.ts'],
+  ]);
+});
+
+test('each file of the long suites is a part with a name of its own', () => {
+  const files = partsOf('long', 'vm').map(({ command }) => command.at(-1));
+  expect(files).toEqual(expect.arrayContaining(globSync('test/{long,vm}/*.test.ts', { cwd: root })));
+  expect(files).toContain('test/attacks/floods.test.ts');
+  expect(new Set(namesOf()).size).toBe(namesOf().length);
 });
 
 test('the harnesses are those that package.json names', () => {
@@ -29,18 +40,17 @@ test('the harnesses are those that package.json names', () => {
   );
 });
 
-test('each filter has its own run, so that one without a match fails', () => {
-  expect(partsOf('long:compose:grid')).toMatchObject([{ filters: ['compose'] }, { filters: ['grid'] }]);
+test('a name selects one part, and a pattern several, each once', () => {
+  expect(namesOf('long:compose', 'kills')).toEqual(['long:compose', 'kills']);
+  expect(namesOf('long:wireguard*', 'long:wireguard-ha')).toEqual(['long:wireguard', 'long:wireguard-ha']);
 });
 
-test.for([
-  ['nothing', 'Unknown part "nothing"'],
-  ['fuzz:pods', 'take a filter, not fuzz'],
-  ['long:', 'Bad filter in "long:"'],
-  ['unit:--passWithNoTests', 'Bad filter'],
-])('the part %s is refused', ([part = '', message]) => {
-  expect(() => partsOf(part)).toThrow(message);
-});
+test.for(['nothing', 'fuzz:pods', 'long:', 'long:nothing*'])(
+  'the part %s is refused, also beside a known one',
+  (part) => {
+    expect(() => partsOf('fuzz', part)).toThrow(`No part matches "${part}"`);
+  },
+);
 
 test.for(['', '0', '1e3', '9007199254740993'])('the seed "%s" is refused', (seed) => {
   expect(() => releaseParts([], seed, '')).toThrow('SEED must be a whole number');

@@ -1,39 +1,58 @@
 // The parts of make test-release.
+import { globSync } from 'node:fs';
+import { basename, matchesGlob } from 'node:path';
+import { projects } from '../vitest.config.ts';
 import { commandOf, harnesses } from './test-harnesses.ts';
+import { root } from './test-run.ts';
 
-/**
- * The Vitest projects. A filter selects their files. Those of CI are here too, because their property and fault tests
- * draw other cases, and because a skip is a failure.
- */
-const projects = ['reference', 'unit', 'integration', 'e2e', 'long', 'vm'];
+export interface Part {
+  /** Such as `fuzz` or `long:compose`. */
+  readonly name: string;
+  readonly command: readonly [string, ...string[]];
+  /** It uses every core or measures time, so no other part runs beside it. */
+  readonly runsAlone: boolean;
+}
 
-const programsOf = (seed: string, peer: string): Readonly<Record<string, readonly string[]>> => ({
-  ...Object.fromEntries(
-    Object.entries(harnesses).map(([name, harness]) => [name, commandOf(harness, harness.releaseArgs(seed, peer))]),
-  ),
-  soak: commandOf(harnesses['node-stress'], ['--soak', '--seed', seed]),
-  bench: [process.execPath, 'bench/release.ts'],
-});
+const suite = (...args: string[]): Part['command'] => [process.execPath, 'scripts/test.ts', ...args];
 
-export type Part = { readonly name: string } & (
-  | { readonly project: string; readonly filters: readonly string[] }
-  | { readonly command: readonly string[] }
-);
+/** Each file is a part, because these suites take hours. */
+function filesOf(project: string): Part[] {
+  return globSync(projects[project]?.include ?? [], { cwd: root })
+    .map((file) => ({
+      name: `${project}:${basename(file).replace(/\..*/, '')}`,
+      command: suite(project, file),
+      runsAlone: false,
+    }))
+    .sort((a, b) => a.name.localeCompare(b.name));
+}
 
-/** Resolves arguments of the form PART[:FILTER]...; none select all parts. Throws on bad input. */
+function allParts(seed: string, peer: string): Part[] {
+  return [
+    // CI runs these too. Here their property and fault tests draw other cases, and a skip is a failure.
+    ...['reference', 'unit', 'integration', 'e2e'].map((name) => ({ name, command: suite(name), runsAlone: true })),
+    ...filesOf('long'),
+    ...filesOf('vm'),
+    ...Object.entries(harnesses).map(([name, harness]) => ({
+      name,
+      command: commandOf(harness, harness.releaseArgs(seed, peer)),
+      runsAlone: false,
+    })),
+    { name: 'soak', command: commandOf(harnesses['node-stress'], ['--soak', '--seed', seed]), runsAlone: false },
+    { name: 'bench', command: [process.execPath, 'bench/release.ts'], runsAlone: true },
+  ];
+}
+
+/** Each argument is a part, a suite such as `long`, or a pattern such as `long:compose*`. None selects all. Throws on bad input. */
 export function releaseParts(args: readonly string[], seed: string, peer: string): Part[] {
   if (!/^[1-9]\d{0,8}$/.test(seed)) throw new Error(`SEED must be a whole number from 1 to 999999999, not "${seed}".`);
-  const programs = programsOf(seed, peer);
-  const names = [...projects, ...Object.keys(programs)];
-  return (args.length > 0 ? args : names).flatMap((arg): Part[] => {
-    const [name = '', ...filters] = arg.split(':');
-    if (!names.includes(name)) throw new Error(`Unknown part "${name}". The parts are ${names.join(', ')}.`);
-    const project = projects.find((one) => one === name);
-    if (filters.length === 0) return [project ? { name, project, filters } : { name, command: programs[name] ?? [] }];
-    if (!project) throw new Error(`Only ${projects.join(', ')} take a filter, not ${name}.`);
-    if (filters.some((filter) => filter === '' || filter.startsWith('-')))
-      throw new Error(`Bad filter in "${arg}". Give a part of a test file's path, as in long:compose.`);
-    // One run for each, because vitest ignores a filter that matches no file as long as another one matches.
-    return filters.map((filter) => ({ name: `${name}:${filter}`, project, filters: [filter] }));
+  const all = allParts(seed, peer);
+  const selected = args.flatMap((arg) => {
+    const matches = all.filter(({ name }) => matchesGlob(name, arg) || name.startsWith(`${arg}:`));
+    if (matches.length > 0) return matches;
+    const names = [...new Set(all.map(({ name }) => name.replace(/:.*/, '')))].join(', ');
+    throw new Error(
+      `No part matches "${arg}". The parts are ${names}. A file of long or vm is named as in long:compose.`,
+    );
   });
+  return args.length > 0 ? [...new Set(selected)] : all;
 }

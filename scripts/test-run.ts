@@ -51,14 +51,9 @@ export class TestRun {
     this.#skips.push(name);
   }
 
-  /** Counts a program as one test, by its exit code. */
-  program(name: string, command: string, args: readonly string[]): void {
-    this.count(name, spawnSync(command, args, { cwd: root, stdio: 'inherit' }).status === 0);
-  }
-
   /** The command builds itself unless its build is current, as it is after an install. */
   build(): void {
-    this.program('build', './skiff', ['version']);
+    this.count('build', spawnSync('./skiff', ['version'], { cwd: root, stdio: 'inherit' }).status === 0);
   }
 
   /** `extra` has Vitest's flags, and filters that select files by a part of their path. */
@@ -103,12 +98,10 @@ export class TestRun {
   }
 
   /** Names failures and skips again, because CI systems show only the end of a long log. Returns the exit code. */
-  finish({ skipsFail }: { readonly skipsFail: boolean }): number {
-    const skips = skipsFail ? [] : this.#skips;
-    const failures = [...(skipsFail ? this.#skips.map((name) => `skipped: ${name}`) : []), ...this.#failures];
-    for (const name of skips) console.log(`skipped: ${name}`);
-    for (const failure of failures) console.log(`FAILED: ${failure}`);
-    console.log(`${this.#passed} passed, ${failures.length} failed, ${skips.length} skipped`);
-    return failures.length > 0 ? 1 : 0;
+  finish(): number {
+    for (const name of this.#skips) console.log(`skipped: ${name}`);
+    for (const failure of this.#failures) console.log(`FAILED: ${failure}`);
+    console.log(`${this.#passed} passed, ${this.#failures.length} failed, ${this.#skips.length} skipped`);
+    return this.#failures.length > 0 ? 1 : 0;
   }
 }

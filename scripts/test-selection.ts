@@ -10,7 +10,7 @@ export interface Selection {
 }
 
 const withProcesses = ['e2e', 'long', 'vm'];
-const projects = ['unit', 'integration', ...withProcesses];
+const projects = ['unit', 'integration', 'reference', ...withProcesses];
 
 export const runsInProcess = (project: string): boolean => !withProcesses.includes(project);
 

@@ -52,4 +52,4 @@ function runSuite(args: readonly string[]): void {
 
 if (process.argv.length > 2) runSuite(process.argv.slice(2));
 else await runEverything();
-process.exit(run.finish({ skipsFail: false }));
+process.exit(run.finish());
