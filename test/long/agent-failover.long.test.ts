@@ -41,7 +41,7 @@ describe.skipIf(whyNoProgram('etcd') ?? whyNoContainers() ?? whyNoKubectl())(
         `--role=${role}`,
         `--data-dir=${path('a')}`,
       ]);
-      expect(stderr).toBe('');
+      expect(stderr).toMatch(/^That runs in the foreground\. [^\n]*\n$/);
       return stdout.trim().split(' ').slice(1);
     };
     /** Through the second server. */
