@@ -9,7 +9,7 @@ import { copyBusybox } from '../test/support/hosts/workloads/multi-node.ts';
 import { median, printTable } from './table.ts';
 
 const [binaries = '', runs = '5'] = process.argv.slice(2);
-process.env.KUBERNETES_BINARIES = binaries;
+process.env.KUBERNETES_PEER = binaries;
 if (whyNoUpstreamCluster() || !(Number(runs) >= 1))
   throw new Error("usage: npm run bench -- kind DIR [RUNS], where DIR has etcd and Kubernetes' servers and kubelet");
 

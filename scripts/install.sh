@@ -6,7 +6,7 @@
 set -eu
 cd "$(dirname "$0")/.."
 
-purpose=${1:-run} with_docs=no
+purpose=${1:-run} with_docs=no with_long=no
 case $purpose in
   npm | run | test | long | vm) ;;
   docs) purpose=npm with_docs=yes ;;
@@ -38,13 +38,23 @@ need rclone rclone
 need /bin/busybox busybox-static
 if [ "$purpose" = vm ]; then
   need qemu-system-x86_64 qemu-system-x86
-  need mmdebstrap mmdebstrap
   need ssh openssh-client
   purpose=long
 fi
 if [ "$purpose" = long ]; then
   need mkfs.btrfs btrfs-progs
-  purpose=test
+  need mmdebstrap mmdebstrap
+  need g++ g++
+  need patch patch
+  need openssl openssl
+  need mvn maven
+  need javac default-jdk-headless
+  python3 -c 'import ensurepip' 2>/dev/null || missing="$missing python3-venv"
+  if [ "$(uname -m)" = x86_64 ]; then
+    need wine "wine wine64"
+    need qemu-aarch64-static qemu-user-static
+  fi
+  purpose=test with_long=yes
 fi
 if [ "$purpose" = test ]; then
   need etcd etcd-server
@@ -124,12 +134,14 @@ install_skiff() {
   touch "$built"
 }
 
+find_conda() { command -v micromamba || command -v mamba || command -v conda; }
+
 # Debian 12 has no Helm, and its kubectl (1.20) is too old.
 install_clients() {
   PATH=$PWD/.tools/bin:$PATH
   minor=$("${KUBECTL:-kubectl}" version --client -o json 2>/dev/null | sed -n 's/.*"minor": *"\([0-9]*\).*/\1/p')
   if [ "${minor:-0}" -lt 32 ] || ! "${HELM:-helm}" version --short 2>/dev/null | grep -q '^v4\.'; then
-    if conda=$(command -v micromamba || command -v mamba || command -v conda); then
+    if conda=$(find_conda); then
       echo "Installing kubectl and Helm into .tools"
       "$conda" create -q -y -p "$PWD/.tools" --override-channels -c conda-forge 'kubernetes-client>=1.32' 'kubernetes-helm=4'
     else
@@ -170,6 +182,42 @@ install_podman() {
   mv .tools/podman.new .tools/podman
 }
 
+# Each gets a prefix of its own, so that Kubernetes' kubectl and etcd do not replace those of the other tests.
+install_from_conda() { # install_from_conda FOLDER PROGRAM PACKAGE...
+  prefix=$PWD/.tools/$1 program=$2
+  shift 2
+  [ -x "$prefix/bin/$program" ] && return
+  conda=$(find_conda) || fail "the long suites need $* from conda-forge. Install micromamba, and run this again."
+  echo "Installing $* into .tools"
+  "$conda" create -q -y -p "$prefix" --override-channels -c conda-forge "$@"
+}
+
+# Tests read the data in a Go module. Nothing is built from it.
+unpack_go_module() { # unpack_go_module MODULE@VERSION FOLDER-IN-IT FOLDER-IN-.tools
+  [ -d ".tools/$3" ] && return
+  echo "Unpacking $1 into .tools"
+  unpacked=$(cd / && GOTOOLCHAIN=local go mod download -json "$1" | sed -n 's/.*"Dir": "\(.*\)",/\1/p')
+  [ -n "$unpacked" ] || fail "could not download $1. Check \"go env GOPROXY\", and run this again."
+  rm -rf ".tools/$3.new"
+  mkdir -p "$(dirname ".tools/$3")"
+  cp -R --no-preserve=mode "$unpacked/$2" ".tools/$3.new"
+  mv ".tools/$3.new" ".tools/$3"
+}
+
+install_long_tools() {
+  install_from_conda kubernetes kubelet kubernetes=1.34.3 etcd
+  install_from_conda minio minio minio-server
+  install_from_conda helm3 helm kubernetes-helm=3
+  # Debian 12's Go is too old for controller-runtime.
+  PATH=$PWD/.tools/bin:$PATH
+  if ! command -v go >/dev/null 2>&1; then
+    install_from_conda go go go-nocgo
+    ln -sf ../go/bin/go .tools/bin/go
+  fi
+  unpack_go_module k8s.io/api@v0.37.4 testdata/HEAD api-testdata/1.37
+  unpack_go_module k8s.io/api@v0.38.0 testdata/HEAD api-testdata/1.38
+}
+
 install_docs() {
   stamp=docs/node_modules/.skiff-installed
   if [ -f "$stamp" ] && [ ! docs/package-lock.json -nt "$stamp" ]; then return; fi
@@ -191,3 +239,4 @@ trap 'wait "$tools"' EXIT
 install_skiff
 trap - EXIT
 wait "$tools"
+if [ "$with_long" = yes ]; then install_long_tools; fi

@@ -1,15 +1,17 @@
-import { readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { parseApiVersion } from '../../src/kube/api/machinery/resource.ts';
 import { modelOf } from '../../src/kube/api/model.ts';
 import { decodeKind } from '../../src/kube/schema/decode/decode.ts';
 import { decodeProto, encodeProto } from '../../src/kube/schema/fixtures/protobuf.testing.ts';
+import { toolPath } from '../support/hosts/requirements.ts';
 
-const root = process.env.API_TESTDATA;
+const root = toolPath('api-testdata');
+const isInstalled = existsSync(root);
 
-describe.skipIf(!root).each([37, 38] as const)('the filled objects of k8s.io/api 0.%i', (minor) => {
+describe.skipIf(!isInstalled).each([37, 38] as const)('the filled objects of k8s.io/api 0.%i', (minor) => {
   const directory = `${root}/1.${minor}`;
-  const names = (root ? readdirSync(directory) : []).flatMap(
+  const names = (isInstalled ? readdirSync(directory) : []).flatMap(
     (file) => /^(.*\.v\d\.(?!WatchEvent)\w+)\.json$/.exec(file)?.[1] ?? [],
   );
 

@@ -4,12 +4,11 @@ import { dirname } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { eventually } from '../support/eventually.ts';
 import { Lan, type Machine } from '../support/hosts/machines.ts';
-import { whyNoContainers, whyNoKubectl, whyNoProgram } from '../support/hosts/requirements.ts';
+import { toolPath, whyNoContainers, whyNoKubectl, whyNoProgram } from '../support/hosts/requirements.ts';
 import { busyboxImage, busyboxImageName } from '../support/hosts/workloads/busybox-image.ts';
 import { postgresImage, postgresImageName } from './postgres-image.ts';
 
-/** conda-forge has it as minio-server. */
-const minio = process.env.MINIO ?? 'minio';
+const minio = toolPath('minio/bin/minio');
 const skip = whyNoContainers() ?? whyNoKubectl() ?? whyNoProgram('restic', 'rclone', 'openssl', minio);
 if (skip) console.log(`the tests of the backup repository are skipped: ${skip}`);
 const patience = { withinMs: 240_000 };

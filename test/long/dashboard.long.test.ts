@@ -18,7 +18,14 @@ import {
   typeManifest,
 } from '../support/hosts/programs/dashboard-browser.ts';
 import { installTarball, packTarball, pathWithNode } from '../support/hosts/programs/package.ts';
-import { whyNoContainers, whyNoKubectl, whyNoProgram } from '../support/hosts/requirements.ts';
+import {
+  peerDir,
+  unmet,
+  whyNoContainers,
+  whyNoKubectl,
+  whyNoPeer,
+  whyNoProgram,
+} from '../support/hosts/requirements.ts';
 import { checkoutCommand, SkiffCluster } from '../support/hosts/skiff-cluster.ts';
 import { busyboxImageName } from '../support/hosts/workloads/busybox-image.ts';
 
@@ -329,16 +336,15 @@ describe.skipIf(reason !== undefined)('the dashboard of the installed package', 
   });
 });
 
-const binaries = process.env.KUBERNETES_BINARIES ?? '';
-if (!binaries) console.log('the dashboard is not tested against Kubernetes: set KUBERNETES_BINARIES');
+const lacksPeer = unmet(whyNoPeer('etcd', 'kube-apiserver'), whyNoProgram('chromium'));
 
-describe.skipIf(!binaries || whyNoProgram('chromium') !== undefined)('the dashboard with kube-apiserver', () => {
+describe.skipIf(lacksPeer)('the dashboard with kube-apiserver', () => {
   let kubernetes: Kubernetes;
   let directory: string;
 
   beforeAll(async () => {
     directory = mkdtempSync(join(tmpdir(), 'skiff-dashboard-'));
-    kubernetes = await Kubernetes.start(binaries);
+    kubernetes = await Kubernetes.start(peerDir());
     const kubeconfig = join(directory, 'kubeconfig');
     const config = {
       clusters: [{ name: 'peer', cluster: { server: kubernetes.url, 'insecure-skip-tls-verify': true } }],

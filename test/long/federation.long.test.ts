@@ -37,11 +37,9 @@ import {
   workload,
 } from '../support/federation.ts';
 import { freePort } from '../support/free-port.ts';
+import { peerDir, unmet, whyNoPeer } from '../support/hosts/requirements.ts';
 import { testSeed } from '../support/seed.ts';
 
-const binaries = process.env.KUBERNETES_SERVER;
-if (!binaries)
-  console.log('set KUBERNETES_SERVER to a directory with etcd and the kube-* programs to test them as a member');
 const poll = <T>(read: () => Promise<T>) => expect.poll(read, { timeout: 90_000, interval: 100 });
 
 /** The root of the chain that a server on loopback presents. */
@@ -53,8 +51,8 @@ async function servingAuthority(url: string): Promise<string> {
   return String(leaf?.issuerCertificate ?? leaf);
 }
 
-test.skipIf(!binaries)('kube-apiserver is a member', async () => {
-  const peer = await Kubernetes.start(binaries ?? '');
+test.skipIf(unmet(whyNoPeer('etcd', 'kube-apiserver')))('kube-apiserver is a member', async () => {
+  const peer = await Kubernetes.start(peerDir());
   const hub = await startCluster({ addons: ['federation'] });
   const config = { server: peer.url, ca: await servingAuthority(peer.url), token: TOKEN, serverName: 'kubernetes' };
   const member = { client: createHttpClient({ config, userAgent: 'test', clock: realClock }) };

@@ -1,10 +1,8 @@
-import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { Helm } from '../../src/kube/helm/helm.ts';
-import { findProgram } from '../../src/lib/process/find-program.ts';
 import { chartArchive } from '../support/charts.ts';
 import { eventually } from '../support/eventually.ts';
 import { type ChartServers, startChartServers } from '../support/hosts/programs/chart-servers.ts';
@@ -19,7 +17,7 @@ import {
 } from '../support/hosts/programs/dashboard-browser.ts';
 import { installTarball, packTarball, pathWithNode } from '../support/hosts/programs/package.ts';
 import { password, startRegistry, type TestRegistry, username } from '../support/hosts/programs/registry.ts';
-import { whyNoContainers, whyNoKubectl, whyNoProgram } from '../support/hosts/requirements.ts';
+import { toolPath, unmet, whyNoContainers, whyNoKubectl, whyNoProgram } from '../support/hosts/requirements.ts';
 import { SkiffCluster } from '../support/hosts/skiff-cluster.ts';
 import { packageScenarios } from './package-scenarios.ts';
 
@@ -27,16 +25,10 @@ const reason =
   whyNoContainers() ?? whyNoKubectl() ?? whyNoProgram('helm', 'docker-registry', 'skopeo', 'curl', 'chromium');
 if (reason) console.log(`the long tests of packages are skipped: ${reason}`);
 
-const helm3 = process.env.HELM3_PREFIX ?? join(import.meta.dirname, '../../.tools/helm3');
-const conda = ['micromamba', 'mamba', 'conda'].map(findProgram).find(Boolean);
-const hasHelm3 = existsSync(join(helm3, 'bin/helm'));
-if (!hasHelm3 && !conda) console.log('the tests with Helm 3 are skipped: install micromamba, or set HELM3_PREFIX');
-
-const lacksHelm3 = !hasHelm3 && !conda;
+const helm3 = toolPath('helm3');
+const lacksHelm3 = unmet(whyNoProgram(join(helm3, 'bin/helm')));
 
 async function useHelm3({ env, namespace }: SkiffCluster) {
-  const create = ['create', '-q', '-y', '-p', helm3, '--override-channels', '-c', 'conda-forge', 'kubernetes-helm=3'];
-  if (conda && !existsSync(join(helm3, 'bin/helm'))) execFileSync(conda, create);
   env.PATH = [join(helm3, 'bin'), pathWithNode].join(delimiter);
   expect((await namespace.run('helm', ['version', '--short'], { env })).stdout).toMatch(/^v3\./);
 }
@@ -48,93 +40,88 @@ describe.skipIf(reason !== undefined || lacksHelm3)('the installed package with 
   });
 });
 
-describe.skipIf(reason !== undefined).each(lacksHelm3 ? [4] : [4, 3])(
-  'HelmCharts at start-up with Helm %i',
-  (major) => {
-    let cluster: SkiffCluster;
-    const registries: TestRegistry[] = [];
+describe.skipIf(reason !== undefined || lacksHelm3).each([4, 3])('HelmCharts at start-up with Helm %i', (major) => {
+  let cluster: SkiffCluster;
+  const registries: TestRegistry[] = [];
 
-    afterAll(async () => {
-      for (const registry of registries) await registry.stop();
-      await cluster?.remove();
-    });
+  afterAll(async () => {
+    for (const registry of registries) await registry.stop();
+    await cluster?.remove();
+  });
 
-    it('reach registries in each way, fail alone, and are not upgraded by a restart', async () => {
-      cluster = await SkiffCluster.create(`charts${major}`);
-      const { namespace, env, home } = cluster;
-      if (major === 3) await useHelm3(cluster);
-      const [secure, plain] = await Promise.all([
-        startRegistry(namespace),
-        startRegistry(namespace, { port: 5080, plainHttp: true }),
-      ]);
-      registries.push(secure, plain);
-      const archive = join(home, 'empty.tgz');
-      writeFileSync(archive, await chartArchive('empty', '1.0.0', {}));
-      const login = [`--ca-file=${secure.caFile}`, `--username=${username}`, `--password=${password}`];
-      for (const target of [
-        [`oci://${secure.host}`, ...login],
-        [`oci://${plain.host}`, '--plain-http'],
-      ])
-        expect(await namespace.run('helm', ['push', archive, ...target], { env })).toMatchObject({ code: 0 });
+  it('reach registries in each way, fail alone, and are not upgraded by a restart', async () => {
+    cluster = await SkiffCluster.create(`charts${major}`);
+    const { namespace, env, home } = cluster;
+    if (major === 3) await useHelm3(cluster);
+    const [secure, plain] = await Promise.all([
+      startRegistry(namespace),
+      startRegistry(namespace, { port: 5080, plainHttp: true }),
+    ]);
+    registries.push(secure, plain);
+    const archive = join(home, 'empty.tgz');
+    writeFileSync(archive, await chartArchive('empty', '1.0.0', {}));
+    const login = [`--ca-file=${secure.caFile}`, `--username=${username}`, `--password=${password}`];
+    for (const target of [
+      [`oci://${secure.host}`, ...login],
+      [`oci://${plain.host}`, '--plain-http'],
+    ])
+      expect(await namespace.run('helm', ['push', archive, ...target], { env })).toMatchObject({ code: 0 });
 
-      const secured = { chart: `oci://${secure.host}/empty`, authSecret: { name: 'login' } };
-      const greedy = await chartArchive('greedy', '1.0.0', { 'templates/a.yaml': '{{ repeat 3000000000 "#" | len }}' });
-      const specs = {
-        ca: { ...secured, repoCAConfigMap: { name: 'ca' } },
-        greedy: { chartContent: greedy.toString('base64') },
-        plain: { repo: `oci://${plain.host}`, chart: 'empty', plainHTTP: true },
-        unverified: { ...secured, insecureSkipTLSVerify: true },
-        untrusted: secured,
-      };
-      const items = [
-        { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'login' }, stringData: { username, password } },
-        {
-          apiVersion: 'v1',
-          kind: 'ConfigMap',
-          metadata: { name: 'ca' },
-          data: { ca: readFileSync(secure.caFile, 'utf8') },
-        },
-        ...Object.entries(specs).map(([name, spec]) => ({
-          apiVersion: 'helm.cattle.io/v1',
-          kind: 'HelmChart',
-          metadata: { name },
-          spec: { ...spec, backOffLimit: 0 },
-        })),
-      ];
-      mkdirSync(join(home, 'deploy'));
-      writeFileSync(join(home, 'deploy/charts.json'), JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
-      await cluster.up('--manifests-dir', join(home, 'deploy'));
-      const path = '{range .items[*]}{.metadata.name}: {.status.conditions[?(@.type=="Deployed")].message}{"\\n"}{end}';
-      const states = async () =>
-        (await cluster.kubectl(['get', 'helmcharts', '-o', `jsonpath=${path}`])).trim().split('\n');
-      const expected = [
-        /^ca: Revision 1 is deployed/,
-        /^greedy: .*out of memory/,
-        /^plain: Revision 1 is deployed/,
-        /^untrusted: .*certificate/,
-        /^unverified: Revision 1 is deployed/,
-      ].map((pattern) => expect.stringMatching(pattern));
-      await eventually(async () => expect(await states()).toEqual(expected));
+    const secured = { chart: `oci://${secure.host}/empty`, authSecret: { name: 'login' } };
+    const greedy = await chartArchive('greedy', '1.0.0', { 'templates/a.yaml': '{{ repeat 3000000000 "#" | len }}' });
+    const specs = {
+      ca: { ...secured, repoCAConfigMap: { name: 'ca' } },
+      greedy: { chartContent: greedy.toString('base64') },
+      plain: { repo: `oci://${plain.host}`, chart: 'empty', plainHTTP: true },
+      unverified: { ...secured, insecureSkipTLSVerify: true },
+      untrusted: secured,
+    };
+    const items = [
+      { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'login' }, stringData: { username, password } },
+      {
+        apiVersion: 'v1',
+        kind: 'ConfigMap',
+        metadata: { name: 'ca' },
+        data: { ca: readFileSync(secure.caFile, 'utf8') },
+      },
+      ...Object.entries(specs).map(([name, spec]) => ({
+        apiVersion: 'helm.cattle.io/v1',
+        kind: 'HelmChart',
+        metadata: { name },
+        spec: { ...spec, backOffLimit: 0 },
+      })),
+    ];
+    mkdirSync(join(home, 'deploy'));
+    writeFileSync(join(home, 'deploy/charts.json'), JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
+    await cluster.up('--manifests-dir', join(home, 'deploy'));
+    const path = '{range .items[*]}{.metadata.name}: {.status.conditions[?(@.type=="Deployed")].message}{"\\n"}{end}';
+    const states = async () =>
+      (await cluster.kubectl(['get', 'helmcharts', '-o', `jsonpath=${path}`])).trim().split('\n');
+    const expected = [
+      /^ca: Revision 1 is deployed/,
+      /^greedy: .*out of memory/,
+      /^plain: Revision 1 is deployed/,
+      /^untrusted: .*certificate/,
+      /^unverified: Revision 1 is deployed/,
+    ].map((pattern) => expect.stringMatching(pattern));
+    await eventually(async () => expect(await states()).toEqual(expected));
 
-      await cluster.skiff('down', '--timeout=5s');
-      await cluster.up();
-      await eventually(async () =>
-        expect((await cluster.skiff('status')).stdout).toMatch(/✓ manifests +1 file applied/),
-      );
-      await eventually(async () =>
-        expect(
-          (await cluster.skiff('logs', 'server')).stdout.match(/HelmChart failed/g)?.length,
-        ).toBeGreaterThanOrEqual(4),
-      );
-      expect(await states()).toEqual(expected);
+    await cluster.skiff('down', '--timeout=5s');
+    await cluster.up();
+    await eventually(async () => expect((await cluster.skiff('status')).stdout).toMatch(/✓ manifests +1 file applied/));
+    await eventually(async () =>
+      expect((await cluster.skiff('logs', 'server')).stdout.match(/HelmChart failed/g)?.length).toBeGreaterThanOrEqual(
+        4,
+      ),
+    );
+    expect(await states()).toEqual(expected);
 
-      const skiff = (...args: string[]) => namespace.run(cluster.command, ['package', ...args], { env });
-      expect((await skiff('repo', 'add', 'plain', `oci://${plain.host}`)).stderr).toContain('--plain-http');
-      await skiff('repo', 'add', 'plain', `oci://${plain.host}`, '--plain-http');
-      expect((await skiff('search', 'plain/')).stdout).toMatch(/^plain\/empty +1\.0\.0/m);
-    });
-  },
-);
+    const skiff = (...args: string[]) => namespace.run(cluster.command, ['package', ...args], { env });
+    expect((await skiff('repo', 'add', 'plain', `oci://${plain.host}`)).stderr).toContain('--plain-http');
+    await skiff('repo', 'add', 'plain', `oci://${plain.host}`, '--plain-http');
+    expect((await skiff('search', 'plain/')).stdout).toMatch(/^plain\/empty +1\.0\.0/m);
+  });
+});
 
 // The steps build on each other. With SCREENSHOTS=DIR, each leaves pictures there.
 describe.skipIf(reason !== undefined)('the catalogue in Chromium', () => {

@@ -3,14 +3,13 @@ import { rmSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { PrivateHost } from '../support/hosts/private-host.ts';
-import { whyNoContainers, whyNoKubectl } from '../support/hosts/requirements.ts';
+import { peerDir, unmet, whyNoContainers, whyNoKubectl, whyNoPeer } from '../support/hosts/requirements.ts';
 import { installBridge } from '../support/hosts/workloads/bridge-network.ts';
 import { busyboxImage } from '../support/hosts/workloads/busybox-image.ts';
 import { echoPod, echoService, list } from '../support/hosts/workloads/network-pods.ts';
 
 /** Path of a kube-proxy binary, such as the one in conda-forge's kubernetes-node. */
-const kubeProxy = process.env.KUBE_PROXY;
-if (!kubeProxy) console.warn('skipping the tests with kube-proxy: set KUBE_PROXY to its path');
+const kubeProxy = `${peerDir()}/kube-proxy`;
 
 const patiently = { timeout: 60_000, interval: 200 };
 
@@ -81,7 +80,7 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('third-party network compon
     expect(await host.sh('nft list tables; ip link')).not.toContain('skiff');
   }, 300_000);
 
-  test.skipIf(!kubeProxy).each(['proxy', 'proxy,pod-network,network-policy'])(
+  test.skipIf(unmet(whyNoPeer('kube-proxy'))).each(['proxy', 'proxy,pod-network,network-policy'])(
     'kube-proxy serves Services with --disable %s',
     async (disable) => {
       if (disable.includes('pod-network')) await installBridge(host);

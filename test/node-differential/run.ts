@@ -44,7 +44,7 @@ const options = command.opts<{
   full: boolean;
 }>();
 if (!options.peer && !options.replay) command.error('Give --peer or --replay.');
-if (options.peer) process.env.KUBERNETES_NODE_BIN = options.peer;
+if (options.peer) process.env.KUBERNETES_PEER = options.peer;
 
 const wanted = new RegExp(options.only);
 const verdictOf = ({ played, peer, skiff }: Recording) => compare(played, peer, skiff);

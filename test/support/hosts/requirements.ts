@@ -69,25 +69,36 @@ export function whyNoRelease(): string | undefined {
   return missing && `commit ${missing.commit} is not in this clone (git fetch --unshallow)`;
 }
 
+/** A program or folder that `scripts/install.sh` puts into .tools. */
+export const toolPath = (path: string): string => join(import.meta.dirname, '../../../.tools', path);
+
 /** The oldest Node that package.json allows, installed by `make test`. */
-export const oldestNode = join(import.meta.dirname, '../../../.tools/oldest-node/node_modules/node/bin/node');
+export const oldestNode = toolPath('oldest-node/node_modules/node/bin/node');
 
 export function whyNoOldestNode(): string | undefined {
   return existsSync(oldestNode) ? undefined : 'no Node 22.12 in .tools (sh scripts/install.sh test)';
 }
 
 /** Installed by `make test`. As a development dependency, its 280 packages would slow down every install from source. */
-export const jestProgram = join(import.meta.dirname, '../../../.tools/jest/node_modules/jest/bin/jest.js');
+export const jestProgram = toolPath('jest/node_modules/jest/bin/jest.js');
 
 export function whyNoJest(): string | undefined {
   return existsSync(jestProgram) ? undefined : 'no Jest in .tools (sh scripts/install.sh test)';
 }
 
 /** Debian packages that `make test` downloads, and their files in root/. */
-export const podmanDir = join(import.meta.dirname, '../../../.tools/podman');
+export const podmanDir = toolPath('podman');
 
 export function whyNoPodman(): string | undefined {
   return existsSync(podmanDir) ? undefined : 'no Podman in .tools (sh scripts/install.sh test, as root on Debian)';
+}
+
+/** The directory with etcd and Kubernetes' own programs. */
+export const peerDir = (): string => process.env.KUBERNETES_PEER ?? toolPath('kubernetes/bin');
+
+export function whyNoPeer(...names: string[]): string | undefined {
+  const missing = names.filter((name) => !existsSync(join(peerDir(), name)));
+  return missing.length ? `no ${missing.join(', ')} in ${peerDir()} (sh scripts/install.sh long)` : undefined;
 }
 
 export function whyNoProgram(...names: string[]): string | undefined {

@@ -1,16 +1,11 @@
-import { existsSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { PrivateHost } from './private-host.ts';
+import { peerDir, whyNoPeer } from './requirements.ts';
 import { UpstreamNode } from './upstream-node.ts';
 
-/** A directory with etcd and Kubernetes' own servers and kubelet. */
-const bin = () => process.env.KUBERNETES_BINARIES ?? '';
-const PROGRAMS = ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler', 'kubelet'];
-
 export const whyNoUpstreamCluster = (): string | undefined =>
-  bin() !== '' && PROGRAMS.every((name) => existsSync(join(bin(), name)))
-    ? undefined
-    : `no ${PROGRAMS.join(', ')} in $KUBERNETES_BINARIES`;
+  whyNoPeer('etcd', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler', 'kubelet');
 
 const SERVER = 'https://192.168.77.1:6443';
 
@@ -31,7 +26,7 @@ export async function startUpstreamCluster(host: PrivateHost): Promise<void> {
   await host.sh(`${certificate} -subj /CN=upstream -addext subjectAltName=IP:${node.address} -keyout upstream.key -out upstream.crt
     ${certificate} -subj /O=system:masters/CN=admin -keyout admin.key -out admin.crt`);
   const start = (name: string, flags: string) =>
-    host.sh(`setsid ${node.enter} ${bin()}/${name} ${flags} >${name}.log 2>&1 &`);
+    host.sh(`setsid ${node.enter} ${peerDir()}/${name} ${flags} >${name}.log 2>&1 &`);
   await start('etcd', '--data-dir upstream-etcd --unsafe-no-fsync');
   await start(
     'kube-apiserver',
@@ -51,7 +46,7 @@ export async function startUpstreamCluster(host: PrivateHost): Promise<void> {
   );
   await start('kube-scheduler', client);
   await node.serve({
-    kubelet: join(bin(), 'kubelet'),
+    kubelet: join(peerDir(), 'kubelet'),
     kubeconfig: 'upstream.kubeconfig',
     clientCa: join(host.dir, 'admin.crt'),
     podRange: '10.42.0.0/24',

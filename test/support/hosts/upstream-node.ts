@@ -1,18 +1,13 @@
-import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { pauseImage } from '../../../src/kube/api/contracts/pause-image.ts';
 import { hostMachine, packPauseImage } from '../../../src/node/container-runtime/pause/image.ts';
 import { eventuallyFinds } from '../eventually.ts';
 import type { PrivateHost } from './private-host.ts';
+import { peerDir, whyNoPeer } from './requirements.ts';
 import { busyboxImage } from './workloads/busybox-image.ts';
 
-/** A directory with Kubernetes' kubelet and kube-proxy, such as the bin of conda-forge's kubernetes-node. */
-const bin = () => process.env.KUBERNETES_NODE_BIN ?? '';
-
-export function whyNoUpstreamNode(): string | undefined {
-  const found = bin() !== '' && ['kubelet', 'kube-proxy'].every((name) => existsSync(join(bin(), name)));
-  return found ? undefined : 'no kubelet and kube-proxy in $KUBERNETES_NODE_BIN';
-}
+export const whyNoUpstreamNode = (): string | undefined => whyNoPeer('kubelet', 'kube-proxy');
 
 const HOST_IP = '192.168.77.2';
 const onRouter = { name: 'upstream', address: '192.168.77.1', enter: 'nsenter --net=/run/netns/router' };
@@ -138,7 +133,7 @@ export class UpstreamNode {
       kubectl config set-context bootstrap --cluster skiff --user bootstrap
       kubectl config use-context bootstrap`);
     const credentials = '--bootstrap-kubeconfig bootstrap.kubeconfig --kubeconfig $T/kubelet.kubeconfig';
-    await this.#runKubelet(`${bin()}/kubelet`, `${credentials} ${moreFlags}`);
+    await this.#runKubelet(`${peerDir()}/kubelet`, `${credentials} ${moreFlags}`);
   }
 
   async #runKubelet(program: string, flags: string): Promise<void> {
@@ -157,7 +152,7 @@ export class UpstreamNode {
     // --conntrack-max-per-core would change a limit of the whole machine.
     const flags = '--proxy-mode=nftables --cluster-cidr=10.244.0.0/16 --conntrack-max-per-core=0 --oom-score-adj=0';
     const identity = `--kubeconfig kubelet.kubeconfig --hostname-override ${this.name}`;
-    await this.#start('kube-proxy', `${bin()}/kube-proxy ${identity} ${flags} ${moreFlags}`);
+    await this.#start('kube-proxy', `${peerDir()}/kube-proxy ${identity} ${flags} ${moreFlags}`);
   }
 
   #start(name: string, command: string): Promise<string> {

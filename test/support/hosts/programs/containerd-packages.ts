@@ -51,10 +51,11 @@ const CACHE = process.env.SKIFF_DRIVER_CACHE ?? join(import.meta.dirname, '../..
 export function cachedDebianPackages(name: string, packages: readonly string[], suite: string): string {
   const dir = join(CACHE, name);
   if (!existsSync(dir)) {
-    const staging = `${dir}.new`;
-    rmSync(staging, { recursive: true, force: true });
+    // Another suite may be unpacking the same packages.
+    const staging = `${dir}.${process.pid}.new`;
     unpackDebianPackage(packages, suite, staging);
-    renameSync(staging, dir);
+    if (existsSync(dir)) rmSync(staging, { recursive: true });
+    else renameSync(staging, dir);
   }
   return join(dir, 'root/usr');
 }
