@@ -46,6 +46,7 @@ if [ "$purpose" = long ]; then
   need mmdebstrap mmdebstrap
   need g++ g++
   need patch patch
+  need unzip unzip
   need openssl openssl
   need mvn maven
   need javac default-jdk-headless
@@ -196,11 +197,12 @@ install_from_conda() { # install_from_conda FOLDER PROGRAM PACKAGE...
 unpack_go_module() { # unpack_go_module MODULE@VERSION FOLDER-IN-IT FOLDER-IN-.tools
   [ -d ".tools/$3" ] && return
   echo "Unpacking $1 into .tools"
-  unpacked=$(cd / && GOTOOLCHAIN=local go mod download -json "$1" | sed -n 's/.*"Dir": "\(.*\)",/\1/p')
-  [ -n "$unpacked" ] || fail "could not download $1. Check \"go env GOPROXY\", and run this again."
+  # Go names the archive even if the module needs a newer Go.
+  zip=$(cd / && GOTOOLCHAIN=local go mod download -json "$1" | sed -n 's/.*"Zip": "\(.*\)",/\1/p')
+  [ -f "$zip" ] || fail "could not download $1. Check \"go env GOPROXY\", and run this again."
   rm -rf ".tools/$3.new"
-  mkdir -p "$(dirname ".tools/$3")"
-  cp -R --no-preserve=mode "$unpacked/$2" ".tools/$3.new"
+  mkdir -p ".tools/$3.new"
+  unzip -qj "$zip" "$1/$2/*" -d ".tools/$3.new"
   mv ".tools/$3.new" ".tools/$3"
 }
 

@@ -47,17 +47,23 @@ export function unpackDebianPackage(
 
 const CACHE = process.env.SKIFF_DRIVER_CACHE ?? join(import.meta.dirname, '../../../../.tools/driver');
 
+/** Fills the cache directory `name` once, and returns it. Another suite may be filling it at the same time. */
+export function cachedDirectory(name: string, fill: (dir: string) => void): string {
+  const dir = join(CACHE, name);
+  if (existsSync(dir)) return dir;
+  const staging = `${dir}.${process.pid}.new`;
+  fill(staging);
+  if (existsSync(dir)) rmSync(staging, { recursive: true });
+  else renameSync(staging, dir);
+  return dir;
+}
+
 /** Unpacks packages once, into the cache directory `name`. Returns their /usr. */
 export function cachedDebianPackages(name: string, packages: readonly string[], suite: string): string {
-  const dir = join(CACHE, name);
-  if (!existsSync(dir)) {
-    // Another suite may be unpacking the same packages.
-    const staging = `${dir}.${process.pid}.new`;
-    unpackDebianPackage(packages, suite, staging);
-    if (existsSync(dir)) rmSync(staging, { recursive: true });
-    else renameSync(staging, dir);
-  }
-  return join(dir, 'root/usr');
+  return join(
+    cachedDirectory(name, (dir) => unpackDebianPackage(packages, suite, dir)),
+    'root/usr',
+  );
 }
 
 /** Downloads a suite's packages, with the dependencies that the system in `root` lacks. Returns the files' directory. */

@@ -1,14 +1,11 @@
 // Debian's Docker and Podman, and a base image for the node image that needs no registry. Built once, outside any test host.
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { cpSync, existsSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { EngineFiles } from '../engine-host.ts';
 import { nodeImagePackages } from './base-image.ts';
-import { debianMirror, unpackDebianPackage } from './containerd-packages.ts';
-
-const root = join(import.meta.dirname, '../../../..');
-const CACHE = process.env.SKIFF_DRIVER_CACHE ?? join(root, '.tools/driver');
+import { cachedDirectory, debianMirror, unpackDebianPackage } from './containerd-packages.ts';
 
 const run = (program: string, ...args: string[]) => execFileSync(program, args, { stdio: ['ignore', 2, 2] });
 
@@ -16,17 +13,13 @@ export function engineFiles(engine: 'docker' | 'podman'): EngineFiles {
   const key = createHash('sha256')
     .update(JSON.stringify([nodeImagePackages, process.version]))
     .digest('hex');
-  const dir = join(CACHE, key.slice(0, 12));
-  const files = { programs: join(dir, engine, 'root'), baseImage: join(dir, 'base.tar') };
-  if (existsSync(dir)) return files;
-  const staging = `${dir}.new`;
-  rmSync(staging, { recursive: true, force: true });
-  // Debian 12's Docker cannot start a privileged container where root lacks a capability.
-  unpackDebianPackage(['docker.io', 'docker-cli'], 'trixie', join(staging, 'docker'));
-  unpackDebianPackage(['podman', 'conmon', 'netavark', 'mmdebstrap'], 'bookworm', join(staging, 'podman'));
-  buildBaseImage(staging);
-  renameSync(staging, dir);
-  return files;
+  const dir = cachedDirectory(key.slice(0, 12), (staging) => {
+    // Debian 12's Docker cannot start a privileged container where root lacks a capability.
+    unpackDebianPackage(['docker.io', 'docker-cli'], 'trixie', join(staging, 'docker'));
+    unpackDebianPackage(['podman', 'conmon', 'netavark', 'mmdebstrap'], 'bookworm', join(staging, 'podman'));
+    buildBaseImage(staging);
+  });
+  return { programs: join(dir, engine, 'root'), baseImage: join(dir, 'base.tar') };
 }
 
 function buildBaseImage(dir: string): void {
