@@ -64,11 +64,45 @@ async function applyOne(
   manifest: SourcedManifest,
   serverSide: ServerSide | undefined,
 ): Promise<void> {
-  const { namespace, name } = target.ref;
+  const { ref } = target;
+  const real = context.snapshot.named.get(refKey(ref));
+  const object = objectToSend(manifest, ref.namespace, real);
+  if (!context.holds(type)) {
+    if (!isContained(object, real))
+      context.outside.push({ action: real ? 'update' : 'create', object: ref, direct: true });
+    return;
+  }
+  const served = context.copy.plane.core.resources.find(type.group, type.version, type.resource);
+  const known = typeof real === 'object' ? real : undefined;
+  if (known && known.apiVersion !== object.apiVersion && served?.custom?.conversion.webhook)
+    return reportUnconverted(context, target, object, known);
+
+  const api = context.clientFor(target).resource(type);
+  if (serverSide) {
+    const options = { ...serverSide, fieldValidation: 'Strict' } as const;
+    await api.patch(ref.namespace, ref.name, { type: 'apply', body: object }, options);
+    return void context.written.push(ref);
+  }
+  const live = await api.get(ref.namespace, ref.name).catch(unlessNotFound);
+  const wanted = target.helm ? object : withLastApplied(object);
+  if (!live) {
+    await api.create(ref.namespace, wanted, CLIENT_SIDE);
+    return void context.written.push(ref);
+  }
+  const schema = served?.custom ? undefined : served?.schema;
+  const last = withoutIdentity(target.helm ? target.helm.previous : lastApplied(live));
+  // The copy's controllers may have altered the object, which the real patch would not undo.
+  const isFirst = known?.apiVersion === live.apiVersion && deepEqual(lastApplied(known), lastApplied(live));
+  const body = threeWayPatch(schema, { last, wanted, live: isFirst ? known : live });
+  if (Object.keys(body).length === 0) return;
+  await api.patch(ref.namespace, ref.name, { type: schema ? 'strategic' : 'merge', body }, CLIENT_SIDE);
+  context.written.push(ref);
+}
+
+/** Throws where the real cluster would refuse the manifest's identity. The copy has resource versions of its own. */
+function objectToSend(manifest: SourcedManifest, namespace: string, real: unknown): Draft<KubeObject> {
   if (!manifest.object.metadata.name)
     throw problemAt(manifest, 'metadata.generateName', 'Apply needs metadata.name. Use "kubectl create" for it.');
-  const real = context.snapshot.named.get(refKey(target.ref));
-  // The copy has resource versions of its own.
   const { resourceVersion, managedFields: _, namespace: __, ...metadata } = manifest.object.metadata;
   const object = { ...manifest.object, metadata: { ...metadata, ...(namespace && { namespace }) } };
   const isExported = resourceVersion !== undefined && real !== undefined;
@@ -76,41 +110,17 @@ async function applyOne(
     const message = 'The object has been modified since this resourceVersion. Remove the field, or export it again.';
     throw problemAt(manifest, 'metadata.resourceVersion', message);
   }
-  if (!context.holds(type)) {
-    if (!isContained(object, real))
-      context.outside.push({ action: real ? 'update' : 'create', object: target.ref, direct: true });
+  return object;
+}
+
+/** The object was read in another version, and only a webhook could convert it. So it is compared with what was last applied. */
+function reportUnconverted(context: ChangeContext, target: Target, object: Draft<KubeObject>, real: KubeObject): void {
+  const last = target.helm?.previous ?? lastApplied(real);
+  if (deepEqual(fieldOf(last, 'spec'), fieldOf(object, 'spec')) && isContained({ metadata: object.metadata }, real))
     return;
-  }
-  const served = context.copy.plane.core.resources.find(type.group, type.version, type.resource);
-  if (typeof real === 'object' && real.apiVersion !== object.apiVersion && served?.custom?.conversion.webhook) {
-    const last = target.helm?.previous ?? lastApplied(real);
-    if (deepEqual(fieldOf(last, 'spec'), fieldOf(object, 'spec')) && isContained({ metadata: object.metadata }, real))
-      return;
-    const message = `Its conversion webhook was not called, so its change in ${object.apiVersion} is not simulated.`;
-    context.outside.push({ action: 'update', object: target.ref, direct: true });
-    return void context.unknowns.push({ type: 'webhook', object: target.ref, message });
-  }
-  const api = context.clientFor(target).resource(type);
-  if (serverSide) {
-    const options = { ...serverSide, fieldValidation: 'Strict' } as const;
-    await api.patch(namespace, name, { type: 'apply', body: object }, options);
-    return void context.written.push(target.ref);
-  }
-  const live = await api.get(namespace, name).catch(unlessNotFound);
-  const wanted = target.helm ? object : withLastApplied(object);
-  if (!live) {
-    await api.create(namespace, wanted, CLIENT_SIDE);
-    return void context.written.push(target.ref);
-  }
-  const schema = served?.custom ? undefined : served?.schema;
-  const last = target.helm ? target.helm.previous : lastApplied(live);
-  // The copy's controllers may have altered the object, which the real patch would not undo.
-  const isFirst =
-    typeof real === 'object' && real.apiVersion === live.apiVersion && deepEqual(lastApplied(real), lastApplied(live));
-  const body = threeWayPatch(schema, { last: withoutIdentity(last), wanted, live: isFirst ? real : live });
-  if (Object.keys(body).length === 0) return;
-  await api.patch(namespace, name, { type: schema ? 'strategic' : 'merge', body }, CLIENT_SIDE);
-  context.written.push(target.ref);
+  const message = `Its conversion webhook was not called, so its change in ${object.apiVersion} is not simulated.`;
+  context.outside.push({ action: 'update', object: target.ref, direct: true });
+  context.unknowns.push({ type: 'webhook', object: target.ref, message });
 }
 
 /** Whether the live object has all that the manifest says, apart from the status. */

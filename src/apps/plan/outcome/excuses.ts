@@ -11,9 +11,13 @@ import type { PodGroup } from './pod-groups.ts';
 interface Maker {
   readonly ref: ObjectRef;
   readonly object: KubeObject;
+  /** The object as JSON, in which each missing name is searched. */
+  readonly text: string;
 }
 
 const isRole = ({ kind, group }: ObjectRef) => group === 'rbac.authorization.k8s.io' && kind.endsWith('Role');
+
+const makerOf = (ref: ObjectRef, object: KubeObject): Maker => ({ ref, object, text: JSON.stringify(object) });
 
 /** The objects of a change that may lead to a Secret or ConfigMap: custom resources, Jobs, hooks and new roles. */
 export function makersOf(
@@ -24,9 +28,9 @@ export function makersOf(
   const changed = differences.flatMap(({ before, after }) => {
     const ref = after && refOf(after);
     const mayMake = ref && (customKinds.has(kindKey(ref)) || (!before && (ref.kind === 'Job' || isRole(ref))));
-    return mayMake ? { ref, object: after } : [];
+    return mayMake ? makerOf(ref, after) : [];
   });
-  return [...changed, ...hooks.flatMap(({ ref, manifest }) => (manifest ? { ref, object: manifest.object } : []))];
+  return [...changed, ...hooks.flatMap(({ ref, manifest }) => (manifest ? makerOf(ref, manifest.object) : []))];
 }
 
 export function excuseOf(
@@ -41,11 +45,11 @@ export function excuseOf(
   if (!name) return undefined;
   const has = (rule: unknown, field: string, value: string) =>
     listAt(rule, field).some((one) => one === value || one === '*');
-  const maker = makers.find(({ ref, object: whole }) => {
+  const maker = makers.find(({ ref, object: whole, text }) => {
     if (ref.namespace && ref.namespace !== object.namespace) return false;
     if (isRole(ref))
       return listAt(whole, 'rules').some((rule) => has(rule, 'resources', `${kind}s`) && has(rule, 'verbs', 'create'));
-    return name.startsWith(ref.name) || JSON.stringify(whole).includes(`${name}"`);
+    return name.startsWith(ref.name) || text.includes(`${name}"`);
   })?.ref;
   const by =
     maker && (isRole(maker) ? `a program with the ${maker.kind} ${maker.name}` : `${maker.kind} ${maker.name}`);

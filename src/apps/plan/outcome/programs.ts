@@ -40,11 +40,14 @@ const differsIn = (before: unknown, after: unknown, ...fields: readonly string[]
 export function programUnknowns(outcome: Outcome, groups: readonly PodGroup[]): Unknown[] {
   const unknown = (object: ObjectRef, message: string | undefined): Unknown | [] =>
     message ? { type: 'program', object, message } : [];
+  const isAwaited = awaitedIn(outcome);
   return [
     ...outcome.differences.flatMap((difference) => {
       const { before, after, object } = difference;
       if (isDeletion(difference)) return unknown(refOf(object), doubtAboutDeletion(object, outcome));
-      return after && outcome.isNamed(after) ? unknown(refOf(after), doubtAboutWrite(before, after, outcome)) : [];
+      return after && outcome.isNamed(after)
+        ? unknown(refOf(after), doubtAboutWrite(before, after, outcome, isAwaited))
+        : [];
     }),
     ...groups.flatMap((group) => unknown(group.ref, doubtAboutPods(group))),
   ];
@@ -60,10 +63,15 @@ function doubtAboutDeletion(object: KubeObject, outcome: Outcome): string | unde
 
 const isConfiguration = (object: KubeObject) => isKind(object, configmaps) || isKind(object, secrets);
 
-function doubtAboutWrite(before: KubeObject | undefined, after: KubeObject, outcome: Outcome): string | undefined {
+function doubtAboutWrite(
+  before: KubeObject | undefined,
+  after: KubeObject,
+  outcome: Outcome,
+  isAwaited: IsAwaited,
+): string | undefined {
   if (!deepEqual(programOf(before), programOf(after)))
     return `Whether its ${before ? 'changed' : 'new'} containers can be pulled, start and become ready is not known. The plan assumes so.`;
-  if (isConfiguration(after) && differsIn(before, after, 'data', 'binaryData') && (before || isAwaited(after, outcome)))
+  if (isConfiguration(after) && differsIn(before, after, 'data', 'binaryData') && (before || isAwaited(after)))
     return 'What programs do with its new content is not known.';
   if (!before) return undefined;
   if (isKind(before, services) && isKind(after, services)) {
@@ -83,14 +91,15 @@ function doubtAboutWrite(before: KubeObject | undefined, after: KubeObject, outc
   return undefined;
 }
 
+type IsAwaited = (configuration: KubeObject) => boolean;
+
 /** Whether a program may read a new ConfigMap or Secret. The components in kube-system find theirs through the API. */
-function isAwaited({ kind, metadata: { namespace, name } }: KubeObject, { before }: Outcome): boolean {
-  let isUsed = namespace === 'kube-system';
-  for (const pod of before.list(pods, namespace))
-    visitReferences(pod, (resource, used) => {
-      isUsed ||= used === name && resource === `${kind.toLowerCase()}s`;
-    });
-  return isUsed;
+function awaitedIn({ before }: Outcome): IsAwaited {
+  const used = new Set<string>();
+  for (const pod of before.list(pods))
+    visitReferences(pod, (resource, name) => void used.add(`${resource}/${pod.metadata.namespace}/${name}`));
+  return ({ kind, metadata: { namespace, name } }) =>
+    namespace === 'kube-system' || used.has(`${kind.toLowerCase()}s/${namespace}/${name}`);
 }
 
 function doubtAboutPods({ ref, before, after }: PodGroup): string | undefined {
