@@ -1,4 +1,5 @@
 import { createHmac } from 'node:crypto';
+import { LAST_APPLIED } from '../../kube/api/machinery/annotations.ts';
 import { isJsonObject, type JsonObject } from '../../kube/schema/json/json.ts';
 import { DATA_MAPS, isKeptAnnotation, isKeptField, isKeptLabel, LABEL_MAPS, QUANTITY_MAPS } from './allow-list.ts';
 import { REDACTED, redactCommands } from './redact.ts';
@@ -19,7 +20,7 @@ export interface RedactOptions extends Included {
 }
 
 /** They repeat the object, environment and all. */
-const COPIES = new Set(['managedFields', 'kubectl.kubernetes.io/last-applied-configuration', 'kapp.k14s.io/original']);
+const COPIES = new Set(['managedFields', LAST_APPLIED, 'kapp.k14s.io/original']);
 
 /** With these, the container did not end by itself, and the message is the runtime's or the kubelet's. */
 const RUNTIME_REASONS = new Set<unknown>(['StartError', 'ContainerStatusUnknown']);

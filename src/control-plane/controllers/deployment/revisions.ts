@@ -1,5 +1,6 @@
 import type { Deployment, ReplicaSet } from '../../../kube/api/apps/v1.gen.ts';
 import type { PodTemplateSpec } from '../../../kube/api/core/v1.gen.ts';
+import { LAST_APPLIED } from '../../../kube/api/machinery/annotations.ts';
 import { deepEqual } from '../../../kube/schema/json/equal.ts';
 import { byCreation } from '../shared/order.ts';
 
@@ -14,14 +15,7 @@ export const ROLLBACK = 'deprecated.deployment.rollback.to';
 /** Maximum length of the revision-history annotation. */
 const MAX_HISTORY_LENGTH = 2000;
 
-const own = new Set([
-  'kubectl.kubernetes.io/last-applied-configuration',
-  REVISION,
-  REVISION_HISTORY,
-  DESIRED_REPLICAS,
-  MAX_REPLICAS,
-  ROLLBACK,
-]);
+const own = new Set([LAST_APPLIED, REVISION, REVISION_HISTORY, DESIRED_REPLICAS, MAX_REPLICAS, ROLLBACK]);
 
 export interface ReplicaSets {
   /** The ReplicaSet that has the Deployment's template. */

@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'preact/hooks';
 import { type Pod, pods } from '../../../../kube/api/core/v1.gen.ts';
-import { planDrain } from '../../../../kube/api/helpers/drain.ts';
+import { evictionOf, planDrain } from '../../../../kube/api/helpers/drain.ts';
 import { count } from '../../../../kube/dashboard-kit/model/format.ts';
 import { FailureNotice, Loading, Notice } from '../../../../kube/dashboard-kit/ui/components/states.tsx';
 import { api, resourcePath } from '../../../../kube/dashboard-kit/ui/data/cluster.ts';
@@ -14,14 +14,9 @@ const pause = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 const nameOf = ({ metadata }: Pod) => `${metadata.namespace}/${metadata.name}`;
 
 /** Evicts a pod and waits until it is gone. `report` gets what blocks it, such as a PodDisruptionBudget. */
-async function evict({ metadata }: Pod, report: (blocked: string) => void, signal: AbortSignal): Promise<void> {
-  const { name, namespace = '', uid } = metadata;
-  const body = {
-    apiVersion: 'policy/v1',
-    kind: 'Eviction',
-    metadata: { name, namespace },
-    deleteOptions: { preconditions: { uid } },
-  };
+async function evict(pod: Pod, report: (blocked: string) => void, signal: AbortSignal): Promise<void> {
+  const { name, namespace = '', uid } = pod.metadata;
+  const body = evictionOf(pod);
   for (let evicted = false; ; ) {
     try {
       if (!evicted) await api(resourcePath(pods, namespace, name, 'eviction'), { body, signal });
