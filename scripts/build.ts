@@ -104,7 +104,9 @@ const leaders = addonFiles(
   ...['ingress/leader/activation', 'dns/leader', 'helm/controller', 'metrics-history/start', 'snapshots/controllers'],
 );
 /** Only an agent starts these. */
-const nodeParts = addonFiles('ingress/node/activation', 'dns/node-dns');
+const agentParts = addonFiles('ingress/node/activation');
+/** The command starts these too, while it stands in for an agent that it restarts. */
+const standInParts = addonFiles('dns/node-dns');
 const programs = await Promise.all([
   build({
     ...script,
@@ -115,7 +117,7 @@ const programs = await Promise.all([
       ...common.external,
       ...onDemand,
       ...leaders,
-      ...nodeParts,
+      ...agentParts,
       './src/testing/cluster/command/search.ts',
       ...['daemons/server', 'daemons/agent', 'testing/envtest', 'testing/cluster/command', 'apps/plan'].map(
         (f) => `./src/${f}/run.ts`,
@@ -132,7 +134,7 @@ const programs = await Promise.all([
     ...script,
     entryPoints: { server: 'src/apps/cli/server-program.ts' },
     plugins: [shortenLocalNames, narrowEntryFiles, inlineShellScripts, withoutAddonCli],
-    external: [...common.external, ...onDemand, ...nodeParts],
+    external: [...common.external, ...onDemand, ...agentParts, ...standInParts],
   }),
   build({ ...script, entryPoints: { kubectl: 'src/apps/cli/kubectl-program.ts' }, plugins: [narrowEntryFiles] }),
   build({

@@ -93,7 +93,7 @@ resources: [{resources: [secrets], providers: [{aescbc: {keys: [{name: one, secr
     output.statusOverOld = (await cluster.skiff('status')).stdout;
     const started = await cluster.skiff('up');
     expect(started).toMatchObject({ code: 0 });
-    output.up = started.stdout;
+    output.up = started.stdout + started.stderr;
   }, 300_000);
   afterAll(() => cluster?.remove());
 
@@ -110,6 +110,11 @@ resources: [{resources: [secrets], providers: [{aescbc: {keys: [{name: one, secr
     expect(output.statusOverOld).toContain(`another build is running: server, node node-a (${release.version}`);
     expect(output.up).not.toContain('another build');
     expect((await cluster.skiff('status')).stdout).toMatch(/^✓ version +\d+\.\d+\.\d+\+[0-9a-f]{8}/m);
+  });
+
+  it('serves DNS itself while the agent restarts', () => {
+    expect(output.up).toContain('Containers keep running.');
+    expect(output.up).not.toContain('Warning: DNS');
   });
 
   it('restarts no container, and leaves a backup from before', async () => {

@@ -96,7 +96,9 @@ describe.skipIf(reason !== undefined)('with another pod network', () => {
       .poll(() => host.sh('kubectl exec outside -- cat /etc/resolv.conf'), patiently)
       .toBe('nameserver 10.96.0.0');
     install(host, { version: minorAfter(1) });
-    await expectNoLoss([...CLUSTER_DNS, '10.96.0.0=*.example'], () => host.sh('skiff up'));
+    await expectNoLoss([...CLUSTER_DNS, '10.96.0.0=*.example'], async () => {
+      expect(await host.sh('skiff up 2>&1')).not.toContain('may pause');
+    });
   });
 
   test('deleting the pod or its DaemonSet loses no query, and both come back', async () => {
