@@ -16,6 +16,7 @@ import { findInstallation, launchOf } from '../../supervisor/installation.ts';
 import { componentState, startComponent, stopComponent } from '../../supervisor/supervision.ts';
 import {
   alarmsOf,
+  confirmedSurvey,
   defragment,
   describeTolerance,
   etcdState,
@@ -34,7 +35,6 @@ import {
   startEtcd,
   stopEtcd,
   stopUnusedMember,
-  survey,
   updateMember,
 } from '../etcd/exports.ts';
 import { secureLeftovers } from './leftovers.ts';
@@ -59,7 +59,7 @@ function open(dataDir: string): Session {
 
 export async function listMembers(dataDir: string): Promise<MemberReport[]> {
   using session = open(dataDir);
-  const { members } = await survey(session);
+  const { members } = await confirmedSurvey(session);
   if (members.length === 0) {
     const { paths } = session;
     throw new Error(

@@ -7,7 +7,7 @@ import { readDataVersions } from './data.ts';
 import { installedEtcd } from './programs.ts';
 import { alarmsOf, describeTolerance, isHealthy, nameOf, spareVoters, votersOf } from './quorum.ts';
 import type { MemberRecord } from './record.ts';
-import { noQuorumRemedy, openSession, REJOIN_HINT, type Session, type Survey, survey } from './survey.ts';
+import { confirmedSurvey, noQuorumRemedy, openSession, REJOIN_HINT, type Session, type Survey } from './survey.ts';
 import { whyNotBeside, whyNotOpened } from './versions.ts';
 
 const name = 'etcd';
@@ -62,7 +62,7 @@ async function checkVersion({ paths, member }: Session, { members }: Survey): Pr
 export async function checkEtcd(paths: ClusterPaths): Promise<CheckResult[]> {
   try {
     using session = openSession(paths);
-    const found = await survey(session);
+    const found = await confirmedSurvey(session);
     return [...judge(paths, session.member.state, found), ...(await checkVersion(session, found))];
   } catch (error) {
     return [failed('cannot be checked', messageOf(error))];

@@ -41,6 +41,7 @@ export { leave, removeMember } from './remove.ts';
 export { changeFlags, requireRestartable, stepDown, upgradeMember } from './restart.ts';
 export { followAddress, startMember } from './start.ts';
 export {
+  confirmedSurvey,
   isOutsideOf,
   isSuperseded,
   noQuorumRemedy,

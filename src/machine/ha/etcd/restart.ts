@@ -13,7 +13,7 @@ import { type EtcdProgram, installedEtcd, keptProgram, whyArgsRejected } from '.
 import { isFull, isHealthy, isLeader, type MemberView, votersOf, whyNotRestartable } from './quorum.ts';
 import { clientUrl, type MemberSettings, memberFiles, updateMember } from './record.ts';
 import { claimRestart, releaseRestart } from './restart-claim.ts';
-import { repeatFor, requireQuorum, type Session, type Survey, survey } from './survey.ts';
+import { confirmedSurvey, repeatFor, requireQuorum, type Session, type Survey } from './survey.ts';
 import { whyNotBeside, whyNotNow, whyNotOpened } from './versions.ts';
 
 const CATCH_UP_TIMEOUT_MS = 60_000;
@@ -24,7 +24,7 @@ const refusal = (problem: string) => new ConfigurationError(`${problem}. etcd wa
 
 /** Throws a ConfigurationError if the others need this member's vote. */
 export async function requireRestartable(session: Session): Promise<Survey> {
-  const found = await survey(session);
+  const found = await confirmedSurvey(session);
   const problem = whyNotRestartable(found.members, session.member.id);
   if (problem) throw refusal(`Cannot restart etcd: ${problem}`);
   return found;

@@ -100,6 +100,13 @@ export const awaitQuorum = (
     return via === undefined ? undefined : { members, via };
   });
 
+/** For a verdict. One slow answer on a busy machine, or an election, must not count as a lost member or quorum. */
+export async function confirmedSurvey(session: Session): Promise<Survey> {
+  const first = await survey(session);
+  if (first.via !== undefined && votersOf(first.members).every(isHealthy)) return first;
+  return (await awaitQuorum(session)) ?? first;
+}
+
 export async function requireQuorum(session: Session): Promise<Survey & { readonly via: string }> {
   const found = await awaitQuorum(session);
   if (found) return found;
