@@ -92,7 +92,9 @@ describe.skipIf(skip).each([
     await skiff(...compose, 'start');
     expect(await exec(`${SHOW_LAYER}; cat /note`)).toBe(`${CHANGED_LAYER}copied\n`);
     expect((await skiff(...compose, 'logs')).match(/started/g)).toHaveLength(3);
-    const limits = 'ulimit -Sn; ulimit -Hn; cat /sys/fs/cgroup/pids/pids.max /sys/fs/cgroup/pids.max 2>/dev/null; :';
+    // Before version 1.1.13, runc sometimes gives an exec the hard limit as its soft one, so that is read from PID 1.
+    const soft = `awk '/open files/ { print $4 }' /proc/1/limits`;
+    const limits = `${soft}; ulimit -Hn; cat /sys/fs/cgroup/pids/pids.max /sys/fs/cgroup/pids.max 2>/dev/null; :`;
     expect(await exec(`id -u; pwd; ${limits}`, '--user', '1234:5', '-w', '/b')).toBe('1234\n/b\n1000\n2000\n50\n');
     await skiff(...compose, 'cp', 'app:/file', join(cluster.home, 'file'));
     expect(readFileSync(join(cluster.home, 'file'), 'utf8')).toBe('kept\n');
@@ -131,26 +133,28 @@ describe.skipIf(skip).each([
     expect(readdirSync(outside)).toEqual(['b']);
   });
 
-  test.runIf(version === '2').concurrent('a recursively read-only mount stays so when stopped', async ({ expect }) => {
-    const volumeMounts = [{ name: 'v', mountPath: '/v', readOnly: true, recursiveReadOnly: 'IfPossible' }];
-    const containers = [shell('main', IDLE, { volumeMounts })];
-    const volumes = [{ name: 'v', hostPath: { path: hostDirectory('rro') } }];
-    await create('rro', { main: {} }, { containers, volumes });
-    await until('rro', 'running');
-    await control('rro', { stop: 'now' });
-    await until('rro', 'terminated');
-    const archive = archiveOf(hostDirectory('source'));
-    expect(await request('rro', { op: 'write', path: '/v' }, ['-i'], archive)).toMatch(/read-only file system/);
-  });
+  if (version === '2')
+    test.concurrent('a recursively read-only mount stays so when stopped', async ({ expect }) => {
+      const volumeMounts = [{ name: 'v', mountPath: '/v', readOnly: true, recursiveReadOnly: 'IfPossible' }];
+      const containers = [shell('main', IDLE, { volumeMounts })];
+      const volumes = [{ name: 'v', hostPath: { path: hostDirectory('rro') } }];
+      await create('rro', { main: {} }, { containers, volumes });
+      await until('rro', 'running');
+      await control('rro', { stop: 'now' });
+      await until('rro', 'terminated');
+      const archive = archiveOf(hostDirectory('source'));
+      expect(await request('rro', { op: 'write', path: '/v' }, ['-i'], archive)).toMatch(/read-only file system/);
+    });
 
-  test.runIf(version === '2').concurrent('a restart keeps the layer in a user namespace', async ({ expect }) => {
-    await create('userns', { main: {} }, { hostUsers: false, containers: [shell('main', IDLE)] });
-    await until('userns', 'running');
-    await cluster.exec('userns', CHANGE_LAYER);
-    await control('userns', { minRestartCount: 1 });
-    await until('userns', 'running', 1);
-    expect(await cluster.exec('userns', `touch /new; ${SHOW_LAYER}`)).toBe(CHANGED_LAYER);
-  });
+  if (version === '2')
+    test.concurrent('a restart keeps the layer in a user namespace', async ({ expect }) => {
+      await create('userns', { main: {} }, { hostUsers: false, containers: [shell('main', IDLE)] });
+      await until('userns', 'running');
+      await cluster.exec('userns', CHANGE_LAYER);
+      await control('userns', { minRestartCount: 1 });
+      await until('userns', 'running', 1);
+      expect(await cluster.exec('userns', `touch /new; ${SHOW_LAYER}`)).toBe(CHANGED_LAYER);
+    });
 
   test.concurrent('the role edit can neither act as root nor signal a container that has not opted in', async ({
     expect,
@@ -197,9 +201,8 @@ describe.skipIf(skip).each([
     await eventually(async () => expect(await reason()).toBe('Evicted'), { withinMs: 120_000 });
   });
 
-  test.runIf(version === '1.7')(
-    'a restart survives a killed agent, and a stop survives skiff down',
-    async ({ expect }) => {
+  if (version === '1.7')
+    test('a restart survives a killed agent, and a stop survives skiff down', async ({ expect }) => {
       await create('crash', { main: {} }, { restartPolicy: 'Never', containers: [shell('main', IDLE)] });
       await until('crash', 'running');
       await cluster.exec('crash', CHANGE_LAYER);
@@ -220,6 +223,5 @@ describe.skipIf(skip).each([
       await until('crash', 'running', restartCount + 1);
       expect(await eventually(() => cluster.exec('crash', SHOW_LAYER))).toBe(CHANGED_LAYER);
       expect(await cluster.kubectl(['events', '--for=pod/crash'])).not.toContain('WritableLayerLost');
-    },
-  );
+    });
 });

@@ -74,9 +74,10 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())("the driver's home director
     }, 1_200_000);
     afterAll(() => host?.machine.remove());
 
-    it.runIf(!isNew)('keeps the path that an existing pod names', async () => {
-      await expect.poll(() => exec('old', 'cat /data/file'), POLL).toBe('data');
-    });
+    if (!isNew)
+      it('keeps the path that an existing pod names', async () => {
+        await expect.poll(() => exec('old', 'cat /data/file'), POLL).toBe('data');
+      });
 
     it("runs a project's build and bind mounts, and reads the files in flags", async () => {
       await expect.poll(siteFiles, POLL).toBe('abcd');

@@ -309,19 +309,21 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl() ?? whyNoHelm())('the contain
       await sh('skiff reset --yes');
     });
 
-    it.runIf(engine === 'docker')("loads the engine's images into a native cluster too", async () => {
-      await host.as('root').sh('skiff up');
-      expect(await host.as('root').sh('skiff image load mine:1; skiff reset --yes >/dev/null')).toBe(
-        'Loaded docker.io/library/mine:1',
-      );
-    });
+    if (engine === 'docker')
+      it("loads the engine's images into a native cluster too", async () => {
+        await host.as('root').sh('skiff up');
+        expect(await host.as('root').sh('skiff image load mine:1; skiff reset --yes >/dev/null')).toBe(
+          'Loaded docker.io/library/mine:1',
+        );
+      });
 
-    it.runIf(engine === 'podman')('names the setting that rootless Podman lacks on cgroup v1', async (test) => {
-      if ((await host.attempt('test -e /sys/fs/cgroup/cgroup.controllers')).code === 0)
-        test.skip('this host has cgroup v2');
-      expect((await host.as('dev').attempt('skiff up --driver podman')).stderr).toContain(
-        'systemd.unified_cgroup_hierarchy=1',
-      );
-    });
+    if (engine === 'podman')
+      it('names the setting that rootless Podman lacks on cgroup v1', async (test) => {
+        if ((await host.attempt('test -e /sys/fs/cgroup/cgroup.controllers')).code === 0)
+          test.skip('this host has cgroup v2');
+        expect((await host.as('dev').attempt('skiff up --driver podman')).stderr).toContain(
+          'systemd.unified_cgroup_hierarchy=1',
+        );
+      });
   });
 });

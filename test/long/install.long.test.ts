@@ -124,25 +124,27 @@ describe.skipIf(skip).each(['npm@10', 'npm@11', 'npm@12'])('%s', (spec) => {
     expect(await sh(checkout, 'node .tools/jest/node_modules/jest/bin/jest.js --version')).toMatch(/^30\./);
   });
 
-  test.runIf(spec === 'npm@12')('"make install" fails if npm did not install Node.js', async () => {
-    const checkout = join(newProject(), 'skiff');
-    await sh(scratch, `git clone --quiet "$ROOT" ${checkout}`);
-    const { code, output } = await attempt(
-      checkout,
-      `sed -i 's/"node": true/"node": false/' package.json; make install`,
-    );
-    expect(output).toContain('did not install a working Node.js');
-    expect([code, existsSync(join(checkout, 'node_modules/.skiff-installed'))]).toEqual([2, false]);
-  });
+  if (spec === 'npm@12')
+    test('"make install" fails if npm did not install Node.js', async () => {
+      const checkout = join(newProject(), 'skiff');
+      await sh(scratch, `git clone --quiet "$ROOT" ${checkout}`);
+      const { code, output } = await attempt(
+        checkout,
+        `sed -i 's/"node": true/"node": false/' package.json; make install`,
+      );
+      expect(output).toContain('did not install a working Node.js');
+      expect([code, existsSync(join(checkout, 'node_modules/.skiff-installed'))]).toEqual([2, false]);
+    });
 
-  test.runIf(spec === 'npm@12')('packs a checkout with core.autocrlf', async () => {
-    const project = newProject();
-    await sh(project, 'git clone --quiet --config core.autocrlf=true "$ROOT" skiff; cd skiff; npm ci; npm pack');
-    expect(await sh(project, 'git -C skiff ls-files --eol')).not.toContain('w/crlf');
-    await sh(project, 'npm install ./skiff/skiff-*.tgz');
-    expect(readFileSync(join(project, 'node_modules/skiff/dist/node-image/skiff-node'), 'utf8')).not.toContain('\r');
-    await expectProject(project);
-  });
+  if (spec === 'npm@12')
+    test('packs a checkout with core.autocrlf', async () => {
+      const project = newProject();
+      await sh(project, 'git clone --quiet --config core.autocrlf=true "$ROOT" skiff; cd skiff; npm ci; npm pack');
+      expect(await sh(project, 'git -C skiff ls-files --eol')).not.toContain('w/crlf');
+      await sh(project, 'npm install ./skiff/skiff-*.tgz');
+      expect(readFileSync(join(project, 'node_modules/skiff/dist/node-image/skiff-node'), 'utf8')).not.toContain('\r');
+      await expectProject(project);
+    });
 });
 
 describe.skipIf(skip).each([

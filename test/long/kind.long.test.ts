@@ -154,9 +154,8 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl()).each(['native', 'docker'] a
     expect(await host.sh('cat made/file')).toBe('saved');
   }, 600_000);
 
-  test.runIf(driver === 'docker')(
-    "loads Docker's images, and is reached by name in the network kind",
-    async () => {
+  if (driver === 'docker')
+    test("loads Docker's images, and is reached by name in the network kind", async () => {
       await host.sh(`tar -c -C /bin/ sh | docker import - site
       ${kind} load docker-image site --name demo; ${kind} get kubeconfig --internal --name demo >internal`);
       expect(await host.sh('skiff image ls --context kind-demo')).toContain('docker.io/library/site:latest');
@@ -165,9 +164,7 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl()).each(['native', 'docker'] a
       );
       const inNetwork = `docker run --rm --network kind -v "$(readlink -f "$T/bin/kubectl"):/kubectl" -v ~/internal:/config ${BASE_IMAGE}`;
       expect(await host.sh(`${inNetwork} /kubectl --kubeconfig /config get nodes -o name`)).toContain('demo-worker');
-    },
-    600_000,
-  );
+    }, 600_000);
 
   test('exports logs', async () => {
     expect(await host.sh(`KIND_CLUSTER_NAME=demo ${kind} export logs out`)).toBe('out');
@@ -199,33 +196,33 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl()).each(['native', 'docker'] a
     if (driver === 'docker') expect(await host.sh('docker ps -aq; docker network ls -q --filter name=kind')).toBe('');
   }, 900_000);
 
-  test.runIf(driver === 'docker').each(['docker', 'native'])(
-    "pulls from a local registry with the manual's script, with the provider %s",
-    async (provider) => {
-      const page = readFileSync(join(import.meta.dirname, '../../docs/reference/kind.md'), 'utf8');
-      const script = /```sh\n(.*?)```/s.exec(page)?.[1] ?? 'false';
-      const user = provider === 'docker' ? host : root;
-      const config = '{version: 0.1, storage: {inmemory: {}}, http: {addr: ":5000"}}';
-      // The base image has Debian's build of that registry.
-      await host.sh(`mkdir -p registry image; tar -xf "$T/busybox.tar" -C image; cd registry; echo '${config}' >config
+  if (driver === 'docker')
+    test.each(['docker', 'native'])(
+      "pulls from a local registry with the manual's script, with the provider %s",
+      async (provider) => {
+        const page = readFileSync(join(import.meta.dirname, '../../docs/reference/kind.md'), 'utf8');
+        const script = /```sh\n(.*?)```/s.exec(page)?.[1] ?? 'false';
+        const user = provider === 'docker' ? host : root;
+        const config = '{version: 0.1, storage: {inmemory: {}}, http: {addr: ":5000"}}';
+        // The base image has Debian's build of that registry.
+        await host.sh(`mkdir -p registry image; tar -xf "$T/busybox.tar" -C image; cd registry; echo '${config}' >config
       printf 'FROM ${BASE_IMAGE}\\nCOPY config /\\nCMD ["docker-registry", "serve", "/config"]' >Dockerfile; docker build -t registry:2 .`);
-      await user.sh(`export SKIFF_BASE_IMAGE=${BASE_IMAGE}; ${script}`);
-      await host.sh(
-        'docker import "$(ls -S image/blobs/sha256/* | head -1)" localhost:5001/app:1; docker push localhost:5001/app:1',
-      );
-      await eventually(() => user.sh('kubectl run pushed --image localhost:5001/app:1 -- sleep 9999'));
-      await user.sh('kubectl wait --for=condition=Ready pod/pushed --timeout=180s');
-      expect(await user.sh('kubectl events --for pod/pushed')).toContain(
-        'Successfully pulled image "localhost:5001/app:1"',
-      );
-      await user.sh(`docker rm -f kind-registry; ${kind} delete cluster`);
-    },
-    900_000,
-  );
+        await user.sh(`export SKIFF_BASE_IMAGE=${BASE_IMAGE}; ${script}`);
+        await host.sh(
+          'docker import "$(ls -S image/blobs/sha256/* | head -1)" localhost:5001/app:1; docker push localhost:5001/app:1',
+        );
+        await eventually(() => user.sh('kubectl run pushed --image localhost:5001/app:1 -- sleep 9999'));
+        await user.sh('kubectl wait --for=condition=Ready pod/pushed --timeout=180s');
+        expect(await user.sh('kubectl events --for pod/pushed')).toContain(
+          'Successfully pulled image "localhost:5001/app:1"',
+        );
+        await user.sh(`docker rm -f kind-registry; ${kind} delete cluster`);
+      },
+      900_000,
+    );
 
-  test.runIf(driver === 'native')(
-    'leaves a cluster of "skiff up" alone, and cleans up after a failed start',
-    async () => {
+  if (driver === 'native')
+    test('leaves a cluster of "skiff up" alone, and cleans up after a failed start', async () => {
       await host.sh('skiff up --name kind-x');
       expect(await host.refusal(`${kind} create cluster -n x`)).toContain('that "skiff kind" did not create');
       await host.sh(
@@ -234,7 +231,5 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl()).each(['native', 'docker'] a
       const broken = `{kind: Cluster, apiVersion: kind.x-k8s.io/v1alpha4, kubeadmConfigPatches: ["{kind: ClusterConfiguration, apiServer: {extraArgs: {enable-admission-plugins: Nope}}}"]}`;
       expect(await host.refusal(`echo '${broken}' | ${kind} create cluster --config -`)).toContain('Nope');
       expect(await host.sh(`${kind} get clusters; ls /var/lib/skiff.kind`)).toBe('');
-    },
-    600_000,
-  );
+    }, 600_000);
 });
