@@ -6,32 +6,11 @@ import { PrivateHost } from '../support/hosts/private-host.ts';
 import { checkOutRelease } from '../support/hosts/programs/package.ts';
 import { whyNoContainers, whyNoKubectl, whyNoProgram, whyNoRelease } from '../support/hosts/requirements.ts';
 import { install } from '../support/hosts/upgrade-hosts.ts';
-import { busyboxImageName } from '../support/hosts/workloads/busybox-image.ts';
 import { copyBusybox } from '../support/hosts/workloads/multi-node.ts';
+import { fromSnapshot, podWithClaim, snapshotOfSized } from './claim-pods.ts';
 
 const reason = whyNoContainers() ?? whyNoKubectl() ?? whyNoRelease() ?? whyNoProgram('etcd', 'etcdctl');
 if (reason) console.log(`the tests of a release's data are skipped: ${reason}`);
-
-const podWithClaim = (name: string, storageClass: string, more = '') => `
-apiVersion: v1
-kind: PersistentVolumeClaim
-metadata: {name: ${name}}
-spec: {storageClassName: ${storageClass}, accessModes: [ReadWriteOnce], resources: {requests: {storage: 64Mi}}, ${more}}
----
-apiVersion: v1
-kind: Pod
-metadata: {name: ${name}}
-spec:
-  terminationGracePeriodSeconds: 1
-  containers: [{name: main, image: "${busyboxImageName}", command: [sleep, "9999"], volumeMounts: [{name: data, mountPath: /data}]}]
-  volumes: [{name: data, persistentVolumeClaim: {claimName: ${name}}}]`;
-
-const snapshot = `
-apiVersion: snapshot.storage.k8s.io/v1
-kind: VolumeSnapshot
-metadata: {name: saved}
-spec: {source: {persistentVolumeClaimName: sized}}`;
-const fromSnapshot = 'dataSource: {apiGroup: snapshot.storage.k8s.io, kind: VolumeSnapshot, name: saved}';
 
 describe.skipIf(reason !== undefined)('data of release 0.2.0', () => {
   it.for([
@@ -65,7 +44,7 @@ describe.skipIf(reason !== undefined)('data of release 0.2.0', () => {
       await run(name, name);
       await write(name, 'first');
     }
-    await eventually(() => host.sh('kubectl apply -f -', snapshot));
+    await eventually(() => host.sh('kubectl apply -f -', snapshotOfSized));
     await host.sh('kubectl wait --for=jsonpath={.status.readyToUse}=true volumesnapshot/saved --timeout=120s');
     await write('sized', 'second');
     const before = await objects();
