@@ -52,6 +52,10 @@ export class Attachments {
     return (await this.#client.resource(volumeattachments).get('', attachment)).status.attachmentMetadata ?? {};
   }
 
+  isInUse(driver: string, handle: string): boolean {
+    return this.#inUse.has(uniqueVolumeName(driver, handle));
+  }
+
   /** Removes an unmounted volume from `volumesInUse`, so that it can be detached. */
   release(driver: string, handle: string): Promise<void> {
     return this.#use(uniqueVolumeName(driver, handle), false);

@@ -10,7 +10,8 @@ it('adds and removes a driver that sorts before one without topology', async () 
   const { client } = fixture;
   await client.resource(nodes).create('', { metadata: { name: 'node' } });
   for (const names of [['b.example.com'], ['a.example.com', 'b.example.com'], ['b.example.com']]) {
-    const registered = new Map(names.map((name) => [name, { nodeId: 'node', maxVolumesPerNode: '0' }]));
+    const info = { nodeId: 'node', maxVolumesPerNode: '0', accessibleTopology: null };
+    const registered = new Map(names.map((name) => [name, info]));
     await reconcileCsiNode(client, 'node', registered, () => false);
     const { drivers } = (await client.resource(csinodes).get('', 'node')).spec;
     expect(drivers).toEqual(names.map((name) => ({ name, nodeID: 'node', topologyKeys: null })));

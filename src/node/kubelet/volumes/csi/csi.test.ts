@@ -86,6 +86,11 @@ async function register(options: Partial<TestDriverOptions> = {}): Promise<TestD
   return driver;
 }
 
+/** A driver's hook that fails one method. */
+const failing = (step: () => string, code: status) => (method: string) => {
+  if (method === step()) throw Object.assign(new Error('refused'), { code });
+};
+
 const driversOfNode = async () => (await fixture.client.resource(csinodes).get('', 'node')).spec.drivers ?? [];
 
 const messages = async (reason: string) =>
@@ -338,6 +343,65 @@ describe('a persistent volume', () => {
     step = '';
     await mount(pod('a'));
     expect(driver.take()).toEqual(['stage', 'stage', 'publish', 'publish']);
+  });
+
+  it.each([
+    ['stage', status.NOT_FOUND, []],
+    ['stage', status.DEADLINE_EXCEEDED, ['unstage']],
+    ['publish', status.NOT_FOUND, ['unstage']],
+    ['publish', status.ABORTED, ['unpublish', 'unstage']],
+  ])('undoes only what may have had an effect when %s fails with code %i', async (step, code, undone) => {
+    await announce({ attachRequired: false });
+    await persistent();
+    const driver = await register({ capabilities: ['STAGE_UNSTAGE_VOLUME'], does: failing(() => step, code) });
+    for (const _ of [1, 2]) await expect(mount(pod('a'))).rejects.toThrow('refused');
+    driver.take();
+    await manager.remove('a');
+    expect(driver.take()).toEqual(undone);
+    expect(await manager.mountedPods()).toEqual([]);
+  });
+
+  it("undoes an earlier agent's work, although the driver refuses to repeat it", async () => {
+    await announce({ attachRequired: false });
+    await persistent();
+    let step = '';
+    const does = failing(() => step, status.PERMISSION_DENIED);
+    const driver = await register({ capabilities: ['STAGE_UNSTAGE_VOLUME'], does });
+    await mount(pod('a'));
+    await stop();
+    await start();
+    await eventually(() => expect(driver.registrations).toHaveLength(2));
+    step = 'stage';
+    for (const uid of ['a', 'b']) await expect(mount(pod(uid))).rejects.toThrow('refused');
+    driver.take();
+    for (const uid of ['a', 'b']) await manager.remove(uid);
+    expect(driver.take()).toEqual(['unpublish', 'unstage']);
+  });
+
+  it('is staged again for the next pod after unstaging failed', async () => {
+    await announce({ attachRequired: false });
+    await persistent();
+    const does = failing(() => 'unstage', status.DEADLINE_EXCEEDED);
+    const driver = await register({ capabilities: ['STAGE_UNSTAGE_VOLUME'], does });
+    await mount(pod('a'));
+    await expect(manager.unmount('a')).rejects.toThrow('refused');
+    driver.take();
+    await mount(pod('b'));
+    await manager.unmount('a');
+    expect(driver.take()).toEqual(['stage', 'publish', 'unpublish']);
+  });
+
+  it('gives up the attachment that it waited for once the CSIDriver requires none', async () => {
+    await persistent();
+    await register();
+    const inUse = async () => (await fixture.client.resource(nodes).get('', 'node')).status.volumesInUse ?? [];
+    const failed = expect(mount(pod('a'))).rejects.toThrow('unattached volumes=[v]');
+    await eventually(async () => expect(await inUse()).toEqual([volumeName]));
+    await announce({ attachRequired: false });
+    await fixture.clock.advance(123_000);
+    await failed;
+    await mount(pod('a'));
+    expect(await inUse()).toEqual([]);
   });
 
   it('is torn down after an agent restart', async () => {

@@ -1,4 +1,5 @@
 import { loadProto } from '../../../../lib/proto.ts';
+import { RpcError } from '../../../container-runtime/util/rpc-error.ts';
 import { PluginConnection } from '../../plugins/connection.ts';
 import type { VolumeUsage } from '../util/volume-usage.ts';
 import { csiProto } from './schema.ts';
@@ -61,6 +62,17 @@ export interface NodeInfo {
 }
 
 const TIMEOUT = 120_000;
+/** Non-final errors: the operation may still be in progress. */
+const unclear: ReadonlySet<string> = new Set([
+  'Canceled',
+  'DeadlineExceeded',
+  'Unavailable',
+  'ResourceExhausted',
+  'Aborted',
+]);
+
+/** Whether the driver has given up, so that the call has no later effect. */
+export const isFinal = (error: unknown): error is RpcError => error instanceof RpcError && !unclear.has(error.code);
 
 /** A client for a CSI driver's node service. All calls are idempotent and reject with RpcError. */
 export class CsiDriver {

@@ -11,8 +11,9 @@ import { quote } from '../../../../kube/schema/messages/quote.ts';
 import { compareQuantities } from '../../../../kube/schema/scalars/quantity.ts';
 import { formatTime } from '../../../../kube/schema/scalars/time.ts';
 import type { Clock } from '../../../../lib/async/clock.ts';
-import { RpcError, rpcMessage } from '../../../container-runtime/util/rpc-error.ts';
+import { rpcMessage } from '../../../container-runtime/util/rpc-error.ts';
 import { VolumeError } from '../util/errors.ts';
+import { isFinal } from './driver.ts';
 import type { CsiSource } from './source.ts';
 
 /** The claim conditions of an unfinished expansion. */
@@ -21,14 +22,6 @@ const resizeConditions: ReadonlySet<string> = new Set([
   'FileSystemResizePending',
   'ControllerResizeError',
   'NodeResizeError',
-]);
-/** Non-final errors: the operation may still be in progress. */
-const unclear: ReadonlySet<string> = new Set([
-  'Canceled',
-  'DeadlineExceeded',
-  'Unavailable',
-  'ResourceExhausted',
-  'Aborted',
 ]);
 const infeasible: ReadonlySet<string> = new Set(['InvalidArgument', 'OutOfRange', 'NotFound']);
 
@@ -77,7 +70,7 @@ export async function expandVolume(
     const why = `Expander.NodeExpand failed to expand the volume : ${rpcMessage(error)}`;
     const failure = new VolumeError('NodeExpandVolume.NodeExpandVolume', name, why);
     recorder.event(pod, 'Warning', 'VolumeResizeFailed', failure.message);
-    if (!(error instanceof RpcError) || unclear.has(error.code)) return;
+    if (!isFinal(error)) return;
     const failed: PersistentVolumeClaimCondition = {
       type: 'NodeResizeError',
       status: 'True',

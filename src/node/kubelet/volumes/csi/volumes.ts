@@ -17,7 +17,7 @@ import { applyFsGroup } from '../util/ownership.ts';
 import { ServiceAccountTokens } from '../util/tokens.ts';
 import type { VolumeUsage } from '../util/volume-usage.ts';
 import type { Attachments } from './attachment.ts';
-import type { CsiDriver } from './driver.ts';
+import { type CsiDriver, isFinal } from './driver.ts';
 import { expandVolume, needsExpansion } from './expansion.ts';
 import type { CsiPaths } from './paths.ts';
 import { driverObject, podInfo, secretData } from './pod-info.ts';
@@ -57,6 +57,8 @@ export class CsiVolumes {
   readonly #staged = new Set<string>();
   /** By target path: whether the driver has requiresRepublish. */
   readonly #published = new Map<string, boolean>();
+  /** Staging and target paths at which no call can have had an effect. Those of an earlier agent are never among them. */
+  readonly #untouched = new Set<string>();
 
   constructor(options: CsiVolumesOptions) {
     this.#options = options;
@@ -116,6 +118,7 @@ export class CsiVolumes {
     if (volumeMode === 'Block') await removeEmpty(dirname(path));
     if (record.volumeLifecycleMode === 'Persistent') await this.#unstage(podUid, record);
     await this.#records.remove(podUid, record);
+    this.#untouched.delete(path);
   }
 
   async #setUp(pod: Pod, source: CsiSource, path: string, signal: AbortSignal): Promise<void> {
@@ -143,7 +146,7 @@ export class CsiVolumes {
       return reportIfSlow(this.#options, pod, `CSI driver ${driver}`, done);
     };
     // From here on the volume counts as in use, even if the mount fails.
-    await locked(async () => this.#records.write(podUid(pod), record));
+    await locked(() => this.#begin(podUid(pod), record, path, signal));
     signal.throwIfAborted();
     const context = isAttached ? await attachments.wait(driver, handle, signal) : {};
     await locked(async () => {
@@ -157,6 +160,40 @@ export class CsiVolumes {
     });
   }
 
+  /** Records that a pod uses the volume. */
+  async #begin(podUid: string, record: VolumeRecord, path: string, signal: AbortSignal): Promise<void> {
+    const { attachments, paths } = this.#options;
+    const { attachmentID, driverName, specVolID, volumeHandle, volumeMode } = record;
+    if (this.#published.has(path)) return this.#records.write(podUid, record);
+    const others = await this.#otherUsers(podUid, record);
+    const isKnown = (await this.#records.of(podUid)).some((one) => one.specVolID === specVolID);
+    const isNew = !isKnown && !this.#records.isLost(specVolID);
+    // A teardown that began meanwhile would miss the record.
+    signal.throwIfAborted();
+    this.#records.write(podUid, record);
+    if (isNew) this.#untouched.add(path);
+    if (isNew && others.length === 0 && record.volumeLifecycleMode === 'Persistent')
+      this.#untouched.add(paths.staging(driverName, volumeHandle, specVolID, volumeMode === 'Block'));
+    // The CSIDriver may have stopped requiring the attachment that an earlier attempt waited for.
+    const needsNoAttachment = !attachmentID && this.#untouched.has(path) && others.every((one) => !one.attachmentID);
+    if (needsNoAttachment && attachments.isInUse(driverName, volumeHandle))
+      await attachments.release(driverName, volumeHandle);
+  }
+
+  async #otherUsers(podUid: string, { driverName, volumeHandle }: VolumeRecord): Promise<VolumeRecord[]> {
+    const others = await this.#records.all(podUid);
+    return others.filter((other) => other.driverName === driverName && other.volumeHandle === volumeHandle);
+  }
+
+  /** Awaits a call that sets up `path`. A driver that refused it may refuse the teardown too, as for a missing disk. */
+  async #touch(path: string, call: Promise<void>): Promise<void> {
+    const wasUntouched = this.#untouched.delete(path);
+    await call.catch((error: unknown) => {
+      if (wasUntouched && isFinal(error)) this.#untouched.add(path);
+      throw error;
+    });
+  }
+
   /** Calls NodeStageVolume. Returns the staging path, or "" if the driver does not support staging. */
   async #stage(pod: Pod, source: CsiSource, publishContext: Texts): Promise<string> {
     const { client, paths } = this.#options;
@@ -167,7 +204,7 @@ export class CsiVolumes {
     const path = paths.staging(driverName, handle, name, isBlock);
     if (this.#staged.has(path)) return path;
     await mkdir(path, { recursive: true, mode: 0o750 });
-    await driver.stage({
+    const staged = driver.stage({
       volumeId: handle,
       publishContext,
       stagingTargetPath: path,
@@ -175,6 +212,7 @@ export class CsiVolumes {
       secrets: await secretData(client, stageSecret),
       volumeContext: attributes,
     });
+    await this.#touch(path, staged);
     this.#staged.add(path);
     return path;
   }
@@ -198,7 +236,7 @@ export class CsiVolumes {
     const capabilities = await driver.capabilities();
     const info = about && (await podInfo(pod, !source.persistent, about, this.#tokens));
     await mkdir(dirname(path), { recursive: true, mode: 0o750 });
-    await driver.publish({
+    const published = driver.publish({
       volumeId: source.handle,
       publishContext: context,
       stagingTargetPath: staging,
@@ -208,6 +246,7 @@ export class CsiVolumes {
       secrets: { ...(await secretData(this.#options.client, source.publishSecret)), ...info?.secrets },
       volumeContext: { ...source.attributes, ...info?.attributes },
     });
+    await this.#touch(path, published);
     if (supportsFsGroup(source, about) && !capabilities.has('VOLUME_MOUNT_GROUP')) await applyFsGroup(pod, path);
   }
 
@@ -215,16 +254,18 @@ export class CsiVolumes {
   async #unstage(podUid: string, record: VolumeRecord): Promise<void> {
     const { attachments, paths } = this.#options;
     const { attachmentID, driverName, specVolID, volumeHandle, volumeMode } = record;
-    const others = await this.#records.all(podUid);
-    if (others.some((other) => other.driverName === driverName && other.volumeHandle === volumeHandle)) return;
+    if ((await this.#otherUsers(podUid, record)).length > 0) return;
     if (this.#records.isLost(specVolID)) return;
     const path = paths.staging(driverName, volumeHandle, specVolID, volumeMode === 'Block');
     const driver = await this.#driverBehind(driverName, path);
-    if ((await driver?.capabilities())?.has('STAGE_UNSTAGE_VOLUME')) await driver?.unstage(volumeHandle, path);
+    // A call that fails may have unstaged the volume all the same, so the next pod must stage it again.
     this.#staged.delete(path);
+    if ((await driver?.capabilities())?.has('STAGE_UNSTAGE_VOLUME')) await driver?.unstage(volumeHandle, path);
     await removeEmpty(path);
     if (volumeMode !== 'Block') await removeEmpty(dirname(path));
-    if (attachmentID) await attachments.release(driverName, volumeHandle);
+    if (attachmentID || attachments.isInUse(driverName, volumeHandle))
+      await attachments.release(driverName, volumeHandle);
+    this.#untouched.delete(path);
   }
 
   #grow(pod: Pod, source: CsiSource, path: string): Promise<void> {
@@ -253,10 +294,14 @@ export class CsiVolumes {
     throw new Error(`kubernetes.io/csi: driver name ${name} not found in the list of registered CSI drivers`);
   }
 
-  /** The driver for a teardown. Undefined if it is not registered and nothing is mounted, so that it blocks no pod. */
+  /**
+   * The driver for a teardown. Undefined if nothing is mounted, and the driver is not registered or has set up nothing,
+   * so that it blocks no pod.
+   */
   async #driverBehind(name: string, path: string): Promise<CsiDriver | undefined> {
     const { drivers, mounter } = this.#options;
-    return drivers.get(name) ?? ((await mounter.mountsBelow(path)).length > 0 ? this.#driver(name) : undefined);
+    const driver = this.#untouched.has(path) ? undefined : drivers.get(name);
+    return driver ?? ((await mounter.mountsBelow(path)).length > 0 ? this.#driver(name) : undefined);
   }
 
   #serialize<T>({ driver, handle }: Identity, work: () => Promise<T>): Promise<T> {
