@@ -523,6 +523,29 @@ describe('a persistent volume', () => {
       ]);
     });
   });
+
+  it.each([
+    ['9Gi', status.PERMISSION_DENIED, 'NodeResizeInProgress'],
+    ['5Gi', status.PERMISSION_DENIED, 'NodeResizeInfeasible'],
+    ['9Gi', status.OUT_OF_RANGE, 'NodeResizeInfeasible'],
+  ])('with a request of %s, an expansion to 9Gi that fails with code %i is %s', async (storage, code, stage) => {
+    await announce({ attachRequired: false });
+    // The driver has rounded the size up.
+    await persistent({ capacity: { storage: '10Gi' } });
+    await register({ capabilities: ['EXPAND_VOLUME'], does: failing(() => 'expand', code) });
+    const claims = fixture.client.resource(persistentvolumeclaims);
+    await claims.patch('default', 'data', { type: 'merge', body: { spec: { resources: { requests: { storage } } } } });
+    const pending = {
+      allocatedResources: { storage: '9Gi' },
+      allocatedResourceStatuses: { storage: 'NodeResizePending' },
+    };
+    await claims.patch('default', 'data', { type: 'merge', body: { status: pending } }, { subresource: 'status' });
+    await mount(pod('a'));
+    expect((await claims.get('default', 'data')).status).toMatchObject({
+      allocatedResourceStatuses: { storage: stage },
+      conditions: [{ type: 'NodeResizeError' }],
+    });
+  });
 });
 
 describe('an inline ephemeral volume', () => {

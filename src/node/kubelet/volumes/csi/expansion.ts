@@ -71,6 +71,8 @@ export async function expandVolume(
     const failure = new VolumeError('NodeExpandVolume.NodeExpandVolume', name, why);
     recorder.event(pod, 'Warning', 'VolumeResizeFailed', failure.message);
     if (!isFinal(error)) return;
+    // The resizer ignores a changed request while the node is in progress, so the node has to hand the claim back.
+    const isAbandoned = infeasible.has(error.code) || hasNewRequest(claim);
     const failed: PersistentVolumeClaimCondition = {
       type: 'NodeResizeError',
       status: 'True',
@@ -79,9 +81,15 @@ export async function expandVolume(
     };
     await writeStatus({
       conditions: [...conditions.filter(({ type }) => type !== failed.type), failed],
-      ...(infeasible.has(error.code) && { allocatedResourceStatuses: { storage: 'NodeResizeInfeasible' } }),
+      ...(isAbandoned && { allocatedResourceStatuses: { storage: 'NodeResizeInfeasible' } }),
     }).catch(() => {}); // already reported as an event; the next attempt writes it again
   }
+}
+
+/** Whether the claim now asks for another size than the resizer has accepted. */
+function hasNewRequest({ spec, status }: PersistentVolumeClaim): boolean {
+  const accepted = status?.allocatedResources?.storage;
+  return accepted !== undefined && compareQuantities(storageOf(spec.resources.requests), accepted) !== 0;
 }
 
 async function patchStatus(client: Client, { metadata }: PersistentVolumeClaim, status: object): Promise<void> {
