@@ -124,7 +124,7 @@ const queues: AddonUse = {
 
 const HISTORY =
   "kubectl get --raw '/apis/history.skiff.dev/v1/namespaces/default/workloadhistories/daemonset.web?range=1h'";
-const firstSample = `${HISTORY} | grep -o '"20[0-9T:-]*Z"' | sort | head -n 1 | grep .`;
+const firstSample = `${HISTORY} | grep -o '"points":.{"time":"[^"]*"'`;
 
 const history: AddonUse = {
   start: (host) => eventually(() => host.sh(`${firstSample} >first-sample`), patiently),

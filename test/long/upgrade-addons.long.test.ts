@@ -57,7 +57,7 @@ describe.skipIf(lacksTools).each([
   let host: PrivateHost;
   let objects: string;
   const hasSnapshots = classes.includes('sized');
-  const shells = [...classes.map((pod) => `kubectl exec ${pod} --`), 'skiff compose exec -T db'];
+  const shells = [...classes, '-n shop deployment/db'].map((target) => `kubectl exec ${target} --`);
   const write = (text: string) =>
     host.sh(shells.map((shell) => `${shell} sh -c 'echo ${text} >/data/f; sync'`).join('\n'));
   const expectFiles = async (text: string) => {
@@ -112,7 +112,8 @@ describe.skipIf(lacksTools).each([
     await expectFiles('second');
   });
 
-  test.for(Object.entries(addonUses))('goes on with the add-on %s', ([, use]) => use.continue(host));
+  for (const [name, use] of Object.entries(addonUses))
+    test(`goes on with the add-on ${name}`, () => use.continue(host));
 
   if (hasSnapshots)
     test('makes a volume from the snapshot', async () => {
