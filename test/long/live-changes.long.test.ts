@@ -99,8 +99,8 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl() ?? whyNoRelease())(
       expect(await continuity(a)).toBe(before);
     }
 
-    test('lose nothing to a setting, a bad setting, a role and the Kubernetes version', () =>
-      withoutLoss(async () => {
+    test('lose nothing to a setting, a bad setting, a role and the Kubernetes version', async () => {
+      await withoutLoss(async () => {
         await b.sh('skiff up --server-flag enable-admission-plugins=');
         expect(await Promise.all(servers.map(denies))).toEqual([false, false, false]);
         expect(
@@ -111,8 +111,12 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl() ?? whyNoRelease())(
         servers = [a, b, d];
         expect(await d.sh('skiff config view')).toMatch(/tls-san +cluster +c\.test/);
         await d.sh('skiff up --kubernetes-version 1.37');
-        expect(await a.sh('kubectl get nodes -o jsonpath={..kubeletVersion}')).toMatch(/^(v1\.37\S* ?){4}$/);
-      }));
+      });
+      // An agent that restarted before the last server may have asked that one. It asks again with its next report.
+      await expect
+        .poll(() => a.sh('kubectl get nodes -o jsonpath={..kubeletVersion}'), { timeout: 330_000, interval: 5000 })
+        .toMatch(/^(v1\.37\S* ?){4}$/);
+    }, 1_800_000);
 
     test('lose nothing when one command upgrades the package and etcd', () =>
       withoutLoss(async () => {
