@@ -53,7 +53,7 @@ export class TestRun {
 
   /** The command builds itself unless its build is current, as it is after an install. */
   build(): void {
-    this.count('build', spawnSync('./skiff', ['version'], { cwd: root, stdio: 'inherit' }).status === 0);
+    this.count('build', spawnSync(join(root, 'skiff'), ['version'], { cwd: root, stdio: 'inherit' }).status === 0);
   }
 
   /** `extra` has Vitest's flags, and filters that select files by a part of their path. */

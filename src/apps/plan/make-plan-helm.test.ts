@@ -1,8 +1,8 @@
 import { gzipSync } from 'node:zlib';
 import { beforeAll, describe, expect, test } from 'vitest';
+import { startShop } from '../../../test/support/plan-shop.ts';
 import { configmaps } from '../../kube/api/core/v1.gen.ts';
 import { documents, harmsOf, planOn, unknownsOf } from './plan.testing.ts';
-import { startShop } from './shop.testing.ts';
 
 const { client, setUp } = await startShop();
 

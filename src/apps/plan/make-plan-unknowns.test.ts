@@ -1,9 +1,9 @@
 import { type AddressInfo, createServer } from 'node:net';
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { crd, database, SECRET, SHOP, startShop, USES_SECRET } from '../../../test/support/plan-shop.ts';
 import { startWebhook } from '../../../test/support/webhook-server.ts';
 import { LAST_APPLIED } from '../../kube/api/machinery/annotations.ts';
 import { deletion, documents, harmsOf, planOn, service, unknownsOf, workload } from './plan.testing.ts';
-import { crd, database, SECRET, SHOP, startShop, USES_SECRET } from './shop.testing.ts';
 import { type Reader, readerOf } from './source/reader.ts';
 
 const { cluster, client, connectAs, setUp } = await startShop();

@@ -1,10 +1,19 @@
 import { describe, expect, onTestFinished, test } from 'vitest';
+import {
+  connectTo,
+  crd,
+  database,
+  SECRET,
+  SHOP,
+  SIZED,
+  startShop,
+  USES_SECRET,
+} from '../../../test/support/plan-shop.ts';
 import { pods, resourcequotas } from '../../kube/api/core/v1.gen.ts';
 import { poddisruptionbudgets } from '../../kube/api/policy/v1.gen.ts';
 import { startCluster } from '../../testing/cluster/index.ts';
 import type { PlanOptions } from './make-plan.ts';
 import { deletion, documents, harmsOf, isRolledOut, planOn, service, unknownsOf, workload } from './plan.testing.ts';
-import { connectTo, crd, database, SECRET, SHOP, SIZED, startShop, USES_SECRET } from './shop.testing.ts';
 
 const { cluster, client, setUp } = await startShop();
 

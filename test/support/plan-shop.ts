@@ -1,12 +1,12 @@
 import { afterAll, expect } from 'vitest';
-import { eventually } from '../../../test/support/eventually.ts';
-import type { TokenRequest } from '../../kube/api/authentication/v1.gen.ts';
-import { namespaces, serviceaccounts } from '../../kube/api/core/v1.gen.ts';
-import type { Client } from '../../kube/client/client.ts';
-import { parseKubeconfig } from '../../kube/client/http/kubeconfig.ts';
-import { connect } from '../../machine/pki/connect.ts';
-import { startCluster, type TestCluster } from '../../testing/cluster/index.ts';
-import { documents, isRolledOut, service, workload } from './plan.testing.ts';
+import { documents, isRolledOut, service, workload } from '../../src/apps/plan/plan.testing.ts';
+import type { TokenRequest } from '../../src/kube/api/authentication/v1.gen.ts';
+import { namespaces, serviceaccounts } from '../../src/kube/api/core/v1.gen.ts';
+import type { Client } from '../../src/kube/client/client.ts';
+import { parseKubeconfig } from '../../src/kube/client/http/kubeconfig.ts';
+import { connect } from '../../src/machine/pki/connect.ts';
+import { startCluster, type TestCluster } from '../../src/testing/cluster/index.ts';
+import { eventually } from './eventually.ts';
 
 export const SECRET =
   '{ apiVersion: v1, kind: Secret, metadata: { name: login }, stringData: { password: correct-horse } }';
