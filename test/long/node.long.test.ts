@@ -28,6 +28,21 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('a node', { timeout: 240_00
   }, 240_000);
   afterAll(() => cluster?.remove(), 120_000);
 
+  it('admits a pod in place of a force-deleted one that is still stopping', async () => {
+    const cpus = await cluster.kubectl('get nodes -o jsonpath={..capacity.cpu}');
+    const large = {
+      resources: { requests: { cpu: `${Number(cpus) * 600}m` } },
+      ports: [{ containerPort: 80, hostPort: 8099 }],
+    };
+    await run('old', { terminationGracePeriodSeconds: 30 }, large);
+    await ready('pod/old');
+    await run('new', {}, large);
+    await cluster.kubectl('wait pod/new --for=condition=PodScheduled=false');
+    await cluster.kubectl('delete pod old --force');
+    await ready('pod/new');
+    await cluster.kubectl('delete pod new');
+  });
+
   it('applies the isolation that it supports', async () => {
     const profiles = join(clusterPaths(cluster.dataDir).agentDir, 'kubelet', 'seccomp');
     const syscalls = [{ names: ['symlink', 'symlinkat'], action: 'SCMP_ACT_ERRNO' }];

@@ -22,7 +22,7 @@ export function createCpuManager(core: KubeletCore): CpuManager {
     config: options.config,
     topology: readTopology(readHostFile),
     checkpoint: cpuCheckpoint(join(options.rootDir, 'cpu_manager_state')),
-    isActive: (uid) => workers.get(uid)?.active ?? !knowsAllPods,
+    isActive: (uid) => workers.get(uid)?.reservesResources ?? !knowsAllPods,
     runningContainers: () =>
       cache.pods().flatMap(({ uid }) => running(uid).map(({ name, id }) => ({ podUid: uid, name, id }))),
     async currentCpus(pod) {

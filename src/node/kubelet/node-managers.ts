@@ -67,7 +67,8 @@ export async function createNodeManagers(core: KubeletCore, port = DEFAULT_PORT)
     recorder,
     checkpoints,
     restored: await checkpoints.load(corruptionReporter(recorder, options.nodeName)),
-    activePods: () => workers.activePods().map((pod) => statuses.current(pod)),
+    activePods: () =>
+      workers.list().flatMap((worker) => (worker.reservesResources ? statuses.current(worker.pod) : [])),
     node: () => core.nodeInformer.store.get('', options.nodeName),
     infeasible: (pod, granted) => cpus.resizeRefusal(pod, granted),
     pressure: (pod) => shutdown.refusal() ?? eviction.refuses(pod),

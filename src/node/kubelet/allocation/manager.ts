@@ -18,7 +18,7 @@ export interface AllocationOptions {
   readonly checkpoints: Pick<Checkpoints, 'write' | 'remove'>;
   /** Checkpoints from before the agent's start. */
   readonly restored: ReadonlyMap<string, Checkpoint>;
-  /** Pods that have not terminated, with their latest status. Those that were not admitted are ignored. */
+  /** Pods that have neither terminated nor left the API, with their latest status. Those that were not admitted are ignored. */
   readonly activePods: () => readonly Pod[];
   readonly node: () => Node | undefined;
   /** Rejects a pod because of node pressure. */

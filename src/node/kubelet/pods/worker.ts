@@ -99,6 +99,11 @@ export class PodWorker {
     return this.#stage !== 'terminated' && !this.#rejected && !isPodTerminal(this.#pod);
   }
 
+  /** The scheduler gives away the resources of a pod that has left the API, so admission must not count them either. */
+  get reservesResources(): boolean {
+    return this.active && !this.#removed;
+  }
+
   /** The pod is terminating, or about to. */
   get ending(): boolean {
     return this.#stage !== 'running' || this.#failed !== undefined;
