@@ -144,6 +144,18 @@ it.each([
   expect([await devicesOf(pod('next')), await devicesOf(p)]).toEqual(['c', 'a,b']);
 });
 
+it('advertises no zero for a resource that only the containers name, until its plugin is overdue', async () => {
+  await register();
+  await node.run(pod('p'));
+  await node.restart(() => truncateSync(join(node.rootDir, 'device-plugins.checkpoint')));
+  expect(amounts()).toEqual([undefined, undefined]);
+  await node.restart();
+  expect(amounts()).toEqual([undefined, undefined]);
+  await expect(node.run(pod('next'))).rejects.toThrow(`the device plugin for ${GPU} is not registered`);
+  await node.clock.advance(30_000);
+  expect(amounts()).toEqual(['0', '0']);
+});
+
 it('starts no pod without its devices while plugins register after a corruption', async () => {
   await register();
   await node.restart(() => truncateSync(join(node.rootDir, 'device-plugins.checkpoint')));

@@ -33,7 +33,7 @@ interface Assignment {
 }
 
 interface State {
-  readonly resources: readonly (readonly [string, Amounts])[];
+  readonly resources: readonly (readonly [string, Amounts | null])[];
   readonly pods: readonly (readonly [string, readonly Assignment[]])[];
 }
 
@@ -64,7 +64,7 @@ export class DevicePlugins {
 
   async restore(): Promise<void> {
     const { state, rebooted, corrupted, notes } = await this.#store.load();
-    for (const [name, amounts] of state?.resources ?? []) this.#resource(name, amounts);
+    for (const [name, amounts] of state?.resources ?? []) this.#resource(name, amounts ?? undefined);
     for (const [uid, assignments] of state?.pods ?? [])
       this.#pods.set(uid, rebooted ? assignments.map((one) => ({ ...one, response: undefined })) : assignments);
     for (const { podUid, container, note } of notes) {
@@ -99,7 +99,9 @@ export class DevicePlugins {
   }
 
   amounts(): [string, Amounts][] {
-    return [...this.#resources].map(([name, { amounts }]) => [name, amounts]);
+    return [...this.#resources].flatMap(([name, { amounts }]): [string, Amounts][] =>
+      amounts ? [[name, amounts]] : [],
+    );
   }
 
   pods(): string[] {
@@ -197,7 +199,7 @@ export class DevicePlugins {
     return assignments;
   }
 
-  #resource(name: string, restored: Amounts = { capacity: 0, allocatable: 0 }): DeviceResource {
+  #resource(name: string, restored?: Amounts): DeviceResource {
     const { clock, log } = this.#options;
     const onChange = () => this.#changed(name);
     const onAbandoned = () => this.#forget(name);
@@ -244,7 +246,8 @@ export class DevicePlugins {
   }
 
   #save(): void {
-    this.#store.save({ resources: this.amounts(), pods: [...this.#pods] });
+    const resources = [...this.#resources].map(([name, { amounts }]) => [name, amounts ?? null] as const);
+    this.#store.save({ resources, pods: [...this.#pods] });
   }
 
   /** For changes that no pod depends on. */

@@ -35,17 +35,21 @@ export class DeviceResource {
   #plugin: ConnectedPlugin | undefined;
   /** Undefined while the plugin's stream is down. */
   #devices: ReadonlyMap<string, Device> | undefined;
-  #amounts: Amounts;
+  #amounts: Amounts | undefined;
   #absence: Timer | undefined;
 
-  constructor(name: string, restored: Amounts, options: ResourceOptions) {
+  constructor(name: string, restored: Amounts | undefined, options: ResourceOptions) {
     this.name = name;
     this.#options = options;
     this.#amounts = restored;
     this.#absence = options.clock.after(RESTART_GRACE_MS, () => this.#lost());
   }
 
-  get amounts(): Amounts {
+  /**
+   * Undefined until the plugin has listed its devices or is overdue, if no checkpoint has them. The Node then keeps what
+   * it advertises: a zero would reject the pods that the scheduler has just assigned.
+   */
+  get amounts(): Amounts | undefined {
     return this.#amounts;
   }
 
@@ -113,7 +117,7 @@ export class DeviceResource {
 
   #lost(): void {
     this.#devices = undefined;
-    this.#setAmounts(this.#amounts.capacity, 0);
+    this.#setAmounts(this.#amounts?.capacity ?? 0, 0);
     this.#awaitReturn();
   }
 
@@ -122,7 +126,7 @@ export class DeviceResource {
     this.#absence?.stop();
     this.#absence = this.#options.clock.after(ABSENCE_GRACE_MS, () => {
       this.#awaitReturn();
-      if (this.#amounts.capacity > 0) this.#setAmounts(0, 0);
+      if (this.#amounts?.capacity) this.#setAmounts(0, 0);
       else this.#options.onAbandoned();
     });
   }
