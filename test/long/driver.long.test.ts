@@ -1,4 +1,4 @@
-import { chmodSync, copyFileSync, mkdtempSync, rmSync } from 'node:fs';
+import { chmodSync, copyFileSync, existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -317,10 +317,8 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl() ?? whyNoHelm())('the contain
         );
       });
 
-    if (engine === 'podman')
-      it('names the setting that rootless Podman lacks on cgroup v1', async (test) => {
-        if ((await host.attempt('test -e /sys/fs/cgroup/cgroup.controllers')).code === 0)
-          test.skip('this host has cgroup v2');
+    if (engine === 'podman' && !existsSync('/sys/fs/cgroup/cgroup.controllers'))
+      it('names the setting that rootless Podman lacks on cgroup v1', async () => {
         expect((await host.as('dev').attempt('skiff up --driver podman')).stderr).toContain(
           'systemd.unified_cgroup_hierarchy=1',
         );
