@@ -38,7 +38,11 @@ test.each(globSync('*/*.test.ts', { cwd: join(root, 'examples') }))('%s passes a
 test('the examples type-check against the package', async () => {
   const compilerOptions = { module: 'nodenext', strict: true, noEmit: true, skipLibCheck: true, types: ['node'] };
   writeFileSync(join(project, 'tsconfig.json'), JSON.stringify({ compilerOptions }));
-  expect(await run(tool('tsc'), ['-p', '.'])).toBe('');
+  // Node runs the examples as they are, so they name the files that they import.
+  const errors = await run(tool('tsc'), ['-p', '.', '--allowImportingTsExtensions']).catch(
+    (error) => error.stdout || error,
+  );
+  expect(errors).toBe('');
 });
 
 test('the first program in docs/guides/testing.md runs and exits', async () => {
