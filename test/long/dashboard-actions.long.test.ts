@@ -134,7 +134,10 @@ describe.skipIf(reason !== undefined)('actions of the dashboard in Chromium', ()
     page = tab.page;
     page.setDefaultTimeout(30_000);
   });
-  afterEach(() => expect(tab.errors.splice(0)).toEqual([]));
+  afterEach(async ({ task }) => {
+    if (task.result?.state === 'fail') console.log(await page.innerText('body'));
+    expect(tab.errors.splice(0)).toEqual([]);
+  });
   afterAll(async () => {
     await browser?.close();
     await dashboard?.stop();
