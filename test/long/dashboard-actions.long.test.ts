@@ -135,7 +135,7 @@ describe.skipIf(reason !== undefined)('actions of the dashboard in Chromium', ()
     page.setDefaultTimeout(30_000);
   });
   afterEach(async ({ task }) => {
-    if (task.result?.state === 'fail') console.log(await page.innerText('body'));
+    if (task.result?.state === 'fail') console.log(await page.textContent('body'));
     expect(tab.errors.splice(0)).toEqual([]);
   });
   afterAll(async () => {
