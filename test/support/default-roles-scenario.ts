@@ -134,10 +134,11 @@ async function runWorkloads(client: Client, node: string, hasGangs: boolean): Pr
   const once = { restartPolicy: 'Never' };
   await client.resource(jobs).create(NAMESPACE, { ...named('job'), spec: { template: template('job', once) } });
   const jobTemplate = { spec: { template: template('cron', once) } };
-  const cron = { schedule: '* * * * *', concurrencyPolicy: 'Forbid' as const, jobTemplate };
+  const schedule = `0 ${(new Date(clock.now()).getUTCHours() + 12) % 24} * * *`;
+  const cron = { schedule, timeZone: 'Etc/UTC', concurrencyPolicy: 'Forbid' as const, jobTemplate };
   await client.resource(cronjobs).create(NAMESPACE, { ...named('cron'), spec: cron });
-  // A run is due at once.
-  const body = { status: { lastScheduleTime: formatTime(clock.now() - 120_000) } };
+  // One run is due at once, and the next in half a day.
+  const body = { status: { lastScheduleTime: formatTime(clock.now() - 86_400_000) } };
   await client.resource(cronjobs).patch(NAMESPACE, 'cron', { type: 'merge', body }, { subresource: 'status' });
 
   // The scheduler binds one claim to this volume, and selects a node for the other.
