@@ -38,7 +38,7 @@ export class Kubernetes implements ControlPlane {
     this.#options = options;
   }
 
-  /** `binaries` is a directory with the four programs. */
+  /** For benchmarks. `binaries` is a directory with the four programs, whose etcd must be a fair peer. */
   static async start(binaries: string, options: KubernetesOptions = {}): Promise<Kubernetes> {
     peerVersions(binaries);
     const peer = await Kubernetes.startApiServer(binaries, options);

@@ -344,7 +344,8 @@ describe.skipIf(lacksPeer)('the dashboard with kube-apiserver', () => {
 
   beforeAll(async () => {
     directory = mkdtempSync(join(tmpdir(), 'skiff-dashboard-'));
-    kubernetes = await Kubernetes.start(peerDir());
+    kubernetes = await Kubernetes.startApiServer(peerDir());
+    kubernetes.startClients();
     const kubeconfig = join(directory, 'kubeconfig');
     const config = {
       clusters: [{ name: 'peer', cluster: { server: kubernetes.url, 'insecure-skip-tls-verify': true } }],
