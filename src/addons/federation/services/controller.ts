@@ -189,7 +189,11 @@ export class ServicesController implements Running {
       const [network, own] = [this.#network(source.cluster), this.#network(importer.member.name)];
       if (network.cluster === own.cluster) return routable('True', 'Routable');
       const rivals = [own, ...networks.slice(0, merged.exports.indexOf(source))];
-      return rivals.map((other) => overlapVerdict(network, other)).find(Boolean) ?? this.#probed(network, importer);
+      const verdict =
+        rivals.map((other) => overlapVerdict(network, other)).find(Boolean) ?? this.#probed(network, importer);
+      // No event marks the moment at which a probe counts as failed.
+      if (verdict.reason === 'Probing') this.#queue.addAfter(key, PROBE_PATIENCE_MS / 4);
+      return verdict;
     };
     // While the hub has lost a member, its pods are used only if there are no others.
     const isLost = ({ cluster }: Export) =>
@@ -287,13 +291,13 @@ export class ServicesController implements Running {
         const tried = candidates.find(({ host, port }) => joinHostPort(host, port) === copy?.templateUid);
         const endpoint = (status === 'True' ? splitEndpoint(copy?.templateUid) : tried) ?? candidates[0];
         if (endpoint) targets.get(member.name)?.set(...probePod(hubId, source.name, endpoint));
-        // No event marks the moment at which a probe counts as failed.
-        if (endpoint && status === 'Unknown')
-          for (const key of exports.keys()) this.#queue.addAfter(key, PROBE_PATIENCE_MS / 4);
       }
     }
     if ([...targets.values()].some(({ size }) => size > 0)) await this.#options.useKinds([kindKey(pods)]);
+    const before = this.#plans.get(PROBES)?.targets;
     this.#publish(PROBES, { source: PROBES, targets });
+    const isNew = (cluster: string, key: string) => !before?.get(cluster)?.has(key);
+    if ([...targets].some(([cluster, probes]) => probes.keys().some((key) => isNew(cluster, key)))) this.resync();
   }
 
   #publish(id: string, plan: Plan): void {
