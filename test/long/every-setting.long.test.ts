@@ -39,7 +39,7 @@ describe.skipIf(whyNot).each(['embedded', 'etcd'] as const)('on the %s store', (
 
   for (const { component, setting, entry } of cases) {
     if (!('to' in entry) || (entry.store ?? 'embedded') !== store) continue;
-    test.skipIf(entry.isUnsupported)(`${store} switch: ${setting.name} of the ${component}`, async () => {
+    test(`${store} switch: ${setting.name} of the ${component}`, async () => {
       const expectEffect = (expected: boolean) =>
         eventually(async () => expect(await entry.isEffective(cluster)).toBe(expected), { withinMs: 40_000 });
       await entry.prepare?.(cluster);

@@ -61,3 +61,4 @@ export { systemMounter } from './volumes/util/mounter.ts';
 export { createVolumeManager } from './volumes/volume-manager.ts';
 
 export const loadKubeletReadSimulation = () => import('./simulated/read-simulation.ts');
+export { requireSeLinux } from './util/selinux.ts';

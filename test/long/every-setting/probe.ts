@@ -41,8 +41,6 @@ export interface Switch extends Pick<Probe, 'store' | 'prepare' | 'isEffective'>
   readonly back: string;
   /** Part of the refusal without --recreate-pods. Absent: containers keep running. */
   readonly needsNewPods?: string;
-  /** This host cannot run with the value. */
-  readonly isUnsupported?: boolean;
 }
 
 export type Entry = Probe | Refusal | Switch;

@@ -29,7 +29,7 @@ import { handlersWithRro } from '../../container-runtime/cri/rro-option.ts';
 import { importPauseImage } from '../../container-runtime/images/import-pause.ts';
 import { savedImagesDir } from '../../container-runtime/images/saved-format.ts';
 import { rpcMessage } from '../../container-runtime/util/rpc-error.ts';
-import { hostHasSeLinux } from '../util/selinux.ts';
+import { requireSeLinux } from '../util/selinux.ts';
 
 type ManagedOptions = Omit<ContainerdOptions, 'clock' | 'log'>;
 
@@ -74,8 +74,7 @@ export function connectRuntime(options: RuntimeOptions, clock: Clock, log: Logge
 
 async function connectManaged(options: ManagedOptions, clock: Clock, log: Logger): Promise<RuntimeConnection> {
   const { dataDir, seLinux = false } = options;
-  if (seLinux && !hostHasSeLinux())
-    throw new ConfigurationError('--selinux: SELinux is not enabled on this host. Enable it, or remove the flag.');
+  if (seLinux) requireSeLinux();
   const containerd = await startContainerd({ ...options, clock, log });
   const clients = await openClients(containerd.socket, clock);
   let pending: Promise<void> | undefined;

@@ -71,9 +71,9 @@ export const agent: Readonly<Record<string, Entries>> = {
       ),
   },
   'forward-port': {
-    value: `127.0.0.1:10779=one-2:${WITNESS_HOST_PORT}`,
+    value: `127.0.0.1:10780=one-2:${WITNESS_HOST_PORT}`,
     isEffective: async (cluster) =>
-      (await cluster.sh('curl -s -m 2 127.0.0.1:10779/hostname || true')).includes('witness-one-2'),
+      (await cluster.sh('curl -s -m 2 127.0.0.1:10780/hostname || true')).includes('witness-one-2'),
   },
   'registry-ca': { value: `${registries.trusted}=mock-ca.pem`, isEffective: pullReachesMock(registries.trusted) },
 };
