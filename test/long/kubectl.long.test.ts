@@ -315,6 +315,8 @@ describe.skipIf(reason !== undefined)('kubectl', () => {
     expect(await kubectl('get pod lone -L a')).toMatch(/AGE +A\nlone .* c\n$/);
     await kubectl('label pod lone a-');
     expect(await kubectl('get pod lone -L a')).toMatch(/AGE +A\nlone .*\d+s +\n$/);
+    // A status update of the starting pod would conflict with the replacement.
+    await kubectl('wait --for=condition=Ready pod/lone');
     const pod = JSON.parse(await kubectl('get pod lone -o json'));
     pod.spec.containers[0].image = other;
     expect(await kubectl('replace -f -', pod)).toBe('pod/lone replaced\n');
