@@ -51,6 +51,11 @@ describe.skipIf(whyNot).each(['embedded', 'etcd'] as const)('on the %s store', (
         await cluster.expectWitnessesUndisturbed();
       }
       const flag = entry.needsNewPods ? '--recreate-pods' : '';
+      if (entry.unsupported) {
+        expect(await cluster.machine.refusal(`skiff up ${entry.to} ${flag}`)).toContain(entry.unsupported);
+        await cluster.expectWitnessesUndisturbed();
+        return;
+      }
       await cluster.sh(`skiff up ${entry.to} ${flag}`);
       await expectEffect(true);
       await cluster.sh(`skiff up ${entry.back} ${flag}`);

@@ -41,6 +41,8 @@ export interface Switch extends Pick<Probe, 'store' | 'prepare' | 'isEffective'>
   readonly back: string;
   /** Part of the refusal without --recreate-pods. Absent: containers keep running. */
   readonly needsNewPods?: string;
+  /** Part of the refusal, if this host cannot run with the value. */
+  readonly unsupported?: string;
 }
 
 export type Entry = Probe | Refusal | Switch;

@@ -8,7 +8,7 @@ import { hostMachine, packPauseImage } from '../../../../src/node/container-runt
 import { eventually } from '../../../support/eventually.ts';
 import type { Cluster } from '../cluster.ts';
 import { ADDRESS } from '../mocks.ts';
-import type { Entry, Switch } from '../probe.ts';
+import type { Switch } from '../probe.ts';
 
 const OTHER_ADDRESS = '192.168.1.99';
 
@@ -79,17 +79,14 @@ export const podNetwork: Switch = {
     (await cluster.node()).status.conditions?.some(({ message }) => message?.includes('network not ready')) === true,
 };
 
-const labelling: Switch = {
+export const selinux: Switch = {
   to: '--agent-flag selinux=true',
   back: '--agent-flag selinux=',
   store: 'etcd',
+  unsupported: existsSync('/sys/fs/selinux/enforce') ? undefined : 'SELinux is not enabled on this host',
   needsNewPods: 'keep the labels that they started with',
   isEffective: (cluster) => /enable_selinux = true/.test(cluster.read('lib/skiff/containerd/config.toml')),
 };
-
-export const selinux: Entry = existsSync('/sys/fs/selinux/enforce')
-  ? labelling
-  : { refused: `${labelling.to} --recreate-pods`, message: 'SELinux is not enabled on this host' };
 
 export const userNamespaces: Switch = {
   to: '--kubelet-config ids.json',
