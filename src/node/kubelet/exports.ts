@@ -19,6 +19,7 @@ export { machineResources } from './node/machine.ts';
 export { STANDARD_ROOT } from './plugins/standard-root.ts';
 export { PluginWatcher } from './plugins/watcher.ts';
 export { RuntimeCache } from './runtime/cache.ts';
+export { checkRuntimeFlags } from './runtime/check-flags.ts';
 export { connectRuntime, criReady } from './runtime/connect.ts';
 export { STANDARD_LOG_DIR } from './runtime/log-links.ts';
 export type { NetworkPolicyHooks } from './runtime/network-policy-hooks.ts';
@@ -61,4 +62,3 @@ export { systemMounter } from './volumes/util/mounter.ts';
 export { createVolumeManager } from './volumes/volume-manager.ts';
 
 export const loadKubeletReadSimulation = () => import('./simulated/read-simulation.ts');
-export { requireSeLinux } from './util/selinux.ts';

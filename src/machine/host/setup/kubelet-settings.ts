@@ -1,6 +1,6 @@
 import { deepEqual } from '../../../kube/schema/json/equal.ts';
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
-import { allFieldFlags, loadKubeletConfig } from '../../../node/kubelet/exports.ts';
+import { allFieldFlags, checkRuntimeFlags, loadKubeletConfig } from '../../../node/kubelet/exports.ts';
 import type { ClusterSettings } from '../../data-dir/settings.ts';
 import { flagName, type StoredFlags } from '../../settings/model/flags.ts';
 import { reasons } from '../../settings/model/reasons.ts';
@@ -41,10 +41,25 @@ export function kubeletFieldsNeedingNewPods(
   }
 }
 
+/** Throws the ConfigurationError that the agent would end with, by which time its pods may have stopped. */
+export function checkAgentRuntime(flags: StoredFlags): void {
+  const values = new SettingValues(flags.agentFlags);
+  checkRuntimeFlags({
+    isExternal: Boolean(load(flags).config.containerRuntimeEndpoint),
+    seLinux: values.get('selinux') === 'true',
+    registries: {
+      registryMirror: values.items('registry-mirror'),
+      insecureRegistry: values.items('insecure-registry'),
+      registryCa: values.items('registry-ca'),
+    },
+  });
+}
+
 /** Returns the warnings. Throws a ConfigurationError. */
 export function checkKubeletSettings(settings: ClusterSettings): readonly string[] {
   const { workers = [] } = settings;
   const { config, warnings } = load(settings);
+  checkAgentRuntime(settings);
   const [unique] = (['containerRuntimeEndpoint', 'providerID'] as const).filter((field) => config[field]);
   if (unique && workers.length > 0)
     throw new ConfigurationError(`Several nodes cannot share one ${unique}: remove it from the kubelet configuration.`);
@@ -52,7 +67,7 @@ export function checkKubeletSettings(settings: ClusterSettings): readonly string
   const named = new Set(
     new SettingValues(settings.agentFlags).all('node-flag').map((flag) => parseNodeFlag(flag).node),
   );
-  for (const node of named) load({ agentFlags: flagsOfNode(settings.agentFlags ?? [], node) });
+  for (const node of named) checkAgentRuntime({ agentFlags: flagsOfNode(settings.agentFlags ?? [], node) });
   const targets = new SettingValues(settings.agentFlags).all('forward-port').map((flag) => parsePortForward(flag).node);
   const unknown = [...new Set([...named, ...targets])].filter((node) => !nodes.includes(node));
   return [

@@ -1,7 +1,6 @@
 // Refuses a change of settings that a running machine cannot take.
 
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
-import { requireSeLinux } from '../../../node/kubelet/exports.ts';
 import { editedFiles } from '../../cluster-settings/exports.ts';
 import { commandFor } from '../../data-dir/invocation.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
@@ -74,8 +73,6 @@ export async function requirePodsKept(
 ): Promise<void> {
   const problem = whyNewPods(paths, stored, after);
   if (problem && !recreatePods) throw new ConfigurationError(problem);
-  // The agent would refuse it only once the pods are gone.
-  if (recreatePods && new SettingValues(after.agentFlags).get('selinux') === 'true') requireSeLinux();
   if (recreatePods && (await componentState(paths, 'agent')).mode === 'foreground')
     throw new ConfigurationError(`"skiff agent" runs in the foreground. ${stopFirst(commandFor(paths, 'down'))}`);
 }

@@ -55,7 +55,7 @@ import type { UpgradeFlags } from '../upgrade/flags.ts';
 import { allocateOrdinal, allocateRanges, reservedRanges, takenRanges } from './allocation.ts';
 import { checkServerSettings } from './check-server.ts';
 import { flagsToProve } from './flag-change.ts';
-import { checkKubeletSettings } from './kubelet-settings.ts';
+import { checkAgentRuntime, checkKubeletSettings } from './kubelet-settings.ts';
 import { requireLiveChange, requirePodsKept } from './live-change.ts';
 import { requireRenamable } from './node-rename.ts';
 import { findOtherClusters } from './other-clusters.ts';
@@ -170,6 +170,7 @@ async function withAgentFlags(installation: Installation, options: UpOptions): P
       `To rename this node, move its volumes to another, reset it and join it again. ${MACHINE_RESET_COST}`,
     );
   const [from, to] = [{ agentFlags: before.flags }, { agentFlags: after.flags }];
+  if (after.flags.join() !== before.flags.join()) checkAgentRuntime(to);
   if (!options.isBackground && (await componentState(paths, 'agent')).mode !== 'stopped')
     await requireLiveChange(paths, from, to);
   if (!options.isBackground && existsSync(paths.runDir)) await requirePodsKept(paths, from, to, options.upgrade);

@@ -3,7 +3,6 @@ import { chmod, stat } from 'node:fs/promises';
 import { release } from 'node:os';
 import { dirname } from 'node:path';
 import type { Clock } from '../../../lib/async/clock.ts';
-import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
 import { jsonParse } from '../../../lib/json-parse.ts';
 import type { Logger } from '../../../lib/log.ts';
 import {
@@ -29,7 +28,7 @@ import { handlersWithRro } from '../../container-runtime/cri/rro-option.ts';
 import { importPauseImage } from '../../container-runtime/images/import-pause.ts';
 import { savedImagesDir } from '../../container-runtime/images/saved-format.ts';
 import { rpcMessage } from '../../container-runtime/util/rpc-error.ts';
-import { requireSeLinux } from '../util/selinux.ts';
+import { checkRuntimeFlags } from './check-flags.ts';
 
 type ManagedOptions = Omit<ContainerdOptions, 'clock' | 'log'>;
 
@@ -68,13 +67,13 @@ export interface RuntimeConnection {
 const RETRY = 1_000;
 
 /** Starts or finds the container runtime and waits until it can run pods. */
-export function connectRuntime(options: RuntimeOptions, clock: Clock, log: Logger): Promise<RuntimeConnection> {
+export async function connectRuntime(options: RuntimeOptions, clock: Clock, log: Logger): Promise<RuntimeConnection> {
+  checkRuntimeFlags({ ...options, isExternal: !('dataDir' in options) });
   return 'dataDir' in options ? connectManaged(options, clock, log) : connectExternal(options, clock, log);
 }
 
 async function connectManaged(options: ManagedOptions, clock: Clock, log: Logger): Promise<RuntimeConnection> {
   const { dataDir, seLinux = false } = options;
-  if (seLinux) requireSeLinux();
   const containerd = await startContainerd({ ...options, clock, log });
   const clients = await openClients(containerd.socket, clock);
   let pending: Promise<void> | undefined;
@@ -130,16 +129,6 @@ async function connectManaged(options: ManagedOptions, clock: Clock, log: Logger
 }
 
 async function connectExternal(options: ExternalOptions, clock: Clock, log: Logger): Promise<RuntimeConnection> {
-  const { registryMirror, insecureRegistry, registryCa } = options.registries ?? {};
-  if (registryMirror?.length || insecureRegistry?.length || registryCa?.length) {
-    throw new ConfigurationError(
-      'Registry flags cannot be combined with --container-runtime-endpoint: configure registries in that runtime.',
-    );
-  }
-  if (options.seLinux)
-    throw new ConfigurationError(
-      '--selinux cannot be combined with --container-runtime-endpoint: enable it in that runtime.',
-    );
   const clients = await openClients(socketPath(options.socket), clock);
   const { cniConfDir, ...settings } = await inspectRuntime(clients.socket);
   const features = await featuresOf(clients, []);

@@ -1,10 +1,11 @@
 // The settings that identify the machine, or that running pods depend on.
 
-import { existsSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { pauseImage } from '../../../../src/kube/api/contracts/pause-image.ts';
 import { findCniBinDir } from '../../../../src/machine/host/checks/preflight.ts';
 import { reasons } from '../../../../src/machine/settings/model/reasons.ts';
 import { hostMachine, packPauseImage } from '../../../../src/node/container-runtime/pause/image.ts';
+import { hostHasSeLinux } from '../../../../src/node/kubelet/util/selinux.ts';
 import { eventually } from '../../../support/eventually.ts';
 import type { Cluster } from '../cluster.ts';
 import { ADDRESS } from '../mocks.ts';
@@ -83,7 +84,7 @@ export const selinux: Switch = {
   to: '--agent-flag selinux=true',
   back: '--agent-flag selinux=',
   store: 'etcd',
-  unsupported: existsSync('/sys/fs/selinux/enforce') ? undefined : 'SELinux is not enabled on this host',
+  unsupported: hostHasSeLinux() ? undefined : 'SELinux is not enabled on this host',
   needsNewPods: 'keep the labels that they started with',
   isEffective: (cluster) => /enable_selinux = true/.test(cluster.read('lib/skiff/containerd/config.toml')),
 };

@@ -1,0 +1,26 @@
+import { expect, test } from 'vitest';
+import { hostHasSeLinux } from '../../../node/kubelet/util/selinux.ts';
+import { defaultSettings } from '../../data-dir/settings.ts';
+import { checkKubeletSettings } from './kubelet-settings.ts';
+
+const external = 'container-runtime-endpoint=/run/containerd/containerd.sock';
+const check = (agentFlags: string[]) => () => checkKubeletSettings({ ...defaultSettings, nodeName: 'a', agentFlags });
+
+test.each([
+  ['selinux=true', '--selinux cannot be combined'],
+  ['registry-mirror=docker.io=https://mirror.example', 'Registry flags cannot be combined'],
+  ['insecure-registry=registry.example:5000', 'Registry flags cannot be combined'],
+  ['registry-ca=registry.example=/etc/ca.pem', 'Registry flags cannot be combined'],
+])('%s with an external runtime is refused before the agent starts', (flag, message) => {
+  expect(check([external, flag])).toThrow(message);
+});
+
+test('an external runtime and registry flags are each accepted alone', () => {
+  expect(check([external, 'selinux=false'])()).toEqual([]);
+  expect(check(['insecure-registry=registry.example:5000'])()).toEqual([]);
+});
+
+test('--selinux is accepted only on a host with SELinux', () => {
+  if (hostHasSeLinux()) expect(check(['selinux=true'])()).toEqual([]);
+  else expect(check(['selinux=true'])).toThrow('SELinux is not enabled on this host');
+});
