@@ -1,47 +1,35 @@
 // Usage: node dns-traffic.ts SERVER=NAME...
-// Asks each server 50 times a second until standard input closes. Then prints a DnsReport.
-//
-// A query is not repeated, with one exception. A source port that was used before follows its old conntrack entry, and
-// deleting that entry drops an answer in flight, as it does with kube-proxy. Such a query is sent once more from the
-// same port, which still fails if the entry was left behind.
+// Asks each server 50 times a second, without retries, until standard input closes. Then prints a DnsReport.
 
-import { createSocket, type Socket } from 'node:dgram';
+import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import dnsPacket from 'dns-packet';
 
 export interface DnsReport {
   answered: number;
-  repeated: number;
   readonly failures: string[];
 }
 
 const TIMEOUT_MS = 8000;
-const report: DnsReport = { answered: 0, repeated: 0, failures: [] };
+const [FIRST_PORT, PORTS] = [1024, 64_000];
+const report: DnsReport = { answered: 0, failures: [] };
 const pending = new Set<Promise<unknown>>();
-const usedPorts = new Set<string>();
-let count = 0;
+// A port that was used before follows its old conntrack entry, also one of an earlier client in the same pod. The test
+// of the proxy covers that. Starting from the time keeps this client ahead of those.
+let count = Math.floor(Date.now() / 5);
 
-async function query(socket: Socket, name: string): Promise<void> {
-  socket.send(
-    dnsPacket.encode({ type: 'query', flags: dnsPacket.RECURSION_DESIRED, questions: [{ type: 'A', name }] }),
-  );
-  const [response] = await once(socket, 'message', { signal: AbortSignal.timeout(TIMEOUT_MS) });
-  if (!dnsPacket.decode(response).answers?.some(({ type }) => type === 'A')) throw new Error('no address');
-}
-
-async function resolve(server: string, name: string): Promise<void> {
+async function resolve(server: string, name: string, sourcePort: number): Promise<void> {
   const socket = createSocket('udp4');
   try {
+    socket.bind(sourcePort);
+    await once(socket, 'listening');
     socket.connect(53, server);
     await once(socket, 'connect');
-    const flow = `${server} ${socket.address().port}`;
-    const isReused = usedPorts.has(flow);
-    usedPorts.add(flow);
-    await query(socket, name).catch((error: Error) => {
-      if (!isReused || error.name !== 'AbortError') throw error;
-      report.repeated++;
-      return query(socket, name);
-    });
+    socket.send(
+      dnsPacket.encode({ type: 'query', flags: dnsPacket.RECURSION_DESIRED, questions: [{ type: 'A', name }] }),
+    );
+    const [response] = await once(socket, 'message', { signal: AbortSignal.timeout(TIMEOUT_MS) });
+    if (!dnsPacket.decode(response).answers?.some(({ type }) => type === 'A')) throw new Error('no address');
   } finally {
     socket.close();
   }
@@ -50,8 +38,9 @@ async function resolve(server: string, name: string): Promise<void> {
 function ask(target: string): void {
   const [server = '', name = ''] = target.split('=');
   const sent = new Date().toISOString();
+  count++;
   // "*" becomes a new label each time, which no cache has.
-  const done = resolve(server, name.replace('*', `n${count++}`)).then(
+  const done = resolve(server, name.replace('*', `n${count}`), FIRST_PORT + (count % PORTS)).then(
     () => report.answered++,
     (error) => report.failures.push(`${sent} ${target} ${error.message}`),
   );
