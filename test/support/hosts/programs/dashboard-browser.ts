@@ -29,28 +29,6 @@ export async function launchChromium(namespace?: NetworkNamespace): Promise<Brow
   return chromium.launch({ executablePath: wrapper, args }).finally(() => rmSync(directory, { recursive: true }));
 }
 
-/**
- * Chromium aborts its requests when an address of the host changes, as one does with each new pod. A page that has lost
- * a script asks the user to reload it.
- */
-function reloadAfterNetworkChange(page: Page): void {
-  let isReloading = false;
-  page.on('requestfailed', (request) => {
-    const isCode = ['script', 'stylesheet'].includes(request.resourceType());
-    if (isReloading || !isCode || request.failure()?.errorText !== 'net::ERR_NETWORK_CHANGED') return;
-    console.log(`reloading ${page.url()}, since Chromium aborted ${request.url()} for a network change`);
-    isReloading = true;
-    page
-      .waitForLoadState()
-      .then(() => {
-        isReloading = false;
-        return page.reload();
-      })
-      // The test may have moved on.
-      .catch(() => {});
-  });
-}
-
 /** A running `skiff dashboard --no-open`. */
 export class DashboardProcess {
   readonly #child: ChildProcess;
@@ -88,7 +66,6 @@ export class DashboardProcess {
       const network = /^(Failed to load resource|WebSocket connection)/.test(message.text());
       if (message.type() === 'error' && !network) errors.push(message.text());
     });
-    reloadAfterNetworkChange(page);
     await page.goto(await this.loginUrl());
     this.#used++;
     await page.waitForURL(/\/c\//);
