@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { nodeFlags } from '../src/machine/supervisor/process.ts';
 import { installDefinitions } from './custom-resources.ts';
-import { Kubernetes, unthrottled } from './kubernetes.ts';
+import { Kubernetes, peerVersions, unthrottled } from './kubernetes.ts';
 import { Client, createAll, createNamespace, load } from './load.ts';
 import { memoryPerNode, threeNodesReady } from './nodes.ts';
 import { account, configMap, node, pod, secret, smallPod } from './objects.ts';
@@ -181,6 +181,7 @@ if (unknown.length > 0) {
 }
 
 const { peer } = values;
+if (peer !== undefined) console.error(`Beside ${peerVersions(peer)}`);
 const lines = [peer === undefined ? ['Row', 'Skiff'] : ['Row', 'Skiff', 'Kubernetes']];
 for (const row of rows) {
   const line = [row, (await (comparable[row]?.(() => Server.start()) ?? skiffOnly[row]?.())) ?? ''];

@@ -38,9 +38,9 @@ export class Kubernetes implements ControlPlane {
     this.#options = options;
   }
 
-  /** For benchmarks. `binaries` is a directory with the four programs, whose etcd must be a fair peer. */
+  /** `binaries` is a directory with the four programs. */
   static async start(binaries: string, options: KubernetesOptions = {}): Promise<Kubernetes> {
-    peerVersions(binaries);
+    requirePrograms(binaries, programs);
     const peer = await Kubernetes.startApiServer(binaries, options);
     peer.startClients();
     return peer;

@@ -344,8 +344,7 @@ describe.skipIf(lacksPeer)('the dashboard with kube-apiserver', () => {
 
   beforeAll(async () => {
     directory = mkdtempSync(join(tmpdir(), 'skiff-dashboard-'));
-    kubernetes = await Kubernetes.startApiServer(peerDir());
-    kubernetes.startClients();
+    kubernetes = await Kubernetes.start(peerDir());
     const kubeconfig = join(directory, 'kubeconfig');
     const config = {
       clusters: [{ name: 'peer', cluster: { server: kubernetes.url, 'insecure-skip-tls-verify': true } }],

@@ -52,8 +52,7 @@ async function servingAuthority(url: string): Promise<string> {
 }
 
 test.skipIf(unmet(whyNoPeer('etcd', 'kube-apiserver')))('kube-apiserver is a member', async () => {
-  const peer = await Kubernetes.startApiServer(peerDir());
-  peer.startClients();
+  const peer = await Kubernetes.start(peerDir());
   const hub = await startCluster({ addons: ['federation'] });
   const config = { server: peer.url, ca: await servingAuthority(peer.url), token: TOKEN, serverName: 'kubernetes' };
   const member = { client: createHttpClient({ config, userAgent: 'test', clock: realClock }) };
