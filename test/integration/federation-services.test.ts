@@ -1,8 +1,9 @@
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { TYPE } from '../../src/addons/dns/protocol/wire.ts';
 import { ClusterZone } from '../../src/addons/dns/zone.ts';
 import { serviceexports, serviceimports } from '../../src/addons/federation/api/services.ts';
 import { setPaused } from '../../src/addons/federation/commands/pause.ts';
+import { PROBE_PATIENCE_MS } from '../../src/addons/federation/services/routes.ts';
 import { findCondition } from '../../src/kube/api/machinery/conditions.ts';
 import { silent } from '../../src/lib/log.ts';
 import {
@@ -10,6 +11,7 @@ import {
   InformerFactory,
   namespaces,
   nodes,
+  pods,
   realClock,
   services,
   startCluster,
@@ -169,4 +171,31 @@ test('does not import endpoints from an overlapping pod range, and says why', as
     .poll(async () => (await conditionOf(a, 'api', 'Routable'))?.message)
     .toContain('the pod range 10.244.0.0/24 of a overlaps that of b');
   await expect.poll(async () => [await imported(a, 'api'), await imported(b, 'api')]).toEqual([['a 10.244.0.5 1'], []]);
+});
+
+test('reports an unreachable pod range once the probe has waited long enough, without any event', async () => {
+  const c = await startMember(hub, 'c', { nodes: 0 });
+  onTestFinished(() => c.stop());
+  await c.client.resource(nodes).create('', {
+    metadata: { name: 'node' },
+    spec: { podCIDRs: ['10.245.0.0/24'] },
+    status: {
+      conditions: [{ type: 'Ready', status: 'True' }],
+      nodeInfo: { containerRuntimeVersion: 'containerd://1.6.20' },
+    },
+  });
+  await exportService(a, 'far', '10.244.0.6');
+  const routable = async () =>
+    findCondition((await find(c, serviceimports, 'default', 'far'))?.status?.conditions, 'Routable')?.reason;
+  const probeOfA = async () =>
+    (await c.client.resource(pods).list('')).items.find(({ metadata }) => metadata.name === 'route-to-a');
+  await expect.poll(probeOfA).toBeDefined();
+  await expect.poll(routable).toBe('Probing');
+
+  const probe = await probeOfA();
+  // Late enough for the events of this write to have passed.
+  const startedAt = new Date(Date.now() - PROBE_PATIENCE_MS + 2000).toISOString();
+  const container = { name: 'probe', started: false, state: { running: { startedAt } } };
+  await c.client.resource(pods).updateStatus({ ...probe, status: { containerStatuses: [container] } });
+  await expect.poll(routable).toBe('PodRangeUnreachable');
 });
