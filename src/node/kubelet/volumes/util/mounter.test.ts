@@ -1,8 +1,10 @@
-import { mkdir, readdir, readFile, stat, symlink, writeFile } from 'node:fs/promises';
-import { beforeEach, describe, expect, it } from 'vitest';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdir, readdir, readFile, realpath, stat, symlink, writeFile } from 'node:fs/promises';
+import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { scratchMount } from '../../../../../test/support/hosts/mount-testing.ts';
 import { unmet, whyNoNamespaces } from '../../../../../test/support/hosts/requirements.ts';
-import { mountOf } from '../../../../lib/fs/mount-table.ts';
+import { mountOf, readMountTable } from '../../../../lib/fs/mount-table.ts';
 import { localPathStorage } from '../local-path.ts';
 import { ensureSharedMount } from '../shared-mount.ts';
 import { bindWithin } from '../sub-path.ts';
@@ -54,6 +56,28 @@ describe.skipIf(unmet(whyNoNamespaces()))('real mounts in a symlinked data direc
     await setGroup(data, 2000, false);
     expect(await stat(latin1)).toMatchObject({ gid: 2000, mode: 0o100660 });
     expect(await stat(`${volume}/rows`)).toMatchObject({ gid: 0, mode: 0o100600 });
+  });
+
+  it.each([
+    [
+      'a volume',
+      (target) => mounter.mount({ type: 'none', source: volume, options: ['bind', 'private', 'ro', 'noexec'] }, target),
+    ],
+    ['an image', (target) => mounter.image({ type: 'bind', source: volume, options: [] }, target)],
+  ])("gives the options of %s's bind mount to the runtime's mount namespace too", async (_, bind) => {
+    await ensureSharedMount(data);
+    const runtime = spawn('unshare', ['--mount', '--propagation=unchanged', 'sh', '-c', 'echo; read _']);
+    onTestFinished(() => void runtime.kill());
+    await once(runtime.stdout, 'data');
+    // What a killed agent leaves.
+    for (const name of ['v', 'v~']) await mkdir(`${data}/${name}`);
+    await mounter.bind(volume, `${data}/v~`);
+
+    await bind(`${data}/v`);
+    const dir = await realpath(data);
+    const mounts = (await readMountTable(runtime.pid)).filter(({ point }) => point.startsWith(`${dir}/`));
+    expect(mounts).toMatchObject([{ point: `${dir}/v`, options: expect.arrayContaining(['ro', 'noexec']) }]);
+    expect([await readdir(data), await rows()]).toEqual([['v'], 'precious']);
   });
 
   it('makes the kubelet directory shared once, and never covers existing mounts', async () => {

@@ -1,3 +1,4 @@
+import { mkdir, rmdir } from 'node:fs/promises';
 import { mount, mountTmpfs, unmountBelow } from '../../../../lib/fs/mount.ts';
 import { canonicalPath, mountsBelow } from '../../../../lib/fs/mount-table.ts';
 import { findProgram } from '../../../../lib/process/find-program.ts';
@@ -40,6 +41,7 @@ export const systemMounter: Mounter = {
   },
   bind: (source, target) => mount('--bind', source, target),
   async mount({ type, source, options }, target, signal) {
+    if (options.includes('bind')) return bindWithOptions(source, target, options);
     const flags = ['-o', options.join(',') || 'defaults'];
     if (type !== 'nfs') return mount('-t', type, ...flags, '--', source, target);
     if (!findProgram('mount.nfs'))
@@ -49,13 +51,27 @@ export const systemMounter: Mounter = {
   },
   format: ensureFileSystem,
   async image({ type, source, options }, target) {
-    if (type === 'bind') {
-      await mount('--bind', source, target);
-      await mount('-o', 'remount,bind,ro,noexec', target);
-      return;
-    }
+    if (type === 'bind') return bindWithOptions(source, target, ['bind', 'ro', 'noexec']);
     const all = [...options.filter((option) => option !== 'rw' && option !== 'ro'), 'ro', 'noexec'];
     await mount('-t', type, '-o', all.join(','), source, target);
   },
   unmount: (target) => unmountBelow(target),
 };
+
+/**
+ * mount(8) sets the options of a bind mount in a second call, which does not propagate to the runtime's mount namespace.
+ * A bind of a mount that has them already takes them along.
+ */
+async function bindWithOptions(source: string, target: string, options: readonly string[]): Promise<void> {
+  // No volume has this character in its name.
+  const stage = `${target}~`;
+  const isNew = await mkdir(stage, { recursive: true, mode: 0o700 });
+  if (!isNew) await unmountBelow(stage);
+  try {
+    await mount('-o', options.join(','), '--', source, stage);
+    await mount('--bind', '--', stage, target);
+  } finally {
+    await unmountBelow(stage);
+    await rmdir(stage);
+  }
+}
