@@ -159,6 +159,8 @@ describe.skipIf(unmet(whyNoChart, whyNoContainers(), whyNoKubectl()))("kube-prom
     for (const use of ['Client', 'Server'])
       await expectAlert(`Kubelet${use}CertificateExpiration`, `severity="critical",instance="${address}:10250"`);
     await expectAlert('KubeClientCertificateExpiration', 'severity="critical"');
+    // The first worker restarts the first node's agent, which a scrape may have met.
+    await expectSeries('absent(ALERTS{alertname="KubeletInstanceUnreachable"})');
     expect(await series(`ALERTS{alertname=~"Kubelet.*",instance!="${address}:10250"}`)).toEqual([]);
   });
 
