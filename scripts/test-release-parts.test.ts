@@ -31,6 +31,10 @@ test('each file of the long suites is a part with a name of its own', () => {
   expect(new Set(namesOf()).size).toBe(namesOf().length);
 });
 
+test('a suite that overloads the machine runs alone', () => {
+  expect(partsOf('long:rolling-updates', 'long:compose').map(({ runsAlone }) => runsAlone)).toEqual([true, false]);
+});
+
 test('the harnesses are those that package.json names', () => {
   const scripts = Object.entries(packageJson.scripts).filter(([, line]) => line.includes('harness'));
   expect(scripts.sort()).toEqual(

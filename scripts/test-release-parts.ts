@@ -15,13 +15,16 @@ export interface Part {
 
 const suite = (...args: string[]): Part['command'] => [process.execPath, 'scripts/test.ts', ...args];
 
+/** These overload the machine themselves, by as much as their deadlines allow. */
+const OVERLOADING = ['test/long/rolling-updates.long.test.ts'];
+
 /** Each file is a part, because these suites take hours. */
 function filesOf(project: string): Part[] {
   return globSync(projects[project]?.include ?? [], { cwd: root })
     .map((file) => ({
       name: `${project}:${basename(file).replace(/\..*/, '')}`,
       command: suite(project, file),
-      runsAlone: false,
+      runsAlone: OVERLOADING.includes(file),
     }))
     .sort((a, b) => a.name.localeCompare(b.name));
 }

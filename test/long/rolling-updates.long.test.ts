@@ -146,6 +146,11 @@ test.skipIf(unmet(whyNoContainers(), whyNoKubectl(), whyNoProgram('haproxy')))(
       return { kind, served, lost: failures.length, slowestMs };
     });
     console.log({ updates: UPDATES, writes, pods: watches.pods(), endpoints: watches.endpoints() }, rows);
+    // A proxy that lags by more than the server's drain loses requests, as any would.
+    const metrics = await cluster.fetch('http://127.0.0.1:10249/metrics');
+    console.log(
+      metrics.match(/^kubeproxy_network_programming_duration_seconds_bucket.*le="(\d|\+Inf)".*/gm)?.join('\n'),
+    );
     expect(writes).toBeGreaterThan(UPDATES);
     for (const [name, watch] of Object.entries(watches)) {
       expect.soft(watch(), name).toMatchObject({ isWatching: true, fewest: REPLICAS });
