@@ -24,7 +24,8 @@ interface RuleGroup {
 function kubernetesRules(): RuleGroup[] {
   const objects = parseAllDocuments(readFileSync(chart, 'utf8')).map((document) => document.toJS());
   const groups = objects.flatMap((object) => (object?.kind === 'PrometheusRule' ? object.spec.groups : []));
-  return groups.filter(({ name }) => /^(kube|k8s)/.test(name));
+  // Without its own interval, which may be minutes, a group is evaluated before the tests end.
+  return groups.filter(({ name }) => /^(kube|k8s)/.test(name)).map(({ name, rules }) => ({ name, rules }));
 }
 
 /** The jobs and labels of the chart's ServiceMonitors, with the manual's values. */
@@ -155,12 +156,13 @@ describe.skipIf(unmet(whyNoChart, whyNoContainers(), whyNoKubectl()))("kube-prom
     await cluster.skiffOutput('node', 'add', 'worker');
     renewWorkerCertificates();
     const address = cluster.workers[0]?.addresses[0] ?? '';
-    scrapeKubelets(cluster.namespace.address, address);
+    // The first worker moves the first node to the bridge's address.
+    const first = await cluster.field('node/node-a', '.status.addresses[?(@.type=="InternalIP")].address');
+    scrapeKubelets(first, address);
     for (const use of ['Client', 'Server'])
       await expectAlert(`Kubelet${use}CertificateExpiration`, `severity="critical",instance="${address}:10250"`);
     await expectAlert('KubeClientCertificateExpiration', 'severity="critical"');
-    // The first worker restarts the first node's agent, which a scrape may have met.
-    await expectSeries('absent(ALERTS{alertname="KubeletInstanceUnreachable"})');
+    await expectSeries('count(up{job="kubelet"} == 1) == 2 and absent(ALERTS{alertname="KubeletInstanceUnreachable"})');
     expect(await series(`ALERTS{alertname=~"Kubelet.*",instance!="${address}:10250"}`)).toEqual([]);
   });
 
