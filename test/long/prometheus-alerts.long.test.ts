@@ -162,7 +162,9 @@ describe.skipIf(unmet(whyNoChart, whyNoContainers(), whyNoKubectl()))("kube-prom
     for (const use of ['Client', 'Server'])
       await expectAlert(`Kubelet${use}CertificateExpiration`, `severity="critical",instance="${address}:10250"`);
     await expectAlert('KubeClientCertificateExpiration', 'severity="critical"');
-    await expectSeries('count(up{job="kubelet"} == 1) == 2 and absent(ALERTS{alertname="KubeletInstanceUnreachable"})');
+    await expectSeries(
+      'count(up{job="kubelet"} == 1) == 2 and on () absent(ALERTS{alertname="KubeletInstanceUnreachable"})',
+    );
     expect(await series(`ALERTS{alertname=~"Kubelet.*",instance!="${address}:10250"}`)).toEqual([]);
   });
 
