@@ -185,17 +185,25 @@ test('reports an unreachable pod range once the probe has waited long enough, wi
     },
   });
   await exportService(a, 'far', '10.244.0.6');
-  const routable = async () =>
-    findCondition((await find(c, serviceimports, 'default', 'far'))?.status?.conditions, 'Routable')?.reason;
+  const expectRoutable = (reason: string) =>
+    expect
+      .poll(() => find(c, serviceimports, 'default', 'far'))
+      .toHaveProperty(
+        'status.conditions',
+        expect.arrayContaining([expect.objectContaining({ type: 'Routable', reason })]),
+      );
   const probeOfA = async () =>
     (await c.client.resource(pods).list('')).items.find(({ metadata }) => metadata.name === 'route-to-a');
   await expect.poll(probeOfA).toBeDefined();
-  await expect.poll(routable).toBe('Probing');
+  await expectRoutable('Probing');
 
   const probe = await probeOfA();
   // Late enough for the events of this write to have passed.
   const startedAt = new Date(Date.now() - PROBE_PATIENCE_MS + 2000).toISOString();
   const container = { name: 'probe', started: false, state: { running: { startedAt } } };
-  await c.client.resource(pods).updateStatus({ ...probe, status: { containerStatuses: [container] } });
-  await expect.poll(routable).toBe('PodRangeUnreachable');
+  const body = { status: { containerStatuses: [container] } };
+  await c.client
+    .resource(pods)
+    .patch(probe?.metadata.namespace ?? '', 'route-to-a', { type: 'merge', body }, { subresource: 'status' });
+  await expectRoutable('PodRangeUnreachable');
 });

@@ -61,9 +61,14 @@ describe.skipIf(unmet(whyNoNamespaces()))('real mounts in a symlinked data direc
   it.each([
     [
       'a volume',
-      (target) => mounter.mount({ type: 'none', source: volume, options: ['bind', 'private', 'ro', 'noexec'] }, target),
+      (target: string) =>
+        mounter.mount(
+          { type: 'none', source: volume, options: ['bind', 'private', 'ro', 'noexec'] },
+          target,
+          new AbortController().signal,
+        ),
     ],
-    ['an image', (target) => mounter.image({ type: 'bind', source: volume, options: [] }, target)],
+    ['an image', (target: string) => mounter.image({ type: 'bind', source: volume, options: [] }, target)],
   ])("gives the options of %s's bind mount to the runtime's mount namespace too", async (_, bind) => {
     await ensureSharedMount(data);
     const runtime = spawn('unshare', ['--mount', '--propagation=unchanged', 'sh', '-c', 'echo; read _']);
