@@ -12,11 +12,11 @@ import { ensureMounted, volumeDir } from './pod-mounts.ts';
 /** Beside the "mount" of a sized volume, where a CSI driver's volume has its record. */
 const SIZED_MARKER = 'skiff.dev~sized';
 
-type ClaimRequest = Pick<HostVolumeRequest, 'mounter' | 'podsDir' | 'pod' | 'readOnly' | 'signal'>;
+type ClaimRequest = Pick<HostVolumeRequest, 'mounter' | 'podsDir' | 'pod' | 'readOnly'>;
 
 /** `path` is the volume's directory or device, which is set up already. Idempotent. */
 export async function showInPodDirectory(request: ClaimRequest, volume: PersistentVolume, path: string): Promise<void> {
-  const { mounter, podsDir, pod, readOnly, signal } = request;
+  const { mounter, podsDir, pod, readOnly } = request;
   const { csi, local, volumeMode } = volume.spec;
   // A hostPath has no such place, and NFS is mounted there.
   if (!csi && !local) return;
@@ -37,8 +37,8 @@ export async function showInPodDirectory(request: ClaimRequest, volume: Persiste
     await writeFile(join(dir, SIZED_MARKER), '');
   }
   // Private, so that unmounting something in it can never reach a mount in the volume itself.
-  const options = ['bind', 'private', ...(readOnly ? ['ro'] : [])];
-  await ensureMounted(mounter, target, () => ({ type: 'none', source: path, options }), signal);
+  const options = ['private', ...(readOnly ? ['ro'] : [])];
+  await ensureMounted(mounter, target, () => mounter.bindDirectory(path, target, options));
 }
 
 const csiDirOf = (podDir: string) => join(podDir, 'volumes', 'kubernetes.io~csi');

@@ -41,7 +41,7 @@ export async function setUpHostVolume(
 export async function setUpNfs(request: HostVolumeRequest, source: NFSVolumeSource): Promise<string> {
   const { mounter, podsDir, pod, name, mountOptions, readOnly, signal } = request;
   const dir = volumeDir(podsDir, pod, 'nfs', name);
-  await ensureMounted(mounter, dir, () => nfsFileSystem(source, mountOptions, readOnly), signal);
+  await ensureMounted(mounter, dir, () => mounter.mount(nfsFileSystem(source, mountOptions, readOnly), dir, signal));
   return dir;
 }
 
@@ -56,13 +56,15 @@ async function setUpLocal(request: HostVolumeRequest, source: LocalVolumeSource)
 async function mountDevice(request: HostVolumeRequest, { path, fsType = '' }: LocalVolumeSource): Promise<string> {
   const { mounter, podsDir, pod, name, mountOptions: options, readOnly, signal } = request;
   const dir = volumeDir(podsDir, pod, 'local-volume', name);
-  const fileSystem = async () => ({ type: await mounter.format(path, fsType, readOnly), source: path, options });
-  await ensureMounted(mounter, dir, fileSystem, signal);
+  await ensureMounted(mounter, dir, async () => {
+    const type = await mounter.format(path, fsType, readOnly);
+    await mounter.mount({ type, source: path, options }, dir, signal);
+  });
   return dir;
 }
 
 async function withMountOptions(request: HostVolumeRequest, kind: string, source: string): Promise<string> {
-  const { mounter, podsDir, pod, name, mountOptions, signal } = request;
+  const { mounter, podsDir, pod, name, mountOptions } = request;
   const options = mountOptions.flatMap((list) => list.split(',')).filter((option) => !isTrivialOption(option));
   if (options.length === 0) return source;
   const unsupported = options.find((option) => !BIND_OPTION.test(option));
@@ -72,6 +74,6 @@ async function withMountOptions(request: HostVolumeRequest, kind: string, source
     );
   }
   const dir = volumeDir(podsDir, pod, kind, name);
-  await ensureMounted(mounter, dir, () => ({ type: 'none', source, options: ['bind', ...options] }), signal);
+  await ensureMounted(mounter, dir, () => mounter.bindDirectory(source, dir, options));
   return dir;
 }

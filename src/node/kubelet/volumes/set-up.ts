@@ -311,7 +311,8 @@ export class VolumeSetUp {
 
   async #hugePages(pod: Pod, name: string, fileSystem: FileSystem, signal: AbortSignal): Promise<string> {
     const dir = volumeDir(this.#options.podsDir, pod, 'empty-dir', name);
-    await ensureMounted(this.#options.mounter, dir, () => fileSystem, signal);
+    const { mounter } = this.#options;
+    await ensureMounted(mounter, dir, () => mounter.mount(fileSystem, dir, signal));
     await chmod(dir, PERMISSIONS);
     await applyFsGroup(pod, dir);
     return dir;

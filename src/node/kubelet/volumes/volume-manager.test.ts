@@ -585,7 +585,7 @@ describe('a claim', () => {
     it('is a private bind mount with the name of its PersistentVolume', async () => {
       await create({ local: { path: disk() }, mountOptions: ['ro'] });
       await mount(claimed);
-      expect(mounter.log).toEqual([`none ${disk()} bind,private,ro`]);
+      expect(mounter.log).toEqual([`bind ${disk()} private,ro`]);
       expect(await mounter.mountsBelow(podsDir)).toEqual([volumeDir('local-volume', 'pv-1')]);
     });
 
@@ -667,7 +667,7 @@ describe('a claim', () => {
   it.each(['local', 'hostPath'])('bind-mounts a %s volume with its mount options', async (kind) => {
     await create({ [kind]: { path: podsDir }, mountOptions: ['rw', 'noexec,noatime'] });
     expect((await mount(claimed)).unenforcedOptions).toEqual(['noexec']);
-    expect(mounter.log).toEqual([`none ${podsDir} bind,noexec,noatime`]);
+    expect(mounter.log).toEqual([`bind ${podsDir} noexec,noatime`]);
   });
 
   it.each(['local', 'hostPath'])('fails on mount options that a %s directory would ignore', async (kind) => {

@@ -21,6 +21,10 @@ export function fakeMounter(): FakeMounter {
       points.push(target);
       log.push(`bind ${await readlink(source)}`);
     },
+    async bindDirectory(source, target, options) {
+      points.push(target);
+      log.push(`bind ${source} ${options.join()}`);
+    },
     async mount({ type, source, options }, target) {
       points.push(target);
       log.push(`${type} ${source} ${options.join()}`);

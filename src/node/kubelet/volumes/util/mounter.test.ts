@@ -59,15 +59,7 @@ describe.skipIf(unmet(whyNoNamespaces()))('real mounts in a symlinked data direc
   });
 
   it.each([
-    [
-      'a volume',
-      (target: string) =>
-        mounter.mount(
-          { type: 'none', source: volume, options: ['bind', 'private', 'ro', 'noexec'] },
-          target,
-          new AbortController().signal,
-        ),
-    ],
+    ['a volume', (target: string) => mounter.bindDirectory(volume, target, ['private', 'ro', 'noexec'])],
     ['an image', (target: string) => mounter.image({ type: 'bind', source: volume, options: [] }, target)],
   ])("gives the options of %s's bind mount to the runtime's mount namespace too", async (_, bind) => {
     await ensureSharedMount(data);

@@ -20,6 +20,8 @@ export interface Mounter {
   /** `size` in bytes. */
   tmpfs(target: string, size: number): Promise<void>;
   bind(source: string, target: string): Promise<void>;
+  /** A bind mount with options of its own, such as ro or noexec. */
+  bindDirectory(source: string, target: string, options: readonly string[]): Promise<void>;
   mount(fileSystem: FileSystem, target: string, signal: AbortSignal): Promise<void>;
   /** Formats a blank device, and returns the type of its file system. */
   format(device: string, fsType: string, readOnly: boolean): Promise<string>;
@@ -40,8 +42,8 @@ export const systemMounter: Mounter = {
     await mountTmpfs(target, [`size=${size},noswap`, `size=${size}`]);
   },
   bind: (source, target) => mount('--bind', source, target),
+  bindDirectory,
   async mount({ type, source, options }, target, signal) {
-    if (options.includes('bind')) return bindWithOptions(source, target, options);
     const flags = ['-o', options.join(',') || 'defaults'];
     if (type !== 'nfs') return mount('-t', type, ...flags, '--', source, target);
     if (!findProgram('mount.nfs'))
@@ -51,7 +53,7 @@ export const systemMounter: Mounter = {
   },
   format: ensureFileSystem,
   async image({ type, source, options }, target) {
-    if (type === 'bind') return bindWithOptions(source, target, ['bind', 'ro', 'noexec']);
+    if (type === 'bind') return bindDirectory(source, target, ['ro', 'noexec']);
     const all = [...options.filter((option) => option !== 'rw' && option !== 'ro'), 'ro', 'noexec'];
     await mount('-t', type, '-o', all.join(','), source, target);
   },
@@ -62,13 +64,13 @@ export const systemMounter: Mounter = {
  * mount(8) sets the options of a bind mount in a second call, which does not propagate to the runtime's mount namespace.
  * A bind of a mount that has them already takes them along.
  */
-async function bindWithOptions(source: string, target: string, options: readonly string[]): Promise<void> {
+async function bindDirectory(source: string, target: string, options: readonly string[]): Promise<void> {
   // No volume has this character in its name.
   const stage = `${target}~`;
   const isNew = await mkdir(stage, { recursive: true, mode: 0o700 });
   if (!isNew) await unmountBelow(stage);
   try {
-    await mount('-o', options.join(','), '--', source, stage);
+    await mount('-o', ['bind', ...options].join(','), '--', source, stage);
     await mount('--bind', '--', stage, target);
   } finally {
     await unmountBelow(stage);
