@@ -5,6 +5,7 @@ import type { ClusterSettings } from '../../data-dir/settings.ts';
 import { flagName, type StoredFlags } from '../../settings/model/flags.ts';
 import { reasons } from '../../settings/model/reasons.ts';
 import { flagsOfNode, parseNodeFlag, parsePortForward } from '../../settings/node-values.ts';
+import { registryFlagsOf } from '../../settings/registry-values.ts';
 import { SettingValues } from '../../settings/values.ts';
 
 /** Reads the kubelet's settings as the agents will. Throws a ConfigurationError. */
@@ -42,16 +43,12 @@ export function kubeletFieldsNeedingNewPods(
 }
 
 /** Throws the ConfigurationError that the agent would end with, by which time its pods may have stopped. */
-export function checkAgentRuntime(flags: StoredFlags): void {
+export function checkAgentRuntime(flags: StoredFlags, config = load(flags).config): void {
   const values = new SettingValues(flags.agentFlags);
   checkRuntimeFlags({
-    isExternal: Boolean(load(flags).config.containerRuntimeEndpoint),
+    isExternal: Boolean(config.containerRuntimeEndpoint),
     seLinux: values.get('selinux') === 'true',
-    registries: {
-      registryMirror: values.items('registry-mirror'),
-      insecureRegistry: values.items('insecure-registry'),
-      registryCa: values.items('registry-ca'),
-    },
+    registries: registryFlagsOf(values),
   });
 }
 
@@ -59,7 +56,7 @@ export function checkAgentRuntime(flags: StoredFlags): void {
 export function checkKubeletSettings(settings: ClusterSettings): readonly string[] {
   const { workers = [] } = settings;
   const { config, warnings } = load(settings);
-  checkAgentRuntime(settings);
+  checkAgentRuntime(settings, config);
   const [unique] = (['containerRuntimeEndpoint', 'providerID'] as const).filter((field) => config[field]);
   if (unique && workers.length > 0)
     throw new ConfigurationError(`Several nodes cannot share one ${unique}: remove it from the kubelet configuration.`);

@@ -7,12 +7,13 @@ import { findProgram } from '../../../../lib/process/find-program.ts';
 import { isOlderThan, versionIn } from '../../../../lib/process/program-versions.ts';
 import { runProgram } from '../../../../lib/process/run.ts';
 import type { ClusterPaths } from '../../../data-dir/paths.ts';
+import { registryFlagsOf } from '../../../settings/registry-values.ts';
 import { findInstallation, valuesOf } from '../../../supervisor/installation.ts';
 import { authsOf } from '../docker-credentials.ts';
 import { type Feature, withoutLinkFlags } from './dockerfile.ts';
 import type { Builder, BuildJob } from './job.ts';
 import { commonFlags, pairFlags, passBuildArgs, pullRemoteBases, runBuilder } from './process.ts';
-import { registriesConf, registryFlagsOf } from './registries.ts';
+import { registriesConf } from './registries.ts';
 import { readLimits, ulimitFlags } from './ulimits.ts';
 
 export type BuildahProgram = 'buildah' | 'podman';

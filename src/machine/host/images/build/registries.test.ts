@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
+import { registryFlagsOf } from '../../../settings/registry-values.ts';
 import { SettingValues } from '../../../settings/values.ts';
-import { registriesConf, registryFlagsOf } from './registries.ts';
+import { registriesConf } from './registries.ts';
 
 test("builds use the node's mirrors, and skip TLS only for its insecure registries and localhost", () => {
   const flags = registryFlagsOf(

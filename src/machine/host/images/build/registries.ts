@@ -6,14 +6,8 @@ import {
   parseRegistry,
   type RegistryFlags,
 } from '../../../../node/container-runtime/containerd/registry-flags.ts';
-import type { SettingValues } from '../../../settings/values.ts';
 
 const isLoopback = (registry: string) => /^(localhost|127(\.\d+){3}|\[::1\])(:\d+)?$/.test(registry);
-
-export const registryFlagsOf = (agent: SettingValues): RegistryFlags => ({
-  registryMirror: agent.all('registry-mirror'),
-  insecureRegistry: agent.all('insecure-registry'),
-});
 
 /**
  * Adds to the system's containers-registries.conf(5), whose own settings win. As for pods, short names mean Docker Hub,
