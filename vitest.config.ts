@@ -19,7 +19,10 @@ const sharedModules: Options = {
 const inProcess: Options = {
   ...sharedModules,
   exclude: ['**/*.reference.test.ts', '**/node_modules/**', ...longSuites],
-  pool: 'threads',
+  // Not threads: a child that one test starts would hold the other tests' sockets and files until it calls exec.
+  pool: 'forks',
+  // The workers keep every core busy, so V8's helper threads only add work.
+  execArgv: ['--single-threaded-gc', '--min-semi-space-size=32', '--invocation-count-for-turbofan=30000'],
   // Vitest would leave one core free, which of two is half.
   maxWorkers: '100%',
   // A slow machine is no mistake.

@@ -3,7 +3,6 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join, relative } from 'node:path';
-import { runsInProcess } from './test-selection.ts';
 
 export const root = join(import.meta.dirname, '..');
 
@@ -12,9 +11,6 @@ export const pathWithTools = (): string => [join(root, '.tools', 'bin'), process
 
 /** How many of its slowest files each suite names. */
 const SLOWEST_FILES = 15;
-
-/** For the suites whose workers are threads. These keep every core busy, so V8's helper threads only add work. */
-const V8_FLAGS = ['--single-threaded-gc', '--min-semi-space-size=32', '--invocation-count-for-turbofan=30000'];
 
 interface VitestReport {
   readonly testResults: readonly {
@@ -62,7 +58,6 @@ export class TestRun {
     rmSync(file, { force: true });
     const reporters = ['--reporter=dot', '--reporter=json', `--outputFile.json=${file}`];
     const args = [
-      ...(projects.every(runsInProcess) ? V8_FLAGS : []),
       'node_modules/vitest/vitest.mjs',
       'run',
       ...projects.map((name) => `--project=${name}`),

@@ -12,8 +12,6 @@ export interface Selection {
 const withProcesses = ['e2e', 'long', 'vm'];
 const projects = ['unit', 'integration', 'reference', ...withProcesses];
 
-export const runsInProcess = (project: string): boolean => !withProcesses.includes(project);
-
 /** Reads PROJECT [--coverage] [PATH], where PATH is relative to `root`. Throws on bad input. */
 export function selectTests([project = '', ...rest]: readonly string[], root: string): Selection {
   if (!projects.includes(project))
@@ -24,7 +22,11 @@ export function selectTests([project = '', ...rest]: readonly string[], root: st
   const filter = path === undefined ? '' : filterOf(path, root);
   const folder = filter.replace(/[^/]*$/, '') || 'src/';
   const coverage = rest.includes('--coverage') ? ['--coverage', `--coverage.include=${folder}**/*.ts`] : [];
-  return { project, needsBuild: !runsInProcess(project), vitestArgs: [...(filter ? [filter] : []), ...coverage] };
+  return {
+    project,
+    needsBuild: withProcesses.includes(project),
+    vitestArgs: [...(filter ? [filter] : []), ...coverage],
+  };
 }
 
 /** A filter matches any part of a path, so without the slash src/node/network would select network-policy too. */
