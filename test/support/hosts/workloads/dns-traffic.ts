@@ -11,12 +11,16 @@ export interface DnsReport {
 }
 
 const TIMEOUT_MS = 8000;
+const INTERVAL_MS = 20;
+const MAX_TARGETS = 4;
 const [FIRST_PORT, PORTS] = [1024, 64_000];
+const targets = process.argv.slice(2);
+if (targets.length > MAX_TARGETS) throw new Error(`More than ${MAX_TARGETS} targets would repeat source ports.`);
 const report: DnsReport = { answered: 0, failures: [] };
 const pending = new Set<Promise<unknown>>();
 // A port that was used before follows its old conntrack entry, also one of an earlier client in the same pod. The test
 // of the proxy covers that. Starting from the time keeps this client ahead of those.
-let count = Math.floor(Date.now() / 5);
+let count = Math.floor((Date.now() / INTERVAL_MS) * MAX_TARGETS);
 
 async function resolve(server: string, name: string, sourcePort: number): Promise<void> {
   const socket = createSocket('udp4');
@@ -48,7 +52,7 @@ function ask(target: string): void {
   void done.then(() => pending.delete(done));
 }
 
-const timer = setInterval(() => process.argv.slice(2).forEach(ask), 20);
+const timer = setInterval(() => targets.forEach(ask), INTERVAL_MS);
 console.log('ready');
 process.stdin.resume().on('end', async () => {
   clearInterval(timer);
