@@ -2,11 +2,12 @@ import { once } from 'node:events';
 import { type ClientHttp2Session, connect } from 'node:http2';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect as connectTls } from 'node:tls';
+import { inParallel } from '../../../../src/lib/async/in-parallel.ts';
 import type { limitSettings } from '../../../../src/machine/settings/server/limits.ts';
 import { eventually } from '../../../support/eventually.ts';
 import { type Cluster, PODS } from '../cluster.ts';
 import type { Probe, ProbesOf } from '../probe.ts';
-import { happens, times } from '../tools.ts';
+import { happens } from '../tools.ts';
 
 async function withSession(
   cluster: Cluster,
@@ -108,24 +109,15 @@ export const limits: ProbesOf<typeof limitSettings> = {
     ...atShutdown,
     value: '4s',
     async isEffective(cluster) {
-      const watches = await times(400, () =>
-        once(
-          cluster
-            .open(`${PODS}?watch=1&labelSelector=none`)
-            .on('error', () => {})
-            .end(),
-          'response',
-        ),
-      );
-      const ends = watches.map(
-        ([response]) =>
-          new Promise<number>((resolve) =>
-            response
-              .on('error', () => {})
-              .on('close', () => resolve(performance.now()))
-              .resume(),
-          ),
-      );
+      const ends: Promise<number>[] = [];
+      const openWatch = async () => {
+        const request = cluster.open(`${PODS}?watch=1&labelSelector=none`).on('error', () => {});
+        const [response] = await once(request.end(), 'response');
+        response.on('error', () => {}).resume();
+        ends.push(new Promise((resolve) => response.on('close', () => resolve(performance.now()))));
+      };
+      // A few at a time, since the server allows each TLS handshake ten seconds.
+      await inParallel(Array.from({ length: 400 }), openWatch, 8);
       return whileStopping(cluster, async () => {
         const all = await Promise.all(ends);
         return Math.max(...all) - Math.min(...all) > 1500;
