@@ -6,8 +6,7 @@ import type { Duplex } from 'node:stream';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { RuntimeSocket } from './runtime-socket.ts';
 
-/** What a stream yields if it writes just after its peer has sent a status and closed. */
-async function receivedAfterFailedWrite(wrap: (socket: Socket) => Duplex): Promise<string> {
+async function socketPair() {
   const dir = mkdtempSync(join(tmpdir(), 'skiff-socket-'));
   const server = createServer().listen(join(dir, 'socket'));
   onTestFinished(() => {
@@ -19,6 +18,12 @@ async function receivedAfterFailedWrite(wrap: (socket: Socket) => Duplex): Promi
     new Promise<Socket>((resolve) => server.once('connection', resolve)),
     new Promise((resolve) => socket.once('connect', resolve)),
   ]);
+  return { socket, peer };
+}
+
+/** What a stream yields if it writes just after its peer has sent a status and closed. */
+async function receivedAfterFailedWrite(wrap: (socket: Socket) => Duplex): Promise<string> {
+  const { socket, peer } = await socketPair();
   let received = '';
   const stream = wrap(socket).on('error', () => {});
   stream.on('data', (chunk: Buffer) => {
@@ -39,4 +44,25 @@ describe.skipIf(process.platform === 'win32')('a write that fails', () => {
   test("loses it on Node's own socket, so replacing _write is still needed", async () => {
     expect(await receivedAfterFailedWrite((socket) => socket)).toBe('');
   });
+});
+
+test.skipIf(process.platform === 'win32')('reading ahead goes on after a client has taken a part', async () => {
+  const MIB = 1024 * 1024;
+  const { socket, peer } = await socketPair();
+  const runtime = new RuntimeSocket(socket, Buffer.alloc(0));
+  onTestFinished(() => void runtime.destroy());
+  runtime.readAhead();
+  peer.on('error', () => {}).write(Buffer.alloc(40 * MIB));
+  await expect.poll(() => runtime.readableLength).toBeGreaterThanOrEqual(16 * MIB);
+
+  let taken = 0;
+  runtime.on('data', (chunk) => {
+    taken += chunk.length;
+    if (taken >= 8 * MIB) runtime.pause();
+  });
+  await expect.poll(() => taken).toBeGreaterThanOrEqual(8 * MIB);
+  await expect.poll(() => runtime.readableLength).toBeGreaterThanOrEqual(16 * MIB);
+  expect(runtime.readableLength).toBeLessThan(17 * MIB);
+  runtime.cutIfBacklogged();
+  expect(socket.destroyed).toBe(true);
 });

@@ -37,6 +37,13 @@ export class RuntimeSocket extends Duplex {
     if (this.readableLength > 0.75 * READ_AHEAD_BYTES) this.#socket.destroy();
   }
 
+  /** Node calls `_read` only when the buffer is almost empty, and until then the runtime would be blocked. */
+  override read(size?: number): Buffer | null {
+    const chunk = super.read(size);
+    if (this.readableLength < this.#readAheadBytes) this.#socket.resume();
+    return chunk;
+  }
+
   override _read(): void {
     this.#socket.resume();
   }
