@@ -232,7 +232,7 @@ export class VolumeSetUp {
   }
 
   /** Adds a local or sized claim to the directory of a pod that an earlier release started. Changes nothing else. */
-  async adoptClaim(pod: Pod, volume: Volume, signal: AbortSignal): Promise<void> {
+  async adoptClaim(pod: Pod, volume: Volume): Promise<void> {
     const { client, localVolumesDir, sized } = this.#options;
     const { persistent } = await boundVolume(client, pod, volume, true);
     if (holdOf(persistent)) return;
@@ -247,7 +247,7 @@ export class VolumeSetUp {
     // With other options, the pod's own set-up mounts the directory there.
     if (spec.local && !options.every(isTrivialOption)) return;
     const readOnly = volume.persistentVolumeClaim?.readOnly === true || options.includes('ro');
-    await showInPodDirectory({ ...this.#options, pod, readOnly, signal }, persistent, reached?.path ?? path);
+    await showInPodDirectory({ ...this.#options, pod, readOnly }, persistent, reached?.path ?? path);
   }
 
   async #locate(pod: Pod, volume: Volume, path: string, hostPath: HostPathVolumeSource | undefined): Promise<string> {

@@ -345,7 +345,7 @@ class NodeVolumes implements VolumeManager {
           if (isDue(state, volume))
             state.mounted.set(volume.name, await this.#setUp.setUp(state.pod, volume, signal, true));
           if (state.claimsToAdopt.has(volume.name) && !state.mounted.has(volume.name))
-            await this.#setUp.adoptClaim(state.pod, volume, signal);
+            await this.#setUp.adoptClaim(state.pod, volume);
           state.claimsToAdopt.delete(volume.name);
         } catch (error) {
           failed = true;
