@@ -19,6 +19,7 @@ import { processMemory } from '../../lib/memory/process-memory.ts';
 import { silent } from '../../lib/silent-log.ts';
 import { ephemeralCertificates } from '../../machine/pki/ephemeral.ts';
 import { createPodSets, loadKubeletReadSimulation } from '../../node/kubelet/exports.ts';
+import { checkOptions } from './check-options.ts';
 import { serviceAccountClient, testClient } from './clients.ts';
 import { deleteNamespace } from './delete-namespace.ts';
 import type { TestCluster, TestClusterOptions } from './test-cluster.ts';
@@ -29,6 +30,7 @@ import { waitFor, waitForIn } from './wait-for.ts';
 const SERVICE_RANGE = '10.96.0.0/16';
 
 export async function start(options: TestClusterOptions): Promise<TestCluster> {
+  checkOptions(options, console.warn);
   return ComponentManager.run((manager) => startUnder(options, manager));
 }
 
