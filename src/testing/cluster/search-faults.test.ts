@@ -114,7 +114,9 @@ describe.concurrent('searchFaults', () => {
       );
       return search({ ...probing, setUp }, { faults: ['down'], serviceAccount: 'default/copier' });
     };
-    await expect(run('list, watch')).rejects.toThrow('default/copier lacks "create" on secrets in namespace default.');
+    await expect(run('list, watch')).rejects.toThrow(
+      'default/copier lacks "create" on secrets in namespace default. Add that to a Role of that namespace',
+    );
     expect(await run('list, watch, create')).toMatch(
       /these permissions:\n {2}- "get" on secrets in namespace default$/,
     );

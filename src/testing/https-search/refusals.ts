@@ -7,6 +7,8 @@ import { describeRequest, isRoutine, type Request } from '../fault-search/export
 export interface Refusal {
   /** In the terms of a Role, such as `"update" on deployments.apps/status in namespace default`. */
   readonly lacking: string;
+  /** Where the permission belongs. */
+  readonly remedy: string;
   /** A correct controller may probe what it can read, and do without Events. */
   readonly losesWork: boolean;
 }
@@ -14,10 +16,16 @@ export interface Refusal {
 const MAX_REFUSALS = 10;
 const writeVerbs = new Set(['create', 'update', 'patch', 'delete', 'deletecollection']);
 
+const remedyFor = ({ namespace }: Request): string =>
+  namespace
+    ? 'Add that to a Role of that namespace, and bind it with a RoleBinding'
+    : 'Add that to a ClusterRole, and bind it with a ClusterRoleBinding';
+
 function refusalOf(request: Request): Refusal {
   const { verb, resource, subresource, namespace } = request;
   return {
     lacking: `"${verb}" on ${resource}${subresource ? `/${subresource}` : ''}${namespace ? ` in namespace ${namespace}` : ''}`,
+    remedy: remedyFor(request),
     losesWork: writeVerbs.has(verb) && !isRoutine(request),
   };
 }
@@ -32,7 +40,11 @@ export function refusalByCore(request: Request, error: unknown): Refusal | undef
   if (!isReason(error, 'Forbidden')) return undefined;
   const message = messageOf(error);
   if (message.includes('is attempting to grant RBAC permissions'))
-    return { lacking: `what it grants with "${describeRequest(request)}"`, losesWork: true };
+    return {
+      lacking: `what it grants with "${describeRequest(request)}"`,
+      remedy: remedyFor(request),
+      losesWork: true,
+    };
   const [, verb] = /User "[^"]*" cannot (\w+) resource/.exec(message) ?? [];
   return verb ? refusalOf({ ...request, verb }) : undefined;
 }

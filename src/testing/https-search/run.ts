@@ -136,7 +136,7 @@ class Run<Cluster> {
     else
       probe.fail(
         'the controller has the permissions that it needs',
-        `ServiceAccount ${serviceAccount} lacks ${refusal.lacking}. Add that to its Role`,
+        `ServiceAccount ${serviceAccount} lacks ${refusal.lacking}. ${refusal.remedy}`,
       );
   }
 
