@@ -81,7 +81,7 @@ test('folders of input files become folders of results, and a retry keeps the la
   for (const [index, file] of files.slice(0, 2).entries()) await bob.upload(file, index === 0 ? large : '');
   await bob.rpc({ reports: files.filter((_, index) => index % 2 === 0) });
   const failed = grid('results', 'fit', at('fit'), '-n', 'default');
-  await expect(failed).rejects.toThrow(/^1 inputs failed/);
+  await expect(failed).rejects.toThrow(/^1 input failed/);
   await expect(failed).rejects.toThrow(`with: skiff grid retry fit --data-dir ${dir} -n default`);
   expect(readFiles(at('fit'))).toEqual({ 'a/large': large, 'a/small': '' });
   await grid('retry', 'fit');

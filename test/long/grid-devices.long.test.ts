@@ -32,7 +32,7 @@ test.skipIf(reason !== undefined)(
       accounts: [{ name: 'equipped', credit: 1, errors: 1 }],
       recentErrors: [{ input: 'b', message: 'the program wrote no file "device"; check --output-file' }],
     });
-    await expect(skiff('grid', 'results', 'fit', at('out'))).rejects.toThrow('1 inputs failed');
+    await expect(skiff('grid', 'results', 'fit', at('out'))).rejects.toThrow('1 input failed');
     expect(readFiles(at('out'))).toEqual({ 'a/joined': '12', 'a/device': '3\n' });
     expect(equipped.log).toMatch(/Requesting new tasks for .*FPGA/);
   },

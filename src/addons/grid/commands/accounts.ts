@@ -1,4 +1,5 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { isAlreadyExists } from '../../../kube/api/machinery/errors.ts';
 import type { CommandHost } from '../../../kube/component-base/addon-cli.ts';
 import { type Account, accounts, type Invitation } from '../api/endpoints.ts';
@@ -12,6 +13,10 @@ interface InviteFlags extends GridFlags {
 }
 
 export async function invite(host: CommandHost, name: string, flags: InviteFlags): Promise<void> {
+  if (flags.caFile !== undefined && !existsSync(dirname(flags.caFile)))
+    throw new Error(
+      `--ca-file: the directory ${dirname(flags.caFile)} does not exist; create it, or name another file`,
+    );
   const { invitation } = await onGrid(host, flags, (client) => {
     const api = client.resource(accounts);
     if (flags.renew) return api.createSubresource<object, Account>('', name, 'credentials', {});

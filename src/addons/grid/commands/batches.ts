@@ -4,6 +4,7 @@ import { resourcePath } from '../../../kube/client/http/paths.ts';
 import type { CommandHost } from '../../../kube/component-base/addon-cli.ts';
 import { consoleProgress } from '../../../kube/component-base/cli/progress.ts';
 import { realClock } from '../../../lib/async/clock.ts';
+import { plural } from '../../../lib/plural.ts';
 import { batches, isFinished, MAX_INPUTS } from '../api/batch.ts';
 import { gridCommand } from './advice.ts';
 import { type GridFlags, onGrid } from './connect.ts';
@@ -43,7 +44,7 @@ export function results(host: CommandHost, name: string, dir: string, flags: Res
       flag ? [flag, 'IMAGE'] : [],
     );
     throw new Error(
-      `${failures.length} inputs failed; run them again with: ${gridCommand(flags, 'retry', name, ...images)}`,
+      `${plural(failures.length, 'input')} failed; run them again with: ${gridCommand(flags, 'retry', name, ...images)}`,
     );
   });
 }
