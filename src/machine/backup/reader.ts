@@ -4,6 +4,7 @@ import type { SnapshotRecord } from '../../control-plane/store/snapshot.ts';
 import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
 import { ignoreErrno } from '../../lib/errors/errno.ts';
 import { messageOf } from '../../lib/errors/message-of.ts';
+import { plural } from '../../lib/plural.ts';
 import { SETTINGS_PREFIX } from '../cluster-settings/exports.ts';
 import { SIGNING_FILES } from '../pki/pki-check.ts';
 import { clusterUid, encryptionKeyOf, KEY_PREFIXES, SYSTEM_NAMESPACE_KEY } from '../state-checks/keys.ts';
@@ -239,15 +240,15 @@ class StoreSummary {
   }
 }
 
-/** For the output of backup and restore. */
-export function describeContents(contents: BackupContents): string {
+/** For the output of backup and restore. `outsideVolumes` counts those that a repository holds beside the archive. */
+export function describeContents(contents: BackupContents, outsideVolumes = 0): string {
   const { manifest, records, volumes, remoteVolumes, addonFiles, encryptionKeys } = contents;
   const remote = remoteVolumes.size > 0 ? ` and ${remoteVolumes.size} of other machines` : '';
   const addons = addonAreas.map((area) => {
     const files = filesIn(area, addonFiles);
     return files.length > 0 ? `, ${area.describe(files)}` : '';
   });
-  const summary = `${records} records at revision ${manifest.revision}, ${volumes.length} local volume${volumes.length === 1 ? '' : 's'}${remote}${addons.join('')}, taken ${manifest.createdAt}.`;
+  const summary = `${records} records at revision ${manifest.revision}, ${plural(volumes.length + outsideVolumes, 'local volume')}${remote}${addons.join('')}, taken ${manifest.createdAt}.`;
   if (encryptionKeys.length === 0) return summary;
   return `${summary}\nEncryption keys are not in the backup. The restored cluster needs an --encryption-provider-config with: ${encryptionKeys.join(', ')}.`;
 }

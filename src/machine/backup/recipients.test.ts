@@ -96,6 +96,19 @@ test('a restore encrypts what it replaces, and keeps the recipients of a file th
   expect(await unpacked(target.path(`rollback/${label}/pki.tar.gz.age`), 'pki/ca.key')).toBe(oldKey);
 });
 
+test('a restore names the settings that it takes back, without their values', async () => {
+  const dir = await serverWith('event-ttl=2h', 'backup-retention=3');
+  const file = await dir.backup();
+  const serverFlags = ['event-ttl=2h', 'backup-interval=6h', `backup-recipient=${recipient}`];
+  storeSettings(dir.paths.dataDir, { ...defaultSettings, nodeName: 'one', serverFlags });
+  await dir.restore(file);
+  expect(dir.output).toContainEqual(
+    expect.stringContaining(
+      'go back to those of the backup: --backup-interval, --backup-recipient, --backup-retention.',
+    ),
+  );
+});
+
 test('what a killed command has set aside is encrypted later, except volumes and unmarked directories', async () => {
   const dir = new TestDataDir();
   for (const name of ['killed/data', 'killed/volumes', 'older/data']) {
@@ -105,7 +118,8 @@ test('what a killed command has set aside is encrypted later, except volumes and
   markForEncryption(dir.paths.dataDir, 'killed');
   await encryptRollbackCopies(dir.paths, (text) => dir.output.push(text), { backupRecipientsFile: ['/absent'] });
   expect(dir.output).toEqual([expect.stringContaining('is not encrypted yet')]);
-  await encryptRollbackCopies(dir.paths, () => {}, { backupRecipient: [recipient] });
+  await encryptRollbackCopies(dir.paths, (text) => dir.output.push(text), { backupRecipient: [recipient] });
+  expect(dir.output.at(-1)).toBe(`The volumes in ${dir.path('rollback/killed/volumes')} are not encrypted.`);
   expect(kept(dir)).toEqual(['killed/data.tar.gz.age', 'killed/volumes/file', 'older/data/file']);
   expect(await unpacked(dir.path('rollback/killed/data.tar.gz.age'), 'data/file')).toBe('killed/data');
 });

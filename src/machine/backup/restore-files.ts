@@ -20,7 +20,7 @@ import { hasUnit } from '../supervisor/systemd.ts';
 import { settingsIn } from './format.ts';
 import type { BackupContents } from './reader.ts';
 import { areAtHand, RECIPIENT_FLAG, RECIPIENTS_FILE_FLAG, unlessDamaged, withInherited } from './recipients.ts';
-import { restoredArgs } from './restore-plan.ts';
+import { restoredArgs, revertedSettings } from './restore-plan.ts';
 import type { Staging } from './staging.ts';
 import type { Machines } from './volume-placement.ts';
 
@@ -76,6 +76,12 @@ export function stageFiles(
       location,
     );
     const restored = { ...settings, serverFlags: args.length > 0 ? args.map((arg) => arg.slice(2)) : undefined };
+    notes.push(
+      ...revertedSettings(
+        unlessDamaged(() => readSettings(paths.dataDir)),
+        restored,
+      ),
+    );
     storeSettings(top, restored);
     launch = { cwd: '/', args: [...componentArgs(restored, 'server'), ...componentArgs(restored, 'agent')] };
   }

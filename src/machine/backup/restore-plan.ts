@@ -5,7 +5,8 @@ import type { RestoredRecord, SnapshotRecord } from '../../control-plane/store/s
 import { SIZED_NAME } from '../../kube/api/helpers/sized-volumes.ts';
 import { isJsonObject } from '../../kube/schema/json/json.ts';
 import { jsonParse } from '../../lib/json-parse.ts';
-import { withoutArgs } from '../settings/values.ts';
+import { allFlags, type ClusterSettings } from '../data-dir/settings.ts';
+import { SettingValues, withoutArgs } from '../settings/values.ts';
 import { MODEL_KEY } from '../state-checks/keys.ts';
 import type { Manifest } from './format.ts';
 import { CONTENT_PREFIX, VOLUME_PREFIX, withRestoreHold } from './stored-volumes.ts';
@@ -84,5 +85,24 @@ export function restoredArgs(args: readonly string[], location: readonly string[
   return [
     ...withoutArgs(args, location.length > 0 ? replaced : [...replaced, 'etcd-compaction-interval']),
     ...location,
+  ];
+}
+
+/** A note, if the restore changes settings of this machine. It has no values, which may be secret. */
+export function revertedSettings(current: ClusterSettings | undefined, restored: ClusterSettings): string[] {
+  if (!current) return [];
+  const valuesOf = (settings: ClusterSettings) => {
+    const { serverFlags = [], agentFlags = [] } = allFlags(settings);
+    // The command's own flags choose the store.
+    return new SettingValues([...serverFlags, ...agentFlags].filter((flag) => !flag.startsWith('etcd-'))).byName;
+  };
+  const [before, after] = [valuesOf(current), valuesOf(restored)];
+  const names = [...new Set([...before.keys(), ...after.keys()])].filter(
+    (name) => before.get(name)?.join() !== after.get(name)?.join(),
+  );
+  if (names.length === 0) return [];
+  const flags = names.map((name) => `--${name}`).sort();
+  return [
+    `These settings go back to those of the backup: ${flags.join(', ')}. To keep a later value, give it to "up" again.`,
   ];
 }

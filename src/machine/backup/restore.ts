@@ -67,7 +67,7 @@ export async function restore(given: RestoreOptions): Promise<void> {
   const { progress } = options;
   await using reader = await BackupReader.open(options.file, options.signal, await readDecryptionKeys(options));
   const contents = await progress.step('Verify the backup', () => reader.verify());
-  progress.say(describeContents(contents));
+  progress.say(describeContents(contents, options.outsideVolumes?.length));
   if (contents.gaps.length > 0) progress.say(describeGaps(contents.gaps));
   if (options.verifyOnly) return;
   if (contents.files.has(SAVED_ENTRY))

@@ -33,7 +33,10 @@ export async function encryptRollbackCopies(
         const names = readdirSync(dir).filter((name) => !isLeftAlone(name));
         if (!keys || names.length === 0) continue;
         for (const name of names) await encryptEntry(join(dir, name), keys);
-        say(`The files in ${dir} are encrypted to the backup recipients. To unpack one: age -d -i KEY FILE | tar -xz`);
+        say(
+          `The .age files in ${dir} are encrypted to the backup recipients. To unpack one: age -d -i KEY FILE | tar -xz`,
+        );
+        if (existsSync(join(dir, 'volumes'))) say(`The volumes in ${join(dir, 'volumes')} are not encrypted.`);
       }
       unmark(paths.dataDir, label);
     } catch (error) {
