@@ -37,7 +37,7 @@ export function withoutVirtualIPs<T extends { readonly address: string; readonly
 }
 
 /** Undefined on a host without a network. */
-function readHostAddress(wanted: IPFamily): string | undefined {
+export function readHostAddress(wanted: IPFamily): string | undefined {
   const stable = wanted === 'IPv6' ? stableIPv6Addresses(readProc('/proc/net/if_inet6')) : undefined;
   const all = Object.entries(networkInterfaces()).flatMap(([name, list = []]) =>
     withoutVirtualIPs(list)

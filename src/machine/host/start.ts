@@ -6,13 +6,13 @@ import { type Progress, withoutSteps } from '../../lib/progress.ts';
 import { commandFor } from '../data-dir/invocation.ts';
 import { logFile } from '../data-dir/log-files.ts';
 import { claimRunDir } from '../data-dir/run-dir.ts';
-import { firstNodeIp } from '../data-dir/settings.ts';
 import { withClient } from '../pki/connect.ts';
 import type { Component } from '../settings/model/flags.ts';
 import { launchOf, nodeIdentity } from '../supervisor/installation.ts';
 import { componentState, startComponent, stopComponent } from '../supervisor/supervision.ts';
 import { stopInstallation } from './down.ts';
 import { fileSize } from './logs/log-reader.ts';
+import { describeAddressMove } from './nodes/address-move.ts';
 import { workersOf } from './nodes/topology.ts';
 import { StartError, waitUntilReady } from './readiness.ts';
 import { undoFlags } from './setup/flag-change.ts';
@@ -38,7 +38,7 @@ export async function startComponents(
     const { mode } = await componentState(paths, component);
     if (mode !== 'orphaned' && !(isMoving && mode !== 'stopped')) continue;
     if (isMoving && settings && component === 'agent')
-      progress.say(`Restarting Skiff with node address ${firstNodeIp(settings)}. Containers keep running.`);
+      for (const line of describeAddressMove(paths, settings)) progress.say(line);
     await stopComponent(paths, component);
   }
   let startedAny = false;
