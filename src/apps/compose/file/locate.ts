@@ -50,11 +50,12 @@ export function locateProject(options: ProjectOptions, host: Host, warn: Warn): 
   const nameLookup = hasTwo ? withEnvFiles(outer, undefined, directory, host, () => {}) : lookup;
   const documents = files.flatMap((file) => readDocuments(file, undefined, host));
   const written = documents.flatMap((document) => entriesOf(document).get('name') ?? []).at(-1);
-  const name = checkProjectName(
-    options.projectName ??
-      (nameLookup('COMPOSE_PROJECT_NAME') ||
-        cleanName((written && interpolate(textOf(written), written.at, nameLookup, warn)) || basename(directory))),
-  );
+  const derivedName = () => {
+    const text = (written && interpolate(textOf(written), written.at, nameLookup, warn)) || basename(directory);
+    // The error then quotes what the user wrote.
+    return cleanName(text) || text;
+  };
+  const name = checkProjectName(options.projectName ?? (nameLookup('COMPOSE_PROJECT_NAME') || derivedName()));
   const unused = options.projectName === undefined && lookup('COMPOSE_PROJECT_NAME');
   if (unused && unused !== name)
     warn(

@@ -85,6 +85,7 @@ test('the project name comes from -p, the environment, the file or the directory
     name('name: My.App'),
     name(''),
   ]).toEqual(['p', 'env', 'myapp', 'app']);
+  expect(() => name('name: заметки')).toThrow('"заметки" is not a project name');
 });
 
 describe('merging', () => {
