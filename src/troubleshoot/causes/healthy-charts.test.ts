@@ -206,6 +206,10 @@ test.each<[string, KubeObject[]]>([
     [all, svc('db-agent', db(), { ports: [{ port: 50000, targetPort: 50000 }] }), ...set('db')],
   ],
   [
+    'skiff compose: a virtual IP for all ports',
+    [svc('db--vip', db(), { ports: [{ port: 9 }] }, { annotations: { 'skiff.dev/all-ports': 'true' } }), ...set('db')],
+  ],
+  [
     'incubator/jaeger: UDP ports, which cannot be checked',
     [
       svc('agent', db(), { ports: [{ port: 6831, protocol: 'UDP' }] }),

@@ -111,6 +111,30 @@ function explainBackends(backends: readonly Backend[], { endpoints }: RoutingSta
     });
 }
 
+const MAX_RANGES = 5;
+const rangesText = (cidrs: readonly string[]) =>
+  cidrs.slice(0, MAX_RANGES).join(', ') + (cidrs.length > MAX_RANGES ? ` and ${cidrs.length - MAX_RANGES} more` : '');
+
+/** What depends on the client, which the question does not name. */
+function conditionOf(filter: Filter): string[] {
+  switch (filter.type) {
+    case 'AllowSources':
+      return [
+        filter.cidrs.length > 0 ? `Clients outside ${rangesText(filter.cidrs)} get 403.` : 'All clients get 403.',
+      ];
+    case 'DenySources':
+      return filter.cidrs.length > 0 ? [`Clients in ${rangesText(filter.cidrs)} get 403.`] : [];
+    case 'BasicAuth':
+      return ['Without a valid password, it gets 401.'];
+    case 'ForwardAuth':
+      return ['The login service must allow it first.'];
+    case 'ClientCertificate':
+      return ["The client's certificate is checked first."];
+    default:
+      return [];
+  }
+}
+
 function outcomeOf(
   rule: HttpRule,
   backends: readonly BackendExplanation[],
@@ -129,6 +153,7 @@ function outcomeOf(
   }
   if (!backends.some(({ service }) => service))
     return { status: 500, reason: "The rule has no valid backend; see the route's status." };
-  if (backends.some(({ endpoints }) => endpoints.length > 0)) return { reason: 'The request is forwarded.' };
+  if (backends.some(({ endpoints }) => endpoints.length > 0))
+    return { reason: ['The request is forwarded.', ...(rule.filters ?? []).flatMap(conditionOf)].join(' ') };
   return { status: 503, reason: "No endpoint is ready. Check the Service's selector and the pods' readiness." };
 }

@@ -17,7 +17,7 @@ export const hasIPv6 = async (): Promise<boolean> => (await tryListen('::', 0)) 
 export async function portProblem({ address, port }: Socket, ipv6: boolean): Promise<string | undefined> {
   for (const host of address ? [address] : ['0.0.0.0', ...(ipv6 ? ['::'] : [])]) {
     const error = await tryListen(host, port);
-    if (isErrno(error, 'EADDRINUSE')) return `port ${port} is in use by another program`;
+    if (isErrno(error, 'EADDRINUSE')) return `port ${port} is in use by another program or cluster`;
     if (error && !isErrno(error, 'EADDRNOTAVAIL')) return `cannot listen on port ${port}: ${messageOf(error)}`;
   }
   return undefined;

@@ -464,7 +464,7 @@ describe.skipIf(unmet(whyNoProgram('haproxy')))('operation', () => {
       endpoints,
     );
     other.close();
-    const message = `port ${taken.port} is in use by another program`;
+    const message = `port ${taken.port} is in use by another program or cluster`;
     expect(problems).toEqual([{ object: owner, listener: 'taken', reason: 'PortUnavailable', message }]);
     expect(await reach('/')).toBe('a');
   });

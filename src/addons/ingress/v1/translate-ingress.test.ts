@@ -113,6 +113,10 @@ describe('routing', () => {
       '          10.0.0.1 port 8080 (pod web-1)',
       'Result:   The request is forwarded.',
     ]);
+    const annotations = { 'nginx.ingress.kubernetes.io/whitelist-source-range': '10.9.0.0/16' };
+    const inner = ingressOf('inner');
+    all.push({ ...inner, metadata: { ...inner.metadata, annotations } });
+    expect(text('http://inner/')).toContain('The request is forwarded. Clients outside 10.9.0.0/16 get 403.');
     expect(text('http://web/')).toContain('404. No rule matches the request. The host has rules for: /app');
     expect(text('http://nobody/')).toContain('404. No route has the host nobody.');
     expect(text('http://idle/')).toContain('503. No endpoint is ready.');

@@ -6,6 +6,7 @@ import { parse, stringify } from 'yaml';
 import { pods, startCluster, type TestCluster } from '../../../testing/cluster/index.ts';
 import { causesOfFailedWait } from '../../../troubleshoot/causes/collect/failed-wait.ts';
 import { explainCommand } from './explain.ts';
+import { otherNamedCluster } from './explain-target.ts';
 
 let cluster: TestCluster;
 let namespace = '';
@@ -50,6 +51,14 @@ test("lists the problems of the context's namespace, and exits with 1", async ()
     healthy: false,
     problems: [{ reason: 'NoMatchingNode' }],
   });
+});
+
+test('a named cluster that kubectl uses is found, unless it is the one that is asked', () => {
+  const [other, clusters] = [join(dataDir, 'other'), [{ name: 'b', dataDir }]];
+  vi.stubEnv('KUBECONFIG', join(dataDir, 'own'));
+  expect(otherNamedCluster(other, clusters)).toBe('b');
+  expect(otherNamedCluster(dataDir, clusters)).toBeUndefined();
+  expect(otherNamedCluster(other, [])).toBeUndefined();
 });
 
 test("commands name the cluster, even if it is kubectl's current one", async () => {

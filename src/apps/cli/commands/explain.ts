@@ -135,6 +135,14 @@ async function useContextNamespace(action: Command): Promise<void> {
   action.setOptionValue('namespaceFromContext', true);
 }
 
+/** After `skiff up --name`, kubectl asks that cluster, and a command without a selector the default one. */
+async function noteOtherCluster(action: Command): Promise<void> {
+  if (['dataDir', 'context', 'kubeconfig'].some((name) => action.getOptionValueSource(name) === 'cli')) return;
+  const { otherNamedCluster } = await import('./explain-target.ts');
+  const name = otherNamedCluster(action.opts<PodFlags>().dataDir);
+  if (name) console.error(`This is about the default cluster. For the one that kubectl uses, add: --name ${name}`);
+}
+
 export function explainCommand(): Command {
   const denied = new Command('denied')
     .description('Show why requests were denied, and what would allow them')
@@ -164,6 +172,7 @@ export function explainCommand(): Command {
     .description('Show what is wrong and how to fix it; explain scheduling, denied requests, NetworkPolicy and routing')
     .addHelpText('after', HELP)
     .hook('preAction', (_, action) => useContextNamespace(action))
+    .hook('preAction', (_, action) => noteOtherCluster(action))
     .addCommand(problems.exitOverride(), { isDefault: true })
     .addCommand(denied.exitOverride())
     .addCommand(trafficCommand().exitOverride())

@@ -217,7 +217,11 @@ function reportedCauses(ingress: Ingress, known: readonly Cause[], found: Found,
             commands: [replaceTlsSecret(subject.namespace, secret)],
             risk: losesData(`Everything that Secret ${secret} holds now is lost, also for its other users.`),
           }
-        : byEditing('Correct the Ingress.', subject);
+        : reason === 'PortUnavailable'
+          ? {
+              text: 'Free the port, or set another http-port or https-port in the ConfigMap kube-system/skiff-ingress.',
+            }
+          : byEditing('Correct the Ingress.', subject);
     causes.set(
       key || reason,
       found(reason, message, fix, {

@@ -1,3 +1,4 @@
+import { ALL_PORTS_ANNOTATION } from '../../../kube/api/contracts/docker-network.ts';
 import { type Pod, pods, type Service, type ServicePort, services } from '../../../kube/api/core/v1.gen.ts';
 import { endpointslices } from '../../../kube/api/discovery/v1.gen.ts';
 import { isPodReady, readySince } from '../../../kube/api/helpers/pod-status.ts';
@@ -195,6 +196,8 @@ export function portCause(
   }
   // Clients of a headless Service connect to the pods themselves, on any port.
   if (service.spec.clusterIP === 'None' && !isRouted) return undefined;
+  // These forward every port, and list one only because a cluster IP needs it.
+  if (service.metadata.annotations?.[ALL_PORTS_ANNOTATION] === 'true' && !isRouted) return undefined;
   const isSuspect = declared.length > 0 && sameNumber.length === 0;
   const isProven = protocol !== 'TCP' || probedPorts(pod).includes(target);
   const listens =
