@@ -52,7 +52,8 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('stopping pods', () => {
   beforeAll(async () => {
     host = await PrivateHost.create();
     busybox = await busyboxImage();
-    await host.sh(`skiff up --nodes 2; skiff image load ${busybox}`);
+    // A worker would make its own directory if the host had none.
+    await host.sh(`mkdir ${STOPS_DIR}; skiff up --nodes 2; skiff image load ${busybox}`);
   });
   beforeEach(async () => {
     await host.sh(`skiff up; kubectl delete pods --all --grace-period=1; rm -f ${STOPS_DIR}/*`);
