@@ -15,6 +15,8 @@ export interface PortForwardOptions {
 const MAX_ERROR_LENGTH = 4096;
 /** How long a response must pause before the client's half-close is passed on. */
 const HALF_CLOSE_QUIET = 250;
+/** On a busy node, a download pauses for longer than that by itself. */
+const DOWNLOAD = { bytes: 64 * 1024, quiet: 5000 };
 /** kubectl ends the whole port-forward at any error, and these concern a single connection. */
 const connectionError = /connection reset by peer|broken pipe/;
 
@@ -64,6 +66,7 @@ export async function forwardConnection(
   let message = '';
   let open = 2;
   let responding = false;
+  let bytesAfterHalfClose = 0;
   const end = () => {
     if (runtime.destroyed && !data.destroyed) message ||= `error forwarding port ${port}: lost the container runtime`;
     if (--open === 0) stop();
@@ -73,6 +76,7 @@ export async function forwardConnection(
   };
   const onData = (chunk: Buffer) => {
     responding = true;
+    if (data.readableEnded) bytesAfterHalfClose += chunk.length;
     if (!data.write(chunk)) session.pause();
   };
   session.open({ port, requestID: '0', streamType: 'error' }, { data: onError, end }).end();
@@ -81,7 +85,8 @@ export async function forwardConnection(
   const endWhenQuiet = () => {
     if (runtime.destroyed) return;
     responding = runtime.isPaused();
-    clock.after(HALF_CLOSE_QUIET, () => (responding ? endWhenQuiet() : upstream.end()));
+    const quiet = bytesAfterHalfClose < DOWNLOAD.bytes ? HALF_CLOSE_QUIET : DOWNLOAD.quiet;
+    clock.after(quiet, () => (responding ? endWhenQuiet() : upstream.end()));
   };
   data.on('data', (chunk: Buffer) => upstream.write(chunk) || data.pause());
   data.on('drain', () => session.resume());

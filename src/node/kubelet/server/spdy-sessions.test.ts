@@ -142,4 +142,24 @@ describe('port-forward', () => {
     await clock.advance(250);
     await expect.poll(() => ended).toBe(true);
   });
+
+  it('holds it back through longer pauses of a download', async () => {
+    const { session, data } = await connect(0);
+    let ended = false;
+    session.stream('data').onEnd = () => {
+      ended = true;
+    };
+    data.stream.end();
+    await expect.poll(() => clock.pending).toBe(1);
+    const send = async (text: string, total: number) => {
+      session.stream('data').write(text);
+      await expect.poll(() => data.chunks.join('').length).toBe(total);
+    };
+    await send('x'.repeat(65_536), 65_536);
+    await clock.advance(5000);
+    await send('x', 65_537);
+    expect(ended).toBe(false);
+    await clock.advance(10_000);
+    await expect.poll(() => ended).toBe(true);
+  });
 });
