@@ -113,7 +113,8 @@ export class History {
         state.swept = Math.max(last, goal);
         return removals;
       }
-      if (read++ === SLICE_CHANGES || slice.over) {
+      // Reading one large change can use up the slice, which would then be repeated for ever.
+      if (read === SLICE_CHANGES || (read > 0 && slice.over)) {
         state.swept = last;
         return removals;
       }
@@ -125,6 +126,7 @@ export class History {
         removals.push(position);
         state.historyBytes -= deletionBytes(change.key);
       }
+      read++;
       last = position;
       state.compacted = Math.max(state.compacted, revisionOf(position));
     }
