@@ -16,7 +16,7 @@ export interface Part {
 const suite = (...args: string[]): Part['command'] => [process.execPath, 'scripts/test.ts', ...args];
 
 /** These overload the machine themselves, by as much as their deadlines allow. */
-const OVERLOADING = ['test/long/rolling-updates.long.test.ts'];
+const OVERLOADING = ['test/long/rolling-updates.long.test.ts', 'test/long/tenant-memory.long.test.ts'];
 
 /** Each file is a part, because these suites take hours. */
 function filesOf(project: string): Part[] {
