@@ -206,7 +206,9 @@ describe.skipIf(reason !== undefined)('three nodes on a host that drops by defau
       kubectl wait pod/broken --for=jsonpath='{.status.containerStatuses[0].restartCount}'=1 --timeout=60s`);
     const summary = await host.sh('skiff diagnostics --name a up.tar.gz');
     expect(summary).toContain('Nodes: host, host-2, host-3');
-    expect(summary).toMatch(/Pod default\/broken: .*\/missing/);
+    // The cause would quote the command, which the archive leaves out.
+    expect(summary).toContain('- Pod default/broken: CommandNotFound\n');
+    expect(summary).toMatch(/Pod broken: Failed: .*\/missing/);
     expect(summary).toContain('host-2/agent.log: ERROR leaked [redacted] and [redacted]');
     expect(summary).not.toContain('Not collected');
     expect(await host.sh('stat -c %a up.tar.gz')).toBe('600');

@@ -74,16 +74,18 @@ describe.skipIf(reason)('three servers', () => {
     await expectEncrypted(c, a);
   });
 
-  test('a server that restarts with older flags changes neither the MTU nor the port, and says so', async () => {
+  test('a server that restarts has the MTU and the port that another one has set', async () => {
     await b.sh('skiff down; skiff up --pod-mtu 1340 --wireguard-port 51900');
     await expectMtu(1340);
-    expect(await a.sh('skiff down; skiff up 2>&1')).toContain("keeps --pod-mtu 1340, not this server's 1300");
+    expect(await a.sh('skiff down; skiff up 2>&1')).not.toContain('cluster keeps');
+    expect(await a.sh('skiff config view')).toMatch(/pod-mtu\W+1340/);
     await expectMtu(1340);
     await expectEncrypted(a, b, 51900);
   });
 
   test('one server turns encryption off for all, and the capture then shows the request', async () => {
-    await c.sh('skiff down; skiff up --pod-routing auto');
+    expect(await c.refusal('skiff down; skiff up --pod-routing auto')).toContain('give --wireguard-port=');
+    await c.sh('skiff up --pod-routing auto --wireguard-port=');
     expect(await capture(a, b)).toContain('GET /cgi-bin/who');
   });
 });
