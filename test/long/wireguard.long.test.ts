@@ -43,9 +43,11 @@ const NAT = `table inet nat {
   chain in { type filter hook forward priority 0; oifname != to1 ct direction original drop; }
 }`;
 
-/** All but WireGuard, TLS to the API server and kubelets, ICMP, and the outside client on the router. */
+/** An agent that starts asks the host's resolver for a name that begins with "loop". */
+const LOOP_PROBE = 'udp dst port 53 and (udp[21:4] = 0x6c6f6f70 or ip6[61:4] = 0x6c6f6f70)';
+/** All but that, WireGuard, TLS to the API server and kubelets, ICMP, and the outside client on the router. */
 const CLEAR_TEXT = `(ip or ip6) and not (udp port 51871 or tcp port 6443 or tcp port 10250 or icmp or icmp6 or ip6 multicast
-  or host 192.0.2.1 or host fd00:2::1)`;
+  or host 192.0.2.1 or host fd00:2::1 or (${LOOP_PROBE}))`;
 
 const namesOf = ({ dataDir }: SkiffCluster) => wireguardNames(kernelNames(clusterPaths(dataDir).clusterId));
 const statusOf = async (machine: SkiffCluster) => (await machine.skiff('status')).stdout;
