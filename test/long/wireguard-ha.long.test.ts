@@ -78,7 +78,7 @@ describe.skipIf(reason)('three servers', () => {
     await b.sh('skiff down; skiff up --pod-mtu 1340 --wireguard-port 51900');
     await expectMtu(1340);
     expect(await a.sh('skiff down; skiff up 2>&1')).not.toContain('cluster keeps');
-    expect(await a.sh('skiff config view')).toMatch(/pod-mtu\W+1340/);
+    expect(await a.sh('skiff config view')).toMatch(/pod-mtu +cluster +1340/);
     await expectMtu(1340);
     await expectEncrypted(a, b, 51900);
   });
