@@ -5,7 +5,7 @@ import type { Client } from '../../../kube/client/client.ts';
 import type { ClientConfig } from '../../../kube/client/http/config.ts';
 import { kubeconfigContexts, loadConfig } from '../../../kube/client/http/load-config.ts';
 import type { ClusterFlags } from '../../../kube/component-base/addon-cli.ts';
-import { machineClusters } from '../../../machine/data-dir/cluster-name.ts';
+import { DEFAULT_CLUSTER, machineClusters } from '../../../machine/data-dir/cluster-name.ts';
 import { withAdminClient } from '../../../machine/pki/admin-client.ts';
 import { isServedBy, loadContext } from '../flags/context-cluster.ts';
 import { requireAdminKubeconfig } from './admin-kubeconfig.ts';
@@ -29,11 +29,11 @@ function currentContext(): ClientConfig | undefined {
   }
 }
 
-/** The name of this machine's cluster that kubectl's current context is for, unless that is the one in `dataDir`. */
+/** The named cluster of this machine that kubectl's current context is for, unless that is the one in `dataDir`. */
 export function otherNamedCluster(dataDir: string, clusters = machineClusters()): string | undefined {
   const current = currentContext();
   if (!current || isServedBy(dataDir, current)) return undefined;
-  return clusters.find((one) => isServedBy(one.dataDir, current))?.name;
+  return clusters.find((one) => one.name !== DEFAULT_CLUSTER && isServedBy(one.dataDir, current))?.name;
 }
 
 /** A remedy may be run later, or in a shell without sudo, where kubectl's current context is another cluster. */
