@@ -94,7 +94,10 @@ async function stop(): Promise<void> {
   await dashboard?.stop();
 }
 
-afterEach(() => expect(tab.errors.splice(0)).toEqual([]));
+afterEach(async ({ task }) => {
+  if (task.result?.state === 'fail') console.log(page.url(), await page.locator('body').ariaSnapshot());
+  expect(tab.errors.splice(0)).toEqual([]);
+});
 
 /** What must work on any cluster. */
 function commonTests(): void {
@@ -166,7 +169,9 @@ function commonTests(): void {
     await click(page, 'Scale');
     await page.getByLabel('Replicas').fill('2');
     await page.keyboard.press('Enter');
-    await see(page, /\d of 2 ready/);
+    await see(page, 'scaled to 2 replicas');
+    // Without nodes, the problem of its two pods replaces the count after a while.
+    await see(page, /\d of 2 ready|and 1 more Pod of Deployment web/);
     await click(page, 'Restart');
     await click(page, 'Restart');
     await see(page, 'is restarting');
