@@ -4,7 +4,7 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { TestDataDir } from '../../../test/support/backup-fixture.ts';
 import { checkState } from './state-health.ts';
 
-/** A process that has only this file open. The test's own process also has the stores of tests in other threads. */
+/** A process that has only this file open. The test's own process may also have the stores of other tests. */
 function holderOf(file: string): number {
   const descriptor = openSync(file, 'r');
   const child = spawn('sleep', ['600'], { stdio: [descriptor, 'ignore', 'ignore'] });
