@@ -5,6 +5,7 @@ import type { PersistentVolume, Pod } from '../../kube/api/core/v1.gen.ts';
 import { allContainers } from '../../kube/api/helpers/pod-containers.ts';
 import { isPodActive } from '../../kube/api/helpers/pod-status.ts';
 import { isWithin } from '../../lib/fs/mount-table.ts';
+import { listSome } from '../../lib/list-some.ts';
 import { fullImageName } from '../../node/container-runtime/oci/image-name.ts';
 import { flagsOfNode, parseHostPathAlias } from '../settings/node-values.ts';
 import { SettingValues } from '../settings/values.ts';
@@ -12,8 +13,7 @@ import type { SavedNode } from './description.ts';
 
 const MAX_LISTED = 10;
 
-export const someOf = (names: readonly string[]): string =>
-  names.slice(0, MAX_LISTED).join(', ') + (names.length > MAX_LISTED ? ` and ${names.length - MAX_LISTED} more` : '');
+export const someOf = (names: readonly string[]): string => listSome(names, MAX_LISTED);
 
 /** Where a node's path is on the machine; nothing if that is read-only. */
 function writablePath(path: string, agentFlags: readonly string[], node = ''): string[] {

@@ -1,4 +1,5 @@
 import { isIP } from 'node:net';
+import { listSome } from '../../../lib/list-some.ts';
 import type { Endpoint, EndpointLookup } from '../model/endpoints.ts';
 import type { Backend, Filter, HttpRule, Listener, ObjectRef, Problem } from '../model/model.ts';
 import { matchesRegex } from '../model/regex.ts';
@@ -112,8 +113,7 @@ function explainBackends(backends: readonly Backend[], { endpoints }: RoutingSta
 }
 
 const MAX_RANGES = 5;
-const rangesText = (cidrs: readonly string[]) =>
-  cidrs.slice(0, MAX_RANGES).join(', ') + (cidrs.length > MAX_RANGES ? ` and ${cidrs.length - MAX_RANGES} more` : '');
+const rangesText = (cidrs: readonly string[]) => listSome(cidrs, MAX_RANGES);
 
 /** What depends on the client, which the question does not name. */
 function conditionOf(filter: Filter): string[] {

@@ -1,3 +1,4 @@
+import { familyOfRange } from '../../../lib/net/ip.ts';
 import { readHostAddress } from '../../addressing/addresses.ts';
 import { commandFor } from '../../data-dir/invocation.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
@@ -10,9 +11,7 @@ export function describeAddressMove(
   hostAddress = readHostAddress,
 ): string[] {
   const restart = `Restarting Skiff with node address ${firstNodeIp(settings)}. Containers keep running.`;
-  const own = settings.clusterCidr
-    .split(',')
-    .flatMap((cidr) => hostAddress(cidr.includes(':') ? 'IPv6' : 'IPv4') ?? []);
+  const own = settings.clusterCidr.split(',').flatMap((cidr) => hostAddress(familyOfRange(cidr) ?? 'IPv4') ?? []);
   if (settings.nodeIp !== undefined || own.length === 0) return [restart];
   const remedy = commandFor(paths, `up --node-ip ${own.join()}`);
   return [restart, `Other machines no longer reach NodePorts and LoadBalancers. To allow that again, run: ${remedy}`];

@@ -1,4 +1,5 @@
 import type { ObjectRef } from '../../../kube/api/machinery/object-ref.ts';
+import { listSome } from '../../../lib/list-some.ts';
 
 export type Labels = Readonly<Record<string, string>>;
 
@@ -17,8 +18,7 @@ export const printable = (text: string): string => text.replace(/[\p{Cc}\p{Cf}]/
 const MAX_LISTED = 8;
 
 export function listed(items: readonly (string | number)[]): string {
-  const more = items.length - MAX_LISTED;
-  return items.slice(0, MAX_LISTED).join(', ') + (more > 0 ? ` and ${more} more` : '') || 'none';
+  return listSome(items, MAX_LISTED) || 'none';
 }
 
 const MAX_CANDIDATES = 500;
