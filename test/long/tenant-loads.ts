@@ -41,7 +41,8 @@ export class Load {
     this.#open.add(one);
     one.on('error', () => {});
     one.on('close', () => this.#open.delete(one));
-    if (this.isStopped) one.destroy();
+    // Not at once, because a request on a destroyed session throws.
+    if (this.isStopped) setImmediate(() => one.destroy());
     return one;
   }
 
@@ -69,8 +70,7 @@ export class Load {
     return (token, method, path, headers) => {
       if (!session || session.closed || session.destroyed) {
         const settings = reads ? {} : { initialWindowSize: 1024 };
-        session = connectHttp2(`https://127.0.0.1:${this.#port}`, { ...options, settings });
-        this.#open.add(session.on('error', () => {}));
+        session = this.#keep(connectHttp2(`https://127.0.0.1:${this.#port}`, { ...options, settings }));
       }
       const stream = session.request({
         ':method': method,
@@ -194,7 +194,7 @@ export const loads: Readonly<Record<string, (load: Load, accounts: readonly stri
     const first = await text(send('greedy', 'GET', `${MAPS}?limit=1`).end().pause());
     const path = `${MAPS}?resourceVersionMatch=Exact&resourceVersion=${/"resourceVersion":"(\d+)"/.exec(first)?.[1]}`;
     const stalled = load.http2(false);
-    return Promise.all([rewrites(load), load.repeat(20, () => answered(stalled('greedy', 'GET', path)))]);
+    return Promise.all([rewrites(load), load.repeat(100, () => answered(stalled('greedy', 'GET', path)))]);
   },
 
   'stalled watches of objects that change'(load) {

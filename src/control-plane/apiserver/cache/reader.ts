@@ -7,7 +7,6 @@ import type { Logger } from '../../../lib/log.ts';
 import { type Claim, MemoryBudget } from '../../../lib/memory/memory-budget.ts';
 import { inRange } from '../../store/keys.ts';
 import { CompactedError, prefixEnd, type Store } from '../../store/store.ts';
-import { shareExceeded } from '../in-flight/refusal.ts';
 import { inProcess } from '../in-flight/tenant.ts';
 import type {
   CoreWatch,
@@ -19,13 +18,14 @@ import type {
   StoredList,
   WatchParameters,
 } from '../interfaces/core.ts';
-import { LOAD_PAGE, PAGE_BYTES, type WatchCaches } from './caches.ts';
+import type { WatchCaches } from './caches.ts';
 import { type ContinueToken, decodeContinue, encodeContinue, expiredContinue } from './continue-token.ts';
 import { Entry } from './entry.ts';
 import { History } from './history.ts';
 import { listRevision, readRevision } from './resource-version.ts';
 import { compileSelection, type Selection } from './selection.ts';
 import { type Snapshot, snapshotAt } from './snapshot.ts';
+import { type Page, StoreLister } from './store-lister.ts';
 import type { WatchCache } from './watch-cache.ts';
 import { MAX_QUEUED_BYTES, Watcher } from './watcher.ts';
 
@@ -63,6 +63,7 @@ interface Bookmarked {
 /** Implements get, list and watch, including resourceVersion, limit, continue and selectors. */
 export class Reader {
   readonly #store: Store;
+  readonly #storeLister: StoreLister;
   readonly #caches: WatchCaches;
   readonly #clock: Clock;
   readonly #log: Logger;
@@ -75,6 +76,7 @@ export class Reader {
 
   constructor(options: ReaderOptions) {
     this.#store = options.store;
+    this.#storeLister = new StoreLister(options.store);
     this.#caches = options.caches;
     this.#clock = options.clock;
     this.#log = options.log;
@@ -193,36 +195,9 @@ export class Reader {
     if (revision < this.#store.compactedRevision) throw tooOld();
     const snapshot = snapshotAt(cache, revision);
     if (snapshot) return fromCache(snapshot, start, end, selection, limit, revision);
-    const chunk = limit > 0 ? Math.max(limit, selection.all ? 0 : 500) : LOAD_PAGE;
-    const entries: Entry[] = [];
-    let copied = 0;
-    try {
-      for (let from = start; ; ) {
-        const options = { revision, limit: chunk, maxBytes: PAGE_BYTES, partialCount: limit === 0 };
-        const range = await this.#store.range(from, end, options).catch((error: unknown) => {
-          throw error instanceof CompactedError ? tooOld() : error;
-        });
-        for (const [i, kv] of range.items.entries()) {
-          const cached = cache.get(kv.key);
-          const entry = cached?.revision === kv.modRevision ? cached : Entry.fromStore(kv);
-          if (!selection.matches(entry)) continue;
-          entries.push(entry);
-          if (claim && entry !== cached) {
-            copied += entry.bytes;
-            claim.add(entry.bytes);
-            if (claim.isClosed) throw shareExceeded(claim.tenant);
-          }
-          const remaining = range.count - i - 1;
-          if (entries.length === limit && remaining > 0) return { entries, revision, next: `${kv.key}\0`, remaining };
-        }
-        const last = range.items.at(-1);
-        if (!last || range.items.length >= range.count) return { entries, revision, next: undefined, remaining: 0 };
-        from = `${last.key}\0`;
-      }
-    } finally {
-      // From here on, the response counts them.
-      claim?.add(-copied);
-    }
+    return this.#storeLister.list(cache, { start, end, selection, revision, limit, claim }).catch((error: unknown) => {
+      throw error instanceof CompactedError ? tooOld() : error;
+    });
   }
 
   /** The revision that the cache's contents reflect. */
@@ -363,14 +338,6 @@ export class Reader {
 function shown(entries: readonly Entry[], view: View): readonly Stored[] {
   const views = entries.map(view);
   return views.every((one, i) => one === entries[i]) ? entries : views;
-}
-
-interface Page {
-  readonly entries: readonly Entry[];
-  readonly revision: number;
-  /** The first key of the next page; undefined on the last page. */
-  readonly next: string | undefined;
-  readonly remaining: number;
 }
 
 async function fromCache(
