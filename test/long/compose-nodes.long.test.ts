@@ -3,7 +3,7 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { eventually } from '../support/eventually.ts';
-import { installTarball, packTarball, pathWithNode } from '../support/hosts/programs/package.ts';
+import { installTarball, packCurrentBuild, pathWithNode } from '../support/hosts/programs/package.ts';
 import { startRegistry } from '../support/hosts/programs/registry.ts';
 import { whyNoProgram } from '../support/hosts/requirements.ts';
 import { SkiffCluster } from '../support/hosts/skiff-cluster.ts';
@@ -33,7 +33,10 @@ describe.skipIf(process.getuid?.() !== 0 || whyNoProgram('buildah', 'docker-regi
     beforeAll(async () => {
       cluster = await SkiffCluster.create('stack');
       mkdirSync(join(cluster.home, 'pack'));
-      cluster.command = await installTarball(await packTarball(join(cluster.home, 'pack')), join(cluster.home, 'user'));
+      cluster.command = await installTarball(
+        await packCurrentBuild(join(cluster.home, 'pack')),
+        join(cluster.home, 'user'),
+      );
       cluster.env.PATH = pathWithNode;
       await cluster.up('--nodes', '2', '--registry-mirror', 'mirrored.test=http://127.0.0.1:5000');
     });

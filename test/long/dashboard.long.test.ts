@@ -17,7 +17,7 @@ import {
   type Tab,
   typeManifest,
 } from '../support/hosts/programs/dashboard-browser.ts';
-import { installTarball, packTarball, pathWithNode } from '../support/hosts/programs/package.ts';
+import { installTarball, packCurrentBuild, pathWithNode } from '../support/hosts/programs/package.ts';
 import {
   peerDir,
   unmet,
@@ -197,7 +197,7 @@ describe.skipIf(reason !== undefined)('the dashboard of the installed package', 
   beforeAll(async () => {
     cluster = await SkiffCluster.create('dashboard');
     cluster.env.PATH = pathWithNode;
-    cluster.command = await installTarball(await packTarball(cluster.home), join(cluster.home, 'project'));
+    cluster.command = await installTarball(await packCurrentBuild(cluster.home), join(cluster.home, 'project'));
     await cluster.up('--nodes', '2');
     const child = cluster.namespace.spawn(cluster.command, ['dashboard', '--no-open', '--port', '8001'], cluster.env);
     await start(child, launchChromium(cluster.namespace));

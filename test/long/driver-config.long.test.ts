@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { BASE_IMAGE, EngineHost } from '../support/hosts/engine-host.ts';
 import { engineFiles } from '../support/hosts/programs/engine-files.ts';
-import { installTarball, packTarball } from '../support/hosts/programs/package.ts';
+import { installTarball, packCurrentBuild } from '../support/hosts/programs/package.ts';
 import { whyNoContainers, whyNoKubectl } from '../support/hosts/requirements.ts';
 
 describe.skipIf(whyNoContainers() ?? whyNoKubectl())('the configuration of a cluster in Docker', () => {
@@ -18,7 +18,7 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('the configuration of a clu
       kubectl --kubeconfig /dev/null -s "$server" --insecure-skip-tls-verify --token ${token} auth whoami 2>&1 || true`);
 
   beforeAll(async () => {
-    const command = await installTarball(await packTarball(dir), join(dir, 'package'));
+    const command = await installTarball(await packCurrentBuild(dir), join(dir, 'package'));
     chmodSync(dir, 0o755);
     host = await EngineHost.create('docker', engineFiles('docker'), command);
     await host.sh(`mkdir ~/shared; skiff up --base-image ${BASE_IMAGE} --driver docker --mount ~/shared --max-pods 50`);

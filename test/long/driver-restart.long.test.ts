@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { eventually } from '../support/eventually.ts';
 import { BASE_IMAGE, EngineHost } from '../support/hosts/engine-host.ts';
 import { engineFiles } from '../support/hosts/programs/engine-files.ts';
-import { installTarball, packTarball } from '../support/hosts/programs/package.ts';
+import { installTarball, packCurrentBuild } from '../support/hosts/programs/package.ts';
 import { whyNoContainers } from '../support/hosts/requirements.ts';
 import { busyboxImage } from '../support/hosts/workloads/busybox-image.ts';
 
@@ -21,7 +21,7 @@ describe.skipIf(whyNoContainers())('restarts in the container driver', () => {
     host.machine.sh('setsid docker-registry serve registry.yml >>registry.log 2>/dev/null </dev/null &');
   beforeAll(async () => {
     chmodSync(dir, 0o755);
-    const command = await installTarball(await packTarball(dir), join(dir, 'project'));
+    const command = await installTarball(await packCurrentBuild(dir), join(dir, 'project'));
     host = await EngineHost.create('docker', engineFiles('docker'), command);
     const storage = { filesystem: { rootdirectory: join(host.machine.dir, 'registry') } };
     await host.machine.sh('cat >registry.yml', JSON.stringify({ version: '0.1', storage, http: { addr: REGISTRY } }));

@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { BASE_IMAGE, EngineHost } from '../support/hosts/engine-host.ts';
 import { engineFiles } from '../support/hosts/programs/engine-files.ts';
-import { checkOutRelease, installTarball, npm, packTarball } from '../support/hosts/programs/package.ts';
+import { checkOutRelease, installTarball, npm, packCurrentBuild } from '../support/hosts/programs/package.ts';
 import { whyNoContainers, whyNoKubectl } from '../support/hosts/requirements.ts';
 import { busyboxImage } from '../support/hosts/workloads/busybox-image.ts';
 import { runAll, SAVED, savingPod } from './saving-pods.ts';
@@ -17,7 +17,7 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('pods of the container driv
   const busybox = join(dir, 'busybox.tar');
   beforeAll(async () => {
     // The node image is made of the packed files.
-    command = await installTarball(await packTarball(dir), join(dir, 'new'));
+    command = await installTarball(await packCurrentBuild(dir), join(dir, 'new'));
     const release = dirname(await checkOutRelease('5854a4e4', join(dir, 'release')));
     const tarball = join(
       dir,

@@ -8,7 +8,7 @@ import { chartArchive } from '../support/charts.ts';
 import { gateway, httpListener, route, smallCrds, toService } from '../support/gateway-api.ts';
 import { BASE_IMAGE, EngineHost } from '../support/hosts/engine-host.ts';
 import { engineFiles } from '../support/hosts/programs/engine-files.ts';
-import { installTarball, packTarball } from '../support/hosts/programs/package.ts';
+import { installTarball, packCurrentBuild } from '../support/hosts/programs/package.ts';
 import { helmProgram, whyNoContainers, whyNoHelm, whyNoKubectl } from '../support/hosts/requirements.ts';
 import { busyboxImage } from '../support/hosts/workloads/busybox-image.ts';
 
@@ -70,7 +70,7 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl() ?? whyNoHelm())('the contain
     copyFileSync(archive, busybox);
     rmSync(dirname(archive), { recursive: true });
     chmodSync(busybox, 0o644);
-    command = await installTarball(await packTarball(dir), join(dir, 'project'));
+    command = await installTarball(await packCurrentBuild(dir), join(dir, 'project'));
   });
   afterAll(() => rmSync(dir, { recursive: true, force: true }));
 

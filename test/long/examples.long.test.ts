@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { installTarball, packTarball, pathWithNode } from '../support/hosts/programs/package.ts';
+import { installTarball, packCurrentBuild, pathWithNode } from '../support/hosts/programs/package.ts';
 import { whyNoProgram } from '../support/hosts/requirements.ts';
 
 const root = join(import.meta.dirname, '..', '..');
@@ -19,7 +19,7 @@ async function run(command: string, args: string[], cwd = project, env = {}): Pr
 }
 
 beforeAll(async () => {
-  skiff = await installTarball(await packTarball(dir), project);
+  skiff = await installTarball(await packCurrentBuild(dir), project);
   cpSync(join(root, 'examples'), project, { recursive: true });
   // The user's own development dependencies, without a download.
   for (const name of ['vitest', 'yaml', '@types/node', '@kubernetes/client-node']) {

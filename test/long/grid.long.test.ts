@@ -19,7 +19,7 @@ import {
   launchChromium,
   see,
 } from '../support/hosts/programs/dashboard-browser.ts';
-import { installTarball, packTarball, pathWithNode } from '../support/hosts/programs/package.ts';
+import { installTarball, packCurrentBuild, pathWithNode } from '../support/hosts/programs/package.ts';
 import { whyNoContainers, whyNoKubectl, whyNoProgram } from '../support/hosts/requirements.ts';
 import { SkiffCluster } from '../support/hosts/skiff-cluster.ts';
 import { busyboxImageName } from '../support/hosts/workloads/busybox-image.ts';
@@ -101,7 +101,7 @@ describe.skipIf(reason !== undefined)('the grid add-on of the installed package'
   beforeAll(async () => {
     cluster = await SkiffCluster.create('grid');
     boinc = unpackBoinc();
-    cluster.command = await installTarball(await packTarball(cluster.home), at('project'));
+    cluster.command = await installTarball(await packCurrentBuild(cluster.home), at('project'));
     cluster.env.PATH = pathWithNode;
     execFileSync(join(example, 'make-inputs.sh'), [at('ranges')]);
     await cluster.up();

@@ -8,7 +8,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vit
 import { eventually } from '../support/eventually.ts';
 import { Lan } from '../support/hosts/machines.ts';
 import { PrivateHost } from '../support/hosts/private-host.ts';
-import { installTarball, packTarball } from '../support/hosts/programs/package.ts';
+import { installTarball, packCurrentBuild } from '../support/hosts/programs/package.ts';
 import { whyNoContainers, whyNoKubectl, whyNoProgram } from '../support/hosts/requirements.ts';
 import { busyboxImage } from '../support/hosts/workloads/busybox-image.ts';
 import { installBoinc, prometheusImage } from './guide-programs.ts';
@@ -54,7 +54,7 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('guides', () => {
     dir = mkdtempSync(join(tmpdir(), 'skiff-guides-'));
     project = join(dir, 'project');
     busybox = await busyboxImage();
-    skiff = await installTarball(await packTarball(dir), project);
+    skiff = await installTarball(await packCurrentBuild(dir), project);
     // The user's own development dependencies, without a download.
     for (const name of ['vitest', '.bin/vitest', '@types/node']) {
       const link = join(project, 'node_modules', name);

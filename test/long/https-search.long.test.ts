@@ -7,7 +7,7 @@ import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { copier, createCopied } from '../../src/testing/cluster/copier.testing.ts';
 import { searchFaults } from '../../src/testing/cluster/index.ts';
-import { installTarball, packTarball, pathWithNode } from '../support/hosts/programs/package.ts';
+import { installTarball, packCurrentBuild, pathWithNode } from '../support/hosts/programs/package.ts';
 import { whyNoProgram } from '../support/hosts/requirements.ts';
 
 const root = join(import.meta.dirname, '..', '..');
@@ -17,7 +17,7 @@ const readme = readFileSync(join(root, 'examples/fault-search/README.md'), 'utf8
 let path: string;
 
 beforeAll(async () => {
-  path = `${dirname(await installTarball(await packTarball(dir), project))}:${pathWithNode}`;
+  path = `${dirname(await installTarball(await packCurrentBuild(dir), project))}:${pathWithNode}`;
   cpSync(join(root, 'examples/fault-search'), project, { recursive: true });
   mkdirSync(join(dir, 'node_modules'));
   symlinkSync(join(root, 'node_modules/@kubernetes'), join(dir, 'node_modules/@kubernetes'));

@@ -8,7 +8,7 @@ import { BASE_IMAGE, EngineHost } from '../support/hosts/engine-host.ts';
 import type { Host } from '../support/hosts/host.ts';
 import { PrivateHost } from '../support/hosts/private-host.ts';
 import { engineFiles } from '../support/hosts/programs/engine-files.ts';
-import { installTarball, packTarball } from '../support/hosts/programs/package.ts';
+import { installTarball, packCurrentBuild } from '../support/hosts/programs/package.ts';
 import { whyNoContainers, whyNoKubectl } from '../support/hosts/requirements.ts';
 import { podManifest } from '../support/hosts/workloads/image-pods.ts';
 import { copyBusybox } from '../support/hosts/workloads/multi-node.ts';
@@ -85,7 +85,7 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl()).each(['native', 'docker'] a
   beforeAll(async () => {
     if (driver === 'native') host = machine = await PrivateHost.create();
     else {
-      const command = await installTarball(await packTarball(dir), join(dir, 'package'));
+      const command = await installTarball(await packCurrentBuild(dir), join(dir, 'package'));
       chmodSync(dir, 0o755);
       const engine = await EngineHost.create('docker', engineFiles('docker'), command);
       [host, machine, root] = [engine, engine.machine, engine.as('root')];

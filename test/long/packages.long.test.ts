@@ -15,7 +15,7 @@ import {
   type Tab,
   typeManifest,
 } from '../support/hosts/programs/dashboard-browser.ts';
-import { installTarball, packTarball, pathWithNode } from '../support/hosts/programs/package.ts';
+import { installTarball, packCurrentBuild, pathWithNode } from '../support/hosts/programs/package.ts';
 import { password, startRegistry, type TestRegistry, username } from '../support/hosts/programs/registry.ts';
 import { toolPath, unmet, whyNoContainers, whyNoKubectl, whyNoProgram } from '../support/hosts/requirements.ts';
 import { SkiffCluster } from '../support/hosts/skiff-cluster.ts';
@@ -35,7 +35,7 @@ async function useHelm3({ env, namespace }: SkiffCluster) {
 
 describe.skipIf(reason !== undefined || lacksHelm3)('the installed package with Helm 3', () => {
   packageScenarios('helm3', async (cluster) => {
-    cluster.command = await installTarball(await packTarball(cluster.home), join(cluster.home, 'project'));
+    cluster.command = await installTarball(await packCurrentBuild(cluster.home), join(cluster.home, 'project'));
     await useHelm3(cluster);
   });
 });

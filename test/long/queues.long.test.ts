@@ -14,7 +14,7 @@ import { seededRandom } from '../../src/lib/seeded-random.ts';
 import { clusterPaths } from '../../src/machine/data-dir/paths.ts';
 import { connect } from '../../src/machine/pki/connect.ts';
 import { freePort } from '../support/free-port.ts';
-import { installTarball, packTarball, pathWithNode } from '../support/hosts/programs/package.ts';
+import { installTarball, packCurrentBuild, pathWithNode } from '../support/hosts/programs/package.ts';
 import { whyNoContainers, whyNoKubectl } from '../support/hosts/requirements.ts';
 import { SkiffCluster } from '../support/hosts/skiff-cluster.ts';
 import { Team } from '../support/queues.ts';
@@ -29,7 +29,7 @@ test.skipIf(reason !== undefined)('a queued Job runs on real containers, and is 
   const cluster = await SkiffCluster.create('queues');
   onTestFinished(() => cluster.remove());
   cluster.env.PATH = pathWithNode;
-  cluster.command = await installTarball(await packTarball(cluster.home), join(cluster.home, 'project'));
+  cluster.command = await installTarball(await packCurrentBuild(cluster.home), join(cluster.home, 'project'));
   await cluster.up();
   expect((await cluster.skiff('addon', 'enable', 'queues')).stdout).toBe('Add-on queues is enabled.\n');
   const example = readFileSync(join(import.meta.dirname, 'queues-example.yaml'), 'utf8');

@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { BASE_IMAGE, EngineHost } from '../support/hosts/engine-host.ts';
 import { engineFiles } from '../support/hosts/programs/engine-files.ts';
-import { installTarball, packTarball } from '../support/hosts/programs/package.ts';
+import { installTarball, packCurrentBuild } from '../support/hosts/programs/package.ts';
 import { whyNoContainers, whyNoKubectl } from '../support/hosts/requirements.ts';
 import { busyboxImage } from '../support/hosts/workloads/busybox-image.ts';
 import { podManifest } from '../support/hosts/workloads/image-pods.ts';
@@ -16,7 +16,7 @@ test.skipIf(whyNoContainers() ?? whyNoKubectl())(
   async () => {
     const dir = mkdtempSync(join(tmpdir(), 'skiff-saved-'));
     onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
-    const command = await installTarball(await packTarball(dir), join(dir, 'new'));
+    const command = await installTarball(await packCurrentBuild(dir), join(dir, 'new'));
     const image = await busyboxImage();
     onTestFinished(() => rmSync(dirname(image), { recursive: true }));
     for (const path of [dir, dirname(image), image]) chmodSync(path, 0o755);

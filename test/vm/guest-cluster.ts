@@ -5,7 +5,7 @@ import { basename, dirname, join } from 'node:path';
 import { afterAll, afterEach, beforeAll } from 'vitest';
 import type { Pod } from '../../src/kube/api/core/v1.gen.ts';
 import { eventually } from '../support/eventually.ts';
-import { installTarball, packTarball } from '../support/hosts/programs/package.ts';
+import { installTarball, packCurrentBuild } from '../support/hosts/programs/package.ts';
 import { kubectlProgram } from '../support/hosts/requirements.ts';
 import { busyboxImage } from '../support/hosts/workloads/busybox-image.ts';
 import { podManifest } from '../support/hosts/workloads/image-pods.ts';
@@ -128,7 +128,7 @@ export class GuestCluster {
   /** npm runs on the host, because the guest reaches no registry. The result is a disk, mounted at /opt/skiff. */
   async #install(): Promise<void> {
     const [project, disk] = [join(this.#dir, 'project'), join(this.#dir, 'project.raw')];
-    await installTarball(await packTarball(this.#dir), project);
+    await installTarball(await packCurrentBuild(this.#dir), project);
     const image = await busyboxImage();
     copyFileSync(image, join(project, basename(BUSYBOX_ARCHIVE)));
     rmSync(dirname(image), { recursive: true });
