@@ -31,6 +31,11 @@ export interface ControllerOptions {
    * @deprecated Only Skiff's own components need it.
    */
   readonly objectOf?: (key: string) => WorkObject | undefined;
+  /**
+   * Called instead of `reconcile` for a key that the crash guard has quarantined.
+   * @internal
+   */
+  readonly onSkipped?: (key: string) => void;
 }
 
 export interface RunningController {
@@ -67,7 +72,10 @@ export function runController(options: ControllerOptions): RunningController {
         if (abort.signal.aborted) return;
         if (guarded) {
           const item = { worker: name, key, object: options.objectOf?.(key) };
-          if (guarded.skips(item)) continue;
+          if (guarded.skips(item)) {
+            options.onSkipped?.(key);
+            continue;
+          }
           record = guarded.guard.begin(item);
           afterMicrotasks(record.suspend);
         }

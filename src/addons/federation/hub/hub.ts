@@ -181,9 +181,11 @@ async function start(context: HubContext, manager: ComponentManager): Promise<vo
       if (selected.includes('batch/CronJob')) selected.push('batch/Job');
       await templates.use(selected.filter((kind) => !isLocalKind(kind) && templates.typeOf(kind)));
     } finally {
-      if (seen === outdated.get(key) && outdated.delete(key) && outdated.size === 0)
-        for (const member of fleet.members.values()) member.resync();
+      if (seen === outdated.get(key)) stopAwaiting(key);
     }
+  }
+  function stopAwaiting(key: string): void {
+    if (outdated.delete(key) && outdated.size === 0) for (const member of fleet.members.values()) member.resync();
   }
   function objectOf(key: string) {
     const type = templates.typeOf(key);
@@ -206,6 +208,8 @@ async function start(context: HubContext, manager: ComponentManager): Promise<vo
       log,
       reconcile,
       objectOf,
+      // Like a template whose planning fails, it keeps its stored Placement, and the dependencies in that.
+      onSkipped: stopAwaiting,
       isUnfinished,
     }),
   );
