@@ -10,6 +10,9 @@ import { podManifest } from '../support/hosts/workloads/image-pods.ts';
 
 const skip = whyNoContainers() ?? whyNoKubectl() ?? whyNoProgram('restic');
 
+/** ext4 releases reserved and deleted blocks when it syncs, so one round may leave room. */
+const FILL = 'for round in 1 2 3; do sync -f nas; cat /dev/zero >>nas/photos || true; done';
+
 describe.skipIf(skip)('faults during backups', () => {
   let host: PrivateHost;
   let image: string;
@@ -98,7 +101,7 @@ describe.skipIf(skip)('faults during backups', () => {
   });
 
   test.for([
-    ['full', 'cat /dev/zero >nas/photos || true', 'rm nas/photos', /no space left/i],
+    ['full', FILL, 'rm nas/photos', /no space left/i],
     ['read-only', 'mount -o remount,ro nas', 'mount -o remount,rw nas', /read-only file system/i],
     ['not mounted', 'umount nas', 'test ! -e nas/skiff; mount -o loop nas.img nas', /no backup repository/],
     ['hung', 'fsfreeze -f nas', 'fsfreeze -u nas', /has not answered/],
@@ -117,4 +120,15 @@ describe.skipIf(skip)('faults during backups', () => {
       await expectIntact(live);
     },
   );
+
+  test('a target with no room for a volume gets an incomplete backup with its last copy', async () => {
+    await host.sh('skiff backups run');
+    await change();
+    await host.sh(`${FILL}; truncate -s -5M nas/photos; sync -f nas`);
+    expect(await host.refusal('skiff backups run')).toMatch(/no space left/i);
+    await host.sh('rm nas/photos');
+    const { code, stdout, stderr } = await host.attempt('skiff backups verify');
+    expect([code, stderr]).toEqual([1, expect.stringContaining('can be restored, but it is incomplete')]);
+    expect(stdout + stderr).toContain('✓ Restore default/data');
+  });
 });
