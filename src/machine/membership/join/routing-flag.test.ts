@@ -3,7 +3,7 @@ import { dirname } from 'node:path';
 import { expect, test } from 'vitest';
 import { scratchDirectory } from '../../../../test/support/backup-fixture.ts';
 import { clusterPaths } from '../../data-dir/paths.ts';
-import { explicitFlags } from './routing-flag.ts';
+import { explicitFlags, overriddenFlags } from './routing-flag.ts';
 import { inheritedFlagsFile, sharedFlagsFile, writeFlagsFile } from './shared-flags.ts';
 
 test.each([
@@ -34,4 +34,11 @@ test('an unchanged --pod-mtu is explicit only on the embedded store', () => {
   expect(explicitFlags(paths, { 'pod-mtu': '1300' }, { shared: true })).toEqual([]);
   expect(explicitFlags(paths, { 'pod-mtu': '1400' }, { shared: true })).toEqual(['pod-mtu']);
   expect(explicitFlags(paths, { 'pod-mtu': '1300' }, { shared: false })).toEqual(['pod-mtu']);
+});
+
+test("only a given flag that differs from the cluster's value is warned of", () => {
+  const cluster = { 'pod-routing': 'wireguard', 'wireguard-port': '51820', 'pod-mtu': '1300' };
+  expect(overriddenFlags({ 'pod-routing': 'wireguard', 'pod-mtu': '1400' }, cluster)).toEqual([
+    expect.stringContaining("the cluster keeps --pod-mtu 1300, not this server's 1400"),
+  ]);
 });
