@@ -37,12 +37,18 @@ const MEANT: ReadonlyMap<string, string> = new Map([
   ...KUBECTL_VERBS.split(' ').map((verb) => [verb, `"skiff kubectl ${verb}"`] as const),
 ]);
 
+const isFlagOfSubcommand = ({ commands }: Command, flag: string): boolean =>
+  commands.some(({ options }) => options.some(({ long }) => long === flag));
+
 /** One of Commander's errors, as one line with Skiff's prefix. */
 export function usageMessage(command: Command, text: string): string {
   const line = text
     .trim()
     .replace(/^error: /, '')
     .replaceAll('\n', ' ');
+  const [, flag] = /^unknown option '(--[\w-]+)/.exec(line) ?? [];
+  if (flag && isFlagOfSubcommand(command, flag))
+    return `skiff: ${flag} is a flag of a subcommand, and goes after it (see --help)`;
   const [unknown, word = ''] = /^unknown command '(.*?)'/.exec(line) ?? [];
   const meant = command.parent ? undefined : MEANT.get(word);
   const cost = DELETING_VERBS.includes(word) ? ` ${CLUSTER_RESET_COST}` : '';
