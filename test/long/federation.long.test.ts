@@ -190,6 +190,8 @@ test('a hub process that is killed at seeded points leaves no orphan and deletes
     await realClock.sleep(random() * 50);
     await stopProcess(server, 'SIGKILL');
     await hub.client.close();
+    // The crash guard would add up these kills, and skip an unlucky template for minutes.
+    rmSync(clusterPaths(dataDir).quarantine, { force: true });
     hub = await start();
   }
   await poll(copies).toEqual(expected());
