@@ -20,12 +20,14 @@ test('follows a test, also through a wrapper script, but not a shell or the pare
   expect(await watchedIn(['node'])).toBeUndefined();
 });
 
-test('refuses an unclear setting', () => {
-  expect(() => endWithTest({ SKIFF_ENVTEST_STOP_WITH_PARENT: 'yes' })).toThrow('must be 1 or 0');
+test('refuses an unclear setting', async () => {
+  await expect(endWithTest({ SKIFF_ENVTEST_STOP_WITH_PARENT: 'yes' })).rejects.toThrow('must be 1 or 0');
 });
 
+// It stalls after it has reported, as on a busy machine, so the test dies before it does anything more.
 const SERVER = `import { endWithTest } from ${JSON.stringify(import.meta.resolve('./parent.ts'))};
-  endWithTest({ SKIFF_ENVTEST_STOP_WITH_PARENT: '1' }); setInterval(() => {}, 1000); console.log(process.pid);`;
+  await endWithTest({ SKIFF_ENVTEST_STOP_WITH_PARENT: '1' }); setInterval(() => {}, 1000); console.log(process.pid);
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 200);`;
 
 test.runIf(process.platform === 'linux').each([
   ['directly', 'exec "$0" --input-type=module -e "$1"'],

@@ -43,17 +43,20 @@ async function describeProcess(pid: number): Promise<Ancestor | undefined> {
   return parent ? { pid, parent: Number(parent), program, leadsSession: state.includes('s') } : undefined;
 }
 
-/** On request, since a launcher may exit on purpose, sends this process SIGTERM once its test is gone. Node offers no event for that. */
-export function endWithTest(env: Readonly<NodeJS.ProcessEnv>): void {
+/**
+ * On request, since a launcher may exit on purpose, sends this process SIGTERM once its test is gone. Node offers no event for that.
+ * Await it before reporting readiness: it can only find a test that is still alive.
+ */
+export async function endWithTest(env: Readonly<NodeJS.ProcessEnv>): Promise<void> {
   const { SKIFF_ENVTEST_STOP_WITH_PARENT: stops = '' } = env;
   if (!['', '0', '1'].includes(stops))
     throw new FlagError(`SKIFF_ENVTEST_STOP_WITH_PARENT must be 1 or 0, not "${stops}"`);
-  if (stops === '1') void follow();
+  if (stops !== '1') return;
+  const watched = await childOfTest(process.pid, describeProcess);
+  if (watched) void follow(watched);
 }
 
-async function follow(): Promise<void> {
-  const watched = await childOfTest(process.pid, describeProcess);
-  if (!watched) return;
+async function follow(watched: Ancestor): Promise<void> {
   const isWrapped = watched.pid !== process.pid;
   // Twice, since at a logout the shell of a background job ends just after its own parent.
   for (let missed = 0; missed < (isWrapped ? 2 : 1); ) {

@@ -28,7 +28,7 @@ ${knownFlags.map((flag) => `      --${flag}`).join('\n')}`);
   await orRefuse(async () => {
     const flags = parseApiServerFlags(args, minor);
     const { SKIFF_ENVTEST_CONTROLLERS: controllers, SKIFF_ENVTEST_SIMULATION: simulation } = env;
-    endWithTest(env);
+    await endWithTest(env);
     const faults = readFaultSettings(env);
     const { startTestApiServer } = await import('./server.ts');
     await runComponent('kube-apiserver', env.SKIFF_LOG_LEVEL ?? 'warn', (log) =>
@@ -52,7 +52,7 @@ Flags:
   }
   await orRefuse(async () => {
     const { startEtcdStub } = await import('./etcd.ts');
-    endWithTest(env);
+    await endWithTest(env);
     const server = await startEtcdStub(args);
     for (const signal of ['SIGTERM', 'SIGINT'] as const) process.once(signal, () => void server.stop());
   });
