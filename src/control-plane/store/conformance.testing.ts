@@ -187,14 +187,16 @@ export function storeConformance(
       expect((await store.range('x'.repeat(5000), 'y')).count).toBe(0);
     });
 
-    test('a page ends soon after its bytes are reached, and still counts all keys', async () => {
+    test('a page ends with the value that reaches its bytes, and still counts all keys', async () => {
       const { store } = await fresh();
       for (let i = 100; i < 160; i++) ok(await store.txn([put(`/p/${i}`, 'x'.repeat(1000))]));
       for (const partialCount of [false, true]) {
-        const { items, count } = await store.range('/p/', prefixEnd('/p/'), { limit: 100, maxBytes: 1, partialCount });
-        expect(items[0]?.key).toBe('/p/100');
-        expect(items.length).toBeLessThan(40);
-        expect(count).toBeGreaterThan(partialCount ? items.length : 59);
+        for (const maxBytes of [1, 3000, 9500]) {
+          const { items, count } = await store.range('/p/', prefixEnd('/p/'), { limit: 100, maxBytes, partialCount });
+          expect(items[0]?.key).toBe('/p/100');
+          expect(items).toHaveLength(Math.ceil(maxBytes / 1000));
+          expect(count).toBeGreaterThan(partialCount ? items.length : 59);
+        }
       }
     });
 

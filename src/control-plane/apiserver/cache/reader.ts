@@ -25,7 +25,7 @@ import { History } from './history.ts';
 import { listRevision, readRevision } from './resource-version.ts';
 import { compileSelection, type Selection } from './selection.ts';
 import { type Snapshot, snapshotAt } from './snapshot.ts';
-import { type Page, StoreLister } from './store-lister.ts';
+import { type Page, type PageRequest, StoreLister } from './store-lister.ts';
 import type { WatchCache } from './watch-cache.ts';
 import { MAX_QUEUED_BYTES, Watcher } from './watcher.ts';
 
@@ -149,7 +149,7 @@ export class Reader {
     const cache = await this.#caches.of(resource);
     const exact = revision !== undefined && revision > 0 && (match === 'Exact' || (!match && limit > 0));
     const [start, end] = cache.bounds(selection.namespace ?? namespace);
-    if (exact) return this.#at(cache, start, end, selection, revision, limit, claim);
+    if (exact) return this.#at(cache, { start, end, selection, revision, limit, claim });
     if (selection.indexable.length > 0) await cache.index(start, end, selection.indexable);
     // The cache may have been reloaded while it was indexed.
     const current = await this.#caches.of(resource);
@@ -170,7 +170,7 @@ export class Reader {
     const [, end] = cache.bounds(namespace);
     if (token.revision < 0) return fromCache(cache, token.start, end, selection, limit, this.#revisionOf(cache));
     try {
-      return await this.#at(cache, token.start, end, selection, token.revision, limit, claim);
+      return await this.#at(cache, { start: token.start, end, selection, revision: token.revision, limit, claim });
     } catch (error) {
       if (error instanceof ApiError && error.reason === 'Expired') {
         throw expiredContinue(token.start, this.#listPrefix(resource, namespace));
@@ -183,19 +183,12 @@ export class Reader {
    * The state at a revision, from the cache if it has the later events, else from the store's history. A compacted
    * revision is rejected in both cases, so that continue tokens expire even for an unchanged collection.
    */
-  async #at(
-    cache: WatchCache,
-    start: string,
-    end: string,
-    selection: Selection,
-    revision: number,
-    limit: number,
-    claim: Claim | undefined,
-  ): Promise<Page> {
+  async #at(cache: WatchCache, request: PageRequest): Promise<Page> {
+    const { start, end, selection, revision, limit } = request;
     if (revision < this.#store.compactedRevision) throw tooOld();
     const snapshot = snapshotAt(cache, revision);
     if (snapshot) return fromCache(snapshot, start, end, selection, limit, revision);
-    return this.#storeLister.list(cache, { start, end, selection, revision, limit, claim }).catch((error: unknown) => {
+    return this.#storeLister.list(cache, request).catch((error: unknown) => {
       throw error instanceof CompactedError ? tooOld() : error;
     });
   }

@@ -31,11 +31,9 @@ export interface PageRequest {
   readonly claim: Claim | undefined;
 }
 
-/** etcd may send far more than was asked for, which is no reason to refuse a list. Decoded values were not copied. */
-function readBytes(items: readonly KeyValue[]): number {
-  const bytes = items.reduce((sum, kv) => sum + (kv.decoded ? 0 : kv.value.length), 0);
-  return Math.min(bytes, PAGE_BYTES);
-}
+/** Decoded values were not copied. */
+const readBytes = (items: readonly KeyValue[]): number =>
+  items.reduce((sum, kv) => sum + (kv.decoded ? 0 : kv.value.length), 0);
 
 /** Lists from the store's history, for revisions that the watch cache no longer has. */
 export class StoreLister {

@@ -184,21 +184,17 @@ export class EtcdStore implements Store {
     this.#disconnect(this.#failure);
   }
 
-  async #read(request: RangeRequest, revision: number, maxBytes = Number.POSITIVE_INFINITY): Promise<RangeResult> {
+  async #read(request: RangeRequest, revision: number, maxBytes?: number): Promise<RangeResult> {
     this.#checkNotCompacted(revision);
-    let bytes = 0;
     const codec = this.#codec;
     const items: KeyValue[] = [];
     const result = { items, count: 0, revision };
     try {
-      for await (const page of readPages(this.#client, { ...request, revision: codec.revisions.toEtcd(revision) })) {
+      const pages = readPages(this.#client, { ...request, revision: codec.revisions.toEtcd(revision) }, maxBytes);
+      for await (const page of pages) {
         result.count ||= Number(page.count);
         result.revision ||= codec.revision(page.header.revision);
-        for (const kv of page.kvs) {
-          items.push(codec.keyValue(kv));
-          bytes += kv.value.length;
-        }
-        if (bytes >= maxBytes) break;
+        for (const kv of page.kvs) items.push(codec.keyValue(kv));
       }
     } catch (error) {
       throw this.#withRevisions(error, result.revision);
