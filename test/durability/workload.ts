@@ -15,6 +15,10 @@ export function transactionAt(seed: number, revision: number): Operation[] {
   ];
 }
 
+/** A value starts with the revision that wrote it. */
+const describeValue = (value: Buffer | undefined): string =>
+  value ? `${value.length} bytes from ${JSON.stringify(value.toString('latin1', 0, 24))}` : 'no value';
+
 export class Model {
   readonly #seed: number;
   readonly #values = new Map<string, Buffer>();
@@ -34,7 +38,10 @@ export class Model {
       }
     }
     const wrong = items.find(({ key, value }) => !this.#values.get(key)?.equals(value));
-    if (wrong) throw new Error(`${wrong.key} is wrong at revision ${revision}`);
+    if (wrong) {
+      const [found, expected] = [wrong.value, this.#values.get(wrong.key)].map(describeValue);
+      throw new Error(`${wrong.key} is wrong at revision ${revision}: it has ${found} instead of ${expected}`);
+    }
     if (items.length !== this.#values.size)
       throw new Error(`${this.#values.size - items.length} keys are missing at revision ${revision}`);
   }
