@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isErrno } from '../../../lib/errors/errno.ts';
 import { StoreUnavailableError } from '../store.ts';
+import { CommitLock } from './commit-lock.ts';
 import { type Environment, openEnvironment } from './environment.ts';
 import type { ReadOptions } from './table.ts';
 
@@ -41,31 +42,57 @@ export interface OwnedFile {
 /** Opens a verified file as its only writer, or as a reader beside the writer. `directory` is a real path. */
 export async function acquire(directory: string, mode: 'read' | 'write'): Promise<OwnedFile> {
   if (opened.has(directory)) throw new StoreInUseError(directory, process.pid);
-  const marker = readerMarker(directory, process.pid);
-  if (mode === 'read') writeFileSync(marker, '', { mode: 0o600 });
-  else rmSync(marker, { force: true });
-  for (let i = 0; mode === 'read' && i < SWITCH_WAIT.polls && isSwitching(directory); i++) await sleep(SWITCH_WAIT.ms);
-  const env = openEnvironment(directory, mode);
   opened.add(directory);
+  const marker = readerMarker(directory, process.pid);
+  const release = () => {
+    opened.delete(directory);
+    rmSync(marker, { force: true });
+  };
+  try {
+    const lock = CommitLock.of(directory);
+    using _ = await lock?.excludeOpeners();
+    const { env, read, writer } = await (mode === 'read' ? openAsReader : openAsWriter)(directory, lock);
+    return { directory, env, read, writer, close: (current = env) => current.root.close().then(release) };
+  } catch (error) {
+    release();
+    throw error;
+  }
+}
+
+type Registered = Pick<OwnedFile, 'env' | 'read' | 'writer'>;
+
+async function openAsReader(directory: string, lock: CommitLock | undefined): Promise<Registered> {
+  writeFileSync(readerMarker(directory, process.pid), '', { mode: 0o600 });
+  for (let i = 0; i < SWITCH_WAIT.polls && isSwitching(directory); i++) await sleep(SWITCH_WAIT.ms);
+  const open = () => openEnvironment(directory, 'read');
+  return register(directory, (await lock?.betweenCommits(open)) ?? open());
+}
+
+async function openAsWriter(directory: string, lock: CommitLock | undefined): Promise<Registered> {
+  // lmdb commits as it opens for writing, so under the lock it can only look for a server.
+  const shared = await lock?.betweenCommits(() => openEnvironment(directory, 'read'));
+  if (shared) await closeAndRefuseWriter(directory, register(directory, shared));
+  rmSync(readerMarker(directory, process.pid), { force: true });
+  const own = register(directory, openEnvironment(directory, 'write'));
+  if (own.writer !== undefined) await closeAndRefuseWriter(directory, own);
+  removeLeftovers(directory, otherProcesses(own.env));
+  return own;
+}
+
+async function closeAndRefuseWriter(directory: string, { env, read, writer }: Registered): Promise<void> {
+  read.transaction.done();
+  await env.root.close();
+  if (writer !== undefined) throw new StoreInUseError(directory, writer);
+}
+
+/** Enters LMDB's reader table, and looks for a server there. */
+function register(directory: string, env: Environment): Registered {
   const read = { transaction: env.root.useReadTransaction() };
   // The transaction begins with its first read.
   env.meta.getUnverified('format', read);
-  const close = async (current = env) => {
-    await current.root.close();
-    rmSync(marker, { force: true });
-    opened.delete(directory);
-  };
-  const others = otherProcesses(env);
   // The second look excludes a backup that finished in between.
-  const writer = others.find((pid) => !existsSync(readerMarker(directory, pid)) && otherProcesses(env).includes(pid));
-  if (mode === 'read') return { directory, env, read, writer, close };
-  if (writer !== undefined) {
-    read.transaction.done();
-    await close();
-    throw new StoreInUseError(directory, writer);
-  }
-  removeLeftovers(directory, others);
-  return { directory, env, read, close };
+  const isWriter = (pid: number) => !existsSync(readerMarker(directory, pid)) && otherProcesses(env).includes(pid);
+  return { env, read, writer: otherProcesses(env).find(isWriter) };
 }
 
 const isSwitching = (directory: string): boolean =>

@@ -9,6 +9,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { dataFile, lockFile } from './environment.ts';
 
 const lmdb = createRequire(import.meta.url).resolve('lmdb');
+const source = readFileSync(join(lmdb, '../../dependencies/lmdb/libraries/liblmdb/mdb.c'), 'utf8');
 let dir: string;
 beforeEach(() => {
   dir = mkdtempSync(join(tmpdir(), 'skiff-lmdb-'));
@@ -37,7 +38,10 @@ test.skipIf(process.platform !== 'linux')('pages.ts is needed: lmdb crashes on a
 
 // Whether the overflow ends the process depends on the heap, so this reads the source.
 test('requireSpace is needed: lmdb formats a failed write into a buffer that is too short', () => {
-  const source = readFileSync(join(lmdb, '../../dependencies/lmdb/libraries/liblmdb/mdb.c'), 'utf8');
   const overflow = /malloc\(100\);\s+sprintf\(last_error, "Attempting to write page at position %u, size %u/;
   expect(overflow.test(source)).toBe(true);
+});
+
+test('CommitLock is needed: every process that opens a store resets its shared transaction ID', () => {
+  expect(/if \(env->me_txns\)\s+env->me_txns->mti_txnid = meta\.mm_txnid;/.test(source)).toBe(true);
 });

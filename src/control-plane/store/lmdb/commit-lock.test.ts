@@ -1,0 +1,119 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { beforeEach, describe, expect, onTestFinished, test } from 'vitest';
+import { createFile } from './build.ts';
+import { CommitLock } from './commit-lock.ts';
+import { lockFile, openEnvironment } from './environment.ts';
+import { acquire } from './ownership.ts';
+
+let dir: string;
+beforeEach(async () => {
+  dir = realpathSync(mkdtempSync(join(tmpdir(), 'skiff-lmdb-')));
+  await createFile(dir);
+  return () => rmSync(dir, { recursive: true });
+});
+
+/** Resolves when `script` calls `pause`, which returns at `resume`. */
+async function startUntilPause(script: string) {
+  const prelude = `
+    const { acquire } = await import('./ownership.ts');
+    const { CommitLock } = await import('./commit-lock.ts');
+    const { execFileSync } = await import('node:child_process');
+    const dir = process.argv[1];
+    const pause = () => void execFileSync('sh', ['-c', 'echo; read line; true'], { stdio: 'inherit' });`;
+  const child = spawn(process.execPath, ['--input-type=module', '-e', prelude + script, dir], {
+    cwd: import.meta.dirname,
+    stdio: ['pipe', 'pipe', 'inherit'],
+  });
+  const exited = once(child, 'exit');
+  const kill = async () => void (child.kill('SIGKILL') && (await exited));
+  onTestFinished(kill);
+  await once(child.stdout, 'data');
+  return { pid: child.pid, kill, resume: () => child.stdin.write('\n') };
+}
+
+const startCommit = () =>
+  startUntilPause(`
+    const { env, read } = await acquire(dir, 'write');
+    env.root.transactionSync(() => { env.meta.put('probe', Buffer.from('committed')); pause(); });
+    pause();
+    read.transaction.done();`);
+
+async function readProbe(mode: 'read' | 'write') {
+  const { env, read, close } = await acquire(dir, mode);
+  const value = env.meta.get('probe', read)?.toString() ?? 'missing';
+  read.transaction.done();
+  await close();
+  return value;
+}
+
+const expectWaiting = async (work: Promise<unknown>) =>
+  expect(await Promise.race([work, sleep(100, 'waiting')])).toBe('waiting');
+
+describe.skipIf(process.platform !== 'linux')('opening a store that another process uses', { timeout: 60_000 }, () => {
+  test('a backup waits for the commit in progress', async () => {
+    const writer = await startCommit();
+    const probe = readProbe('read');
+    await expectWaiting(probe);
+    writer.resume();
+    expect(await probe).toBe('committed');
+  });
+
+  test('a second server waits for the commit, and is then refused', async () => {
+    const writer = await startCommit();
+    const probe = readProbe('write');
+    await expectWaiting(probe);
+    writer.resume();
+    await expect(probe).rejects.toThrow(`is in use by process ${writer.pid}`);
+  });
+
+  test('a backup continues if the server is killed in its commit', async () => {
+    const writer = await startCommit();
+    const probe = readProbe('read');
+    await expectWaiting(probe);
+    await writer.kill();
+    expect(await probe).toBe('missing');
+  });
+
+  test('a server that was killed in its commit starts again beside a backup', async () => {
+    await startUntilPause("const file = await acquire(dir, 'read'); pause(); file.read.transaction.done();");
+    await (await startCommit()).kill();
+    expect(await readProbe('write')).toBe('missing');
+  });
+
+  test('a commit that never ends is reported, and nothing is opened', async () => {
+    await startCommit();
+    await expect(CommitLock.of(dir, 50)?.betweenCommits(expect.unreachable)).rejects.toThrow('has held it for 0.05 s');
+  });
+
+  test('the server commits again after a backup is killed while it holds the lock', async () => {
+    const env = openEnvironment(dir, 'write');
+    const backup = await startUntilPause('await CommitLock.of(dir).betweenCommits(pause);');
+    const committed = env.root.batch(() => env.meta.put('probe', Buffer.from('committed')));
+    await expectWaiting(committed);
+    await backup.kill();
+    await committed;
+    await env.root.close();
+    expect(await readProbe('write')).toBe('committed');
+  });
+
+  test('a lock that was held at a power failure is ignored', async () => {
+    const writer = await startCommit();
+    const held = readFileSync(lockFile(dir));
+    await writer.kill();
+    writeFileSync(lockFile(dir), held);
+    expect(await readProbe('write')).toBe('missing');
+  });
+
+  test('processes open one at a time', async () => {
+    const other = await startUntilPause('await CommitLock.of(dir).excludeOpeners(); pause();');
+    const probe = readProbe('write');
+    await expectWaiting(probe);
+    await other.kill();
+    expect(await probe).toBe('missing');
+  });
+});

@@ -1,0 +1,136 @@
+// Keeps other processes from committing while this one opens the store. README.md says why.
+import { closeSync, openSync, readSync, statSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { libcFunction } from '../../../lib/memory/libc.ts';
+import { StoreUnavailableError } from '../store.ts';
+import { lockFile } from './environment.ts';
+
+/** The offset of `mti_wmutex`, which a write transaction holds, in LMDB's lock file. */
+const MUTEX_OFFSETS: Partial<Record<NodeJS.Architecture, number>> = { x64: 64, arm64: 128 };
+/** glibc's `__kind` of a robust mutex that processes share. It confirms the offset. */
+const MUTEX_KIND = { offset: 16, value: 0x90 };
+const MAPPED_BYTES = 256;
+const [PROT_READ_WRITE, MAP_SHARED] = [3, 1];
+const [F_GETLK, F_OFD_SETLK] = [5, 37];
+const [F_RDLCK, F_WRLCK, F_UNLCK] = [0, 1, 2];
+const LOCK_EX_NB = 6;
+const EOWNERDEAD = 130;
+
+const WAIT_MS = 60_000;
+/** One attempt blocks the thread for at most this long. */
+const ATTEMPT_MS = 20;
+
+/** A `struct flock` for the byte that each process with an open environment locks. */
+const firstByte = (type: number) => Int32Array.of(type, 0, 0, 0, 1, 0, 0, 0);
+
+const loadLibc = () => ({
+  flock: libcFunction('int flock(int, int)'),
+  fcntl: libcFunction('int fcntl(int, int, void *)'),
+  mmap: libcFunction('long mmap(long, long, int, int, int, long)'),
+  munmap: libcFunction('int munmap(long, long)'),
+  lock: libcFunction('int pthread_mutex_timedlock(long, const void *)'),
+  recover: libcFunction('int pthread_mutex_consistent(long)'),
+  unlock: libcFunction('int pthread_mutex_unlock(long)'),
+});
+type Libc = ReturnType<typeof loadLibc>;
+
+/** The process must not have the store open: closing a descriptor of the lock file would release LMDB's locks. */
+export class CommitLock {
+  readonly #directory: string;
+  readonly #libc: Libc;
+  readonly #mutexOffset: number;
+  readonly #waitMs: number;
+
+  /** Undefined on a platform other than Linux with glibc on x64 or arm64. */
+  static of(directory: string, waitMs = WAIT_MS): CommitLock | undefined {
+    const offset = MUTEX_OFFSETS[process.arch];
+    if (process.platform !== 'linux' || offset === undefined) return undefined;
+    try {
+      return new CommitLock(directory, loadLibc(), offset, waitMs);
+    } catch {
+      return undefined;
+    }
+  }
+
+  private constructor(directory: string, libc: Libc, mutexOffset: number, waitMs: number) {
+    this.#directory = directory;
+    this.#libc = libc;
+    this.#mutexOffset = mutexOffset;
+    this.#waitMs = waitMs;
+  }
+
+  /** No other process begins to use the store until the result is disposed of. */
+  async excludeOpeners(): Promise<Disposable> {
+    const fd = openSync(this.#directory, 'r');
+    try {
+      await this.#retry(() => this.#libc.flock(fd, LOCK_EX_NB));
+    } catch (error) {
+      closeSync(fd);
+      throw error;
+    }
+    return { [Symbol.dispose]: () => closeSync(fd) };
+  }
+
+  /** Runs `open` between two commits. If no other process has the store open, it returns undefined instead. */
+  async betweenCommits<T>(open: () => T): Promise<T | undefined> {
+    const address = await this.#mapIfShared();
+    if (address === undefined) return undefined;
+    const mutex = address + this.#mutexOffset;
+    try {
+      await this.#retry(() => this.#lock(mutex));
+      using _ = { [Symbol.dispose]: () => void this.#libc.unlock(mutex) };
+      return open();
+    } finally {
+      this.#libc.munmap(address, MAPPED_BYTES);
+    }
+  }
+
+  /** The mutex in an unused lock file means nothing: after a power failure it can look held. */
+  async #mapIfShared(): Promise<number | undefined> {
+    const { fcntl, mmap } = this.#libc;
+    const file = lockFile(this.#directory);
+    if (!statSync(file, { throwIfNoEntry: false })?.isFile()) return undefined;
+    const fd = openSync(file, 'r+');
+    try {
+      const other = firstByte(F_WRLCK);
+      if (fcntl(fd, F_GETLK, other) !== 0) throw this.#error('its file system has no locks');
+      if (other[0] === F_UNLCK) return undefined;
+      // Without this lock, which lasts as long as the mapping, LMDB would reset the held mutex if the others exit.
+      await this.#retry(() => fcntl(fd, F_OFD_SETLK, firstByte(F_RDLCK)));
+      const kind = new Int32Array(1);
+      readSync(fd, kind, { position: this.#mutexOffset + MUTEX_KIND.offset });
+      if (kind[0] !== MUTEX_KIND.value) throw this.#error('a process with another C library has it open');
+      const address = mmap(0, MAPPED_BYTES, PROT_READ_WRITE, MAP_SHARED, fd, 0);
+      if (address === -1) throw this.#error('its lock file cannot be mapped');
+      return address;
+    } finally {
+      closeSync(fd);
+    }
+  }
+
+  #lock(mutex: number): number {
+    const until = BigInt(Date.now() + ATTEMPT_MS);
+    const timespec = BigInt64Array.of(until / 1000n, (until % 1000n) * 1_000_000n);
+    const errno = this.#libc.lock(mutex, new Int32Array(timespec.buffer));
+    // After a killed writer LMDB only rereads the transaction ID, which opening does too.
+    return errno === EOWNERDEAD ? this.#libc.recover(mutex) : errno;
+  }
+
+  /** Repeats a call of the C library until it returns 0. */
+  async #retry(attempt: () => number): Promise<void> {
+    const deadline = performance.now() + this.#waitMs;
+    while (attempt() !== 0) {
+      if (performance.now() > deadline)
+        throw this.#error(
+          `another process has held it for ${this.#waitMs / 1000} s, and may be suspended or wait for the disk`,
+        );
+      await sleep(ATTEMPT_MS);
+    }
+  }
+
+  #error(cause: string): Error {
+    return new StoreUnavailableError(
+      `cannot lock the store in ${this.#directory}: ${cause}. "lslocks" shows the processes that use it`,
+    );
+  }
+}
