@@ -155,3 +155,18 @@ test('a number that differs between runs may be zero', () => {
   const run: Run = (r) => steps([widget({ laps: Number(r.at(-1)) % 3 })]);
   expect(differences(run, run)).toBeUndefined();
 });
+
+test.for(['4915178530', 'abcdefabcd', 'qxzvkwhjtr'])('%s is another random ID', (id) => {
+  const run: Run = (r) => steps([widget({ lastReconcileId: r })]);
+  expect(differences(run, () => run(id))).toBeUndefined();
+});
+
+test('an ID of only digits is also masked in the outside state', () => {
+  const run: Run = (r) => [{ objects: [widget({ externalId: r })], outside: { [r]: { name: 'w' } } }];
+  expect(differences(run, () => run('4915178530'))).toBeUndefined();
+});
+
+test('a word in place of a random ID is a difference', () => {
+  const run: Run = (r) => steps([widget({ externalId: r })]);
+  expect(differences(run, () => run('undefined'))).toContain('status.externalId is "undefined"');
+});

@@ -49,12 +49,24 @@ export function compare(reference: Reference, span: Span): Comparison {
       const mayBeZero = isBookkeeping(path) && !isQuantity(path) && isSmallCount(want) && isSmallCount(have);
       if (isSame(want, have) || (isRandom && (want.length === have.length || mayBeZero))) continue;
       if (runs.some((run) => valuesAt(run.get(key), path).length !== want.length)) continue;
+      if (isAnotherRandomId(runs, span.after, key, path)) continue;
       if (isLeftByRetries(reference, key, path, expected, actual)) continue;
       note(overlap.mayDiffer(key, path), describeField(path, expected, actual));
     }
   }
   differences.push(...replacements(reference, span), ...brokenCopies(reference, runs, span.after));
   return { differences, hasDiverged };
+}
+
+/** A random ID that has no digit by chance is not masked, but it is as long as the IDs without faults. */
+function isAnotherRandomId(runs: readonly State[], actual: State, key: string, path: string): boolean {
+  const lengths = (state: State) =>
+    rawAt(state, key, path)
+      .map(({ length }) => String(length))
+      .sort();
+  const isId = (run: State) => valuesAt(run.get(key), path).every((value) => value === ID);
+  const isRandom = new Set(runs.map((run) => rawAt(run, key, path).toSorted().join())).size > 1;
+  return isRandom && runs.every((run) => isId(run) && isSame(lengths(run), lengths(actual)));
 }
 
 /** Counters, the time of a recovery, and a condition such as Degraded that has become False again. */

@@ -137,6 +137,9 @@ function itemKey(item: unknown): string {
   return typeof key === 'string' ? key : '';
 }
 
+/** By chance, a random hexadecimal ID has only digits, or none. */
+const isHex = (text: unknown): text is string => typeof text === 'string' && /^[\da-f]{8,}$/i.test(text);
+
 /** IDs may come from a sequence, which a fault can advance. In the outside state, keys with a digit count too. */
 function collectIds(value: unknown, includesKeys: boolean, ids: Set<string>): void {
   const isId = (text: unknown): text is string =>
@@ -149,7 +152,7 @@ function collectIds(value: unknown, includesKeys: boolean, ids: Set<string>): vo
   } else if (isJsonObject(value))
     for (const [key, item] of Object.entries(value)) {
       if (includesKeys && isId(key)) ids.add(key);
-      if (isIdKey(key) && isId(item)) ids.add(item);
+      if (isIdKey(key) && (isId(item) || isHex(item))) ids.add(item);
       collectIds(item, includesKeys, ids);
     }
 }
