@@ -103,8 +103,9 @@ export interface VolumeChoice {
 /** An array result has kube-scheduler's reasons why the node is infeasible. */
 export function chooseVolumes(needs: VolumeNeeds, node: Node, cache: VolumeCache): VolumeChoice | string[] {
   const reasons: string[] = [];
-  if (needs.bound.some((volume) => volume && !isUsableOn(volume, node, cache)))
-    reasons.push("node(s) didn't match PersistentVolume's node affinity");
+  // kube-scheduler reports only the first bound claim that fails.
+  const failed = needs.bound.findIndex((volume) => !volume || !isUsableOn(volume, node, cache));
+  if (failed >= 0 && needs.bound[failed]) reasons.push("node(s) didn't match PersistentVolume's node affinity");
   const found: { claim: PersistentVolumeClaim; volume: PersistentVolume }[] = [];
   const provisioned: PersistentVolumeClaim[] = [];
   const taken = new Set<PersistentVolume>();
@@ -124,7 +125,7 @@ export function chooseVolumes(needs: VolumeNeeds, node: Node, cache: VolumeCache
     }
   }
   if (why) reasons.push(why);
-  if (needs.bound.includes(undefined))
+  if (failed >= 0 && !needs.bound[failed])
     reasons.push('node(s) unavailable due to one or more pvc(s) bound to non-existent pv(s)');
   return reasons.length > 0 ? reasons : { found, provisioned };
 }

@@ -14,16 +14,19 @@ import { csidrivers, csinodes, csistoragecapacities, storageclasses } from '../.
 import { startPersistentVolumeBinder } from '../../controllers/persistentvolume/persistent-volume-binder.ts';
 import { startScheduler } from '../scheduler.ts';
 
+const NO_VOLUME = 'node(s) unavailable due to one or more pvc(s) bound to non-existent pv(s)';
+
 let cluster: TestCluster;
-beforeEach(async () => {
-  cluster = await testCluster(startPersistentVolumeBinder, startScheduler);
+async function start(...components: Parameters<typeof testCluster>): Promise<void> {
+  cluster = await testCluster(...components);
   for (const name of ['a', 'b']) {
     await cluster.node(name);
     const body = { status: { allocatable: { cpu: '4', memory: '8Gi', pods: '110' } } };
     await cluster.client.resource(nodes).patch('', name, { type: 'merge', body }, { subresource: 'status' });
   }
   await cluster.quiet();
-});
+}
+beforeEach(() => start(startPersistentVolumeBinder, startScheduler));
 afterEach(() => cluster.stop());
 
 /** Events without PostFilter's suffix, which never matters here. */
@@ -82,6 +85,29 @@ test('a pod waits for its claims, and is scheduled on a node that can access the
   expect(await told()).toContain(
     "FailedScheduling: 0/2 nodes are available: 2 node(s) didn't match PersistentVolume's node affinity.",
   );
+});
+
+test.for([
+  [['missing', 'near'], `2 ${NO_VOLUME}`],
+  [['near', 'missing'], `1 node(s) didn't match PersistentVolume's node affinity, 1 ${NO_VOLUME}`],
+] as const)('of the bound claims %j, a node reports the first that fails', async ([claims, reasons]) => {
+  // The volume controller would mark the claim as lost.
+  await cluster.stop();
+  await start(startScheduler);
+  await volume('near', on('b'));
+  // VolumeZone reports a missing volume earlier, unless it is ephemeral.
+  const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } } as const;
+  const volumes = claims.map((name) => ({ name, ephemeral: { volumeClaimTemplate: { spec } } }));
+  const { uid } = (await cluster.create(pods, podDraft('p', { volumes }))).metadata;
+  const ownerReferences = [{ apiVersion: 'v1', kind: 'Pod', name: 'p', uid, controller: true }];
+  for (const name of claims) {
+    await cluster.create(persistentvolumeclaims, {
+      metadata: { name: `p-${name}`, ownerReferences, annotations: { 'pv.kubernetes.io/bind-completed': 'yes' } },
+      spec: { ...spec, volumeName: name },
+    });
+  }
+  await cluster.advance(15_000);
+  expect(await told()).toContain(`FailedScheduling: 0/2 nodes are available: ${reasons}.`);
 });
 
 test('volumes of several claims are chosen together, on one node', async () => {
