@@ -1,9 +1,10 @@
 /** Skiff's half of a sequence, which needs only the peer's answers, and their file format. */
 
 import { readFileSync } from 'node:fs';
+import { type Pod, pods } from '../../src/kube/api/core/v1.gen.ts';
 import { compare, type Difference } from './compare.ts';
 import type { Profile } from './generate/profiles.ts';
-import { known } from './known.ts';
+import { isOnNode, known } from './known.ts';
 import type { Skiff } from './skiff.ts';
 import type { Answer, Step } from './steps.ts';
 
@@ -34,6 +35,7 @@ export interface Verdict {
 export class Judge {
   readonly #skiff: Skiff;
   readonly #steps: Step[] = [];
+  readonly #placed: (readonly Pod[])[] = [];
   readonly #facts: Record<'peer' | 'skiff', Record<string, string | null>> = { peer: {}, skiff: {} };
 
   constructor(skiff: Skiff) {
@@ -47,7 +49,9 @@ export class Judge {
       { decisions, facts: Object.assign(this.#facts.peer, facts) },
       { decisions: ours.decisions, facts: Object.assign(this.#facts.skiff, ours.facts) },
     );
-    const context = { mirror: this.#skiff.mirror, steps: this.#steps, asleep, hasDecided: decisions.length > 0 };
+    const { mirror } = this.#skiff;
+    this.#placed.push(mirror.list(pods, isOnNode));
+    const context = { mirror, steps: this.#steps, placed: this.#placed, asleep, hasDecided: decisions.length > 0 };
     const matches = differences.map((difference) => known.find((one) => one.matches(difference, context)));
     const isExcused = matches.some((match) => match?.diverges);
     const unexplained = isExcused ? [] : differences.filter((_, i) => !matches[i]);

@@ -3,6 +3,7 @@
 import { type Pod, pods } from '../../src/kube/api/core/v1.gen.ts';
 import { amountOf, podRequests } from '../../src/kube/api/helpers/resource-amounts.ts';
 import { resourceclaims } from '../../src/kube/api/resource/v1.gen.ts';
+import { keyOf } from '../../src/kube/client/store.ts';
 import type { Difference } from './compare.ts';
 import { REPUSHED_IMAGE } from './generate/nodes.ts';
 import { balancedResourcesOf, type Profile } from './generate/profiles.ts';
@@ -18,6 +19,8 @@ export interface Context {
   readonly mirror: Mirror;
   /** The steps so far, including this one. */
   readonly steps: readonly Step[];
+  /** The pods on nodes after each of those steps. */
+  readonly placed: readonly (readonly Pod[])[];
   /** The nominated pods that the peer did not try again. */
   readonly asleep: readonly string[];
   /** Whether the peer chose a node for any pod in this step. */
@@ -135,11 +138,39 @@ export const known: readonly Known[] = [
     },
   },
   {
+    reason: 'kube-scheduler takes such a host port for free, and names the next filter that refuses the node',
+    diverges: true,
+    matches(difference, context) {
+      const { about, peer, skiff } = difference;
+      if (about !== 'fact pod' || !peer.startsWith('False Unschedulable')) return false;
+      const excess = nodesWithoutPorts(skiff) - nodesWithoutPorts(peer);
+      return excess > 0 && excess <= nodesThatLostATwin(hostPortsOf(podOf(difference, context)), context);
+    },
+  },
+  {
     reason:
       "kube-scheduler counts the nodes that have an image only when the scored node changes; Skiff's count is current",
     matches: ({ about }, { steps }) => about === 'score ImageLocality' && hasStaleImages(steps),
   },
 ];
+
+const nodesWithoutPorts = (message: string): number =>
+  Number(/(\d+) node\(s\) didn't have free ports/.exec(message.split('preemption:')[0] ?? '')?.[1] ?? 0);
+
+export const isOnNode = ({ spec, status }: Pod): boolean =>
+  !!spec.nodeName && status.phase !== 'Succeeded' && status.phase !== 'Failed';
+
+/** Counts the nodes on which a pod still has one of the ports, after another that had it at the same time has left. */
+function nodesThatLostATwin(ports: readonly string[], { placed }: Context): number {
+  const keeps = (pod: Pod, port: string) => {
+    const holders = placed.map((all) =>
+      all.filter((one) => one.spec.nodeName === pod.spec.nodeName && hostPortsOf(one).includes(port)).map(keyOf),
+    );
+    return holders.some((keys) => keys.includes(keyOf(pod)) && keys.some((key) => !holders.at(-1)?.includes(key)));
+  };
+  const left = placed.at(-1)?.filter((pod) => ports.some((port) => keeps(pod, port)));
+  return new Set(left?.map(({ spec }) => spec.nodeName)).size;
+}
 
 /** Whether the images on nodes have changed since all nodes last sent a heartbeat. */
 function hasStaleImages(steps: readonly Step[]): boolean {
