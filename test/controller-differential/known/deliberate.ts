@@ -19,6 +19,25 @@ import {
 
 export const deliberate: readonly KnownDifference[] = [
   {
+    reason: 'A pod that has lost its foregroundDeletion finalizer is no sign of a cycle, so its owner keeps blocking.',
+    diverges: true,
+    matches: ({ subject, path, peer: theirs, skiff: ours }, { peer, steps }) => {
+      const isReleased = (pod: string) =>
+        valueAt(peer.objects, [pod, 'metadata', 'ownerReferences', 0, 'uid']) ===
+          at(peer, subject, 'metadata', 'uid') &&
+        isTerminating(peer, pod) &&
+        !mentions(peer, pod, 'foregroundDeletion');
+      return (
+        path.endsWith('.blockOwnerDeletion') &&
+        theirs === false &&
+        ours === true &&
+        steps.some((step) => step.do === 'delete' && step.policy === 'Foreground') &&
+        String(at(peer, subject, 'spec', 'template', 'metadata', 'finalizers')).includes('foregroundDeletion') &&
+        ofKind(peer, 'Pod').some(isReleased)
+      );
+    },
+  },
+  {
     reason:
       'A StatefulSet releases each claim that its policy retains, also one without a pod or behind an unready one.',
     diverges: true,
