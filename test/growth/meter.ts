@@ -25,7 +25,7 @@ function cpuMs(): number {
 }
 
 /** Background work that goes on for longer, such as creating replicas, is not waited for. */
-const MAX_BACKGROUND_MS = 1500;
+export const MAX_BACKGROUND_MS = 1500;
 const IDLE_MS = 15;
 
 /** Resolves once the event loop has waited for `idleMs` and done little meanwhile. A busy machine does not shorten it. */

@@ -158,6 +158,16 @@ export const samples: Readonly<Record<string, JsonObject>> = {
   ServiceImport: { spec: { type: 'ClusterSetIP', ports: [{ port: 80 }] } },
   LocalQueue: { spec: { clusterQueue: 'q' } },
   WorkloadPriorityClass: { value: 1 },
+  AdmissionCheck: { spec: { controllerName: 'example.com/c' } },
+  Topology: { spec: { levels: [{ nodeLabel: 'example.com/rack' }] } },
+  QueueConfiguration: { metadata: { name: 'default' }, spec: {} },
+  TemplateDeletion: {
+    spec: {
+      template: { apiVersion: 'v1', kind: 'ConfigMap', name: 'c', uid: 'u' },
+      propagationPolicy: 'Orphan',
+      pending: ['m'],
+    },
+  },
   Workload: { spec: { queueName: 'q', podSets: [{ name: 'main', count: 1, template }] } },
   Batch: { spec: { platforms: ['any'], inputs: 1 } },
   HelmChart: { spec: { chartContent: 'AAAA', serviceAccountName: 'default' } },

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import type { Options, Progress, Result } from './results.ts';
 
-/** A case that takes more CPU time is reported as a hang. */
+/** A measurement that takes more CPU time is reported as a hang. */
 const MAX_CASE_SECONDS = 60;
 
 const cpuSeconds = (pid: number | undefined): number =>
@@ -22,7 +22,7 @@ export async function runCases(options: Options, record: (result: Result) => voi
     let running: { id: string; since: number } | undefined;
     let failure = '';
     worker.stderr?.on('data', (text: Buffer) => {
-      failure ||= /.*error.*/i.exec(text.toString())?.[0].slice(0, 300) ?? '';
+      failure ||= /^(\w*Error|FATAL ERROR)\b.*/m.exec(text.toString())?.[0].slice(0, 300) ?? '';
     });
     const finish = (result: Result) => {
       running = undefined;

@@ -1,8 +1,8 @@
-/** Runs cases until they are done or its heap is large. `supervisor.ts` starts it, and survives its crashes. */
+/** Runs cases until they are done or one would disturb the next. `supervisor.ts` starts it, and survives its crashes. */
 import { once } from 'node:events';
 import { timeSlices } from '../../src/lib/async/time-slices.ts';
 import { Chance } from '../fuzz/chance.ts';
-import { countingMeter, cpuMeter } from './meter.ts';
+import { countingMeter, cpuMeter, MAX_BACKGROUND_MS } from './meter.ts';
 import { findingsOf, lowerOf, type Options, type Progress } from './results.ts';
 
 /** The store keeps history, and a large heap slows the collector. */
@@ -52,8 +52,12 @@ for (const { id, largest, run } of chosen.filter(({ id }, i) => i % shards === s
   const measure = async () => ({ id, size, small: await run(Math.floor(size / 10)), large: await run(size) });
   const first = await measure();
   const repeat = !options.counts && findingsOf(first, 'cpu').length > 0;
+  // Each measurement has the supervisor's time limit.
+  if (repeat) await tell({ started: id });
   await tell({ result: repeat ? lowerOf(first, await measure()) : first });
-  if (process.memoryUsage.rss() > MAX_RSS) process.exit(0);
+  // Unfinished work, such as deleting thousands of pods, would be charged to the next cases.
+  const leavesWork = first.large.some(({ background }) => background >= MAX_BACKGROUND_MS);
+  if (leavesWork || process.memoryUsage.rss() > MAX_RSS) process.exit(0);
 }
 await tell({ finished: true });
 process.exit(0);
