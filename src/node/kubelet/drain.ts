@@ -1,11 +1,10 @@
 import { signalNumber } from '../../kube/api/contracts/container-options.ts';
 import type { Clock } from '../../lib/async/clock.ts';
 import type { Logger } from '../../lib/log.ts';
-import type { CriClient } from '../container-runtime/cri/client.ts';
+import { type CriClient, ignoreNotFound } from '../container-runtime/cri/client.ts';
 import type { RuntimeContainer, RuntimePod } from './container/state.ts';
 import { RuntimeCache, type RuntimeCacheOptions } from './runtime/cache.ts';
 import { keepLayers } from './runtime/kept-layers.ts';
-import { ignoreNotFound } from './runtime/terminator.ts';
 
 export type DrainClient = RuntimeCacheOptions['cri'] &
   Pick<CriClient, 'endpoint' | 'signalContainer' | 'stopContainer' | 'stopPodSandbox' | 'removePodSandbox'>;

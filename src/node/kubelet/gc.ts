@@ -9,7 +9,7 @@ import type { Clock } from '../../lib/async/clock.ts';
 import { ignoreErrno } from '../../lib/errors/errno.ts';
 import type { Logger } from '../../lib/log.ts';
 import type { ImageStore } from '../container-runtime/containerd/image-store.ts';
-import type { CriClient } from '../container-runtime/cri/client.ts';
+import { type CriClient, ignoreNotFound } from '../container-runtime/cri/client.ts';
 import { isLoaded } from '../container-runtime/images/loaded.ts';
 import { withDefaultTag } from '../container-runtime/oci/image-name.ts';
 import { logFieldsOf } from '../container-runtime/util/grpc.ts';
@@ -19,7 +19,6 @@ import { removeTerminationLog } from './container/pod-files.ts';
 import type { RuntimePod } from './container/state.ts';
 import type { PullRecords } from './images/pull-records.ts';
 import type { RuntimeCache } from './runtime/cache.ts';
-import { ignoreNotFound } from './runtime/terminator.ts';
 
 export interface GarbageOptions {
   readonly config: KubeletConfig;

@@ -2,7 +2,9 @@ import type { ComponentManager } from '../../kube/component-base/component.ts';
 import { idleShims } from '../container-runtime/containerd/idle-shims.ts';
 import { LeakCollector } from '../container-runtime/containerd/leak-collector.ts';
 import { orphanedLeases } from '../container-runtime/containerd/orphaned-leases.ts';
+import { orphanedNetns } from '../container-runtime/containerd/orphaned-netns.ts';
 import { leasesOf, orphanedSnapshots } from '../container-runtime/containerd/orphaned-snapshots.ts';
+import { orphanedTasks } from '../container-runtime/containerd/orphaned-tasks.ts';
 import type { KubeletCore } from './core.ts';
 import { nodeReference } from './node/node-status.ts';
 
@@ -15,12 +17,14 @@ export function watchContainerd(
   if (!containerd) return;
   const { cniConfDir } = options.runtime;
   const leases = leasesOf(containerd.socket);
-  const find = async () => [
-    ...(await idleShims(containerd.socket, runtime.cri)),
-    ...(await orphanedSnapshots(containerd.socket, leases)),
-    ...(cniConfDir ? await orphanedLeases(cniConfDir, runtime.cri) : []),
+  const searches = [
+    () => idleShims(containerd.socket, runtime.cri),
+    () => orphanedTasks(runtime.cri),
+    () => orphanedNetns(containerd.netnsDir, runtime.cri),
+    () => orphanedSnapshots(containerd.socket, leases),
+    async () => (cniConfDir ? orphanedLeases(cniConfDir, runtime.cri) : []),
   ];
-  const collector = new LeakCollector(find, { clock, log });
+  const collector = new LeakCollector(searches, { clock, log });
   manager.add('leak collector', collector).start();
   containerd.onExit((how) => {
     const message = `containerd has stopped (${how}) and is being restarted; containers keep running`;

@@ -63,6 +63,7 @@ export const dropInErrorFile = (runDir: string): string => join(runDir, 'drop-in
 /** The containerd that Skiff manages. */
 export interface Containerd {
   readonly socket: string;
+  readonly netnsDir: string;
   /** Names of its runtime handlers. */
   readonly handlers: readonly string[];
   /** Sets the listener for unexpected exits. */
@@ -128,6 +129,10 @@ class Supervisor implements Containerd {
     this.#handlers = installedHandlers();
     this.#pidFile = join(options.runDir, 'containerd.pid');
     this.#config = join(options.dataDir, 'config.toml');
+  }
+
+  get netnsDir(): string {
+    return netnsDirOf(this.#options.runDir);
   }
 
   get handlers(): string[] {

@@ -5,24 +5,26 @@ const INTERVAL_MS = 60_000;
 /** Delay before a second search confirms a leak. Longer than containerd leaves an object unused while creating it. */
 const CONFIRM_MS = 10_000;
 
-/** A shim, IP lease or snapshot that containerd has lost track of. */
+/** A shim, task, network namespace, IP lease or snapshot that containerd has lost track of. */
 export interface Leak {
   /** Identifies the leak across searches. */
   readonly name: string;
   remove(): Promise<void>;
 }
 
+type Search = () => Promise<readonly Leak[]>;
+
 /** Removes what a killed containerd or a cancelled call has left behind, once two searches in a row have found it. */
 export class LeakCollector {
-  readonly #find: () => Promise<readonly Leak[]>;
+  readonly #searches: readonly Search[];
   readonly #clock: Clock;
   readonly #log: Logger;
   #suspects: ReadonlySet<string> = new Set();
   #timer: Timer | undefined;
   #stopped = false;
 
-  constructor(find: () => Promise<readonly Leak[]>, { clock, log }: { readonly clock: Clock; readonly log: Logger }) {
-    this.#find = find;
+  constructor(searches: readonly Search[], { clock, log }: { readonly clock: Clock; readonly log: Logger }) {
+    this.#searches = searches;
     this.#clock = clock;
     this.#log = log;
   }
@@ -44,10 +46,13 @@ export class LeakCollector {
 
   async #collect(): Promise<void> {
     const suspects = this.#suspects;
-    const found = await this.#find().catch((error: unknown) => {
-      this.#log.debug({ err: error }, 'cannot search for leaks');
-      return [];
-    });
+    const found: Leak[] = [];
+    for (const search of this.#searches) {
+      await search().then(
+        (leaks) => found.push(...leaks),
+        (error: unknown) => this.#log.debug({ err: error }, 'cannot search for leaks'),
+      );
+    }
     for (const leak of found.filter(({ name }) => suspects.has(name))) {
       await leak.remove().then(
         () => this.#log.info({ leak: leak.name }, 'removed what containerd had leaked'),

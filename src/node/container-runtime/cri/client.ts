@@ -32,6 +32,10 @@ import type {
 
 export const isCriNotFound = (error: unknown): boolean => error instanceof RpcError && error.code === 'NotFound';
 
+export function ignoreNotFound(error: unknown): void {
+  if (!isCriNotFound(error)) throw error;
+}
+
 export interface LabelFilter {
   readonly id?: string;
   readonly labelSelector?: Readonly<Record<string, string>>;
@@ -46,6 +50,8 @@ const MAX_GRACE_SECONDS = 2 ** 31 - 1;
 
 interface VerboseSandbox {
   readonly pid?: number;
+  /** containerd 2 has it also for a sandbox that has no spec yet. */
+  readonly sandboxMetadata?: { readonly Metadata?: { readonly NetNSPath?: string } };
   readonly runtimeSpec?: { readonly linux?: { readonly namespaces?: readonly { type: string; path?: string }[] } };
 }
 
@@ -54,6 +60,7 @@ function containerdService(name: string, service: string, proto: string): Method
   return loadProto(packageName, proto).service(`${packageName}.${service}`);
 }
 
+const tasks = () => containerdService('tasks', 'Tasks', containerdTasksProto);
 const snapshots = () => containerdService('snapshots', 'Snapshots', containerdSnapshotsProto);
 
 /** A gRPC client for a container runtime (CRI v1) on a UNIX socket. Connects lazily and reconnects. */
@@ -131,8 +138,9 @@ export class CriClient {
   async sandboxInfo(podSandboxId: string): Promise<{ readonly pid?: number; readonly netns?: string }> {
     const request = { podSandboxId, verbose: true };
     const { info } = await this.#call<{ info: Record<string, string> }>(this.#runtime, 'PodSandboxStatus', request);
-    const { pid, runtimeSpec }: VerboseSandbox = jsonParse(info.info ?? '{}');
-    return { pid, netns: runtimeSpec?.linux?.namespaces?.find(({ type }) => type === 'network')?.path };
+    const { pid, runtimeSpec, sandboxMetadata }: VerboseSandbox = jsonParse(info.info ?? '{}');
+    const inSpec = runtimeSpec?.linux?.namespaces?.find(({ type }) => type === 'network')?.path;
+    return { pid, netns: inSpec || sandboxMetadata?.Metadata?.NetNSPath || undefined };
   }
 
   /** Changes the OCI spec (JSON) of a created container. containerd reads it at the start, and for each exec. */
@@ -146,12 +154,21 @@ export class CriClient {
 
   /** Signals a container's first process, and waits up to `seconds` for its exit. */
   async signalContainer(containerId: string, signal: number, seconds: number): Promise<void> {
-    const service = containerdService('tasks', 'Tasks', containerdTasksProto);
+    const service = tasks();
     await this.#containerd('Kill', { containerId, signal }, service);
     const timeoutMs = Math.min(seconds, MAX_GRACE_SECONDS) * 1000;
     await this.#containerd('Wait', { containerId }, service, timeoutMs).catch((error: unknown) => {
       if (!(error instanceof RpcError && error.code === 'DeadlineExceeded')) throw error;
     });
+  }
+
+  /** The IDs of the containers and sandboxes that have a task in containerd. */
+  async listTasks(): Promise<string[]> {
+    return (await this.#containerd<{ tasks: { id: string }[] }>('List', {}, tasks())).tasks.map(({ id }) => id);
+  }
+
+  async deleteTask(containerId: string): Promise<void> {
+    await this.#containerd('Delete', { containerId }, tasks());
   }
 
   async listPodSandbox(filter: LabelFilter = {}): Promise<readonly PodSandbox[]> {

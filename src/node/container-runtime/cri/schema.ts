@@ -248,9 +248,13 @@ message ContainerResponse { Container container = 1; }
 export const containerdTasksProto = `
 service Tasks {
   rpc Kill(KillRequest) returns (Empty);
-  rpc Wait(WaitRequest) returns (Empty);
+  rpc Wait(TaskRequest) returns (Empty);
+  rpc Delete(TaskRequest) returns (Empty);
+  rpc List(Empty) returns (ListResponse);
 }
 message Empty {}
 message KillRequest { string container_id = 1; uint32 signal = 3; }
-message WaitRequest { string container_id = 1; }
+message TaskRequest { string container_id = 1; }
+message Task { string id = 2; }
+message ListResponse { repeated Task tasks = 1; }
 `;

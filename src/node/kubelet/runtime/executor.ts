@@ -10,7 +10,7 @@ import type { Clock } from '../../../lib/async/clock.ts';
 import { untilAborted } from '../../../lib/async/until-aborted.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import { removeTree } from '../../../lib/fs/remove-tree.ts';
-import type { CriClient } from '../../container-runtime/cri/client.ts';
+import { type CriClient, ignoreNotFound } from '../../container-runtime/cri/client.ts';
 import { annotations, containerHash } from '../../container-runtime/cri/labels.ts';
 import type { ContainerConfig, Image, PodSandboxConfig } from '../../container-runtime/cri/types.ts';
 import { rpcMessage } from '../../container-runtime/util/rpc-error.ts';
@@ -40,7 +40,7 @@ import { rroMounts, withRroOption } from './recursive-read-only.ts';
 import { checkRequiredMounts } from './required-mounts.ts';
 import { recordResolvConf } from './resolv-conf-sync.ts';
 import { podLogDir, type SandboxSettings, sandboxConfig } from './sandbox-config.ts';
-import { ignoreNotFound, type Terminator } from './terminator.ts';
+import type { Terminator } from './terminator.ts';
 import { variablesToUnset, withoutVariables } from './unset-env.ts';
 
 /** A container could not be started. `reason` is that of its waiting state. */

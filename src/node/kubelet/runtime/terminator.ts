@@ -8,7 +8,7 @@ import type { Clock } from '../../../lib/async/clock.ts';
 import { untilAborted } from '../../../lib/async/until-aborted.ts';
 import { getOrCreate } from '../../../lib/collections/get-or-create.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
-import { type CriClient, isCriNotFound } from '../../container-runtime/cri/client.ts';
+import { type CriClient, ignoreNotFound, isCriNotFound } from '../../container-runtime/cri/client.ts';
 import type { ContainerToKill } from '../container/actions.ts';
 import { containerReference, containerSpec, podUid } from '../container/pod.ts';
 import type { RuntimeContainer, RuntimePod } from '../container/state.ts';
@@ -173,10 +173,6 @@ export class Terminator {
 }
 
 const mayRun = ({ state }: RuntimeContainer): boolean => state === 'running' || state === 'unknown';
-
-export function ignoreNotFound(error: unknown): void {
-  if (!isCriNotFound(error)) throw error;
-}
 
 /** Seconds between the stop signal and the kill. */
 function graceSeconds(pod: Pod, container: AnyContainer | undefined, reason: ContainerToKill['reason']): number {
