@@ -1,5 +1,6 @@
 import { allContainers } from '../../../src/kube/api/helpers/pod-containers.ts';
-import { either, equalAfter, has, type KnownDifference, namedAlike, only } from './rules.ts';
+import { isJsonObject } from '../../../src/kube/schema/json/json.ts';
+import { either, equalAfter, has, type KnownDifference, listOf, namedAlike, only } from './rules.ts';
 
 /** Those that a user can observe are also in docs/differences.md. */
 export const deliberate: readonly KnownDifference[] = [
@@ -53,6 +54,20 @@ export const deliberate: readonly KnownDifference[] = [
         fact,
       )?.[1];
       return instance !== undefined && has(context.skiff, new RegExp(`^CreateContainer ${instance}.*\\.view/tree$`));
+    },
+  },
+  {
+    reason: 'recursiveReadOnly: IfPossible takes effect with containerd 1.x too, which does not report that feature',
+    matches: ({ fact, peer, skiff = '' }, { pod }) => {
+      const name = /^status\.\w+\[([^\]]+)\]\.volumeMounts$/.exec(fact)?.[1];
+      const mounts = allContainers(pod).find((one) => one.name === name)?.volumeMounts;
+      if (!mounts) return false;
+      const asOnPeer = listOf(skiff).map((status, i) =>
+        isJsonObject(status) && status.recursiveReadOnly === 'Enabled' && mounts[i]?.recursiveReadOnly === 'IfPossible'
+          ? { ...status, recursiveReadOnly: 'Disabled' }
+          : status,
+      );
+      return JSON.stringify(asOnPeer) === peer;
     },
   },
   {

@@ -138,6 +138,19 @@ export const faultsOfThePeer: readonly KnownDifference[] = [
       has(context.peer, /^event Warning FailedMount /),
   },
   {
+    // The status manager's TerminatePod replaces every waiting state.
+    reason: 'At the deadline, Kubernetes reports a container in backoff as lost, and its real exit as the last state',
+    matches: ({ fact, skiff }, { pod, peer }) => {
+      const [, status, field] = /^(status\.\w+\[[^\]]+\])\.state\.terminated\.(\w+)$/.exec(fact) ?? [];
+      return (
+        pod.status?.reason === 'DeadlineExceeded' &&
+        peer[`${status}.state.terminated.reason`] === 'ContainerStatusUnknown' &&
+        `${status}.lastState.terminated.containerID` in peer &&
+        peer[`${status}.lastState.terminated.${field}`] === skiff
+      );
+    },
+  },
+  {
     reason: 'Kubernetes ignores the host ports of sidecars',
     matches: ({ fact, peer = '', skiff = '' }, { pod }) => {
       const ports = (pod.spec.initContainers ?? [])

@@ -17,6 +17,20 @@ export const timing: readonly KnownDifference[] = [
     },
   },
   {
+    // SyncPod writes the status before it starts containers.
+    reason: 'When a start fails for a new reason, Kubernetes has the event at once, and the status at its next sync',
+    matches: ({ fact, peer, skiff }, context) => {
+      const name = /^status\.\w+\[([^\]]+)\]\.state\.waiting\.message$/.exec(fact)?.[1];
+      const step = context.steps.at(-1);
+      const isOnBoth = (message = '') =>
+        [context.peer, context.skiff].every((facts) => `event Warning Failed ${name}: Error: ${message}` in facts);
+      if (step?.do !== 'change' || !isOnBoth(peer) || !isOnBoth(skiff)) return false;
+      return step.patch
+        ? !!skiff?.endsWith(` in ${step.kind} ${context.pod.metadata.namespace}/${step.name}`)
+        : skiff === `${step.kind.toLowerCase()} "${step.name}" not found`;
+    },
+  },
+  {
     reason: 'A hook, or the wait for other containers, takes more or less of the grace period',
     matches: ({ fact, peer, skiff }, { pod }) => {
       const container = allContainers(pod).find(({ name }) => fact.startsWith(`StopContainer ${name}#`));
