@@ -21,7 +21,14 @@ code() {
 }
 
 quiet() { timeout 200 "$@" >&2; }
-retry() { timeout 30 sh -c 'until "$@"; do sleep 0.2; done' - "$@"; }
+
+# Repeats a command until it succeeds, for as long as `quiet` gives a build. Only the last attempt's output counts: Docker
+# reports on standard output that a container has stopped under an exec.
+retry() {
+  timeout 200 sh -c '
+    until output=$("$@" && echo .); do printf %s "$output" >&2; sleep 0.2; done
+    printf %s "${output%.}"' - "$@"
+}
 
 # Prints what a published port answers, once that matches the pattern.
 answers() {

@@ -18,6 +18,7 @@ CMD ["httpd", "-f", "-p", "80", "-h", "/home"]
 END
 compose watch >watch.log 2>&1 </dev/null &
 watcher=$!
+tail -n +1 -F --pid $$ watch.log >&2 &
 retry grep -qi 'watch.* enabled' watch.log
 answers 8107
 mark web
