@@ -1,4 +1,4 @@
-/** Differences that are deliberate. Those that a user can observe are also in docs/differences.md. */
+/** Differences that are deliberate or chance. Deliberate ones that a user can observe are also in docs/differences.md. */
 
 import { deepEqual } from '../../src/kube/schema/json/equal.ts';
 import { looseAddress } from '../../src/lib/net/ip.ts';
@@ -45,21 +45,51 @@ function portOf(difference: Difference) {
   );
 }
 
-/** The conditions of `server`, such as "a:7001", if it is an endpoint of that port. */
-function conditionsOf(difference: Difference, server: string) {
+/** The endpoints of that port, with their conditions. `server` is such as "a:7001". */
+function endpointsOf(difference: Difference) {
   const { probe, state } = difference;
   const wanted = portOf(difference);
-  for (const { metadata, addressType, ports, endpoints } of state.cases[probe.index - 1]?.slices ?? []) {
+  return (state.cases[probe.index - 1]?.slices ?? []).flatMap(({ metadata, addressType, ports, endpoints }) => {
     if (!wanted || addressType !== familyOf(probe) || 'service.kubernetes.io/headless' in (metadata?.labels ?? {}))
-      continue;
+      return [];
     const number = ports?.find(
       ({ name, protocol }) => name === (wanted.name ?? '') && protocol === wanted.protocol,
     )?.port;
-    const found = endpoints?.find(({ addresses }) => `${nameOf(addresses?.[0] ?? '')}:${number}` === server);
-    if (found) return { ready: true, serving: true, terminating: false, ...found.conditions };
-  }
-  return undefined;
+    if (!number) return [];
+    return (endpoints ?? []).map(({ addresses, conditions }) => {
+      const { ready = true, serving = true, terminating = false } = conditions ?? {};
+      const server = `${nameOf(addresses?.[0] ?? '')}:${number}`;
+      return { server, ready, serving, isUsable: ready || (serving && terminating) };
+    });
+  });
 }
+
+const endpointOf = (difference: Difference, server: string, state = difference.state) =>
+  endpointsOf({ ...difference, state }).find((one) => one.server === server);
+
+/** What a running proxy may see of the probe's Service while objects.ts writes a change, one object at a time. */
+function statesBetween({ probe, before, state }: Difference): State[] {
+  const [old, now] = [before, state].map((one) => one?.cases[probe.index - 1]);
+  if (!old || !now || state.restart) return [];
+  const isRecreated = old.service?.spec?.clusterIP !== now.service?.spec?.clusterIP;
+  const steps = now.slices.map((_, written) =>
+    now.slices.flatMap((slice, i) =>
+      i < written ? slice : old.slices.filter(({ metadata }) => metadata?.name === slice.metadata?.name),
+    ),
+  );
+  const cases = steps.map((slices) => ({ ...now, slices }));
+  if (isRecreated) cases.push({ index: now.index, slices: [] });
+  return cases.map((one) => ({ ...state, cases: state.cases.with(probe.index - 1, one) }));
+}
+
+/** kube-proxy deletes the flows of an endpoint that is not serving at every sync, so also before the change. */
+function followsFromServing(difference: Difference, server: string, theirs: string, own: string): boolean {
+  const now = endpointOf(difference, server);
+  if (!now?.isUsable) return theirs === 'stays';
+  return own === 'stays' && (!now.serving || endpointOf(difference, server, difference.before)?.serving === false);
+}
+
+const isEitherWay = (outcomes: readonly string[], a: string, b: string) => outcomes.includes(a) && outcomes.includes(b);
 
 /** For clients that return: whether only those of some servers fared differently. */
 function differsOnlyFor(
@@ -104,7 +134,8 @@ const known: readonly KnownDifference[] = [
       if (probe.kind !== 'return') return peer.join() === 'dropped' && skiff.join() === 'refused';
       return differsOnlyFor(
         difference,
-        (server, theirs, own) => (theirs === 'stays' ? server : theirs) === 'dropped' && own === 'refused',
+        (server, theirs, own) =>
+          (theirs === 'stays' ? server : theirs) === 'dropped' && (own === 'stays' ? server : own) === 'refused',
       );
     },
   },
@@ -112,11 +143,39 @@ const known: readonly KnownDifference[] = [
     reason:
       'A UDP flow lasts while its endpoint is ready or draining. kube-proxy goes by `serving`, and keeps all flows of a port that is gone or has no endpoints',
     matches: (difference) =>
+      isFlow(difference.probe) && differsOnlyFor(difference, (...fates) => followsFromServing(difference, ...fates)),
+  },
+  {
+    reason: 'An endpoint is missing between two writes of one change. A proxy that syncs just then ends its UDP flows',
+    matches: (difference) =>
       isFlow(difference.probe) &&
-      differsOnlyFor(difference, (server, theirs, own) => {
-        const { ready = false, serving = false, terminating = false } = conditionsOf(difference, server) ?? {};
-        return ready || (serving && terminating) ? own === 'stays' && !serving : theirs === 'stays';
-      }),
+      differsOnlyFor(
+        difference,
+        (server, theirs, own) =>
+          followsFromServing(difference, server, theirs, own) ||
+          (isEitherWay([theirs, own], 'stays', 'moves') &&
+            endpointOf(difference, server)?.isUsable === true &&
+            statesBetween(difference).some((state) => !endpointOf(difference, server, state))),
+      ),
+  },
+  {
+    // Neither proxy masquerades it, so that the reply bypasses the node. `spread` compares that without affinity.
+    reason:
+      "With externalTrafficPolicy Local, another node's pod gets no answer from a pod beside it, and affinity picks one by chance",
+    matches(difference) {
+      const { probe, peer, skiff } = difference;
+      const usable = endpointsOf(difference).filter(({ isUsable }) => isUsable);
+      const choices = usable.some(({ ready }) => ready) ? usable.filter(({ ready }) => ready) : usable;
+      const beside = choices.filter(({ server }) => /^[cd]:/.test(server));
+      return (
+        probe.kind === 'sticky' &&
+        probe.from === 'remote' &&
+        serviceOf(difference)?.spec?.externalTrafficPolicy === 'Local' &&
+        beside.length > 0 &&
+        beside.length < choices.length &&
+        isEitherWay([peer.join(), skiff.join()], 'dropped', 'one endpoint')
+      );
+    },
   },
   {
     reason: 'The annotation with source ranges is enforced. kube-proxy leaves it to the cloud provider',

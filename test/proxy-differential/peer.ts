@@ -51,6 +51,7 @@ export async function peer(dir: string, program: string): Promise<Implementation
   return {
     client,
     async start() {
+      deleteEmptyEndpointChains();
       const child = spawn(program, ['--config', config], { stdio: ['ignore', 'ignore', 'pipe'] });
       child.stderr.on('data', (chunk) => {
         for (const line of String(chunk).match(/^[EF]\d{4} (?!.*Ignoring invalid endpoint port).*/gm) ?? [])
@@ -66,6 +67,17 @@ export async function peer(dir: string, program: string): Promise<Implementation
       if (ports.length > 0) portmap('ADD', ports);
     },
   };
+}
+
+/**
+ * kube-proxy empties the chain of a removed endpoint, and deletes it at a later sync. After a restart, 1.34 takes each
+ * chain that exists for complete (epChainSkipUpdate), so an endpoint that has returned gets no DNAT. 1.36 writes them all.
+ */
+function deleteEmptyEndpointChains(): void {
+  const nft = (command: string) => execFileSync('nft', [command], { encoding: 'utf8', maxBuffer: 1 << 26 });
+  for (const [, table] of nft('list tables').matchAll(/^table (ip6? kube-proxy)$/gm))
+    for (const [, chain] of nft(`list table ${table}`).matchAll(/chain (endpoint-\S+) \{\s*\}/g))
+      nft(`delete chain ${table} ${chain}`);
 }
 
 /** Calls the plugin as containerd does. */
