@@ -17,8 +17,8 @@ import { startScheduler } from '../scheduler.ts';
 const NO_VOLUME = 'node(s) unavailable due to one or more pvc(s) bound to non-existent pv(s)';
 
 let cluster: TestCluster;
-async function start(...components: Parameters<typeof testCluster>): Promise<void> {
-  cluster = await testCluster(...components);
+async function start(...controllers: (typeof startPersistentVolumeBinder)[]): Promise<void> {
+  cluster = await testCluster(...controllers, startScheduler);
   for (const name of ['a', 'b']) {
     await cluster.node(name);
     const body = { status: { allocatable: { cpu: '4', memory: '8Gi', pods: '110' } } };
@@ -26,7 +26,7 @@ async function start(...components: Parameters<typeof testCluster>): Promise<voi
   }
   await cluster.quiet();
 }
-beforeEach(() => start(startPersistentVolumeBinder, startScheduler));
+beforeEach(() => start(startPersistentVolumeBinder));
 afterEach(() => cluster.stop());
 
 /** Events without PostFilter's suffix, which never matters here. */
@@ -93,7 +93,7 @@ test.for([
 ] as const)('of the bound claims %j, a node reports the first that fails', async ([claims, reasons]) => {
   // The volume controller would mark the claim as lost.
   await cluster.stop();
-  await start(startScheduler);
+  await start();
   await volume('near', on('b'));
   // VolumeZone reports a missing volume earlier, unless it is ephemeral.
   const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } } as const;
