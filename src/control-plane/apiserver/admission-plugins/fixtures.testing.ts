@@ -20,7 +20,11 @@ export const account = (more: Partial<ServiceAccount> = {}): ServiceAccount => (
 export const pod = (spec: object = {}, metadata: object = {}): TestRequest => ({
   resource: 'pods',
   kind: 'Pod',
-  object: { metadata: { name: 'p', ...metadata }, spec: { containers: [{ name: 'c', image: 'i' }], ...spec } },
+  object: {
+    metadata: { name: 'p', ...metadata },
+    spec: { containers: [{ name: 'c', image: 'i' }], ...spec },
+    status: {},
+  },
 });
 export const refusal = async (run: Promise<unknown>) => {
   const error: unknown = await run.then(

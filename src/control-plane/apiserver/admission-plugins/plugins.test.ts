@@ -107,10 +107,14 @@ describe('ServiceAccount', () => {
   test('mirror pods have no account and no secrets', async () => {
     const mirror = { annotations: { 'kubernetes.io/config.mirror': 'x' } };
     expect((await runPlugins(plugin(undefined), pod({}, mirror))).object).not.toHaveProperty('spec.serviceAccountName');
-    const error = await refusal(
-      runPlugins(plugin(undefined), pod({ volumes: [{ name: 'v', secret: { secretName: 's' } }] }, mirror)),
-    );
-    expect(error.message).toContain('a mirror pod may not reference secrets');
+    for (const source of [
+      { secret: { secretName: 's' } },
+      { projected: { sources: [{ secret: { name: 's' } }] } },
+      { csi: { driver: 'd', nodePublishSecretRef: { name: 's' } } },
+    ]) {
+      const error = await refusal(runPlugins(plugin(undefined), pod({ volumes: [{ name: 'v', ...source }] }, mirror)));
+      expect(error.message).toContain('a mirror pod may not reference secrets');
+    }
   });
   test('enforces mountable secrets', async () => {
     const strict = account({

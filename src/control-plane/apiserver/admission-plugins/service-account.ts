@@ -5,6 +5,7 @@ import type {
   ServiceAccount,
   VolumeProjection,
 } from '../../../kube/api/core/v1.gen.ts';
+import { visitReferences } from '../../../kube/api/helpers/pod-references.ts';
 import { isMirror } from '../../../kube/api/machinery/annotations.ts';
 import { errors } from '../../../kube/api/machinery/errors.ts';
 import type { Mutable } from '../../../kube/api/machinery/resource.ts';
@@ -112,13 +113,13 @@ function checkMirror(request: AdmissionRequest): void {
   if (why) throw admissionForbidden(request, why);
 }
 
-function mirrorPodProblem({ spec }: Pod): string | undefined {
+function mirrorPodProblem(pod: Pod): string | undefined {
+  const { spec } = pod;
   if (spec.serviceAccountName) return 'a mirror pod may not reference service accounts';
-  const containers = [...(spec.initContainers ?? []), ...spec.containers];
-  const usesSecret =
-    spec.volumes?.some((volume) => volume.secret) ||
-    spec.imagePullSecrets?.length ||
-    containers.some((c) => c.env?.some((e) => e.valueFrom?.secretKeyRef) || c.envFrom?.some((e) => e.secretRef));
+  let usesSecret = false;
+  visitReferences(pod, (resource, name) => {
+    if (resource === 'secrets' && name) usesSecret = true;
+  });
   if (usesSecret) return 'a mirror pod may not reference secrets';
   const tokens = spec.volumes?.some((volume) => volume.projected?.sources?.some((s) => s.serviceAccountToken));
   return tokens ? 'a mirror pod may not use ServiceAccountToken volume projections' : undefined;
