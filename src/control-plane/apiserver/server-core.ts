@@ -279,6 +279,8 @@ export class Core implements ApiCore {
       decoded = await decodeBody(context, expected, body, options, before);
     }
     checkIdentity(decoded, target);
+    // The warning is also due if the object is missing or the update conflicts.
+    dedupeOwnerReferences(decoded, context);
     const write = this.#write(context, target, options);
     if (target.subresource === 'scale') return updateScale(this.#registry, versions, write, () => decoded);
     let fresh: Mutable<KubeObject> | undefined = decoded;

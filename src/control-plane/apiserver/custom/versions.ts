@@ -60,7 +60,9 @@ export class CustomVersions implements Versions {
       // The strategy dropped the status after defaulting, but readers must see its default.
       const { shape } = this.#served.custom;
       const without = !Object.hasOwn(object, 'status') && shape.defaultsStatus;
-      return without ? (shape.fit(object) as Mutable<KubeObject>) : object; // a new object, as below
+      // An applied null passes validation if no status is stored, and is dropped unless it is nullable.
+      const isNull = 'status' in object && object.status === null;
+      return without || isNull ? (shape.fit(object) as Mutable<KubeObject>) : object; // a new object, as below
     }
     // Apply the defaults that every read would.
     const coerced = (converted: KubeObject) =>

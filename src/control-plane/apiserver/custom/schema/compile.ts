@@ -169,9 +169,12 @@ function* statusProblems(
   old: Correlated,
   minor: Minor | undefined,
 ): Steps<FieldError[]> {
-  const found = Object.hasOwn(object, 'status')
-    ? yield* problems(check, object.status, Path.of('status'), old.key('status'), minor)
-    : [];
+  // Ratcheting takes a null for unchanged if no status is stored.
+  const staysUnset = object.status === null && !old.key('status');
+  const found =
+    Object.hasOwn(object, 'status') && !staysUnset
+      ? yield* problems(check, object.status, Path.of('status'), old.key('status'), minor)
+      : [];
   return found.concat(yield* newDuplicates(object, old.old, root));
 }
 

@@ -213,7 +213,7 @@ export class ServiceAllocator implements RegistryHooks {
     const own = new Set<number>();
     // Any number outside the node port range will do.
     const next = (): number => {
-      const port = ((own.size === 0 ? DRY_RUN_PORT : Math.max(...own)) + 1) | 0;
+      const port = ((own.size === 0 ? DRY_RUN_PORT : Math.max(0, ...own)) + 1) | 0;
       own.add(port);
       return port;
     };
