@@ -4,6 +4,7 @@ import { jobs } from '../../src/kube/api/batch/v1.gen.ts';
 import { namespaces, nodes, type PodSpec, pods, services } from '../../src/kube/api/core/v1.gen.ts';
 import type { Draft } from '../../src/kube/api/machinery/resource.ts';
 import { ingresses } from '../../src/kube/api/networking/v1.gen.ts';
+import { deviceclasses } from '../../src/kube/api/resource/v1.gen.ts';
 import { csidrivers } from '../../src/kube/api/storage/v1.gen.ts';
 import { messageOf } from '../../src/lib/errors/message-of.ts';
 import { type Client, startCluster, type TestCluster } from '../../src/testing/cluster/index.ts';
@@ -99,6 +100,81 @@ test('the resources of a suspended Job and of an init container are immutable', 
     expect.stringContaining('non-sidecar init containers are immutable'),
     { kind: 'Pod' },
   ]);
+});
+
+test('generateName follows the rule for the names of Services and DeviceClasses', async () => {
+  const refused = [expect.stringContaining('metadata.generateName: Invalid value'), { metadata: { name: 'a' } }];
+  const service = { metadata: { name: 'a', generateName: '1a-' }, spec: { ports: [{ port: 1 }] } };
+  expect(await inBoth((client) => client.resource(services).create('default', service))).toMatchObject(refused);
+  const deviceClass = { metadata: { name: 'a', generateName: 'A' }, spec: {} };
+  expect(await inBoth((client) => client.resource(deviceclasses).create('', deviceClass))).toMatchObject(refused);
+});
+
+test("of a suspended Job's template metadata, only labels and annotations can change", async () => {
+  const template = { spec: { restartPolicy: 'Never', containers: [container] } } as const;
+  await inBoth((client) =>
+    client.resource(jobs).create('default', { metadata: { name: 'b' }, spec: { suspend: true, template } }),
+  );
+  const change = (metadata: object) =>
+    inBoth((client) =>
+      client.resource(jobs).patch('default', 'b', { type: 'merge', body: { spec: { template: { metadata } } } }),
+    );
+  expect(await change({ labels: { a: 'b' }, annotations: { a: 'b' } })).toMatchObject([
+    { kind: 'Job' },
+    { kind: 'Job' },
+  ]);
+  expect(await change({ name: 'a' })).toMatchObject([expect.stringContaining('field is immutable'), { kind: 'Job' }]);
+});
+
+test('an init container may have the resize policy RestartContainer, in a pod and in a template', async () => {
+  const resizePolicy = [{ resourceName: 'memory', restartPolicy: 'RestartContainer' }] as const;
+  const spec = {
+    restartPolicy: 'OnFailure',
+    containers: [container],
+    initContainers: [{ ...container, name: 'b', resizePolicy }],
+  } as const;
+  const metadata = { name: 'restarts' };
+  const accepted = [{ metadata }, expect.stringContaining('for non-sidecar initContainers')];
+  expect(await inBoth((client) => createPod(client, metadata.name, spec))).toMatchObject(accepted);
+  expect(
+    await inBoth((client) => client.resource(jobs).create('default', { metadata, spec: { template: { spec } } })),
+  ).toMatchObject(accepted);
+});
+
+test("a resize is not checked against the pod's node", async () => {
+  const requesting = (cpu: string) => [{ ...container, resources: { requests: { cpu } } }];
+  const resize = async (client: Client) => {
+    await createPod(client, 'resized', { containers: requesting('1'), nodeName: 'missing' });
+    const body = { spec: { containers: requesting('2') } };
+    return client.resource(pods).patch('default', 'resized', { type: 'strategic', body }, { subresource: 'resize' });
+  };
+  expect(await inBoth(resize)).toMatchObject([{ kind: 'Pod' }, expect.stringContaining('node "missing" not found')]);
+});
+
+test("an init container's resource claim does not prevent the resize of another container", async () => {
+  const requesting = (cpu: string) => [{ ...container, resources: { requests: { cpu } } }];
+  const resize = async (client: Client) => {
+    await createPod(client, 'claims', {
+      containers: requesting('1'),
+      initContainers: [{ ...container, name: 'b', resources: { claims: [{ name: 'c' }] } }],
+      resourceClaims: [{ name: 'c', resourceClaimName: 'c' }],
+    });
+    const body = { spec: { containers: requesting('2') } };
+    return client.resource(pods).patch('default', 'claims', { type: 'strategic', body }, { subresource: 'resize' });
+  };
+  expect(await inBoth(resize)).toMatchObject([{ kind: 'Pod' }, expect.stringContaining('only cpu and memory')]);
+});
+
+test("a Binding's labels are not copied to the pod", async () => {
+  const label = async (client: Client) => {
+    await createPod(client, 'bound', { schedulerName: 'other' });
+    await client.resource(pods).createSubresource('default', 'bound', 'binding', {
+      metadata: { name: 'bound', labels: { a: 'b' } },
+      target: { name: 'a' },
+    });
+    return (await client.resource(pods).get('default', 'bound')).metadata.labels?.a;
+  };
+  expect(await inBoth(label)).toEqual([undefined, 'b']);
 });
 
 test("the latest Pod Security version is the cluster's", async () => {

@@ -130,7 +130,7 @@ export function buildPlugins(parts: PluginDependencies): readonly AdmissionPlugi
     ...(features.gates.has('NodeDeclaredFeatures') && {
       NodeDeclaredFeatureValidator: () => nodeDeclaredFeatureValidator(readers),
     }),
-    PodResizeValidator: () => podResizeValidator(readers),
+    ...(features.minor >= 36 && { PodResizeValidator: () => podResizeValidator(readers) }),
     ResourceQuota: () => resourceQuota(readers, parts.quotaWriter, settings.limitedResources),
     AlwaysDeny: alwaysDeny,
     ...others,

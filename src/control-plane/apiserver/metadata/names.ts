@@ -6,6 +6,7 @@ import {
   MAX_GENERATE_NAME_LENGTH,
   pathSegmentProblems,
 } from '../../../kube/api/machinery/names.ts';
+import { baselineMinor } from '../../../lib/kubernetes-version.ts';
 import type { ServedResource } from '../interfaces/core.ts';
 
 /**
@@ -16,7 +17,8 @@ export type NameRule = (name: string, prefix: boolean) => readonly string[];
 
 export const pathSegment: NameRule = pathSegmentProblems;
 
-const masked = (name: string, prefix: boolean): string =>
+/** A generateName is checked with a letter in place of its final dash. */
+export const masked = (name: string, prefix: boolean): string =>
   prefix && name.length > 1 && name.endsWith('-') ? `${name.slice(0, -2)}a` : name;
 
 export const subdomainName: NameRule = (name, prefix) => dns1123SubdomainProblems(masked(name, prefix));
@@ -29,14 +31,18 @@ const whole =
   (name, prefix) =>
     (prefix ? pathSegment : rule)(name, prefix);
 
+/** These apply from 1.35. */
+const declarativeRules: Readonly<Record<string, NameRule>> = {
+  replicationcontrollers: whole(declaredSubdomainName),
+  'deviceclasses.resource.k8s.io': whole(subdomainName),
+};
+
 const NO_ADDRESS = 'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)';
 
 /** Kinds whose names are not DNS subdomains. */
 const rules: Readonly<Record<string, NameRule>> = {
   namespaces: labelName,
   services: labelName,
-  replicationcontrollers: whole(declaredSubdomainName),
-  'deviceclasses.resource.k8s.io': whole(subdomainName),
   'roles.rbac.authorization.k8s.io': pathSegment,
   'rolebindings.rbac.authorization.k8s.io': pathSegment,
   'clusterroles.rbac.authorization.k8s.io': pathSegment,
@@ -55,7 +61,9 @@ const rules: Readonly<Record<string, NameRule>> = {
 
 export function nameRuleOf(resource: ServedResource): NameRule {
   const { group, data } = resource;
-  return rules[group === '' ? data.resource : `${data.resource}.${group}`] ?? subdomainName;
+  const name = group === '' ? data.resource : `${data.resource}.${group}`;
+  const { minor = baselineMinor } = resource.schema;
+  return rules[name] ?? (minor >= 35 ? declarativeRules[name] : undefined) ?? subdomainName;
 }
 
 export const namespaceName = labelName;

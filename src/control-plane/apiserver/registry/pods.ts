@@ -1,4 +1,5 @@
 import type { Binding, Pod, PodCondition } from '../../../kube/api/core/v1.gen.ts';
+import type { FeatureGates } from '../../../kube/api/feature-gates.ts';
 import { ApiError, errors } from '../../../kube/api/machinery/errors.ts';
 import { dns1123SubdomainProblems } from '../../../kube/api/machinery/names.ts';
 import type { KubeObject, Mutable } from '../../../kube/api/machinery/resource.ts';
@@ -53,7 +54,7 @@ export async function bindPod(registry: Registry, write: Write, binding: Binding
     if (pod.spec?.schedulingGates?.length) {
       throw conflict(`pod ${pod.metadata.name} has non-empty .spec.schedulingGates`);
     }
-    const bound = boundPod(pod, binding, registry.clock.now());
+    const bound = boundPod(pod, binding, registry.gates, registry.clock.now());
     const stored = await registry.overwrite(write, old, bound);
     if (!('conflict' in stored)) return success;
     old = stored.conflict;
@@ -82,7 +83,7 @@ function problems(binding: Binding, minor: Minor = baselineMinor): FieldError[] 
   return found;
 }
 
-function boundPod(pod: Pod, binding: Binding, now: number): Mutable<KubeObject> {
+function boundPod(pod: Pod, binding: Binding, gates: FeatureGates, now: number): Mutable<KubeObject> {
   const { annotations, labels } = binding.metadata;
   const scheduled: PodCondition = {
     type: 'PodScheduled',
@@ -97,7 +98,7 @@ function boundPod(pod: Pod, binding: Binding, now: number): Mutable<KubeObject> 
     metadata: {
       ...pod.metadata,
       ...(annotations && { annotations: { ...pod.metadata.annotations, ...annotations } }),
-      ...(labels && { labels: { ...pod.metadata.labels, ...labels } }),
+      ...(labels && gates.has('PodTopologyLabelsAdmission') && { labels: { ...pod.metadata.labels, ...labels } }),
     },
     spec: { ...pod.spec, nodeName: binding.target.name },
     status: { ...status, conditions: [...others, scheduled] },

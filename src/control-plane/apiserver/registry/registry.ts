@@ -64,12 +64,12 @@ export class Registry {
   readonly admission: AdmissionChain;
   readonly clock: Clock;
   readonly random: () => number;
+  readonly gates: FeatureGates;
   growthGuard: GrowthGuard | undefined;
   readonly #hooks: Readonly<Record<string, RegistryHooks>>;
   readonly #refusal: RegistryOptions['refusal'];
   readonly #namespaceLabels: StrategyContext['namespaceLabels'];
   readonly #minor: Minor;
-  readonly #gates: FeatureGates;
 
   constructor(options: RegistryOptions) {
     this.store = options.store;
@@ -81,7 +81,7 @@ export class Registry {
     this.#refusal = options.refusal;
     this.#namespaceLabels = options.namespaceLabels;
     this.#minor = options.minor;
-    this.#gates = options.gates;
+    this.gates = options.gates;
   }
 
   hooksOf(resource: ServedResource): RegistryHooks | undefined {
@@ -166,7 +166,7 @@ export class Registry {
       namespaceLabels: this.#namespaceLabels,
       now: this.clock.now(),
       minor: this.#minor,
-      gates: this.#gates,
+      gates: this.gates,
     };
   }
 

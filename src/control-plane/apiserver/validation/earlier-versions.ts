@@ -1,12 +1,13 @@
 /** Where validation in 1.34 and 1.35 differs from the other rules, which describe 1.36. */
 import type { Job } from '../../../kube/api/batch/v1.gen.ts';
-import type { Pod, PodSpec, Service } from '../../../kube/api/core/v1.gen.ts';
+import type { Pod, PodTemplateSpec, Service } from '../../../kube/api/core/v1.gen.ts';
 import type { VersionAndGates } from '../../../kube/api/feature-gates.ts';
 import { hasPodResources } from '../../../kube/api/helpers/pod-qos.ts';
 import { dns1035LabelProblems, dns1123LabelProblems } from '../../../kube/api/machinery/names.ts';
 import type { Ingress } from '../../../kube/api/networking/v1.gen.ts';
 import { type FieldError, fieldErrors, Path } from '../../../kube/schema/errors/field-error.ts';
 import { deepEqual } from '../../../kube/schema/json/equal.ts';
+import { masked } from '../metadata/names.ts';
 
 type Errors = readonly FieldError[];
 
@@ -18,13 +19,18 @@ export function withErrors(found: Errors | Promise<Errors>, more: Errors): Error
 }
 
 /** Other rules report a name that is missing, or no DNS label at all. */
-const leadingDigit = (path: Path, name: string | undefined): Errors =>
-  !name || dns1123LabelProblems(name).length > 0
+const leadingDigit = (path: Path, name: string | undefined, isPrefix = false): Errors =>
+  !name || dns1123LabelProblems(masked(name, isPrefix)).length > 0
     ? none
-    : dns1035LabelProblems(name).map((problem) => fieldErrors.invalid(path, name, problem));
+    : dns1035LabelProblems(masked(name, isPrefix)).map((problem) => fieldErrors.invalid(path, name, problem));
 
 export const strictServiceName = ({ metadata }: Service, { gates }: VersionAndGates): Errors =>
-  gates.has('RelaxedServiceNameValidation') ? none : leadingDigit(Path.of('metadata', 'name'), metadata.name);
+  gates.has('RelaxedServiceNameValidation')
+    ? none
+    : [
+        ...leadingDigit(Path.of('metadata', 'generateName'), metadata.generateName, true),
+        ...leadingDigit(Path.of('metadata', 'name'), metadata.name),
+      ];
 
 function backendNameErrors({ spec }: Ingress): Errors {
   const root = Path.of('spec');
@@ -67,20 +73,25 @@ export function unsupportedResize(pod: Pod, old: Pod, { minor, gates }: VersionA
     : forbidden('resources for non-sidecar init containers are immutable');
 }
 
-const resourcesOf = ({ containers, initContainers }: PodSpec) =>
-  [containers, initContainers].map((list) => list?.map(({ resources }) => resources));
+/** Where resources are mutable, Kubernetes does not compare the template's metadata either. */
+const resourcesOf = ({ metadata, spec }: PodTemplateSpec) => [
+  { ...metadata, labels: undefined, annotations: undefined },
+  [spec.containers, spec.initContainers].map((list) => list?.map(({ resources }) => resources)),
+];
 
-const schedulingOf = ({ nodeSelector, tolerations, schedulingGates, affinity }: PodSpec) => [
-  nodeSelector,
-  tolerations,
-  schedulingGates,
-  affinity?.nodeAffinity,
+const schedulingOf = ({ metadata, spec }: PodTemplateSpec) => [
+  metadata?.labels,
+  metadata?.annotations,
+  spec.nodeSelector,
+  spec.tolerations,
+  spec.schedulingGates,
+  spec.affinity?.nodeAffinity,
 ];
 
 /** For an update that the other rules accept, which is that of a suspended Job if it changes the template. */
 export function immutableJobTemplate(job: Job, old: Job, { gates }: VersionAndGates): Errors {
-  const changes = (part: (spec: PodSpec) => unknown) =>
-    !deepEqual(part(job.spec.template.spec), part(old.spec.template.spec));
+  const changes = (part: (template: PodTemplateSpec) => unknown) =>
+    !deepEqual(part(job.spec.template), part(old.spec.template));
   const isRefused =
     (!gates.has('MutablePodResourcesForSuspendedJobs') && changes(resourcesOf)) ||
     (!gates.has('MutableSchedulingDirectivesForSuspendedJobs') && old.status.startTime && changes(schedulingOf));

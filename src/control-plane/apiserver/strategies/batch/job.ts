@@ -8,6 +8,7 @@ import { inKeyOrder } from '../../../../kube/schema/json/json.ts';
 import { humanDuration } from '../../../../kube/schema/scalars/duration.ts';
 import { timeToMs } from '../../../../kube/schema/scalars/time.ts';
 import { immutableJobTemplate } from '../../validation/earlier-versions.ts';
+import { withoutTolerated } from '../../validation/pods/tolerated.ts';
 import { validateJob, validateJobUpdate } from '../../validation/workloads/batch.ts';
 import { validateJobStatusUpdate } from '../../validation/workloads/job-status.ts';
 import { dropDisabledTemplateFields } from '../core/disabled-fields.ts';
@@ -130,7 +131,7 @@ export const job = defineTemplated<Job>(specTemplate, {
     updateSpec<Job>(job, old);
   },
   validateUpdate: (job, old, context) => {
-    const found = validateJobUpdate(job, old);
+    const found = withoutTolerated(validateJobUpdate(job, old), old.spec.template.spec, context);
     return found.length > 0 ? found : immutableJobTemplate(job, old, context);
   },
   subresources: { status: { prepareForUpdate: updateJobStatus, validateUpdate: validateJobStatusUpdate } },

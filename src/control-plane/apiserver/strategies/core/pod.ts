@@ -13,11 +13,11 @@ import {
   withErrors,
   withLateNominations,
 } from '../../validation/earlier-versions.ts';
-import { allowingSysAdmin } from '../../validation/pods/later-versions.ts';
 import { validatePod } from '../../validation/pods/pod.ts';
 import { validatePodResize } from '../../validation/pods/pod-resize.ts';
 import { validatePodStatusUpdate } from '../../validation/pods/pod-status.ts';
 import { validateEphemeralContainersUpdate, validatePodUpdate } from '../../validation/pods/pod-update.ts';
+import { withoutTolerated } from '../../validation/pods/tolerated.ts';
 import { define } from '../shared/define.ts';
 import { dropDisabledFields, dropDisabledStatus } from './disabled-fields.ts';
 import { warnOfIp } from './ip-warnings.ts';
@@ -98,7 +98,7 @@ const ephemeralcontainers: SubresourceStrategy<Pod> = {
     countGeneration(pod, old);
   },
   validateUpdate: (pod, old, context) =>
-    allowingSysAdmin(validateEphemeralContainersUpdate(pod, old), old.spec, context),
+    withoutTolerated(validateEphemeralContainersUpdate(pod, old), old.spec, context),
 };
 
 /** Only container resources, resize policies and pod-level resources can change. */
@@ -135,7 +135,7 @@ const resize: SubresourceStrategy<Pod> = {
   },
   validateUpdate: (pod, old, context) =>
     withErrors(
-      allowingSysAdmin(validatePodResize(pod, old, context.minor), old.spec, context),
+      withoutTolerated(validatePodResize(pod, old, context.minor), old.spec, context),
       unsupportedResize(pod, old, context),
     ),
 };
@@ -162,13 +162,14 @@ export const pod = define<Pod>({
     if (pod.spec.affinity || pod.spec.topologySpreadConstraints) mergeMatchLabelKeys(pod);
     fillInAppArmor(pod, warn);
   },
-  validateCreate: (pod, context) => withErrors(validatePod(pod), unsupportedRestartActions(pod, context)),
+  validateCreate: (pod, context) =>
+    withErrors(withoutTolerated(validatePod(pod), undefined, context), unsupportedRestartActions(pod, context)),
   prepareForUpdate: (pod, old, context) => {
     pod.status = old.status as Mutable<Pod>['status'];
     dropDisabledFields(pod.spec, old.spec, context);
     countGeneration(pod, old);
   },
-  validateUpdate: (pod, old, context) => allowingSysAdmin(validatePodUpdate(pod, old), old.spec, context),
+  validateUpdate: (pod, old, context) => withoutTolerated(validatePodUpdate(pod, old), old.spec, context),
   subresources: { status, ephemeralcontainers, resize },
   graceSeconds: (pod, requested) => {
     // An unscheduled or finished pod is deleted at once.

@@ -137,6 +137,11 @@ const sidecarsOnly = define<unknown>(() =>
   forbidden('may not be set for init containers without restartPolicy=Always'),
 );
 
+export const restartsOnResize = ({ restartPolicy, resizePolicy }: Container) =>
+  restartPolicy !== 'Always' && resizePolicy?.some((policy) => policy.restartPolicy === 'RestartContainer');
+
+export const RESTARTS_ON_RESIZE = "must not be set to 'RestartContainer' for non-sidecar initContainers";
+
 export const initContainers = define<readonly Container[], PodScope>(() =>
   each(
     container,
@@ -153,10 +158,7 @@ export const initContainers = define<readonly Container[], PodScope>(() =>
       readinessProbe: sidecarsOnly,
       startupProbe: sidecarsOnly,
       resizePolicy: each({
-        restartPolicy: invalidIf(
-          (policy) => policy === 'RestartContainer',
-          "must not be set to 'RestartContainer' for non-sidecar initContainers",
-        ),
+        restartPolicy: invalidIf((policy) => policy === 'RestartContainer', RESTARTS_ON_RESIZE),
       }),
     }),
   ),

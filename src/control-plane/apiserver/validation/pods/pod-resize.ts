@@ -25,6 +25,7 @@ import type { FieldError } from '../../../../kube/schema/errors/field-error.ts';
 import { deepEqual } from '../../../../kube/schema/json/equal.ts';
 import type { Minor } from '../../../../lib/kubernetes-version.ts';
 import { anyPod } from './pod.ts';
+import { restartsOnResize } from './pod-containers.ts';
 import { notMirror } from './pod-update.ts';
 
 type Kind = 'containers' | 'initContainers';
@@ -86,26 +87,28 @@ const sameContainers = (kind: Kind): Rule<Update<PodSpec>> =>
     ),
   );
 
-const needsRestart = ({ restartPolicy, resizePolicy }: Container) =>
-  restartPolicy !== 'Always' && resizePolicy?.some((policy) => policy.restartPolicy === 'RestartContainer');
-
-const containerLevel = define<Update<PodSpec>>(() =>
-  firstError(
-    [sameContainers('containers'), sameContainers('initContainers')],
-    [
-      eachPair('initContainers', nothingRemoved('resource')),
-      eachPair('containers', nothingRemoved('resource')),
-      eachPair('containers', at('../..', forbiddenIf(changesMore, ONLY))),
-      eachPair('initContainers', [
-        forbiddenIf(changesMore, 'only cpu and memory resources for init or sidecar containers are mutable'),
-        forbiddenIf(
-          ({ object, old }) => needsRestart(object) && !deepEqual(object, old),
-          'non-sidecar init containers with a resize policy of RestartContainer cannot be resized',
-        ),
-      ]),
-    ],
-  ),
-);
+const containerLevel = (minor: Minor) =>
+  define<Update<PodSpec>>(() =>
+    firstError(
+      [sameContainers('containers'), sameContainers('initContainers')],
+      [
+        eachPair('initContainers', nothingRemoved('resource')),
+        eachPair('containers', nothingRemoved('resource')),
+        eachPair('containers', at('../..', forbiddenIf(changesMore, ONLY))),
+        eachPair('initContainers', [
+          // Before 1.36, `unsupportedResize` checks those that are no sidecars.
+          forbiddenIf(
+            (pair) => (minor >= 36 || pair.old.restartPolicy === 'Always') && changesMore(pair),
+            'only cpu and memory resources for init or sidecar containers are mutable',
+          ),
+          forbiddenIf(
+            ({ object, old }) => restartsOnResize(object) && !deepEqual(object, old),
+            'non-sidecar init containers with a resize policy of RestartContainer cannot be resized',
+          ),
+        ]),
+      ],
+    ),
+  );
 
 /** A kubelet that can resize reports the resources of running containers. */
 function lacksSupport({ status }: Pod): boolean {
@@ -139,7 +142,7 @@ const resizeValidator = (minor: Minor) =>
               (_, { status }) => status.qosClass ?? '',
             ),
             forbiddenIf((_spec, _, { old }) => lacksSupport(old), 'Pod running on node without support for resize'),
-            derived((object, _, { old }) => ({ object, old: old.spec }), [podLevel, containerLevel]),
+            derived((object, _, { old }) => ({ object, old: old.spec }), [podLevel, containerLevel(minor)]),
           ],
         },
       ],
@@ -152,8 +155,8 @@ const resizeValidator = (minor: Minor) =>
     ),
   );
 
-const [until36, since37] = [resizeValidator(36), resizeValidator(37)];
+const [until35, in36, since37] = [resizeValidator(35), resizeValidator(36), resizeValidator(37)];
 
 /** A pod whose QoS class only the rule before 1.37 explains is resized by that rule. */
 export const validatePodResize = (pod: Pod, old: Pod, minor: Minor = 36): readonly FieldError[] =>
-  (minor >= 37 && qosClass(old.spec, minor) === old.status.qosClass ? since37 : until36)(pod, old);
+  (minor >= 37 && qosClass(old.spec, minor) === old.status.qosClass ? since37 : minor >= 36 ? in36 : until35)(pod, old);
