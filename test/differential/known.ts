@@ -9,10 +9,29 @@ interface Known extends Lifetime {
   readonly reason: string;
   /** Matched against four lines: the request's method, path and body, the signature, the peer's facts and Skiff's. */
   readonly pattern: RegExp;
-  /** A further condition on all of Skiff's facts. */
-  readonly when?: (skiff: Facts) => boolean;
+  /** A further condition on all of Skiff's facts, and on those of its stored object before the request. */
+  readonly when?: (skiff: Facts, before: Facts, difference: Difference) => boolean;
   /** Only these facts are explained, and the others are still compared. Default: all. */
   readonly facts?: RegExp;
+}
+
+const changed = (before: Facts, after: Facts): string[] =>
+  [...before.keys(), ...after.keys()].filter((key) => before.get(key) !== after.get(key));
+
+const isMetric = (key: string): boolean => key.startsWith('object spec.metrics[');
+
+/** Whether the fact shows a struct that had members and has lost them, and that a field manager still owns. */
+function isEmptied(key: string, skiff: Facts, before: Facts): boolean {
+  // An empty rollingUpdate gets a default.
+  const struct = key.replace(/(?<=\.rollingUpdate)\.partition$/, '');
+  const field = struct.replace('object ', ' .').replace(/\[\d+\]/g, '[]');
+  return (
+    skiff.get(key) === (struct === key ? '{}' : '0') &&
+    before.keys().some((other) => other.startsWith(`${struct}.`)) &&
+    skiff
+      .keys()
+      .some((owned) => /^managedFields/.test(owned) && `${owned.replace(/\.k:\{.*?\}/g, '[]')}.`.includes(`${field}.`))
+  );
 }
 
 const known: readonly Known[] = [
@@ -232,7 +251,82 @@ const known: readonly Known[] = [
   {
     reason: 'The allocatable count of a CSINode can change, as from 1.35.',
     removed: 35,
-    pattern: /\/csinodes.*allocatable.*\ncode: peer 422, Skiff 200: error spec\.drivers\n/,
+    pattern: /\/csinodes.*\ncode: peer 422, Skiff 200: error spec\.drivers\n.*field is immutable/,
+    when: (skiff, before) =>
+      changed(before, skiff).some((key) => /^object spec\.drivers\[\d+\]\.allocatable/.test(key)),
+  },
+  {
+    reason: 'A Binding clears nominatedNodeName, as from 1.35.',
+    removed: 35,
+    pattern: /^GET \S*\/pods\/.*\nobject status\.nominatedNodeName: peer has it, Skiff none/,
+    when: (skiff, before) => skiff.has('object spec.nodeName') && !before.has('object spec.nodeName'),
+    facts: /^object status\.nominatedNodeName$/,
+  },
+  {
+    reason: 'A status apply to a custom resource has no conflict over metadata that it cannot change, as from 1.36.',
+    removed: 36,
+    pattern: /^PATCH \/apis\/differential\S*\/status.*apply-patch.*\n.*error \.metadata\..*\n.*FieldManagerConflict/,
+    when: (_skiff, _before, { peer }) =>
+      Object.keys(peer).every((key) => peer[key] !== 'FieldManagerConflict' || key.startsWith('error .metadata.')),
+  },
+  {
+    reason: 'An apply that empties a struct keeps it if another manager owns it. Kubernetes fixed that in 1.36.',
+    removed: 36,
+    pattern: /apply-patch.*\nobject \S*: peer none, Skiff has it/,
+    when: (skiff, before, { peer }) =>
+      Object.keys(peer).every((key) => peer[key] === null && isEmptied(key, skiff, before)),
+    facts: /^object /,
+  },
+  {
+    reason:
+      'An apply may empty an object of a custom resource. Before 1.36, Kubernetes makes it null and refuses that.',
+    removed: 36,
+    pattern:
+      /^PATCH \/apis\/differential.*apply-patch.*\ncode: peer 422, Skiff 200.*\n.*must be of type object: \\"null/,
+    when: (skiff, before, { peer }) =>
+      Object.keys(peer)
+        .filter((key) => key.startsWith('error '))
+        .every((key) => isEmptied(key.replace('error', 'object'), skiff, before)),
+  },
+  {
+    // Go caches the text of a parsed binary quantity unless it is a multiple of 8, and lists are compared with that cache.
+    reason:
+      "Kubernetes takes an unchanged quantity such as 8Gi in an autoscaler's metrics for a change of its manager.",
+    pattern: /\/horizontalpodautoscalers.*\nmanagedFields Update \.spec\.metrics: peer has it, Skiff none/,
+    when: (skiff, before) =>
+      !changed(before, skiff).some(isMetric) &&
+      skiff.entries().some(([key, value]) => isMetric(key) && Number(/^"(\d+)[KMGTPE]i"$/.exec(value)?.[1]) % 8 === 0),
+    facts: /^managedFields \S+ \.spec\.metrics$/,
+  },
+  {
+    reason:
+      'Kubernetes takes a repeated time with a fraction of a second for a change, though it stores whole seconds.',
+    pattern: /^(PUT|PATCH) .*:\d\d\.\d+Z".*\nobject metadata\.generation/,
+    when: (skiff, before) =>
+      !changed(before, skiff).some((key) => /^object (?!metadata\.)|^object metadata\.generation$/.test(key)),
+    facts: /^object metadata\.(generation|resourceVersion)$/,
+  },
+  {
+    reason: 'A JSON patch test without a value matches a null or absent field. kube-apiserver 1.34 panics.',
+    removed: 35,
+    pattern: /json-patch.*\{"op":"test",("from":"[^"]*",)?"path":"[^"]*"\}.*\ncode: peer 599, Skiff 200/,
+  },
+  {
+    reason: 'A $setElementOrder whose merge key is a list or a map is refused. kube-apiserver panics.',
+    pattern: /"\$setElementOrder\/\w+":\[[^\]]*":[[{].*\ncode: peer 599, Skiff 500.*\n.*\n.*The order in patch list/,
+  },
+  {
+    reason: 'A token that is blank or begins with a space is invalid. Kubernetes reviews it as system:anonymous.',
+    pattern: /\/tokenreviews.*"token":" .*\nobject status\..*\n.*system:anonymous/,
+    when: (skiff) =>
+      skiff.get('object status.error') === '"invalid bearer token"' && !skiff.has('object status.authenticated'),
+    facts: /^object status\.|^warning .*space before the bearer token/,
+  },
+  {
+    reason: 'An invalid annotation that a Binding has stored does not block an eviction.',
+    pattern: /^POST \S*\/eviction.*\ncode: peer 422, Skiff 201: error metadata\.annotations/,
+    when: (_skiff, before) =>
+      before.has('object spec.nodeName') && before.keys().some((key) => key.startsWith('object metadata.annotations.')),
   },
   {
     reason: 'An eventTime of 0001-01-01 counts as unset, so other rules apply to the Event.',
@@ -249,14 +343,22 @@ export interface Verdict {
   readonly difference: Difference | undefined;
 }
 
-export function judge(request: Request, peer: Facts, skiff: Facts, candidates = knownIn(baselineMinor)): Verdict {
+export function judge(
+  request: Request,
+  peer: Facts,
+  skiff: Facts,
+  candidates = knownIn(baselineMinor),
+  before: Facts = new Map(),
+): Verdict {
   const difference = compare(peer, skiff);
   if (!difference || difference.isWording) return { reasons: [], difference };
   const sent = `${request.method} ${request.path} ${request.contentType ?? ''} ${JSON.stringify(request.body)}`;
   const text = [sent, difference.signature, JSON.stringify(difference.peer), JSON.stringify(difference.skiff)].join(
     '\n',
   );
-  const match = candidates.find(({ pattern, when }) => pattern.test(text) && when?.(skiff) !== false);
+  const match = candidates.find(
+    ({ pattern, when }) => pattern.test(text) && when?.(skiff, before, difference) !== false,
+  );
   if (!match) return { reasons: [], difference };
   const rest = (facts: Facts) => new Map([...facts].filter(([key]) => match.facts?.test(key) === false));
   const further = judge(
@@ -264,6 +366,7 @@ export function judge(request: Request, peer: Facts, skiff: Facts, candidates = 
     rest(peer),
     rest(skiff),
     candidates.filter((other) => other !== match),
+    before,
   );
   return { ...further, reasons: [match.reason, ...further.reasons] };
 }

@@ -20,6 +20,8 @@ export class Pair {
   readonly #known: ReturnType<typeof knownIn>;
   #sessions: readonly [peer: Session, skiff: Session];
   #hasObject = false;
+  /** Skiff's last response that showed the stored object. */
+  #stored: Response | undefined;
 
   constructor(peer: Connection, skiff: Connection, kind: Kind, minor = baselineMinor) {
     this.#known = knownIn(minor);
@@ -31,13 +33,18 @@ export class Pair {
   async send(request: Request): Promise<Exchange> {
     this.#hasObject ||= isStoredWrite(request);
     const [peer, skiff] = await Promise.all([this.#sessions[0].send(request), this.#sessions[1].send(request)]);
+    const stored = this.#stored;
+    const isObject = skiff.code < 300 && valueAt(skiff.body, ['kind']) === this.#kind.template.kind;
+    if (isObject && (request.method === 'GET' || isStoredWrite(request))) this.#stored = skiff;
     if (deepEqual(peer, skiff)) return { peer, skiff, reasons: [], difference: undefined };
-    return { peer, skiff, ...judge(request, factsOf(request, peer), factsOf(request, skiff), this.#known) };
+    const before = stored && factsOf(request, stored);
+    return { peer, skiff, ...judge(request, factsOf(request, peer), factsOf(request, skiff), this.#known, before) };
   }
 
   async reset(): Promise<void> {
     if (this.#hasObject) await Promise.all(this.#connections.map((connection) => removeObject(connection, this.#kind)));
     this.#hasObject = false;
+    this.#stored = undefined;
     this.#sessions = [new Session(this.#connections[0]), new Session(this.#connections[1])];
   }
 

@@ -32,6 +32,9 @@ const NOW = '2025-01-01T00:00:00Z';
 /** Allocated node ports are numbered from here. */
 const FIRST_PORT_ALIAS = 40_001;
 
+/** After six status writes to a FlowSchema within a minute, kube-apiserver pauses for up to 74 s, possibly twice. */
+const CONDITION_TIMEOUT_MS = 150_000;
+
 const RANDOM_UID = /\b(?!00000000)[\da-f]{8}-[\da-f]{4}-[\da-f]{4}-[\da-f]{4}-[\da-f]{12}\b/g;
 /** Requests ask only for times before 2025, and for addresses and ports outside the dynamic ranges. */
 const RECENT_TIME = /\b20(?:2[5-9]|[3-9]\d)-\d\d-\d\dT\d\d:\d\d:\d\dZ/g;
@@ -95,9 +98,9 @@ export class Session {
 
   async send(request: Request): Promise<Response> {
     const { untilCondition } = request;
-    for (let tries = 0; ; tries++) {
+    for (const deadline = Date.now() + CONDITION_TIMEOUT_MS; ; ) {
       const response = await this.#sendOnce(request);
-      if (!untilCondition || tries === 500 || hasCondition(response.body, untilCondition)) return response;
+      if (!untilCondition || Date.now() > deadline || hasCondition(response.body, untilCondition)) return response;
       await sleep(20);
     }
   }
