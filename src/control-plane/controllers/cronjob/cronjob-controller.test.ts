@@ -26,8 +26,7 @@ const hello = (spec: Draft<CronJob['spec']> = {}): Draft<CronJob> => ({
 });
 const status = async () => (await cluster.get(cronjobs, 'hello')).status;
 const names = async () => (await cluster.list(jobs)).map(({ metadata }) => metadata.name).sort();
-async function finish(name: string, type: 'Complete' | 'Failed') {
-  const time = formatTime(cluster.clock.now());
+async function finish(name: string, type: 'Complete' | 'Failed', time = formatTime(cluster.clock.now())) {
   const body = {
     status: {
       startTime: time,
@@ -175,4 +174,13 @@ test.each([
   await cluster.restart();
   expect(await names()).toEqual(expected);
   expect((await status()).active?.map(({ name }) => name)).toEqual(expected);
+});
+
+test('a completion time in the future becomes the last success when the clock catches up', async () => {
+  await cluster.create(cronjobs, hello({ schedule: '10 * * * *' }));
+  await cluster.advance(10 * MINUTE + 100);
+  await finish(at(10), 'Complete', '2026-01-01T00:20:00Z');
+  expect((await status()).lastSuccessfulTime).toBeUndefined();
+  await cluster.advance(5 * MINUTE);
+  expect((await status()).lastSuccessfulTime).toBe('2026-01-01T00:20:00Z');
 });

@@ -13,7 +13,7 @@ import { formatTime, timeToMs } from '../../../kube/schema/scalars/time.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import { LocalTime } from '../../../lib/local-time.ts';
 import { type Distribution, exponential } from '../../../lib/metrics.ts';
-import { isFutureStamp } from '../../../lib/wall-clock.ts';
+import { CLOCK_TOLERANCE_MS, isFutureStamp } from '../../../lib/wall-clock.ts';
 import { finishedCondition } from '../job/conditions.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';
@@ -96,6 +96,7 @@ class CronJobController {
     if (!cronJob) return;
     const owned = controlledBy(this.jobs, cronJob);
     const status: Progress = { ...cronJob.status };
+    for (const ms of delaysOfFutureStamps(owned, this.#context.clock.now())) queue.addAfter(key, ms);
     let failure: unknown;
     let wait: number | undefined;
     try {
@@ -333,6 +334,13 @@ function isUnrecordedRun({ metadata }: Job, { lastScheduleTime }: CronJobStatus)
   const scheduled = Date.parse(metadata.annotations?.[SCHEDULED] ?? '');
   return !metadata.deletionTimestamp && scheduled > (lastScheduleTime ? timeToMs(lastScheduleTime) : 0);
 }
+
+/** A completion time from a clock that was ahead counts once the clock has caught up, which causes no event. */
+const delaysOfFutureStamps = (owned: readonly Job[], now: number): number[] =>
+  owned
+    .flatMap(({ status }) => (status.completionTime ? timeToMs(status.completionTime) : []))
+    .filter((time) => isFutureStamp(time, now))
+    .map((time) => time - CLOCK_TOLERANCE_MS - now);
 
 const hasSameSchedule = ({ spec: a }: CronJob, { spec: b }: CronJob): boolean =>
   a.schedule === b.schedule && a.timeZone === b.timeZone;
