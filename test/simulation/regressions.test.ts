@@ -338,21 +338,29 @@ test.for(['replicasets', 'pods'])('Recreate runs one template at a time while th
   }),
 );
 
-test.for([statefulsets, daemonsets])('a $kind corrects a revision number that a stale cache made it repeat', (type) =>
-  simulate(async (cluster) => {
-    const rollOut = async (image: string) => {
-      const spec = { selector: { matchLabels: { app: 'web' } }, template: podTemplate('web', image) };
-      await apply<KubeObject>(cluster.client, type, NAMESPACE, { metadata: { name: 'web' }, spec });
-      await wait(cluster, 2);
-    };
-    for (const image of ['v1', 'v2', 'v3']) await rollOut(image);
-    holdBack(cluster, 'controllerrevisions', 1000);
-    for (const image of ['v1', 'v2']) await rollOut(image);
-    cluster.world.repairAll();
-    await wait(cluster, 30);
-    const numbers = cluster.state.list(controllerrevisions).map(({ revision }) => revision);
-    expect(numbers.toSorted()).toEqual([3, 4, 5]);
-  }),
+const staleRollouts = [statefulsets, daemonsets].flatMap((type) => [
+  { type, images: ['v1', 'v2'], expected: [3, 4, 5] },
+  { type, images: ['v1', 'v3'], expected: [2, 4, 5] },
+  { type, images: ['v4', 'v3'], expected: [1, 2, 4, 5] },
+]);
+
+test.for(staleRollouts)(
+  'a $type.kind orders its revisions after $images with a stale cache',
+  ({ type, images, expected }) =>
+    simulate(async (cluster) => {
+      const rollOut = async (image: string) => {
+        const spec = { selector: { matchLabels: { app: 'web' } }, template: podTemplate('web', image) };
+        await apply<KubeObject>(cluster.client, type, NAMESPACE, { metadata: { name: 'web' }, spec });
+        await wait(cluster, 2);
+      };
+      for (const image of ['v1', 'v2', 'v3']) await rollOut(image);
+      holdBack(cluster, 'controllerrevisions', 1000);
+      for (const image of images) await rollOut(image);
+      cluster.world.repairAll();
+      await wait(cluster, 30);
+      const numbers = cluster.state.list(controllerrevisions).map(({ revision }) => revision);
+      expect(numbers.toSorted()).toEqual(expected);
+    }),
 );
 
 test("a deleted node's pods leave their EndpointSlice at once", () =>

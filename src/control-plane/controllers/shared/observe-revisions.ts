@@ -3,11 +3,12 @@ import { controllerOf } from '../../../kube/api/machinery/owner-references.ts';
 import type { KubeObject } from '../../../kube/api/machinery/resource.ts';
 import { controlledBy, resolveControllerRef } from '../../../kube/client/controller-ref.ts';
 import type { Informer } from '../../../kube/client/informer.ts';
+import { deepEqual } from '../../../kube/schema/json/equal.ts';
 import { byRevision } from './revisions.ts';
 
 /**
- * Wakes the owner of two revisions with the same number, which a stale cache can cause. Other changes must wake none:
- * Kubernetes' conformance test expects a copy of a revision to stay.
+ * A sync with a stale cache can give two revisions one number, or leave the current one behind another. So a tie or a new
+ * latest revision wakes the owner. A copy of a revision must not: Kubernetes' conformance test expects it to stay.
  */
 export function observeRevisions<O extends KubeObject>(
   revisions: Informer<ControllerRevision>,
@@ -16,8 +17,11 @@ export function observeRevisions<O extends KubeObject>(
 ): () => void {
   const onChange = (revision: ControllerRevision) => {
     const owner = resolveControllerRef(owners, revision.metadata.namespace ?? '', controllerOf(revision));
-    const isTied = (other: ControllerRevision) => other !== revision && byRevision(other, revision) === 0;
-    if (owner && controlledBy(revisions, owner).some(isTied)) wake(owner);
+    if (!owner) return;
+    const others = controlledBy(revisions, owner).filter((other) => other.metadata.uid !== revision.metadata.uid);
+    const isTied = others.some((other) => byRevision(other, revision) === 0);
+    const isLatest = others.length > 0 && others.every((other) => byRevision(other, revision) < 0);
+    if (isTied || (isLatest && !others.some(({ data }) => deepEqual(data, revision.data)))) wake(owner);
   };
   return revisions.addHandler({ onAdd: onChange, onUpdate: (_, revision) => onChange(revision) });
 }
