@@ -1,7 +1,8 @@
 // Faults that the simulator has found, spelled out, because a seed's steps change with the code.
 import { expect, test } from 'vitest';
 import { PRIORITY_LABEL } from '../../src/addons/queues/api/names.ts';
-import { workloadpriorityclasses } from '../../src/addons/queues/api/resources.ts';
+import { workloadpriorityclasses, workloads } from '../../src/addons/queues/api/resources.ts';
+import { conditionOf } from '../../src/addons/queues/api/workload-status.ts';
 import { controllerrevisions, daemonsets, deployments, statefulsets } from '../../src/kube/api/apps/v1.gen.ts';
 import { jobs } from '../../src/kube/api/batch/v1.gen.ts';
 import { placements } from '../../src/kube/api/contracts/federation/placement.ts';
@@ -18,6 +19,7 @@ import { endpointslices } from '../../src/kube/api/discovery/v1.gen.ts';
 import type { KubeObject } from '../../src/kube/api/machinery/resource.ts';
 import { storageclasses } from '../../src/kube/api/storage/v1.gen.ts';
 import { runWhileLeading } from '../../src/kube/client/leader-election.ts';
+import { RESYNC_MS } from '../../src/kube/client/resync.ts';
 import { type ClusterOptions, SimulatedCluster } from '../../src/testing/fault-simulator/cluster.ts';
 import {
   atWrite,
@@ -30,7 +32,7 @@ import {
 import { Machine, SimulatedProcess } from '../../src/testing/fault-simulator/process.ts';
 import { runSeed } from '../../src/testing/fault-simulator/run.ts';
 import { createPolicy, placementOf, selectorFor } from '../support/federation.ts';
-import { Team } from '../support/queues.ts';
+import { podSpec, Team } from '../support/queues.ts';
 import { apply, claimSpec, NAMESPACE, podTemplate } from './feature.ts';
 import { addInvariants } from './invariants/all.ts';
 import { federationAddon } from './workloads/federation.ts';
@@ -417,3 +419,32 @@ test('a simulated cluster gets its default class when the last other one is dele
     await wait(cluster, 1);
     expect(state.get(storageclasses, '', 'standard')).toBeDefined();
   }));
+
+test('a resync does not give the quota that a workload has reclaimed to an older one', () =>
+  simulate(
+    async (cluster) => {
+      const { client } = cluster;
+      const shared = { cohortName: 'all', preemption: { reclaimWithinCohort: 'Any' } } as const;
+      await client.resource(namespaces).create('', { metadata: { name: 'red' } });
+      await new Team(client, 'red').setUp({ cpu: '1' }, shared);
+      await new Team(client, NAMESPACE).setUp({ cpu: '2' }, shared);
+      const api = client.resource(workloads);
+      const submit = async (namespace: string, name: string, cpu: string, metadata = {}) => {
+        const podSets = [{ name: 'main', count: 1, template: { spec: podSpec({ cpu }) } }];
+        await api.create(namespace, { metadata: { name, ...metadata }, spec: { queueName: 'queue', podSets } });
+        await wait(cluster, 5);
+      };
+      // This controller never reports that the pods have stopped.
+      const owner = { apiVersion: 'example.com/v1', kind: 'Run', name: 'run', uid: 'run', controller: true };
+      await submit('red', 'borrower', '3', { ownerReferences: [owner] });
+      await submit(NAMESPACE, 'older', '3');
+      await submit(NAMESPACE, 'reclaimer', '2');
+      expect(conditionOf(await api.get('red', 'borrower'), 'Evicted')?.message).toContain('reclaimer');
+      await wait(cluster, RESYNC_MS / 1000);
+      await api.delete('red', 'borrower');
+      await wait(cluster, 5);
+      const admitted = cluster.state.list(workloads).filter(({ status }) => status?.admission);
+      expect(admitted.map(({ metadata }) => metadata.name)).toEqual(['reclaimer']);
+    },
+    { addons: () => [queuesAddon] },
+  ));

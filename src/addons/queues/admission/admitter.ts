@@ -46,6 +46,11 @@ export class Admitter {
     return dueAt;
   }
 
+  /** Whether a workload waits for evicted ones to stop. */
+  get hasClaims(): boolean {
+    return this.queues.values().some(({ claims }) => claims.size > 0);
+  }
+
   queueOf(key: string): Queue | undefined {
     return this.#queueOf.get(key);
   }

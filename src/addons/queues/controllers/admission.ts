@@ -96,7 +96,7 @@ export class AdmissionController {
       this.#passes.addDelayed();
     });
     manager.defer('queues-uptime', () => this.#uptime.stop());
-    this.#resync = manager.add('queues-resync', new Resync(clock, () => this.#onConfiguration()));
+    this.#resync = manager.add('queues-resync', new Resync(clock, (key) => this.#onResync(key)));
     this.#timers = new WorkQueue({ name: 'queues-timeouts', clock });
     this.#passes = new WorkQueue({ name: 'queues-admission', clock });
     this.#writes = new WorkQueue({ name: 'queues-workloads', clock, rateLimiter: new ExponentialLimiter(5, 10_000) });
@@ -150,6 +150,15 @@ export class AdmissionController {
   #onConfiguration(): void {
     this.#reconfigure = true;
     this.#passes.add(DECIDE);
+  }
+
+  /** A new admitter would forget for whom victims are stopping, and could give their quota to another workload. */
+  #onResync(key: string): void {
+    if (this.#reconfigure || !this.#admitter.hasClaims) this.#onConfiguration();
+    else {
+      this.#admitter.retry();
+      this.#timers.add(key);
+    }
   }
 
   /**
