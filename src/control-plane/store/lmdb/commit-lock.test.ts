@@ -1,10 +1,19 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  lchownSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { beforeEach, describe, expect, onTestFinished, test } from 'vitest';
+import { beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { createFile } from './build.ts';
 import { CommitLock } from './commit-lock.ts';
 import { lockFile, openEnvironment } from './environment.ts';
@@ -107,6 +116,31 @@ describe.skipIf(process.platform !== 'linux')('opening a store that another proc
     await writer.kill();
     writeFileSync(lockFile(dir), held);
     expect(await readProbe('write')).toBe('missing');
+  });
+
+  test.for(['read', 'write'] as const)("a process with the server's ID is refused (%s)", async (mode) => {
+    const writer = await startCommit();
+    using _ = vi.spyOn(process, 'pid', 'get').mockReturnValue(Number(writer.pid));
+    await expect(readProbe(mode)).rejects.toThrow(`has the same ID ${writer.pid}`);
+    expect(readdirSync(dir).sort()).toEqual(['data.mdb', 'lock.mdb']);
+  });
+
+  test('Ctrl-Z is caught only while the lock is held', async () => {
+    await startUntilPause("const file = await acquire(dir, 'read'); pause(); file.read.transaction.done();");
+    const listeners = () => process.listenerCount('SIGTSTP');
+    expect([await CommitLock.of(dir)?.betweenCommits(listeners), listeners()]).toEqual([1, 0]);
+  });
+
+  test.runIf(process.geteuid?.() === 0)("root does not write through another user's links", async () => {
+    const target = join(dir, 'target');
+    writeFileSync(target, 'kept');
+    symlinkSync(target, join(dir, `reader-${process.pid}`));
+    await readProbe('read');
+    rmSync(lockFile(dir));
+    symlinkSync(target, lockFile(dir));
+    lchownSync(lockFile(dir), 1000, 1000);
+    await expect(readProbe('read')).rejects.toThrow('is a link of user 1000');
+    expect(readFileSync(target, 'utf8')).toBe('kept');
   });
 
   test('processes open one at a time', async () => {

@@ -8,7 +8,7 @@ import { lockFile } from './environment.ts';
 /** The offset of `mti_wmutex`, which a write transaction holds, in LMDB's lock file. */
 const MUTEX_OFFSETS: Partial<Record<NodeJS.Architecture, number>> = { x64: 64, arm64: 128 };
 /** glibc's `__kind` of a robust mutex that processes share. It confirms the offset. */
-const MUTEX_KIND = { offset: 16, value: 0x90 };
+const MUTEX_KIND = { offset: 16, value: 0x90, destroyed: -1 };
 const MAPPED_BYTES = 256;
 const [PROT_READ_WRITE, MAP_SHARED] = [3, 1];
 const [F_GETLK, F_OFD_SETLK] = [5, 37];
@@ -20,8 +20,8 @@ const WAIT_MS = 60_000;
 /** One attempt blocks the thread for at most this long. */
 const ATTEMPT_MS = 20;
 
-/** A `struct flock` for the byte that each process with an open environment locks. */
-const firstByte = (type: number) => Int32Array.of(type, 0, 0, 0, 1, 0, 0, 0);
+/** A `struct flock`. Each process with an open environment locks the first byte, and the byte at its process ID. */
+const byteLock = (type: number, offset: number) => Int32Array.of(type, 0, offset, 0, 1, 0, 0, 0);
 
 const loadLibc = () => ({
   flock: libcFunction('int flock(int, int)'),
@@ -71,16 +71,28 @@ export class CommitLock {
     return { [Symbol.dispose]: () => closeSync(fd) };
   }
 
+  /** LMDB's reader table and the markers of backups tell processes apart only by their IDs. */
+  requireUniquePid(): void {
+    if (!this.#isLocked(process.pid)) return;
+    throw this.#error(
+      `a process in another container has it open, and has the same ID ${process.pid}. Run this command in that container`,
+    );
+  }
+
   /** Runs `open` between two commits. If no other process has the store open, it returns undefined instead. */
   async betweenCommits<T>(open: () => T): Promise<T | undefined> {
     const address = await this.#mapIfShared();
     if (address === undefined) return undefined;
     const mutex = address + this.#mutexOffset;
+    // Ctrl-Z would stop the server's writes for as long as this process is suspended.
+    const ignore = () => {};
+    process.on('SIGTSTP', ignore);
     try {
       await this.#retry(() => this.#lock(mutex));
       using _ = { [Symbol.dispose]: () => void this.#libc.unlock(mutex) };
       return open();
     } finally {
+      process.off('SIGTSTP', ignore);
       this.#libc.munmap(address, MAPPED_BYTES);
     }
   }
@@ -88,24 +100,34 @@ export class CommitLock {
   /** The mutex in an unused lock file means nothing: after a power failure it can look held. */
   async #mapIfShared(): Promise<number | undefined> {
     const { fcntl, mmap } = this.#libc;
-    const file = lockFile(this.#directory);
-    if (!statSync(file, { throwIfNoEntry: false })?.isFile()) return undefined;
-    const fd = openSync(file, 'r+');
+    if (!this.#isLocked(0)) return undefined;
+    const fd = openSync(lockFile(this.#directory), 'r+');
     try {
-      const other = firstByte(F_WRLCK);
-      if (fcntl(fd, F_GETLK, other) !== 0) throw this.#error('its file system has no locks');
-      if (other[0] === F_UNLCK) return undefined;
       // Without this lock, which lasts as long as the mapping, LMDB would reset the held mutex if the others exit.
-      await this.#retry(() => fcntl(fd, F_OFD_SETLK, firstByte(F_RDLCK)));
+      await this.#retry(() => fcntl(fd, F_OFD_SETLK, byteLock(F_RDLCK, 0)));
       const kind = new Int32Array(1);
       readSync(fd, kind, { position: this.#mutexOffset + MUTEX_KIND.offset });
-      if (kind[0] !== MUTEX_KIND.value) throw this.#error('a process with another C library has it open');
+      // The last other process has just closed the store.
+      if (kind[0] === MUTEX_KIND.destroyed) return undefined;
+      if (kind[0] !== MUTEX_KIND.value)
+        throw this.#error('a process with another C library has it open. Run this command where that one runs');
       const address = mmap(0, MAPPED_BYTES, PROT_READ_WRITE, MAP_SHARED, fd, 0);
       if (address === -1) throw this.#error('its lock file cannot be mapped');
       return address;
     } finally {
       closeSync(fd);
     }
+  }
+
+  #isLocked(offset: number): boolean {
+    const file = lockFile(this.#directory);
+    if (!statSync(file, { throwIfNoEntry: false })?.isFile()) return false;
+    const fd = openSync(file, 'r');
+    const other = byteLock(F_WRLCK, offset);
+    const result = this.#libc.fcntl(fd, F_GETLK, other);
+    closeSync(fd);
+    if (result !== 0) throw this.#error('its file system has no locks. Move the data directory to a local disk');
+    return other[0] !== F_UNLCK;
   }
 
   #lock(mutex: number): number {
@@ -122,15 +144,13 @@ export class CommitLock {
     while (attempt() !== 0) {
       if (performance.now() > deadline)
         throw this.#error(
-          `another process has held it for ${this.#waitMs / 1000} s, and may be suspended or wait for the disk`,
+          `another process has held it for ${this.#waitMs / 1000} s. Resume or end any suspended skiff command, and check that the disk takes writes`,
         );
       await sleep(ATTEMPT_MS);
     }
   }
 
   #error(cause: string): Error {
-    return new StoreUnavailableError(
-      `cannot lock the store in ${this.#directory}: ${cause}. "lslocks" shows the processes that use it`,
-    );
+    return new StoreUnavailableError(`cannot lock the store in ${this.#directory}: ${cause}`);
   }
 }

@@ -1,10 +1,10 @@
-import { existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, lstatSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isErrno } from '../../../lib/errors/errno.ts';
 import { StoreUnavailableError } from '../store.ts';
 import { CommitLock } from './commit-lock.ts';
-import { type Environment, openEnvironment } from './environment.ts';
+import { type Environment, lockFile, openEnvironment } from './environment.ts';
 import type { ReadOptions } from './table.ts';
 
 /*
@@ -44,13 +44,18 @@ export async function acquire(directory: string, mode: 'read' | 'write'): Promis
   if (opened.has(directory)) throw new StoreInUseError(directory, process.pid);
   opened.add(directory);
   const marker = readerMarker(directory, process.pid);
+  let ownsMarker = false;
   const release = () => {
     opened.delete(directory);
-    rmSync(marker, { force: true });
+    if (ownsMarker) rmSync(marker, { force: true });
   };
   try {
+    refuseForeignLink(lockFile(directory));
     const lock = CommitLock.of(directory);
     using _ = await lock?.excludeOpeners();
+    lock?.requireUniquePid();
+    ownsMarker = true;
+    rmSync(marker, { force: true });
     const { env, read, writer } = await (mode === 'read' ? openAsReader : openAsWriter)(directory, lock);
     return { directory, env, read, writer, close: (current = env) => current.root.close().then(release) };
   } catch (error) {
@@ -59,10 +64,17 @@ export async function acquire(directory: string, mode: 'read' | 'write'): Promis
   }
 }
 
+/** LMDB overwrites the lock file, also in root's backup of another user's cluster. */
+function refuseForeignLink(file: string): void {
+  const stats = lstatSync(file, { throwIfNoEntry: false });
+  if (stats?.isSymbolicLink() && stats.uid !== 0 && stats.uid !== process.geteuid?.())
+    throw new StoreUnavailableError(`${file} is a link of user ${stats.uid}: run this command as that user`);
+}
+
 type Registered = Pick<OwnedFile, 'env' | 'read' | 'writer'>;
 
 async function openAsReader(directory: string, lock: CommitLock | undefined): Promise<Registered> {
-  writeFileSync(readerMarker(directory, process.pid), '', { mode: 0o600 });
+  writeFileSync(readerMarker(directory, process.pid), '', { mode: 0o600, flag: 'wx' });
   for (let i = 0; i < SWITCH_WAIT.polls && isSwitching(directory); i++) await sleep(SWITCH_WAIT.ms);
   const open = () => openEnvironment(directory, 'read');
   return register(directory, (await lock?.betweenCommits(open)) ?? open());
@@ -72,7 +84,6 @@ async function openAsWriter(directory: string, lock: CommitLock | undefined): Pr
   // lmdb commits as it opens for writing, so under the lock it can only look for a server.
   const shared = await lock?.betweenCommits(() => openEnvironment(directory, 'read'));
   if (shared) await closeAndRefuseWriter(directory, register(directory, shared));
-  rmSync(readerMarker(directory, process.pid), { force: true });
   const own = register(directory, openEnvironment(directory, 'write'));
   if (own.writer !== undefined) await closeAndRefuseWriter(directory, own);
   removeLeftovers(directory, otherProcesses(own.env));
