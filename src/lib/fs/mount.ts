@@ -58,6 +58,12 @@ export async function unmountBelow(dir: string, { keepSelf = false } = {}): Prom
   }
 }
 
+const [MNT_DETACH, UMOUNT_NOFOLLOW] = [2, 8];
+
+/** For a path that a pod can replace with a link, which is not followed. Resolves with whether it was unmounted. */
+export const detachWithoutFollowing = async (point: string): Promise<boolean> =>
+  (await asyncLibcFunction('int umount2(const char *, int)')(point, MNT_DETACH | UMOUNT_NOFOLLOW)) === 0;
+
 /** Mounts inside a bind mount may be propagated copies of the host's: unmounting a shared copy unmounts the original. */
 async function detachTree(point: string): Promise<void> {
   await mount('--make-rprivate', point);

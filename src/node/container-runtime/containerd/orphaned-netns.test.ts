@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -23,3 +24,20 @@ test.skipIf(process.platform !== 'linux')("removes only containerd's namespaces 
   for (const leak of await orphanedNetns(dir, cri)) await leak.remove();
   expect(readdirSync(dir).sort()).toEqual([ofSandbox, ofProcess, 'cni-of-a-pod'].sort());
 });
+
+test.runIf(process.platform === 'linux' && process.geteuid?.() === 0)(
+  "unmounts a leak, but not a link's target",
+  () => {
+    const dir = mkdtempSync(join(tmpdir(), 'skiff-netns-'));
+    onTestFinished(() => rmSync(dir, { recursive: true }));
+    const collect = `
+    const { orphanedNetns } = await import('${import.meta.dirname}/orphaned-netns.ts');
+    for (const leak of await orphanedNetns('.', { listPodSandbox: async () => [] })) await leak.remove();`;
+    const [leaked, link] = [randomUUID(), randomUUID()];
+    const script = `
+    mkdir mine; mount -t tmpfs tmpfs mine; touch mine/kept cni-${leaked}; ln -s mine cni-${link}
+    unshare --net=cni-${leaked} true; "$@"; find . -type f`;
+    const command = ['--mount', 'sh', '-ec', script, 'sh', process.execPath, '--input-type=module', '-e', collect];
+    expect(execFileSync('unshare', command, { cwd: dir, encoding: 'utf8' })).toBe('./mine/kept\n');
+  },
+);

@@ -1,7 +1,7 @@
 import { readdir, rm, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { ignoreErrno } from '../../../lib/errors/errno.ts';
-import { unmountBelow } from '../../../lib/fs/mount.ts';
+import { detachWithoutFollowing } from '../../../lib/fs/mount.ts';
 import { allProcesses } from '../../../lib/process/process-view.ts';
 import type { CriClient } from '../cri/client.ts';
 import type { Leak } from './leak-collector.ts';
@@ -28,7 +28,8 @@ export async function orphanedNetns(
   return [...unused].map((name) => ({
     name: `network namespace ${name}`,
     async remove() {
-      await unmountBelow(join(dir, name));
+      await detachWithoutFollowing(join(dir, name));
+      // This fails if the mount has stayed.
       await rm(join(dir, name), { force: true });
     },
   }));
