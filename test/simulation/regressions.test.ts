@@ -126,6 +126,23 @@ test("a quota's usage is not lowered to the count of a stale cache", () =>
     await createPod(cluster, 'b');
   }));
 
+test("a replaced pod's quota is freed although the recount saw a stale quota", () =>
+  simulate(async (cluster) => {
+    const { client, state } = cluster;
+    await client
+      .resource(resourcequotas)
+      .create(NAMESPACE, { metadata: { name: 'quota' }, spec: { hard: { pods: '2' } } });
+    await wait(cluster, 1);
+    await createPod(cluster, 'a');
+    await wait(cluster, 5);
+    holdBack(cluster, 'pods', 1);
+    holdBack(cluster, 'resourcequotas', 1.5);
+    await createPod(cluster, 'b');
+    await client.resource(pods).delete(NAMESPACE, 'a', { gracePeriodSeconds: 0 });
+    await wait(cluster, 20);
+    expect(state.get(resourcequotas, NAMESPACE, 'quota')?.status.used).toEqual({ pods: '1' });
+  }));
+
 test('a clock step neither makes a second leader nor delays a takeover', () =>
   simulate(async (cluster) => {
     const { world } = cluster;

@@ -24,20 +24,21 @@ export class PendingCharges {
   #arrived: Entry[] = [];
   #own = 0;
 
-  /** Records a change of the quota's usage. */
-  observe(before: ResourceList, after: ResourceList, revision: number, now: number): void {
-    if (revision === this.#own) return;
+  /** Records a change of the quota's usage. Returns true if it is the charge of an object that came first. */
+  observe(before: ResourceList, after: ResourceList, revision: number, now: number): boolean {
+    if (revision === this.#own) return false;
     const usage: Record<string, string> = {};
     for (const [name, quantity] of Object.entries(after)) {
       const old = before[name];
       if (old !== undefined && compareQuantities(quantity, old) > 0)
         usage[name] = formatQuantity(subtractQuantities(quantity, old));
     }
-    if (Object.keys(usage).length === 0) return;
+    if (Object.keys(usage).length === 0) return false;
     const entry = { key: resourcesKey(usage), usage, revision, at: now };
     const seen = this.#arrived.findIndex(({ key, revision: later }) => key === entry.key && later > revision);
     if (seen >= 0) this.#arrived.splice(seen, 1);
     else push(this.#charged, entry);
+    return seen >= 0;
   }
 
   /** Records a created object. Returns false if it has no known charge. */

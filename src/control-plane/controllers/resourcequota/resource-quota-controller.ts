@@ -92,7 +92,9 @@ export function startResourceQuotaController(context: ControllerContext): Contro
         onUpdate(before, quota) {
           const own = chargesOf(quota);
           const now = clock.now();
-          own.observe(before.status.used ?? {}, quota.status.used ?? {}, Number(quota.metadata.resourceVersion), now);
+          const revision = Number(quota.metadata.resourceVersion);
+          // A recount before a late charge compared with an old usage, and may have freed nothing.
+          if (own.observe(before.status.used ?? {}, quota.status.used ?? {}, revision, now)) queue.add(keyOf(quota));
           if (own.due(now) !== undefined) queue.addAfter(keyOf(quota), own.due(now) ?? 0);
           if (sameResources(before.spec.hard ?? {}, quota.spec.hard ?? {})) return;
           wanted();
