@@ -5,6 +5,7 @@ import { isKind } from '../../src/kube/api/machinery/object-ref.ts';
 import type { KubeObject } from '../../src/kube/api/machinery/resource.ts';
 import { auditWakeUps } from '../../src/kube/client/resync.ts';
 import { deepEqual } from '../../src/kube/schema/json/equal.ts';
+import { JUMP_TOLERANCE_MS } from '../../src/lib/async/clock-jumps.ts';
 import type { SimulatedCluster } from '../../src/testing/fault-simulator/cluster.ts';
 import type { Incarnation, SimulatedProcess } from '../../src/testing/fault-simulator/process.ts';
 import { describeWrite, type Write } from '../../src/testing/fault-simulator/trace.ts';
@@ -15,6 +16,8 @@ const RESTART = 'a restart';
 /** Longer than the delays with which controllers batch events, and shorter than their periodic retries. */
 const QUIET_MS = 12_000;
 const MAX_SETTLE_MS = 120_000;
+/** The longest deadline of the workloads that a resync computes anew from the date: a pod's toleration. */
+const DEADLINE_MS = 60_000;
 /** Enough for a reconcile to make a few reads and its first write. */
 const WINDOW_MS = 100;
 /** Includes a leader election. */
@@ -59,10 +62,16 @@ export class WakeUpCheck {
   readonly #byHub = new Map<string, Write>();
   /** Set while any write is a violation. */
   #cause: string | undefined;
+  /** After a clock step that is too small to be noticed, a deadline passes by the date before its timer fires. */
+  #timersLagUntil = 0;
 
   constructor(world: World, clusters: ReadonlyMap<SimulatedCluster, Knowledge>) {
     this.#world = world;
     this.#clusters = clusters;
+    for (const { machine } of [...clusters.keys()].flatMap(({ controllers }) => controllers))
+      machine.stepListeners.add((ms) => {
+        if (ms > 0 && ms <= JUMP_TOLERANCE_MS) this.#timersLagUntil = world.time.now() + DEADLINE_MS;
+      });
     for (const cluster of clusters.keys())
       cluster.observers.push({
         onWrite: (write) => {
@@ -88,6 +97,7 @@ export class WakeUpCheck {
     world.repairAll();
     const deadline = time.now() + MAX_SETTLE_MS;
     const isCalm = () => [...this.#clusters.values()].every(({ calmSince }) => calmSince < time.now());
+    if (this.#timersLagUntil > time.now()) await time.sleep(this.#timersLagUntil - time.now());
     let [writes, quietSince] = [world.writes, time.now()];
     // No timer is due in the window, so only the repetition can cause a write there.
     while (time.now() < quietSince + QUIET_MS || !isCalm() || time.untilNextTimer <= WINDOW_MS) {
