@@ -61,6 +61,11 @@ const known: readonly Known[] = [
       /^.*"0001-01-01T00:00:00.*\n.*([tT]ime|At\b|since|Since|error spec\.template$|metadata\.(generation|resourceVersion)|managedFields)/m,
   },
   {
+    reason:
+      'Both refuse an apply of a map in place of a number or string. Kubernetes reports a conflict over it first.',
+    pattern: /apply-patch.*\ncode: peer 409, Skiff 500.*\n.*FieldManagerConflict.*\n.*expected any scalar, got/,
+  },
+  {
     reason: 'Applying or merging an int32 that overflows is an error. Kubernetes keeps its lowest 32 bits.',
     pattern: /(apply|strategic-merge)-patch.*\n.*\n.*\n.*cannot convert int64 to int32/,
   },
