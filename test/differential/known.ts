@@ -15,6 +15,9 @@ interface Known extends Lifetime {
   readonly facts?: RegExp;
 }
 
+/** A fact of the stored object: "true" if the two servers order its field managers differently. */
+export const REORDERED = 'reordered managers';
+
 const changed = (before: Facts, after: Facts): string[] =>
   [...before.keys(), ...after.keys()].filter((key) => before.get(key) !== after.get(key));
 
@@ -49,6 +52,13 @@ const known: readonly Known[] = [
   {
     reason: 'kube-apiserver writes a new resourceVersion for some updates that change nothing visible.',
     pattern: /resourceVersion":"\\"new.*\n.*resourceVersion":"\\"9+/,
+    facts: /^object metadata\.resourceVersion$/,
+  },
+  {
+    reason:
+      "Field managers are sorted by the second of their write, so an update with the peer's order can be a change.",
+    pattern: /^PUT .*"managedFields".*\nobject metadata\.resourceVersion/,
+    when: (_skiff, before) => before.get(REORDERED) === 'true',
     facts: /^object metadata\.resourceVersion$/,
   },
   {

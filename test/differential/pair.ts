@@ -5,7 +5,7 @@ import { baselineMinor } from '../../src/lib/kubernetes-version.ts';
 import { factsOf } from './facts.ts';
 import { childKeys, type JsonPath, valueAt, withValue } from './json-paths.ts';
 import { type Kind, removeObject } from './kinds.ts';
-import { judge, knownIn, type Verdict } from './known.ts';
+import { judge, knownIn, REORDERED, type Verdict } from './known.ts';
 import { type Connection, isStoredWrite, type Request, type Response, Session } from './session.ts';
 
 export interface Exchange extends Verdict {
@@ -22,6 +22,8 @@ export class Pair {
   #hasObject = false;
   /** Skiff's last response that showed the stored object. */
   #stored: Response | undefined;
+  /** Whether the peer then had its field managers in another order. */
+  #isReordered = false;
 
   constructor(peer: Connection, skiff: Connection, kind: Kind, minor = baselineMinor) {
     this.#known = knownIn(minor);
@@ -33,11 +35,14 @@ export class Pair {
   async send(request: Request): Promise<Exchange> {
     this.#hasObject ||= isStoredWrite(request);
     const [peer, skiff] = await Promise.all([this.#sessions[0].send(request), this.#sessions[1].send(request)]);
-    const stored = this.#stored;
+    const [stored, isReordered] = [this.#stored, this.#isReordered];
     const isObject = skiff.code < 300 && valueAt(skiff.body, ['kind']) === this.#kind.template.kind;
-    if (isObject && (request.method === 'GET' || isStoredWrite(request))) this.#stored = skiff;
+    if (isObject && (request.method === 'GET' || isStoredWrite(request))) {
+      this.#stored = skiff;
+      this.#isReordered = !deepEqual(managersOf(peer), managersOf(skiff));
+    }
     if (deepEqual(peer, skiff)) return { peer, skiff, reasons: [], difference: undefined };
-    const before = stored && factsOf(request, stored);
+    const before = stored && new Map(factsOf(request, stored)).set(REORDERED, String(isReordered));
     return { peer, skiff, ...judge(request, factsOf(request, peer), factsOf(request, skiff), this.#known, before) };
   }
 
@@ -93,4 +98,11 @@ export class Pair {
     if (requests.length > 1) for (const index of [...requests.keys()].reverse()) await prune([index], []);
     return requests;
   }
+}
+
+function managersOf({ body }: Response): unknown[] {
+  const entries = valueAt(body, ['metadata', 'managedFields']);
+  return Array.isArray(entries)
+    ? entries.map((entry) => [valueAt(entry, ['manager']), valueAt(entry, ['subresource'])])
+    : [];
 }
