@@ -91,6 +91,11 @@ function followsFromServing(difference: Difference, server: string, theirs: stri
 
 const isEitherWay = (outcomes: readonly string[], a: string, b: string) => outcomes.includes(a) && outcomes.includes(b);
 
+const followsFromGap = (difference: Difference, server: string, theirs: string, own: string): boolean =>
+  isEitherWay([theirs, own], 'stays', 'moves') &&
+  endpointOf(difference, server)?.isUsable === true &&
+  statesBetween(difference).some((state) => !endpointOf(difference, server, state));
+
 /** For clients that return: whether only those of some servers fared differently. */
 function differsOnlyFor(
   { probe, peer, skiff }: Difference,
@@ -151,12 +156,16 @@ const known: readonly KnownDifference[] = [
       isFlow(difference.probe) &&
       differsOnlyFor(
         difference,
-        (server, theirs, own) =>
-          followsFromServing(difference, server, theirs, own) ||
-          (isEitherWay([theirs, own], 'stays', 'moves') &&
-            endpointOf(difference, server)?.isUsable === true &&
-            statesBetween(difference).some((state) => !endpointOf(difference, server, state))),
+        (...fates) => followsFromServing(difference, ...fates) || followsFromGap(difference, ...fates),
       ),
+  },
+  {
+    reason:
+      'An endpoint is missing between two writes of one change. A proxy that syncs just then forgets its affinity',
+    matches: (difference) =>
+      !difference.probe.keepsSocket &&
+      affinityTimeout(difference) !== undefined &&
+      differsOnlyFor(difference, (...fates) => followsFromGap(difference, ...fates)),
   },
   {
     // Neither proxy masquerades it, so that the reply bypasses the node. `spread` compares that without affinity.

@@ -138,6 +138,16 @@ export const faultsOfThePeer: readonly KnownDifference[] = [
       has(context.peer, /^event Warning FailedMount /),
   },
   {
+    reason: "Kubernetes notices a change of a pod's spec only after two minutes of waiting for its volumes",
+    diverges: true,
+    matches: ({ fact, peer, skiff }, context) =>
+      fact === 'status.observedGeneration' &&
+      Number(peer) < Number(skiff) &&
+      [context.peer, context.skiff].every(
+        (facts) => facts['status.phase'] === 'Pending' && has(facts, /^event Warning FailedMount /),
+      ),
+  },
+  {
     // The status manager's TerminatePod replaces every waiting state.
     reason: 'At the deadline, Kubernetes reports a container in backoff as lost, and its real exit as the last state',
     matches: ({ fact, skiff }, { pod, peer }) => {
