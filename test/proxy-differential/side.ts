@@ -59,6 +59,8 @@ export class Side implements AsyncDisposable {
     // The PID namespace ends the proxy and its helpers with the process.
     const isolated = ['--mount', '--pid', '--mount-proc', '--kill-child', process.execPath, script('node.ts')];
     this.#node = new Child(spaces.node.spawn('unshare', [...isolated, ...(kubeProxy ? [kubeProxy] : [])]));
+    // kube-proxy can miss a zone that its node has at its start: it registers that handler after the informer's.
+    await this.write({ cases: [], hostPorts: [], restart: false });
   }
 
   /** Resolves when a Service that was written last answers, so that the earlier changes have their rules too. */
