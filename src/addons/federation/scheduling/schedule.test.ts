@@ -141,6 +141,21 @@ describe('schedule', () => {
   const names = ['a', 'b', 'c', 'constructor'];
   const outages = fc.array(fc.subarray(names, { maxLength: 3 }), { maxLength: 4 });
 
+  test('the outage of a selected cluster without replicas moves none', () => {
+    const rules = { ...equal, spreadConstraints: [{ minGroups: 2, maxGroups: 2 }] };
+    const without = (lost: string) => names.map((name) => (name === lost ? down(name) : cluster(name)));
+    const first = run(rules, 1, without(''));
+    expect([first.shares, run(rules, 1, without('constructor'), first).shares]).toEqual([{ b: 1 }, { b: 1 }]);
+  });
+
+  test('a replica leaves a lost stand-in for its home, although too few clusters are left for the spread', () => {
+    const rules = { ...equal, spreadConstraints: [{ minGroups: 2, maxGroups: 2 }] };
+    const without = (...lost: string[]) => names.map((name) => (lost.includes(name) ? down(name) : cluster(name)));
+    const away = run(rules, 1, without('b'), run(rules, 1, without()));
+    const back = run(rules, 1, without('a', 'c', 'constructor'), away);
+    expect([away.shares, back.shares]).toEqual([{ c: 1 }, { b: 1 }]);
+  });
+
   test('keeps every replica through outages, is stable, and fails back to where it began', () => {
     fc.assert(
       fc.property(

@@ -93,8 +93,9 @@ export function schedule(request: Request): Decision {
   }
 
   // A failover takes whatever clusters are left, even if they are fewer than a spread constraint asks for.
-  const isStuck =
-    Object.keys(outcome.shares).length === 0 || (outcome.problem !== undefined && failedOver.length === 0);
+  const mustMove =
+    failedOver.length > 0 || clusters.some((one) => state(one) === 'evicted' && holds(previous?.shares ?? {}, one));
+  const isStuck = Object.keys(outcome.shares).length === 0 || (outcome.problem !== undefined && !mustMove);
   const members = (shares: Shares = {}) =>
     Object.fromEntries(Object.entries(shares).filter(([name]) => clusters.some((one) => one.name === name)));
   const shares = isStuck ? members(previous?.shares) : outcome.shares;
@@ -210,7 +211,12 @@ function assign(
   if (selected.length === 0)
     return { shares: {}, reasons, problem: problem ?? 'no available member cluster matches the placement' };
 
-  const order = selected.toSorted((a, b) => draw(seeds.remainder, a) - draw(seeds.remainder, b));
+  // With more clusters than replicas, one that replaces an empty cluster must not win a running replica by the draw.
+  const prefersIncumbents = keepCounts && replicas !== undefined && replicas < selected.length;
+  const order = selected.toSorted(
+    (a, b) =>
+      (prefersIncumbents ? isIncumbent(b) - isIncumbent(a) : 0) || draw(seeds.remainder, a) - draw(seeds.remainder, b),
+  );
   const slots = order.map((cluster) => ({
     current: keepCounts || standings.get(cluster)?.state !== 'open' ? (shareOf(baseline, cluster.name) ?? 0) : 0,
     weight: weightOf(rules, cluster),
