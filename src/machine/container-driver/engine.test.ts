@@ -11,12 +11,18 @@ it('gives up on an inspect that hangs after a minute, but lets a save go on', as
     vi.useRealTimers();
     rmSync(dir, { recursive: true });
   });
-  writeFileSync(join(dir, 'docker'), '#!/bin/sh\nexec /bin/sleep 600\n', { mode: 0o755 });
+  const script = `#!/bin/sh
+[ "$2" = slow ] || exec /bin/sleep 600
+while [ -e "$0.busy" ]; do /bin/sleep 0.05; done
+echo saved`;
+  writeFileSync(join(dir, 'docker.busy'), '');
+  writeFileSync(join(dir, 'docker'), script, { mode: 0o755 });
   const run = (...args: string[]) => new Engine('docker').run(args, { env: { PATH: dir } }).catch(String);
-  const [inspect, save] = [run('container', 'inspect', 'a'), run('save', 'a')];
+  const [inspect, slowSave, save] = [run('container', 'inspect', 'a'), run('save', 'slow'), run('save', 'a')];
   vi.advanceTimersByTime(60_000);
   expect(await inspect).toContain('"docker container" failed: no answer. Restart Docker');
-  expect(vi.getTimerCount()).toBe(1);
-  vi.runAllTimers();
+  rmSync(join(dir, 'docker.busy'));
+  expect(await slowSave).toBe('saved\n');
+  vi.runOnlyPendingTimers();
   expect(await save).toContain('no answer');
 });
