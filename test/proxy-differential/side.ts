@@ -7,6 +7,7 @@ import { clusterIP, FAMILIES, familyNames, hosts, type Place, targetPorts } from
 import { isAnswer } from './connection.ts';
 import type { ServiceCase, State } from './generate.ts';
 import { wire } from './network.ts';
+import { emptyState } from './objects.ts';
 import type { Outcome, ProbeRequest } from './probes.ts';
 import { Child } from './rpc.ts';
 
@@ -60,7 +61,7 @@ export class Side implements AsyncDisposable {
     const isolated = ['--mount', '--pid', '--mount-proc', '--kill-child', process.execPath, script('node.ts')];
     this.#node = new Child(spaces.node.spawn('unshare', [...isolated, ...(kubeProxy ? [kubeProxy] : [])]));
     // kube-proxy can miss a zone that its node has at its start: it registers that handler after the informer's.
-    await this.write({ cases: [], hostPorts: [], restart: false });
+    await this.write(emptyState);
   }
 
   /** Resolves when a Service that was written last answers, so that the earlier changes have their rules too. */
@@ -101,7 +102,7 @@ export class Side implements AsyncDisposable {
   /** Removes all Services and connections. */
   async reset(): Promise<void> {
     await this.probe({ probes: [], timeoutMs: 0, missChance: 1, closeEarlier: true });
-    await this.write({ cases: [], hostPorts: [], restart: false });
+    await this.write(emptyState);
     await this.#spaces[0]?.runner('conntrack', ['--flush']);
   }
 
