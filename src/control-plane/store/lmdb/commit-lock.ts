@@ -34,7 +34,10 @@ const loadLibc = () => ({
 });
 type Libc = ReturnType<typeof loadLibc>;
 
-/** The process must not have the store open: closing a descriptor of the lock file would release LMDB's locks. */
+/**
+ * A process that has the store open may call only `excludeOpeners`: closing a descriptor of the lock file would release
+ * LMDB's locks.
+ */
 export class CommitLock {
   readonly #directory: string;
   readonly #libc: Libc;

@@ -4,6 +4,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { scratchDirectory } from '../../../../test/support/backup-fixture.ts';
 import { FakeClock } from '../../../lib/async/clock.ts';
 import { silent } from '../../../lib/log.ts';
+import { CommitLock } from './commit-lock.ts';
 import { dataFile } from './environment.ts';
 import { LmdbStore } from './lmdb-store.ts';
 
@@ -63,6 +64,17 @@ test('the file shrinks under writes, but not while a backup reads it, and keeps 
   expect(await reopened.range('/', '0')).toEqual(before);
   await clock.advance(3_600_000);
   await expect.poll(() => reopened.get('/kept/event')).toBeUndefined();
+});
+
+test.runIf(process.platform === 'linux')('the files are not replaced while a second server opens them', async () => {
+  const { store, size, clock, path } = await afterDeletion();
+  await store.compact(await store.revision());
+  {
+    using _ = await CommitLock.of(path)?.excludeOpeners();
+    await expect.poll(() => clock.advance(10_000).then(() => `${warnings}`)).toContain('has held it');
+    expect(size()).toBeGreaterThan(20 * MIB);
+  }
+  await expect.poll(() => clock.advance(60_000).then(size)).toBeLessThan(2 * MIB);
 });
 
 test('a restart drops the history of a large deletion', async () => {

@@ -6,6 +6,7 @@ import type { Clock, Timer } from '../../../lib/async/clock.ts';
 import { batches } from '../../../lib/collections/batches.ts';
 import { fsyncPath } from '../../../lib/fs/fsync.ts';
 import type { Logger } from '../../../lib/log.ts';
+import { CommitLock } from './commit-lock.ts';
 import { dataFile, type Environment, lockFile, openEnvironment } from './environment.ts';
 import { excludeReaders } from './ownership.ts';
 import { commitSize, requireSpace } from './space.ts';
@@ -17,6 +18,7 @@ export const MIN_GAIN_BYTES = 16 * 2 ** 20;
 /** Lets a large deletion finish first. */
 const CHECK_AFTER_MS = 10_000;
 const RETRY_MS = 60_000;
+const OPENER_WAIT_MS = 500;
 /** What the store's own commits keep of the disk while the copy is written. */
 const SPARE_BYTES = 8 * 2 ** 20;
 /** Each is read in one turn of the event loop. */
@@ -123,6 +125,8 @@ export class Shrinker {
       const copy = new Writer(env, directory, dataFile(temporary), this.#target.writer().format);
       next = copy;
       await this.#copy(copy);
+      // A second server that opened the new data file with the old lock file would not see this one.
+      using _openers = await CommitLock.of(directory, OPENER_WAIT_MS)?.excludeOpeners();
       for (let round = 0; round < MAX_CATCH_UP_ROUNDS && this.#pending().length > 1; round++) await this.#catchUp(copy);
       await this.#target.betweenCommits(async () => {
         await this.#catchUp(copy);
