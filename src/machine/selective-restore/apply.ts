@@ -3,6 +3,7 @@ import { persistentvolumeclaims, persistentvolumes } from '../../kube/api/core/v
 import { ApiError } from '../../kube/api/machinery/errors.ts';
 import type { KubeObject } from '../../kube/api/machinery/resource.ts';
 import { inParallel } from '../../lib/async/in-parallel.ts';
+import { getOrCreate } from '../../lib/collections/get-or-create.ts';
 import { messageOf } from '../../lib/errors/message-of.ts';
 import type { ClusterVolume } from '../../node/volumes/exports.ts';
 import { nameOf } from './objects.ts';
@@ -10,7 +11,7 @@ import { VOLUMES_RANK } from './order.ts';
 import type { ClaimStep, FillStep } from './plan-claims.ts';
 import type { ObjectStep, TypeFinder } from './plan-objects.ts';
 import { claimKey, isCopy, type RestoredVolume, type RestoreRequest, selectedClaims } from './request.ts';
-import { createPlainClaim, fillVolume, giveBack, holdVolume } from './restore-claims.ts';
+import { createPlainClaim, fillVolume, giveBack, holdVolume, stopUsers } from './restore-claims.ts';
 import { linkOwners, restoreManagers, restoreStatus } from './settle.ts';
 import { stopOutdated } from './stop-outdated.ts';
 import { pause, writeObject } from './write-object.ts';
@@ -137,9 +138,15 @@ async function restoreClaims(
   }
   const failed = new Map<FillStep, unknown>();
   const changed = new Set<string>();
+  // A restored replica would catch up from one that still runs, which undoes the restore.
+  const stops = new Map<string, Promise<void>>();
+  const stopAllIn = async (namespace: string) => {
+    for (const [{ to }, volume] of held) if (to.namespace === namespace) await stopUsers(request, volume);
+  };
   for (const [step, volume] of held) {
     try {
       request.signal.throwIfAborted();
+      await getOrCreate(stops, step.to.namespace, () => stopAllIn(step.to.namespace));
       const beforeRelease = () => {
         changed.add(step.to.namespace);
         return stopOutdated(request, objects, step.to);

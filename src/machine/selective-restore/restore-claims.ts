@@ -107,6 +107,7 @@ export async function holdVolume(
   return volume;
 }
 
+/** The volume must be held, and its users stopped. */
 export async function fillVolume(
   request: RestoreRequest,
   step: FillStep,
@@ -117,7 +118,6 @@ export async function fillVolume(
   const { from, to, layout, takenAt, mark } = step;
   const node = step.node.metadata.name;
   const isMoved = node !== volume.node;
-  await stopUsers(request, volume);
   say(`Restoring the data of the claim ${claimKey(to)} on node ${node}.`);
   const filled = await volumes.fill(from, { node, directory: volume.directory, layout }, signal);
   await beforeRelease();
@@ -157,7 +157,7 @@ export async function giveBack({ client }: RestoreRequest, step: FillStep, volum
   );
 }
 
-async function stopUsers(request: RestoreRequest, volume: ClusterVolume): Promise<void> {
+export async function stopUsers(request: RestoreRequest, volume: ClusterVolume): Promise<void> {
   const { client, access, clock, say } = request;
   const node = await client.resource(nodes).get('', volume.node).catch(unlessNotFound);
   const users = await podsUsing(client, volume);

@@ -1,6 +1,6 @@
 import { gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { deployments } from '../../kube/api/apps/v1.gen.ts';
+import { deployments, statefulsets } from '../../kube/api/apps/v1.gen.ts';
 import { jobs } from '../../kube/api/batch/v1.gen.ts';
 import {
   configmaps,
@@ -260,6 +260,46 @@ test('a newer image never gets restored data, and what the source lacks is named
   ]);
   await until(() => phases(source, 'shop')).toEqual(['Running']);
   expect(await images()).toEqual(['app']);
+}, 60_000);
+
+test('stops every replica before it restores the first, which would catch up from the others', async () => {
+  const { client } = target;
+  const labels = { app: 'web' };
+  await client.resource(namespaces).create('', { metadata: { name: 'replicas' } });
+  await client.resource(statefulsets).create('replicas', {
+    metadata: { name: 'db' },
+    spec: {
+      replicas: 2,
+      selector: { matchLabels: labels },
+      template: {
+        metadata: { labels },
+        spec: { terminationGracePeriodSeconds: 0, containers: [{ name: 'main', image: 'app' }] },
+      },
+      volumeClaimTemplates: [
+        {
+          metadata: { name: 'data' },
+          spec: {
+            storageClassName: 'standard',
+            accessModes: ['ReadWriteOnce'],
+            resources: { requests: { storage: '1Gi' } },
+          },
+        },
+      ],
+    },
+  });
+  await until(() => phases(target, 'replicas')).toEqual(['Running', 'Running']);
+  const uids = async () => (await webPods(target, 'replicas')).map(({ metadata }) => metadata.uid);
+  const before = await uids();
+  const leftAtFill: number[] = [];
+  const fill = async () => {
+    leftAtFill.push((await uids()).filter((uid) => before.includes(uid)).length);
+    return {};
+  };
+  const selection = { namespaces: ['replicas'] };
+  const saved = () => exportObjects(client, { ...selection, warn: expect.unreachable, signal });
+  await restore(target, { objects: saved, selection, overwrite: true }, { fill });
+  expect(leftAtFill).toEqual([0, 0]);
+  await until(() => phases(target, 'replicas')).toEqual(['Running', 'Running']);
 }, 60_000);
 
 test("a tenant brings neither another's volume nor a webhook by naming it", async () => {
