@@ -254,6 +254,23 @@ test.each<[string, KubeObject[]]>([
   ['stable/prometheus-operator: a webhook that may be ignored, without a server', [hook('Ignore')]],
 ])('no error for %s', (_, objects) => expect(errors(objects)).toEqual([]));
 
+test('cloudnative-pg: the remedy for the budget of a primary names its owner, which would undo a patch', () => {
+  const budget = object(
+    'policy/v1',
+    'PodDisruptionBudget',
+    'pg-primary',
+    { spec: { minAvailable: 1 }, status: { expectedPods: 1, desiredHealthy: 1 } },
+    ownedBy(object('postgresql.cnpg.io/v1', 'Cluster', 'pg', {})),
+  );
+  const [problem] = diagnoseObjects([budget], { question: { showRisky: true } }).problems;
+  expect(problem?.cause).toContain('a drain waits until the operator of Cluster pg releases the pod');
+  expect(problem?.remedy).toMatchObject({
+    text: expect.stringContaining('in Cluster pg'),
+    commands: [],
+    riskyCommands: [],
+  });
+});
+
 describe('what is empty or unready is still an error', () => {
   const replica = [
     svc('db', db({ role: 'master' })),

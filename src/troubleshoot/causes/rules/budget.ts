@@ -3,10 +3,10 @@ import { refOf } from '../../../kube/api/machinery/object-ref.ts';
 import { selectorText } from '../../../kube/api/machinery/selector-text.ts';
 import type { PodDisruptionBudget } from '../../../kube/api/policy/v1.gen.ts';
 import { type Cause, SETTLE_MS, since } from '../model/cause.ts';
-import { type Cluster, selects, templateLabels } from '../model/cluster.ts';
+import { type Cluster, controllerOf, selects, templateLabels } from '../model/cluster.ts';
 import { edit, patch, setField } from '../model/command.ts';
 import { loosens, SAFE } from '../model/risk.ts';
-import { correctedLabels, plural } from '../model/text.ts';
+import { correctedLabels, plural, title } from '../model/text.ts';
 import { MAX_SELECTOR_SEARCHES } from './network-policy.ts';
 
 export function budgetCauses(budget: PodDisruptionBudget, cluster: Cluster): Cause[] {
@@ -22,6 +22,14 @@ export function budgetCauses(budget: PodDisruptionBudget, cluster: Cluster): Cau
   if (expectedPods > 0) {
     if (desiredHealthy < expectedPods) return [];
     const rule = minAvailable === undefined ? `maxUnavailable ${maxUnavailable}` : `minAvailable ${minAvailable}`;
+    const blocks = `With ${rule} and ${plural(expectedPods, 'pod')} it never allows an eviction`;
+    const owner = controllerOf(budget);
+    // An operator undoes a patch, and may move its primary away from a cordoned node.
+    if (owner) {
+      const cause = `${blocks}, so a drain waits until the operator of ${title(owner)} releases the pod.`;
+      const fix = { text: `If a drain hangs, add replicas or turn the budget off in ${title(owner)}.` };
+      return [{ ...base, reason: 'EvictionBlocked', cause, fix }];
+    }
     const fix = {
       text: 'Run more replicas, or let one pod be evicted at a time.',
       commands: [patch(subject, { spec: { minAvailable: null, maxUnavailable: 1 } }, 'merge')],
@@ -31,7 +39,7 @@ export function budgetCauses(budget: PodDisruptionBudget, cluster: Cluster): Cau
       {
         ...base,
         reason: 'EvictionBlocked',
-        cause: `With ${rule} and ${plural(expectedPods, 'pod')} it never allows an eviction, so draining a node hangs.`,
+        cause: `${blocks}, so draining a node hangs.`,
         fix,
       },
     ];
