@@ -1,10 +1,10 @@
 import { once } from 'node:events';
 import { createServer, type IncomingMessage } from 'node:http';
 import { createServer as createHttpsServer, type Server } from 'node:https';
-import type { AddressInfo } from 'node:net';
+import { type AddressInfo, Socket } from 'node:net';
 import { connect } from 'node:tls';
 import { brotliCompressSync, gzipSync } from 'node:zlib';
-import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { storedPod } from '../../../../../test/support/pods.ts';
 import { type ExecRequest, extendedCommand } from '../../../../kube/api/contracts/extended-exec.ts';
 import type { Pod, Service } from '../../../../kube/api/core/v1.gen.ts';
@@ -48,6 +48,7 @@ beforeEach(async () => {
       serve: (request) => connector().serve(request),
     },
     memberPods,
+    revocation: { onChange: () => {}, endsConnection: () => false, endsRequest: () => false },
     limits: { shutdownMs: 200 },
   });
   const connector = () =>
@@ -278,6 +279,21 @@ test('a request that admission rejects is neither looked up nor connected', asyn
     expect((await server.http1('GET', url)).status).toBe(403);
   }
   expect(asked).toEqual([]);
+});
+
+test('a session that the kubelet cuts off causes no warning of a listener leak', async () => {
+  const warn = vi.spyOn(process, 'emitWarning');
+  onTestFinished(() => warn.mockRestore());
+  kubelet.once('connection', (tcp) =>
+    kubelet.on('upgrade', (_, socket) =>
+      socket
+        .unpipe()
+        .resume()
+        .once('data', () => tcp instanceof Socket && tcp.resetAndDestroy()),
+    ),
+  );
+  expect(await upgrade(path('one', 'exec?command=ls'), 'exit', 'never sent')).toMatch(/^HTTP\/1.1 101 /);
+  expect(warn.mock.calls.map(([warning]) => String(warning))).toEqual([]);
 });
 
 test('port-forward goes to the pod', async () => {

@@ -40,6 +40,9 @@ const NOTHING = Buffer.alloc(0);
 /** Maximum size of a client's message on a WebSocket that expects none. */
 const MESSAGE_BYTES = 4096;
 
+/** Every layer waits for an upgraded socket to close. They are more than the ten listeners that Node allows without a warning. */
+const UPGRADE_LISTENERS = 20;
+
 /** HTTP/1.1 on Node's server, which is given sockets after their TLS handshake. */
 export function createHttp1Server(
   limits: Limits,
@@ -72,6 +75,7 @@ export function createHttp1Server(
   server.on('upgrade', (request, socket, head) => {
     const peer = peerOf(socket);
     const others = peer.answering;
+    socket.setMaxListeners(UPGRADE_LISTENERS);
     socket.off('data', peer.countHead);
     socket.on('error', () => socket.destroy());
     const upgrade = () => {
