@@ -1,6 +1,6 @@
 import { basename, dirname } from 'node:path';
-import type { HostState } from '../../../node/dataplane/host-state.ts';
 import { kernelNames } from '../../../node/dataplane/names.ts';
+import { findConflict, type UsedRange } from '../../../node/dataplane/range-conflicts.ts';
 import { findForeignCniConfig, isOtherPodNetworkLink, leasesDir } from '../../../node/network/exports.ts';
 import { readIfPresent } from '../../data-dir/files.ts';
 import { commandFor, shellQuote } from '../../data-dir/invocation.ts';
@@ -65,10 +65,19 @@ function linkDeletions(paths: ClusterPaths, names: readonly string[]): string[] 
 }
 
 /** The remedy for routes that another pod network has left on this node. */
-export function leftoverLinksRemedy(paths: ClusterPaths, { links }: HostState): string {
-  const commands = linkDeletions(
-    paths,
-    links.map(({ name }) => name),
-  );
+export function leftoverLinksRemedy(paths: ClusterPaths, links = linkNames): string {
+  const commands = linkDeletions(paths, links());
   return `That interface is another pod network's. Once that is uninstalled, and no other cluster on this machine uses it, run "${commands.join(' && ')}".`;
+}
+
+/** Why pod traffic fails, if another pod network's interface still has a part of the pod range. */
+export function leftoverLinksDiagnosis(
+  paths: ClusterPaths,
+  clusterCIDR: string,
+  used: readonly UsedRange[],
+  links = linkNames,
+): { cause: string; remedy: string } | undefined {
+  const left = used.filter(({ link }) => isOtherPodNetworkLink(link));
+  const conflict = findConflict(clusterCIDR, left);
+  return conflict && { cause: `${clusterCIDR} overlaps ${conflict.usedBy}`, remedy: leftoverLinksRemedy(paths, links) };
 }

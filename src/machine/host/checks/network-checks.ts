@@ -21,7 +21,7 @@ import {
 } from '../../../node/network/exports.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
 import { lastNetworkConfig } from '../../membership/exports.ts';
-import { foreignNetworkProblem, leftoverLinksRemedy } from './foreign-network.ts';
+import { foreignNetworkProblem, leftoverLinksDiagnosis, leftoverLinksRemedy } from './foreign-network.ts';
 import { checkWireGuard } from './wireguard-checks.ts';
 
 /** Checks the data path of this host's node with real packets. Needs root and no API client; never rejects. */
@@ -66,7 +66,7 @@ function checkRanges(paths: ClusterPaths, { clusterCIDRs, serviceCIDRs }: Networ
       healthy: false,
       message: `${cidr} overlaps ${conflict.usedBy}: an address in both reaches only one of them`,
       remedy: isOtherPodNetworkLink(conflict.link)
-        ? leftoverLinksRemedy(paths, host)
+        ? leftoverLinksRemedy(paths)
         : 'Disconnect from that network, or create another cluster with --name while connected, so that it gets free ranges.',
     };
   }
@@ -97,11 +97,13 @@ async function checkTraffic(
     ...(hasProxy && { service: { host: api, port: 443 } }),
     ...(hasDns && { dns }),
   });
+  const leftover = leftoverLinksDiagnosis(paths, clusterCIDR, usedRanges(host, kernelNames(paths.clusterId).device));
   let facts: Promise<NetworkFacts> | undefined;
   const result = async (name: string, probe: keyof typeof errors, action: string): Promise<CheckResult> => {
     if (errors[probe] === '') return { name, healthy: true, message: `pods ${action}` };
     facts ??= gatherFacts(paths, clusterCIDR, host);
-    const { cause, remedy } = diagnose(probe === 'pod' ? 'forward' : 'service', await facts);
+    const found = diagnose(probe === 'pod' ? 'forward' : 'service', await facts);
+    const { cause, remedy } = leftover ?? found;
     const message = `pods cannot ${action} (${errors[probe]})${cause ? `: ${cause}` : ''}`;
     return { name, healthy: false, message, remedy };
   };
