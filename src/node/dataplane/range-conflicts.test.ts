@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { makeLink, makeRoute } from '../../../test/support/pod-network.ts';
 import type { Link, Route } from './host-state.ts';
-import { findConflict, overlap, pickRanges, usedRanges } from './range-conflicts.ts';
+import { findConflict, overlap, pickRanges, usedRanges, withoutServiceBindings } from './range-conflicts.ts';
 
 const used = (routes: Route[], links: Link[] = []) => usedRanges({ links, routes }, 'skiff0');
 const cluster = (device: string) =>
@@ -27,6 +27,17 @@ test.each([
     clusterCidr: `${pods}.0.0/16`,
     serviceClusterIpRange: `${services}.0.0/16`,
   });
+});
+
+test.each([
+  ['nodelocaldns', false],
+  ['kube-ipvs0', false],
+  ['kube-dummy-if', false],
+  ['eth0', true],
+])('a new cluster avoids a Service address on %s; it conflicts with an existing one: %s', (name, conflicts) => {
+  const ranges = used([], [makeLink(name, '10.96.0.10')]);
+  expect(pickRanges({}, ranges).serviceClusterIpRange).toBe('10.97.0.0/16');
+  expect(findConflict('10.96.0.0/16', withoutServiceBindings(ranges)) !== undefined).toBe(conflicts);
 });
 
 test('names the route that a chosen range overlaps', () => {

@@ -53,6 +53,13 @@ export async function readUsedRanges(clusterId: string, execute: Run = run): Pro
   return usedRanges(await readHostState(execute), kernelNames(clusterId).device);
 }
 
+/**
+ * NodeLocal DNSCache, and the IPVS proxies of kube-proxy and kube-router, bind Service addresses on purpose. That is no
+ * conflict for a cluster that exists, while a new one avoids them, since they are another's.
+ */
+export const withoutServiceBindings = (used: readonly UsedRange[]): UsedRange[] =>
+  used.filter(({ link = '' }) => !['nodelocaldns', 'kube-ipvs0', 'kube-dummy-if'].includes(link));
+
 /** `cidrs` may be a comma-separated list. */
 export function findConflict(cidrs: string, used: readonly UsedRange[]): UsedRange | undefined {
   return used.find((range) => overlap(cidrs, range.cidr));

@@ -6,7 +6,7 @@ import { run } from '../../../lib/process/run.ts';
 import { type HostState, prefixLength, readHostState } from '../../../node/dataplane/host-state.ts';
 import { kernelNames } from '../../../node/dataplane/names.ts';
 import { createNft } from '../../../node/dataplane/nft.ts';
-import { findConflict, usedRanges } from '../../../node/dataplane/range-conflicts.ts';
+import { findConflict, usedRanges, withoutServiceBindings } from '../../../node/dataplane/range-conflicts.ts';
 import {
   diagnose,
   FORWARDING,
@@ -53,7 +53,7 @@ export async function checkNetwork(paths: ClusterPaths): Promise<CheckResult[]> 
 
 function checkRanges(paths: ClusterPaths, { clusterCIDRs, serviceCIDRs }: NetworkRecord, host: HostState): CheckResult {
   const name = 'address ranges';
-  const used = usedRanges(host, kernelNames(paths.clusterId).device);
+  const used = withoutServiceBindings(usedRanges(host, kernelNames(paths.clusterId).device));
   for (const cidr of [...clusterCIDRs, ...serviceCIDRs]) {
     // A wider route, such as a VPN's 10.0.0.0/8, does not affect pods: the cluster's route has the longer prefix.
     const conflict = findConflict(

@@ -3,7 +3,7 @@ import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
 import { isHostLocal } from '../../../lib/net/ip.ts';
 import { localAddresses } from '../../../lib/net/local-addresses.ts';
 import { type Progress, silentProgress } from '../../../lib/progress.ts';
-import { findConflict, type UsedRange } from '../../../node/dataplane/range-conflicts.ts';
+import { findConflict, type UsedRange, withoutServiceBindings } from '../../../node/dataplane/range-conflicts.ts';
 import { isOtherPodNetworkLink, requireKernelNamesFree } from '../../../node/network/exports.ts';
 import { finishInterruptedRestore } from '../../backup/exports.ts';
 import {
@@ -347,7 +347,7 @@ function reportRangeConflicts(
   progress: Progress,
 ): void {
   const isReplaced = new SettingValues(settings.serverFlags).items('disable').includes('pod-network');
-  const others = used.filter(({ link }) => !(isReplaced && isOtherPodNetworkLink(link)));
+  const others = withoutServiceBindings(used).filter(({ link }) => !(isReplaced && isOtherPodNetworkLink(link)));
   for (const { key, label } of rangeSettings) {
     const conflict = findConflict(settings[key], others);
     if (!conflict) continue;
