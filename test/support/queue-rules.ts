@@ -131,13 +131,16 @@ export class Rules {
   readonly #quotas: Quotas;
   readonly #work: Work;
   readonly #own: QueueConfig;
+  readonly #reclaimsEachResource: boolean;
 
-  constructor(quotas: Quotas, work: Work) {
+  /** `reclaimsEachResource` adds the rule of Skiff's manual that lent quota is reclaimed while other quota is borrowed. */
+  constructor(quotas: Quotas, work: Work, { reclaimsEachResource = false } = {}) {
     const own = quotas.queues.find(({ name }) => name === work.queue);
     if (!own) throw new Error(`no queue ${work.queue}`);
     this.#quotas = quotas;
     this.#work = work;
     this.#own = own;
+    this.#reclaimsEachResource = reclaimsEachResource;
   }
 
   /** For each resource group that it needs, its usage in each flavor that it may have. */
@@ -221,13 +224,16 @@ export class Rules {
       .sort((a, b) => a.priority - b.priority || (b.admittedAt ?? 0) - (a.admittedAt ?? 0) || b.queuedAt - a.queuedAt);
     const ownPath = quotas.path(this.#own.name);
     const shareNow = memoized((node: NodeConfig) => quotas.share(node, running));
-    const shareWithIt = memoized((node: NodeConfig) => quotas.share(node, [...running, { ...this.#work, usage }]));
+    const withIt = [...running, { ...this.#work, usage }];
+    const shareWithIt = memoized((node: NodeConfig) => quotas.share(node, withIt));
     const isFair = (victim: Work) => {
       const branch = quotas.path(victim.queue).filter((node) => !ownPath.includes(node));
       const theirs = branch.at(-1);
       const ours = ownPath.find(({ parent }) => parent === theirs?.parent);
       const borrows = (slot: Slot) => branch.every((node) => quotas.borrowed(node, slot, running) > 0);
-      if (!theirs || !ours || !lacking.some((slot) => amountIn(victim, slot) && borrows(slot))) return false;
+      const freed = lacking.filter((slot) => amountIn(victim, slot) && borrows(slot));
+      if (!theirs || !ours || freed.length === 0) return false;
+      if (this.#reclaimsEachResource && freed.some((slot) => quotas.borrowed(ours, slot, withIt) === 0)) return true;
       const rest = running.filter((one) => one !== victim);
       return shareWithIt(ours) < shareNow(theirs) && shareWithIt(ours) <= quotas.share(theirs, rest);
     };

@@ -68,8 +68,15 @@ export class Account {
   /** The lowest account whose limit a charge would exceed. */
   overflow(ledger: Ledger, amount: number, gross = amount): Account | undefined {
     if (gross <= 0) return undefined;
-    if ((amount > 0 && this.used[ledger] + amount > this.#limit) || gross > this.#grossRoom(ledger)) return this;
+    if (this.#wouldExceed(ledger, amount, gross)) return this;
     return this.parent?.overflow(ledger, this.#passedUp(ledger, amount), gross);
+  }
+
+  /** Every account, from this one up, whose limit a planned charge would exceed. */
+  shortages(amount: number, gross = amount): Account[] {
+    if (gross <= 0) return [];
+    const above = this.parent?.shortages(this.#passedUp('planned', amount), gross) ?? [];
+    return this.#wouldExceed('planned', amount, gross) ? [this, ...above] : above;
   }
 
   /** Whether a charge would use held quota. A hold never blocks another queue's nominal quota. */
@@ -90,6 +97,10 @@ export class Account {
     let room = this.#lentRoom();
     for (let above = this.parent; above; above = above.parent) room = Math.min(room, above.#grossRoom('planned'));
     return Math.max(0, room);
+  }
+
+  #wouldExceed(ledger: Ledger, amount: number, gross: number): boolean {
+    return (amount > 0 && this.used[ledger] + amount > this.#limit) || gross > this.#grossRoom(ledger);
   }
 
   #grossRoom(ledger: Ledger): number {

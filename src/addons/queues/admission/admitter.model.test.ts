@@ -6,7 +6,9 @@ import { Dice, flatWorld, treeWorld, type World } from '../../../../test/support
 import { testSeeds } from '../../../../test/support/seed.ts';
 import type { Decision, NodeConfig, QueueConfig, Usage, Waiting } from './types.ts';
 
-const SEEDS = Number(process.env.QUEUE_SEEDS ?? 40);
+// A sample of 40 says too little about the rate of cycles, unless it is always the same.
+const SEEDS = Number(process.env.QUEUE_SEEDS ?? (process.env.SEED ? 2000 : 40));
+const TIMEOUT_MS = 3000 * SEEDS;
 
 const workOf = (entry: Waiting, usage: readonly Usage[] = [], admittedAt?: number): Work => ({
   ...entry,
@@ -89,6 +91,9 @@ class Comparison extends Simulation {
     for (const [i, { group, own }] of taken.entries()) {
       if (group.length > 1) this.choices++;
       if (best[i]?.usage === own) continue;
+      // With other victims than Kueue's, a flavor can rank differently.
+      const reclaiming = new Rules(this.quotas, work, { reclaimsEachResource: true });
+      if (reclaiming.prefer(group.map((option) => reclaiming.outcome(option, running)))?.usage === own) continue;
       if (this.admitter.history.chains.spared({ ...work, podSets: [] }, [...this.admitter.queues.values()]).length > 0)
         this.cycles++;
       else this.faults.push(`${key} got ${own?.[0]?.flavor}, not ${best[i]?.usage[0]?.flavor}`);
@@ -145,16 +150,20 @@ function compareAll(world: (dice: Dice) => World, seeds: readonly number[]) {
   return seedsWith;
 }
 
-test("what can start by Kueue's rules does start, and nothing else, over submissions, failures and edits", () => {
-  const seedsWith = compareAll(flatWorld, [...testSeeds(SEEDS, 1), 149, 219]);
+test("what can start by Kueue's rules does start, and nothing else, over submissions, failures and edits", {
+  timeout: TIMEOUT_MS,
+}, () => {
+  const seedsWith = compareAll(flatWorld, [...testSeeds(SEEDS, 1), 149, 219, 671864]);
   expect(seedsWith('preemptions')).toBeGreaterThan(SEEDS / 2);
   // The rules themselves can go round in a circle, but that must not become an excuse.
   expect(seedsWith('cycles')).toBeLessThan(SEEDS / 20);
 });
 
-test('so it does in trees of cohorts with several flavors, and in the flavor that the rules prefer', () => {
+test('so it does in trees of cohorts with several flavors, and in the flavor that the rules prefer', {
+  timeout: TIMEOUT_MS,
+}, () => {
   const count = Math.ceil(SEEDS / 4);
-  const seedsWith = compareAll(treeWorld, [...testSeeds(count, 1), 39, 219, 287]);
+  const seedsWith = compareAll(treeWorld, [...testSeeds(count, 1), 39, 219, 287, 671398, 671597]);
   expect(seedsWith('preemptions')).toBeGreaterThan(count / 2);
   expect(seedsWith('choices')).toBeGreaterThan(count / 2);
   // About one history in fifteen has a cycle.

@@ -78,7 +78,7 @@ class Search {
   }
 
   next(): Victim | undefined {
-    const shortages = [...this.#charges].flatMap(([account, amount]) => account.overflow('planned', amount) ?? []);
+    const shortages = [...this.#charges].flatMap(([account, amount]) => account.shortages(amount));
     const victim = this.#fromCohort(shortages) ?? this.#fromOwnQueue(shortages);
     if (!victim) return undefined;
     const candidates = this.#candidatesOf(victim.holder.queue);
