@@ -73,8 +73,8 @@ export function computePodActions(
       ? runningStep(pod, role, container, status, probes, resizes)
       : idleStep(pod, role, container, status);
   // Init containers run again in a new sandbox.
-  const inSandbox = ({ name }: AnyContainer) =>
-    runtime?.containers.find((c) => c.name === name && c.sandboxId === sandbox.id);
+  const current = runtime && { ...runtime, containers: runtime.containers.filter((c) => c.sandboxId === sandbox.id) };
+  const inSandbox = ({ name }: AnyContainer) => findContainer(current, name);
   const init = (pod.spec.initContainers ?? []).map((c) => stepOf(isSidecar(c) ? 'sidecar' : 'init', c, inSandbox(c)));
   const position = pod.spec.containers.some(inSandbox) ? init.length : initPosition(init);
   const initStep = init[position];

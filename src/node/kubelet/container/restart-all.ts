@@ -1,5 +1,6 @@
 import type { Pod } from '../../../kube/api/core/v1.gen.ts';
 import { type AnyContainer, allContainers } from '../../../kube/api/helpers/pod-containers.ts';
+import { memoized } from '../../../lib/collections/lookup.ts';
 import { restartAction } from './pod.ts';
 import { findContainer, type RuntimeContainer, type RuntimePod } from './state.ts';
 
@@ -14,8 +15,9 @@ export const removedForRestart = {
   message: 'The container is removed because RestartAllContainers in place',
 } as const;
 
-export const hasRestartAllRule = (pod: Pod): boolean =>
-  allContainers(pod).some(({ restartPolicyRules }) => restartPolicyRules?.some(({ action }) => action === ACTION));
+export const hasRestartAllRule = memoized((pod: Pod): boolean =>
+  allContainers(pod).some(({ restartPolicyRules }) => restartPolicyRules?.some(({ action }) => action === ACTION)),
+);
 
 export const restartsAll = (container: AnyContainer, exitCode: number): boolean =>
   restartAction(container, exitCode) === ACTION;

@@ -1,4 +1,7 @@
 import type { ContainerUser, LifecycleHandler } from '../../../kube/api/core/v1.gen.ts';
+import { lookupBy } from '../../../lib/collections/lookup.ts';
+
+const instanceNamed = lookupBy<RuntimeContainer>(({ name }) => name);
 
 /**
  * A pod's state in the runtime, from which actions and statuses are computed. Times are milliseconds since the epoch,
@@ -74,7 +77,7 @@ export interface RuntimeContainer {
 
 /** The newest instance of a container. */
 export function findContainer(pod: RuntimePod | undefined, name: string): RuntimeContainer | undefined {
-  return pod?.containers.find((c) => c.name === name);
+  return instanceNamed(pod?.containers, name);
 }
 
 /** Whether no sandbox is ready and no container may be running. */

@@ -252,3 +252,29 @@ describe('a pod that was running when its node was stopped', () => {
       expect(conditions(s)).not.toHaveProperty('DisruptionTarget');
   });
 });
+
+describe.each([false, true])('with terminal=%s', (terminal) => {
+  it.each(['none', 'init', 'all'])('the work grows linearly with the containers, of which %s have run', (which) => {
+    const readsFor = (length: number) => {
+      let reads = 0;
+      const counted = <T>(list: T[]) =>
+        new Proxy(list, {
+          get(target, key) {
+            reads++;
+            return Reflect.get(target, key);
+          },
+        });
+      const many = (prefix: string) => counted(Array.from({ length }, (_, i) => container(`${prefix}${i}`)));
+      const [initContainers, containers] = [many('i'), many('c')];
+      const ran = [...(which === 'none' ? [] : initContainers), ...(which === 'all' ? containers : [])];
+      const state = { ...runtime([]), containers: counted(ran.map((c) => exited(c, 0))) };
+      const fresh = pod({ containers: [a] });
+      const large = { ...fresh, spec: { ...fresh.spec, initContainers, containers } };
+      const first = status(large, [], { runtime: state });
+      const stored = { ...first, containerStatuses: counted([...(first.containerStatuses ?? [])]) };
+      for (const now of [state, undefined]) status({ ...large, status: stored }, [], { runtime: now, terminal });
+      return reads;
+    };
+    expect(readsFor(300)).toBeLessThan(11 * readsFor(30));
+  });
+});

@@ -1,11 +1,12 @@
 import { failedWithNode, NODE_STOPPED } from '../../../kube/api/contracts/node-stopped.ts';
 import type { ContainerState, ContainerStatus, Pod, PodCondition, PodStatus } from '../../../kube/api/core/v1.gen.ts';
-import { type AnyContainer, isSidecar } from '../../../kube/api/helpers/pod-containers.ts';
+import { type AnyContainer, allContainers, isSidecar } from '../../../kube/api/helpers/pod-containers.ts';
 import { qosClass } from '../../../kube/api/helpers/pod-qos.ts';
 import { formatTime } from '../../../kube/schema/scalars/time.ts';
+import { hasName } from '../../../lib/collections/lookup.ts';
 import type { PodLimits } from '../cgroups/pod-cgroups.ts';
 import { isHeld } from '../container/control.ts';
-import { hasFinished } from '../container/history.ts';
+import { hasFinished, statusNamed } from '../container/history.ts';
 import { restartsAfterExit, shouldStart } from '../container/pod.ts';
 import { ALL_RESTARTING, hasRestartAllRule, planRestartAll, removedForRestart } from '../container/restart-all.ts';
 import { findContainer, isStopped, type RuntimeContainer, type RuntimePod } from '../container/state.ts';
@@ -37,6 +38,22 @@ export interface StatusInput {
   readonly now: number;
 }
 
+/** Has what the status of every container needs, since a pod may have thousands. */
+interface IndexedInput extends StatusInput {
+  /** By container name, the newest first. */
+  readonly instances: ReadonlyMap<string, readonly RuntimeContainer[]>;
+  /** Whether a regular container has an instance. */
+  readonly hasBegun: boolean;
+  /** Empty unless the pod is terminal. */
+  readonly waitingForInit: ReadonlySet<string>;
+}
+
+function withIndex(input: StatusInput): IndexedInput {
+  const instances = Map.groupBy(input.runtime?.containers ?? [], ({ name }) => name);
+  const hasBegun = input.pod.spec.containers.some(({ name }) => instances.has(name));
+  return { ...input, instances, hasBegun, waitingForInit: new Set(input.terminal ? waitingForInit(input) : []) };
+}
+
 /** Computes a pod's status from its runtime state. Pure; omits other writers' conditions. */
 export function podStatus(input: StatusInput): PodStatus {
   const { pod, runtime, hostIPs, now } = input;
@@ -45,17 +62,9 @@ export function podStatus(input: StatusInput): PodStatus {
   // After an agent restart, only the stored status shows that the pod was rejected.
   if (old.phase === 'Failed' && old.reason && !old.containerStatuses?.length && !runtime)
     return rejectedStatus({ ...input, failed: { reason: old.reason, message: old.message ?? '' } });
+  const indexed = withIndex(input);
   const lists = (specs: readonly AnyContainer[] | undefined, before: readonly ContainerStatus[] | undefined) =>
-    (specs ?? []).map((spec) =>
-      limitMessages(
-        pod,
-        containerStatus(
-          input,
-          spec,
-          before?.find((s) => s.name === spec.name),
-        ),
-      ),
-    );
+    (specs ?? []).map((spec) => limitMessages(pod, containerStatus(indexed, spec, statusNamed(before, spec.name))));
   const init = lists(pod.spec.initContainers, old.initContainerStatuses);
   const containers = lists(pod.spec.containers, old.containerStatuses);
   const ephemeral = lists(pod.spec.ephemeralContainers, old.ephemeralContainerStatuses);
@@ -86,7 +95,7 @@ export function podStatus(input: StatusInput): PodStatus {
     qosClass: old.qosClass ?? qosClass(pod.spec),
     ...podResourcesStatus(pod, phase, input.limits),
   };
-  return { ...status, conditions: podConditions(input, status) };
+  return { ...status, conditions: podConditions(indexed, status) };
 }
 
 /** A rejected pod has no container statuses. */
@@ -102,11 +111,10 @@ function rejectedStatus({ pod, failed, now }: StatusInput): PodStatus {
   };
 }
 
-function containerStatus(input: StatusInput, spec: AnyContainer, old: ContainerStatus | undefined): ContainerStatus {
-  const { pod, runtime, waiting } = input;
-  const instances = runtime?.containers.filter((c) => c.name === spec.name) ?? [];
-  const [newest, before] = instances;
-  const isInit = pod.spec.initContainers?.some((c) => c.name === spec.name) ?? false;
+function containerStatus(input: IndexedInput, spec: AnyContainer, old: ContainerStatus | undefined): ContainerStatus {
+  const { pod, instances, waiting } = input;
+  const [newest, before] = instances.get(spec.name) ?? [];
+  const isInit = hasName(pod.spec.initContainers, spec.name);
   const base = {
     name: spec.name,
     image: spec.image ?? '',
@@ -154,13 +162,13 @@ function containerStatus(input: StatusInput, spec: AnyContainer, old: ContainerS
 
 /** The status of a container that has no instance in the runtime. */
 function withoutInstance(
-  input: StatusInput,
+  input: IndexedInput,
   base: Omit<ContainerStatus, 'state'>,
   old: ContainerStatus | undefined,
   isInit: boolean,
   isFinished: boolean,
 ): ContainerStatus {
-  const { pod, runtime, waiting, terminal } = input;
+  const { pod, hasBegun, waiting, terminal } = input;
   const unknown = {
     terminated: {
       reason: 'ContainerStatusUnknown',
@@ -180,10 +188,9 @@ function withoutInstance(
   // A terminated container stays terminated after its instance is removed.
   if (old?.state.terminated && (terminal || isInit || isFinished)) return { ...old, ready: isInit && old.ready };
   const hasRun = old !== undefined && (!old.state.waiting || old.lastState.terminated !== undefined);
-  if (isFinished || (terminal && (hasRun || !waitsForInit(input, base.name))))
+  if (isFinished || (terminal && (hasRun || !input.waitingForInit.has(base.name))))
     return { ...base, ...(old && { lastState: old.lastState }), state: unknown };
-  const initialized = pod.spec.containers.some((c) => runtime?.containers.some((r) => r.name === c.name));
-  const fallback = pod.spec.initContainers?.length && !initialized ? 'PodInitializing' : 'ContainerCreating';
+  const fallback = pod.spec.initContainers?.length && !hasBegun ? 'PodInitializing' : 'ContainerCreating';
   const why = waiting.get(base.name);
   const state = { waiting: why ? (why.message ? why : { reason: why.reason }) : { reason: fallback } };
   if (!old?.state.running) return { ...base, ...(old && { lastState: old.lastState }), state };
@@ -194,17 +201,15 @@ function withoutInstance(
   return { ...base, restartCount: old.restartCount + 1, lastState: { terminated: lost }, state };
 }
 
-/** Whether an init container ahead of this container never completed (a sidecar: never started). */
-function waitsForInit({ pod, runtime }: StatusInput, name: string): boolean {
-  for (const spec of pod.spec.initContainers ?? []) {
-    if (spec.name === name) return false;
+/** The names of the containers behind an init container that never completed (a sidecar: never started). */
+function waitingForInit({ pod, runtime }: StatusInput): string[] {
+  const blocker = (pod.spec.initContainers ?? []).findIndex((spec) => {
     const instance = findContainer(runtime, spec.name);
-    const state = instance
-      ? stateOf(instance)
-      : pod.status?.initContainerStatuses?.find((s) => s.name === spec.name)?.state;
-    if (isSidecar(spec) ? !state || state.waiting : state?.terminated?.exitCode !== 0) return true;
-  }
-  return false;
+    const state = instance ? stateOf(instance) : statusNamed(pod.status?.initContainerStatuses, spec.name)?.state;
+    return isSidecar(spec) ? !state || state.waiting : state?.terminated?.exitCode !== 0;
+  });
+  const behind = blocker < 0 ? [] : allContainers(pod).slice(blocker + 1);
+  return behind.map(({ name }) => name);
 }
 
 const containerId = ({ runtimeName = 'containerd', id }: RuntimeContainer): string => `${runtimeName}://${id}`;
@@ -286,7 +291,7 @@ function podPhase(
   return isOver ? result : 'Running';
 }
 
-function podConditions(input: StatusInput, status: PodStatus): PodCondition[] {
+function podConditions(input: IndexedInput, status: PodStatus): PodCondition[] {
   const { pod, runtime, now } = input;
   const old = pod.status?.conditions ?? [];
   const generation = pod.metadata.generation;
@@ -314,8 +319,7 @@ function podConditions(input: StatusInput, status: PodStatus): PodCondition[] {
       .map((c) => c.name);
     if (done) return condition('Initialized', true, 'PodCompleted');
     // A pod stays initialized once its main containers exist, whatever happens to its init containers later.
-    const begun = pod.spec.containers.some((c) => runtime?.containers.some((r) => r.name === c.name));
-    if (incomplete.length === 0 || begun || status.phase === 'Running') return condition('Initialized', true);
+    if (incomplete.length === 0 || input.hasBegun || status.phase === 'Running') return condition('Initialized', true);
     const message = `containers with incomplete status: [${incomplete.join(' ')}]`;
     return condition('Initialized', false, 'ContainersNotInitialized', message);
   };

@@ -3,11 +3,11 @@ import { formatTime } from '../../../kube/schema/scalars/time.ts';
 import { lookupBy } from '../../../lib/collections/lookup.ts';
 import { withAllocation } from '../allocation/allocation.ts';
 import { sameRequirements } from '../allocation/amounts.ts';
+import { statusNamed } from '../container/history.ts';
 
 type Containers = Pod['spec']['containers'];
 
 const containerNamed = lookupBy<Containers[number]>(({ name }) => name);
-const statusNamed = lookupBy<ContainerStatus>(({ name }) => name);
 type Type = 'PodResizePending' | 'PodResizeInProgress';
 
 const ofResizes = ({ type }: PodCondition): boolean => type.startsWith('PodResize');
