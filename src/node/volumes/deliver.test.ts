@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { scratchDirectory } from '../../../test/support/backup-fixture.ts';
 import { testCluster } from '../../../test/support/controller-cluster.ts';
 import { serveNodeVolumes } from '../../../test/support/node-volumes.ts';
@@ -10,38 +10,63 @@ import { HOLD_ANNOTATION, HOLD_FOR_RESTORE, holdOf } from '../../kube/api/helper
 import { realClock as clock } from '../../lib/async/clock.ts';
 import { silent as log } from '../../lib/log.ts';
 import { startVolumeDelivery } from './deliver.ts';
+import { NodeVolumes } from './transfer/node-volumes.ts';
 
-const NAME = 'pvc-00000000-0000-0000-0000-000000000001';
+const nameOf = (i: number) => `pvc-00000000-0000-0000-0000-00000000000${i}`;
 
-test.runIf(process.platform === 'linux')(
-  'a volume that a restore has unpacked replaces the data on its node',
-  async () => {
-    const cluster = await testCluster();
-    onTestFinished(() => cluster.stop());
-    const { client } = cluster;
-    const annotations = { 'pv.kubernetes.io/provisioned-by': PROVISIONER, [HOLD_ANNOTATION]: HOLD_FOR_RESTORE };
-    const matchFields = [{ key: 'metadata.name', operator: 'In', values: ['one'] } as const];
+/** Starts the delivery of numbered volumes. Only the node "one" answers. */
+async function deliver(...volumes: { namespace: string; node?: string }[]) {
+  const cluster = await testCluster();
+  onTestFinished(() => cluster.stop());
+  const { client } = cluster;
+  const { server, directories } = await serveNodeVolumes('one');
+  const dir = scratchDirectory();
+  const onNode = (i: number) => directories[0]?.pathOf(nameOf(i)) ?? expect.unreachable();
+  const annotations = { 'pv.kubernetes.io/provisioned-by': PROVISIONER, [HOLD_ANNOTATION]: HOLD_FOR_RESTORE };
+  for (const [i, { namespace, node = 'one' }] of volumes.entries()) {
+    const name = nameOf(i);
+    const matchFields = [{ key: 'metadata.name', operator: 'In', values: [node] } as const];
     await client.resource(persistentvolumes).create('', {
-      metadata: { name: NAME, annotations },
+      metadata: { name, annotations },
       spec: {
         capacity: { storage: '16Mi' },
         accessModes: ['ReadWriteOnce'],
-        local: { path: `/volumes/${NAME}` },
+        claimRef: { namespace, name },
+        local: { path: `/volumes/${name}` },
         nodeAffinity: { required: { nodeSelectorTerms: [{ matchFields }] } },
       },
     });
-    const { server, directories } = await serveNodeVolumes('one');
-    const [dir, onNode] = [scratchDirectory(), directories[0]?.pathOf(NAME) ?? expect.unreachable()];
-    for (const [path, text] of Object.entries({ [join(dir, NAME)]: 'good', [onNode]: 'ruined' })) {
+    for (const [path, text] of Object.entries({ [join(dir, name)]: 'good', [onNode(i)]: 'ruined' })) {
       mkdirSync(path);
       writeFileSync(join(path, 'file'), text);
     }
-    const delivery = startVolumeDelivery({ dir, client, config: () => ({ server }), clock, log });
-    onTestFinished(() => delivery.stop());
-    await expect
-      .poll(() => existsSync(join(dir, NAME)) || existsSync(join(dir, `${NAME}.delivered`)), { timeout: 20_000 })
-      .toBe(false);
-    expect(readFileSync(join(onNode, 'file'), 'utf8')).toBe('good');
-    expect(holdOf(await client.resource(persistentvolumes).get('', NAME))).toBeUndefined();
-  },
-);
+  }
+  const delivery = startVolumeDelivery({ dir, client, config: () => ({ server }), clock, log });
+  onTestFinished(() => delivery.stop());
+  return {
+    isPending: (i: number) => existsSync(join(dir, nameOf(i))) || existsSync(join(dir, `${nameOf(i)}.delivered`)),
+    text: (i: number) => readFileSync(join(onNode(i), 'file'), 'utf8'),
+    hold: async (i: number) => holdOf(await client.resource(persistentvolumes).get('', nameOf(i))),
+  };
+}
+
+describe.runIf(process.platform === 'linux')('a volume that a restore has unpacked', () => {
+  test('replaces the data on its node, although another node is down', async () => {
+    const { isPending, text, hold } = await deliver({ namespace: 'shop' }, { namespace: 'shop', node: 'down' });
+    await expect.poll(() => isPending(0)).toBe(false);
+    expect([text(0), await hold(0), await hold(1)]).toEqual(['good', undefined, HOLD_FOR_RESTORE]);
+  });
+
+  test('stays closed while a pod in its namespace uses old data', async () => {
+    using stat = vi
+      .spyOn(NodeVolumes.prototype, 'stat')
+      .mockImplementation(async (name) => ({ exists: true, user: name === nameOf(1) ? 'a replica' : undefined }));
+    const shop = { namespace: 'shop' };
+    const { isPending, text, hold } = await deliver(shop, shop, shop, { namespace: 'other' });
+    await expect.poll(() => isPending(3)).toBe(false);
+    expect(await Promise.all([0, 1, 2].map(hold))).toEqual(Array(3).fill(HOLD_FOR_RESTORE));
+    stat.mockRestore();
+    await expect.poll(() => [0, 1, 2].some(isPending)).toBe(false);
+    for (const i of [0, 1, 2]) expect([text(i), await hold(i)]).toEqual(['good', undefined]);
+  });
+});

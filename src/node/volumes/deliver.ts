@@ -25,6 +25,9 @@ const TRANSFER_RETRY_MS = 60_000;
 /** The node has the data; only the hold is left to remove. */
 const DELIVERED = '.delivered';
 
+/** The volumes that still have their old data, by the namespace of their claims. */
+type Unsent = ReadonlyMap<string | undefined, readonly ClusterVolume[]>;
+
 export interface DeliveryOptions {
   /** Has each volume under the name of its directory, exported or unpacked. Removed once all are sent. */
   readonly dir: string;
@@ -39,11 +42,17 @@ export function startVolumeDelivery({ dir, client, config, clock, log }: Deliver
   const stopped = new AbortController();
   const notBefore = new Map<string, number>();
   const problems = new Map<string, string>();
+  /** By directory: whether a pod used the old data when its node was last asked. A node that is down counts as no use. */
+  const inUse = new Map<string, boolean>();
 
   /** Returns why the volume has to wait. */
   async function send(volume: ClusterVolume, file: string): Promise<string | undefined> {
     const node = new NodeVolumes({ config: config(), clock, signal: stopped.signal }, volume.node);
-    const { exists, user } = await node.stat(volume.directory);
+    const { exists, user } = await node.stat(volume.directory).catch((error: unknown) => {
+      inUse.set(volume.directory, false);
+      throw error;
+    });
+    inUse.set(volume.directory, user !== undefined);
     if (user) return stopPods(client, volume, user);
     // A snapshot never changes.
     if (exists && volume.kind === 'snapshot') return undefined;
@@ -57,7 +66,7 @@ export function startVolumeDelivery({ dir, client, config, clock, log }: Deliver
     return undefined;
   }
 
-  async function deliver(name: string, volume: ClusterVolume): Promise<string | undefined> {
+  async function deliver(name: string, volume: ClusterVolume, unsent: Unsent): Promise<string | undefined> {
     const done = join(dir, `${volume.directory}${DELIVERED}`);
     if (!name.endsWith(DELIVERED)) {
       // The restore cannot set the hold in an encrypted object.
@@ -70,15 +79,23 @@ export function startVolumeDelivery({ dir, client, config, clock, log }: Deliver
       await rename(join(dir, name), done);
       fsyncPath(dir);
     }
+    // A restored replica would catch up from one that still runs, which undoes the restore.
+    const other = unsent.get(volume.owner?.namespace)?.find(({ directory }) => inUse.get(directory) !== false);
+    if (other && !inUse.has(other.directory)) return undefined;
+    if (other) return `it stays closed until no pod uses the old data of ${titleOf(other)}`;
     await updateVolume(client, await reread(client, volume), { [HOLD_ANNOTATION]: null });
     await removeTree(done);
     return undefined;
   }
 
-  async function deliverAll(names: readonly string[], volumes: readonly ClusterVolume[]): Promise<void> {
+  async function deliverAll(
+    names: readonly string[],
+    volumes: readonly ClusterVolume[],
+    unsent: Unsent,
+  ): Promise<void> {
     for (const volume of volumes) {
       const name = names.find((one) => one.startsWith(volume.directory));
-      const problem = name && (await deliver(name, volume).catch(messageOf));
+      const problem = name && (await deliver(name, volume, unsent).catch(messageOf));
       if (!name || !problem || problem === problems.get(name) || stopped.signal.aborted) continue;
       problems.set(name, problem);
       recorder.event(volume.object, 'Warning', 'VolumeRestorePending', problem);
@@ -96,8 +113,15 @@ export function startVolumeDelivery({ dir, client, config, clock, log }: Deliver
     // The user has deleted the others since. The backup still has their data.
     for (const name of names)
       if (!volumes.some(({ directory }) => name.startsWith(directory))) await removeTree(join(dir, name));
+    const waiting = names.filter((name) => !name.endsWith(DELIVERED));
+    const unsent = Map.groupBy(
+      volumes.filter(({ kind, directory }) => kind === 'volume' && waiting.some((name) => name.startsWith(directory))),
+      ({ owner }) => owner?.namespace,
+    );
     // A node that is down does not hold up the others.
-    await Promise.all([...Map.groupBy(volumes, ({ node }) => node).values()].map((some) => deliverAll(names, some)));
+    await Promise.all(
+      [...Map.groupBy(volumes, ({ node }) => node).values()].map((some) => deliverAll(names, some, unsent)),
+    );
     return RETRY_MS;
   });
   loop.trigger();
