@@ -33,6 +33,7 @@ test('each file of the long suites is a part with a name of its own', () => {
 
 test('a suite that overloads the machine runs alone', () => {
   expect(partsOf('long:rolling-updates', 'long:compose').map(({ runsAlone }) => runsAlone)).toEqual([true, false]);
+  expect(partsOf('node-differential', 'fuzz').map(({ runsAlone }) => runsAlone)).toEqual([true, false]);
 });
 
 test('the harnesses are those that package.json names', () => {

@@ -16,7 +16,11 @@ export interface Part {
 const suite = (...args: string[]): Part['command'] => [process.execPath, 'scripts/test.ts', ...args];
 
 /** These overload the machine themselves, by as much as their deadlines allow. */
-const OVERLOADING = ['test/long/rolling-updates.long.test.ts', 'test/long/tenant-memory.long.test.ts'];
+const OVERLOADING = [
+  'test/long/rolling-updates.long.test.ts',
+  'test/long/tenant-memory.long.test.ts',
+  'node-differential',
+];
 
 /** Each file is a part, because these suites take hours. */
 function filesOf(project: string): Part[] {
@@ -38,7 +42,7 @@ function allParts(seed: string, peer: string): Part[] {
     ...Object.entries(harnesses).map(([name, harness]) => ({
       name,
       command: commandOf(harness, harness.releaseArgs(seed, peer)),
-      runsAlone: false,
+      runsAlone: OVERLOADING.includes(name),
     })),
     { name: 'soak', command: commandOf(harnesses['node-stress'], ['--soak', '--seed', seed]), runsAlone: false },
     { name: 'bench', command: [process.execPath, 'bench/release.ts'], runsAlone: true },
