@@ -1,5 +1,5 @@
 /** What a run records, and what counts as a finding. */
-import type { Cost } from './meter.ts';
+import { type Cost, MAX_BACKGROUND_MS } from './meter.ts';
 
 export const allVerbs = [
   'create',
@@ -61,14 +61,17 @@ const noise = { counts: 10_000, cpu: 40 };
 
 export function findingsOf({ id, size, small, large, failure }: Result, unit: 'counts' | 'cpu'): string[] {
   if (failure) return [`${id}: ${failure}`];
+  // The cost, at the small size, of the steps whose background work has not ended at the large one.
+  let unfinished = 0;
   return large.flatMap((step) => {
     const before = small.find(({ verb }) => verb === step.verb);
+    // Controllers run while a large request yields, and after a small one.
+    const base = before ? unfinished + before.request + before.background : Number.POSITIVE_INFINITY;
+    unfinished = before && step.background >= MAX_BACKGROUND_MS ? base : 0;
     const found: string[] = [];
     for (const phase of ['request', 'background'] as const) {
       const stall = step[`${phase}Stall`];
       if (stall > MAX_STALL_MS) found.push(`${phase} stalls ${Math.round(stall)} ms`);
-      // Controllers run while a large request yields, and after a small one.
-      const base = before ? before.request + before.background : Number.POSITIVE_INFINITY;
       if (step[phase] > noise[unit] && step[phase] > maxGrowth[unit] * Math.max(base, 1))
         found.push(`${phase} grows from ${Math.round(base)} to ${Math.round(step[phase])}`);
     }
