@@ -53,7 +53,7 @@ export async function fuzz({ seed, requests, say = () => undefined }: FuzzOption
     failures.add(words);
     say(`\nto be judged: ${text.slice(0, 500)}\n  for ${what}`);
   };
-  const server = await ServerProcess.create({ fromSource: true });
+  const server = await ServerProcess.create();
   const transport = new Transport({ port: server.port, token: server.token, withinMs: answerWithinMs });
   try {
     await server.start();

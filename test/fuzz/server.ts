@@ -16,21 +16,16 @@ export class ServerProcess {
   readonly #places = new Set<string>();
   readonly #home: string;
   #child: ChildProcess | undefined;
-  readonly #command: readonly [string, ...string[]];
 
-  private constructor(port: number, fromSource: boolean) {
+  private constructor(port: number) {
     this.port = port;
-    this.#command = fromSource
-      ? [process.execPath, '--max-semi-space-size=8', join(root, 'src/apps/cli/main.ts')]
-      : [join(root, 'skiff')];
     this.#home = mkdtempSync(join(tmpdir(), 'skiff-fuzz-'));
     mkdirSync(join(this.#home, 'data'), { mode: 0o700 });
     writeFileSync(join(this.#home, 'tokens'), `${this.token},admin,1,"system:masters"\n`, { mode: 0o600 });
   }
 
-  /** From source, stack traces name the source files, but each start takes seconds longer than from the build. */
-  static async create({ fromSource = false } = {}): Promise<ServerProcess> {
-    return new ServerProcess(await freePort(), fromSource);
+  static async create(): Promise<ServerProcess> {
+    return new ServerProcess(await freePort());
   }
 
   async start(): Promise<void> {
@@ -44,8 +39,7 @@ export class ServerProcess {
     const args = Object.entries(flags).flatMap(([name, value]) => [`--${name}`, value]);
     // Limit the heap, so that a leak ends the run instead of exhausting the machine.
     const env = { ...process.env, NODE_OPTIONS: '--max-old-space-size=1024' };
-    const [program, ...first] = this.#command;
-    const child = spawn(program, [...first, 'server', ...args], { env, stdio: ['ignore', 'pipe', 'pipe'] });
+    const child = spawn(join(root, 'skiff'), ['server', ...args], { env, stdio: ['ignore', 'pipe', 'pipe'] });
     this.#child = child;
     const ready = Promise.withResolvers<void>();
     let last = '';
