@@ -13,9 +13,9 @@ import { messageOf } from '../../lib/errors/message-of.ts';
 import { fsyncPath } from '../../lib/fs/fsync.ts';
 import { removeTree } from '../../lib/fs/remove-tree.ts';
 import type { Logger } from '../../lib/log.ts';
-import { type ClusterVolume, listClusterVolumes, reread, titleOf, updateVolume } from './cluster-volumes.ts';
+import { type ClusterVolume, listClusterVolumes, podsUsing, reread, titleOf, updateVolume } from './cluster-volumes.ts';
 import { PENDING_ID_FILE } from './images/volume-directory.ts';
-import { stopPods } from './stop-pods.ts';
+import { isBare, stopPods } from './stop-pods.ts';
 import { NodeVolumes } from './transfer/node-volumes.ts';
 import { packTree } from './transfer/tree-stream.ts';
 
@@ -42,7 +42,10 @@ export function startVolumeDelivery({ dir, client, config, clock, log }: Deliver
   const stopped = new AbortController();
   const notBefore = new Map<string, number>();
   const problems = new Map<string, string>();
-  /** By directory: whether a pod used the old data when its node was last asked. A node that is down counts as no use. */
+  /**
+   * By directory: whether a pod used the old data when its node was last asked. A node that is down and a pod without a
+   * controller do not count, since they could hold up the others for ever.
+   */
   const inUse = new Map<string, boolean>();
 
   /** Returns why the volume has to wait. */
@@ -52,7 +55,7 @@ export function startVolumeDelivery({ dir, client, config, clock, log }: Deliver
       inUse.set(volume.directory, false);
       throw error;
     });
-    inUse.set(volume.directory, user !== undefined);
+    inUse.set(volume.directory, user !== undefined && !(await podsUsing(client, volume)).some(isBare));
     if (user) return stopPods(client, volume, user);
     // A snapshot never changes.
     if (exists && volume.kind === 'snapshot') return undefined;
