@@ -51,6 +51,15 @@ describe('schedule', () => {
     expect(run(rules, 1, [a, b], run(rules, 1, [first])).shares).toEqual({ [first.name]: 1 });
   });
 
+  test.each([a, b])('the reasons for a Job in $name are final as soon as its rules change', (first) => {
+    const job = { pinned: true, runsOnce: true };
+    const rules = { ...equal, clusterAffinity: { clusterNames: [first.name] } };
+    const previous = { ...run(rules, 1, [a, b], undefined, job), rules };
+    const changed = run(equal, 1, [a, b], undefined, { ...job, previous });
+    expect(changed.shares).toEqual({ [first.name]: 1 });
+    expect(run(equal, 1, [a, b], changed, job)).toEqual(changed);
+  });
+
   test('divides by capacity, or packs the fewest clusters', () => {
     expect(run(byCapacity, 9, [a, b, c]).shares).toEqual({ a: 2, b: 6, c: 1 });
     expect(run(packed, 35, [a, b, c]).shares).toEqual({ a: 5, b: 30 });

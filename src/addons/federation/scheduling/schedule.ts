@@ -71,8 +71,10 @@ export function schedule(request: Request): Decision {
   const candidates = clusters.filter(
     (one) => state(one) === 'open' || (state(one) !== 'excluded' && holds(wasHome, one)),
   );
-  const home = assign(request, candidates, wasHome, sameRules, standings);
-  if (pinned && previous && Object.keys(previous.shares).length > 0) return stay(request, previous, home, standings);
+  const stays = pinned && previous !== undefined && Object.keys(previous.shares).length > 0;
+  // New rules do not divide a pinned workload anew, so its reasons must not assume that.
+  const home = assign(request, candidates, wasHome, sameRules || stays, standings);
+  if (stays) return stay(request, previous, home, standings);
 
   const failedOver = clusters
     .filter((one) => state(one) === 'evicted' && holds(home.shares, one))
