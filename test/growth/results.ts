@@ -66,10 +66,12 @@ export function findingsOf({ id, size, small, large, failure }: Result, unit: 'c
   return large.flatMap((step) => {
     const before = small.find(({ verb }) => verb === step.verb);
     // Controllers run while a large request yields, and after a small one.
-    const base = before ? unfinished + before.request + before.background : Number.POSITIVE_INFINITY;
-    unfinished = before && step.background >= MAX_BACKGROUND_MS ? base : 0;
+    const own = before ? before.request + before.background : Number.POSITIVE_INFINITY;
+    const bases = { request: own, background: own + unfinished };
+    unfinished = before && step.background >= MAX_BACKGROUND_MS ? bases.background : 0;
     const found: string[] = [];
     for (const phase of ['request', 'background'] as const) {
+      const base = bases[phase];
       const stall = step[`${phase}Stall`];
       if (stall > MAX_STALL_MS) found.push(`${phase} stalls ${Math.round(stall)} ms`);
       if (step[phase] > noise[unit] && step[phase] > maxGrowth[unit] * Math.max(base, 1))
