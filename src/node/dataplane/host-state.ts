@@ -4,6 +4,7 @@ import type { Run } from '../../lib/process/run.ts';
 
 /** Marks routes as Skiff's (`ip route ... proto 153`). */
 export const ROUTE_PROTOCOL = '153';
+export const KUBE_ROUTER_PROTOCOL = '17';
 
 export interface Link {
   readonly name: string;
@@ -37,6 +38,8 @@ export interface Route {
   readonly table: string;
   /** Added by some Skiff cluster, not necessarily this one. */
   readonly skiff: boolean;
+  /** One of kube-router's routes to other nodes, which stay after it is uninstalled. */
+  readonly kubeRouter?: true;
   readonly device?: string;
   readonly gateway?: string;
   readonly source?: string;
@@ -136,6 +139,7 @@ function toRoute(route: RouteJson, family: IPFamily): Route {
     type: ROUTE_TYPES[type] ?? 'other',
     table: TABLES[table] ?? table,
     skiff: protocol === ROUTE_PROTOCOL,
+    ...(protocol === KUBE_ROUTER_PROTOCOL && TABLES[table] === 'main' && { kubeRouter: true }),
     device: dev,
     gateway,
     source: prefsrc,

@@ -9,6 +9,7 @@ export interface UsedRange {
   /** For messages: "the route to 10.0.0.0/8 on tun0". */
   readonly usedBy: string;
   readonly link?: string | undefined;
+  readonly kubeRouter?: true | undefined;
 }
 
 /** In flag syntax: a CIDR, or one per IP family separated by a comma. */
@@ -37,7 +38,12 @@ export function usedRanges({ links, routes }: HostState, device: string): UsedRa
     const where = `${route.device ? ` on ${route.device}` : ''}${route.table === 'main' ? '' : ` in table ${route.table}`}`;
     const owner = route.skiff ? "another Skiff cluster's" : 'the';
     if (!isDefaultRoute(route))
-      used.push({ cidr: route.cidr, usedBy: `${owner} route to ${route.cidr}${where}`, link: route.device });
+      used.push({
+        cidr: route.cidr,
+        usedBy: `${owner} route to ${route.cidr}${where}`,
+        link: route.device,
+        kubeRouter: route.kubeRouter,
+      });
     if (route.gateway)
       used.push({ cidr: hostRange(route.gateway), usedBy: `the gateway ${route.gateway}${where}`, link: route.device });
   }

@@ -1,9 +1,16 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { readHostState } from '../../../node/dataplane/host-state.ts';
+import { usedRanges } from '../../../node/dataplane/range-conflicts.ts';
 import { scratchDir } from '../../data-dir/files.testing.ts';
 import { clusterPaths } from '../../data-dir/paths.ts';
-import { foreignNetworkProblem, handOverFlags, leftoverLinksDiagnosis } from './foreign-network.ts';
+import {
+  foreignNetworkProblem,
+  handOverFlags,
+  leftoverLinksDiagnosis,
+  rangeConflictRemedy,
+} from './foreign-network.ts';
 
 test.each([
   [[], '--disable pod-network,network-policy'],
@@ -37,4 +44,14 @@ test("failed pod traffic is blamed on another pod network's interface only if th
   });
   expect(diagnosis('10.42.0.0/24', 'cni0')).toBeUndefined();
   expect(diagnosis('10.244.1.0/24', 'eth0')).toBeUndefined();
+});
+
+test.each([
+  ['17', 'run "ip route flush root 10.244.0.0/16 proto 17"'],
+  ['4', 'Disconnect from that network'],
+])('a route of protocol %s in the pod range has the remedy: %s', async (protocol, remedy) => {
+  const route = { dst: '10.244.1.0/24', gateway: '192.0.2.2', dev: 'eth0', protocol };
+  const host = await readHostState(async (_, args) => JSON.stringify(args.includes('-4') ? [route] : []));
+  const [conflict = expect.unreachable()] = usedRanges(host, 'skiff0');
+  expect(rangeConflictRemedy(clusterPaths(scratchDir()), '10.244.0.0/16', conflict)).toContain(remedy);
 });

@@ -1,4 +1,6 @@
 import { basename, dirname } from 'node:path';
+import { familyOfRange } from '../../../lib/net/ip.ts';
+import { KUBE_ROUTER_PROTOCOL } from '../../../node/dataplane/host-state.ts';
 import { kernelNames } from '../../../node/dataplane/names.ts';
 import { findConflict, type UsedRange } from '../../../node/dataplane/range-conflicts.ts';
 import { findForeignCniConfig, isOtherPodNetworkLink, leasesDir } from '../../../node/network/exports.ts';
@@ -57,15 +59,26 @@ export function foreignNetworkProblem(
 /** Of this process's network namespace, which /sys does not follow. */
 const linkNames = (): string[] => readIfPresent('/proc/self/net/dev')?.match(/[^\s:]+(?=:)/g) ?? [];
 
-function linkDeletions(paths: ClusterPaths, names: readonly string[]): string[] {
-  const onNode = isWorkerDir(paths.dataDir)
-    ? `${commandFor(clusterOf(paths), `node exec ${basename(paths.dataDir)}`)} -- `
-    : '';
-  return names.filter(isOtherPodNetworkLink).map((name) => `${onNode}ip link delete ${name}`);
+const onNode = (paths: ClusterPaths, command: string): string =>
+  isWorkerDir(paths.dataDir)
+    ? `${commandFor(clusterOf(paths), `node exec ${basename(paths.dataDir)}`)} -- ${command}`
+    : command;
+
+const linkDeletions = (paths: ClusterPaths, names: readonly string[]): string[] =>
+  names.filter(isOtherPodNetworkLink).map((name) => onNode(paths, `ip link delete ${name}`));
+
+/** The remedy for something on this node that uses a part of the cluster's range `cidr`. */
+export function rangeConflictRemedy(paths: ClusterPaths, cidr: string, { link, kubeRouter }: UsedRange): string {
+  if (isOtherPodNetworkLink(link)) return leftoverLinksRemedy(paths);
+  if (!kubeRouter)
+    return 'Disconnect from that network, or create another cluster with --name while connected, so that it gets free ranges.';
+  const ip = familyOfRange(cidr) === 'IPv6' ? 'ip -6' : 'ip';
+  const flush = onNode(paths, `${ip} route flush root ${cidr} proto ${KUBE_ROUTER_PROTOCOL}`);
+  return `That route is marked as kube-router's. Once that is uninstalled, and no other cluster on this machine uses it, run "${flush}".`;
 }
 
 /** The remedy for routes that another pod network has left on this node. */
-export function leftoverLinksRemedy(paths: ClusterPaths, links = linkNames): string {
+function leftoverLinksRemedy(paths: ClusterPaths, links = linkNames): string {
   const commands = linkDeletions(paths, links());
   return `That interface is another pod network's. Once that is uninstalled, and no other cluster on this machine uses it, run "${commands.join(' && ')}".`;
 }

@@ -10,7 +10,6 @@ import { findConflict, usedRanges, withoutServiceBindings } from '../../../node/
 import {
   diagnose,
   FORWARDING,
-  isOtherPodNetworkLink,
   type NetworkFacts,
   type NetworkPaths,
   type NetworkRecord,
@@ -21,7 +20,7 @@ import {
 } from '../../../node/network/exports.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
 import { lastNetworkConfig } from '../../membership/exports.ts';
-import { foreignNetworkProblem, leftoverLinksDiagnosis, leftoverLinksRemedy } from './foreign-network.ts';
+import { foreignNetworkProblem, leftoverLinksDiagnosis, rangeConflictRemedy } from './foreign-network.ts';
 import { checkWireGuard } from './wireguard-checks.ts';
 
 /** Checks the data path of this host's node with real packets. Needs root and no API client; never rejects. */
@@ -65,9 +64,7 @@ function checkRanges(paths: ClusterPaths, { clusterCIDRs, serviceCIDRs }: Networ
       name,
       healthy: false,
       message: `${cidr} overlaps ${conflict.usedBy}: an address in both reaches only one of them`,
-      remedy: isOtherPodNetworkLink(conflict.link)
-        ? leftoverLinksRemedy(paths)
-        : 'Disconnect from that network, or create another cluster with --name while connected, so that it gets free ranges.',
+      remedy: rangeConflictRemedy(paths, cidr, conflict),
     };
   }
   const wider = findConflict([...clusterCIDRs, ...serviceCIDRs].join(), used);
@@ -99,11 +96,13 @@ async function checkTraffic(
   });
   const leftover = leftoverLinksDiagnosis(paths, clusterCIDR, usedRanges(host, kernelNames(paths.clusterId).device));
   let facts: Promise<NetworkFacts> | undefined;
+  const diagnosis = async (probe: keyof typeof errors) => {
+    facts ??= gatherFacts(paths, clusterCIDR, host);
+    return diagnose(probe === 'pod' ? 'forward' : 'service', await facts);
+  };
   const result = async (name: string, probe: keyof typeof errors, action: string): Promise<CheckResult> => {
     if (errors[probe] === '') return { name, healthy: true, message: `pods ${action}` };
-    facts ??= gatherFacts(paths, clusterCIDR, host);
-    const found = diagnose(probe === 'pod' ? 'forward' : 'service', await facts);
-    const { cause, remedy } = leftover ?? found;
+    const { cause, remedy } = leftover ?? (await diagnosis(probe));
     const message = `pods cannot ${action} (${errors[probe]})${cause ? `: ${cause}` : ''}`;
     return { name, healthy: false, message, remedy };
   };
