@@ -45,7 +45,11 @@ export function restoredRecord(record: SnapshotRecord, volumes: VolumePlacement)
   if (key.startsWith(VOLUME_PREFIX))
     return {
       key,
-      value: relocatedVolume(key.slice(VOLUME_PREFIX.length), withRestoreHold(record, volumes.pending), volumes),
+      value: relocatedVolume(
+        key.slice(VOLUME_PREFIX.length),
+        withRestoreHold(record, volumes.pending, volumes.names),
+        volumes,
+      ),
     };
   if (key.startsWith(CONTENT_PREFIX)) return { key, value: withRestoreHold(record, volumes.pending) };
   return key === MODEL_KEY ? { key, value: withoutRevision(value) } : record;

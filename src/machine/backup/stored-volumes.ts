@@ -10,6 +10,7 @@ import type { PersistentVolume } from '../../kube/api/core/v1.gen.ts';
 import {
   COPIED_TO_ANNOTATION,
   HOLD_ANNOTATION,
+  HOLD_FOR_REPLICAS,
   HOLD_FOR_RESTORE,
   holdOf,
   MOVED_FROM_ANNOTATION,
@@ -61,14 +62,23 @@ export async function readStoredVolumes(records: AsyncIterable<SnapshotRecord>):
   };
 }
 
-/** Keeps pods off the volumes whose data is `pending`, and frees the others from the holds of unfinished commands. */
-export function withRestoreHold({ key, value }: SnapshotRecord, pending: ReadonlySet<string> | undefined): Buffer {
+/**
+ * Keeps pods off the volumes whose data is `pending`, and meanwhile off those that are restored `here`. Frees the others
+ * from the holds of unfinished commands.
+ */
+export function withRestoreHold(
+  { key, value }: SnapshotRecord,
+  pending: ReadonlySet<string> | undefined,
+  here?: ReadonlySet<string>,
+): Buffer {
   if (!pending) return value;
   const volume = key.startsWith(VOLUME_PREFIX) ? storedObject<PersistentVolume>(value) : undefined;
   const content = key.startsWith(CONTENT_PREFIX) ? storedObject<VolumeSnapshotContent>(value) : undefined;
   const object = volume ?? content;
   const directory = volume ? volumeDirectoryOf(volume) : content && snapshotImageOf(content)?.image;
-  const hold = pending.has(directory ?? '') ? HOLD_FOR_RESTORE : undefined;
+  const isHere = volume && clusterVolumesOf([volume], []).some((one) => here?.has(one.directory));
+  const ownHold = isHere && pending.size > 0 ? HOLD_FOR_REPLICAS : undefined;
+  const hold = pending.has(directory ?? '') ? HOLD_FOR_RESTORE : ownHold;
   // The node of an old or unfinished copy may have the newest data by now, which the next move would delete.
   const {
     [MOVED_FROM_ANNOTATION]: movedFrom,

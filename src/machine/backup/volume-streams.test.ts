@@ -7,6 +7,7 @@ import { serveNodeVolumes } from '../../../test/support/node-volumes.ts';
 import {
   COPIED_TO_ANNOTATION,
   HOLD_ANNOTATION,
+  HOLD_FOR_REPLICAS,
   HOLD_FOR_RESTORE,
   MOVED_FROM_ANNOTATION,
 } from '../../kube/api/helpers/local-volumes.ts';
@@ -134,6 +135,13 @@ test('a restore holds exactly the volumes whose data is still to be sent', () =>
   expect(restored({ [HOLD_ANNOTATION]: 'being moved to node b' })).toBe(volume());
   expect(restored({ [COPIED_TO_ANNOTATION]: 'b' })).toBe(volume());
   expect(restored({ [MOVED_FROM_ANNOTATION]: 'b' })).toBe(volume());
+});
+
+test("the server's own volume starts closed only if other machines have old data", () => {
+  const restored = (...pending: string[]) =>
+    withRestoreHold({ key: KEY, value: Buffer.from(volume()) }, new Set(pending), new Set([IMAGE])).toString();
+  expect(restored('another')).toBe(volume({ [HOLD_ANNOTATION]: HOLD_FOR_REPLICAS }));
+  expect(restored()).toBe(volume());
 });
 
 test.each([

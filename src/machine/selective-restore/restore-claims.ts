@@ -176,12 +176,13 @@ export async function stopUsers(request: RestoreRequest, volume: ClusterVolume):
   const deadline = clock.now() + grace * 1000 + RELEASE_MS;
   if (users.length > 0) say(`Stopping the pod ${users.map(({ metadata }) => metadata.name).join(', ')}.`);
   for (;;) {
-    const [pod] = await podsUsing(client, volume);
+    const running = await podsUsing(client, volume);
+    const [pod] = running;
     const onNode = async () =>
       isSimulated(node) ? undefined : (await new NodeVolumes(access, volume.node).stat(volume.directory)).user;
     const user = pod ? `the pod ${pod.metadata.name}` : await onNode();
     if (!user) return;
-    const problem = await stopPods(client, volume, user);
+    const problem = await stopPods(client, running, volume.node, user);
     if (clock.now() > deadline) throw new Error(problem);
     await pause(request, 250);
   }

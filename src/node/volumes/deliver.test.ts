@@ -6,7 +6,7 @@ import { testCluster } from '../../../test/support/controller-cluster.ts';
 import { serveNodeVolumes } from '../../../test/support/node-volumes.ts';
 import { persistentvolumes } from '../../kube/api/core/v1.gen.ts';
 import { PROVISIONER } from '../../kube/api/helpers/local-path-orders.ts';
-import { HOLD_ANNOTATION, HOLD_FOR_RESTORE, holdOf } from '../../kube/api/helpers/local-volumes.ts';
+import { HOLD_ANNOTATION, HOLD_FOR_REPLICAS, HOLD_FOR_RESTORE, holdOf } from '../../kube/api/helpers/local-volumes.ts';
 import { realClock as clock } from '../../lib/async/clock.ts';
 import { silent as log } from '../../lib/log.ts';
 import { startVolumeDelivery } from './deliver.ts';
@@ -44,6 +44,7 @@ async function deliver(...volumes: { namespace: string; node?: string }[]) {
   const delivery = startVolumeDelivery({ dir, client, config: () => ({ server }), clock, log });
   onTestFinished(() => delivery.stop());
   return {
+    dir,
     isPending: (i: number) => existsSync(join(dir, nameOf(i))) || existsSync(join(dir, `${nameOf(i)}.delivered`)),
     text: (i: number) => readFileSync(join(onNode(i), 'file'), 'utf8'),
     hold: async (i: number) => holdOf(await client.resource(persistentvolumes).get('', nameOf(i))),
@@ -51,9 +52,17 @@ async function deliver(...volumes: { namespace: string; node?: string }[]) {
 }
 
 describe.runIf(process.platform === 'linux')('a volume that a restore has unpacked', () => {
-  test('replaces the data on its node, although another node is down', async () => {
-    const { isPending, text, hold } = await deliver({ namespace: 'shop' }, { namespace: 'shop', node: 'down' });
+  test('replaces the data on its node, and opens although another node stays down', async () => {
+    const { isPending, text, hold } = await deliver(
+      { namespace: 'shop' },
+      { namespace: 'shop', node: 'down' },
+      { namespace: 'other' },
+    );
     await expect.poll(() => isPending(0)).toBe(false);
+    await expect.poll(() => hold(2)).toBeUndefined();
+    expect(await hold(0)).toBe(HOLD_FOR_REPLICAS);
+    using _ = vi.spyOn(clock, 'now').mockImplementation(() => Date.now() + 60_000);
+    await expect.poll(() => hold(0)).toBeUndefined();
     expect([text(0), await hold(0), await hold(1)]).toEqual(['good', undefined, HOLD_FOR_RESTORE]);
   });
 
@@ -62,11 +71,11 @@ describe.runIf(process.platform === 'linux')('a volume that a restore has unpack
       .spyOn(NodeVolumes.prototype, 'stat')
       .mockImplementation(async (name) => ({ exists: true, user: name === nameOf(1) ? 'a replica' : undefined }));
     const shop = { namespace: 'shop' };
-    const { isPending, text, hold } = await deliver(shop, shop, shop, { namespace: 'other' });
-    await expect.poll(() => isPending(3)).toBe(false);
-    expect(await Promise.all([0, 1, 2].map(hold))).toEqual(Array(3).fill(HOLD_FOR_RESTORE));
+    const { dir, text, hold } = await deliver(shop, shop, shop, { namespace: 'other' });
+    await expect.poll(() => hold(3)).toBeUndefined();
+    expect(await Promise.all([0, 1, 2].map(hold))).toEqual([HOLD_FOR_REPLICAS, HOLD_FOR_RESTORE, HOLD_FOR_REPLICAS]);
     stat.mockRestore();
-    await expect.poll(() => [0, 1, 2].some(isPending)).toBe(false);
+    await expect.poll(() => existsSync(dir)).toBe(false);
     for (const i of [0, 1, 2]) expect([text(i), await hold(i)]).toEqual(['good', undefined]);
   });
 });

@@ -1,8 +1,8 @@
 // Sends the volumes that `skiff restore` has left in the server's data directory to their nodes.
 import { createReadStream } from 'node:fs';
 import { readdir, rename, stat } from 'node:fs/promises';
-import { join } from 'node:path';
-import { HOLD_ANNOTATION, HOLD_FOR_RESTORE, holdOf } from '../../kube/api/helpers/local-volumes.ts';
+import { basename, join } from 'node:path';
+import { HOLD_ANNOTATION, HOLD_FOR_REPLICAS, HOLD_FOR_RESTORE, holdOf } from '../../kube/api/helpers/local-volumes.ts';
 import type { Client } from '../../kube/client/client.ts';
 import type { ClientConfig } from '../../kube/client/http/config.ts';
 import { createEventRecorder } from '../../kube/client/recorder.ts';
@@ -15,18 +15,18 @@ import { removeTree } from '../../lib/fs/remove-tree.ts';
 import type { Logger } from '../../lib/log.ts';
 import { type ClusterVolume, listClusterVolumes, podsUsing, reread, titleOf, updateVolume } from './cluster-volumes.ts';
 import { PENDING_ID_FILE } from './images/volume-directory.ts';
-import { isBare, stopPods } from './stop-pods.ts';
+import { openRestored } from './open-restored.ts';
+import { stopPods } from './stop-pods.ts';
 import { NodeVolumes } from './transfer/node-volumes.ts';
 import { packTree } from './transfer/tree-stream.ts';
 
 const RETRY_MS = 3000;
 /** After a transfer that the node refused, as for lack of space. */
 const TRANSFER_RETRY_MS = 60_000;
-/** The node has the data; only the hold is left to remove. */
+/** From the server's start. A node that has not answered by then counts as down. */
+const RECONNECT_MS = 60_000;
+/** The node has the data; only the hold is left to change. */
 const DELIVERED = '.delivered';
-
-/** The volumes that still have their old data, by the namespace of their claims. */
-type Unsent = ReadonlyMap<string | undefined, readonly ClusterVolume[]>;
 
 export interface DeliveryOptions {
   /** Has each volume under the name of its directory, exported or unpacked. Removed once all are sent. */
@@ -42,21 +42,15 @@ export function startVolumeDelivery({ dir, client, config, clock, log }: Deliver
   const stopped = new AbortController();
   const notBefore = new Map<string, number>();
   const problems = new Map<string, string>();
-  /**
-   * By directory: whether a pod used the old data when its node was last asked. A node that is down and a pod without a
-   * controller do not count, since they could hold up the others for ever.
-   */
-  const inUse = new Map<string, boolean>();
+  const startedAt = clock.now();
+  const access = () => ({ config: config(), clock, signal: stopped.signal });
+  const pendingNames = async () => (await readdir(dir)).filter((name) => name !== PENDING_ID_FILE);
 
   /** Returns why the volume has to wait. */
   async function send(volume: ClusterVolume, file: string): Promise<string | undefined> {
-    const node = new NodeVolumes({ config: config(), clock, signal: stopped.signal }, volume.node);
-    const { exists, user } = await node.stat(volume.directory).catch((error: unknown) => {
-      inUse.set(volume.directory, false);
-      throw error;
-    });
-    inUse.set(volume.directory, user !== undefined && !(await podsUsing(client, volume)).some(isBare));
-    if (user) return stopPods(client, volume, user);
+    const node = new NodeVolumes(access(), volume.node);
+    const { exists, user } = await node.stat(volume.directory);
+    if (user) return stopPods(client, await podsUsing(client, volume), volume.node, user);
     // A snapshot never changes.
     if (exists && volume.kind === 'snapshot') return undefined;
     const kept = await node.import(volume.directory, chunksOf(file, log)).catch((error: unknown) => {
@@ -69,7 +63,7 @@ export function startVolumeDelivery({ dir, client, config, clock, log }: Deliver
     return undefined;
   }
 
-  async function deliver(name: string, volume: ClusterVolume, unsent: Unsent): Promise<string | undefined> {
+  async function deliver(name: string, volume: ClusterVolume): Promise<string | undefined> {
     const done = join(dir, `${volume.directory}${DELIVERED}`);
     if (!name.endsWith(DELIVERED)) {
       // The restore cannot set the hold in an encrypted object.
@@ -82,23 +76,17 @@ export function startVolumeDelivery({ dir, client, config, clock, log }: Deliver
       await rename(join(dir, name), done);
       fsyncPath(dir);
     }
-    // A restored replica would catch up from one that still runs, which undoes the restore.
-    const other = unsent.get(volume.owner?.namespace)?.find(({ directory }) => inUse.get(directory) !== false);
-    if (other && !inUse.has(other.directory)) return undefined;
-    if (other) return `it stays closed until no pod uses the old data of ${titleOf(other)}`;
-    await updateVolume(client, await reread(client, volume), { [HOLD_ANNOTATION]: null });
+    const hold = volume.kind === 'volume' ? HOLD_FOR_REPLICAS : null;
+    await updateVolume(client, await reread(client, volume), { [HOLD_ANNOTATION]: hold });
     await removeTree(done);
     return undefined;
   }
 
-  async function deliverAll(
-    names: readonly string[],
-    volumes: readonly ClusterVolume[],
-    unsent: Unsent,
-  ): Promise<void> {
+  /** `names` has the entries of `dir` by the volume's directory. */
+  async function deliverAll(names: ReadonlyMap<string, string>, volumes: readonly ClusterVolume[]): Promise<void> {
     for (const volume of volumes) {
-      const name = names.find((one) => one.startsWith(volume.directory));
-      const problem = name && (await deliver(name, volume, unsent).catch(messageOf));
+      const name = names.get(volume.directory);
+      const problem = name && (await deliver(name, volume).catch(messageOf));
       if (!name || !problem || problem === problems.get(name) || stopped.signal.aborted) continue;
       problems.set(name, problem);
       recorder.event(volume.object, 'Warning', 'VolumeRestorePending', problem);
@@ -106,32 +94,37 @@ export function startVolumeDelivery({ dir, client, config, clock, log }: Deliver
     }
   }
 
-  const loop = new SyncLoop('restored volumes', { clock, log }, async () => {
-    const names = (await readdir(dir)).filter((name) => name !== PENDING_ID_FILE);
-    if (names.length === 0) {
-      await removeTree(dir);
-      return undefined;
-    }
+  let isAllSent = false;
+  const sending = new SyncLoop('restored volumes', { clock, log }, async () => {
+    const names = new Map((await pendingNames()).map((name) => [basename(name, DELIVERED), name]));
     const volumes = await listClusterVolumes(client);
+    const directories = new Set(volumes.map(({ directory }) => directory));
     // The user has deleted the others since. The backup still has their data.
-    for (const name of names)
-      if (!volumes.some(({ directory }) => name.startsWith(directory))) await removeTree(join(dir, name));
-    const waiting = names.filter((name) => !name.endsWith(DELIVERED));
-    const unsent = Map.groupBy(
-      volumes.filter(({ kind, directory }) => kind === 'volume' && waiting.some((name) => name.startsWith(directory))),
-      ({ owner }) => owner?.namespace,
-    );
+    for (const [directory, name] of names) if (!directories.has(directory)) await removeTree(join(dir, name));
     // A node that is down does not hold up the others.
-    await Promise.all(
-      [...Map.groupBy(volumes, ({ node }) => node).values()].map((some) => deliverAll(names, some, unsent)),
-    );
-    return RETRY_MS;
+    await Promise.all([...Map.groupBy(volumes, ({ node }) => node).values()].map((some) => deliverAll(names, some)));
+    isAllSent = (await pendingNames()).length === 0;
+    opening.trigger();
+    return isAllSent ? undefined : RETRY_MS;
   });
-  loop.trigger();
+  // A loop of its own, because a transfer can take hours.
+  const opening = new SyncLoop('holds of restored volumes', { clock, log }, async () => {
+    const isLast = isAllSent;
+    const names = new Set(isLast ? [] : await pendingNames());
+    const volumes = await listClusterVolumes(client);
+    const unsent = volumes.filter(({ directory }) => names.has(directory));
+    const awaitsSilentNodes = clock.now() < startedAt + RECONNECT_MS;
+    await openRestored({ client, access: access(), awaitsSilentNodes }, volumes, unsent);
+    if (!isLast) return RETRY_MS;
+    await removeTree(dir);
+    return undefined;
+  });
+  sending.trigger();
+  opening.trigger();
   return {
     async stop() {
       stopped.abort();
-      await loop.stop();
+      await Promise.all([sending.stop(), opening.stop()]);
       await recorder.stop();
     },
   };
