@@ -1,5 +1,6 @@
 import { build } from 'esbuild';
 import { describe, expect, test } from 'vitest';
+import { HOLD_FOR_REPLICAS, HOLD_FOR_RESTORE } from '../../kube/api/helpers/local-volumes.ts';
 import type { KubeObject } from '../../kube/api/machinery/resource.ts';
 import {
   app,
@@ -159,6 +160,14 @@ describe("upstream Kubernetes' wording", () => {
     expect(
       diagnoseObjects([...app(pending('ContainerCreating')), warning('Pod/web-0', event, message)]).problems,
     ).toMatchObject([{ reason }]);
+  });
+
+  test.each([HOLD_FOR_RESTORE, HOLD_FOR_REPLICAS, 'being moved to node b'])('a volume that is %s', (hold) => {
+    const starting = [...app(pending('ContainerCreating')), warning('Pod/web-0', 'FailedMount', `PV "a" is ${hold}`)];
+    for (const objects of [starting, unscheduled(`the volume of persistentvolumeclaim "a" is ${hold}`)])
+      expect(diagnoseObjects(objects, { hidden: ['Node'] }).problems).toMatchObject([
+        { cause: 'A restore or a move keeps a volume of the pod closed.' },
+      ]);
   });
 
   test("a missing Secret, from the kubelet's event alone", () => {

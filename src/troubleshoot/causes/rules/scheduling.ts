@@ -14,6 +14,7 @@ import { type Cluster, eventText } from '../model/cluster.ts';
 import { andThen, type Fix, Input, patch } from '../model/command.ts';
 import { disrupts, loosens, SAFE } from '../model/risk.ts';
 import { closest, type Labels, labelText, listed } from '../model/text.ts';
+import { heldVolume } from './held-volume.ts';
 import { cordoned } from './node.ts';
 import { containersOf, Template } from './template-fix.ts';
 
@@ -75,7 +76,9 @@ function gated(pod: Pod, template: Template): Obstacle {
   const risk = loosens('The pod starts without the approval that the gates wait for.');
   const isQueued = names.some((name) => name.includes('kueue'));
   const fix: Fix = isQueued
-    ? { text: `It waits for quota in its queue: see "skiff explain pod ${pod.metadata.name}".` }
+    ? {
+        text: `It waits for quota in its queue: see "skiff explain pod ${pod.metadata.name} -n ${pod.metadata.namespace}".`,
+      }
     : template.workload !== pod && template.spec.schedulingGates
       ? template.change(text, { schedulingGates: null }, risk)
       : { text, commands: [patch(refOf(pod), { spec: { schedulingGates: null } })], risk };
@@ -233,6 +236,8 @@ function fromMessage(message: string, pod: Pod, template: Template, usable: read
         : { text },
     };
   }
+  const held = heldVolume(message);
+  if (held) return held;
   if (/ReadWriteOncePod/.test(message)) {
     const fix = { text: 'Run one pod for each claim: stop the other pod, or give this one its own claim.' };
     return {
@@ -269,7 +274,9 @@ function fromMessage(message: string, pod: Pod, template: Template, usable: read
       .warnings(pod, /^(?!FailedScheduling)/)
       .slice(0, 2)
       .map(eventText),
-    fix: { text: `"skiff explain pod ${pod.metadata.name}" lists what each node objects to.` },
+    fix: {
+      text: `"skiff explain pod ${pod.metadata.name} -n ${pod.metadata.namespace}" lists what each node objects to.`,
+    },
   };
 }
 

@@ -14,6 +14,7 @@ import { type Cluster, eventText } from '../model/cluster.ts';
 import { byEditing, type Fix, Input, refTo } from '../model/command.ts';
 import { loosens, losesData, SAFE } from '../model/risk.ts';
 import { listed, title } from '../model/text.ts';
+import { heldVolume } from './held-volume.ts';
 import { podNetworkCauses } from './node.ts';
 import { containersOf, Template } from './template-fix.ts';
 
@@ -275,6 +276,8 @@ export function setUpCause(pod: Pod, waiting: ContainerStatus | undefined, clust
       APPLY_MS,
     );
   }
+  const held = heldVolume(message);
+  if (held) return found(held.reason, held.cause, held.fix);
   if (/Multi-Attach/.test(message))
     return found('VolumeInUse', 'A ReadWriteOnce volume of the pod is attached to another node.', {
       text: 'Stop the pod that uses it there. A Deployment with such a volume needs the strategy Recreate.',
