@@ -100,9 +100,20 @@ export async function updateVolume(
 }
 
 /** The pods that have a node and may have the volume mounted. */
-export async function podsUsing(client: Client, volume: ClusterVolume): Promise<Pod[]> {
-  if (volume.kind !== 'volume' || !volume.owner) return [];
-  return usersAmong((await client.resource(pods).list(volume.owner.namespace)).items, [volume]);
+export const podsUsing = (client: Client, volume: ClusterVolume): Promise<Pod[]> => podsUsingOnce(client)(volume);
+
+export type PodsUsing = (volume: ClusterVolume) => Promise<Pod[]>;
+
+/** The same for a pass over many volumes, which lists each namespace once. */
+export function podsUsingOnce(client: Client): PodsUsing {
+  const lists = new Map<string, Promise<{ readonly items: readonly Pod[] }>>();
+  return async (volume) => {
+    if (volume.kind !== 'volume' || !volume.owner) return [];
+    const { namespace } = volume.owner;
+    const list = lists.get(namespace) ?? client.resource(pods).list(namespace);
+    lists.set(namespace, list);
+    return usersAmong((await list).items, [volume]);
+  };
 }
 
 /** The same for several volumes, among pods that are already listed. */

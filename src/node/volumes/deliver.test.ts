@@ -4,7 +4,7 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { scratchDirectory } from '../../../test/support/backup-fixture.ts';
 import { testCluster } from '../../../test/support/controller-cluster.ts';
 import { serveNodeVolumes } from '../../../test/support/node-volumes.ts';
-import { persistentvolumes } from '../../kube/api/core/v1.gen.ts';
+import { persistentvolumes, pods } from '../../kube/api/core/v1.gen.ts';
 import { PROVISIONER } from '../../kube/api/helpers/local-path-orders.ts';
 import { HOLD_ANNOTATION, HOLD_FOR_REPLICAS, HOLD_FOR_RESTORE, holdOf } from '../../kube/api/helpers/local-volumes.ts';
 import { realClock as clock } from '../../lib/async/clock.ts';
@@ -15,7 +15,7 @@ import { NodeVolumes } from './transfer/node-volumes.ts';
 const nameOf = (i: number) => `pvc-00000000-0000-0000-0000-00000000000${i}`;
 
 /** Starts the delivery of numbered volumes. Only the node "one" answers. */
-async function deliver(...volumes: { namespace: string; node?: string }[]) {
+async function deliver(...volumes: { namespace: string; node?: string; podOn?: string }[]) {
   const cluster = await testCluster();
   onTestFinished(() => cluster.stop());
   const { client } = cluster;
@@ -23,7 +23,7 @@ async function deliver(...volumes: { namespace: string; node?: string }[]) {
   const dir = scratchDirectory();
   const onNode = (i: number) => directories[0]?.pathOf(nameOf(i)) ?? expect.unreachable();
   const annotations = { 'pv.kubernetes.io/provisioned-by': PROVISIONER, [HOLD_ANNOTATION]: HOLD_FOR_RESTORE };
-  for (const [i, { namespace, node = 'one' }] of volumes.entries()) {
+  for (const [i, { namespace, node = 'one', podOn }] of volumes.entries()) {
     const name = nameOf(i);
     const matchFields = [{ key: 'metadata.name', operator: 'In', values: [node] } as const];
     await client.resource(persistentvolumes).create('', {
@@ -36,6 +36,14 @@ async function deliver(...volumes: { namespace: string; node?: string }[]) {
         nodeAffinity: { required: { nodeSelectorTerms: [{ matchFields }] } },
       },
     });
+    if (podOn) {
+      const ownerReferences = [{ apiVersion: 'apps/v1', kind: 'StatefulSet', name, uid: '1', controller: true }];
+      const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: name } }];
+      await client.resource(pods).create(namespace, {
+        metadata: { name, ownerReferences },
+        spec: { nodeName: podOn, containers: [{ name: 'c', image: 'i' }], volumes },
+      });
+    }
     for (const [path, text] of Object.entries({ [join(dir, name)]: 'good', [onNode(i)]: 'ruined' })) {
       mkdirSync(path);
       writeFileSync(join(path, 'file'), text);
@@ -45,6 +53,7 @@ async function deliver(...volumes: { namespace: string; node?: string }[]) {
   onTestFinished(() => delivery.stop());
   return {
     dir,
+    client,
     isPending: (i: number) => existsSync(join(dir, nameOf(i))) || existsSync(join(dir, `${nameOf(i)}.delivered`)),
     text: (i: number) => readFileSync(join(onNode(i), 'file'), 'utf8'),
     hold: async (i: number) => holdOf(await client.resource(persistentvolumes).get('', nameOf(i))),
@@ -61,9 +70,22 @@ describe.runIf(process.platform === 'linux')('a volume that a restore has unpack
     await expect.poll(() => isPending(0)).toBe(false);
     await expect.poll(() => hold(2)).toBeUndefined();
     expect(await hold(0)).toBe(HOLD_FOR_REPLICAS);
-    using _ = vi.spyOn(clock, 'now').mockImplementation(() => Date.now() + 60_000);
+    const now = Date.now();
+    using _ = vi.spyOn(clock, 'now').mockImplementation(() => now + 60 * (Date.now() - now));
     await expect.poll(() => hold(0)).toBeUndefined();
     expect([text(0), await hold(0), await hold(1)]).toEqual(['good', undefined, HOLD_FOR_RESTORE]);
+  });
+
+  test('that was moved from a lost node loses its pod there, which has the old data', async () => {
+    const { client, dir } = await deliver(
+      { namespace: 'default', podOn: 'lost' },
+      { namespace: 'default', podOn: 'one' },
+    );
+    await expect.poll(() => existsSync(dir)).toBe(false);
+    const { items } = await client.resource(pods).list('default');
+    expect(items.filter(({ metadata }) => !metadata.deletionTimestamp).map(({ spec }) => spec.nodeName)).toEqual([
+      'one',
+    ]);
   });
 
   test('stays closed while a pod in its namespace uses old data', async () => {
@@ -74,6 +96,11 @@ describe.runIf(process.platform === 'linux')('a volume that a restore has unpack
     const { dir, text, hold } = await deliver(shop, shop, shop, { namespace: 'other' });
     await expect.poll(() => hold(3)).toBeUndefined();
     expect(await Promise.all([0, 1, 2].map(hold))).toEqual([HOLD_FOR_REPLICAS, HOLD_FOR_RESTORE, HOLD_FOR_REPLICAS]);
+    // The agent restarts, long after the server.
+    using _ = vi.spyOn(clock, 'now').mockImplementation(() => Date.now() + 600_000);
+    stat.mockClear().mockRejectedValue(new Error('no tunnel'));
+    await expect.poll(() => stat.mock.calls.length).toBeGreaterThan(4);
+    expect(await hold(0)).toBe(HOLD_FOR_REPLICAS);
     stat.mockRestore();
     await expect.poll(() => existsSync(dir)).toBe(false);
     for (const i of [0, 1, 2]) expect([text(i), await hold(i)]).toEqual(['good', undefined]);

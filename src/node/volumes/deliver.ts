@@ -13,18 +13,24 @@ import { messageOf } from '../../lib/errors/message-of.ts';
 import { fsyncPath } from '../../lib/fs/fsync.ts';
 import { removeTree } from '../../lib/fs/remove-tree.ts';
 import type { Logger } from '../../lib/log.ts';
-import { type ClusterVolume, listClusterVolumes, podsUsing, reread, titleOf, updateVolume } from './cluster-volumes.ts';
+import {
+  type ClusterVolume,
+  listClusterVolumes,
+  type PodsUsing,
+  podsUsingOnce,
+  reread,
+  titleOf,
+  updateVolume,
+} from './cluster-volumes.ts';
 import { PENDING_ID_FILE } from './images/volume-directory.ts';
 import { openRestored } from './open-restored.ts';
-import { stopPods } from './stop-pods.ts';
+import { isBare, stopPods } from './stop-pods.ts';
 import { NodeVolumes } from './transfer/node-volumes.ts';
 import { packTree } from './transfer/tree-stream.ts';
 
 const RETRY_MS = 3000;
 /** After a transfer that the node refused, as for lack of space. */
 const TRANSFER_RETRY_MS = 60_000;
-/** From the server's start. A node that has not answered by then counts as down. */
-const RECONNECT_MS = 60_000;
 /** The node has the data; only the hold is left to change. */
 const DELIVERED = '.delivered';
 
@@ -42,15 +48,20 @@ export function startVolumeDelivery({ dir, client, config, clock, log }: Deliver
   const stopped = new AbortController();
   const notBefore = new Map<string, number>();
   const problems = new Map<string, string>();
-  const startedAt = clock.now();
+  const silentSince = new Map<string, number>();
   const access = () => ({ config: config(), clock, signal: stopped.signal });
   const pendingNames = async () => (await readdir(dir)).filter((name) => name !== PENDING_ID_FILE);
 
   /** Returns why the volume has to wait. */
-  async function send(volume: ClusterVolume, file: string): Promise<string | undefined> {
+  async function send(volume: ClusterVolume, file: string, podsUsing: PodsUsing): Promise<string | undefined> {
     const node = new NodeVolumes(access(), volume.node);
     const { exists, user } = await node.stat(volume.directory);
-    if (user) return stopPods(client, await podsUsing(client, volume), volume.node, user);
+    const running = await podsUsing(volume);
+    if (user) return stopPods(client, running, volume.node, user);
+    // After `skiff volume move`, these would go on with the old copy if their node returned. It may never return.
+    const left = running.filter(({ spec, metadata }) => spec.nodeName !== volume.node && !metadata.deletionTimestamp);
+    const problem = await stopPods(client, left, volume.node, 'a pod');
+    if (left.some(isBare)) return problem;
     // A snapshot never changes.
     if (exists && volume.kind === 'snapshot') return undefined;
     const kept = await node.import(volume.directory, chunksOf(file, log)).catch((error: unknown) => {
@@ -63,14 +74,14 @@ export function startVolumeDelivery({ dir, client, config, clock, log }: Deliver
     return undefined;
   }
 
-  async function deliver(name: string, volume: ClusterVolume): Promise<string | undefined> {
+  async function deliver(name: string, volume: ClusterVolume, podsUsing: PodsUsing): Promise<string | undefined> {
     const done = join(dir, `${volume.directory}${DELIVERED}`);
     if (!name.endsWith(DELIVERED)) {
       // The restore cannot set the hold in an encrypted object.
       if (holdOf(volume.object) !== HOLD_FOR_RESTORE)
         await updateVolume(client, volume, { [HOLD_ANNOTATION]: HOLD_FOR_RESTORE });
       if (clock.now() < (notBefore.get(name) ?? 0)) return problems.get(name);
-      const problem = await send(volume, join(dir, name));
+      const problem = await send(volume, join(dir, name), podsUsing);
       if (problem) return problem;
       if ((await reread(client, volume)).node !== volume.node) return 'it was moved meanwhile';
       await rename(join(dir, name), done);
@@ -84,9 +95,10 @@ export function startVolumeDelivery({ dir, client, config, clock, log }: Deliver
 
   /** `names` has the entries of `dir` by the volume's directory. */
   async function deliverAll(names: ReadonlyMap<string, string>, volumes: readonly ClusterVolume[]): Promise<void> {
+    const podsUsing = podsUsingOnce(client);
     for (const volume of volumes) {
       const name = names.get(volume.directory);
-      const problem = name && (await deliver(name, volume).catch(messageOf));
+      const problem = name && (await deliver(name, volume, podsUsing).catch(messageOf));
       if (!name || !problem || problem === problems.get(name) || stopped.signal.aborted) continue;
       problems.set(name, problem);
       recorder.event(volume.object, 'Warning', 'VolumeRestorePending', problem);
@@ -113,8 +125,7 @@ export function startVolumeDelivery({ dir, client, config, clock, log }: Deliver
     const names = new Set(isLast ? [] : await pendingNames());
     const volumes = await listClusterVolumes(client);
     const unsent = volumes.filter(({ directory }) => names.has(directory));
-    const awaitsSilentNodes = clock.now() < startedAt + RECONNECT_MS;
-    await openRestored({ client, access: access(), awaitsSilentNodes }, volumes, unsent);
+    await openRestored({ client, access: access(), log, silentSince }, volumes, unsent);
     if (!isLast) return RETRY_MS;
     await removeTree(dir);
     return undefined;

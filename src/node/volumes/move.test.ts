@@ -4,7 +4,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { testCluster } from '../../../test/support/controller-cluster.ts';
 import { serveNodeVolumes } from '../../../test/support/node-volumes.ts';
 import { nodes, persistentvolumes, pods } from '../../kube/api/core/v1.gen.ts';
-import { nodeTerm } from '../../kube/api/helpers/local-volumes.ts';
+import { HOLD_ANNOTATION, HOLD_FOR_REPLICAS, nodeTerm } from '../../kube/api/helpers/local-volumes.ts';
 import { CAPACITY_ANNOTATION, SIZED_DRIVER } from '../../kube/api/helpers/sized-volumes.ts';
 import { realClock as clock } from '../../lib/async/clock.ts';
 import type { Progress } from '../../lib/progress.ts';
@@ -69,6 +69,16 @@ test('a volume whose data only the target has is switched to it, as after a rest
   await move('b');
   expect(await describeVolumes(client)).toMatchObject([{ node: 'b', state: 'ready' }]);
   expect(copies()).toEqual(['b newest']);
+});
+
+test('a move does not open a restored volume that waits for old replicas', async () => {
+  const { client, move, put } = await setUp();
+  put('a', 'restored');
+  const body = { metadata: { annotations: { [HOLD_ANNOTATION]: HOLD_FOR_REPLICAS } } };
+  await client.resource(persistentvolumes).patch('', 'pv', { type: 'merge', body });
+  await move('a');
+  await expect(move('b')).rejects.toThrow('move it once');
+  expect(await describeVolumes(client)).toMatchObject([{ node: 'a', state: HOLD_FOR_REPLICAS }]);
 });
 
 test.each(['a', 'b', 'c'])('after an abandoned move to b, a move to %s leaves one copy', async (node) => {

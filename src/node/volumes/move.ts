@@ -3,6 +3,7 @@ import { isSimulated } from '../../kube/api/contracts/simulated-usage.ts';
 import { type Node, nodes, persistentvolumeclaims } from '../../kube/api/core/v1.gen.ts';
 import {
   HOLD_ANNOTATION,
+  HOLD_FOR_REPLICAS,
   HOLD_FOR_RESTORE,
   holdOf,
   MOVED_FROM_ANNOTATION,
@@ -37,6 +38,10 @@ export async function moveVolume(context: MoveContext, listed: ClusterVolume, to
   await deleteOldCopy(context, await reread(client, listed));
   const volume = await reread(client, listed);
   const hold = holdOf(volume.object);
+  if (hold === HOLD_FOR_REPLICAS) {
+    if (volume.node === to) return progress.say(`Node ${to} has ${titleOf(volume)}, which is ${hold}.`);
+    throw new Error(`${titleOf(volume)} is ${hold}; move it once "skiff volume list" shows it as ready`);
+  }
   if (volume.node === to) {
     if (hold && hold !== HOLD_FOR_RESTORE) await updateVolume(client, volume, { [HOLD_ANNOTATION]: null });
     await discardCopies(context, volume);

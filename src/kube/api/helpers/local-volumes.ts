@@ -8,7 +8,7 @@ import { sizedHandleOf } from './sized-volumes.ts';
 /** While a volume or snapshot has this annotation, nothing new may use it. The value says why. */
 export const HOLD_ANNOTATION = 'skiff.dev/volume-hold';
 export const HOLD_FOR_RESTORE = 'being restored from a backup';
-/** The node has the restored data, so a move or a backup may take it from there. */
+/** The node has the restored data, so a backup may take it from there. */
 export const HOLD_FOR_REPLICAS = 'restored, and waiting for pods with old data in its namespace to stop';
 /** Names the node that still has a copy from before a move. */
 export const MOVED_FROM_ANNOTATION = 'skiff.dev/volume-moved-from';
