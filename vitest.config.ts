@@ -59,11 +59,12 @@ export const projects: Readonly<Record<string, Options>> = {
     include: ['test/long/**/*.long.test.ts', ...longSuites],
     hookTimeout: 600_000,
   },
-  // Each file boots a virtual machine under software emulation.
+  // Each file boots a virtual machine under software emulation. These limits are in the host's time, and a second of
+  // the guest can take twelve.
   vm: {
-    ...withProcesses(3, 1_800_000),
+    ...withProcesses(3, 3_600_000),
     include: ['test/vm/**/*.vm.test.ts'],
-    expect: { poll: { timeout: 300_000, interval: 3_000 } },
+    expect: { poll: { timeout: 1_500_000, interval: 3_000 } },
   },
 };
 
