@@ -82,7 +82,8 @@ describe.skipIf(reason !== undefined)('skiff addon', () => {
 
   it("sends an agent and its add-ons nothing for another node's heartbeats", async () => {
     const received = async () => {
-      const { stdout } = await cluster.namespace.run('ss', ['-Htni', 'dport', '=', ':6443']);
+      // The socket of a kubectl that has exited can linger in FIN-WAIT-1, with the bytes of all its responses.
+      const { stdout } = await cluster.namespace.run('ss', ['-Htni', 'state', 'established', 'dport', '=', ':6443']);
       return [...stdout.matchAll(/bytes_received:(\d+)/g)].reduce((sum, [, bytes]) => sum + Number(bytes), 0);
     };
     const times = Array.from({ length: 40 }, (_, i) => new Date(Date.now() + 1000 * i).toISOString());
