@@ -7,6 +7,7 @@ import {
   HOLD_FOR_RESTORE,
   holdOf,
   MOVED_FROM_ANNOTATION,
+  moveHold,
 } from '../../kube/api/helpers/local-volumes.ts';
 import { isNodeReady } from '../../kube/api/helpers/node-conditions.ts';
 import { volumeAnnotations } from '../../kube/api/helpers/persistent-volumes.ts';
@@ -18,7 +19,7 @@ import { messageOf } from '../../lib/errors/message-of.ts';
 import type { Progress } from '../../lib/progress.ts';
 import { type ClusterVolume, podsUsing, reread, titleOf, updateVolume } from './cluster-volumes.ts';
 import { type NodeAccess, NodeVolumes } from './transfer/node-volumes.ts';
-import { discardCopies, moveHold, recordCopy, withoutCopyOn } from './unfinished-copies.ts';
+import { discardCopies, recordCopy, withoutCopyOn } from './unfinished-copies.ts';
 
 export const movedFrom = ({ object }: ClusterVolume): string | undefined =>
   object.metadata.annotations?.[MOVED_FROM_ANNOTATION];

@@ -1,6 +1,6 @@
 // The copies that moves have made without switching to them. The API object records them until they are deleted.
 import { nodes } from '../../kube/api/core/v1.gen.ts';
-import { COPIED_TO_ANNOTATION, HOLD_FOR_RESTORE, holdOf } from '../../kube/api/helpers/local-volumes.ts';
+import { COPIED_TO_ANNOTATION, HOLD_FOR_RESTORE, holdOf, moveHold } from '../../kube/api/helpers/local-volumes.ts';
 import { unlessNotFound } from '../../kube/api/machinery/errors.ts';
 import type { Client } from '../../kube/client/client.ts';
 import { retryOnConflict } from '../../kube/client/retry.ts';
@@ -8,8 +8,6 @@ import { messageOf } from '../../lib/errors/message-of.ts';
 import type { Progress } from '../../lib/progress.ts';
 import { type ClusterVolume, reread, titleOf, updateVolume } from './cluster-volumes.ts';
 import { type NodeAccess, NodeVolumes } from './transfer/node-volumes.ts';
-
-export const moveHold = (to: string): string => `being moved to node ${to}`;
 
 export const copiedTo = ({ object }: ClusterVolume): string[] =>
   object.metadata.annotations?.[COPIED_TO_ANNOTATION]?.split(',') ?? [];

@@ -162,11 +162,18 @@ describe("upstream Kubernetes' wording", () => {
     ).toMatchObject([{ reason }]);
   });
 
-  test.each([HOLD_FOR_RESTORE, HOLD_FOR_REPLICAS, 'being moved to node b'])('a volume that is %s', (hold) => {
+  test.each([
+    [HOLD_FOR_RESTORE, /^After "skiff restore", wait:/],
+    [HOLD_FOR_REPLICAS, /^Wait:(?!.*again)/],
+    ['being moved to node b', /run its command again/],
+  ])('a volume that is %s', (hold, advice) => {
     const starting = [...app(pending('ContainerCreating')), warning('Pod/web-0', 'FailedMount', `PV "a" is ${hold}`)];
     for (const objects of [starting, unscheduled(`the volume of persistentvolumeclaim "a" is ${hold}`)])
       expect(diagnoseObjects(objects, { hidden: ['Node'] }).problems).toMatchObject([
-        { cause: 'A restore or a move keeps a volume of the pod closed.' },
+        {
+          cause: 'A restore or a move keeps a volume of the pod closed.',
+          remedy: { text: expect.stringMatching(advice) },
+        },
       ]);
   });
 

@@ -10,6 +10,7 @@ export const HOLD_ANNOTATION = 'skiff.dev/volume-hold';
 export const HOLD_FOR_RESTORE = 'being restored from a backup';
 /** The node has the restored data, so a backup may take it from there. */
 export const HOLD_FOR_REPLICAS = 'restored, and waiting for pods with old data in its namespace to stop';
+export const moveHold = (to: string): string => `being moved to node ${to}`;
 /** Names the node that still has a copy from before a move. */
 export const MOVED_FROM_ANNOTATION = 'skiff.dev/volume-moved-from';
 /** Names the nodes, separated by commas, that may have a copy from a move that did not finish. */
