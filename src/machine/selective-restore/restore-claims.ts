@@ -24,11 +24,13 @@ import { newUid } from '../../lib/uid.ts';
 import {
   type ClusterVolume,
   clusterVolumesOf,
+  describeWait,
   NodeVolumes,
   podsUsing,
   reread,
   stopPods,
   updateVolume,
+  waitingFor,
 } from '../../node/volumes/exports.ts';
 import { newVolume } from './new-volume.ts';
 import { copyOf, drop, put, untyped } from './objects.ts';
@@ -177,12 +179,11 @@ export async function stopUsers(request: RestoreRequest, volume: ClusterVolume):
   if (users.length > 0) say(`Stopping the pod ${users.map(({ metadata }) => metadata.name).join(', ')}.`);
   for (;;) {
     const running = await podsUsing(client, volume);
-    const [pod] = running;
-    const onNode = async () =>
-      isSimulated(node) ? undefined : (await new NodeVolumes(access, volume.node).stat(volume.directory)).user;
-    const user = pod ? `the pod ${pod.metadata.name}` : await onNode();
-    if (!user) return;
-    const problem = await stopPods(client, running, volume.node, user);
+    const asksNode = running.length === 0 && !isSimulated(node);
+    const user = asksNode && (await new NodeVolumes(access, volume.node).stat(volume.directory)).user;
+    const problem = user ? waitingFor(user, volume.node) : describeWait(running);
+    if (!problem) return;
+    await stopPods(client, running);
     if (clock.now() > deadline) throw new Error(problem);
     await pause(request, 250);
   }

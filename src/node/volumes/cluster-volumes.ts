@@ -15,6 +15,7 @@ import { isPodTerminal } from '../../kube/api/helpers/pod-status.ts';
 import { formatSize } from '../../kube/api/helpers/sized-volumes.ts';
 import { unlessNotFound } from '../../kube/api/machinery/errors.ts';
 import type { Client } from '../../kube/client/client.ts';
+import { getOrCreate } from '../../lib/collections/get-or-create.ts';
 import { isGeneratedName } from './images/volume-directory.ts';
 
 export interface ClusterVolume {
@@ -99,6 +100,8 @@ export async function updateVolume(
   await client.resource(persistentvolumes).patch('', name, { type: 'merge', body });
 }
 
+const mayMount = (pod: Pod): boolean => Boolean(pod.spec.nodeName) && !isPodTerminal(pod);
+
 /** The pods that have a node and may have the volume mounted. */
 export const podsUsing = (client: Client, volume: ClusterVolume): Promise<Pod[]> => podsUsingOnce(client)(volume);
 
@@ -106,13 +109,17 @@ export type PodsUsing = (volume: ClusterVolume) => Promise<Pod[]>;
 
 /** The same for a pass over many volumes, which lists each namespace once. */
 export function podsUsingOnce(client: Client): PodsUsing {
-  const lists = new Map<string, Promise<{ readonly items: readonly Pod[] }>>();
+  const indexes = new Map<string, Promise<Map<string, Pod[]>>>();
+  const indexByClaim = async (namespace: string) => {
+    const index = new Map<string, Pod[]>();
+    for (const pod of (await client.resource(pods).list(namespace)).items.filter(mayMount))
+      for (const claim of new Set(claimNamesOf(pod))) getOrCreate(index, claim, () => []).push(pod);
+    return index;
+  };
   return async (volume) => {
     if (volume.kind !== 'volume' || !volume.owner) return [];
-    const { namespace } = volume.owner;
-    const list = lists.get(namespace) ?? client.resource(pods).list(namespace);
-    lists.set(namespace, list);
-    return usersAmong((await list).items, [volume]);
+    const { namespace, name } = volume.owner;
+    return (await getOrCreate(indexes, namespace, () => indexByClaim(namespace))).get(name) ?? [];
   };
 }
 
@@ -122,7 +129,7 @@ export function usersAmong(all: readonly Pod[], volumes: readonly ClusterVolume[
     volumes.flatMap(({ kind, owner }) => (kind === 'volume' && owner ? `${owner.namespace}/${owner.name}` : [])),
   );
   const hasClaim = (pod: Pod) => claimNamesOf(pod).some((name) => claims.has(`${pod.metadata.namespace}/${name}`));
-  return all.filter((pod) => pod.spec.nodeName && !isPodTerminal(pod) && hasClaim(pod));
+  return all.filter((pod) => mayMount(pod) && hasClaim(pod));
 }
 
 /** "the volume default/data" */

@@ -24,7 +24,7 @@ import {
 } from './cluster-volumes.ts';
 import { PENDING_ID_FILE } from './images/volume-directory.ts';
 import { openRestored } from './open-restored.ts';
-import { isBare, stopPods } from './stop-pods.ts';
+import { describeWait, podsLeftBehind, stopPods, waitingFor } from './stop-pods.ts';
 import { NodeVolumes } from './transfer/node-volumes.ts';
 import { packTree } from './transfer/tree-stream.ts';
 
@@ -57,11 +57,10 @@ export function startVolumeDelivery({ dir, client, config, clock, log }: Deliver
     const node = new NodeVolumes(access(), volume.node);
     const { exists, user } = await node.stat(volume.directory);
     const running = await podsUsing(volume);
-    if (user) return stopPods(client, running, volume.node, user);
-    // After `skiff volume move`, these would go on with the old copy if their node returned. It may never return.
-    const left = running.filter(({ spec, metadata }) => spec.nodeName !== volume.node && !metadata.deletionTimestamp);
-    const problem = await stopPods(client, left, volume.node, 'a pod');
-    if (left.some(isBare)) return problem;
+    const old = user ? running : await podsLeftBehind(client, running, volume.node);
+    await stopPods(client, old);
+    const problem = describeWait(old) ?? (user && waitingFor(user, volume.node));
+    if (problem) return problem;
     // A snapshot never changes.
     if (exists && volume.kind === 'snapshot') return undefined;
     const kept = await node.import(volume.directory, chunksOf(file, log)).catch((error: unknown) => {
@@ -94,8 +93,11 @@ export function startVolumeDelivery({ dir, client, config, clock, log }: Deliver
   }
 
   /** `names` has the entries of `dir` by the volume's directory. */
-  async function deliverAll(names: ReadonlyMap<string, string>, volumes: readonly ClusterVolume[]): Promise<void> {
-    const podsUsing = podsUsingOnce(client);
+  async function deliverAll(
+    names: ReadonlyMap<string, string>,
+    volumes: readonly ClusterVolume[],
+    podsUsing: PodsUsing,
+  ): Promise<void> {
     for (const volume of volumes) {
       const name = names.get(volume.directory);
       const problem = name && (await deliver(name, volume, podsUsing).catch(messageOf));
@@ -113,8 +115,10 @@ export function startVolumeDelivery({ dir, client, config, clock, log }: Deliver
     const directories = new Set(volumes.map(({ directory }) => directory));
     // The user has deleted the others since. The backup still has their data.
     for (const [directory, name] of names) if (!directories.has(directory)) await removeTree(join(dir, name));
+    const podsUsing = podsUsingOnce(client);
+    const byNode = [...Map.groupBy(volumes, ({ node }) => node).values()];
     // A node that is down does not hold up the others.
-    await Promise.all([...Map.groupBy(volumes, ({ node }) => node).values()].map((some) => deliverAll(names, some)));
+    await Promise.all(byNode.map((some) => deliverAll(names, some, podsUsing)));
     isAllSent = (await pendingNames()).length === 0;
     opening.trigger();
     return isAllSent ? undefined : RETRY_MS;

@@ -32,7 +32,7 @@ export {
 } from './restic/run.ts';
 export { IMAGE_FILE, type Saved, type SaveRequest, type SaveResult, saveStream, saveVolume } from './restic/save.ts';
 export { watchForStall } from './restic/stall.ts';
-export { stopPods } from './stop-pods.ts';
+export { describeWait, stopPods, waitingFor } from './stop-pods.ts';
 export { inChunksOf } from './transfer/byte-reader.ts';
 export { decodeImage } from './transfer/image-stream.ts';
 export { type NodeAccess, NodeVolumes } from './transfer/node-volumes.ts';

@@ -3,11 +3,13 @@ import { HOLD_ANNOTATION, HOLD_FOR_REPLICAS, holdOf } from '../../kube/api/helpe
 import type { Client } from '../../kube/client/client.ts';
 import type { Logger } from '../../lib/log.ts';
 import { type ClusterVolume, type PodsUsing, podsUsingOnce, updateVolume } from './cluster-volumes.ts';
-import { isBare, stopPods } from './stop-pods.ts';
+import { isBare, podsLeftBehind, stopPods } from './stop-pods.ts';
 import { type NodeAccess, NodeVolumes } from './transfer/node-volumes.ts';
 
 /** A node counts as down once it has not answered for this long. */
 const RECONNECT_MS = 60_000;
+/** In `silentSince`, a node that has been reported as down. */
+const GIVEN_UP = -Infinity;
 
 export interface OpenOptions {
   readonly client: Client;
@@ -70,14 +72,16 @@ async function stopUsers(
     if (!state) {
       silentSince.set(node, since);
       if (access.clock.now() < since + RECONNECT_MS) return volumes;
-      log.warn({ node }, 'not waiting for the pods of a node that does not answer, which may still use old data');
+      silentSince.set(node, GIVEN_UP);
+      if (since !== GIVEN_UP)
+        log.warn({ node }, 'not waiting for the pods of a node that does not answer, which may still use old data');
       return inUse;
     }
-    if (!state.user) continue;
     const running = await podsUsing(volume);
-    if (running.some(isBare)) continue;
-    await stopPods(client, running, node, state.user).catch(() => {});
-    inUse.push(volume);
+    const old = state.user ? running : await podsLeftBehind(client, running, node);
+    if (old.some(isBare)) continue;
+    await stopPods(client, old).catch(() => {});
+    if (state.user || old.length > 0) inUse.push(volume);
   }
   silentSince.delete(node);
   return inUse;
