@@ -1,7 +1,7 @@
 import { addons } from '../../addons/catalog.ts';
 import { checkAddons } from '../../addons/manager/exports.ts';
 import { leases } from '../../kube/api/coordination/v1.gen.ts';
-import { nodes, pods } from '../../kube/api/core/v1.gen.ts';
+import { nodes, persistentvolumes, pods } from '../../kube/api/core/v1.gen.ts';
 import { isNotFound, isReason } from '../../kube/api/machinery/errors.ts';
 import { readBackupStatuses } from '../../kube/client/backup-status.ts';
 import type { Client } from '../../kube/client/client.ts';
@@ -43,6 +43,7 @@ import { checkFirewall } from './checks/firewall-check.ts';
 import { checkMemory } from './checks/memory-check.ts';
 import { checkHiddenHostDirs, checkMountPropagation } from './checks/mount-checks.ts';
 import { checkNetwork } from './checks/network-checks.ts';
+import { checkRestore } from './checks/restore-check.ts';
 import { checkRetirements } from './checks/retirement-check.ts';
 import { checkClusterSettings } from './checks/settings-check.ts';
 import { checkStoreSpace } from './checks/store-check.ts';
@@ -151,6 +152,7 @@ async function checkApi(installation: Installation, checkWorkloads: WorkloadChec
       .filter(({ metadata }) => !local.includes(metadata.name))
       .map((other) => checkNodeStatus(other));
     const metrics = isServer ? String(await client.raw('/metrics')) : '';
+    const volumes = isServer ? (await client.resource(persistentvolumes).list('')).items : [];
     const addonChecks = isServer ? await checkAddons(client, addons) : [];
     return [
       await checkBuild(client, installation),
@@ -163,6 +165,7 @@ async function checkApi(installation: Installation, checkWorkloads: WorkloadChec
       ...(isServer ? [await checkWorkloads(client, commandFor(paths, 'explain -A'), Date.now())] : []),
       ...addonChecks,
       ...(isServer ? checkBackups(await readBackupStatuses(client), commandFor(paths, 'logs server'), Date.now()) : []),
+      ...checkRestore(volumes, commandFor(paths, 'volume list')),
       ...(isServer ? await checkRetirements(paths) : []),
       ...(isServer ? [...(await checkSecretsEncryption(client)), ...(await checkFloatingAddress(client, paths))] : []),
     ];
