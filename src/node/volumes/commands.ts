@@ -1,20 +1,26 @@
 // `skiff volume list` and `move`.
 import { persistentvolumeclaims } from '../../kube/api/core/v1.gen.ts';
-import { holdOf } from '../../kube/api/helpers/local-volumes.ts';
+import { HOLD_FOR_RESTORE, holdOf } from '../../kube/api/helpers/local-volumes.ts';
 import { unlessNotFound } from '../../kube/api/machinery/errors.ts';
 import type { Client } from '../../kube/client/client.ts';
 import { messageOf } from '../../lib/errors/message-of.ts';
-import { type ClusterVolume, listClusterVolumes } from './cluster-volumes.ts';
+import { type ClusterVolume, listClusterVolumes, podsUsingOnce } from './cluster-volumes.ts';
 import { type MoveContext, movedFrom, moveVolume } from './move.ts';
+import { describeWait } from './stop-pods.ts';
 import { copiedTo } from './unfinished-copies.ts';
 
 export async function describeVolumes(client: Client) {
-  return (await listClusterVolumes(client)).map((volume) => {
+  const podsUsing = podsUsingOnce(client);
+  const described = [];
+  for (const volume of await listClusterVolumes(client)) {
     const { kind, name, node, size, owner, object } = volume;
     const others = [movedFrom(volume) ?? [], copiedTo(volume)].flat();
     const state = holdOf(object) ?? (others.length > 0 ? `old copy on ${others.join(', ')}` : 'ready');
-    return { name, kind, owner: owner ? `${owner.namespace}/${owner.name}` : '', node, size, state };
-  });
+    // A user who may list volumes need not be allowed to list pods.
+    const wait = state === HOLD_FOR_RESTORE ? await podsUsing(volume).then(describeWait, messageOf) : undefined;
+    described.push({ name, kind, owner: owner ? `${owner.namespace}/${owner.name}` : '', node, size, state, wait });
+  }
+  return described;
 }
 
 export interface MoveRequest {

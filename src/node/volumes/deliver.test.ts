@@ -4,7 +4,7 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { scratchDirectory } from '../../../test/support/backup-fixture.ts';
 import { testCluster } from '../../../test/support/controller-cluster.ts';
 import { serveNodeVolumes } from '../../../test/support/node-volumes.ts';
-import { nodes, persistentvolumes, pods } from '../../kube/api/core/v1.gen.ts';
+import { persistentvolumes, pods } from '../../kube/api/core/v1.gen.ts';
 import { PROVISIONER } from '../../kube/api/helpers/local-path-orders.ts';
 import { HOLD_ANNOTATION, HOLD_FOR_REPLICAS, HOLD_FOR_RESTORE, holdOf } from '../../kube/api/helpers/local-volumes.ts';
 import { realClock as clock } from '../../lib/async/clock.ts';
@@ -14,13 +14,11 @@ import { NodeVolumes } from './transfer/node-volumes.ts';
 
 const nameOf = (i: number) => `pvc-00000000-0000-0000-0000-00000000000${i}`;
 
-/** Starts the delivery of numbered volumes. Only the node "one" answers, and only "live" is Ready. */
+/** Starts the delivery of numbered volumes. Only the node "one" answers. */
 async function deliver(...volumes: { namespace: string; node?: string; podOn?: string }[]) {
   const cluster = await testCluster();
   onTestFinished(() => cluster.stop());
   const { client } = cluster;
-  const conditions = [{ type: 'Ready', status: 'True' } as const];
-  await client.resource(nodes).create('', { metadata: { name: 'live' }, status: { conditions } });
   const { server, directories } = await serveNodeVolumes('one');
   const dir = scratchDirectory();
   const onNode = (i: number) => directories[0]?.pathOf(nameOf(i)) ?? expect.unreachable();
@@ -88,18 +86,6 @@ describe.runIf(process.platform === 'linux')('a volume that a restore has unpack
     expect(items.filter(({ metadata }) => !metadata.deletionTimestamp).map(({ spec }) => spec.nodeName)).toEqual([
       'one',
     ]);
-  });
-
-  test('that was moved from a live node keeps its namespace closed until its pod there has stopped', async () => {
-    const { client, dir, hold } = await deliver({ namespace: 'default', podOn: 'live' }, { namespace: 'default' });
-    await expect.poll(() => hold(1)).not.toBe(HOLD_FOR_RESTORE);
-    using stat = vi.spyOn(NodeVolumes.prototype, 'stat');
-    await expect.poll(() => stat.mock.calls.length).toBeGreaterThan(2);
-    expect([await hold(0), await hold(1)]).toEqual([HOLD_FOR_RESTORE, HOLD_FOR_REPLICAS]);
-    expect((await client.resource(pods).get('default', nameOf(0))).metadata.deletionTimestamp).toBeDefined();
-    await client.resource(pods).delete('default', nameOf(0), { gracePeriodSeconds: 0 });
-    await expect.poll(() => existsSync(dir)).toBe(false);
-    expect([await hold(0), await hold(1)]).toEqual([undefined, undefined]);
   });
 
   test('stays closed while a pod in its namespace uses old data', async () => {

@@ -24,7 +24,7 @@ import {
 } from './cluster-volumes.ts';
 import { PENDING_ID_FILE } from './images/volume-directory.ts';
 import { openRestored } from './open-restored.ts';
-import { describeWait, podsLeftBehind, stopPods, waitingFor } from './stop-pods.ts';
+import { describeWait, stopPods, waitingFor } from './stop-pods.ts';
 import { NodeVolumes } from './transfer/node-volumes.ts';
 import { packTree } from './transfer/tree-stream.ts';
 
@@ -57,7 +57,9 @@ export function startVolumeDelivery({ dir, client, config, clock, log }: Deliver
     const node = new NodeVolumes(access(), volume.node);
     const { exists, user } = await node.stat(volume.directory);
     const running = await podsUsing(volume);
-    const old = user ? running : await podsLeftBehind(client, running, volume.node);
+    // After `skiff volume move`, these would go on with the old copy if their node returned. It may never return.
+    const left = running.filter(({ spec, metadata }) => spec.nodeName !== volume.node && !metadata.deletionTimestamp);
+    const old = user ? running : left;
     await stopPods(client, old);
     const problem = describeWait(old) ?? (user && waitingFor(user, volume.node));
     if (problem) return problem;

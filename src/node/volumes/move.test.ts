@@ -1,15 +1,21 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { testCluster } from '../../../test/support/controller-cluster.ts';
 import { serveNodeVolumes } from '../../../test/support/node-volumes.ts';
 import { nodes, persistentvolumes, pods } from '../../kube/api/core/v1.gen.ts';
-import { HOLD_ANNOTATION, HOLD_FOR_REPLICAS, nodeTerm } from '../../kube/api/helpers/local-volumes.ts';
+import {
+  HOLD_ANNOTATION,
+  HOLD_FOR_REPLICAS,
+  HOLD_FOR_RESTORE,
+  nodeTerm,
+} from '../../kube/api/helpers/local-volumes.ts';
 import { CAPACITY_ANNOTATION, SIZED_DRIVER } from '../../kube/api/helpers/sized-volumes.ts';
 import { realClock as clock } from '../../lib/async/clock.ts';
 import type { Progress } from '../../lib/progress.ts';
 import { describeVolumes, moveVolumes } from './commands.ts';
 import type { MoveContext } from './move.ts';
+import { NodeVolumes } from './transfer/node-volumes.ts';
 
 const IMAGE = 'sized-00000000-0000-0000-0000-000000000001';
 
@@ -79,6 +85,54 @@ test('a move does not open a restored volume that waits for old replicas', async
   await move('a');
   await expect(move('b')).rejects.toThrow('move it once');
   expect(await describeVolumes(client)).toMatchObject([{ node: 'a', state: HOLD_FOR_REPLICAS }]);
+});
+
+async function setUpRestore() {
+  const all = await setUp();
+  const body = {
+    metadata: { annotations: { [HOLD_ANNOTATION]: HOLD_FOR_RESTORE } },
+    spec: { claimRef: { namespace: 'default', name: 'data' } },
+  };
+  await all.client.resource(persistentvolumes).patch('', 'pv', { type: 'merge', body });
+  return all;
+}
+
+test('a restore stays on a running node while a pod that the backup lacks uses the volume', async () => {
+  const { client, move, output } = await setUpRestore();
+  using _ = vi
+    .spyOn(NodeVolumes.prototype, 'stat')
+    .mockRejectedValueOnce(new Error('no tunnel yet'))
+    .mockResolvedValueOnce({ exists: true, user: '/dev/loop0' });
+  await expect(move('b')).rejects.toThrow('node a is running, and the volume default/data is in use there');
+  expect(await describeVolumes(client)).toMatchObject([{ node: 'a' }]);
+  await move('b');
+  expect(await describeVolumes(client)).toMatchObject([{ node: 'b', state: HOLD_FOR_RESTORE }]);
+  expect(output.at(-1)).toContain(`If node a has an old copy, it stays in volumes/${IMAGE}`);
+});
+
+test('a restore leaves a silent node only once that is not Ready', async () => {
+  const { client, move } = await setUpRestore();
+  let now = Date.now();
+  using _now = vi.spyOn(clock, 'now').mockImplementation(() => now);
+  using _stat = vi.spyOn(NodeVolumes.prototype, 'stat').mockImplementation(() => {
+    now += 121_000;
+    return Promise.reject(new Error('no tunnel'));
+  });
+  await expect(move('b')).rejects.toThrow('node a is Ready but does not answer (no tunnel)');
+  const body = { status: { conditions: [{ type: 'Ready', status: 'Unknown' }] } };
+  await client.resource(nodes).patch('', 'a', { type: 'merge', body }, { subresource: 'status' });
+  await move('b');
+  expect(await describeVolumes(client)).toMatchObject([{ node: 'b' }]);
+});
+
+test('the list names the pod that the user must delete for a restore', async () => {
+  const { client } = await setUpRestore();
+  const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }];
+  const spec = { nodeName: 'a', containers: [{ name: 'c', image: 'i' }], volumes };
+  await client.resource(pods).create('default', { metadata: { name: 'bare' }, spec });
+  expect(await describeVolumes(client)).toMatchObject([
+    { wait: expect.stringMatching(/pod bare .* until you delete it/) },
+  ]);
 });
 
 test.each(['a', 'b', 'c'])('after an abandoned move to b, a move to %s leaves one copy', async (node) => {

@@ -18,6 +18,7 @@ import { retryOnConflict } from '../../kube/client/retry.ts';
 import { messageOf } from '../../lib/errors/message-of.ts';
 import type { Progress } from '../../lib/progress.ts';
 import { type ClusterVolume, podsUsing, reread, titleOf, updateVolume } from './cluster-volumes.ts';
+import { requireOldCopyUnused } from './old-copy.ts';
 import { type NodeAccess, NodeVolumes } from './transfer/node-volumes.ts';
 import { discardCopies, recordCopy, withoutCopyOn } from './unfinished-copies.ts';
 
@@ -49,10 +50,7 @@ export async function moveVolume(context: MoveContext, listed: ClusterVolume, to
     return progress.say(`Node ${to} has ${titleOf(volume)}.`);
   }
   requireSuitable(volume, target);
-  if (hold === HOLD_FOR_RESTORE) {
-    await updateVolume(client, volume, {}, target);
-    return progress.say(`The server will restore ${titleOf(volume)} to node ${to}.`);
-  }
+  if (hold === HOLD_FOR_RESTORE) return redirectRestore(context, volume, target);
   await requireStopped(context, volume);
   const ownHold = moveHold(to);
   await updateVolume(client, volume, { [HOLD_ANNOTATION]: ownHold });
@@ -82,6 +80,24 @@ export async function moveVolume(context: MoveContext, listed: ClusterVolume, to
   await deleteOldCopy(context, await reread(client, volume));
   await discardCopies(context, volume);
   progress.say(`Moved ${titleOf(volume)} from ${volume.node} to ${to}.`);
+}
+
+async function redirectRestore(context: MoveContext, volume: ClusterVolume, target: Node): Promise<void> {
+  const { client, progress } = context;
+  const to = target.metadata.name;
+  if (volume.kind === 'volume')
+    await progress.step(`Check that node ${volume.node} is down or does not use ${titleOf(volume)}`, () =>
+      requireOldCopyUnused(client, context, volume),
+    );
+  const fresh = await reread(client, volume);
+  if (holdOf(fresh.object) !== HOLD_FOR_RESTORE || fresh.node !== volume.node)
+    throw new Error(`${titleOf(volume)} went to node ${fresh.node} meanwhile; see "skiff volume list"`);
+  await updateVolume(client, fresh, {}, target);
+  await updateClaim(context, volume, to);
+  progress.say(`The server will restore ${titleOf(volume)} to node ${to}.`);
+  progress.say(
+    `If node ${volume.node} has an old copy, it stays in volumes/${volume.directory} of its data directory until you delete it.`,
+  );
 }
 
 function requireSuitable({ directory }: ClusterVolume, target: Node): void {

@@ -3,7 +3,7 @@ import { HOLD_ANNOTATION, HOLD_FOR_REPLICAS, holdOf } from '../../kube/api/helpe
 import type { Client } from '../../kube/client/client.ts';
 import type { Logger } from '../../lib/log.ts';
 import { type ClusterVolume, type PodsUsing, podsUsingOnce, updateVolume } from './cluster-volumes.ts';
-import { isBare, podsLeftBehind, stopPods } from './stop-pods.ts';
+import { isBare, stopPods } from './stop-pods.ts';
 import { type NodeAccess, NodeVolumes } from './transfer/node-volumes.ts';
 
 /** A node counts as down once it has not answered for this long. */
@@ -77,11 +77,11 @@ async function stopUsers(
         log.warn({ node }, 'not waiting for the pods of a node that does not answer, which may still use old data');
       return inUse;
     }
+    if (!state.user) continue;
     const running = await podsUsing(volume);
-    const old = state.user ? running : await podsLeftBehind(client, running, node);
-    if (old.some(isBare)) continue;
-    await stopPods(client, old).catch(() => {});
-    if (state.user || old.length > 0) inUse.push(volume);
+    if (running.some(isBare)) continue;
+    await stopPods(client, running).catch(() => {});
+    inUse.push(volume);
   }
   silentSince.delete(node);
   return inUse;

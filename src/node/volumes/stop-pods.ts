@@ -1,6 +1,5 @@
 // Pods keep running on their nodes during a restore, with the data that it replaces.
-import { nodes, type Pod, pods } from '../../kube/api/core/v1.gen.ts';
-import { isNodeReady } from '../../kube/api/helpers/node-conditions.ts';
+import { type Pod, pods } from '../../kube/api/core/v1.gen.ts';
 import { unlessNotFound } from '../../kube/api/machinery/errors.ts';
 import { controllerOf } from '../../kube/api/machinery/owner-references.ts';
 import type { Client } from '../../kube/client/client.ts';
@@ -25,17 +24,3 @@ export function describeWait(running: readonly Pod[]): string | undefined {
 }
 
 export const waitingFor = (user: string, node: string): string => `waiting for ${user} on node ${node} to release it`;
-
-/**
- * Those of a volume's pods that have its old copy, after `skiff volume move` has sent it to `node`. A deleted pod on a node
- * that is not Ready is left out, because that node may never confirm its end.
- */
-export async function podsLeftBehind(client: Client, running: readonly Pod[], node: string): Promise<Pod[]> {
-  const left: Pod[] = [];
-  for (const [name, some] of Map.groupBy(running, ({ spec }) => spec.nodeName ?? node)) {
-    if (name === node) continue;
-    const other = await client.resource(nodes).get('', name).catch(unlessNotFound);
-    left.push(...some.filter(({ metadata }) => !metadata.deletionTimestamp || (other && isNodeReady(other))));
-  }
-  return left;
-}

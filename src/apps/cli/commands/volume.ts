@@ -32,6 +32,7 @@ Examples:
       if (flags.output === 'json') return console.log(JSON.stringify(volumes, null, 2));
       const rows = volumes.map(({ name, kind, owner, node, size, state }) => [name, kind, owner, node, size, state]);
       console.log(table([['NAME', 'KIND', 'OWNER', 'NODE', 'SIZE', 'STATE'], ...rows]));
+      for (const { owner, wait } of volumes) if (wait) console.error(`${owner}: ${wait}`);
     });
   addClientFlags(volume.command('move'))
     .description('Move volumes that no pod uses to another node; their claims stay bound')

@@ -126,8 +126,8 @@ export async function userOf(volumes: VolumeDirectory, name: string): Promise<st
   for (const pid of (await readdir('/proc')).filter((one) => /^\d+$/.test(one))) {
     const table = await readFile(`/proc/${pid}/mountinfo`, 'utf8').catch(() => ''); // it has exited
     if (!table.includes(name)) continue;
-    if (parseMountTable(table).some((one) => one.source === host.source && isWithin(root, one.root)))
-      return `process ${pid}`;
+    const mount = parseMountTable(table).find((one) => one.source === host.source && isWithin(root, one.root));
+    if (mount) return `the mount at ${mount.point} (seen by process ${pid})`;
   }
   return undefined;
 }
