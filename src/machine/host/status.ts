@@ -152,7 +152,7 @@ async function checkApi(installation: Installation, checkWorkloads: WorkloadChec
       .filter(({ metadata }) => !local.includes(metadata.name))
       .map((other) => checkNodeStatus(other));
     const metrics = isServer ? String(await client.raw('/metrics')) : '';
-    const volumes = isServer ? (await client.resource(persistentvolumes).list('')).items : [];
+    const volumes = isServer ? (await client.resource(persistentvolumes).list('', { metadataOnly: true })).items : [];
     const addonChecks = isServer ? await checkAddons(client, addons) : [];
     return [
       await checkBuild(client, installation),
