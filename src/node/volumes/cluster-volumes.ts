@@ -7,7 +7,14 @@ import {
   type VolumeSnapshotContent,
   volumesnapshotcontents,
 } from '../../kube/api/contracts/volume-snapshots.ts';
-import { type Node, type PersistentVolume, type Pod, persistentvolumes, pods } from '../../kube/api/core/v1.gen.ts';
+import {
+  type Node,
+  nodes,
+  type PersistentVolume,
+  type Pod,
+  persistentvolumes,
+  pods,
+} from '../../kube/api/core/v1.gen.ts';
 import { NODE_ANNOTATION } from '../../kube/api/helpers/local-path-orders.ts';
 import { nodeTerm, volumeDirectoryOf, volumeNodeOf } from '../../kube/api/helpers/local-volumes.ts';
 import { claimNamesOf, storageOf } from '../../kube/api/helpers/persistent-volumes.ts';
@@ -68,6 +75,9 @@ export async function listClusterVolumes(client: Client): Promise<ClusterVolume[
   const contents = crd ? (await client.resource(volumesnapshotcontents).list('')).items : [];
   return clusterVolumesOf((await client.resource(persistentvolumes).list('')).items, contents);
 }
+
+export const findNode = (client: Client, name: string): Promise<Node | undefined> =>
+  client.resource(nodes).get('', name).catch(unlessNotFound);
 
 /** The current state. Rejects if the object is gone. */
 export async function reread(client: Client, { kind, name, object }: ClusterVolume): Promise<ClusterVolume> {

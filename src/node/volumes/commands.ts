@@ -6,6 +6,7 @@ import type { Client } from '../../kube/client/client.ts';
 import { messageOf } from '../../lib/errors/message-of.ts';
 import { type ClusterVolume, listClusterVolumes, podsUsingOnce } from './cluster-volumes.ts';
 import { type MoveContext, movedFrom, moveVolume } from './move.ts';
+import type { Silence } from './old-copy.ts';
 import { describeWait } from './stop-pods.ts';
 import { copiedTo } from './unfinished-copies.ts';
 
@@ -42,8 +43,9 @@ export async function moveVolumes(context: MoveContext, { names, namespace, from
   for (const name of names) chosen.push(await findVolume(client, all, namespace, name));
   if (chosen.length === 0) return progress.say(`Node ${from} has no volumes; see "skiff volume list".`);
   const failures = new Set<string>();
+  const shared = { ...context, silentNodes: new Map<string, Silence>() };
   for (const volume of chosen) {
-    await moveVolume(context, volume, to).catch((error: unknown) => failures.add(messageOf(error)));
+    await moveVolume(shared, volume, to).catch((error: unknown) => failures.add(messageOf(error)));
     if (signal?.aborted) throw new Error('interrupted; no data was lost. Run the command again to finish');
   }
   if (failures.size > 0) throw new Error([...failures].join('\n'));

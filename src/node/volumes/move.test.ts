@@ -42,11 +42,8 @@ async function setUp() {
   const dirOf = (node: string) => directories['abc'.indexOf(node)]?.pathOf(IMAGE) ?? expect.unreachable();
   const output: string[] = [];
   const progress: Progress = { step: (_, work) => work(() => {}), say: (text) => void output.push(text) };
-  const move = (to: string, context: Partial<MoveContext> = {}) =>
-    moveVolumes(
-      { client, clock, progress, config: { server }, ...context },
-      { names: ['pv'], namespace: 'default', to },
-    );
+  const move = (to: string, context: Partial<MoveContext> = {}, names = ['pv']) =>
+    moveVolumes({ client, clock, progress, config: { server }, ...context }, { names, namespace: 'default', to });
   /** Resolves once the target has its copy. The command then goes no further, as if it had been killed. */
   const abandon = (to: string) =>
     new Promise<void>((resolve) => {
@@ -94,7 +91,10 @@ async function setUpRestore() {
     spec: { claimRef: { namespace: 'default', name: 'data' } },
   };
   await all.client.resource(persistentvolumes).patch('', 'pv', { type: 'merge', body });
-  return all;
+  const status = { conditions: [{ type: 'Ready', status: 'Unknown' }] };
+  const loseNode = () =>
+    all.client.resource(nodes).patch('', 'a', { type: 'merge', body: { status } }, { subresource: 'status' });
+  return { ...all, loseNode };
 }
 
 test('a restore stays on a running node while a pod that the backup lacks uses the volume', async () => {
@@ -107,22 +107,37 @@ test('a restore stays on a running node while a pod that the backup lacks uses t
   expect(await describeVolumes(client)).toMatchObject([{ node: 'a' }]);
   await move('b');
   expect(await describeVolumes(client)).toMatchObject([{ node: 'b', state: HOLD_FOR_RESTORE }]);
-  expect(output.at(-1)).toContain(`If node a has an old copy, it stays in volumes/${IMAGE}`);
+  expect(output.at(-1)).toContain(`Node a may keep an old copy in volumes/${IMAGE}`);
+  expect(output.at(-1)).toContain('shares its volumes directory with b, that path is the restored data');
 });
 
-test('a restore leaves a silent node only once that is not Ready', async () => {
-  const { client, move } = await setUpRestore();
+test('a restore stays on a node that is not Ready but says that it uses the volume', async () => {
+  const { client, move, loseNode } = await setUpRestore();
+  await loseNode();
+  using _ = vi.spyOn(NodeVolumes.prototype, 'stat').mockResolvedValue({ exists: true, user: '/dev/loop0' });
+  await expect(move('b')).rejects.toThrow('is in use there; repair that node');
+  expect(await describeVolumes(client)).toMatchObject([{ node: 'a' }]);
+});
+
+test('a restore leaves a silent node only once that is not Ready, and waits once for all its volumes', async () => {
+  const { client, move, loseNode } = await setUpRestore();
+  const { metadata, spec } = await client.resource(persistentvolumes).get('', 'pv');
+  await client
+    .resource(persistentvolumes)
+    .create('', { metadata: { name: 'pv2', annotations: metadata.annotations }, spec });
+  const moveBoth = () => move('b', {}, ['pv', 'pv2']);
   let now = Date.now();
   using _now = vi.spyOn(clock, 'now').mockImplementation(() => now);
-  using _stat = vi.spyOn(NodeVolumes.prototype, 'stat').mockImplementation(() => {
+  using stat = vi.spyOn(NodeVolumes.prototype, 'stat').mockImplementation(() => {
     now += 121_000;
     return Promise.reject(new Error('no tunnel'));
   });
-  await expect(move('b')).rejects.toThrow('node a is Ready but does not answer (no tunnel)');
-  const body = { status: { conditions: [{ type: 'Ready', status: 'Unknown' }] } };
-  await client.resource(nodes).patch('', 'a', { type: 'merge', body }, { subresource: 'status' });
-  await move('b');
-  expect(await describeVolumes(client)).toMatchObject([{ node: 'b' }]);
+  await expect(moveBoth()).rejects.toThrow('node a is Ready but does not answer (no tunnel)');
+  expect(stat).toHaveBeenCalledTimes(1);
+  await loseNode();
+  await moveBoth();
+  expect(stat).toHaveBeenCalledTimes(2);
+  expect(await describeVolumes(client)).toMatchObject([{ node: 'b' }, { node: 'b' }]);
 });
 
 test('the list names the pod that the user must delete for a restore', async () => {

@@ -1,6 +1,6 @@
 // `skiff volume move`. The API object records each stage, so that the command can be run again after an interruption.
 import { isSimulated } from '../../kube/api/contracts/simulated-usage.ts';
-import { type Node, nodes, persistentvolumeclaims } from '../../kube/api/core/v1.gen.ts';
+import { type Node, persistentvolumeclaims } from '../../kube/api/core/v1.gen.ts';
 import {
   HOLD_ANNOTATION,
   HOLD_FOR_REPLICAS,
@@ -17,8 +17,8 @@ import type { Client } from '../../kube/client/client.ts';
 import { retryOnConflict } from '../../kube/client/retry.ts';
 import { messageOf } from '../../lib/errors/message-of.ts';
 import type { Progress } from '../../lib/progress.ts';
-import { type ClusterVolume, podsUsing, reread, titleOf, updateVolume } from './cluster-volumes.ts';
-import { requireOldCopyUnused } from './old-copy.ts';
+import { type ClusterVolume, findNode, podsUsing, reread, titleOf, updateVolume } from './cluster-volumes.ts';
+import { type OldCopyContext, requireOldCopyUnused } from './old-copy.ts';
 import { type NodeAccess, NodeVolumes } from './transfer/node-volumes.ts';
 import { discardCopies, recordCopy, withoutCopyOn } from './unfinished-copies.ts';
 
@@ -30,12 +30,13 @@ export interface MoveContext extends NodeAccess {
   readonly progress: Progress;
 }
 
-const findNode = ({ client }: MoveContext, name: string): Promise<Node | undefined> =>
-  client.resource(nodes).get('', name).catch(unlessNotFound);
-
-export async function moveVolume(context: MoveContext, listed: ClusterVolume, to: string): Promise<void> {
+export async function moveVolume(
+  context: MoveContext & OldCopyContext,
+  listed: ClusterVolume,
+  to: string,
+): Promise<void> {
   const { client, progress } = context;
-  const target = await findNode(context, to);
+  const target = await findNode(client, to);
   if (!target) throw new Error(`there is no node ${to}; see "kubectl get nodes"`);
   await deleteOldCopy(context, await reread(client, listed));
   const volume = await reread(client, listed);
@@ -82,12 +83,16 @@ export async function moveVolume(context: MoveContext, listed: ClusterVolume, to
   progress.say(`Moved ${titleOf(volume)} from ${volume.node} to ${to}.`);
 }
 
-async function redirectRestore(context: MoveContext, volume: ClusterVolume, target: Node): Promise<void> {
+async function redirectRestore(
+  context: MoveContext & OldCopyContext,
+  volume: ClusterVolume,
+  target: Node,
+): Promise<void> {
   const { client, progress } = context;
   const to = target.metadata.name;
   if (volume.kind === 'volume')
     await progress.step(`Check that node ${volume.node} is down or does not use ${titleOf(volume)}`, () =>
-      requireOldCopyUnused(client, context, volume),
+      requireOldCopyUnused(context, volume),
     );
   const fresh = await reread(client, volume);
   if (holdOf(fresh.object) !== HOLD_FOR_RESTORE || fresh.node !== volume.node)
@@ -95,8 +100,9 @@ async function redirectRestore(context: MoveContext, volume: ClusterVolume, targ
   await updateVolume(client, fresh, {}, target);
   await updateClaim(context, volume, to);
   progress.say(`The server will restore ${titleOf(volume)} to node ${to}.`);
+  // A node that is down cannot be asked whether it shares the directory.
   progress.say(
-    `If node ${volume.node} has an old copy, it stays in volumes/${volume.directory} of its data directory until you delete it.`,
+    `Node ${volume.node} may keep an old copy in volumes/${volume.directory}. If it shares its volumes directory with ${to}, that path is the restored data instead: do not delete it.`,
   );
 }
 
@@ -111,7 +117,7 @@ function requireSuitable({ directory }: ClusterVolume, target: Node): void {
 async function requireStopped(context: MoveContext, volume: ClusterVolume): Promise<void> {
   const names = (await podsUsing(context.client, volume)).map(({ metadata }) => metadata.name);
   if (names.length === 0) return;
-  const remedy = (await findNode(context, volume.node))
+  const remedy = (await findNode(context.client, volume.node))
     ? `scale its workload to 0, or drain the node ${volume.node}, which evicts all its pods`
     : `the pods of the deleted node ${volume.node} are removed in about a minute; run the command again then`;
   throw new Error(`${titleOf(volume)} is in use by the pod ${names.join(', ')}: ${remedy}`);
@@ -123,7 +129,7 @@ async function requireStopped(context: MoveContext, volume: ClusterVolume): Prom
  */
 async function sourceHasData(context: MoveContext, volume: ClusterVolume, to: string): Promise<boolean> {
   const has = async (node: string) => (await new NodeVolumes(context, node).stat(volume.directory)).exists;
-  const isJoined = (await findNode(context, volume.node)) !== undefined;
+  const isJoined = (await findNode(context.client, volume.node)) !== undefined;
   if (isJoined && (await has(volume.node))) return true;
   const why = `${volume.node} ${isJoined ? `has no data for ${titleOf(volume)}` : 'no longer exists'}`;
   if (!(await has(to))) {
@@ -183,7 +189,7 @@ async function deleteOldCopy(context: MoveContext, volume: ClusterVolume): Promi
   if (from === undefined || holdOf(volume.object) === HOLD_FOR_RESTORE) return;
   await updateClaim(context, volume, volume.node);
   try {
-    if (await findNode(context, from))
+    if (await findNode(client, from))
       await new NodeVolumes(context, from).removeCopy(volume.directory, new NodeVolumes(context, volume.node));
   } catch (cause) {
     throw new Error(
