@@ -28,7 +28,10 @@ export const wordsOf = (pod: Pod, name: string): string[] => {
 /** A container that fails at every start, and now waits for its next. */
 export function isCrashLooping(pod: Pod, { name, state, lastState, restartCount }: ContainerStatus): boolean {
   const spec = allContainers(pod).find((one) => one.name === name);
-  if (!spec || isPodTerminal(pod) || !lastState.terminated) return false;
+  if (!spec || isPodTerminal(pod)) return false;
+  // Kubernetes shows such a sidecar as terminated, and drops its last state when it prunes init containers.
+  const losesLastState = isSidecar(spec) && pod.spec.restartPolicy === 'Never' && state.terminated;
+  if (!lastState.terminated && !losesLastState) return false;
   if (state.waiting)
     return /^(CrashLoopBackOff|RunContainerError|PostStartHookError)$/.test(state.waiting.reason ?? '');
   return restartCount > 0 && !!state.terminated?.exitCode && restartsAfterExit(pod, spec, state.terminated.exitCode);

@@ -1,6 +1,7 @@
 // npm run node-differential: see README.md. Exits 1 if a difference is unexplained.
 
 import { randomInt } from 'node:crypto';
+import { resolve } from 'node:path';
 import { Command, InvalidArgumentError } from 'commander';
 import type { Case } from './case.ts';
 import { causesOf, compare, describe, describeDifference, signatureOf, type Verdict } from './compare.ts';
@@ -16,7 +17,7 @@ function count(text: string): number {
 }
 
 const command = new Command('npm run node-differential --')
-  .option('--peer <dir>', "directory with Kubernetes' kubelet")
+  .option('--peer <dir>', "directory with Kubernetes' kubelet", (dir) => resolve(dir))
   .option('--pods <count>', 'how many seeds to play', count, 250)
   .option('--seed <number>', 'the first seed (default: random)', count)
   .option('--charts <dir>', 'play the pods of the charts below this directory instead')
