@@ -36,6 +36,10 @@ test('a suite that overloads the machine runs alone', () => {
   expect(partsOf('node-differential', 'fuzz').map(({ runsAlone }) => runsAlone)).toEqual([true, false]);
 });
 
+test('the suite whose mounts other test hosts would hold runs alone', () => {
+  expect(partsOf('long:sized-images')).toMatchObject([{ runsAlone: true }]);
+});
+
 test('the harnesses are those that package.json names', () => {
   const scripts = Object.entries(packageJson.scripts).filter(([, line]) => line.includes('harness'));
   expect(scripts.sort()).toEqual(

@@ -9,7 +9,7 @@ export interface Part {
   /** Such as `fuzz` or `long:compose`. */
   readonly name: string;
   readonly command: readonly [string, ...string[]];
-  /** It uses every core or measures time, so no other part runs beside it. */
+  /** It would disturb other parts, or they would disturb it. */
   readonly runsAlone: boolean;
 }
 
@@ -22,13 +22,16 @@ const OVERLOADING = [
   'node-differential',
 ];
 
+/** It waits for unmounts on the machine itself. A test host that starts meanwhile would keep copies of those mounts. */
+const UNMOUNTING = 'test/long/sized-images.long.test.ts';
+
 /** Each file is a part, because these suites take hours. */
 function filesOf(project: string): Part[] {
   return globSync(projects[project]?.include ?? [], { cwd: root })
     .map((file) => ({
       name: `${project}:${basename(file).replace(/\..*/, '')}`,
       command: suite(project, file),
-      runsAlone: OVERLOADING.includes(file),
+      runsAlone: OVERLOADING.includes(file) || file === UNMOUNTING,
     }))
     .sort((a, b) => a.name.localeCompare(b.name));
 }
