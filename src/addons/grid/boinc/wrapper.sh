@@ -21,14 +21,20 @@ stdin=input stdout=../output
 # shellcheck disable=SC2154 # wrapper.ts sets it
 [ "$task_outputs" = output ] || stdout=/dev/null
 run() { cd work && exec "$@" <"$stdin" >"$stdout" 2>../errors; }
+# A signal waits until the program's process ID is known.
+early=
+# shellcheck disable=SC2064 # each trap names its own signal
+for name in HUP INT TERM; do trap "early=$name" $name; done
 # A process group of its own, so that signals reach the program's children.
 if command -v setsid >/dev/null; then run setsid ../program "$@" & else set -m; run ../program "$@" & fi
 task=$!
 signal() { kill -s "$1" -- "-$task" 2>/dev/null || kill -s "$1" "-$task" 2>/dev/null; }
 stop() { : >stopped; signal KILL; }
-# A signal to this process group ends the monitor too, and misses the program.
+# A signal to this process group ends the monitor too, and misses the program, whose own group may not exist yet.
+die_of() { kill -s KILL "$task" 2>/dev/null; signal KILL; trap - "$1"; kill -s "$1" $$; }
 # shellcheck disable=SC2064 # each trap names its own signal
-for name in HUP INT TERM; do trap "signal KILL; trap - $name; kill -s $name $$" $name; done
+for name in HUP INT TERM; do trap "die_of $name" $name; done
+[ -z "$early" ] || die_of "$early"
 # The client may be another user's process, as on macOS.
 exists() { kill -0 "$1" || case $(LC_ALL=C; kill -0 "$1" 2>&1) in *ermitted*) ;; *) false ;; esac; }
 

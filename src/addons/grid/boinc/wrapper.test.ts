@@ -16,10 +16,11 @@ function start(
   program: string,
   args: readonly string[],
   cleanUp: (action: () => Promise<void>) => void,
-  { inPod = false } = {},
+  { inPod = false, afterFork = '' } = {},
 ) {
+  const script = wrapperScript(args, inPod ? { limit: { bytes: 10, message: 'too large' }, diskBytes: 100_000 } : {});
   const slot = writeFiles(mkdtempSync(join(tmpdir(), 'skiff-slot-')), {
-    wrapper: wrapperScript(args, inPod ? { limit: { bytes: 10, message: 'too large' }, diskBytes: 100_000 } : {}),
+    wrapper: script.replace('task=$!', (line) => `${afterFork}\n${line}`),
     program: `#!/bin/sh\n${program}\n`,
     'work/input': 'in\n',
     ...(!inPod && { boinc_mmap_file: Buffer.alloc(8192) }),
@@ -138,6 +139,18 @@ describe.concurrent.for(shells)('under %s', (shell) => {
       await waitFor(() => stateOf(pid) === 'Z');
       // The client restarts a task that died of such a signal.
       expect([child.signalCode, read('boinc_finish_called')]).toEqual([signal, undefined]);
+    },
+  );
+
+  test.skipIf(process.platform !== 'linux').for(['TERM', 'HUP', 'INT'])(
+    'ends a program that it has only just forked on SIG%s',
+    async (signal, { onTestFinished }) => {
+      const afterFork = `echo $! >pid; kill -s ${signal} $$`;
+      const { child, read, ended } = start(shell, 'exec sleep 30', [], onTestFinished, { afterFork });
+      await ended;
+      const pid = read('pid')?.trim() ?? expect.unreachable();
+      await waitFor(() => stateOf(pid) === 'Z');
+      expect(child.signalCode).toBe(`SIG${signal}`);
     },
   );
 });
