@@ -42,7 +42,6 @@ export interface ImportRequest
   readonly sourceConfig: ClientConfig;
   /** The start of a kubectl command for the source. */
   readonly sourceKubectl: string;
-  readonly stopSource?: boolean;
 }
 
 export interface ImportReport extends RestoreReport {

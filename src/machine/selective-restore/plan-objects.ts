@@ -15,7 +15,7 @@ import { type ApiObject, drop, groupKindOf, hasBuiltInGroup, nameOf, objectsAt, 
 import { rankOf } from './order.ts';
 import { hasContentOf, isFinishedJob, portable, replacementOf } from './portable.ts';
 import type { Source } from './read-source.ts';
-import { moveToNamespace } from './rename.ts';
+import { moveToNamespace, suspendRuns } from './rename.ts';
 import { isCopy, type RestoreRequest, selectedClaims, selectedNamespaces } from './request.ts';
 import { podSpecOf, resourceOf, stopPatches } from './workloads.ts';
 
@@ -133,6 +133,7 @@ function adapt(request: RestoreRequest, object: ApiObject, nodes: readonly Node[
   }
   // Its status is written before it is resumed.
   if (isFinishedJob(object)) put(wanted, ['spec'], 'suspend', true);
+  else if (isCopy(request) && !request.stopSource) notes.push(...suspendRuns(wanted));
   if (wanted.kind === 'ClusterRoleBinding' && namespaces !== 'all') {
     const subjects = objectsAt(wanted, 'subjects');
     const own = subjects.filter((one) => namespaces.includes(subjectNamespace(one) ?? ''));

@@ -1,6 +1,6 @@
 // Turns an object into its copy in another namespace.
 import { LAST_APPLIED } from '../../kube/api/machinery/annotations.ts';
-import { textAt } from '../../kube/schema/json/fields.ts';
+import { fieldOf, textAt } from '../../kube/schema/json/fields.ts';
 import { HELM_NAMESPACE } from './needs.ts';
 import { type ApiObject, drop, groupKindOf, nameOf, nestedObjects, objectsAt, put } from './objects.ts';
 import { dropClusterIPs, dropNodePorts } from './portable.ts';
@@ -35,7 +35,9 @@ export function moveToNamespace(object: ApiObject, from: string, to: string): st
     drop(object, ['spec'], 'externalIPs', 'loadBalancerIP');
   }
   if (ROUTES.test(kind)) notes.push(`${nameOf(object)} has the same hosts and paths as the original.`);
-  if (textsOf(object).some((text) => text.includes(`.${from}.svc`)))
+  // A pod's search path also completes "db.shop".
+  const service = new RegExp(`\\.${from}(\\.svc|(?![\\w-]|\\.\\w))`, 'i');
+  if (textsOf(object).some((text) => service.test(text)))
     notes.push(`${nameOf(object)} has text that names a Service in ${from}, so the copy may connect to the original.`);
   return notes;
 }
@@ -44,3 +46,12 @@ const textsOf = (object: ApiObject): string[] =>
   groupKindOf(object) === 'Secret'
     ? Object.values(object.data ?? {}).map((value) => Buffer.from(String(value), 'base64').toString('latin1'))
     : [JSON.stringify([object.spec, object.data])];
+
+/** Keeps the copy of a Job or CronJob from doing the original's work again. Changes it in place, and returns a note. */
+export function suspendRuns(object: ApiObject): string[] {
+  if (!/^(Cron)?Job\.batch$/.test(groupKindOf(object)) || fieldOf(object, 'spec', 'suspend')) return [];
+  put(object, ['spec'], 'suspend', true);
+  const { namespace, name } = object.metadata;
+  const start = `kubectl -n ${namespace} patch ${object.kind} ${name} -p '{"spec":{"suspend":false}}'`;
+  return [`${nameOf(object)} is suspended, because it may act on the original. To start it: ${start}`];
+}

@@ -41,6 +41,8 @@ export interface RestoreRequest {
   readonly toNode?: string;
   readonly overwrite?: boolean;
   readonly dryRun?: boolean;
+  /** The source's workloads are stopped, so a copy takes over their CronJobs. */
+  readonly stopSource?: boolean;
   /** Called with the objects to be written and the claims to be filled, after the plan is printed and before conflicts are refused. */
   readonly review?: (objects: readonly JsonObject[], claims: readonly ClaimName[]) => Promise<void>;
   /** Called once the plan is accepted, before the first change. */

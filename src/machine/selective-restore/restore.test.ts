@@ -1,7 +1,7 @@
 import { gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { deployments, statefulsets } from '../../kube/api/apps/v1.gen.ts';
-import { jobs } from '../../kube/api/batch/v1.gen.ts';
+import { cronjobs, jobs } from '../../kube/api/batch/v1.gen.ts';
 import {
   configmaps,
   namespaces,
@@ -345,6 +345,29 @@ test("a copy gets its own volumes, ports and subjects, and not the original's ri
   expect(report.skipped.map(({ object }) => object)).toContain('ClusterRoleBinding shop');
   expect(report.notes.join()).toContain('ConfigMap copy/settings has text that names a Service in shop');
 }, 60_000);
+
+test.for([
+  ['beside', false, true],
+  ['instead', true, false],
+] as const)(
+  'a copy that runs %s suspends Jobs and CronJobs only if the original goes on',
+  async ([toNamespace, stopSource, suspend]) => {
+    const metadata = { namespace: 'bills', name: 'send' };
+    const job = (host: string) => ({
+      template: { spec: { restartPolicy: 'Never', containers: [{ name: 'main', image: 'app', args: [host] }] } },
+    });
+    async function* objects() {
+      yield { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'bills' } };
+      yield { apiVersion: 'batch/v1', kind: 'Job', metadata, spec: job('www.bills.example db.bills-old') };
+      const spec = { schedule: '@yearly', jobTemplate: { spec: job('db.bills:5432') } };
+      yield { apiVersion: 'batch/v1', kind: 'CronJob', metadata, spec };
+    }
+    const { notes } = await restore(source, { objects, selection: { namespaces: ['bills'] }, toNamespace, stopSource });
+    expect((await source.client.resource(jobs).get(toNamespace, 'send')).spec.suspend).toBe(suspend);
+    expect((await source.client.resource(cronjobs).get(toNamespace, 'send')).spec.suspend).toBe(suspend);
+    expect(notes.filter((note) => note.includes('names a Service'))).toEqual([expect.stringMatching(/^CronJob /)]);
+  },
+);
 
 test('a claim without data gets no volume until a later restore has some', async () => {
   const request = { toNamespace: 'bare' };
