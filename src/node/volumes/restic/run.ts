@@ -1,12 +1,14 @@
 // Runs restic against one repository.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { createInterface } from 'node:readline';
 import { Duplex, type Readable, type Writable } from 'node:stream';
 import type { Clock } from '../../../lib/async/clock.ts';
 import { untilAborted } from '../../../lib/async/until-aborted.ts';
 import { findProgram } from '../../../lib/process/find-program.ts';
 import { unprotectChild } from '../../../lib/process/oom-score.ts';
 import { systemEnv } from '../../../lib/process/run.ts';
+import { confinedTo } from '../confine.ts';
 import { STALL_MS, watchForStall } from './stall.ts';
 
 const MAX_OUTPUT_BYTES = 256 * 2 ** 20;
@@ -17,8 +19,6 @@ const INCOMPLETE = 3;
 const GRACE_MS = 3000;
 /** restic talks HTTP/2 to this program instead of rclone, and it passes the bytes on to the parent. */
 const RELAY = "rclone.program=/bin/sh -c 'cat <&3 & cat >&3; kill $!'";
-/** A pod could otherwise replace a directory by a link to the host's files while root reads or fills it. */
-const CONFINE = 'mount --bind "$1" "$1" && mount -o remount,bind,nosymfollow "$1" && shift && exec "$@"';
 
 export interface Repository {
   readonly password: string;
@@ -38,6 +38,8 @@ export interface ResticOptions {
   readonly input?: AsyncIterable<Uint8Array>;
   /** Gets restic's message if it has made a snapshot without some files. Without it, that is a failure. */
   readonly onIncomplete?: (message: string) => void;
+  /** Gets each line of restic's standard error. */
+  readonly onMessage?: (line: string) => void;
 }
 
 export function requireProgram(name: 'restic' | 'rclone'): string {
@@ -53,9 +55,7 @@ export const tiedToParent = (command: readonly string[]): string[] =>
 function start({ password, access }: Repository, args: readonly string[], { cwd, cacheDir, confined }: ResticOptions) {
   const isRelayed = typeof access === 'function';
   const [program = '', ...rest] = tiedToParent([
-    ...(confined && process.getuid?.() === 0
-      ? ['unshare', '--mount', '--propagation=slave', '/bin/sh', '-c', CONFINE, 'sh', confined]
-      : []),
+    ...(confined ? confinedTo(confined) : []),
     requireProgram('restic'),
     ...(cacheDir ? [`--cache-dir=${cacheDir}`, '--cleanup-cache'] : ['--no-cache']),
     ...(isRelayed ? ['--option', RELAY] : []),
@@ -88,6 +88,7 @@ export async function* streamRestic(
   const failed = new AbortController();
   const signal = AbortSignal.any([failed.signal, ...(options.signal ? [options.signal] : [])]);
   const messages = tailOf(stderr);
+  if (options.onMessage) createInterface(stderr).on('line', options.onMessage);
   const ended = Promise.all([once(child, 'exit'), once(stderr, 'close')]);
   ended.catch((error: unknown) => failed.abort(error));
   let isWaitingForUs = false;
