@@ -132,6 +132,7 @@ export async function startNodeKubelet(
     }),
     devices: { plugins, runDir: paths.containerd.runDir, cdiDir, hostPaths: nodePaths.aliases },
     resolveEnv: createEnvResolver({ client, services: serviceInformer, allocatable }),
+    isPaused: (pod) => sized.pods.isPaused(pod),
     stopSocket: paths.stopSocket,
     services: () => serviceInformer.store.list(),
     ...(serving && {

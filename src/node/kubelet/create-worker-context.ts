@@ -59,6 +59,7 @@ export async function createWorkerContext(core: KubeletCore, managers: NodeManag
       clock,
       random,
       metrics: core.metrics.probes,
+      isPaused: options.isPaused,
       onChange: (uid) => workers.wake(uid),
     }),
     crashes: new KeyedBackoff(clock, Math.min(INITIAL_CRASH_BACKOFF_MS, maxBackoff), maxBackoff),

@@ -7,6 +7,7 @@ import type { KubeletConfig } from './config/settings.ts';
 import type { Provider } from './credential-providers/config.ts';
 import type { ResolveEnv } from './env/types.ts';
 import type { PluginWatcher } from './plugins/watcher.ts';
+import type { ProbeManagerOptions } from './probes/manager.ts';
 import type { RuntimeOptions } from './runtime/connect.ts';
 import type { NetworkPolicyHooks } from './runtime/network-policy-hooks.ts';
 import type { PreparePod } from './static-pods/manifest.ts';
@@ -53,6 +54,7 @@ export interface KubeletOptions {
   readonly services?: () => readonly Service[];
   readonly resolveEnv: ResolveEnv;
   readonly networkPolicy?: NetworkPolicyHooks;
+  readonly isPaused?: ProbeManagerOptions['isPaused'];
   /** Why no pod may get an address now. Pods that have one are not affected. */
   readonly podNetworkRefusal?: () => string | undefined;
   /** For DOCKER_DNS_ANNOTATION: the DNS server's run directory, and whether Skiff's proxy runs. Default: `rootDir`, and no. */

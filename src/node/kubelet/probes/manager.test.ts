@@ -12,6 +12,7 @@ let asked: string[];
 let told: string[];
 let changes: number;
 let takesMs: number;
+let isPaused: boolean;
 
 beforeEach(() => {
   clock = new FakeClock();
@@ -20,6 +21,7 @@ beforeEach(() => {
   told = [];
   changes = 0;
   takesMs = 0;
+  isPaused = false;
   const recorder = {
     event: (_: unknown, type: string, reason: string, message: string) => told.push(`${type} ${reason} ${message}`),
     as: () => recorder,
@@ -29,6 +31,7 @@ beforeEach(() => {
     random: () => 0.5,
     recorder,
     onChange: () => changes++,
+    isPaused: async () => isPaused,
     run: async (probe) => {
       const name = probe.exec?.command?.[0] ?? '';
       asked.push(name);
@@ -53,6 +56,20 @@ function start(more: Partial<Container>, startedAt = clock.now()): string {
   manager.update(pod({ containers: [c] }), runtime([running]), ['10.0.0.5']);
   return running.id;
 }
+
+it('does not count the probes of a paused pod, nor one that the pause interrupts', async () => {
+  const strict = probe('check', { failureThreshold: 1 });
+  const id = start({ livenessProbe: strict, readinessProbe: strict });
+  await clock.advance(25_000);
+  takesMs = 1000;
+  await clock.advance(5500);
+  [isPaused, answers.check, asked] = [true, 'failure', []];
+  await clock.advance(60_000);
+  expect([manager.liveness(id), manager.readiness(id), asked, told]).toEqual([true, true, [], []]);
+  isPaused = false;
+  await clock.advance(11_000);
+  expect([manager.liveness(id), manager.readiness(id)]).toEqual([false, false]);
+});
 
 describe('readiness', () => {
   it('is false until the first success, after the initial delay', async () => {

@@ -33,6 +33,8 @@ export interface ProbeManagerOptions {
   readonly clock: Clock;
   readonly random: () => number;
   readonly metrics?: ProbeMetrics;
+  /** Whether a backup or snapshot has stopped the pod, or its writes. It is not probed meanwhile. */
+  readonly isPaused?: (pod: Pod) => Promise<boolean>;
   /** Called when a probe's result changes. */
   readonly onChange: (uid: string) => void;
 }
@@ -217,10 +219,9 @@ class ProbeWorker {
   async #ask(): Promise<void> {
     const { clock, metrics } = this.#options;
     const askedAt = clock.now();
-    const outcome = await this.#options
-      .run(this.#probe, this.#target)
-      .catch((error: unknown): ProbeOutcome => ({ result: 'unknown', message: messageOf(error) }));
+    const outcome = await this.#runUnlessPaused();
     if (this.#stopped) return;
+    if (!outcome) return this.#arm(this.period);
     const { pod, container } = this.#target;
     metrics?.observe(pod, container.name, this.#type, outcome.result, clock.now() - askedAt);
     this.#recordEvent(outcome);
@@ -237,6 +238,17 @@ class ProbeWorker {
     const interval = Math.max(this.#nextInterval(good), took);
     this.#allowanceMs -= interval;
     this.#arm(interval - took);
+  }
+
+  async #runUnlessPaused(): Promise<ProbeOutcome | undefined> {
+    const { run, isPaused } = this.#options;
+    const { pod } = this.#target;
+    if (isPaused && (await isPaused(pod))) return undefined;
+    const outcome = await run(this.#probe, this.#target).catch(
+      (error: unknown): ProbeOutcome => ({ result: 'unknown', message: messageOf(error) }),
+    );
+    // The pause may have begun during the probe.
+    return outcome.result !== 'success' && (await isPaused?.(pod)) ? undefined : outcome;
   }
 
   /** From the start of one probe to the start of the next. */

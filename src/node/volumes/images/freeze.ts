@@ -2,7 +2,7 @@
 // While the helper lives it holds a lock on the volume's directory. A marker file without that lock means that it was killed.
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
-import { readdir, rm } from 'node:fs/promises';
+import { readdir, readFile, rm } from 'node:fs/promises';
 import { text } from 'node:stream/consumers';
 import { isImageName } from '../../../kube/api/helpers/sized-volumes.ts';
 import { ignoreErrno } from '../../../lib/errors/errno.ts';
@@ -102,6 +102,13 @@ export async function thawIfAbandoned(volumes: VolumeDirectory, name: string): P
 async function resume(volumes: VolumeDirectory, subject: Subject, mountPoint: string): Promise<void> {
   const command = ['sh', ...shellArguments('resume', volumes, subject, [mountPoint])];
   await runProgram('flock', ['--nonblock', subject.dir, ...command], { env: systemEnv(), cwd: '/' });
+}
+
+/** The volumes that take no writes, each with the freezers of its paused pods, one to a line. Never rejects. */
+export async function listFrozen(volumes: VolumeDirectory): Promise<{ name: string; freezers: string }[]> {
+  const names = await readdir(volumes.workPath('frozen')).catch(() => []);
+  const freezersIn = (name: string) => readFile(volumes.workPath('frozen', name), 'utf8').catch(() => ''); // it is thawed
+  return Promise.all(names.map(async (name) => ({ name, freezers: await freezersIn(name) })));
 }
 
 export async function thawAbandoned(volumes: VolumeDirectory): Promise<void> {

@@ -1,6 +1,8 @@
 import { existsSync } from 'node:fs';
 import { mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import type { Pod } from '../../../kube/api/core/v1.gen.ts';
+import { claimNamesOf } from '../../../kube/api/helpers/persistent-volumes.ts';
 import { SIZED_NAME } from '../../../kube/api/helpers/sized-volumes.ts';
 import { ignoreErrno } from '../../../lib/errors/errno.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
@@ -9,7 +11,7 @@ import { mountsBelow } from '../../../lib/fs/mount-table.ts';
 import type { Logger } from '../../../lib/log.ts';
 import { forgetUser, recordUser } from './block-users.ts';
 import { growMounted, mountFlagsOf, prepareForMount } from './file-systems.ts';
-import { thawIfAbandoned } from './freeze.ts';
+import { listFrozen, thawIfAbandoned } from './freeze.ts';
 import { allocate, findImage, hasMarker, type Image, isAllocated, requireImage, setMarker } from './image.ts';
 import {
   attachBlock,
@@ -82,6 +84,15 @@ export class SizedPodVolumes {
     const image = SIZED_NAME.test(name) && existsSync(path) ? await findImage(this.#options.volumes, name) : undefined;
     if (image?.format === 'block') return (await loopDevicesOf(image.file))[0];
     return image && (await mountsBelow(path)).length > 0 ? path : undefined;
+  }
+
+  /** Whether a copy has paused the pod, or frozen one of its file systems. */
+  async isPaused(pod: Pod): Promise<boolean> {
+    if (claimNamesOf(pod).length === 0) return false;
+    const { uid = '' } = pod.metadata;
+    return (await listFrozen(this.#options.volumes)).some(
+      ({ name, freezers }) => existsSync(this.pathOf(uid, name)) || freezers.replaceAll('_', '-').includes(`pod${uid}`),
+    );
   }
 
   /** Takes back all of a pod's sized volumes. Its containers must have stopped. */
