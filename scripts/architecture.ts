@@ -150,6 +150,13 @@ export const allowed: Readonly<Record<string, readonly string[]>> = {
     ...machineState,
     ...machine('backup', 'host', 'state-checks'),
   ],
+  'machine/simulated-driver': [
+    ...libraries,
+    'control-plane/controllers',
+    'node/kubelet',
+    ...machineState,
+    ...machine('backup', 'cluster-settings', 'host', 'membership'),
+  ],
   'machine/container-driver': [
     ...libraries,
     'node/container-runtime',
@@ -284,6 +291,7 @@ export const allowed: Readonly<Record<string, readonly string[]>> = {
       'manifests',
       'saved-cluster',
       'selective-restore',
+      'simulated-driver',
       'membership',
     ),
     ...troubleshoot('causes', 'queries', 'support-bundle'),

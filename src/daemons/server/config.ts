@@ -59,6 +59,7 @@ export interface ServerOptions
   readonly bindAddress: string;
   readonly securePort: number;
   readonly advertiseAddress?: string;
+  readonly externalAddress?: string;
   /** A virtual IP address that one server holds. */
   readonly floatingAddress?: string;
   readonly serviceClusterIpRange: string;
@@ -70,6 +71,8 @@ export interface ServerOptions
   /** File with a KubeSchedulerConfiguration. */
   readonly schedulerConfig?: string;
   readonly disableScheduler?: boolean;
+  /** How many nodes to simulate in this process. */
+  readonly simulatedNodes?: number;
   /** Default: server/manifests in the data directory. */
   readonly manifestsDir?: string;
   /** Run a local image registry on this port. */

@@ -14,6 +14,7 @@ import { readRepositoryConfig } from '../../machine/backup-repository/exports.ts
 import { isLocked } from '../../machine/data-dir/lock.ts';
 import { clusterPaths } from '../../machine/data-dir/paths.ts';
 import { markedLabels } from '../../machine/data-dir/rollback.ts';
+import { refuseSimulated } from '../../machine/data-dir/simulated.ts';
 import { isInvited, loadEtcdKeeper, readMember } from '../../machine/ha/etcd/exports.ts';
 import { startInDataDir } from '../../machine/host/exports.ts';
 import { runComponent, STOP_MS } from '../../machine/supervisor/run-component.ts';
@@ -36,6 +37,8 @@ export async function runServer(options: ServerOptions & { readonly logLevel: st
     'server',
     options.logLevel,
     async (log) => {
+      // This start would replace the record that names the driver.
+      if (!options.simulatedNodes) refuseSimulated(options.dataDir);
       const server = await startInDataDir('server', options.dataDir, log, () => startWithEtcd(options, log));
       // On Windows, a standard stream can be a handle that cannot be examined.
       if (process.platform !== 'win32') logInBackground();

@@ -135,6 +135,11 @@ async function startOnce(config: ServerConfig, runtime: Runtime, ownsProcess: bo
   await startSettingsFollower(parts, api.plane.client('kube-apiserver'), runtime);
   await deliverRestoredVolumes(paths, storage.store, api.plane.client('kube-apiserver'), runtime);
   if (ownsProcess) startBackupSchedule(config, api.plane.client('kube-apiserver'), runtime);
+  if (flags.simulatedNodes) {
+    const { startOwnNodes } = await import('./simulated-nodes.ts');
+    const cluster = { client: api.plane.client('kubelet'), informers: api.informers, minor: storage.features.minor };
+    await startOwnNodes(flags.simulatedNodes, cluster, runtime);
+  }
   // Last, so that a stopping server gives up the address first.
   await startFloatingAddress(config, identity, api, { ...runtime, informers: api.informers });
   log.info({ port, ms: Math.round(performance.now() - started) }, 'ready');

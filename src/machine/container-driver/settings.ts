@@ -9,7 +9,7 @@ import { checkMount, outermost } from './shared-paths.ts';
 
 /** Only what the user gave. An empty value removes a stored one. */
 export interface DriverFlags {
-  readonly driver?: EngineName | 'native';
+  readonly driver?: EngineName | 'native' | 'simulated';
   readonly image?: string;
   readonly baseImage?: string;
   /** Absolute, without symlinks. */
@@ -27,7 +27,7 @@ export interface DriverFacts {
   readonly asked: DriverFlags['driver'];
   /** From the variable SKIFF_DRIVER; it applies to new clusters only. */
   readonly preferred: DriverFlags['driver'];
-  readonly stored: EngineName | undefined;
+  readonly stored: EngineName | 'simulated' | undefined;
   readonly hasNativeCluster: boolean;
   /** The cluster is root's, and the user forgot sudo. */
   readonly hasSystemCluster: boolean;
@@ -36,7 +36,7 @@ export interface DriverFacts {
 }
 
 /** "detect": an engine if one is installed. A cluster keeps the driver that it was created with. */
-export function chooseDriver(facts: DriverFacts): EngineName | 'native' | 'detect' {
+export function chooseDriver(facts: DriverFacts): EngineName | 'native' | 'simulated' | 'detect' {
   const { asked, dataDir } = facts;
   const existing = facts.stored ?? (facts.hasNativeCluster ? 'native' : undefined);
   if (existing && asked && asked !== existing)

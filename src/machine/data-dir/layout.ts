@@ -42,6 +42,7 @@ export const BUILD_DIR = /\d+\.\d+\.\d+-[\w.-]+-[0-9a-f]{8}(\.new)?/;
 const coreLayout: readonly LayoutEntry[] = [
   file(/skiff-(ownership|server|agent)\.json/),
   file('cluster.json', 'up'),
+  file(/skiff(-[0-9a-f]{6})?-server\.pid(\.command)?/),
   file('role-change.json', 'up'),
   file('saved-kubelet-config.json', 'up'),
   directory('settings', undefined, file(/(agreed|sources)\.json|[a-z0-9-]+-[0-9a-f]{32}/, 'up')),

@@ -10,6 +10,7 @@ import { type FoundEntry, isDirectory, matchesLayout, scanDataDir, type Writer }
 import { isLegacyDataDir, legacySpelling } from './legacy-data-dir.ts';
 import { type OwnershipRecord, readOwnership, writeOwnership } from './ownership-record.ts';
 import type { ClusterPaths } from './paths.ts';
+import { refuseSimulated } from './simulated.ts';
 
 /** The agent runs with umask 022, so only these directories' modes keep other users away from pods' data. */
 const agentDirectories = ['agent', 'volumes', 'containerd', 'cni'];
@@ -71,6 +72,7 @@ function claim(paths: ClusterPaths, writers: readonly Writer[]): OwnershipRecord
   const { dataDir } = paths;
   if (existsSync(driverRecordFile(dataDir)))
     throw new ConfigurationError(`The cluster in ${dataDir} runs in a container. Choose another --data-dir for this.`);
+  if (writers.some((writer) => writer !== 'server')) refuseSimulated(dataDir);
   const missing = missingPaths(dataDir);
   // Scan first: a component that starts concurrently writes its record before any other file.
   const found = scanDataDir(dataDir, () => true);

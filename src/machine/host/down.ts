@@ -12,6 +12,7 @@ import { claimDataDir } from '../data-dir/ownership.ts';
 import { readOwnership, writeOwnership } from '../data-dir/ownership-record.ts';
 import { type ClusterPaths, clusterPaths } from '../data-dir/paths.ts';
 import { removeRuntimeDirs, requireOwnInstance } from '../data-dir/run-dir.ts';
+import { isSimulatedCluster } from '../data-dir/simulated.ts';
 import { stopMember } from '../ha/etcd/exports.ts';
 import { removeMarker } from '../supervisor/crash-guard/marker-place.ts';
 import { findInstallation, type Installation, startCommand } from '../supervisor/installation.ts';
@@ -69,7 +70,7 @@ export async function withInstallation(
     return true;
   };
   const exists = findInstallation(paths) !== undefined;
-  if (exists && process.platform !== 'linux')
+  if (exists && process.platform !== 'linux' && !isSimulatedCluster(paths.dataDir))
     throw new ConfigurationError(
       `This command needs Linux. Stop "skiff server" with Ctrl-C; its data is in ${paths.dataDir}.`,
     );

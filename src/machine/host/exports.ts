@@ -2,7 +2,7 @@
 export { failed, formatStatus, passed } from './checks/checks.ts';
 export { findClosedPorts } from './checks/firewall-check.ts';
 export { foreignNetworkProblem } from './checks/foreign-network.ts';
-export { checkNode, checkNodeIp, isPortFree } from './checks/preflight.ts';
+export { checkNode, checkNodeIp, checkPort, isPortFree } from './checks/preflight.ts';
 export type { Declared as DeclaredConfig } from './config/plan.ts';
 export { stopInstallation } from './down.ts';
 export { buildImage, buildWith, loadedAmong, readDockerfile, wantedBuilder } from './images/build/build-image.ts';
@@ -19,8 +19,9 @@ export { checkUserKubeconfigs, trackRenewals } from './kubeconfig/kubeconfig-exp
 export { giveToSudoUser } from './kubeconfig/sudo-user.ts';
 export { addUserContext, removeUserContexts, userKubeconfigFiles } from './kubeconfig/user-kubeconfig.ts';
 export { type ClusterSummary, listClusters } from './list.ts';
+export { fileSize } from './logs/log-reader.ts';
 export type { LogsOptions } from './logs/logs.ts';
-export { nextSteps } from './next-steps.ts';
+export { kubectlCommand, nextSteps } from './next-steps.ts';
 export { startNodePaths } from './node-paths/start.ts';
 export { startNodeNetworkController } from './nodes/controller.ts';
 export { issueCredentials } from './nodes/credentials.ts';
@@ -34,6 +35,7 @@ export { type Grant, grantPath, storeFileCopy, writeOwner } from './project-dirs
 export { hideProjectDirs, showPath } from './project-dirs/mounts.ts';
 export { namedPaths, pathsInUse } from './project-dirs/named-paths.ts';
 export { grantKeeper, namespaceUid, startProjectDirs } from './project-dirs/start.ts';
+export { waitFor, waitUntilReady } from './readiness.ts';
 export { announceRegistry } from './registry/announce.ts';
 export { reset } from './reset.ts';
 export type { RetireOptions } from './retire/retire.ts';
@@ -51,12 +53,15 @@ export { removeDataDir } from './teardown/remove-data-dir.ts';
 export { runtimeDirs } from './teardown/runtime-dirs.ts';
 export { removeServerFiles } from './teardown/server-files.ts';
 export { TransientVolumes } from './teardown/transient-volumes.ts';
+export { addContext } from './up/kubectl.ts';
+export { asksForEncryption } from './up/secrets-encryption.ts';
 export { installService, requireSystemd } from './up/service.ts';
 export { up } from './up/up.ts';
+export { refuseDowngrade } from './upgrade/downgrade.ts';
 export type { UpgradeFlags } from './upgrade/flags.ts';
 export { uninterrupted } from './upgrade/uninterrupted.ts';
 export { backUpBeforeUpgrade } from './upgrade/upgrade-backup.ts';
-export { startOrUpgrade } from './upgrade.ts';
+export { pruneBackups, startOrUpgrade } from './upgrade.ts';
 export { TAR_FLAGS, type VolumeCopies, volumeCopies } from './volume-copies.ts';
 
 export const loadHostChecks = () => import('./checks/checks.ts');

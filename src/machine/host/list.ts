@@ -6,7 +6,8 @@ import { driverRecordFile } from '../data-dir/driver-record.ts';
 import { resolveSymlinks } from '../data-dir/files.ts';
 import { clusterPaths } from '../data-dir/paths.ts';
 import { startedDataDirs } from '../data-dir/run-dir.ts';
-import { findInstallation } from '../supervisor/installation.ts';
+import { isSimulatedCluster } from '../data-dir/simulated.ts';
+import { findInstallation, valuesOf } from '../supervisor/installation.ts';
 import { componentState } from '../supervisor/supervision.ts';
 import { parentCluster } from './nodes/topology.ts';
 
@@ -52,6 +53,10 @@ async function summarize(cluster: Pick<ClusterSummary, 'name' | 'dataDir'>): Pro
     ...cluster,
     state: states.some(({ mode }) => mode !== 'stopped') ? 'running' : 'stopped',
     nodes: components.includes('agent') ? 1 + (settings?.workers?.length ?? 0) : 0,
+    ...(isSimulatedCluster(paths.dataDir) && {
+      driver: 'simulated',
+      nodes: Number(valuesOf(installation, 'server').get('simulated-nodes')),
+    }),
     server: kubeconfig && loadKubeconfig(kubeconfig).server,
     context: ownership.kubeconfigs.at(-1)?.context,
   };

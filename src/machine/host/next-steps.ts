@@ -2,9 +2,11 @@ import { findProgram } from '../../lib/process/find-program.ts';
 import { commandFor, skiffCommand } from '../data-dir/invocation.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
 
+export const kubectlCommand = (): string => (findProgram('kubectl') ? 'kubectl' : `${skiffCommand()} kubectl`);
+
 /** Paragraphs that follow a successful `skiff up`. */
 export function nextSteps(paths: ClusterPaths, started: boolean): string[] {
-  const kubectl = findProgram('kubectl') ? 'kubectl' : `${skiffCommand()} kubectl`;
+  const kubectl = kubectlCommand();
   const examples = `Try:
   ${kubectl} get nodes
   ${kubectl} create deployment web --image=IMAGE --replicas=3

@@ -79,7 +79,7 @@ export async function waitUntilNodeReady(node: NodeTarget, start: Start, detail:
 }
 
 /** `probe` resolves with the reason why the component is not ready, or with undefined. */
-async function waitFor(
+export async function waitFor(
   { paths, component, logs }: { readonly paths: ClusterPaths; readonly component: Component; readonly logs: string },
   start: Start,
   probe: () => Promise<string | undefined>,

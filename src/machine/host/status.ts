@@ -16,6 +16,7 @@ import { commandFor } from '../data-dir/invocation.ts';
 import { logFile } from '../data-dir/log-files.ts';
 import { noClusterCause, noClusterRemedy } from '../data-dir/no-cluster.ts';
 import { type ClusterPaths, clusterPaths } from '../data-dir/paths.ts';
+import { isSimulatedCluster } from '../data-dir/simulated.ts';
 import { checkMember, isMember } from '../ha/etcd/exports.ts';
 import { checkManifests } from '../manifests/exports.ts';
 import { checkFloatingAddress, checkSecretsEncryption } from '../membership/exports.ts';
@@ -80,6 +81,7 @@ export async function status(dataDir: string, checkWorkloads: WorkloadCheck): Pr
   const paths = clusterPaths(dataDir);
   const installation = findInstallation(paths);
   const components = installation?.components ?? [];
+  const simulated = isSimulatedCluster(paths.dataDir);
   const report = (state: StatusReport['state'], checks: readonly CheckResult[]): StatusReport => ({
     healthy: checks.every(({ healthy }) => healthy),
     state,
@@ -87,14 +89,14 @@ export async function status(dataDir: string, checkWorkloads: WorkloadCheck): Pr
     commit: skiffCommit,
     dataDir: paths.dataDir,
     components,
-    checks,
+    checks: simulated ? [passed('driver', 'simulated: pods run no program'), ...checks] : checks,
   });
   if (!installation || components.length === 0)
     return report('absent', [failed('cluster', noClusterCause(paths), noClusterRemedy(paths))]);
   // Processes are found through /proc; other platforms have only the API checks.
-  if (process.platform !== 'linux')
-    return report('running', [...(await checkApi(installation, checkWorkloads)), ...checkQuarantine(paths.quarantine)]);
   const states = { server: await componentState(paths, 'server'), agent: await componentState(paths, 'agent') };
+  if (process.platform !== 'linux' && !(simulated && states.server.mode === 'stopped'))
+    return report('running', [...(await checkApi(installation, checkWorkloads)), ...checkQuarantine(paths.quarantine)]);
   if (components.every((component) => states[component].mode === 'stopped'))
     return report('stopped', [
       ...(await checkUpgrade(paths)),
@@ -111,7 +113,7 @@ export async function status(dataDir: string, checkWorkloads: WorkloadCheck): Pr
     checkClusterSettings(installation),
     checkApi(installation, checkWorkloads),
     ...nodeChecks,
-    checkFirewall(paths),
+    simulated ? [] : checkFirewall(paths),
     checkWorkers(paths, workers),
     withOwnDirs.flatMap((node) => checkHiddenHostDirs(node.name, privateDirsOf(node.paths).hidingHosts())),
     states.server.pid === undefined ? [] : checkState(paths, states.server.pid),

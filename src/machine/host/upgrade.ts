@@ -104,7 +104,7 @@ const fateOfPods = ({ recreatePods }: UpgradeFlags) =>
 /** With more backups than this, an upgrade says how to delete them. */
 const MANY_BACKUPS = 3;
 
-function pruneBackups(paths: Installation['paths'], fresh: string | undefined, options: UpgradeOptions): void {
+export function pruneBackups(paths: Installation['paths'], fresh: string | undefined, options: UpgradeOptions): void {
   const { keepUpgradeBackups, progress } = options;
   if (keepUpgradeBackups !== undefined) {
     for (const file of pruneUpgradeBackups(paths.dataDir, keepUpgradeBackups, fresh)) progress.say(`Deleted ${file}.`);

@@ -2,10 +2,11 @@
 import { flagName } from './model/flags.ts';
 import type { SettingName } from './table.ts';
 
-/** Flags that select a cluster or join one. They are on command lines, and are no settings. */
+/** Flags that select a cluster, join one or name its driver. They are on command lines, and are no settings. */
 type CommandFlag =
   | 'data-dir'
   | 'name'
+  | 'simulated-nodes'
   | 'kubeconfig'
   | 'join'
   | 'server'

@@ -9,6 +9,7 @@ import { findOwnership } from '../data-dir/ownership.ts';
 import type { OwnershipRecord } from '../data-dir/ownership-record.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
 import { type ClusterSettings, componentArgs, readSettings } from '../data-dir/settings.ts';
+import { isSimulatedCluster } from '../data-dir/simulated.ts';
 import { type Component, components } from '../settings/model/flags.ts';
 import { SettingValues } from '../settings/values.ts';
 import { type Launch, readLaunch } from './launch-record.ts';
@@ -68,6 +69,7 @@ export function launchOf({ launches, paths }: Installation, component: Component
 
 /** The command that restarts the installation. Not always `up`, which would add a node to a standalone server. */
 export function startCommand({ paths, settings, components, launches }: Installation): string {
+  if (isSimulatedCluster(paths.dataDir)) return commandFor(paths, 'up');
   const [first = 'server'] = components;
   const launch = launches[first];
   if (settings || components.length === 0 || hasUnit(paths, first) || (first === 'agent' && launch))

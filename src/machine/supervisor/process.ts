@@ -1,4 +1,4 @@
-import { spawn } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { closeSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { isErrno } from '../../lib/errors/errno.ts';
@@ -31,8 +31,17 @@ function statFields(pid: number): string[] {
   }
 }
 
+/** For macOS, which has no /proc. */
+function startTimeFromPs(pid: number): string | undefined {
+  const options = { encoding: 'utf8', env: { LC_ALL: 'C', TZ: 'UTC' }, timeout: 60_000 } as const;
+  const { stdout } = spawnSync('/bin/ps', ['-o', 'state=', '-o', 'lstart=', '-p', String(pid)], options);
+  const [state, ...time] = (stdout ?? '').trim().split(/\s+/);
+  return state && !state.startsWith('Z') ? time.join('-') : undefined;
+}
+
 /** Undefined for a zombie too. */
 function startTimeOf(pid: number): string | undefined {
+  if (process.platform === 'darwin') return startTimeFromPs(pid);
   const fields = statFields(pid);
   return fields[0] === 'Z' ? undefined : fields[19];
 }

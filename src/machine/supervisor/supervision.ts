@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { isSystemdRunning, systemdManagesCgroups, TransientUnits } from '../../node/dataplane/systemd.ts';
 import { logFile } from '../data-dir/log-files.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
+import { isSimulatedCluster } from '../data-dir/simulated.ts';
 import type { Component } from '../settings/model/flags.ts';
 import { componentProcesses } from './component-processes.ts';
 import { commandLine, type Launch } from './launch-record.ts';
@@ -20,7 +21,9 @@ export interface ComponentState {
   readonly pid: number | undefined;
 }
 
-const pidFile = (paths: ClusterPaths, component: Component) => join(paths.runDir, `${component}.pid`);
+/** A simulated cluster needs no access to /run. A copy of its directory has another `instance`, and so ignores the file. */
+const pidFile = ({ dataDir, runDir, instance }: ClusterPaths, component: Component) =>
+  isSimulatedCluster(dataDir) ? join(dataDir, `${instance}-${component}.pid`) : join(runDir, `${component}.pid`);
 
 /** The pid of the restart loop that runs a component. */
 export const supervisorOf = (paths: ClusterPaths, component: Component): number | undefined =>

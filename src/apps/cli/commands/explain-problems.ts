@@ -8,6 +8,7 @@ import type { Client } from '../../../kube/client/client.ts';
 import type { ClusterFlags } from '../../../kube/component-base/addon-cli.ts';
 import { UsageError } from '../../../kube/component-base/cli/usage-error.ts';
 import { realClock } from '../../../lib/async/clock.ts';
+import { isSimulatedCluster } from '../../../machine/data-dir/simulated.ts';
 import {
   diagnoseCluster,
   findKind,
@@ -59,6 +60,11 @@ async function questionOf(client: Client, operand: string | undefined, namespace
   return [{ namespace, object }, `for ${objectText(refOf(object))}`];
 }
 
+function noteSimulation({ dataDir }: ProblemFlags, { config }: Awaited<ReturnType<typeof targetOf>>): void {
+  if (isSimulatedCluster(dataDir) && isServedBy(dataDir, config))
+    console.error('The cluster is simulated: its pods run no program, and nothing answers at a Service or an Ingress.');
+}
+
 /** Sets the exit code to 1 if a problem is an error. */
 export async function printProblems(operand: string | undefined, flags: ProblemFlags): Promise<void> {
   const target = await targetOf(flags);
@@ -79,6 +85,7 @@ export async function printProblems(operand: string | undefined, flags: ProblemF
       ? JSON.stringify(diagnosis, null, 2)
       : formatDiagnosis(diagnosis, scope, operand !== undefined),
   );
+  noteSimulation(flags, target);
   if (!diagnosis.healthy) process.exitCode = 1;
 }
 
@@ -108,4 +115,5 @@ export async function printPod(name: string, flags: PodFlags): Promise<void> {
     for (const line of await explainPod(client, realClock, namespace, name, { ...flags, configuration }))
       console.log(line);
   });
+  noteSimulation(flags, target);
 }

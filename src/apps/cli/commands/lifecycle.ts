@@ -37,6 +37,7 @@ Examples:
   skiff up
   skiff up --name staging --nodes 3 --registry
   skiff up --driver docker --publish 8080:80
+  skiff up --driver simulated --nodes 10
   skiff up --config cluster.yaml`,
   );
   command.addOption(new Option('--resume-upgrade', 'Continue an upgrade whose command was killed').hideHelp());

@@ -1,5 +1,6 @@
 import { Command, Option } from 'commander';
 import { loadServer, type ServerOptions } from '../../../daemons/exports.ts';
+import { parseCount } from '../../../kube/component-base/cli/usage-error.ts';
 import { defaultDataDir } from '../../../machine/data-dir/paths.ts';
 import { serverSettings } from '../../../machine/settings/server.ts';
 import { addJoinFlags } from '../flags/join.ts';
@@ -11,6 +12,9 @@ export function serverCommand(): Command {
     .option('--data-dir <dir>', 'Data directory', defaultDataDir);
   addSettings(command, serverSettings);
   command.addOption(new Option('--check-only', 'Read the flags and their files, and exit').hideHelp());
+  command.addOption(
+    new Option('--simulated-nodes <count>', 'For the simulated driver').argParser(parseCount).hideHelp(),
+  );
   return addJoinFlags(command).action(
     async (options: ServerOptions & { readonly logLevel: string; readonly checkOnly?: boolean }) => {
       const { checkServer, runServer } = await loadServer();

@@ -6,7 +6,6 @@ import { dirname, join, resolve } from 'node:path';
 import type { Command } from 'commander';
 import { consoleProgress } from '../../../kube/component-base/cli/progress.ts';
 import { UsageError } from '../../../kube/component-base/cli/usage-error.ts';
-import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import {
   chooseDriver,
@@ -24,6 +23,7 @@ import { resolveSymlinks } from '../../../machine/data-dir/files.ts';
 import { findOwnership } from '../../../machine/data-dir/ownership.ts';
 import { clusterPaths, defaultDataDir, systemDataDir } from '../../../machine/data-dir/paths.ts';
 import type { RequestedSettings } from '../../../machine/data-dir/settings.ts';
+import { isSimulatedCluster } from '../../../machine/data-dir/simulated.ts';
 import { loadHostPreflight } from '../../../machine/host/exports.ts';
 import { loadSavedFile } from '../../../machine/saved-cluster/exports.ts';
 import { overrideFlags } from '../../../machine/settings/model/flags.ts';
@@ -77,14 +77,14 @@ async function choose(given: string, name: string | undefined, flags: DriverFlag
     dataDir,
     asked: flags.driver,
     preferred: parseDriver('SKIFF_DRIVER', process.env.SKIFF_DRIVER),
-    stored: readDriverRecord(dataDir)?.driver,
+    stored: isSimulatedCluster(dataDir) ? 'simulated' : readDriverRecord(dataDir)?.driver,
     hasNativeCluster: findOwnership(paths) !== undefined,
     hasSystemCluster:
       given === defaultDataDir ? existsSync(systemDataDir) : given.startsWith(systemDataDir) && existsSync(given),
     canRunNatively,
   });
   const request = { dataDir, name, flags, progress: consoleProgress() };
-  if (choice !== 'native' && choice !== 'detect') return { ...request, driver: choice } satisfies DriverRequest;
+  if (choice === 'docker' || choice === 'podman') return { ...request, driver: choice } satisfies DriverRequest;
   if (choice === 'detect') {
     const { engine, info } = await detectEngine();
     return { ...request, driver: engine.name, info } satisfies DriverRequest;
@@ -92,18 +92,21 @@ async function choose(given: string, name: string | undefined, flags: DriverFlag
   const [unused] = containerOnlyFlags(flags);
   if (unused)
     throw new UsageError(`${unused} is a flag of the container driver: add --driver docker or --driver podman.`);
-  return undefined;
+  return choice === 'simulated' ? choice : undefined;
 }
 
 /** Throws with both ways out, since a native node is impossible too. */
 async function detectEngine() {
   const { findEngine } = await loadDriverEngine();
   return findEngine().catch(async (error: unknown) => {
-    const { checkNode } = await loadHostPreflight();
+    const { checkNode, NoContainersError } = await loadHostPreflight();
     const native = await Promise.resolve()
       .then(checkNode)
-      .then(() => '', messageOf);
-    throw new ConfigurationError(`${native} For a cluster in a container: ${messageOf(error)}`.trim());
+      .then(
+        () => '',
+        (refusal: unknown) => (refusal instanceof NoContainersError ? refusal.problem : messageOf(refusal)),
+      );
+    throw new NoContainersError(`${native} For a cluster in a container: ${messageOf(error)}`.trim());
   });
 }
 
@@ -133,6 +136,7 @@ export async function up(command: Command): Promise<number | undefined> {
   if (mode && !readDriverRecord(resolveSymlinks(dataDir)) && !findOwnership(clusterPaths(dataDir))) return undefined;
   const request = await choose(dataDir, name, flags, process.platform === 'linux' && process.getuid?.() === 0);
   if (!request) return undefined;
+  if (request === 'simulated') return (await import('./simulated.ts')).upSimulated(command);
   const ofMachines = givenMachineFlag(command);
   if (ofMachines) {
     throw new UsageError(
@@ -165,5 +169,8 @@ export async function restore(command: Command): Promise<number | undefined> {
   const request = verifyOnly
     ? undefined
     : await choose(dataDir, name, readDriverFlags(command), process.platform === 'linux');
-  return request && (await import('./files.ts')).restore(request, command);
+  if (request !== 'simulated') return request && (await import('./files.ts')).restore(request, command);
+  if (command.getOptionValue('driver') && !isSimulatedCluster(dataDir))
+    throw new UsageError('Leave out --driver simulated: a restored cluster is simulated if the original was.');
+  return undefined;
 }

@@ -60,3 +60,29 @@ const routes: Readonly<Record<string, Route>> = {
 export function routeOf(path: readonly string[]): Route | undefined {
   return path.length === 0 ? undefined : (routes[path.join(' ')] ?? routeOf(path.slice(0, -1)));
 }
+
+const noContainers = 'Its pods run no program, and have no images or files';
+const alone = 'It is one process, which other machines cannot reach';
+
+/** Why a command is refused for a simulated cluster. The others work as for any server. "" makes an exception. */
+const simulatedRefusals: Readonly<Record<string, string>> = {
+  image: noContainers,
+  'image cache': '',
+  compose: noContainers,
+  'compose config': '',
+  'compose convert': '',
+  'compose version': '',
+  'volume move': noContainers,
+  node: '"skiff up --nodes COUNT" sets the number of its nodes, and "kubectl get nodes" lists them',
+  save: '"skiff backup" and "skiff restore" copy it',
+  backups: '"skiff backup" and "skiff up --backup-interval" save its objects',
+  upgrade: '"skiff up" upgrades it',
+  service: '"skiff up" starts it again after a boot',
+  [FOLLOW_COMMAND]: alone,
+  etcd: alone,
+  'token create': alone,
+};
+
+export function simulatedRefusal(path: readonly string[]): string {
+  return path.length === 0 ? '' : (simulatedRefusals[path.join(' ')] ?? simulatedRefusal(path.slice(0, -1)));
+}

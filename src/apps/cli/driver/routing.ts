@@ -6,6 +6,8 @@ import { DRIVER_HOST_VARIABLE, type DriverHost, driverHost } from '../../../mach
 import { driverRecordFile } from '../../../machine/data-dir/driver-record.ts';
 import { resolveSymlinks } from '../../../machine/data-dir/files.ts';
 import { commandFor } from '../../../machine/data-dir/invocation.ts';
+import { isSimulatedCluster } from '../../../machine/data-dir/simulated.ts';
+import { hasContext } from '../commands/admin-kubeconfig.ts';
 import { lineage } from '../flags/lineage.ts';
 import { recordOptions } from './command-line.ts';
 
@@ -32,12 +34,23 @@ async function dataDirOf(name: string, action: Command): Promise<string | undefi
   return (await import('../commands/up-flags.ts')).readUpFlags(action).dataDir;
 }
 
+async function refuseIfSimulated(path: readonly string[], dataDir: string, action: Command): Promise<undefined> {
+  // A context of a cluster elsewhere leaves the default data directory in place.
+  if (hasContext(action.opts()) && action.getOptionValueSource('dataDir') === 'default') return;
+  const refusal = (await import('./routes.ts')).simulatedRefusal(path);
+  if (!refusal) return;
+  throw new ConfigurationError(
+    `"skiff ${path.join(' ')}" is not available for ${dataDir}, whose cluster is simulated. ${refusal}. To use a cluster with real nodes, give its --name.`,
+  );
+}
+
 /** Undefined lets the command's own action run. */
 async function route(action: Command): Promise<number | undefined> {
   const path = lineage(action).map((command) => command.name());
   const name = path.join(' ');
   if (name === 'up' || name === 'restore') return (await import('./create.ts'))[name](action);
   const given = await dataDirOf(name, action);
+  if (given && isSimulatedCluster(given)) return refuseIfSimulated(path, given, action);
   if (!given || !existsSync(driverRecordFile(given))) return undefined;
   const dataDir = resolveSymlinks(given);
   const { routeOf } = await import('./routes.ts');

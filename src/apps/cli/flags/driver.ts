@@ -2,14 +2,14 @@ import { type Command, Option } from 'commander';
 import { repeatedOption } from '../../../kube/component-base/cli/values.ts';
 import { engineNames } from '../../../machine/data-dir/driver-record.ts';
 
-export const driverNames = ['native', ...engineNames] as const;
+export const driverNames = ['native', ...engineNames, 'simulated'] as const;
 
 /** The flags of `up` and `restore` that src/apps/cli/driver reads. */
 export function addDriverFlags(command: Command, defaultDriver: string): Command {
   const options = [
     new Option(
       '--driver <name>',
-      `Run a new cluster natively or in a container: ${driverNames.join(', ')} (default: ${defaultDriver})`,
+      `Run a new cluster natively, in a container, or with pods that run no program: ${driverNames.join(', ')} (default: ${defaultDriver})`,
     ),
     new Option('--image <name>', 'Node image (default: built on first use)'),
     new Option('--base-image <name>', 'Debian image with Node.js to build it from (default: node:24-trixie-slim)'),

@@ -63,7 +63,7 @@ export function readMachineFlags(command: Command): MachineRequest {
 }
 
 /** A decision about one upgrade, so a --config file, which is used again, may not set it. */
-function readUpgradeEtcd(command: Command): boolean {
+export function readUpgradeEtcd(command: Command): boolean {
   const { config, upgradeEtcd = false } = command.opts<{ config?: string; upgradeEtcd?: boolean }>();
   if (config === undefined || !readFlagFile(config, command.options).has('upgrade-etcd')) return upgradeEtcd;
   throw new UsageError(`--config: ${config}: remove upgrade-etcd, and pass --upgrade-etcd when you need it`);

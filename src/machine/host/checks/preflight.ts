@@ -31,29 +31,55 @@ export function missingPackages(): string[] {
   return [...new Set(missing), ...(findCniBinDir() ? [] : [cniPackage])];
 }
 
-/** Throws a ConfigurationError if this host or this user cannot run containers. */
-export function checkNode(): void {
-  const refusal = (problem: string) =>
-    new ConfigurationError(
-      `${problem}. For a control plane with simulated nodes instead: "${skiffCommand()} server", then "${skiffCommand()} simulate".`,
+/** This machine or this user cannot run containers. */
+export class NoContainersError extends ConfigurationError {
+  /** The cause and its remedy. */
+  readonly problem: string;
+
+  constructor(problem: string) {
+    super(
+      `${problem.replace(/\.$/, '')}. For a new cluster whose pods run no program: ${skiffCommand()} up --driver simulated`,
     );
-  if (process.platform !== 'linux') throw refusal(`Containers need Linux, this is ${process.platform}`);
-  if (process.getuid?.() !== 0) throw refusal('Running containers needs root: try again with sudo');
+    this.problem = problem;
+  }
+}
+
+/** capabilities(7) */
+const capabilityBits = { CAP_NET_ADMIN: 12n, CAP_SYS_ADMIN: 21n };
+
+/** Why not even root can run containers here. The bounding set also limits what sudo gives. */
+export function privilegeProblem(status = readIfPresent('/proc/self/status') ?? ''): string | undefined {
+  if (process.platform !== 'linux') return `Containers need Linux, this is ${process.platform}.`;
+  const bounding = /^CapBnd:\s*([0-9a-f]+)$/m.exec(status)?.[1];
+  const missing = Object.entries(capabilityBits).filter(
+    ([, bit]) => bounding && !((BigInt(`0x${bounding}`) >> bit) & 1n),
+  );
+  if (missing.length === 0) return undefined;
+  return `Running containers needs root with ${missing.map(([name]) => name).join(' and ')}, which nobody has here: a container needs --privileged.`;
+}
+
+/** Throws a NoContainersError. */
+export function checkNode(): void {
+  const problem = privilegeProblem();
+  if (problem) throw new NoContainersError(problem);
+  if (process.getuid?.() !== 0) throw new NoContainersError('Running containers needs root: try again with sudo.');
   const missing = missingPackages();
   if (missing.length > 0)
-    throw refusal(`Missing for running containers: ${missing.join(', ')}. ${installHint(missing, readOsRelease())}`);
+    throw new NoContainersError(
+      `Missing for running containers: ${missing.join(', ')}. ${installHint(missing, readOsRelease())}`,
+    );
   checkHostsFile();
 }
 
 /** Minimal root file systems lack the file, and every sandbox would then fail on a node that reports Ready. */
 export function checkHostsFile(exists: (file: string) => boolean = existsSync): void {
   if (exists('/etc/hosts')) return;
-  throw new ConfigurationError(
+  throw new NoContainersError(
     '/etc/hosts is missing, and containerd copies it for each pod. Create it: echo "127.0.0.1 localhost" >/etc/hosts',
   );
 }
 
-/** Throws a ConfigurationError if a program is too old, or the kernel lacks what every node needs. Returns warnings. */
+/** Throws a NoContainersError if a program is too old, or the kernel lacks what every node needs. Returns warnings. */
 export async function checkInstalledPrograms(): Promise<string[]> {
   const programs = checkPrograms({ run, findProgram, cniBinDir: findCniBinDir() ?? '', osRelease: readOsRelease() });
   const kernel = Promise.all([requireKernelFeatures(run), requireCgroupControllers(CGROUP_MOUNT)]);
@@ -61,9 +87,13 @@ export async function checkInstalledPrograms(): Promise<string[]> {
   const firewall = readFirewall(run, ['IPv4', 'IPv6']).then(acceptRuleWarnings, () => []);
   await Promise.allSettled([programs, kernel, firewall]);
   // A broken program comes first, because it also fails the kernel's probes.
-  const warnings = await programs;
-  await kernel;
+  const warnings = await programs.catch(refuse);
+  await kernel.catch(refuse);
   return [...warnings, ...(await firewall)];
+}
+
+function refuse(error: unknown): never {
+  throw error instanceof ConfigurationError ? new NoContainersError(error.message) : error;
 }
 
 const readOsRelease = () => readIfPresent('/etc/os-release') ?? readIfPresent('/usr/lib/os-release') ?? '';
@@ -75,7 +105,8 @@ function tryListen(port: number, host: string): Promise<Error | undefined> {
   });
 }
 
-export const isPortFree = async (port: number): Promise<boolean> => !(await tryListen(port, '0.0.0.0'));
+export const isPortFree = async (port: number, address = '0.0.0.0'): Promise<boolean> =>
+  !(await tryListen(port, address));
 
 export async function checkPort(port: number, address: string): Promise<void> {
   const error = await tryListen(port, address);

@@ -3,6 +3,7 @@ import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
 import { withInheritedFlags } from '../../cluster-settings/exports.ts';
 import { noClusterError } from '../../data-dir/no-cluster.ts';
 import { clusterPaths } from '../../data-dir/paths.ts';
+import { isSimulatedCluster } from '../../data-dir/simulated.ts';
 import type { StoredFlags } from '../../settings/model/flags.ts';
 import { findSetting } from '../../settings/table.ts';
 import { SettingValues } from '../../settings/values.ts';
@@ -19,6 +20,10 @@ export function requireInstallation(dataDir: string): Installation {
 export function optionalFlags(installation: Installation): Required<StoredFlags> {
   const { settings, components, paths } = installation;
   if (settings) return { serverFlags: settings.serverFlags ?? [], agentFlags: settings.agentFlags ?? [] };
+  if (isSimulatedCluster(paths.dataDir)) {
+    const fixed = ['simulated-nodes', 'bind-address', 'secure-port', 'service-cluster-ip-range'] as const;
+    return { serverFlags: valuesOf(installation, 'server').without(...fixed).flags, agentFlags: [] };
+  }
   if (components.includes('server'))
     throw new ConfigurationError(
       `${paths.dataDir} was set up by "skiff server", whose command line is its configuration. Run that command with the new flags.`,

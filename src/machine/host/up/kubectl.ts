@@ -28,7 +28,7 @@ export const warnOfFloatingAddress: Step = {
 };
 
 /** Returns where kubectl finds the cluster. A user who switched contexts since the start keeps their choice. */
-function addContext({ paths, ownership }: Prepared, started: boolean): string {
+export function addContext({ paths, ownership }: Pick<Prepared, 'paths' | 'ownership'>, started: boolean): string {
   try {
     const { context, files } = addUserContext(paths, ownership, { keepCurrent: !started, env: process.env });
     return `context "${context}" in ${files.join(' and ')}`;

@@ -6,8 +6,10 @@ import { clearEnableRequest, loadSecretsEncryptionApi, requestEnable } from '../
 import { SettingValues } from '../../settings/values.ts';
 import type { Run, Step } from './step.ts';
 
-const isAsked = ({ asked: { serverFlags = [] }, installation: { paths } }: Run) =>
-  parseBool(new SettingValues(serverFlags).get('secrets-encryption') ?? '') === true && existsSync(paths.certificates);
+export const asksForEncryption = ({ serverFlags }: Run['asked']): boolean =>
+  parseBool(new SettingValues(serverFlags).get('secrets-encryption') ?? '') === true;
+
+const isAsked = ({ asked, installation: { paths } }: Run) => asksForEncryption(asked) && existsSync(paths.certificates);
 
 /** For a server that is about to start. */
 export const requestEncryption: Step = {

@@ -1,0 +1,81 @@
+import { statSync } from 'node:fs';
+import { messageOf } from '../../lib/errors/message-of.ts';
+import type { Progress } from '../../lib/progress.ts';
+import { skiffBuild } from '../../lib/version.ts';
+import { editedFiles } from '../cluster-settings/exports.ts';
+import { commandFor } from '../data-dir/invocation.ts';
+import { logFile } from '../data-dir/log-files.ts';
+import { serverRecordFile } from '../data-dir/simulated.ts';
+import {
+  backUpBeforeUpgrade,
+  checkPort,
+  fileSize,
+  pruneBackups,
+  refuseDowngrade,
+  type UpOptions,
+  waitFor,
+  waitUntilReady,
+} from '../host/exports.ts';
+import { changedSettings } from '../settings/changes.ts';
+import type { SettingValues } from '../settings/values.ts';
+import { keepBuild, pruneBuilds } from '../supervisor/builds.ts';
+import { type Installation, valuesOf } from '../supervisor/installation.ts';
+import { type Launch, readLastStart, writeLaunch } from '../supervisor/launch-record.ts';
+import { componentState, startComponent, stopComponent } from '../supervisor/supervision.ts';
+import { LOOPBACK } from './settings.ts';
+
+/** Brings the server to `values` and to this build. */
+export async function runServer(
+  installation: Installation,
+  values: SettingValues,
+  { progress, upgrade = {} }: UpOptions,
+): Promise<'started' | 'restarted' | 'unchanged'> {
+  const { paths } = installation;
+  if (!upgrade.allowDowngrade) refuseDowngrade(paths);
+  const [stored, last] = [valuesOf(installation, 'server'), readLastStart(paths.dataDir, 'server')];
+  const { mode } = await componentState(paths, 'server');
+  const launch = { args: values.args, cwd: '/', script: await keepBuild(paths.dataDir) };
+  const changes = [
+    ...changedSettings({ serverFlags: stored.flags }, { serverFlags: values.flags }),
+    ...editedFiles(paths, 'server', values),
+  ];
+  if (mode === 'supervisor' && changes.length === 0 && last?.script === launch.script) {
+    await waitUntilReady(installation, 'server', { time: 0, logSize: 0 }, () => {});
+    pruneBackups(paths, undefined, { ...upgrade, progress });
+    return 'unchanged';
+  }
+  const port = values.get('secure-port');
+  if (mode === 'stopped' || port !== stored.get('secure-port')) await checkPort(Number(port), LOOPBACK);
+  const needsBackup = last?.script && last.build !== skiffBuild && !upgrade.skipBackup;
+  const backup = needsBackup ? await backUpBeforeUpgrade({ paths, mode, build: last.build }, progress) : undefined;
+  if (backup) progress.say(`The backup from Skiff ${last?.build} is ${backup}.`);
+  if (last && upgrade.allowDowngrade) writeLaunch(paths.dataDir, 'server', { ...last, build: skiffBuild });
+  await restart(installation, launch, progress).catch(async (error: unknown) => {
+    if (!last || mode === 'stopped') throw error;
+    const outcome = await restart(installation, last, progress).then(() => 'The cluster runs as before.', messageOf);
+    throw new Error(`${messageOf(error)}\n${outcome}`);
+  });
+  await pruneBuilds(paths.dataDir, [launch.script]);
+  pruneBackups(paths, backup, { ...upgrade, progress });
+  return mode === 'stopped' ? 'started' : 'restarted';
+}
+
+/** A failure leaves no crash loop behind. */
+async function restart(installation: Installation, launch: Launch, progress: Progress): Promise<void> {
+  const { paths } = installation;
+  await stopComponent(paths, 'server');
+  const start = { time: Date.now(), logSize: fileSize(logFile(paths, 'server')) };
+  // The server replaces its record once its nodes have registered.
+  const recordInode = () => statSync(serverRecordFile(paths.dataDir)).ino;
+  const before = recordInode();
+  const probe = async () => (recordInode() === before ? 'the nodes have not registered yet' : undefined);
+  const server = { paths, component: 'server', logs: commandFor(paths, 'logs server') } as const;
+  await startComponent(paths, 'server', launch);
+  try {
+    await progress.step('Control plane', (detail) => waitUntilReady(installation, 'server', start, detail));
+    await progress.step('Simulated nodes', (detail) => waitFor(server, start, probe, detail));
+  } catch (error) {
+    await stopComponent(paths, 'server');
+    throw error;
+  }
+}

@@ -1,0 +1,113 @@
+import { ensureDefaultStorageClass } from '../../control-plane/controllers/exports.ts';
+import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
+import { messageOf } from '../../lib/errors/message-of.ts';
+import { plural } from '../../lib/plural.ts';
+import { finishInterruptedRestore } from '../backup/exports.ts';
+import { claimName, namedDataDirs } from '../data-dir/cluster-name.ts';
+import { clusterSelector, commandFor, skiffCommand } from '../data-dir/invocation.ts';
+import { withLock } from '../data-dir/lock.ts';
+import { claimDataDir, findOwnership } from '../data-dir/ownership.ts';
+import { type ClusterPaths, clusterPaths } from '../data-dir/paths.ts';
+import { isSimulatedCluster } from '../data-dir/simulated.ts';
+import {
+  addContext,
+  asksForEncryption,
+  isPortFree,
+  kubectlCommand,
+  removeDataDir,
+  type UpOptions,
+} from '../host/exports.ts';
+import { loadSecretsEncryptionApi } from '../membership/exports.ts';
+import { withClient } from '../pki/connect.ts';
+import { SettingValues } from '../settings/values.ts';
+import { findInstallation, valuesOf } from '../supervisor/installation.ts';
+import { readLastStart, writeLaunch } from '../supervisor/launch-record.ts';
+import { runServer } from './server.ts';
+import { LOOPBACK, refuseUnusable, serverValues } from './settings.ts';
+
+/** Apart from 6443 and those after it, which a later cluster with real nodes needs. */
+const PORTS = { first: 17_000, count: 1000 };
+
+/** Idempotent. `otherFlags` are given flags that only other drivers have. */
+export async function up(options: UpOptions, otherFlags: readonly string[]): Promise<void> {
+  if (process.platform === 'win32')
+    throw new ConfigurationError(
+      `The simulated driver needs /bin/sh. On Windows, run "${skiffCommand()} server" and "${skiffCommand()} simulate" in two terminals.`,
+    );
+  refuseUnusable(options.settings, otherFlags);
+  const paths = clusterPaths(options.dataDir);
+  const isNew = findOwnership(paths) === undefined;
+  if (isNew) claimDataDir(paths, 'up', 'server');
+  const done = await withLock(paths.dataDir, options.progress, async () => {
+    finishInterruptedRestore(paths);
+    const isEmpty = !findInstallation(paths)?.components.length;
+    if (!isEmpty && !isSimulatedCluster(paths.dataDir))
+      throw new ConfigurationError(`The cluster in ${paths.dataDir} is not simulated. Create another one with --name.`);
+    const started = await start(paths, options).catch(async (error: unknown) => {
+      const ownership = isNew && isEmpty && findOwnership(paths);
+      if (!ownership) throw error;
+      await removeDataDir(ownership);
+      throw new Error(`${messageOf(error).replace(/ Log: .*$/, '')} No cluster was created.`);
+    });
+    await finish(started, options);
+  });
+  if (!done) throw new Error(`${paths.dataDir} was removed by another command: try again.`);
+}
+
+async function start(paths: ClusterPaths, options: UpOptions) {
+  const { settings: asked, name } = options;
+  const stored = valuesOf(findInstallation(paths), 'server');
+  const port = asked.securePort ?? Number(stored.get('secure-port') ?? (await freePort(paths)));
+  const values = serverValues(stored, asked, port);
+  const claimed = claimDataDir(paths, 'server');
+  if (name !== undefined) claimName(claimed, name);
+  // From here on the directory is this driver's, even if the command is killed.
+  if (!isSimulatedCluster(paths.dataDir)) writeLaunch(paths.dataDir, 'server', { args: values.args, cwd: '/' });
+  const installation = findInstallation(paths);
+  if (!installation) throw new Error(`${paths.dataDir} was removed: try again.`);
+  return { installation, values, outcome: await runServer(installation, values, options) };
+}
+
+/** The search begins at a place of the directory's own, so that clusters that are created together differ. */
+async function freePort({ clusterId }: ClusterPaths): Promise<number> {
+  const taken = namedDataDirs()
+    .filter(({ dataDir }) => isSimulatedCluster(dataDir))
+    .map(({ dataDir }) => Number(SettingValues.fromArgs(readLastStart(dataDir, 'server')?.args).get('secure-port')));
+  for (let i = 0; i < PORTS.count; i++) {
+    const port = PORTS.first + ((Number(`0x0${clusterId}`) + i) % PORTS.count);
+    if (!taken.includes(port) && (await isPortFree(port, LOOPBACK))) return port;
+  }
+  throw new ConfigurationError(`No port from ${PORTS.first} is free on ${LOOPBACK}: choose one with --secure-port.`);
+}
+
+async function finish(
+  { installation: { paths, ownership }, values, outcome }: Awaited<ReturnType<typeof start>>,
+  { settings, progress }: UpOptions,
+): Promise<void> {
+  if (outcome !== 'unchanged') await withClient(paths.adminKubeconfig, ensureDefaultStorageClass, 60_000);
+  if (asksForEncryption(settings))
+    await (await loadSecretsEncryptionApi()).requestStatus(paths.adminKubeconfig, 'enable');
+  // Any user's default cluster has the context "skiff".
+  const instance = clusterSelector(paths) ? paths.instance : 'skiff';
+  const context = addContext({ paths: { ...paths, instance }, ownership }, outcome === 'started');
+  const state = outcome === 'unchanged' ? 'runs already' : 'is ready';
+  progress.say(`The simulated cluster ${state}: https://${LOOPBACK}:${values.get('secure-port')}, ${context}.`);
+  progress.say(
+    `It has ${plural(Number(values.get('simulated-nodes')), 'simulated node')}. Pods become Running, but run no program: they have no logs and serve no traffic.`,
+  );
+  if (outcome === 'started') progress.say(nextSteps(paths));
+}
+
+function nextSteps(paths: ClusterPaths): string {
+  const sudo = process.getuid?.() === 0 ? '' : 'sudo ';
+  const second = `up --name ${clusterSelector(paths) === '--name real' ? 'real-2' : 'real'}`;
+  return `
+Try:
+  ${kubectlCommand()} create deployment web --image=busybox:1.36 --replicas=3
+  ${kubectlCommand()} get pods
+  ${commandFor(paths, 'dashboard')}
+
+For real containers, start a second cluster in one of these ways:
+  ${skiffCommand()} ${second} --driver docker    # needs Docker; or --driver podman
+  ${sudo}${skiffCommand()} ${second} --driver native    # needs Linux and root; in a container, --privileged`;
+}
