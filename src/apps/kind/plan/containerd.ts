@@ -102,11 +102,12 @@ export function planContainerd(draft: Draft, patches: readonly string[], mounts:
   const registry = draft.section({
     config_path(dirs, path) {
       hasHostsDir = true;
+      // In a container, scripts fill the default directory later, with `docker exec`.
       for (const dir of String(dirs).split(':').filter(Boolean))
-        if (!registries.hostsDir(dir))
+        if (!registries.hostsDir(dir) && (draft.machine.isNative || dir.replace(/\/$/, '') !== DEFAULT_HOSTS_DIR))
           draft.warn(
             path,
-            `no extraMounts entry holds ${dir}, and "docker exec" cannot add files later; mount it, or use registry.mirrors`,
+            `no extraMounts entry holds ${dir}; "docker exec" can add files only to ${DEFAULT_HOSTS_DIR}, with KIND_EXPERIMENTAL_PROVIDER=docker`,
           );
     },
     mirrors: draft.section({}, (name) =>
@@ -132,8 +133,16 @@ export function planContainerd(draft: Draft, patches: readonly string[], mounts:
     sandbox_image: own,
     snapshotter: own,
     discard_unpacked_layers: own,
+    use_local_image_pull: own,
+    tolerate_missing_hugetlb_controller: own,
     enable_cdi: isOn,
-    containerd: draft.section({ snapshotter: own, discard_unpacked_layers: own, runtimes: draft.section({ runc }) }),
+    containerd: draft.section({
+      snapshotter: own,
+      discard_unpacked_layers: own,
+      disable_snapshot_annotations: own,
+      default_runtime_name: draft.fixed('runc'),
+      runtimes: draft.section({ runc }),
+    }),
   });
   const plugins = draft.section({
     'io.containerd.grpc.v1.cri': cri,

@@ -11,6 +11,9 @@ const isSkiffsOwn = (name: string) => /^(etcd-|secure-port$|advertise-address$|s
 /** Files repeat these beside service-account-issuer. The server uses its own key without being told. */
 const KUBEADM_KEYS = /^\/etc\/kubernetes\/pki\/sa\.(key|pub)$/;
 
+/** Flags for a component's own port. */
+const SERVING = /^((bind-)?address|(secure-)?port|tls-(min-version|cipher-suites)|authorization-always-allow-paths)$/;
+
 const logging = (draft: Draft) => ({
   v: draft.noEffect('Skiff has its own log levels'),
   profiling: draft.noEffect('Skiff serves no Go profiles'),
@@ -55,6 +58,8 @@ function apiServer(draft: Draft, mounts: NodeMounts): Handler {
           'bind-address': draft.noEffect('the API server listens on all addresses'),
           'kubelet-preferred-address-types': ownRoutes,
           'enable-aggregator-routing': ownRoutes,
+          'endpoint-reconciler-type': ownRoutes,
+          'allow-privileged': draft.fixed('true'),
         },
         (name) =>
           findSetting('server', name) && !isSkiffsOwn(name) ? serverFlag(draft, name, component, mounts) : undefined,
@@ -71,7 +76,12 @@ function inServer(draft: Draft, mounts: NodeMounts, flags: Readonly<Record<strin
       extraArgs: draft.section(logging(draft), (name) => {
         const own = Object.hasOwn(flags, name) && flags[name];
         if (own) return serverFlag(draft, own, component, mounts);
-        return /^(bind-address|secure-port|leader-elect.*|kube-api-(qps|burst))$/.test(name) ? shared : undefined;
+        if (name === 'allocate-node-cidrs') return draft.fixed('true');
+        if (name === 'enable-hostpath-provisioner')
+          return draft.noEffect('the default StorageClass provisions volumes');
+        if (name.startsWith('node-cidr-mask-size'))
+          return draft.noEffect("Skiff chooses the size of each node's range");
+        return SERVING.test(name) ? shared : undefined;
       }),
     });
 }
@@ -114,6 +124,8 @@ export function planProxyConfiguration(draft: Draft, document: Mapping): void {
     healthzBindAddress: address('proxy-healthz-bind-address'),
     conntrack: tuning,
     ipvs: tuning,
-    iptables: draft.section({ minSyncPeriod: tuning, syncPeriod: tuning }),
+    iptables: draft.section({}),
+    nftables: draft.section({}),
+    clientConnection: tuning,
   });
 }

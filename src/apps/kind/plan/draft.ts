@@ -1,6 +1,7 @@
 // What the translators of a kind file add to: flags of `skiff up`, and what differs or is refused.
 import { isJsonObject } from '../../../kube/schema/json/json.ts';
 import type { Minor } from '../../../lib/kubernetes-version.ts';
+import { isTuning } from './tuning.ts';
 
 /** What a plan needs to know about this machine. */
 export interface Machine {
@@ -30,6 +31,8 @@ export class Draft {
   readonly refusals = new Set<string>();
   /** By name, in `machine.filesDir`. */
   readonly files = new Map<string, string>();
+  /** Files and directories of the host with CAs that the nodes must trust. */
+  readonly authorities = new Set<string>();
 
   constructor(machine: Machine, minor: Minor) {
     this.machine = machine;
@@ -55,7 +58,12 @@ export class Draft {
     return (_, path) => this.warn(path, `no effect, because ${reason}`);
   }
 
-  /** Calls the handler of each key. A key without one is refused, unless there is a `fallback`. */
+  /** A handler for a setting that Skiff has in one value only. */
+  fixed(own: string): Handler {
+    return (value, path) => void (String(value) === own || this.refuse(path, `in Skiff it is always ${own}`));
+  }
+
+  /** Calls the handler of each key. A key without one or a `fallback` is refused, unless it only tunes a component. */
   each(
     value: unknown,
     path: string,
@@ -66,6 +74,7 @@ export class Draft {
     for (const [key, child] of Object.entries(asMapping(value))) {
       const handler = Object.hasOwn(handlers, key) ? handlers[key] : fallback?.(key);
       if (handler) handler(child, `${path}.${key}`);
+      else if (isTuning(key)) this.warn(`${path}.${key}`, 'no effect, because Skiff has no such tuning');
       else this.refuse(`${path}.${key}`, 'Skiff has no equivalent; remove it');
     }
   }

@@ -3,6 +3,7 @@ import { NODE_FLAG_NAMES } from '../../../machine/settings/node-values.ts';
 import { asList, asMapping, type Draft, type Handler, handled, type Mapping, typeMeta } from './draft.ts';
 import { pairsOf, planFeatures, splitList } from './features.ts';
 import type { NodeMounts } from './mounts.ts';
+import { isTuning } from './tuning.ts';
 
 export const CONTROL_PLANE_ROLE = 'node-role.kubernetes.io/control-plane';
 
@@ -16,10 +17,12 @@ export const kubeletDefaults: Mapping = {
 
 /** `skiff up` reports the fields that it refuses or that have no effect. */
 export function planKubeletConfiguration(draft: Draft, document: Mapping, mounts: NodeMounts): void {
-  const { metadata: _, featureGates, cgroupDriver, ...fields } = document;
+  const { metadata: _, featureGates, cgroupDriver, cpuCFSQuotaPeriod, qosReserved, ...fields } = document;
   planFeatures(draft, 'featureGates', pairsOf(asMapping(featureGates)), 'KubeletConfiguration.featureGates');
   if (cgroupDriver)
     draft.warn('KubeletConfiguration.cgroupDriver', "no effect, because Skiff uses the machine's driver");
+  for (const [key, value] of Object.entries({ cpuCFSQuotaPeriod, qosReserved }))
+    if (value) draft.warn(`KubeletConfiguration.${key}`, 'no effect, because Skiff has no such tuning');
   const files = ['staticPodPath', 'resolvConf'].flatMap((key) => {
     const found = fields[key] && mounts.onHost(String(fields[key]));
     if (fields[key] && !found) draft.refuse(`KubeletConfiguration.${key}`, `no extraMounts entry holds ${fields[key]}`);
@@ -57,10 +60,18 @@ export function planRegistration(draft: Draft, node: Registration, document: Map
       'feature-gates': (value, at) => planFeatures(draft, 'featureGates', splitList(value), at),
       'authorization-mode': draft.noEffect("the kubelet's API always authorizes requests"),
       'rotate-server-certificates': draft.noEffect("the cluster's CA always signs and renews them"),
+      'authentication-token-webhook': draft.fixed('true'),
+      'anonymous-auth': draft.fixed('false'),
+      'read-only-port': draft.fixed('0'),
+      'cgroup-driver': draft.noEffect("Skiff uses the machine's driver"),
       'fail-swap-on': draft.noEffect('nodes start with swap too'),
     },
-    (name): Handler | undefined =>
-      NODE_FLAG_NAMES.includes(name) ? (value) => nodeFlag(name, splitList(value).join()) : undefined,
+    (name): Handler | undefined => {
+      if (NODE_FLAG_NAMES.includes(name)) return (value) => nodeFlag(name, splitList(value).join());
+      return isTuning(name)
+        ? draft.noEffect('Skiff takes such tuning only from a KubeletConfiguration patch')
+        : undefined;
+    },
   );
   nodeFlag('register-with-taints', taintsOf(asMapping(document.nodeRegistration).taints, node).join());
   draft.each(document, path, {
@@ -71,6 +82,7 @@ export function planRegistration(draft: Draft, node: Registration, document: Map
       kubeletExtraArgs: kubeletFlags,
       ignorePreflightErrors: noKubeadm,
       imagePullPolicy: noKubeadm,
+      imagePullSerial: noKubeadm,
     }),
     timeouts: noKubeadm,
     skipPhases(phases, at) {

@@ -9,16 +9,9 @@ const NOT_READ = "the node's own programs use that path, and Skiff's cannot be g
 
 /** In kind, a mount at or below these paths is for the node's own programs. The first match applies. */
 const PROGRAM_PATHS: Readonly<Record<string, string>> = {
-  '/var/lib/kubelet/config.json': "Skiff's kubelet does not read it; give pods imagePullSecrets",
   '/var/local-path-provisioner':
     'volumes would not be stored there; mount it at another path, and create a PersistentVolume with that hostPath',
   '/etc/kubernetes/manifests': 'use staticPodPath in a KubeletConfiguration patch',
-  ...Object.fromEntries(
-    ['/etc/ssl', '/usr/local/share/ca-certificates', '/usr/share/ca-certificates'].map((path) => [
-      path,
-      'for a registry, name the certificate as ca_file in containerdConfigPatches',
-    ]),
-  ),
   ...Object.fromEntries(
     [
       ...[
@@ -35,6 +28,9 @@ const PROGRAM_PATHS: Readonly<Record<string, string>> = {
     ].map((path) => [path, NOT_READ]),
   ),
 };
+const TRUST_PATHS = ['/etc/ssl', '/usr/local/share/ca-certificates', '/usr/share/ca-certificates'];
+/** The kubelet follows an alias of this path. */
+const LOGINS_PATH = '/var/lib/kubelet/config.json';
 /** Mounted for speed or space. */
 const STORAGE_PATHS = ['/var/lib/etcd', '/var/lib/containerd'];
 
@@ -94,7 +90,8 @@ export class NodeMounts {
       draft.warn(path, `no effect, because Skiff keeps the data of ${containerPath} in its own directory`);
       return false;
     }
-    const [, reason] = Object.entries(PROGRAM_PATHS).find(([dir]) => isAt(dir)) ?? [];
+    if (TRUST_PATHS.some(isAt)) draft.authorities.add(hostPath);
+    const [, reason] = Object.entries(PROGRAM_PATHS).find(([dir]) => isAt(dir) && !isAt(LOGINS_PATH)) ?? [];
     const { isNative } = draft.machine;
     if (reason && !this.#used.has(entry)) draft.refuse(path, `${containerPath}: ${reason}`);
     if (!isNative) draft.flag(isSystem ? 'system-mount' : 'mount', hostPath);

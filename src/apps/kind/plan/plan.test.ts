@@ -178,6 +178,17 @@ describe('registries', () => {
       '--registry-ca=cache:5000=/work/certs/ghcr.io/ca.crt',
     ]);
     expect(plan({ containerdConfigPatches }).warnings).toEqual([expect.stringContaining('no extraMounts entry holds')]);
+    expect(plan({ containerdConfigPatches }, { isNative: false }).warnings).toEqual([]);
+  });
+
+  it("get mounted CAs, and the kubelet's logins", () => {
+    const extraMounts = [
+      { hostPath: 'ca.crt', containerPath: '/usr/local/share/ca-certificates/company.crt' },
+      { hostPath: 'logins', containerPath: '/var/lib/kubelet/config.json' },
+    ];
+    const { args, authorities } = plan({ nodes: [{ extraMounts }] });
+    expect(authorities).toEqual(['/work/ca.crt']);
+    expect(args).toContain('--node-flag=c-control-plane:host-path-alias=/var/lib/kubelet/config.json=/work/logins');
   });
 
   it('keep a password out of the refusal', () => {
@@ -187,6 +198,39 @@ describe('registries', () => {
       expect(attempt).toThrow('containerdConfigPatches');
       expect(attempt).not.toThrow('hunter2');
     }
+  });
+});
+
+describe('tuning', () => {
+  const flagOf = (component: string, name: string) =>
+    patches(
+      component === 'kubelet'
+        ? kubeletArgs('InitConfiguration', { [name]: '1' })
+        : { kind: 'ClusterConfiguration', [component]: { extraArgs: { [name]: '1' } } },
+    );
+
+  it.each([
+    ['controllerManager', 'concurrent-deployment-syncs namespace-sync-period terminated-pod-gc-threshold leader-elect'],
+    ['scheduler', 'kube-api-burst vmodule contention-profiling authorization-always-allow-paths'],
+    ['apiServer', 'event-ttl watch-cache-sizes delete-collection-workers etcd-compaction-interval logging-format'],
+    ['kubelet', 'container-log-max-size serialize-image-pulls registry-qps sync-frequency'],
+  ])('of the %s gets a warning', (component, names) => {
+    for (const name of names.split(' '))
+      expect(plan(flagOf(component, name)).warnings).toEqual([expect.stringContaining(`${name}: no effect`)]);
+  });
+
+  it('of containerd and kube-proxy gets a warning', () => {
+    const containerdConfigPatches = ['[plugins."io.containerd.grpc.v1.cri"]\nmax_concurrent_downloads = 9'];
+    const proxy = patches({ kind: 'KubeProxyConfiguration', nftables: { minSyncPeriod: '1s' } });
+    expect(plan({ containerdConfigPatches, ...proxy }).warnings).toHaveLength(2);
+  });
+
+  it.each([
+    ['controllerManager', 'controllers'],
+    ['apiServer', 'allow-privileged'],
+    ['kubelet', 'read-only-port'],
+  ])("does not include the %s's %s", (component, name) => {
+    expect(() => plan(flagOf(component, name))).toThrow(name);
   });
 });
 
@@ -200,7 +244,7 @@ it('names everything that it refuses in one error', () => {
       nodes: [
         {
           ...patches(kubeletArgs('InitConfiguration', { 'cloud-provider': 'external' })),
-          extraMounts: [{ hostPath: 'a', containerPath: '/var/lib/kubelet/config.json' }],
+          extraMounts: [{ hostPath: 'a', containerPath: '/var/lib/kubelet/config.yaml' }],
           extraPortMappings: [
             { containerPort: 1, hostPort: 1, protocol: 'SCTP' },
             { containerPort: 2, hostPort: 2 },
@@ -210,7 +254,7 @@ it('names everything that it refuses in one error', () => {
       ],
     });
   const names =
-    'MemoryQoS dnsSearch podSubnet runtimes.spin etcd-servers constructor oidc-ca-file cloud-provider config.json';
+    'MemoryQoS dnsSearch podSubnet runtimes.spin etcd-servers constructor oidc-ca-file cloud-provider config.yaml';
   for (const name of [...names.split(' '), 'extraPortMappings[0]', 'extraPortMappings[2]'])
     expect(attempt).toThrow(name);
 });

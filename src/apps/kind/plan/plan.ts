@@ -31,6 +31,7 @@ export interface Plan {
   readonly files: ReadonlyMap<string, string>;
   /** Sources of mounts. A missing one is created as a directory, as Docker does. */
   readonly hostPaths: readonly string[];
+  readonly authorities: readonly string[];
   readonly forwards: readonly PortForward[];
   readonly warnings: readonly string[];
 }
@@ -47,7 +48,7 @@ function draftFor(images: readonly string[], machine: Machine): Draft {
   for (const image of images.filter((one) => one && minorOf(one) === undefined))
     draft.refuse(
       `image ${image}`,
-      `its tag must name a Kubernetes version from ${supportedRange}. To override it, add --image kindest/node:v${minorVersion(newClusterMinor)}.0`,
+      `its tag must name a Kubernetes version from ${supportedRange}. To override it, set SKIFF_KIND_IMAGE=kindest/node:v${minorVersion(newClusterMinor)}.0`,
     );
   if (new Set(minors).size > 1)
     draft.refuse('image', 'all nodes must have the same minor version. To choose one, use --image');
@@ -150,6 +151,7 @@ export function planCluster(cluster: string, config: KindConfig, image: string, 
     apiAddress,
     files: draft.files,
     hostPaths,
+    authorities: [...draft.authorities],
     forwards,
     warnings: [...draft.warnings],
   };

@@ -11,6 +11,7 @@ const MAX_KEPT_BYTES = 64 << 10;
 
 export interface SkiffOptions {
   readonly cwd?: string;
+  readonly env?: NodeJS.ProcessEnv;
   /** Open files. */
   readonly stdin?: number | undefined;
   readonly stdout?: number;
@@ -25,7 +26,7 @@ export async function runSkiff(
 ): Promise<void> {
   const stdio: StdioOptions = [options.stdin ?? 'ignore', options.stdout ?? 'pipe', 'pipe'];
   // This keeps `up` from adding a context under Skiff's name.
-  const env = { ...process.env, KUBECONFIG: clusterPaths(cluster.dataDir).adminKubeconfig };
+  const env = { ...process.env, ...options.env, KUBECONFIG: clusterPaths(cluster.dataDir).adminKubeconfig };
   const command = [...process.execArgv, process.argv[1] ?? '', ...args, `--data-dir=${cluster.dataDir}`];
   const child = spawn(process.execPath, command, { stdio, env, cwd: options.cwd, windowsHide: true });
   let errors = '';
