@@ -53,6 +53,26 @@ describe.skipIf(whyNoContainers())('restarts in the container driver', () => {
     expect(await eventually(() => host.sh('skiff compose exec -T app cat /file'), { withinMs: 120_000 })).toBe(name);
   });
 
+  test("Docker's prune commands take nothing from a stopped cluster", async () => {
+    await host.sh(`kubectl create configmap kept; docker exec $(docker ps -q) sh -c 'echo kept >/srv/file'; skiff down
+      docker system prune --force --volumes; docker volume prune --force --all --filter label=dev.skiff.cluster`);
+    expect(await host.sh('docker ps -aq; docker network ls -qf name=skiff')).toBe('');
+    await host.sh('skiff up; kubectl get configmap kept');
+    expect(await host.sh('docker exec $(docker ps -q) cat /srv/file')).toBe('kept');
+    await host.sh('skiff down; docker network prune --force; skiff up');
+  });
+
+  test("the login item's command brings the forwarded ports back after a reboot", async () => {
+    await host.sh(`kubectl run web --image ${IMAGE} -- httpd -f -p 8085 -h /etc
+      kubectl expose pod web --type LoadBalancer --port 8085`);
+    await host.machine.reboot();
+    await host.sh(`command=$(sed -n 's/^ExecStart=://p' .config/systemd/user/default.target.wants/*.service)
+      setsid env -i HOME=$HOME sh -c "$command" >resume.log 2>&1 </dev/null &`);
+    await startRegistry();
+    await host.startDocker();
+    expect(await eventually(() => host.sh('curl -sf -m 5 localhost:8085/hostname'), { withinMs: 120_000 })).toBe('web');
+  });
+
   test('a later cluster gets the image from the cache', async () => {
     await host.sh(`skiff reset --yes; ${UP} --name next; skiff compose up -d --name next`);
     expect(await host.machine.sh(`grep -cE '"GET /v2/app/blobs/[^"]*" 20. [0-9]{6,} ' registry.log`)).toBe('1');

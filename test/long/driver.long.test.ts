@@ -184,8 +184,11 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl() ?? whyNoHelm())('the contain
       const address = await sh('kubectl get node skiff -o jsonpath={.status.addresses[0].address}');
       const probe = `for port in 6443 5001; do if /bin/busybox nc -w 2 ${address} $port -e /bin/busybox true; then echo $port; fi; done 2>/dev/null`;
       expect(await onNode('probe', probe)).toBe('6443');
+      const network = engine === 'docker' ? 'skiff' : 'bridge';
       expect(
-        await sh(`${engine} run --rm --ulimit nofile=1024 --ulimit nproc=1024 mine:1 /bin/busybox sh -c '${probe}'`),
+        await sh(
+          `${engine} run --rm --network ${network} --ulimit nofile=1024 --ulimit nproc=1024 mine:1 /bin/busybox sh -c '${probe}'`,
+        ),
       ).toBe('6443');
     });
 
@@ -295,16 +298,14 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl() ?? whyNoHelm())('the contain
 
     it('stores no port that cannot be published, and selects the context after an interrupted first start', async () => {
       expect((await attempt(`skiff up --name d ${create} --publish 192.0.2.1:9091:80`)).code).toBe(1);
-      await sh('skiff up --name d; kubectl config use-context skiff');
+      await sh(`skiff up --name d ${create}; kubectl config use-context skiff`);
       await sh(`rm "$(skiff list | awk '$1 == "d" { print $NF }')/admin.kubeconfig"; skiff up --name d`);
       expect(await sh('kubectl config current-context')).toBe('skiff-d');
       await sh('skiff reset --name d --yes');
     });
 
     it('does not start an empty cluster in place of a lost volume', async () => {
-      await sh(
-        `skiff down; ${engine} rm $(${engine} ps -aq); ${engine} volume prune -f ${engine === 'docker' ? '--all' : ''}`,
-      );
+      await sh(`skiff down; ${engine} rm $(${engine} ps -aq); ${engine} volume rm $(${engine} volume ls -q)`);
       expect((await attempt('skiff up')).stderr).toMatch(/has no volume skiff-\w+, which holds this cluster/);
       await sh('skiff reset --yes');
     });

@@ -81,6 +81,11 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl()).each(['native', 'docker'] a
     await host.sh('kubectl wait --for=condition=Ready pod --all --timeout=180s');
   };
   const hostnameAt = (address: string) => eventually(() => host.sh(`curl -sf -m 5 ${address}/hostname`));
+  const registryConfig = '{version: 0.1, storage: {inmemory: {}}, http: {addr: ":5000"}}';
+  // The base image has Debian's build of that registry.
+  const buildRegistry = () =>
+    host.sh(`mkdir -p registry image; tar -xf "$T/busybox.tar" -C image; cd registry; echo '${registryConfig}' >config
+      printf 'FROM ${BASE_IMAGE}\\nCOPY config /\\nCMD ["docker-registry", "serve", "/config"]' >Dockerfile; docker build -t registry:2 .`);
 
   beforeAll(async () => {
     if (driver === 'native') host = machine = await PrivateHost.create();
@@ -166,6 +171,24 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl()).each(['native', 'docker'] a
       expect(await host.sh(`${inNetwork} /kubectl --kubeconfig /config get nodes -o name`)).toContain('demo-worker');
     }, 600_000);
 
+  if (driver === 'docker')
+    test('lets "docker exec" configure a registry on each node', async () => {
+      await buildRegistry();
+      await host.sh(`docker run -d -p 127.0.0.1:5002:5000 --name mirror registry:2; docker network connect kind mirror
+        docker import "$(ls -S image/blobs/sha256/* | head -1)" localhost:5002/app:1`);
+      await eventually(() => host.sh('docker push localhost:5002/app:1'));
+      for (const nodeName of (await host.sh(`${kind} get nodes -n demo`)).split('\n')) {
+        const exec = `docker exec -i ${nodeName}`;
+        const hosts = '/etc/containerd/certs.d/localhost:5002/hosts.toml';
+        await host.sh(`${exec} install -D /dev/stdin ${hosts}`, '[host."http://mirror:5000"]');
+        await host.sh(`${exec} systemctl restart containerd`);
+        expect(await host.sh(`${exec} crictl images`)).not.toContain('localhost:5002/app');
+        await run(podManifest(nodeName, { image: 'localhost:5002/app:1', imagePullPolicy: 'Always' }, { nodeName }));
+        expect(await host.sh(`${exec} crictl images`)).toContain('localhost:5002/app');
+      }
+      await host.sh('docker rm -f mirror');
+    }, 600_000);
+
   test('exports logs', async () => {
     expect(await host.sh(`KIND_CLUSTER_NAME=demo ${kind} export logs out`)).toBe('out');
     expect(
@@ -203,10 +226,7 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl()).each(['native', 'docker'] a
         const page = readFileSync(join(import.meta.dirname, '../../docs/reference/kind.md'), 'utf8');
         const script = /```sh\n(.*?)```/s.exec(page)?.[1] ?? 'false';
         const user = provider === 'docker' ? host : root;
-        const config = '{version: 0.1, storage: {inmemory: {}}, http: {addr: ":5000"}}';
-        // The base image has Debian's build of that registry.
-        await host.sh(`mkdir -p registry image; tar -xf "$T/busybox.tar" -C image; cd registry; echo '${config}' >config
-      printf 'FROM ${BASE_IMAGE}\\nCOPY config /\\nCMD ["docker-registry", "serve", "/config"]' >Dockerfile; docker build -t registry:2 .`);
+        await buildRegistry();
         await user.sh(`export SKIFF_BASE_IMAGE=${BASE_IMAGE}; ${script}`);
         await host.sh(
           'docker import "$(ls -S image/blobs/sha256/* | head -1)" localhost:5001/app:1; docker push localhost:5001/app:1',

@@ -18,7 +18,7 @@ import {
 import { imagesThrough } from './driver-nodes.ts';
 import { buildInNode } from './node-build.ts';
 import type { NodeLink } from './node-link.ts';
-import { compareImages, copyImages } from './shared-images.ts';
+import { type ComparedImage, compareImages, copyImages, isPublished } from './shared-images.ts';
 
 export async function buildForDriver(link: NodeLink, name: string, request: BuildRequest): Promise<void> {
   const { engine } = link.cluster;
@@ -30,14 +30,10 @@ export async function buildForDriver(link: NodeLink, name: string, request: Buil
   const compared = await compareImages(link, bases);
   const inBuilder = builderName === engine.name ? compared.filter(({ choice }) => choice !== 'node') : [];
   // --pull would fail for an image that no registry has, so such a one comes from the nodes.
-  if (request.pull)
-    await copyImages(
-      link,
-      compared.filter(({ isPublished }) => !isPublished),
-      report,
-    );
-  const isInBuilder = (base: string) =>
-    inBuilder.some((one) => one.name === base && (one.isPublished || !request.pull));
+  const local: ComparedImage[] = [];
+  for (const image of request.pull ? compared : []) if (!(await isPublished(engine, image))) local.push(image);
+  await copyImages(link, local, report);
+  const isInBuilder = (base: string) => inBuilder.some((one) => one.name === base && !local.includes(one));
   const loadedBases = loadedAmong(
     await images.list(),
     bases.filter((base) => !isInBuilder(base)),

@@ -5,6 +5,7 @@ import { DRIVER_HOST_VARIABLE, IMAGE_CACHE_VOLUME, REGISTRY_PORT_VARIABLE } from
 import { type DriverRecord, SYSTEM_MOUNTS_DIR } from '../data-dir/driver-record.ts';
 import { COVERED_DIR, type DriverShares, SHARES_VARIABLE } from '../data-dir/driver-shares.ts';
 import { systemDataDir, systemImageCacheDir } from '../data-dir/paths.ts';
+import type { Network } from './network.ts';
 import { formatPort, type PublishedPort } from './ports.ts';
 import { nodePath } from './shared-paths.ts';
 
@@ -24,6 +25,7 @@ export interface ContainerSpec {
   readonly isPodman: boolean;
   /** The engine is asked for the host's address, as host.docker.internal. */
   readonly namesHost?: boolean;
+  readonly network?: Network | undefined;
   readonly image: { readonly name: string; readonly id: string };
   readonly mounts: readonly string[];
   /** Those that are kept from pods, and the user's home directory. */
@@ -52,15 +54,32 @@ function projectDirFlags({ projectDirs, mounts }: ContainerSpec): string[] {
   ];
 }
 
-function networkFlags({ record, isPodman }: ContainerSpec): string[] {
+function networkFlags({ record, isPodman, network: own }: ContainerSpec): string[] {
   // Rootless Podman's default, pasta, would copy the host's address.
-  const [network, alias] = record.network?.split(':') ?? (isPodman ? ['bridge'] : []);
+  const network = own?.name ?? (isPodman && 'bridge');
+  const alias = record.network?.split(':')[1];
   return [...(network ? [`--network=${network}`] : []), ...(alias ? [`--network-alias=${alias}`] : [])];
 }
 
+/** image/kind-node leads this port to the API server. */
+export const KIND_API_PORT = 6443;
+
+export const kindLabels = ({ kindCluster }: DriverRecord, role: string): string[] => [
+  `--label=io.x-k8s.kind.cluster=${kindCluster}`,
+  `--label=io.x-k8s.kind.role=${role}`,
+];
+
+/** Scripts for kind ask `docker port` where port 6443 is. */
+function portFlag({ kindCluster, securePort }: DriverRecord, port: PublishedPort): string {
+  const isKindApi = kindCluster && port.nodePort === securePort && port.protocol === 'tcp';
+  return `--publish=${formatPort(isKindApi ? { ...port, nodePort: KIND_API_PORT } : port)}`;
+}
+
+export const volumeName = ({ volume, container }: DriverRecord): string => volume ?? container;
+
 /** Podman mounts volumes with nosuid and nodev, which would apply to the images in it. */
-export const volumeFlag = ({ container }: DriverRecord, isPodman: boolean): string =>
-  `--volume=${container}:${systemDataDir}${isPodman ? ':suid,exec,dev' : ''}`;
+export const volumeFlag = (record: DriverRecord, isPodman: boolean): string =>
+  `--volume=${volumeName(record)}:${systemDataDir}${isPodman ? ':suid,exec,dev' : ''}`;
 
 export const IMAGE_CACHE_FLAG = `--volume=${IMAGE_CACHE_VOLUME}:${systemImageCacheDir}`;
 
@@ -89,13 +108,16 @@ export function containerArgs(spec: ContainerSpec) {
     ...(record.systemMounts ?? []).map((path) =>
       mountFlag('type=bind', `source=${path}`, `target=${SYSTEM_MOUNTS_DIR}${path}`),
     ),
-    ...ports.map((port) => `--publish=${formatPort(port)}`),
+    ...ports.map((port) => portFlag(record, port)),
+    ...(record.kindCluster
+      ? [...kindLabels(record, 'control-plane'), `--env=SKIFF_DRIVER_KIND_PORT=${record.securePort}`]
+      : []),
     ...Object.keys(variables).map((name) => `--env=${name}`),
     ...(record.registryPort ? [`--env=${REGISTRY_PORT_VARIABLE}=${record.registryPort}`] : []),
     `--env=${DRIVER_HOST_VARIABLE}={}`,
   ];
   const digest = createHash('sha256')
-    .update(JSON.stringify([flags, variables, image.id]))
+    .update(JSON.stringify([flags, variables, image.id, spec.network?.id]))
     .digest('hex');
   return { digest, args: [...flags, `--label=${SPEC_LABEL}=${digest}`, image.id] };
 }

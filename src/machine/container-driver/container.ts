@@ -1,7 +1,4 @@
 // A cluster's container and volume.
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
 import { messageOf } from '../../lib/errors/message-of.ts';
 import { Fields } from '../../lib/json-fields.ts';
@@ -17,9 +14,12 @@ import {
   PORTS_LABEL,
   SPEC_LABEL,
   volumeFlag,
+  volumeName,
 } from './container-spec.ts';
 import { Engine } from './engine.ts';
+import { copyIn, copyOut } from './engine-streams.ts';
 import { CACHE_DIR, EXTRA_CA_FILE } from './extra-ca.ts';
+import { removeNetwork } from './network.ts';
 import { type PublishedPort, parsePublish } from './ports.ts';
 import { isWithin, nodePath } from './shared-paths.ts';
 
@@ -82,7 +82,7 @@ export async function findContainer(
 const uncovered = (path: string) => (isWithin(path, COVERED_DIR) ? path.slice(COVERED_DIR.length) : path);
 
 export const hasVolume = async (cluster: DriverCluster): Promise<boolean> =>
-  (await inspect(cluster, 'volume', cluster.record.container)) !== undefined;
+  (await inspect(cluster, 'volume', volumeName(cluster.record))) !== undefined;
 
 /** An engine would create a missing volume silently, and the cluster would come back empty. */
 export async function ensureVolume(cluster: DriverCluster): Promise<DriverCluster> {
@@ -90,9 +90,12 @@ export async function ensureVolume(cluster: DriverCluster): Promise<DriverCluste
   if (!(await hasVolume(cluster))) {
     if (record.hasVolume)
       throw new ConfigurationError(
-        `${engine.name} has no volume ${record.container}, which holds this cluster. If ${engine.name} is connected to another engine now, switch back. If the volume was removed, reset the cluster; see "skiff help reset".`,
+        `${engine.name} has no volume ${volumeName(record)}, which holds this cluster. If ${engine.name} is connected to another engine now, switch back. If the volume was removed, reset the cluster; see "skiff help reset".`,
       );
-    await engine.run(['volume', 'create', `--label=${CLUSTER_LABEL}=${record.id}`, record.container]);
+    const create = (...options: string[]) =>
+      engine.run(['volume', 'create', `--label=${CLUSTER_LABEL}=${record.id}`, ...options, volumeName(record)]);
+    // Docker's prune commands spare a volume that has options. This one means "no quota".
+    await (engine.name === 'docker' ? create('--opt=size=0').catch(() => create()) : create());
   }
   const updated = { ...record, hasVolume: true };
   writeDriverRecord(dataDir, updated);
@@ -136,15 +139,8 @@ export async function startContainer(
 /** A container that was stopped without `down` would start the cluster by itself, with the previous flags. */
 const cancelResume = (engine: Engine, id: string) => copyToCache(engine, id, 'resume', '');
 
-async function copyToCache(engine: Engine, container: string, name: string, text: string): Promise<void> {
-  const dir = mkdtempSync(join(tmpdir(), 'skiff-copy-'));
-  try {
-    writeFileSync(join(dir, name), text);
-    await engine.run(['cp', join(dir, name), `${container}:${CACHE_DIR}/`]);
-  } finally {
-    rmSync(dir, { recursive: true });
-  }
-}
+const copyToCache = (engine: Engine, container: string, name: string, text: string) =>
+  copyIn(engine, container, CACHE_DIR, { [name]: Buffer.from(text) });
 
 /** Reads with tar from a temporary image of the container, because `podman cp` would give every file to root. */
 async function copyPaths(engine: Engine, from: string, to: string, paths: readonly string[]): Promise<void> {
@@ -183,7 +179,7 @@ export async function copyFromVolume(
     ).trim();
   const id = container?.id ?? (await create());
   try {
-    await engine.run(['cp', `${id}:${dir}/.`, destination]);
+    await copyOut(engine, id, dir, destination);
   } catch (error) {
     if (!/could not find the file|no such container:path|could not be found on container/i.test(messageOf(error)))
       throw error;
@@ -199,7 +195,8 @@ export async function removeContainerAndVolume(cluster: DriverCluster): Promise<
     const container = await findContainer(cluster, name);
     if (container) await engine.run(['rm', '--force', container.id]);
   }
+  await removeNetwork(engine, record);
   if (!(await hasVolume(cluster))) return false;
-  await engine.run(['volume', 'rm', record.container]);
+  await engine.run(['volume', 'rm', volumeName(record)]);
   return true;
 }

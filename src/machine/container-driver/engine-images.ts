@@ -1,6 +1,7 @@
 // `skiff image load NAME`: an image from Docker's or Podman's own store.
-import { existsSync } from 'node:fs';
+import { createWriteStream, existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { pipeline } from 'node:stream/promises';
 import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
 import { messageOf } from '../../lib/errors/message-of.ts';
 import { parseImageName } from '../../node/container-runtime/oci/image-name.ts';
@@ -49,7 +50,9 @@ export async function withImageArchive<T>(
 export async function withSavedImage<T>(engine: Engine, id: string, use: (file: string) => Promise<T>): Promise<T> {
   const { path, remove } = scratchDirectory();
   try {
-    await engine.run(['save', `--output=${join(path, 'image.tar')}`, id]);
+    await engine.stream(['save', id], {
+      read: (output) => pipeline(output, createWriteStream(join(path, 'image.tar'))),
+    });
     return await use(join(path, 'image.tar'));
   } finally {
     remove();

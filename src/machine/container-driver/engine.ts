@@ -2,6 +2,7 @@
 
 import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process';
 import { once } from 'node:events';
+import type { Readable } from 'node:stream';
 import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
 import { isErrno } from '../../lib/errors/errno.ts';
 import { messageOf } from '../../lib/errors/message-of.ts';
@@ -15,12 +16,29 @@ import { type EngineInfo, parseEngineInfo, unreachableRemedy } from './engine-in
 
 /** Saving an image or copying a volume can take long. */
 const TIMEOUT_MS = 6 * 3_600_000;
+const MAX_ERROR_BYTES = 64 << 10;
 const INFO_TIMEOUT_MS = 30_000;
 /** Most commands inspect first, so this ends them if the engine hangs. */
 const INSPECT_TIMEOUT_MS = 60_000;
 
 /** That variable is for the user's own containers. A node does not work under an emulator. */
 const withoutDefaultPlatform = ({ DOCKER_DEFAULT_PLATFORM: _, ...env }: NodeJS.ProcessEnv) => env;
+
+/** Returns why the input could not be read, if so. A client that stops reading reports that itself. */
+export function feed({ stdin }: ChildProcess, input: Readable): Promise<string | undefined> {
+  return new Promise((resolve) => {
+    if (!stdin) return resolve(undefined);
+    input.on('error', (error) => {
+      resolve(error.message);
+      stdin.destroy();
+    });
+    stdin.on('error', () => {});
+    input.pipe(stdin).on('close', () => {
+      resolve(undefined);
+      input.destroy();
+    });
+  });
+}
 
 export class EngineMissingError extends ConfigurationError {}
 
@@ -39,7 +57,7 @@ export class Engine {
     const options = {
       timeoutMs: timeout,
       env: withoutDefaultPlatform(env),
-      maxStderrBytes: 64 << 10,
+      maxStderrBytes: MAX_ERROR_BYTES,
       windowsHide: true,
     };
     const { stdout, stderr, code, signal, stopped } = await runProgram(
@@ -58,6 +76,29 @@ export class Engine {
       ...options,
       env: withoutDefaultPlatform(options.env ?? process.env),
     });
+  }
+
+  /** For input or output of any size. */
+  async stream(
+    args: readonly string[],
+    { input, read }: { readonly input?: Readable; readonly read?: (output: Readable) => Promise<void> },
+  ): Promise<void> {
+    const child = this.spawn(args, { stdio: [input ? 'pipe' : 'ignore', read ? 'pipe' : 'ignore', 'pipe'] });
+    let errors = '';
+    child.stderr?.setEncoding('utf8').on('data', (text) => {
+      errors = `${errors}${text}`.slice(-MAX_ERROR_BYTES);
+    });
+    const failed = (error: unknown) => {
+      child.stdout?.destroy();
+      return messageOf(error);
+    };
+    const [code, ...problems] = await Promise.all([
+      this.wait(child),
+      input && feed(child, input),
+      child.stdout && read?.(child.stdout).catch(failed),
+    ]);
+    const causes = [...problems, code !== 0 && (errors.trim() || `ended with ${code}`)].filter(Boolean);
+    if (causes.length > 0) throw this.failure(args[0] ?? '', causes.join('; ').replaceAll(/\s*\n\s*/g, ' '));
   }
 
   /** The exit code of a process from `spawn`. */

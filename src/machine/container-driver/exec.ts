@@ -8,11 +8,11 @@ import { clusterSelector, commandFor, skiffCommand } from '../data-dir/invocatio
 import { type DriverCluster, findContainer } from './container.ts';
 import { CLUSTER_LABEL, IMAGE_CACHE_FLAG, volumeFlag } from './container-spec.ts';
 import type { Engine } from './engine.ts';
+import { copyTo } from './engine-streams.ts';
 import { hiddenDirs } from './project-dirs.ts';
 import { nodePath } from './shared-paths.ts';
 
 const MAX_CAPTURED_BYTES = 4 << 20;
-const COPY_TIMEOUT_MS = 3_600_000;
 
 /** Where a command runs: in the cluster's container, or in a temporary one on the volume of a stopped cluster. */
 export type Target = { readonly container: string } | { readonly image: string };
@@ -40,7 +40,7 @@ export async function withCopyInNode<T>(
   if (file === undefined) return work(undefined);
   const copy = scratchPath();
   try {
-    await engine.run(['cp', file, `${record.container}:${copy}`], { timeout: COPY_TIMEOUT_MS });
+    await copyTo(engine, record.container, copy, file);
     return await work(copy);
   } finally {
     await engine.run(['exec', record.container, 'rm', '-f', copy]);

@@ -2,6 +2,7 @@
 export { buildForDriver } from './build.ts';
 export { serveCalls } from './calls.ts';
 export { type DriverCluster, driverCluster, ensureVolume, findContainer } from './container.ts';
+export { KIND_API_PORT } from './container-spec.ts';
 export { copiesThrough, filesThrough, imagesThrough } from './driver-nodes.ts';
 export { withImageArchive } from './engine-images.ts';
 export { type VolumeSource, volumeSource } from './engine-volumes.ts';
@@ -21,9 +22,11 @@ export { type DriverRequest, planCluster } from './up.ts';
 export { volumeTarget } from './volume-target.ts';
 
 export const loadDriverContainer = () => import('./container.ts');
+export const loadDriverCrictl = () => import('./crictl.ts');
 export const loadDriverEngine = () => import('./engine.ts');
 export const loadDriverEngineImages = () => import('./engine-images.ts');
 export const loadDriverForwarder = () => import('./forwarder.ts');
+export const loadDriverForwarderControl = () => import('./forwarder-control.ts');
 export const loadDriverLifecycle = () => import('./lifecycle.ts');
 export const loadDriverStdioTunnel = () => import('./stdio-tunnel.ts');
 export const loadDriverUp = () => import('./up.ts');

@@ -1,6 +1,9 @@
-import { readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { text } from 'node:stream/consumers';
 import { expect, test } from 'vitest';
+import { tarEntries } from '../../lib/fs/tar-tree.ts';
 import { scratchDir } from '../data-dir/files.testing.ts';
 import { startContainer } from './container.ts';
 import { Engine } from './engine.ts';
@@ -16,11 +19,13 @@ test('a new container gets the certificates of NODE_EXTRA_CA_CERTS before it sta
   const steps: unknown[] = [];
   class RecordingEngine extends Engine {
     override async run(args: readonly string[], { env = process.env } = {}) {
-      const [verb, source = '', target] = args;
+      const [verb] = args;
       if (verb === 'create') steps.push([args.includes('--env=NODE_EXTRA_CA_CERTS'), env.NODE_EXTRA_CA_CERTS]);
-      if (verb === 'cp') steps.push([readFileSync(source, 'utf8'), target]);
       if (verb === 'start') steps.push(verb);
       return '';
+    }
+    override async stream(args: readonly string[], { input = Readable.from([]) }) {
+      for await (const entry of tarEntries(input)) steps.push([await text(Readable.from(entry)), `${args[2]}/`]);
     }
   }
   const record = await newRecord('docker', undefined);

@@ -4,15 +4,19 @@ import { once } from 'node:events';
 import { rmSync } from 'node:fs';
 import { request } from 'node:http';
 import { join, parse } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { readBody } from '../../lib/async/read-body.ts';
+import { messageOf } from '../../lib/errors/message-of.ts';
 import { stateFile } from '../../lib/fs/state-file.ts';
 import { Fields } from '../../lib/json-fields.ts';
 import { jsonParse } from '../../lib/json-parse.ts';
+import { readDriverRecord } from '../data-dir/driver-record.ts';
 import { skiffCommandLine } from '../supervisor/launch-record.ts';
 import type { ForwarderStatus } from './port-listeners.ts';
-import { LOOPBACK } from './ports.ts';
+import { accepts, LOOPBACK } from './ports.ts';
 
 const REQUEST_TIMEOUT_MS = 10_000;
+const RESUME_POLL_MS = 3000;
 const MAX_ANSWER_BYTES = 1 << 20;
 
 export const forwarderFile = (dataDir: string): string => join(dataDir, 'skiff-forwarder.json');
@@ -50,6 +54,16 @@ export const forwarderStatus = (dataDir: string): Promise<ForwarderStatus | unde
 export async function stopForwarder(dataDir: string): Promise<void> {
   await ask(dataDir, 'DELETE');
   rmSync(forwarderFile(dataDir), { force: true });
+}
+
+/** After a reboot: starts the forwarder once the cluster is back, unless `up` or `down` comes first. */
+export async function resumeForwarder(dataDir: string): Promise<void> {
+  const token = readForwarderFile(dataDir)?.token;
+  while (token && readForwarderFile(dataDir)?.token === token && !(await forwarderStatus(dataDir))) {
+    const port = readDriverRecord(dataDir)?.securePort;
+    if (port && (await accepts(port))) await startForwarder(dataDir).catch((error) => console.error(messageOf(error)));
+    await sleep(RESUME_POLL_MS);
+  }
 }
 
 /** Returns once the forwarder listens on the ports that the cluster has now. */

@@ -29,6 +29,22 @@ export const isNamed = ({ hostname }: DriverRecord): boolean => hostname !== 'sk
 /** The user's default and named clusters of the container driver. */
 export const driverDataDirs = () => namedDataDirs().filter(({ dataDir }) => existsSync(driverRecordFile(dataDir)));
 
+/** The first that no cluster of the user has. */
+export async function freeOrdinal(
+  named: boolean,
+  refused: readonly number[] = [],
+): Promise<Pick<DriverRecord, 'ordinal' | 'securePort'>> {
+  const taken = driverDataDirs().flatMap(({ dataDir }) => readDriverRecord(dataDir)?.ordinal ?? []);
+  const ordinal = await chooseOrdinal(named, [...taken, ...refused], probePort, reserveOrdinal);
+  return { ordinal, securePort: defaultSettings.securePort + ordinal };
+}
+
+/** `skiff kind` gives its first node's name as the alias in `--network`, and a new container takes that name. */
+export function asKindNode(record: DriverRecord): DriverRecord {
+  const [, node, kindCluster] = /:(([a-z0-9][-.a-z0-9]*)-control-plane)$/.exec(record.network ?? '') ?? [];
+  return node ? { ...record, container: node, hostname: node, volume: record.container, kindCluster } : record;
+}
+
 /** Writes nothing. With `hasMounts`, the user has chosen what to share. */
 export async function newRecord(
   driver: EngineName,
@@ -36,8 +52,6 @@ export async function newRecord(
   hasMounts = false,
 ): Promise<DriverRecord> {
   const named = name !== undefined && name !== DEFAULT_CLUSTER;
-  const taken = driverDataDirs().flatMap(({ dataDir }) => readDriverRecord(dataDir)?.ordinal ?? []);
-  const ordinal = await chooseOrdinal(named, taken, probePort, reserveOrdinal);
   const id = randomBytes(16).toString('hex');
   const hostname = named ? `skiff-${name}` : 'skiff';
   const defaults = defaultMounts(resolveSymlinks(homedir()), resolveSymlinks(process.cwd()));
@@ -46,8 +60,7 @@ export async function newRecord(
     id,
     container: `${hostname}-${id.slice(0, 6)}`,
     hostname,
-    ordinal,
-    securePort: defaultSettings.securePort + ordinal,
+    ...(await freeOrdinal(named)),
     mounts: [],
     projectDirs: hasMounts ? [] : defaults.filter((dir) => existsSync(dir)),
     publish: [],

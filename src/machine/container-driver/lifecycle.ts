@@ -30,25 +30,34 @@ import {
   findContainer,
   removeContainerAndVolume,
 } from './container.ts';
+import { volumeName } from './container-spec.ts';
 import { execInNode } from './exec.ts';
 import { forwarderStatus, stopForwarder } from './forwarder-control.ts';
 import { driverDataDirs, removeHostDir } from './host-dir.ts';
+import { removeWorkerContainers } from './kind-workers.ts';
+import { removeLoginItem } from './login-item.ts';
+import { saveNodeFiles } from './node-files.ts';
 import { ensureNodeImage } from './node-image.ts';
 import { LOOPBACK, portName } from './ports.ts';
 import { type StopRequest, stopNode } from './stop-node.ts';
 
-/** The stopped container is kept: it holds hostPath files, and keeps `docker volume prune` away from the volume. */
+/** The stopped container is kept, so that the next start need not create one. */
 export async function down(cluster: DriverCluster, request: StopRequest, progress: Progress): Promise<number> {
   const container = await findContainer(cluster);
   if (container?.status === 'paused') await cluster.engine.run(['unpause', container.id]);
   if (container && ['running', 'paused'].includes(container.status)) {
+    await removeWorkerContainers(cluster);
     const code = await stopNode(cluster, container.id, request, progress);
     if (code !== 0 && !request.force) {
       progress.say('With --force the container is stopped anyway: pods get 5 s, and what they have not saved is lost.');
       return code;
     }
+    await saveNodeFiles(cluster, container).catch((error: unknown) =>
+      progress.say(`Warning: the hostPath files are only in the container, so do not prune it: ${messageOf(error)}`),
+    );
   } else progress.say(`Stopped; the data is kept. To start again: ${commandFor(cluster, 'up')}`);
   await stopForwarder(cluster.dataDir);
+  removeLoginItem(cluster);
   // After a failed `down --force`, the container's own attempt to stop must not be awaited.
   if (container) await cluster.engine.run(['stop', '-t', '30', container.id]);
   return 0;
@@ -60,7 +69,7 @@ export async function reset(
   progress: Progress,
 ): Promise<void> {
   const { dataDir, record, engine } = cluster;
-  if (!confirmed && !(await confirmReset(`the ${engine.name} volume ${record.container}`)))
+  if (!confirmed && !(await confirmReset(`the ${engine.name} volume ${volumeName(record)}`)))
     return progress.say('Nothing was changed.');
   const container = timeoutSeconds === undefined ? undefined : await findContainer(cluster);
   if (container?.status === 'running') await stopNode(cluster, container.id, { force: true, timeoutSeconds }, progress);
@@ -68,6 +77,8 @@ export async function reset(
   const image = async () => (await ensureNodeImage(engine, record, progress)).id;
   await copyFromVolume(cluster, `${systemDataDir}/backups`, paths.backups, image);
   await stopForwarder(dataDir);
+  removeLoginItem(cluster);
+  await removeWorkerContainers(cluster);
   const hadVolume = await progress.step('Container and volume', () => removeContainerAndVolume(cluster));
   const ownership = findOwnership(paths);
   try {
@@ -79,7 +90,7 @@ export async function reset(
     progress.say('The cluster is deleted.');
     if (existsSync(paths.backups)) progress.say(`Kept the backups in ${paths.backups}.`);
     if (!hadVolume && record.hasVolume)
-      progress.say(`${engine.name} had no volume ${record.container}. If it is on another engine, remove it there.`);
+      progress.say(`${engine.name} had no volume ${volumeName(record)}. If it is on another engine, remove it there.`);
   }
 }
 

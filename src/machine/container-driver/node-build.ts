@@ -5,6 +5,7 @@ import { resolveSymlinks } from '../data-dir/files.ts';
 import { clusterPaths, systemDataDir } from '../data-dir/paths.ts';
 import { type BuildRequest, buildImage, type Credentials, withClusterImages } from '../host/exports.ts';
 import { messagesOf, sendMessage } from './calls.ts';
+import { copyTo } from './engine-streams.ts';
 import { outcomeOf, scratchPath } from './exec.ts';
 import type { NodeLink } from './node-link.ts';
 import { readableDirs, sharedPath } from './project-dirs.ts';
@@ -62,7 +63,7 @@ export async function buildInNode(link: NodeLink, name: string, given: BuildRequ
   const { engine, record } = link.cluster;
   const { request, copies } = translateRequest(given, readableDirs(record), (file) => sharedPath(link.cluster, file));
   try {
-    for (const [file, copy] of copies) await engine.run(['cp', file, `${record.container}:${copy}`]);
+    for (const [file, copy] of copies) await copyTo(engine, record.container, copy, file);
     const child = await link.spawn(['driver', 'build'], { input: 'pipe', readsFiles: true });
     const order: Order = { name, request, logins: [...logins] };
     if (child.stdin)

@@ -1,15 +1,16 @@
 // Builds the node image from this installation's own files, so that the host and the container run the same Skiff.
 import { createHash } from 'node:crypto';
-import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { dirname, join, relative } from 'node:path';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { dirname, join, posix, relative, sep } from 'node:path';
 import { createInterface } from 'node:readline';
+import type { Readable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
 import type { Progress } from '../../lib/progress.ts';
 import { skiffVersion } from '../../lib/version.ts';
 import type { DriverRecord } from '../data-dir/driver-record.ts';
-import type { Engine } from './engine.ts';
+import { type Engine, feed } from './engine.ts';
+import { archiveOf, copyIn, type Files } from './engine-streams.ts';
 
 const FAILURE_LINES = 15;
 const MAX_LINE = 500;
@@ -54,39 +55,33 @@ export async function ensureNodeImage(engine: Engine, record: DriverRecord, prog
   return { name, id };
 }
 
-/** Runs `work` with a temporary directory "dist", which has the files that a node needs. */
-export async function withPackageFiles(work: (dist: string) => Promise<unknown>): Promise<void> {
-  const parent = mkdtempSync(join(tmpdir(), 'skiff-node-image-'));
-  try {
-    for (const file of imageFiles()) cpSync(join(distDir(), file), join(parent, 'dist', file));
-    await work(join(parent, 'dist'));
-  } finally {
-    rmSync(parent, { recursive: true, force: true });
-  }
-}
+/** The files that a node needs, below the directory `name`. */
+const packageFiles = (name: string): Files =>
+  Object.fromEntries(imageFiles().map((file) => [`${name}/${file.replaceAll(sep, '/')}`, join(distDir(), file)]));
+
+export const copyPackage = (engine: Engine, container: string, dir: string): Promise<void> =>
+  copyIn(engine, container, posix.dirname(dir), packageFiles(posix.basename(dir)));
 
 function build(engine: Engine, name: string, base: string | undefined, detail: Detail, progress: Progress) {
-  return withPackageFiles(async (dist) => {
-    const args = [
-      'build',
-      `--file=${join(dist, 'node-image', 'Dockerfile')}`,
-      `--tag=${name}`,
-      '--force-rm',
-      ...(base ? [`--build-arg=BASE_IMAGE=${base}`] : []),
-      dirname(dist),
-    ];
-    // Without a terminal there are no details, and a CI log would be silent for minutes.
-    const report = (line: string) =>
-      process.stdout.isTTY ? detail(line) : /^(#\d+ \[ ?\d|step \d)/i.test(line) && progress.say(`  ${line}`);
-    await follow(engine, args, report, 'Check the connection, or name a prebuilt image with --image.');
-  });
+  const context = archiveOf({ Dockerfile: join(distDir(), 'node-image', 'Dockerfile'), ...packageFiles('dist') });
+  const args = ['build', `--tag=${name}`, '--force-rm', ...(base ? [`--build-arg=BASE_IMAGE=${base}`] : []), '-'];
+  // Without a terminal there are no details, and a CI log would be silent for minutes.
+  const report = (line: string) =>
+    process.stdout.isTTY ? detail(line) : /^(#\d+ \[ ?\d|step \d)/i.test(line) && progress.say(`  ${line}`);
+  return follow(engine, args, report, 'Check the connection, or name a prebuilt image with --image.', context);
 }
 
 type Detail = (text: string) => void;
 
 /** Reports each line of the output, and keeps the last ones for the error. */
-async function follow(engine: Engine, args: readonly string[], report: Detail, remedy: string): Promise<void> {
-  const child = engine.spawn(args, { stdio: ['ignore', 'pipe', 'pipe'] });
+async function follow(
+  engine: Engine,
+  args: readonly string[],
+  report: Detail,
+  remedy: string,
+  context?: Readable,
+): Promise<void> {
+  const child = engine.spawn(args, { stdio: [context ? 'pipe' : 'ignore', 'pipe', 'pipe'] });
   const last: string[] = [];
   for (const input of [child.stdout, child.stderr].filter((stream) => stream !== null))
     createInterface({ input }).on('line', (text) => {
@@ -95,5 +90,7 @@ async function follow(engine: Engine, args: readonly string[], report: Detail, r
       if (last.push(line.slice(0, MAX_LINE)) > FAILURE_LINES) last.shift();
       report(line.slice(0, 60));
     });
-  if ((await engine.wait(child)) !== 0) throw engine.failure(args[0] ?? '', `\n  ${last.join('\n  ')}\n${remedy}`);
+  const [code, unreadable] = await Promise.all([engine.wait(child), context && feed(child, context)]);
+  if (unreadable) throw new Error(`Cannot read Skiff's own files: ${unreadable}`);
+  if (code !== 0) throw engine.failure(args[0] ?? '', `\n  ${last.join('\n  ')}\n${remedy}`);
 }

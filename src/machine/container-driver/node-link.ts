@@ -4,7 +4,7 @@ import { Socket } from 'node:net';
 import { Caller } from './calls.ts';
 import type { DriverCluster } from './container.ts';
 import { capture, type ExecOptions, runningTarget, scratchPath, spawnInNode } from './exec.ts';
-import { withPackageFiles } from './node-image.ts';
+import { copyPackage } from './node-image.ts';
 import type { NodeService } from './node-service.ts';
 import { WITH_COPY } from './shell-scripts.ts';
 
@@ -73,7 +73,7 @@ export class NodeLink {
     const { container } = await runningTarget(this.cluster);
     return this.#serve(container, undefined).catch(async () => {
       const copy = scratchPath();
-      await withPackageFiles((dir) => this.cluster.engine.run(['cp', dir, `${container}:${copy}`]));
+      await copyPackage(this.cluster.engine, container, copy);
       return this.#serve(container, copy);
     });
   }

@@ -70,7 +70,10 @@ describe('planPorts', () => {
   it('names the flag for a port that is taken', async () => {
     await expect(plan({}, { 6443: 'taken' })).rejects.toThrow('--secure-port PORT');
     await expect(plan({ publish: ['8081'] }, { 8081: 'taken' })).rejects.toThrow('--publish=""');
-    await expect(plan({}, { 80: 'taken', 18080: 'taken' })).rejects.toThrow('--publish PORT:80');
+    expect(await plan({}, { 80: 'taken', 18080: 'taken' })).toEqual({
+      ports: '6443:6443 443:443',
+      notes: [expect.stringContaining('--publish PORT:80')],
+    });
   });
 });
 

@@ -58,7 +58,7 @@ export async function probePort(port: number): Promise<PortState> {
   return error ? 'privileged' : 'free';
 }
 
-function accepts(port: number): Promise<boolean> {
+export function accepts(port: number): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect({ host: LOOPBACK, port, timeout: 500 });
     const end = (result: boolean) => () => resolve(socket.destroy() && result);
@@ -124,6 +124,7 @@ export interface PortRequest {
   readonly registryPort?: number;
   readonly ordinal: number;
   readonly publish: readonly string[];
+  readonly refusedPorts?: readonly string[];
   readonly named: boolean;
   readonly rootless: boolean;
 }
@@ -184,13 +185,19 @@ export async function planPorts(
   for (const nodePort of ingressPorts(given)) {
     const fallback = fallbackPort(nodePort, request.ordinal);
     const obstacle = async (port: number) => (publisherOf(port) ? `--publish takes port ${port}` : problem(port));
-    const reason = request.named ? undefined : await obstacle(nodePort);
-    const hostPort = request.named || reason ? fallback : nodePort;
-    const refusal = hostPort === fallback && (await obstacle(fallback));
-    if (refusal)
-      throw new ConfigurationError(`${refusal}. Choose another port for the ingress with --publish PORT:${nodePort}.`);
-    if (reason) notes.push(`${reason}, so the ingress gets port ${hostPort}.`);
-    ports.push(loopbackPort(hostPort, nodePort));
+    const candidates = [...(request.named ? [] : [nodePort]), fallback].filter(
+      (port) => !request.refusedPorts?.includes(String(port)),
+    );
+    const reasons: string[] = [];
+    for (const port of candidates) {
+      const reason = await obstacle(port);
+      if (!reason) break;
+      reasons.push(reason);
+    }
+    const hostPort = candidates[reasons.length];
+    const outcome = hostPort ? `gets port ${hostPort}` : `has no port. Choose one with --publish PORT:${nodePort}`;
+    if (reasons.length > 0) notes.push(`${reasons.at(-1)}, so the ingress ${outcome}.`);
+    if (hostPort) ports.push(loopbackPort(hostPort, nodePort));
   }
   return { ports, notes };
 }

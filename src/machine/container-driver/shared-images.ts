@@ -14,8 +14,8 @@ export interface ComparedImage {
   /** The engine's. */
   readonly id: string;
   readonly choice: ReturnType<typeof chooseImage>;
-  /** The engine knows it from a registry. */
-  readonly isPublished: boolean;
+  /** "NAME@DIGEST" in registries, as the engine claims. */
+  readonly digests: readonly string[];
   /** Why the nodes cannot run the engine's image, with the remedy. */
   readonly problem: string | undefined;
 }
@@ -28,11 +28,14 @@ async function findInEngine(engine: Engine, name: string) {
   const fields = (local && (await engine.inspectImage(`localhost/${local}`))) || (await engine.inspectImage(name));
   if (!fields) return undefined;
   const digests = fields.has('RepoDigests') && !fields.isNull('RepoDigests') ? fields.strings('RepoDigests') : [];
+  const id = `sha256:${fields.string('Id').replace('sha256:', '')}`;
+  const remote = digests.filter((digest) => !digest.startsWith('localhost/'));
   return {
-    id: `sha256:${fields.string('Id').replace('sha256:', '')}`,
+    id,
     created: createdOf(fields, 'Created'),
     platform: ['Os', 'Architecture'].map((key) => (fields.has(key) ? fields.string(key) : '')).join('/'),
-    isPublished: digests.some((digest) => !digest.startsWith('localhost/')),
+    digests: remote,
+    isPublished: remote.some((digest) => !digest.endsWith(`@${id}`)),
   };
 }
 
@@ -57,9 +60,24 @@ export async function compareImages(link: NodeLink, names: readonly string[]): P
     const choice = chooseImage(inEngine, onNodes);
     if (choice === 'same' && !origin) await link.call('setImageOrigin', name, inEngine.id);
     const problem = platformProblem(link.cluster.engine.name, { ...inEngine, name }, `linux/${architecture}`);
-    compared.push({ name, id: inEngine.id, choice, isPublished: inEngine.isPublished, problem });
+    compared.push({ name, id: inEngine.id, choice, digests: inEngine.digests, problem });
   }
   return compared;
+}
+
+/**
+ * Whether the engine has the image from a registry. Docker's containerd store lists every image's ID as a digest, also
+ * for a local build, so there the registry must confirm it. That pull downloads no layer.
+ */
+export async function isPublished(
+  engine: Pick<Engine, 'run'>,
+  { name, id, digests }: Pick<ComparedImage, 'name' | 'id' | 'digests'>,
+): Promise<boolean> {
+  if (!digests.some((digest) => digest.endsWith(`@${id}`))) return digests.length > 0;
+  return engine.run(['pull', '--quiet', '--', name.replace(/:[^:/]*$/, `@${id}`)]).then(
+    () => true,
+    () => false,
+  );
 }
 
 /** A failure is only reported, since the image may be in a registry too. */

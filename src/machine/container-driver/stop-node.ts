@@ -3,7 +3,7 @@ import { messageOf } from '../../lib/errors/message-of.ts';
 import type { Progress } from '../../lib/progress.ts';
 import type { DriverCluster } from './container.ts';
 import { execInNode, scratchPath } from './exec.ts';
-import { withPackageFiles } from './node-image.ts';
+import { copyPackage } from './node-image.ts';
 import { WITH_COPY } from './shell-scripts.ts';
 
 export interface StopRequest {
@@ -26,7 +26,7 @@ export async function stopNode(
   if (help.code !== 0 || help.stdout.includes('--timeout')) return run(args);
   const copy = scratchPath();
   try {
-    await withPackageFiles((dir) => cluster.engine.run(['cp', dir, `${container}:${copy}`]));
+    await copyPackage(cluster.engine, container, copy);
   } catch (error) {
     progress.say(
       `The container has an earlier Skiff, which gives pods only 5 s, and this one cannot be copied in: ${messageOf(error)}`,

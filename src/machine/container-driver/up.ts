@@ -4,7 +4,7 @@ import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
 import { messageOf } from '../../lib/errors/message-of.ts';
 import { isOlderThan } from '../../lib/process/program-versions.ts';
 import type { Progress } from '../../lib/progress.ts';
-import { type EngineName, readDriverRecord, writeDriverRecord } from '../data-dir/driver-record.ts';
+import { type DriverRecord, type EngineName, readDriverRecord, writeDriverRecord } from '../data-dir/driver-record.ts';
 import { resolveSymlinks } from '../data-dir/files.ts';
 import { commandFor, shellQuote } from '../data-dir/invocation.ts';
 import { findOwnership } from '../data-dir/ownership.ts';
@@ -17,6 +17,7 @@ import {
   driverCluster,
   ensureVolume,
   findContainer,
+  removeContainerAndVolume,
   startContainer,
 } from './container.ts';
 import { proxyVariables } from './container-spec.ts';
@@ -25,12 +26,27 @@ import { type EngineInfo, engineProblem } from './engine-info.ts';
 import { execInNode, runningTarget, withCopyInNode } from './exec.ts';
 import { extraCa } from './extra-ca.ts';
 import { forwarderStatus, startForwarder, stopForwarder } from './forwarder-control.ts';
-import { copyKubeconfig, createHostDir, isNamed, newRecord } from './host-dir.ts';
+import {
+  asKindNode,
+  copyKubeconfig,
+  createHostDir,
+  freeOrdinal,
+  isNamed,
+  newRecord,
+  removeHostDir,
+} from './host-dir.ts';
+import { addWorkerContainers } from './kind-workers.ts';
+import { addLoginItem } from './login-item.ts';
+import { ensureNetwork, type Network } from './network.ts';
+import { restoreNodeFiles } from './node-files.ts';
 import { ensureNodeImage, nodeImageName } from './node-image.ts';
 import { LOOPBACK, planPorts, probePort } from './ports.ts';
 import { hiddenDirs, PROJECT_DIRS_LABEL, readableDirs, withProjectDirs } from './project-dirs.ts';
+import { type Fallback, fallbackFor, namesPort } from './refusals.ts';
 import { type DriverFlags, portFlags, withFlags } from './settings.ts';
 import { ENGINE_SOCKET } from './shared-paths.ts';
+
+const MAX_REFUSED_API_PORTS = 3;
 
 export interface DriverRequest {
   readonly dataDir: string;
@@ -60,7 +76,10 @@ export async function planCluster({ dataDir, name, driver, flags, info: known }:
     isActive(container),
     commandFor({ dataDir }, 'down'),
   );
-  return { cluster: driverCluster(dataDir, record), stored, container, info };
+  const cluster = driverCluster(dataDir, stored ? record : asKindNode(record));
+  // This throws if kind itself has a container of that name.
+  if (!stored && cluster.record.kindCluster) await findContainer(cluster);
+  return { cluster, stored, container, info };
 }
 
 const isActive = (container: Container | undefined) =>
@@ -73,10 +92,13 @@ export async function up(
 ): Promise<number> {
   const { dataDir, progress } = request;
   const plan = await planCluster(request);
-  const args = nodeArgs(plan.cluster);
+  // A wrong flag must fail before anything starts.
+  nodeArgs(plan.cluster);
   const started = !isActive(plan.container);
   if (plan.container?.status === 'paused') await plan.cluster.engine.run(['unpause', plan.container.id]);
   const cluster = started ? await start(request, plan) : plan.cluster;
+  const args = nodeArgs(cluster);
+  if (plan.stored) await restoreNodeFiles(cluster);
   const target = { container: cluster.record.container };
   const { code } = await withCopyInNode(cluster, request.from, (copy) =>
     execInNode(cluster, target, ['up', ...portFlags(cluster.record), ...args, ...(copy ? [`--from=${copy}`] : [])]),
@@ -94,6 +116,14 @@ export async function up(
   progress.say(`API server: https://${LOOPBACK}:${cluster.record.securePort}, ${configureKubectl(cluster, isFresh)}.`);
   for (const text of renewals()) progress.say(text);
   if (!(await forwarderStatus(dataDir))) await startForwarder(dataDir);
+  try {
+    // Podman has no daemon that would start the cluster after a reboot.
+    if (!plan.info.isPodman) addLoginItem(cluster);
+  } catch (error) {
+    progress.say(`Warning: after a reboot, the forwarded ports need "${commandFor(paths, 'up')}": ${messageOf(error)}`);
+  }
+  if (container && cluster.record.kindCluster)
+    for (const problem of await addWorkerContainers(cluster, container)) progress.say(`Warning: ${problem}`);
   for (const line of describe(cluster, container)) progress.say(line);
   for (const problem of (await forwarderStatus(dataDir))?.problems ?? []) progress.say(`Warning: ${problem}`);
   if (!started && container?.image.name !== nodeImageName(cluster.record))
@@ -114,12 +144,14 @@ export async function preview(
   return (await execInNode(cluster, await runningTarget(cluster), args, { readsFiles: true })).code;
 }
 
-async function start({ name, progress }: DriverRequest, plan: Awaited<ReturnType<typeof planCluster>>) {
-  const { info, stored, container } = plan;
+async function start({ name, flags, progress }: DriverRequest, plan: Awaited<ReturnType<typeof planCluster>>) {
+  const { info, stored } = plan;
   const { dataDir, record: asked, engine } = plan.cluster;
   // It would know the previous container's ports.
   await stopForwarder(dataDir);
-  const { ports, notes } = await planPorts({ ...asked, named: isNamed(asked), rootless: info.rootless }, probePort);
+  const portsFor = (one: DriverRecord) =>
+    planPorts({ ...one, named: isNamed(one), rootless: info.rootless }, probePort);
+  const { notes } = await portsFor(asked);
   const image = await ensureNodeImage(engine, asked, progress);
   const home = resolveSymlinks(homedir());
   const { record, notes: shareNotes } = await planShares(plan.cluster, image.id, home);
@@ -135,21 +167,57 @@ async function start({ name, progress }: DriverRequest, plan: Awaited<ReturnType
   for (const note of [...notes, ...shareNotes, ...proxyNotes, ...ca.notes]) progress.say(`Warning: ${note}`);
   const previous = driverCluster(dataDir, stored ?? { ...record, publish: [] });
   if (!stored) createHostDir(previous, name);
+  const warn = (text: string) => progress.say(`Warning: ${text}`);
+  // Podman adds the name by itself, also behind Docker's API, where it has a version of its own.
+  const namesHost = !info.isPodman && !isOlderThan(info.version, '20.10');
+  const refusedOrdinals: number[] = [];
+
+  /** Kubeconfigs name the port of an existing cluster, so only a new one can move. */
+  async function otherApiPort(message: string, tried: DriverRecord): Promise<Fallback | undefined> {
+    if (stored || flags.securePort || !namesPort(message, tried.securePort)) return undefined;
+    if (refusedOrdinals.push(tried.ordinal) > MAX_REFUSED_API_PORTS) return undefined;
+    const next = await freeOrdinal(isNamed(tried), refusedOrdinals);
+    return { record: { ...tried, ...next }, outcome: `The API server gets port ${next.securePort}` };
+  }
+
+  /** Tries again without each default that the engine refuses. */
+  async function attempt(tried: DriverRecord, network: Network | undefined): Promise<DriverCluster> {
+    const cluster = driverCluster(dataDir, tried);
+    const { ports } = await portsFor(tried);
+    const shares = { mounts: tried.mounts, projectDirs: { dirs: hiddenDirs(tried), home } };
+    const spec = { record: tried, isPodman: info.isPodman, namesHost, network, image, ...shares, ports, variables };
+    try {
+      await startContainer(cluster, await findContainer(cluster), spec, ca.certificates);
+      return cluster;
+    } catch (error) {
+      if (error instanceof ConfigurationError) throw error;
+      const message = messageOf(error);
+      const fallback = fallbackFor(message, tried, ports) ?? (await otherApiPort(message, tried));
+      if (!fallback) throw error;
+      warn(`${fallback.outcome}, because ${message}`);
+      return attempt(fallback.record, network);
+    }
+  }
+
   return progress.step(`Container ${record.container} (${engine.name})`, async () => {
-    const { record: before } = await ensureVolume(previous);
-    const cluster = driverCluster(dataDir, { ...record, hasVolume: before.hasVolume });
-    // Podman adds the name by itself, also behind Docker's API, where it has a version of its own.
-    const namesHost = !info.isPodman && !isOlderThan(info.version, '20.10');
-    const projectDirs = { dirs: hiddenDirs(record), home };
-    await startContainer(
-      cluster,
-      container,
-      { record, isPodman: info.isPodman, namesHost, image, mounts: record.mounts, projectDirs, ports, variables },
-      ca.certificates,
-    );
-    // Only now, so that a flag with which the container cannot start is not stored.
-    writeDriverRecord(dataDir, cluster.record);
-    return cluster;
+    try {
+      await ensureVolume(previous);
+      const cluster = await attempt(
+        { ...record, hasVolume: true },
+        await ensureNetwork(engine, record, info.isPodman, warn),
+      );
+      // Only now, so that a flag with which the container cannot start is not stored.
+      writeDriverRecord(dataDir, cluster.record);
+      return cluster;
+    } catch (error) {
+      // Nothing has run in a new cluster, and the next `up` must not inherit its choices.
+      if (!stored)
+        await removeContainerAndVolume(previous).then(
+          () => removeHostDir(dataDir),
+          () => {},
+        );
+      throw error;
+    }
   });
 }
 
@@ -207,7 +275,7 @@ function describe(cluster: DriverCluster, container: Container | undefined): str
       .filter((port) => port.nodePort === nodePort && port.protocol === 'tcp')
       .map(({ hostPort }) => `${scheme}://localhost${hostPort === nodePort ? '' : `:${hostPort}`}`);
   return [
-    `Ingress: ${[...url('http', 80), ...url('https', 443)].join(' and ')}.`,
+    `Ingress: ${[...url('http', 80), ...url('https', 443)].join(' and ') || 'not published'}.`,
     ...(hiddenDirs(record).length > 0
       ? [`Compose and builds can use ${hiddenDirs(record).join(', ')}. Pods get only the paths that a project names.`]
       : []),

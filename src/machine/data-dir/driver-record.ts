@@ -10,8 +10,11 @@ export interface DriverRecord {
   readonly driver: EngineName;
   /** Random; the value of the label on the container and the volume. */
   readonly id: string;
-  /** The name of the container and of its volume. */
+  /** The name of the container and, by default, of its volume. */
   readonly container: string;
+  readonly volume?: string;
+  /** The name in `skiff kind`, if the container presents itself as kind's first node. */
+  readonly kindCluster?: string;
   /** Host name in the container, and so the default name of the first node. */
   readonly hostname: string;
   /** Position among the user's clusters, which determines the default ports. */
@@ -29,6 +32,8 @@ export interface DriverRecord {
   readonly adoptsPaths?: true;
   /** "ADDRESS:HOST_PORT:NODE_PORT/PROTOCOL" */
   readonly publish: readonly string[];
+  /** Default ports of the ingress that the engine would not publish. */
+  readonly refusedPorts?: readonly string[];
   /** Compose ports listen on the addresses that the file names. In clusters of earlier releases, they stay on loopback. */
   readonly opensComposePorts?: true;
   /** "NAME[:ALIAS]" of the engine's network, if not the default one. */
@@ -48,13 +53,16 @@ function decode(fields: Fields): DriverRecord {
   const driver = engineNames.find((name) => name === fields.string('driver'));
   if (!driver) throw new Error(`driver must be ${engineNames.join(' or ')}`);
   const name = (key: string) => {
-    if (!/^[a-z0-9][-a-z0-9]*$/.test(fields.string(key))) throw new Error(`${key} must consist of a-z, 0-9 and "-"`);
+    if (!/^[a-z0-9][-.a-z0-9]*$/.test(fields.string(key)))
+      throw new Error(`${key} must consist of a-z, 0-9, "." and "-"`);
     return fields.string(key);
   };
   return {
     driver,
     id: name('id'),
     container: name('container'),
+    ...(fields.has('volume') && { volume: name('volume') }),
+    ...(fields.has('kindCluster') && { kindCluster: name('kindCluster') }),
     hostname: name('hostname'),
     ordinal: fields.number('ordinal'),
     securePort: fields.number('securePort'),
@@ -65,6 +73,7 @@ function decode(fields: Fields): DriverRecord {
     ...(fields.has('projectDirs') && { projectDirs: fields.strings('projectDirs') }),
     ...(fields.has('adoptsPaths') && { adoptsPaths: true }),
     publish: fields.strings('publish'),
+    ...(fields.has('refusedPorts') && { refusedPorts: fields.strings('refusedPorts') }),
     ...(fields.has('opensComposePorts') && { opensComposePorts: true }),
     ...(fields.has('network') && { network: fields.string('network') }),
     ...(fields.has('systemMounts') && { systemMounts: fields.strings('systemMounts') }),

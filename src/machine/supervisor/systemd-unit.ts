@@ -41,7 +41,8 @@ const quote = (word: string) =>
   /^[\w+=:,./-]+$/.test(word) ? word : `"${escapeSpecifiers(word).replace(/["\\]/g, '\\$&')}"`;
 
 /** The ":" prefix turns off $VARIABLE expansion. */
-const commandText = (words: readonly string[]) => words.map((word, i) => quote(i === 0 ? `:${word}` : word)).join(' ');
+export const commandText = (words: readonly string[]) =>
+  words.map((word, i) => quote(i === 0 ? `:${word}` : word)).join(' ');
 
 export function renderUnit(spec: UnitSpec): string {
   const { instance, dataDir, component } = spec;

@@ -3,7 +3,9 @@ import { realClock } from '../../../lib/async/clock.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import {
   loadDriverContainer,
+  loadDriverCrictl,
   loadDriverForwarder,
+  loadDriverForwarderControl,
   loadDriverStdioTunnel,
 } from '../../../machine/container-driver/exports.ts';
 import { readDriverRecord } from '../../../machine/data-dir/driver-record.ts';
@@ -28,6 +30,16 @@ export function driverCommand(): Command {
         await tell(messageOf(error));
         process.exit(1);
       }
+    });
+  driver
+    .command('resume <data-dir>')
+    .description('Start the forwarder once the engine has started the cluster')
+    .action(async (dataDir: string) => (await loadDriverForwarderControl()).resumeForwarder(dataDir));
+  driver
+    .command('crictl [arguments...]')
+    .description("Run one of crictl's image commands")
+    .action(async (args: string[]) => {
+      for (const line of await (await loadDriverCrictl()).crictl(args)) console.log(line);
     });
   driver
     .command('relay')

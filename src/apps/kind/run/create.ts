@@ -18,6 +18,7 @@ import { withClient } from '../../../machine/pki/connect.ts';
 import { defaultConfig, parseConfig } from '../file/parse.ts';
 import { CONTROL_PLANE_ROLE } from '../plan/kubelet.ts';
 import { type Plan, planCluster } from '../plan/plan.ts';
+import { authoritiesEnv } from './authorities.ts';
 import {
   alreadyExists,
   claimCluster,
@@ -30,7 +31,6 @@ import {
 import { deleteCluster } from './delete.ts';
 import { checkContextFree, exportKubeconfig } from './kubeconfig.ts';
 import { chooseDriver, type Driver, machineFor } from './machine.ts';
-import { ensureNetwork } from './network.ts';
 import { type Output, warn } from './output.ts';
 import { runSkiff } from './skiff.ts';
 
@@ -62,7 +62,7 @@ export async function createCluster(options: CreateOptions, output: Output): Pro
   const plan = planCluster(
     cluster.name,
     config,
-    options.image ?? '',
+    process.env.SKIFF_KIND_IMAGE || options.image || '',
     await machineFor(driver, cluster.filesDir, config),
   );
   await requireFreePorts(plan);
@@ -105,11 +105,15 @@ async function requireFreePorts({ forwards }: Plan): Promise<void> {
 async function start(cluster: KindCluster, plan: Plan, driver: Driver, output: Output): Promise<void> {
   for (const [name, text] of plan.files) writeFileSync(join(cluster.filesDir, name), text);
   for (const path of plan.hostPaths) if (!existsSync(path)) mkdirSync(path, { recursive: true });
+  const env = authoritiesEnv(plan.authorities, cluster.filesDir, output);
   const up = (further: readonly string[]) =>
-    runSkiff(cluster, ['up', `--name=${cluster.skiffName}`, `--driver=${driver}`, ...plan.args, ...further], output);
+    runSkiff(cluster, ['up', `--name=${cluster.skiffName}`, `--driver=${driver}`, ...plan.args, ...further], output, {
+      env,
+    });
   if (driver === 'native') await startNatively(cluster, plan, up, output);
   else {
-    const network = `--network=${await ensureNetwork(driver)}:${cluster.name}-control-plane`;
+    const networkName = process.env[`KIND_EXPERIMENTAL_${driver.toUpperCase()}_NETWORK`] || 'kind';
+    const network = `--network=${networkName}:${cluster.name}-control-plane`;
     const base = process.env.SKIFF_BASE_IMAGE;
     await up([...plan.defaultRanges, network, ...(base ? [`--base-image=${base}`] : [])]);
   }

@@ -1,9 +1,7 @@
 // `delete cluster`
 import { existsSync } from 'node:fs';
-import { readDriverRecord } from '../../../machine/data-dir/driver-record.ts';
-import { hasData, type KindCluster, listClusters, readRecord, removeClusterDir } from './clusters.ts';
+import { hasData, type KindCluster, readRecord, removeClusterDir } from './clusters.ts';
 import { removeContexts } from './kubeconfig.ts';
-import { removeNetwork } from './network.ts';
 import { type Output, quotedList, warn } from './output.ts';
 import { runSkiff } from './skiff.ts';
 
@@ -15,13 +13,11 @@ export async function deleteCluster(
 ): Promise<void> {
   if (!existsSync(cluster.dir)) return;
   const nodes = hasData(cluster) ? (readRecord(cluster)?.nodes ?? []) : undefined;
-  const engine = readDriverRecord(cluster.dataDir)?.driver;
   try {
     removeContexts(cluster, kubeconfig);
   } finally {
     if (nodes) await runSkiff(cluster, ['reset', '--yes'], output);
     if (!(await removeClusterDir(cluster))) warn(output, `kept backups or other files in ${cluster.dir}.`);
-    if (engine && listClusters().length === 0) await removeNetwork(engine);
     if (nodes) output.info(`Deleted nodes: ${quotedList(nodes)}`);
   }
 }

@@ -4,7 +4,8 @@ import { delimiter, resolve } from 'node:path';
 import { loadKubeconfig } from '../../../kube/client/http/kubeconfig.ts';
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
 import { joinHostPort } from '../../../lib/net/ip.ts';
-import { probePort } from '../../../machine/container-driver/exports.ts';
+import { KIND_API_PORT, probePort } from '../../../machine/container-driver/exports.ts';
+import { readDriverRecord } from '../../../machine/data-dir/driver-record.ts';
 import { findOwnership } from '../../../machine/data-dir/ownership.ts';
 import { clusterPaths } from '../../../machine/data-dir/paths.ts';
 import { firstNodeIp, readSettings } from '../../../machine/data-dir/settings.ts';
@@ -34,7 +35,9 @@ function connectionOf(cluster: KindCluster, isInternal: boolean) {
   // A cluster in a container has its settings there, and its name in the engine's network.
   const settings = readSettings(cluster.dataDir);
   const internal = (settings && firstNodeIp(settings)?.split(',')[0]) ?? `${cluster.name}-control-plane`;
-  const server = `https://${joinHostPort(isInternal ? internal : record.apiAddress, new URL(admin.server).port || 443)}`;
+  const hasKindPort = isInternal && readDriverRecord(cluster.dataDir)?.kindCluster;
+  const port = hasKindPort ? KIND_API_PORT : new URL(admin.server).port || 443;
+  const server = `https://${joinHostPort(isInternal ? internal : record.apiAddress, port)}`;
   return { paths, ownership, admin, server };
 }
 

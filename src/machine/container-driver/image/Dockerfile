@@ -13,7 +13,7 @@ RUN apt-get update \
 WORKDIR /usr/lib/skiff
 COPY dist dist
 RUN chmod -R a+rX . \
-  && install dist/node-image/skiff-node /usr/local/bin/skiff-node \
+  && install dist/node-image/skiff-node dist/node-image/kind-node /usr/local/bin \
   && chmod +x dist/skiff.mjs && ln -s /usr/lib/skiff/dist/skiff.mjs /usr/local/bin/skiff \
   && mkdir -p /var/cache/skiff/tmp
 

@@ -1,12 +1,19 @@
 // The private directory of a build. It holds secrets and registry logins, so no signal may leave it behind.
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { findProgram } from '../../../../lib/process/find-program.ts';
 
 export const INTERRUPTS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
+/** Docker from a snap has a private /tmp, and a build's secrets and Dockerfile cannot all pass through one pipe. */
+function parentDir(): string {
+  const snapDir = join(homedir(), 'snap/docker/common');
+  return existsSync(snapDir) && findProgram('docker')?.includes('/snap/bin/') ? snapDir : tmpdir();
+}
+
 export function scratchDirectory(): { readonly path: string; remove(): void } {
-  const path = mkdtempSync(join(tmpdir(), 'skiff-build-'));
+  const path = mkdtempSync(join(parentDir(), 'skiff-build-'));
   const remove = () => {
     rmSync(path, { recursive: true, force: true });
     for (const signal of INTERRUPTS) process.off(signal, onSignal);
