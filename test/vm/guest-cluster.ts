@@ -7,10 +7,11 @@ import type { Pod } from '../../src/kube/api/core/v1.gen.ts';
 import { eventually } from '../support/eventually.ts';
 import { installTarball, packCurrentBuild } from '../support/hosts/programs/package.ts';
 import { kubectlProgram } from '../support/hosts/requirements.ts';
-import { busyboxImage } from '../support/hosts/workloads/busybox-image.ts';
+import { busyboxImage, foreignBusyboxImage } from '../support/hosts/workloads/busybox-image.ts';
 import { podManifest } from '../support/hosts/workloads/image-pods.ts';
 import { list } from '../support/hosts/workloads/network-pods.ts';
 import { Guest, SLOW } from './guest.ts';
+import { type GuestImage, guestImage } from './guest-image.ts';
 
 export const BUSYBOX_ARCHIVE = '/opt/skiff/busybox.tar';
 export const KUBELET_CONFIG = '/etc/skiff-kubelet.yaml';
@@ -34,9 +35,9 @@ export class GuestCluster {
   #guest: Guest | undefined;
 
   /** Boots before the file's tests, and prints the logs after one that fails. */
-  static forTests(): GuestCluster {
+  static forTests(image = guestImage): GuestCluster {
     const cluster = new GuestCluster();
-    beforeAll(() => cluster.#install());
+    beforeAll(() => cluster.#install(image()));
     afterEach(async ({ task }) => {
       if (task.result?.state === 'fail') await cluster.#printLogs();
     });
@@ -126,14 +127,14 @@ export class GuestCluster {
   }
 
   /** npm runs on the host, because the guest reaches no registry. The result is a disk, mounted at /opt/skiff. */
-  async #install(): Promise<void> {
+  async #install(image: GuestImage): Promise<void> {
     const [project, disk] = [join(this.#dir, 'project'), join(this.#dir, 'project.raw')];
     await installTarball(await packCurrentBuild(this.#dir), project);
-    const image = await busyboxImage();
-    copyFileSync(image, join(project, basename(BUSYBOX_ARCHIVE)));
-    rmSync(dirname(image), { recursive: true });
+    const archive = await (image.architecture === 'amd64' ? busyboxImage() : foreignBusyboxImage(image.architecture));
+    copyFileSync(archive, join(project, basename(BUSYBOX_ARCHIVE)));
+    rmSync(dirname(archive), { recursive: true });
     execFileSync('mkfs.ext4', ['-q', '-d', project, disk, '1G']);
-    this.#guest = await Guest.boot(this.#dir, disk);
+    this.#guest = await Guest.boot(this.#dir, disk, image);
     await this.sh(`echo '/dev/vdb /opt/skiff ext4 ro' >>/etc/fstab; mount --mkdir /opt/skiff
       ln -s /opt/skiff/node_modules/.bin/skiff /usr/local/bin/`);
   }

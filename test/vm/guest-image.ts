@@ -14,7 +14,7 @@ import { dirname, join } from 'node:path';
 import { debianMirror, unpackDebianPackage } from '../support/hosts/programs/containerd-packages.ts';
 
 const CACHE = process.env.SKIFF_VM_CACHE ?? join(import.meta.dirname, '../../.tools/vm');
-const SUITE = 'trixie';
+export const SUITE = 'trixie';
 const PACKAGES = [
   'linux-image-cloud-amd64 systemd-sysv udev dbus libpam-systemd kmod procps openssh-server',
   'containerd runc crun containernetworking-plugins nftables iptables iproute2 conntrack haproxy busybox-static',
@@ -39,38 +39,58 @@ const FILES = {
 };
 
 export interface GuestImage {
+  readonly architecture: 'amd64' | 'arm64';
   readonly disk: string;
   readonly kernel: string;
   readonly initrd: string;
   readonly sshKey: string;
 }
 
-const run = (program: string, ...args: string[]) => execFileSync(program, args, { stdio: ['ignore', 2, 2] });
+export const run = (program: string, ...args: string[]) => execFileSync(program, args, { stdio: ['ignore', 2, 2] });
 
-const imageIn = (dir: string): GuestImage => ({
-  disk: join(dir, 'disk.raw'),
-  kernel: join(dir, 'vmlinuz'),
-  initrd: join(dir, 'initrd.img'),
-  sshKey: join(dir, 'id_ed25519'),
-});
-
-/** A Debian system with Node and without Skiff. Built once for each content. */
-export function guestImage(): GuestImage {
-  const content = JSON.stringify([SUITE, PACKAGES, DISABLED_UNITS, FILES, process.version]);
-  const dir = join(CACHE, createHash('sha256').update(content).digest('hex').slice(0, 12));
-  if (!existsSync(dir)) {
-    const staging = `${dir}.new`;
-    rmSync(staging, { recursive: true, force: true });
-    build(staging);
-    renameSync(staging, dir);
+export function writeFiles(root: string, files: Readonly<Record<string, string>>): void {
+  for (const [path, text] of Object.entries(files)) {
+    mkdirSync(dirname(join(root, path)), { recursive: true });
+    writeFileSync(join(root, path), text);
   }
+}
+
+/** Fills `root`, and writes the image's kernel and initrd. `work` is an empty scratch directory. */
+type Install = (root: string, image: GuestImage, work: string) => void;
+
+/** A Debian system with Node and without Skiff. Built once for each `content`. */
+export function cachedImage(
+  architecture: GuestImage['architecture'],
+  content: readonly unknown[],
+  install: Install,
+): GuestImage {
+  const imageIn = (dir: string): GuestImage => ({
+    architecture,
+    disk: join(dir, 'disk.raw'),
+    kernel: join(dir, 'vmlinuz'),
+    initrd: join(dir, 'initrd.img'),
+    sshKey: join(dir, 'id_ed25519'),
+  });
+  const key = JSON.stringify([SUITE, ...content, FILES, process.version]);
+  const dir = join(CACHE, createHash('sha256').update(key).digest('hex').slice(0, 12));
+  if (existsSync(dir)) return imageIn(dir);
+
+  const staging = `${dir}.new`;
+  const [image, root, work] = [imageIn(staging), join(staging, 'root'), join(staging, 'work')];
+  rmSync(staging, { recursive: true, force: true });
+  mkdirSync(work, { recursive: true });
+  install(root, image, work);
+  run('ssh-keygen', '-q', '-t', 'ed25519', '-N', '', '-f', image.sshKey);
+  writeFiles(root, { ...FILES, 'root/.ssh/authorized_keys': readFileSync(`${image.sshKey}.pub`, 'utf8') });
+  run('mkfs.ext4', '-q', '-d', root, image.disk, '12G');
+  for (const used of [root, work]) rmSync(used, { recursive: true });
+  renameSync(staging, dir);
   return imageIn(dir);
 }
 
-function build(dir: string): void {
-  const image = imageIn(dir);
-  const root = join(dir, 'root');
-  mkdirSync(dir, { recursive: true });
+export const guestImage = (): GuestImage => cachedImage('amd64', [PACKAGES, DISABLED_UNITS], installAmd64);
+
+function installAmd64(root: string, image: GuestImage, work: string): void {
   // In a mount namespace of its own, so that an interrupted build leaves no /dev or /proc below the cache.
   run(
     'unshare',
@@ -86,20 +106,12 @@ function build(dir: string): void {
     root,
     debianMirror(),
   );
-  run('ssh-keygen', '-q', '-t', 'ed25519', '-N', '', '-f', image.sshKey);
-  const files = { ...FILES, 'root/.ssh/authorized_keys': readFileSync(`${image.sshKey}.pub`, 'utf8') };
-  for (const [path, text] of Object.entries(files)) {
-    mkdirSync(dirname(join(root, path)), { recursive: true });
-    writeFileSync(join(root, path), text);
-  }
   copyFileSync(process.execPath, join(root, 'usr/local/bin/node'));
   mkdirSync(join(root, NEWER_RUNTIME));
   for (const name of ['containerd', 'runc']) {
-    const bin = unpackDebianPackage(name, 'forky', join(dir, 'apt', name));
+    const bin = unpackDebianPackage(name, 'forky', join(work, name));
     for (const program of readdirSync(bin)) copyFileSync(join(bin, program), join(root, NEWER_RUNTIME, program));
   }
   copyFileSync(join(root, 'vmlinuz'), image.kernel);
   copyFileSync(join(root, 'initrd.img'), image.initrd);
-  run('mkfs.ext4', '-q', '-d', root, image.disk, '12G');
-  for (const name of ['root', 'apt']) rmSync(join(dir, name), { recursive: true });
 }

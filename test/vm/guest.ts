@@ -11,6 +11,12 @@ const SSH_PORT = 2222;
 /** Emulation is about 30 times slower than the host. */
 export const SLOW = { withinMs: 1_500_000 };
 
+const MACHINES = {
+  amd64: { program: 'qemu-system-x86_64', machine: 'pc', cpu: 'Nehalem', serialPort: 'ttyS0' },
+  // This processor has 16K pages, and no pointer authentication, which is slow to emulate.
+  arm64: { program: 'qemu-system-aarch64', machine: 'virt', cpu: 'cortex-a76', serialPort: 'ttyAMA0' },
+};
+
 /**
  * A Debian virtual machine under QEMU's software emulation, reached over SSH. QEMU runs in a network namespace with no
  * way out, and writes to the disk are discarded when it ends.
@@ -26,13 +32,15 @@ export class Guest extends Host {
     this.namespace = namespace;
     this.#dir = dir;
     this.#image = image;
-    this.#qemu = namespace.spawn('qemu-system-x86_64', qemuArgs(image, dataDisk, join(this.#dir, 'console.log')));
+    this.#qemu = namespace.spawn(
+      MACHINES[image.architecture].program,
+      qemuArgs(image, dataDisk, join(this.#dir, 'console.log')),
+    );
     this.#qemu.stderr?.pipe(process.stderr);
   }
 
   /** `dir` is scratch space on the host. The image file `dataDisk` becomes /dev/vdb. */
-  static async boot(dir: string, dataDisk: string): Promise<Guest> {
-    const image = guestImage();
+  static async boot(dir: string, dataDisk: string, image = guestImage()): Promise<Guest> {
     const guest = new Guest(await NetworkNamespace.create(`skiff-vm-${process.pid}`), image, dir, dataDisk);
     try {
       await guest.#waitForBoot('');
@@ -114,19 +122,21 @@ export class Guest extends Host {
   }
 }
 
-function qemuArgs({ disk, kernel, initrd }: GuestImage, dataDisk: string, consoleFile: string): string[] {
+function qemuArgs({ architecture, disk, kernel, initrd }: GuestImage, dataDisk: string, consoleFile: string): string[] {
+  const { machine, cpu, serialPort } = MACHINES[architecture];
   const options = {
     accel: 'tcg',
     // The guest's clock counts 2 ns per instruction, so its timeouts hold however slow or busy the host is.
     icount: 'shift=1',
-    cpu: 'Nehalem',
+    machine,
+    cpu,
     smp: '1',
     m: '3G',
     display: 'none',
     serial: `file:${consoleFile}`,
     kernel,
     initrd,
-    append: 'root=/dev/vda rw console=ttyS0 loglevel=3 mitigations=off init_on_alloc=0',
+    append: `root=/dev/vda rw console=${serialPort} loglevel=3 mitigations=off init_on_alloc=0`,
     nic: `user,model=virtio-net-pci,restrict=on,ipv6=off,hostfwd=tcp:127.0.0.1:${SSH_PORT}-:22`,
     device: 'virtio-rng-pci',
   };

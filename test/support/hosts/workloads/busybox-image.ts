@@ -4,7 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TarEntry } from '../../../../src/lib/fs/tar.ts';
 import { packImage } from '../../../../src/node/container-runtime/oci/image.ts';
+import type { Machine } from '../../../../src/node/container-runtime/pause/elf.ts';
 import { hostMachine } from '../../../../src/node/container-runtime/pause/image.ts';
+import { cachedDirectory, unpackDebianPackage } from '../programs/containerd-packages.ts';
 
 export const busyboxImageName = 'docker.io/library/busybox:1.36';
 
@@ -13,9 +15,19 @@ export const busyboxImageName = 'docker.io/library/busybox:1.36';
  * the path of an OCI archive in a new directory under /tmp, which the caller removes. `marker` becomes the environment
  * variable MARKER, and so changes the image ID. `groups` are lines for /etc/group.
  */
-export async function busyboxImage(name = busyboxImageName, marker?: string, groups = ''): Promise<string> {
-  const program = '/bin/busybox';
-  const applets = execFileSync(program, ['--list'], { encoding: 'utf8' }).trim().split('\n');
+export const busyboxImage = (name = busyboxImageName, marker?: string, groups = ''): Promise<string> =>
+  packBusybox('/bin/busybox', hostMachine(), name, marker, groups);
+
+/** The same with Debian's busybox for another architecture, which is downloaded once. */
+export function foreignBusyboxImage(architecture: Machine, name = busyboxImageName): Promise<string> {
+  const dir = cachedDirectory(`busybox-${architecture}`, (dir) =>
+    unpackDebianPackage('busybox-static', 'bookworm', dir, architecture),
+  );
+  return packBusybox(join(dir, 'root/bin/busybox'), architecture, name);
+}
+
+async function packBusybox(program: string, architecture: Machine, name: string, marker?: string, groups = '') {
+  const applets = execFileSync('/bin/busybox', ['--list'], { encoding: 'utf8' }).trim().split('\n');
   const text = (data: string) => Buffer.from(data);
   const files: TarEntry[] = [
     ...['bin', 'etc', 'home', 'proc', 'root', 'sys', 'usr', 'usr/bin', 'var', 'dev'].map(
@@ -36,7 +48,7 @@ export async function busyboxImage(name = busyboxImageName, marker?: string, gro
   ];
   const image = await packImage({
     name,
-    architecture: hostMachine(),
+    architecture,
     cmd: ['sh'],
     env: ['PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin', ...(marker ? [`MARKER=${marker}`] : [])],
     files,
