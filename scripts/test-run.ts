@@ -3,6 +3,8 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join, relative } from 'node:path';
+import { REASONS_VARIABLE } from '../test/support/needs.ts';
+import { describeSkips, type Skip } from './test-skips.ts';
 
 export const root = join(import.meta.dirname, '..');
 
@@ -30,7 +32,8 @@ export class TestRun {
   readonly scratch = mkdtempSync(join(tmpdir(), 'skiff-test-'));
   #passed = 0;
   readonly #failures: string[] = [];
-  readonly #skips: string[] = [];
+  readonly #skips: Skip[] = [];
+  readonly #reasonsFile = join(this.scratch, 'reasons');
 
   constructor() {
     process.env.PATH = pathWithTools();
@@ -43,8 +46,13 @@ export class TestRun {
     console.log(`${ok ? 'ok' : 'FAILED'}: ${name}`);
   }
 
-  skip(name: string): void {
-    this.#skips.push(name);
+  skip(file: string, reason: string): void {
+    this.#skips.push({ file, title: '', reasons: [reason] });
+  }
+
+  /** Fails the run if a test has skipped so far. */
+  forbidSkips(): void {
+    if (this.#skips.length > 0) this.count(`${this.#skips.length} tests skipped, and NO_SKIPS is set`, false);
   }
 
   /** The command builds itself unless its build is current, as it is after an install. */
@@ -64,7 +72,8 @@ export class TestRun {
       ...reporters,
       ...extra,
     ];
-    const { status } = spawnSync(process.execPath, args, { cwd: root, stdio: 'inherit' });
+    const env = { ...process.env, [REASONS_VARIABLE]: this.#reasonsFile };
+    const { status } = spawnSync(process.execPath, args, { cwd: root, env, stdio: 'inherit' });
     const failedBefore = this.#failures.length;
     try {
       this.#add(JSON.parse(readFileSync(file, 'utf8')));
@@ -81,20 +90,22 @@ export class TestRun {
       .sort((a, b) => b.seconds - a.seconds)
       .slice(0, SLOWEST_FILES);
     console.log(`slowest: ${slowest.map(({ name, seconds }) => `${relative(root, name)} ${seconds} s`).join(', ')}`);
+    const unmet = readFileSync(this.#reasonsFile, { encoding: 'utf8', flag: 'a+' }).split('\n');
     for (const { name, message, assertionResults } of testResults) {
+      const reasons = unmet.flatMap((line) => (line.startsWith(`${name}\t`) ? line.slice(name.length + 1) : []));
       if (message) this.#failures.push(`${relative(root, name)}\n${message.slice(0, 600)}`);
       for (const { fullName, status, failureMessages } of assertionResults) {
         const title = `${relative(root, name)} > ${fullName}`;
         if (status === 'passed') this.#passed++;
         else if (status === 'failed') this.#failures.push(`${title}\n${failureMessages[0]?.slice(0, 600) ?? ''}`);
-        else this.#skips.push(title);
+        else this.#skips.push({ file: relative(root, name), title: fullName, reasons });
       }
     }
   }
 
-  /** Names failures and skips again, because CI systems show only the end of a long log. Returns the exit code. */
+  /** Names the skips, and the failures again, because CI systems show only the end of a long log. Returns the exit code. */
   finish(): number {
-    for (const name of this.#skips) console.log(`skipped: ${name}`);
+    for (const line of describeSkips(this.#skips)) console.log(line);
     for (const failure of this.#failures) console.log(`FAILED: ${failure}`);
     console.log(`${this.#passed} passed, ${this.#failures.length} failed, ${this.#skips.length} skipped`);
     return this.#failures.length > 0 ? 1 : 0;

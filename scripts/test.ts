@@ -5,7 +5,6 @@ import { once } from 'node:events';
 import { openSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { messageOf } from '../src/lib/errors/message-of.ts';
-import { missingTestTools } from '../test/support/hosts/requirements.ts';
 import { hasReferenceData } from '../test/support/reference-data.ts';
 import { root, TestRun } from './test-run.ts';
 import { type Selection, selectTests } from './test-selection.ts';
@@ -27,14 +26,14 @@ async function staticChecks(): Promise<void> {
 }
 
 async function runEverything(): Promise<void> {
-  // Tests skip without their tools, which in CI would hide them for good.
-  if (process.env.CI) for (const reason of missingTestTools()) run.count(`test prerequisite: ${reason}`, false);
   run.build();
   const checked = staticChecks();
   run.vitest(['unit', 'integration', ...(hasReferenceData() ? ['reference'] : [])]);
-  if (!hasReferenceData())
-    run.skip('all *.reference.test.ts: no reference data (see CONTRIBUTING.md); compatibility.test.ts stands in');
   run.vitest(['e2e']);
+  // Tests skip without their tools, which in the project's CI would hide them for good.
+  if (process.env.NO_SKIPS) run.forbidSkips();
+  if (!hasReferenceData())
+    run.skip('*.reference.test.ts', 'no reference data (see CONTRIBUTING.md); compatibility.test.ts stands in');
   await checked;
 }
 

@@ -8,7 +8,6 @@ import { busyboxImageName } from '../support/hosts/workloads/busybox-image.ts';
 import { startWeb } from '../support/hosts/workloads/web.ts';
 
 const reason = whyNoContainers() ?? whyNoKubectl();
-if (reason) console.log(`end-to-end tests of add-ons are skipped: ${reason}`);
 
 describe.skipIf(reason !== undefined)('skiff addon', () => {
   let cluster: SkiffCluster;

@@ -7,7 +7,6 @@ import { SkiffCluster } from '../support/hosts/skiff-cluster.ts';
 import { busyboxImageName } from '../support/hosts/workloads/busybox-image.ts';
 
 const reason = whyNoContainers() ?? whyNoKubectl();
-if (reason) console.log(`the end-to-end test of backup is skipped: ${reason}`);
 
 const claim = {
   apiVersion: 'v1',

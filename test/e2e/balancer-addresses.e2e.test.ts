@@ -14,7 +14,6 @@ import { setUpTestRouting } from '../support/pod-network.ts';
 import { FakeCluster, makeService, makeSlice } from '../support/proxy-fixtures.ts';
 
 const reason = whyNoTestNetwork();
-if (reason) console.warn(`skipping tests of load balancers in network namespaces: ${reason}`);
 
 /** Answers a connection with "NAME CLIENT-ADDRESS". */
 const server = (name: string, port: number) => `

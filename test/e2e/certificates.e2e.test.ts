@@ -10,7 +10,6 @@ import { busyboxImage } from '../support/hosts/workloads/busybox-image.ts';
 import { podManifest } from '../support/hosts/workloads/image-pods.ts';
 
 const reason = whyNoContainers() ?? whyNoKubectl();
-if (reason) console.log(`end-to-end tests of certificates are skipped: ${reason}`);
 
 const nodeIp = '192.168.77.3';
 

@@ -8,7 +8,6 @@ import { busyboxImageName } from '../support/hosts/workloads/busybox-image.ts';
 import { composeHelpers, server } from '../support/hosts/workloads/compose-projects.ts';
 
 const reason = whyNoContainers() ?? whyNoKubectl();
-if (reason) console.log(`end-to-end tests of a whole cluster are skipped: ${reason}`);
 
 /** A web server that answers with its pod's name. */
 const webPod = (labels: Record<string, string>) => ({

@@ -8,7 +8,6 @@ import { checkoutCommand, SkiffCluster } from '../support/hosts/skiff-cluster.ts
 
 // The network namespace needs what containers need.
 const reason = whyNoContainers() ?? whyNoKubectl();
-if (reason) console.log(`end-to-end tests of explanations are skipped: ${reason}`);
 
 /**
  * Each test gets a request denied, applies the remedy from `skiff explain denied`, and checks that it then succeeds.

@@ -10,7 +10,6 @@ import { Load } from '../support/hosts/workloads/load.ts';
 import { runOnePod, startWeb, webContainers } from '../support/hosts/workloads/web.ts';
 
 const reason = whyNoContainers() ?? whyNoKubectl();
-if (reason) console.log(`end-to-end tests of a full disk are skipped: ${reason}`);
 
 /**
  * After disk pressure a node rejects and evicts ordinary pods for five minutes. These tests use pods that are exempt.

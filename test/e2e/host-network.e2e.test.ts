@@ -11,7 +11,6 @@ import { SkiffCluster } from '../support/hosts/skiff-cluster.ts';
 import { busyboxImageName } from '../support/hosts/workloads/busybox-image.ts';
 
 const reason = whyNoContainers() ?? whyNoKubectl() ?? whyNoProgram('curl', 'iptables-nft', 'iptables-legacy');
-if (reason) console.log(`end-to-end tests of the host's network are skipped: ${reason}`);
 
 /** Takes the DNS ports on the wildcard address, and serves HTTP on loopback. */
 const hostPrograms = `

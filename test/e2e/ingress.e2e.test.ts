@@ -17,7 +17,6 @@ import { testAuthority } from '../support/x509-testing.ts';
 import type { LoadResult } from './ingress-load.ts';
 
 const reason = whyNoContainers() ?? whyNoKubectl() ?? whyNoProgram('haproxy');
-if (reason) console.log(`end-to-end tests of Ingress are skipped: ${reason}`);
 
 describe.skipIf(reason !== undefined)('Ingress', () => {
   let cluster: SkiffCluster;

@@ -29,7 +29,6 @@ import { controllerExample, exerciseExampleController } from './example-controll
 import { exportProblems } from './export-problems.ts';
 
 const reason = whyNoContainers() ?? whyNoKubectl() ?? whyNoProgram('docker-registry', 'skopeo');
-if (reason) console.log(`the test of the installed package is skipped: ${reason}`);
 
 // Not root, so that files made unreadable by the umask would show.
 const podDefaults =

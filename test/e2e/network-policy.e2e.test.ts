@@ -5,7 +5,6 @@ import { SkiffCluster } from '../support/hosts/skiff-cluster.ts';
 import { podManifest } from '../support/hosts/workloads/image-pods.ts';
 
 const reason = whyNoContainers() ?? whyNoKubectl();
-if (reason) console.log(`end-to-end tests of NetworkPolicy are skipped: ${reason}`);
 
 const SERVE = 'mkdir -p /www; echo hello >/www/index.html; exec httpd -f -p 8080 -h /www';
 const NODE_IP = '192.168.77.2';

@@ -1,4 +1,5 @@
-import { access, mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -12,16 +13,13 @@ import { tearDownNetwork } from '../../src/node/network/teardown.ts';
 import { type RunningProxy, startProxy } from '../../src/node/proxy/proxy.ts';
 import { whyNoTestNetwork } from '../support/hosts/requirements.ts';
 import { TestNetwork } from '../support/hosts/test-network.ts';
+import { checked } from '../support/needs.ts';
 import { FakeCluster, makeService, makeSlice } from '../support/proxy-fixtures.ts';
 
 const PLUGINS = '/usr/lib/cni';
 const reason =
   whyNoTestNetwork() ??
-  (await access(join(PLUGINS, 'ptp')).then(
-    () => undefined,
-    () => `no CNI plugins in ${PLUGINS}`,
-  ));
-if (reason) console.warn(`skipping tests of the pod network: ${reason}`);
+  checked('CNI plugins', existsSync(join(PLUGINS, 'ptp')) ? undefined : `no CNI plugins in ${PLUGINS}`);
 
 /** Runs the cluster's DNS server inside a network namespace, where the test process cannot listen. */
 const nameServer = (source: string) => `

@@ -13,7 +13,6 @@ import { setUpTestRouting } from '../support/pod-network.ts';
 import { FakeCluster, makeService, makeSlice } from '../support/proxy-fixtures.ts';
 
 const reason = whyNoTestNetwork();
-if (reason) console.warn(`skipping conformance of the service proxy: ${reason}`);
 
 /** Answers on ports 8080 and 8081 with "NAME PORT", over TCP and UDP. */
 const server = (name: string) => `

@@ -13,7 +13,6 @@ import { setUpTestRouting } from '../support/pod-network.ts';
 import { FakeCluster, makeService, makeSlice } from '../support/proxy-fixtures.ts';
 
 const reason = whyNoTestNetwork();
-if (reason) console.warn(`skipping tests of rules in network namespaces: ${reason}`);
 
 /** Answers a connection with "NAME CLIENT-ADDRESS", over TCP and UDP. */
 const server = (name: string) => `

@@ -17,7 +17,6 @@ import { kubectlProgram, whyNoKubectl, whyNoProgram } from '../support/hosts/req
 import { quotaOf, Team } from '../support/queues.ts';
 
 const reason = whyNoProgram('chromium');
-if (reason) console.log(`end-to-end tests of queues are skipped: ${reason}`);
 
 const program = join(import.meta.dirname, '../../dist/skiff.mjs');
 

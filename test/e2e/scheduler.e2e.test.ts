@@ -5,7 +5,6 @@ import { whyNoContainers, whyNoKubectl } from '../support/hosts/requirements.ts'
 import { checkoutCommand, SkiffCluster } from '../support/hosts/skiff-cluster.ts';
 
 const reason = whyNoContainers() ?? whyNoKubectl();
-if (reason) console.log(`end-to-end tests of the scheduler are skipped: ${reason}`);
 
 const config = new URL('../../examples/scheduler-plugin/scheduler.yaml', import.meta.url).pathname;
 

@@ -8,7 +8,6 @@ import { SkiffCluster } from '../support/hosts/skiff-cluster.ts';
 import { podManifest } from '../support/hosts/workloads/image-pods.ts';
 
 const reason = whyNoContainers() ?? whyNoKubectl();
-if (reason) console.log(`end-to-end tests of streams and volumes are skipped: ${reason}`);
 
 const pod = (name: string, script: string, more: object = {}, spec: object = {}) =>
   podManifest(

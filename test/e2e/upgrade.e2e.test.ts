@@ -11,7 +11,6 @@ import { busyboxImageName } from '../support/hosts/workloads/busybox-image.ts';
 import { runOnePod, startWeb, webContainers } from '../support/hosts/workloads/web.ts';
 
 const reason = whyNoContainers() ?? whyNoKubectl() ?? whyNoRelease();
-if (reason) console.log(`the upgrade test is skipped: ${reason}`);
 
 const password = 'correct-horse-battery-staple';
 const workload = (kind: string, name: string, container = '') => `

@@ -8,7 +8,6 @@ import { SkiffCluster } from '../support/hosts/skiff-cluster.ts';
 import { busyboxImageName } from '../support/hosts/workloads/busybox-image.ts';
 
 const reason = whyNoContainers() ?? whyNoKubectl();
-if (reason) console.log(`end-to-end tests of volumes are skipped: ${reason}`);
 
 /** Runs as its own user. Each start appends a line to the volume and prints all lines. */
 const statefulSet = {

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { WORKER_SCRIPT } from '../../src/addons/grid/commands/worker-script.ts';
-import { findProgram } from '../../src/lib/process/find-program.ts';
 import { runPodScript } from '../support/grid-pod.ts';
 import { gridProject, type TestFile } from '../support/grid-project.ts';
 import { httpCall, type Volunteer } from '../support/grid-volunteer.ts';
+import { unmet, whyNoProgram } from '../support/hosts/requirements.ts';
 
 const layout = { inputFiles: ['y', 'x'], outputFiles: ['sum', 'log'] };
 const program = '#!/bin/sh\necho noise; cat - x y >sum; [ "$(cat x)" = 3 ] || echo done >log\n';
@@ -58,17 +58,20 @@ test.each<[TestFile, string]>([
   expect(gridProject(layout, [['program', 'any', program], file])).rejects.toThrow(message),
 );
 
-test.skipIf(!findProgram('curl'))("a worker pod's script returns all files, or names the missing one", async () => {
-  const grid = await gridProject({ ...layout, pods: 1 }, files);
-  const env = { GRID_URL: grid.url, GRID_DEADLINE: '60', GRID_OUTPUTS: grid.run.outputPaths.join(' ') };
-  expect(await runPodScript(grid.root, WORKER_SCRIPT, grid.project.workerToken(grid.run.uid), env)).toBe(0);
-  expect(await grid.results()).toEqual({ 'a/sum': '12', 'a/log': 'done\n' });
-  expect((await grid.status()).recentErrors).toMatchObject([
-    { input: 'a-b', message: expect.stringContaining('no file "log"') },
-  ]);
-});
+test.skipIf(unmet(whyNoProgram('curl')))(
+  "a worker pod's script returns all files, or names the missing one",
+  async () => {
+    const grid = await gridProject({ ...layout, pods: 1 }, files);
+    const env = { GRID_URL: grid.url, GRID_DEADLINE: '60', GRID_OUTPUTS: grid.run.outputPaths.join(' ') };
+    expect(await runPodScript(grid.root, WORKER_SCRIPT, grid.project.workerToken(grid.run.uid), env)).toBe(0);
+    expect(await grid.results()).toEqual({ 'a/sum': '12', 'a/log': 'done\n' });
+    expect((await grid.status()).recentErrors).toMatchObject([
+      { input: 'a-b', message: expect.stringContaining('no file "log"') },
+    ]);
+  },
+);
 
-test.skipIf(!findProgram('curl'))(
+test.skipIf(unmet(whyNoProgram('curl')))(
   'a worker pod fails a task that exceeds --disk, and goes on with the next',
   async () => {
     const script =

@@ -8,6 +8,7 @@ import { findProgram } from '../../src/lib/process/find-program.ts';
 import { runPodScript, stateOf } from '../support/grid-pod.ts';
 import { gridProject } from '../support/grid-project.ts';
 import { httpCall } from '../support/grid-volunteer.ts';
+import { unmet, whyNoProgram } from '../support/hosts/requirements.ts';
 
 const withValidator = (script: string, spec: Partial<BatchSpec> = {}) =>
   gridProject({ validator: { timeoutSeconds: 60 }, maxFailures: 5, ...spec }, [
@@ -34,7 +35,7 @@ function busyboxPath({ root }: Grid): string {
   return `${bin}:${process.env.PATH}`;
 }
 
-describe.skipIf(!findProgram('curl'))("the validator's script", () => {
+describe.skipIf(unmet(whyNoProgram('curl')))("the validator's script", () => {
   test('rejects one output, outvotes another, and accepts different ones that agree, after a restart', async () => {
     const script = `case $1 in
       check) if grep -qi "^$(cat "$2" suffix)" "$3"; then echo valid; else echo 'no match' >&2; echo invalid; fi ;;

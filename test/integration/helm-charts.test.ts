@@ -32,7 +32,6 @@ import { type ChartSources, chartArchive, serveRepository, writeRepository } fro
 import { whyNoHelm, whyNoProgram } from '../support/hosts/requirements.ts';
 
 const reason = whyNoProgram('helm');
-if (reason) console.log(`tests of HelmCharts are skipped: ${reason}`);
 
 /** Shows its values in a ConfigMap. `fail` names a hook that fails, and `extra` adds one. */
 const echo: ChartSources = {

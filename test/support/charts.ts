@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { packChart } from '../../src/kube/helm/chart-archive.ts';
 import { busyboxImageName } from './hosts/workloads/busybox-image.ts';
+import { needs } from './needs.ts';
 
 export type ChartSources = Readonly<Record<string, string | Buffer>>;
 
@@ -101,6 +102,7 @@ export async function writeRepository(dir: string, name: string, files: ChartSou
     return path;
   });
   const paths = await Promise.all(archives);
+  needs("whyNoProgram('helm')");
   await promisify(execFile)('helm', ['repo', 'index', dir]);
   return paths;
 }

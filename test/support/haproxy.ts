@@ -18,6 +18,7 @@ import { groupListeners } from '../../src/addons/ingress/model/sockets.ts';
 import type { Secret } from '../../src/kube/api/core/v1.gen.ts';
 import { realClock } from '../../src/lib/async/clock.ts';
 import { silent } from '../../src/lib/log.ts';
+import { needs } from './needs.ts';
 
 /** Listens on loopback, and returns the port. */
 export async function listen(server: Server): Promise<number> {
@@ -41,6 +42,7 @@ export function startTestProxy(onExit = () => {}) {
     accessLogFile,
     haproxy: create(),
     async apply(listeners: readonly Listener[], endpoints: EndpointLookup, network = OPEN_NETWORK) {
+      needs("whyNoProgram('haproxy')");
       const { sockets, problems } = groupListeners(listeners);
       const result = await proxy.haproxy.apply({ sockets, endpoints, network, accessLog: true });
       return { sockets: result.sockets, problems: [...problems, ...result.problems] };

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { freePort } from './free-port.ts';
+import { needs } from './needs.ts';
 
 type Flags = Readonly<Record<string, string>>;
 
@@ -47,6 +48,7 @@ export class Etcd {
       'listen-peer-urls': `http://127.0.0.1:${this.peerPort}`,
       ...overrides,
     };
+    needs("whyNoProgram('etcd')");
     this.#process = spawn('etcd', argsOf(flags), { stdio: 'ignore' });
   }
 

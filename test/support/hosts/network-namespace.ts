@@ -1,5 +1,6 @@
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { type Run, run } from '../../../src/lib/process/run.ts';
+import { needs } from '../needs.ts';
 import { type CommandResult, Host, resultOf } from './host.ts';
 
 /** An isolated network namespace. Its commands share the host's mounts, so that mounts persist between them. */
@@ -15,6 +16,7 @@ export class NetworkNamespace extends Host {
 
   /** It has only loopback. */
   static async empty(name: string): Promise<NetworkNamespace> {
+    needs('whyNoNamespaces()');
     const namespace = new NetworkNamespace(name);
     await namespace.remove().catch(() => {});
     await run('ip', ['netns', 'add', name]);

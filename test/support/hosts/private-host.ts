@@ -4,6 +4,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { parseMountTable } from '../../../src/lib/fs/mount-table.ts';
+import { needs } from '../needs.ts';
 import { type CommandResult, Host, resultOf } from './host.ts';
 import { kubectlProgram } from './requirements.ts';
 
@@ -79,11 +80,14 @@ export class PrivateHost extends Host {
   }
 
   protected async boot(): Promise<void> {
+    needs('whyNoContainers()');
     const namespaces = ['--net', '--uts', '--mount', '--pid', '--mount-proc', '--kill-child'];
     const holder = spawn('unshare', [...namespaces, 'bash', '-ec', `exec 2>&1; ${bootScript}`], { env: this.#env });
-    this.#holder = holder;
-    const output = String(await once(holder.stdout, 'data'));
+    // unshare reports its own failure on standard error.
+    const ended = once(holder, 'close').then(([code]) => `exit code ${code}`);
+    const output = String(await Promise.race([once(holder.stdout, 'data'), once(holder.stderr, 'data'), ended]));
     if (output !== 'ready\n') throw new Error(`cannot create a private host: ${output}`);
+    this.#holder = holder;
     this.#init = readFileSync(`/proc/${holder.pid}/task/${holder.pid}/children`, 'utf8').trim();
   }
 

@@ -1,40 +1,41 @@
+// Each whyNo function returns in one line why a test cannot run on this machine, or undefined if it can.
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { basename, join } from 'node:path';
-import { getCallSites } from 'node:util';
+import { join } from 'node:path';
 import { findProgram } from '../../../src/lib/process/find-program.ts';
 import { missingPackages } from '../../../src/machine/host/checks/preflight.ts';
+import { checked } from '../needs.ts';
 
-/**
- * For `skipIf`: whether any of these requirements is unmet. It prints why, since Vitest reports a skip without a reason.
- * Each function below returns such a reason in one line, or undefined if the requirement is met.
- */
-export function unmet(...reasons: readonly (string | undefined)[]): boolean {
-  const reason = reasons.find((one) => one !== undefined);
-  if (reason === undefined) return false;
-  const file = getCallSites()[1]?.scriptName.replace(/\?.*/, '') ?? '';
-  console.log(`${basename(file)} skips tests: ${reason}`);
-  return true;
-}
+export { unmet } from '../needs.ts';
 
-export const whyNoRoot = (): string | undefined => (process.getuid?.() === 0 ? undefined : 'not root');
+export const whyNoRoot = (): string | undefined =>
+  checked('whyNoRoot()', process.getuid?.() === 0 ? undefined : 'not root');
 
 /** Root in a container may be unable to create namespaces, and then cannot mount either. */
 export function whyNoNamespaces(): string | undefined {
-  const canUnshare = () => spawnSync('unshare', ['--mount', '--net', '--pid', '--fork', 'true']).status === 0;
-  return whyNoRoot() ?? (canUnshare() ? undefined : 'cannot create namespaces');
+  const canUnshare = () =>
+    spawnSync('unshare', ['--mount', '--net', '--pid', '--fork', '--mount-proc', 'true']).status === 0;
+  return (
+    whyNoRoot() ??
+    checked('whyNoNamespaces()', canUnshare() ? undefined : 'cannot create namespaces (a container needs --privileged)')
+  );
+}
+
+export function whyNoCgroups(): string | undefined {
+  const isWritable = () =>
+    ['', '/pids'].some((dir) => spawnSync('test', ['-w', `/sys/fs/cgroup${dir}/cgroup.procs`]).status === 0);
+  return whyNoNamespaces() ?? checked('whyNoCgroups()', isWritable() ? undefined : 'no writable /sys/fs/cgroup');
 }
 
 /** For `TestNetwork`. */
 export const whyNoTestNetwork = (): string | undefined => whyNoNamespaces() ?? whyNoProgram('ip', 'nft');
 
 export function whyNoContainers(): string | undefined {
-  if (process.platform !== 'linux') return 'not Linux';
-  if (whyNoRoot()) return whyNoRoot();
-  const missing = missingPackages();
-  if (missing.length) return `missing packages: ${missing.join(', ')}`;
-  if (spawnSync('/bin/busybox', ['true']).status !== 0) return 'missing package: busybox-static';
-  return undefined;
+  const missing = [...missingPackages(), ...(existsSync('/bin/busybox') ? [] : ['busybox-static'])];
+  return (
+    whyNoCgroups() ??
+    checked('whyNoContainers()', missing.length ? `missing packages: ${missing.join(', ')}` : undefined)
+  );
 }
 
 /** The kubectl for tests: $KUBECTL, or else the one on PATH. */
@@ -42,9 +43,8 @@ export const kubectlProgram = process.env.KUBECTL ?? 'kubectl';
 
 export function whyNoKubectl(): string | undefined {
   const { status, stdout } = spawnSync(kubectlProgram, ['version', '--client', '--output=json'], { encoding: 'utf8' });
-  if (status !== 0) return 'no kubectl';
-  const minor = /"minor":\s*"(\d+)/.exec(stdout)?.[1];
-  return Number(minor) >= 32 ? undefined : `kubectl 1.${minor} is older than 1.32`;
+  const isCurrent = status === 0 && Number(/"minor":\s*"(\d+)/.exec(stdout)?.[1]) >= 32;
+  return checked('whyNoKubectl()', isCurrent ? undefined : 'no kubectl 1.32 or newer (variable KUBECTL or PATH)');
 }
 
 /** The Helm for tests: $HELM, or else the one on PATH. */
@@ -52,7 +52,7 @@ export const helmProgram = process.env.HELM ?? 'helm';
 
 export function whyNoHelm(): string | undefined {
   const { stdout } = spawnSync(helmProgram, ['version', '--short'], { encoding: 'utf8' });
-  return stdout?.startsWith('v4.') ? undefined : 'no Helm 4 (variable HELM or PATH)';
+  return checked('whyNoHelm()', stdout?.startsWith('v4.') ? undefined : 'no Helm 4 (variable HELM or PATH)');
 }
 
 /** The releases whose data directories every later version must open. */
@@ -66,7 +66,7 @@ export function whyNoRelease(): string | undefined {
   const missing = releases.find(
     ({ commit }) => spawnSync('git', ['cat-file', '-e', commit], { cwd: import.meta.dirname }).status !== 0,
   );
-  return missing && `commit ${missing.commit} is not in this clone (git fetch --unshallow)`;
+  return checked('whyNoRelease()', missing && `commit ${missing.commit} is not in this clone (git fetch --unshallow)`);
 }
 
 /** A program or folder that `scripts/install.sh` puts into .tools. */
@@ -76,21 +76,27 @@ export const toolPath = (path: string): string => join(import.meta.dirname, '../
 export const oldestNode = toolPath('oldest-node/node_modules/node/bin/node');
 
 export function whyNoOldestNode(): string | undefined {
-  return existsSync(oldestNode) ? undefined : 'no Node 22.12 in .tools (sh scripts/install.sh test)';
+  return checked(
+    'whyNoOldestNode()',
+    existsSync(oldestNode) ? undefined : 'no Node 22.12 in .tools (sh scripts/install.sh test)',
+  );
 }
 
 /** Installed by `make test`. As a development dependency, its 280 packages would slow down every install from source. */
 export const jestProgram = toolPath('jest/node_modules/jest/bin/jest.js');
 
 export function whyNoJest(): string | undefined {
-  return existsSync(jestProgram) ? undefined : 'no Jest in .tools (sh scripts/install.sh test)';
+  return checked('whyNoJest()', existsSync(jestProgram) ? undefined : 'no Jest in .tools (sh scripts/install.sh test)');
 }
 
 /** Debian packages that `make test` downloads, and their files in root/. */
 export const podmanDir = toolPath('podman');
 
 export function whyNoPodman(): string | undefined {
-  return existsSync(podmanDir) ? undefined : 'no Podman in .tools (sh scripts/install.sh test, as root on Debian)';
+  return checked(
+    'whyNoPodman()',
+    existsSync(podmanDir) ? undefined : 'no Podman in .tools (sh scripts/install.sh test, as root on Debian)',
+  );
 }
 
 /** The directory with etcd and Kubernetes' own programs. */
@@ -102,21 +108,8 @@ export function whyNoPeer(...names: string[]): string | undefined {
 }
 
 export function whyNoProgram(...names: string[]): string | undefined {
-  const missing = names.filter((name) => !findProgram(name));
-  return missing.length ? `no ${missing.join(', ')}` : undefined;
-}
-
-/** Every reason for which tests would skip on this machine. */
-export function missingTestTools(): string[] {
-  const programs = ['etcd', 'etcdctl', 'docker-registry', 'skopeo', 'zstd', 'curl', 'chromium', 'systemd-analyze'];
-  return [
-    whyNoContainers(),
-    whyNoKubectl(),
-    whyNoHelm(),
-    whyNoRelease(),
-    whyNoOldestNode(),
-    whyNoJest(),
-    whyNoPodman(),
-    whyNoProgram(...programs, 'shellcheck'),
-  ].filter((reason) => reason !== undefined);
+  const reasons = names.flatMap(
+    (name) => checked(`whyNoProgram('${name}')`, findProgram(name) ? undefined : `no ${name}`) ?? [],
+  );
+  return reasons.join(', ') || undefined;
 }

@@ -6,6 +6,7 @@ import { clusterPaths } from '../../../src/machine/data-dir/paths.ts';
 import { readSettings } from '../../../src/machine/data-dir/settings.ts';
 import { type WorkerNode, workersOf } from '../../../src/machine/host/nodes/topology.ts';
 import { slicePath } from '../../../src/node/dataplane/systemd.ts';
+import { needs } from '../needs.ts';
 import { type CommandResult, stdoutOf } from './host.ts';
 import { NetworkNamespace } from './network-namespace.ts';
 import { kubectlProgram } from './requirements.ts';
@@ -41,6 +42,7 @@ export class SkiffCluster {
 
   /** `name` goes into the names of the network namespace and the home directory. */
   static async create(name: string): Promise<SkiffCluster> {
+    needs('whyNoContainers()');
     const home = mkdtempSync(join(tmpdir(), `skiff-e2e-${name}-`));
     return new SkiffCluster(await NetworkNamespace.create(`skiff-${name}-${process.pid}`), home);
   }
@@ -78,6 +80,7 @@ export class SkiffCluster {
   }
 
   tryKubectl(args: Arguments, input?: string): Promise<CommandResult> {
+    needs('whyNoKubectl()');
     // Garbage collection takes a third of a short command's CPU time.
     return this.namespace.run(kubectlProgram, wordsOf(args), { env: { ...this.env, GOGC: 'off' }, input });
   }

@@ -14,6 +14,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { unmet, whyNoRoot } from '../../../../test/support/hosts/requirements.ts';
 import { createFile } from './build.ts';
 import { CommitLock } from './commit-lock.ts';
 import { lockFile, openEnvironment } from './environment.ts';
@@ -131,7 +132,7 @@ describe.skipIf(process.platform !== 'linux')('opening a store that another proc
     expect([await CommitLock.of(dir)?.betweenCommits(listeners), listeners()]).toEqual([1, 0]);
   });
 
-  test.runIf(process.geteuid?.() === 0)("root does not write through another user's links", async () => {
+  test.skipIf(unmet(whyNoRoot()))("root does not write through another user's links", async () => {
     const target = join(dir, 'target');
     writeFileSync(target, 'kept');
     symlinkSync(target, join(dir, `reader-${process.pid}`));

@@ -4,6 +4,7 @@ import { mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import { unmet, whyNoNamespaces } from '../../../../test/support/hosts/requirements.ts';
 import { orphanedNetns } from './orphaned-netns.ts';
 
 test.skipIf(process.platform !== 'linux')("removes only containerd's namespaces that nothing uses", async () => {
@@ -25,19 +26,16 @@ test.skipIf(process.platform !== 'linux')("removes only containerd's namespaces 
   expect(readdirSync(dir).sort()).toEqual([ofSandbox, ofProcess, 'cni-of-a-pod'].sort());
 });
 
-test.runIf(process.platform === 'linux' && process.geteuid?.() === 0)(
-  "unmounts a leak, but not a link's target",
-  () => {
-    const dir = mkdtempSync(join(tmpdir(), 'skiff-netns-'));
-    onTestFinished(() => rmSync(dir, { recursive: true }));
-    const collect = `
+test.skipIf(unmet(whyNoNamespaces()))("unmounts a leak, but not a link's target", () => {
+  const dir = mkdtempSync(join(tmpdir(), 'skiff-netns-'));
+  onTestFinished(() => rmSync(dir, { recursive: true }));
+  const collect = `
     const { orphanedNetns } = await import('${import.meta.dirname}/orphaned-netns.ts');
     for (const leak of await orphanedNetns('.', { listPodSandbox: async () => [] })) await leak.remove();`;
-    const [leaked, link] = [randomUUID(), randomUUID()];
-    const script = `
+  const [leaked, link] = [randomUUID(), randomUUID()];
+  const script = `
     mkdir mine; mount -t tmpfs tmpfs mine; touch mine/kept cni-${leaked}; ln -s mine cni-${link}
     unshare --net=cni-${leaked} true; "$@"; find . -type f`;
-    const command = ['--mount', 'sh', '-ec', script, 'sh', process.execPath, '--input-type=module', '-e', collect];
-    expect(execFileSync('unshare', command, { cwd: dir, encoding: 'utf8' })).toBe('./mine/kept\n');
-  },
-);
+  const command = ['--mount', 'sh', '-ec', script, 'sh', process.execPath, '--input-type=module', '-e', collect];
+  expect(execFileSync('unshare', command, { cwd: dir, encoding: 'utf8' })).toBe('./mine/kept\n');
+});

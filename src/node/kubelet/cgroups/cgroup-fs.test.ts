@@ -3,18 +3,15 @@ import { once } from 'node:events';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
+import { unmet, whyNoCgroups } from '../../../../test/support/hosts/requirements.ts';
 import { silent } from '../../../lib/log.ts';
 import { CgroupFs } from './cgroup-fs.ts';
 
-it('kills a process that was left in a cgroup, and removes the cgroup', async ({ skip }) => {
+it.skipIf(unmet(whyNoCgroups()))('kills a process that was left in a cgroup, and removes the cgroup', async () => {
   const fs = new CgroupFs(silent);
   const name = `skiff-test-${process.pid}`;
   const top = join(fs.mount, fs.unified ? '' : 'pids', name);
-  try {
-    mkdirSync(top);
-  } catch {
-    skip('needs a writable /sys/fs/cgroup');
-  }
+  mkdirSync(top);
   mkdirSync(join(top, 'container'));
   const stray = spawn('sleep', ['60']);
   onTestFinished(() => void stray.kill());

@@ -7,10 +7,12 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { type Browser, type BrowserContextOptions, chromium, type Page } from 'playwright-core';
 import { findProgram } from '../../../../src/lib/process/find-program.ts';
+import { needs } from '../../needs.ts';
 import type { NetworkNamespace } from '../network-namespace.ts';
 
 /** Starts the Chromium on PATH, in a network namespace if one is given. It contacts nothing by itself. */
 export async function launchChromium(namespace?: NetworkNamespace): Promise<Browser> {
+  needs("whyNoProgram('chromium')");
   const program = findProgram('chromium');
   if (!program) throw new Error('chromium is not installed: run "sh scripts/install.sh test"');
   const directory = mkdtempSync(join(tmpdir(), 'skiff-chromium-'));

@@ -3,6 +3,7 @@ import { cpSync, mkdirSync, statSync, symlinkSync, writeFileSync } from 'node:fs
 import { delimiter, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import packageJson from '../../../../package.json' with { type: 'json' };
+import { needs } from '../../needs.ts';
 
 const run = promisify(execFile);
 const root = join(import.meta.dirname, '../../../..');
@@ -72,6 +73,7 @@ export async function installTarball(tarball: string, project: string): Promise<
 
 /** Checks a release out into `dir` and returns the path of its command, which builds on first use. */
 export async function checkOutRelease(commit: string, dir: string): Promise<string> {
+  needs('whyNoRelease()');
   mkdirSync(dir, { recursive: true });
   await run('sh', ['-c', 'git archive "$1" | tar -x -C "$2"', 'sh', commit, dir], { cwd: root });
   symlinkSync(join(root, 'node_modules'), join(dir, 'node_modules'));

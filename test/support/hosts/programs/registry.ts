@@ -4,6 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { eventually } from '../../eventually.ts';
+import { needs } from '../../needs.ts';
 import { testServerCertificate } from '../../x509-testing.ts';
 import type { NetworkNamespace } from '../network-namespace.ts';
 import { busyboxImage } from '../workloads/busybox-image.ts';
@@ -35,6 +36,7 @@ export async function startRegistry(
   namespace: NetworkNamespace,
   { port = 5443, plainHttp = false, address = namespace.address } = {},
 ): Promise<TestRegistry> {
+  needs("whyNoProgram('docker-registry')", "whyNoProgram('skopeo')");
   const dir = mkdtempSync(join(tmpdir(), 'skiff-registry-'));
   const file = (name: string, content: string) => {
     writeFileSync(join(dir, name), content);
