@@ -66,10 +66,10 @@ export class Guest extends Host {
     await this.sh(`mkdir -p "$(dirname ${path})"; cat >${path}`, content);
   }
 
-  /** Makes a port of the guest's loopback the same port in the namespace, until the next logout or reboot. */
-  async forward(port: number): Promise<void> {
+  /** Makes a port of the guest's loopback the same port in the namespace (-R: the reverse), until the next logout or reboot. */
+  async forward(port: number, direction: '-L' | '-R' = '-L'): Promise<void> {
     await this.sh('true');
-    const { code, stderr } = await this.#ssh(['-O', 'forward', '-L', `127.0.0.1:${port}:127.0.0.1:${port}`], '');
+    const { code, stderr } = await this.#ssh(['-O', 'forward', direction, `127.0.0.1:${port}:127.0.0.1:${port}`], '');
     if (code !== 0) throw new Error(`cannot forward port ${port}: ${stderr}`);
   }
 
