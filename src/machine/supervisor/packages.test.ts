@@ -4,10 +4,14 @@ import { findCniBinDir } from '../host/checks/preflight.ts';
 import { installHint } from './packages.ts';
 
 it.each([
-  ['ID=linuxmint\nID_LIKE="ubuntu debian"', 'On Ubuntu: apt-get install conntrack iproute2'],
-  ['VERSION_ID=41\nID=fedora', 'On Fedora: dnf install conntrack-tools iproute'],
-  ['ID="opensuse-leap"\nID_LIKE="suse opensuse"', 'On SUSE: zypper install conntrack-tools iproute2'],
-  ['ID=nixos', "Install with your distribution's package manager"],
+  ['ID=linuxmint\nID_LIKE="ubuntu debian"', 'On Ubuntu, where Skiff is untested: apt-get install conntrack iproute2'],
+  ['VERSION_ID=41\nID=fedora', 'On Fedora, where Skiff is untested: dnf install conntrack-tools iproute iproute-tc'],
+  [
+    'ID="opensuse-leap"\nID_LIKE="suse opensuse"',
+    'On SUSE, where Skiff is untested: zypper install conntrack-tools iproute2',
+  ],
+  ['ID=debian', 'On Debian: apt-get install conntrack iproute2'],
+  ['ID=alpine', "Skiff is tested only on Debian; install your distribution's equivalents"],
 ])('suggests the install command for the os-release %j', (osRelease, hint) =>
   expect(installHint(['conntrack', 'iproute2'], osRelease)).toBe(hint),
 );

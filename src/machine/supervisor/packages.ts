@@ -24,8 +24,8 @@ interface Distribution {
   readonly packages: Readonly<Record<string, string>>;
 }
 
-const common = { conntrack: 'conntrack-tools', [cniPackage]: 'cni-plugins' };
-const redHat = { conntrack: 'conntrack-tools', iproute2: 'iproute' };
+const common = { conntrack: 'conntrack-tools', mount: 'util-linux', [cniPackage]: 'cni-plugins' };
+const redHat = { conntrack: 'conntrack-tools', mount: 'util-linux', iproute2: 'iproute iproute-tc' };
 
 const distributions: readonly Distribution[] = [
   { ids: ['debian'], name: 'Debian', install: 'apt-get install', packages: {} },
@@ -44,12 +44,6 @@ const distributions: readonly Distribution[] = [
     install: 'zypper install',
     packages: { ...common, containerd: 'containerd containerd-ctr' },
   },
-  {
-    ids: ['alpine'],
-    name: 'Alpine',
-    install: 'apk add',
-    packages: { ...common, containerd: 'containerd containerd-ctr' },
-  },
 ];
 
 /** How to install Debian's `packages` on the system that `osRelease` (the text of os-release(5)) describes. */
@@ -58,7 +52,7 @@ export function installHint(packages: readonly string[], osRelease: string): str
   const [distribution] = [...words('ID'), ...words('ID_LIKE')].flatMap((id) =>
     distributions.filter(({ ids }) => ids.includes(id)),
   );
-  if (!distribution) return "Install with your distribution's package manager";
+  if (!distribution) return "Skiff is tested only on Debian; install your distribution's equivalents";
   const names = new Set(packages.map((name) => distribution.packages[name] ?? name));
-  return `On ${distribution.name}: ${distribution.install} ${[...names].join(' ')}`;
+  return `On ${distribution.name}${distribution.name === 'Debian' ? '' : ', where Skiff is untested'}: ${distribution.install} ${[...names].join(' ')}`;
 }

@@ -36,13 +36,25 @@ test('accepts the minimum versions, and a host without HAProxy', async () => {
 });
 
 test.each([
-  ['containerd', 'containerd 1.5.9', '1.6 or later. On Fedora: dnf install containerd.'],
-  ['runc', 'runc version 0.1.1', '1.0 or later. On Fedora: dnf install runc.'],
-  ['nft', 'nftables v0.9.3', '0.9.8 or later. On Fedora: dnf install nftables.'],
-  ['ip', 'ip utility, iproute2-ss200127', '5.9 or later. On Fedora: dnf install iproute.'],
-  ['conntrack', 'conntrack v1.4.5', '1.4.6 or later. On Fedora: dnf install conntrack-tools.'],
-  ['setpriv', 'setpriv from util-linux 2.34', '2.36 or later. On Fedora: dnf install util-linux.'],
-  ['env', '{"supportedVersions":["0.3.1"]}', '0.9 or later. On Fedora: dnf install containernetworking-plugins.'],
+  ['containerd', 'containerd 1.5.9', '1.6 or later. On Fedora, where Skiff is untested: dnf install containerd.'],
+  ['runc', 'runc version 0.1.1', '1.0 or later. On Fedora, where Skiff is untested: dnf install runc.'],
+  ['nft', 'nftables v0.9.3', '0.9.8 or later. On Fedora, where Skiff is untested: dnf install nftables.'],
+  [
+    'ip',
+    'ip utility, iproute2-ss200127',
+    '5.9 or later. On Fedora, where Skiff is untested: dnf install iproute iproute-tc.',
+  ],
+  ['conntrack', 'conntrack v1.4.5', '1.4.6 or later. On Fedora, where Skiff is untested: dnf install conntrack-tools.'],
+  [
+    'setpriv',
+    'setpriv from util-linux 2.34',
+    '2.36 or later. On Fedora, where Skiff is untested: dnf install util-linux.',
+  ],
+  [
+    'env',
+    '{"supportedVersions":["0.3.1"]}',
+    '0.9 or later. On Fedora, where Skiff is untested: dnf install containernetworking-plugins.',
+  ],
 ])('refuses an old %s with a remedy', async (name, output, remedy) => {
   await expect(check({ [name]: output })).rejects.toThrow(`upgrade it to ${remedy}`);
 });
@@ -55,6 +67,15 @@ test('reports all problems in one error', async () => {
 
 test('reports a kernel without nftables', async () => {
   await expect(check({ kernel: new Error('not supported') })).rejects.toThrow('Load the nf_tables kernel module');
+});
+
+test('a program without a flag stops the node only if every node needs it', async () => {
+  expect(await check({ sh: 'sync --file-system --version\n' })).toEqual([
+    expect.stringMatching(
+      /^Copies and backups of volumes will not work: this host has no sync .* dnf install coreutils$/,
+    ),
+  ]);
+  await expect(check({ sh: 'nsenter --mount --net --version\n' })).rejects.toThrow(/no nsenter .* install util-linux$/);
 });
 
 test('an old HAProxy is a warning', async () => {

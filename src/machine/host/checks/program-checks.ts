@@ -7,6 +7,7 @@ import { isOlderThan, minimumVersions } from '../../../lib/process/program-versi
 import type { Run } from '../../../lib/process/run.ts';
 import { CNI_VERSION } from '../../../node/network/exports.ts';
 import { cniPackage, installHint, programPackages } from '../../supervisor/packages.ts';
+import { failedUses, type ProgramUse } from './program-flags.ts';
 
 export interface ProgramHost {
   readonly run: Run;
@@ -27,8 +28,8 @@ const versionFlags = {
 } as const;
 
 /**
- * Throws a ConfigurationError that names every required program that is too old, or says that the kernel refuses nftables.
- * Returns warnings about the programs of add-ons.
+ * Throws a ConfigurationError that names every required program that is too old or lacks a flag, or says that the kernel
+ * refuses nftables. Returns warnings about the programs of add-ons and other features.
  */
 export async function checkPrograms(host: ProgramHost): Promise<string[]> {
   const check = (name: keyof typeof versionFlags) =>
@@ -39,15 +40,27 @@ export async function checkPrograms(host: ProgramHost): Promise<string[]> {
       const problem = await versionProblem(host, program);
       return problem ? [`${program.impact}: ${problem}`] : [];
     });
-  const [warnings, nftables, ...required] = await Promise.all([
+  const [warnings, failed, nftables, ...required] = await Promise.all([
     Promise.all(optional),
+    failedUses(host.run),
     nftablesProblem(host),
     cniProblem(host),
     ...(['containerd', 'runc', 'nft', 'ip', 'conntrack', 'setpriv'] as const).map(check),
   ]);
+  for (const [neededFor, group] of Map.groupBy(failed, (use) => use.neededFor)) {
+    const problem = `${neededFor ?? 'A node'} will not work: ${flagProblem(host, group)}`;
+    if (neededFor) warnings.push([problem]);
+    else required.push(problem);
+  }
   const problems = required.filter((problem) => problem !== undefined).join('\n') || nftables;
   if (problems) throw new ConfigurationError(problems);
   return warnings.flat();
+}
+
+function flagProblem({ osRelease }: ProgramHost, failed: readonly ProgramUse[]): string {
+  const names = failed.map(({ command }) => command.split(' ')[0]).join(', ');
+  const packages = [...new Set(failed.map(({ packageName }) => packageName))];
+  return `this host has no ${names} with the flags that Skiff uses (from ${packages.join(', ')}; BusyBox lacks them). ${installHint(packages, osRelease)}`;
 }
 
 async function versionProblem(
