@@ -23,7 +23,7 @@ it.each<[Partial<PodSpec>, string | undefined]>([
   [{ volumes: [{ name: 'v', emptyDir: { medium: 'Tape' } }] }, 'EmptyDirMediumNotSupported'],
   [{ volumes: [{ name: 'v', emptyDir: { medium: 'Memory' } }] }, undefined],
   [{ securityContext: { supplementalGroupsPolicy: 'Strict' } }, 'SupplementalGroupsPolicyNotSupported'],
-  [{ securityContext: { seLinuxOptions: { user: 'user_u' } } }, 'SELinuxNotSupported'],
+  [{ securityContext: { seLinuxOptions: { user: 'user_u' } } }, undefined],
   [localhost, 'AppArmor'],
   [{ ...localhost, containers: [container('a', unconfined)] }, undefined],
 ])('pod %j: %s', (spec, reason) => expect(checkPodSupport(pod(spec), node, '')?.reason).toBe(reason));
@@ -31,7 +31,7 @@ it.each<[Partial<PodSpec>, string | undefined]>([
 it.each<[Partial<Container>, string | undefined]>([
   [localhost, 'AppArmor'],
   [unconfined, undefined],
-  [{ securityContext: { seLinuxOptions: { type: 'container_t' } } }, 'SELinuxNotSupported'],
+  [{ securityContext: { seLinuxOptions: { type: 'container_t' } } }, undefined],
   [{ securityContext: { seLinuxOptions: { type: 'spc_t' } } }, undefined],
   [{ securityContext: { seLinuxOptions: {} } }, undefined],
   [{ volumeMounts: [{ name: 'v', mountPath: '/v', recursiveReadOnly: 'Enabled' }] }, 'RecursiveReadOnlyNotSupported'],
@@ -65,15 +65,18 @@ it.each([{ type: 'RuntimeDefault' }, { type: 'Localhost', localhostProfile: 'x' 
   },
 );
 
-it('warns about an SELinux level on a host without SELinux, and refuses it where labels are off', () => {
-  const labelled = pod({ securityContext: { seLinuxOptions: { level: 's0:c0,c1' } } });
-  const outcomes = (['absent', 'unused', 'applied'] as const).map((seLinux) => {
-    const finding =
-      checkPodSupport(labelled, { ...node, seLinux }, '') ?? podWarnings(labelled, { ...node, seLinux })[0];
-    return finding?.reason;
-  });
-  expect(outcomes).toEqual(['SELinuxNotApplied', 'SELinuxNotSupported', undefined]);
-});
+it.each([{ level: 's0:c0,c1' }, { type: 'container_t' }, { user: 'system_u', role: 'system_r' }])(
+  'warns about %o on a host without SELinux, and refuses it where labels are off',
+  (seLinuxOptions) => {
+    const labelled = pod({ securityContext: { seLinuxOptions } });
+    const outcomes = (['absent', 'unused', 'applied'] as const).map((seLinux) => {
+      const finding =
+        checkPodSupport(labelled, { ...node, seLinux }, '') ?? podWarnings(labelled, { ...node, seLinux })[0];
+      return finding?.reason;
+    });
+    expect(outcomes).toEqual(['SELinuxNotApplied', 'SELinuxNotSupported', undefined]);
+  },
+);
 
 it('warns about huge page limits without the hugetlb controller, and about windowsOptions', () => {
   const main = container('a', { resources: { limits: { 'hugepages-2Mi': '2Mi' } } });

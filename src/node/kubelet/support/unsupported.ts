@@ -59,7 +59,7 @@ export function checkContainerSupport(
       message: `Cannot enforce AppArmor: ${node.whyNoAppArmor}, or remove ${of('the profile')}`,
     };
   if (needsSeLinux(seLinuxOptions(pod, container), node))
-    return unsupported('SELinux', of('seLinuxOptions'), 'it needs a host with SELinux and the agent flag --selinux');
+    return unsupported('SELinux', of('seLinuxOptions'), 'on a host with SELinux, it needs the agent flag --selinux');
   const isRecursive = container.volumeMounts?.some((mount) => mount.recursiveReadOnly === 'Enabled');
   if (isRecursive && !supports(node, handler, 'recursiveReadOnlyMounts'))
     return unsupported(
@@ -75,9 +75,12 @@ export function checkContainerSupport(
 /** Fields that have no effect but do not block the pod. */
 export function podWarnings(pod: Pod, node: NodeSupport): AdmissionFailure[] {
   const warnings: AdmissionFailure[] = [];
-  const hasLevel = allContainers(pod).some((container) => seLinuxOptions(pod, container).level);
-  if (node.seLinux !== 'applied' && (hasLevel || pod.spec.securityContext?.seLinuxChangePolicy)) {
-    const message = 'seLinuxOptions.level and seLinuxChangePolicy have no effect: this node applies no SELinux labels';
+  const hasLabel = allContainers(pod).some((container) => {
+    const options = seLinuxOptions(pod, container);
+    return options.level || isConfining(options);
+  });
+  if (node.seLinux !== 'applied' && (hasLabel || pod.spec.securityContext?.seLinuxChangePolicy)) {
+    const message = 'seLinuxOptions and seLinuxChangePolicy have no effect: this node applies no SELinux labels';
     warnings.push({ reason: 'SELinuxNotApplied', message });
   }
   const limits = node.limitsHugePages ? {} : podTotals(pod.spec, 'limits');
@@ -94,8 +97,9 @@ export function podWarnings(pod: Pod, node: NodeSupport): AdmissionFailure[] {
 const seLinuxOptions = (pod: Pod, container: AnyContainer): SELinuxOptions =>
   container.securityContext?.seLinuxOptions ?? pod.spec.securityContext?.seLinuxOptions ?? {};
 
-/** Kubernetes' conformance tests set a level and must run on hosts without SELinux. */
-function needsSeLinux({ level, role, type, user }: SELinuxOptions, node: NodeSupport): boolean {
-  if (node.seLinux === 'applied' || type === 'spc_t' || type === 'unconfined_t') return false;
-  return Boolean(user || role || type || (level && node.seLinux === 'unused'));
-}
+const isConfining = ({ level, role, type, user }: SELinuxOptions): boolean =>
+  type !== 'spc_t' && type !== 'unconfined_t' && Boolean(user || role || type || level);
+
+/** As in Kubernetes, a host without SELinux runs the pod. The owner of a host with SELinux would count on the label. */
+const needsSeLinux = (options: SELinuxOptions, node: NodeSupport): boolean =>
+  node.seLinux === 'unused' && isConfining(options);
