@@ -5,9 +5,10 @@ import { flags } from '../../kube/helm/helm.ts';
 import { transportFlags } from '../../kube/helm/registries.ts';
 import { isJsonObject, type JsonObject } from '../../kube/schema/json/json.ts';
 import { jsonParse } from '../../lib/json-parse.ts';
+import { proxyEnv } from '../../lib/net/proxy/current.ts';
 import { CHART_NAME, CHART_RULE, CHART_URL, type HelmChartSpec } from './api.ts';
 import { secretValues } from './inputs.ts';
-import { networkEnv, withSandboxedHelm } from './sandbox.ts';
+import { withSandboxedHelm } from './sandbox.ts';
 
 export type ChartSource =
   | { readonly type: 'content'; readonly base64: string }
@@ -58,7 +59,7 @@ export async function downloadChart(
     : [];
   const ca = await certificates(client, namespace, spec);
   return withSandboxedHelm(signal, async (sandboxed, home) => {
-    const helm = sandboxed.with({ env: networkEnv() });
+    const helm = sandboxed.with({ env: proxyEnv() });
     const transport = transportFlags({
       caFile: ca && (await home.write('ca.crt', ca)),
       insecureSkipTlsVerify: spec.insecureSkipTLSVerify,

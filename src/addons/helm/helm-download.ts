@@ -7,7 +7,7 @@ import { gunzip } from 'node:zlib';
 import { extract } from 'tar-stream';
 import { HelmError } from '../../kube/helm/helm.ts';
 import { getOrCreate } from '../../lib/collections/get-or-create.ts';
-import { downloadFailure, downloadVerified, saveProgram } from '../../lib/net/download.ts';
+import { downloadFailure, downloadVerified, saveProgram } from '../../lib/net/proxy/download.ts';
 import { goArchitecture } from '../../lib/process/go-architecture.ts';
 
 const VERSION = 'v4.2.0';
@@ -27,7 +27,7 @@ export async function downloadedHelm(env: NodeJS.ProcessEnv, arch: string = proc
     saveProgram(file, await fileIn(await downloadVerified(url, '.sha256sum', env), `${target}/helm`));
   await getOrCreate(running, file, () => download().finally(() => running.delete(file))).catch((error: unknown) => {
     throw new HelmError(
-      `Cannot download Helm from ${downloadFailure(url, error)}. Restart the cluster with HTTPS_PROXY or SKIFF_HELM_MIRROR set, or with an --image that has helm.`,
+      `Cannot download Helm from ${downloadFailure(url, error)}. Run "skiff up" with HTTPS_PROXY set, or restart the cluster with SKIFF_HELM_MIRROR set, or with an --image that has helm.`,
     );
   });
   return file;

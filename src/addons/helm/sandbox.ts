@@ -33,9 +33,3 @@ export function withSandboxedHelm<T>(
     return work(await Helm.find(options, program), home);
   });
 }
-
-/** What a download needs of the server's environment. */
-export const networkEnv = (): NodeJS.ProcessEnv =>
-  Object.fromEntries(
-    Object.entries(process.env).filter(([name]) => /^((https?|no)_proxy|SSL_CERT_(FILE|DIR))$/i.test(name)),
-  );

@@ -6,6 +6,7 @@ export { type Application, convertProject, toYaml } from './convert/convert.ts';
 export { objectName, PROJECT_LABEL } from './convert/manifest.ts';
 export { isInitContainerName } from './convert/pod.ts';
 export { portabilityNotes } from './convert/portability.ts';
+export { withProxy } from './convert/proxy.ts';
 export { assemble } from './file/assemble.ts';
 export { parseEnvFile } from './file/env-file.ts';
 export { type Host, reading, realHost } from './file/host.ts';

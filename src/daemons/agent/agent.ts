@@ -4,6 +4,7 @@ import { agentNodes } from '../../kube/client/agent-nodes.ts';
 import { ComponentManager, type Running } from '../../kube/component-base/component.ts';
 import { dnsServiceIP } from '../../kube/component-base/service-addresses.ts';
 import type { Logger } from '../../lib/log.ts';
+import { exemptFromProxy } from '../../lib/net/proxy/current.ts';
 import { checkRange } from '../../machine/addressing/ip-range.ts';
 import { followRequests } from '../../machine/cluster-settings/exports.ts';
 import { checkNode } from '../../machine/host/exports.ts';
@@ -40,6 +41,8 @@ export async function startAgent(options: AgentFlags & { readonly log: Logger })
     const policy = await startNodePolicy(context, manager);
     context.informers.start();
     const { nodeName, clusterCidr, serviceClusterIpRange, clusterDomain, resolvConf, metrics } = context;
+    // A joined node has learnt these from the server.
+    exemptFromProxy(clusterCidr, serviceClusterIpRange, `.${clusterDomain}`);
     const setDnsServer: typeof network.setDnsServer = (server) => {
       policy?.setDnsServiceIPs(server ? [dnsServiceIP(serviceClusterIpRange)] : []);
       return network.setDnsServer(server);

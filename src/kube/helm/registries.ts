@@ -7,6 +7,7 @@ import { readBody } from '../../lib/async/read-body.ts';
 import { messageOf } from '../../lib/errors/message-of.ts';
 import { stateFile } from '../../lib/fs/state-file.ts';
 import { jsonParse } from '../../lib/json-parse.ts';
+import { proxyAgent } from '../../lib/net/proxy/agent.ts';
 import { isJsonObject } from '../schema/json/json.ts';
 import { parseYaml } from '../schema/yaml/parse.ts';
 import { flags, type Helm } from './helm.ts';
@@ -70,11 +71,7 @@ export async function listRegistry(
 ): Promise<{ readonly charts: ChartEntry[]; readonly note?: string }> {
   const { name: group, url: source } = registry;
   const prefix = new URL(`${source}/`).pathname.slice(1);
-  const paths = await readCatalog(helm, registry).catch((error: unknown) => {
-    // Behind a proxy, Helm may still reach the registry.
-    if (process.env.HTTPS_PROXY ?? process.env.https_proxy) return 'not asked through the proxy';
-    throw error;
-  });
+  const paths = await readCatalog(helm, registry);
   const byName = `Install its charts by name, as ${group}/CHART.`;
   if (typeof paths === 'string')
     return { charts: [], note: `${source} does not list its charts (${paths}). ${byName}` };
@@ -103,6 +100,7 @@ async function readCatalog(helm: Helm, registry: Repository & Transport): Promis
   try {
     const options = {
       headers: auth ? { authorization: `Basic ${auth}` } : {},
+      agent: proxyAgent(new URL(url).protocol),
       ca: registry.caFile && readFileSync(registry.caFile),
       rejectUnauthorized: !registry.insecureSkipTlsVerify,
       signal: AbortSignal.timeout(CATALOG_TIMEOUT_MS),

@@ -1,4 +1,6 @@
 import type { Clock } from '../../lib/async/clock.ts';
+import { proxyVariables } from '../../lib/net/proxy/current.ts';
+import { addressOf, joinExceptions } from '../../lib/net/proxy/variables.ts';
 import { namespaces } from '../api/core/v1.gen.ts';
 import { isNotFound } from '../api/machinery/errors.ts';
 import type { Client } from '../client/client.ts';
@@ -43,6 +45,8 @@ export function withSession<T>(options: SessionOptions, work: (session: Session)
       ...Object.fromEntries(OVERRIDES.map((name) => [`HELM_KUBE${name}`, undefined])),
       KUBECONFIG: await workspace.write('kubeconfig', await kubeconfigOf(config)),
       HELM_NAMESPACE: namespace,
+      // Helm must take the client's way to the server. The kubeconfig names the proxy, if there is one.
+      NO_PROXY: joinExceptions(proxyVariables().NO_PROXY, addressOf(new URL(config.server)).host),
     };
     const client = createHttpClient({ config, userAgent: 'skiff-package', clock });
     try {
@@ -67,6 +71,7 @@ async function kubeconfigOf(config: ClientConfig): Promise<string> {
   const cluster = {
     server: config.server,
     'certificate-authority-data': config.insecureSkipTlsVerify ? undefined : base64(config.ca),
+    'proxy-url': config.proxyUrl?.replace(/^socks5h/, 'socks5'),
     'tls-server-name': config.serverName,
     'insecure-skip-tls-verify': config.insecureSkipTlsVerify,
   };
@@ -74,6 +79,12 @@ async function kubeconfigOf(config: ClientConfig): Promise<string> {
     'client-certificate-data': base64(config.cert),
     'client-key-data': base64(config.key),
     token: typeof config.token === 'function' ? await config.token() : config.token,
+    username: config.username,
+    password: config.password,
+    as: config.impersonate?.user,
+    'as-uid': config.impersonate?.uid,
+    'as-groups': config.impersonate?.groups,
+    'as-user-extra': config.impersonate?.extra,
   };
   return JSON.stringify({
     apiVersion: 'v1',

@@ -31,6 +31,11 @@ export const workingDirectoryOf = (pid: number): string | undefined =>
 export const environmentOf = (pid: number): string =>
   unlessInaccessible(() => readFileSync(`/proc/${pid}/environ`, 'latin1')) ?? '';
 
+export function variablesOf(pid: number): Record<string, string> {
+  const text = Buffer.from(environmentOf(pid), 'latin1').toString();
+  return Object.fromEntries(text.split('\0').map((pair) => pair.split(/=(.*)/s, 2)));
+}
+
 /** The unit of times in /proc, on every architecture that Node runs on. */
 const TICK_MS = 10;
 

@@ -8,6 +8,7 @@ import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
 import { messageOf } from '../../lib/errors/message-of.ts';
 import { Fields } from '../../lib/json-fields.ts';
 import { jsonParse } from '../../lib/json-parse.ts';
+import { proxyEnv } from '../../lib/net/proxy/current.ts';
 import { systemEnv } from '../../lib/process/run.ts';
 import {
   isGeneratedName,
@@ -98,7 +99,7 @@ export class Target {
       RCLONE_S3_REGION: credentials.AWS_REGION,
       RCLONE_S3_NO_CHECK_BUCKET: 'true',
     };
-    const child = spawn(program, args, { cwd: '/', env: { ...systemEnv(), ...remote }, detached: true });
+    const child = spawn(program, args, { cwd: '/', env: { ...systemEnv(), ...proxyEnv(), ...remote }, detached: true });
     await once(child, 'spawn');
     const messages = tailOf(child.stderr);
     const stalled = new AbortController();

@@ -1,4 +1,5 @@
 // What other components may import from machine/cluster-settings.
+
 export {
   describeExceptions,
   describeFileProblems,
@@ -23,6 +24,7 @@ export {
 } from './local.ts';
 export { followRequests } from './machines/agent-follower.ts';
 export { printable, requestOf, statusOf } from './machines/annotations.ts';
+export { isSupervised } from './machines/background.ts';
 export { writeOutcome } from './machines/outcome-file.ts';
 export { awaitOutcome, isOff, outcomeOf, sendRequest } from './machines/requests.ts';
 export { changedNames, type Entry, isShared, valuesIn } from './model/entries.ts';

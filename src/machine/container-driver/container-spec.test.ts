@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { exampleRecord } from '../../../test/support/driver-record.ts';
 import { defaultRegistryAddress } from '../data-dir/driver-host.ts';
-import { type ContainerSpec, containerArgs, proxyVariables } from './container-spec.ts';
+import { type ContainerSpec, containerArgs } from './container-spec.ts';
 import { loopbackPort } from './ports.ts';
 
 const spec: ContainerSpec = {
@@ -61,18 +61,5 @@ describe('containerArgs', () => {
     ];
     expect(new Set(changes.map((change) => containerArgs({ ...spec, ...change }).digest)).size).toBe(changes.length);
     expect(containerArgs({ ...spec }).digest).toBe(containerArgs(spec).digest);
-  });
-});
-
-it('passes proxies on, except those on loopback', () => {
-  const env = {
-    HTTP_PROXY: 'http://u:p@127.0.0.1:3128',
-    https_proxy: 'localhost.example:1',
-    NO_PROXY: 'localhost',
-    A: 'b',
-  };
-  expect(proxyVariables(env)).toEqual({
-    variables: { https_proxy: 'localhost.example:1', NO_PROXY: 'localhost' },
-    notes: [expect.stringContaining('without the proxy in HTTP_PROXY:')],
   });
 });

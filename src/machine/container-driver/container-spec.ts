@@ -31,7 +31,7 @@ export interface ContainerSpec {
   /** Those that are kept from pods, and the user's home directory. */
   readonly projectDirs?: { readonly dirs: readonly string[]; readonly home: string };
   readonly ports: readonly PublishedPort[];
-  /** The client passes the values from its own environment, so a proxy's password is in no command line. */
+  /** The client passes the values from its own environment, so a mirror's password is in no command line. */
   readonly variables: Readonly<Record<string, string>>;
 }
 
@@ -120,21 +120,4 @@ export function containerArgs(spec: ContainerSpec) {
     .update(JSON.stringify([flags, variables, image.id, spec.network?.id]))
     .digest('hex');
   return { digest, args: [...flags, `--label=${SPEC_LABEL}=${digest}`, image.id] };
-}
-
-const PROXY_VARIABLES = ['HTTP_PROXY', 'HTTPS_PROXY', 'NO_PROXY', 'http_proxy', 'https_proxy', 'no_proxy'];
-
-/** The proxy settings for image pulls. In the container, a loopback address would be the container's own. */
-export function proxyVariables(env: NodeJS.ProcessEnv): { variables: Record<string, string>; notes: string[] } {
-  const set = PROXY_VARIABLES.flatMap((name) => (env[name] ? [[name, env[name]] as const] : []));
-  const isLocal = ([name, value]: readonly [string, string]) =>
-    !/^no_/i.test(name) && /^(\w+:\/\/)?([^/]*@)?(localhost|127\.[\d.]+|\[::1\])(:|\/|$)/.test(value);
-  const local = set.filter(isLocal).map(([name]) => name);
-  return {
-    variables: Object.fromEntries(set.filter((entry) => !isLocal(entry))),
-    notes:
-      local.length > 0
-        ? [`The nodes pull without the proxy in ${local.join(' and ')}: use an address of it that is not loopback.`]
-        : [],
-  };
 }

@@ -18,10 +18,12 @@ import {
 } from './container-spec.ts';
 import { Engine } from './engine.ts';
 import { copyIn, copyOut } from './engine-streams.ts';
-import { CACHE_DIR, EXTRA_CA_FILE } from './extra-ca.ts';
 import { removeNetwork } from './network.ts';
 import { type PublishedPort, parsePublish } from './ports.ts';
 import { isWithin, nodePath } from './shared-paths.ts';
+
+/** In the container. Its files are not carried over into a replacement. */
+export const CACHE_DIR = '/var/cache/skiff';
 
 export interface DriverCluster {
   /** On the host. It holds the record and a kubeconfig. */
@@ -106,12 +108,7 @@ export async function ensureVolume(cluster: DriverCluster): Promise<DriverCluste
 const nextName = ({ record }: DriverCluster) => `${record.container}-next`;
 
 /** Starts the stopped container, or a new one if its image or settings differ. */
-export async function startContainer(
-  cluster: DriverCluster,
-  old: Container | undefined,
-  spec: ContainerSpec,
-  extraCa?: string,
-) {
+export async function startContainer(cluster: DriverCluster, old: Container | undefined, spec: ContainerSpec) {
   const { engine, record } = cluster;
   const { digest, args } = containerArgs(spec);
   const create = (name: string) =>
@@ -120,7 +117,7 @@ export async function startContainer(
     const leftover = await findContainer(cluster, nextName(cluster));
     if (leftover && !old) {
       await engine.run(['rename', leftover.id, record.container]);
-      return startContainer(cluster, leftover, spec, extraCa);
+      return startContainer(cluster, leftover, spec);
     }
     if (leftover) await engine.run(['rm', leftover.id]);
     if (old) {
@@ -132,7 +129,6 @@ export async function startContainer(
       await engine.run(['rename', id, record.container]);
     } else await create(record.container);
   } else await cancelResume(engine, old.id);
-  if (extraCa) await copyToCache(engine, record.container, EXTRA_CA_FILE, extraCa);
   await engine.run(['start', record.container]);
 }
 

@@ -22,6 +22,8 @@ export interface ExecOptions {
   readonly input?: number | 'pipe';
   readonly output?: number | 'capture';
   readonly errors?: 'capture';
+  /** The client passes the values from its own environment, so a password is in no command line. */
+  readonly variables?: NodeJS.ProcessEnv;
   /** It sees the project directories, in a mount namespace of its own. It must not start a node. */
   readonly readsFiles?: boolean;
   /** Runs in place of skiff-node, in the cluster's container. */
@@ -86,10 +88,16 @@ export function spawnInNode(
   };
   const hidden = options.readsFiles && 'container' in target ? hiddenDirs(cluster.record).map(nodePath) : [];
   const wrapper = hidden.length > 0 ? ['with-project-dirs', ...hidden, '--', '/'] : [];
-  const engineArgs = execArgs(cluster, target, tty ? ['--tty'] : [], options.program);
+  const flags = [...(tty ? ['--tty'] : []), ...Object.keys(options.variables ?? {}).map((name) => `--env=${name}`)];
+  const engineArgs = execArgs(cluster, target, flags, options.program);
   return cluster.engine.spawn([...engineArgs, ...wrapper, ...args], {
     stdio: [tty ? 0 : (input ?? 'pipe'), output === 'capture' ? 'pipe' : (output ?? 1), errors ? 'pipe' : 2],
-    env: { ...process.env, [DRIVER_HOST_VARIABLE]: JSON.stringify(host), DOCKER_CLI_HINTS: 'false' },
+    env: {
+      ...process.env,
+      ...options.variables,
+      [DRIVER_HOST_VARIABLE]: JSON.stringify(host),
+      DOCKER_CLI_HINTS: 'false',
+    },
   });
 }
 

@@ -28,5 +28,6 @@ export const loadDriverEngineImages = () => import('./engine-images.ts');
 export const loadDriverForwarder = () => import('./forwarder.ts');
 export const loadDriverForwarderControl = () => import('./forwarder-control.ts');
 export const loadDriverLifecycle = () => import('./lifecycle.ts');
+export const loadDriverLoopbackProxy = () => import('./loopback-proxy.ts');
 export const loadDriverStdioTunnel = () => import('./stdio-tunnel.ts');
 export const loadDriverUp = () => import('./up.ts');

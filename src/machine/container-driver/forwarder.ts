@@ -18,6 +18,7 @@ import { connect } from '../pki/connect.ts';
 import { type DriverCluster, findContainer } from './container.ts';
 import { readForwarderFile, writeForwarderFile } from './forwarder-control.ts';
 import { localhostPorts } from './localhost-ports.ts';
+import { loopbackProxyRelay } from './loopback-proxy.ts';
 import { type ForwarderStatus, PortListeners } from './port-listeners.ts';
 import { LOOPBACK } from './ports.ts';
 import { portReservations } from './reserved-ports.ts';
@@ -58,7 +59,9 @@ export async function runForwarder(cluster: DriverCluster, clock: Clock, onReady
 
   let stopping = false;
   let last = Promise.resolve<ForwarderStatus>({ ports: [], problems: [] });
+  const syncProxy = loopbackProxyRelay(cluster);
   const sync = () => {
+    if (!stopping) syncProxy();
     last = last.then(() => listeners.sync(stopping ? [] : wanted()));
     return last;
   };

@@ -17,6 +17,7 @@ import { removeIfEmpty, resolveSymlinks } from '../data-dir/files.ts';
 import { claimDataDir, findOwnership } from '../data-dir/ownership.ts';
 import { ownershipFileName } from '../data-dir/ownership-record.ts';
 import { clusterPaths } from '../data-dir/paths.ts';
+import { proxyFiles } from '../data-dir/proxy.ts';
 import { defaultSettings } from '../data-dir/settings.ts';
 import type { DriverCluster } from './container.ts';
 import { execInNode, type Target } from './exec.ts';
@@ -89,13 +90,17 @@ export function removeHostDir(dataDir: string): void {
   const paths = clusterPaths(dataDir);
   const ownership = findOwnership(paths);
   if (ownership) releaseName(ownership);
+  const proxy = proxyFiles(dataDir);
   for (const file of [
+    proxy.settings,
+    proxy.cas,
     paths.adminKubeconfig,
     forwarderFile(dataDir),
     join(dataDir, ownershipFileName),
     driverRecordFile(dataDir),
   ])
     rmSync(file, { force: true });
+  removeIfEmpty(proxy.dir);
   if (ownership && !ownership.preexisting.includes('.')) [dataDir, ...ownership.createdParents].every(removeIfEmpty);
 }
 

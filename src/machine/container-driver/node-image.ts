@@ -6,9 +6,11 @@ import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
+import { proxyEnv } from '../../lib/net/proxy/current.ts';
 import type { Progress } from '../../lib/progress.ts';
 import { skiffVersion } from '../../lib/version.ts';
 import type { DriverRecord } from '../data-dir/driver-record.ts';
+import { buildProxy } from '../host/exports.ts';
 import { type Engine, feed } from './engine.ts';
 import { archiveOf, copyIn, type Files } from './engine-streams.ts';
 
@@ -63,12 +65,18 @@ export const copyPackage = (engine: Engine, container: string, dir: string): Pro
   copyIn(engine, container, posix.dirname(dir), packageFiles(posix.basename(dir)));
 
 function build(engine: Engine, name: string, base: string | undefined, detail: Detail, progress: Progress) {
-  const context = archiveOf({ Dockerfile: join(distDir(), 'node-image', 'Dockerfile'), ...packageFiles('dist') });
-  const args = ['build', `--tag=${name}`, '--force-rm', ...(base ? [`--build-arg=BASE_IMAGE=${base}`] : []), '-'];
+  const files = { Dockerfile: join(distDir(), 'node-image', 'Dockerfile'), ...packageFiles('dist') };
+  const args = ['build', `--tag=${name}`, '--force-rm', ...(base ? [`--build-arg=BASE_IMAGE=${base}`] : [])];
   // Without a terminal there are no details, and a CI log would be silent for minutes.
   const report = (line: string) =>
     process.stdout.isTTY ? detail(line) : /^(#\d+ \[ ?\d|step \d)/i.test(line) && progress.say(`  ${line}`);
-  return follow(engine, args, report, 'Check the connection, or name a prebuilt image with --image.', context);
+  const remedy = 'Check the connection and HTTP_PROXY, or name a prebuilt image with --image.';
+  const [proxy, onHost] = [buildProxy(false), buildProxy(true)];
+  const attempt = ({ flags, env }: typeof proxy, ...network: string[]) =>
+    follow(engine, [...args, ...flags, ...network, '-'], report, remedy, archiveOf(files), env);
+  if (onHost.flags.length === proxy.flags.length || process.platform !== 'linux') return attempt(proxy);
+  // Only the host's network has a proxy on its loopback, and only if the engine is in no virtual machine.
+  return attempt(onHost, '--network=host').catch(() => attempt(proxy));
 }
 
 type Detail = (text: string) => void;
@@ -80,8 +88,10 @@ async function follow(
   report: Detail,
   remedy: string,
   context?: Readable,
+  variables?: NodeJS.ProcessEnv,
 ): Promise<void> {
-  const child = engine.spawn(args, { stdio: [context ? 'pipe' : 'ignore', 'pipe', 'pipe'] });
+  const env = { ...process.env, ...proxyEnv(), ...variables };
+  const child = engine.spawn(args, { env, stdio: [context ? 'pipe' : 'ignore', 'pipe', 'pipe'] });
   const last: string[] = [];
   for (const input of [child.stdout, child.stderr].filter((stream) => stream !== null))
     createInterface({ input }).on('line', (text) => {

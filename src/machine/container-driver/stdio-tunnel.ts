@@ -10,7 +10,7 @@ import { relayDatagrams } from '../../lib/net/datagrams.ts';
 import { joinSockets, whenClosed } from '../../lib/net/sockets.ts';
 import { run } from '../../lib/process/run.ts';
 import { canRewritePackets } from '../../node/dataplane/nft.ts';
-import { Multiplexer, serveDials } from '../../node/tunnel/exports.ts';
+import { Multiplexer, type OnOpen, serveDials } from '../../node/tunnel/exports.ts';
 import type { LocalhostPort } from './localhost-ports.ts';
 import { LOOPBACK } from './ports.ts';
 
@@ -34,23 +34,26 @@ export function tunnelTarget({ port, protocol, onNodeAddress, remote }: Omit<Loc
 }
 
 /** The container's end. The target of a stream is a port of the node. Resolves when the other end is gone. */
-export async function serveTunnel(readable: Readable, writable: Writable, addresses: NodeAddresses): Promise<void> {
-  const server = createServer();
+export function serveTunnel(readable: Readable, writable: Writable, addresses: NodeAddresses): Promise<void> {
   const dial = serveDials(() => true);
-  new WebSocketServer({ server }).on('connection', (socket) => {
-    new Multiplexer(socket, (stream, target, connected) => {
-      const [own, protocol, where = addresses.localhost, port = own] = target.split(' ');
-      const address = where === 'node' ? addresses.node : where;
-      if (protocol === 'UDP') relayDatagrams(stream, address, Number(port));
-      else dial(stream, `${address} ${port}`, connected);
-    });
+  return acceptTunnel(readable, writable, (stream, target, connected) => {
+    const [own, protocol, where = addresses.localhost, port = own] = target.split(' ');
+    const address = where === 'node' ? addresses.node : where;
+    if (protocol === 'UDP') relayDatagrams(stream, address, Number(port));
+    else dial(stream, `${address} ${port}`, connected);
   });
+}
+
+/** The end that connects streams to their targets. Resolves when the other end is gone. */
+export async function acceptTunnel(readable: Readable, writable: Writable, onOpen: OnOpen): Promise<void> {
+  const server = createServer();
+  new WebSocketServer({ server }).on('connection', (socket) => new Multiplexer(socket, onOpen));
   const connection = Duplex.from({ readable, writable });
   server.emit('connection', connection);
   await new Promise((resolve) => connection.on('error', resolve).once('close', resolve));
 }
 
-/** The host's end. */
+/** The end that opens streams. */
 export async function openTunnel(readable: Readable, writable: Writable): Promise<Multiplexer> {
   const socket = new WebSocket('ws://node', { createConnection: () => Duplex.from({ readable, writable }) });
   const tunnel = new Multiplexer(socket);

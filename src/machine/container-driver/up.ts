@@ -20,11 +20,9 @@ import {
   removeContainerAndVolume,
   startContainer,
 } from './container.ts';
-import { proxyVariables } from './container-spec.ts';
 import { Engine } from './engine.ts';
 import { type EngineInfo, engineProblem } from './engine-info.ts';
 import { execInNode, runningTarget, withCopyInNode } from './exec.ts';
-import { extraCa } from './extra-ca.ts';
 import { forwarderStatus, startForwarder, stopForwarder } from './forwarder-control.ts';
 import {
   asKindNode,
@@ -42,6 +40,7 @@ import { restoreNodeFiles } from './node-files.ts';
 import { ensureNodeImage, nodeImageName } from './node-image.ts';
 import { LOOPBACK, planPorts, probePort } from './ports.ts';
 import { hiddenDirs, PROJECT_DIRS_LABEL, readableDirs, withProjectDirs } from './project-dirs.ts';
+import { prepareProxy, proxyForNode } from './proxy.ts';
 import { type Fallback, fallbackFor, namesPort } from './refusals.ts';
 import { type DriverFlags, portFlags, withFlags } from './settings.ts';
 import { ENGINE_SOCKET } from './shared-paths.ts';
@@ -93,15 +92,22 @@ export async function up(
   const { dataDir, progress } = request;
   const plan = await planCluster(request);
   // A wrong flag must fail before anything starts.
-  nodeArgs(plan.cluster);
+  const isDeclared = nodeArgs(plan.cluster).includes('--declared=apply');
+  const storeProxy = await prepareProxy(plan.cluster, plan.container, isDeclared ? {} : process.env, progress);
+  // The container that they may come from is about to be replaced.
+  if (plan.stored) storeProxy();
   const started = !isActive(plan.container);
   if (plan.container?.status === 'paused') await plan.cluster.engine.run(['unpause', plan.container.id]);
   const cluster = started ? await start(request, plan) : plan.cluster;
   const args = nodeArgs(cluster);
   if (plan.stored) await restoreNodeFiles(cluster);
   const target = { container: cluster.record.container };
+  if (!plan.stored) storeProxy();
+  const variables = await proxyForNode(cluster, progress);
   const { code } = await withCopyInNode(cluster, request.from, (copy) =>
-    execInNode(cluster, target, ['up', ...portFlags(cluster.record), ...args, ...(copy ? [`--from=${copy}`] : [])]),
+    execInNode(cluster, target, ['up', ...portFlags(cluster.record), ...args, ...(copy ? [`--from=${copy}`] : [])], {
+      variables,
+    }),
   );
   // A workload that cannot start without its files may be why `up` has failed.
   const adoption = cluster.record.adoptsPaths ? await adoptPaths(cluster) : 0;
@@ -155,16 +161,12 @@ async function start({ name, flags, progress }: DriverRequest, plan: Awaited<Ret
   const image = await ensureNodeImage(engine, asked, progress);
   const home = resolveSymlinks(homedir());
   const { record, notes: shareNotes } = await planShares(plan.cluster, image.id, home);
-  const { variables: proxies, notes: proxyNotes } = proxyVariables(process.env);
   const { SKIFF_HELM_MIRROR, SKIFF_DISABLE_TUNING } = process.env;
-  const ca = extraCa(process.env);
   const variables = {
-    ...proxies,
-    ...ca.variables,
     ...(SKIFF_HELM_MIRROR && { SKIFF_HELM_MIRROR }),
     ...(SKIFF_DISABLE_TUNING && { SKIFF_DISABLE_TUNING }),
   };
-  for (const note of [...notes, ...shareNotes, ...proxyNotes, ...ca.notes]) progress.say(`Warning: ${note}`);
+  for (const note of [...notes, ...shareNotes]) progress.say(`Warning: ${note}`);
   const previous = driverCluster(dataDir, stored ?? { ...record, publish: [] });
   if (!stored) createHostDir(previous, name);
   const warn = (text: string) => progress.say(`Warning: ${text}`);
@@ -187,7 +189,7 @@ async function start({ name, flags, progress }: DriverRequest, plan: Awaited<Ret
     const shares = { mounts: tried.mounts, projectDirs: { dirs: hiddenDirs(tried), home } };
     const spec = { record: tried, isPodman: info.isPodman, namesHost, network, image, ...shares, ports, variables };
     try {
-      await startContainer(cluster, await findContainer(cluster), spec, ca.certificates);
+      await startContainer(cluster, await findContainer(cluster), spec);
       return cluster;
     } catch (error) {
       if (error instanceof ConfigurationError) throw error;

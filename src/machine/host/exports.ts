@@ -10,9 +10,16 @@ export { dockerBuilder, dockerProblem } from './images/build/docker.ts';
 export { featuresOf } from './images/build/dockerfile.ts';
 export { type BuilderName, type BuildRequest, builderNames } from './images/build/job.ts';
 export { podmanBuildahVersion, podmanBuilder, podmanProblem } from './images/build/podman.ts';
+export { buildProxy } from './images/build/proxy.ts';
 export { scratchDirectory } from './images/build/scratch.ts';
 export { readLimits, ulimitFlags } from './images/build/ulimits.ts';
-export { AUTH_CONFIG_VARIABLE, type Credentials, findCredentials, registriesOf } from './images/docker-credentials.ts';
+export {
+  AUTH_CONFIG_VARIABLE,
+  type Credentials,
+  dockerProxies,
+  findCredentials,
+  registriesOf,
+} from './images/docker-credentials.ts';
 export { type ClusterImage, type ClusterImages, withClusterImages } from './images/images.ts';
 export { findImage, qualify } from './images/lookup.ts';
 export { checkUserKubeconfigs, trackRenewals } from './kubeconfig/kubeconfig-expiry.ts';
@@ -42,6 +49,7 @@ export type { RetireOptions } from './retire/retire.ts';
 export { startInDataDir } from './setup/component-setup.ts';
 export { pendingChange } from './setup/flag-change.ts';
 export type { Prepared, UpOptions } from './setup/prepare.ts';
+export { prepareProxy } from './setup/proxy.ts';
 export { agentArgs } from './setup/recorded-flags.ts';
 export { startComponents } from './start.ts';
 export { StartDeadline, startTimeoutSeconds } from './start-deadline.ts';

@@ -2,8 +2,9 @@
 
 import { minorVersion } from '../../lib/kubernetes-version.ts';
 import { editedFiles } from '../cluster-settings/exports.ts';
+import { proxyRevision } from '../data-dir/proxy.ts';
 import { lastNetworkConfig, stickyFlags } from '../membership/exports.ts';
-import { type ChangedSetting, mustRestart } from '../settings/changes.ts';
+import { type ChangedSetting, mustRestart, proxyChange } from '../settings/changes.ts';
 import { type Component, overrideFlags } from '../settings/model/flags.ts';
 import { findSetting } from '../settings/table.ts';
 import { SettingValues } from '../settings/values.ts';
@@ -35,8 +36,12 @@ export async function withChangedSettings(
   const edited = (component: Component) =>
     isSupervised(component) ? editedFiles(before.paths, component, valuesOf(before, component)) : [];
   const files = { server: edited('server'), agent: edited('agent') };
+  const proxy = proxyRevision(installation.paths.dataDir);
   const changed = [
     ...flags,
+    ...found
+      .filter(({ mode, last }) => mode !== 'stopped' && mode !== 'foreground' && last?.proxy !== proxy)
+      .map(({ component }) => proxyChange(component)),
     ...installation.components
       .filter((one) => !ignoreEdits.includes(one))
       .flatMap((component) =>

@@ -44,6 +44,7 @@ import { checkFirewall } from './checks/firewall-check.ts';
 import { checkMemory } from './checks/memory-check.ts';
 import { checkHiddenHostDirs, checkMountPropagation } from './checks/mount-checks.ts';
 import { checkNetwork } from './checks/network-checks.ts';
+import { checkProxy } from './checks/proxy-check.ts';
 import { checkRestore } from './checks/restore-check.ts';
 import { checkRetirements } from './checks/retirement-check.ts';
 import { checkClusterSettings } from './checks/settings-check.ts';
@@ -120,6 +121,7 @@ export async function status(dataDir: string, checkWorkloads: WorkloadCheck): Pr
     states.server.pid === undefined ? [] : checkManifests(paths.manifestsReport),
     states.server.pid === undefined ? [] : checkQuarantine(paths.quarantine),
     checkRegistry(installation.settings, commandFor(paths, 'logs server')),
+    checkProxy(paths),
     checkDisks(paths),
     checkClock(installation),
     checkCertificates(paths, Date.now()),

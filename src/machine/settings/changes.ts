@@ -34,6 +34,10 @@ export function changedSettings(before: StoredFlags, after: StoredFlags): Change
   });
 }
 
+const PROXY = 'the proxy settings';
+
+export const proxyChange = (component: Component): ChangedSetting => ({ component, name: PROXY, change: 'restart' });
+
 export const needsNewPods = ({ change }: ChangedSetting): boolean => change === 'pods';
 
 /** Whether a running process of this kind must restart. */
@@ -41,4 +45,4 @@ export const mustRestart = (component: Component, changed: readonly ChangedSetti
   changed.some((one) => one.component === component || one.change === 'nodes');
 
 export const namesOf = (changed: readonly ChangedSetting[]): string =>
-  [...new Set(changed.map(({ name }) => `--${name}`))].join(', ');
+  [...new Set(changed.map(({ name }) => (name === PROXY ? name : `--${name}`)))].join(', ');

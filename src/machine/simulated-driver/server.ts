@@ -5,18 +5,20 @@ import { skiffBuild } from '../../lib/version.ts';
 import { editedFiles } from '../cluster-settings/exports.ts';
 import { commandFor } from '../data-dir/invocation.ts';
 import { logFile } from '../data-dir/log-files.ts';
+import { proxyRevision } from '../data-dir/proxy.ts';
 import { serverRecordFile } from '../data-dir/simulated.ts';
 import {
   backUpBeforeUpgrade,
   checkPort,
   fileSize,
+  prepareProxy,
   pruneBackups,
   refuseDowngrade,
   type UpOptions,
   waitFor,
   waitUntilReady,
 } from '../host/exports.ts';
-import { changedSettings } from '../settings/changes.ts';
+import { changedSettings, proxyChange } from '../settings/changes.ts';
 import type { SettingValues } from '../settings/values.ts';
 import { keepBuild, pruneBuilds } from '../supervisor/builds.ts';
 import { type Installation, valuesOf } from '../supervisor/installation.ts';
@@ -35,7 +37,9 @@ export async function runServer(
   const [stored, last] = [valuesOf(installation, 'server'), readLastStart(paths.dataDir, 'server')];
   const { mode } = await componentState(paths, 'server');
   const launch = { args: values.args, cwd: '/', script: await keepBuild(paths.dataDir) };
+  prepareProxy(paths.dataDir, process.env, progress)();
   const changes = [
+    ...(last?.proxy === proxyRevision(paths.dataDir) ? [] : [proxyChange('server')]),
     ...changedSettings({ serverFlags: stored.flags }, { serverFlags: values.flags }),
     ...editedFiles(paths, 'server', values),
   ];

@@ -63,6 +63,7 @@ const lastStartFile = stateFile<LastStart>({
       ...decodeLaunch(fields),
       build: fields.has('build') ? fields.string('build') : UNRECORDED_BUILD,
       script: fields.has('script') ? fields.string('script') : undefined,
+      ...(fields.has('proxy') && { proxy: fields.string('proxy') }),
       ...(fields.has('files') && { files: decodeFiles(fields.object('files')) }),
     }),
   },
@@ -75,6 +76,8 @@ export const readLaunch = (dataDir: string, component: Component): Launch | unde
 /** The last successful start of a component. Without `script`, it is of Skiff 0.1.0, or a restore or a join came after it. */
 export interface LastStart extends Launch {
   readonly build: string;
+  /** The revision of the proxy settings that it read. */
+  readonly proxy?: string | undefined;
   /** By setting, the digest of each file that it named then. */
   readonly files?: Readonly<Record<string, readonly string[]>>;
 }

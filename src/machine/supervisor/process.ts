@@ -88,6 +88,7 @@ export const supervisedCommand = (pidFile: string): ProcessRecord | undefined =>
 export async function startSupervised(options: {
   readonly command: readonly string[];
   readonly cwd: string;
+  readonly env?: NodeJS.ProcessEnv;
   readonly logFile: string;
   readonly pidFile: string;
   /** Gets the supervisor's pid before it has a child. */
@@ -99,6 +100,7 @@ export async function startSupervised(options: {
     const command = [commandRecord(options.pidFile), ...options.command];
     const child = spawn('/bin/sh', ['-c', RESTART_LOOP, 'skiff-supervisor', ...command], {
       cwd: options.cwd,
+      env: options.env,
       detached: true,
       stdio: ['pipe', log, log],
     });

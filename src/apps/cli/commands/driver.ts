@@ -6,6 +6,7 @@ import {
   loadDriverCrictl,
   loadDriverForwarder,
   loadDriverForwarderControl,
+  loadDriverLoopbackProxy,
   loadDriverStdioTunnel,
 } from '../../../machine/container-driver/exports.ts';
 import { readDriverRecord } from '../../../machine/data-dir/driver-record.ts';
@@ -47,6 +48,14 @@ export function driverCommand(): Command {
     .action(async () => {
       const { nodeAddresses, serveTunnel } = await loadDriverStdioTunnel();
       await serveTunnel(process.stdin, process.stdout, await nodeAddresses());
+      process.exit(0);
+    });
+  driver
+    .command('loopback [address...]')
+    .description("Pass the connections to these addresses on to the host's proxy")
+    .action(async (addresses: readonly string[]) => {
+      const { listenForHost } = await loadDriverLoopbackProxy();
+      await listenForHost(process.stdin, process.stdout, addresses);
       process.exit(0);
     });
   const service = () => import('./driver-service.ts');

@@ -53,7 +53,7 @@ export async function targetOf({ kubeconfig, context, dataDir }: ClusterFlags): 
     };
   }
   const admin = await requireAdminKubeconfig(dataDir);
-  const config = loadConfig({ kubeconfig: admin });
+  const config = loadConfig({ kubeconfig: admin, env: {} });
   const current = currentContext();
   return current && isServedBy(dataDir, current)
     ? { config, namespace: current.namespace ?? 'default', kubectlFlags: contextFlags() }

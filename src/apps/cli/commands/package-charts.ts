@@ -17,6 +17,7 @@ import {
 } from '../../../kube/helm/repositories.ts';
 import { matchCharts } from '../../../kube/helm/search.ts';
 import { isError } from '../../../lib/errors/is-error.ts';
+import { proxyEnv } from '../../../lib/net/proxy/current.ts';
 
 export interface OutputFlags {
   readonly output: string;
@@ -35,7 +36,7 @@ export async function withHelm<T>(work: (helm: Helm) => Promise<T>): Promise<T> 
   const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'];
   for (const signal of signals) process.once(signal, interrupt);
   try {
-    return await work(await Helm.find({ env: process.env, signal: interrupted.signal, warn }));
+    return await work(await Helm.find({ env: { ...process.env, ...proxyEnv() }, signal: interrupted.signal, warn }));
   } catch (error) {
     // It may quote a chart.
     if (isError(error)) error.message = printable(error.message);

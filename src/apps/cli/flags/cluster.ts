@@ -15,6 +15,9 @@ const GROUP = 'Cluster selection:';
 /** These may create the cluster, so no context can select it and its name may be new. */
 const CREATING = ['up', 'restore', 'service install', 'server', 'agent'];
 
+/** These connect to registries, download sites or storage. */
+const REACHING_OUT = ['addon', 'backups', 'compose', 'dashboard', 'driver', 'image', 'package'];
+
 interface Selection {
   /** Whether the action uses the context's credentials. Otherwise it needs the cluster's data directory. */
   readonly isClient: boolean;
@@ -68,6 +71,21 @@ export function addClusterSelection(program: Command): void {
   extend(program);
   // The program's hook runs before the commands' own, which may read the data directory.
   program.hook('preAction', (_, action) => selectors.get(action)?.());
+  program.hook('preAction', (_, action) => useClusterProxy(action));
+}
+
+/** What a command downloads, builds or uploads for a cluster goes through that cluster's proxy. */
+async function useClusterProxy(action: Command): Promise<void> {
+  const name = lineage(action)[0]?.name() ?? '';
+  const { dataDir = defaultDataDir, ...flags } = action.opts<Record<string, string | undefined>>();
+  const hasContext = flags.context ?? flags.kubeconfig ?? flags.kubeContext;
+  const isForeign = hasContext && action.getOptionValueSource('dataDir') !== 'cli';
+  if (isForeign || !REACHING_OUT.includes(name)) return;
+  const { applyProxySettings, readProxySettings } = await import('../../../machine/data-dir/proxy.ts');
+  const settings = readProxySettings(dataDir);
+  if (!settings) return;
+  applyProxySettings(dataDir, settings);
+  (await import('../../../machine/data-dir/proxy-exceptions.ts')).exemptCluster(dataDir);
 }
 
 const findOption = (command: Command, name: string) => command.options.find((option) => option.name() === name);

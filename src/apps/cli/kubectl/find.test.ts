@@ -86,7 +86,7 @@ test.each<[string, RequestListener]>([
   expect(cached()).toEqual([]);
 });
 
-test('connects through HTTPS_PROXY unless NO_PROXY names the mirror, and prints no password', async () => {
+test('connects through HTTPS_PROXY unless the mirror is exempt, and prints no password', async () => {
   const { find, server, host } = await setUp();
   const tunnels: unknown[] = [];
   server.on('connect', ({ url }, socket) => {
@@ -94,8 +94,9 @@ test('connects through HTTPS_PROXY unless NO_PROXY names the mirror, and prints 
     socket.end('HTTP/1.1 403 Forbidden\r\n\r\n');
   });
   const env = { SKIFF_KUBECTL_MIRROR: `https://me:secret@${host}`, HTTPS_PROXY: `http://me:secret@${host}` };
-  const messages = [await find(env).catch(String), await find({ ...env, NO_PROXY: '127.0.0.1' }).catch(String)];
-  expect(tunnels).toEqual([host]);
+  const outside = { ...env, SKIFF_KUBECTL_MIRROR: 'https://me:secret@mirror.invalid' };
+  const messages = [await find(outside).catch(String), await find(env).catch(String)];
+  expect(tunnels).toEqual(['mirror.invalid:443']);
   expect(messages).toEqual([expect.stringContaining('403'), expect.stringContaining('SSL')]);
   expect(messages.join()).not.toContain('secret');
 });

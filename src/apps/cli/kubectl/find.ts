@@ -26,10 +26,15 @@ export async function findKubectl(machine: Machine, cacheDir: string, say: (line
   say(
     `No kubectl ${minimumVersions.kubectl} or newer is on PATH. Downloading ${gitVersion(newClusterMinor)} to ${file}`,
   );
-  const { downloadFailure, downloadVerified, saveProgram } = await import('../../../lib/net/download.ts');
+  const { downloadFailure, downloadVerified, saveProgram } = await import('../../../lib/net/proxy/download.ts');
   const download = async () => {
     // First, so that a cache that cannot be written costs no download.
     makeDirectorySync(dirname(file), 0o700);
+    const [{ applyProxySettings }, { defaultDataDir }] = await Promise.all([
+      import('../../../machine/data-dir/proxy.ts'),
+      import('../../../machine/data-dir/paths.ts'),
+    ]);
+    applyProxySettings(defaultDataDir);
     saveProgram(file, await downloadVerified(url, '.sha256', env));
   };
   await download().catch((error: unknown) => {

@@ -7,6 +7,7 @@ import { type Group, groupServices } from './groups.ts';
 import { type Manifest, manifest, objectName, resourceName } from './manifest.ts';
 import { networkManifest, servicePolicies } from './networks.ts';
 import { podTemplate } from './pod.ts';
+import { proxyManifests } from './proxy.ts';
 import { type NodeReplicas, replicaSlots } from './replicas.ts';
 import {
   type Aliases,
@@ -84,6 +85,7 @@ export function convertProject(
         .filter(({ external }) => !external)
         .map((volume) => claimOnNode(namedClaim(name, volume), nodeOf(volume))),
       ...contents.flatMap((content) => (content.data ? contentManifest(name, content, content.data) : [])),
+      ...services.flatMap((service) => proxyManifests(name, service)),
       ...all(({ networking }) => networking.networks).map((network) => networkManifest(name, network)),
       ...groups.flatMap(({ service }) => servicePolicies(name, service)),
       ...groups.flatMap((group) => serviceManifests(name, group, aliases, containerName(group.service))),

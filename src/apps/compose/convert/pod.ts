@@ -180,6 +180,7 @@ function container(service: Service): Draft<Container> {
     args: literals(args),
     workingDir: process.workingDir,
     env: unlessEmpty([...process.environment].map(([name, value]) => ({ name, value: literal(value) }))),
+    envFrom: service.proxy && [{ secretRef: { name: service.proxy.secret, optional: true } }],
     ports: unlessEmpty(containerPorts(service)),
     resources: resources(service.deploy),
     ...(healthcheck && probes(healthcheck)),

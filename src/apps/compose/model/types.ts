@@ -28,6 +28,8 @@ export interface VolumeGroup {
 
 export interface Service {
   readonly name: string;
+  /** Only `up` knows it. */
+  readonly proxy?: { readonly secret: string; readonly variables: Strings };
   readonly at: Place;
   readonly image: string;
   readonly build?: Build;

@@ -1,5 +1,4 @@
-import { Agent as HttpAgent } from 'node:http';
-import { Agent as HttpsAgent, type RequestOptions } from 'node:https';
+import type { RequestOptions } from 'node:https';
 import { urlToHttpOptions } from 'node:url';
 import type { Container, Pod } from '../../../kube/api/core/v1.gen.ts';
 import { postRequest } from '../../../kube/component-base/webhook/post.ts';
@@ -9,6 +8,7 @@ import { parseJson } from '../../../kube/schema/json/json.ts';
 import { quote } from '../../../kube/schema/messages/quote.ts';
 import type { Clock } from '../../../lib/async/clock.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
+import { proxyAgent } from '../../../lib/net/proxy/agent.ts';
 import type { NodeInfo } from '../cache/node-info.ts';
 import { type ExtenderConfiguration, httpUrl, type Verb } from '../config/extenders.ts';
 import { type Candidate, candidate } from '../framework/preemption.ts';
@@ -31,8 +31,8 @@ export class HttpExtender {
   /** Its URL, without user and password. */
   readonly name: string;
   readonly #clock: Clock;
-  readonly #http = new HttpAgent({ keepAlive: true });
-  readonly #https = new HttpsAgent({ keepAlive: true });
+  readonly #http = proxyAgent('http:', { keepAlive: true });
+  readonly #https = proxyAgent('https:', { keepAlive: true });
   readonly #calls = new Set<AbortController>();
   #isClosed = false;
 

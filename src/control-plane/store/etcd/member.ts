@@ -105,6 +105,7 @@ export function createClient(url: URL, tls: EtcdTls): Client {
     'grpc.max_receive_message_length': MAX_RESPONSE_BYTES,
     'grpc.max_send_message_length': -1,
     'grpc.use_local_subchannel_pool': 1,
+    'grpc.enable_http_proxy': 0,
     'grpc.enable_retries': 0,
     'grpc.enable_channelz': 0,
     'grpc.service_config_disable_resolution': 1,

@@ -1,8 +1,9 @@
+import type { Agent } from 'node:http';
 import type http2 from 'node:http2';
 import type { Clock } from '../../../lib/async/clock.ts';
 import { hedge, within } from '../../../lib/async/hedge.ts';
 import { API_SERVER_NAME, type ClientConfig } from './config.ts';
-import { Connection } from './connection.ts';
+import { Connection, NoHttp2Error, type RequestStream } from './connection.ts';
 
 const PROBE_INTERVAL_MS = 2_000;
 const PROBE_TIMEOUT_MS = 2_000;
@@ -23,6 +24,7 @@ export class ConnectionLostError extends Error {
 /**
  * A client's connections: one as a rule, more when many watches are open or the certificates change. A connection that
  * fails its health check is dropped once another one works, so that a slow server does not lose its clients.
+ * Through a proxy, or to a server without HTTP/2, each open request has an HTTP/1.1 connection instead.
  */
 export class ConnectionPool {
   readonly #config: ClientConfig;
@@ -34,6 +36,8 @@ export class ConnectionPool {
   #preferred: string;
   #dialing: Promise<Connection> | undefined;
   #monitoring = false;
+  #lacksHttp2 = false;
+  #http1: { readonly config: ClientConfig; readonly agent: Agent } | undefined;
 
   constructor(config: ClientConfig, clock: Clock, fallbackServers: () => readonly string[] = () => []) {
     this.#config = config;
@@ -43,12 +47,35 @@ export class ConnectionPool {
   }
 
   /** Opens a stream. Throws when no connection can be made; the stream's 'error' reports later failures. */
-  async request(headers: http2.OutgoingHttpHeaders, endStream: boolean): Promise<http2.ClientHttp2Stream> {
-    return (this.#find() ?? (await this.#connect())).request(headers, endStream);
+  async request(headers: http2.OutgoingHttpHeaders, endStream: boolean): Promise<RequestStream> {
+    if (this.#config.proxyUrl || this.#lacksHttp2) return this.#requestHttp1(headers, endStream);
+    try {
+      return (this.#find() ?? (await this.#connect())).request(headers, endStream);
+    } catch (error) {
+      if (!(error instanceof NoHttp2Error)) throw error;
+      this.#lacksHttp2 = true;
+      return this.#requestHttp1(headers, endStream);
+    }
+  }
+
+  async #requestHttp1(headers: http2.OutgoingHttpHeaders, endStream: boolean): Promise<RequestStream> {
+    const { Http1Stream, serverAgent } = await import('./http1.ts');
+    this.#closed.signal.throwIfAborted();
+    const config = { ...this.#config };
+    if (!this.#http1 || this.#http1.config.ca !== config.ca || this.#http1.config.cert !== config.cert) {
+      this.#http1?.agent.destroy();
+      this.#http1 = { config, agent: serverAgent(config) };
+    }
+    const stream = new Http1Stream(config.server, this.#http1.agent, headers).once('error', () => {
+      // The next request tries every server and protocol again.
+      this.#lacksHttp2 = false;
+    });
+    return endStream ? stream.end() : stream;
   }
 
   close(): void {
     this.#closed.abort(new Error('the client is closed'));
+    this.#http1?.agent.destroy();
     for (const connection of this.#connections.keys()) connection.destroy();
   }
 

@@ -1,6 +1,9 @@
 import http2 from 'node:http2';
 import net from 'node:net';
+import type { Duplex } from 'node:stream';
 import tls from 'node:tls';
+import { defaultTrust } from '../../../lib/net/proxy/trust.ts';
+import { addressOf } from '../../../lib/net/proxy/variables.ts';
 import type { ClientConfig } from './config.ts';
 
 /** Watches hold their streams open, so a connection counts as full well before the usual limit of 250 streams. */
@@ -10,6 +13,13 @@ const WINDOW_BYTES = 16 << 20;
 const STREAM_WINDOW_BYTES = 4 << 20;
 /** Node counts unsent request bodies, and fails new streams above this. Its default of 10 is four large objects. */
 const MAX_SESSION_MEGABYTES = 1024;
+
+/** What the client uses of an HTTP/2 stream. It emits 'response' with the headers. */
+export type RequestStream = Duplex & Pick<http2.ClientHttp2Stream, 'rstCode' | 'aborted' | 'close'>;
+
+export class NoHttp2Error extends Error {
+  override name = 'NoHttp2Error';
+}
 
 /** One HTTP/2 connection to an API server. It keeps the process alive only while it has open requests. */
 export class Connection {
@@ -35,12 +45,21 @@ export class Connection {
     this.#session = session;
     session.once('goaway', () => this.drain());
     this.connected = new Promise((resolve, reject) => {
-      session.on('error', reject);
-      session.once('close', () => reject(new Error(`the connection to ${config.server} was closed`)));
+      const socket = this.#socket;
+      const isTls = socket instanceof tls.TLSSocket;
+      const refuse = () => reject(new NoHttp2Error(`${config.server} does not speak HTTP/2`));
+      // Without TLS nothing is negotiated: a server of HTTP/1.1 answers the preface with an error, or hangs up.
+      let isTrying = false;
+      const fail = (error: Error) => (isTrying ? refuse() : reject(error));
+      session.on('error', fail);
+      session.once('close', () => fail(new Error(`the connection to ${config.server} was closed`)));
+      session.once('remoteSettings', () => resolve());
       session.once('connect', () => {
         if (session.destroyed) return;
         session.setLocalWindowSize(WINDOW_BYTES);
-        resolve();
+        if (!isTls) isTrying = true;
+        else if (socket.alpnProtocol === 'h2') resolve();
+        else refuse();
       });
     });
   }
@@ -111,22 +130,22 @@ export class Connection {
   }
 }
 
-export function openSocket(url: URL, config: ClientConfig, protocol: 'h2' | 'http/1.1' = 'h2'): net.Socket {
-  const { ca, cert, key, serverName, insecureSkipTlsVerify } = config;
-  const host = url.hostname.replace(/^\[|\]$/g, '');
-  if (url.protocol === 'http:') return net.connect({ host, port: Number(url.port || 80) });
+function openSocket(url: URL, config: ClientConfig): net.Socket {
+  if (url.protocol === 'http:') return net.connect(addressOf(url));
   if (url.protocol !== 'https:') throw new Error(`${url.href} is not a URL like https://10.0.0.1:6443`);
-  const name = serverName || host;
-  return tls.connect({
-    host,
-    port: Number(url.port || 443),
-    ALPNProtocols: [protocol],
+  const options = tlsOptionsOf(url, config);
+  return tls.connect({ ...addressOf(url), ALPNProtocols: ['h2', 'http/1.1'], ...options, ...defaultTrust(options) });
+}
+
+export function tlsOptionsOf(url: URL, { ca, cert, key, serverName, insecureSkipTlsVerify }: ClientConfig) {
+  const name = serverName || addressOf(url).host;
+  return {
     ...(ca && { ca }),
     ...(cert && { cert }),
     ...(key && { key }),
     ...(insecureSkipTlsVerify && { rejectUnauthorized: false }),
     // RFC 6066 forbids an IP address in SNI (Node warns with DEP0123), but the certificate must still match it.
     ...(!net.isIP(name) && { servername: name }),
-    checkServerIdentity: (_, certificate) => tls.checkServerIdentity(name, certificate),
-  });
+    checkServerIdentity: (_: string, certificate: tls.PeerCertificate) => tls.checkServerIdentity(name, certificate),
+  };
 }

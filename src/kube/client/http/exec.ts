@@ -5,6 +5,8 @@ import { CHANNELS, EXTENDED_EXEC, type ExecControl } from '../../api/contracts/e
 import { type Pod, pods } from '../../api/core/v1.gen.ts';
 import { isJsonObject } from '../../schema/json/json.ts';
 import type { ClientConfig } from './config.ts';
+import { serverAgent } from './http1.ts';
+import { identityHeaders } from './identity.ts';
 import { resourcePath } from './paths.ts';
 
 const MAX_MESSAGE_BYTES = 1 << 20;
@@ -39,23 +41,21 @@ export async function exec(
   options: ExecOptions,
 ): Promise<number> {
   const { command, stdin, tty, signal } = options;
-  const { server, ca, cert, key, serverName, insecureSkipTlsVerify } = config;
-  const token = typeof config.token === 'function' ? await config.token() : config.token;
+  const headers = await identityHeaders(config);
   const streams = Object.entries({ stdin, stdout: true, stderr: !tty, tty }).filter(([, isWanted]) => isWanted);
   const query = new URLSearchParams({ container: container.name });
   for (const [name] of streams) query.set(name, 'true');
   for (const word of command) query.append('command', word);
   const { namespace = '', name } = pod.metadata;
-  const tls = { ca, cert, key, servername: serverName, rejectUnauthorized: !insecureSkipTlsVerify };
   const { WebSocket } = await import('ws');
   signal?.throwIfAborted();
   const socket = new WebSocket(
-    `${server.replace(/\/$/, '')}${resourcePath(pods, namespace, name, 'exec')}?${query}`,
+    `${config.server.replace(/\/$/, '')}${resourcePath(pods, namespace, name, 'exec')}?${query}`,
     // Kubernetes before 1.30 has only v4, which cannot close the standard input.
     ['v5.channel.k8s.io', 'v4.channel.k8s.io'],
     {
-      ...tls,
-      headers: token ? { authorization: `Bearer ${token}` } : {},
+      agent: serverAgent(config),
+      headers,
       maxPayload: MAX_MESSAGE_BYTES,
       handshakeTimeout: HANDSHAKE_TIMEOUT_MS,
     },

@@ -2,6 +2,7 @@ import { resolve } from 'node:path';
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import { decodeText, readTextFile } from '../../../lib/fs/text-file.ts';
+import { parseProxyUrl } from '../../../lib/net/proxy/variables.ts';
 import { isJsonObject, type JsonObject } from '../../schema/json/json.ts';
 import { quote } from '../../schema/messages/quote.ts';
 import { parseYamlFile } from '../../schema/yaml/file.ts';
@@ -38,6 +39,17 @@ export class KubeconfigDocument {
     const value = from[key] ?? '';
     if (typeof value !== 'string') throw this.error(`${key} must be a string: put its value in quotes`);
     return value || undefined;
+  }
+
+  strings(from: JsonObject, key: string): string[] {
+    const value = from[key] ?? [];
+    if (Array.isArray(value) && value.every((item) => typeof item === 'string')) return value;
+    throw this.error(`${key} must be a list of strings`);
+  }
+
+  proxyUrl(cluster: JsonObject): string | undefined {
+    const text = this.string(cluster, 'proxy-url');
+    return text && parseProxyUrl(`${this.#source}: proxy-url`, text).href;
   }
 
   find(kind: 'context' | 'cluster' | 'user', name: string): JsonObject | undefined {

@@ -1,7 +1,7 @@
 import { dirname, resolve } from 'node:path';
 import { readBounded } from '../../../lib/fs/text-file.ts';
-import type { JsonObject } from '../../schema/json/json.ts';
-import type { ClientConfig } from './config.ts';
+import { isJsonObject, type JsonObject } from '../../schema/json/json.ts';
+import type { ClientConfig, Impersonation } from './config.ts';
 import { KubeconfigDocument } from './kubeconfig-document.ts';
 
 /** A user's kubeconfig may embed the certificates of thousands of clusters. */
@@ -67,6 +67,17 @@ export function refuseFields({ document, title, fields }: KubeconfigSection, nam
   if (used) throw document.error(`${title} uses "${used}", which is not supported`);
 }
 
+function impersonationOf({ document, title, fields }: KubeconfigSection): Impersonation | undefined {
+  const [user, uid] = [document.string(fields, 'as'), document.string(fields, 'as-uid')];
+  const [groups, given] = [document.strings(fields, 'as-groups'), fields['as-user-extra'] ?? {}];
+  if (!isJsonObject(given)) throw document.error(`${title}: as-user-extra must be a mapping`);
+  const extra = Object.keys(given).map((key) => [key, document.strings(given, key)]);
+  if (user) return { user, uid, groups, extra: Object.fromEntries(extra) };
+  if (uid || groups.length + extra.length > 0)
+    throw document.error(`${title} has as-uid, as-groups or as-user-extra: name the user to impersonate in "as"`);
+  return undefined;
+}
+
 export function clientConfigOf({ context, cluster, user }: SelectedContext): ClientConfig {
   const server = cluster.document.string(cluster.fields, 'server');
   if (!server) throw cluster.document.error(`${cluster.title} has no server`);
@@ -75,6 +86,8 @@ export function clientConfigOf({ context, cluster, user }: SelectedContext): Cli
   const key = user.document.pem(user.fields, 'client-key');
   const token = user.document.tokenFile(user.fields) ?? user.document.string(user.fields, 'token');
   const serverName = cluster.document.string(cluster.fields, 'tls-server-name');
+  const [username, password] = ['username', 'password'].map((name) => user.document.string(user.fields, name));
+  const [proxyUrl, impersonate] = [cluster.document.proxyUrl(cluster.fields), impersonationOf(user)];
   return {
     server: server.replace(/\/+$/, ''),
     namespace: context.document.string(context.fields, 'namespace') ?? 'default',
@@ -82,6 +95,9 @@ export function clientConfigOf({ context, cluster, user }: SelectedContext): Cli
     ...(cert && { cert }),
     ...(key && { key }),
     ...(token && { token }),
+    ...(username && { username, password }),
+    ...(impersonate && { impersonate }),
+    ...(proxyUrl && { proxyUrl }),
     ...(serverName && { serverName }),
     ...(cluster.fields['insecure-skip-tls-verify'] === true && { insecureSkipTlsVerify: true }),
   };

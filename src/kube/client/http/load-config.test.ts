@@ -50,9 +50,9 @@ test('reads the service account of a pod', async () => {
   expect(await tokenOf(config)).toBe('secret');
 });
 
-test('refuses impersonation instead of acting as the real user', () => {
-  const dir = directory({ config: kubeconfig('{token: t, as: viewer}') });
-  expect(() => loadConfig({ kubeconfig: join(dir, 'config') })).toThrow('user "a" uses "as", which is not supported');
+test('refuses impersonation without a user instead of acting as the real user', () => {
+  const dir = directory({ config: kubeconfig('{token: t, as-groups: [viewers]}') });
+  expect(() => loadConfig({ kubeconfig: join(dir, 'config') })).toThrow('name the user to impersonate in "as"');
 });
 
 const exec = `{exec: {apiVersion: client.authentication.k8s.io/v1, command: ./plugin, args: [s3cret], env: [{name: E, value: e}]}}`;

@@ -5,6 +5,7 @@ import { realClock } from '../../../lib/async/clock.ts';
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
 import { readBounded, readTextFile } from '../../../lib/fs/text-file.ts';
 import { joinHostPort } from '../../../lib/net/ip.ts';
+import { proxyFor, type Variables } from '../../../lib/net/proxy/variables.ts';
 import { isJsonObject } from '../../schema/json/json.ts';
 import type { ClientConfig } from './config.ts';
 import { execPluginTokens } from './exec-plugin.ts';
@@ -24,7 +25,8 @@ export interface LoadConfigOptions {
 
 /**
  * Finds the cluster to talk to. The first that applies is used: the `kubeconfig` option, the files in `$KUBECONFIG`, the
- * pod's service account (unless a `context` is given), and `~/.kube/config`.
+ * pod's service account (unless a `context` is given), and `~/.kube/config`. As in kubectl, a kubeconfig without a
+ * `proxy-url` follows `$HTTPS_PROXY`, `$HTTP_PROXY` and `$NO_PROXY`.
  *
  * @example
  * const client = createClient(loadConfig({ context: 'staging' }));
@@ -32,12 +34,17 @@ export interface LoadConfigOptions {
 export function loadConfig({ kubeconfig, context, env = process.env }: LoadConfigOptions = {}): ClientConfig {
   if (!kubeconfig && !env.KUBECONFIG && !context && env.KUBERNETES_SERVICE_HOST) return inClusterConfig(env);
   const selected = selectContext(readDocuments(kubeconfig, env, 'run inside a pod'), context);
-  refuseFields(selected.cluster, ['proxy-url']);
-  refuseFields(selected.user, ['auth-provider', 'username', 'as', 'as-uid', 'as-groups', 'as-user-extra']);
-  const config = clientConfigOf(selected);
+  refuseFields(selected.user, ['auth-provider']);
+  const config = withProxyOf(env, clientConfigOf(selected));
   const hasStaticCredentials = config.token !== undefined || config.cert !== undefined;
   if (!selected.user.fields.exec || hasStaticCredentials) return config;
   return { ...config, token: execPluginTokens(selected.user, realClock) };
+}
+
+function withProxyOf(env: Variables, config: ClientConfig): ClientConfig {
+  const url = config.proxyUrl ? null : URL.parse(config.server);
+  const proxy = url && proxyFor(url, env);
+  return proxy ? { ...config, proxyUrl: proxy.href } : config;
 }
 
 /** The contexts of the kubeconfig files that `loadConfig` reads. */

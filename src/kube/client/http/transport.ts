@@ -7,7 +7,9 @@ import type { Status } from '../../api/meta/v1.gen.ts';
 import { parseExactJson } from '../../schema/json/json.ts';
 import { NoResponseError, ResponseTooLargeError } from '../no-response-error.ts';
 import type { ClientConfig } from './config.ts';
+import type { RequestStream } from './connection.ts';
 import { ConnectionLostError, type ConnectionPool } from './connection-pool.ts';
+import { identityHeaders } from './identity.ts';
 
 export interface RequestOptions {
   readonly method: string;
@@ -33,7 +35,7 @@ const RETRIES = 10;
 /** Gets each attempt, with the time until its response headers. `code` is undefined if there was no response. */
 export type RequestObserver = (method: string, code: number | undefined, ms: number) => void;
 
-type Receive<T> = (stream: http2.ClientHttp2Stream, status: number, headers: http2.IncomingHttpHeaders) => Promise<T>;
+type Receive<T> = (stream: RequestStream, status: number, headers: http2.IncomingHttpHeaders) => Promise<T>;
 type Pool = Pick<ConnectionPool, 'request'>;
 
 /** Sends requests and retries them where that is safe. */
@@ -76,7 +78,7 @@ export class Transport {
    * Returns the unread stream of a successful response. Rejects with ApiError for a non-2xx status. The stream may have
    * closed by then, which async iteration handles; event listeners must be attached in `listen`.
    */
-  open(options: RequestOptions, listen?: (stream: http2.ClientHttp2Stream) => void): Promise<http2.ClientHttp2Stream> {
+  open(options: RequestOptions, listen?: (stream: RequestStream) => void): Promise<RequestStream> {
     return this.#send(options, async (stream, status, headers) => {
       if (status < 200 || status >= 300) throw toError(status, headers, await read(stream));
       listen?.(stream);
@@ -121,7 +123,7 @@ export class Transport {
   /** `receive` runs inside the 'response' event, because an empty or reset stream can close before a promise resolves. */
   async #exchange<T>(options: RequestOptions, receive: Receive<T>): Promise<T> {
     const { method, path, body: bytes, signal } = options;
-    const token = typeof this.#config.token === 'function' ? await this.#config.token() : this.#config.token;
+    const identity = await identityHeaders(this.#config, this.#impersonate ? { user: this.#impersonate } : undefined);
     signal?.throwIfAborted();
     const stream = await this.#pool.request(
       {
@@ -129,8 +131,7 @@ export class Transport {
         ':path': path,
         accept: options.accept ?? 'application/json',
         'user-agent': options.userAgent,
-        ...(token && { authorization: `Bearer ${token}` }),
-        ...(this.#impersonate && { 'impersonate-user': this.#impersonate }),
+        ...identity,
         ...(bytes && { 'content-type': options.contentType ?? 'application/json', 'content-length': bytes.length }),
       },
       bytes === undefined,
@@ -154,7 +155,7 @@ export class Transport {
 }
 
 /** Rejects if the stream ends early. */
-function read(stream: http2.ClientHttp2Stream, maxBytes = MAX_RESPONSE_BYTES): Promise<Buffer> {
+function read(stream: RequestStream, maxBytes = MAX_RESPONSE_BYTES): Promise<Buffer> {
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = [];
     let length = 0;

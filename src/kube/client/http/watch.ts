@@ -4,6 +4,7 @@ import { ApiError } from '../../api/machinery/errors.ts';
 import type { KubeObject } from '../../api/machinery/resource.ts';
 import { isJsonObject, parseExactJson } from '../../schema/json/json.ts';
 import type { WatchHandler, WatchSession } from '../client.ts';
+import type { RequestStream } from './connection.ts';
 import { LineSplitter } from './lines.ts';
 import { isStatus, type RequestOptions, type Transport } from './transport.ts';
 
@@ -51,7 +52,7 @@ export function runWatch<T extends KubeObject>(
     handler.event(event.type, renamed);
   };
 
-  const listen = (stream: http2.ClientHttp2Stream) => {
+  const listen = (stream: RequestStream) => {
     const splitter = new LineSplitter(MAX_EVENT_BYTES);
     stream.on('data', (chunk: Buffer) => {
       try {

@@ -13,7 +13,7 @@ export type { Draft, KubeList, KubeObject, ResourceType } from '../../api/machin
 export { int64, toBigInt } from '../../schema/json/int64.ts';
 export type { Client, Patch, ResourceClient, WatchHandler, WatchOptions, WatchSession } from '../client.ts';
 export { type ControllerOptions, type RunningController, runController } from '../controller.ts';
-export type { ClientConfig } from '../http/config.ts';
+export type { ClientConfig, Impersonation } from '../http/config.ts';
 export { inClusterConfig, type LoadConfigOptions, loadConfig } from '../http/load-config.ts';
 export { type Informer, InformerFactory, type InformerOptions, type ResourceEventHandler } from '../informer.ts';
 export { type LeaderElectionOptions, runWhileLeading } from '../leader-election.ts';

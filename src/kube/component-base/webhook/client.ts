@@ -7,6 +7,7 @@ import type { Agent, RequestOptions } from 'node:https';
 import { isIP } from 'node:net';
 import { posix } from 'node:path';
 import type { Clock } from '../../../lib/async/clock.ts';
+import { proxyAgent } from '../../../lib/net/proxy/agent.ts';
 import { type Destination, tunnelAgent } from '../node-tunnel.ts';
 import type { KubeconfigUser } from './kubeconfig.ts';
 import { postRequest } from './post.ts';
@@ -122,7 +123,8 @@ function newClient(
   { url, service, caBundle }: WebhookTarget,
   credentials: ((host: string) => KubeconfigUser | undefined) | undefined,
 ): Client {
-  const agent = tunnelAgent({ keepAlive: true, maxSockets: MAX_SOCKETS, scheduling: 'lifo', timeout: IDLE_MS });
+  const pooling = { keepAlive: true, maxSockets: MAX_SOCKETS, timeout: IDLE_MS };
+  const agent = service ? tunnelAgent(pooling) : proxyAgent('https:', pooling);
   const ca = caBundle ? Buffer.from(caBundle, 'base64') : undefined;
   // As in Go, every certificate in the bundle is a trust anchor, even a leaf. Tests often rely on that.
   const common = { method: 'POST', allowPartialTrustChain: true, ...(ca && { ca }) };

@@ -19,6 +19,7 @@ export interface WebhookKubeconfig extends KubeconfigUser {
   /** PEM. Default: the system's trust store. */
   readonly ca?: string;
   readonly serverName?: string;
+  readonly proxyUrl?: string;
   readonly insecureSkipTlsVerify?: boolean;
 }
 
@@ -38,8 +39,10 @@ export function readWebhookKubeconfig(path: string, flag: string): WebhookKubeco
     throw config.error(`cluster "${config.string(context, 'cluster')}" has no server`);
   const ca = config.pem(cluster, 'certificate-authority');
   const serverName = config.string(cluster, 'tls-server-name');
+  const proxyUrl = config.proxyUrl(cluster);
   return {
     server,
+    ...(proxyUrl && { proxyUrl }),
     ...(ca !== undefined && { ca }),
     ...(serverName !== undefined && { serverName }),
     ...(cluster['insecure-skip-tls-verify'] === true && { insecureSkipTlsVerify: true }),

@@ -1,7 +1,6 @@
 import { type IncomingMessage, request as plainRequest } from 'node:http';
 import { type RequestOptions, request } from 'node:https';
 import { readBody } from '../../../lib/async/read-body.ts';
-import { tunnelAgent } from '../node-tunnel.ts';
 import { type HttpResponse, WebhookCallError } from './response.ts';
 
 /** Retries once if a keep-alive connection was already closed, since the server has not read the request. */
@@ -10,7 +9,10 @@ export async function postRequest(options: RequestOptions, body: Buffer, maxByte
     return await post(options, body, maxBytes);
   } catch (error) {
     if (!(error instanceof StaleConnection)) throw error;
-    return await post({ ...options, agent: options.protocol === 'http:' ? false : tunnelAgent() }, body, maxBytes);
+    // The other idle connections are older.
+    const idle = typeof options.agent === 'object' ? Object.values(options.agent.freeSockets) : [];
+    for (const socket of idle.flat()) socket?.destroy();
+    return await post(options, body, maxBytes);
   }
 }
 
@@ -35,7 +37,7 @@ function post(options: RequestOptions, body: Buffer, maxBytes: number): Promise<
       });
     });
     sent.on('error', (error: NodeJS.ErrnoException) => {
-      reject(sent.reusedSocket && closed.has(error.code ?? '') ? new StaleConnection() : error);
+      reject(sent.reusedSocket && closed.has(error.code ?? '') ? new StaleConnection(error.message) : error);
     });
     sent.end(body);
   });

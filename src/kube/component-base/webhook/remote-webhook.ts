@@ -1,7 +1,7 @@
-import { Agent as HttpAgent } from 'node:http';
-import { Agent, type RequestOptions } from 'node:https';
+import type { Agent, RequestOptions } from 'node:https';
 import { isIP } from 'node:net';
 import type { Clock } from '../../../lib/async/clock.ts';
+import { proxyAgent } from '../../../lib/net/proxy/agent.ts';
 import { formatDuration } from '../../schema/scalars/duration.ts';
 import type { WebhookKubeconfig } from './kubeconfig.ts';
 import { postRequest } from './post.ts';
@@ -43,7 +43,9 @@ export class RemoteWebhook {
     if (protocol !== 'https:' && protocol !== 'http:')
       throw new Error(`the server must be an http or https URL: ${config.server}`);
     const host = hostname.replace(/^\[|\]$/g, '');
-    this.#agent = new Agent({ keepAlive: true, maxSockets: MAX_SOCKETS, scheduling: 'lifo', timeout: IDLE_MS });
+    const { proxyUrl } = config;
+    const pooling = { keepAlive: protocol === 'https:', maxSockets: MAX_SOCKETS, timeout: IDLE_MS };
+    this.#agent = proxyAgent(protocol, pooling, proxyUrl ? () => new URL(proxyUrl) : undefined);
     const servername = config.serverName ?? (isIP(host) === 0 ? host : undefined);
     // Like client-go, pass the timeout to the server.
     const path = `${pathname.replace(/(?<=.)\/$/, '')}?timeout=${formatDuration(BigInt(Math.round(options.timeoutMs * 1e6)))}`;
@@ -53,7 +55,7 @@ export class RemoteWebhook {
       host,
       port: port === '' ? (protocol === 'https:' ? 443 : 80) : Number(port),
       path,
-      agent: protocol === 'https:' ? this.#agent : new HttpAgent(),
+      agent: this.#agent,
       ...(protocol === 'http:' && { protocol }),
       allowPartialTrustChain: true,
       ...(servername !== undefined && { servername }),

@@ -40,6 +40,8 @@ export async function startEtcd(paths: ClusterPaths, member: MemberSettings, boo
   await startSupervised({
     command,
     cwd: '/',
+    // etcd would reach its peers through HTTPS_PROXY.
+    env: { ...process.env, NO_PROXY: '*' },
     logFile: logFile(paths, 'etcd'),
     pidFile: pidFile(paths),
     prepare(pid) {

@@ -10,9 +10,11 @@ import {
   startedEntries,
   withSharedStore,
 } from '../../cluster-settings/exports.ts';
+import { readProxySettings } from '../../data-dir/proxy.ts';
 import { readMember } from '../../ha/etcd/exports.ts';
 import { type Component, overrideFlags } from '../../settings/model/flags.ts';
 import type { Scope, Setting } from '../../settings/model/setting.ts';
+import { describeProxySettings } from '../../settings/proxy.ts';
 import { settingsOf } from '../../settings/table.ts';
 import { SettingValues } from '../../settings/values.ts';
 import { type Installation, valuesOf } from '../../supervisor/installation.ts';
@@ -30,7 +32,7 @@ import { requireInstallation } from './current.ts';
 export type Origin = 'cluster' | 'machine' | 'exception' | 'outdated' | 'command line' | 'default';
 
 export interface EffectiveSetting {
-  readonly component: Component | 'etcd';
+  readonly component: Component | 'etcd' | 'all';
   readonly name: string;
   readonly scope: Scope;
   /** A file's content is never shown. For a default, its description. */
@@ -68,9 +70,18 @@ export async function viewConfig(dataDir: string): Promise<ConfigView> {
   const etcd = [...new SettingValues(readMember(paths)?.flags).byName].map(
     ([name, values]): EffectiveSetting => ({ component: 'etcd', name, scope: 'server', values, origin: 'machine' }),
   );
+  const proxy = describeProxySettings(readProxySettings(paths.dataDir)).map(
+    ([name, value]): EffectiveSetting => ({
+      component: 'all',
+      name,
+      scope: 'node',
+      values: [value],
+      origin: 'machine',
+    }),
+  );
   for (const check of isRunning && warnings.length === 0 ? await checkClusterSettings(installation) : [])
     warnings.push(`${check.message}. ${check.healthy ? (check.warning ?? '') : check.remedy}`.trim());
-  return { settings: [...settings, ...etcd], warnings };
+  return { settings: [...settings, ...etcd, ...proxy], warnings };
 }
 
 /** Only where this server differs from the cluster. */

@@ -6,6 +6,7 @@ import { isErrno } from '../../../lib/errors/errno.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import { fileProblem, readBounded } from '../../../lib/fs/text-file.ts';
 import { jsonParse } from '../../../lib/json-parse.ts';
+import { inBothCases } from '../../../lib/net/proxy/variables.ts';
 import { searchPath } from '../../../lib/process/find-program.ts';
 import { runProgram } from '../../../lib/process/run.ts';
 import { canonicalRegistry, parseImageName } from '../../../node/container-runtime/oci/image-name.ts';
@@ -185,4 +186,24 @@ export async function findCredentials(
     }
   }
   return found;
+}
+
+/** The variables that Docker gives to containers and builds, from `proxies` in its config.json. Undefined without any. */
+export function dockerProxies(env: NodeJS.ProcessEnv = process.env): Record<string, string> | undefined {
+  const proxiesIn = (source: Source) => {
+    try {
+      return parseObject(source.read())?.proxies;
+    } catch {
+      // The search for logins reports it.
+      return undefined;
+    }
+  };
+  const proxies = sourcesIn(env).map(proxiesIn).find(isJsonObject);
+  const entry = proxies?.[env.DOCKER_HOST ?? 'unix:///var/run/docker.sock'] ?? proxies?.default;
+  if (!isJsonObject(entry)) return undefined;
+  const all = ['http', 'https', 'no', 'ftp', 'all'].map((kind) => [
+    `${kind.toUpperCase()}_PROXY`,
+    textAt(entry, `${kind}Proxy`),
+  ]);
+  return inBothCases(Object.fromEntries(all.filter(([, value]) => value)));
 }

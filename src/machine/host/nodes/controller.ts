@@ -3,6 +3,7 @@ import type { Running } from '../../../kube/component-base/component.ts';
 import type { Clock } from '../../../lib/async/clock.ts';
 import { poll } from '../../../lib/async/poll.ts';
 import type { Logger } from '../../../lib/log.ts';
+import { proxyVariables } from '../../../lib/net/proxy/current.ts';
 import { followResolvConf } from '../../../lib/net/resolv-conf.ts';
 import type { RegistryFlags } from '../../../node/container-runtime/containerd/registry-flags.ts';
 import { startMonitor } from '../../../node/dataplane/monitor.ts';
@@ -51,7 +52,11 @@ export async function startNodeNetworkController(options: NodeNetworkControllerO
   const nameservers = new Map<string, string[]>();
   const running = new Map<string, LoopbackRelay>();
   const relays = new SyncLoop('the loopback relays', context, async () => {
-    const endpoints = loopbackEndpoints([...nameservers.values()].flat(), { ...flags, insecureRegistry }, process.env);
+    const endpoints = loopbackEndpoints(
+      [...nameservers.values()].flat(),
+      { ...flags, insecureRegistry },
+      proxyVariables(),
+    );
     const wanted = new Map<string, string>();
     for (const node of endpoints.length > 0 ? current().workers : []) {
       const id = namespaceId(node.namespaces.net);

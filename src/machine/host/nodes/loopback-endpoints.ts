@@ -1,3 +1,4 @@
+import { addressOf, isLoopback, PROXY_URL_VARIABLES, proxyVariablesIn } from '../../../lib/net/proxy/variables.ts';
 import {
   parseMirror,
   parseRegistryCa,
@@ -13,18 +14,13 @@ export interface LoopbackEndpoint {
   readonly port: number;
 }
 
-const isLoopback = (host: string) => /^(localhost|127(\.\d+){3}|::1)$/.test(host);
-
-const PROXY_VARIABLES = ['HTTP_PROXY', 'HTTPS_PROXY', 'http_proxy', 'https_proxy'];
-
 /** A registry without a port is tried over HTTPS, then HTTP. */
 function endpointsOf(text: string): LoopbackEndpoint[] {
   const urls = text.includes('://') ? [text] : [`https://${text}`, `http://${text}`];
   return urls.flatMap((one) => {
     const url = URL.parse(one);
     if (!url) return [];
-    const port = Number(url.port || (url.protocol === 'https:' ? 443 : 80));
-    return { protocol: 'tcp', host: url.hostname.replace(/^\[|\]$/g, ''), port };
+    return { protocol: 'tcp', ...addressOf(url) };
   });
 }
 
@@ -43,7 +39,7 @@ export function loopbackEndpoints(
     ...registryMirror.map((flag) => parseMirror(flag).url.href),
     ...insecureRegistry,
     ...registryCa.map((flag) => parseRegistryCa(flag).registry),
-    ...PROXY_VARIABLES.flatMap((name) => env[name] || []),
+    ...PROXY_URL_VARIABLES.flatMap((name) => proxyVariablesIn(env)[name] || []),
   ];
   const all = [...resolvers, ...servers.flatMap(endpointsOf)].filter(({ host }) => isLoopback(host));
   return [...new Map(all.map((one) => [`${one.protocol} ${listenAddress(one)} ${one.port}`, one])).values()];

@@ -3,15 +3,18 @@ import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import { copyLogTo, type Logger } from '../../../lib/log.ts';
 import { lockKernelNames } from '../../../node/network/exports.ts';
-import { snapshotFiles } from '../../cluster-settings/exports.ts';
+import { isSupervised, snapshotFiles } from '../../cluster-settings/exports.ts';
 import { claimCgroup } from '../../data-dir/cgroups.ts';
 import { unlessErrno } from '../../data-dir/files.ts';
 import { commandFor } from '../../data-dir/invocation.ts';
 import { keepRotating, logFile, openLogCopy } from '../../data-dir/log-files.ts';
 import { claimDataDir } from '../../data-dir/ownership.ts';
 import { type ClusterPaths, clusterPaths } from '../../data-dir/paths.ts';
+import { applyProxySettings, proxyRevision } from '../../data-dir/proxy.ts';
+import { exemptCluster } from '../../data-dir/proxy-exceptions.ts';
 import { claimRunDir } from '../../data-dir/run-dir.ts';
 import type { Component } from '../../settings/model/flags.ts';
+import { SettingValues } from '../../settings/values.ts';
 import { ownScript } from '../../supervisor/builds.ts';
 import { componentProcesses } from '../../supervisor/component-processes.ts';
 import { restartArgs, writeLaunch } from '../../supervisor/launch-record.ts';
@@ -51,8 +54,12 @@ export async function startInDataDir<T>(
   }
   const launch = { args: restartArgs(component, process.argv.slice(3)), cwd: process.cwd(), script: ownScript() };
   const files = snapshotFiles(paths, component, launch);
+  const proxy = proxyRevision(paths.dataDir);
+  // A supervisor has the environment of an earlier command.
+  applyProxySettings(paths.dataDir, undefined, isSupervised(paths, component));
+  exemptCluster(paths.dataDir, SettingValues.fromArgs(launch.args));
   const running = await start();
-  unlessErrno(['ENOSPC'], () => writeLaunch(paths.dataDir, component, { ...launch, files }));
+  unlessErrno(['ENOSPC'], () => writeLaunch(paths.dataDir, component, { ...launch, files, proxy }));
   return running;
 }
 

@@ -59,6 +59,7 @@ import { checkAgentRuntime, checkKubeletSettings } from './kubelet-settings.ts';
 import { requireLiveChange, requirePodsKept } from './live-change.ts';
 import { requireRenamable } from './node-rename.ts';
 import { findOtherClusters } from './other-clusters.ts';
+import { prepareProxy } from './proxy.ts';
 import { agentArgs, serverSettings } from './recorded-flags.ts';
 import { requireMovable } from './server-move.ts';
 
@@ -110,6 +111,11 @@ export async function withPrepared(
   const paths = clusterPaths(request.dataDir);
   refuseWorkerDataDir(paths);
   requireOwnInstance(paths);
+  const storeProxy = prepareProxy(
+    paths.dataDir,
+    request.isBackground || request.isDeclared ? {} : process.env,
+    request.progress,
+  );
   // Repeats if a concurrent reset removed the directory while this waited for the lock.
   for (let done = false; !done; ) {
     const isNew = findOwnership(paths) === undefined;
@@ -134,6 +140,7 @@ export async function withPrepared(
         if (isNew && found?.components.length === 0) await removeDataDir(ownership);
         throw error;
       });
+      storeProxy();
       const installation = { ...prepared, previous: found?.settings, wasDown };
       const start = () => work(installation);
       await (request.around ? request.around(installation, start) : start());

@@ -14,9 +14,11 @@ import { turnOffCopyOnWrite } from '../../../lib/fs/copy-on-write.ts';
 import { makeDirectory } from '../../../lib/fs/make-directory.ts';
 import { replaceFileAsync } from '../../../lib/fs/replace-file.ts';
 import type { Logger } from '../../../lib/log.ts';
+import { hasCurrentProxy, proxyEnv } from '../../../lib/net/proxy/current.ts';
 import { allowCoreDumps } from '../../../lib/process/core-dumps.ts';
 import { searchPath } from '../../../lib/process/find-program.ts';
 import { killAll } from '../../../lib/process/kill-all.ts';
+import { variablesOf } from '../../../lib/process/process-view.ts';
 import { hasSysResourceCapability } from '../util/sys-resource.ts';
 import { containerdConfig } from './config.ts';
 import { releaseReserve } from './disk-reserve.ts';
@@ -88,7 +90,7 @@ const DROP_IN_POLL_MS = 2_000;
 
 /**
  * Starts the installed containerd with its own directories, or adopts one that an earlier agent left running with the
- * same configuration, and restarts it with backoff. Rejects if containerd or runc is missing, or it fails to start.
+ * same configuration and proxy, and restarts it with backoff. Rejects if containerd or runc is missing, or it fails to start.
  */
 export async function startContainerd(options: ContainerdOptions): Promise<Containerd> {
   const supervisor = new Supervisor(options);
@@ -179,7 +181,7 @@ class Supervisor implements Containerd {
       await replaceFileAsync(this.#config, config, { durability: 'unsynced', beforeRename: () => this.#terminate() });
     }
     const pid = this.#running();
-    if (pid && (await this.#isInNamespace(pid)) && (await answers(this.socket))) {
+    if (pid && hasCurrentProxy(variablesOf(pid)) && (await this.#isInNamespace(pid)) && (await answers(this.socket))) {
       this.#options.log.info({ pid, socket: this.socket }, 'adopted a running containerd');
       this.#pid = pid;
       this.#watchProcess();
@@ -318,7 +320,7 @@ class Supervisor implements Containerd {
       child = spawn(program, args, {
         detached: true, // its own session, so that it outlives the agent and does not get its ^C
         stdio: ['ignore', out, out],
-        env: { ...process.env, PATH: searchPath() },
+        env: { ...process.env, ...proxyEnv(), PATH: searchPath() },
       });
     } finally {
       closeSync(out);

@@ -1,5 +1,6 @@
 import { isJsonObject, type JsonObject } from '../../../kube/schema/json/json.ts';
 import { jsonParse } from '../../../lib/json-parse.ts';
+import { proxyEnv } from '../../../lib/net/proxy/current.ts';
 import { runProgram } from '../../../lib/process/run.ts';
 import { milliseconds } from '../config/setting.ts';
 import type { Provider } from './config.ts';
@@ -30,7 +31,11 @@ export async function runPlugin(
   signal: AbortSignal,
 ): Promise<PluginResponse> {
   const { program, args = [], env = [], apiVersion } = provider;
-  const variables = { ...process.env, ...Object.fromEntries(env.map(({ name, value }) => [name, value])) };
+  const variables = {
+    ...process.env,
+    ...proxyEnv(),
+    ...Object.fromEntries(env.map(({ name, value }) => [name, value])),
+  };
   const { stdout, stderr, ...end } = await runProgram(program, args, {
     pipes: 'all',
     env: variables,

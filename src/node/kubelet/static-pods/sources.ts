@@ -2,9 +2,9 @@ import { type FSWatcher, type Stats, statSync, watch } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { readBody } from '../../../lib/async/read-body.ts';
-import { isError } from '../../../lib/errors/is-error.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import { decodeText, MAX_FILE_BYTES, readBounded } from '../../../lib/fs/text-file.ts';
+import { getFollowing } from '../../../lib/net/proxy/download.ts';
 import { milliseconds } from '../config/setting.ts';
 import type { KubeletConfig } from '../config/settings.ts';
 import type { StaticPodSource } from '../container/static-pod.ts';
@@ -89,14 +89,15 @@ function urlSource({ staticPodURL: url, staticPodURLHeader, httpCheckFrequency }
 }
 
 async function download(url: string, headers: [string, string][]): Promise<string> {
-  const response = await fetch(url, { headers, signal: AbortSignal.timeout(FETCH_TIMEOUT_MS) }).catch(
-    (error: unknown) => {
-      // fetch's own messages may quote the URL or a header.
-      const why = isError(error) ? (error.cause ? messageOf(error.cause) : error.name) : 'failed';
-      throw new Error(`staticPodURL: ${why}`);
-    },
-  );
-  const body = await readBody(response.body ?? [], MAX_FILE_BYTES, (message) => new Error(`staticPodURL: ${message}`));
-  if (response.status !== 200) throw new Error(`staticPodURL: HTTP status ${response.status}`);
-  return decodeText(body);
+  const signal = AbortSignal.timeout(FETCH_TIMEOUT_MS);
+  const read = async () => {
+    const response = await getFollowing(new URL(url), { headers: Object.fromEntries(new Headers(headers)), signal });
+    const body = await readBody(response, MAX_FILE_BYTES);
+    if (response.statusCode !== 200) throw new Error(`HTTP status ${response.statusCode}`);
+    return decodeText(body);
+  };
+  return read().catch((error: unknown) => {
+    // The message of a TypeError may quote the URL or a header.
+    throw new Error(`staticPodURL: ${error instanceof TypeError ? error.name : messageOf(signal.reason ?? error)}`);
+  });
 }

@@ -5,6 +5,7 @@ import { createInterface } from 'node:readline';
 import { Duplex, type Readable, type Writable } from 'node:stream';
 import type { Clock } from '../../../lib/async/clock.ts';
 import { untilAborted } from '../../../lib/async/until-aborted.ts';
+import { proxyEnv } from '../../../lib/net/proxy/current.ts';
 import { findProgram } from '../../../lib/process/find-program.ts';
 import { unprotectChild } from '../../../lib/process/oom-score.ts';
 import { systemEnv } from '../../../lib/process/run.ts';
@@ -63,7 +64,7 @@ function start({ password, access }: Repository, args: readonly string[], { cwd,
     ...(!isRelayed && access.RESTIC_CACERT ? [`--cacert=${access.RESTIC_CACERT}`] : []),
     ...args,
   ]);
-  const storage = isRelayed ? { RESTIC_REPOSITORY: 'rclone:relay' } : access;
+  const storage = isRelayed ? { RESTIC_REPOSITORY: 'rclone:relay' } : { ...proxyEnv(), ...access };
   const env = { ...systemEnv(), TMPDIR: process.env.TMPDIR, ...storage, RESTIC_PASSWORD: password };
   // Its own session, so that it cannot take the terminal, and Ctrl-C reaches it only through `signal`.
   const stdio = ['pipe', 'pipe', 'pipe', isRelayed ? 'pipe' : 'ignore'] as const;

@@ -3,7 +3,8 @@ import { text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { WebSocket } from 'ws';
 import type { ClientConfig } from '../../../kube/client/http/config.ts';
-import { openSocket } from '../../../kube/client/http/connection.ts';
+import { serverAgent } from '../../../kube/client/http/http1.ts';
+import { identityHeaders } from '../../../kube/client/http/identity.ts';
 import { isJsonObject, type JsonObject } from '../../../kube/schema/json/json.ts';
 import type { Clock } from '../../../lib/async/clock.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
@@ -147,12 +148,12 @@ export class NodeVolumes {
 
   async #connect(path: string): Promise<{ readonly socket: WebSocket; readonly opened: Promise<unknown> }> {
     const { config, clock } = this.#access;
-    const token = typeof config.token === 'function' ? await config.token() : config.token;
+    const identity = await identityHeaders(config);
     const url = `${config.server.replace(/\/$/, '')}/api/v1/nodes/${encodeURIComponent(this.node)}/proxy/volumes/${path}`;
     const socket = new WebSocket(url, {
       ...socketOptions,
-      headers: { 'user-agent': 'skiff', ...(token && { authorization: `Bearer ${token}` }) },
-      createConnection: () => openSocket(new URL(config.server), config, 'http/1.1'),
+      headers: { 'user-agent': 'skiff', ...identity },
+      agent: serverAgent(config),
     });
     const { promise, resolve, reject } = Promise.withResolvers<unknown>();
     const timer = clock.after(CONNECT_MS, () => reject(new Error(`no answer within ${CONNECT_MS / 1000} s`)));

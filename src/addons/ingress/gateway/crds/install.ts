@@ -9,7 +9,7 @@ import { SHARED_CRD_NOTE, shareCrd } from '../../../../kube/component-base/share
 import { isJsonObject } from '../../../../kube/schema/json/json.ts';
 import { parseYaml } from '../../../../kube/schema/yaml/parse.ts';
 import { readTextFile } from '../../../../lib/fs/text-file.ts';
-import { downloadFailure } from '../../../../lib/net/download.ts';
+import { downloadFailure } from '../../../../lib/net/proxy/download.ts';
 import { BUNDLE_VERSION_ANNOTATION, GROUP } from '../api/resources.ts';
 import { type Bundle, STANDARD_BUNDLE } from './bundle.ts';
 import { download } from './download.ts';

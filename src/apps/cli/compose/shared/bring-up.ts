@@ -1,6 +1,8 @@
 // What `up`, `run` and `watch` do around starting a project, for the machine that the command runs on.
 
+import { ownExceptions, storedProxy } from '../../../../lib/net/proxy/current.ts';
 import type { NodeLink } from '../../../../machine/container-driver/exports.ts';
+import { dockerProxies } from '../../../../machine/host/exports.ts';
 import {
   type Application,
   type Connection,
@@ -12,6 +14,7 @@ import {
   type UpOptions,
   unnamedReplicaNotes,
   up,
+  withProxy,
 } from '../../../compose/exports.ts';
 import { hasContext } from '../../commands/admin-kubeconfig.ts';
 import type { ProjectFlags } from '../commands/flags.ts';
@@ -19,6 +22,7 @@ import { driverOf } from './driver.ts';
 import { hostPortsOf, placePorts } from './driver-ports.ts';
 import { forwardingProblems, hostNetworkNotes, revokeUnusedPaths, shareProject } from './driver-project.ts';
 import { engineVolumeNotes } from './engine-volumes.ts';
+import { containerProxy } from './proxy.ts';
 
 /** `watch` starts a project again and again. */
 const shown = new Set<string>();
@@ -58,6 +62,12 @@ async function forDriver(link: NodeLink, flags: ProjectFlags, given: Project): P
   return convertProject(project, () => {});
 }
 
+function behindProxy(application: Application): Application {
+  const sources = { docker: dockerProxies(), cluster: storedProxy()?.variables ?? {}, exceptions: ownExceptions() };
+  const variables = containerProxy(sources, (message) => warn([message]));
+  return variables ? convertProject(withProxy(application.project, variables), () => {}) : application;
+}
+
 export async function bringUp(
   connection: Connection,
   flags: ProjectFlags,
@@ -72,7 +82,7 @@ export async function bringUp(
       ...(await engineVolumeNotes(connection, flags, application.project)),
     ];
     // Last, so that the output of builds does not bury them.
-    await up(connection, placed, options).finally(() => warn(notes));
+    await up(connection, behindProxy(placed), options).finally(() => warn(notes));
   } finally {
     await revokeUnusedPaths(link, connection.project);
   }

@@ -1,6 +1,6 @@
-import { request } from 'node:http';
 import type { Socket } from 'node:net';
 import { pods } from '../../../../kube/api/core/v1.gen.ts';
+import { sendRequest } from '../../../../kube/client/http/http1.ts';
 import { resourcePath } from '../../../../kube/client/http/paths.ts';
 import { type Cluster, responseError } from '../kube/cluster.ts';
 
@@ -10,7 +10,13 @@ const UPGRADE = { connection: 'Upgrade', upgrade: 'SPDY/3.1', 'x-stream-protocol
 export async function dialPod(cluster: Cluster, namespace: string, pod: string, signal: AbortSignal): Promise<Socket> {
   const { url, headers, agent } = await cluster.target(resourcePath(pods, namespace, pod, 'portforward'));
   return new Promise((resolve, reject) => {
-    const asked = request(url, { method: 'POST', agent, signal, timeout: 30_000, headers: { ...headers, ...UPGRADE } });
+    const asked = sendRequest(url, {
+      method: 'POST',
+      agent,
+      signal,
+      timeout: 30_000,
+      headers: { ...headers, ...UPGRADE },
+    });
     asked.once('upgrade', (_, socket, head) => {
       socket.setTimeout(0).on('error', () => socket.destroy());
       if (head.length > 0) socket.unshift(head);

@@ -1,10 +1,10 @@
-import { Agent, type IncomingMessage, type OutgoingHttpHeaders, request } from 'node:http';
-import type { Socket } from 'node:net';
+import type { Agent, IncomingMessage, OutgoingHttpHeaders } from 'node:http';
 import { ApiError } from '../../../../kube/api/machinery/errors.ts';
 import type { Client } from '../../../../kube/client/client.ts';
 import type { ClientConfig } from '../../../../kube/client/http/config.ts';
-import { openSocket } from '../../../../kube/client/http/connection.ts';
 import { createHttpClient } from '../../../../kube/client/http/http-client.ts';
+import { sendRequest, serverAgent } from '../../../../kube/client/http/http1.ts';
+import { identityHeaders } from '../../../../kube/client/http/identity.ts';
 import { isStatus } from '../../../../kube/client/http/transport.ts';
 import { parseExactJson } from '../../../../kube/schema/json/json.ts';
 import type { Clock } from '../../../../lib/async/clock.ts';
@@ -51,21 +51,15 @@ export class Cluster {
   #connection() {
     if (this.#current) return this.#current;
     const config = this.#load();
-    // The timeout closes idle sockets before the server does.
-    const agent = new Agent({ keepAlive: true, timeout: 30_000 });
-    agent.createConnection = () => connect(config);
-    this.#current = { config, agent };
+    this.#current = { config, agent: serverAgent(config) };
     return this.#current;
   }
 
-  /** What `http.request` and `WebSocket` need to reach a path. */
-  async target(path: string): Promise<{ url: string; headers: Record<string, string>; agent: Agent }> {
+  /** What `sendRequest` and `WebSocket` need to reach a path. */
+  async target(path: string): Promise<{ url: string; headers: OutgoingHttpHeaders; agent: Agent }> {
     const { config, agent } = this.#connection();
-    const token = typeof config.token === 'function' ? await config.token() : config.token;
-    const { host, pathname } = new URL(config.server);
-    const headers = { host, 'user-agent': USER_AGENT, ...(token && { authorization: `Bearer ${token}` }) };
-    // The agent adds TLS.
-    return { url: `http://${host}${pathname.replace(/\/$/, '')}${path}`, headers, agent };
+    const headers = { 'user-agent': USER_AGENT, ...(await identityHeaders(config)) };
+    return { url: `${config.server.replace(/\/$/, '')}${path}`, headers, agent };
   }
 
   /** Resolves with a response of any status. Rejects with code 0 if the server does not answer. */
@@ -78,7 +72,9 @@ export class Cluster {
       if (body?.length)
         Object.assign(headers, { 'content-type': contentType, 'content-length': Buffer.byteLength(body) });
       const response = await new Promise<IncomingMessage>((resolve, reject) => {
-        const outgoing = request(url, { method, agent, headers, signal }, resolve).on('error', reject);
+        const outgoing = sendRequest(url, { method, agent, headers, signal })
+          .once('response', resolve)
+          .on('error', reject);
         const timer = this.clock.after(HEADERS_TIMEOUT_MS, () => outgoing.destroy(new Error('timed out')));
         outgoing.once('response', () => timer.stop()).once('close', () => timer.stop());
         outgoing.end(body);
@@ -128,9 +124,6 @@ export class Cluster {
     this.#current?.agent.destroy();
   }
 }
-
-const connect = (config: ClientConfig): Socket =>
-  openSocket(new URL(config.server), config, 'http/1.1').setKeepAlive(true, 10_000).setNoDelay();
 
 export async function responseError(response: IncomingMessage): Promise<Error> {
   const text = (await readBody(response, 4 << 20)).toString();

@@ -39,6 +39,7 @@ import { parseDuration } from '../../../../kube/schema/scalars/duration.ts';
 import { parseYaml } from '../../../../kube/schema/yaml/parse.ts';
 import { LruMap } from '../../../../lib/collections/lru-map.ts';
 import { messageOf } from '../../../../lib/errors/message-of.ts';
+import { proxyEnv } from '../../../../lib/net/proxy/current.ts';
 import type { Catalogue, ChartView, ReleaseView } from '../../model/packages.ts';
 import { valuesSchemas } from '../../model/values-schema.ts';
 import { HttpError, stringField } from '../http/messages.ts';
@@ -47,7 +48,7 @@ import type { Route, RouteCall } from './route.ts';
 /** By reference and version, so that checks download nothing, and what is installed is what was reviewed. */
 const downloaded = new LruMap<string, Chart>(8, undefined, 128 << 20);
 
-const findHelm = (signal?: AbortSignal) => Helm.find({ env: process.env, signal });
+const findHelm = (signal?: AbortSignal) => Helm.find({ env: { ...process.env, ...proxyEnv() }, signal });
 
 /** With `signal`, Helm is stopped when the browser leaves. A change to a release must run to its end instead. */
 async function inNamespace<T>(

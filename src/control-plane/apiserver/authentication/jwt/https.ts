@@ -1,8 +1,9 @@
 import type { IncomingHttpHeaders } from 'node:http';
-import { Agent, get } from 'node:https';
+import { type Agent, get } from 'node:https';
 import { transportProblem } from '../../../../kube/component-base/webhook/transport-problem.ts';
 import { readBody } from '../../../../lib/async/read-body.ts';
 import { messageOf } from '../../../../lib/errors/message-of.ts';
+import { proxyAgent } from '../../../../lib/net/proxy/agent.ts';
 
 export interface Fetched {
   readonly status: number;
@@ -21,7 +22,11 @@ export class HttpsClient {
 
   /** `ca` is PEM. Default: the system roots. */
   constructor(ca: string | undefined) {
-    this.#agent = new Agent({ keepAlive: false, allowPartialTrustChain: true, ...(ca !== undefined && { ca }) });
+    this.#agent = proxyAgent('https:', {
+      keepAlive: false,
+      allowPartialTrustChain: true,
+      ...(ca !== undefined && { ca }),
+    });
   }
 
   /** Rejects with Go's HTTP client messages. Follows only HTTPS redirects, and without the token. */

@@ -3,6 +3,7 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { isAbsolute, join } from 'node:path';
 import { readTextFile } from '../../../../lib/fs/text-file.ts';
+import { proxyEnv } from '../../../../lib/net/proxy/current.ts';
 import { findProgram } from '../../../../lib/process/find-program.ts';
 import { isOlderThan, versionIn } from '../../../../lib/process/program-versions.ts';
 import { runProgram } from '../../../../lib/process/run.ts';
@@ -13,6 +14,7 @@ import { authsOf } from '../docker-credentials.ts';
 import { type Feature, withoutLinkFlags } from './dockerfile.ts';
 import type { Builder, BuildJob } from './job.ts';
 import { commonFlags, pairFlags, passBuildArgs, pullRemoteBases, runBuilder } from './process.ts';
+import { buildProxy } from './proxy.ts';
 import { registriesConf } from './registries.ts';
 import { readLimits, ulimitFlags } from './ulimits.ts';
 
@@ -115,6 +117,9 @@ export const buildahBuilder =
     const command = [...commandOf(name, paths), ...(name === 'buildah' ? [`--registries-conf=${conf}`] : [])];
     const env = {
       ...withoutMissingAuthFiles(process.env, existsSync),
+      ...proxyEnv(),
+      // buildah passes these on to the steps by itself.
+      ...buildProxy(true).env,
       ...passBuildArgs(request.args).env,
       CONTAINERS_REGISTRIES_CONF: conf,
     };

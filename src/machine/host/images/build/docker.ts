@@ -16,6 +16,7 @@ import { join, resolve } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { isJsonObject } from '../../../../kube/schema/json/json.ts';
 import { jsonParse } from '../../../../lib/json-parse.ts';
+import { proxyEnv } from '../../../../lib/net/proxy/current.ts';
 import { findProgram } from '../../../../lib/process/find-program.ts';
 import { runProgram } from '../../../../lib/process/run.ts';
 import { rewriteArchive } from '../../../../node/container-runtime/images/archive.ts';
@@ -23,6 +24,7 @@ import { authsOf } from '../docker-credentials.ts';
 import { IMAGE_CONTEXT, qualify } from '../lookup.ts';
 import type { Builder, BuildJob, BuildRequest } from './job.ts';
 import { commonFlags, pairFlags, passBuildArgs, pullRemoteBases, runBuilder } from './process.ts';
+import { buildProxy } from './proxy.ts';
 
 const PROBE_TIMEOUT_MS = 10_000;
 
@@ -109,9 +111,12 @@ export const dockerBuilder: Builder = async (job, use) => {
   const { request, dockerfile, scratch, loadedBases } = job;
   const program = findDocker() ?? 'docker';
   const [result, idFile] = [temporaryTag(), join(scratch, 'id')];
+  const proxy = buildProxy(request.network === 'host');
   // An attestation has a time stamp, which would make every build a new image.
   const env = {
     ...process.env,
+    ...proxyEnv(),
+    ...proxy.env,
     ...passBuildArgs(request.args).env,
     ...configWithLogins(job),
     BUILDX_NO_DEFAULT_ATTESTATIONS: '1',
@@ -142,6 +147,7 @@ export const dockerBuilder: Builder = async (job, use) => {
       ...(request.network ? [`--network=${request.network}`] : []),
       ...(request.noCache ? ['--no-cache'] : []),
       ...(request.pull && !hasLoaded ? ['--pull'] : []),
+      ...proxy.flags,
       ...commonFlags(job),
       ...pairFlags('--build-context', namedContexts(request, replacements)),
     ];

@@ -1,6 +1,7 @@
 // Builds with the user's own Podman: its images, layer cache and logins. It may be the client of a virtual machine.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { proxyEnv } from '../../../../lib/net/proxy/current.ts';
 import { isOlderThan, minimumVersions, versionIn } from '../../../../lib/process/program-versions.ts';
 import { runProgram } from '../../../../lib/process/run.ts';
 import { authsOf } from '../docker-credentials.ts';
@@ -9,6 +10,7 @@ import { temporaryTag } from './docker.ts';
 import type { Feature } from './dockerfile.ts';
 import type { Builder } from './job.ts';
 import { commonFlags, pairFlags, passBuildArgs, pullRemoteBases, runBuilder } from './process.ts';
+import { buildProxy } from './proxy.ts';
 
 /** The version of the buildah in Podman. Undefined if Podman does not answer. */
 export async function podmanBuildahVersion(): Promise<string | undefined> {
@@ -31,7 +33,8 @@ export const podmanBuilder =
   async (job, use) => {
     const { request, dockerfile, scratch, credentials } = job;
     const [result, idFile, authFile] = [temporaryTag(), join(scratch, 'id'), join(scratch, 'auth.json')];
-    const env = { ...process.env, ...passBuildArgs(request.args).env };
+    const proxy = buildProxy(request.network === 'host');
+    const env = { ...process.env, ...proxyEnv(), ...proxy.env, ...passBuildArgs(request.args).env };
     const podman = (args: readonly string[], quiet = true) =>
       runBuilder('podman', ['podman', ...args], { env, quiet, usesStdout: request.usesStdout });
     if (credentials.size > 0) writeFileSync(authFile, JSON.stringify({ auths: authsOf(credentials) }), { mode: 0o600 });
@@ -54,6 +57,7 @@ export const podmanBuilder =
         pullFlag(version, false),
         ...authFlags,
         ...limitFlags,
+        ...proxy.flags,
         ...commonFlags(job),
         ...pairFlags('--build-context', request.contexts),
       ];

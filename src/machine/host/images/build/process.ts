@@ -3,6 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { proxyVariables } from '../../../../lib/net/proxy/current.ts';
 import type { BuildJob, BuildRequest } from './job.ts';
 import { INTERRUPTS } from './scratch.ts';
 
@@ -26,7 +27,8 @@ export class BuilderFailedError extends Error {
 
 /** Any user can read a command line, so values go through the environment where they can. */
 export function passBuildArgs(args: BuildRequest['args']): { flags: string[]; env: Record<string, string> } {
-  const hidden = new Map([...args].filter(([name]) => !BUILDER_VARIABLES.test(name)));
+  const own = { ...proxyVariables(), ...process.env };
+  const hidden = new Map([...args].filter(([name, value]) => !BUILDER_VARIABLES.test(name) || own[name] === value));
   const flags = [...args].map(([name, value]) => `--build-arg=${hidden.has(name) ? name : `${name}=${value}`}`);
   return { flags, env: Object.fromEntries(hidden) };
 }

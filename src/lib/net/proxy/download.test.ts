@@ -1,6 +1,6 @@
 import { createServer, type RequestListener } from 'node:http';
 import { expect, onTestFinished, test } from 'vitest';
-import { listen } from '../../../test/support/haproxy.ts';
+import { listen } from '../../../../test/support/haproxy.ts';
 import { downloadFailure, downloadVerified } from './download.ts';
 
 /** Also a proxy that refuses every tunnel. */
@@ -26,20 +26,22 @@ test.each([
 ])('connects through the proxy "%s"', async (proxy, login) => {
   const { host, logins } = await setUp();
   for (const name of ['HTTPS_PROXY', 'https_proxy'])
-    expect(await failureOf(`https://${host}/a`, { [name]: proxy.replace('HOST', host) })).toContain('403 Forbidden');
+    expect(await failureOf('https://mirror.invalid/a', { [name]: proxy.replace('HOST', host) })).toContain(
+      '403 Forbidden',
+    );
   expect(logins).toEqual([login, login]);
 });
 
 const INVALID_PROXY = 'is not a valid URL; percent-encode special characters in its user name and password';
 
 test.each([
-  ['socks5://me:secret@HOST', 'is a socks5:// proxy; use an http:// or https:// one, or unset it'],
+  ['socks4://me:secret@HOST', 'is a socks4:// proxy; use an http://, https:// or socks5:// one'],
   ['http://me:se/cret@HOST', INVALID_PROXY],
   ['http://me:se%zret@HOST', INVALID_PROXY],
   ['http://127.0.0.1:1/cret@HOST', INVALID_PROXY],
 ])('refuses the proxy "%s" without quoting it', async (proxy, problem) => {
   const { host } = await setUp();
-  const url = `https://${host}/a`;
+  const url = 'https://mirror.invalid/a';
   expect(await failureOf(url, { HTTPS_PROXY: proxy.replace('HOST', host) })).toBe(`${url}: HTTPS_PROXY ${problem}`);
 });
 

@@ -1,0 +1,47 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { testAuthority } from '../../../../test/support/x509-testing.ts';
+import { silentProgress } from '../../../lib/progress.ts';
+import { scratchDir } from '../../data-dir/files.testing.ts';
+import { proxyFiles, readProxySettings } from '../../data-dir/proxy.ts';
+import { describeProxySettings } from '../../settings/proxy.ts';
+import { prepareProxy } from './proxy.ts';
+
+function up(dir: string, env: NodeJS.ProcessEnv, warnings: string[] = []) {
+  prepareProxy(dir, env, { ...silentProgress, say: (text) => warnings.push(text) })();
+  return Object.fromEntries(describeProxySettings(readProxySettings(dir)));
+}
+
+test('a variable sets its setting, an unset one keeps it, and an empty one removes it', () => {
+  const dir = scratchDir();
+  expect([up(dir, { HTTP_PROXY: '' }), readdirSync(dir)]).toEqual([{}, []]);
+  up(dir, { https_proxy: 'me:se@cret@proxy.test:1' });
+  expect(() => up(dir, { HTTPS_PROXY: 'ftp://proxy.test' })).toThrow('HTTPS_PROXY is a ftp:// proxy');
+  expect(up(dir, { NO_PROXY: 'a' })).toEqual({ HTTPS_PROXY: 'http://proxy.test:1 with a login', NO_PROXY: 'a' });
+  expect(up(dir, { HTTPS_PROXY: '' })).toEqual({ NO_PROXY: 'a' });
+});
+
+test('stores certificates without keys, and keeps them with a warning if the file is gone', () => {
+  const [dir, { cert, key }] = [scratchDir(), testAuthority('company')];
+  writeFileSync(join(dir, 'pair'), key + cert);
+  up(dir, { SSL_CERT_FILE: join(dir, 'pair') });
+  const warnings: string[] = [];
+  expect(up(dir, { SSL_CERT_FILE: join(dir, 'gone') }, warnings)).toEqual({ SSL_CERT_FILE: '1 CA' });
+  expect(warnings).toEqual([expect.stringContaining('SSL_CERT_FILE is not used')]);
+  expect(readFileSync(proxyFiles(dir).cas, 'utf8')).toBe(cert);
+});
+
+test.runIf(process.platform === 'linux')('takes over the proxy that a running agent has inherited, once', async () => {
+  const dir = scratchDir();
+  writeFileSync(join(dir, 'skiff.mjs'), 'process.stdin.resume()');
+  const env = { https_proxy: 'http://proxy.test:1' };
+  const agent = spawn(process.execPath, [join(dir, 'skiff.mjs'), 'agent', '--data-dir', dir], { env });
+  onTestFinished(() => void agent.kill());
+  await once(agent, 'spawn');
+  expect(up(dir, {})).toEqual({ HTTPS_PROXY: env.https_proxy });
+  up(dir, { HTTPS_PROXY: '' });
+  expect(up(dir, {})).toEqual({});
+});
