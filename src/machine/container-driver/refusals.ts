@@ -40,6 +40,6 @@ export function fallbackFor(
   const refused = port.hostPort === port.nodePort ? [80, 443] : [port.hostPort];
   return {
     record: { ...record, refusedPorts: [...(record.refusedPorts ?? []), ...refused.map(String)] },
-    outcome: `The ingress does not get port ${refused.join(' and ')} (to choose one, use --publish PORT:${port.nodePort})`,
+    outcome: `The ingress does not get port ${refused.join(' or ')} (to choose one, use --publish PORT:${port.nodePort})`,
   };
 }

@@ -1,51 +1,30 @@
 import { existsSync, statSync } from 'node:fs';
-import { homedir } from 'node:os';
 import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
 import { messageOf } from '../../lib/errors/message-of.ts';
-import { isOlderThan } from '../../lib/process/program-versions.ts';
 import type { Progress } from '../../lib/progress.ts';
-import { type DriverRecord, type EngineName, readDriverRecord, writeDriverRecord } from '../data-dir/driver-record.ts';
+import { type EngineName, readDriverRecord, writeDriverRecord } from '../data-dir/driver-record.ts';
 import { resolveSymlinks } from '../data-dir/files.ts';
 import { commandFor, shellQuote } from '../data-dir/invocation.ts';
 import { findOwnership } from '../data-dir/ownership.ts';
 import { clusterPaths, defaultDataDir } from '../data-dir/paths.ts';
-import { addUserContext, nextSteps, trackRenewals } from '../host/exports.ts';
+import { addUserContext, loadHostPreflight, nextSteps, trackRenewals } from '../host/exports.ts';
 import { withClient } from '../pki/connect.ts';
-import {
-  type Container,
-  type DriverCluster,
-  driverCluster,
-  ensureVolume,
-  findContainer,
-  removeContainerAndVolume,
-  startContainer,
-} from './container.ts';
+import { type Container, type DriverCluster, driverCluster, findContainer } from './container.ts';
 import { Engine } from './engine.ts';
 import { type EngineInfo, engineProblem } from './engine-info.ts';
 import { execInNode, runningTarget, withCopyInNode } from './exec.ts';
-import { forwarderStatus, startForwarder, stopForwarder } from './forwarder-control.ts';
-import {
-  asKindNode,
-  copyKubeconfig,
-  createHostDir,
-  freeOrdinal,
-  isNamed,
-  newRecord,
-  removeHostDir,
-} from './host-dir.ts';
+import { forwarderStatus, startForwarder } from './forwarder-control.ts';
+import { asKindNode, copyKubeconfig, newRecord } from './host-dir.ts';
 import { addWorkerContainers } from './kind-workers.ts';
 import { addLoginItem } from './login-item.ts';
-import { ensureNetwork, type Network } from './network.ts';
 import { restoreNodeFiles } from './node-files.ts';
-import { ensureNodeImage, nodeImageName } from './node-image.ts';
-import { LOOPBACK, planPorts, probePort } from './ports.ts';
-import { hiddenDirs, PROJECT_DIRS_LABEL, readableDirs, withProjectDirs } from './project-dirs.ts';
+import { nodeImageName } from './node-image.ts';
+import { LOOPBACK } from './ports.ts';
+import { hiddenDirs } from './project-dirs.ts';
 import { prepareProxy, proxyForNode } from './proxy.ts';
-import { type Fallback, fallbackFor, namesPort } from './refusals.ts';
 import { type DriverFlags, portFlags, withFlags } from './settings.ts';
 import { ENGINE_SOCKET } from './shared-paths.ts';
-
-const MAX_REFUSED_API_PORTS = 3;
+import { start } from './start.ts';
 
 export interface DriverRequest {
   readonly dataDir: string;
@@ -61,13 +40,13 @@ export interface DriverRequest {
 
 /** The cluster with the flags applied. It is new if `stored` is undefined. Writes nothing. */
 export async function planCluster({ dataDir, name, driver, flags, info: known }: DriverRequest) {
-  const info = known ?? (await new Engine(driver).info());
-  const problem = engineProblem(driver, info);
-  if (problem) throw new ConfigurationError(problem);
+  const stored = readDriverRecord(dataDir);
+  const info = await usableEngine(driver, known).catch(async (error: unknown) => {
+    throw stored ? error : new (await loadHostPreflight()).NoContainersError(messageOf(error));
+  });
   for (const dir of flags.mounts?.filter(Boolean) ?? [])
     if (dir !== ENGINE_SOCKET && !statSync(dir, { throwIfNoEntry: false }))
       throw new ConfigurationError(`--mount ${dir}: it does not exist.`);
-  const stored = readDriverRecord(dataDir);
   const container = stored && (await findContainer(driverCluster(dataDir, stored)));
   const record = withFlags(
     stored ?? (await newRecord(driver, name, flags.mounts !== undefined)),
@@ -79,6 +58,13 @@ export async function planCluster({ dataDir, name, driver, flags, info: known }:
   // This throws if kind itself has a container of that name.
   if (!stored && cluster.record.kindCluster) await findContainer(cluster);
   return { cluster, stored, container, info };
+}
+
+async function usableEngine(driver: EngineName, known: EngineInfo | undefined): Promise<EngineInfo> {
+  const info = known ?? (await new Engine(driver).info());
+  const problem = engineProblem(driver, info);
+  if (problem) throw new ConfigurationError(problem);
+  return info;
 }
 
 const isActive = (container: Container | undefined) =>
@@ -148,93 +134,6 @@ export async function preview(
   const { cluster } = await planCluster(request);
   const args = ['skiff', 'up', ...portFlags(cluster.record), ...nodeArgs(cluster)];
   return (await execInNode(cluster, await runningTarget(cluster), args, { readsFiles: true })).code;
-}
-
-async function start({ name, flags, progress }: DriverRequest, plan: Awaited<ReturnType<typeof planCluster>>) {
-  const { info, stored } = plan;
-  const { dataDir, record: asked, engine } = plan.cluster;
-  // It would know the previous container's ports.
-  await stopForwarder(dataDir);
-  const portsFor = (one: DriverRecord) =>
-    planPorts({ ...one, named: isNamed(one), rootless: info.rootless }, probePort);
-  const { notes } = await portsFor(asked);
-  const image = await ensureNodeImage(engine, asked, progress);
-  const home = resolveSymlinks(homedir());
-  const { record, notes: shareNotes } = await planShares(plan.cluster, image.id, home);
-  const { SKIFF_HELM_MIRROR, SKIFF_DISABLE_TUNING } = process.env;
-  const variables = {
-    ...(SKIFF_HELM_MIRROR && { SKIFF_HELM_MIRROR }),
-    ...(SKIFF_DISABLE_TUNING && { SKIFF_DISABLE_TUNING }),
-  };
-  for (const note of [...notes, ...shareNotes]) progress.say(`Warning: ${note}`);
-  const previous = driverCluster(dataDir, stored ?? { ...record, publish: [] });
-  if (!stored) createHostDir(previous, name);
-  const warn = (text: string) => progress.say(`Warning: ${text}`);
-  // Podman adds the name by itself, also behind Docker's API, where it has a version of its own.
-  const namesHost = !info.isPodman && !isOlderThan(info.version, '20.10');
-  const refusedOrdinals: number[] = [];
-
-  /** Kubeconfigs name the port of an existing cluster, so only a new one can move. */
-  async function otherApiPort(message: string, tried: DriverRecord): Promise<Fallback | undefined> {
-    if (stored || flags.securePort || !namesPort(message, tried.securePort)) return undefined;
-    if (refusedOrdinals.push(tried.ordinal) > MAX_REFUSED_API_PORTS) return undefined;
-    const next = await freeOrdinal(isNamed(tried), refusedOrdinals);
-    return { record: { ...tried, ...next }, outcome: `The API server gets port ${next.securePort}` };
-  }
-
-  /** Tries again without each default that the engine refuses. */
-  async function attempt(tried: DriverRecord, network: Network | undefined): Promise<DriverCluster> {
-    const cluster = driverCluster(dataDir, tried);
-    const { ports } = await portsFor(tried);
-    const shares = { mounts: tried.mounts, projectDirs: { dirs: hiddenDirs(tried), home } };
-    const spec = { record: tried, isPodman: info.isPodman, namesHost, network, image, ...shares, ports, variables };
-    try {
-      await startContainer(cluster, await findContainer(cluster), spec);
-      return cluster;
-    } catch (error) {
-      if (error instanceof ConfigurationError) throw error;
-      const message = messageOf(error);
-      const fallback = fallbackFor(message, tried, ports) ?? (await otherApiPort(message, tried));
-      if (!fallback) throw error;
-      warn(`${fallback.outcome}, because ${message}`);
-      return attempt(fallback.record, network);
-    }
-  }
-
-  return progress.step(`Container ${record.container} (${engine.name})`, async () => {
-    try {
-      await ensureVolume(previous);
-      const cluster = await attempt(
-        { ...record, hasVolume: true },
-        await ensureNetwork(engine, record, info.isPodman, warn),
-      );
-      // Only now, so that a flag with which the container cannot start is not stored.
-      writeDriverRecord(dataDir, cluster.record);
-      return cluster;
-    } catch (error) {
-      // Nothing has run in a new cluster, and the next `up` must not inherit its choices.
-      if (!stored)
-        await removeContainerAndVolume(previous).then(
-          () => removeHostDir(dataDir),
-          () => {},
-        );
-      throw error;
-    }
-  });
-}
-
-/** The record with the directories that a container of this image gets. */
-async function planShares({ engine, record: asked }: DriverCluster, image: string, home: string) {
-  const format = `--format={{index .Config.Labels "${PROJECT_DIRS_LABEL}"}}`;
-  const imageHides = (await engine.run(['image', 'inspect', format, image])).trim() === 'hidden';
-  const exists = (dir: string) => dir === ENGINE_SOCKET || existsSync(dir);
-  const notes = readableDirs(asked)
-    .filter((dir) => !exists(dir))
-    .map((dir) => `${dir} is gone, and no longer shared.`);
-  if (!imageHides && hiddenDirs(asked).length > 0)
-    notes.push(`The node image is of an earlier release, so pods can reach ${hiddenDirs(asked).join(' and ')}.`);
-  const present = { mounts: asked.mounts.filter(exists), projectDirs: asked.projectDirs?.filter(existsSync) };
-  return { record: withProjectDirs({ ...asked, ...present }, home, imageHides), notes };
 }
 
 /** Until this has run, the pods that name such a path wait. */

@@ -55,7 +55,7 @@ function apiServer(draft: Draft, mounts: NodeMounts): Handler {
         {
           ...logging(draft),
           'runtime-config': (value, at) => planFeatures(draft, 'runtimeConfig', splitList(value), at),
-          'bind-address': draft.noEffect('the API server listens on all addresses'),
+          'bind-address': draft.noEffect('networking.apiServerAddress sets where the API server listens'),
           'kubelet-preferred-address-types': ownRoutes,
           'enable-aggregator-routing': ownRoutes,
           'endpoint-reconciler-type': ownRoutes,
