@@ -4,11 +4,12 @@ RELEASE_ARGS = $(if $(JOBS),--jobs=$(JOBS)) $(if $(filter-out 0,$(KEEP)),--keep)
 
 .PHONY: up down test test-unit test-integration test-e2e test-long test-vm test-release test-release-results coverage check docs docs-serve install install-docs install-npm install-test build dist bench clean
 
-up: install ## a one-node cluster on this machine, and a kubectl context for it
-	@./skiff up
+up: install ## the best cluster that this machine allows, and a kubectl context for it
+	@$(NODE) scripts/make-up/main.ts up
 
 down: ## stop it
-	@./skiff down
+	@./skiff version >/dev/null
+	@$(NODE) scripts/make-up/main.ts down
 
 test: install-test ## everything that can be checked here; ends with "N passed, N failed, N skipped"
 	@$(NODE) scripts/test.ts

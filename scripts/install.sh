@@ -3,14 +3,15 @@
 # With the argument "test" it also installs the programs that tests run. "long" adds those of test/long, and "vm" those of test/vm too.
 # With "npm" it installs only the npm packages, which needs no root, and builds nothing.
 # "docs" does the same, and adds the packages that build the manual's site.
+# "system" installs only the packages for real containers, and writes nothing into the checkout.
 set -eu
 cd "$(dirname "$0")/.."
 
 purpose=${1:-run} with_docs=no with_long=no
 case $purpose in
-  npm | run | test | long | vm) ;;
+  npm | run | system | test | long | vm) ;;
   docs) purpose=npm with_docs=yes ;;
-  *) echo "usage: sh scripts/install.sh [npm|docs|test|long|vm]" >&2; exit 2 ;;
+  *) echo "usage: sh scripts/install.sh [npm|docs|system|test|long|vm]" >&2; exit 2 ;;
 esac
 missing=""
 need() { # need FILE-OR-COMMAND PACKAGE
@@ -19,7 +20,7 @@ need() { # need FILE-OR-COMMAND PACKAGE
     *) PATH="$PATH:/usr/sbin:/sbin" command -v "$1" >/dev/null 2>&1 || missing="$missing $2" ;;
   esac
 }
-need npm npm
+[ "$purpose" = system ] || need npm npm
 need containerd containerd
 need runc runc
 need nft nftables
@@ -81,19 +82,25 @@ if [ "$purpose" != npm ] && [ -n "$missing" ]; then
     export DEBIAN_FRONTEND=noninteractive
     # shellcheck disable=SC2086 # a list of words on purpose
     apt-get install -y -qq --no-install-recommends $missing >"$log" 2>&1 || {
-      apt-get update -qq && apt-get install -y -qq --no-install-recommends $missing >"$log" 2>&1
-    } || { cat "$log" >&2; rm -f "$log"; exit 1; }
+      apt-get update -qq && apt-get install -y -qq --no-install-recommends $missing
+    } >"$log" 2>&1 || {
+      tail -n 20 "$log" >&2
+      # "make up" finds out what can run without them.
+      case $purpose in run | system) ;; *) rm -f "$log"; exit 1 ;; esac
+      echo "Warning: apt-get failed, so these may be missing:$missing" >&2
+    }
     rm -f "$log"
     # Debian starts these as services, the registry on every address. Skiff and its tests run their own instances.
     if [ -d /run/systemd/system ]; then
-      case $missing in *haproxy*) systemctl disable --now haproxy ;; esac
+      case $missing in *haproxy*) [ ! -e /usr/sbin/haproxy ] || systemctl disable --now haproxy ;; esac
       case $missing in *etcd-server*) systemctl disable --now etcd ;; esac
       case $missing in *docker-registry*) systemctl disable --now docker-registry ;; esac
     fi
-  else
-    echo "Missing packages (install as root on Debian):$missing. The control plane and simulated nodes work without: ./skiff server, make test-unit."
+  elif [ "$purpose" != run ] || [ "$(id -u)" = 0 ]; then
+    echo "Missing packages, by their Debian names:$missing"
   fi
 fi
+[ "$purpose" != system ] || exit 0
 
 fail() {
   echo "skiff: $1" >&2

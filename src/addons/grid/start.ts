@@ -30,7 +30,8 @@ export async function startGrid(context: ServerAddonContext): Promise<Running> {
     const listener = new Listener(project.keys, createRouter(project, log));
     manager.add('batches', await startBatchController(context, project, () => listener.problem));
     manager.add('listener', listener);
-    manager.add('settings', await followSettings(context, listener, directory ? DEFAULT_SETTINGS : EPHEMERAL_SETTINGS));
+    const defaults = { ...DEFAULT_SETTINGS, ...(context.isLoopbackOnly && { bindAddress: '127.0.0.1' }) };
+    manager.add('settings', await followSettings(context, listener, directory ? defaults : EPHEMERAL_SETTINGS));
     const endpoints = [...accountEndpoints(project, listener), ...batchEndpoints(project, listener, client)];
     manager.defer('endpoints', context.serveEndpoints(endpoints));
     return manager;

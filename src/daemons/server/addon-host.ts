@@ -14,7 +14,13 @@ import { scrapeKubelet } from './scrape-kubelet.ts';
 export interface AddonHostConfig
   extends Pick<
     ServerServices,
-    'serviceClusterIpRange' | 'clusterDomain' | 'dataDir' | 'sharedStore' | 'advertiseAddress' | 'issueClientConfig'
+    | 'serviceClusterIpRange'
+    | 'clusterDomain'
+    | 'dataDir'
+    | 'sharedStore'
+    | 'isLoopbackOnly'
+    | 'advertiseAddress'
+    | 'issueClientConfig'
   > {
   /** The names in --disable. */
   readonly disabled: readonly string[];
@@ -48,6 +54,7 @@ export function addonHost(
     clusterDomain: config.clusterDomain,
     dataDir: config.dataDir,
     sharedStore: config.sharedStore,
+    isLoopbackOnly: config.isLoopbackOnly,
     advertiseAddress: config.advertiseAddress,
     issueClientConfig: config.issueClientConfig,
     disabledNetworkComponents: disabled.filter(isNetworkComponent),

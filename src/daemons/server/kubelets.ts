@@ -1,6 +1,6 @@
 import { checkServerIdentity, type PeerCertificate } from 'node:tls';
 import { nodeUserPrefix } from '../../control-plane/controllers/exports.ts';
-import { isSimulated } from '../../kube/api/contracts/simulated-usage.ts';
+import { isSimulated, NO_KUBELET } from '../../kube/api/contracts/simulated-usage.ts';
 import type { Node, Pod } from '../../kube/api/core/v1.gen.ts';
 import { errors } from '../../kube/api/machinery/errors.ts';
 import type { NodeConnector } from '../../kube/component-base/node-connector.ts';
@@ -42,9 +42,7 @@ export function kubeletConnector(options: {
       const node = options.node(name);
       if (!node) throw errors.notFound({ group: '', resource: 'nodes' }, name);
       if (isSimulated(node) && !node.status.daemonEndpoints?.kubeletEndpoint?.Port)
-        throw errors.unknown(
-          `node ${name} is simulated: its pods run no program, so they have no logs, shell or ports`,
-        );
+        throw errors.unknown(`node ${name} ${NO_KUBELET}`);
       const addresses = node.status.addresses ?? [];
       // Avoid the hostname, which often resolves only on the node itself.
       const address = ['InternalIP', 'ExternalIP']

@@ -206,6 +206,7 @@ function componentConfig(
       kubelets,
       dataDir: paths.dataDir,
       sharedStore: shared,
+      isLoopbackOnly: flags.simulatedNodes !== undefined,
       advertiseAddress: () => advertise.current,
       issueClientConfig: (user, lifetimeMs) =>
         issueLocalConfig(keeper.current, listenerOf(flags, port), user, lifetimeMs),

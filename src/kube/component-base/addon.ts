@@ -143,6 +143,8 @@ export interface ServerServices {
   readonly dataDir?: string;
   /** Other servers may use the same store. */
   readonly sharedStore?: boolean;
+  /** The cluster is for this machine alone, so a listener's default address is 127.0.0.1. */
+  readonly isLoopbackOnly?: boolean;
   /** The address at which nodes and pods reach this server. It can change. */
   readonly advertiseAddress?: () => string;
   /** Serves the endpoints on this server's API port until the returned function is called. */

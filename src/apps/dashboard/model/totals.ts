@@ -16,6 +16,7 @@ export interface Totals {
   /** Nodes that share a machine count once. */
   readonly allocatable: Amounts;
   readonly machines: number;
+  readonly simulatedNodes: number;
 }
 
 const readiness = (states: readonly boolean[]): Readiness => ({
@@ -36,5 +37,6 @@ export function totalsOf({ all, pods }: Topology): Totals {
     requests: sumAmounts(active.flatMap(({ node, requests }) => (node ? requests : []))),
     allocatable: sumByMachine(nodes.map(({ machine, allocatable }) => [machine, allocatable])),
     machines: new Set(nodes.map(({ machine }) => machine)).size,
+    simulatedNodes: nodes.filter(({ info }) => info.containerRuntimeVersion?.startsWith('simulated:')).length,
   };
 }

@@ -11,6 +11,9 @@ export const SIMULATED_LABEL = 'skiff.dev/simulated';
 
 export const isSimulated = ({ metadata }: Node): boolean => metadata.labels?.[SIMULATED_LABEL] === 'true';
 
+/** Ends the API server's answer to a request for the kubelet of such a node. */
+export const NO_KUBELET = 'is simulated: its pods run no program, so they have no logs, shell or ports';
+
 /** In cores and bytes. */
 export function simulatedUsage({ metadata }: Pod): { readonly cpu: number; readonly memory: number } {
   const amount = (name: string): number => {

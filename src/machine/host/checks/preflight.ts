@@ -13,6 +13,7 @@ import { skiffCommand } from '../../data-dir/invocation.ts';
 import { isPublished } from '../../data-dir/mount-points.ts';
 import { isPluginCopy } from '../../data-dir/plugin-copies.ts';
 import { cniPackage, installHint, programPackages } from '../../supervisor/packages.ts';
+import { privilegeProblem } from './privileges.ts';
 import { checkPrograms } from './program-checks.ts';
 
 /** CNI plugin directories: Debian's, the CNI project's, and that of Fedora, RHEL, SUSE and Alpine. */
@@ -42,20 +43,6 @@ export class NoContainersError extends ConfigurationError {
     );
     this.problem = problem;
   }
-}
-
-/** capabilities(7) */
-const capabilityBits = { CAP_NET_ADMIN: 12n, CAP_SYS_ADMIN: 21n };
-
-/** Why not even root can run containers here. The bounding set also limits what sudo gives. */
-export function privilegeProblem(status = readIfPresent('/proc/self/status') ?? ''): string | undefined {
-  if (process.platform !== 'linux') return `Containers need Linux, this is ${process.platform}.`;
-  const bounding = /^CapBnd:\s*([0-9a-f]+)$/m.exec(status)?.[1];
-  const missing = Object.entries(capabilityBits).filter(
-    ([, bit]) => bounding && !((BigInt(`0x${bounding}`) >> bit) & 1n),
-  );
-  if (missing.length === 0) return undefined;
-  return `Running containers needs root with ${missing.map(([name]) => name).join(' and ')}, which nobody has here: a container needs --privileged.`;
 }
 
 /** Throws a NoContainersError. */

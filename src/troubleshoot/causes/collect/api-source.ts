@@ -1,4 +1,5 @@
 import { DNS_PROBLEMS_ANNOTATION } from '../../../kube/api/contracts/dns-status.ts';
+import { NO_KUBELET } from '../../../kube/api/contracts/simulated-usage.ts';
 import { configmaps, events, type Pod, pods, secrets, serviceaccounts } from '../../../kube/api/core/v1.gen.ts';
 import { visitReferences } from '../../../kube/api/helpers/pod-references.ts';
 import { ApiError, isNotFound, isReason, unlessNotFound } from '../../../kube/api/machinery/errors.ts';
@@ -125,7 +126,8 @@ export class ApiSource implements Source {
             answer.value = await read();
           } catch (error) {
             if (isReason(error, 'Forbidden')) this.#forbidden.add(what);
-            else fail(what, `Reading ${what} failed: ${messageOf(error).slice(0, 300)}`);
+            else if (!messageOf(error).endsWith(NO_KUBELET))
+              fail(what, `Reading ${what} failed: ${messageOf(error).slice(0, 300)}`);
             if (what === 'pods') this.podsError ??= error;
           }
         });

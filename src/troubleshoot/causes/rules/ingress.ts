@@ -1,4 +1,5 @@
-import { secrets } from '../../../kube/api/core/v1.gen.ts';
+import { isSimulated } from '../../../kube/api/contracts/simulated-usage.ts';
+import { nodes, secrets } from '../../../kube/api/core/v1.gen.ts';
 import { isDefaultClass } from '../../../kube/api/helpers/default-class.ts';
 import { refOf } from '../../../kube/api/machinery/object-ref.ts';
 import {
@@ -73,6 +74,14 @@ export function ingressCauses(ingress: Ingress, cluster: Cluster, only?: readonl
   if (classes && !own && (addresses.length === 0 || isStale()))
     return [missingClass(ingress, classes, found), ...causes];
   if (addresses.length === 0) {
+    const all = own?.spec.controller === 'skiff.dev/ingress' ? cluster.list(nodes) : undefined;
+    if (all?.length && all.every(isSimulated)) {
+      const fix = { text: 'To serve traffic, use a cluster with real nodes.', commands: [] };
+      return [
+        found('IngressNotServed', 'All nodes are simulated, so none runs a proxy.', fix, { severity: 'warning' }),
+        ...causes,
+      ];
+    }
     const cause = `No controller has given the Ingress an address${own ? `; its class ${own.metadata.name} belongs to ${own.spec.controller}` : ''}.`;
     const other = classes?.find((one) => one !== own && isDefaultClass(one))?.metadata.name;
     const fix = {

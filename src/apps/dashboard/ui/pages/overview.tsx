@@ -56,6 +56,12 @@ export function OverviewPage() {
       ) : (
         <>
           <FailedNamespaces what="Pods" failed={failedNamespaces} />
+          {totals.simulatedNodes > 0 && (
+            <Notice tone="neutral">
+              This cluster has {count(totals.simulatedNodes, 'simulated node')}. Pods there run no program: they have no
+              logs or shell, and serve no traffic.
+            </Notice>
+          )}
           <div class="tiles" aria-busy={!settled}>
             {!failures.has('Node') && (
               <ReadinessTile title="Nodes" href={pageHref(['r', 'nodes'])} counts={counts?.nodes} />
