@@ -70,6 +70,13 @@ test('keeps its driver and objects after a kill, and takes a new number of nodes
   expect(await pod()).toMatchObject({ metadata: { uid }, status: { phase: 'Running' } });
 });
 
+test('resumes after down', async () => {
+  await skiff('down');
+  await expect(pod()).rejects.toThrow();
+  expect(await skiff('up')).toMatch(/is ready.*1 simulated node\./s);
+  expect(await pod()).toMatchObject({ status: { phase: 'Running' } });
+});
+
 test('reset leaves no process, file or context', async () => {
   const { pid } = await componentState(clusterPaths(dataDir), 'server');
   await skiff('reset --yes');

@@ -3,11 +3,9 @@ import { join } from 'node:path';
 import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
 import { readIfPresent, unlessErrno } from './files.ts';
 
-export const serverRecordFile = (dataDir: string): string => join(dataDir, 'skiff-server.json');
-
 /** It searches the text, so that a damaged record does not hand the directory to another driver. */
 export function isSimulatedCluster(dataDir: string): boolean {
-  const record = unlessErrno(['EACCES', 'ENOTDIR', 'EISDIR'], () => readIfPresent(serverRecordFile(dataDir)));
+  const record = unlessErrno(['EACCES', 'ENOTDIR', 'EISDIR'], () => readIfPresent(join(dataDir, 'skiff-server.json')));
   return record?.includes('"--simulated-nodes') ?? false;
 }
 

@@ -1,4 +1,3 @@
-import { statSync } from 'node:fs';
 import { messageOf } from '../../lib/errors/message-of.ts';
 import type { Progress } from '../../lib/progress.ts';
 import { skiffBuild } from '../../lib/version.ts';
@@ -6,7 +5,6 @@ import { editedFiles } from '../cluster-settings/exports.ts';
 import { commandFor } from '../data-dir/invocation.ts';
 import { logFile } from '../data-dir/log-files.ts';
 import { proxyRevision } from '../data-dir/proxy.ts';
-import { serverRecordFile } from '../data-dir/simulated.ts';
 import {
   backUpBeforeUpgrade,
   checkPort,
@@ -18,8 +16,8 @@ import {
   waitFor,
   waitUntilReady,
 } from '../host/exports.ts';
-import { changedSettings, proxyChange } from '../settings/changes.ts';
-import type { SettingValues } from '../settings/values.ts';
+import { changedSettings } from '../settings/changes.ts';
+import { SettingValues } from '../settings/values.ts';
 import { keepBuild, pruneBuilds } from '../supervisor/builds.ts';
 import { type Installation, valuesOf } from '../supervisor/installation.ts';
 import { type Launch, readLastStart, writeLaunch } from '../supervisor/launch-record.ts';
@@ -38,12 +36,7 @@ export async function runServer(
   const { mode } = await componentState(paths, 'server');
   const launch = { args: values.args, cwd: '/', script: await keepBuild(paths.dataDir) };
   prepareProxy(paths.dataDir, process.env, progress)();
-  const changes = [
-    ...(last?.proxy === proxyRevision(paths.dataDir) ? [] : [proxyChange('server')]),
-    ...changedSettings({ serverFlags: stored.flags }, { serverFlags: values.flags }),
-    ...editedFiles(paths, 'server', values),
-  ];
-  if (mode === 'supervisor' && changes.length === 0 && last?.script === launch.script) {
+  if (mode === 'supervisor' && hasStarted(paths, launch)) {
     await waitUntilReady(installation, 'server', { time: 0, logSize: 0 }, () => {});
     pruneBackups(paths, undefined, { ...upgrade, progress });
     return 'unchanged';
@@ -64,15 +57,24 @@ export async function runServer(
   return mode === 'stopped' ? 'started' : 'restarted';
 }
 
+/** Whether the last start had this build, flags and files. The server records it once its nodes have registered. */
+function hasStarted(paths: Installation['paths'], { args, script }: Launch): boolean {
+  const last = readLastStart(paths.dataDir, 'server');
+  const [before, after] = [SettingValues.fromArgs(last?.args), SettingValues.fromArgs(args)];
+  return (
+    last?.script === script &&
+    last?.proxy === proxyRevision(paths.dataDir) &&
+    changedSettings({ serverFlags: before.flags }, { serverFlags: after.flags }).length === 0 &&
+    editedFiles(paths, 'server', after).length === 0
+  );
+}
+
 /** A failure leaves no crash loop behind. */
 async function restart(installation: Installation, launch: Launch, progress: Progress): Promise<void> {
   const { paths } = installation;
   await stopComponent(paths, 'server');
   const start = { time: Date.now(), logSize: fileSize(logFile(paths, 'server')) };
-  // The server replaces its record once its nodes have registered.
-  const recordInode = () => statSync(serverRecordFile(paths.dataDir)).ino;
-  const before = recordInode();
-  const probe = async () => (recordInode() === before ? 'the nodes have not registered yet' : undefined);
+  const probe = async () => (hasStarted(paths, launch) ? undefined : 'the nodes have not registered yet');
   const server = { paths, component: 'server', logs: commandFor(paths, 'logs server') } as const;
   await startComponent(paths, 'server', launch);
   try {
