@@ -34,7 +34,7 @@ afterAll(async () => {
 });
 
 test('a native start without privileges names the driver, and creates nothing', async () => {
-  expect(await skiff('up --driver native', 1)).toMatch(/up --driver simulated\n$/);
+  expect(await skiff('up --driver native', 1)).toMatch(/up --driver simulated$/);
   expect(existsSync(dataDir)).toBe(false);
 });
 

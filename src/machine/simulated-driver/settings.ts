@@ -13,7 +13,7 @@ const NO_CONTAINERS = 'runs no containers';
 const NO_NETWORK = 'has no pod network';
 
 const refusedServerFlags: readonly (readonly [RegExp, string])[] = [
-  [/^(bind|floating)-address$/, `listens only on ${LOOPBACK}`],
+  [/^(bind|floating|external)-address$/, `listens only on ${LOOPBACK}`],
   [/^registry-/, NO_CONTAINERS],
   [/^(pod-routing|pod-mtu|vxlan-port|wireguard-port)$/, NO_NETWORK],
   [/^etcd-/, 'has one server and no etcd'],

@@ -4,6 +4,7 @@ import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
 import { componentLogs, logFile } from '../../data-dir/log-files.ts';
 import { noClusterError } from '../../data-dir/no-cluster.ts';
 import { clusterPaths } from '../../data-dir/paths.ts';
+import { isSimulatedCluster } from '../../data-dir/simulated.ts';
 import { findInstallation, type Installation, nodeIdentity } from '../../supervisor/installation.ts';
 import { workersOf } from '../nodes/topology.ts';
 import { LogReader } from './log-reader.ts';
@@ -36,6 +37,8 @@ function selectLogs(installation: Installation, sources: readonly string[], node
       nodeSources.map((source) => ({ label: `${worker.name}/${source}`, file: logFile(worker.paths, source) })),
     );
   if (node === undefined) return [...own(sources), ...theirs];
+  if (isSimulatedCluster(paths.dataDir))
+    throw new ConfigurationError("Simulated nodes write to the server's log: omit --node.");
   const names = [nodeIdentity(installation).name, ...workers.map(({ name }) => name)];
   if (!names.includes(node))
     throw new ConfigurationError(

@@ -76,9 +76,12 @@ export function ingressCauses(ingress: Ingress, cluster: Cluster, only?: readonl
   if (addresses.length === 0) {
     const all = own?.spec.controller === 'skiff.dev/ingress' ? cluster.list(nodes) : undefined;
     if (all?.length && all.every(isSimulated)) {
-      const fix = 'To serve traffic, use a cluster with real nodes.';
+      const fix = { text: 'To serve traffic, use a cluster with real nodes.' };
       return [
-        found('IngressNotServed', 'All nodes are simulated, so none runs a proxy.', fix, { severity: 'warning' }),
+        found('IngressNotServed', 'All nodes are simulated, so none runs a proxy.', fix, {
+          severity: 'warning',
+          after: since(creationTimestamp, START_MS),
+        }),
         ...causes,
       ];
     }
