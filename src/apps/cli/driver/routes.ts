@@ -73,6 +73,7 @@ const simulatedRefusals: Readonly<Record<string, string>> = {
   'compose convert': '',
   'compose version': '',
   'volume move': noContainers,
+  import: noContainers,
   node: '"skiff up --nodes COUNT" sets the number of its nodes, and "kubectl get nodes" lists them',
   save: '"skiff backup" and "skiff restore" copy it',
   backups: '"skiff backup" and "skiff up --backup-interval" save its objects',
