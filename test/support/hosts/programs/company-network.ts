@@ -85,7 +85,7 @@ export async function startCompanyNetwork(spawn: (command: string) => ChildProce
     'origin.crt': ca,
     greeting: 'hello\n',
     // An empty apt repository.
-    Packages: '\n',
+    Packages: '',
     hosts: `127.0.0.1 ${NAMES.join(' ')}\n`,
     'squid.conf': squidConfig(usr, dir, address),
     'start.sh': startScript(usr, dir, address, archive),
