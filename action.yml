@@ -4,6 +4,9 @@ inputs:
   args:
     description: Flags for "skiff up", separated by white space
     default: ""
+  driver:
+    description: Where the nodes run, also for "kind". One of "native", "docker" and "podman"
+    default: native
   kind:
     description: With "true", put Skiff on PATH as "kind" too, and start no cluster
     default: "false"
@@ -25,6 +28,7 @@ runs:
       run: bash "$GITHUB_ACTION_PATH/scripts/github-action.sh"
       env:
         SKIFF_ARGS: ${{ inputs.args }}
+        SKIFF_ACTION_DRIVER: ${{ inputs.driver }}
         SKIFF_KIND: ${{ inputs.kind }}
         SKIFF_FROM: ${{ inputs.from }}
         SKIFF_PACKAGE: ${{ inputs.package }}

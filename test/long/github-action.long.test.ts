@@ -61,7 +61,7 @@ test.skipIf(whyNoContainers())("through sudo, Compose gets the job's variables, 
   const host = await PrivateHost.create();
   onTestFinished(() => host.remove());
   unpackDebianPackage(['sudo'], 'bookworm', join(host.dir, 'sudo'));
-  await host.sh(`chmod 755 .; cp -r sudo/root/etc/pam.d /etc; useradd -m -d "$T/runner" runner
+  await host.sh(`chmod 755 .; install -m666 /dev/null seen; cp -r sudo/root/etc/pam.d /etc; useradd -m -d "$T/runner" runner
     mount -t overlay overlay -o "lowerdir=$T/sudo/root/usr:/usr" /usr
     echo 'runner ALL=(ALL) NOPASSWD:ALL' >/etc/sudoers; echo '127.0.0.1 host' >>/etc/hosts
     mkdir -p action/scripts; : >action/scripts/install.sh; cp "$REPO/scripts/github-action.sh" action/scripts
@@ -75,5 +75,17 @@ test.skipIf(whyNoContainers())("through sudo, Compose gets the job's variables, 
   await step('SKIFF_KIND=true bash $GITHUB_ACTION_PATH/scripts/github-action.sh');
   expect(await step('skiff compose config')).toContain('app:v2');
   expect(await step('kind get nodes')).toBe('No kind nodes found for cluster "ci".');
-  expect(await host.sh('cat seen')).not.toContain('TAG=');
+  const seen = () => host.sh('cat seen');
+  expect(await seen()).not.toContain('TAG=');
+  expect(await seen()).toMatch(/^PATH=.*skiff-bin/m);
+  await step('env UID=7 "LINES_OF_TEXT=$(seq 2)" skiff compose config');
+  for (const entry of ['UID=7', 'LINES_OF_TEXT=1\n2', 'HOME=/root'])
+    expect(`\n${await seen()}`).toContain(`\n${entry}`);
+  expect(await step('skiff test -- printenv USER TAG')).toContain('runner\nv2');
+
+  await host.sh(': >/etc/sudoers; install -o runner /bin/false runner/skiff-bin/podman');
+  await step(
+    'SKIFF_KIND=true SKIFF_ACTION_DRIVER=podman bash $GITHUB_ACTION_PATH/scripts/github-action.sh; kind version',
+  );
+  expect(await seen()).toContain('SKIFF_DRIVER=podman');
 });
