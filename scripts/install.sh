@@ -39,6 +39,8 @@ need rclone rclone
 need /bin/busybox busybox-static
 if [ "$purpose" = vm ]; then
   need qemu-system-x86_64 qemu-system-x86
+  need qemu-system-aarch64 qemu-system-arm
+  need depmod kmod
   need ssh openssh-client
   purpose=long
 fi
