@@ -59,7 +59,7 @@ export { readMountInfo } from './run/mount-info.ts';
 export { withOneOff } from './run/one-off.ts';
 export { lastPullOf } from './run/outdated-images.ts';
 export type { LocalImage } from './run/plan.ts';
-export { checkClusterPlatforms } from './run/platforms.ts';
+export { placeOnCluster } from './run/platforms.ts';
 export { withHooksOf } from './run/pre-stop.ts';
 export {
   formatPublisher,

@@ -1,4 +1,6 @@
 // Decides between the engine's image and the nodes' image of the same name.
+
+import { orEmulate } from '../../kube/api/contracts/emulation.ts';
 import { shellQuote } from '../data-dir/invocation.ts';
 
 export interface EngineImage {
@@ -27,10 +29,11 @@ export function platformProblem(
   engine: string,
   { name, platform, isPublished }: { readonly name: string; readonly platform: string; readonly isPublished: boolean },
   own: string,
+  emulated?: string,
 ): string | undefined {
-  if (platform === own || platform.endsWith('/')) return undefined;
+  if (platform === own || platform === emulated || platform.endsWith('/')) return undefined;
   const remedy = isPublished
-    ? `Run: ${engine} pull --platform ${own} ${shellQuote(name)}`
+    ? `Run "${engine} pull --platform ${own} ${shellQuote(name)}"`
     : `Build it again with --platform ${own}`;
-  return `${engine}'s image ${name} is for ${platform}, but the nodes are ${own}, and Skiff does not emulate platforms. ${remedy}`;
+  return `${engine}'s image ${name} is for ${platform}, but the nodes are ${own} and do not emulate it. ${remedy}${orEmulate(platform)}`;
 }

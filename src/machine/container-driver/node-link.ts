@@ -9,7 +9,7 @@ import type { NodeService } from './node-service.ts';
 import { WITH_COPY } from './shell-scripts.ts';
 
 /** Of `nodeService` and the other `skiff driver` commands that the host runs. */
-export const SERVICE_VERSION = '3';
+export const SERVICE_VERSION = '4';
 
 interface Connection {
   readonly caller: Caller<NodeService>;

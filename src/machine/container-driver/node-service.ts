@@ -13,6 +13,7 @@ import { readIfPresent, unlessErrno } from '../data-dir/files.ts';
 import { clusterPaths, systemDataDir } from '../data-dir/paths.ts';
 import {
   type ClusterImages,
+  emulatedArchitecture,
   type Grant,
   grantKeeper,
   grantPath,
@@ -61,6 +62,7 @@ export const nodeService = {
   async ping(): Promise<void> {},
   hostAddress,
   architecture: async () => hostMachine(),
+  emulatedArchitecture: () => emulatedArchitecture(systemDataDir),
   listImages: () => withImages((images) => images.list()),
   imageConfiguration: (id: string) => withImages((images) => images.configuration(id)),
   removeImage: (reference: string, force: boolean): Promise<{ removed: string[] } | { inUse: string }> =>

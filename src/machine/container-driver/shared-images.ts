@@ -43,10 +43,11 @@ async function findInEngine(engine: Engine, name: string) {
 export async function compareImages(link: NodeLink, names: readonly string[]): Promise<ComparedImage[]> {
   const tags = new Set(names.flatMap((name) => (name.includes('@') ? [] : (qualify(name) ?? []))));
   if (tags.size === 0) return [];
-  const [present, origins, architecture] = await Promise.all([
+  const [present, origins, architecture, emulated] = await Promise.all([
     link.call('listImages'),
     link.call('imageOrigins'),
     link.call('architecture'),
+    link.call('emulatedArchitecture'),
   ]);
   const compared: ComparedImage[] = [];
   for (const name of tags) {
@@ -59,7 +60,12 @@ export async function compareImages(link: NodeLink, names: readonly string[]): P
     const onNodes = id ? { id, origin, created: createdOf(new Fields(configuration), 'created') } : undefined;
     const choice = chooseImage(inEngine, onNodes);
     if (choice === 'same' && !origin) await link.call('setImageOrigin', name, inEngine.id);
-    const problem = platformProblem(link.cluster.engine.name, { ...inEngine, name }, `linux/${architecture}`);
+    const problem = platformProblem(
+      link.cluster.engine.name,
+      { ...inEngine, name },
+      `linux/${architecture}`,
+      emulated && `linux/${emulated}`,
+    );
     compared.push({ name, id: inEngine.id, choice, digests: inEngine.digests, problem });
   }
   return compared;

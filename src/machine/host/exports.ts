@@ -20,7 +20,7 @@ export {
   findCredentials,
   registriesOf,
 } from './images/docker-credentials.ts';
-export { type ClusterImage, type ClusterImages, withClusterImages } from './images/images.ts';
+export { type ClusterImage, type ClusterImages, emulatedArchitecture, withClusterImages } from './images/images.ts';
 export { findImage, qualify } from './images/lookup.ts';
 export { checkUserKubeconfigs, trackRenewals } from './kubeconfig/kubeconfig-expiry.ts';
 export { giveToSudoUser } from './kubeconfig/sudo-user.ts';

@@ -88,7 +88,10 @@ export async function createWorkerContext(core: KubeletCore, managers: NodeManag
   };
 }
 
-function createImageManager(core: KubeletCore, { credentialProviders, pullRecords }: NodeManagers): ImageManager {
+function createImageManager(
+  core: KubeletCore,
+  { credentialProviders, emulation, pullRecords }: NodeManagers,
+): ImageManager {
   const { options, cri, runtime, recorder, clock } = core;
   return new ImageManager({
     cri,
@@ -96,6 +99,7 @@ function createImageManager(core: KubeletCore, { credentialProviders, pullRecord
     clock,
     pullRecords,
     providers: credentialProviders,
+    emulated: emulation?.images,
     sharedCache: sharedCache(core),
     async progress() {
       const { transferProgress } = await import('../container-runtime/containerd/transfer-progress.ts');

@@ -15,6 +15,7 @@ import { createDevices } from './create-devices.ts';
 import { runPlugin } from './credential-providers/plugin.ts';
 import { CredentialProviders } from './credential-providers/providers.ts';
 import type { NodeDevices } from './devices/node-devices.ts';
+import { type Emulation, findEmulation } from './emulation.ts';
 import { EvictionManager } from './eviction/manager.ts';
 import { measurePods } from './eviction/usage.ts';
 import { GarbageCollector } from './gc.ts';
@@ -45,6 +46,7 @@ export interface NodeManagers {
   readonly enforcer: AllocatableEnforcer;
   readonly credentialProviders: CredentialProviders;
   readonly devices: NodeDevices;
+  readonly emulation: Emulation | undefined;
   readonly pullRecords: PullRecords;
   readonly garbage: GarbageCollector;
   readonly eviction: EvictionManager;
@@ -74,7 +76,7 @@ export async function createNodeManagers(core: KubeletCore, port = DEFAULT_PORT)
     pressure: (pod) => shutdown.refusal() ?? eviction.refuses(pod),
     onChange: (uid) => workers.wake(uid),
   });
-  const pullRecords = await openPullRecords(core);
+  const [pullRecords, emulation] = await Promise.all([openPullRecords(core), findEmulation(core)]);
   const garbage = createGarbageCollector(core, pullRecords);
   const eviction: EvictionManager = createEvictionManager(core, allocation, garbage, enforcer);
   const observer = new NodeObserver({
@@ -87,7 +89,7 @@ export async function createNodeManagers(core: KubeletCore, port = DEFAULT_PORT)
     onNetworkChange: () => workers.wakeAll(),
   });
   const devices = await createDevices(core, cpus, () => agent.wake());
-  const agent: NodeAgent = createNodeAgent(core, observer, devices, port);
+  const agent: NodeAgent = createNodeAgent(core, observer, devices, emulation, port);
   const admission = createAdmission(core, { allocation, cpus, agent });
   const credentialProviders = createCredentialProviders(core);
   return {
@@ -97,6 +99,7 @@ export async function createNodeManagers(core: KubeletCore, port = DEFAULT_PORT)
     devices,
     enforcer,
     credentialProviders,
+    emulation,
     pullRecords,
     garbage,
     eviction,
@@ -231,7 +234,13 @@ function createEvictionManager(
   });
 }
 
-function createNodeAgent(core: KubeletCore, observer: NodeObserver, devices: NodeDevices, port: number): NodeAgent {
+function createNodeAgent(
+  core: KubeletCore,
+  observer: NodeObserver,
+  devices: NodeDevices,
+  emulation: Emulation | undefined,
+  port: number,
+): NodeAgent {
   const { options, recorder, clock, log } = core;
   return new NodeAgent({
     config: options.config,
@@ -253,7 +262,7 @@ function createNodeAgent(core: KubeletCore, observer: NodeObserver, devices: Nod
       nodeName: options.nodeName,
       hostname: options.nodeName,
       addresses: core.nodeIPs,
-      labels: options.nodeLabels ?? {},
+      labels: { ...emulation?.nodeLabels, ...options.nodeLabels },
       port,
       config: options.config,
       machine: core.machine(),

@@ -1,6 +1,7 @@
 // The implementation of "skiff image build". Loaded on demand.
 
 import { resolve } from 'node:path';
+import { orEmulate } from '../../../kube/api/contracts/emulation.ts';
 import { UsageError } from '../../../kube/component-base/cli/usage-error.ts';
 import { fileProblem } from '../../../lib/fs/text-file.ts';
 import { DEFAULT_PLATFORM_VARIABLE, parsePlatform, platformName, realHost } from '../../compose/exports.ts';
@@ -11,6 +12,7 @@ export interface ImageBuildFlags extends BuildFlags {
   readonly dataDir: string;
   readonly tag: string;
   readonly file?: string;
+  readonly platform?: string;
   readonly target?: string;
   readonly secret?: readonly string[];
   readonly buildContext?: readonly string[];
@@ -49,14 +51,22 @@ function readContext(text: string): [string, string] {
   return [name, /^([a-z][a-z+-]*:\/\/|git@)/.test(value) ? value : resolve(value)];
 }
 
-async function checkDefaultPlatform(nodes: LocalNodes): Promise<void> {
-  const wanted = parsePlatform(process.env[DEFAULT_PLATFORM_VARIABLE] ?? '');
-  if (!wanted) return;
+/** Undefined for the nodes' own platform. Throws for one that they cannot run. */
+async function foreignPlatform(nodes: LocalNodes, flag: string | undefined): Promise<string | undefined> {
+  const given = flag ?? process.env[DEFAULT_PLATFORM_VARIABLE] ?? '';
+  const source = flag === undefined ? DEFAULT_PLATFORM_VARIABLE : '--platform';
+  if (given.includes(','))
+    throw new UsageError(`${source} must name one platform, since the image goes straight to the nodes.`);
+  const wanted = parsePlatform(given);
+  if (!wanted) return undefined;
   const own = await nodes.architecture();
-  if (wanted.os !== 'linux' || (wanted.architecture ?? own) !== own)
-    throw new Error(
-      `${DEFAULT_PLATFORM_VARIABLE} asks for ${platformName(wanted)}, and Skiff does not emulate platforms: unset the variable to build for linux/${own}`,
-    );
+  const { os, architecture = own } = wanted;
+  if (os === 'linux' && architecture === own) return undefined;
+  const name = platformName(wanted);
+  if (os === 'linux' && architecture === (await nodes.emulatedArchitecture())) return name;
+  throw new Error(
+    `${source} asks for ${name}, which the nodes do not emulate: build with --platform linux/${own}${orEmulate(name)}`,
+  );
 }
 
 export async function build(context: string, flags: ImageBuildFlags): Promise<void> {
@@ -70,7 +80,6 @@ export async function build(context: string, flags: ImageBuildFlags): Promise<vo
     contexts: new Map(buildContext.map(readContext)),
   };
   const nodes = localNodes(dataDir);
-  await checkDefaultPlatform(nodes);
-  await nodes.build(tag, request);
+  await nodes.build(tag, { ...request, platform: await foreignPlatform(nodes, flags.platform) });
   console.log(`Built ${tag}`);
 }

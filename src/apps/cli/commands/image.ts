@@ -29,6 +29,7 @@ export function imageCommand(): Command {
     .requiredOption('-t, --tag <name>', 'NAME:TAG of the image')
     .option('-f, --file <file>', 'Dockerfile (default: CONTEXT/Dockerfile)')
     .option('--target <stage>', 'Stage to build')
+    .option('--platform <platform>', "Such as linux/amd64; needs an emulator unless it is the nodes' own")
     .addOption(
       repeatedOption('--secret <spec>', 'Secret for RUN --mount: id=ID,src=FILE or id=ID,env=VARIABLE (repeatable)'),
     )
@@ -113,11 +114,12 @@ async function load(_files: unknown, _flags: unknown, command: Command): Promise
   const { dataDir, tag, files } = readLoadArguments(command);
   const { withImageArchive } = await loadDriverEngineImages();
   const { foreignImageWarnings } = await loadForeignImages();
+  const emulated = async () => (await import('./local-nodes.ts')).localNodes(dataDir).emulatedArchitecture();
   await forEachArgument(dataDir, files, async (images, argument) => {
     const { names, skipped } = await withImageArchive(argument, (file, name) => images.load(file, tag ?? name));
     for (const name of names) console.log(`Loaded ${name}`);
     for (const what of skipped) console.error(`Skipped ${what}`);
-    for (const text of await foreignImageWarnings(images, names)) console.error(`Warning: ${text}`);
+    for (const text of await foreignImageWarnings(images, names, emulated)) console.error(`Warning: ${text}`);
     if (names.some((name) => name.endsWith(':latest'))) {
       console.error('Note: pods pull ":latest" from a registry unless they set imagePullPolicy: IfNotPresent.');
     }

@@ -14,6 +14,7 @@ import {
   type BuildRequest,
   buildImage,
   type ClusterImages,
+  emulatedArchitecture,
   hostMachine,
   TransientVolumes,
   type VolumeCopies,
@@ -27,6 +28,7 @@ export interface LocalNodes {
   withImages(use: (images: ClusterImages<unknown>) => Promise<void>): Promise<void>;
   build(name: string, request: BuildRequest): Promise<void>;
   architecture(): Promise<string>;
+  emulatedArchitecture(): Promise<string | undefined>;
   readonly files: NodeFiles;
   readonly copies: VolumeCopies;
 }
@@ -48,6 +50,7 @@ export function localNodes(dataDir: string): LocalNodes {
       build: (name, request) =>
         withClusterImages(dataDir, (images) => buildImage(clusterPaths(dataDir), images, name, request)),
       architecture: async () => hostMachine(),
+      emulatedArchitecture: () => emulatedArchitecture(dataDir),
       files: new TransientVolumes(dataDir),
       copies: volumeCopies,
     };
@@ -55,6 +58,7 @@ export function localNodes(dataDir: string): LocalNodes {
     withImages: (use) => link.ready().then(() => use(imagesThrough(link))),
     build: (name, request) => buildForDriver(link, name, request),
     architecture: () => link.call('architecture'),
+    emulatedArchitecture: () => link.call('emulatedArchitecture'),
     files: filesThrough(link),
     copies: copiesThrough(link),
   };

@@ -8,6 +8,8 @@ export interface PullRequest {
   readonly policy: 'always' | 'missing' | 'never';
   /** A service that can build it instead. */
   readonly builtBy?: string;
+  /** The architecture to pull, if the nodes emulate it. */
+  readonly emulated?: string;
 }
 
 export interface BuildTarget {
@@ -51,9 +53,9 @@ export function imagesFromEngine(services: readonly Service[], flags: ImageFlags
   return [...new Set(services.flatMap(imagesOf))].filter((image) => !renewed.has(image));
 }
 
-/** One per image. "always" wins. */
+/** One per image and architecture. "always" wins. */
 const unique = (requests: readonly PullRequest[]): PullRequest[] =>
-  [...Map.groupBy(requests, ({ image }) => image).values()].flatMap(
+  [...Map.groupBy(requests, ({ image, emulated }) => `${image} ${emulated}`).values()].flatMap(
     (group) => group.find(({ policy }) => policy === 'always') ?? group.slice(0, 1),
   );
 
@@ -62,17 +64,18 @@ export function pullsBeforeStart(services: readonly Service[], flags: ImageFlags
   const requests = services.flatMap((service) => {
     const { pull: declared, refreshAfter, isNamed } = service.imagePolicy;
     const pull = flags.pull ?? declared;
+    const emulated = service.deploy.platform?.emulated;
     const names = [...(isNamed ? [service.image] : []), ...service.preStart.flatMap(({ image }) => image ?? [])];
     return names.flatMap((image): PullRequest[] => {
       const builtBy = flags.build === false ? undefined : builderOf(services, image);
       if (builtBy && (flags.build || pull === 'build')) return [];
       if (pull === 'always' || (pull === 'refresh' && state.secondsSincePull(image) >= refreshAfter))
-        return [{ image, policy: 'always', builtBy }];
+        return [{ image, policy: 'always', builtBy, emulated }];
       if (state.isPresent(image)) return [];
       if (pull === 'never') return builtBy ? [] : [{ image, policy: 'never' }];
       // The pods of these services do not pull.
       const needsPull = service.build ? pull !== undefined || !builtBy : declared === 'never';
-      return needsPull ? [{ image, policy: 'missing', builtBy }] : [];
+      return needsPull ? [{ image, policy: 'missing', builtBy, emulated }] : [];
     });
   });
   return unique(requests);
@@ -140,6 +143,7 @@ export function explicitPulls(
         image,
         policy: pull === 'missing' && !isLatest ? 'missing' : 'always',
         builtBy: builderOf(services, image),
+        emulated: service.deploy.platform?.emulated,
       };
     });
   });

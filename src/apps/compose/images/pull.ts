@@ -1,6 +1,7 @@
 // Pulls an image into every node. The kubelet does it, for a pod that cannot start, so this works for nodes on other
 // machines too, and a private image stays closed to pods without its credentials.
 import { randomUUID } from 'node:crypto';
+import { EMULATED_ARCH_LABEL } from '../../../kube/api/contracts/emulation.ts';
 import { nodes, type Pod, pods } from '../../../kube/api/core/v1.gen.ts';
 import { isPodActive } from '../../../kube/api/helpers/pod-status.ts';
 import { findCondition } from '../../../kube/api/machinery/conditions.ts';
@@ -42,10 +43,13 @@ export async function pullImages(
   const queue = [...requests];
   const work = async () => {
     for (let request = queue.shift(); request; request = queue.shift()) {
+      const { emulated } = request;
+      const able = ready.filter(({ metadata }) => !emulated || metadata.labels?.[EMULATED_ARCH_LABEL] === emulated);
+      if (able.length === 0) throw new Error(`no node that emulates ${emulated} is ready: see "kubectl get nodes"`);
       const failure = await pullEverywhere(
         connection,
         request,
-        ready.map(({ metadata }) => metadata.name),
+        able.map(({ metadata }) => metadata.name),
         options,
       );
       if (failure) failures.set(request, failure);
@@ -74,7 +78,7 @@ async function pullEverywhere(
     nodeNames.map(async (node) => {
       const outcome = await pullOn(connection, request, node, hasCredentials);
       if ('failure' in outcome) return nodeNames.length > 1 ? `node ${node}: ${outcome.failure}` : outcome.failure;
-      if (policy === 'always') await recordPull(connection, image, node, outcome.imageId);
+      if (policy === 'always') await recordPull(connection, image, node, outcome.imageId, request.emulated);
       return undefined;
     }),
   );
@@ -85,7 +89,7 @@ async function pullEverywhere(
 
 async function pullOn(
   { client, clock, project, report }: Connection,
-  { image, policy }: PullRequest,
+  { image, policy, emulated }: PullRequest,
   nodeName: string,
   hasCredentials: boolean,
 ): Promise<Outcome> {
@@ -94,6 +98,7 @@ async function pullOn(
     metadata: { generateName: 'skiff-pull-', labels: { [PULL_LABEL]: project } },
     spec: {
       nodeName,
+      nodeSelector: emulated ? { [EMULATED_ARCH_LABEL]: emulated } : undefined,
       restartPolicy: 'Never',
       activeDeadlineSeconds: DEADLINE_SECONDS,
       tolerations: [{ operator: 'Exists' }],

@@ -1,4 +1,4 @@
-// `platform`. Nodes do not emulate other platforms, so it selects nodes.
+// `platform`. It selects nodes; run/platforms.ts falls back to those that emulate it.
 import { type Fields, text } from './fields.ts';
 import type { Surroundings } from './resources.ts';
 import type { Constraint, Platform } from './types.ts';

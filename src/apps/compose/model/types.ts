@@ -61,6 +61,8 @@ export interface Service {
 }
 
 export interface Build {
+  /** Only if the service is emulated. */
+  readonly platform?: string;
   readonly context: string;
   /** Relative to the context. */
   readonly dockerfile?: string;
@@ -274,6 +276,8 @@ export interface Platform {
   readonly os: string;
   readonly architecture?: string;
   readonly at: Place;
+  /** The architecture again, once it is known that nodes must emulate it. */
+  readonly emulated?: string;
   /** It comes from DOCKER_DEFAULT_PLATFORM. */
   readonly isDefault?: boolean;
 }

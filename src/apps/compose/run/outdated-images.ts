@@ -1,4 +1,6 @@
 // A pull notes on each running pod which image its tag now means, and `up` replaces the pods that run another.
+
+import { emulationOf } from '../../../kube/api/contracts/emulation.ts';
 import { type Pod, pods } from '../../../kube/api/core/v1.gen.ts';
 import { isPodTerminating } from '../../../kube/api/helpers/pod-status.ts';
 import { unlessNotFound } from '../../../kube/api/machinery/errors.ts';
@@ -14,12 +16,18 @@ const generationAnnotation = (container: string) => `image-generation.compose.sk
 /** An image that is in several repositories may be reported under any of them. */
 const digestOf = (imageId: string) => imageId.replace(/^.*@/, '');
 
-export async function recordPull(connection: Connection, image: string, node: string, imageId: string): Promise<void> {
+export async function recordPull(
+  connection: Connection,
+  image: string,
+  node: string,
+  imageId: string,
+  emulated?: string,
+): Promise<void> {
   const { client, clock, project } = connection;
   const note = `${new Date(clock.now()).toISOString()} ${digestOf(imageId)}`;
   for (const { metadata, spec } of await listOwn(connection, pods)) {
     const names = spec.containers.flatMap((container) => (container.image === image ? container.name : []));
-    if (spec.nodeName !== node || names.length === 0) continue;
+    if (spec.nodeName !== node || names.length === 0 || emulationOf({ spec }) !== emulated) continue;
     const body = { metadata: { annotations: Object.fromEntries(names.map((name) => [pulledAnnotation(name), note])) } };
     await client
       .resource(pods)

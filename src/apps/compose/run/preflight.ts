@@ -11,7 +11,6 @@ import { exposureOf, PROTOCOLS } from '../convert/services.ts';
 import { ComposeError } from '../file/tree.ts';
 import { FIELD_MANAGER, type Session, serviceOf } from './inventory.ts';
 import { inBatches } from './order.ts';
-import { checkClusterPlatforms } from './platforms.ts';
 
 export function apply(
   { client, project }: Session,
@@ -57,10 +56,6 @@ export async function preflight(session: Session, application: Application): Pro
   const namespace = await client.resource(namespaces).get('', objectName(project)).catch(unlessNotFound);
   if (namespace?.metadata.deletionTimestamp)
     throw new Error(`the namespace ${objectName(project)} is being deleted: try again when it is gone`);
-  await checkClusterPlatforms(
-    session,
-    application.project.services.filter(({ deploy }) => deploy.replicas !== 0),
-  );
   for (const reference of application.external)
     checkExternal(reference, await existing(session, reference), objectName(project));
   checkPortsAreFree(application, (await client.resource(services).list('')).items);

@@ -12,6 +12,7 @@ import { isWorkloadOf, listWorkloads, remove, type Session, serviceOf } from './
 import { migrate, planMigrations } from './migrate.ts';
 import { inBatches } from './order.ts';
 import { type LocalImage, Plan } from './plan.ts';
+import { placeOnCluster } from './platforms.ts';
 import { apply, existing, preflight } from './preflight.ts';
 import { prune } from './prune.ts';
 import { renewVolumes } from './renew-volumes.ts';
@@ -62,13 +63,14 @@ export async function up(
   const begin = (): Session => ({ ...connection, deadline: connection.clock.now() + options.timeoutMs });
   await checkAsDocker(connection, planned.project);
   await awaitRemovals(begin(), planned);
+  const services = await placeOnCluster(connection, planned.project.services);
   await preflight(begin(), planned);
-  const images = await options.prepareImages(planned.project.services);
+  const images = await options.prepareImages(services);
   reportInheritedVariables(connection, planned.project, images);
   await migrateReplaced(begin(), planned.project, options.removeOrphans);
   const session = begin();
   if (options.renewAnonVolumes) await renewVolumes(session, options.recreate ?? []);
-  const plan = await Plan.create(session, planned.project, images);
+  const plan = await Plan.create(session, { ...planned.project, services }, images);
   const { application } = plan;
   const { namespace } = application;
   if (!(await existing(session, namespace))) await session.client.resource(namespace.type).create('', namespace.object);

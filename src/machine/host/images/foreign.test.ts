@@ -9,9 +9,10 @@ it('warns only of an image that states another architecture', async () => {
       stated.map((id) => ({ id: `id-${id}`, repoTags: [nameOf(id)], repoDigests: [], sizeBytes: 1, loaded: true })),
     configuration: async (id: string) => ({ architecture: id.slice('id-'.length) }),
   };
-  expect(await foreignImageWarnings(images, stated.map(nameOf), 'arm64')).toEqual([
+  expect(await foreignImageWarnings(images, stated.map(nameOf), async () => 'amd64', 'arm64')).toEqual([]);
+  expect(await foreignImageWarnings(images, stated.map(nameOf), async () => undefined, 'arm64')).toEqual([
     expect.stringMatching(
-      /^example.test\/app:for-amd64 is for amd64, but the nodes are arm64.* --platform linux\/arm64,/,
+      /^example.test\/app:for-amd64 is for amd64, but the nodes are arm64.* --platform linux\/arm64 .*qemu-user-static/,
     ),
   ]);
 });

@@ -8,6 +8,7 @@ import { jsonParse } from '../../../lib/json-parse.ts';
 import { run } from '../../../lib/process/run.ts';
 import { ImageStore } from '../../../node/container-runtime/containerd/image-store.ts';
 import { CriClient } from '../../../node/container-runtime/cri/client.ts';
+import { emulatedMachine } from '../../../node/container-runtime/images/emulator.ts';
 import {
   type ImageClients,
   ImageInUseError,
@@ -100,6 +101,10 @@ export async function withClusterImages(dataDir: string, use: (images: ClusterIm
     });
   });
 }
+
+/** The architecture that the nodes on this host can run besides their own. */
+export const emulatedArchitecture = (dataDir: string): Promise<string | undefined> =>
+  emulatedMachine(clusterPaths(dataDir).containerd.dir);
 
 /** Lets every node finish, then reports those that failed. */
 async function onEach<T>(nodes: readonly NodeRuntime[], work: (node: NodeRuntime) => Promise<T>): Promise<T[]> {

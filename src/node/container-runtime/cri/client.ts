@@ -311,15 +311,18 @@ export class CriClient {
     });
   }
 
-  /** Returns the image reference ("sha256:..."). */
+  /** Returns the image reference ("sha256:..."). containerd adds what it downloads to `lease`. */
   async pullImage(
     image: string,
     auth: AuthConfig | undefined,
     sandboxConfig?: PodSandboxConfig,
     signal?: AbortSignal,
+    lease?: string,
   ): Promise<string> {
     const request = { image: { image }, auth, sandboxConfig };
-    return (await this.#call<{ imageRef: string }>(this.#image, 'PullImage', request, PULL_TIMEOUT, undefined, signal))
+    const metadata = new Metadata();
+    if (lease) metadata.set('containerd-lease', lease);
+    return (await this.#call<{ imageRef: string }>(this.#image, 'PullImage', request, PULL_TIMEOUT, metadata, signal))
       .imageRef;
   }
 

@@ -1,6 +1,8 @@
+import { orEmulate } from '../../../kube/api/contracts/emulation.ts';
 import { isJsonObject, type JsonObject } from '../../../kube/schema/json/json.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import { jsonParse } from '../../../lib/json-parse.ts';
+import { platformOf, variantFor, variantsIn } from '../oci/image-index.ts';
 import { fullImageName } from '../oci/image-name.ts';
 
 const CONTAINERD_NAME = 'io.containerd.image.name';
@@ -14,6 +16,8 @@ export interface StagingOptions {
   readonly prefix: string;
   /** Go's name: "amd64". */
   readonly architecture: string;
+  /** With an emulator: its architecture, and the archive's manifests and nested indexes by digest. */
+  readonly emulated?: { readonly architecture: string; readonly manifests: ReadonlyMap<string, string> } | undefined;
   /** Replaces the names of the archive's only image. */
   readonly name?: string | undefined;
 }
@@ -40,15 +44,23 @@ export function stageIndex(files: ReadonlyMap<string, string>, options: StagingO
   // Docker 25 and later write both formats; containerd then reads the OCI one.
   const layout = files.get('oci-layout');
   const index = parse(files, layout === undefined ? 'manifest.json' : 'index.json');
-  const all = layout === undefined ? objects(index).map(dockerEntry) : ociEntries(index);
+  const all = layout === undefined ? objects(index).map(dockerEntry) : ociEntries(index, options);
   if (all.length === 0) throw new Error('it is neither an OCI nor a docker archive; create one with "docker save"');
 
   const own = `linux/${options.architecture}`;
-  const usable = all.filter(({ platform = own }) => platform === own);
+  const native = all.filter(({ platform = own }) => platform === own);
+  const hasNativeVariant = ({ names }: Entry) =>
+    native.some((other) => options.name !== undefined || other.names.some((name) => names.includes(name)));
+  const emulated = all.filter(
+    ({ platform }) => options.emulated && platform === `linux/${options.emulated.architecture}`,
+  );
+  const usable = [...native, ...emulated.filter((entry) => !hasNativeVariant(entry))];
   const foreign = all.filter((entry) => !usable.includes(entry));
   if (usable.length === 0) {
     const platforms = [...new Set(foreign.map((entry) => entry.platform))].join(', ');
-    throw new Error(`it holds no image for this machine's architecture, only ${platforms}; build it for ${own}`);
+    throw new Error(
+      `it holds no image for this machine's architecture, only ${platforms}; build it for ${own}${orEmulate(foreign[0]?.platform)}`,
+    );
   }
   if (options.name !== undefined && new Set(usable.map((entry) => entry.id)).size > 1) {
     throw new Error('it holds several images, and --name can name only one');
@@ -79,13 +91,23 @@ function dockerEntry(manifest: JsonObject): Entry {
   };
 }
 
-function ociEntries(index: unknown): Entry[] {
-  return objects(isJsonObject(index) && index.manifests).map((descriptor) => {
-    const { platform, annotations } = descriptor;
+/** CRI would find no emulated variant in a nested index, so the best one in the archive takes the index's place. */
+function bestVariant(descriptor: JsonObject, { architecture, emulated }: StagingOptions): JsonObject {
+  if (!emulated) return descriptor;
+  const { manifests } = emulated;
+  const present = variantsIn(manifests.get(String(descriptor.digest))).filter(({ digest }) =>
+    manifests.has(String(digest)),
+  );
+  return variantFor(present, architecture) ?? variantFor(present, emulated.architecture) ?? descriptor;
+}
+
+function ociEntries(index: unknown, options: StagingOptions): Entry[] {
+  return objects(isJsonObject(index) && index.manifests).map(({ annotations, ...listed }) => {
+    const descriptor = bestVariant(listed, options);
     return {
       id: descriptor.digest,
       names: isJsonObject(annotations) ? ociNames(annotations) : [],
-      platform: isJsonObject(platform) ? `${platform.os}/${platform.architecture}` : undefined,
+      platform: platformOf(descriptor),
       renamed: (name) => ({ ...descriptor, annotations: { [CONTAINERD_NAME]: name } }),
     };
   });

@@ -100,3 +100,25 @@ describe('stageIndex', () => {
     expect(() => stageIndex(oci(named('a'), named('b')), renaming)).toThrow('several images');
   });
 });
+
+describe('stageIndex with an emulator', () => {
+  const variant = (architecture: string) => ({ digest: architecture, platform: { os: 'linux', architecture } });
+  const both = [variant('amd64'), variant('arm64')];
+
+  test.each([
+    ['the only image', [variant('amd64')], [], 'amd64'],
+    ["the node's own of two images", both, [], 'arm64'],
+    ["the node's own variant of an index", [{ digest: 'index' }], ['amd64', 'arm64'], 'arm64'],
+    ['the only variant of an index that was saved', [{ digest: 'index' }], ['amd64'], 'amd64'],
+  ])('takes %s', (_, listed, present, digest) => {
+    const manifests = new Map(present.map((name) => [name, '{}'])).set('index', JSON.stringify({ manifests: both }));
+    const files = new Map(Object.entries({ 'oci-layout': '{}', 'index.json': JSON.stringify({ manifests: listed }) }));
+    const staged = stageIndex(files, {
+      prefix: 't',
+      name: 'app',
+      architecture: 'arm64',
+      emulated: { architecture: 'amd64', manifests },
+    });
+    expect(JSON.parse(staged.files.get('index.json') ?? '').manifests).toMatchObject([{ digest }]);
+  });
+});

@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import type { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { orEmulate } from '../../../kube/api/contracts/emulation.ts';
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
 import { isErrno } from '../../../lib/errors/errno.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
@@ -11,6 +12,7 @@ import { hostMachine } from '../pause/image.ts';
 import { rewriteArchive } from './archive.ts';
 import { type StagedIndex, stageIndex } from './archive-index.ts';
 import { ctrImport, type ImportTarget } from './ctr-import.ts';
+import { emulatedMachine, otherMachine } from './emulator.ts';
 import { flushImages } from './flush.ts';
 import { LOADED_LABEL, STAGING_REPOSITORY } from './loaded.ts';
 
@@ -40,16 +42,18 @@ export async function loadImage(target: ImportTarget, file: string, name?: strin
  */
 export async function importArchive(target: ImportTarget, open: () => Readable, name?: string): Promise<LoadResult> {
   const prefix = `${STAGING_REPOSITORY}:${randomUUID()}-`;
+  const architecture = await emulatedMachine(target.dataDir);
+  const emulated = architecture && { architecture, manifests: new Map<string, string>() };
   const cri = new CriClient(target.socket);
   const store = new ImageStore(target.socket);
   const stagedRecords = async () => (await store.list()).filter((record) => record.name.startsWith(prefix));
   let staged: StagedIndex = { files: new Map(), names: new Map(), skipped: [] };
   const stage = (files: StagedIndex['files']) => {
-    staged = stageIndex(files, { prefix, name, architecture: hostMachine() });
+    staged = stageIndex(files, { prefix, name, architecture: hostMachine(), emulated });
     return staged.files;
   };
   try {
-    await ctrImport(target, () => rewriteArchive(open(), stage));
+    await ctrImport(target, () => rewriteArchive(open(), stage, emulated?.manifests), emulated && ['--all-platforms']);
     flushImages(target.dataDir);
     const idOf = async (image: string) => (await cri.imageStatus(image))?.id;
     const records = await stagedRecords();
@@ -88,7 +92,7 @@ function explain(error: unknown): string {
   if (isErrno(error, 'EISDIR')) return 'it is not a file (for an OCI layout: tar -C DIR -c . | skiff image load -)';
   const why = messageOf(error);
   if (/no match for platform|not found.*platform|filtered out/.test(why)) {
-    return `it holds no image for this machine's architecture (${why})`;
+    return `it holds no image for this machine's architecture (${why}); build it for linux/${hostMachine()}${orEmulate(`linux/${otherMachine()}`)}`;
   }
   const damaged =
     /unexpected (end|EOF)|invalid (tar|zstd)|wrong diff id|not found$/i.test(why) || isErrno(error, 'Z_DATA_ERROR');

@@ -1,3 +1,4 @@
+import { emulationOf } from '../../../kube/api/contracts/emulation.ts';
 import type { Pod, Secret } from '../../../kube/api/core/v1.gen.ts';
 import type { EventRecorder } from '../../../kube/client/recorder.ts';
 import type { Clock } from '../../../lib/async/clock.ts';
@@ -5,6 +6,7 @@ import { getOrCreate } from '../../../lib/collections/get-or-create.ts';
 import type { CachedPulls } from '../../container-runtime/cache/cached-pulls.ts';
 import type { CriClient } from '../../container-runtime/cri/client.ts';
 import type { Image, PodSandboxConfig } from '../../container-runtime/cri/types.ts';
+import type { EmulatedImages } from '../../container-runtime/images/emulated-images.ts';
 import { withDefaultTag } from '../../container-runtime/oci/image-name.ts';
 import { KeyedBackoff } from '../../container-runtime/util/backoff.ts';
 import { RpcError, rpcMessage } from '../../container-runtime/util/rpc-error.ts';
@@ -54,6 +56,8 @@ export interface ImageManagerOptions {
   /** See WatchdogOptions. Absent: stalled pulls are not detected. */
   readonly progress?: () => Promise<string>;
   readonly sharedCache?: (() => Promise<Pick<CachedPulls, 'turn' | 'pull'>>) | undefined;
+  /** Absent: the node has no emulator. */
+  readonly emulated?: Pick<EmulatedImages, 'isEmulated' | 'variantOf' | 'pullImage'> | undefined;
   readonly onPulled?: () => void;
   /** Maximum concurrent pulls. */
   readonly parallel?: number;
@@ -81,10 +85,23 @@ export class ImageManager {
 
   /** Pulls the image according to its policy, and records events. Rejects with ImageError. */
   ensure(pod: Pod, container: ImageUser, sandbox?: PodSandboxConfig): Promise<Image> {
-    return this.#ensure(pod, container, sandbox).catch((error: unknown) => {
+    return this.#ensureVariant(pod, container, sandbox).catch((error: unknown) => {
       if (error instanceof ImageError) this.#recordEvent(pod, container, 'Warning', 'Failed', `Error: ${error.reason}`);
       throw error;
     });
+  }
+
+  /** The emulated variant is kept under its digest, so that the tag still gives other pods the node's own. */
+  async #ensureVariant(pod: Pod, container: ImageUser, sandbox: PodSandboxConfig | undefined): Promise<Image> {
+    const { emulated } = this.#options;
+    const image = await this.#ensure(pod, container, sandbox);
+    const wanted = emulated && emulationOf(pod);
+    if (!emulated || !wanted || (await emulated.isEmulated(image))) return image;
+    const variant = await emulated.variantOf(container.image ?? '');
+    if (variant) return this.#ensure(pod, { ...container, image: variant }, sandbox);
+    const message = `Image ${JSON.stringify(container.image)} has no variant for ${wanted} on this node, so it is used as it is`;
+    this.#recordEvent(pod, container, 'Warning', 'ImageNotEmulated', message);
+    return image;
   }
 
   async #ensure(pod: Pod, container: ImageUser, sandbox: PodSandboxConfig | undefined): Promise<Image> {
@@ -180,7 +197,7 @@ export class ImageManager {
     sandbox: PodSandboxConfig | undefined,
     report: { readonly onStall: () => void; readonly onWait: () => void },
   ): Promise<{ found: Image; started: number }> {
-    const { cri, clock, progress, pullRecords } = this.#options;
+    const { cri, clock, progress, pullRecords, emulated } = this.#options;
     const cache = this.#options.sharedCache && (await this.#options.sharedCache());
     const auths = credentials.map(({ auth }) => auth);
     // Before the slot, which a wait for another node must not hold.
@@ -200,7 +217,7 @@ export class ImageManager {
       freeSlot();
     };
     const download = async (credential: Credential | undefined) => {
-      const start = (signal?: AbortSignal) => cri.pullImage(image, credential?.auth, sandbox, signal);
+      const start = (signal?: AbortSignal) => (emulated ?? cri).pullImage(image, credential?.auth, sandbox, signal);
       const found = await cri.imageStatus(
         await (progress ? withWatchdog({ clock, progress, onStall }, start) : start()),
       );

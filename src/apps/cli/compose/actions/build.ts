@@ -1,5 +1,5 @@
 import { UsageError } from '../../../../kube/component-base/cli/usage-error.ts';
-import { buildOrder, checkClusterPlatforms } from '../../../compose/exports.ts';
+import { buildOrder, placeOnCluster } from '../../../compose/exports.ts';
 import { buildOptionsOf } from '../../flags/build.ts';
 import type { ComposeBuildFlags } from '../commands/build.ts';
 import { buildImages } from '../shared/images.ts';
@@ -14,13 +14,16 @@ export async function build(flags: ComposeBuildFlags, named: readonly string[]):
     throw new UsageError(
       '--push is not supported: images go straight to the nodes; to publish one, use "docker compose build --push"',
     );
-  const targets = buildOrder(services);
-  if (targets.length === 0) {
+  const buildable = services.filter(({ build }) => build);
+  if (buildable.length === 0) {
     console.error('Warning: none of the services has "build"');
     return 0;
   }
-  const bound = services.filter(({ build, deploy }) => build && deploy.platform);
-  if (bound.length > 0) await connected(flags, name, (connection) => checkClusterPlatforms(connection, bound));
+  const targets = buildOrder(
+    buildable.some(({ deploy }) => deploy.platform)
+      ? await connected(flags, name, (connection) => placeOnCluster(connection, buildable))
+      : buildable,
+  );
   const options = buildOptionsOf(flags);
   const quiet = options.quiet || flags.progress === 'quiet';
   const interrupted = new AbortController();

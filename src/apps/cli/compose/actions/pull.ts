@@ -1,4 +1,4 @@
-import { checkClusterPlatforms, explicitPulls, pullImages } from '../../../compose/exports.ts';
+import { explicitPulls, placeOnCluster, pullImages } from '../../../compose/exports.ts';
 import type { PullFlags } from '../commands/pull.ts';
 import { pullFailure, shareLogins } from '../shared/logins.ts';
 import { loadServices } from '../shared/project.ts';
@@ -11,13 +11,16 @@ export async function pull(flags: PullFlags, named: readonly string[]): Promise<
   if (pulls.length === 0) return;
   const failures = await connected(flags, name, async (connection) => {
     const pulling = services.filter((service) => !skipped.has(service.name));
-    await checkClusterPlatforms(connection, pulling);
+    const placed = [
+      ...(await placeOnCluster(connection, pulling)),
+      ...services.filter(({ name }) => skipped.has(name)),
+    ];
     const hasCredentials = await shareLogins(
       connection,
       pulling,
       pulls.map(({ image }) => image),
     );
-    return pullImages(connection, pulls, { hasCredentials, quiet: flags.quiet });
+    return pullImages(connection, explicitPulls(placed, flags).pulls, { hasCredentials, quiet: flags.quiet });
   });
   const lines = [...failures].map((failure) => pullFailure(...failure));
   const buildable = [...failures.keys()].flatMap(({ builtBy }) => builtBy ?? []);

@@ -33,8 +33,9 @@ export function pullFlag(version: string, pull: boolean): string {
 }
 
 /** The arguments of unshare. In a mount namespace of its own, an interrupted build leaves no mounts. */
-function commandOf(name: BuildahProgram, paths: ClusterPaths): string[] {
-  const [cache, runRoot] = [buildCacheDir(paths), join(paths.runDir, name)];
+function commandOf(name: BuildahProgram, paths: ClusterPaths, platform = ''): string[] {
+  // A tag names one image in a cache, so a later build would get the base image of the emulated platform.
+  const [cache, runRoot] = [join(buildCacheDir(paths), platform), join(paths.runDir, name, platform)];
   const own =
     name === 'buildah'
       ? [`--root=${cache}`]
@@ -114,7 +115,10 @@ export const buildahBuilder =
     ];
     const conf = writeRegistriesConf(paths, job);
     // buildah 1.28 ignores drop-ins in --registries-conf-dir, and Podman has only the variable.
-    const command = [...commandOf(name, paths), ...(name === 'buildah' ? [`--registries-conf=${conf}`] : [])];
+    const command = [
+      ...commandOf(name, paths, request.platform),
+      ...(name === 'buildah' ? [`--registries-conf=${conf}`] : []),
+    ];
     const env = {
       ...withoutMissingAuthFiles(process.env, existsSync),
       ...proxyEnv(),
@@ -127,8 +131,8 @@ export const buildahBuilder =
       runBuilder(name, ['unshare', ...command, ...args], { env, quiet, usesStdout: request.usesStdout });
 
     if (request.pull && loadedBases.size > 0)
-      await pullRemoteBases(job, (base) =>
-        run(['pull', '--quiet', ...(name === 'buildah' ? ['--policy=always'] : []), ...authFlags(), base]),
+      await pullRemoteBases(job, (base, flags) =>
+        run(['pull', '--quiet', ...(name === 'buildah' ? ['--policy=always'] : []), ...authFlags(), ...flags, base]),
       );
     for (const [base, id] of loadedBases) {
       // Tagging succeeds if the cache has the image already.

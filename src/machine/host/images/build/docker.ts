@@ -120,7 +120,7 @@ export const dockerBuilder: Builder = async (job, use) => {
     ...passBuildArgs(request.args).env,
     ...configWithLogins(job),
     BUILDX_NO_DEFAULT_ATTESTATIONS: '1',
-    // The command has checked it, unless a service's `platform` overrides it.
+    // The request has the platform, which a service may have overridden.
     DOCKER_DEFAULT_PLATFORM: undefined,
   };
   const docker: Docker = (args, quiet = true) =>
@@ -136,7 +136,8 @@ export const dockerBuilder: Builder = async (job, use) => {
       await (tagCount ? docker(['tag', id, tag]) : lendImage(job, name, tag, docker));
     }
     const hasLoaded = loadedBases.size > 0;
-    if (request.pull && hasLoaded) await pullRemoteBases(job, (base) => docker(['pull', '--quiet', base]));
+    if (request.pull && hasLoaded)
+      await pullRemoteBases(job, (base, flags) => docker(['pull', '--quiet', ...flags, base]));
     const flags = [
       '--load',
       `--tag=${result}`,

@@ -10,6 +10,8 @@ export interface BuildRequest {
   /** Relative to the context. */
   readonly dockerfile?: string;
   readonly dockerfileInline?: string;
+  /** Such as "linux/amd64". Only for the platform that the nodes emulate. */
+  readonly platform?: string;
   readonly target?: string;
   readonly args: ReadonlyMap<string, string>;
   readonly labels?: ReadonlyMap<string, string>;

@@ -40,8 +40,8 @@ export const podmanBuilder =
     if (credentials.size > 0) writeFileSync(authFile, JSON.stringify({ auths: authsOf(credentials) }), { mode: 0o600 });
     const authFlags = credentials.size > 0 ? [`--authfile=${authFile}`] : [];
     // By its full name, since Podman may know no registry for a short one.
-    await pullRemoteBases(job, async (base) => {
-      if (request.pull || !hasImage(base)) await podman(['pull', '--quiet', ...authFlags, base]);
+    await pullRemoteBases(job, async (base, flags) => {
+      if (request.pull || !hasImage(base)) await podman(['pull', '--quiet', ...authFlags, ...flags, base]);
     });
     try {
       const flags = [

@@ -43,6 +43,7 @@ export function commonFlags({ request, scratch }: BuildJob): string[] {
     return `--secret=id=${id},src=${join(scratch, `secret-${i}`)}`;
   });
   return [
+    ...platformFlags(request),
     ...(request.target ? [`--target=${request.target}`] : []),
     ...passBuildArgs(request.args).flags,
     ...secrets,
@@ -53,13 +54,15 @@ export function commonFlags({ request, scratch }: BuildJob): string[] {
   ];
 }
 
+const platformFlags = ({ platform }: BuildJob['request']): string[] => (platform ? [`--platform=${platform}`] : []);
+
 /** For --pull with a loaded base, which no registry has. The names are only hints, so a failure is not fatal. */
 export async function pullRemoteBases(
-  { bases, loadedBases }: BuildJob,
-  pull: (base: string) => Promise<void>,
+  { bases, loadedBases, request }: BuildJob,
+  pull: (base: string, flags: readonly string[]) => Promise<void>,
 ): Promise<void> {
   for (const base of bases.filter((one) => !loadedBases.has(one)))
-    await pull(base).catch((error: unknown) => {
+    await pull(base, platformFlags(request)).catch((error: unknown) => {
       if (!(error instanceof BuilderFailedError)) throw error;
       console.error(`Warning: cannot pull ${base}, so a cached copy may be used`);
     });
