@@ -30,7 +30,8 @@ describe.skipIf(reason !== undefined)('nodes and clusters on one host', () => {
     await startWeb('');
     const container = `kubectl get ${podOn('host')} -o 'jsonpath={.status.containerStatuses[0].containerID}'`;
     const first = await host.sh(container);
-    expect(await host.sh('skiff node add')).toContain('10.200.0.1');
+    expect(await host.sh('skiff node add')).toContain('Containers keep running');
+    await served('http://192.168.77.2/', ['hi host', 'hi host-2'], 'nsenter --net=/run/netns/router');
     await host.sh('skiff node add gpu');
     await served('http://localhost/', ['hi gpu', 'hi host', 'hi host-2']);
     expect(await host.sh(container)).toBe(first);
@@ -171,7 +172,9 @@ describe.skipIf(reason !== undefined)('nodes and clusters on one host', () => {
         'pods 10.50.0.0/16, Services 10.60.0.0/16',
       ),
     );
-    expect(await host.refusal('skiff node add')).toContain("Node remote joined at this host's address");
+    expect(await host.refusal('skiff node add')).toContain(
+      "Pods on remote cannot reach those on this machine's workers",
+    );
   });
 
   it('gives clusters that start at once their own ports, ranges and host ports', async () => {

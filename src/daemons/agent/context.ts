@@ -12,6 +12,7 @@ import { skiffBuild } from '../../lib/version.ts';
 import { followHostAddress, type HostAddress, offlineAddress } from '../../machine/addressing/addresses.ts';
 import { checkClusterRanges, parseNodeIPs, primaryFamily } from '../../machine/addressing/ip-range.ts';
 import { type NetworkSettings, parseNetworkSettings } from '../../machine/addressing/network-settings.ts';
+import { readBridgeAddress } from '../../machine/data-dir/bridge-address.ts';
 import { type ClusterPaths, clusterPaths } from '../../machine/data-dir/paths.ts';
 import { startNodeNetworkController } from '../../machine/host/exports.ts';
 import { hasJoined, KnownServers, loadNetworkConfig, requireSupportedSkew } from '../../machine/membership/exports.ts';
@@ -79,7 +80,7 @@ export async function connectAgent(options: AgentFlags, log: Logger, manager: Co
   );
   const { 'cluster-cidr': clusterCidr, 'service-cluster-ip-range': serviceClusterIpRange } = network;
   checkClusterRanges({ clusterCidr, serviceClusterIpRange });
-  const offline = serverIsLocal ? offlineAddress(clusterCidr) : undefined;
+  const offline = serverIsLocal ? (readBridgeAddress(paths) ?? offlineAddress(clusterCidr)) : undefined;
   const [fixed] = parseNodeIPs(options.nodeIp, clusterCidr);
   const address = followHostAddress({ fixed, family: primaryFamily(clusterCidr), offline, clock });
   if (address.current !== likelyIP) credentials.setNodeIPs?.([address.current]);

@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto';
 import type { createEventRecorder } from '../../kube/client/recorder.ts';
 import { SyncLoop } from '../../kube/client/sync-loop.ts';
 import type { NodeDnsServer } from '../../kube/component-base/addon.ts';
@@ -9,13 +10,20 @@ import { familyOfRange, type IPFamily } from '../../lib/net/ip.ts';
 import { run } from '../../lib/process/run.ts';
 import type { NetworkSettings } from '../../machine/addressing/network-settings.ts';
 import { type HostResolverRelay, startHostResolverRelay } from '../../node/dataplane/host-resolver-relay.ts';
-import { CLUSTER_TRAFFIC_MARK } from '../../node/dataplane/names.ts';
-import type { PodNetwork, WireGuard, watchClusterView } from '../../node/network/exports.ts';
+import { CLUSTER_TRAFFIC_MARK, type KernelNames } from '../../node/dataplane/names.ts';
+import {
+  PathProber,
+  type PodNetwork,
+  probeSockets,
+  type WireGuard,
+  type watchClusterView,
+} from '../../node/network/exports.ts';
 import { deleteFlows, type startProxy } from '../../node/proxy/exports.ts';
 import type { followNodeIPs } from './node-addresses.ts';
 
 export interface NetworkLoopsOptions {
   readonly nodeName: string;
+  readonly names: KernelNames;
   readonly families: readonly IPFamily[];
   readonly defaultServiceCIDRs: readonly string[];
   readonly firstNodeIPs: readonly string[];
@@ -43,6 +51,7 @@ export class NetworkLoops {
   readonly routing: SyncLoop;
   readonly podServices: SyncLoop;
   readonly #options: NetworkLoopsOptions;
+  readonly #prober: PathProber;
   readonly #addressListeners: ((nodeIPs: readonly string[]) => void)[] = [];
   #nodeIPs: readonly string[];
   /** As of the last routing sync, which has put them on an interface. */
@@ -63,6 +72,16 @@ export class NetworkLoops {
     this.#guardedPort = options.settings.vxlanPort;
     this.routing = new SyncLoop('links and routes', options, () => this.#syncRouting());
     this.podServices = new SyncLoop('the DNS server and CNI configuration', options, () => this.#syncPodServices());
+    this.#prober = new PathProber({
+      ...options,
+      tunnel: options.names.tunnel,
+      sockets: probeSockets,
+      newId: randomUUID,
+      usePath: (cidr, path) => {
+        options.podNetwork.peerPaths.use(cidr, path);
+        return this.routing.sync();
+      },
+    });
   }
 
   /** The informers have synced and the add-ons are ready. */
@@ -93,7 +112,7 @@ export class NetworkLoops {
   }
 
   async stop(): Promise<void> {
-    await Promise.all([this.routing.stop(), this.podServices.stop()]);
+    await Promise.all([this.#prober.stop(), this.routing.stop(), this.podServices.stop()]);
     await this.#relay?.stop();
   }
 
@@ -109,12 +128,15 @@ export class NetworkLoops {
     // The first rules wait for a server to confirm the settings.
     const isConfirmed = this.#rulesApplied;
     const isEncrypted = podRouting === 'wireguard' && !externalPodNetwork;
-    const { podCIDRs, zone, peers, serviceCIDRs: further = [] } = view.current() ?? {};
+    const cluster = view.current();
+    const { podCIDRs, zone, peers, readyPeers, serviceCIDRs: further = [] } = cluster ?? {};
+    const { peerExternalIPs, isExcludedFromBalancers } = cluster ?? {};
+    const { standbyFailure } = podNetwork;
     const isUsable = (cidr: string) => families.some((family) => family === familyOfRange(cidr));
     const serviceCIDRs = [...new Set([...defaultServiceCIDRs, ...further.filter(isUsable)])];
     if (podCIDRs) podNetwork.setPodCIDRs(podCIDRs);
     const wantedIPs = addresses.current(podNetwork.gateways);
-    proxy().setNode({ nodeIPs: wantedIPs, zone, serviceCIDRs });
+    proxy().setNode({ nodeIPs: wantedIPs, zone, serviceCIDRs, peerExternalIPs, isExcludedFromBalancers });
     proxy().setPeers(peers?.flatMap((peer) => peer.addresses) ?? []);
     try {
       if (vxlanPort !== this.#guardedPort && !externalPodNetwork) await this.#guardPort(vxlanPort);
@@ -126,11 +148,14 @@ export class NetworkLoops {
         nodeIPs: wantedIPs,
         serviceCIDRs,
         dnsDisabled,
+        readyPeers: isEncrypted || externalPodNetwork ? undefined : readyPeers,
         podRouting,
         vxlanPort,
         podMtu,
         peers: isConfirmed ? peers : undefined,
       });
+      if (podNetwork.standbyFailure && !standbyFailure)
+        this.#options.log.warn(`VXLAN cannot replace direct routes that fail: ${podNetwork.standbyFailure}`);
       if (isEncrypted) await wireguard.route(podNetwork);
       this.#routingFailed = false;
     } catch (error) {
@@ -142,6 +167,7 @@ export class NetworkLoops {
       throw error;
     } finally {
       this.#gateways = podNetwork.gateways;
+      this.#prober.update(this.#gateways, podNetwork.peerPaths.targets);
       // One unreachable node must not hold up the rest.
       await this.podServices.sync();
       if (wantedIPs.join() !== this.#nodeIPs.join()) await this.#moveTo(wantedIPs);

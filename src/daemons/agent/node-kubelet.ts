@@ -4,6 +4,7 @@ import { agentNodes } from '../../kube/client/agent-nodes.ts';
 import type { ComponentManager } from '../../kube/component-base/component.ts';
 import { dnsServiceIP, hostResolverIP } from '../../kube/component-base/service-addresses.ts';
 import { run } from '../../lib/process/run.ts';
+import { parseExternalIPs } from '../../machine/addressing/ip-range.ts';
 import { cgroupName } from '../../machine/data-dir/cgroups.ts';
 import { imageCacheDir } from '../../machine/data-dir/paths.ts';
 import { recordExternalRuntime, runtimeDirs, startNodePaths, startProjectDirs } from '../../machine/host/exports.ts';
@@ -98,6 +99,7 @@ export async function startNodeKubelet(
     client,
     nodeName,
     nodeIPs: network.firstNodeIPs,
+    externalIPs: parseExternalIPs(context.nodeExternalIp, context.clusterCidr),
     runtime: context.containerRuntimeEndpoint
       ? {
           socket: context.containerRuntimeEndpoint,

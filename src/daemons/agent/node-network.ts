@@ -15,10 +15,11 @@ import type { Family } from '../../lib/metrics.ts';
 import { familiesOf, type IPFamily } from '../../lib/net/ip.ts';
 import { run } from '../../lib/process/run.ts';
 import type { HostAddress } from '../../machine/addressing/addresses.ts';
-import { splitRanges } from '../../machine/addressing/ip-range.ts';
+import { parseExternalIPs, splitRanges } from '../../machine/addressing/ip-range.ts';
 import type { NetworkSettings } from '../../machine/addressing/network-settings.ts';
 import { cniCacheDirs } from '../../machine/data-dir/cni-cache.ts';
 import type { ClusterPaths } from '../../machine/data-dir/paths.ts';
+import { isWorkerDir } from '../../machine/data-dir/worker-dirs.ts';
 import { memberPorts } from '../../machine/ha/etcd/exports.ts';
 import { followNetworkConfig } from '../../machine/membership/exports.ts';
 import { readHostState } from '../../node/dataplane/host-state.ts';
@@ -59,6 +60,7 @@ export interface NodeNetworkOptions extends ProxyFlags {
   /** In the cluster's primary IP family. */
   readonly address: HostAddress;
   readonly nodeIp?: string;
+  readonly nodeExternalIp?: string;
   readonly resolvConf?: string;
   readonly containerRuntimeEndpoint?: string;
   readonly kubeletPort: number;
@@ -104,6 +106,7 @@ export async function startNodeNetwork(options: NodeNetworkOptions): Promise<Nod
   const externalPodNetwork = settings.disabled.includes('pod-network');
   const vxlan = vxlanIdentity(clusterCIDRs[0] ?? '', settings.vxlanPort);
   const common = { informers, nodeName, names, clusterCIDRs, externalPodNetwork, externalProxy, run, clock, log };
+  const externalIPs = parseExternalIPs(options.nodeExternalIp, options.clusterCidr);
   const bindAddresses = readProxyFlags(options);
 
   const [lacks, rewrites, hasNumgenKeys] = await Promise.all([
@@ -129,6 +132,7 @@ export async function startNodeNetwork(options: NodeNetworkOptions): Promise<Nod
     paths,
     serviceCIDRs: defaultServiceCIDRs,
     vxlan,
+    isWorker: isWorkerDir(paths.dataDir),
     onPodLinkLost(podIP) {
       for (const listener of linkListeners) listener(podIP);
     },
@@ -190,6 +194,7 @@ export async function startNodeNetwork(options: NodeNetworkOptions): Promise<Nod
   const proxy = startProxy({
     ...common,
     nodeIPs: firstNodeIPs,
+    externalIPs,
     serviceCIDRs: defaultServiceCIDRs,
     vxlan: externalPodNetwork ? undefined : vxlan,
     canRewritePackets: rewrites,

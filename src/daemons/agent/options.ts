@@ -13,6 +13,7 @@ export interface AgentOptions extends RegistryFlags, KubeletFlags {
   readonly kubeconfig?: string;
   readonly nodeName?: string;
   readonly nodeIp?: string;
+  readonly nodeExternalIp?: string;
   readonly selinux?: boolean;
   readonly proxyHealthzBindAddress?: string;
   readonly proxyMetricsBindAddress?: string;

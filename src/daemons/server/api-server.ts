@@ -1,6 +1,7 @@
 // The options that the flags of `skiff server` give its API server and its listener.
 
 import { NODE_LIVENESS_PATH } from '../../kube/component-base/remote-liveness.ts';
+import { readBridgeAddress } from '../../machine/data-dir/bridge-address.ts';
 import { SECRETS_ENCRYPTION_PATH, secretsEncryptionHandler } from '../../machine/membership/exports.ts';
 import type { AssemblyOptions } from './assemble.ts';
 import type { ServerConfig } from './config.ts';
@@ -46,9 +47,12 @@ export function apiServerOptions({ config, storage, identity, nodes }: ServerPar
 
 export function servingOptions({ config, storage, identity, nodes }: ServerParts, runtime: Runtime): ServingOptions {
   const { flags, paths, limits, shutdownDelayMs } = config;
+  // Pods and workers come through the bridge, whichever of the host's addresses the user has chosen.
+  const bridgeAddress = readBridgeAddress(paths);
   return {
     port: flags.securePort,
     address: config.listenAddress,
+    furtherAddress: ['0.0.0.0', '::', bridgeAddress].includes(config.listenAddress) ? undefined : bridgeAddress,
     portTakenMessage: `port ${flags.securePort} on ${flags.bindAddress} is taken by another program: stop it, or choose another port with --secure-port`,
     tls: identity.tls,
     onTlsChange: identity.onTlsChange,

@@ -5,6 +5,7 @@ import type { ServerTls } from '../../kube/component-base/http/tls-options.ts';
 import { kubernetesServiceIP } from '../../kube/component-base/service-addresses.ts';
 import { followHostAddress, type HostAddress, offlineAddress } from '../../machine/addressing/addresses.ts';
 import { primaryFamily } from '../../machine/addressing/ip-range.ts';
+import { readBridgeAddress } from '../../machine/data-dir/bridge-address.ts';
 import { CertificateRenewer } from '../../machine/pki/certificate-renewer.ts';
 import { apiServerNames } from '../../machine/pki/certificates.ts';
 import { formerDomains } from '../../node/dataplane/cluster-domains.ts';
@@ -29,8 +30,9 @@ export function startIdentity(
   runtime: Runtime,
 ): ServerIdentity {
   const { manager, clock, log } = runtime;
+  const bridgeAddress = readBridgeAddress(paths);
   // Only an agent on this host creates the offline address.
-  const offline = flags.nodeName && offlineAddress(flags.clusterCidr);
+  const offline = flags.nodeName && (bridgeAddress ?? offlineAddress(flags.clusterCidr));
   const family = primaryFamily(flags.clusterCidr);
   const advertise = manager.add(
     'address',
@@ -43,6 +45,8 @@ export function startIdentity(
     ips: [
       kubernetesServiceIP(flags.serviceClusterIpRange),
       advertise.current,
+      ...(bridgeAddress ? [bridgeAddress] : []),
+      ...(flags.externalAddress?.split(',') ?? []),
       ...(floatingAddress ? [floatingAddress] : []),
       ...flags.tlsSan.filter((san) => isIP(san)),
     ],

@@ -5,20 +5,25 @@ import {
   type HttpServerOptions,
   openDenialLog,
 } from '../../control-plane/apiserver/exports.ts';
+import { SyncLoop } from '../../kube/client/sync-loop.ts';
 import type { ComponentManager } from '../../kube/component-base/component.ts';
 import type { ServerTls } from '../../kube/component-base/http/tls-options.ts';
-import { isErrno } from '../../lib/errors/errno.ts';
+import { ignoreErrno, isErrno } from '../../lib/errors/errno.ts';
 import { Registry } from '../../lib/metrics.ts';
 import type { ControlPlane, ControlPlaneOptions } from './control-plane.ts';
 import { ServerHealth } from './health.ts';
 import { registerServerMetrics, type ServerState } from './metrics.ts';
 import { tokenIssuerHandlers } from './token-issuer.ts';
 
+const ADDRESS_POLL_MS = 200;
+
 /** How an API server serves HTTPS. */
 export interface ServingOptions extends Pick<HttpServerOptions, 'limits' | 'proxyHeaders'> {
   /** 0 picks a free one. */
   readonly port: number;
   readonly address: string | undefined;
+  /** A second address, which the host may get only later. */
+  readonly furtherAddress?: string;
   /** Replaces Node's error if the port is taken. */
   readonly portTakenMessage?: string;
   tls(): ServerTls;
@@ -97,6 +102,13 @@ export async function startListener(
     throw portTakenMessage && isErrno(error, 'EADDRINUSE') ? new Error(portTakenMessage) : error;
   });
   manager.defer('listener', () => http.close());
+  if (options.furtherAddress) {
+    const further = new SyncLoop(`the listener on ${options.furtherAddress}`, server, async () => {
+      const bound = await http.listen(port, options.furtherAddress).catch(ignoreErrno('EADDRNOTAVAIL'));
+      return bound === undefined ? ADDRESS_POLL_MS : undefined;
+    });
+    await manager.add('further-listener', further).sync();
+  }
   return {
     port,
     markStarted() {

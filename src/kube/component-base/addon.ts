@@ -203,6 +203,8 @@ export interface PortAnswer {
   readonly refusal: string | undefined;
   /** The address is another node's, which decides for itself. */
   readonly isRemote: boolean;
+  /** The address to listen on instead, if the requested one is the node's external address behind NAT. */
+  readonly address?: string;
 }
 
 export interface NodeDnsServer {

@@ -6,8 +6,9 @@ function load(declaration: string) {
 }
 
 /** A function of glibc that Node has no binding for. Throws without glibc or koffi's native module. */
-export const libcFunction = (declaration: string): ((...args: readonly (number | bigint | Int32Array)[]) => number) =>
-  load(declaration);
+export const libcFunction = (
+  declaration: string,
+): ((...args: readonly (number | bigint | Int32Array | Uint8Array)[]) => number) => load(declaration);
 
 /** `libcFunction` for a call that can block. It runs in libuv's thread pool, and its errno is not available. */
 export function asyncLibcFunction(declaration: string): (...args: readonly (number | string)[]) => Promise<number> {

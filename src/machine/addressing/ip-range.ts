@@ -83,7 +83,11 @@ export function checkClusterRanges({ clusterCidr, serviceClusterIpRange }: Clust
 }
 
 /** The addresses of --node-ip in the order of the cluster's families; undefined for a family that it leaves out. */
-export function parseNodeIPs(nodeIp: string | undefined, clusterCidr: string): (string | undefined)[] {
+export function parseNodeIPs(
+  nodeIp: string | undefined,
+  clusterCidr: string,
+  flag = 'node-ip',
+): (string | undefined)[] {
   const given = nodeIp?.split(',') ?? [];
   const families = familiesOf(clusterCidr.split(','));
   const addresses = families.map((family) => given.find((ip) => familyOf(ip) === family));
@@ -93,11 +97,15 @@ export function parseNodeIPs(nodeIp: string | undefined, clusterCidr: string): (
         ? 'an IPv4 address, an IPv6 address, or both with a comma between'
         : `an ${families[0]} address`;
     throw new ConfigurationError(
-      `--node-ip "${nodeIp}" is not ${expected}. The cluster's pod range is ${clusterCidr}.`,
+      `--${flag} "${nodeIp}" is not ${expected}. The cluster's pod range is ${clusterCidr}.`,
     );
   }
   return addresses.map((ip) => ip && canonicalAddress(ip));
 }
+
+/** Parses --node-external-ip. The address of the primary family comes first. */
+export const parseExternalIPs = (value: string | undefined, clusterCidr: string): string[] =>
+  parseNodeIPs(value, clusterCidr, 'node-external-ip').flatMap((ip) => ip ?? []);
 
 /** Parses --load-balancer-ip-range. `others` are the pod and Service ranges, which it must not overlap. */
 export function readLoadBalancerAddresses(flag: string, others: readonly string[]): LoadBalancerAddresses {

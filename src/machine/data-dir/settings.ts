@@ -3,9 +3,15 @@ import { join } from 'node:path';
 import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
 import { stateFile } from '../../lib/fs/state-file.ts';
 import type { Fields } from '../../lib/json-fields.ts';
-import { addressInRange, familiesOf, familyOfRange } from '../../lib/net/ip.ts';
+import { addressInRange, familiesOf, familyOfRange, joinHostPort } from '../../lib/net/ip.ts';
 import { overlap } from '../../node/dataplane/range-conflicts.ts';
-import { checkClusterRanges, defaultRanges, parseNodeIPs, readLoadBalancerAddresses } from '../addressing/ip-range.ts';
+import {
+  checkClusterRanges,
+  defaultRanges,
+  parseExternalIPs,
+  parseNodeIPs,
+  readLoadBalancerAddresses,
+} from '../addressing/ip-range.ts';
 import type { Component } from '../settings/model/flags.ts';
 import { hasValue, overrideFlags, type StoredFlags } from '../settings/model/flags.ts';
 import type { SettingName } from '../settings/table.ts';
@@ -22,6 +28,8 @@ export interface ClusterSettings extends StoredFlags {
   readonly clusterCidr: string;
   /** Addresses of the node network, which joins the nodes on this host. Once set, the cluster keeps it. */
   readonly nodeCidr?: string;
+  /** The first node follows the host's address although there is a node network, so other machines reach it. */
+  readonly keepsHostAddress?: boolean;
   /** Position among the clusters of the host, which determines its ports. Absent: 0, the standard ports. */
   readonly ordinal?: number;
   /** The nodes after the first. */
@@ -47,6 +55,15 @@ export const identityOf = <T extends Partial<Identity>>({
   nodeIp,
 });
 
+const externalIpOf = ({ agentFlags }: StoredFlags): string | undefined =>
+  new SettingValues(agentFlags).get('node-external-ip');
+
+/** The server shares its machine's external address with the first node. */
+function withExternalAddress(flags: StoredFlags): readonly string[] {
+  const address = externalIpOf(flags);
+  return overrideFlags(address ? [`external-address=${address}`] : [], flags.serverFlags);
+}
+
 /** With the port, name and address as the flags that the table of settings has for them. */
 export function allFlags({ serverFlags = [], agentFlags = [], ...own }: ChangeableSettings): StoredFlags {
   const flag = (name: SettingName, value: string | number | undefined) => (value ? [`${name}=${value}`] : []);
@@ -56,7 +73,7 @@ export function allFlags({ serverFlags = [], agentFlags = [], ...own }: Changeab
       ...flag('secure-port', own.securePort),
       ...flag('advertise-address', own.nodeIp),
       ...name,
-      ...serverFlags,
+      ...withExternalAddress({ serverFlags, agentFlags }),
     ],
     agentFlags: [...flag('node-ip', own.nodeIp), ...name, ...agentFlags],
   };
@@ -74,13 +91,23 @@ export interface RequestedSettings extends Partial<ClusterSettings> {
 
 export const nodeCidrs = ({ nodeCidr }: ClusterSettings): string[] => nodeCidr?.split(',') ?? [];
 
+/** The host's addresses in the node network, the primary family's first. */
+export const bridgeAddresses = (settings: ClusterSettings | undefined): string[] =>
+  settings ? nodeCidrs(settings).map((cidr) => addressInRange(cidr, 1)) : [];
+
+/** Whether the first node's address is that of the bridge, which only this host reaches. */
+export const hasPrivateAddress = (settings: ClusterSettings | undefined): boolean =>
+  settings?.nodeCidr !== undefined && settings.nodeIp === undefined && !settings.keepsHostAddress;
+
+/** Other machines may be using a cluster that `exists` at the host's address, so its first node keeps that. */
+export function withNodeNetwork(settings: ClusterSettings, nodeCidr: string, exists: boolean): ClusterSettings {
+  const keepsHostAddress = exists || externalIpOf(settings) !== undefined;
+  return { ...settings, nodeCidr, ...(keepsHostAddress && { keepsHostAddress }) };
+}
+
 /** Undefined if the first node follows the host's address. */
 export const firstNodeIp = (settings: ClusterSettings): string | undefined =>
-  settings.nodeIp ??
-  (settings.nodeCidr &&
-    nodeCidrs(settings)
-      .map((cidr) => addressInRange(cidr, 1))
-      .join());
+  hasPrivateAddress(settings) ? bridgeAddresses(settings).join() : settings.nodeIp;
 
 export const defaultSettings = {
   securePort: 6443,
@@ -166,6 +193,7 @@ function decodeSettings(fields: Fields): ClusterSettings {
     clusterCidr: fields.string('clusterCidr'),
     ...decodeFlags(fields),
     ...(fields.has('nodeCidr') && { nodeCidr: fields.string('nodeCidr') }),
+    ...(fields.isTrue('keepsHostAddress') && { keepsHostAddress: true }),
     ...(fields.isTrue('hasInheritedFlags') && { hasInheritedFlags: true }),
     ...(fields.has('ordinal') && { ordinal: fields.number('ordinal') }),
     ...(fields.has('workers') && { workers: fields.objects('workers').map(worker) }),
@@ -202,7 +230,7 @@ export function resolveSettings(
       `The rename from ${stored.formerNodeName} to ${stored.nodeName} is not finished. First run the command without --node-name.`,
     );
   const formerNodeName = [stored?.formerNodeName, stored?.nodeName].find((name) => name && name !== nodeName);
-  const settings: ClusterSettings = {
+  const merged: ClusterSettings = {
     securePort: asked.securePort ?? base.securePort,
     nodeName,
     ...(formerNodeName && { formerNodeName }),
@@ -212,10 +240,12 @@ export function resolveSettings(
     ...(serverFlags.length > 0 && { serverFlags }),
     ...(agentFlags.length > 0 && { agentFlags }),
     ...(nodeCidr !== undefined && { nodeCidr }),
+    ...(base.keepsHostAddress && { keepsHostAddress: true }),
     ...(ordinal > 0 && { ordinal }),
     ...(workers.length > 0 && { workers }),
     ...((asked.hasInheritedFlags ?? base.hasInheritedFlags) && { hasInheritedFlags: true }),
   };
+  const settings = nodeCidr && !base.nodeCidr ? withNodeNetwork(merged, nodeCidr, stored !== undefined) : merged;
   validate(settings);
   validateNodeNetwork(settings);
   if (!stored) return settings;
@@ -240,6 +270,7 @@ function validate(settings: ClusterSettings): void {
   const balancers = new SettingValues(settings.serverFlags).get('load-balancer-ip-range');
   if (balancers) readLoadBalancerAddresses(balancers, [serviceClusterIpRange, clusterCidr]);
   parseNodeIPs(nodeIp, clusterCidr);
+  parseExternalIPs(externalIpOf(settings), clusterCidr);
   if (!isNodeName(nodeName)) {
     throw new ConfigurationError(
       `"${nodeName}" cannot be the name of a node (a-z, 0-9, "-" and "." only, at most 63): choose one with --node-name.`,
@@ -261,13 +292,17 @@ function validateNodeNetwork(settings: ClusterSettings): void {
   const families = familiesOf(settings.clusterCidr.split(',')).join(', then ');
   if (settings.nodeCidr && nodeCidrs(settings).map(familyOfRange).join(', then ') !== families)
     throw new ConfigurationError(`--node-cidr ${settings.nodeCidr} needs one range per IP family: ${families}.`);
+  if (externalIpOf(settings) && hasPrivateAddress(settings))
+    throw new ConfigurationError(
+      "--node-external-ip: only this host reaches the node's address. Add --node-ip with the host's address to which the external one leads.",
+    );
   if (workers.length === 0) return;
   if (workers.some(({ name }) => name === nodeName))
     throw new ConfigurationError(`--node-name ${nodeName}: another node of the cluster has that name.`);
   if (new SettingValues(agentFlags).has('container-runtime-endpoint'))
     throw new ConfigurationError('Several nodes cannot share one --container-runtime-endpoint: remove that flag.');
   const bound = new SettingValues(serverFlags).get('bind-address');
-  if (bound !== undefined && !['0.0.0.0', '::', settings.nodeIp].includes(bound))
+  if (settings.nodeIp && bound !== undefined && !['0.0.0.0', '::', settings.nodeIp].includes(bound))
     throw new ConfigurationError(
       `Worker nodes cannot reach an API server with bind-address=${bound}: remove that flag, or set --node-ip to the same address of a network interface.`,
     );
@@ -299,13 +334,29 @@ export function componentArgs(settings: ClusterSettings, component: Component): 
     `node-name=${settings.nodeName}`,
     ...(nodeIp ? [`${isServer ? 'advertise-address' : 'node-ip'}=${nodeIp}`] : []),
     ...rangeSettings.map(({ key, flag }) => `${flag}=${settings[key]}`),
-    ...overrideFlags(isServer ? [] : sharedHostFlags(settings), settings[`${component}Flags`]),
+    ...(isServer ? withExternalAddress(settings) : agentFlagsOf(settings)),
   ].map((flag) => `--${resolveServerFlag(flag, settings)}`);
 }
 
+/** Whether the API server listens on one of the host's addresses instead of all. */
+const hasBindAddress = ({ serverFlags }: StoredFlags): boolean =>
+  !['0.0.0.0', '::', undefined].includes(new SettingValues(serverFlags).get('bind-address'));
+
+/** In a cluster that is kept off the host's networks, "all addresses" are the node's and not the host's. */
+function agentFlagsOf(settings: ClusterSettings): readonly string[] {
+  const flags = overrideFlags(sharedHostFlags(settings), settings.agentFlags);
+  const [own] = bridgeAddresses(settings);
+  if (!own || !hasPrivateAddress(settings) || !hasBindAddress(settings)) return flags;
+  return overrideFlags(['proxy-healthz-bind-address=0.0.0.0'], flags).map((flag) => {
+    const [, name, port] = /^(proxy-\w+-bind-address)=(?:0\.0\.0\.0|\[::\]|::)(?::(\d+))?$/.exec(flag) ?? [];
+    return name ? `${name}=${port ? joinHostPort(own, port) : own}` : flag;
+  });
+}
+
 /** Keeps the first node's ports apart from those of the host's other clusters. */
-function sharedHostFlags({ ordinal, nodeCidr, nodeIp, clusterCidr }: ClusterSettings): string[] {
-  const flags = nodeCidr && !nodeIp ? ['host-port-addresses=node'] : [];
+function sharedHostFlags(settings: ClusterSettings): string[] {
+  const { ordinal, clusterCidr } = settings;
+  const flags = hasPrivateAddress(settings) ? ['host-port-addresses=node'] : [];
   if (!ordinal) return flags;
   return [
     ...flags,

@@ -18,7 +18,8 @@ export async function waitForDataPath(paths: ClusterPaths): Promise<void> {
 
 /** Cause and remedy of the first failed check. Overlapping ranges have their own warning. */
 export async function dataPathFailure(paths: ClusterPaths): Promise<string | undefined> {
-  const checks = (await checkNetwork(paths)).filter(({ name }) => name !== 'address ranges');
+  // Another machine's fault must not fail a start, or undo an upgrade.
+  const checks = (await checkNetwork(paths, { withPeers: false })).filter(({ name }) => name !== 'address ranges');
   const failed = checks.find((check) => !check.healthy);
   return failed && `${failed.message}. ${failed.remedy}`;
 }

@@ -12,7 +12,6 @@ import { launchOf, nodeIdentity } from '../supervisor/installation.ts';
 import { componentState, startComponent, stopComponent } from '../supervisor/supervision.ts';
 import { stopInstallation } from './down.ts';
 import { fileSize } from './logs/log-reader.ts';
-import { describeAddressMove } from './nodes/address-move.ts';
 import { workersOf } from './nodes/topology.ts';
 import { StartError, waitUntilReady } from './readiness.ts';
 import { undoFlags } from './setup/flag-change.ts';
@@ -20,7 +19,7 @@ import { prepareRenamedNode } from './setup/node-rename.ts';
 import type { Prepared } from './setup/prepare.ts';
 import { type StartedWorker, startWorkers, waitForWorkers } from './workers.ts';
 
-/** Every process must then restart, with the node's new address. */
+/** Every process must then restart, in order to serve that network. */
 export const gainsNodeNetwork = ({ settings, previous }: Prepared): boolean =>
   settings?.nodeCidr !== undefined && previous?.nodeCidr === undefined;
 
@@ -30,15 +29,15 @@ export async function startComponents(
   progress: Progress,
   workerNodes = workersOf(installation.paths, installation.settings),
 ): Promise<boolean> {
-  const { paths, components, settings } = installation;
+  const { paths, components } = installation;
   const isMoving = gainsNodeNetwork(installation);
   claimRunDir(paths);
   // The agent first: it needs the server to shut down cleanly.
   for (const component of components.toReversed()) {
     const { mode } = await componentState(paths, component);
     if (mode !== 'orphaned' && !(isMoving && mode !== 'stopped')) continue;
-    if (isMoving && settings && component === 'agent')
-      for (const line of describeAddressMove(paths, settings)) progress.say(line);
+    if (isMoving && component === 'agent')
+      progress.say('Restarting Skiff with a network for further nodes. Containers keep running.');
     await stopComponent(paths, component);
   }
   let startedAny = false;

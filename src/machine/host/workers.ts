@@ -16,6 +16,7 @@ import { markWorkerDir, workerDirNames, workersDir } from '../data-dir/worker-di
 import { ensureNodeAccess } from '../membership/exports.ts';
 import { withClient } from '../pki/connect.ts';
 import { serverUrl } from '../pki/server-url.ts';
+import { SettingValues } from '../settings/values.ts';
 import { selectedScript } from '../supervisor/builds.ts';
 import type { Installation } from '../supervisor/installation.ts';
 import type { Launch } from '../supervisor/launch-record.ts';
@@ -32,9 +33,14 @@ import { type Start, StartError, waitUntilNodeReady } from './readiness.ts';
 import { tearDownNode } from './teardown/node-teardown.ts';
 
 export function workerLaunch(cluster: ClusterPaths, settings: ClusterSettings, node: WorkerNode): Launch {
+  // The machine's external address leads to its first node.
+  const agentFlags = new SettingValues(settings.agentFlags).without('node-external-ip').flags;
   return {
     // A worker has its own network namespace, so it can use the standard ports.
-    args: componentArgs({ ...settings, ordinal: 0, nodeName: node.name, nodeIp: node.addresses.join() }, 'agent'),
+    args: componentArgs(
+      { ...settings, agentFlags, ordinal: 0, nodeName: node.name, nodeIp: node.addresses.join() },
+      'agent',
+    ),
     cwd: '/',
     script: selectedScript(cluster.dataDir),
     worker: {
@@ -68,7 +74,7 @@ export async function startWorkers(cluster: Installation, nodes: readonly Worker
     if (mode === 'orphaned') await stopComponent(node.paths, 'agent');
     if (mode === 'orphaned' || mode === 'stopped') stopped.push(node);
   }
-  const server = serverUrl({ address: network.firstNodeIps[0] ?? '', port: settings.securePort });
+  const server = serverUrl({ address: network.firstNodeIps[0] ?? network.serverAddress, port: settings.securePort });
   const { ca = '' } = loadKubeconfig(paths.adminKubeconfig);
   await Promise.all([
     provisionWorkers(paths, network, stopped, settings.securePort),

@@ -10,9 +10,9 @@ import type { Description } from './description.ts';
 
 /** With these, copies would share addresses, a store, files that they write, or credentials. */
 const OF_THE_ORIGINAL = [
-  /^(bind|advertise|floating|registry-bind|proxy-healthz-bind|proxy-metrics-bind)-address$/,
+  /^(bind|advertise|external|floating|registry-bind|proxy-healthz-bind|proxy-metrics-bind)-address$/,
   /^(secure|registry|vxlan|wireguard|forward)-port$/,
-  /^(load-balancer-ip-range|node-ip|host-port-addresses|localhost-priority)$/,
+  /^(load-balancer-ip-range|node-(external-)?ip|host-port-addresses|localhost-priority)$/,
   /^(etcd|backup|audit|encryption-provider)-/,
   /^(tls-(cert-file|private-key-file|sni-cert-key)|token-auth-file|(requestheader-)?client-ca-file)$/,
   /^service-account-(signing-)?key-file$/,

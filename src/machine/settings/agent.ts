@@ -5,7 +5,7 @@ import { kubeletSettings } from './kubelet.ts';
 import { MAX_ORDINAL } from './model/ordinal.ts';
 import { reasons } from './model/reasons.ts';
 import { section } from './model/setting.ts';
-import { oneOf, repeated, type SettingType, text } from './model/types.ts';
+import { externalIPs, oneOf, repeated, type SettingType, text } from './model/types.ts';
 import { formatPortForward, parseHostPathAlias, parseNodeFlag, parsePortForward } from './node-values.ts';
 
 const localhostPriority: SettingType = {
@@ -31,6 +31,11 @@ const nodeSettings = section(undefined, 'node', {
     value: 'address',
     help: 'IP address of this node, or one per IP family',
     default: 'that of the default route',
+  },
+  'node-external-ip': {
+    type: externalIPs,
+    help: 'Public IP address of this machine behind 1:1 NAT, or one per IP family',
+    upHeading: 'Networking:',
   },
   'cluster-cidr': {
     type: text,

@@ -4,6 +4,8 @@ import type { Run } from '../../lib/process/run.ts';
 
 /** Marks routes as Skiff's (`ip route ... proto 153`). */
 export const ROUTE_PROTOCOL = '153';
+/** Of the route over the path that is not in use. Only probes take it, by naming its link. */
+export const STANDBY_METRIC = 2048;
 export const KUBE_ROUTER_PROTOCOL = '17';
 
 export interface Link {
@@ -40,6 +42,8 @@ export interface Route {
   readonly skiff: boolean;
   /** One of kube-router's routes to other nodes, which stay after it is uninstalled. */
   readonly kubeRouter?: true;
+  /** Skiff's, with STANDBY_METRIC. */
+  readonly standby?: true;
   readonly device?: string;
   readonly gateway?: string;
   readonly source?: string;
@@ -88,6 +92,7 @@ interface RouteJson {
   readonly via?: { readonly host: string };
   readonly nexthops?: readonly { readonly gateway?: string; readonly dev?: string }[];
   readonly prefsrc?: string;
+  readonly metric?: number;
   readonly metrics?: readonly { readonly mtu?: number }[];
 }
 
@@ -140,6 +145,7 @@ function toRoute(route: RouteJson, family: IPFamily): Route {
     table: TABLES[table] ?? table,
     skiff: protocol === ROUTE_PROTOCOL,
     ...(protocol === KUBE_ROUTER_PROTOCOL && TABLES[table] === 'main' && { kubeRouter: true }),
+    ...(protocol === ROUTE_PROTOCOL && route.metric === STANDBY_METRIC && { standby: true }),
     device: dev,
     gateway,
     source: prefsrc,
@@ -179,6 +185,10 @@ export const linkToward = ({ routes }: HostState, address: string): string | und
   routes
     .filter(({ table, cidr }) => table === 'main' && rangeContains(cidr, address))
     .sort((a, b) => prefixLength(b.cidr) - prefixLength(a.cidr))[0]?.device;
+
+/** The pod CIDRs whose traffic goes through the VXLAN interface. */
+export const tunnelledRanges = ({ routes }: HostState, tunnel: string): string[] =>
+  routes.flatMap(({ skiff, standby, device, cidr }) => (skiff && !standby && device === tunnel ? cidr : []));
 
 /** The ptp plugin names the host end of a pod's veth pair "veth" and eight hex digits. */
 export const isPodLinkName = (name = ''): boolean => /^veth[0-9a-f]{8}$/.test(name);

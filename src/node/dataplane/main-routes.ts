@@ -6,6 +6,7 @@ export interface RouteJson {
   readonly dst: string;
   readonly dev?: string;
   readonly gateway?: string;
+  readonly protocol?: string;
 }
 
 /** The routes of the main table that match `selector`, such as "default". */

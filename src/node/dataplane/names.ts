@@ -6,7 +6,7 @@ export interface KernelNames {
   readonly table: string;
   /** Network interface that holds the routes of the service and pod ranges; at most 15 characters. */
   readonly device: string;
-  /** VXLAN interface, present while some node is reached through it. */
+  /** VXLAN interface, present while some node is or may be reached through it. */
   readonly tunnel: string;
   /** See `nodeBridgeName`. */
   readonly nodeBridge: string;
@@ -48,6 +48,12 @@ export interface VxlanIdentity {
   /** VXLAN network identifier, 24 bits. */
   readonly vni: number;
 }
+
+/**
+ * Where an agent answers other nodes' probes, on its pod gateways. The numbers differ, because the socket handover of every
+ * release takes a UDP and a TCP socket on one port for cluster DNS.
+ */
+export const PATH_PROBE_PORTS = { udp: 10_064, tcp: 10_065 } as const;
 
 /** Conntrack mark bits of the cluster's own connections. Two bits, so that a VPN's mark is unlikely to contain them. */
 export const CLUSTER_TRAFFIC_MARK = '0x10001000';

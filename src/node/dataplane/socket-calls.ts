@@ -9,6 +9,7 @@ export const SOCK_FLAGS = 0o4000 | 0o2000000; // SOCK_NONBLOCK, SOCK_CLOEXEC
 /** Socket options, as level and name. */
 export const SO_REUSEADDR = [1, 2] as const;
 export const SO_REUSEPORT = [1, 15] as const;
+export const SO_BINDTODEVICE = [1, 25] as const;
 export const IPV6_V6ONLY = [41, 26] as const;
 /** sizeof(struct sockaddr_storage) */
 export const ADDRESS_BYTES = 128;
@@ -21,6 +22,7 @@ const loadLibc = () => ({
   socket: libcFunction('int socket(int, int, int)'),
   getsockname: libcFunction('int getsockname(int, void *, void *)'),
   bind: libcFunction('int bind(int, const void *, int)'),
+  sendto: libcFunction('long sendto(int, const void *, size_t, int, const void *, int)'),
   setns: libcFunction('int setns(int, int)'),
 });
 let loaded: ReturnType<typeof loadLibc> | undefined;

@@ -263,6 +263,7 @@ function createNodeAgent(
       hostname: options.nodeName,
       addresses: core.nodeIPs,
       labels: { ...emulation?.nodeLabels, ...options.nodeLabels },
+      externalIPs: options.externalIPs,
       port,
       config: options.config,
       machine: core.machine(),

@@ -22,6 +22,7 @@ export interface KubeletOptions {
   readonly nodeName: string;
   /** Addresses of the node, the first for InternalIP and hostIP. */
   readonly nodeIPs: readonly string[];
+  readonly externalIPs?: readonly string[];
   readonly nodeLabels?: Readonly<Record<string, string>>;
   readonly config: KubeletConfig;
   readonly credentialProviders?: readonly Provider[];

@@ -120,7 +120,15 @@ describe('routes to other nodes', () => {
     await settle();
     expect(changes).toBe(3);
     const peers = [{ podCIDRs: ['10.244.1.0/24'], addresses: ['192.0.2.22'] }];
-    expect(view.current()).toEqual({ podCIDRs: ['10.244.0.0/24'], zone: 'z', serviceCIDRs: [], peers });
+    expect(view.current()).toEqual({
+      readyPeers: [],
+      peerExternalIPs: [],
+      isExcludedFromBalancers: false,
+      podCIDRs: ['10.244.0.0/24'],
+      zone: 'z',
+      serviceCIDRs: [],
+      peers,
+    });
     view.stop();
     cluster.informers.stop();
     expect(clock.pending).toBe(0);

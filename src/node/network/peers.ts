@@ -1,11 +1,14 @@
 import { isSimulated } from '../../kube/api/contracts/simulated-usage.ts';
 import type { Node } from '../../kube/api/core/v1.gen.ts';
-import { canonicalAddress, familyOf, familyOfRange, rangeContains, rangesContain } from '../../lib/net/ip.ts';
+import { nodeAddresses } from '../../kube/api/helpers/node-addresses.ts';
+import { familyOf, familyOfRange, rangeContains, rangesContain } from '../../lib/net/ip.ts';
 import {
   baseAddress,
   canonicalRange,
   type HostState,
+  hasAddress,
   isPodLinkName,
+  linkToward,
   prefixLength,
   type Route,
 } from '../dataplane/host-state.ts';
@@ -23,11 +26,7 @@ export const podCIDRsOf = ({ spec }: Node): string[] =>
 /** Undefined for simulated nodes, which have no pods to reach. */
 export function peerOf(node: Node): Peer | undefined {
   if (isSimulated(node)) return undefined;
-  const internal = (node.status.addresses ?? []).filter(({ type }) => type === 'InternalIP');
-  const addresses = ['IPv4', 'IPv6'].flatMap(
-    (family) => internal.find(({ address }) => familyOf(address) === family)?.address ?? [],
-  );
-  return { podCIDRs: podCIDRsOf(node), addresses: addresses.map(canonicalAddress) };
+  return { podCIDRs: podCIDRsOf(node), addresses: nodeAddresses(node, 'InternalIP') };
 }
 
 /** The other nodes, sorted by name. */
@@ -45,11 +44,18 @@ export type PeerPath =
   /** The host has no route to the peer, as while a link is down. The CIDR's existing route is kept. */
   | { readonly type: 'unreachable' };
 
+/** The two ways to a pod CIDR on a shared link. Probes choose between them. */
+export interface PathChoice {
+  readonly via: string;
+  readonly link: string;
+  readonly remote: string;
+}
+
 export interface LocalNode {
   /** The first one carries VXLAN packets. */
   readonly nodeIPs: readonly string[];
   readonly clusterCIDRs: readonly string[];
-  /** For networks that drop packets with pod addresses even within a subnet, as most clouds do. */
+  /** Also within a subnet. */
   readonly alwaysEncapsulate?: boolean;
 }
 
@@ -85,6 +91,29 @@ export function choosePaths(host: HostState, local: LocalNode, peers: readonly P
     }
   }
   return paths;
+}
+
+/** The direct `paths` that may not work, such as through a cloud's subnet that drops packets with pod addresses. */
+export function findChoices(
+  host: HostState,
+  local: LocalNode & { readonly nodeBridge: string },
+  peers: readonly Peer[],
+  paths: ReadonlyMap<string, PeerPath>,
+): Map<string, PathChoice> {
+  const underlay = { ...host, routes: host.routes.filter(({ skiff, device }) => !skiff && !isPodLinkName(device)) };
+  const bridge = host.links.find(({ name }) => name === local.nodeBridge);
+  // Nothing filters this machine's bridge, but its workers reach the host's other IPv6 addresses only through VXLAN.
+  const isOnBridge = (via: string) =>
+    familyOf(via) === 'IPv4' || local.nodeIPs.some((ip) => familyOf(ip) === 'IPv6' && hasAddress(bridge, ip));
+  const choices = new Map<string, PathChoice>();
+  for (const [cidr, tunnel] of choosePaths(host, { ...local, alwaysEncapsulate: true }, peers)) {
+    const direct = paths.get(cidr);
+    if (direct?.type !== 'direct' || tunnel.type !== 'vxlan') continue;
+    const link = linkToward(underlay, direct.via);
+    if (link && !(link === local.nodeBridge && isOnBridge(direct.via)))
+      choices.set(cidr, { via: direct.via, link, remote: tunnel.remote });
+  }
+  return choices;
 }
 
 /** Direct routes need an Ethernet link: a VPN's link does not carry pod addresses that the VPN does not know. */

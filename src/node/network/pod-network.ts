@@ -1,16 +1,25 @@
 import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
 import { ignoreErrno } from '../../lib/errors/errno.ts';
+import { messageOf } from '../../lib/errors/message-of.ts';
 import { familiesOf, familyOf, familyOfRange, type IPFamily, rangesContain } from '../../lib/net/ip.ts';
 import type { Run } from '../../lib/process/run.ts';
-import { gatewayOf, type HostState, isPodLinkName, podLinks, readHostState } from '../dataplane/host-state.ts';
+import {
+  gatewayOf,
+  type HostState,
+  isPodLinkName,
+  podLinks,
+  readHostState,
+  tunnelledRanges,
+} from '../dataplane/host-state.ts';
 import { tunnelMtu, uplinkMtu, WIREGUARD_OVERHEAD } from '../dataplane/mtu.ts';
 import { type KernelNames, kernelNames, type VxlanIdentity } from '../dataplane/names.ts';
 import { runBatch } from './batch.ts';
 import { removeCniConfig, writeCniConfig } from './cni.ts';
 import { enableForwarding, requireIPv6 } from './forwarding.ts';
-import { choosePaths, type Peer, type PeerPath } from './peers.ts';
+import { type PathPlan, PathTable } from './path-table.ts';
+import type { Peer } from './peers.ts';
 import { probePodLink } from './pod-link-probe.ts';
-import { leasesDir, type NetworkPaths, readNetworkRecord, writeNetworkRecord } from './record.ts';
+import { leasesDir, type NetworkPaths, type NetworkRecord, readNetworkRecord, writeNetworkRecord } from './record.ts';
 import { planRouting, type Routing, routingConflict } from './routing.ts';
 import { Sysctls } from './sysctl.ts';
 import { planTunnel, readTunnelState, vxlanOverhead } from './vxlan.ts';
@@ -26,6 +35,8 @@ export interface PodNetworkOptions {
   readonly externalPodNetwork?: boolean;
   /** Only stored in the network record. */
   readonly externalProxy?: boolean;
+  /** A further node of its machine, in a network namespace. */
+  readonly isWorker?: boolean;
   readonly run: Run;
   /** A pod's veth is gone: its sandbox was stopped, or another program deleted the link. */
   readonly onPodLinkLost?: (address: string) => void;
@@ -49,11 +60,16 @@ export interface PodNetworkState {
   readonly peers?: readonly Peer[];
   /** Only stored in the network record. */
   readonly dnsDisabled?: boolean;
+  /** Only stored in the network record. */
+  readonly readyPeers?: NetworkRecord['readyPeers'];
 }
 
 /** The node's links, routes, sysctls and CNI configuration. Each sync compares with what the host has now. */
 export class PodNetwork {
   readonly sysctls: Sysctls;
+  readonly peerPaths: PathTable;
+  /** Why VXLAN cannot replace a direct route, as of the last sync. */
+  standbyFailure: string | undefined;
   readonly #options: PodNetworkOptions;
   readonly #names: KernelNames;
   readonly #families: readonly IPFamily[];
@@ -68,6 +84,7 @@ export class PodNetwork {
     this.#options = options;
     this.sysctls = new Sysctls(options.paths.cniStateDir, options.sysctlRoot);
     this.#names = kernelNames(options.paths.clusterId);
+    this.peerPaths = new PathTable(this.#names, options.isWorker ?? false);
     this.#families = familiesOf(options.clusterCIDRs);
   }
 
@@ -123,7 +140,13 @@ export class PodNetwork {
     const { paths, clusterCIDRs, serviceCIDRs, externalPodNetwork, externalProxy, run } = this.#options;
     const parts = { 'pod-network': externalPodNetwork, proxy: externalProxy, dns: wanted.dnsDisabled };
     const disabled = Object.entries(parts).flatMap(([name, off]) => (off ? [name] : []));
-    await writeNetworkRecord(paths.cniStateDir, { clusterCIDRs, serviceCIDRs, podCIDRs: this.#podCIDRs, disabled });
+    await writeNetworkRecord(paths.cniStateDir, {
+      clusterCIDRs,
+      serviceCIDRs,
+      podCIDRs: this.#podCIDRs,
+      disabled,
+      readyPeers: wanted.readyPeers,
+    });
     for (const [address, link] of this.#announced) this.#pods.set(address, link);
     this.#announced.clear();
     const host = await readHostState(run);
@@ -132,17 +155,22 @@ export class PodNetwork {
     await this.setPodLinkSysctl('forwarding', '1');
     const { nodeIPs, podRouting } = wanted;
     const peers = externalPodNetwork || (wanted.peers && podRouting === 'wireguard') ? [] : wanted.peers;
-    const peerPaths =
-      peers && choosePaths(host, { clusterCIDRs, nodeIPs, alwaysEncapsulate: podRouting === 'vxlan' }, peers);
+    const plan =
+      peers && this.peerPaths.plan(host, { clusterCIDRs, nodeIPs, alwaysEncapsulate: podRouting === 'vxlan' }, peers);
     let tunnelChanged = true;
     try {
-      tunnelChanged = await this.#syncTunnel(host, wanted, peerPaths);
+      tunnelChanged = await this.#syncTunnel(host, wanted, plan);
+      this.standbyFailure = undefined;
+    } catch (error) {
+      // Direct routes also work on a kernel without VXLAN.
+      if (!plan?.choices.size || plan.paths.values().some(({ type }) => type === 'vxlan')) throw error;
+      this.standbyFailure = messageOf(error);
     } finally {
       // A tunnel failure must not block the other routes. A recreated tunnel has lost its routes, so read them again.
       const current = tunnelChanged ? await readHostState(run) : host;
-      await runBatch(run, 'ip', planRouting(current, { ...this.#routing(wanted), paths: peerPaths }));
+      await runBatch(run, 'ip', planRouting(current, { ...this.#routing(wanted), ...plan }));
     }
-    const unreachable = [...(peerPaths ?? [])].filter(([, { type }]) => type === 'unreachable').map(([cidr]) => cidr);
+    const unreachable = [...(plan?.paths ?? [])].filter(([, { type }]) => type === 'unreachable').map(([cidr]) => cidr);
     if (unreachable.length > 0) {
       throw new Error(
         `no route to the node of ${unreachable.slice(0, 5).join(', ')}: check the host's network, and --node-ip on both nodes`,
@@ -176,7 +204,7 @@ export class PodNetwork {
   async #syncTunnel(
     host: HostState,
     { nodeIPs, podRouting = 'auto', podMtu, vxlanPort }: PodNetworkState,
-    paths: ReadonlyMap<string, PeerPath> | undefined,
+    { paths, choices }: Partial<PathPlan> = {},
   ): Promise<boolean> {
     const { clusterCIDRs, vxlan, run } = this.#options;
     const { tunnel: name } = this.#names;
@@ -188,14 +216,19 @@ export class PodNetwork {
     const underlayMtu = uplinkMtu(host, nodeIPs);
     const overhead = podRouting === 'wireguard' ? WIREGUARD_OVERHEAD : vxlanOverhead(localIP);
     const mtu = podMtu ?? tunnelMtu(underlayMtu, overhead, clusterCIDRs);
+    const isUsed = remotes.size > 0;
+    for (const [cidr, { remote }] of choices ?? []) remotes.set(cidr, remote);
     // While a link is down it is unknown whether the tunnel will be needed.
     const unknown = !paths || (remotes.size === 0 && [...paths.values()].some(({ type }) => type === 'unreachable'));
-    this.#mtu = podRouting !== 'auto' || remotes.size > 0 || (unknown && link) ? mtu : (podMtu ?? underlayMtu);
+    const wasUsed = tunnelledRanges(host, name).length > 0;
+    this.#mtu = podRouting !== 'auto' || isUsed || (unknown && wasUsed) ? mtu : (podMtu ?? underlayMtu);
     if (unknown) return false;
     const tunnel = { ...vxlan, port: vxlanPort ?? vxlan.port, name, localIP, mtu, gateways: this.gateways, remotes };
     const plan = planTunnel(await readTunnelState(run, link), tunnel);
     await runBatch(run, 'ip', plan.ip);
     await runBatch(run, 'bridge', plan.bridge);
+    // Loose, which overrides a strict "all": probes, and a peer that changes its path first, arrive off the route.
+    if (choices?.size) await this.#setLinkSysctl(name, 'rp_filter', '2');
     return plan.ip.length > 0;
   }
 
@@ -230,11 +263,13 @@ export class PodNetwork {
   /** An IPv4 setting. Not saved for teardown: the links go with their pods. */
   async setPodLinkSysctl(setting: 'forwarding' | 'route_localnet', value: '0' | '1'): Promise<void> {
     for (const [address, link] of this.#pods) {
-      if (familyOf(address) !== 'IPv4') continue;
-      const name = `net/ipv4/conf/${link}/${setting}`;
-      const current = await this.sysctls.get(name).catch(ignoreErrno('ENOENT'));
-      if (current !== undefined && current !== value)
-        await this.sysctls.write(name, value).catch(ignoreErrno('ENOENT'));
+      if (familyOf(address) === 'IPv4') await this.#setLinkSysctl(link, setting, value);
     }
+  }
+
+  async #setLinkSysctl(link: string, setting: string, value: string): Promise<void> {
+    const name = `net/ipv4/conf/${link}/${setting}`;
+    const current = await this.sysctls.get(name).catch(ignoreErrno('ENOENT'));
+    if (current !== undefined && current !== value) await this.sysctls.write(name, value).catch(ignoreErrno('ENOENT'));
   }
 }

@@ -10,6 +10,7 @@ import { jsonParse } from '../../lib/json-parse.ts';
 export interface ProbeTargets {
   /** Absent: not probed. */
   readonly service?: { readonly host: string; readonly port: number };
+  readonly peers?: readonly { readonly host: string; readonly port: number }[];
   readonly dns?: { readonly server: string; readonly name: string; readonly expected: string };
 }
 
@@ -17,7 +18,7 @@ export interface ProbeTargets {
 export type ProbeRequest = ProbeTargets & { readonly pod: string };
 
 /** For each probe: "" if it succeeded, else the error. */
-export type ProbeErrors = Readonly<Record<'pod' | 'service' | 'dns', string>>;
+export type ProbeErrors = Readonly<Record<'pod' | 'service' | 'dns', string>> & { readonly peers: readonly string[] };
 
 const PORT = 8080;
 const TIMEOUT_MS = 1000;
@@ -50,12 +51,13 @@ async function errorOf<Target>(probe: (target: Target) => Promise<unknown>, targ
 }
 
 async function answer(request: ProbeRequest): Promise<void> {
-  const [pod, service, dns] = await Promise.all([
+  const [pod, service, dns, ...peers] = await Promise.all([
     errorOf(open, { host: request.pod, port: PORT }),
     errorOf(open, request.service),
     errorOf(lookUp, request.dns),
+    ...(request.peers ?? []).map((peer) => errorOf(open, peer)),
   ]);
-  process.stdout.write(`${JSON.stringify({ pod, service, dns } satisfies ProbeErrors)}\n`);
+  process.stdout.write(`${JSON.stringify({ pod, service, dns, peers } satisfies ProbeErrors)}\n`);
 }
 
 createServer((socket) => socket.destroy()).listen(PORT, () => process.stdout.write('listening\n'));

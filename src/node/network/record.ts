@@ -20,6 +20,8 @@ export interface NetworkRecord {
   readonly podCIDRs: readonly string[];
   /** What the node does not run: "pod-network", "proxy", "dns". `skiff status` skips their probes. */
   readonly disabled: readonly string[];
+  /** The other nodes that `skiff status` probes. */
+  readonly readyPeers?: readonly { readonly name: string; readonly podCIDRs: readonly string[] }[];
 }
 
 const FILE = 'network.json';
@@ -31,6 +33,7 @@ const encode = (record: NetworkRecord) => ({
   serviceCIDR: record.serviceCIDRs.join(),
   podCIDR: record.podCIDRs.join(),
   disabled: record.disabled,
+  readyPeers: record.readyPeers,
   bootId: bootId(),
 });
 
@@ -41,6 +44,11 @@ function decode(fields: Fields): NetworkRecord | undefined {
     serviceCIDRs: rangesOf('serviceCIDR'),
     podCIDRs: rangesOf('podCIDR'),
     disabled: fields.has('disabled') ? fields.strings('disabled') : [],
+    ...(fields.has('readyPeers') && {
+      readyPeers: fields
+        .objects('readyPeers')
+        .map((peer) => ({ name: peer.string('name'), podCIDRs: peer.strings('podCIDRs') })),
+    }),
   };
   const isValid =
     fields.string('bootId') === bootId() && record.clusterCIDRs.length > 0 && record.serviceCIDRs.length > 0;

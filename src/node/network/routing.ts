@@ -9,8 +9,10 @@ import {
   otherClusterLinks,
   ROUTE_PROTOCOL,
   type Route,
+  STANDBY_METRIC,
+  tunnelledRanges,
 } from '../dataplane/host-state.ts';
-import type { PeerPath } from './peers.ts';
+import type { PathChoice, PeerPath } from './peers.ts';
 
 /** The links, addresses and routes that a node should have. Lists have at most one entry per family, except `serviceCIDRs`. */
 export interface Routing {
@@ -25,6 +27,8 @@ export interface Routing {
   readonly gateways?: readonly string[];
   /** By the other nodes' pod CIDRs. Absent while Nodes are not listed: then no route is deleted. */
   readonly paths?: ReadonlyMap<string, PeerPath>;
+  /** These CIDRs also get a standby route over their other path. */
+  readonly choices?: ReadonlyMap<string, PathChoice>;
   /** Local pod address to host veth. */
   readonly pods?: ReadonlyMap<string, string>;
   /** Limits direct routes too, so that running pods with a larger MTU keep working on a narrow path. */
@@ -45,7 +49,7 @@ const MARKED = `proto ${ROUTE_PROTOCOL}`;
  */
 export function planRouting(host: HostState, wanted: Routing): string[] {
   const routes = Map.groupBy(
-    host.routes.filter(({ table }) => table === 'main'),
+    host.routes.filter(({ table, standby }) => table === 'main' && !standby),
     ({ cidr }) => cidr,
   );
   const has = (cidr: string, matches: (route: Route) => boolean) => routes.get(cidr)?.some(matches) ?? false;
@@ -70,7 +74,9 @@ export function planRouting(host: HostState, wanted: Routing): string[] {
   commands.push(...planPodLinks(host, wanted, (cidr) => routes.has(cidr)));
 
   if (!paths) return commands;
-  for (const route of host.routes.filter(({ skiff }) => skiff)) {
+  const standby = planStandbyRoutes(host, wanted);
+  commands.push(...standby.before);
+  for (const route of host.routes.filter(({ skiff, standby }) => skiff && !standby)) {
     const stale = route.gateway
       ? rangesContain(clusterCIDRs, baseAddress(route.cidr)) && !paths.has(route.cidr)
       : route.device === device && !wanted.serviceCIDRs.includes(route.cidr);
@@ -81,13 +87,35 @@ export function planRouting(host: HostState, wanted: Routing): string[] {
     const via = path.type === 'direct' ? path.via : gatewayOf(cidr);
     const mtu = path.type === 'direct' ? wanted.podMtu : undefined;
     if (has(cidr, (route) => !route.skiff || (route.gateway === via && route.mtu === mtu))) continue;
+    // IPv6 refuses an "onlink" gateway that is routed through another link.
+    if (path.type === 'vxlan' && familyOfRange(cidr) === 'IPv6' && routes.has(cidr))
+      commands.push(`route del ${cidr} ${MARKED}`);
     // IPv6 forwarding heeds only a locked MTU. In IPv4 the lock would turn path MTU discovery off.
     const limit = mtu ? ` mtu ${familyOfRange(cidr) === 'IPv6' ? 'lock ' : ''}${mtu}` : '';
     commands.push(
       `route replace ${cidr} via ${via}${path.type === 'vxlan' ? ` dev ${wanted.tunnel} onlink` : limit} ${MARKED}`,
     );
   }
-  return commands;
+  return [...commands, ...standby.after];
+}
+
+/** The commands for before and after those of the routes in use. */
+function planStandbyRoutes(host: HostState, { tunnel, clusterCIDRs, paths, choices }: Routing) {
+  const suffix = `metric ${STANDBY_METRIC} ${MARKED}`;
+  const own = host.routes.filter(({ standby, cidr }) => standby && rangesContain(clusterCIDRs, baseAddress(cidr)));
+  const present = new Map(own.map((route) => [route.cidr, route]));
+  const inUse = new Set(tunnelledRanges(host, tunnel));
+  const hasTunnel = host.links.some(({ name, up }) => name === tunnel && up);
+  // A direct one would keep IPv6 from restoring a lost route through the tunnel.
+  const stale = own.filter(({ cidr, gateway }) => !choices?.has(cidr) || (gateway && !inUse.has(cidr)));
+  for (const { cidr } of stale) present.delete(cidr);
+  const after = [...(choices ?? [])].flatMap(([cidr, { via }]) => {
+    const route = present.get(cidr);
+    if (paths?.get(cidr)?.type === 'vxlan')
+      return route?.gateway === via ? [] : `route replace ${cidr} via ${via} ${suffix}`;
+    return !hasTunnel || route?.device === tunnel ? [] : `route replace ${cidr} dev ${tunnel} ${suffix}`;
+  });
+  return { before: stale.map(({ cidr }) => `route del ${cidr} ${suffix}`), after };
 }
 
 /** Restores what the ptp plugin set up on the host's side. */

@@ -94,7 +94,7 @@ export function baseFragment(family: IPFamily, node: NodeInfo): Fragment {
     ...(node.useEndpointMaps ? endpointMapDeclarations(family) : []),
   ]);
   const elements = new Map<string, string>();
-  for (const nodeIP of node.nodeIPs) {
+  for (const nodeIP of [...node.nodeIPs, ...(node.externalIPs ?? [])]) {
     if (familyOf(nodeIP) === family && !isLoopback(nodeIP)) elements.set(elementKey('nodeport-ips', nodeIP), '');
   }
   return { chains, sets, elements };

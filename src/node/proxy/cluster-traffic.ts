@@ -1,6 +1,6 @@
 import { familyOf, type IPFamily, joinHostPort } from '../../lib/net/ip.ts';
 import { type Chain, elementKey, type Fragment } from '../dataplane/fragment.ts';
-import { MASQUERADE_MARK, type VxlanIdentity } from '../dataplane/names.ts';
+import { kernelNames, MASQUERADE_MARK, type VxlanIdentity } from '../dataplane/names.ts';
 import { type NodeInfo, podRangeOf } from './node-info.ts';
 import { onReversePath } from './route-lookups.ts';
 import { syntaxOf } from './syntax.ts';
@@ -20,6 +20,7 @@ export function clusterTrafficFragment(
   if (!podRange) return undefined;
   const { ip, address } = syntaxOf[family];
   const vxlan = node.vxlan && matchVxlan(node.vxlan);
+  const { tunnel } = node.names ?? kernelNames();
   const fromPods = `${ip} saddr ${podRange} ${onReversePath(family, node)}`;
   const inbound = [
     // From local pods. The interface keeps a neighbour from claiming a pod's address.
@@ -27,6 +28,8 @@ export function clusterTrafficFragment(
     // To pods: from other nodes' pods, and from nodes.
     `${ip} daddr ${podRange} ${fromPods}`,
     `${ip} daddr ${podRange} ${ip} saddr @peer-ips`,
+    // Also while the route back is still direct. Only nodes can send into the tunnel.
+    ...(vxlan ? [`${ip} daddr ${podRange} ${ip} saddr ${podRange} iifname "${tunnel}"`] : []),
   ];
   const translated = [
     `ct status dnat ${ip} daddr ${podRange}`,

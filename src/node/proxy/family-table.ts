@@ -60,7 +60,7 @@ export class FamilyTable {
       const ports = portsOf(key).map((port) => withDnsPort(port, node));
       const fragment = ports.length > 0 ? serviceFragment(family, ports, node) : undefined;
       fragments.set(key, fragment);
-      frontends.set(key, serviceFrontends(ports, node.nodeIPs));
+      frontends.set(key, serviceFrontends(ports, [...node.nodeIPs, ...(node.externalIPs ?? [])]));
       for (const selector of fragment?.selectors ?? []) selectors.add(selector);
     }
     const services = [...fragments];

@@ -7,6 +7,10 @@ import type { NodeTopology } from './topology.ts';
 export interface NodeInfo extends NodeTopology {
   /** Addresses at which node ports answer. Loopback ones are ignored; localhost.ts handles those. */
   readonly nodeIPs: readonly string[];
+  /** From --node-external-ip. */
+  readonly externalIPs?: readonly string[];
+  readonly peerExternalIPs?: readonly string[];
+  readonly isExcludedFromBalancers?: boolean;
   /** Pod CIDRs of the cluster, at most one per family. Traffic to a Service from outside them is masqueraded. */
   readonly clusterCIDRs: readonly string[];
   readonly serviceCIDRs: readonly string[];

@@ -2,6 +2,7 @@ import { familyOf, type IPFamily } from '../../lib/net/ip.ts';
 import type { Fragment } from '../dataplane/fragment.ts';
 import type { HostPort } from '../dataplane/host-ports.ts';
 import { clusterTrafficFragment } from './cluster-traffic.ts';
+import { hairpinFragment } from './external-ips.ts';
 import { hostPortFragment } from './host-ports.ts';
 import type { Listeners } from './listeners.ts';
 import { LOCALHOST, localhostFragment, localhostPortsOf } from './localhost.ts';
@@ -14,7 +15,8 @@ export const HOST_PORTS = '~host-ports';
 export const PEERS = '~peers';
 export const LISTENERS = '~listeners';
 export const ROUTES = '~routes';
-export const NODE_OWNERS = [HOST_PORTS, PEERS, LISTENERS, ROUTES];
+export const HAIRPIN = '~hairpin';
+export const NODE_OWNERS = [HAIRPIN, HOST_PORTS, PEERS, LISTENERS, ROUTES];
 
 const DNS_PORT = 53;
 
@@ -24,6 +26,8 @@ export class NodeRules {
   podHostPorts: readonly HostPort[] = [];
   peerIPs: readonly string[] = [];
   listeners: Listeners = new Map();
+  /** The ingress proxy's sockets that its node's external address leads to. */
+  hairpinned: Listeners = new Map();
   routes: RouteFacts = { localIPs: [], linksToPods: [] };
   readonly #localhostPorts = new Map<string, readonly string[]>();
 
@@ -45,6 +49,7 @@ export class NodeRules {
     if (dirty.has(ROUTES)) fragments.set(ROUTES, routeFragment(family, node, this.routes));
     if (dirty.has(HOST_PORTS)) fragments.set(HOST_PORTS, hostPortFragment(family, this.hostPorts(family, node), node));
     if (dirty.has(PEERS)) fragments.set(PEERS, clusterTrafficFragment(family, node, this.peerIPs));
+    if (dirty.has(HAIRPIN)) fragments.set(HAIRPIN, hairpinFragment(family, node, this.hairpinned));
     if (family === 'IPv6') return;
     const source = localhostSource(node);
     let changed = dirty.has(LISTENERS);

@@ -2,16 +2,19 @@
  * Decides which ports Services, pods and Gateways get on this node. DNAT precedes socket lookup, so the kernel reports
  * no conflict.
  */
+
 import { grantAdvice, isPortGranted, type PortGrants } from '../../kube/api/contracts/port-grants.ts';
 import type { PortRequest } from '../../kube/component-base/addon.ts';
 import { familyOf, rangesContain } from '../../lib/net/ip.ts';
 import type { HostPort } from '../dataplane/host-ports.ts';
+import { internalAddress } from './external-ips.ts';
 import { type Listeners, portKey } from './listeners.ts';
 import { isLoopback } from './node-info.ts';
 import type { ServicePortInfo } from './service-ports.ts';
 
 export interface NodePorts {
   readonly nodeIPs: readonly string[];
+  readonly externalIPs?: readonly string[];
   /** All of this host's addresses. */
   readonly localIPs: ReadonlySet<string>;
   readonly peerIPs: ReadonlySet<string>;
@@ -45,8 +48,12 @@ function userOf(node: NodePorts, key: string, isBound: (address: string) => bool
   return node.listeners.get(key)?.some(isBound) ? 'a program of the host' : undefined;
 }
 
+/** The address that packets to `address` have when they reach this host. An external one may be on an interface. */
+export const arrivalAddress = (node: NodePorts, address: string): string =>
+  node.localIPs.has(address) ? address : (internalAddress(node, address) ?? address);
+
 const userAt = (node: NodePorts, key: string, address: string) =>
-  userOf(node, key, (bound) => bound === address || isWildcardFor(bound, address));
+  userOf(node, key, (bound) => bound === arrivalAddress(node, address) || isWildcardFor(bound, address));
 
 function refusal({ grants }: NodePorts, { namespace, protocol, port }: Claim, user: string | undefined) {
   if (user === undefined || isPortGranted(grants, namespace, protocol, port)) return undefined;
@@ -55,7 +62,7 @@ function refusal({ grants }: NodePorts, { namespace, protocol, port }: Claim, us
 
 /** Whether the address is another node's. Its traffic gets no DNAT here: only that node knows its host's sockets. */
 export const isPeer = (node: NodePorts, address: string): boolean =>
-  node.peerIPs.has(address) && !node.localIPs.has(address);
+  node.peerIPs.has(address) && !node.localIPs.has(arrivalAddress(node, address));
 
 /**
  * Strips the addresses and node port that a Service port is not allowed to use. `balancerAt` returns the Service whose
@@ -81,13 +88,13 @@ export function guardServicePort(
     const other = balancerAt(address, key);
     if (other !== undefined && other !== service)
       return `${address} port ${port} belongs to the load balancer ${other}`;
-    if (node.localIPs.has(address)) return refusal(node, claim, userAt(node, key, address));
+    if (node.localIPs.has(arrivalAddress(node, address))) return refusal(node, claim, userAt(node, key, address));
     // The control plane may run on machines that are not nodes.
     return refusal(node, claim, node.reserved.get(key) === API_SERVER ? API_SERVER : ETCD.get(key));
   };
+  const ownIPs = [...node.nodeIPs, ...(node.externalIPs ?? [])];
   const mayBalanceAt = (address: string) =>
-    !isPeer(node, address) &&
-    (!node.nodeIPs.includes(address) || passes(refusal(node, claim, userAt(node, key, address))));
+    !isPeer(node, address) && (!ownIPs.includes(address) || passes(refusal(node, claim, userAt(node, key, address))));
   const mayHaveNodePortAt = (address: string) =>
     familyOf(address) !== familyOf(info.clusterIP) ||
     passes(refusal(node, { ...claim, port: nodePort }, userAt(node, portKey(protocol, nodePort), address)));
@@ -95,7 +102,7 @@ export function guardServicePort(
     ...info,
     externalIPs: info.externalIPs.filter((address) => !isPeer(node, address) && passes(externalIPProblem(address))),
     loadBalancerIPs: info.loadBalancerIPs.filter(mayBalanceAt),
-    nodePort: nodePort > 0 && node.nodeIPs.every(mayHaveNodePortAt) ? nodePort : 0,
+    nodePort: nodePort > 0 && ownIPs.every(mayHaveNodePortAt) ? nodePort : 0,
   };
 }
 

@@ -18,12 +18,13 @@ import type { HostPort } from '../dataplane/host-ports.ts';
 import { TRANSACTION_MARKER } from '../dataplane/names.ts';
 import { createNft, deleteTableScript, type Nft } from '../dataplane/nft.ts';
 import type { Plan } from '../dataplane/table.ts';
+import { unlistedBalancerIPs } from './external-ips.ts';
 import { FamilyTable, type TableUpdate } from './family-table.ts';
 import { HealthCheckServers, healthCheckOf } from './health-check.ts';
 import { type Listeners, readListeners } from './listeners.ts';
 import { ProxyMetrics } from './metrics.ts';
 import type { NodeInfo } from './node-info.ts';
-import { HOST_PORTS, LISTENERS, NODE_OWNERS, NodeRules, PEERS, ROUTES } from './node-rules.ts';
+import { HAIRPIN, HOST_PORTS, LISTENERS, NODE_OWNERS, NodeRules, PEERS, ROUTES } from './node-rules.ts';
 import { PublishedPorts } from './published-ports.ts';
 import type { RouteFacts } from './route-lookups.ts';
 import { isProxied, servicePorts, sizeProblem } from './service-ports.ts';
@@ -66,7 +67,19 @@ export interface RunningProxy {
   stop(): Promise<void>;
 }
 
-type NodeChange = Partial<Pick<NodeInfo, 'nodeIPs' | 'zone' | 'serviceCIDRs' | 'dns' | 'hostResolver' | 'vxlan'>>;
+type NodeChange = Partial<
+  Pick<
+    NodeInfo,
+    | 'nodeIPs'
+    | 'zone'
+    | 'serviceCIDRs'
+    | 'dns'
+    | 'hostResolver'
+    | 'vxlan'
+    | 'peerExternalIPs'
+    | 'isExcludedFromBalancers'
+  >
+>;
 
 /** Changes within this interval are batched into one transaction. */
 const MIN_SYNC_MS = 10;
@@ -205,8 +218,9 @@ class ServiceProxy implements RunningProxy {
   }
 
   setNode(change: NodeChange): void {
-    const { nodeIPs, zone, serviceCIDRs, dns, hostResolver, vxlan } = this.#options;
-    const current = { nodeIPs, zone, serviceCIDRs, dns, hostResolver, vxlan };
+    const { nodeIPs, zone, serviceCIDRs, dns, hostResolver, vxlan, peerExternalIPs, isExcludedFromBalancers } =
+      this.#options;
+    const current = { nodeIPs, zone, serviceCIDRs, dns, hostResolver, vxlan, peerExternalIPs, isExcludedFromBalancers };
     if (deepEqual(current, { ...current, ...change })) return;
     this.#options = { ...this.#options, ...change };
     this.resync();
@@ -238,8 +252,9 @@ class ServiceProxy implements RunningProxy {
 
   async reservePorts(requests: readonly PortRequest[]): Promise<readonly PortAnswer[]> {
     if (requests.length > 0) await this.#inputs;
-    const { answers, changed } = this.#published.reserveForIngress(requests, this.#options);
-    if (changed) this.#mark(LISTENERS);
+    const { answers, changed, hairpinned } = this.#published.reserveForIngress(requests, this.#options);
+    this.#nodeRules.hairpinned = hairpinned;
+    if (changed) for (const owner of [LISTENERS, HAIRPIN]) this.#mark(owner);
     return answers;
   }
 
@@ -366,7 +381,10 @@ class ServiceProxy implements RunningProxy {
         const slices = this.#slices.store.byIndex(SERVICE_INDEX, key);
         const problem = service && sizeProblem(service, slices, table.family);
         if (problem) this.#warn(key, 'FailedToProgramService', `cannot program the Service: ${problem}`);
-        const ports = service && !problem ? servicePorts(service, slices, table.family, node.nodeName) : [];
+        const ports =
+          service && !problem
+            ? servicePorts(service, slices, table.family, node.nodeName, unlistedBalancerIPs(service, node))
+            : [];
         return this.#published.servicePorts(key, table.family, ports);
       });
     return this.#tables.map(prepare);

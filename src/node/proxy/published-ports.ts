@@ -10,11 +10,13 @@ import { deepEqual } from '../../kube/schema/json/equal.ts';
 import { getOrCreate } from '../../lib/collections/get-or-create.ts';
 import { looseAddress } from '../../lib/net/ip.ts';
 import type { HostPort } from '../dataplane/host-ports.ts';
+import { unlistedBalancerIPs } from './external-ips.ts';
 import { type Listeners, portKey } from './listeners.ts';
 import { isLoopback, type NodeInfo } from './node-info.ts';
 import { HOST_PORTS, LISTENERS } from './node-rules.ts';
 import {
   API_SERVER,
+  arrivalAddress,
   guardHostPort,
   guardServicePort,
   ingressSocketProblem,
@@ -33,6 +35,8 @@ export interface PublishedPortsOptions {
 }
 
 const BY_BALANCER_IP = 'proxy.balancer IP';
+/** The key of every load balancer in that index. */
+const ANY_IP = '*';
 const balancerIPsOf = (service: Service | undefined): string[] =>
   service?.spec.type === 'LoadBalancer'
     ? (service.status?.loadBalancer?.ingress ?? []).flatMap(({ ip = '' }) => looseAddress(ip) ?? [])
@@ -53,10 +57,13 @@ export class PublishedPorts {
   #ingress: Listeners = new Map();
   #listeners: Listeners = new Map();
   #node: NodePorts | undefined;
+  #info: NodeInfo | undefined;
 
   constructor(options: PublishedPortsOptions) {
     this.#options = options;
-    options.services.addIndex(BY_BALANCER_IP, balancerIPsOf);
+    options.services.addIndex(BY_BALANCER_IP, (service) =>
+      service.spec.type === 'LoadBalancer' ? [ANY_IP, ...balancerIPsOf(service)] : [],
+    );
   }
 
   get isEmpty(): boolean {
@@ -76,7 +83,7 @@ export class PublishedPorts {
     const mustRead = hasNewPorts || dirty.has(LISTENERS);
     if (mustRead) this.#listeners = await this.#options.readListeners();
     const now = this.#snapshot(info, mustRead ? undefined : before?.localIPs);
-    this.#node = now;
+    [this.#node, this.#info] = [now, info];
     const affectsAll =
       !before || !isDeepStrictEqual({ ...before, listeners: undefined }, { ...now, listeners: undefined });
     if (!affectsAll && !mustRead) return;
@@ -110,7 +117,10 @@ export class PublishedPorts {
   }
 
   /** Replaces the ingress proxy's port reservations with the `requests` that are allowed. */
-  reserveForIngress(requests: readonly PortRequest[], info: NodeInfo): { answers: PortAnswer[]; changed: boolean } {
+  reserveForIngress(
+    requests: readonly PortRequest[],
+    info: NodeInfo,
+  ): { answers: PortAnswer[]; changed: boolean; hairpinned: Listeners } {
     const node = this.#snapshot(info, undefined);
     let workloads: Map<string, Workload[]> | undefined;
     const workloadAt = (key: string, address: string | undefined) => {
@@ -126,16 +136,22 @@ export class PublishedPorts {
     );
     const ingress = new Map<string, string[]>();
     const answers = requests.map((request) => {
-      const { protocol, address, port } = request;
-      const refusal = ingressSocketProblem(node, request, workloadAt, ingressPorts);
+      const { protocol, port } = request;
+      const address = request.address && arrivalAddress(node, request.address);
+      const refusal = ingressSocketProblem(node, { ...request, address }, workloadAt, ingressPorts);
       const isLocal = address === undefined || node.localIPs.has(address) || isLoopback(address);
       if (isLocal && refusal === undefined)
         getOrCreate(ingress, portKey(protocol, port), () => []).push(address ?? '::');
-      return { refusal, isRemote: address !== undefined && isPeer(node, address) };
+      return {
+        refusal,
+        isRemote: address !== undefined && isPeer(node, address),
+        ...(address !== request.address && { address }),
+      };
     });
     const changed = !isDeepStrictEqual(ingress, this.#ingress);
     this.#ingress = ingress;
-    return { answers, changed };
+    const isBehindNat = info.externalIPs?.some((ip) => !node.localIPs.has(ip));
+    return { answers, changed, hairpinned: isBehindNat ? ingress : new Map() };
   }
 
   #snapshot(info: NodeInfo, localIPs: ReadonlySet<string> | undefined): NodePorts {
@@ -148,7 +164,8 @@ export class PublishedPorts {
     return {
       nodeIPs,
       localIPs: isCurrent ? localIPs : new Set([...nodeIPs, ...this.#options.localAddresses()]),
-      peerIPs: this.peerIPs,
+      externalIPs: info.externalIPs,
+      peerIPs: info.peerExternalIPs?.length ? new Set([...this.peerIPs, ...info.peerExternalIPs]) : this.peerIPs,
       clusterRanges: [...info.clusterCIDRs, ...info.serviceCIDRs],
       reserved,
       listeners: new Map([...this.#listeners].filter(([key]) => !info.forwardedPorts?.includes(key))),
@@ -195,23 +212,32 @@ export class PublishedPorts {
       (service.spec.ports ?? [])
         .filter(assignedPorts(service))
         .map(({ protocol = 'TCP', port }) => [portKey(protocol, port), keyOf(service)] as const);
+    const info = this.#info;
     const { store } = this.#options.services;
+    const balancersAt = (address: string) => [
+      ...store.byIndex(BY_BALANCER_IP, address),
+      ...(info?.nodeIPs.includes(address)
+        ? store.byIndex(BY_BALANCER_IP, ANY_IP).filter((one) => unlistedBalancerIPs(one, info).includes(address))
+        : []),
+    ];
     return (address, key) =>
-      getOrCreate(byAddress, address, () => new Map(store.byIndex(BY_BALANCER_IP, address).flatMap(portsOf))).get(key);
+      getOrCreate(byAddress, address, () => new Map(balancersAt(address).flatMap(portsOf))).get(key);
   }
 
   /** The host ports, node ports and external IPs on this node, by port. */
-  #workloads({ localIPs }: NodePorts, { externalProxy }: NodeInfo): Map<string, Workload[]> {
+  #workloads({ localIPs }: NodePorts, info: NodeInfo): Map<string, Workload[]> {
     const found = new Map<string, Workload[]>();
     const add = (protocol: string, port: number, workload: Workload) =>
       getOrCreate(found, portKey(protocol, port), () => []).push(workload);
     for (const { protocol, hostIP: address, hostPort, pod } of this.podHostPorts)
       if (!address || (localIPs.has(address) && !isLoopback(address)))
         add(protocol, hostPort, { address, name: `the pod ${pod?.namespace}/${pod?.name}` });
-    for (const service of externalProxy ? [] : this.#options.services.store.list().filter(isProxied)) {
+    for (const service of info.externalProxy ? [] : this.#options.services.store.list().filter(isProxied)) {
       const name = `the Service ${keyOf(service)}`;
       const addresses = new Set((service.spec.externalIPs ?? []).filter((address) => localIPs.has(address)));
+      const [balanced, isAssigned] = [unlistedBalancerIPs(service, info), assignedPorts(service)];
       for (const { protocol = 'TCP', port, nodePort } of service.spec.ports ?? []) {
+        for (const address of isAssigned({ protocol, port }) ? balanced : []) add(protocol, port, { address, name });
         if (nodePort) add(protocol, nodePort, { name });
         for (const address of addresses) add(protocol, port, { address, name });
       }

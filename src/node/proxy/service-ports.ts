@@ -87,6 +87,7 @@ export function servicePorts(
   slices: readonly EndpointSlice[],
   family: IPFamily,
   nodeName: string,
+  unlistedBalancerIPs: readonly string[] = [],
 ): ServicePortInfo[] {
   if (!isProxied(service)) return [];
   const { spec, metadata } = service;
@@ -103,7 +104,7 @@ export function servicePorts(
     externalIPs: ofFamily(spec.externalIPs ?? []),
     // With ipMode Proxy the load balancer targets node ports, so its IP must not be intercepted (KEP-1860).
     loadBalancerIPs: isBalancer
-      ? ofFamily(ingress.map((entry) => (entry.ipMode === 'Proxy' ? undefined : entry.ip)))
+      ? ofFamily([...ingress.map((entry) => (entry.ipMode === 'Proxy' ? undefined : entry.ip)), ...unlistedBalancerIPs])
       : [],
     held: isBalancer && Boolean(metadata.annotations?.[LOAD_BALANCER_NODE_ANNOTATION]),
     sourceRanges: isBalancer ? sourceRangesOf(service, family) : [],

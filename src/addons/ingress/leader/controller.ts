@@ -4,17 +4,15 @@ import { type PolicyRule, rolebindings, roles } from '../../../kube/api/rbac/v1.
 import type { AddonContext } from '../../../kube/component-base/addon.ts';
 import { deepEqual } from '../../../kube/schema/json/equal.ts';
 import { timeSlices } from '../../../lib/async/time-slices.ts';
+import { familyOf } from '../../../lib/net/ip.ts';
 import type { NodeReport, SourceDefinition, Translation } from '../model/source.ts';
 import { type Loop, startLoop } from '../state/loop.ts';
 import { reportsIn, SOURCES_KEY, STATUS, type StatusWatch } from '../state/status.ts';
 import { Translator } from '../state/translator.ts';
 import { GRANT_SELECTION, grantRules, syncGrants } from './grants.ts';
 
-function addressesOf(node: Node): string[] {
-  const ofType = (wanted: string) =>
-    (node.status.addresses ?? []).flatMap(({ type, address }) => (type === wanted ? address : []));
-  return ofType('ExternalIP').length > 0 ? ofType('ExternalIP') : ofType('InternalIP');
-}
+const addressesOf = ({ status }: Node, wanted: string): string[] =>
+  (status.addresses ?? []).flatMap(({ type, address }) => (type === wanted ? address : []));
 
 /** Translates on the leader in order to tell nodes what to run, let them read what routes refer to, and write statuses. */
 export function startController(
@@ -72,9 +70,15 @@ export function startController(
 
   function nodeReports(): NodeReport[] {
     const reports = [...reportsIn(status.get())].sort(([a], [b]) => a.localeCompare(b));
-    return reports.flatMap(([name, report]) => {
+    const ready = reports.flatMap(([name, report]) => {
       const node = nodeInformer.store.get('', name);
-      return node && isNodeReady(node) ? [{ node: name, addresses: addressesOf(node), ...report }] : [];
+      return node && isNodeReady(node) ? [{ node, report }] : [];
+    });
+    // Private addresses beside public ones would end up in public DNS records.
+    const external = new Set(ready.flatMap(({ node }) => addressesOf(node, 'ExternalIP')).map(familyOf));
+    return ready.map(({ node, report }) => {
+      const internal = addressesOf(node, 'InternalIP').filter((address) => !external.has(familyOf(address)));
+      return { node: node.metadata.name, addresses: [...addressesOf(node, 'ExternalIP'), ...internal], ...report };
     });
   }
 
@@ -86,7 +90,7 @@ export function startController(
       onAdd: () => statuses.trigger(),
       onDelete: () => main.trigger(),
       onUpdate(before, node) {
-        if (isNodeReady(before) !== isNodeReady(node) || !deepEqual(addressesOf(before), addressesOf(node)))
+        if (isNodeReady(before) !== isNodeReady(node) || !deepEqual(before.status.addresses, node.status.addresses))
           statuses.trigger();
       },
     }),

@@ -27,6 +27,8 @@ interface ListenerBase {
   readonly port: number;
   /** The port that clients connect to, if it is translated to `port`. Used in redirects and X-Forwarded-Port. */
   readonly externalPort?: number;
+  /** Its only address is a cluster IP, so `port` is closed to other machines. */
+  readonly isPrivate?: boolean;
   /** The addresses of a Service that forwards to this listener. Only `skiff explain route` reads them. */
   readonly externalAddresses?: readonly string[];
   /** Applies to the whole socket. The first listener that has it decides. */

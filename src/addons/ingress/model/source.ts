@@ -63,7 +63,7 @@ export interface References {
 /** What the proxy of a ready node does. */
 export interface NodeReport {
   readonly node: string;
-  /** The node's external IP addresses, or else its internal ones. */
+  /** The node's external IP addresses, and its internal ones in the IP families in which no node has any. */
   readonly addresses: readonly string[];
   /** The sockets that it serves, as `socketKey` names them. */
   readonly sockets: readonly string[];

@@ -13,8 +13,9 @@ import { encodeReport, type ProxyReport, STATUS, type StatusWatch, sourcesIn } f
 import { Translator } from '../state/translator.ts';
 import { yieldToLoadBalancers } from './load-balancer-ports.ts';
 import { MetricsEndpoint } from './metrics-endpoint.ts';
-import { proxyDirOf, udpTableOf } from './names.ts';
+import { privateTableOf, proxyDirOf, udpTableOf } from './names.ts';
 import { NodeNetwork } from './network.ts';
+import { PrivatePorts } from './private-ports.ts';
 import { reserveSockets, retainedSockets } from './reserve-sockets.ts';
 import { UdpProxy } from './udp.ts';
 
@@ -53,6 +54,12 @@ export function startDataPlane(
     changed: loop.trigger,
   });
   const udp = new UdpProxy(udpTableOf(context), run, localAddresses);
+  const privatePorts = new PrivatePorts(privateTableOf(context), run);
+  /** Pods behind another proxy, and the API servers' Service proxy, connect to endpoints. */
+  const directClients = () => [
+    ...context.clusterCidr.split(','),
+    ...endpoints.lookup({ namespace: 'default', name: 'kubernetes', port: 443 }, 'TCP').map(({ address }) => address),
+  ];
   const metrics = new MetricsEndpoint(() => haproxy.metrics(), log);
   let verifiedAt = clock.now();
   let lastFailure = '';
@@ -85,17 +92,20 @@ export function startDataPlane(
     );
     if (clock.now() - verifiedAt >= RECHECK_MS) {
       verifiedAt = clock.now();
-      await udp.verify();
+      await Promise.all([udp.verify(), privatePorts.verify()]);
     }
+    const closed = tcp.flatMap(({ port, listeners }) => (listeners.some(({ isPrivate }) => isPrivate) ? port : []));
     const reports = await Promise.all([
       attempt(tcp, () =>
-        haproxy.apply({ sockets: tcp, endpoints: endpoints.lookup, network, accessLog: settings.accessLog }),
+        privatePorts.guard(closed, directClients(), () =>
+          haproxy.apply({ sockets: tcp, endpoints: endpoints.lookup, network, accessLog: settings.accessLog }),
+        ),
       ),
       attempt(datagram, () => udp.apply(datagram, endpoints.lookup)),
     ]);
     metrics.listen(settings.metricsAddress);
     const sockets = [...reports.flatMap((report) => report.sockets), ...reserved.remote.map(({ key }) => key)];
-    if (datagram.length > 0 || sockets.length < free.sockets.length) loop.trigger(RECHECK_MS);
+    if (datagram.length > 0 || closed.length > 0 || sockets.length < free.sockets.length) loop.trigger(RECHECK_MS);
     const problems = [settings, grouped, free, reserved, ...reports].flatMap((part) => part.problems);
     const report = encodeReport({ sockets, problems }, retainedSockets(grouped.sockets, held, sockets));
     const current = status.get();
@@ -114,7 +124,9 @@ export function startDataPlane(
       await translator.stop();
     },
     async retire() {
-      await haproxy.apply({ sockets: [], endpoints: endpoints.lookup, network, accessLog: false });
+      await privatePorts.guard([], [], () =>
+        haproxy.apply({ sockets: [], endpoints: endpoints.lookup, network, accessLog: false }),
+      );
       await udp.apply([], endpoints.lookup);
       await context.reservePorts([]);
     },

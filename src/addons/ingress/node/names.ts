@@ -6,3 +6,5 @@ import { kernelNames } from '../../../node/dataplane/names.ts';
 export const proxyDirOf = ({ runDir }: NodePlace): string => join(runDir, 'ingress');
 
 export const udpTableOf = ({ clusterId }: NodePlace): string => `inet ${kernelNames(clusterId).table}-ingress`;
+
+export const privateTableOf = ({ clusterId }: NodePlace): string => `inet ${kernelNames(clusterId).table}-gateways`;

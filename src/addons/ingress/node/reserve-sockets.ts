@@ -29,9 +29,9 @@ export async function reserveSockets(
   const remote: Socket[] = [];
   const problems: Problem[] = [];
   for (const [i, socket] of wanted.entries()) {
-    const { refusal, isRemote } = answers[i] ?? {};
+    const { refusal, isRemote, address } = answers[i] ?? {};
     if (refusal) problems.push(...socket.listeners.map((one) => listenerProblem(one, 'PortUnavailable', refusal)));
-    else (isRemote && socket.kind === 'UDP' ? remote : sockets).push(socket);
+    else (isRemote && socket.kind === 'UDP' ? remote : sockets).push(address ? { ...socket, address } : socket);
   }
   return { sockets, remote, problems };
 }

@@ -32,13 +32,15 @@ export function tokenCommand(): Command {
       const { joinWarning } = await loadJoinTokens();
       const warning = options.role === 'agent' ? joinWarning(options.dataDir) : undefined;
       if (warning) console.error(warning);
-      const { stdout, stderr } = joinCommandOutput(await joinCommand(options), {
+      const { command, note } = await joinCommand(options);
+      const { stdout, stderr } = joinCommandOutput(command, {
         isSupervised: readMember(clusterPaths(options.dataDir)) !== undefined,
         isReachable: warning === undefined,
         isOneStream: isOneStream(),
       });
       console.log(stdout);
       if (stderr) console.error(stderr);
+      if (note) console.error(note);
     });
   token
     .command('list')
@@ -77,11 +79,16 @@ interface CreateFlags {
   readonly description: string;
 }
 
-async function joinCommand({ dataDir, role, ttl, description }: CreateFlags): Promise<string> {
+async function joinCommand({
+  dataDir,
+  role,
+  ttl,
+  description,
+}: CreateFlags): Promise<{ command: string; note?: string }> {
   if (role === 'server') {
     const { createServerToken } = await loadServerToken();
-    return createServerToken(dataDir, { ttl: ttl ?? 15 * 60_000, description });
+    return { command: await createServerToken(dataDir, { ttl: ttl ?? 15 * 60_000, description }) };
   }
   const { createToken } = await loadJoinTokens();
-  return (await createToken(dataDir, { ttl: ttl ?? 86_400_000, description })).command;
+  return createToken(dataDir, { ttl: ttl ?? 86_400_000, description });
 }

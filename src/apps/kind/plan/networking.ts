@@ -50,8 +50,7 @@ export function planNetworking(draft: Draft, networking: Networking): string {
   if (port) draft.flag('secure-port', port);
   if (port && isPublished)
     draft.flag('publish', formatPort({ address, hostPort: port, nodePort: port, protocol: 'tcp' }));
-  if (apiServerAddress && draft.machine.isNative && !['0.0.0.0', '::'].includes(address))
-    draft.warn('networking.apiServerAddress', "the API server also listens on this machine's other addresses");
+  if (draft.machine.isNative) draft.flag('server-flag', `bind-address=${address}`);
   if (address !== LOOPBACK) draft.flag('tls-san', address);
   return address;
 }

@@ -32,3 +32,13 @@ test.each<[string, Partial<ServiceSpec>, string[] | string]>([
   const result = assign(makeService('web', spec), context);
   expect(typeof result === 'string' ? result : result.ingress.map(({ ip }) => ip)).toEqual(expected);
 });
+
+test.each<[Partial<ServiceSpec>, string[]]>([
+  [{ ipFamilies: ['IPv4', 'IPv6'] }, ['203.0.113.7', 'fd00::1']],
+  [{ ipFamilies: ['IPv4'], loadBalancerIP: '192.0.2.3' }, ['192.0.2.3']],
+  [{ ipFamilies: ['IPv4'], loadBalancerIP: '203.0.113.7' }, ['203.0.113.7']],
+])('beside a node with an external address, %j gets %j', (spec, expected) => {
+  const all = [...nodes, { name: 'c', addresses: ['192.0.2.3'], externalIPs: ['203.0.113.7'], ready: true }];
+  const context = { ranges: [], nodes: all, endpointNodes: new Set<string>(), others: [], reserved: new Map() };
+  expect(assign(makeService('web', spec), context)).toMatchObject({ ingress: expected.map((ip) => ({ ip })) });
+});

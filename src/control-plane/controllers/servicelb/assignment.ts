@@ -1,13 +1,17 @@
 import { firstFree, rangesContain } from '../../../kube/api/contracts/address-ranges.ts';
-import { assignedPorts, LOAD_BALANCER_NODE_ANNOTATION } from '../../../kube/api/contracts/load-balancer.ts';
+import {
+  assignedPorts,
+  isExcludedFromBalancers,
+  LOAD_BALANCER_NODE_ANNOTATION,
+} from '../../../kube/api/contracts/load-balancer.ts';
 import type { AddressRange } from '../../../kube/api/contracts/load-balancer-addresses.ts';
 import { grantAdvice, isPortGranted, type PortGrants } from '../../../kube/api/contracts/port-grants.ts';
 import type { LoadBalancerIngress, Node, Service } from '../../../kube/api/core/v1.gen.ts';
 import type { EndpointPort } from '../../../kube/api/discovery/v1.gen.ts';
+import { nodeAddresses } from '../../../kube/api/helpers/node-addresses.ts';
 import { isNodeReady } from '../../../kube/api/helpers/node-conditions.ts';
 import { canonicalAddress, familyOf, type IPFamily } from '../../../lib/net/ip.ts';
 
-const EXCLUDED = 'node.kubernetes.io/exclude-from-external-load-balancers';
 const DELETION_TAINT = 'ToBeDeletedByClusterAutoscaler';
 
 /** A node that may answer for load balancers. */
@@ -15,6 +19,8 @@ export interface LoadBalancerNode {
   readonly name: string;
   /** Its first InternalIP of each family. */
   readonly addresses: readonly string[];
+  /** Its first ExternalIP of each family. */
+  readonly externalIPs?: readonly string[];
   readonly ready: boolean;
 }
 
@@ -43,15 +49,17 @@ export interface Assignment {
 
 /** Undefined for nodes without an address, and those that are excluded or being deleted. */
 export function loadBalancerNode(node: Node): LoadBalancerNode | undefined {
-  const { name, labels = {}, deletionTimestamp } = node.metadata;
-  const internal = (node.status.addresses ?? []).filter(({ type }) => type === 'InternalIP');
-  const addresses = ['IPv4', 'IPv6'].flatMap(
-    (family) => internal.find(({ address }) => familyOf(address) === family)?.address ?? [],
-  );
-  const excluded = EXCLUDED in labels && !/^(0|f|F|false|False|FALSE)$/.test(labels[EXCLUDED] ?? '');
+  const { name, deletionTimestamp } = node.metadata;
+  const [addresses, externalIPs] = [nodeAddresses(node, 'InternalIP'), nodeAddresses(node, 'ExternalIP')];
   const deleting = deletionTimestamp !== undefined || node.spec.taints?.some(({ key }) => key === DELETION_TAINT);
-  return addresses.length === 0 || excluded || deleting ? undefined : { name, addresses, ready: isNodeReady(node) };
+  if (addresses.length === 0 || isExcludedFromBalancers(node) || deleting) return undefined;
+  return { name, addresses, ...(externalIPs.length > 0 && { externalIPs }), ready: isNodeReady(node) };
 }
+
+export const allAddresses = ({ addresses, externalIPs = [] }: LoadBalancerNode): string[] => [
+  ...addresses,
+  ...externalIPs,
+];
 
 /** What already answers at the nodes' addresses; `apiServers` are the ports of the Service `kubernetes`. */
 export function reservedPorts(
@@ -105,11 +113,14 @@ function fromNodes(
   context: AssignmentContext,
 ): Assignment | string {
   const requested = families.map(requestedIn).find(Boolean);
-  const chosen = requested ? nodes.filter(({ addresses }) => addresses.includes(requested)) : nodes;
+  const chosen = requested ? nodes.filter((node) => allAddresses(node).includes(requested)) : nodes;
   if (chosen.length === 0) return `${requested} is not the address of a node`;
-  const ips = families.flatMap((family) =>
-    chosen.flatMap(({ addresses }) => addresses.filter((address) => familyOf(address) === family)).sort(),
-  );
+  const external = new Set(chosen.flatMap(({ externalIPs = [] }) => externalIPs));
+  const ips = families.flatMap((family) => {
+    const all = chosen.flatMap(allAddresses).filter((address) => familyOf(address) === family);
+    // Private addresses beside public ones would end up in public DNS records.
+    return requestedIn(family) ?? [...new Set(prefer(all, (address) => external.has(address)))].sort();
+  });
   if (ips.length === 0) return `no node has an ${families.join(' or ')} address`;
   const taken = new Map<string, string>();
   for (const other of context.others) {
@@ -143,7 +154,7 @@ function fromRanges(
 ): Assignment | string {
   const { others } = context;
   const taken = new Map(others.flatMap((other) => addressesOf(other).map((ip) => [ip, nameOf(other)])));
-  for (const { name, addresses } of context.nodes) for (const address of addresses) taken.set(address, `node ${name}`);
+  for (const node of context.nodes) for (const address of allAddresses(node)) taken.set(address, `node ${node.name}`);
   // What another controller writes does not cost a Service the address that it has.
   const held = service.metadata.annotations?.[LOAD_BALANCER_NODE_ANNOTATION] ? addressesOf(service) : [];
   for (const other of context.foreign ?? [])

@@ -28,7 +28,14 @@ import type { WorkQueue } from '../../../kube/client/work-queue.ts';
 import { deepEqual } from '../../../kube/schema/json/equal.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
 import { startReconciler } from '../shared/start.ts';
-import { type Assignment, type AssignmentContext, assign, loadBalancerNode, reservedPorts } from './assignment.ts';
+import {
+  type Assignment,
+  type AssignmentContext,
+  allAddresses,
+  assign,
+  loadBalancerNode,
+  reservedPorts,
+} from './assignment.ts';
 import { OtherBalancers, takenEvent } from './other-balancers.ts';
 
 const SERVICE_NAME = 'kubernetes.io/service-name';
@@ -252,7 +259,7 @@ class ServiceLbController {
     const apiServers = this.slices.store.get('default', 'kubernetes');
     const candidates = all.flatMap((node) => loadBalancerNode(node) ?? []);
     const status = this.ingressStatus.store.get(INGRESS_STATUS.namespace, INGRESS_STATUS.name);
-    const addresses = new Set(candidates.flatMap((node) => node.addresses));
+    const addresses = new Set(candidates.flatMap(allAddresses));
     const retained = [...ingressPorts(status, addresses, 'retained')].map((port) => [port, 'the ingress'] as const);
     const others = this.services.store
       .byIndex(BALANCED, '')

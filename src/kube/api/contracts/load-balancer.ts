@@ -1,4 +1,4 @@
-import type { Service, ServicePort } from '../core/v1.gen.ts';
+import type { Node, Service, ServicePort } from '../core/v1.gen.ts';
 import { isFederationTemplate } from './federation-template.ts';
 
 /**
@@ -44,4 +44,9 @@ export function assignedPorts({
   if (!listed || metadata.annotations?.[LOAD_BALANCER_NODE_ANNOTATION] !== '') return () => true;
   const keys = new Set(listed.map(({ protocol, port }) => `${protocol} ${port}`));
   return ({ protocol = 'TCP', port }) => keys.has(`${protocol} ${port}`);
+}
+
+export function isExcludedFromBalancers({ metadata }: Node): boolean {
+  const value = metadata.labels?.['node.kubernetes.io/exclude-from-external-load-balancers'];
+  return value !== undefined && !/^(0|f|F|false|False|FALSE)$/.test(value);
 }

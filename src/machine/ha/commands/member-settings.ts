@@ -1,6 +1,6 @@
 import { hostname } from 'node:os';
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
-import { defaultSettings } from '../../data-dir/settings.ts';
+import { defaultSettings, hasPrivateAddress } from '../../data-dir/settings.ts';
 import { isPortFree } from '../../host/exports.ts';
 import type { Installation } from '../../supervisor/installation.ts';
 import { valuesOf } from '../../supervisor/installation.ts';
@@ -26,7 +26,7 @@ export function addressFlags(installation: Installation): AddressFlags {
 /** The member's settings for this start. Throws a ConfigurationError if etcd cannot run with them. */
 export async function memberSettings(installation: Installation, request: MachineRequest): Promise<MemberSettings> {
   const { paths, settings } = installation;
-  if (settings?.nodeCidr && !settings.nodeIp) {
+  if (hasPrivateAddress(settings)) {
     throw new ConfigurationError(
       `Only this host reaches the address of this server. Repeat the command with --node-ip ADDRESS.`,
     );

@@ -3,7 +3,7 @@ import type { CheckResult } from '../../../lib/check-result.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import { familyOfRange, joinHostPort } from '../../../lib/net/ip.ts';
 import { run } from '../../../lib/process/run.ts';
-import { type HostState, prefixLength, readHostState } from '../../../node/dataplane/host-state.ts';
+import { type HostState, prefixLength, readHostState, tunnelledRanges } from '../../../node/dataplane/host-state.ts';
 import { kernelNames } from '../../../node/dataplane/names.ts';
 import { createNft } from '../../../node/dataplane/nft.ts';
 import { findConflict, usedRanges, withoutServiceBindings } from '../../../node/dataplane/range-conflicts.ts';
@@ -21,10 +21,11 @@ import {
 import type { ClusterPaths } from '../../data-dir/paths.ts';
 import { lastNetworkConfig } from '../../membership/exports.ts';
 import { foreignNetworkProblem, leftoverLinksDiagnosis, rangeConflictRemedy } from './foreign-network.ts';
+import { judgePeers, MAX_PROBED_PEERS, peerTargets } from './peer-check.ts';
 import { checkWireGuard } from './wireguard-checks.ts';
 
 /** Checks the data path of this host's node with real packets. Needs root and no API client; never rejects. */
-export async function checkNetwork(paths: ClusterPaths): Promise<CheckResult[]> {
+export async function checkNetwork(paths: ClusterPaths, { withPeers = true } = {}): Promise<CheckResult[]> {
   const failed = (message: string, remedy: string) => [{ name: 'pod network', healthy: false, message, remedy }];
   try {
     const record = await readNetworkRecord(paths.cniStateDir);
@@ -40,7 +41,8 @@ export async function checkNetwork(paths: ClusterPaths): Promise<CheckResult[]> 
       );
     }
     const host = await readHostState(run);
-    const traffic = await Promise.all(record.podCIDRs.map((podCIDR) => checkTraffic(paths, record, podCIDR, host)));
+    const probed = withPeers ? record : { ...record, readyPeers: [] };
+    const traffic = await Promise.all(record.podCIDRs.map((podCIDR) => checkTraffic(paths, probed, podCIDR, host)));
     return [checkRanges(paths, record, host), ...traffic.flat(), ...(await checkWireGuard(paths, host))];
   } catch (error) {
     return failed(
@@ -75,10 +77,11 @@ function checkRanges(paths: ClusterPaths, { clusterCIDRs, serviceCIDRs }: Networ
 /** The `kubernetes` Service and DNS have an address in the primary family only. */
 async function checkTraffic(
   paths: ClusterPaths,
-  { clusterCIDRs, serviceCIDRs, disabled }: NetworkRecord,
+  record: NetworkRecord,
   podCIDR: string,
   host: HostState,
 ): Promise<CheckResult[]> {
+  const { clusterCIDRs, serviceCIDRs, disabled } = record;
   const family = familyOfRange(podCIDR);
   const clusterCIDR = clusterCIDRs.find((cidr) => familyOfRange(cidr) === family) ?? podCIDR;
   const isPrimary = clusterCIDR === clusterCIDRs[0];
@@ -90,9 +93,17 @@ async function checkTraffic(
     name: `kubernetes.default.svc.${lastNetworkConfig(paths)['cluster-domain']}`,
     expected: api,
   };
-  const errors = await probeFromPod(podCIDR, {
+  const peers = peerTargets(record, clusterCIDR);
+  const { peers: peerErrors, ...errors } = await probeFromPod(podCIDR, {
+    peers: peers.slice(0, MAX_PROBED_PEERS),
     ...(hasProxy && { service: { host: api, port: 443 } }),
     ...(hasDns && { dns }),
+  });
+  // A node that forwards nothing has a check of its own, with the right remedy.
+  const betweenNodes = judgePeers(errors.pod === '' ? peers : [], peerErrors, {
+    clusterCIDR,
+    tunnelled: tunnelledRanges(host, kernelNames(paths.clusterId).tunnel),
+    vxlanPort: lastNetworkConfig(paths)['vxlan-port'],
   });
   const leftover = leftoverLinksDiagnosis(paths, clusterCIDR, usedRanges(host, kernelNames(paths.clusterId).device));
   let facts: Promise<NetworkFacts> | undefined;
@@ -106,12 +117,17 @@ async function checkTraffic(
     const message = `pods cannot ${action} (${errors[probe]})${cause ? `: ${cause}` : ''}`;
     return { name, healthy: false, message, remedy };
   };
-  if (!isPrimary) return [await result(`${family} forwarding`, 'pod', `reach each other over ${family}`)];
+  if (!isPrimary)
+    return [
+      await result(`${family} forwarding`, 'pod', `reach each other over ${family} on this node`),
+      ...betweenNodes,
+    ];
   const skipped = (name: string): CheckResult => {
     return { name, healthy: true, message: `${hasProxy ? 'dns' : 'proxy'} is disabled; not probed` };
   };
   return Promise.all([
-    result('forwarding', 'pod', 'reach each other'),
+    result('forwarding', 'pod', 'reach each other on this node'),
+    ...betweenNodes,
     hasProxy
       ? result('services', 'service', `reach the kubernetes Service at ${joinHostPort(api, 443)}`)
       : skipped('services'),

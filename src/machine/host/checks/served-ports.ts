@@ -4,7 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { basename } from 'node:path';
 import { familyOf } from '../../../lib/net/ip.ts';
 import { run } from '../../../lib/process/run.ts';
-import type { HostState } from '../../../node/dataplane/host-state.ts';
+import { type HostState, tunnelledRanges } from '../../../node/dataplane/host-state.ts';
 import { kernelNames } from '../../../node/dataplane/names.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
 import { readMember } from '../../ha/etcd/exports.ts';
@@ -51,8 +51,10 @@ export async function readServedPorts(
       ports.push({ ...socket, use: 'etcd', clients: members });
     else if (await isIngressProxy(paths, pid)) ports.push({ ...socket, use: 'ingress', clients: [] });
   }
-  const tunnelPort = host.links.find(({ name }) => name === kernelNames(paths.clusterId).tunnel)?.vxlan?.port;
-  if (tunnelPort) ports.push({ use: 'VXLAN', protocol: 'udp', port: tunnelPort, clients: peers });
+  const { tunnel } = kernelNames(paths.clusterId);
+  const tunnelPort = host.links.find(({ name }) => name === tunnel)?.vxlan?.port;
+  if (tunnelPort && tunnelledRanges(host, tunnel).length > 0)
+    ports.push({ use: 'VXLAN', protocol: 'udp', port: tunnelPort, clients: peers });
   const config = lastNetworkConfig(paths);
   if (config['pod-routing'] === 'wireguard')
     ports.push({ use: 'WireGuard', protocol: 'udp', port: Number(config['wireguard-port']), clients: peers });

@@ -7,6 +7,7 @@ import { proxyVariables } from '../../../lib/net/proxy/current.ts';
 import { followResolvConf } from '../../../lib/net/resolv-conf.ts';
 import type { RegistryFlags } from '../../../node/container-runtime/containerd/registry-flags.ts';
 import { startMonitor } from '../../../node/dataplane/monitor.ts';
+import { followHostAddress } from '../../addressing/addresses.ts';
 import { findOwnership } from '../../data-dir/ownership.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
 import { readSettings, registryPort } from '../../data-dir/settings.ts';
@@ -84,7 +85,10 @@ export async function startNodeNetworkController(options: NodeNetworkControllerO
   });
   // The first node's address is on the bridge, and the agent binds it next.
   await Promise.all([links.sync(), table.sync()]);
+  const hostAddress = followHostAddress({ offline: '', clock });
+  if (settings?.keepsHostAddress) hostAddress.onChange(() => links.trigger());
   const timers = [
+    hostAddress,
     poll(clock, TABLE_POLL_MS, () => void table.sync()),
     // containerd reads the host's file whatever --resolv-conf says.
     ...[...new Set(['/etc/resolv.conf', flags.resolvConf ?? []].flat())].map((file) =>

@@ -75,7 +75,7 @@ describe('planNodeLinks', () => {
 
   it('adds an on-link route to a first node with a fixed --node-ip', () => {
     const commands = planNodeLinks({ links, routes }, { ...network, firstNodeIps: ['192.168.1.7'] }, 3, 1500);
-    expect(commands).toEqual(['route replace 192.168.1.7 dev eth0']);
+    expect(commands).toEqual(['route replace 192.168.1.7 dev eth0 proto 154']);
   });
 });
 

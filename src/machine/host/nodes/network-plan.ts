@@ -5,6 +5,8 @@ import type { NodeNetwork, WorkerNode } from './topology.ts';
 
 /** The node's end of its veth pair. */
 const NODE_INTERFACE = 'eth0';
+/** Marks a worker's route to the first node. It differs from that of the agent's own routes. */
+const FIRST_NODE_PROTOCOL = '154';
 
 export interface LinkState {
   readonly name: string;
@@ -21,6 +23,7 @@ export interface RouteState {
   /** As `ip` prints it: "default", "10.0.0.1", "10.0.0.0/24". */
   readonly destination: string;
   readonly gateway: string | undefined;
+  readonly protocol?: string;
 }
 
 /** A running worker node's port on the bridge. */
@@ -84,12 +87,16 @@ export function planNodeLinks(
     if (state.routes.some((route) => route.destination === 'default' && route.gateway === gateway)) continue;
     commands.push(`route replace ${familyOf(gateway) === 'IPv6' ? '::/0' : 'default'} via ${gateway}`);
   }
-  // The host answers ARP for all its IPv4 addresses, which puts a fixed --node-ip on the nodes' link.
+  // The host answers ARP for all its IPv4 addresses, which puts the first node's on the nodes' link.
   for (const address of firstNodeIps.filter((ip) => familyOf(ip) === 'IPv4')) {
     const isOnLink = cidrs.some((cidr) => rangeContains(cidr, address));
     if (!isOnLink && !state.routes.some(({ destination }) => destination === address))
-      commands.push(`route replace ${address} dev ${NODE_INTERFACE}`);
+      commands.push(`route replace ${address} dev ${NODE_INTERFACE} proto ${FIRST_NODE_PROTOCOL}`);
   }
+  // Another machine may get the host's former address.
+  for (const { destination, protocol } of state.routes)
+    if (protocol === FIRST_NODE_PROTOCOL && !firstNodeIps.includes(destination))
+      commands.push(`route del ${destination}`);
   return commands;
 }
 

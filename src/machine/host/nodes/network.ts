@@ -36,7 +36,7 @@ async function readLinks(execute: Run): Promise<LinkState[]> {
 
 async function readRoutes(execute: Run, cidrs: readonly string[]): Promise<RouteState[]> {
   const routes = await Promise.all(cidrs.map((cidr) => listMainRoutes(execute, familyOfRange(cidr) ?? 'IPv4')));
-  return routes.flat().map(({ dst, gateway }) => ({ destination: dst, gateway }));
+  return routes.flat().map(({ dst, gateway, protocol }) => ({ destination: dst, gateway, protocol }));
 }
 
 /**

@@ -25,7 +25,7 @@ export async function provisionWorkers(
   nodes: readonly WorkerNode[],
   securePort: number,
 ): Promise<void> {
-  const server = serverUrl({ address: network.firstNodeIps[0] ?? '', port: securePort });
+  const server = serverUrl({ address: network.serverAddress, port: securePort });
   for (const node of nodes) {
     // "rm -rf" under a running node deletes the marker file, but not the pods' mount points.
     if (!isAttached(node)) requireWorkerDirFree(node.paths.dataDir);

@@ -1,10 +1,11 @@
 import { dirname, join } from 'node:path';
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
-import { addressInRange } from '../../../lib/net/ip.ts';
+import { addressInRange, familiesOf } from '../../../lib/net/ip.ts';
 import { nodeBridgeName } from '../../../node/dataplane/names.ts';
+import { readHostAddress } from '../../addressing/addresses.ts';
 import { commandFor } from '../../data-dir/invocation.ts';
 import { type ClusterPaths, clusterPaths } from '../../data-dir/paths.ts';
-import { type ClusterSettings, firstNodeIp, nodeCidrs } from '../../data-dir/settings.ts';
+import { bridgeAddresses, type ClusterSettings, firstNodeIp, nodeCidrs } from '../../data-dir/settings.ts';
 import { isWorkerDir, workersDir } from '../../data-dir/worker-dirs.ts';
 
 /** A node that `skiff up --nodes` or `skiff node add` runs in its own network namespace. */
@@ -34,8 +35,10 @@ export interface NodeNetwork {
   /** One per IP family. The host has the first address of each. */
   readonly cidrs: readonly string[];
   readonly podCidrs: readonly string[];
-  /** The bridge's addresses, unless --node-ip is set. */
+  /** The first node's present addresses. */
   readonly firstNodeIps: readonly string[];
+  /** Where workers reach the API server. It does not follow the host's address. */
+  readonly serverAddress: string;
   readonly workers: readonly WorkerNode[];
 }
 
@@ -82,13 +85,15 @@ export function workersOf(paths: ClusterPaths, settings: ClusterSettings | undef
 /** Undefined for a cluster whose only node uses the host's address. */
 export function nodeNetworkOf(paths: ClusterPaths, settings: ClusterSettings | undefined): NodeNetwork | undefined {
   if (!settings?.nodeCidr) return undefined;
+  const families = familiesOf(nodeCidrs(settings));
   return {
     bridge: bridgeName(paths),
     vethPrefix: vethPrefix(paths),
     table: nodeTableName(paths),
     cidrs: nodeCidrs(settings),
     podCidrs: settings.clusterCidr.split(','),
-    firstNodeIps: firstNodeIp(settings)?.split(',') ?? [],
+    firstNodeIps: firstNodeIp(settings)?.split(',') ?? families.flatMap((family) => readHostAddress(family) ?? []),
+    serverAddress: (settings.nodeIp?.split(',') ?? bridgeAddresses(settings))[0] ?? '',
     workers: workersOf(paths, settings),
   };
 }

@@ -29,6 +29,7 @@ import {
   rangeSettings,
   resolveSettings,
   storeSettings,
+  withNodeNetwork,
 } from '../../data-dir/settings.ts';
 import { isWorkerDir } from '../../data-dir/worker-dirs.ts';
 import { readMember } from '../../ha/etcd/exports.ts';
@@ -327,7 +328,8 @@ async function chooseSettings(
   if (settings.nodeCidr || !(settings.workers || (named && isNew && !settings.nodeIp))) return settings;
   // The other servers must go on reaching this one.
   const nodeIp = settings.nodeIp ?? readMember(paths)?.address;
-  return { ...settings, ...(nodeIp && { nodeIp }), nodeCidr: pickNodeCidr(settings, reservedRanges(host, named)) };
+  const nodeCidr = pickNodeCidr(settings, reservedRanges(host, named));
+  return withNodeNetwork({ ...settings, ...(nodeIp && { nodeIp }) }, nodeCidr, found?.launches.server !== undefined);
 }
 
 /** What `skiff server` last ran with in this directory. */

@@ -15,8 +15,9 @@ import { parseNodeIPs, primaryFamily } from '../../addressing/ip-range.ts';
 import { isOff, statusOf } from '../../cluster-settings/exports.ts';
 import { commandFor } from '../../data-dir/invocation.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
-import { type ClusterSettings, firstNodeIp } from '../../data-dir/settings.ts';
+import { type ClusterSettings, firstNodeIp, hasPrivateAddress } from '../../data-dir/settings.ts';
 import { openSession, readMember, requireRestartable, votersOf } from '../../ha/etcd/exports.ts';
+import { lastNetworkConfig } from '../../membership/exports.ts';
 import { withClient } from '../../pki/connect.ts';
 import { SERVERS_ANNOTATION, serverUrl } from '../../pki/server-url.ts';
 import { SettingValues } from '../../settings/values.ts';
@@ -54,9 +55,10 @@ export async function requireMovable(
   next: ClusterSettings,
   progress: Progress,
 ): Promise<void> {
-  const isPrivate = next.nodeCidr !== undefined && next.nodeIp === undefined;
+  const isPrivate = hasPrivateAddress(next);
   const refusal = (problem: string) => new ConfigurationError(`${problem} Nothing was changed.`);
   if (next.nodeIp !== stored.nodeIp) await requireMemberMovable(paths, next, isPrivate);
+  if ((next.workers?.length ?? 0) > (stored.workers?.length ?? 0)) await checkWorkersReachable(paths, next, progress);
   if (urlOf(stored) === urlOf(next)) return;
   const byHand = `To move the server regardless, first run "${commandFor(paths, 'down')}"; other machines then need a new join command.`;
   const { others, servers } = await withClient(
@@ -90,6 +92,19 @@ export async function requireMovable(
   progress.say(
     `Warning: other machines have lost this server's address. On each, run the command that "${commandFor(paths, 'token create')}" prints.`,
   );
+}
+
+/** A worker is behind its host's NAT, which only WireGuard crosses. */
+async function checkWorkersReachable(paths: ClusterPaths, next: ClusterSettings, progress: Progress): Promise<void> {
+  if (hasPrivateAddress(next) || lastNetworkConfig(paths)['pod-routing'] === 'wireguard') return;
+  const read = withClient(paths.adminKubeconfig, (client) => readOthers(client, next), API_TIMEOUT_MS);
+  const [other] = (await read.catch(() => undefined))?.others ?? [];
+  if (!other) return;
+  const problem = `Pods on ${nameOf(other)} cannot reach those on this machine's workers, whose addresses are private to it.`;
+  const remedy = `run: ${commandFor(paths, 'up --pod-routing wireguard')}`;
+  // Scripts of earlier releases add such workers after --node-ip.
+  if (!next.nodeIp) throw new ConfigurationError(`${problem} Nothing was changed. First ${remedy}`);
+  progress.say(`Warning: ${problem} To connect them, ${remedy}`);
 }
 
 /** The other members must agree to this one's new address while it cannot be reached. */

@@ -4,13 +4,18 @@ import type { OwnerReference } from '../../../kube/api/meta/v1.gen.ts';
 import type { Client } from '../../../kube/client/client.ts';
 import { loadKubeconfig } from '../../../kube/client/http/kubeconfig.ts';
 import { formatTime } from '../../../kube/schema/scalars/time.ts';
+import { familyOf } from '../../../lib/net/ip.ts';
 import { readFloatingServer } from '../../data-dir/floating-server.ts';
 import { commandFor } from '../../data-dir/invocation.ts';
 import { type ClusterPaths, clusterPaths } from '../../data-dir/paths.ts';
+import { hasPrivateAddress } from '../../data-dir/settings.ts';
 import { connect } from '../../pki/connect.ts';
+import { serverUrl } from '../../pki/server-url.ts';
+import { SettingValues } from '../../settings/values.ts';
 import { usesEtcd } from '../../state-checks/open-etcd.ts';
 import { readStoreRecord } from '../../state-checks/store-record.ts';
 import { findInstallation } from '../../supervisor/installation.ts';
+import { readLastStart } from '../../supervisor/launch-record.ts';
 import { publicKeyPin } from './ca-pinning.ts';
 import { advertisedServer, ensureTokenBootstrapping, joinGroup } from './cluster-info.ts';
 import { joinRangeFlags } from './join-ranges.ts';
@@ -41,7 +46,7 @@ export interface TokenOptions {
 export function joinWarning(dataDir: string): string | undefined {
   const paths = clusterPaths(dataDir);
   const settings = findInstallation(paths)?.settings;
-  if (!settings?.nodeCidr || settings.nodeIp) return undefined;
+  if (!hasPrivateAddress(settings)) return undefined;
   return `Warning: only this host reaches the API server's address. For other machines, first run "${commandFor(paths, 'up --node-ip ADDRESS')}".`;
 }
 
@@ -49,19 +54,33 @@ export function joinWarning(dataDir: string): string | undefined {
 const ownUrlOnEtcd = (paths: ClusterPaths) =>
   usesEtcd(readStoreRecord(paths.dataDir) ?? {}) ? readFlagsFile(sharedFlagsFile(paths))?.server : undefined;
 
+/** The server listens in the IP family of its `internal` URL. */
+function externalUrl(dataDir: string, internal: string): string | undefined {
+  const { hostname, port } = new URL(internal);
+  const address = SettingValues.fromArgs(readLastStart(dataDir, 'server')?.args)
+    .items('external-address')
+    .find((ip) => (familyOf(ip) === 'IPv6') === hostname.startsWith('['));
+  return address && serverUrl({ address, port: Number(port || 443) });
+}
+
 /** Creates a token for nodes, and the command that joins one. */
 export async function createToken(
   dataDir: string,
   options: TokenOptions,
-): Promise<{ readonly token: string; readonly command: string }> {
+): Promise<{ readonly token: string; readonly command: string; readonly note?: string }> {
   return withAdmin(dataDir, async (client, certificateAuthority) => {
     const paths = clusterPaths(dataDir);
     const server = readFloatingServer(paths) ?? ownUrlOnEtcd(paths) ?? (await advertisedServer(client));
     await ensureTokenBootstrapping(client, server, certificateAuthority);
     const { token } = await createBootstrapToken(client, joinGroup, options);
     const hash = publicKeyPin(certificateAuthority);
-    const command = `skiff agent --server ${server} --token ${token} --ca-cert-hash ${hash}`;
-    return { token, command: [command, ...joinRangeFlags(paths)].join(' ') };
+    // The floating address outlives this server.
+    const external = readFloatingServer(paths) ? undefined : externalUrl(dataDir, server);
+    const note =
+      external &&
+      `In this server's own network, ${server} works too. For machines outside it, the cluster needs --pod-routing wireguard.`;
+    const command = `skiff agent --server ${external ?? server} --token ${token} --ca-cert-hash ${hash}`;
+    return { token, command: [command, ...joinRangeFlags(paths)].join(' '), note };
   });
 }
 

@@ -1,4 +1,5 @@
 // The types of settings: how a value is written, checked and converted.
+
 import {
   parseCount,
   parseMilliseconds,
@@ -7,6 +8,7 @@ import {
   UsageError,
 } from '../../../kube/component-base/cli/usage-error.ts';
 import { parseBoolean } from '../../../kube/component-base/cli/values.ts';
+import { familyOf, isHostLocal } from '../../../lib/net/ip.ts';
 
 type MapPath = (path: string) => string;
 
@@ -59,6 +61,16 @@ export const number: SettingType = {
 export const duration: SettingType = { json: 'string', value: 'duration', parse: parseMilliseconds };
 /** A duration, or 0. */
 export const wait: SettingType = { ...duration, parse: parseWait };
+
+export const externalIPs: SettingType = {
+  ...text,
+  value: 'address',
+  parse(value) {
+    const families = value.split(',').map((ip) => (familyOf(ip) && !isHostLocal(ip) ? familyOf(ip) : undefined));
+    if (!families.includes(undefined) && new Set(families).size === families.length) return value;
+    throw new UsageError(`"${value}" is not an IP address that other machines can reach, or one per IP family.`);
+  },
+};
 
 export const oneOf = (...choices: string[]): SettingType => ({ ...text, choices });
 

@@ -1,7 +1,18 @@
 import { LOG_LEVELS } from '../../../kube/component-base/cli/values.ts';
 import { reasons } from '../model/reasons.ts';
 import { section } from '../model/setting.ts';
-import { boolean, dir, file, list, oneOf, port, repeated, type SettingType, text } from '../model/types.ts';
+import {
+  boolean,
+  dir,
+  externalIPs,
+  file,
+  list,
+  oneOf,
+  port,
+  repeated,
+  type SettingType,
+  text,
+} from '../model/types.ts';
 
 /** It stays text, and is checked together with the other network settings. */
 const networkPort: SettingType = { json: 'integer', value: 'port' };
@@ -26,6 +37,12 @@ export const generalSettings = section(undefined, 'cluster', {
     type: text,
     value: 'address',
     help: 'IP address at which nodes and pods reach this server',
+    scope: 'server',
+  },
+  'external-address': {
+    type: externalIPs,
+    help: 'Public IP address for the serving certificate and the join command, or one per IP family',
+    default: 'with "skiff up", --node-external-ip',
     scope: 'server',
   },
   'floating-address': {
@@ -97,7 +114,7 @@ export const generalSettings = section(undefined, 'cluster', {
   'pod-routing': {
     type: text,
     value: 'mode',
-    help: 'Pod traffic between nodes: "auto" (direct routes on a shared link, VXLAN otherwise), "vxlan", or "wireguard", which encrypts it and crosses NAT',
+    help: 'Pod traffic between nodes: "auto" (direct routes where they work, VXLAN otherwise), "vxlan", or "wireguard", which encrypts it and crosses NAT',
     default: 'auto, unless the cluster is encrypted',
     resetValue: 'auto',
     upHeading: 'Networking:',

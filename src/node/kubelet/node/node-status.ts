@@ -18,6 +18,7 @@ export interface NodeInput {
   readonly nodeName: string;
   readonly hostname: string;
   readonly addresses: readonly string[];
+  readonly externalIPs?: readonly string[];
   readonly labels: Readonly<Record<string, string>>;
   readonly port: number;
   readonly config: KubeletConfig;
@@ -126,6 +127,7 @@ export function nodeStatus(input: NodeInput, seen: NodeObservation, old: NodeSta
     conditions: nodeConditions(seen, old?.conditions ?? []),
     addresses: [
       ...input.addresses.map((address) => ({ type: 'InternalIP' as const, address })),
+      ...(input.externalIPs ?? []).map((address) => ({ type: 'ExternalIP' as const, address })),
       { type: 'Hostname', address: input.hostname },
     ],
     daemonEndpoints: { kubeletEndpoint: { Port: input.port } },

@@ -21,6 +21,10 @@ const pullReachesMock = (registry: string) => async (cluster: Cluster) =>
 export const agent: Readonly<Record<string, Entries>> = {
   'node-name': switches.nodeName('etcd'),
   'node-ip': switches.nodeIp,
+  'node-external-ip': {
+    value: '203.0.113.7',
+    isEffective: async (cluster) => JSON.stringify((await cluster.node()).status.addresses).includes('203.0.113.7'),
+  },
   'cluster-cidr': { refused: '--cluster-cidr 10.245.0.0/16' },
   'service-cluster-ip-range': { refused: '--service-cluster-ip-range 10.97.0.0/16' },
   'proxy-healthz-bind-address': {

@@ -153,6 +153,11 @@ export const general: ProbesOf<typeof generalSettings> = {
     isEffective: (cluster) => answersOnLan(cluster, `http://${ADDRESS}:5055/v2/`),
   },
   'node-name': switches.nodeName('embedded'),
+  'external-address': {
+    value: '203.0.113.8',
+    needs: { 'tls-cert-file': '' },
+    isEffective: async (cluster) => (await handshake(cluster))?.subjectaltname?.includes('203.0.113.8') === true,
+  },
   'tls-san': {
     value: 'api.test',
     needs: { 'tls-cert-file': '' },

@@ -149,7 +149,7 @@ function allocatePorts(gateway: ResolvedGateway, targetPorts: Map<number, number
   }
 }
 
-export type Binding = Pick<Listener, 'address' | 'port' | 'externalPort' | 'externalAddresses'>;
+export type Binding = Pick<Listener, 'address' | 'port' | 'externalPort' | 'externalAddresses' | 'isPrivate'>;
 
 /** The sockets of a listener on each node. */
 export function bindingsOf(placement: Placement, { spec }: ResolvedListener): Binding[] {
@@ -170,5 +170,6 @@ export function bindingsOf(placement: Placement, { spec }: ResolvedListener): Bi
   }
   if (mode === 'nodes') return [{ port, externalAddresses }];
   const target = placement.targetPorts.get(port);
-  return target === undefined ? [] : [{ port: target, externalPort: port, externalAddresses }];
+  const isPrivate = gateway.object.metadata.annotations?.[SERVICE_TYPE_ANNOTATION] !== 'LoadBalancer';
+  return target === undefined ? [] : [{ port: target, externalPort: port, externalAddresses, isPrivate }];
 }

@@ -1,4 +1,4 @@
-import { createServer as createTcpServer, type Socket } from 'node:net';
+import { createServer as createTcpServer, type Server, type Socket } from 'node:net';
 import { createServer as createTlsServer, type TLSSocket } from 'node:tls';
 import { defaultLimits, type Limits } from '../../../../kube/component-base/http/limits.ts';
 import { contextChooser, type ServerTls, secureOptions } from '../../../../kube/component-base/http/tls-options.ts';
@@ -21,6 +21,7 @@ interface TlsListenerOptions {
 }
 
 interface TlsListener {
+  /** Each call adds an address. */
   listen(port: number, host: string): Promise<{ readonly address: string; readonly port: number }>;
   reload(tls: ServerTls): void;
   /** Stops accepting and aborts handshakes. Resolves once the established connections have closed too. */
@@ -83,10 +84,11 @@ export function createTlsListener(options: TlsListenerOptions): TlsListener {
     onTimeout: onHandshakeFailure,
     monotonicNow: () => performance.now(),
   });
-  const listener = createTcpServer({ pauseOnConnect: true, noDelay: true }, (socket) => {
+  const listeners: Server[] = [];
+  const accept = (socket: Socket) => {
     if (connections.admit(socket)) handshakes.add(socket);
     else socket.destroy();
-  });
+  };
   tls.on('tlsClientError', (error, socket) => {
     // Node leaves the socket open after a handshake timeout.
     socket.destroy();
@@ -97,9 +99,11 @@ export function createTlsListener(options: TlsListenerOptions): TlsListener {
   return {
     listen: (port, host) =>
       new Promise((resolve, reject) => {
+        const listener = createTcpServer({ pauseOnConnect: true, noDelay: true }, accept);
         listener.once('error', reject);
         // With the default backlog of 511, nodes that reconnect together are dropped into TCP's exponential backoff.
         listener.listen({ port, host, backlog: defaultLimits.connections }, () => {
+          listeners.push(listener);
           listener.off('error', reject);
           listener.on('error', (error) => log.error({ err: error }, 'listener failed'));
           const bound = listener.address();
@@ -111,11 +115,11 @@ export function createTlsListener(options: TlsListenerOptions): TlsListener {
       choose = contextChooser(next);
       tls.setSecureContext(secureOptions(next));
     },
-    close() {
-      const closed = new Promise<void>((resolve) => listener.close(() => resolve()));
+    async close() {
+      const closed = listeners.map((listener) => new Promise((resolve) => listener.close(resolve)));
       handshakes.close();
       for (const { socket } of handshaking.values()) socket.destroy();
-      return closed;
+      await Promise.all(closed);
     },
   };
 }

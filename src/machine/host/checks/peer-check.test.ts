@@ -1,0 +1,22 @@
+import { expect, test } from 'vitest';
+import { judgePeers, peerTargets } from './peer-check.ts';
+
+const facts = { clusterCIDR: '10.244.0.0/16', tunnelled: ['10.244.1.0/24'], vxlanPort: '4789' };
+const readyPeers = [
+  { name: 'a', podCIDRs: ['10.244.1.0/24', 'fd00:10:244:1::/64'] },
+  { name: 'b', podCIDRs: ['10.244.2.0/24'] },
+  { name: 'outside', podCIDRs: ['192.0.2.0/24'] },
+];
+const peers = peerTargets(
+  { clusterCIDRs: [], serviceCIDRs: [], podCIDRs: [], disabled: [], readyPeers },
+  facts.clusterCIDR,
+);
+
+test.each([
+  [['', ''], true, 'pods reach the pod network of a through VXLAN, and of b directly'],
+  [[''], true, 'pods reach the pod network of a through VXLAN; not probed: b'],
+  [['', 'ECONNREFUSED'], true, 'not confirmed: the probe of b was refused'],
+  [['timed out', 'ECONNREFUSED'], false, 'pods cannot reach the pod network of a'],
+])('the probe results %j', (errors, healthy, message) => {
+  expect(judgePeers(peers, errors, facts)).toMatchObject([{ healthy, message }]);
+});

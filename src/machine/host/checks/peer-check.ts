@@ -1,0 +1,63 @@
+// What `skiff status` says about the path from this node's pods to other nodes. No I/O.
+import type { CheckResult } from '../../../lib/check-result.ts';
+import { familyOfRange } from '../../../lib/net/ip.ts';
+import { gatewayOf } from '../../../node/dataplane/host-state.ts';
+import { PATH_PROBE_PORTS } from '../../../node/dataplane/names.ts';
+import { isInCluster, type NetworkRecord } from '../../../node/network/exports.ts';
+
+/** Each takes a socket. */
+export const MAX_PROBED_PEERS = 256;
+const MAX_NAMED = 5;
+
+interface PeerTarget {
+  readonly name: string;
+  readonly cidr: string;
+  readonly host: string;
+  readonly port: number;
+}
+
+export const peerTargets = ({ readyPeers = [] }: NetworkRecord, clusterCIDR: string): PeerTarget[] =>
+  readyPeers.flatMap(({ name, podCIDRs }) =>
+    podCIDRs
+      .filter((cidr) => isInCluster([clusterCIDR], cidr))
+      .map((cidr) => ({ name, cidr, host: gatewayOf(cidr), port: PATH_PROBE_PORTS.tcp })),
+  );
+
+function namesOf(peers: readonly PeerTarget[]): string {
+  const names = peers.slice(0, MAX_NAMED).map(({ name }) => name);
+  return `${names.join(', ')}${peers.length > MAX_NAMED ? ` and ${peers.length - MAX_NAMED} more` : ''}`;
+}
+
+/** `errors` are those of the first `peers`. */
+export function judgePeers(
+  peers: readonly PeerTarget[],
+  errors: readonly string[],
+  {
+    clusterCIDR,
+    tunnelled,
+    vxlanPort,
+  }: { readonly clusterCIDR: string; readonly tunnelled: readonly string[]; readonly vxlanPort: string },
+): CheckResult[] {
+  if (peers.length === 0) return [];
+  const name = 'between nodes';
+  const over = familyOfRange(clusterCIDR) === 'IPv6' ? ' over IPv6' : '';
+  const outcomes: Readonly<Record<string, 'reached' | 'refused'>> = { '': 'reached', ECONNREFUSED: 'refused' };
+  const {
+    reached = [],
+    refused,
+    lost,
+  } = Object.groupBy(peers.slice(0, errors.length), (_, i) => outcomes[errors[i] ?? ''] ?? 'lost');
+  const remedy = `Check that the node is running. Allow UDP ${vxlanPort} (VXLAN) between the machines, in a cloud's firewall too, and upgrade Skiff on both. Across NAT, use --pod-routing wireguard. "skiff logs agent" says if a kernel lacks VXLAN.`;
+  if (lost)
+    return [{ name, healthy: false, message: `pods cannot reach the pod network of ${namesOf(lost)}${over}`, remedy }];
+  if (refused) {
+    const warning = `An agent that is stopped or of an older release does that. Otherwise, look for a firewall rule that rejects ${clusterCIDR}.`;
+    return [
+      { name, healthy: true, message: `not confirmed: the probe of ${namesOf(refused)}${over} was refused`, warning },
+    ];
+  }
+  const paths = [...Map.groupBy(reached, ({ cidr }) => (tunnelled.includes(cidr) ? 'through VXLAN' : 'directly'))];
+  const how = paths.map(([path, nodes]) => `${namesOf(nodes)} ${path}`).join(', and of ');
+  const rest = peers.length > errors.length ? `; not probed: ${namesOf(peers.slice(errors.length))}` : '';
+  return [{ name, healthy: true, message: `pods reach the pod network of ${how}${over}${rest}` }];
+}
