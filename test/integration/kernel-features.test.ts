@@ -1,7 +1,9 @@
 // Holds every generator of nftables rules to the table of kernel features.
+
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { renderPrivateTable } from '../../src/addons/ingress/node/private-ports.ts';
 import { renderUdpTable } from '../../src/addons/ingress/node/udp-rules.ts';
 import { atOnce } from '../../src/lib/async/steps.ts';
 import { renderNodeTable } from '../../src/machine/host/nodes/network-plan.ts';
@@ -38,6 +40,7 @@ const GENERATORS =
   `addons/ingress/node/udp-rules.ts node/dataplane/kernel-features.ts machine/container-driver/image/skiff-node
   machine/host/nodes/network-plan.ts node/kubelet/runtime/docker-dns.ts node/network-policy/base-rules.ts
   node/network/firewalld-zones.ts node/network/wireguard/guard.ts node/proxy/base-rules.ts
+  addons/ingress/node/private-ports.ts node/proxy/external-ips.ts
   node/proxy/cluster-traffic.ts node/proxy/host-ports.ts node/proxy/localhost.ts`.split(/\s+/);
 
 const clusterCIDRs = ['10.244.0.0/16', 'fd00:244::/56'];
@@ -77,6 +80,7 @@ function proxyRules(lacks: NodeInfo['lacks']): string[] {
   const common = {
     nodeName: 'a',
     nodeIPs,
+    externalIPs: ['203.0.113.7', '2001:db8::7'],
     clusterCIDRs,
     serviceCIDRs: ['10.96.0.0/12'],
     canRewritePackets: true,
@@ -91,6 +95,7 @@ function proxyRules(lacks: NodeInfo['lacks']): string[] {
     FAMILIES.flatMap((family, index) => {
       const ip = nodeIPs[index] ?? '';
       const own = new NodeRules();
+      own.hairpinned = new Map([['tcp . 80', ['::']]]);
       own.podHostPorts = [{ protocol: 'tcp', hostPort: 80, podIP: ip, podPort: 80 }];
       const fragments = new Map<string, Fragment | undefined>();
       own.addTo(family, fragments, new Set(NODE_OWNERS), node);
@@ -125,6 +130,7 @@ function otherRules(localIPs?: readonly string[]): string[] {
       renderGuard({ names, port: 51_871, clusterCIDRs, addresses, links: [], ingressUid: 99 }),
     ),
     renderNodeTable({ table: 'skiff-nodes', bridge: 'skiffbr', cidrs: ['10.88.0.0/24'], podCidrs: clusterCIDRs }),
+    renderPrivateTable('inet skiff-gateways', [20_000], clusterCIDRs),
     renderUdpTable('inet skiff-udp', [{ family: 'IPv4', port: 53, shares }], localIPs),
     renderZoneGuard('inet skiff-firewalld', opened, [], { clusterCIDRs, links: [], nodeIPs: [], peerIPs: [] }, 'a'),
     redirectScript('10.96.0.10'),

@@ -4,7 +4,7 @@ import { applyScript } from '../../../node/dataplane/kernel-probe.ts';
 import { deleteTableScript } from '../../../node/dataplane/nft.ts';
 
 /** `clients` are the addresses and ranges that may bypass the Service. */
-function renderTable(table: string, ports: readonly number[], clients: readonly string[]): string {
+export function renderPrivateTable(table: string, ports: readonly number[], clients: readonly string[]): string {
   if (ports.length === 0) return deleteTableScript(table);
   const allowed = clients.flatMap((client) => {
     const family = familyOf(client) ?? familyOfRange(client);
@@ -51,7 +51,7 @@ export class PrivatePorts {
   }
 
   async #write(ports: readonly number[], clients: readonly string[]): Promise<void> {
-    const script = renderTable(this.#table, ports, clients);
+    const script = renderPrivateTable(this.#table, ports, clients);
     if (script !== this.#script) await applyScript(this.#run, script);
     [this.#script, this.#ports] = [script, ports];
   }
