@@ -40,7 +40,7 @@ const GENERATORS =
   `addons/ingress/node/udp-rules.ts node/dataplane/kernel-features.ts machine/container-driver/image/skiff-node
   machine/host/nodes/network-plan.ts node/kubelet/runtime/docker-dns.ts node/network-policy/base-rules.ts
   node/network/firewalld-zones.ts node/network/wireguard/guard.ts node/proxy/base-rules.ts
-  addons/ingress/node/private-ports.ts node/proxy/external-ips.ts
+  addons/ingress/node/private-ports.ts node/proxy/external-ips.ts machine/container-driver/image/kind-node
   node/proxy/cluster-traffic.ts node/proxy/host-ports.ts node/proxy/localhost.ts`.split(/\s+/);
 
 const clusterCIDRs = ['10.244.0.0/16', 'fd00:244::/56'];
@@ -137,6 +137,9 @@ function otherRules(localIPs?: readonly string[]): string[] {
     /nft "([^"]*)"/
       .exec(read('src/machine/container-driver/image/skiff-node'))?.[1]
       ?.replace(/(rule|chain) inet \S+ input|\b(lo|eth0)\b/g, '') ?? '?',
+    /nft "([^"]*)"/
+      .exec(read('src/machine/container-driver/image/kind-node'))?.[1]
+      ?.replace(/(rule|chain) ip kind \$hook/g, '') ?? '?',
   ];
 }
 

@@ -6,9 +6,10 @@ import { dnsServiceIP, hostResolverIP } from '../../kube/component-base/service-
 import { run } from '../../lib/process/run.ts';
 import { parseExternalIPs } from '../../machine/addressing/ip-range.ts';
 import { cgroupName } from '../../machine/data-dir/cgroups.ts';
+import { driverHost } from '../../machine/data-dir/driver-host.ts';
 import { imageCacheDir } from '../../machine/data-dir/paths.ts';
 import { recordExternalRuntime, runtimeDirs, startNodePaths, startProjectDirs } from '../../machine/host/exports.ts';
-import { parseHostPathAlias } from '../../machine/settings/node-values.ts';
+import { LOGINS_PATH, parseHostPathAlias } from '../../machine/settings/node-values.ts';
 import { cdiDirOf } from '../../node/container-runtime/containerd/containerd.ts';
 import { socketPath } from '../../node/container-runtime/containerd/external.ts';
 import {
@@ -95,6 +96,9 @@ export async function startNodeKubelet(
     config,
     nodeLabels: settings.nodeLabels,
     credentialProviders: settings.credentialProviders,
+    // On a host, the file at that path would be another kubelet's.
+    loginsFile:
+      hostPathAliases.findLast(({ nodePath }) => nodePath === LOGINS_PATH)?.hostPath ?? (driverHost() && LOGINS_PATH),
     ...(hasStaticPods && (await import('./static-pod-rules.ts'))),
     client,
     nodeName,

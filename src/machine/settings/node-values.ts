@@ -45,6 +45,9 @@ export function flagsOfNode(flags: readonly string[], name: string): string[] {
   ];
 }
 
+/** The kubelet's registry logins. It follows an alias of this path. */
+export const LOGINS_PATH = '/var/lib/kubelet/config.json';
+
 export interface HostPathAlias {
   /** As pods name it. */
   readonly nodePath: string;

@@ -7,6 +7,7 @@ import { milliseconds } from './config/setting.ts';
 import type { KubeletCore } from './core.ts';
 import { ImageVolumes } from './images/image-volumes.ts';
 import { ImageManager } from './images/manager.ts';
+import { nodeLogins } from './images/node-logins.ts';
 import { pullSecrets } from './images/pull-secrets.ts';
 import type { NodeManagers } from './node-managers.ts';
 import type { WorkerContext } from './pods/worker-context.ts';
@@ -98,7 +99,12 @@ function createImageManager(
     recorder,
     clock,
     pullRecords,
-    providers: credentialProviders,
+    providers: {
+      credentialsFor: async (pod, image) => [
+        ...nodeLogins(options.loginsFile, image, core.log),
+        ...(await credentialProviders.credentialsFor(pod, image)),
+      ],
+    },
     emulated: emulation?.images,
     sharedCache: sharedCache(core),
     async progress() {

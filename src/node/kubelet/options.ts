@@ -26,6 +26,8 @@ export interface KubeletOptions {
   readonly nodeLabels?: Readonly<Record<string, string>>;
   readonly config: KubeletConfig;
   readonly credentialProviders?: readonly Provider[];
+  /** A config.json with registry logins for all pods. */
+  readonly loginsFile?: string | undefined;
   /** Needed if `config` has a source of static pods. */
   readonly prepareStaticPod?: PreparePod;
   readonly runtime: RuntimeOptions;

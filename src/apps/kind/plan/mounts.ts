@@ -2,6 +2,7 @@
 import { posix } from 'node:path';
 import { ENGINE_SOCKET, isWithin, mountProblem, nodePath } from '../../../machine/container-driver/exports.ts';
 import { SYSTEM_MOUNTS_DIR } from '../../../machine/data-dir/driver-record.ts';
+import { LOGINS_PATH } from '../../../machine/settings/node-values.ts';
 import type { Mount } from '../file/config.ts';
 import type { Draft } from './draft.ts';
 
@@ -29,8 +30,6 @@ const PROGRAM_PATHS: Readonly<Record<string, string>> = {
   ),
 };
 const TRUST_PATHS = ['/etc/ssl', '/usr/local/share/ca-certificates', '/usr/share/ca-certificates'];
-/** The kubelet follows an alias of this path. */
-const LOGINS_PATH = '/var/lib/kubelet/config.json';
 /** Mounted for speed or space. */
 const STORAGE_PATHS = ['/var/lib/etcd', '/var/lib/containerd'];
 
