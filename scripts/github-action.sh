@@ -48,7 +48,7 @@ _settings='KUBECONFIG|(SKIFF|KIND)_[A-Z0-9_]+|DOCKER_HOST|(HTTPS?|NO)_PROXY|(htt
 
 # The command "skiff" of later steps.
 run_skiff() {
-  [ "$_driver" = native ] || SKIFF_DRIVER=${SKIFF_DRIVER:-$_driver} exec "$_skiff" "$@"
+  [ "$_driver" = native ] || SKIFF_DRIVER=$_driver exec "$_skiff" "$@"
   case ${1:-help} in
     kubectl | test | envtest | generate | version | completion | help | -h | --help | -V | --version) exec "$_skiff" "$@" ;;
     plan | dashboard | explain | simulate | scheduler)
