@@ -189,6 +189,11 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl()).each(['native', 'docker'] a
       await host.sh('docker rm -f mirror');
     }, 600_000);
 
+  if (driver === 'docker')
+    test("keeps a worker's own mounts out of the volume", async () => {
+      expect(await host.sh('docker exec demo-control-plane cat /proc/1/mountinfo')).not.toContain('/demo-worker/.host');
+    });
+
   test('exports logs', async () => {
     expect(await host.sh(`KIND_CLUSTER_NAME=demo ${kind} export logs out`)).toBe('out');
     expect(

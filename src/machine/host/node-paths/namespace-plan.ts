@@ -62,7 +62,9 @@ export function planNamespace(request: NamespaceRequest): Step[] {
   // Before any is replaced: one may hold the other's own directory.
   for (const { path, own, kept } of privateDirs) {
     const staged = join(STAGE, basename(path));
-    steps.push(['mkdir', '', staged], ['--bind', own, staged], ...bindOnNew(path, join(staged, HOST_ENTRY)));
+    steps.push(['mkdir', '', staged], ['--bind', own, staged]);
+    // A data directory on a mount of its own is still the host's peer. The next mounts would go there too, and multiply with each node.
+    steps.push(['--make-slave', '', staged], ...bindOnNew(path, join(staged, HOST_ENTRY)));
     for (const name of kept) steps.push(...bindOnNew(join(path, name), join(staged, name)));
     if (unbindable && isWithin(path, unbindable))
       steps.push(['--move', unbindable, staged + unbindable.slice(path.length)]);
