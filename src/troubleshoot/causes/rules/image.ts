@@ -88,6 +88,22 @@ export function imageCause(pod: Pod, status: ContainerStatus, cluster: Cluster):
       `Registry ${registry} limits the rate of pulls.`,
       credentials(pod, template, registry, 'Wait, use a mirror, or log in.'),
     );
+  // Go reports a refused CONNECT by its status text alone; a registry's answer has the number too.
+  const [proxyFailure] = /Proxy Authentication Required|(proxyconnect|socks connect) tcp|": Forbidden/i.exec(why) ?? [];
+  if (proxyFailure) {
+    const what = /Authentication/i.test(why)
+      ? "refuses the node's login"
+      : /tcp/.test(proxyFailure)
+        ? 'gives no connection'
+        : `forbids access to registry ${registry}`;
+    return found(
+      'RegistryUnreachable',
+      `Image ${image} cannot be pulled: the proxy of node ${pod.spec.nodeName} ${what}.`,
+      {
+        text: `Check the proxy, and HTTPS_PROXY and NO_PROXY of the node's container runtime. With Skiff, set them and run "skiff up" on that machine.`,
+      },
+    );
+  }
   if (DENIED.test(why)) {
     const { namespace = '' } = pod.metadata;
     const names = (pod.spec.imagePullSecrets ?? []).flatMap((one) => one.name ?? []);
@@ -121,14 +137,17 @@ export function imageCause(pod: Pod, status: ContainerStatus, cluster: Cluster):
       : /HTTP response/.test(why)
         ? `Registry ${registry} speaks plain HTTP, and the node expects HTTPS.`
         : `The node does not trust the certificate of registry ${registry}.`;
-    return found('RegistryTLS', cause, setImage(`Use an image from elsewhere, or ${CONFIGURE_REGISTRY}.`));
+    const proxy = /unknown authority/.test(why)
+      ? ' If a proxy inspects TLS, run "skiff up" with its CA file in NODE_EXTRA_CA_CERTS.'
+      : '';
+    return found('RegistryTLS', cause, setImage(`Use an image from elsewhere, or ${CONFIGURE_REGISTRY}.${proxy}`));
   }
   if (/no space left/.test(why))
     return found('DiskFull', `The node has no disk space for image ${image}.`, {
       text: "Free space on the node's disk.",
     });
   if (
-    /no such host|server misbehaving|dial tcp|dial udp|i\/o timeout|connection refused|unreachable|no route|deadline exceeded|proxyconnect/i.test(
+    /no such host|server misbehaving|dial tcp|dial udp|i\/o timeout|connection refused|unreachable|no route|deadline exceeded/i.test(
       why,
     )
   ) {
