@@ -50,6 +50,10 @@ export function readOnce(path: string, flag: string): string {
 
 /** Like `readTextFile`, but throws the underlying error. Reads pipes too, so the size is not known in advance. */
 export function readBounded(path: string, maxBytes = MAX_FILE_BYTES): string {
+  return decodeText(readBoundedBytes(path, maxBytes));
+}
+
+export function readBoundedBytes(path: string, maxBytes = MAX_FILE_BYTES): Buffer {
   // A parent that is Node gives a socket as standard input, which cannot be opened by name. Windows has no such name.
   const isStdinSocket = path === '/dev/stdin' && (process.platform === 'win32' || fstatSync(0).isSocket());
   const file = isStdinSocket ? 0 : openSync(path, 'r');
@@ -58,7 +62,7 @@ export function readBounded(path: string, maxBytes = MAX_FILE_BYTES): string {
     const chunks: Buffer[] = [];
     for (let length = 0; length <= maxBytes; ) {
       const read = readSync(file, buffer);
-      if (read === 0) return decodeText(Buffer.concat(chunks));
+      if (read === 0) return Buffer.concat(chunks);
       chunks.push(Buffer.from(buffer.subarray(0, read)));
       length += read;
     }

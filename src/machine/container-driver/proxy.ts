@@ -1,7 +1,6 @@
 // The host stores the proxy settings for its own builds and downloads, and each `up` hands them to the node.
 import { rootCertificates } from 'node:tls';
-import { readBounded } from '../../lib/fs/text-file.ts';
-import { certificatesIn } from '../../lib/net/proxy/trust.ts';
+import { certificatesIn, readCaFile } from '../../lib/net/proxy/trust.ts';
 import {
   inBothCases,
   isOnLoopback,
@@ -38,7 +37,7 @@ export async function prepareProxy(
 ) {
   const { dataDir } = cluster;
   const changes = proxySettingsIn(env, {
-    read: (file) => readBounded(file),
+    read: readCaFile,
     // The node does not have the CAs that were added to this system.
     known: () => certificatesIn(rootCertificates.join()),
     warn: (message) => progress.say(`Warning: ${message}`),

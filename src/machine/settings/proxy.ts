@@ -1,7 +1,9 @@
 // The proxy, its exceptions and further CAs. They are variables and no flags, since every user can read a command line. No I/O.
+import { X509Certificate } from 'node:crypto';
 import { messageOf } from '../../lib/errors/message-of.ts';
 import { CA_VARIABLES, certificatesIn } from '../../lib/net/proxy/trust.ts';
 import {
+  addressOf,
   PROXY_URL_VARIABLES,
   PROXY_VARIABLES,
   parseProxyUrl,
@@ -25,9 +27,15 @@ export interface CaSource {
 /** Has no key for a variable that is not set. Throws a ConfigurationError for an invalid proxy. */
 export function proxySettingsIn(env: Variables, cas: CaSource): ProxySettings {
   const settings = proxyVariablesIn(env);
-  // apt needs the scheme.
   for (const name of PROXY_URL_VARIABLES)
-    if (settings[name]) settings[name] = parseProxyUrl(name, settings[name]).href.replace(/\/$/, '');
+    if (settings[name]) settings[name] = completeUrl(name, settings[name], cas.warn);
+  if ((env.ALL_PROXY || env.all_proxy) && PROXY_URL_VARIABLES.every((name) => settings[name] === undefined))
+    cas.warn('ALL_PROXY is not used: set HTTPS_PROXY and HTTP_PROXY.');
+  const useless = settings.NO_PROXY?.split(',').find((entry) => /[\s;|]|.\*|\*[^.]|:\/\//.test(entry.trim()));
+  if (useless)
+    cas.warn(
+      `"${withoutLogin(useless.trim())}" in NO_PROXY matches nothing: list domains, addresses and CIDRs, with commas between them.`,
+    );
   for (const name of CA_VARIABLES) {
     const file = env[name];
     try {
@@ -40,11 +48,29 @@ export function proxySettingsIn(env: Variables, cas: CaSource): ProxySettings {
   return settings;
 }
 
+/** apt needs the scheme, and curl and git take a missing port for 1080. */
+function completeUrl(name: string, value: string, warn: CaSource['warn']): string {
+  const url = parseProxyUrl(name, value);
+  const address = `${url.hostname}:${addressOf(url).port}`;
+  if (url.pathname.length > 1)
+    warn(`The path in ${name} is not used, so the proxy is ${address}. For a PAC file, give the proxy that it names.`);
+  const login = url.username || url.password ? `${url.username}:${url.password}@` : '';
+  return `${url.protocol}//${login}${address}`;
+}
+
 function furtherCasIn(file: string, cas: CaSource): string {
   const found = certificatesIn(cas.read(file));
   if (found.length === 0) throw new Error(`${file} has no PEM certificate`);
   const known = new Set(cas.known());
-  return found.filter((one) => !known.has(one)).join('');
+  const further = found.filter((one) => !known.has(one));
+  for (const one of further) {
+    try {
+      new X509Certificate(one);
+    } catch {
+      throw new Error(`certificate ${found.indexOf(one) + 1} of ${file} is damaged`);
+    }
+  }
+  return further.join('');
 }
 
 export const furtherCas = (settings: ProxySettings): string => CA_VARIABLES.map((name) => settings[name]).join('');

@@ -1,6 +1,7 @@
 // The CAs for servers outside the cluster: those of Node.js, of the system and of the settings.
-import { readFileSync } from 'node:fs';
+import { X509Certificate } from 'node:crypto';
 import * as tls from 'node:tls';
+import { decodeText, readBoundedBytes } from '../../fs/text-file.ts';
 import { storedProxy } from './current.ts';
 
 export const CA_VARIABLES = ['NODE_EXTRA_CA_CERTS', 'SSL_CERT_FILE'] as const;
@@ -19,9 +20,15 @@ export const certificatesIn = (text: string): string[] =>
     return `-----BEGIN CERTIFICATE-----\n${lines}-----END CERTIFICATE-----\n`;
   });
 
+/** As PEM. Windows and browsers export a certificate as DER, which begins with a SEQUENCE of a long length. */
+export function readCaFile(file: string): string {
+  const bytes = readBoundedBytes(file);
+  return bytes[0] === 0x30 && bytes[1] === 0x82 ? new X509Certificate(bytes).toString() : decodeText(bytes);
+}
+
 function certificatesOf(file: string | undefined): string[] {
   try {
-    return file ? certificatesIn(readFileSync(file, 'utf8')) : [];
+    return file ? certificatesIn(readCaFile(file)) : [];
   } catch {
     // A system has only one of the bundles, and `skiff up` warns about a variable's file.
     return [];

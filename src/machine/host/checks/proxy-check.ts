@@ -16,7 +16,8 @@ export async function checkProxy(paths: ClusterPaths): Promise<CheckResult[]> {
   const proxies = PROXY_URL_VARIABLES.flatMap((name) => (settings[name] ? parseProxyUrl(name, settings[name]) : []));
   const answers = await Promise.all(proxies.map(addressOf).map(({ host, port }) => isListening(host, port)));
   const silent = proxies[answers.indexOf(false)];
-  const removal = commandFor(paths, 'up').replace(/^(sudo )?/, '$1HTTP_PROXY= HTTPS_PROXY= ');
+  // An empty variable gives way to the other spelling, which the shell may have.
+  const removal = commandFor(paths, 'up').replace(/^(sudo )?/, '$1HTTP_PROXY= HTTPS_PROXY= http_proxy= https_proxy= ');
   const warning = silent && `The proxy ${silent.host} does not answer. To do without it: ${removal}`;
   return [{ name: 'http proxy', healthy: true, message, ...(warning && { warning }) }];
 }

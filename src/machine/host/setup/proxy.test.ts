@@ -1,4 +1,5 @@
 import { spawn } from 'node:child_process';
+import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -32,6 +33,35 @@ test('stores certificates without keys, and keeps them with a warning if the fil
   expect(up(dir, { SSL_CERT_FILE: join(dir, 'gone') }, warnings)).toEqual({ SSL_CERT_FILE: '1 CA' });
   expect(warnings).toEqual([expect.stringContaining('SSL_CERT_FILE is not used')]);
   expect(readFileSync(proxyFiles(dir).cas, 'utf8')).toBe(cert);
+});
+
+test('takes a DER certificate, and keeps it in place of a damaged one', () => {
+  const [dir, { cert }] = [scratchDir(), testAuthority('company')];
+  const warnings: string[] = [];
+  for (const content of [new X509Certificate(cert).raw, cert.replace(/\n.*/, '')]) {
+    writeFileSync(join(dir, 'ca'), content);
+    up(dir, { SSL_CERT_FILE: join(dir, 'ca') }, warnings);
+    expect(readFileSync(proxyFiles(dir).cas, 'utf8')).toBe(cert);
+  }
+  expect(warnings).toEqual([expect.stringMatching(/certificate 1 of .* is damaged/)]);
+});
+
+test('keeps port 80, which is not the default of curl', () => {
+  const dir = scratchDir();
+  up(dir, { HTTP_PROXY: 'http://me:a%2Fb@[fd00::1]:80/' });
+  expect(readProxySettings(dir)).toEqual({ HTTP_PROXY: 'http://me:a%2Fb@[fd00::1]:80' });
+});
+
+test.each([
+  [{ ALL_PROXY: 'socks5://proxy.test' }, /ALL_PROXY is not used/],
+  [{ HTTPS_PROXY: 'http://proxy.test/proxy.pac' }, /The path in HTTPS_PROXY is not used/],
+  [{ NO_PROXY: 'a.test,10.*' }, /"10.\*" in NO_PROXY matches nothing/],
+  [{ NO_PROXY: 'a.test;b.test' }, /matches nothing/],
+  [{ NO_PROXY: '*, *.a.test,::1,10.0.0.0/8', ALL_PROXY: 'proxy.test', https_proxy: 'proxy.test/' }, /^$/],
+])('warns of what has no effect in %o', (env, expected) => {
+  const warnings: string[] = [];
+  up(scratchDir(), env, warnings);
+  expect(warnings.join()).toMatch(expected);
 });
 
 test.runIf(process.platform === 'linux')('takes over the proxy that a running agent has inherited, once', async () => {

@@ -1,6 +1,5 @@
 // Takes the proxy settings from the environment of `skiff up`.
-import { readBounded } from '../../../lib/fs/text-file.ts';
-import { systemCas } from '../../../lib/net/proxy/trust.ts';
+import { readCaFile, systemCas } from '../../../lib/net/proxy/trust.ts';
 import type { Variables } from '../../../lib/net/proxy/variables.ts';
 import { variablesOf } from '../../../lib/process/process-view.ts';
 import type { Progress } from '../../../lib/progress.ts';
@@ -9,7 +8,7 @@ import { type ProxySettings, proxySettingsIn } from '../../settings/proxy.ts';
 import { componentProcesses } from '../../supervisor/component-processes.ts';
 
 const settingsIn = (env: Variables, warn: (message: string) => void) =>
-  proxySettingsIn(env, { read: (file) => readBounded(file), known: systemCas, warn });
+  proxySettingsIn(env, { read: readCaFile, known: systemCas, warn });
 
 /** Earlier releases stored nothing, and their processes got the variables from a shell or a systemd drop-in. */
 function inheritedSettings(dataDir: string): ProxySettings {
