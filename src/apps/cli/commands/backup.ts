@@ -16,11 +16,23 @@ import { optionOf } from '../flags/settings.ts';
 
 type Flags = EtcdFlags & { readonly dataDir: string };
 
+/** Velero's command is the singular, and its verbs must not become files with the cluster's keys. */
+function notAVerb(file: string): string {
+  if (!/^(setup|create|run|list|ls|get|verify|restore|prune|delete|remove|rm|disable|help)$/.test(file)) return file;
+  throw new UsageError(
+    `"${file}" is not taken for a file. See "skiff backups --help", or write ./${file} for a file of that name.`,
+  );
+}
+
 export function backupCommand(): Command {
   const command = new Command('backup')
     .summary('Write a backup of the cluster')
     .description('Write a consistent backup of a running or stopped cluster: objects, CAs, signing keys and settings.')
-    .argument('<file>', 'Archive to write (tar.gz, mode 0600); replaces an older backup. "-" is standard output')
+    .argument(
+      '<file>',
+      'Archive to write (tar.gz, mode 0600); replaces an older backup. "-" is standard output',
+      notAVerb,
+    )
     .option('--data-dir <dir>', 'Data directory of the server', defaultDataDir)
     .option('--volumes', 'Include the local volumes and snapshots of every node')
     .option('--strict', 'With --volumes: fail instead of leaving out volumes that cannot be read')
@@ -37,8 +49,6 @@ export function backupCommand(): Command {
       // Standard error, because scripts often discard standard output.
       const write = (options: CommandOptions) => backup({ ...options, alert: console.error });
       await run(write, file, flags, file === '-' ? process.stderr : process.stdout);
-      if (command.parent?.commands.find((one) => one.name() === 'backups')?.commands.some((one) => one.name() === file))
-        console.error(`This wrote a file named "${file}". Did you mean "skiff backups ${file}"?`);
     },
   );
 }
