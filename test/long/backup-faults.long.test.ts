@@ -100,6 +100,22 @@ describe.skipIf(skip)('faults during backups', () => {
     );
   });
 
+  test('damage costs a rebuild only that volume and a restore nothing, and the next backup is whole', async () => {
+    const live = await digest();
+    await host.sh('cp -r copy/volumes nas/skiff');
+    const rebuild = 'skiff backups restore --all --repository copy --password-file password --data-dir rebuilt';
+    expect(await host.refusal(rebuild)).toContain('everything was restored but default/data');
+    expect(await host.sh('ls rebuilt/db')).toContain('data.mdb');
+    expect(await host.refusal('skiff backups restore -n default --overwrite')).toContain(
+      'nothing was changed: cannot fetch',
+    );
+    await host.refusal('skiff backups verify');
+    expect((await host.attempt('skiff status')).stdout).toContain('cannot be restored');
+    await host.sh('skiff backups run; skiff backups verify');
+    expect((await host.attempt('skiff status')).stdout).toContain('last proven readable');
+    await expectIntact(live);
+  });
+
   test.for([
     ['full', FILL, 'rm nas/photos', /no space left/i],
     ['read-only', 'mount -o remount,ro nas', 'mount -o remount,rw nas', /read-only file system/i],

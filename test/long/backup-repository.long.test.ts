@@ -14,18 +14,19 @@ if (skip) console.log(`the tests of the backup repository are skipped: ${skip}`)
 const patience = { withinMs: 240_000 };
 const REPOSITORY = 's3:https://192.168.1.1:9000/backups/site';
 const SECRET_KEY = 'not-for-nodes-0123';
-/** By namespace: the class and the first node. */
-const databases = { near: ['standard', 'a'], far: ['standard', 'b'], image: ['sized', 'b'] };
+/** By namespace: the first node, the class of the data, and that of the WAL. */
+const databases = { near: ['a', 'standard'], far: ['b', 'standard', 'standard'], image: ['b', 'sized', 'standard'] };
 
-function statefulSet(namespace: string, [storageClassName, node]: string[], container: object, annotations = {}) {
+function statefulSet(namespace: string, [node, ...classes]: string[], container: object, annotations = {}) {
   const labels = { app: 'db' };
   const preference = { matchFields: [{ key: 'metadata.name', operator: 'In', values: [node] }] };
+  const names = ['data', 'wal'].slice(0, classes.length);
   const spec = {
     terminationGracePeriodSeconds: 1,
     affinity: { nodeAffinity: { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, preference }] } },
-    containers: [{ name: 'db', volumeMounts: [{ name: 'data', mountPath: '/data' }], ...container }],
+    containers: [{ name: 'db', volumeMounts: names.map((name) => ({ name, mountPath: `/${name}` })), ...container }],
   };
-  const claim = { storageClassName, accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '320Mi' } } };
+  const claim = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '320Mi' } } };
   return JSON.stringify({
     apiVersion: 'apps/v1',
     kind: 'StatefulSet',
@@ -33,14 +34,22 @@ function statefulSet(namespace: string, [storageClassName, node]: string[], cont
     spec: {
       selector: { matchLabels: labels },
       template: { metadata: { labels, annotations }, spec },
-      volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: claim }],
+      volumeClaimTemplates: names.map((name, i) => ({
+        metadata: { name },
+        spec: { ...claim, storageClassName: classes[i] },
+      })),
     },
   });
 }
 
 const postgres = {
   image: postgresImageName,
-  command: ['sh', '-ec', 'test -d $PGDATA || initdb --data-checksums --wal-segsize=1; exec postgres -c jit=off'],
+  command: [
+    'sh',
+    '-ec', // With so little WAL, a copy of it from another instant lacks the data's checkpoint.
+    `test -d $PGDATA || initdb --data-checksums --wal-segsize=1 $(test ! -d /wal || echo --waldir=/wal/log)
+    exec postgres -c jit=off -c min_wal_size=2MB -c max_wal_size=2MB`,
+  ],
 };
 
 describe.skipIf(skip)('a backup repository in S3', () => {
@@ -104,7 +113,7 @@ describe.skipIf(skip)('a backup repository in S3', () => {
     };
     await a.sh(
       'kubectl create namespace files; kubectl create secret generic -n files token --from-literal=a=b; kubectl apply -f -',
-      statefulSet('files', ['standard', 'a'], { image: busyboxImageName, command: ['sleep', '9999'] }, hooks),
+      statefulSet('files', ['a', 'standard'], { image: busyboxImageName, command: ['sleep', '9999'] }, hooks),
     );
     for (const namespace of Object.keys(databases)) {
       await eventually(() => query(a, namespace, 'select 1'), patience);
@@ -123,7 +132,7 @@ describe.skipIf(skip)('a backup repository in S3', () => {
   test('one command sets it up and takes a consistent backup, between the hooks', async () => {
     for (const namespace of Object.keys(databases)) committed[namespace] = await count(a, namespace);
     const said = await a.sh(`skiff backups setup ${REPOSITORY} ${access} --keep last=2`);
-    expect(said).toContain('the objects and 4 volumes');
+    expect(said).toContain('the objects and 6 volumes');
     expect(said).not.toContain('not crash consistent');
     expect(await inPod(a, 'files', 'echo live >/data/later; cat /data/hooks')).toBe('before\nafter');
     expect(await a.sh('skiff status')).toMatch(/last good backup is \w+ old/);
@@ -151,6 +160,17 @@ describe.skipIf(skip)('a backup repository in S3', () => {
     expect(await bystander()).toBe(before);
   });
 
+  test("a database on two volumes goes back in place, and comes back after its node's disk is lost", async () => {
+    await a.sh('skiff backups restore -n far --overwrite');
+    await expectConsistent(a, 'far');
+    const names = await a.sh('kubectl get pvc -n far -o jsonpath={..volumeName}');
+    await b.sh(`cd /var/lib/skiff/volumes; rm -rf ${names}`);
+    expect(await a.sh('skiff backups restore --missing')).toContain('2 volumes');
+    await expectConsistent(a, 'far');
+    expect(await a.sh('skiff backups restore --missing')).toBe('No volume lacks its data.');
+    await inPod(a, 'far', 'pgbench -n -c 2 -R 20 -T 1200 >/dev/null 2>&1 &');
+  });
+
   test('a target that dies during a backup is reported, and damages nothing', async () => {
     const running = a.attempt('skiff backups run');
     await eventually(() => a.sh('pgrep -x rclone'));
@@ -173,7 +193,7 @@ describe.skipIf(skip)('a backup repository in S3', () => {
     for (const _ of [1, 2])
       expect(await a.refusal('skiff backups run')).toMatch(/far\/data-db-0 \(its last copy is \w+ old\)/);
     expect(JSON.parse(await a.sh('skiff backups list -o json')).map(({ gaps }: { gaps: number }) => gaps)).toEqual([
-      2, 2,
+      4, 4, 0,
     ]);
     const said = await a.sh('skiff backups restore --lost-node b');
     expect(said).toMatch(/Restored the data of image\/data-db-0 on node a, from \S+ \(\w+ ago\)/);
@@ -199,7 +219,9 @@ describe.skipIf(skip)('a backup repository in S3', () => {
     expect(await c.sh('kubectl get secret -n files token -o jsonpath={.data.a}')).toBe(btoa('b'));
     const newest = async () => JSON.parse(await c.sh('skiff backups list -o json'))[0].id;
     const restored = await newest();
-    await c.sh(`skiff up --backup-schedule '* * * * *'`);
+    await c.sh(`skiff up --backup-schedule '* * * * *' --backup-keep last=1`);
     await eventually(async () => expect(await newest()).not.toBe(restored), patience);
+    // It could be a drill, so the original's backups stay.
+    expect(await c.sh('skiff backups prune; skiff backups list -o json')).toContain(restored);
   });
 });

@@ -13,7 +13,7 @@ import { claimDataDir } from '../../src/machine/data-dir/ownership.ts';
 import { type ClusterPaths, clusterPaths } from '../../src/machine/data-dir/paths.ts';
 import { ensureCertificates } from '../../src/machine/pki/certificates.ts';
 import { writeLocalKubeconfigs } from '../../src/machine/pki/local-kubeconfigs.ts';
-import { MODEL_KEY, SYSTEM_NAMESPACE_KEY } from '../../src/machine/state-checks/keys.ts';
+import { LAST_RESTORE_KEY, MODEL_KEY, SYSTEM_NAMESPACE_KEY } from '../../src/machine/state-checks/keys.ts';
 
 export function scratchDirectory(): string {
   const dir = realpathSync(mkdtempSync(join(tmpdir(), 'skiff-backup-')));
@@ -62,12 +62,19 @@ export class TestDataDir {
     await this.run((store) => Promise.all(puts.map((put) => store.txn([put]))), flags);
   }
 
+  async restoreId(): Promise<string | undefined> {
+    const { items } = await this.run((store) => store.range(LAST_RESTORE_KEY, `${LAST_RESTORE_KEY}\0`));
+    return items[0]?.value.toString();
+  }
+
+  /** All but `restoreId`, which each restore draws anew. */
   async values(flags?: StoreFlags): Promise<Record<string, string>> {
     const ranges = await this.run(
       (store) => Promise.all([store.range('/registry/', '/registry0'), store.range('/skiff/', '/skiff0')]),
       flags,
     );
-    return Object.fromEntries(ranges.flatMap(({ items }) => items.map(({ key, value }) => [key, value.toString()])));
+    const items = ranges.flatMap(({ items }) => items).filter(({ key }) => key !== LAST_RESTORE_KEY);
+    return Object.fromEntries(items.map(({ key, value }) => [key, value.toString()]));
   }
 
   /** Every file with its content, to show that nothing changed. */

@@ -5,6 +5,7 @@ import {
   backupStatusesIn,
   describeLastBackup,
   describeTarget,
+  type Verification,
 } from '../api/contracts/backup-status.ts';
 import { type ConfigMap, configmaps, events } from '../api/core/v1.gen.ts';
 import { isWriteRace, unlessNotFound } from '../api/machinery/errors.ts';
@@ -80,6 +81,15 @@ export async function recordBackupResult(
       : ['Warning', 'BackupFailed', `${subject} failed, and ${describeLastBackup(status, now)}: ${failure}`];
   // The record has the result, so a refused Event is no failure of the caller.
   await countEvent(client, map, name, { type, reason, message: truncateNote(message) }, time).catch(() => undefined);
+}
+
+/** `edit` returns the fields that change. */
+export async function recordVerification(
+  client: Client,
+  name: string,
+  edit: (old: Verification) => Verification,
+): Promise<void> {
+  await change(client, name, (old) => old && { ...old, ...edit(old) });
 }
 
 export async function removeBackupSchedule(client: Client, name: string): Promise<void> {

@@ -9,7 +9,7 @@ export const BACKUP_ANNOTATION = 'skiff.dev/backup';
 export const PAUSE_ANNOTATION = 'skiff.dev/backup-pause';
 const CONTAINER_ANNOTATION = 'skiff.dev/backup-container';
 export const TIMEOUT_ANNOTATION = 'skiff.dev/backup-timeout';
-/** Half of what the default liveness probe tolerates. */
+/** Below the timeouts of most clients. */
 const DEFAULT_PAUSE_MS = 15_000;
 const DEFAULT_TIMEOUT_MS = 60_000;
 /** One pod holds up the other volumes of its node. */

@@ -38,7 +38,7 @@ test('a catalogue survives as tags, which restic would split at a comma', () => 
 test('a catalogue of a later format stops everything', () => {
   const { tags } = snapshot('1111', 1);
   expect(() =>
-    catalogsIn([{ id: '1', time: 1, tags: tags.map((tag) => tag.replace('format=1', 'format=2')) }]),
+    catalogsIn([{ id: '1', time: 1, tags: tags.map((tag) => tag.replace('format=1', 'format=3')) }]),
   ).toThrow('upgrade Skiff');
 });
 
@@ -49,11 +49,27 @@ test("chooses the cluster's own backups, and never guesses between others", () =
     snapshot('3333', 3, 'other'),
     snapshot('4444', 4, 'own', EXPIRED_TAG),
   ]);
-  const ids = (id?: string, cluster?: string) => chooseBackups(all, id, cluster).map((one) => one.id);
+  const ids = (id?: string, cluster?: string) =>
+    chooseBackups(all, id, cluster === undefined ? undefined : { cluster }).map((one) => one.id);
   expect([ids(undefined, 'own'), ids('3333', 'own')]).toEqual([['2222', '1111'], ['3333']]);
   expect(() => ids()).toThrow('several clusters');
   expect(() => ids('4444')).toThrow('no backup with the ID');
   expect(() => ids('1')).toThrow('too short');
+});
+
+test("a cluster prefers its own backups to a restored copy's newer ones", () => {
+  const drill = { id: '2222', time: 2, tags: tagsOf({ ...contents('own'), restore: 'drill' }) };
+  const all = catalogsIn([snapshot('1111', 1), drill]);
+  expect(chooseBackups(all, undefined, { cluster: 'own' }).map(({ id }) => id)).toEqual(['1111', '2222']);
+});
+
+test('a backup with changes has a format that 0.3.0 does not prune, and keeps both snapshots', () => {
+  const volumes = [{ ...volume, changes: 'cc', generation: 2 }];
+  const tags = tagsOf({ ...contents('own'), volumes });
+  const live = catalogsIn([{ id: '1111', time: 0, tags }]);
+  expect([tags.join(), live[0]?.volumes]).toEqual([expect.stringContaining('format=2'), volumes]);
+  const snapshots = ['ff', 'cc', 'other'].map((id) => ({ id, time: 0, tags: [] }));
+  expect(unusedOfVolume('pvc-1.2', snapshots, { live, expired: [] }, 1e9)).toEqual(['other']);
 });
 
 test('deletes a snapshot only if no backup has it and no run can still be writing it', () => {

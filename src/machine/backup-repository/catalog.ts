@@ -3,8 +3,10 @@
 import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
 import { Fields } from '../../lib/json-fields.ts';
 import { jsonParse } from '../../lib/json-parse.ts';
+import type { LoadRequest } from '../../node/volumes/exports.ts';
 
-const FORMAT = 1;
+/** 2 has volumes with `changes` or a `generation`. A backup without those is written as 1. */
+const FORMATS = ['1', '2'];
 export const CATALOG_FILE = 'catalog.txt';
 export const ARCHIVE_FILE = 'cluster.tar';
 export const OBJECTS_FILE = 'objects.jsonl';
@@ -14,19 +16,24 @@ export const EXPIRED_TAG = 'expired';
 export const clusterTag = (uid: string): string => `cluster=${uid}`;
 
 export interface VolumeEntry {
-  /** In DATA_DIR/volumes, and of its repository. */
+  /** In DATA_DIR/volumes. */
   readonly directory: string;
+  /** How often the volume has got a new repository, because the last one was damaged. */
+  readonly generation?: number;
   /** "NAMESPACE/NAME"; empty for a snapshot, and for a volume without a claim. */
   readonly claim: string;
   readonly node: string;
   /** Whether it was on the machine that took the backup. */
   readonly isLocal: boolean;
   readonly snapshot: string;
-  /** The first pass, if a second one replaced it. No restore reads it, but it holds most of the same data. */
+  /** The snapshot of what changed in a directory while `snapshot` was made. */
+  readonly changes?: string;
+  /** A first pass that 0.3.0 replaced by a second. No restore reads it, but it holds most of the same data. */
   readonly draft?: string;
   /** Before the backup's own time if the volume could not be read, and this is its last copy. */
   readonly takenAt: string;
   readonly bytes: number;
+  /** Whether it is of one instant, and of the same one as the other volumes of its pods. */
   readonly isConsistent: boolean;
 }
 
@@ -36,6 +43,10 @@ export type LeftOut = Pick<VolumeEntry, 'directory' | 'claim' | 'node' | 'isLoca
 export interface Contents {
   /** The UID of kube-system. */
   readonly cluster: string;
+  /** The ID of the cluster's last restore. It tells a restored copy from its original, which has the same UID. */
+  readonly restore?: string;
+  /** Absent for a scheduled backup, and for all those of 0.3.0. */
+  readonly isManual?: true;
   readonly startedAt: string;
   /** The snapshots of ARCHIVE_FILE and OBJECTS_FILE. */
   readonly archive: string;
@@ -59,7 +70,28 @@ export interface ResticSnapshot {
 
 export const shortId = (id: string): string => id.slice(0, 8);
 
-export function snapshotOf(fields: Fields): ResticSnapshot {
+/** The cluster that writes a backup. */
+export type Writer = Pick<Contents, 'cluster' | 'restore'>;
+
+export const isWrittenBy = (backup: Writer, { cluster, restore }: Writer): boolean =>
+  backup.cluster === cluster && backup.restore === restore;
+
+/** Whether it has every volume, each of one instant. */
+export const isGood = ({ gaps, volumes }: Contents): boolean =>
+  gaps === 0 && volumes.every(({ isConsistent }) => isConsistent);
+
+/** Its name in REPOSITORY/volumes. */
+export const repositoryOf = ({ directory, generation }: Pick<VolumeEntry, 'directory' | 'generation'>): string =>
+  generation ? `${directory}.${generation}` : directory;
+
+export const loadRequestFor = ({ snapshot, changes, directory, bytes }: VolumeEntry): LoadRequest => ({
+  snapshot,
+  changes,
+  source: directory,
+  bytes,
+});
+
+function snapshotOf(fields: Fields): ResticSnapshot {
   const tags = fields.has('tags') && !fields.isNull('tags') ? fields.strings('tags') : [];
   return { id: fields.string('id'), time: Date.parse(fields.string('time')), tags };
 }
@@ -69,8 +101,8 @@ export const parseSnapshots = (output: string): ResticSnapshot[] =>
   new Fields({ all: jsonParse(output) ?? [] }).objects('all').map(snapshotOf);
 
 /** This encoding has no commas, at which restic splits tags. */
-const encode = (kind: string, fields: Readonly<Record<string, string | number | boolean>>) =>
-  `${kind}:${new URLSearchParams(Object.entries(fields).map(([name, value]): [string, string] => [name, String(value)]))}`;
+const encode = (kind: string, fields: Readonly<Record<string, string | number | boolean | undefined>>) =>
+  `${kind}:${new URLSearchParams(Object.entries(fields).flatMap(([name, value]): [string, string][] => (value === undefined ? [] : [[name, String(value)]])))}`;
 
 const decode = (kind: string, tags: readonly string[]) =>
   tags
@@ -82,7 +114,8 @@ export function tagsOf({ volumes, leftOut, ...backup }: Contents): string[] {
     ...volumes.map((volume) => encode('volume', { ...volume })),
     ...leftOut.map((volume) => encode('left-out', { ...volume })),
   ];
-  return [CATALOG_TAG, clusterTag(backup.cluster), encode('backup', { format: FORMAT, ...backup }), ...entries];
+  const format = volumes.some(({ changes, generation }) => changes || generation) ? 2 : 1;
+  return [CATALOG_TAG, clusterTag(backup.cluster), encode('backup', { format, ...backup }), ...entries];
 }
 
 /** Newest first. */
@@ -102,12 +135,14 @@ const placeOf = (fields: Fields): LeftOut => ({
 function catalogOf({ id, tags }: ResticSnapshot): Catalog {
   const [backup] = decode('backup', tags);
   // Also keeps an older Skiff from pruning data that it does not know to be in use.
-  if (backup?.string('format') !== String(FORMAT))
+  if (!backup || !FORMATS.includes(backup.string('format')))
     throw new ConfigurationError(`the backup ${shortId(id)} has a format that this Skiff does not know: upgrade Skiff`);
   return {
     id,
     isExpired: tags.includes(EXPIRED_TAG),
     cluster: backup.string('cluster'),
+    ...(backup.has('restore') && { restore: backup.string('restore') }),
+    ...(backup.has('isManual') && { isManual: true }),
     startedAt: backup.string('startedAt'),
     archive: backup.string('archive'),
     objects: backup.string('objects'),
@@ -115,6 +150,8 @@ function catalogOf({ id, tags }: ResticSnapshot): Catalog {
     volumes: decode('volume', tags).map((fields) => ({
       ...placeOf(fields),
       snapshot: fields.string('snapshot'),
+      ...(fields.has('changes') && { changes: fields.string('changes') }),
+      ...(fields.has('generation') && { generation: Number(fields.string('generation')) }),
       ...(fields.has('draft') && { draft: fields.string('draft') }),
       takenAt: fields.string('takenAt'),
       bytes: Number(fields.string('bytes')),
@@ -124,14 +161,20 @@ function catalogOf({ id, tags }: ResticSnapshot): Catalog {
   };
 }
 
-/** The backups to choose from, newest first: the one with that ID, or those of one cluster. Never empty. */
+/** The cluster's own backups, and then those of its original and of its copies. */
+export const backupsOf = (all: readonly Catalog[], writer: Writer): Catalog[] =>
+  all
+    .filter(({ isExpired, cluster }) => !isExpired && cluster === writer.cluster)
+    .sort((a, b) => Number(isWrittenBy(b, writer)) - Number(isWrittenBy(a, writer)));
+
+/** The backups to choose from, best first: the one with that ID, or those of one cluster. Never empty. */
 export function chooseBackups(
   all: readonly Catalog[],
   id: string | undefined,
-  cluster?: string,
+  writer?: Writer,
 ): [Catalog, ...Catalog[]] {
   const live = all.filter(({ isExpired }) => !isExpired);
-  const own = live.filter((one) => one.cluster === cluster);
+  const own = writer ? backupsOf(all, writer) : [];
   const [first, ...rest] =
     id === undefined ? (own.length > 0 ? own : live) : live.filter((one) => one.id.startsWith(id));
   if (!first)

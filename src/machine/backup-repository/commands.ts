@@ -9,7 +9,7 @@ export { openTarget, withCluster } from './context.ts';
 export { listBackups } from './describe.ts';
 export { prepareRepository, requireManagedServer } from './prepare.ts';
 export { rebuild } from './rebuild.ts';
-export { restoreLostNode } from './restore-lost-node.ts';
+export { restoreMissing } from './restore-missing.ts';
 export { restorePart } from './restore-part.ts';
 export { runBackup } from './run-backup.ts';
 export { verifyBackup } from './verify.ts';

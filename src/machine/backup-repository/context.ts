@@ -12,6 +12,7 @@ import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
 import { ignoreErrno } from '../../lib/errors/errno.ts';
 import type { Progress } from '../../lib/progress.ts';
 import { defaultReserve, VolumeDirectory } from '../../node/volumes/exports.ts';
+import { openStoreSnapshot } from '../backup/exports.ts';
 import { inheritedFlags, startedCopy, withAbsoluteFiles } from '../cluster-settings/exports.ts';
 import { commandFor } from '../data-dir/invocation.ts';
 import { noClusterError } from '../data-dir/no-cluster.ts';
@@ -21,10 +22,11 @@ import { workerDirNames } from '../data-dir/worker-dirs.ts';
 import { withAdminClient } from '../pki/admin-client.ts';
 import { overrideFlags } from '../settings/model/flags.ts';
 import { type FlagName, SettingValues } from '../settings/values.ts';
+import { LAST_RESTORE_KEY } from '../state-checks/keys.ts';
 import { findInstallation, nodeIdentity } from '../supervisor/installation.ts';
 import { readLastStart } from '../supervisor/launch-record.ts';
 import { recordOf } from '../supervisor/process.ts';
-import { type Catalog, catalogsIn, chooseBackups, parseSnapshots } from './catalog.ts';
+import { type Catalog, catalogsIn, chooseBackups, parseSnapshots, type Writer } from './catalog.ts';
 import { type RepositoryFlags, readRepositoryConfig } from './config.ts';
 import { type RunContext, Target } from './target.ts';
 
@@ -47,11 +49,9 @@ export interface CommandContext extends RunContext {
 /** What a command has before it opens a repository. */
 export type BaseContext = Omit<CommandContext, 'target' | 'flags' | 'source'>;
 
-export interface ClusterContext extends CommandContext {
+export interface ClusterContext extends CommandContext, Writer {
   readonly client: Client;
   readonly config: ClientConfig;
-  /** The UID of kube-system. */
-  readonly cluster: string;
   /** The nodes whose volumes are in this data directory. */
   readonly localNodes: ReadonlySet<string>;
 }
@@ -104,10 +104,10 @@ export const listCatalogs = async ({ target }: CommandContext): Promise<Catalog[
 /** The newest backup, or that with the ID. Among several clusters, a server's own repository means the running one. */
 export async function chooseBackup(context: CommandContext, id: string | undefined): Promise<Catalog> {
   const all = await listCatalogs(context);
-  const isAmbiguous = id === undefined && new Set(all.map(({ cluster }) => cluster)).size > 1;
+  const isAmbiguous = id === undefined && new Set(all.map(({ cluster, restore }) => `${cluster} ${restore}`)).size > 1;
   const own =
     isAmbiguous && context.flags.backupRepository
-      ? await withCluster(context, async ({ cluster }) => cluster).catch(() => undefined) // it is stopped
+      ? await withCluster(context, async (writer) => writer).catch(() => undefined) // it is stopped
       : undefined;
   return chooseBackups(all, id, own)[0];
 }
@@ -120,9 +120,20 @@ export function withCluster<T>(context: CommandContext, work: (context: ClusterC
     const installation = findInstallation(paths);
     const own = installation?.launches.agent ? [nodeIdentity(installation).name ?? ''] : [];
     const localNodes = new Set([...own, ...workerDirNames(paths.dataDir)]);
-    return work({ ...context, client, config: loadKubeconfig(paths.adminKubeconfig), cluster, localNodes });
+    const [config, restore] = [loadKubeconfig(paths.adminKubeconfig), await lastRestore(context)];
+    return work({ ...context, client, config, cluster, restore, localNodes });
   };
   return withAdminClient(paths.adminKubeconfig, withClient, COMMAND_TIMEOUT_MS);
+}
+
+async function lastRestore({ paths, clock }: CommandContext): Promise<string | undefined> {
+  const snapshot = await openStoreSnapshot(paths, clock);
+  try {
+    for await (const { value } of snapshot.records(LAST_RESTORE_KEY)) return value.toString();
+    return undefined;
+  } finally {
+    await snapshot.close();
+  }
 }
 
 /** Runs `work` on a directory of volumes, and deletes what killed commands were working on there. */

@@ -1,7 +1,7 @@
 // `skiff backups list`.
 import { formatSize } from '../../kube/api/helpers/sized-volumes.ts';
 import { humanDuration } from '../../kube/schema/scalars/duration.ts';
-import { chooseBackups, shortId } from './catalog.ts';
+import { chooseBackups, repositoryOf, shortId, type VolumeEntry } from './catalog.ts';
 import { type CommandContext, listCatalogs } from './context.ts';
 import { notesOf } from './read-backup.ts';
 
@@ -34,10 +34,30 @@ export async function listBackups(context: CommandContext, id: string | undefine
     };
   }
   const live = all.filter(({ isExpired }) => !isExpired);
-  const rows = live.map(({ id, startedAt, cluster, volumes, gaps }) => [
-    ...[shortId(id), startedAt, ageOf(startedAt, now), shortId(cluster), String(volumes.length)],
+  // A volume leaves a repository only because of damage.
+  const left = new Set(
+    live.flatMap(({ volumes }) =>
+      volumes.flatMap(({ directory, generation }) =>
+        generation ? repositoryOf({ directory, generation: generation - 1 }) : [],
+      ),
+    ),
+  );
+  const stateOf = (gaps: number, volumes: readonly VolumeEntry[]) =>
+    Object.entries({
+      'not read': gaps,
+      inconsistent: volumes.filter(({ isConsistent }) => !isConsistent).length,
+      'possibly damaged': volumes.filter((entry) => left.has(repositoryOf(entry))).length,
+    }).flatMap(([state, count]) => (count > 0 ? `${count} ${state}` : []));
+  const rows = live.map(({ id, startedAt, cluster, restore, volumes, gaps }) => [
+    ...[
+      shortId(id),
+      startedAt,
+      ageOf(startedAt, now),
+      [cluster, restore ?? []].flat().map(shortId).join('/'),
+      String(volumes.length),
+    ],
     describeSize(volumes.reduce((sum, { bytes }) => sum + bytes, 0)),
-    gaps > 0 ? `${gaps} not read` : 'complete',
+    stateOf(gaps, volumes).join(', ') || 'complete',
   ]);
   return { json: live, rows: [['ID', 'TIME', 'AGE', 'CLUSTER', 'VOLUMES', 'SIZE', 'STATE'], ...rows], notes: [] };
 }

@@ -28,10 +28,9 @@ function recording() {
 test('a pod with two volumes gets each command once, around both', async () => {
   const [{ ran, hooks }, pod] = [recording(), podWith('[ "a" = a ] && lock')];
   await hooks.before([pod]);
-  await hooks.after(() => true);
   await hooks.before([pod]);
   expect(ran).toEqual(['/bin/sh -c [ "a" = a ] && lock']);
-  await hooks.after(() => false);
+  await hooks.after();
   expect(ran.slice(1)).toEqual(['unlock']);
 });
 
@@ -41,7 +40,7 @@ test('a failed command fails each volume of the pod, and the second command stil
     await expect(hooks.before([pod])).rejects.toThrow(
       'pod n/p: its command skiff.dev/backup-before exited with code 1',
     );
-  await hooks.after(() => false);
+  await hooks.after();
   expect(ran).toEqual(['/bin/sh -c false', 'unlock']);
 });
 
@@ -67,6 +66,6 @@ test('says that a stopped container ran no command', async () => {
 
 test("a namespace's commands get an hour", async () => {
   const { hooks } = recording();
-  for (const _ of [1, 2]) await hooks.before([podWith('slow')]).then(() => hooks.after(() => false));
+  for (const _ of [1, 2]) await hooks.before([podWith('slow')]).then(() => hooks.after());
   await expect(hooks.before([podWith('slow')])).rejects.toThrow('already taken an hour');
 });

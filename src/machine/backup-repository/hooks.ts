@@ -50,10 +50,9 @@ export class PodHooks {
     }
   }
 
-  /** For the pods that no longer wait for a volume. It also runs after a failure, which may have left a lock. */
-  async after(isWaiting: (pod: Pod) => boolean): Promise<void> {
+  /** It also runs after a failure, which may have left a lock. */
+  async after(): Promise<void> {
     for (const [uid, { pod, hooks }] of this.#open) {
-      if (isWaiting(pod)) continue;
       this.#open.delete(uid);
       await this.#run(pod, hooks, 'after').catch((error: unknown) =>
         this.#warn(`${titleOf(pod)}: ${messageOf(error)}`),

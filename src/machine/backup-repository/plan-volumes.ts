@@ -71,3 +71,17 @@ export function planVolumes(state: ClusterState, warn: (text: string) => void): 
   const isReal = ({ volume }: Pick<PlannedVolume, 'volume'>) => !simulated.has(volume.node);
   return { planned: planned.filter(isReal), leftOut: leftOut.filter(isReal) };
 }
+
+/** Volumes that share a pod, also by way of a third volume, are captured together. */
+export function groupByPods<T>(users: ReadonlyMap<T, readonly string[]>): T[][] {
+  let groups: { readonly volumes: T[]; readonly pods: ReadonlySet<string> }[] = [];
+  for (const [volume, pods] of users) {
+    const joined = groups.filter((group) => pods.some((pod) => group.pods.has(pod)));
+    groups = groups.filter((group) => !joined.includes(group));
+    groups.push({
+      volumes: [...joined.flatMap(({ volumes }) => volumes), volume],
+      pods: new Set([...joined.flatMap((group) => [...group.pods]), ...pods]),
+    });
+  }
+  return groups.map(({ volumes }) => volumes);
+}

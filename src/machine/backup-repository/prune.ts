@@ -1,8 +1,6 @@
 // Deletes backups. A catalogue is marked as expired first and removed last, so a kill at any step leaves every listed
 // backup whole, and the next run finishes the work.
 import { messageOf } from '../../lib/errors/message-of.ts';
-import { Fields } from '../../lib/json-fields.ts';
-import { jsonParse } from '../../lib/json-parse.ts';
 import { type Repository, runRestic } from '../../node/volumes/exports.ts';
 import { parseKeep } from '../settings/server/backup-values.ts';
 import {
@@ -13,9 +11,10 @@ import {
   EXPIRED_TAG,
   parseSnapshots,
   type ResticSnapshot,
-  snapshotOf,
+  repositoryOf,
 } from './catalog.ts';
-import { type ClusterContext, type CommandContext, withOwnVolumes } from './context.ts';
+import { type ClusterContext, type CommandContext, listCatalogs, withOwnVolumes } from './context.ts';
+import { unwantedBackups } from './retention.ts';
 import { despiteStaleLocks } from './stale-locks.ts';
 import { isMissing } from './target.ts';
 
@@ -44,9 +43,9 @@ export function unusedOfVolume(
   now: number,
 ): string[] {
   const of = (catalogs: readonly Catalog[]) =>
-    catalogs.flatMap(({ volumes }) => volumes.filter(({ directory }) => directory === name));
-  const used = of(live).map(({ snapshot }) => snapshot);
-  const released = of(expired).flatMap(({ snapshot, draft }) => (draft ? [snapshot, draft] : snapshot));
+    catalogs.flatMap(({ volumes }) => volumes.filter((entry) => repositoryOf(entry) === name));
+  const used = of(live).flatMap(({ snapshot, changes = [] }) => [snapshot, changes].flat());
+  const released = of(expired).flatMap(({ snapshot, changes = [], draft = [] }) => [snapshot, changes, draft].flat());
   if (used.length > 0) return unusedSnapshots(snapshots, used, released, now);
   // A later one may belong to a run of a restored copy.
   const last = snapshots.reduce(
@@ -63,20 +62,11 @@ export function unusedOfVolume(
 
 /** Expires the backups of this cluster that the policy does not keep, but never `spared`. Returns their number. */
 export async function applyRetention(context: ClusterContext, keep: string, spared?: string): Promise<number> {
-  const select = [`--tag=${CATALOG_TAG},${clusterTag(context.cluster)}`, '--host=skiff'];
-  const output = await context.target.read(['forget', '--dry-run', '--json', ...select, ...parseKeep(keep)]);
-  const groups = new Fields({ all: jsonParse(output.split('\n')[0] || '[]') ?? [] }).objects('all');
-  const listed = (key: string) =>
-    groups.flatMap((group) => (group.isNull(key) ? [] : group.objects(key).map(snapshotOf)));
-  const isExpired = ({ tags }: ResticSnapshot) => tags.includes(EXPIRED_TAG);
-  // An expired backup must not take the place of a whole one.
-  if (listed('keep').some(isExpired)) {
-    await deleteBackups(context, []);
-    return applyRetention(context, keep, spared);
-  }
-  const unwanted = listed('remove').filter(({ id }) => !(spared && id.startsWith(spared)));
-  const ids = unwanted.filter((one) => !isExpired(one)).map(({ id }) => id);
-  if (unwanted.length > 0) await deleteBackups(context, ids);
+  const all = await listCatalogs(context);
+  const unwanted = unwantedBackups(all, context, parseKeep(keep)).map(({ id }) => id);
+  const ids = unwanted.filter((id) => !(spared && id.startsWith(spared)));
+  if (ids.length > 0 || all.some((one) => one.isExpired && one.cluster === context.cluster))
+    await deleteBackups(context, ids);
   return ids.length;
 }
 
@@ -100,7 +90,7 @@ export async function deleteBackups(context: CommandContext, ids: readonly strin
   if (live.some(({ id }) => ids.includes(id))) throw new Error(`cannot write to ${target.name}`);
   const failures: string[] = [];
   const stuck = new Set<string>();
-  for (const name of new Set(expired.flatMap(({ volumes }) => volumes.map(({ directory }) => directory)))) {
+  for (const name of new Set(expired.flatMap(({ volumes }) => volumes.map(repositoryOf)))) {
     try {
       const repository = await target.volume(name);
       const unused = unusedOfVolume(name, await list(repository), { live, expired }, clock.now());
@@ -112,7 +102,7 @@ export async function deleteBackups(context: CommandContext, ids: readonly strin
       failures.push(`${name}: ${messageOf(error)}`);
     }
   }
-  const done = expired.filter(({ volumes }) => !volumes.some(({ directory }) => stuck.has(directory)));
+  const done = expired.filter(({ volumes }) => !volumes.some((entry) => stuck.has(repositoryOf(entry))));
   const clusters = new Set(done.map(({ cluster }) => clusterTag(cluster)));
   const data = snapshots.filter(({ tags }) => !tags.includes(CATALOG_TAG) && tags.some((tag) => clusters.has(tag)));
   const parts = (catalogs: readonly Catalog[]) => catalogs.flatMap(({ archive, objects }) => [archive, objects]);

@@ -29,6 +29,12 @@ export async function* objectsOf(context: CommandContext, { objects }: Catalog):
   }
 }
 
+/** restic checks each piece against its hash as it reads it. */
+export async function readOwnParts(context: CommandContext, { archive, objects }: Catalog): Promise<void> {
+  for await (const _ of dump(context, archive, ARCHIVE_FILE));
+  for await (const _ of dump(context, objects, OBJECTS_FILE));
+}
+
 /** What the backup lacks, and its warnings. */
 export const notesOf = async ({ target }: CommandContext, { id }: Catalog): Promise<string[]> =>
   (await target.read(['dump', id, `/${CATALOG_FILE}`])).trim().split('\n').slice(1);

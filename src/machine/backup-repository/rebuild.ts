@@ -4,6 +4,7 @@ import { chmod, mkdir, open, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isImageName } from '../../kube/api/helpers/sized-volumes.ts';
 import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
+import { messageOf } from '../../lib/errors/message-of.ts';
 import { fsyncPath } from '../../lib/fs/fsync.ts';
 import { removeTree } from '../../lib/fs/remove-tree.ts';
 import { dumpArguments, IMAGE_FILE, loadVolume, streamRestic, VolumeDirectory } from '../../node/volumes/exports.ts';
@@ -11,11 +12,20 @@ import { loadBackupRestore, type OutsideVolume } from '../backup/exports.ts';
 import { commandFor, shellQuote } from '../data-dir/invocation.ts';
 import type { EtcdFlags } from '../state-checks/open-etcd.ts';
 import { isInitialized } from '../state-checks/store-record.ts';
-import { chooseBackups, type LeftOut, shortId, type VolumeEntry } from './catalog.ts';
+import {
+  chooseBackups,
+  isWrittenBy,
+  type LeftOut,
+  loadRequestFor,
+  repositoryOf,
+  shortId,
+  type VolumeEntry,
+} from './catalog.ts';
 import { differingFlags } from './config.ts';
 import { type CommandContext, listCatalogs, storedFlags } from './context.ts';
 import { describeAge } from './describe.ts';
 import { describeLeftOut } from './left-out.ts';
+import { isDamaged } from './read-back.ts';
 import { notesOf, withArchive } from './read-backup.ts';
 
 export interface RebuildOptions extends EtcdFlags {
@@ -31,16 +41,27 @@ export async function rebuild(context: CommandContext, options: RebuildOptions):
     throw new ConfigurationError(
       `${paths.dataDir} has a cluster. Pass --overwrite to replace all of it; what is replaced is kept.`,
     );
-  const [backup] = chooseBackups(await listCatalogs(context), options.backup);
+  const [backup, ...older] = chooseBackups(await listCatalogs(context), options.backup);
   progress.say(`Using the backup ${shortId(backup.id)} from ${describeAge(backup.startedAt, clock.now())}.`);
-  for (const note of await notesOf(context, backup)) progress.say(note);
+  const original = backup.restore && older.find((one) => !isWrittenBy(one, backup));
+  if (original)
+    progress.say(
+      `A restored cluster took it. If that was a drill, the last backup of another one is ${shortId(original.id)}, from ${original.startedAt}.`,
+    );
+  // They are no reason to give up a damaged backup.
+  for (const note of await notesOf(context, backup).catch((error: unknown) => [`Warning: ${messageOf(error)}`]))
+    progress.say(note);
+  const lost: VolumeEntry[] = [];
   const { restore } = await loadBackupRestore();
   // Only a new machine is known to lack the data. Any other may still have its own, which must stay.
   const empty = backup.leftOut.filter(
     ({ directory, isLocal }) =>
       isLocal && !isImageName(directory) && isNew && !existsSync(join(paths.localVolumes, directory)),
   );
-  const outsideVolumes = [...backup.volumes.map((entry) => outsideVolume(context, entry)), ...empty.map(emptyVolume)];
+  const outsideVolumes = [
+    ...backup.volumes.map((entry) => outsideVolume(context, entry, lost)),
+    ...empty.map(emptyVolume),
+  ];
   await withArchive(context, backup, (file) =>
     restore({ ...options, file, dataDir: paths.dataDir, progress, clock, signal, outsideVolumes }),
   );
@@ -51,13 +72,17 @@ export async function rebuild(context: CommandContext, options: RebuildOptions):
         : describeLeftOut(volume),
     );
   describeNextBackups(context);
+  if (lost.length > 0)
+    throw new Error(
+      `everything was restored but ${lost.map(({ claim, directory }) => claim || directory).join(', ')}, whose copy is damaged. Its pods use the data that their node still has, or else wait.\nOnce the cluster runs, try an earlier backup: ${commandFor(paths, 'backups restore --missing --backup ID')}`,
+    );
 }
 
 /** The restored settings are those of the backup. Since then the repository may have moved, or its secrets changed. */
 function describeNextBackups({ paths, progress, source }: CommandContext): void {
   const restored = storedFlags(paths);
   progress.say(
-    `It will go on with the backups in ${restored.backupRepository}, and delete old ones. If the original cluster still runs, start this one without them instead: ${commandFor(paths, 'backups disable')}`,
+    `It will add its backups to ${restored.backupRepository}. Those that are there now stay until you delete them. For a drill, start this one without them instead: ${commandFor(paths, 'backups disable')}`,
   );
   const flags = differingFlags(restored, source);
   if (flags.length > 0)
@@ -78,14 +103,19 @@ const emptyVolume = ({ directory: name, node, isLocal }: LeftOut): OutsideVolume
   },
 });
 
-function outsideVolume(context: CommandContext, entry: VolumeEntry): OutsideVolume {
+function outsideVolume(context: CommandContext, entry: VolumeEntry, lost: VolumeEntry[]): OutsideVolume {
   const { directory: name, node, isLocal, snapshot, bytes } = entry;
   return {
     name,
     node,
     isLocal,
+    async isLost() {
+      if (!(await isDamaged(context, entry))) return false;
+      lost.push(entry);
+      return true;
+    },
     async unpack(dir, isPending) {
-      const repository = await context.target.volume(name);
+      const repository = await context.target.volume(repositoryOf(entry));
       const volumes = new VolumeDirectory({ path: dir, owner: 'restore' });
       if (isPending && isImageName(name)) {
         await volumes.requireRoom(bytes);
@@ -94,11 +124,12 @@ function outsideVolume(context: CommandContext, entry: VolumeEntry): OutsideVolu
         await file.sync();
         return fsyncPath(dir);
       }
-      await volumes.withScratch(async (scratch) => {
-        await loadVolume({ ...context, volumes, name, repository }, { snapshot, source: name, bytes }, scratch);
-        await volumes.install(join(scratch, name), name);
-      });
-      await removeTree(volumes.workPath());
+      await volumes
+        .withScratch(async (scratch) => {
+          await loadVolume({ ...context, volumes, name, repository }, loadRequestFor(entry), scratch);
+          await volumes.install(join(scratch, name), name);
+        })
+        .finally(() => removeTree(volumes.workPath()));
     },
   };
 }

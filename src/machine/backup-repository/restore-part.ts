@@ -11,14 +11,17 @@ import {
   selectedNamespaces,
   type VolumeSource,
 } from '../selective-restore/exports.ts';
-import { type Catalog, chooseBackups, shortId, type VolumeEntry } from './catalog.ts';
+import { type Catalog, chooseBackups, isGood, shortId, type VolumeEntry } from './catalog.ts';
 import { type ClusterContext, listCatalogs } from './context.ts';
 import { describeAge } from './describe.ts';
 import { withoutVolumes } from './left-out.ts';
 import { restoreOn } from './node-access.ts';
 import { objectsOf } from './read-backup.ts';
 
-export type PartOptions = Pick<RestoreRequest, 'toNamespace' | 'toClaim' | 'toNode' | 'overwrite' | 'dryRun'> & {
+export type PartOptions = Pick<
+  RestoreRequest,
+  'toNamespace' | 'toClaim' | 'toNode' | 'overwrite' | 'dryRun' | 'isDataLost'
+> & {
   /** The ID, or its start. */
   readonly backup?: string;
 };
@@ -26,15 +29,18 @@ export type PartOptions = Pick<RestoreRequest, 'toNamespace' | 'toClaim' | 'toNo
 export const isBound = ({ status }: ClusterVolume['object']): boolean =>
   !!status && 'phase' in status && status.phase === 'Bound';
 
-export const requestFor = ({ snapshot, directory, bytes }: VolumeEntry) => ({ snapshot, source: directory, bytes });
-
 /** Without an ID, it takes the newest backup that has the selection. */
 export async function restorePart(context: ClusterContext, selection: Selection, options: PartOptions): Promise<void> {
   const all = await listCatalogs(context);
-  const candidates = chooseBackups(all, options.backup, context.cluster);
+  const candidates = chooseBackups(all, options.backup, context);
   const backup = (await findBackup(context, candidates, selection)) ?? candidates[0];
   if (options.backup === undefined && all.some(({ cluster, isExpired }) => !isExpired && cluster !== backup.cluster))
     context.progress.say('The repository also has backups of another cluster, which only --backup ID selects.');
+  const good = isGood(backup) ? undefined : candidates.find(isGood);
+  if (good)
+    context.progress.say(
+      `The backup ${shortId(backup.id)} is incomplete or inconsistent. The last good one is ${shortId(good.id)}, from ${good.startedAt}.`,
+    );
   await restoreFrom(context, backup, backup.volumes, selection, options);
 }
 
@@ -89,15 +95,18 @@ export async function restoreFrom(
     describe(claim) {
       const entry = byClaim.get(claimKey(claim));
       if (!entry) return { missing: `the backup ${shortId(backup.id)} has no copy of its volume` };
-      return { takenAt: entry.takenAt, layout: isImageName(entry.directory) ? 'image' : 'directory' };
+      return {
+        takenAt: entry.takenAt,
+        isInconsistent: !entry.isConsistent,
+        layout: isImageName(entry.directory) ? 'image' : 'directory',
+      };
     },
-    async fill(claim, { node, directory }) {
+    async fill(claim, { node, directory, workspace }) {
       const entry = byClaim.get(claimKey(claim));
       if (!entry) throw new Error(`the backup has no data for ${claimKey(claim)}`);
-      const kept = await restoreOn(context, node, directory, requestFor(entry));
-      const caveat = entry.isConsistent ? '' : ' It changed while it was saved, so it is not crash consistent.';
+      const kept = await restoreOn(context, node, directory, entry, workspace);
       say(
-        `Restored the data of ${claimKey(claim)} on node ${node}, from ${describeAge(entry.takenAt, clock.now())}.${caveat}`,
+        `${workspace ? 'Fetched' : 'Restored'} the data of ${claimKey(claim)} on node ${node}, from ${describeAge(entry.takenAt, clock.now())}.`,
       );
       return { kept };
     },

@@ -8,13 +8,14 @@ import {
 } from '../../kube/client/backup-status.ts';
 import { messageOf } from '../../lib/errors/message-of.ts';
 import { DEFAULT_KEEP, DEFAULT_SCHEDULE, parseBackupSchedule } from '../settings/server/backup-values.ts';
-import { shortId } from './catalog.ts';
+import { backupsOf, shortId } from './catalog.ts';
 import { type ClusterContext, listCatalogs } from './context.ts';
 import { describeSize } from './describe.ts';
 import type { Exec } from './hooks.ts';
 import { TAKEOVER_MS, withRepositoryLock } from './lock.ts';
 import { requireOutside } from './prepare.ts';
 import { applyRetention } from './prune.ts';
+import { readBack } from './read-back.ts';
 import { despiteStaleLocks } from './stale-locks.ts';
 import { takeBackup } from './take-backup.ts';
 import { isMissing } from './target.ts';
@@ -29,11 +30,13 @@ export async function runBackup(outer: ClusterContext, exec: Exec, ifDue: boolea
     await declareBackupSchedule(client, REPOSITORY_SCHEDULE, declaration, clock.now());
     const status = (await readBackupStatuses(client)).get(REPOSITORY_SCHEDULE);
     if (ifDue && nextBackupAt(schedule, status, clock.now()) > clock.now()) return undefined;
-    const outcome = await backUpAndPrune({ ...outer, signal }, exec, status).catch((error: unknown): BackupResult => {
-      // It is no fault of the target, and is due again at the next start.
-      outer.signal?.throwIfAborted();
-      return { failure: messageOf(error) };
-    });
+    const outcome = await backUpAndPrune({ ...outer, signal }, exec, status, ifDue).catch(
+      (error: unknown): BackupResult => {
+        // It is no fault of the target, and is due again at the next start.
+        outer.signal?.throwIfAborted();
+        return { failure: messageOf(error) };
+      },
+    );
     await recordBackupResult(client, REPOSITORY_SCHEDULE, outcome, clock.now());
     return outcome;
   });
@@ -45,32 +48,46 @@ async function backUpAndPrune(
   context: ClusterContext,
   exec: Exec,
   status: BackupStatus | undefined,
+  isScheduled: boolean,
 ): Promise<BackupResult> {
-  const { target, cluster, flags, progress } = context;
-  const list = async () => (await listCatalogs(context)).filter((one) => one.cluster === cluster && !one.isExpired);
+  const { target, flags, progress } = context;
+  const list = async () => backupsOf(await listCatalogs(context), context);
+  const run = { exec, damaged: status?.damaged ?? [], isManual: !isScheduled || undefined };
   // Later, a missing repository is a disk that is not mounted, and a new one there would hide that.
   if (status?.lastSuccess === undefined) {
     // `skiff up` takes the setting without the checks of `skiff backups setup`.
     requireOutside(context.paths, target.name);
     await target.create(target.cluster);
   }
-  const taken = await despiteStaleLocks(target.cluster, context, () => takeBackup(context, exec, list())).catch(
-    async (error: unknown) => {
-      // The parts fail side by side, and this one explains a wrong password or a missing repository.
-      if (/wrong password/.test(messageOf(error)) || isMissing(error)) await list();
-      throw error;
-    },
-  );
-  const { id, volumes, addedBytes, gaps } = taken;
+  const taken = await despiteStaleLocks(target.cluster, context, () =>
+    takeBackup(context, { ...run, previous: list() }),
+  ).catch(async (error: unknown) => {
+    // The parts fail side by side, and this one explains a wrong password or a missing repository.
+    if (/wrong password/.test(messageOf(error)) || isMissing(error)) await list();
+    throw error;
+  });
+  const { backup, addedBytes, gaps, inconsistencies } = taken;
+  const { id, volumes } = backup;
   progress.say(
-    `Wrote the backup ${shortId(id)} to ${target.name}: the objects and ${volumes} volumes, with ${describeSize(addedBytes)} of new data.`,
+    `Wrote the backup ${shortId(id)} to ${target.name}: the objects and ${volumes.length} volumes, with ${describeSize(addedBytes)} of new data.`,
   );
   const warnings = [...taken.warnings];
+  const problems = [
+    ...(gaps.length > 0 ? [`the backup ${shortId(id)} lacks ${gaps.join('; ')}`] : []),
+    ...inconsistencies,
+  ];
+  try {
+    await readBack(context, backup, status);
+  } catch (error) {
+    context.signal?.throwIfAborted();
+    // An old backup may be the only one that can be read, so none is deleted.
+    return { failure: [messageOf(error), ...problems].join('; '), warnings };
+  }
   try {
     const count = await applyRetention(context, flags.backupKeep || DEFAULT_KEEP, id);
     if (count > 0) progress.say(`Deleted ${count} old backups.`);
   } catch (error) {
     warnings.push(`old backups were not all deleted: ${messageOf(error)}`);
   }
-  return { failure: gaps.length > 0 ? `the backup ${shortId(id)} lacks ${gaps.join('; ')}` : undefined, warnings };
+  return { failure: problems.join('; ') || undefined, warnings };
 }

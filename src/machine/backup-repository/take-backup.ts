@@ -7,28 +7,26 @@ import { loadBackup } from '../backup/exports.ts';
 import { exportObjects } from '../selective-restore/exports.ts';
 import { ARCHIVE_FILE, CATALOG_FILE, type Catalog, clusterTag, OBJECTS_FILE, tagsOf } from './catalog.ts';
 import type { ClusterContext } from './context.ts';
-import type { Exec } from './hooks.ts';
-import { saveVolumes } from './save-volumes.ts';
+import { saveVolumes, type VolumeRun } from './save-volumes.ts';
 
 export interface Taken {
-  readonly id: string;
-  readonly volumes: number;
+  readonly backup: Catalog;
   readonly addedBytes: number;
   /** What the backup lacks, or has only an earlier copy of. */
   readonly gaps: readonly string[];
+  readonly inconsistencies: readonly string[];
   readonly warnings: readonly string[];
 }
 
 export async function takeBackup(
   outer: ClusterContext,
-  exec: Exec,
-  previous: Promise<readonly Catalog[]>,
+  run: Pick<VolumeRun, 'exec' | 'previous' | 'damaged'> & Pick<Catalog, 'isManual'>,
 ): Promise<Taken> {
   const failed = new AbortController();
   const context = { ...outer, signal: AbortSignal.any([failed.signal, ...(outer.signal ? [outer.signal] : [])]) };
   const { target, cluster, clock, signal } = context;
   const startedAt = formatTime(clock.now());
-  const [gaps, warnings]: [string[], string[]] = [[], []];
+  const [gaps, inconsistencies, warnings]: [string[], string[], string[]] = [[], [], []];
   let addedBytes = 0;
   const onAdded = (bytes: number) => {
     addedBytes += bytes;
@@ -42,28 +40,36 @@ export async function takeBackup(
   const parts = [
     save(ARCHIVE_FILE, archiveOf(context)),
     save(OBJECTS_FILE, objectLines(context, warn)),
-    saveVolumes(context, { exec, previous, warn, gap: (text) => gaps.push(text), onAdded }),
-    previous,
+    saveVolumes(context, {
+      ...run,
+      warn,
+      gap: (text) => gaps.push(text),
+      inconsistent: (text) => inconsistencies.push(text),
+      onAdded,
+    }),
+    run.previous,
   ] as const;
   await Promise.all(parts.map((part) => part.catch((error: unknown) => failed.abort(error))));
   signal.throwIfAborted();
   const [archive, objects, { volumes, leftOut }] = await Promise.all(parts);
-  const tags = tagsOf({
+  const contents = {
     cluster,
+    restore: context.restore,
+    isManual: run.isManual,
     startedAt,
     archive: archive.snapshot,
     objects: objects.snapshot,
     gaps: gaps.length,
     volumes,
     leftOut,
-  });
+  };
   const lines = [
     `Backup of ${startedAt}`,
     ...gaps.map((gap) => `Not saved: ${gap}`),
-    ...warnings.map((one) => `Warning: ${one}`),
+    ...[...inconsistencies, ...warnings].map((one) => `Warning: ${one}`),
   ];
-  const { snapshot: id } = await save(CATALOG_FILE, textOf(lines), tags);
-  return { id, volumes: volumes.length, addedBytes, gaps, warnings };
+  const { snapshot: id } = await save(CATALOG_FILE, textOf(lines), tagsOf(contents));
+  return { backup: { ...contents, id, isExpired: false }, addedBytes, gaps, inconsistencies, warnings };
 }
 
 async function* textOf(lines: readonly string[]): AsyncIterable<Buffer> {

@@ -126,6 +126,7 @@ export class Target {
 }
 
 function volumePath(name: string): string {
-  if (!isGeneratedName(name)) throw new Error(`${JSON.stringify(name)} is not the name of a volume`);
+  if (!isGeneratedName(name.replace(/\.\d+$/, '')))
+    throw new Error(`${JSON.stringify(name)} is not the name of a volume`);
   return `volumes/${name}`;
 }

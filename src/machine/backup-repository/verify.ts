@@ -2,14 +2,19 @@
 import { existsSync } from 'node:fs';
 import { mkdtemp } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
+import { REPOSITORY_SCHEDULE } from '../../kube/api/contracts/backup-status.ts';
+import { recordBackupResult, recordVerification } from '../../kube/client/backup-status.ts';
+import { formatTime } from '../../kube/schema/scalars/time.ts';
 import { messageOf } from '../../lib/errors/message-of.ts';
 import { removeTree } from '../../lib/fs/remove-tree.ts';
 import { silentProgress } from '../../lib/progress.ts';
 import { loadVolume } from '../../node/volumes/exports.ts';
 import { loadBackupRestore } from '../backup/exports.ts';
-import { shortId } from './catalog.ts';
-import { type CommandContext, chooseBackup, withOwnVolumes } from './context.ts';
+import { isGood, loadRequestFor, repositoryOf, shortId } from './catalog.ts';
+import { type ClusterContext, type CommandContext, chooseBackup, withCluster, withOwnVolumes } from './context.ts';
 import { describeAge, describeSize } from './describe.ts';
+import { CLUSTER_REPOSITORY, isDamaged, recordDamage } from './read-back.ts';
+import { verifiedAt } from './read-back-share.ts';
 import { notesOf, objectsOf, withArchive } from './read-backup.ts';
 
 export async function verifyBackup(
@@ -28,12 +33,16 @@ export async function verifyBackup(
   };
   const backup = await chooseBackup(context, id);
   progress.say(`Verifying the backup ${shortId(backup.id)} from ${describeAge(backup.startedAt, clock.now())}.`);
-  const failures: string[] = [];
+  const [failures, startedAt]: [string[], string] = [[], formatTime(clock.now())];
   const check = (title: string, work: () => Promise<unknown>) =>
-    progress.step(`Restore ${title}`, work).catch((error: unknown) => {
-      signal?.throwIfAborted();
-      failures.push(`${title}: ${messageOf(error)}`);
-    });
+    progress.step(`Restore ${title}`, work).then(
+      () => true,
+      (error: unknown) => {
+        signal?.throwIfAborted();
+        failures.push(`${title}: ${messageOf(error)}`);
+        return false;
+      },
+    );
   const { restore } = await loadBackupRestore();
   await check('the store and the keys', () =>
     withArchive(context, backup, (file) =>
@@ -43,21 +52,39 @@ export async function verifyBackup(
   await check('the objects', async () => {
     for await (const _ of objectsOf(context, backup));
   });
+  const damaged = failures.length > 0 ? [CLUSTER_REPOSITORY] : [];
   // restic checks each piece against its hash as it reads it.
-  for (const { claim, directory: name, snapshot, bytes } of backup.volumes) {
-    await check(`${claim || name} (${describeSize(bytes)})`, async () => {
-      const repository = await target.volume(name);
+  for (const entry of backup.volumes) {
+    const { claim, directory: name, bytes } = entry;
+    const isRestored = await check(`${claim || name} (${describeSize(bytes)})`, async () => {
+      const repository = await target.volume(repositoryOf(entry));
       await withOwnVolumes(scratchDir, (volumes) =>
         volumes.withScratch((scratch) =>
-          loadVolume({ ...context, volumes, name, repository }, { snapshot, source: name, bytes }, scratch),
+          loadVolume({ ...context, volumes, name, repository }, loadRequestFor(entry), scratch),
         ),
       );
     });
+    // The failure may also be this machine's, such as a full disk.
+    if (!isRestored && (await isDamaged(context, entry).catch(() => false))) damaged.push(repositoryOf(entry));
   }
+  const record = async (cluster: ClusterContext) => {
+    if (failures.length === 0 && id === undefined)
+      await recordVerification(cluster.client, REPOSITORY_SCHEDULE, () => verifiedAt(startedAt));
+    if (damaged.length === 0) return;
+    await recordDamage(cluster, damaged);
+    const failure = `the backup ${shortId(backup.id)} cannot be restored: ${failures.join('; ')}`;
+    await recordBackupResult(cluster.client, REPOSITORY_SCHEDULE, { failure }, clock.now());
+  };
+  if (context.flags.backupRepository)
+    await withCluster(context, record).catch((error: unknown) =>
+      progress.say(`Warning: the result is not recorded in the cluster: ${messageOf(error)}`),
+    );
   for (const note of await notesOf(context, backup)) progress.say(note);
   if (failures.length > 0)
     throw new Error(`these parts of the backup ${shortId(backup.id)} were not restored:\n  ${failures.join('\n  ')}`);
   if (backup.gaps > 0)
     throw new Error(`what the backup ${shortId(backup.id)} has can be restored, but it is incomplete`);
-  progress.say(`The backup ${shortId(backup.id)} can be restored.`);
+  progress.say(
+    `The backup ${shortId(backup.id)} can be restored${isGood(backup) ? '' : ', but not all of its volumes are crash consistent'}.`,
+  );
 }

@@ -4,6 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { existsSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { makeDirectorySync } from '../../lib/fs/make-directory.ts';
+import { removeTree } from '../../lib/fs/remove-tree.ts';
 import { replaceFile } from '../../lib/fs/replace-file.ts';
 import type { Progress } from '../../lib/progress.ts';
 import { PENDING_DIR, PENDING_ID_FILE } from '../../node/volumes/exports.ts';
@@ -34,6 +35,8 @@ export interface OutsideVolume {
   readonly isLocal: boolean;
   /** Creates `dir`/NAME. An image that is still to be sent to its node stays an exported stream. */
   unpack(dir: string, isPending: boolean): Promise<void>;
+  /** Called after `unpack` has failed. If it is true, the restore goes on without the volume. */
+  isLost?(): Promise<boolean>;
 }
 
 export interface StagedVolumes {
@@ -75,7 +78,15 @@ export async function stageVolumes(
   }
   for (const volume of outside) {
     const isPending = pending.has(volume.name);
-    await progress.step(`Restore ${volume.name}`, () => volume.unpack(isPending ? pendingDir() : local(), isPending));
+    const dir = isPending ? pendingDir() : local();
+    await progress
+      .step(`Restore ${volume.name}`, () => volume.unpack(dir, isPending))
+      .catch(async (error: unknown) => {
+        if (!(await volume.isLost?.())) throw error;
+        await removeTree(join(dir, volume.name));
+        pending.delete(volume.name);
+        if (pending.size === 0) await removeTree(pendingDir());
+      });
   }
   for (const name of stray) {
     const outcome = skipped.includes(name) ? 'this machine keeps its own' : `it is unpacked in ${paths.localVolumes}`;

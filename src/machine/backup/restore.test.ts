@@ -36,6 +36,10 @@ test('a new directory gets the objects, keys and flags, with old revisions compa
   const target = new TestDataDir();
   await target.restore(file);
   expect(await target.values()).toEqual(await source.values());
+  expect([await source.restoreId(), await target.restoreId()]).toEqual([
+    undefined,
+    expect.stringMatching(/^[0-9a-f-]{36}$/),
+  ]);
   expect(keysOf(target)).toEqual(keysOf(source));
   expect(readLaunch(target.paths.dataDir, 'server')).toEqual(launch);
   expect(target.output).toContainEqual(

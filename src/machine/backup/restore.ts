@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { compareKeys } from '../../control-plane/store/keys.ts';
@@ -10,7 +11,7 @@ import { withLock } from '../data-dir/lock.ts';
 import { claimDataDir } from '../data-dir/ownership.ts';
 import type { OwnershipRecord } from '../data-dir/ownership-record.ts';
 import { type ClusterPaths, clusterPaths } from '../data-dir/paths.ts';
-import { PENDING_VOLUMES_KEY } from '../state-checks/keys.ts';
+import { LAST_RESTORE_KEY, PENDING_VOLUMES_KEY } from '../state-checks/keys.ts';
 import { usesEtcd } from '../state-checks/open-etcd.ts';
 import { findInstallation, startCommand } from '../supervisor/installation.ts';
 import { listAddonFiles } from './addon-files.ts';
@@ -166,12 +167,16 @@ async function* restoredRecords(
       ),
   };
   let count = 0;
-  const marker = pendingId ? [{ key: PENDING_VOLUMES_KEY, value: Buffer.from(pendingId) }] : [];
+  // In the order of their keys.
+  const markers = [
+    { key: LAST_RESTORE_KEY, value: Buffer.from(randomUUID()) },
+    ...(pendingId ? [{ key: PENDING_VOLUMES_KEY, value: Buffer.from(pendingId) }] : []),
+  ];
   for await (const record of reader.records()) {
     if (++count % 100 === 0) onProgress(`${count} of ${contents.records} records`);
-    if (compareKeys(record.key, PENDING_VOLUMES_KEY) > 0) yield* marker.splice(0);
-    if (record.key !== PENDING_VOLUMES_KEY) yield restoredRecord(record, volumes);
+    while (markers[0] && compareKeys(record.key, markers[0].key) > 0) yield* markers.splice(0, 1);
+    if (record.key !== PENDING_VOLUMES_KEY && record.key !== LAST_RESTORE_KEY) yield restoredRecord(record, volumes);
   }
-  yield* marker;
+  yield* markers;
   if (count !== contents.records) throw new Error('the backup file changed during the restore');
 }

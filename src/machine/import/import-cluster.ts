@@ -174,7 +174,7 @@ function volumesOf(request: ImportRequest, survey: Survey, now: string): VolumeS
       return { layout: 'directory', takenAt: stopSource || isHandedOver ? stoppedAt : undefined, isHandedOver };
     },
     // On the node of its last pod, because a volume may be attached to one node only.
-    fill: (claim, { node, directory }, signal) =>
+    fill: (claim, { node, directory, workspace }, signal) =>
       withHelper(request, claim, survey.usersOf(claim)[0]?.node, async (pod) => {
         const warn = (text: string) => say(`Warning: ${claimKey(claim)}: ${text}.`);
         async function* data(): AsyncIterable<Buffer> {
@@ -188,7 +188,9 @@ function volumesOf(request: ImportRequest, survey: Survey, now: string): VolumeS
           const [writer] = stopSource ? await podsWriting(source, claim) : [];
           if (writer) throw new Error(`${nameOf(writer)} was started in the source during the copy`);
         }
-        return { kept: await new NodeVolumes({ ...access, signal }, node).import(directory, data()) };
+        return {
+          kept: await new NodeVolumes({ ...access, signal }, node).import(directory, data(), undefined, workspace),
+        };
       }),
   };
 }

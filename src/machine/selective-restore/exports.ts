@@ -3,6 +3,7 @@ export { discover, type Served } from './discovery.ts';
 export { exportObjects } from './export-objects.ts';
 export { isGenerated } from './leave-out.ts';
 export { type ApiObject, asApiObject, groupKindOf, hasBuiltInGroup, isOfType, nameOf, objectsAt } from './objects.ts';
+export { isBeingFilled } from './plan-claims.ts';
 export { isFinishedJob } from './portable.ts';
 export type { ClaimName, RestoreReport, RestoreRequest, Selection, VolumeSource } from './request.ts';
 export { claimKey, isCopy, selectedNamespaces } from './request.ts';

@@ -1,4 +1,5 @@
 // Decides what happens to each claim and its data. It only reads the cluster.
+
 import {
   type Node,
   type PersistentVolume,
@@ -13,6 +14,7 @@ import { isNodeReady } from '../../kube/api/helpers/node-conditions.ts';
 import { claimNamesOf, storageOf, volumeAnnotations } from '../../kube/api/helpers/persistent-volumes.ts';
 import { sizedHandleOf } from '../../kube/api/helpers/sized-volumes.ts';
 import { unlessNotFound } from '../../kube/api/machinery/errors.ts';
+import type { KubeObject } from '../../kube/api/machinery/resource.ts';
 import { compareQuantities } from '../../kube/schema/scalars/quantity.ts';
 import { clusterVolumesOf, isGeneratedName, podsUsing } from '../../node/volumes/exports.ts';
 import { type ApiObject, isOfType, put } from './objects.ts';
@@ -58,7 +60,7 @@ type Other = { readonly action: 'unchanged' | 'create' | 'attach' } | { readonly
 export type FillStep = ClaimFacts & Fill & { readonly node: Node };
 export type ClaimStep = FillStep | (ClaimFacts & Other);
 
-export const isBeingFilled = (volume: PersistentVolume): boolean =>
+export const isBeingFilled = (volume: KubeObject): boolean =>
   holdOf(volume) === HOLD_FOR_RESTORE && volume.metadata.annotations?.[RESTORED_FROM] !== undefined;
 
 const isFor = ({ spec: { claimRef } }: PersistentVolume, { namespace, name }: ClaimName): boolean =>
@@ -163,6 +165,8 @@ function decide(
     );
     return { action: 'unchanged' };
   }
+  if (data.isInconsistent)
+    notes.push(`The copy of the claim ${claimKey(from)} is not crash consistent, so a database may not start from it.`);
   const hasData = volume
     ? !isBeingFilled(volume)
     : !!live?.spec.volumeName && !live.metadata.annotations?.[DATA_MISSING];

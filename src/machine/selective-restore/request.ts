@@ -16,11 +16,16 @@ export interface VolumeSource {
    * Called after the objects have been read. `missing` says why there is no data.
    * `isHandedOver`: the source has stopped using it, so a volume that has this data is newer, and is never filled again.
    */
-  describe(claim: ClaimName): { takenAt?: string; layout: VolumeLayout; isHandedOver?: boolean } | { missing: string };
-  /** Installs the data atomically as DATA_DIR/volumes/DIRECTORY. `kept` is where the node keeps what that replaced. */
+  describe(
+    claim: ClaimName,
+  ): { takenAt?: string; layout: VolumeLayout; isHandedOver?: boolean; isInconsistent?: boolean } | { missing: string };
+  /**
+   * Installs the data atomically as DATA_DIR/volumes/DIRECTORY, or only stages it in the node's `workspace`. `kept` is where
+   * the node keeps what that replaced.
+   */
   fill(
     claim: ClaimName,
-    target: { node: string; directory: string; layout: VolumeLayout },
+    target: { node: string; directory: string; layout: VolumeLayout; workspace?: string },
     signal: AbortSignal,
   ): Promise<{ kept?: string }>;
 }
@@ -41,6 +46,8 @@ export interface RestoreRequest {
   readonly toNode?: string;
   readonly overwrite?: boolean;
   readonly dryRun?: boolean;
+  /** No pod can use the selected claims, so each gets its data whatever becomes of the others. */
+  readonly isDataLost?: boolean;
   /** The source's workloads are stopped, so a copy takes over their CronJobs. */
   readonly stopSource?: boolean;
   /** Called with the objects to be written and the claims to be filled, after the plan is printed and before conflicts are refused. */

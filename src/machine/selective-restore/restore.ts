@@ -1,4 +1,5 @@
 // Plans a restore, prints the plan, and carries it out.
+
 import { nodes } from '../../kube/api/core/v1.gen.ts';
 import { applyPlan, isCreated, type Plan } from './apply.ts';
 import { nameOf } from './objects.ts';
@@ -7,6 +8,7 @@ import { type Findings, planObjects } from './plan-objects.ts';
 import { readSource } from './read-source.ts';
 import { remainderOf } from './remainder.ts';
 import { claimKey, type RestoreReport, type RestoreRequest, selectedClaims, selectedNamespaces } from './request.ts';
+import { withStagedVolumes } from './stage.ts';
 
 const LABEL = '[a-z0-9]([-a-z0-9]*[a-z0-9])?';
 const MAX_NAMED = 20;
@@ -46,10 +48,16 @@ export async function restoreSelection(request: RestoreRequest): Promise<Restore
   if (request.dryRun) return report;
   await request.beforeChanges?.();
   const notes = new Set(report.notes);
-  const volumes = await applyPlan(request, plan, (text) => {
+  const note = (text: string) => {
     if (!notes.has(text)) say(`Note: ${text}`);
     notes.add(text);
-  });
+  };
+  // Where nothing is replaced, a volume that has arrived is kept even if the next one fails.
+  const toStage =
+    findings.conflicts.length > 0 && !request.isDataLost ? plan.claims.filter((step) => step.action === 'fill') : [];
+  const volumes = await withStagedVolumes(request, toStage, (staged) =>
+    applyPlan({ ...request, volumes: staged }, plan, note),
+  );
   return { ...report, volumes, notes: [...notes] };
 }
 

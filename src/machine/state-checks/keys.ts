@@ -13,6 +13,8 @@ export const SERVER_PREFIXES = ['/registry/masterleases/', SERVERS_PREFIX];
 export const RESTORE_MARKER = '/skiff/restore';
 /** The ID of the last restore, if it left volumes to be sent to their nodes. */
 export const PENDING_VOLUMES_KEY = '/skiff/pending-volumes';
+/** A new ID after each restore from a backup. A copy for a drill must not pass for its original. */
+export const LAST_RESTORE_KEY = '/skiff/last-restore';
 /** Written by every Skiff server (src/control-plane/apiserver/stored-defaults.ts). */
 export const MODEL_KEY = '/skiff/model';
 /** The cluster's Kubernetes version, such as "1.35". Absent for the baseline, unless the version was ever changed. */

@@ -1,9 +1,17 @@
 // What other components may import from node/volumes.
 export {
+  beginCapture,
+  type CaptureRequest,
+  type CaptureResult,
+  finishCapture,
+  PAUSE_EXPIRED,
+} from './capture/capture.ts';
+export {
   type ClusterVolume,
   clusterVolumesOf,
   listClusterVolumes,
   podsUsing,
+  podsUsingOnce,
   reread,
   titleOf,
   updateVolume,
@@ -20,7 +28,7 @@ export {
   PENDING_ID_FILE,
   VolumeDirectory,
 } from './images/volume-directory.ts';
-export { dumpArguments, type LoadRequest, loadVolume, restoreVolume } from './restic/load.ts';
+export { dumpArguments, isSnapshotId, type LoadRequest, loadVolume, restoreVolume } from './restic/load.ts';
 export {
   type Repository,
   type ResticOptions,
@@ -30,12 +38,12 @@ export {
   tailOf,
   tiedToParent,
 } from './restic/run.ts';
-export { IMAGE_FILE, type Saved, type SaveRequest, type SaveResult, saveStream, saveVolume } from './restic/save.ts';
+export { IMAGE_FILE, type Saved, type SaveResult, saveStream, saveVolume } from './restic/save.ts';
 export { watchForStall } from './restic/stall.ts';
 export { describeWait, stopPods, waitingFor } from './stop-pods.ts';
 export { inChunksOf } from './transfer/byte-reader.ts';
 export { decodeImage } from './transfer/image-stream.ts';
-export { type NodeAccess, NodeVolumes } from './transfer/node-volumes.ts';
+export { type NodeAccess, NodeVolumes, type Workspace } from './transfer/node-volumes.ts';
 export { exportVolume, rollbackLabel, userOf } from './transfer/volume-data.ts';
 
 export const loadVolumesCommands = () => import('./commands.ts');

@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { readdir, rm, writeFile } from 'node:fs/promises';
 import type { IncomingMessage } from 'node:http';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import type { Duplex } from 'node:stream';
 import { WebSocketServer } from 'ws';
 import type { JsonObject } from '../../kube/schema/json/json.ts';
@@ -11,12 +11,14 @@ import type { Clock } from '../../lib/async/clock.ts';
 import { poll } from '../../lib/async/poll.ts';
 import { messageOf } from '../../lib/errors/message-of.ts';
 import type { Logger } from '../../lib/log.ts';
+import { serveCapture } from './capture/serve.ts';
 import type { VolumeDirectory } from './images/volume-directory.ts';
 import { Channel, HEARTBEAT_MS, socketOptions } from './transfer/channel.ts';
 import {
   digestVolume,
   exportVolume,
   importVolume,
+  installStaged,
   omittedFrom,
   requireUnused,
   rollbackLabel,
@@ -73,6 +75,8 @@ interface Call extends VolumeServerContext {
   readonly signal: AbortSignal;
 }
 
+const workspaceOf = ({ volumes, query }: Call): string => volumes.workspace(query.get('workspace') ?? '');
+
 async function perform(operation: string, call: Call): Promise<JsonObject> {
   const { volumes, name, channel, query, signal, log } = call;
   const exists = volumes.has(name);
@@ -94,11 +98,26 @@ async function perform(operation: string, call: Call): Promise<JsonObject> {
     }
     case 'import': {
       const digest = query.get('digest') ?? undefined;
-      const kept = await importVolume(volumes, name, channel.data(), { digest, label, signal });
+      const workspace = query.has('workspace') ? workspaceOf(call) : undefined;
+      const kept = await importVolume(volumes, name, channel.data(), { digest, label, workspace, signal });
       log.info({ volume: name, kept }, 'imported a volume');
       call.onChange?.();
       return { kept };
     }
+    case 'workspace':
+      return volumes.withScratch(async (dir) => {
+        await channel.send(Buffer.from(basename(dir)));
+        // The command sends nothing, so this waits for the connection to end.
+        await channel.next();
+        return {};
+      });
+    case 'switch': {
+      const staged = join(workspaceOf(call), basename(volumes.pathOf(query.get('staged') ?? '')));
+      return { kept: await installStaged(volumes, name, staged, { label, signal }).finally(call.onChange) };
+    }
+    case 'begin-capture':
+    case 'finish-capture':
+      return serveCapture(operation, call, await channel.request());
     case 'backup':
     case 'restore': {
       const { serveRestic } = await import('./restic/serve.ts');

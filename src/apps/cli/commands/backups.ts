@@ -42,6 +42,7 @@ interface SetupFlags extends Flags {
 interface RestoreFlags extends Flags, EtcdFlags, SelectionFlags {
   readonly backup?: string;
   readonly lostNode?: string;
+  readonly missing?: boolean;
   readonly all?: boolean;
 }
 
@@ -49,12 +50,13 @@ const EXAMPLES = `
 Examples:
   skiff backups setup /mnt/nas/skiff --password-file backup.password
   skiff backups restore --namespace shop --claim data --to-claim data-before
-  skiff backups restore --lost-node node-b
+  skiff backups restore --missing
   skiff backups restore --all --repository /mnt/nas/skiff --password-file backup.password
 
 For a backup in a single file, see "skiff backup".`;
 const SETTINGS = ['repository', 'password-file', 'credentials-file', 'ca-file', 'schedule', 'keep'] as const;
-const PART = ['namespace', 'claim', 'lostNode', 'toNamespace', 'toClaim', 'toNode', 'dryRun'];
+const SELECTED = ['namespace', 'claim', 'toNamespace', 'toClaim', 'overwrite'];
+const PART = ['namespace', 'claim', 'lostNode', 'missing', 'toNamespace', 'toClaim', 'toNode', 'dryRun'];
 
 export function backupsCommand(): Command {
   const backups = new Command('backups')
@@ -91,20 +93,15 @@ export function backupsCommand(): Command {
         );
       }),
     );
-  const restoring = reading('restore', 'Restore a claim, namespaces, the volumes of a lost node, or everything').option(
+  const restoring = reading('restore', 'Restore a claim, namespaces, lost volumes, or everything').option(
     '--backup <id>',
     'Default: the newest that has what you select',
   );
   addSelectionFlags(restoring, 'Restore')
     .addOption(
-      new Option('--lost-node <name>', 'Restore the volumes of a node that is down on other nodes').conflicts([
-        'namespace',
-        'claim',
-        'toNamespace',
-        'toClaim',
-        'overwrite',
-      ]),
+      new Option('--missing', 'Restore the volumes that have no data, or whose node is down').conflicts(SELECTED),
     )
+    .addOption(new Option('--lost-node <name>', 'The same for one node').conflicts(SELECTED).hideHelp())
     .addOption(
       new Option('--all', 'Restore everything into a new or stopped cluster, as "skiff restore" does').conflicts(PART),
     )
@@ -239,12 +236,12 @@ async function restore(flags: RestoreFlags): Promise<void> {
   if (all) return withTarget(flags, (commands, context) => commands.rebuild(context, flags));
   if (flags.etcdServers?.length || 'embedded' in flags)
     throw new UsageError('--embedded and the --etcd-* flags need --all');
-  if (lostNode !== undefined)
+  if (flags.missing || lostNode !== undefined)
     return withTarget(flags, (commands, context) =>
-      commands.withCluster(context, (cluster) => commands.restoreLostNode(cluster, lostNode, flags)),
+      commands.withCluster(context, (cluster) => commands.restoreMissing(cluster, lostNode, flags)),
     );
   const selection = selectionOf(flags);
-  if (!selection) throw new UsageError('select what to restore with --namespace, --lost-node or --all');
+  if (!selection) throw new UsageError('select what to restore with --namespace, --missing or --all');
   await withTarget(flags, (commands, context) =>
     commands.withCluster(context, (cluster) => commands.restorePart(cluster, selection, flags)),
   );

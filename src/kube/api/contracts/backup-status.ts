@@ -16,8 +16,19 @@ export const archiveScheduleOf = (host: string): string => ARCHIVE_SCHEDULE_PREF
 /** The failure of the cluster's last schedule, once no server runs it. */
 export const SERVER_GONE = 'its server has left the cluster, or has been down for an hour';
 
+/** What reading the backups back has shown. */
+export interface Verification {
+  /** All data of a backup was read without an error at this time or later. */
+  readonly lastVerified?: string;
+  /** When the schedule began its present round through the volumes, and the last one that it has read. */
+  readonly verifyingSince?: string;
+  readonly verifiedUpTo?: string;
+  /** The restic repositories in which damage was found. */
+  readonly damaged?: readonly string[];
+}
+
 /** Times are in RFC 3339. */
-export interface BackupStatus {
+export interface BackupStatus extends Verification {
   /** Where the backups go. It has no credentials. */
   readonly target: string;
   /** The last good backup is overdue at this age. */
@@ -54,6 +65,10 @@ function parseStatus(text: string): BackupStatus | undefined {
       ...(fields.has('lastAttempt') && { lastAttempt: time('lastAttempt') }),
       ...(fields.has('failure') && { failure: fields.string('failure') }),
       ...(fields.has('warnings') && { warnings: fields.strings('warnings') }),
+      ...(fields.has('lastVerified') && { lastVerified: time('lastVerified') }),
+      ...(fields.has('verifyingSince') && { verifyingSince: time('verifyingSince') }),
+      ...(fields.has('verifiedUpTo') && { verifiedUpTo: fields.string('verifiedUpTo') }),
+      ...(fields.has('damaged') && { damaged: fields.strings('damaged') }),
     };
   } catch {
     return undefined;

@@ -7,6 +7,7 @@ import {
   describeTarget,
   SERVER_GONE,
 } from '../../../kube/api/contracts/backup-status.ts';
+import { humanDuration } from '../../../kube/schema/scalars/duration.ts';
 import type { CheckResult } from '../../../lib/check-result.ts';
 
 /** One check for each schedule. They only warn, because the cluster itself works. */
@@ -17,12 +18,17 @@ export function checkBackups(
 ): CheckResult[] {
   return [...statuses].map(([name, status]) => {
     const problem = backupProblem(status, now);
-    const message = `to ${describeTarget(name, status)}: ${describeLastBackup(status, now)}`;
+    const message = `to ${describeTarget(name, status)}: ${describeLastBackup(status, now)}${describeVerified(status, now)}`;
     if (problem === undefined) return { name: 'backups', healthy: true, message };
     const warning = remedyFor(name, status, logsCommand);
     return { name: 'backups', healthy: true, message: `${message}, and ${problem}`, warning };
   });
 }
+
+const describeVerified = ({ lastVerified }: BackupStatus, now: number): string =>
+  lastVerified
+    ? ` (one was last proven readable ${humanDuration(Math.max(now - Date.parse(lastVerified), 0))} ago)`
+    : '';
 
 function remedyFor(name: string, { failure }: BackupStatus, logsCommand: string): string {
   if (failure === SERVER_GONE) {

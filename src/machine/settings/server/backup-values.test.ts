@@ -31,7 +31,10 @@ test('takes a time of day in a time zone, or a CronJob schedule', () => {
 });
 
 test('refuses a retention that keeps nothing or is ambiguous', () => {
-  expect(parseKeep('last=1, daily=7')).toEqual(['--keep-last=1', '--keep-daily=7']);
+  expect(parseKeep('last=1, daily=7')).toEqual([
+    { period: 'last', count: 1 },
+    { period: 'daily', count: 7 },
+  ]);
   for (const text of ['', '7', 'daily=0', 'daily=1,daily=2', 'tag=1', 'daily=1,'])
     expect(() => parseKeep(text)).toThrow('which backups');
 });

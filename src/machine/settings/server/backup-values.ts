@@ -6,7 +6,12 @@ import { messageOf } from '../../../lib/errors/message-of.ts';
 
 export const DEFAULT_SCHEDULE = '03:00';
 export const DEFAULT_KEEP = 'last=3,daily=7,weekly=4,monthly=3';
-const PERIODS = ['last', 'hourly', 'daily', 'weekly', 'monthly', 'yearly'];
+const PERIODS = ['last', 'hourly', 'daily', 'weekly', 'monthly', 'yearly'] as const;
+
+export interface KeepRule {
+  readonly period: (typeof PERIODS)[number];
+  readonly count: number;
+}
 
 export interface Location {
   /** As restic writes it, without a slash at the end. */
@@ -41,11 +46,13 @@ export function parseBackupSchedule(text: string): Schedule {
   }
 }
 
-/** Returns the flags of `restic forget`. */
-export function parseKeep(text: string): string[] {
-  const rules = text.split(',').map((rule) => /^([a-z]+)=([1-9]\d{0,3})$/.exec(rule.trim()) ?? []);
-  const periods = new Set(rules.map(([, period]) => period).filter((period = '') => PERIODS.includes(period)));
-  if (periods.size === rules.length) return rules.map(([, period, count]) => `--keep-${period}=${count}`);
+export function parseKeep(text: string): KeepRule[] {
+  const given = text.split(',').map((rule) => /^([a-z]+)=([1-9]\d{0,3})$/.exec(rule.trim()));
+  const rules = PERIODS.flatMap((period) => {
+    const count = given.find((match) => match?.[1] === period)?.[2];
+    return count ? { period, count: Number(count) } : [];
+  });
+  if (rules.length === given.length) return rules;
   throw new UsageError(
     `"${text}" does not say which backups to keep. Give counts from 1 to 9999, such as ${DEFAULT_KEEP}, each period once: ${PERIODS.join(', ')}.`,
   );

@@ -47,12 +47,17 @@ async function asMounted(file: string): Promise<string> {
   return isWithin(root, file) && isWithin(hierarchy, root) ? join(hierarchy, relative(root, file)) : file;
 }
 
+/** A pod that has ended writes nothing either. */
+export async function areFrozen(freezers: readonly string[]): Promise<boolean> {
+  for (const freezer of freezers) {
+    const state = freezer.endsWith('.state') ? freezer : join(dirname(freezer), 'cgroup.events');
+    const text = await readFile(state, 'utf8').catch(ignoreErrno('ENOENT', 'ENODEV'));
+    if (text !== undefined && !/^(FROZEN|frozen 1)$/m.test(text)) return false;
+  }
+  return true;
+}
+
 /** Waits a few seconds at most. A copy notices by itself if a write comes later. */
 export async function untilFrozen(freezer: string): Promise<void> {
-  const state = freezer.endsWith('.state') ? freezer : join(dirname(freezer), 'cgroup.events');
-  for (let attempt = 0; attempt < SETTLE_ATTEMPTS; attempt++) {
-    const text = await readFile(state, 'utf8').catch(ignoreErrno('ENOENT', 'ENODEV'));
-    if (text === undefined || /^(FROZEN|frozen 1)$/m.test(text)) return;
-    await sleep(SETTLE_MS);
-  }
+  for (let attempt = 0; attempt < SETTLE_ATTEMPTS && !(await areFrozen([freezer])); attempt++) await sleep(SETTLE_MS);
 }

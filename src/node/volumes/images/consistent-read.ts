@@ -5,7 +5,7 @@ import { constants } from 'node:fs';
 import { copyFile, type FileHandle, open, rm, stat } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { turnOffCopyOnWrite } from '../../../lib/fs/copy-on-write.ts';
-import { freezersOf, untilFrozen } from './block-users.ts';
+import { areFrozen, freezersOf, untilFrozen } from './block-users.ts';
 import { ifItFits } from './copy-room.ts';
 import { type Extent, extentBytes, readExtents, writeExtents } from './extents.ts';
 import { type FreeBlocks, freeBlocksAtRest, freeBlocksWhileFrozen } from './free-blocks.ts';
@@ -108,7 +108,8 @@ async function captureDevice(volumes: VolumeDirectory, image: Image, device: str
   const clone = await reflink(volumes, image);
   if (clone) return clone;
   const freezers = await freezersOf(volumes, image.name);
-  if (freezers.length === 0) return copy();
+  // A pause for all of a pod's volumes must not end with this one.
+  if (await areFrozen(freezers)) return copy();
   return whileFrozen(volumes, image, freezers, async () => {
     for (const freezer of freezers) await untilFrozen(freezer);
     await flushDevice(device);

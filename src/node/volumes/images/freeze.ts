@@ -8,14 +8,11 @@ import { isImageName } from '../../../kube/api/helpers/sized-volumes.ts';
 import { ignoreErrno } from '../../../lib/errors/errno.ts';
 import { runProgram, systemEnv } from '../../../lib/process/run.ts';
 import { spawnProgram } from '../../../lib/process/spawn-piped.ts';
-import { freezersOfPods, untilFrozen } from './block-users.ts';
+import { areFrozen, freezersOfPods, untilFrozen } from './block-users.ts';
 import { findImage, type Image } from './image.ts';
 import { loopDevicesOf, mountPointOf } from './loop-devices.ts';
 import { FREEZE } from './shell-scripts.ts';
-import { isGeneratedName, type VolumeDirectory } from './volume-directory.ts';
-
-/** Has the form of a volume's name, so that an abandoned pause is found, and is none. */
-const ALL_VOLUMES = 'pvc-00000000-0000-0000-0000-000000000000';
+import { ALL_VOLUMES, isGeneratedName, type VolumeDirectory } from './volume-directory.ts';
 
 /** What the helper stops and locks. */
 type Subject = Pick<Image, 'name' | 'dir' | 'format'>;
@@ -37,28 +34,18 @@ function shellArguments(
   return ['-c', FREEZE, 'sh', action, method, image.dir, volumes.workPath('frozen', image.name), ...targets];
 }
 
-/** Runs `work` while the pods of a `standard` volume are paused. */
-export async function whilePaused<T>(
-  volumes: VolumeDirectory,
-  name: string,
-  freezers: readonly string[],
-  work: () => Promise<T>,
-): Promise<T> {
-  await volumes.makeWorkDirectory('paused', name);
-  return whileFrozen(volumes, directorySubject(volumes, name), freezers, work);
-}
-
-/** Runs `work` while these pods are paused, whatever their volumes are. */
+/** Runs `work` while these pods are paused, whatever their volumes are. It can ask whether any were found, and still wait. */
 export async function withPodsPaused<T>(
   volumes: VolumeDirectory,
   uids: readonly string[],
-  work: () => Promise<T>,
+  work: (isPaused: () => Promise<boolean>) => Promise<T>,
 ): Promise<T> {
   const freezers = await freezersOfPods(uids);
-  if (freezers.length === 0) return work();
-  return whilePaused(volumes, ALL_VOLUMES, freezers, async () => {
+  if (freezers.length === 0) return work(async () => false);
+  await volumes.makeWorkDirectory('paused', ALL_VOLUMES);
+  return whileFrozen(volumes, directorySubject(volumes, ALL_VOLUMES), freezers, async () => {
     for (const freezer of freezers) await untilFrozen(freezer);
-    return work();
+    return work(() => areFrozen(freezers));
   });
 }
 

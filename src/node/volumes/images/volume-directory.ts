@@ -13,6 +13,8 @@ const NAME = /^(pvc|sized|snapshot)-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 /** Kept free on top of the reserve: for logs, the store and file system metadata. */
 const MARGIN_BYTES = 64 * 2 ** 20;
 
+/** Stands for several volumes in a pause or a request. It has the form of a volume's name, and is none. */
+export const ALL_VOLUMES = 'pvc-00000000-0000-0000-0000-000000000000';
 /** In the server's directory: restored volumes that are still to be sent to their nodes. */
 export const PENDING_DIR = '.pending';
 /** In that directory: the ID of the restore that filled it. */
@@ -76,6 +78,14 @@ export class VolumeDirectory {
     } finally {
       await removeTree(dir);
     }
+  }
+
+  /** A directory that `withScratch` of that node holds open, by its base name. */
+  workspace(id: string, node = this.#options.owner): string {
+    const dir = this.workPath('nodes', node, id);
+    if (!/^[0-9a-f-]{36}$/.test(id) || !existsSync(dir))
+      throw new Error("the command's working directory is gone, as after a restart of the agent");
+    return dir;
   }
 
   /** Deletes what a killed agent was working on. */

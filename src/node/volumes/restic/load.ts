@@ -4,29 +4,38 @@ import { join } from 'node:path';
 import { isImageName } from '../../../kube/api/helpers/sized-volumes.ts';
 import { isOlderThan } from '../../../lib/process/program-versions.ts';
 import { runStorageTool } from '../../../lib/process/storage-tool.ts';
+import { applyChanges } from '../capture/changes.ts';
 import { SLOW_TOOL } from '../images/image.ts';
 import { isGeneratedName } from '../images/volume-directory.ts';
 import { decodeImage } from '../transfer/image-stream.ts';
-import { installVolume } from '../transfer/volume-data.ts';
+import { type InstallOptions, installVolume } from '../transfer/volume-data.ts';
 import { runRestic, streamRestic } from './run.ts';
-import { IMAGE_FILE, type VolumeWork } from './save.ts';
+import { CHANGES_FILE, IMAGE_FILE, type VolumeWork } from './save.ts';
 
 export interface LoadRequest {
   readonly snapshot: string;
+  /** The snapshot of what changed in a directory while `snapshot` was made. */
+  readonly changes?: string;
   /** The name that the volume had in the backup. */
   readonly source: string;
   readonly bytes: number;
 }
 
+export const isSnapshotId = (text: string): boolean => /^[0-9a-f]{8,64}$/.test(text);
+
 /** Without a lock, a read-only target works, and so does one that a dead machine has locked. */
 export const dumpArguments = (snapshot: string, file: string): string[] => ['dump', '--no-lock', snapshot, `/${file}`];
+
+function checkRequest({ snapshot, changes = snapshot, source }: LoadRequest, name: string): void {
+  if (![snapshot, changes].every(isSnapshotId) || !isGeneratedName(source) || isImageName(source) !== isImageName(name))
+    throw new Error(`${source} of the backup cannot become ${name}`);
+}
 
 /** Fills `scratch`/NAME, and syncs it. */
 export async function loadVolume(work: VolumeWork, request: LoadRequest, scratch: string): Promise<void> {
   const { volumes, name, repository, clock, signal } = work;
-  const { snapshot, source, bytes } = request;
-  if (!/^[0-9a-f]{8,64}$/.test(snapshot) || !isGeneratedName(source) || isImageName(source) !== isImageName(name))
-    throw new Error(`${source} of the backup cannot become ${name}`);
+  const { snapshot, changes, source, bytes } = request;
+  checkRequest(request, name);
   const dir = join(scratch, name);
   if (isImageName(name)) {
     await mkdir(dir, 0o700);
@@ -39,15 +48,42 @@ export async function loadVolume(work: VolumeWork, request: LoadRequest, scratch
   const sparse = isOlderThan(await runStorageTool('restic', ['version']), '0.15') ? [] : ['--sparse'];
   const args = ['restore', '--no-lock', '--quiet', ...sparse, `--target=${target}`, snapshot];
   await runRestic(repository, args, { clock, signal, confined: target, cacheDir: join(scratch, 'cache') });
-  // The node that wrote the snapshot could have put a link there.
-  if (!(await lstat(join(target, source))).isDirectory()) throw new Error('the backup has no directory for the volume');
-  await rename(join(target, source), dir);
-  await runStorageTool('sync', ['--file-system', dir], SLOW_TOOL);
+  await takeDirectory(join(target, source), dir);
+  if (changes) await loadChanges(work, { ...request, changes }, scratch);
 }
 
-/** Makes the snapshot the volume. Returns where the data that it replaced is kept, if any. */
-export const restoreVolume = (work: VolumeWork, request: LoadRequest, label: string): Promise<string | undefined> =>
+/** Brings `scratch`/NAME, which has `request.snapshot`, to the instant of the capture. */
+export async function loadChanges(work: VolumeWork, request: Required<LoadRequest>, scratch: string): Promise<void> {
+  const { volumes, name, repository } = work;
+  checkRequest(request, name);
+  await volumes.withScratch(async (dir) => {
+    const [base, target] = [join(dir, 'a'), join(dir, 'b')];
+    for (const one of [base, target]) await mkdir(one, 0o700);
+    await rename(join(scratch, name), join(base, request.source));
+    const changes = streamRestic(repository, dumpArguments(request.changes, CHANGES_FILE), work);
+    await applyChanges(
+      base,
+      volumes.whileThereIsRoom(changes, ({ length }) => length),
+      target,
+    );
+    await takeDirectory(join(target, request.source), join(scratch, name));
+  });
+}
+
+async function takeDirectory(from: string, to: string): Promise<void> {
+  // The node that wrote the snapshot could have put a link there.
+  if (!(await lstat(from)).isDirectory()) throw new Error('the backup has no directory for the volume');
+  await rename(from, to);
+  await runStorageTool('sync', ['--file-system', to], SLOW_TOOL);
+}
+
+/** Makes the snapshot the volume, as `installVolume` does. */
+export const restoreVolume = (
+  work: VolumeWork,
+  request: LoadRequest,
+  options: InstallOptions,
+): Promise<string | undefined> =>
   installVolume(work.volumes, work.name, (scratch) => loadVolume(work, request, scratch), {
-    label,
+    ...options,
     signal: work.signal,
   });

@@ -9,7 +9,7 @@ import { proxyEnv } from '../../../lib/net/proxy/current.ts';
 import { findProgram } from '../../../lib/process/find-program.ts';
 import { unprotectChild } from '../../../lib/process/oom-score.ts';
 import { systemEnv } from '../../../lib/process/run.ts';
-import { confinedTo } from '../confine.ts';
+import { confinedTo } from '../transfer/confine.ts';
 import { STALL_MS, watchForStall } from './stall.ts';
 
 const MAX_OUTPUT_BYTES = 256 * 2 ** 20;

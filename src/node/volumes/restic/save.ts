@@ -1,15 +1,15 @@
 // Saves a volume, or any stream, as a restic snapshot.
-import { writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { lstat, writeFile } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
 import { isImageName } from '../../../kube/api/helpers/sized-volumes.ts';
 import type { Clock } from '../../../lib/async/clock.ts';
+import { ignoreErrno } from '../../../lib/errors/errno.ts';
 import { mountsBelow } from '../../../lib/fs/mount-table.ts';
 import { Fields } from '../../../lib/json-fields.ts';
 import { jsonParse } from '../../../lib/json-parse.ts';
 import { runStorageTool } from '../../../lib/process/storage-tool.ts';
-import { freezersOfPods, untilFrozen } from '../images/block-users.ts';
+import { readCaptured } from '../capture/capture.ts';
 import { TIMESTAMP_TICK_MS } from '../images/consistent-read.ts';
-import { whilePaused } from '../images/freeze.ts';
 import { requireImage, SLOW_TOOL } from '../images/image.ts';
 import type { VolumeDirectory } from '../images/volume-directory.ts';
 import { encodeImage } from '../transfer/image-stream.ts';
@@ -17,6 +17,9 @@ import { type Repository, type ResticOptions, runRestic } from './run.ts';
 
 /** The name of an image's stream in its snapshot. */
 export const IMAGE_FILE = 'image';
+export const CHANGES_FILE = 'changes.tar';
+/** Of the paths that restic could not read. With more, the volume is not saved. */
+const MAX_UNREAD_BYTES = 16 * 2 ** 20;
 /** restic finds the previous snapshot by host and path, and a volume may move. */
 const BACKUP = ['backup', '--json', '--quiet', '--host=skiff'];
 
@@ -28,17 +31,9 @@ export interface Saved {
   readonly addedBytes: number;
 }
 
-export interface SaveRequest {
-  /** The UIDs of the pods that use a directory. */
-  readonly pods: readonly string[];
-  /** Pauses them, and gives up after this time. 0 reads the files while they run. */
-  readonly pauseMs: number;
-}
-
 export interface SaveResult {
-  /** Undefined if the pause ended first. */
-  readonly saved: Saved | undefined;
-  /** Whether the snapshot may mix several instants. */
+  readonly saved: Saved;
+  /** Whether the directory changed while it was read. */
   readonly hasChanged: boolean;
   readonly warning?: string;
 }
@@ -66,57 +61,48 @@ export async function saveStream(
   return summaryIn(await runRestic(repository, args, options));
 }
 
-export async function saveVolume(work: VolumeWork, request: SaveRequest): Promise<SaveResult> {
+/** Saves the volume as it is now, or what a capture has left of it in `workspace`. */
+export async function saveVolume(work: VolumeWork, workspace?: string): Promise<SaveResult> {
   const { volumes, name, repository, clock, signal } = work;
   if (!volumes.has(name)) throw new Error(`${volumes.pathOf(name)} does not exist`);
-  if (isImageName(name)) {
-    const input = encodeImage(volumes, await requireImage(volumes, name), signal);
-    return { saved: await saveStream(repository, { file: IMAGE_FILE }, { clock, signal, input }), hasChanged: false };
-  }
-  if (request.pauseMs === 0) return saveTree(work, request);
-  // Before the pause, to keep it short.
-  await flush(work);
-  const freezers = await freezersOfPods(request.pods);
-  if (freezers.length === 0) return saveTree(work, request);
-  return whilePaused(volumes, name, freezers, async () => {
-    const limit = new AbortController();
-    const timer = clock.after(request.pauseMs, () => limit.abort());
-    try {
-      for (const freezer of freezers) await untilFrozen(freezer);
-      return await saveTree({ ...work, signal: AbortSignal.any([limit.signal, ...(signal ? [signal] : [])]) }, request);
-    } catch (error) {
-      if (!limit.signal.aborted) throw error;
-      return { saved: undefined, hasChanged: true };
-    } finally {
-      timer.stop();
-    }
-  });
+  if (!workspace && !isImageName(name)) return volumes.withScratch((scratch) => saveTree(work, scratch));
+  const input = workspace
+    ? readCaptured({ ...work, workspace }, name)
+    : encodeImage(volumes, await requireImage(volumes, name), signal);
+  const file = isImageName(name) ? IMAGE_FILE : CHANGES_FILE;
+  return { saved: await saveStream(repository, { file }, { clock, signal, input }), hasChanged: false };
 }
 
-/** A write through mmap changes a file's times only if the page was clean. */
-const flush = ({ volumes, name, signal }: VolumeWork) =>
-  runStorageTool('sync', ['--file-system', volumes.pathOf(name)], { ...SLOW_TOOL, signal });
-
-function saveTree(work: VolumeWork, { pods, pauseMs }: SaveRequest): Promise<SaveResult> {
-  const { volumes, name, repository, clock, signal } = work;
-  const dir = volumes.pathOf(name);
-  return volumes.withScratch(async (scratch) => {
-    const marker = join(scratch, 'started');
-    await writeFile(marker, '');
-    await clock.sleep(TIMESTAMP_TICK_MS);
-    if (pods.length > 0 && pauseMs === 0) await flush(work);
-    const cacheDir = await volumes.makeWorkDirectory('restic-cache');
-    let unread: string | undefined;
-    const onIncomplete = (message: string) => {
-      unread = message;
-    };
-    const options = { clock, signal, cwd: volumes.path, cacheDir, confined: dir, onIncomplete };
-    const saved = summaryIn(await runRestic(repository, [...BACKUP, name], options));
-    const find = [dir, '-xdev', '-ignore_readdir_race', '-cnewer', marker, '-print', '-quit'];
-    const hasChanged = (await runStorageTool('find', find, { ...SLOW_TOOL, signal })) !== '';
-    // In a volume that changes, files vanish while they are read.
-    if (unread && !hasChanged) throw new Error(unread);
-    const mount = (await mountsBelow(dir)).find(({ point }) => point !== dir);
-    return { saved, hasChanged, warning: mount ? `${mount.point} is a mount point and was skipped` : unread };
-  });
+async function saveTree(
+  { volumes, name, repository, clock, signal }: VolumeWork,
+  scratch: string,
+): Promise<SaveResult> {
+  const [dir, marker] = [volumes.pathOf(name), join(scratch, 'started')];
+  await writeFile(marker, '');
+  await clock.sleep(TIMESTAMP_TICK_MS);
+  const cacheDir = await volumes.makeWorkDirectory('restic-cache');
+  const unread: string[] = [];
+  let unreadBytes = 0;
+  let failure: string | undefined;
+  const onMessage = (line: string) => {
+    unreadBytes += line.length;
+    const [, item] = /"during":"archival","item":("(?:[^"\\]|\\.)*")/.exec(line) ?? [];
+    if (item && unreadBytes <= MAX_UNREAD_BYTES) unread.push(item);
+  };
+  const onIncomplete = (message: string) => {
+    failure = message;
+  };
+  const options = { clock, signal, cwd: volumes.path, cacheDir, confined: dir, onMessage, onIncomplete };
+  const saved = summaryIn(await runRestic(repository, [...BACKUP, name], options));
+  const find = [dir, '-xdev', '-ignore_readdir_race', '-cnewer', marker, '-print', '-quit'];
+  const hasChanged = (await runStorageTool('find', find, { ...SLOW_TOOL, signal })) !== '';
+  if (failure && (!hasChanged || unreadBytes > MAX_UNREAD_BYTES)) throw new Error(failure);
+  // Files vanish while they are read, and the capture has those that changed. It counts on this snapshot for the others.
+  const started = await lstat(marker);
+  for (const item of unread) {
+    const stats = await lstat(resolve(volumes.path, String(jsonParse(item)))).catch(ignoreErrno('ENOENT', 'ENOTDIR'));
+    if (stats && stats.ctimeMs <= started.mtimeMs) throw new Error(`restic cannot read ${item}`);
+  }
+  const mount = (await mountsBelow(dir)).find(({ point }) => point !== dir);
+  return { saved, hasChanged, warning: mount && `${mount.point} is a mount point and was skipped` };
 }

@@ -2,6 +2,7 @@
 import { on } from 'node:events';
 import type { WebSocket } from 'ws';
 import { isJsonObject, type JsonObject } from '../../../kube/schema/json/json.ts';
+import { Fields } from '../../../lib/json-fields.ts';
 import { jsonParse } from '../../../lib/json-parse.ts';
 import { inChunksOf } from './byte-reader.ts';
 
@@ -35,6 +36,12 @@ export class Channel {
   async sendData(chunks: AsyncIterable<Buffer>, { isInteractive = false } = {}): Promise<void> {
     for await (const chunk of isInteractive ? chunks : inChunksOf(CHUNK_BYTES, chunks))
       for (let at = 0; at < chunk.length; at += CHUNK_BYTES) await this.send(chunk.subarray(at, at + CHUNK_BYTES));
+  }
+
+  /** The first message of an operation. It is not in the URL, because those are logged. */
+  async request(): Promise<Fields> {
+    const first = await this.next();
+    return new Fields(Buffer.isBuffer(first) ? undefined : first.result);
   }
 
   /** The peer's data, up to its `result`. */

@@ -1,4 +1,4 @@
-import type { Readable, Writable } from 'node:stream';
+import { Readable, type Writable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { WebSocket } from 'ws';
@@ -9,6 +9,7 @@ import { isJsonObject, type JsonObject } from '../../../kube/schema/json/json.ts
 import type { Clock } from '../../../lib/async/clock.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import { jsonParse } from '../../../lib/json-parse.ts';
+import { ALL_VOLUMES } from '../images/volume-directory.ts';
 import { Channel, HEARTBEAT_MS, socketOptions } from './channel.ts';
 
 const SILENCE_MS = 12 * HEARTBEAT_MS;
@@ -23,6 +24,11 @@ export interface NodeAccess {
   readonly config: ClientConfig;
   readonly clock: Clock;
   readonly signal?: AbortSignal;
+}
+
+/** A scratch directory on a node. The node deletes it when the connection ends, so a killed command leaves nothing. */
+export interface Workspace extends AsyncDisposable {
+  readonly id: string;
 }
 
 interface CallOptions {
@@ -68,8 +74,45 @@ export class NodeVolumes {
   }
 
   /** Returns where the node keeps the data that this replaced, if any. */
-  async import(name: string, body: AsyncIterable<Buffer>, digest?: string): Promise<string | undefined> {
-    return optionalText((await this.#result('import', name, { body, query: digest ? { digest } : {} })).kept);
+  async import(
+    name: string,
+    body: AsyncIterable<Buffer>,
+    digest?: string,
+    workspace?: string,
+  ): Promise<string | undefined> {
+    const query = { ...(digest && { digest }), ...(workspace && { workspace }) };
+    return optionalText((await this.#result('import', name, { body, query })).kept);
+  }
+
+  /** Undefined for an agent of an earlier release. */
+  async openWorkspace(): Promise<Workspace | undefined> {
+    const closed = new AbortController();
+    const { signal = closed.signal } = this.#access;
+    const holder = new NodeVolumes({ ...this.#access, signal: AbortSignal.any([signal, closed.signal]) }, this.node);
+    const call = holder.#call('workspace', ALL_VOLUMES, {});
+    const first = await call
+      .next()
+      .catch((error: unknown) => (/unknown operation/.test(messageOf(error)) ? undefined : Promise.reject(error)));
+    if (!first) return undefined;
+    // If it ends early, the next operation in it says so.
+    const ended = call.next().catch(() => {});
+    return {
+      id: String(first.value),
+      async [Symbol.asyncDispose]() {
+        closed.abort();
+        await ended;
+      },
+    };
+  }
+
+  /** Makes the data that is staged as `staged` the volume. Returns where the node keeps what this replaced, if any. */
+  async switchTo(name: string, workspace: string, staged: string): Promise<string | undefined> {
+    return optionalText((await this.#result('switch', name, { query: { workspace, staged } })).kept);
+  }
+
+  /** See `../capture/capture.ts`. */
+  capture(step: 'begin' | 'finish', request: JsonObject): Promise<JsonObject> {
+    return this.#result(`${step}-capture`, ALL_VOLUMES, { request, body: Readable.from([]) });
   }
 
   /** Runs restic on the node, and connects it to the streams of a server for one repository. See `../restic/serve.ts`. */

@@ -29,9 +29,12 @@ function startTar(args: readonly string[]) {
 }
 
 /** A tar archive of the directory, without what `findLongPath` reports. `warn` gets what changed or else was left out. */
-export async function* packTree(dir: string, warn: (text: string) => void): AsyncIterable<Buffer> {
-  const fixed = ['--create', '--file=-', '--format=posix', '--sort=name', '--one-file-system'];
-  const args = [...fixed, '--sparse', ...METADATA, ...EXCLUDE_LONG_PATHS, '-C', dir, '.'];
+export const packTree = (dir: string, warn: (text: string) => void): AsyncIterable<Buffer> =>
+  packEntries(['--sort=name', '--one-file-system', ...EXCLUDE_LONG_PATHS, '-C', dir, '.'], warn);
+
+/** The same for the entries that these arguments of tar select. */
+export async function* packEntries(selection: readonly string[], warn: (text: string) => void): AsyncIterable<Buffer> {
+  const args = ['--create', '--file=-', '--format=posix', '--sparse', ...METADATA, ...selection];
   const { child, kill, messages, closed, failure } = startTar(args);
   try {
     yield* child.stdout;

@@ -52,12 +52,17 @@ async function digestOf(chunks: AsyncIterable<Buffer>): Promise<string> {
   return hash.digest('hex');
 }
 
-export interface ImportOptions {
-  /** What `digestVolume` gave for the source. The copy is read back and compared. */
-  readonly digest?: string;
+export interface InstallOptions {
   /** The directory in `.rollback` that takes a volume which is replaced. */
   readonly label: string;
+  /** Stages the data in this directory, for `installStaged`, and leaves the volume as it is. */
+  readonly workspace?: string;
   readonly signal?: AbortSignal;
+}
+
+export interface ImportOptions extends InstallOptions {
+  /** What `digestVolume` gave for the source. The copy is read back and compared. */
+  readonly digest?: string;
 }
 
 export const rollbackLabel = (now: number): string => `replaced-${new Date(now).toISOString().replace(/[-:]/g, '')}`;
@@ -90,12 +95,13 @@ export function installVolume(
   volumes: VolumeDirectory,
   name: string,
   fill: (scratch: string) => Promise<void>,
-  { label, signal }: Omit<ImportOptions, 'digest'>,
+  { label, workspace, signal }: InstallOptions,
 ): Promise<string | undefined> {
   const path = volumes.pathOf(name);
   return volumes.withScratch(async (scratch) => {
     const dir = join(scratch, name);
     await fill(scratch);
+    if (workspace) return void (await rename(dir, join(workspace, name)));
     return volumes.lock.run(name, async () => {
       signal?.throwIfAborted();
       const kept = volumes.has(name) ? join(volumes.path, '.rollback', label) : undefined;
@@ -110,6 +116,10 @@ export function installVolume(
     });
   });
 }
+
+/** Makes the directory `staged` the volume. */
+export const installStaged = (volumes: VolumeDirectory, name: string, staged: string, options: InstallOptions) =>
+  installVolume(volumes, name, (scratch) => rename(staged, join(scratch, name)), options);
 
 /** What has the volume open on this machine. The API may not know: a pod can be deleted by force. */
 export async function userOf(volumes: VolumeDirectory, name: string): Promise<string | undefined> {
