@@ -19,7 +19,7 @@ export interface AssemblyOptions extends Shared {
   /** Without it, the API server has only clients in this process. */
   readonly serving?: ServingOptions;
   /** How others reach the API servers. Default: this one alone, on loopback. */
-  readonly advertised?: Partial<Pick<KubernetesServiceOptions, 'servers'>> & {
+  readonly advertised?: Partial<Pick<KubernetesServiceOptions, 'servers' | 'hasExternalAddress'>> & {
     address(): string;
     onChange?(listener: () => void): void;
   };
@@ -69,6 +69,7 @@ export async function startControlPlane(
   const kubernetesService = {
     clusterIP: kubernetesServiceIP(options.apiServer.serviceClusterIpRange),
     servers: advertised?.servers ?? (async () => [{ address: address(), port: api.port || DEFAULT_PORT }]),
+    hasExternalAddress: advertised?.hasExternalAddress,
     onChange: (listener: () => void) => advertised?.onChange?.(listener),
   };
   await Promise.all([

@@ -45,6 +45,12 @@ const read = async () => {
 };
 const well = ['ClusterIP 10.96.0.1 443:6443', ['192.0.2.1:6443'], ['192.0.2.1']];
 
+test('a server with an external address tells agents its internal one', async () => {
+  await ensureKubernetesService(f.client, { ...itself, hasExternalAddress: true });
+  const { metadata } = await f.client.resource(endpointslices).get('default', 'kubernetes');
+  expect(metadata.annotations).toEqual({ 'skiff.io/api-servers': 'https://192.0.2.1:6443' });
+});
+
 // Titles are those of Kubernetes' conformance tests.
 test.each([
   'API Server should provide secure master service',

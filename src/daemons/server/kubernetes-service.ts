@@ -20,6 +20,8 @@ export interface KubernetesServiceOptions {
   readonly clusterIP: string;
   /** All API servers, in the same order on every server. */
   readonly servers: () => Promise<readonly ServerAddress[]>;
+  /** Agents join at a public address, which a cloud may take away. */
+  readonly hasExternalAddress?: boolean | undefined;
 }
 
 /** Reconciles the `kubernetes` Service and its endpoints when they are changed or deleted. */
@@ -97,10 +99,12 @@ export async function ensureKubernetesService(client: Client, options: Kubernete
     endpoints: addresses.map((address) => ({ addresses: [address], conditions: { ready: true } })),
     ports: [{ name: 'https', port, protocol: 'TCP' }],
   };
-  // Agents fail over to these. A cluster that never had a second server goes without the annotation.
+  // Agents fail over to these. A cluster that never had a second server or address goes without the annotation.
   const urls = servers.map(serverUrl).join();
   const announce = (known?: Readonly<Record<string, string>>) =>
-    servers.length > 1 || known?.[SERVERS_ANNOTATION] ? { ...known, [SERVERS_ANNOTATION]: urls } : known;
+    servers.length > 1 || options.hasExternalAddress || known?.[SERVERS_ANNOTATION]
+      ? { ...known, [SERVERS_ANNOTATION]: urls }
+      : known;
   await ensure(
     client.resource(endpointslices),
     NAMESPACE,

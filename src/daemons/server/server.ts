@@ -91,6 +91,7 @@ async function startOnce(config: ServerConfig, runtime: Runtime, ownsProcess: bo
   const advertised = {
     address: () => identity.advertise.current,
     servers: async () => (await membership?.list()) ?? [own()],
+    hasExternalAddress: Boolean(flags.externalAddress),
     onChange(listener: () => void) {
       identity.advertise.onChange(listener);
       if (membership) manager.add('membership', membership).start(listener);

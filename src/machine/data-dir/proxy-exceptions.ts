@@ -15,5 +15,6 @@ export function exemptCluster(dataDir: string, given = new SettingValues()): voi
     settings?.nodeCidr,
   ].flatMap((list) => list?.split(',') ?? []);
   const addresses = localAddresses().filter((address) => !isHostLocal(address) && !rangesContain(ranges, address));
-  exemptFromProxy('.svc', `.${values.get('cluster-domain') ?? 'cluster.local'}`, ...ranges, ...addresses);
+  const external = [...values.items('external-address'), ...values.items('node-external-ip')];
+  exemptFromProxy('.svc', `.${values.get('cluster-domain') ?? 'cluster.local'}`, ...ranges, ...addresses, ...external);
 }

@@ -15,7 +15,7 @@ import { parseNodeIPs, primaryFamily } from '../../addressing/ip-range.ts';
 import { isOff, statusOf } from '../../cluster-settings/exports.ts';
 import { commandFor } from '../../data-dir/invocation.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
-import { type ClusterSettings, firstNodeIp, hasPrivateAddress } from '../../data-dir/settings.ts';
+import { allFlags, type ClusterSettings, firstNodeIp, hasPrivateAddress } from '../../data-dir/settings.ts';
 import { openSession, readMember, requireRestartable, votersOf } from '../../ha/etcd/exports.ts';
 import { lastNetworkConfig } from '../../membership/exports.ts';
 import { withClient } from '../../pki/connect.ts';
@@ -59,6 +59,7 @@ export async function requireMovable(
   const refusal = (problem: string) => new ConfigurationError(`${problem} Nothing was changed.`);
   if (next.nodeIp !== stored.nodeIp) await requireMemberMovable(paths, next, isPrivate);
   if ((next.workers?.length ?? 0) > (stored.workers?.length ?? 0)) await checkWorkersReachable(paths, next, progress);
+  await warnOfLostExternalAddress(paths, stored, next, progress);
   if (urlOf(stored) === urlOf(next)) return;
   const byHand = `To move the server regardless, first run "${commandFor(paths, 'down')}"; other machines then need a new join command.`;
   const { others, servers } = await withClient(
@@ -91,6 +92,24 @@ export async function requireMovable(
   }
   progress.say(
     `Warning: other machines have lost this server's address. On each, run the command that "${commandFor(paths, 'token create')}" prints.`,
+  );
+}
+
+const externalAddressesOf = (settings: ClusterSettings) =>
+  new SettingValues(allFlags(settings).serverFlags).items('external-address');
+
+async function warnOfLostExternalAddress(
+  paths: ClusterPaths,
+  stored: ClusterSettings,
+  next: ClusterSettings,
+  progress: Progress,
+): Promise<void> {
+  const lost = externalAddressesOf(stored).filter((address) => !externalAddressesOf(next).includes(address));
+  if (lost.length === 0) return;
+  const read = withClient(paths.adminKubeconfig, (client) => readOthers(client, stored), API_TIMEOUT_MS);
+  if ((await read.catch(() => undefined))?.others.length === 0) return;
+  progress.say(
+    `Warning: machines that joined at ${lost.join(' or ')} keep working only if they reach ${addressOf(next)}. On each, run the command that "${commandFor(paths, 'token create')}" prints.`,
   );
 }
 
