@@ -115,7 +115,7 @@ function eventOf(
 
 function impersonation({ headers }: Exchange): Record<string, string> {
   const wanted = headers['impersonate-user'];
-  return wanted ? { [denialAnnotations.impersonates]: String(wanted) } : {};
+  return wanted ? { [denialAnnotations.impersonates]: Buffer.from(String(wanted), 'latin1').toString() } : {};
 }
 
 function reasonAnnotations(error: ApiError, refusal: Denial | undefined): Record<string, string> {

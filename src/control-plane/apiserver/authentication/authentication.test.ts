@@ -244,6 +244,12 @@ describe('impersonation', () => {
     ]);
   });
 
+  test('reads names as UTF-8', async () => {
+    const [name = '', group = ''] = ['jörg', '开发'].map((text) => Buffer.from(text).toString('latin1'));
+    const { user } = await act({ 'impersonate-user': name, 'impersonate-group': group });
+    expect(user).toEqual({ name: 'jörg', groups: ['开发', 'system:authenticated'] });
+  });
+
   test('adds service account groups, and does not add system:authenticated to the anonymous user', async () => {
     const headers = { 'impersonate-user': 'system:serviceaccount:ns:sa' };
     expect((await act(headers)).user.groups).toEqual([

@@ -25,8 +25,9 @@ export function wantsImpersonation(headers: Headers): boolean {
   return false;
 }
 
+/** Clients send UTF-8, and Node gives one character for each byte of a header. */
 const list = (value: string | readonly string[] | undefined): readonly string[] =>
-  value === undefined ? [] : typeof value === 'string' ? [value] : value;
+  [value ?? []].flat().map((one) => Buffer.from(one, 'latin1').toString());
 
 export interface Impersonated {
   readonly user: UserInfo;
