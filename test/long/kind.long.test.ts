@@ -112,6 +112,7 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl()).each(['native', 'docker'] a
       stderr: expect.stringContaining('context to "kind-demo"'),
     });
     expect(created.stderr).not.toContain('WARNING');
+    expect(await host.sh('kubectl wait --for=condition=Ready pods --all -A --timeout=3m')).toContain('skiff-dns');
     expect(await host.sh('kubectl config get-contexts -o name')).toBe('kind-demo');
     expect(await host.sh(`${kind} get clusters; ${kind} get nodes -n demo`)).toBe(
       'demo\ndemo-control-plane\ndemo-worker',

@@ -29,6 +29,7 @@ import {
   listClusters,
 } from './clusters.ts';
 import { deleteCluster } from './delete.ts';
+import { requestDnsPods } from './dns-pods.ts';
 import { checkContextFree, exportKubeconfig } from './kubeconfig.ts';
 import { chooseDriver, type Driver, machineFor } from './machine.ts';
 import { type Output, warn } from './output.ts';
@@ -76,6 +77,10 @@ export async function createCluster(options: CreateOptions, output: Output): Pro
       clusterPaths(cluster.dataDir).adminKubeconfig,
       async (client) => {
         await labelControlPlanes(client, plan);
+        if (!plan.args.includes('--disable=dns'))
+          await requestDnsPods(client, sleep).catch((error: unknown) =>
+            warn(output, `DNS has no pods to wait for: ${messageOf(error)}`),
+          );
         if (options.wait) await waitUntilReady(client, options.wait, output);
       },
       60_000 + (options.wait ?? 0),
