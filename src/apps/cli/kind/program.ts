@@ -4,7 +4,9 @@ import { namingFlag, parseWait } from '../../../kube/component-base/cli/usage-er
 import { listOption } from '../../../kube/component-base/cli/values.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import {
+  type BuildOptions,
   type CreateOptions,
+  checkNodeImageBuild,
   createCluster,
   DEFAULT_NAME,
   deleteCluster,
@@ -21,6 +23,7 @@ import {
   quotedList,
   readRecord,
   versionLine,
+  warn,
 } from '../../kind/exports.ts';
 
 const NAME = ['-n, --name <name>', 'Name of the cluster (default: $KIND_CLUSTER_NAME, or kind)'] as const;
@@ -38,6 +41,17 @@ const clusterOf = (flags: Flags) => kindCluster(nameOf(flags) || DEFAULT_NAME);
 
 const failing = <T>(prefix: string, work: Promise<T>): Promise<T> =>
   work.catch((error: unknown) => Promise.reject(new Error(`${prefix}: ${messageOf(error)}`)));
+
+function addBuild(group: Command, output: Output): void {
+  group
+    .command('node-image [release]')
+    .description('Check that Skiff has a Kubernetes release, which needs no image')
+    .option('--image <image>', 'Name for "create cluster --image", with the release as its tag')
+    .option('--type <type>', 'Only "release"')
+    .action((release: string | undefined, flags: BuildOptions) =>
+      warn(output, checkNodeImageBuild(release ?? '', flags)),
+    );
+}
 
 function addCreate(group: Command, output: Output): void {
   group
@@ -176,6 +190,7 @@ function kindProgram(): Command {
     info,
     detail: (line) => void (Number(flags().verbosity) > 0 && info(line)),
   };
+  addBuild(program.command('build', { hidden: true }), output);
   addCreate(program.command('create').description('Create a cluster'), output);
   addDelete(program.command('delete').description('Delete clusters'), output);
   addGet(program.command('get').description('Print clusters, nodes or a kubeconfig'), output);
@@ -185,15 +200,14 @@ function kindProgram(): Command {
     .command('version')
     .description('Print the version')
     .action(() => output.result(flags().quiet ? KIND_VERSION : versionLine));
-  const missing = {
-    build: 'Skiff runs no node images. The tag in --image selects the Kubernetes version.',
-    completion: 'Skiff completes only its own commands; see "skiff completion".',
-  };
-  for (const [name, reason] of Object.entries(missing))
-    program
-      .command(`${name} [args...]`, { hidden: true })
-      .allowUnknownOption()
-      .action(() => Promise.reject(new Error(`"kind ${name}" is not available: ${reason}`)));
+  program
+    .command('completion [args...]', { hidden: true })
+    .allowUnknownOption()
+    .action(() => {
+      throw new Error(
+        '"kind completion" is not available: Skiff completes only its own commands; see "skiff completion".',
+      );
+    });
   return program;
 }
 

@@ -1,12 +1,6 @@
 // Turns a kind configuration into the arguments of `skiff up`. No I/O.
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
-import {
-  findMinor,
-  type Minor,
-  minorVersion,
-  newClusterMinor,
-  supportedRange,
-} from '../../../lib/kubernetes-version.ts';
+import { type Minor, minorVersion, newClusterMinor, supportedRange } from '../../../lib/kubernetes-version.ts';
 import { isNodeName } from '../../../machine/data-dir/worker-settings.ts';
 import type { PortForward } from '../../../machine/settings/node-values.ts';
 import type { KindConfig, NodeConfig } from '../file/config.ts';
@@ -18,6 +12,7 @@ import { patched, readPatches } from './kubeadm-patches.ts';
 import { kubeletDefaults, planKubeletConfiguration, planRegistration } from './kubelet.ts';
 import { NodeMounts } from './mounts.ts';
 import { planNetworking, planRanges } from './networking.ts';
+import { minorOf } from './node-image.ts';
 import { planPortMappings } from './ports.ts';
 
 export interface Plan {
@@ -34,12 +29,6 @@ export interface Plan {
   readonly authorities: readonly string[];
   readonly forwards: readonly PortForward[];
   readonly warnings: readonly string[];
-}
-
-/** Skiff runs no node image: its tag selects the version. */
-function minorOf(image: string): Minor | undefined {
-  const [, tag = ''] = /:(v?1\.\d+(?:\.\d+)?)(?:[-+_][^/@]*)?(?:@.*)?$/.exec(image) ?? [];
-  return findMinor(tag);
 }
 
 function draftFor(images: readonly string[], machine: Machine): Draft {
