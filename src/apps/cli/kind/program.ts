@@ -25,6 +25,7 @@ import {
   versionLine,
   warn,
 } from '../../kind/exports.ts';
+import { asCommanderArgs } from './args.ts';
 
 const NAME = ['-n, --name <name>', 'Name of the cluster (default: $KIND_CLUSTER_NAME, or kind)'] as const;
 const KUBECONFIG = ['--kubeconfig <file>', 'Kubeconfig to change (default: $KUBECONFIG, or ~/.kube/config)'] as const;
@@ -210,14 +211,6 @@ function kindProgram(): Command {
     });
   return program;
 }
-
-/** Go's flags take "--retain=false" and "-v=3". */
-const asCommanderArgs = (args: readonly string[]): string[] =>
-  args.flatMap((arg) => {
-    const [, flag, value] = /^(--(?:retain|internal|quiet|all|all-clusters)|-[qA])=(true|false)$/.exec(arg) ?? [];
-    if (flag) return value === 'true' ? [flag] : [];
-    return /^-[nv]=/.test(arg) ? [arg.slice(0, 2), arg.slice(3)] : [arg];
-  });
 
 /** As with kind, every failure has the exit code 1. */
 export async function runKind(args: readonly string[]): Promise<void> {
