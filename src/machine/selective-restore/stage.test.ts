@@ -11,7 +11,8 @@ import { withStagedVolumes } from './stage.ts';
 
 const directory = 'pvc-00000000-0000-0000-0000-000000000001';
 const { signal } = new AbortController();
-const node = { apiVersion: 'v1', kind: 'Node', metadata: { name: 'one' }, spec: {}, status: {} } as const;
+const metadata = { name: 'one', uid: '', resourceVersion: '', creationTimestamp: '' };
+const node = { apiVersion: 'v1', kind: 'Node', metadata, spec: {}, status: {} } as const;
 const step = (name: string) => ({ from: { namespace: 'shop', name }, node, layout: 'directory' }) as const;
 
 async function withLiveVolume() {
