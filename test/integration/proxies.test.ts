@@ -136,8 +136,11 @@ describe.each([
   test.skipIf(unmet(whyNoKubectl()))('sees the same identity as from kubectl', async () => {
     const { kubeconfig, env, client } = await setUp(scheme, via);
     const args = ['--kubeconfig', kubeconfig, 'get', '--raw', '/a'];
-    const { stdout } = await promisify(execFile)(kubectlProgram, args, { env: { PATH: process.env.PATH, ...env } });
-    expect(await client.raw('/a')).toEqual(JSON.parse(stdout));
+    const { stdout } = await promisify(execFile)(kubectlProgram, args, {
+      env: { PATH: process.env.PATH, HOME: scratchDir(), ...env },
+    });
+    // With --raw, kubectl 1.32 drops the server's path.
+    expect(await client.raw('/a')).toEqual({ ...JSON.parse(stdout), url: '/prefix/a' });
   });
 
   test('takes large writes, and streams until the client aborts', async () => {
