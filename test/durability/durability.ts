@@ -15,6 +15,7 @@ import { backup } from '../../src/machine/backup/backup.ts';
 import { BackupReader } from '../../src/machine/backup/reader.ts';
 import { restore } from '../../src/machine/backup/restore.ts';
 import { ensureCertificates } from '../../src/machine/pki/certificates.ts';
+import { LAST_RESTORE_KEY } from '../../src/machine/state-checks/keys.ts';
 import { Model } from './workload.ts';
 
 export interface Counts {
@@ -71,7 +72,9 @@ async function checkBackup(dir: string, model: Model, before: number, newest: nu
   if (revision < before) throw new Error(`revision ${before} was acknowledged and is not in the backup`);
   await restore({ file, dataDir, progress, clock });
   const restored = await readStore(dataDir);
-  model.check(revision, restored.items);
+  const saved = restored.items.filter(({ key }) => key !== LAST_RESTORE_KEY);
+  if (saved.length === restored.items.length) throw new Error('the restore has left no ID');
+  model.check(revision, saved);
   if (restored.revision <= newest) throw new Error(`the restored revision is not above ${newest}`);
   rmSync(dataDir, { recursive: true });
 }
