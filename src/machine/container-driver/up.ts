@@ -171,6 +171,8 @@ function configureKubectl({ dataDir }: DriverCluster, started: boolean): string 
 
 function describe(cluster: DriverCluster, container: Container | undefined): string[] {
   const { record } = cluster;
+  // It starts without the ingress, and needs the files that it shares.
+  if (record.kindCluster) return [];
   const url = (scheme: string, nodePort: number) =>
     (container?.ports ?? [])
       .filter((port) => port.nodePort === nodePort && port.protocol === 'tcp')
