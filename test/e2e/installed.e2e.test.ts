@@ -124,8 +124,8 @@ describe.skipIf(reason !== undefined)(
       expect(code).toBe(0);
     });
 
-    it('takes under 30 MB with its dependencies', async () => {
-      expect(Number.parseInt(await onHost(`du -sb '${project}/node_modules'`), 10)).toBeLessThan(30e6);
+    it('is a download of under 15 MB', async () => {
+      expect(Number(await onHost(`stat -c %s '${tarball}'`))).toBeLessThan(15e6);
     });
 
     it('has exports that publint and arethetypeswrong accept', async () => {

@@ -70,7 +70,7 @@ describe.skipIf(skip)('the release files', { timeout: TIMEOUT_MS }, () => {
     expect(later.stdout, later.stderr).toMatch(/busybox.*current-context: skiff.*kubectl is /s);
   });
 
-  it('Debian 13: the archive needs no Node.js, and the npm tarball takes under 30 MB', async () => {
+  it('Debian 13: the archive needs no Node.js, and the npm tarball runs on the oldest one', async () => {
     const root = await cleanRoot('trixie', NODE_PACKAGES);
     const command = `/opt/${basename(files.archive(), '.tar.gz')}/skiff`;
     await root.sh(`test -z "$(command -v node)"; tar -xf ${files.archive()} -C /opt; ln -s ${command} /usr/bin/`);
@@ -78,7 +78,6 @@ describe.skipIf(skip)('the release files', { timeout: TIMEOUT_MS }, () => {
 
     cpSync(oldestNode, join(root.dir, 'usr/local/bin/node'), { dereference: true });
     await npm(dir, 'install', '-g', '--prefix', join(root.dir, 'usr/local'), files.tarball);
-    expect(Number.parseInt(await root.sh('du -sb /usr/local/lib/node_modules'), 10)).toBeLessThan(30e6);
     await smokeTestNodes(await clusterWith(root.wrap('/usr/local/bin/skiff'), 'npm'));
   });
 
