@@ -198,9 +198,10 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl()).each(['native', 'docker'] a
   test('exports logs', async () => {
     expect(await host.sh(`KIND_CLUSTER_NAME=demo ${kind} export logs out`)).toBe('out');
     expect(
-      await host.sh('cd out; ls demo-worker/containers; find . -name "*.log" -size +0 -maxdepth 2 | sort'),
+      await host.sh(`cd out; ls demo-worker/containers | sed 's/^skiff-dns-[a-z0-9]*/skiff-dns/'
+        find . -name "*.log" -size +0 -maxdepth 2 | sort`),
     ).toContain(
-      'second_default_main.log\n./demo-control-plane/containerd.log\n./demo-control-plane/kubelet.log\n./demo-control-plane/server.log',
+      'second_default_main.log\nskiff-dns_kube-system_dns.log\n./demo-control-plane/containerd.log\n./demo-control-plane/kubelet.log\n./demo-control-plane/server.log',
     );
   }, 600_000);
 
