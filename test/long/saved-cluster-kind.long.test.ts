@@ -54,7 +54,7 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('a saved cluster of skiff k
 
   test("starts after the original is deleted, with its kubelet configuration and the worker's volume", async () => {
     const output = await host.sh('skiff kind delete cluster --name dev; skiff up --name b --from dev.skiff');
-    expect(output).toContain('settings of the original: --forward-port.');
+    expect(output).toContain('settings of the original: --bind-address, --forward-port.');
     expect(await host.sh('kubectl exec writer -- cat /sized/file')).toBe('kept');
     expect(await maxPods()).toBe('33');
     // Backups and saves read only the cluster's directory.
