@@ -12,7 +12,7 @@ import { withStagedVolumes } from './stage.ts';
 const directory = 'pvc-00000000-0000-0000-0000-000000000001';
 const { signal } = new AbortController();
 const metadata = { name: 'one', uid: '', resourceVersion: '', creationTimestamp: '' };
-const node = { apiVersion: 'v1', kind: 'Node', metadata, spec: {}, status: {} } as const;
+const node = { metadata };
 const step = (name: string) => ({ from: { namespace: 'shop', name }, node, layout: 'directory' }) as const;
 
 async function withLiveVolume() {

@@ -6,10 +6,14 @@ import { NodeVolumes, type Workspace } from '../../node/volumes/exports.ts';
 import type { FillStep } from './plan-claims.ts';
 import { claimKey, type RestoreRequest, type VolumeSource } from './request.ts';
 
+interface Step extends Pick<FillStep, 'from' | 'layout'> {
+  readonly node: Pick<FillStep['node'], 'metadata'>;
+}
+
 /** Runs `work` with a source that fills each claim by a rename. */
 export async function withStagedVolumes<T>(
   { volumes, access, signal, say }: Pick<RestoreRequest, 'volumes' | 'access' | 'signal' | 'say'>,
-  steps: readonly Pick<FillStep, 'from' | 'node' | 'layout'>[],
+  steps: readonly Step[],
   work: (staged: VolumeSource) => Promise<T>,
 ): Promise<T> {
   const workspaces = new Map<string, Workspace | undefined>();
@@ -20,7 +24,7 @@ export async function withStagedVolumes<T>(
     node: {
       metadata: { name: node },
     },
-  }: (typeof steps)[number]): Promise<void> {
+  }: Step): Promise<void> {
     const agent = new NodeVolumes({ ...access, signal }, node);
     if (!workspaces.has(node)) workspaces.set(node, await agent.openWorkspace());
     const workspace = workspaces.get(node)?.id;

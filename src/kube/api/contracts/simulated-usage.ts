@@ -9,7 +9,8 @@ export const usageAnnotations = {
 
 export const SIMULATED_LABEL = 'skiff.dev/simulated';
 
-export const isSimulated = ({ metadata }: Node): boolean => metadata.labels?.[SIMULATED_LABEL] === 'true';
+export const isSimulated = ({ metadata }: Pick<Node, 'metadata'>): boolean =>
+  metadata.labels?.[SIMULATED_LABEL] === 'true';
 
 /** Ends the API server's answer to a request for the kubelet of such a node. */
 export const NO_KUBELET = 'is simulated: its pods run no program, so they have no logs, shell or ports';
