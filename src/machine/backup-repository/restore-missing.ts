@@ -38,15 +38,10 @@ export async function restoreMissing(
   const { items: all } = await client.resource(nodes).list('');
   const volumes = (await listClusterVolumes(client)).filter(({ node }) => node === (lost ?? node));
   const stranded: ClusterVolume[] = [];
-  for (const volume of volumes)
-    if (
-      await lacksData(
-        context,
-        volume,
-        all.find(({ metadata }) => metadata.name === volume.node),
-      )
-    )
-      stranded.push(volume);
+  for (const volume of volumes) {
+    const node = all.find(({ metadata }) => metadata.name === volume.node);
+    if (await lacksData(context, volume, node)) stranded.push(volume);
+  }
   if (stranded.length === 0) {
     if (lost === undefined) return progress.say('No volume lacks its data.');
     throw new Error(
@@ -85,11 +80,11 @@ export async function restoreMissing(
   );
   if (without.length > 0)
     throw new Error(`the backup ${shortId(backup.id)} has no copy of ${without.map(titleOf).join(', ')}`);
+  if (options.dryRun) return;
   const down = all.filter((one) => !isNodeReady(one) && stranded.some(({ node }) => node === one.metadata.name));
-  for (const {
-    metadata: { name },
-  } of options.dryRun ? [] : down)
-    progress.say(
-      `To let their pods start elsewhere, remove the node: ${commandFor(paths, `node retire ${shellQuote(name)} --no-drain${leftOut.some(({ node }) => node === name) ? ' --abandon-volumes' : ''}`)}`,
-    );
+  for (const { metadata } of down) {
+    const abandon = leftOut.some(({ node }) => node === metadata.name) ? ' --abandon-volumes' : '';
+    const retire = commandFor(paths, `node retire ${shellQuote(metadata.name)} --no-drain${abandon}`);
+    progress.say(`To let their pods start elsewhere, remove the node: ${retire}`);
+  }
 }
