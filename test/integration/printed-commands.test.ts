@@ -39,7 +39,11 @@ const ALLOWED: readonly (readonly [file: string, text: string, reason: string])[
     'kubectl drain node-a',
     'an example; without more flags a drain refuses to lose data',
   ],
-  ['machine/backup/restore-member.ts', '"skiff down" on every server', 'is for other machines, and keeps the data'],
+  [
+    'machine/backup/rebuild/restore-member.ts',
+    '"skiff down" on every server',
+    'is for other machines, and keeps the data',
+  ],
   ['machine/ha/etcd/recover.ts', '"skiff down" there', 'is for another machine, and keeps the data'],
   ['machine/host/checks/wireguard-checks.ts', 'On each, run', 'is for other machines, and keeps the data'],
   ['machine/host/retire/report.ts', 'token delete', 'takes away only the right to join, and a new token restores that'],

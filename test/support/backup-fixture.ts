@@ -7,8 +7,8 @@ import { openStore, type StoreFlags } from '../../src/daemons/server/open-store.
 import { realClock as clock } from '../../src/lib/async/clock.ts';
 import { silent } from '../../src/lib/log.ts';
 import type { Progress } from '../../src/lib/progress.ts';
-import { backup } from '../../src/machine/backup/backup.ts';
-import { type RestoreOptions, restore } from '../../src/machine/backup/restore.ts';
+import { backup } from '../../src/machine/backup/archive/backup.ts';
+import { type RestoreOptions, restore } from '../../src/machine/backup/rebuild/restore.ts';
 import { claimDataDir } from '../../src/machine/data-dir/ownership.ts';
 import { type ClusterPaths, clusterPaths } from '../../src/machine/data-dir/paths.ts';
 import { ensureCertificates } from '../../src/machine/pki/certificates.ts';

@@ -1,5 +1,5 @@
 import type { Client } from '../../kube/client/client.ts';
-import { runBackupCommand, startRepositorySchedule } from '../../machine/backup-repository/exports.ts';
+import { runBackupCommand, startRepositorySchedule } from '../../machine/backup/exports.ts';
 import type { ServerConfig } from './config.ts';
 import type { Runtime } from './runtime.ts';
 

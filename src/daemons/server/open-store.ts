@@ -11,9 +11,10 @@ import {
   checkBackupFlags,
   finishInterruptedRestore,
   loadBackupPreMigration,
+  type RepositoryFlags,
+  readRepositoryConfig,
   startScheduledBackups,
 } from '../../machine/backup/exports.ts';
-import { type RepositoryFlags, readRepositoryConfig } from '../../machine/backup-repository/exports.ts';
 import type { ClusterPaths } from '../../machine/data-dir/paths.ts';
 import { type EtcdFlags, openEtcd, usesEtcd } from '../../machine/state-checks/open-etcd.ts';
 import { checkDriver, checkStore, explainDamage } from '../../machine/state-checks/state-check.ts';

@@ -9,8 +9,8 @@ import {
   checkBackupFlags,
   finishInterruptedRestore,
   loadBackupRollbackCopies,
+  readRepositoryConfig,
 } from '../../machine/backup/exports.ts';
-import { readRepositoryConfig } from '../../machine/backup-repository/exports.ts';
 import { isLocked } from '../../machine/data-dir/lock.ts';
 import { clusterPaths } from '../../machine/data-dir/paths.ts';
 import { markedLabels } from '../../machine/data-dir/rollback.ts';

@@ -1,33 +1,46 @@
 // What other components may import from machine/backup.
-export { addonAreas } from './addon-files.ts';
-export { encrypt } from './age.ts';
-export { type DecryptionFlags, type EncryptionFlags, readDecryptionKeys, readEncryptionKeys } from './age-keys.ts';
-export { type AddEntry, type Entry, fileChunks, fileEntry } from './archive.ts';
+export { addonAreas } from './archive/addon-files.ts';
+export { encrypt } from './archive/age.ts';
+export {
+  type DecryptionFlags,
+  type EncryptionFlags,
+  readDecryptionKeys,
+  readEncryptionKeys,
+} from './archive/age-keys.ts';
+export { type AddEntry, type Entry, fileChunks, fileEntry } from './archive/archive.ts';
 export {
   type CommandOptions,
   explainFailure,
   openStoreSnapshot,
   prepareDirectory,
-} from './backup.ts';
-export { type BackupFlags, checkBackupDirectory, checkBackupFlags, startScheduledBackups } from './flags.ts';
-export { IMAGE_PREFIX, SAVED_ENTRY, settingsIn } from './format.ts';
-export { hasEmbeddedStore, moveIntoEtcd } from './move-into-etcd.ts';
-export { ENCRYPTED_NOTE, UNENCRYPTED_NOTE } from './notes.ts';
-export { planVolumes } from './pack-cluster-volumes.ts';
-export { installBackup, PARTIAL_WARNING } from './partial.ts';
-export { type BackupContents, BackupReader } from './reader.ts';
-export { checkReplaceable } from './replaceable.ts';
-export { stageAddonFiles } from './restore-addons.ts';
-export { restoredRecord } from './restore-plan.ts';
-export { type OutsideVolume, stageVolumes } from './restore-volumes.ts';
-export { finishInterruptedRestore, rollbackDirectories, Staging } from './staging.ts';
-export { openSpool, STDIO, spool } from './stdio.ts';
-export { storedObject } from './stored-volumes.ts';
+} from './archive/backup.ts';
+export { IMAGE_PREFIX, SAVED_ENTRY, settingsIn } from './archive/format.ts';
+export { ENCRYPTED_NOTE, UNENCRYPTED_NOTE } from './archive/notes.ts';
+export { planVolumes } from './archive/pack-cluster-volumes.ts';
+export { installBackup, PARTIAL_WARNING } from './archive/partial.ts';
+export { type BackupContents, BackupReader } from './archive/reader.ts';
+export { checkReplaceable } from './archive/replaceable.ts';
+export { finishInterruptedRestore, rollbackDirectories, Staging } from './archive/staging.ts';
+export { openSpool, STDIO, spool } from './archive/stdio.ts';
+export { storedObject } from './archive/stored-volumes.ts';
+export { hasEmbeddedStore, moveIntoEtcd } from './rebuild/move-into-etcd.ts';
+export { stageAddonFiles } from './rebuild/restore-addons.ts';
+export { restoredRecord } from './rebuild/restore-plan.ts';
+export { stageVolumes } from './rebuild/restore-volumes.ts';
+export { type BackupFlags, checkBackupDirectory, checkBackupFlags, startScheduledBackups } from './schedule/flags.ts';
 
-export const loadBackup = () => import('./backup.ts');
-export const loadBackupPreMigration = () => import('./pre-migration.ts');
-export const loadBackupPreVersionChange = () => import('./pre-version-change.ts');
-export const loadBackupRecipients = () => import('./recipients.ts');
-export const loadBackupRestore = () => import('./restore.ts');
-export const loadBackupRollbackCopies = () => import('./rollback-copies.ts');
-export const loadBackupWriter = () => import('./writer.ts');
+export const loadBackup = () => import('./archive/backup.ts');
+export const loadBackupPreMigration = () => import('./archive/pre-migration.ts');
+export const loadBackupPreVersionChange = () => import('./archive/pre-version-change.ts');
+export const loadBackupRecipients = () => import('./archive/recipients.ts');
+export const loadBackupRestore = () => import('./rebuild/restore.ts');
+export const loadBackupRollbackCopies = () => import('./rebuild/rollback-copies.ts');
+export const loadBackupWriter = () => import('./archive/writer.ts');
+export type { Exec } from './capture/hooks.ts';
+export type { Selection } from './model/request.ts';
+export { discover } from './objects/discovery.ts';
+export { type RepositoryFlags, readRepositoryConfig } from './repository/config.ts';
+export { runBackupCommand, startRepositorySchedule } from './schedule/repository-schedule.ts';
+export const loadBackupCommands = () => import('./commands/commands.ts');
+export const loadImport = () => import('./import/import-cluster.ts');
+export const loadImportRegistries = () => import('./import/registries/install.ts');

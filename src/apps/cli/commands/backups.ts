@@ -10,7 +10,7 @@ import { outputOption } from '../../../kube/component-base/cli/values.ts';
 import { realClock } from '../../../lib/async/clock.ts';
 import { isErrno } from '../../../lib/errors/errno.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
-import { type Exec, loadBackupCommands, type RepositoryFlags } from '../../../machine/backup-repository/exports.ts';
+import { type Exec, loadBackupCommands, type RepositoryFlags } from '../../../machine/backup/exports.ts';
 import { noClusterError } from '../../../machine/data-dir/no-cluster.ts';
 import { clusterPaths } from '../../../machine/data-dir/paths.ts';
 import {

@@ -3,7 +3,7 @@ import type { ClusterFlags } from '../../../kube/component-base/addon-cli.ts';
 import { UsageError } from '../../../kube/component-base/cli/usage-error.ts';
 import { MAX_TIMER_MS, realClock } from '../../../lib/async/clock.ts';
 import { shellQuote } from '../../../lib/shell-quote.ts';
-import { loadImport } from '../../../machine/import/exports.ts';
+import { loadImport } from '../../../machine/backup/exports.ts';
 import { addClientFlags } from '../flags/cluster.ts';
 import { addSelectionFlags, type SelectionFlags, selectionOf } from '../flags/selection.ts';
 import { withCluster } from './admin-kubeconfig.ts';

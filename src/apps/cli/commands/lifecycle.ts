@@ -3,6 +3,7 @@ import { Command, Option } from 'commander';
 import { consoleProgress } from '../../../kube/component-base/cli/progress.ts';
 import { outputOption } from '../../../kube/component-base/cli/values.ts';
 import { realClock } from '../../../lib/async/clock.ts';
+import { loadUpFrom } from '../../../machine/backup/saved/exports.ts';
 import { defaultDataDir } from '../../../machine/data-dir/paths.ts';
 import { loadHaUp } from '../../../machine/ha/commands/exports.ts';
 import {
@@ -12,7 +13,6 @@ import {
   loadHostStatus,
   loadHostUp,
 } from '../../../machine/host/exports.ts';
-import { loadUpFrom } from '../../../machine/saved-cluster/exports.ts';
 import { mapFlagPaths } from '../../../machine/settings/table.ts';
 import { loadWorkloadCheck } from '../../../troubleshoot/causes/exports.ts';
 import { addDriverFlags } from '../flags/driver.ts';

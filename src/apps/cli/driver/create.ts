@@ -7,6 +7,7 @@ import type { Command } from 'commander';
 import { consoleProgress } from '../../../kube/component-base/cli/progress.ts';
 import { UsageError } from '../../../kube/component-base/cli/usage-error.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
+import { loadSavedFile } from '../../../machine/backup/saved/exports.ts';
 import {
   chooseDriver,
   containerOnlyFlags,
@@ -25,7 +26,6 @@ import { clusterPaths, defaultDataDir, systemDataDir } from '../../../machine/da
 import type { RequestedSettings } from '../../../machine/data-dir/settings.ts';
 import { isSimulatedCluster } from '../../../machine/data-dir/simulated.ts';
 import { loadHostPreflight } from '../../../machine/host/exports.ts';
-import { loadSavedFile } from '../../../machine/saved-cluster/exports.ts';
 import { overrideFlags } from '../../../machine/settings/model/flags.ts';
 import { mapFlagPaths } from '../../../machine/settings/table.ts';
 import { SettingValues } from '../../../machine/settings/values.ts';

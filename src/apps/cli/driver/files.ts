@@ -27,6 +27,7 @@ import {
   spool,
   UNENCRYPTED_NOTE,
 } from '../../../machine/backup/exports.ts';
+import { loadSavedFile } from '../../../machine/backup/saved/exports.ts';
 import {
   createHostDir,
   type DriverCluster,
@@ -41,7 +42,6 @@ import {
   withImageArchive,
 } from '../../../machine/container-driver/exports.ts';
 import { resolveSymlinks } from '../../../machine/data-dir/files.ts';
-import { loadSavedFile } from '../../../machine/saved-cluster/exports.ts';
 import { checkBackupFile, checkSavedFile } from '../commands/backup.ts';
 import { readLoadArguments } from '../commands/image.ts';
 import { commandLine } from './command-line.ts';

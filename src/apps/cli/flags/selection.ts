@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import { UsageError } from '../../../kube/component-base/cli/usage-error.ts';
 import { listOption } from '../../../kube/component-base/cli/values.ts';
-import type { Selection } from '../../../machine/selective-restore/exports.ts';
+import type { Selection } from '../../../machine/backup/exports.ts';
 
 export interface SelectionFlags {
   readonly namespace?: readonly string[];

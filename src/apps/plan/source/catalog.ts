@@ -7,7 +7,7 @@ import { modelOf } from '../../../kube/api/model.ts';
 import { type Features, featuresOf } from '../../../kube/component-base/features.ts';
 import { fieldOf, textAt } from '../../../kube/schema/json/fields.ts';
 import { findMinor, type Minor, minorVersion, newestMinor, supportedMinors } from '../../../lib/kubernetes-version.ts';
-import { discover } from '../../../machine/selective-restore/exports.ts';
+import { discover } from '../../../machine/backup/exports.ts';
 import type { Unknown } from '../model/plan.ts';
 import type { Reader } from './reader.ts';
 

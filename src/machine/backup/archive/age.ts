@@ -1,0 +1,102 @@
+// Backups in the age format (https://age-encryption.org/v1). The library is loaded on first use.
+import type { FileHandle } from 'node:fs/promises';
+import { buffer } from 'node:stream/consumers';
+import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
+import type { DecryptionKeys, EncryptionKeys } from './age-keys.ts';
+import { type Chunks, fileChunks } from './archive.ts';
+
+const MAGIC = 'age-encryption.org/v1\n';
+const ARMOR = '-----BEGIN AGE ENCRYPTED FILE-----';
+const MAX_HEADER_BYTES = 2 ** 18;
+/**
+ * A header stanza, which age ignores. It lets a later backup, which has no secret key, decide whether it may replace the
+ * file. The format allows none beside a passphrase.
+ */
+const LABEL = 'skiff-backup';
+
+export interface AgeHeader {
+  readonly bytes: Buffer;
+  readonly usesPassphrase: boolean;
+  readonly label: { readonly volumes: boolean } | undefined;
+}
+
+/** Undefined if the file is not encrypted. */
+export async function readAgeHeader(file: FileHandle, name: string): Promise<AgeHeader | undefined> {
+  const bytes = await buffer(fileChunks(file, MAX_HEADER_BYTES));
+  const text = bytes.toString('latin1');
+  if (text.trimStart().startsWith(ARMOR))
+    throw new ConfigurationError(`${name} is an age file in ASCII armor: use "age -d -i KEY FILE | skiff restore -"`);
+  if (!text.startsWith(MAGIC)) return undefined;
+  const lines = (text.split('\n--- ', 1)[0] ?? '').split('\n');
+  const label = lines.find((line) => line.startsWith(`-> ${LABEL} `));
+  return {
+    bytes,
+    usesPassphrase: lines.some((line) => line.startsWith('-> scrypt ')),
+    label: label === undefined ? undefined : { volumes: label.endsWith(' volumes') },
+  };
+}
+
+/** `keys` decrypt the result, so that it can be read back without a recipient's secret key. */
+export async function encrypt(
+  plain: Chunks,
+  keys: EncryptionKeys,
+  withVolumes: boolean,
+): Promise<{ chunks: Chunks; keys: DecryptionKeys }> {
+  const { Encrypter, Stanza } = await import('age-encryption');
+  const encrypter = new Encrypter();
+  if ('passphrase' in keys) {
+    encrypter.setPassphrase(keys.passphrase);
+    return { chunks: await encrypter.encrypt(ReadableStream.from(plain)), keys };
+  }
+  let fileKey: Uint8Array | undefined;
+  for (const recipient of keys.recipients) encrypter.addRecipient(recipient);
+  encrypter.addRecipient({
+    wrapFileKey(key) {
+      fileKey = key;
+      return [new Stanza([LABEL, withVolumes ? 'volumes' : 'objects'], new Uint8Array())];
+    },
+  });
+  const chunks = await encrypter.encrypt(ReadableStream.from(plain));
+  return { chunks, keys: { fileKey } };
+}
+
+/** Returns a function that reads the file from its start, decrypted if it is encrypted. */
+export async function openPlaintext(
+  file: FileHandle,
+  name: string,
+  keys: DecryptionKeys | undefined,
+): Promise<() => Chunks> {
+  const header = await readAgeHeader(file, name);
+  if (!header) {
+    if (!keys) return () => fileChunks(file);
+    throw new ConfigurationError(
+      `${name} is not encrypted with age. If you trust it, leave out --identity and --passphrase-file.`,
+    );
+  }
+  const { Decrypter } = await import('age-encryption');
+  // Unwrapped once, because scrypt is slow and a restore reads the file several times.
+  const fileKey = keys?.fileKey ?? (await unwrapFileKey(header, name, keys));
+  return async function* () {
+    const decrypter = new Decrypter();
+    decrypter.addIdentity({ unwrapFileKey: () => fileKey });
+    yield* await decrypter.decrypt(ReadableStream.from(fileChunks(file)));
+  };
+}
+
+async function unwrapFileKey(header: AgeHeader, name: string, keys: DecryptionKeys = {}): Promise<Uint8Array> {
+  const { identities = [], passphrase } = keys;
+  if (header.usesPassphrase && passphrase === undefined)
+    throw new ConfigurationError(`${name} is encrypted with a passphrase: add --passphrase-file FILE`);
+  if (!header.usesPassphrase && identities.length === 0)
+    throw new ConfigurationError(`${name} is encrypted: add --identity FILE, with the secret key of a recipient`);
+  const { Decrypter } = await import('age-encryption');
+  const decrypter = new Decrypter();
+  for (const identity of identities) decrypter.addIdentity(identity);
+  if (passphrase !== undefined) decrypter.addPassphrase(passphrase);
+  return decrypter.decryptHeader(header.bytes).catch(() => {
+    const cause = header.usesPassphrase ? 'the passphrase is wrong' : 'it was not encrypted to this --identity';
+    throw new ConfigurationError(
+      `${name} cannot be decrypted: ${cause}, or its header is damaged. Nothing was changed.`,
+    );
+  });
+}

@@ -1,0 +1,92 @@
+// The entries of a backup, in order: manifest.json, settings, pki/*, store/NNNNNN, the files of add-ons, streams/**, volumes/**.
+// A partial backup ends with a second manifest.json, which adds `Gaps`. Earlier releases ignore that entry.
+
+import type { SnapshotRecord } from '../../../control-plane/store/snapshot.ts';
+import { isJsonObject, type JsonObject } from '../../../kube/schema/json/json.ts';
+import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
+import { Fields } from '../../../lib/json-fields.ts';
+import { jsonParse } from '../../../lib/json-parse.ts';
+import { type AddonArea, addonAreas, STREAMS_FORMAT } from './addon-files.ts';
+
+/** The lowest format that has the files of these add-ons. Without any it is 1, which every release reads. */
+export const formatFor = (areas: readonly AddonArea[]): number => Math.max(1, ...areas.map(({ format }) => format));
+const BACKUP_FORMAT = Math.max(formatFor(addonAreas), STREAMS_FORMAT);
+export const MANIFEST_ENTRY = 'manifest.json';
+/** The options of `skiff up`, and the flags of a server that was started by hand. */
+export const SETTINGS_ENTRIES = ['cluster.json', 'skiff-server.json'];
+/** Leaf certificates are left out: the server reissues them for the host it starts on. */
+export const PKI_ENTRY =
+  /^pki\/((front-proxy-)?ca(\.key|(-previous|-cross|-legacy)?\.crt)|sa\.key|sa(-previous|-retired)?\.pub|secrets-encryption\.json)$/;
+/** A saved cluster has this entry after the manifest, in place of settings and keys. Images' blobs precede its volumes. */
+export const SAVED_ENTRY = 'saved-cluster.json';
+export const IMAGE_PREFIX = 'images/';
+export const STORE_ENTRY = /^store\/\d+$/;
+
+/**
+ * The settings of `skiff up` among a backup's files; undefined if they are missing or damaged. A backup adds
+ * `backupRecipients`, the public keys that its server's flags stood for.
+ */
+export function settingsIn(files: ReadonlyMap<string, string>): JsonObject | undefined {
+  try {
+    const settings: unknown = jsonParse(files.get('cluster.json') ?? '');
+    return isJsonObject(settings) ? settings : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+export interface Manifest {
+  readonly skiffBackupFormat: number;
+  readonly skiffVersion: string;
+  /** RFC 3339. */
+  readonly createdAt: string;
+  readonly revision: number;
+}
+
+export function decodeManifest(text: string): Manifest {
+  const fields = new Fields(jsonParse(text));
+  const skiffBackupFormat = fields.number('skiffBackupFormat');
+  if (!Number.isInteger(skiffBackupFormat) || skiffBackupFormat < 1 || skiffBackupFormat > BACKUP_FORMAT) {
+    throw new ConfigurationError(
+      `the backup has format ${skiffBackupFormat} and this version of Skiff reads up to format ${BACKUP_FORMAT}: upgrade Skiff`,
+    );
+  }
+  const createdAt = new Date(fields.string('createdAt')).toISOString();
+  const revision = fields.number('revision');
+  if (!Number.isSafeInteger(revision) || revision < 0) throw new Error('its revision is invalid');
+  return { skiffBackupFormat, skiffVersion: fields.string('skiffVersion'), createdAt, revision };
+}
+
+export interface Gaps {
+  /** What the backup lacks, and why. */
+  readonly gaps: readonly string[];
+  /** The volumes whose streams broke off. A restore ignores their entries. */
+  readonly truncated: readonly string[];
+}
+
+export function decodeGaps(text: string): Gaps {
+  const fields = new Fields(jsonParse(text));
+  return { gaps: fields.strings('gaps'), truncated: fields.strings('truncated') };
+}
+
+/** Each record is the lengths of key and value (32 bits, big endian), then the key, then the value. */
+export function encodeRecords(records: readonly SnapshotRecord[]): Buffer {
+  return Buffer.concat(
+    records.flatMap(({ key, value }) => {
+      const lengths = Buffer.allocUnsafe(8);
+      lengths.writeUInt32BE(Buffer.byteLength(key), 0);
+      lengths.writeUInt32BE(value.length, 4);
+      return [lengths, Buffer.from(key), value];
+    }),
+  );
+}
+
+export function* decodeRecords(bytes: Buffer): Iterable<SnapshotRecord> {
+  for (let at = 0; at < bytes.length; ) {
+    const keyEnd = at + 8 + bytes.readUInt32BE(at);
+    const end = keyEnd + bytes.readUInt32BE(at + 4);
+    if (end > bytes.length) throw new Error('a record is truncated');
+    yield { key: bytes.toString('utf8', at + 8, keyEnd), value: bytes.subarray(keyEnd, end) };
+    at = end;
+  }
+}

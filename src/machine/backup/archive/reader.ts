@@ -1,0 +1,254 @@
+import { type FileHandle, open, stat } from 'node:fs/promises';
+import { compareKeys } from '../../../control-plane/store/keys.ts';
+import type { SnapshotRecord } from '../../../control-plane/store/snapshot.ts';
+import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
+import { ignoreErrno } from '../../../lib/errors/errno.ts';
+import { messageOf } from '../../../lib/errors/message-of.ts';
+import { plural } from '../../../lib/plural.ts';
+import { SETTINGS_PREFIX } from '../../cluster-settings/exports.ts';
+import { SIGNING_FILES } from '../../pki/pki-check.ts';
+import { clusterUid, encryptionKeyOf, KEY_PREFIXES, SYSTEM_NAMESPACE_KEY } from '../../state-checks/keys.ts';
+import { type AddonArea, addonAreas, areaOf, filesIn } from './addon-files.ts';
+import { openPlaintext } from './age.ts';
+import type { DecryptionKeys } from './age-keys.ts';
+import { type Checksum, type Chunks, type Entry, quotedName, readArchive, readBody } from './archive.ts';
+import {
+  decodeGaps,
+  decodeManifest,
+  decodeRecords,
+  type Gaps,
+  IMAGE_PREFIX,
+  MANIFEST_ENTRY,
+  type Manifest,
+  PKI_ENTRY,
+  SAVED_ENTRY,
+  SETTINGS_ENTRIES,
+  STORE_ENTRY,
+} from './format.ts';
+import { STDIO, spoolInput } from './stdio.ts';
+import { LOCAL, STREAM_PREFIX, StreamIndex } from './volume-streams.ts';
+import { VolumeTree } from './volume-tree.ts';
+
+const MAX_FILE_BYTES = 2 ** 20;
+const MAX_RECORDS_BYTES = 2 ** 27;
+
+/** What verification found. */
+export interface BackupContents extends Gaps {
+  readonly manifest: Manifest;
+  /** Settings and keys, by their path in the data directory. */
+  readonly files: ReadonlyMap<string, string>;
+  readonly records: number;
+  /** The records with the cluster's settings and their files. */
+  readonly settings: ReadonlyMap<string, Buffer>;
+  readonly largestRecord: { readonly key: string; readonly bytes: number };
+  readonly clusterUid: string | undefined;
+  readonly encryptionKeys: readonly string[];
+  /** Entry names. */
+  readonly addonFiles: readonly string[];
+  /** Those of the machine that took the backup. */
+  readonly volumes: readonly string[];
+  /** The node of each other volume. */
+  readonly remoteVolumes: ReadonlyMap<string, string>;
+  readonly hasStreams: boolean;
+}
+
+/** An open backup file. Every pass reads the same file, even if its name is reused meanwhile. */
+export class BackupReader implements AsyncDisposable {
+  readonly #name: string;
+  readonly #file: FileHandle;
+  readonly #signal: AbortSignal | undefined;
+  /** Reads the archive from its start, decrypted. */
+  readonly plaintext: () => Chunks;
+  #checksum: Checksum = 'sha256';
+
+  /** The path "-" reads standard input. */
+  static async open(path: string, signal?: AbortSignal, keys?: DecryptionKeys): Promise<BackupReader> {
+    const name = path === STDIO ? 'standard input' : path;
+    const file = await (path === STDIO ? spoolInput(process.stdin, signal) : openRegularFile(path));
+    try {
+      return new BackupReader(name, file, await openPlaintext(file, name, keys), signal);
+    } catch (error) {
+      await file.close();
+      throw error;
+    }
+  }
+
+  private constructor(name: string, file: FileHandle, plaintext: () => Chunks, signal: AbortSignal | undefined) {
+    this.#name = name;
+    this.#file = file;
+    this.plaintext = plaintext;
+    this.#signal = signal;
+  }
+
+  /** Reads only the first entry. */
+  async manifest(): Promise<Manifest> {
+    for await (const entry of this.#entries()) {
+      if (entry.name !== MANIFEST_ENTRY) break;
+      return decodeManifest((await readBody(entry, MAX_FILE_BYTES)).toString());
+    }
+    throw new Error(`it does not start with ${MANIFEST_ENTRY}`);
+  }
+
+  /** Reads the whole file and checks every name, record and checksum. Call it before the methods that read entries. */
+  async verify(kind: 'backup' | 'saved cluster' = 'backup'): Promise<BackupContents> {
+    // A copy is started often and replaces nothing, and containerd checks the digest of each blob.
+    if (kind === 'saved cluster') this.#checksum = 'crc32';
+    try {
+      return await verifyEntries(this.#entries());
+    } catch (error) {
+      if (error instanceof ConfigurationError || this.#signal?.aborted) throw error;
+      throw new ConfigurationError(
+        `${this.#name} is damaged or not a Skiff ${kind} (${messageOf(error)}). Nothing was changed; use another ${kind}.`,
+      );
+    }
+  }
+
+  async *records(): AsyncIterable<SnapshotRecord> {
+    for await (const entry of this.#entries()) {
+      if (isVolumeData(entry) || isImageBlob(entry) || areaOf(entry.name)) return;
+      if (STORE_ENTRY.test(entry.name)) yield* decodeRecords(await readBody(entry, MAX_RECORDS_BYTES));
+    }
+  }
+
+  async *addonEntries(area: AddonArea): AsyncIterable<Entry> {
+    for await (const entry of this.#entries()) if (area.entry.test(entry.name)) yield entry;
+  }
+
+  async *volumeEntries(): AsyncIterable<Entry> {
+    for await (const entry of this.#entries()) if (entry.name.startsWith('volumes/')) yield entry;
+  }
+
+  async *streamEntries(): AsyncIterable<Entry> {
+    for await (const entry of this.#entries()) if (entry.name.startsWith(STREAM_PREFIX)) yield entry;
+  }
+
+  async *imageEntries(): AsyncIterable<Entry> {
+    for await (const entry of this.#entries()) {
+      if (isVolumeData(entry)) return;
+      if (isImageBlob(entry)) yield entry;
+    }
+  }
+
+  /** Reads only the first two entries. */
+  async isSavedCluster(): Promise<boolean> {
+    for await (const { name } of this.#entries()) if (name !== MANIFEST_ENTRY) return name === SAVED_ENTRY;
+    return false;
+  }
+
+  /** Reads up to the first volume entry. */
+  async hasVolumes(): Promise<boolean> {
+    for await (const entry of this.#entries()) if (isVolumeData(entry)) return true;
+    return false;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#file.close();
+  }
+
+  #entries(): AsyncIterable<Entry> {
+    return readArchive(this.plaintext(), this.#signal, this.#checksum);
+  }
+}
+
+const isVolumeData = ({ name }: Entry): boolean => name.startsWith('volumes/') || name.startsWith(STREAM_PREFIX);
+
+const isImageBlob = ({ name, type }: Entry): boolean =>
+  type === 'file' && name.startsWith(IMAGE_PREFIX) && /^[0-9a-f]{64}$/.test(name.slice(IMAGE_PREFIX.length));
+
+async function openRegularFile(path: string): Promise<FileHandle> {
+  const stats = await stat(path).catch(ignoreErrno('ENOENT'));
+  if (stats?.isFile()) return open(path);
+  throw new ConfigurationError(
+    `${path} ${stats ? 'is not a regular file' : 'does not exist'}: name a backup file, or "-" for standard input`,
+  );
+}
+
+/** Checks every name, record and checksum in one pass. */
+export async function verifyEntries(entries: AsyncIterable<Entry>): Promise<BackupContents> {
+  let manifest: Manifest | undefined;
+  const files = new Map<string, string>();
+  const addonFiles = new Set<string>();
+  const tree = new VolumeTree();
+  const streams = new StreamIndex();
+  const store = new StoreSummary();
+  let hasImages = false;
+  let gaps: Gaps = { gaps: [], truncated: [] };
+  for await (const entry of entries) {
+    if (!manifest) {
+      if (entry.name !== MANIFEST_ENTRY) break;
+      manifest = decodeManifest((await readBody(entry, MAX_FILE_BYTES)).toString());
+    } else if (files.has(SAVED_ENTRY) && isImageBlob(entry)) {
+      if (tree.volumes.length + streams.places.size > 0) throw new Error(`${quotedName(entry.name)} follows a volume`);
+      hasImages = true;
+    } else if (entry.name === SAVED_ENTRY) {
+      files.set(entry.name, (await readBody(entry, MAX_RECORDS_BYTES)).toString());
+    } else if (SETTINGS_ENTRIES.includes(entry.name) || PKI_ENTRY.test(entry.name)) {
+      files.set(entry.name, (await readBody(entry, MAX_FILE_BYTES)).toString());
+    } else if (
+      STORE_ENTRY.test(entry.name) &&
+      !hasImages &&
+      tree.volumes.length + addonFiles.size + streams.places.size === 0
+    ) {
+      for (const record of decodeRecords(await readBody(entry, MAX_RECORDS_BYTES))) store.add(record);
+    } else if (areaOf(entry.name) && entry.type === 'file' && !addonFiles.has(entry.name)) {
+      addonFiles.add(entry.name);
+    } else if (entry.name.startsWith(STREAM_PREFIX)) streams.enter(entry);
+    else if (entry.name === MANIFEST_ENTRY) gaps = decodeGaps((await readBody(entry, MAX_FILE_BYTES)).toString());
+    else tree.enter(entry);
+  }
+  for (const name of gaps.truncated) streams.places.delete(name);
+  if (!manifest) throw new Error(`it does not start with ${MANIFEST_ENTRY}`);
+  const missing = SIGNING_FILES.find((name) => !files.has(`pki/${name}`));
+  if (missing && !files.has(SAVED_ENTRY)) throw new Error(`it has no pki/${missing}`);
+  return {
+    manifest,
+    files,
+    ...store,
+    ...gaps,
+    encryptionKeys: [...store.encryptionKeys],
+    addonFiles: [...addonFiles],
+    volumes: [...tree.volumes, ...[...streams.places].flatMap(([name, place]) => (place === LOCAL ? name : []))],
+    remoteVolumes: new Map([...streams.places].filter(([, place]) => place !== LOCAL)),
+    hasStreams: streams.places.size > 0,
+  };
+}
+
+class StoreSummary {
+  records = 0;
+  largestRecord = { key: '', bytes: 0 };
+  clusterUid: string | undefined;
+  readonly encryptionKeys = new Set<string>();
+  readonly settings = new Map<string, Buffer>();
+  #settingsBytes = 0;
+  #lastKey = '';
+
+  add({ key, value }: SnapshotRecord): void {
+    if (compareKeys(this.#lastKey, key) >= 0 || !KEY_PREFIXES.some((prefix) => key.startsWith(prefix))) {
+      throw new Error(`unexpected key ${JSON.stringify(key.slice(0, 200))}`);
+    }
+    this.#lastKey = key;
+    this.records++;
+    if (value.length > this.largestRecord.bytes) this.largestRecord = { key, bytes: value.length };
+    if (key === SYSTEM_NAMESPACE_KEY) this.clusterUid = clusterUid(value);
+    if (key.startsWith(SETTINGS_PREFIX)) {
+      this.#settingsBytes += key.length + value.length;
+      if (this.#settingsBytes > MAX_RECORDS_BYTES) throw new Error('its settings are too large');
+      this.settings.set(key, Buffer.from(value));
+    }
+    const encryptionKey = encryptionKeyOf(value);
+    if (encryptionKey) this.encryptionKeys.add(encryptionKey);
+  }
+}
+
+/** For the output of backup and restore. `outsideVolumes` counts those that a repository holds beside the archive. */
+export function describeContents(contents: BackupContents, outsideVolumes = 0): string {
+  const { manifest, records, volumes, remoteVolumes, addonFiles, encryptionKeys } = contents;
+  const remote = remoteVolumes.size > 0 ? ` and ${remoteVolumes.size} of other machines` : '';
+  const addons = addonAreas.map((area) => {
+    const files = filesIn(area, addonFiles);
+    return files.length > 0 ? `, ${area.describe(files)}` : '';
+  });
+  const summary = `${records} records at revision ${manifest.revision}, ${plural(volumes.length + outsideVolumes, 'local volume')}${remote}${addons.join('')}, taken ${manifest.createdAt}.`;
+  if (encryptionKeys.length === 0) return summary;
+  return `${summary}\nEncryption keys are not in the backup. The restored cluster needs an --encryption-provider-config with: ${encryptionKeys.join(', ')}.`;
+}

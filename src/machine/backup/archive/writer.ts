@@ -1,0 +1,202 @@
+import { existsSync, readdirSync } from 'node:fs';
+import { rename, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { PassThrough, Readable, type Writable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
+import type { Snapshot, SnapshotRecord } from '../../../control-plane/store/snapshot.ts';
+import type { JsonObject } from '../../../kube/schema/json/json.ts';
+import { batches } from '../../../lib/collections/batches.ts';
+import { indentedJson } from '../../../lib/fs/state-file.ts';
+import { skiffVersion } from '../../../lib/version.ts';
+import { inheritedFlags, withInheritedFlags } from '../../cluster-settings/exports.ts';
+import type { ClusterPaths } from '../../data-dir/paths.ts';
+import { readProvenFlags, readSettings } from '../../data-dir/settings.ts';
+import { read } from '../../pki/key-pairs.ts';
+import { checkPki } from '../../pki/pki-check.ts';
+import { overrideFlags } from '../../settings/model/flags.ts';
+import { SettingValues } from '../../settings/values.ts';
+import { backupRecords } from '../../state-checks/keys.ts';
+import { readLastStart } from '../../supervisor/launch-record.ts';
+import { areaOf, listAddonFiles, packAddonFiles, STREAMS_FORMAT } from './addon-files.ts';
+import { encrypt } from './age.ts';
+import type { DecryptionKeys, EncryptionKeys } from './age-keys.ts';
+import { type AddEntry, type Chunks, fileEntry, readArchive, writeArchive } from './archive.ts';
+import {
+  encodeRecords,
+  formatFor,
+  type Gaps,
+  MANIFEST_ENTRY,
+  type Manifest,
+  PKI_ENTRY,
+  SETTINGS_ENTRIES,
+  settingsIn,
+} from './format.ts';
+import { withPartialFile } from './partial-file.ts';
+import { type BackupContents, BackupReader, verifyEntries } from './reader.ts';
+import { recipientKeysOf, unlessDamaged } from './recipients.ts';
+
+/** Small, because a scheduled backup reads each entry in one turn of the server's event loop. */
+const RECORDS_PER_ENTRY = { count: 1000, bytes: 2 ** 20, sizeOf: ({ value }: SnapshotRecord) => value.length };
+
+export interface VolumePlan {
+  /** Whether it may write entries that need STREAMS_FORMAT. */
+  readonly hasStreams: boolean;
+  pack(add: AddEntry): Promise<Gaps>;
+}
+
+export interface BackupSource {
+  /** Closed as soon as its records are written. */
+  readonly snapshot: () => Promise<Snapshot>;
+  /** From `readClusterFiles`. */
+  readonly files: ReadonlyMap<string, string>;
+  /** Where the files of add-ons are. Without it they are left out. */
+  readonly dataDir?: string;
+  readonly volumes?: (snapshot: Snapshot) => Promise<VolumePlan>;
+  readonly encryption?: EncryptionKeys;
+  /** Milliseconds since the epoch. */
+  readonly now: number;
+  readonly signal?: AbortSignal;
+  readonly onProgress?: (text: string) => void;
+}
+
+/** "20260102T030405Z": sorts by time. */
+export const fileTimestamp = (now: number): string => new Date(now).toISOString().replace(/[-:]|\.\d+/g, '');
+
+/** Settings and signing keys. Throws PkiDamagedError rather than archive keys that could not start a cluster. */
+export function readClusterFiles(paths: ClusterPaths): Map<string, string> {
+  const { dataDir, certificates } = paths;
+  const pki = existsSync(certificates) ? readdirSync(certificates).map((name) => `pki/${name}`) : [];
+  const files = new Map<string, string>();
+  for (const name of [...SETTINGS_ENTRIES, ...pki.filter((name) => PKI_ENTRY.test(name))]) {
+    const text = read(join(dataDir, name));
+    if (text !== undefined) files.set(name, text);
+  }
+  checkPki(certificates, (name) => files.get(`pki/${name}`));
+  unlessDamaged(() => addEffectiveSettings(files, paths));
+  const backupRecipients = unlessDamaged(() => recipientKeysOf(paths)) ?? [];
+  if (backupRecipients.length > 0) editSettings(files, () => ({ backupRecipients }));
+  return files;
+}
+
+/** With what the server inherited when it joined, and without a change that has not been tried. */
+function addEffectiveSettings(files: Map<string, string>, paths: ClusterPaths): void {
+  const stored = readSettings(paths.dataDir);
+  const [proven, inherited] = [readProvenFlags(paths.dataDir), inheritedFlags(paths)];
+  if (stored && (proven || inherited))
+    editSettings(files, () => ({ ...withInheritedFlags(paths, { ...stored, ...proven }), proven: undefined }));
+  const last = readLastStart(paths.dataDir, 'server');
+  if (stored || !inherited || !last) return;
+  const { args } = new SettingValues(overrideFlags(inherited, SettingValues.fromArgs(last.args).flags));
+  files.set('skiff-server.json', indentedJson({ ...last, args }));
+}
+
+/** Replaces fields in the settings of `skiff up`, unless those are missing or damaged. */
+export function editSettings(files: Map<string, string>, changes: (settings: JsonObject) => object): void {
+  const settings = settingsIn(files);
+  if (settings) files.set('cluster.json', indentedJson({ ...settings, ...changes(settings) }));
+}
+
+export interface WrittenBackup extends BackupContents {
+  /** Open this one file, if it is encrypted. */
+  readonly keys: DecryptionKeys | undefined;
+}
+
+/** Writes a backup with mode 0600. `path` changes only once the new file is synced and has been read back. */
+export function writeBackup(
+  path: string,
+  source: BackupSource,
+  install: (temporary: string, contents: BackupContents) => Promise<void> = (temporary) => rename(temporary, path),
+): Promise<WrittenBackup> {
+  return withPartialFile(path, async (file, partial) => {
+    let keys: DecryptionKeys | undefined;
+    const store = async (plain: Chunks) => {
+      const sealed = await seal(plain, source);
+      keys = sealed.keys;
+      await writeFile(file, sealed.chunks);
+    };
+    await writeArchive(store, (add) => addEntries(add, source), source.signal);
+    await file.sync();
+    source.onProgress?.('verifying');
+    await using reader = await BackupReader.open(partial, source.signal, keys);
+    const contents = await reader.verify();
+    await install(partial, contents);
+    return { ...contents, keys };
+  });
+}
+
+/** The same for any data, which never reaches the disk in clear. */
+export function writeEncrypted(path: string, plain: Chunks, encryption: EncryptionKeys): Promise<void> {
+  return withPartialFile(path, async (file, partial) => {
+    const { chunks, keys } = await encrypt(plain, encryption, false);
+    await writeFile(file, chunks);
+    await file.sync();
+    await using reader = await BackupReader.open(partial, undefined, keys);
+    // Decryption authenticates every chunk, and the end.
+    for await (const _ of reader.plaintext());
+    await rename(partial, path);
+  });
+}
+
+/** Writes a backup to a stream, which stays open, and verifies it on the way. After a failure the output is truncated. */
+export async function streamBackup(output: Writable, source: BackupSource): Promise<BackupContents> {
+  const [sent, verified] = [new PassThrough(), new PassThrough()];
+  const verifying = verifyEntries(readArchive(verified));
+  const store = async (plain: Chunks) => {
+    const archive = Readable.from(plain, { objectMode: false });
+    const copying = Promise.allSettled([pipeline(archive, sent), pipeline(archive, verified), verifying]);
+    await pipeline((await seal(sent, source)).chunks, output, { end: false, signal: source.signal });
+    await copying;
+  };
+  try {
+    await writeArchive(store, (add) => addEntries(add, source), source.signal);
+    return await verifying;
+  } finally {
+    sent.destroy();
+  }
+}
+
+const seal = async (
+  chunks: Chunks,
+  { encryption, volumes }: BackupSource,
+): Promise<{ chunks: Chunks; keys?: DecryptionKeys }> =>
+  encryption ? encrypt(chunks, encryption, volumes !== undefined) : { chunks };
+
+async function addEntries(write: AddEntry, source: BackupSource): Promise<void> {
+  const { now, volumes, dataDir } = source;
+  let bytes = 0;
+  const add: AddEntry = async (entry) => {
+    await write(entry);
+    bytes += entry.size;
+    source.onProgress?.(`${Math.round(bytes / 2 ** 20)} MiB read`);
+  };
+  const snapshot = await source.snapshot();
+  let addonFiles: readonly string[] = [];
+  let plan: VolumePlan | undefined;
+  let manifest: Manifest;
+  try {
+    plan = await volumes?.(snapshot);
+    // Listed after the snapshot, so that every object in it has its files.
+    if (dataDir) addonFiles = await listAddonFiles(dataDir);
+    manifest = {
+      skiffBackupFormat: Math.max(
+        formatFor(addonFiles.flatMap((name) => areaOf(name) ?? [])),
+        plan?.hasStreams ? STREAMS_FORMAT : 1,
+      ),
+      skiffVersion,
+      createdAt: new Date(now).toISOString(),
+      revision: snapshot.revision,
+    };
+    await add(fileEntry(MANIFEST_ENTRY, Buffer.from(indentedJson(manifest)), now));
+    for (const [name, text] of source.files) await add(fileEntry(name, Buffer.from(text), now));
+    let count = 0;
+    for await (const records of batches(backupRecords(snapshot), RECORDS_PER_ENTRY)) {
+      await add(fileEntry(`store/${String(++count).padStart(6, '0')}`, encodeRecords(records), now));
+    }
+    if (count === 0) throw new Error('the store is empty: check --data-dir, or --etcd-servers and --etcd-prefix');
+  } finally {
+    await snapshot.close();
+  }
+  if (dataDir) await packAddonFiles(dataDir, addonFiles, add, now);
+  const gaps = await plan?.pack(add);
+  if (gaps?.gaps.length) await add(fileEntry(MANIFEST_ENTRY, Buffer.from(indentedJson({ ...manifest, ...gaps })), now));
+}

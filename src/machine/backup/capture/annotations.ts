@@ -1,0 +1,73 @@
+// What claims and pods ask of a backup. No I/O. A value that cannot be honoured throws.
+import type { Pod } from '../../../kube/api/core/v1.gen.ts';
+import type { KubeObject } from '../../../kube/api/machinery/resource.ts';
+import { parseDuration } from '../../../kube/schema/scalars/duration.ts';
+import { Fields } from '../../../lib/json-fields.ts';
+import { jsonParse } from '../../../lib/json-parse.ts';
+
+export const BACKUP_ANNOTATION = 'skiff.dev/backup';
+export const PAUSE_ANNOTATION = 'skiff.dev/backup-pause';
+const CONTAINER_ANNOTATION = 'skiff.dev/backup-container';
+export const TIMEOUT_ANNOTATION = 'skiff.dev/backup-timeout';
+/** Below the timeouts of most clients. */
+const DEFAULT_PAUSE_MS = 15_000;
+const DEFAULT_TIMEOUT_MS = 60_000;
+/** One pod holds up the other volumes of its node. */
+const MAX_MS = 1_800_000;
+
+const invalid = (name: string, wanted: string) => new Error(`the annotation ${name} must be ${wanted}`);
+
+export function isOptedOut({ metadata }: KubeObject): boolean {
+  const value = metadata.annotations?.[BACKUP_ANNOTATION] ?? metadata.labels?.[BACKUP_ANNOTATION] ?? 'true';
+  if (value !== 'true' && value !== 'false') throw invalid(BACKUP_ANNOTATION, '"true" or "false"');
+  return value === 'false';
+}
+
+function durationIn({ metadata }: KubeObject, name: string, fallback: number, least: number): number {
+  const text = metadata.annotations?.[name];
+  try {
+    const ms = text === undefined ? fallback : Number(parseDuration(text)) / 1e6;
+    if (ms >= least && ms <= MAX_MS) return ms;
+  } catch {
+    // Reported below.
+  }
+  throw invalid(name, 'a duration such as 30s, at most 30m');
+}
+
+export const pauseMsOf = (claim: KubeObject | undefined): number =>
+  claim ? durationIn(claim, PAUSE_ANNOTATION, DEFAULT_PAUSE_MS, 0) : DEFAULT_PAUSE_MS;
+
+export interface Hooks {
+  readonly container: string;
+  readonly timeoutMs: number;
+  readonly before: readonly string[] | undefined;
+  readonly after: readonly string[] | undefined;
+}
+
+function commandIn({ metadata }: Pod, when: 'before' | 'after'): string[] | undefined {
+  const name = `skiff.dev/backup-${when}`;
+  const text = metadata.annotations?.[name]?.trim();
+  if (text === undefined) return undefined;
+  try {
+    // `[ "$A" = b ]` is a shell command.
+    const isList = /^\[\s*("(\\.|[^"\\])*"\s*(,|\]$)|\]$)/.test(text);
+    const command = isList ? jsonParse(text) : ['/bin/sh', '-c', text];
+    const words = new Fields({ command }).strings('command');
+    if (text !== '' && words[0]) return words;
+  } catch {
+    // Reported below.
+  }
+  throw invalid(name, 'a shell command, or a JSON list of strings');
+}
+
+export function hooksOf(pod: Pod): Hooks | undefined {
+  const [before, after] = [commandIn(pod, 'before'), commandIn(pod, 'after')];
+  if (!before && !after) return undefined;
+  const { annotations = {} } = pod.metadata;
+  const names = [...pod.spec.containers, ...(pod.spec.initContainers ?? [])].map(({ name }) => name);
+  const container =
+    annotations[CONTAINER_ANNOTATION] ?? annotations['kubectl.kubernetes.io/default-container'] ?? names[0];
+  if (container === undefined || !names.includes(container))
+    throw invalid(CONTAINER_ANNOTATION, `one of ${names.join(', ')}`);
+  return { container, timeoutMs: durationIn(pod, TIMEOUT_ANNOTATION, DEFAULT_TIMEOUT_MS, 1), before, after };
+}

@@ -1,0 +1,104 @@
+import type { Client } from '../../../kube/client/client.ts';
+import type { JsonObject } from '../../../kube/schema/json/json.ts';
+import type { Clock } from '../../../lib/async/clock.ts';
+import type { NodeAccess } from '../../../node/volumes/exports.ts';
+
+export interface ClaimName {
+  readonly namespace: string;
+  readonly name: string;
+}
+
+export type VolumeLayout = 'directory' | 'image';
+
+/** The data of claims, by their names in the source. */
+export interface VolumeSource {
+  /**
+   * Called after the objects have been read. `missing` says why there is no data.
+   * `isHandedOver`: the source has stopped using it, so a volume that has this data is newer, and is never filled again.
+   */
+  describe(
+    claim: ClaimName,
+  ): { takenAt?: string; layout: VolumeLayout; isHandedOver?: boolean; isInconsistent?: boolean } | { missing: string };
+  /**
+   * Installs the data atomically as DATA_DIR/volumes/DIRECTORY, or only stages it in the node's `workspace`. `kept` is where
+   * the node keeps what that replaced.
+   */
+  fill(
+    claim: ClaimName,
+    target: { node: string; directory: string; layout: VolumeLayout; workspace?: string },
+    signal: AbortSignal,
+  ): Promise<{ kept?: string }>;
+}
+
+export type Selection =
+  | { readonly namespaces: readonly string[] | 'all' }
+  | { readonly namespace: string; readonly claim: string }
+  | { readonly claims: readonly ClaimName[] };
+
+export interface RestoreRequest {
+  readonly client: Client;
+  readonly access: NodeAccess;
+  readonly objects: () => AsyncIterable<JsonObject>;
+  readonly volumes: VolumeSource;
+  readonly selection: Selection;
+  readonly toNamespace?: string;
+  readonly toClaim?: string;
+  readonly toNode?: string;
+  readonly overwrite?: boolean;
+  readonly dryRun?: boolean;
+  /** No pod can use the selected claims, so each gets its data whatever becomes of the others. */
+  readonly isDataLost?: boolean;
+  /** The source's workloads are stopped, so a copy takes over their CronJobs. */
+  readonly stopSource?: boolean;
+  /** Called with the objects to be written and the claims to be filled, after the plan is printed and before conflicts are refused. */
+  readonly review?: (objects: readonly JsonObject[], claims: readonly ClaimName[]) => Promise<void>;
+  /** Called once the plan is accepted, before the first change. */
+  readonly beforeChanges?: () => Promise<void>;
+  readonly say: (text: string) => void;
+  readonly clock: Clock;
+  readonly signal: AbortSignal;
+}
+
+/** Objects are named like "Deployment shop/web". After a dry run it says what would be done. */
+export interface RestoreReport {
+  readonly created: readonly string[];
+  readonly replaced: readonly string[];
+  readonly unchanged: readonly string[];
+  readonly skipped: readonly { readonly object: string; readonly why: string }[];
+  /** The claims that got data, under their new names. */
+  readonly volumes: readonly RestoredVolume[];
+  /** The claims that the source has no data for. */
+  readonly missing: readonly { readonly claim: ClaimName; readonly why: string }[];
+  readonly notes: readonly string[];
+}
+
+export interface RestoredVolume {
+  readonly claim: ClaimName;
+  readonly node: string;
+  readonly takenAt?: string;
+  /** Where the replaced data is. */
+  readonly kept?: string;
+}
+
+export function selectedClaims(selection: Selection): readonly ClaimName[] | undefined {
+  if ('claims' in selection) return selection.claims;
+  return 'claim' in selection ? [{ namespace: selection.namespace, name: selection.claim }] : undefined;
+}
+
+/** "all", or the namespaces that the selection is in. */
+export const selectedNamespaces = (selection: Selection): readonly string[] | 'all' =>
+  'namespaces' in selection
+    ? selection.namespaces
+    : [...new Set(selectedClaims(selection)?.map(({ namespace }) => namespace))];
+
+/** Whether the objects get another namespace or name, so that the originals may exist beside them. */
+export function isCopy({
+  selection,
+  toNamespace,
+  toClaim,
+}: Pick<RestoreRequest, 'selection' | 'toNamespace' | 'toClaim'>): boolean {
+  const isMoved = toNamespace !== undefined && toNamespace !== selectedNamespaces(selection)[0];
+  return isMoved || (toClaim !== undefined && toClaim !== selectedClaims(selection)?.[0]?.name);
+}
+
+export const claimKey = ({ namespace, name }: ClaimName): string => `${namespace}/${name}`;

@@ -1,0 +1,20 @@
+import { join } from 'node:path';
+import type { Progress } from '../../../lib/progress.ts';
+import { addonAreas, filesIn, unpackAddonFiles } from '../archive/addon-files.ts';
+import type { VolumeRestore } from './restore-volumes.ts';
+
+export async function stageAddonFiles(restore: VolumeRestore, progress: Progress, isOnEtcd: boolean): Promise<void> {
+  const { paths, reader, contents, staging, notes } = restore;
+  for (const area of addonAreas.filter((one) => filesIn(one, contents.addonFiles).length > 0)) {
+    await progress.step(`Restore ${area.title}`, () =>
+      unpackAddonFiles(area, reader.addonEntries(area), staging.directory(area.directory)),
+    );
+    notes.push(
+      ...((await area.carryOver?.(join(paths.dataDir, area.directory), staging.directory(area.directory))) ?? []),
+    );
+    if (area.needsEmbeddedStore && isOnEtcd)
+      notes.push(
+        `Warning: the ${area.addon} add-on does not run on etcd; its files stay in ${join(paths.dataDir, area.directory)}.`,
+      );
+  }
+}

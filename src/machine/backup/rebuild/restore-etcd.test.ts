@@ -1,0 +1,87 @@
+import { readdirSync } from 'node:fs';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { interruptAt, manyValues, TestDataDir } from '../../../../test/support/backup-fixture.ts';
+import { eventually } from '../../../../test/support/eventually.ts';
+import { unmet, whyNoProgram } from '../../../../test/support/hosts/requirements.ts';
+import { Etcd } from '../../../../test/support/test-etcd.ts';
+import { CompactedError } from '../../../control-plane/store/store.ts';
+import { type Clock, realClock } from '../../../lib/async/clock.ts';
+import { inheritedFlagsFile, writeFlagsFile } from '../../membership/join/shared-flags.ts';
+import { readLaunch, writeLaunch } from '../../supervisor/launch-record.ts';
+
+describe.skipIf(unmet(whyNoProgram('etcd')))('backup and restore with etcd', () => {
+  let etcd: Etcd;
+  const at = (etcdPrefix: string) => ({ etcdServers: [etcd.url], etcdPrefix });
+  beforeAll(async () => {
+    etcd = await Etcd.start();
+    await eventually(async () => expect((await fetch(`${etcd.url}/health`)).ok).toBe(true));
+  });
+  afterAll(() => etcd.stop());
+
+  test('a cluster larger than a transaction moves to etcd and back', async () => {
+    const flags = at('/move');
+    const dir = await TestDataDir.create({ ...manyValues(300), ...manyValues(3, 1_000_000) });
+    const args = () => readLaunch(dir.paths.dataDir, 'server')?.args;
+    writeLaunch(dir.paths.dataDir, 'server', { args: ['--etcd-prefix', '/old', '--secure-port', '1'], cwd: '/' });
+    const values = await dir.values();
+    await dir.restore(await dir.backup(), flags);
+    expect(await dir.values(flags)).toEqual(values);
+    expect(args()).toEqual(['--secure-port', '1', `--etcd-servers=${etcd.url}`, '--etcd-prefix=/move']);
+    await dir.run(
+      async (store) =>
+        expect(() => store.watch('/registry/', '/registry0', 1e9, { changes() {} })).toThrow(CompactedError),
+      flags,
+    );
+    await expect(dir.values()).rejects.toThrow(`start it with --etcd-servers=${etcd.url} --etcd-prefix=/move`);
+    await expect(dir.values(at('/typo'))).rejects.toThrow('has no objects');
+
+    const file = await dir.backup();
+    await expect(dir.restore(file)).rejects.toThrow('--embedded');
+    await dir.restore(file, { embedded: true });
+    expect(await dir.values()).toEqual(values);
+    expect(args()).toEqual(['--secure-port', '1']);
+    expect(await dir.run((store) => store.revision())).toBeGreaterThan(2e9);
+  });
+
+  test('a joined server restores into its etcd without flags', async () => {
+    const flags = at('/joined');
+    const dir = await TestDataDir.create(manyValues(3), flags);
+    writeFlagsFile(inheritedFlagsFile(dir.paths), { server: 'https://10.0.0.1:6443' });
+    const [file, values] = [await dir.backup(), await dir.values(flags)];
+    await dir.run((store) => store.txn([{ type: 'put', key: '/registry/later', value: Buffer.from('x') }]), flags);
+    await dir.restore(file);
+    expect(await dir.values(flags)).toEqual(values);
+  });
+
+  test('an interrupted restore keeps servers from starting, can be repeated, and loses nothing', async () => {
+    const flags = at('/interrupted');
+    const dir = await TestDataDir.create(manyValues(250), flags);
+    const [file, values] = [await dir.backup(), await dir.values(flags)];
+    await dir.put({ '/registry/later': 'x' }, flags);
+    await expect(dir.restore(file, { ...flags, ...interruptAt(/^200 of/) })).rejects.toThrow('incomplete');
+    const previous = dir.path(`rollback/${readdirSync(dir.path('rollback'))}/etcd.tar.gz`);
+    await expect(dir.values(flags)).rejects.toThrow('was interrupted');
+    await expect(dir.backup()).rejects.toThrow('was interrupted');
+    await dir.restore(file, flags);
+    expect(await dir.values(flags)).toEqual(values);
+    await dir.restore(previous, flags);
+    expect(await dir.values(flags)).toEqual({ ...values, '/registry/later': 'x' });
+  });
+
+  test('another cluster, a running server and an oversized object are refused before any write', async () => {
+    const flags = at('/refused');
+    const dir = await TestDataDir.create({ '/registry/masterleases/10.0.0.1': '{}' }, flags);
+    const values = await dir.values(flags);
+    const other = await TestDataDir.create();
+    await expect(other.restore(await other.backup(), flags)).rejects.toThrow('holds a different cluster');
+    await other.put(manyValues(1, 1_800_000));
+    await expect(other.restore(await other.backup(), flags)).rejects.toThrow('--max-request-bytes');
+    let skipped = 0;
+    const sleep = async (ms: number) => {
+      skipped += ms;
+    };
+    const clock: Clock = { now: () => Date.now() + skipped, after: (ms, run) => realClock.after(ms, run), sleep };
+    await expect(dir.restore(await dir.backup(), { ...flags, clock })).rejects.toThrow('still running');
+    expect(await dir.values(flags)).toEqual(values);
+  });
+});

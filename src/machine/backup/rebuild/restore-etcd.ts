@@ -1,0 +1,149 @@
+import { dirname } from 'node:path';
+import { raiseEtcdRevision } from '../../../control-plane/store/etcd/etcd-store.ts';
+import { keyPages, type RestoredRecord, rangeSnapshot } from '../../../control-plane/store/snapshot.ts';
+import { type Operation, type Store, ValueTooLargeError } from '../../../control-plane/store/store.ts';
+import type { Clock } from '../../../lib/async/clock.ts';
+import { batches } from '../../../lib/collections/batches.ts';
+import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
+import { messageOf } from '../../../lib/errors/message-of.ts';
+import { makeDirectorySync } from '../../../lib/fs/make-directory.ts';
+import { silent } from '../../../lib/log.ts';
+import {
+  clusterUid,
+  hasKeys,
+  KEY_PREFIXES,
+  MODEL_KEY,
+  RESTORE_MARKER,
+  SERVER_PREFIXES,
+  SYSTEM_NAMESPACE_KEY,
+} from '../../state-checks/keys.ts';
+import { type EtcdFlags, etcdOptions, openEtcd } from '../../state-checks/open-etcd.ts';
+import type { EncryptionKeys } from '../archive/age-keys.ts';
+import type { BackupContents } from '../archive/reader.ts';
+import { writeBackup } from '../archive/writer.ts';
+
+/** Below etcd's defaults for --max-txn-ops (128) and --max-request-bytes (1.5 MiB). */
+const TRANSACTION = {
+  count: 100,
+  bytes: 2 ** 19,
+  sizeOf: ({ key, value }: RestoredRecord) => key.length + value.length,
+};
+/** The leases of killed servers expire within this time. */
+const LEASE_WAIT_MS = 20_000;
+
+export interface EtcdRestore {
+  readonly flags: EtcdFlags;
+  readonly contents: BackupContents;
+  readonly records: AsyncIterable<RestoredRecord>;
+  readonly revision: number;
+  /** Where to back up what etcd holds now. */
+  readonly previousFile: string;
+  /** For that file. */
+  readonly encryption: EncryptionKeys | undefined;
+  /** Called when etcd is complete, before servers may start on it. */
+  readonly commit: () => void;
+  readonly clock: Clock;
+  readonly signal?: AbortSignal;
+  readonly onProgress: (text: string) => void;
+}
+
+/**
+ * etcd cannot take a cluster in one transaction. A marker key keeps servers from starting until the last one is
+ * through, and each transaction checks the marker, so of two concurrent restores only the later one continues.
+ */
+export async function restoreIntoEtcd(restore: EtcdRestore): Promise<void> {
+  const { flags, clock } = restore;
+  const options = { clock, log: silent, historyMs: 0 };
+  const withStore = async <T>(use: (store: Store) => Promise<T>): Promise<T> => {
+    const store = await openEtcd(flags, options);
+    return use(store).finally(() => store.close());
+  };
+  // Raising the revision invalidates open stores.
+  const raise = (minimum: number) => raiseEtcdRevision(etcdOptions(flags, options), minimum);
+  await withStore(async (store) => {
+    await prepare(store, restore);
+    await mark(store);
+  });
+  try {
+    await raise(restore.revision);
+    await withStore((store) => replaceRecords(store, restore));
+    await raise(0);
+    restore.commit();
+    await withStore((store) => store.txn([{ type: 'delete', key: RESTORE_MARKER }]));
+  } catch (error) {
+    throw new Error(
+      `the restore into etcd is incomplete (${messageOf(error)}). Servers refuse to start on this etcd until you run the restore again.`,
+    );
+  }
+}
+
+const mark = async (store: Store): Promise<number> =>
+  (await store.txn([{ type: 'put', key: RESTORE_MARKER, value: Buffer.from('incomplete') }])).revision;
+
+/** Checks that etcd may be overwritten and backs it up. Changes nothing in etcd. */
+async function prepare(store: Store, restore: EtcdRestore): Promise<void> {
+  const { contents, previousFile, encryption, clock, signal } = restore;
+  await checkRequestSize(store, contents.largestRecord);
+  if ((await store.get(RESTORE_MARKER)) || !(await hasKeys(store, '/registry/'))) return;
+  const uid = clusterUid((await store.get(SYSTEM_NAMESPACE_KEY))?.value);
+  if (!(await store.get(MODEL_KEY)) || (uid && contents.clusterUid && uid !== contents.clusterUid)) {
+    throw new ConfigurationError(
+      `etcd at ${restore.flags.etcdServers} holds a different cluster from the one in the backup: restore into an empty etcd or another --etcd-prefix`,
+    );
+  }
+  await waitForServersToStop(store, restore);
+  restore.onProgress('backing up the current contents');
+  makeDirectorySync(dirname(previousFile), 0o700);
+  await writeBackup(previousFile, {
+    snapshot: () => rangeSnapshot(store),
+    files: contents.files,
+    encryption,
+    now: clock.now(),
+    signal,
+  });
+}
+
+/** etcd does not report its limit, but it checks a request's size before its conditions, which fail here. */
+async function checkRequestSize(store: Store, { key, bytes }: BackupContents['largestRecord']): Promise<void> {
+  if (bytes <= TRANSACTION.bytes) return;
+  try {
+    await store.txn([
+      { type: 'check', key: RESTORE_MARKER, expect: Number.MAX_SAFE_INTEGER },
+      { type: 'put', key, value: Buffer.alloc(bytes) },
+    ]);
+  } catch (error) {
+    if (!(error instanceof ValueTooLargeError)) throw error;
+    throw new ConfigurationError(
+      `${key} has ${bytes} bytes, more than this etcd accepts: raise etcd's --max-request-bytes`,
+    );
+  }
+}
+
+async function waitForServersToStop(store: Store, { clock, signal, onProgress }: EtcdRestore): Promise<void> {
+  const deadline = clock.now() + LEASE_WAIT_MS;
+  for (const prefix of SERVER_PREFIXES) {
+    while (await hasKeys(store, prefix)) {
+      if (clock.now() > deadline)
+        throw new ConfigurationError('API servers are still running on this etcd: stop all of them, then restore');
+      onProgress('waiting for the leases of API servers to expire');
+      await clock.sleep(500, signal);
+      signal?.throwIfAborted();
+    }
+  }
+}
+
+async function replaceRecords(store: Store, { records, signal }: EtcdRestore): Promise<void> {
+  const marker = await mark(store);
+  const write = async (operations: readonly Operation[]) => {
+    signal?.throwIfAborted();
+    const { ok } = await store.txn([{ type: 'check', key: RESTORE_MARKER, expect: marker }, ...operations]);
+    if (!ok) throw new Error('another restore has started');
+  };
+  for (const prefix of KEY_PREFIXES) {
+    for await (const keys of keyPages(store, prefix, TRANSACTION.count)) {
+      await write(keys.filter((key) => key !== RESTORE_MARKER).map((key) => ({ type: 'delete', key })));
+    }
+  }
+  for await (const batch of batches(records, TRANSACTION))
+    await write(batch.map((record) => ({ type: 'put', ...record })));
+}

@@ -1,0 +1,167 @@
+import { existsSync, rmSync } from 'node:fs';
+import { basename, dirname, join, resolve } from 'node:path';
+import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
+import { replaceFile } from '../../../lib/fs/replace-file.ts';
+import { NewerStateError } from '../../../lib/fs/state-file.ts';
+import { copiesDir, withAbsoluteFiles, withRestoredFiles } from '../../cluster-settings/exports.ts';
+import { commandFor } from '../../data-dir/invocation.ts';
+import type { ClusterPaths } from '../../data-dir/paths.ts';
+import { componentArgs, readSettings, storeSettings } from '../../data-dir/settings.ts';
+import { memberFiles } from '../../ha/etcd/exports.ts';
+import { read } from '../../pki/key-pairs.ts';
+import { originalServiceAccountKey } from '../../pki/service-account-key.ts';
+import { components } from '../../settings/model/flags.ts';
+import { findSetting } from '../../settings/table.ts';
+import { SettingValues } from '../../settings/values.ts';
+import { type EtcdFlags, usesEtcd } from '../../state-checks/open-etcd.ts';
+import { etcdLocationFlags, readStoreRecord, writeStoreRecord } from '../../state-checks/store-record.ts';
+import { type Launch, readLaunch, writeLaunch } from '../../supervisor/launch-record.ts';
+import { hasUnit } from '../../supervisor/systemd.ts';
+import { settingsIn } from '../archive/format.ts';
+import type { BackupContents } from '../archive/reader.ts';
+import {
+  areAtHand,
+  RECIPIENT_FLAG,
+  RECIPIENTS_FILE_FLAG,
+  unlessDamaged,
+  withInherited,
+} from '../archive/recipients.ts';
+import type { Staging } from '../archive/staging.ts';
+import { restoredArgs, revertedSettings } from './restore-plan.ts';
+import type { Machines } from './volume-placement.ts';
+
+export interface StagedFiles {
+  /** What the operator should check. */
+  readonly notes: readonly string[];
+  /** Set if this machine keeps its own nodes, and does not take those of the backup's. */
+  readonly machines: Machines | undefined;
+}
+
+/** Stages the keys and the settings, pointed at the target store. */
+export function stageFiles(
+  { files, settings: records }: Pick<BackupContents, 'files' | 'settings'>,
+  target: EtcdFlags,
+  paths: ClusterPaths,
+  staging: Staging,
+): StagedFiles {
+  const top = staging.directory('.');
+  for (const [name, text] of files)
+    replaceFile(join(name.startsWith('pki/') ? staging.directory('pki') : top, basename(name)), text);
+  const notes = dropDamagedSettings(top);
+  // One of several servers must not take the node name and address of the one that wrote the backup.
+  const ownNodes = isOneOfSeveral(paths, files) ? nodesOf(paths.dataDir) : undefined;
+  const machines = ownNodes && { source: nodesOf(top) ?? [], target: ownNodes };
+  writeStoreRecord(top, target);
+  const location = etcdLocationFlags(target);
+  const backedUp = { records, frontProxyKey: files.get('pki/front-proxy-ca.key') ?? '' };
+  const withFiles = (values: SettingValues, server = '') =>
+    new SettingValues(
+      withRestoredFiles(values, backedUp, {
+        paths,
+        server,
+        staged: () => staging.directory('settings'),
+        note: (text) => notes.includes(text) || notes.push(text),
+      }),
+    );
+  // Flags name addresses and files of one host, so a server that has run here keeps its own.
+  let launch = readLaunch(paths.dataDir, 'server') ?? readLaunch(top, 'server');
+  if (launch) {
+    const given = withAbsoluteFiles('server', launch);
+    // For a cluster of `skiff up`, this is only the record of the last start.
+    const found = (readSettings(top) ?? readSettings(paths.dataDir)) ? given : withFiles(given);
+    const args = found.flags.join() === given.flags.join() ? launch.args : found.args;
+    launch = { ...launch, args: restoredArgs(args, location) };
+    writeLaunch(top, 'server', launch);
+  }
+  const settings = (machines ? undefined : readSettings(top)) ?? readSettings(paths.dataDir);
+  if (!settings) rmSync(join(top, 'cluster.json'), { force: true });
+  if (settings) {
+    const args = restoredArgs(
+      withFiles(new SettingValues(withRecipients(settings.serverFlags ?? [], files, paths, notes)), settings.nodeName)
+        .args,
+      location,
+    );
+    const restored = { ...settings, serverFlags: args.length > 0 ? args.map((arg) => arg.slice(2)) : undefined };
+    notes.push(
+      ...revertedSettings(
+        unlessDamaged(() => readSettings(paths.dataDir)),
+        restored,
+      ),
+    );
+    storeSettings(top, restored);
+    launch = { cwd: '/', args: [...componentArgs(restored, 'server'), ...componentArgs(restored, 'agent')] };
+  }
+  if (launch) notes.push(...hostSpecificFlags(launch, copiesDir(paths)));
+  if (hasUnit(paths, 'server'))
+    notes.push(`If the flags changed, update the systemd unit: ${commandFor(paths, 'service install')}`);
+  return { notes, machines };
+}
+
+/** The restored server goes on encrypting, also if it had no recipients itself or lacks their file. */
+function withRecipients(
+  flags: readonly string[],
+  files: ReadonlyMap<string, string>,
+  paths: ClusterPaths,
+  notes: string[],
+): readonly string[] {
+  const { backupRecipients: keys, serverFlags } = settingsIn(files) ?? {};
+  // Earlier releases recorded only the flags.
+  const recorded = Array.isArray(keys)
+    ? keys
+    : new SettingValues(Array.isArray(serverFlags) ? serverFlags.map(String) : []).all(RECIPIENT_FLAG);
+  const args = flags.map((flag) => `--${flag}`);
+  if (recorded.length === 0 || areAtHand(withInherited(paths, args))) return flags;
+  notes.push(
+    `Automatic backups stay encrypted: the recipients of the backup's server are stored as --${RECIPIENT_FLAG}.`,
+  );
+  const others = new SettingValues(flags).without(RECIPIENT_FLAG, RECIPIENTS_FILE_FLAG).flags;
+  return [...others, ...recorded.map((key) => `${RECIPIENT_FLAG}=${key}`)];
+}
+
+function isOneOfSeveral(paths: ClusterPaths, files: ReadonlyMap<string, string>): boolean {
+  if (existsSync(join(paths.dataDir, 'join')) || existsSync(memberFiles(paths).dir)) return true;
+  // The first server of a cluster in etcd has not joined.
+  const isSameCluster =
+    originalServiceAccountKey((name) => read(join(paths.certificates, name))) ===
+    originalServiceAccountKey((name) => files.get(`pki/${name}`));
+  return isSameCluster && usesEtcd(unlessDamaged(() => readStoreRecord(paths.dataDir)) ?? {});
+}
+
+/** The nodes that the settings in `dir` name, the first node first. Undefined if no server has run there. */
+function nodesOf(dir: string): string[] | undefined {
+  const settings = readSettings(dir);
+  if (settings) return [settings.nodeName, ...(settings.workers ?? []).map(({ name }) => name)];
+  const server = readLaunch(dir, 'server');
+  const name = SettingValues.fromArgs([...(server?.args ?? []), ...(readLaunch(dir, 'agent')?.args ?? [])]).get(
+    'node-name',
+  );
+  return server && (name === undefined ? [] : [name]);
+}
+
+/** Settings that were already damaged when the backup was taken must not keep its objects and keys from being restored. */
+function dropDamagedSettings(dir: string): string[] {
+  const readers = { 'cluster.json': () => readSettings(dir), 'skiff-server.json': () => readLaunch(dir, 'server') };
+  return Object.entries(readers).flatMap(([name, read]) => {
+    try {
+      read();
+      return [];
+    } catch (error) {
+      if (!(error instanceof ConfigurationError) || error instanceof NewerStateError) throw error;
+      rmSync(join(dir, name));
+      return `Warning: ${name} in the backup is damaged and was not restored. Start the cluster with its original flags, address ranges and node name.`;
+    }
+  });
+}
+
+/** `copies`: where the backup's files will be. */
+function hostSpecificFlags({ args, cwd }: Launch, copies: string): string[] {
+  return [...SettingValues.fromArgs(args).byName].flatMap(([name, values]) => {
+    if (name === 'node-ip' || name === 'advertise-address')
+      return `The settings include --${name}=${values.at(-1)}; on another host, change that with --node-ip.`;
+    if (!components.some((component) => findSetting(component, name)?.type.names === 'file')) return [];
+    const missing = values
+      .map((value) => resolve(cwd, value))
+      .filter((path) => !existsSync(path) && dirname(path) !== copies);
+    return missing.map((path) => `Warning: ${path} (--${name}) is not in the backup and not on this host.`);
+  });
+}

@@ -1,0 +1,96 @@
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { expect, test } from 'vitest';
+import { TestDataDir } from '../../../../test/support/backup-fixture.ts';
+import { setAsideIfOutdated } from '../../../daemons/server/volume-delivery.ts';
+import { NODE_ANNOTATION, PROVISIONER } from '../../../kube/api/helpers/local-path-orders.ts';
+import { HOLD_FOR_RESTORE } from '../../../kube/api/helpers/local-volumes.ts';
+import { claimDataDir } from '../../data-dir/ownership.ts';
+import { defaultSettings, readSettings, storeSettings } from '../../data-dir/settings.ts';
+import { memberFiles } from '../../ha/etcd/record.ts';
+import type { StoredVolumes } from '../archive/stored-volumes.ts';
+import { placeVolumes } from './volume-placement.ts';
+
+const VOLUME = 'pvc-00000000-0000-0000-0000-000000000001';
+const KEY = `/registry/persistentvolumes/${VOLUME}`;
+
+function write(path: string, text: string): void {
+  mkdirSync(dirname(path), { recursive: true });
+  writeFileSync(path, text);
+}
+
+/** One of several servers, with a volume on node "one". */
+async function server(nodeName: string, path = `/data/${VOLUME}`): Promise<TestDataDir> {
+  const annotations = { 'pv.kubernetes.io/provisioned-by': PROVISIONER, [NODE_ANNOTATION]: 'one' };
+  const volume = { metadata: { name: VOLUME, annotations }, spec: { local: { path } } };
+  const dir = await TestDataDir.create({ [KEY]: JSON.stringify(volume), '/registry/minions/one': '{"metadata":{}}' });
+  claimDataDir(dir.paths, 'up', 'agent');
+  storeSettings(dir.paths.dataDir, { ...defaultSettings, nodeName });
+  mkdirSync(memberFiles(dir.paths).dir);
+  return dir;
+}
+
+test("another server holds the first one's volume for it, and that server restores it in place", async () => {
+  const [one, two] = [await server('one'), await server('two')];
+  write(one.path(`volumes/${VOLUME}/file`), 'good');
+  const file = await one.backup({ volumes: true });
+  await two.restore(file);
+  expect(readSettings(two.paths.dataDir)?.nodeName).toBe('two');
+  expect(readdirSync(two.path('volumes'))).toEqual(['.pending']);
+  expect(readFileSync(two.path(`volumes/.pending/${VOLUME}/file`), 'utf8')).toBe('good');
+  expect((await two.values())[KEY]).toMatch(new RegExp(`${HOLD_FOR_RESTORE}.*"/data/${VOLUME}"`));
+  write(one.path(`volumes/${VOLUME}/file`), 'ruined');
+  await one.restore(file);
+  expect(readFileSync(one.path(`volumes/${VOLUME}/file`), 'utf8')).toBe('good');
+
+  // Once "two" has joined the cluster that "one" restored later, its copy is outdated.
+  expect(await two.run((store) => setAsideIfOutdated(two.paths, store))).toBeUndefined();
+  const kept = await one.run((store) => setAsideIfOutdated(two.paths, store));
+  expect([existsSync(two.path('volumes/.pending')), existsSync(`${kept}/${VOLUME}/file`)]).toEqual([false, true]);
+});
+
+test("a backup does not take the data that a restore is replacing for the volume's", async () => {
+  const [one, two] = [await server('one'), await server('two')];
+  write(one.path(`volumes/${VOLUME}/file`), 'good');
+  await two.restore(await one.backup({ volumes: true }));
+  // As if the waiting volume were this server's own.
+  storeSettings(two.paths.dataDir, { ...defaultSettings, nodeName: 'one' });
+  write(two.path(`volumes/${VOLUME}/file`), 'ruined');
+  await expect(two.backup({ volumes: true, strict: true })).rejects.toThrow(`it is still ${HOLD_FOR_RESTORE}`);
+  await one.restore(await two.backup({ volumes: true }));
+  expect(readFileSync(one.path(`volumes/${VOLUME}/file`), 'utf8')).toBe('good');
+});
+
+test('a volume that cannot be sent to its node fails the restore, which changes nothing', async () => {
+  const [one, two] = [await server('one', '/var/lib/skiff/volumes/mine'), await server('two')];
+  write(one.path('volumes/mine/file'), 'good');
+  const [file, before] = [await one.backup({ volumes: true }), two.files()];
+  await expect(two.restore(file)).rejects.toThrow('The volume mine cannot be sent to node one');
+  expect(two.files()).toEqual(before);
+});
+
+const stored = (node?: string, hasUnreadable = false): StoredVolumes => ({
+  volumes: node ? [{ directory: VOLUME, node }] : [],
+  paths: [],
+  nodes: new Set(['one', 'worker', 'two', 'far']),
+  hasUnreadable,
+});
+
+test.each([
+  ["a worker's volume", stored('worker'), ['one', 'worker'], { sent: new Map([[VOLUME, 'worker']]) }],
+  ["a deleted node's volume", stored('gone'), ['one'], { sent: new Map([[VOLUME, 'gone']]) }],
+  ['an encrypted PersistentVolume', stored(undefined, true), ['one'], { sent: new Map([[VOLUME, 'one']]) }],
+  ["an outdated copy of an agent's volume", stored('far'), ['one'], { stray: [VOLUME] }],
+  ["an outdated copy of this server's volume", stored('two'), ['one'], { stray: [VOLUME] }],
+  ['a directory without a PersistentVolume', stored(), ['one'], { stray: [VOLUME] }],
+  ['its own volume from an unnamed machine', stored('two'), [], { here: [VOLUME] }],
+  ["another's volume from an unnamed machine", stored('one'), [], { sent: new Map([[VOLUME, 'one']]) }],
+])('another server places %s', (_, objects, source, expected) => {
+  const placement = placeVolumes([VOLUME], objects, { source, target: ['two'] }, false);
+  expect(placement).toEqual({ here: [], sent: new Map(), stray: [], ...expected });
+});
+
+test('a copy that may be outdated is not sent', () => {
+  const machines = { source: ['one'], target: ['two'] };
+  expect(() => placeVolumes([VOLUME], stored(undefined, true), machines, true)).toThrow('the backup is partial');
+});

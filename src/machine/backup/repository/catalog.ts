@@ -1,0 +1,171 @@
+// A backup exists once its catalogue does: the last snapshot of a run, whose tags name all its other snapshots.
+// So one `restic snapshots` lists everything, and a run that was killed leaves only unused data. No I/O.
+import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
+import { Fields } from '../../../lib/json-fields.ts';
+import { jsonParse } from '../../../lib/json-parse.ts';
+import type { LoadRequest } from '../../../node/volumes/exports.ts';
+import type { VolumeCopy, VolumePlace } from '../model/backup.ts';
+
+/** 2 has volumes with `changes` or a `generation`. A backup without those is written as 1. */
+const FORMATS = ['1', '2'];
+export const CATALOG_FILE = 'catalog.txt';
+export const ARCHIVE_FILE = 'cluster.tar';
+export const OBJECTS_FILE = 'objects.jsonl';
+export const CATALOG_TAG = 'catalog';
+/** The backup is deleted, but its data may still have to be. */
+export const EXPIRED_TAG = 'expired';
+export const clusterTag = (uid: string): string => `cluster=${uid}`;
+
+export interface VolumeEntry extends VolumeCopy {
+  /** How often the volume has got a new repository, because the last one was damaged. */
+  readonly generation?: number;
+  readonly snapshot: string;
+  /** The snapshot of what changed in a directory while `snapshot` was made. */
+  readonly changes?: string;
+  /** A first pass that 0.3.0 replaced by a second. No restore reads it, but it holds most of the same data. */
+  readonly draft?: string;
+}
+
+export interface Contents {
+  /** The UID of kube-system. */
+  readonly cluster: string;
+  /** The ID of the cluster's last restore. It tells a restored copy from its original, which has the same UID. */
+  readonly restore?: string;
+  /** Absent for a scheduled backup, and for all those of 0.3.0. */
+  readonly isManual?: true;
+  readonly startedAt: string;
+  /** The snapshots of ARCHIVE_FILE and OBJECTS_FILE. */
+  readonly archive: string;
+  readonly objects: string;
+  /** How many volumes could not be read. */
+  readonly gaps: number;
+  readonly volumes: readonly VolumeEntry[];
+  readonly leftOut: readonly VolumePlace[];
+}
+
+export interface Catalog extends Contents {
+  readonly id: string;
+  readonly isExpired: boolean;
+}
+
+export interface ResticSnapshot {
+  readonly id: string;
+  readonly time: number;
+  readonly tags: readonly string[];
+}
+
+export const shortId = (id: string): string => id.slice(0, 8);
+
+/** The cluster that writes a backup. */
+export type Writer = Pick<Contents, 'cluster' | 'restore'>;
+
+export const isWrittenBy = (backup: Writer, { cluster, restore }: Writer): boolean =>
+  backup.cluster === cluster && backup.restore === restore;
+
+/** Its name in REPOSITORY/volumes. */
+export const repositoryOf = ({ directory, generation }: Pick<VolumeEntry, 'directory' | 'generation'>): string =>
+  generation ? `${directory}.${generation}` : directory;
+
+export const loadRequestFor = ({ snapshot, changes, directory, bytes }: VolumeEntry): LoadRequest => ({
+  snapshot,
+  changes,
+  source: directory,
+  bytes,
+});
+
+function snapshotOf(fields: Fields): ResticSnapshot {
+  const tags = fields.has('tags') && !fields.isNull('tags') ? fields.strings('tags') : [];
+  return { id: fields.string('id'), time: Date.parse(fields.string('time')), tags };
+}
+
+/** From `restic snapshots --json`. */
+export const parseSnapshots = (output: string): ResticSnapshot[] =>
+  new Fields({ all: jsonParse(output) ?? [] }).objects('all').map(snapshotOf);
+
+/** This encoding has no commas, at which restic splits tags. */
+const encode = (kind: string, fields: Readonly<Record<string, string | number | boolean | undefined>>) =>
+  `${kind}:${new URLSearchParams(Object.entries(fields).flatMap(([name, value]): [string, string][] => (value === undefined ? [] : [[name, String(value)]])))}`;
+
+const decode = (kind: string, tags: readonly string[]) =>
+  tags
+    .filter((tag) => tag.startsWith(`${kind}:`))
+    .map((tag) => new Fields(Object.fromEntries(new URLSearchParams(tag.slice(kind.length + 1)))));
+
+export function tagsOf({ volumes, leftOut, ...backup }: Contents): string[] {
+  const entries = [
+    ...volumes.map((volume) => encode('volume', { ...volume })),
+    ...leftOut.map((volume) => encode('left-out', { ...volume })),
+  ];
+  const format = volumes.some(({ changes, generation }) => changes || generation) ? 2 : 1;
+  return [CATALOG_TAG, clusterTag(backup.cluster), encode('backup', { format, ...backup }), ...entries];
+}
+
+/** Newest first. */
+export const catalogsIn = (snapshots: readonly ResticSnapshot[]): Catalog[] =>
+  snapshots
+    .filter(({ tags }) => tags.includes(CATALOG_TAG))
+    .toSorted((a, b) => b.time - a.time)
+    .map(catalogOf);
+
+const placeOf = (fields: Fields): VolumePlace => ({
+  directory: fields.string('directory'),
+  claim: fields.string('claim'),
+  node: fields.string('node'),
+  isLocal: fields.string('isLocal') === 'true',
+});
+
+function catalogOf({ id, tags }: ResticSnapshot): Catalog {
+  const [backup] = decode('backup', tags);
+  // Also keeps an older Skiff from pruning data that it does not know to be in use.
+  if (!backup || !FORMATS.includes(backup.string('format')))
+    throw new ConfigurationError(`the backup ${shortId(id)} has a format that this Skiff does not know: upgrade Skiff`);
+  return {
+    id,
+    isExpired: tags.includes(EXPIRED_TAG),
+    cluster: backup.string('cluster'),
+    ...(backup.has('restore') && { restore: backup.string('restore') }),
+    ...(backup.has('isManual') && { isManual: true }),
+    startedAt: backup.string('startedAt'),
+    archive: backup.string('archive'),
+    objects: backup.string('objects'),
+    gaps: Number(backup.string('gaps')),
+    volumes: decode('volume', tags).map((fields) => ({
+      ...placeOf(fields),
+      snapshot: fields.string('snapshot'),
+      ...(fields.has('changes') && { changes: fields.string('changes') }),
+      ...(fields.has('generation') && { generation: Number(fields.string('generation')) }),
+      ...(fields.has('draft') && { draft: fields.string('draft') }),
+      takenAt: fields.string('takenAt'),
+      bytes: Number(fields.string('bytes')),
+      isConsistent: fields.string('isConsistent') === 'true',
+    })),
+    leftOut: decode('left-out', tags).map(placeOf),
+  };
+}
+
+/** The cluster's own backups, and then those of its original and of its copies. */
+export const backupsOf = (all: readonly Catalog[], writer: Writer): Catalog[] =>
+  all
+    .filter(({ isExpired, cluster }) => !isExpired && cluster === writer.cluster)
+    .sort((a, b) => Number(isWrittenBy(b, writer)) - Number(isWrittenBy(a, writer)));
+
+/** The backups to choose from, best first: the one with that ID, or those of one cluster. Never empty. */
+export function chooseBackups(
+  all: readonly Catalog[],
+  id: string | undefined,
+  writer?: Writer,
+): [Catalog, ...Catalog[]] {
+  const live = all.filter(({ isExpired }) => !isExpired);
+  const own = writer ? backupsOf(all, writer) : [];
+  const [first, ...rest] =
+    id === undefined ? (own.length > 0 ? own : live) : live.filter((one) => one.id.startsWith(id));
+  if (!first)
+    throw new ConfigurationError(`the repository has no backup${id === undefined ? '' : ` with the ID ${id}`}`);
+  if (id !== undefined && (rest.length > 0 || id.length < 4))
+    throw new ConfigurationError(`"${id}" is too short for the ID of a backup`);
+  if (rest.some((one) => one.cluster !== first.cluster))
+    throw new ConfigurationError(
+      'the repository has backups of several clusters: choose one from their list with --backup',
+    );
+  return [first, ...rest];
+}

@@ -1,0 +1,100 @@
+// Opens the repository that a command works with.
+
+import { existsSync } from 'node:fs';
+import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
+import { inheritedFlags, startedCopy, withAbsoluteFiles } from '../../cluster-settings/exports.ts';
+import { commandFor } from '../../data-dir/invocation.ts';
+import { noClusterError } from '../../data-dir/no-cluster.ts';
+import type { ClusterPaths } from '../../data-dir/paths.ts';
+import { readSettings } from '../../data-dir/settings.ts';
+import { overrideFlags } from '../../settings/model/flags.ts';
+import { type FlagName, SettingValues } from '../../settings/values.ts';
+import { LAST_RESTORE_KEY } from '../../state-checks/keys.ts';
+import { readLastStart } from '../../supervisor/launch-record.ts';
+import { openStoreSnapshot } from '../archive/backup.ts';
+import { type BaseContext, type RunningCluster, withRunningCluster } from '../model/context.ts';
+import { type Catalog, catalogsIn, chooseBackups, parseSnapshots, type Writer } from './catalog.ts';
+import { type RepositoryFlags, readRepositoryConfig } from './config.ts';
+import { Target } from './target.ts';
+
+export interface CommandContext extends BaseContext {
+  readonly target: Target;
+  /** Those of this machine's server. Empty if the command named another repository. */
+  readonly flags: RepositoryFlags;
+  /** Those that `target` was opened with. */
+  readonly source: RepositoryFlags;
+}
+
+export interface ClusterContext extends CommandContext, RunningCluster, Writer {}
+
+/** The flags that this machine's server last started with. */
+export function serverFlags(paths: ClusterPaths): RepositoryFlags {
+  const last = readLastStart(paths.dataDir, 'server');
+  const values = new SettingValues(
+    overrideFlags(inheritedFlags(paths) ?? [], last ? withAbsoluteFiles('server', last).flags : []),
+  );
+  return flagsIn(values, (name) => {
+    const [path, digest] = [values.get(name), last?.files?.[name]?.at(-1)];
+    // Users are told to keep the password elsewhere, and the server has a copy.
+    return path && digest && !existsSync(path) ? startedCopy(paths, name, digest) : path;
+  });
+}
+
+/** The flags that it will start with next. */
+export function storedFlags(paths: ClusterPaths): RepositoryFlags {
+  const settings = readSettings(paths.dataDir);
+  return settings ? flagsIn(new SettingValues(settings.serverFlags)) : serverFlags(paths);
+}
+
+function flagsIn(values: SettingValues, file = (name: FlagName) => values.get(name)): RepositoryFlags {
+  return {
+    backupRepository: values.get('backup-repository'),
+    backupPasswordFile: file('backup-password-file'),
+    backupCredentialsFile: file('backup-credentials-file'),
+    backupCaFile: file('backup-ca-file'),
+    backupSchedule: values.get('backup-schedule'),
+    backupKeep: values.get('backup-keep'),
+  };
+}
+
+/** `given` are the command's own flags, which replace the server's. */
+export function openTarget(base: BaseContext, given: RepositoryFlags = {}): CommandContext {
+  const named = readRepositoryConfig(given, '--');
+  const flags = named ? {} : serverFlags(base.paths);
+  const config = named ?? readRepositoryConfig(flags);
+  if (config) return { ...base, flags, source: named ? given : flags, target: new Target(config, base) };
+  if (!existsSync(base.paths.dataDir)) throw noClusterError(base.paths);
+  throw new ConfigurationError(
+    `no server with a backup repository has run in ${base.paths.dataDir}. Set one up with "${commandFor(base.paths, 'backups setup')}", or read one with --repository and --password-file.`,
+  );
+}
+
+export const listCatalogs = async ({ target }: CommandContext): Promise<Catalog[]> =>
+  catalogsIn(parseSnapshots(await target.read(['snapshots', '--json'])));
+
+/** The newest backup, or that with the ID. Among several clusters, a server's own repository means the running one. */
+export async function chooseBackup(context: CommandContext, id: string | undefined): Promise<Catalog> {
+  const all = await listCatalogs(context);
+  const isAmbiguous = id === undefined && new Set(all.map(({ cluster, restore }) => `${cluster} ${restore}`)).size > 1;
+  const own =
+    isAmbiguous && context.flags.backupRepository
+      ? await withCluster(context, async (writer) => writer).catch(() => undefined) // it is stopped
+      : undefined;
+  return chooseBackups(all, id, own)[0];
+}
+
+export function withCluster<T>(context: CommandContext, work: (context: ClusterContext) => Promise<T>): Promise<T> {
+  return withRunningCluster(context, async (cluster) =>
+    work({ ...context, ...cluster, restore: await lastRestore(context) }),
+  );
+}
+
+async function lastRestore({ paths, clock }: CommandContext): Promise<string | undefined> {
+  const snapshot = await openStoreSnapshot(paths, clock);
+  try {
+    for await (const { value } of snapshot.records(LAST_RESTORE_KEY)) return value.toString();
+    return undefined;
+  } finally {
+    await snapshot.close();
+  }
+}

@@ -1,0 +1,91 @@
+// One backup: the archive for a rebuild, the objects for a selective restore, the volumes, and last the catalogue.
+import { createGunzip } from 'node:zlib';
+import { formatTime } from '../../../kube/schema/scalars/time.ts';
+import { silentProgress } from '../../../lib/progress.ts';
+import { type Saved, saveStream } from '../../../node/volumes/exports.ts';
+import { backup } from '../archive/backup.ts';
+import { exportObjects } from '../objects/export-objects.ts';
+import { ARCHIVE_FILE, CATALOG_FILE, type Catalog, clusterTag, OBJECTS_FILE, tagsOf } from './catalog.ts';
+import type { ClusterContext } from './context.ts';
+import { saveVolumes, type VolumeRun } from './save-volumes.ts';
+
+export interface Taken {
+  readonly backup: Catalog;
+  readonly addedBytes: number;
+  /** What the backup lacks, or has only an earlier copy of. */
+  readonly gaps: readonly string[];
+  readonly inconsistencies: readonly string[];
+  readonly warnings: readonly string[];
+}
+
+export async function takeBackup(
+  outer: ClusterContext,
+  run: Pick<VolumeRun, 'exec' | 'previous' | 'damaged'> & Pick<Catalog, 'isManual'>,
+): Promise<Taken> {
+  const failed = new AbortController();
+  const context = { ...outer, signal: AbortSignal.any([failed.signal, ...(outer.signal ? [outer.signal] : [])]) };
+  const { target, cluster, clock, signal } = context;
+  const startedAt = formatTime(clock.now());
+  const [gaps, inconsistencies, warnings]: [string[], string[], string[]] = [[], [], []];
+  let addedBytes = 0;
+  const onAdded = (bytes: number) => {
+    addedBytes += bytes;
+  };
+  const warn = (text: string) => void warnings.push(text);
+  const save = async (file: string, input: AsyncIterable<Uint8Array>, tags = [clusterTag(cluster)]): Promise<Saved> => {
+    const saved = await saveStream(target.cluster, { file, tags }, { clock, signal, input });
+    onAdded(saved.addedBytes);
+    return saved;
+  };
+  const parts = [
+    save(ARCHIVE_FILE, archiveOf(context)),
+    save(OBJECTS_FILE, objectLines(context, warn)),
+    saveVolumes(context, {
+      ...run,
+      warn,
+      gap: (text) => gaps.push(text),
+      inconsistent: (text) => inconsistencies.push(text),
+      onAdded,
+    }),
+    run.previous,
+  ] as const;
+  await Promise.all(parts.map((part) => part.catch((error: unknown) => failed.abort(error))));
+  signal.throwIfAborted();
+  const [archive, objects, { volumes, leftOut }] = await Promise.all(parts);
+  const contents = {
+    cluster,
+    restore: context.restore,
+    isManual: run.isManual,
+    startedAt,
+    archive: archive.snapshot,
+    objects: objects.snapshot,
+    gaps: gaps.length,
+    volumes,
+    leftOut,
+  };
+  const lines = [
+    `Backup of ${startedAt}`,
+    ...gaps.map((gap) => `Not saved: ${gap}`),
+    ...[...inconsistencies, ...warnings].map((one) => `Warning: ${one}`),
+  ];
+  const { snapshot: id } = await save(CATALOG_FILE, textOf(lines), tagsOf(contents));
+  return { backup: { ...contents, id, isExpired: false }, addedBytes, gaps, inconsistencies, warnings };
+}
+
+async function* textOf(lines: readonly string[]): AsyncIterable<Buffer> {
+  for (const line of lines) yield Buffer.from(`${line}\n`);
+}
+
+/** What `skiff backup` writes, without the compression, which would hide from restic what has not changed. */
+async function* archiveOf({ paths, clock, signal }: ClusterContext): AsyncIterable<Buffer> {
+  const output = createGunzip();
+  backup({ file: '-', output, dataDir: paths.dataDir, progress: silentProgress, clock, signal }).then(
+    () => output.end(),
+    (error: Error) => output.destroy(error),
+  );
+  yield* output;
+}
+
+async function* objectLines({ client, signal }: ClusterContext, warn: (text: string) => void): AsyncIterable<Buffer> {
+  for await (const object of exportObjects(client, { warn, signal })) yield Buffer.from(`${JSON.stringify(object)}\n`);
+}

@@ -1,0 +1,62 @@
+import { expect, test } from 'vitest';
+import { settingsOf } from '../../settings/table.ts';
+import { generatedKubeletConfig, savedFlags, settingsOfCopy } from './settings.ts';
+
+const saved = {
+  format: 1,
+  clusterCidr: '10.244.0.0/16',
+  serviceClusterIpRange: '10.96.0.0/16',
+  nodes: [1, 2].map((index) => ({ name: `node-${index}`, index, images: [], pulls: '' })),
+  serverFlags: ['disable=ingress', 'authorization-config=/etc/authz.yaml'],
+  agentFlags: ['max-pods=20'],
+  omitted: [],
+};
+
+test('a copy gets no setting that names a place for output', () => {
+  const names = settingsOf.server.filter(({ name, type }) => type.names === 'output' || name.startsWith('backup-'));
+  const serverFlags = [...names.map(({ name }) => `${name}=x`), 'token-auth-file=/t', 'feature-gates=A=true'];
+  const { serverFlags: kept, omitted } = savedFlags({ serverFlags });
+  expect(kept).toEqual(['feature-gates=A=true']);
+  expect(omitted).toContain('backup-repository');
+});
+
+test('a copy does not take the ports that lead to the original', () => {
+  expect(savedFlags({ agentFlags: ['forward-port=127.0.0.1:80=node-1:80/tcp', 'max-pods=20'] })).toMatchObject({
+    agentFlags: ['max-pods=20'],
+    omitted: ['forward-port'],
+  });
+});
+
+test.each([
+  ['/var/lib/skiff.kind/dev/files/kubelet.json', true],
+  ['/home/user/.local/share/skiff.kind/dev/files/kubelet.json', true],
+  ['/var/lib/skiff-a/saved-kubelet-config.json', true],
+  ['/etc/kubelet.json', false],
+])('the kubelet configuration %s is saved: %s', (file, isSaved) => {
+  const found = generatedKubeletConfig({ agentFlags: [`kubelet-config=${file}`] }, '/var/lib/skiff-a');
+  expect(found).toBe(isSaved ? file : undefined);
+});
+
+test('the command line overrides the saved settings', () => {
+  expect(settingsOfCopy(saved, { agentFlags: ['max-pods=30'] }, () => true)).toMatchObject({
+    nodeName: 'node-1',
+    workers: [{ name: 'node-2', index: 2 }],
+    serverFlags: saved.serverFlags,
+    agentFlags: ['max-pods=30'],
+  });
+});
+
+test('a missing file is refused until its setting is replaced or removed', () => {
+  expect(() => settingsOfCopy(saved, {}, () => false)).toThrow('--server-flag authorization-config=PATH');
+  expect(settingsOfCopy(saved, { serverFlags: ['authorization-config='] }, () => false).serverFlags).toContain(
+    'authorization-config=',
+  );
+});
+
+test.each([
+  [{ nodes: 1 }, 'has 2 nodes'],
+  [{ nodeName: 'other' }, 'without --node-name'],
+  [{ clusterCidr: 'fd00::/56' }, 'IP families'],
+])('refuses %j', (asked, message) => {
+  expect(() => settingsOfCopy(saved, asked, () => true)).toThrow(message);
+});

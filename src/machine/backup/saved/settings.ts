@@ -1,0 +1,82 @@
+// Which settings a copy gets. No I/O.
+import { join } from 'node:path';
+import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
+import { familiesOf } from '../../../lib/net/ip.ts';
+import { type RequestedSettings, rangeSettings } from '../../data-dir/settings.ts';
+import { components, flagName, hasValue, overrideFlags, type StoredFlags } from '../../settings/model/flags.ts';
+import { mapFlagPaths } from '../../settings/table.ts';
+import { SettingValues } from '../../settings/values.ts';
+import type { Description } from './description.ts';
+
+/** With these, copies would share addresses, a store, files that they write, or credentials. */
+const OF_THE_ORIGINAL = [
+  /^(bind|advertise|external|floating|registry-bind|proxy-healthz-bind|proxy-metrics-bind)-address$/,
+  /^(secure|registry|vxlan|wireguard|forward)-port$/,
+  /^(load-balancer-ip-range|node-(external-)?ip|host-port-addresses|localhost-priority)$/,
+  /^(etcd|backup|audit|encryption-provider)-/,
+  /^(tls-(cert-file|private-key-file|sni-cert-key)|token-auth-file|(requestheader-)?client-ca-file)$/,
+  /^service-account-(signing-)?key-file$/,
+];
+
+const isPortable = (flag: string) => !OF_THE_ORIGINAL.some((pattern) => pattern.test(flagName(flag)));
+
+export function savedFlags({
+  serverFlags = [],
+  agentFlags = [],
+}: StoredFlags): Pick<Description, 'serverFlags' | 'agentFlags' | 'omitted'> {
+  return {
+    serverFlags: serverFlags.filter(isPortable),
+    agentFlags: agentFlags.filter(isPortable),
+    omitted: [...new Set([...serverFlags, ...agentFlags].filter((flag) => !isPortable(flag)).map(flagName))],
+  };
+}
+
+export const ownKubeletConfig = (dataDir: string): string => join(dataDir, 'saved-kubelet-config.json');
+
+/** The --kubelet-config, if Skiff wrote it: for `skiff kind`, or for a copy. It is deleted with its cluster. */
+export function generatedKubeletConfig({ agentFlags }: StoredFlags, dataDir: string): string | undefined {
+  const file = new SettingValues(agentFlags).get('kubelet-config') ?? '';
+  const isOfKind = /\/skiff\.kind\/[^/]+\/files\/kubelet\.json$/.test(file);
+  return isOfKind || file === ownKubeletConfig(dataDir) ? file : undefined;
+}
+
+/** Throws for what the command line cannot change, and for a setting whose file is not on this machine. */
+export function settingsOfCopy(
+  saved: Description,
+  asked: RequestedSettings,
+  exists: (path: string) => boolean,
+): RequestedSettings {
+  const [first, ...workers] = saved.nodes.map(({ name, index }) => ({ name, index }));
+  if (asked.nodeName !== undefined && asked.nodeName !== first?.name)
+    throw new ConfigurationError(
+      `The saved volumes and pods are on the node ${first?.name}. Start the copy without --node-name; a later "skiff up" can rename the node.`,
+    );
+  if (asked.nodes !== undefined && asked.nodes < saved.nodes.length)
+    throw new ConfigurationError(`The saved cluster has ${saved.nodes.length} nodes: omit --nodes, or raise it.`);
+  const families = (ranges: string) => familiesOf(ranges.split(',')).join(', then ');
+  for (const { key, flag } of rangeSettings)
+    if (families(asked[key] ?? saved[key]) !== families(saved[key]))
+      throw new ConfigurationError(`--${flag} needs the IP families of the saved cluster: ${families(saved[key])}.`);
+  const flags = {
+    serverFlags: overrideFlags(saved.serverFlags, asked.serverFlags),
+    agentFlags: overrideFlags(saved.agentFlags, asked.agentFlags),
+  };
+  for (const component of components) {
+    const key = `${component}Flags` as const;
+    for (const flag of flags[key].filter((one) => hasValue(one) && saved[key].includes(one)))
+      mapFlagPaths(component, flag, (path) => {
+        if (exists(path)) return path;
+        throw new ConfigurationError(
+          `The saved cluster's --${flagName(flag)} names ${path}, which is not on this machine. Give another path with --${component}-flag ${flagName(flag)}=PATH, or leave PATH empty to start without it.`,
+        );
+      });
+  }
+  const { clusterCidr, serviceClusterIpRange } = saved;
+  return {
+    ...asked,
+    ...flags,
+    nodeName: first?.name,
+    workers,
+    preferredRanges: { clusterCidr, serviceClusterIpRange },
+  };
+}

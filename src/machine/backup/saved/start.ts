@@ -1,0 +1,133 @@
+// `skiff up --from`.
+import { randomUUID } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { importFile } from '../../../control-plane/store/lmdb/build.ts';
+import { dataFile } from '../../../control-plane/store/lmdb/environment.ts';
+import type { Clock } from '../../../lib/async/clock.ts';
+import { isErrno } from '../../../lib/errors/errno.ts';
+import { messageOf } from '../../../lib/errors/message-of.ts';
+import { replaceFile } from '../../../lib/fs/replace-file.ts';
+import type { Progress } from '../../../lib/progress.ts';
+import { commandFor } from '../../data-dir/invocation.ts';
+import { findOwnership } from '../../data-dir/ownership.ts';
+import { type ClusterPaths, clusterPaths } from '../../data-dir/paths.ts';
+import { type ClusterSettings, readSettings, storeSettings } from '../../data-dir/settings.ts';
+import { claimWorkerDir, reset, type UpOptions, up, workersOf } from '../../host/exports.ts';
+import { createSigningKeys } from '../../pki/certificates.ts';
+import { overrideFlags, type StoredFlags } from '../../settings/model/flags.ts';
+import { isInitialized, writeStoreRecord } from '../../state-checks/store-record.ts';
+import { findInstallation } from '../../supervisor/installation.ts';
+import { finishInterruptedRestore, restoredRecord, Staging, stageAddonFiles, stageVolumes } from '../exports.ts';
+import { addressTranslator, rangeMoves } from './addresses.ts';
+import { awaitPods } from './await-pods.ts';
+import { CopyRecords } from './copy-records.ts';
+import type { Description } from './description.ts';
+import { existsError, openSavedCluster, type SavedCluster } from './file.ts';
+import { unpackImages } from './images.ts';
+import { someOf } from './notes.ts';
+import { ownKubeletConfig, settingsOfCopy } from './settings.ts';
+
+/** A start that was killed before it had stored anything can be repeated. */
+function requireNew(paths: ClusterPaths): void {
+  finishInterruptedRestore(paths);
+  const isAgent = findInstallation(paths)?.components.join() === 'agent';
+  if (isAgent || isInitialized(paths) || existsSync(dataFile(paths.database))) throw existsError(paths.dataDir);
+}
+
+export async function upFrom(file: string, options: UpOptions, clock: Clock): Promise<void> {
+  const { progress } = options;
+  const paths = clusterPaths(options.dataDir);
+  requireNew(paths);
+  await using saved = await openSavedCluster(file, progress);
+  const { kubeletConfig } = saved.description;
+  const ownFile = kubeletConfig === undefined ? undefined : ownKubeletConfig(paths.dataDir);
+  const agentFlags = overrideFlags(saved.description.agentFlags, ownFile ? [`kubelet-config=${ownFile}`] : []);
+  const description = { ...saved.description, agentFlags };
+  const settings = settingsOfCopy(description, options.settings, (path) => path === ownFile || existsSync(path));
+  const beforeChecks = () => {
+    requireNew(paths);
+    if (ownFile) replaceFile(ownFile, kubeletConfig ?? '');
+  };
+  const isFirstUse = findOwnership(paths) === undefined;
+  let copy: CopyRecords | undefined;
+  let isUnpacking = false;
+  const around: UpOptions['around'] = async (prepared, start) => {
+    if (!prepared.settings) throw existsError(paths.dataDir);
+    isUnpacking = true;
+    copy = await unpack(saved, prepared.paths, prepared.settings, progress, clock);
+    isUnpacking = false;
+    await start().catch((error: unknown) => {
+      keepSavedFlags(paths, description);
+      progress.say(`The copy exists, with the saved settings. Start it without --from: ${commandFor(paths, 'up')}`);
+      throw error;
+    });
+  };
+  await up({ ...options, settings, beforeChecks, around }).catch(async (error: unknown) => {
+    if (!isUnpacking) throw error;
+    if (isFirstUse) await reset({ dataDir: paths.dataDir, confirmed: true, progress: { ...progress, say() {} } });
+    throw isErrno(error, 'ENOSPC', 'EDQUOT') ? new Error(`${paths.dataDir} has no room: ${messageOf(error)}`) : error;
+  });
+  const asked = [...(options.settings.serverFlags ?? []), ...(options.settings.agentFlags ?? [])];
+  const omitted = saved.description.omitted.filter((name) => !asked.some((flag) => flag.startsWith(`${name}=`)));
+  if (omitted.length > 0)
+    progress.say(`The copy does not have these settings of the original: ${someOf(omitted.map((one) => `--${one}`))}.`);
+  const changed = copy?.readdressed.map((key) => key.slice('/registry/'.length)) ?? [];
+  if (changed.length > 0) progress.say(`The copy has other address ranges, which changed ${someOf(changed)}.`);
+  if (copy && copy.staleSecrets.length > 0)
+    progress.say(
+      `Warning: these Secrets keep addresses of the original, which may lead to it: ${someOf(copy.staleSecrets)}. Use the names of Services in them.`,
+    );
+  await awaitPods(paths, copy?.readyPods ?? new Set(), progress, commandFor(paths, 'explain'));
+}
+
+/** A new cluster forgets the flags of a process that failed to start. A copy must forget only the command line's. */
+function keepSavedFlags({ dataDir }: ClusterPaths, saved: Description): void {
+  const stored = readSettings(dataDir);
+  if (!stored) return;
+  const kept = (key: keyof StoredFlags) => overrideFlags(saved[key], stored[key]);
+  storeSettings(dataDir, { ...stored, serverFlags: kept('serverFlags'), agentFlags: kept('agentFlags') });
+}
+
+async function unpack(
+  saved: SavedCluster,
+  paths: ClusterPaths,
+  settings: ClusterSettings,
+  progress: Progress,
+  clock: Clock,
+) {
+  const { reader, contents, description } = saved;
+  const copy = new CopyRecords({
+    translateAddresses: addressTranslator(description, settings),
+    moves: rangeMoves(description, settings),
+    uids: { from: contents.clusterUid ?? randomUUID(), to: randomUUID() },
+    nodes: new Set(description.nodes.map(({ name }) => name)),
+  });
+  const workers = workersOf(paths, settings);
+  workers.forEach(claimWorkerDir);
+  const nodes = description.nodes.map((node) => ({
+    ...node,
+    paths: workers.find(({ name }) => name === node.name)?.paths ?? paths,
+  }));
+  const staging = new Staging(paths.dataDir, 'before-copy');
+  await staging.clean();
+  try {
+    const restore = { paths, reader, contents, staging, notes: [] };
+    const volumes = await stageVolumes(restore, undefined, progress);
+    await stageAddonFiles(restore, progress, false);
+    await progress.step('Restore images', () => unpackImages(reader.imageEntries(), nodes));
+    // `skiff save` has named the volumes that are not in the file.
+    const placement = { names: volumes.here, pending: volumes.pending, dir: paths.localVolumes };
+    async function* records() {
+      for await (const record of reader.records())
+        yield restoredRecord(copy.convert(record), { ...placement, onNotIncluded() {}, onUnreadable() {} });
+    }
+    await importFile(staging.directory('db'), records(), { after: contents.manifest.revision, now: clock.now() });
+    createSigningKeys(staging.directory('pki'), clock.now());
+    writeStoreRecord(staging.directory('.'), {});
+    staging.commit([]);
+    finishInterruptedRestore(paths);
+  } finally {
+    await staging.clean();
+  }
+  return copy;
+}
