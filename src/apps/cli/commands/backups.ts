@@ -238,11 +238,15 @@ async function restore(flags: RestoreFlags): Promise<void> {
     throw new UsageError('--embedded and the --etcd-* flags need --all');
   if (flags.missing || lostNode !== undefined)
     return withTarget(flags, (commands, context) =>
-      commands.withCluster(context, (cluster) => commands.restoreMissing(cluster, lostNode, flags)),
+      commands.withCluster(context, async (cluster) =>
+        commands.restoreMissing(cluster, await commands.candidatesFor(cluster, flags.backup), lostNode, flags),
+      ),
     );
   const selection = selectionOf(flags);
   if (!selection) throw new UsageError('select what to restore with --namespace, --missing or --all');
   await withTarget(flags, (commands, context) =>
-    commands.withCluster(context, (cluster) => commands.restorePart(cluster, selection, flags)),
+    commands.withCluster(context, async (cluster) =>
+      commands.restorePart(cluster, await commands.candidatesFor(cluster, flags.backup), selection, flags),
+    ),
   );
 }

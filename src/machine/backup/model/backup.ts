@@ -1,5 +1,6 @@
 // A backup as a restore sees it, whether it is a file or in a repository.
 import type { JsonObject } from '../../../kube/schema/json/json.ts';
+import { humanDuration } from '../../../kube/schema/scalars/duration.ts';
 import type { VolumeDirectory } from '../../../node/volumes/exports.ts';
 import type { RunningCluster } from './context.ts';
 
@@ -59,3 +60,6 @@ export const isGood = ({
   readonly gaps: number;
   readonly volumes: readonly VolumeCopy[];
 }): boolean => gaps === 0 && volumes.every(({ isConsistent }) => isConsistent);
+
+export const ageOf = (time: string, now: number) => humanDuration(Math.max(0, now - Date.parse(time)));
+export const describeAge = (time: string, now: number): string => `${time} (${ageOf(time, now)} ago)`;

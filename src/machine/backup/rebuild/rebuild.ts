@@ -11,7 +11,7 @@ import { dumpArguments, IMAGE_FILE, loadVolume, streamRestic, VolumeDirectory } 
 import { commandFor, shellQuote } from '../../data-dir/invocation.ts';
 import type { EtcdFlags } from '../../state-checks/open-etcd.ts';
 import { isInitialized } from '../../state-checks/store-record.ts';
-import type { VolumePlace } from '../model/backup.ts';
+import { describeAge, type VolumePlace } from '../model/backup.ts';
 import {
   chooseBackups,
   isWrittenBy,
@@ -22,7 +22,6 @@ import {
 } from '../repository/catalog.ts';
 import { differingFlags } from '../repository/config.ts';
 import { type CommandContext, listCatalogs, storedFlags } from '../repository/context.ts';
-import { describeAge } from '../repository/describe.ts';
 import { isDamaged } from '../repository/read-back.ts';
 import { notesOf, withArchive } from '../repository/read-backup.ts';
 import { describeLeftOut } from '../restore/left-out.ts';

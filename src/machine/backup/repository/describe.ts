@@ -1,12 +1,10 @@
 // `skiff backups list`.
 import { formatSize } from '../../../kube/api/helpers/sized-volumes.ts';
-import { humanDuration } from '../../../kube/schema/scalars/duration.ts';
+import { ageOf } from '../model/backup.ts';
 import { chooseBackups, repositoryOf, shortId, type VolumeEntry } from './catalog.ts';
 import { type CommandContext, listCatalogs } from './context.ts';
 import { notesOf } from './read-backup.ts';
 
-const ageOf = (time: string, now: number) => humanDuration(Math.max(0, now - Date.parse(time)));
-export const describeAge = (time: string, now: number): string => `${time} (${ageOf(time, now)} ago)`;
 export const describeSize = (bytes: number): string =>
   bytes < 2 ** 20 ? `${Math.ceil(bytes / 1024)}Ki` : formatSize(bytes);
 

@@ -12,15 +12,13 @@ import {
   updateVolume,
 } from '../../../node/volumes/exports.ts';
 import { commandFor, shellQuote } from '../../data-dir/invocation.ts';
-import { chooseBackups, shortId } from '../repository/catalog.ts';
-import { type ClusterContext, listCatalogs } from '../repository/context.ts';
-import { describeAge } from '../repository/describe.ts';
-import { restoreOn } from '../repository/node-access.ts';
+import { type Backup, describeAge } from '../model/backup.ts';
+import type { RunningCluster } from '../model/context.ts';
 import { describeLeftOut } from './left-out.ts';
 import { isBeingFilled } from './plan-claims.ts';
 import { isBound, type PartOptions, restoreFrom } from './restore-part.ts';
 
-async function lacksData(context: ClusterContext, volume: ClusterVolume, node: Node | undefined): Promise<boolean> {
+async function lacksData(context: RunningCluster, volume: ClusterVolume, node: Node | undefined): Promise<boolean> {
   if (node && isSimulated(node)) return false;
   if (!node || !isNodeReady(node)) return true;
   // Another command has the data on its way.
@@ -30,7 +28,8 @@ async function lacksData(context: ClusterContext, volume: ClusterVolume, node: N
 
 /** On all nodes, or only on `lost`. It replaces no data: what a lost node has stays on its disk. */
 export async function restoreMissing(
-  context: ClusterContext,
+  context: RunningCluster,
+  candidates: readonly Backup[],
   lost: string | undefined,
   options: PartOptions,
 ): Promise<void> {
@@ -50,7 +49,8 @@ export async function restoreMissing(
         : `node ${lost} is Ready and has its data, which is newer than any backup. To move it, see "${commandFor(paths, 'volume move --help')}"`,
     );
   }
-  const [backup] = chooseBackups(await listCatalogs(context), options.backup, context);
+  const [backup] = candidates;
+  if (!backup) throw new Error('there is no backup');
   // By directory: a claim of the same name may have had another volume.
   const entries = backup.volumes.filter(({ directory }) => stranded.some((one) => one.directory === directory));
   const entryOf = ({ directory }: ClusterVolume) => entries.find((one) => one.directory === directory);
@@ -68,7 +68,7 @@ export async function restoreMissing(
     if (!home || !entry) throw new Error(`there is no Ready node for ${titleOf(volume)}; see "kubectl get nodes"`);
     const what = `${titleOf(volume)} on node ${home.metadata.name}, from ${describeAge(entry.takenAt, clock.now())}`;
     if (!options.dryRun) {
-      await restoreOn(context, home.metadata.name, volume.directory, entry);
+      await entry.send(context, { node: home.metadata.name, directory: volume.directory });
       await updateVolume(client, await reread(client, volume), {}, home);
     }
     progress.say(`${options.dryRun ? 'Would restore' : 'Restored'} ${what}.`);
@@ -79,7 +79,7 @@ export async function restoreMissing(
     (one) => !entryOf(one) && !leftOut.some(({ directory }) => directory === one.directory),
   );
   if (without.length > 0)
-    throw new Error(`the backup ${shortId(backup.id)} has no copy of ${without.map(titleOf).join(', ')}`);
+    throw new Error(`the backup ${backup.name} has no copy of ${without.map(titleOf).join(', ')}`);
   if (options.dryRun) return;
   const down = all.filter((one) => !isNodeReady(one) && stranded.some(({ node }) => node === one.metadata.name));
   for (const { metadata } of down) {

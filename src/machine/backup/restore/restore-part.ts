@@ -2,7 +2,8 @@
 import { isImageName } from '../../../kube/api/helpers/sized-volumes.ts';
 import { Fields } from '../../../lib/json-fields.ts';
 import { type ClusterVolume, listClusterVolumes } from '../../../node/volumes/exports.ts';
-import { isGood } from '../model/backup.ts';
+import { type Backup, describeAge, isGood, type StoredVolume } from '../model/backup.ts';
+import type { RunningCluster } from '../model/context.ts';
 import {
   claimKey,
   isCopy,
@@ -11,41 +12,35 @@ import {
   selectedNamespaces,
   type VolumeSource,
 } from '../model/request.ts';
-import { type Catalog, chooseBackups, shortId, type VolumeEntry } from '../repository/catalog.ts';
-import { type ClusterContext, listCatalogs } from '../repository/context.ts';
-import { describeAge } from '../repository/describe.ts';
-import { restoreOn } from '../repository/node-access.ts';
-import { objectsOf } from '../repository/read-backup.ts';
 import { withoutVolumes } from './left-out.ts';
 import { restoreSelection } from './restore.ts';
 
 export type PartOptions = Pick<
   RestoreRequest,
   'toNamespace' | 'toClaim' | 'toNode' | 'overwrite' | 'dryRun' | 'isDataLost'
-> & {
-  /** The ID, or its start. */
-  readonly backup?: string;
-};
+>;
 
 export const isBound = ({ status }: ClusterVolume['object']): boolean =>
   !!status && 'phase' in status && status.phase === 'Bound';
 
-/** Without an ID, it takes the newest backup that has the selection. */
-export async function restorePart(context: ClusterContext, selection: Selection, options: PartOptions): Promise<void> {
-  const all = await listCatalogs(context);
-  const candidates = chooseBackups(all, options.backup, context);
+/** Takes the first of the candidates that has the selection. */
+export async function restorePart(
+  context: RunningCluster,
+  candidates: readonly Backup[],
+  selection: Selection,
+  options: PartOptions,
+): Promise<void> {
   const backup = (await findBackup(context, candidates, selection)) ?? candidates[0];
-  if (options.backup === undefined && all.some(({ cluster, isExpired }) => !isExpired && cluster !== backup.cluster))
-    context.progress.say('The repository also has backups of another cluster, which only --backup ID selects.');
+  if (!backup) throw new Error('there is no backup');
   const good = isGood(backup) ? undefined : candidates.find(isGood);
   if (good)
     context.progress.say(
-      `The backup ${shortId(backup.id)} is incomplete or inconsistent. The last good one is ${shortId(good.id)}, from ${good.startedAt}.`,
+      `The backup ${backup.name} is incomplete or inconsistent. The last good one is ${good.name}, from ${good.startedAt}.`,
     );
   await restoreFrom(context, backup, backup.volumes, selection, options);
 }
 
-async function findBackup(context: ClusterContext, candidates: readonly Catalog[], selection: Selection) {
+async function findBackup(context: RunningCluster, candidates: readonly Backup[], selection: Selection) {
   if (candidates.length === 1) return undefined;
   if ('claim' in selection) {
     const key = claimKey({ ...selection, name: selection.claim });
@@ -53,20 +48,20 @@ async function findBackup(context: ClusterContext, candidates: readonly Catalog[
   }
   for (const candidate of candidates) {
     const wanted = new Set(selectedNamespaces(selection));
-    for await (const { kind, apiVersion, metadata } of objectsOf(context, candidate)) {
+    for await (const { kind, apiVersion, metadata } of candidate.objects()) {
       const fields = new Fields(metadata);
       // One that was being deleted has lost objects already.
       if (kind === 'Namespace' && apiVersion === 'v1' && !fields.has('deletionTimestamp'))
         wanted.delete(fields.string('name'));
       if (wanted.size === 0) return candidate;
     }
-    context.progress.say(`The backup ${shortId(candidate.id)} lacks the namespace ${[...wanted].join(', ')}.`);
+    context.progress.say(`The backup ${candidate.name} lacks the namespace ${[...wanted].join(', ')}.`);
   }
   return undefined;
 }
 
 /** The claims that opted out and are restored without data. A retained volume is attached again instead. */
-async function emptyClaims(context: ClusterContext, backup: Catalog, selection: Selection, options: PartOptions) {
+async function emptyClaims(context: RunningCluster, backup: Backup, selection: Selection, options: PartOptions) {
   if (!('namespaces' in selection)) return [];
   const { namespaces } = selection;
   const present = isCopy({ ...options, selection }) ? [] : await listClusterVolumes(context.client);
@@ -83,9 +78,9 @@ async function emptyClaims(context: ClusterContext, backup: Catalog, selection: 
 }
 
 export async function restoreFrom(
-  context: ClusterContext,
-  backup: Catalog,
-  entries: readonly VolumeEntry[],
+  context: RunningCluster,
+  backup: Backup,
+  entries: readonly StoredVolume[],
   selection: Selection,
   options: PartOptions,
 ): Promise<void> {
@@ -95,7 +90,7 @@ export async function restoreFrom(
   const volumes: VolumeSource = {
     describe(claim) {
       const entry = byClaim.get(claimKey(claim));
-      if (!entry) return { missing: `the backup ${shortId(backup.id)} has no copy of its volume` };
+      if (!entry) return { missing: `the backup ${backup.name} has no copy of its volume` };
       return {
         takenAt: entry.takenAt,
         isInconsistent: !entry.isConsistent,
@@ -105,17 +100,17 @@ export async function restoreFrom(
     async fill(claim, { node, directory, workspace }) {
       const entry = byClaim.get(claimKey(claim));
       if (!entry) throw new Error(`the backup has no data for ${claimKey(claim)}`);
-      const kept = await restoreOn(context, node, directory, entry, workspace);
+      const kept = await entry.send(context, { node, directory, workspace });
       say(
         `${workspace ? 'Fetched' : 'Restored'} the data of ${claimKey(claim)} on node ${node}, from ${describeAge(entry.takenAt, clock.now())}.`,
       );
       return { kept };
     },
   };
-  say(`Using the backup ${shortId(backup.id)} from ${describeAge(backup.startedAt, clock.now())}.`);
+  say(`Using the backup ${backup.name} from ${describeAge(backup.startedAt, clock.now())}.`);
   const empty = await emptyClaims(context, backup, selection, options);
   for (const claim of empty) say(`The claim ${claim} opted out of backups: if it is created, its volume is empty.`);
-  const objects = () => withoutVolumes(objectsOf(context, backup), new Set(empty));
+  const objects = () => withoutVolumes(backup.objects(), new Set(empty));
   const {
     created,
     replaced,

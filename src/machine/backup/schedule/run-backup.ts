@@ -9,6 +9,7 @@ import {
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import { DEFAULT_KEEP, DEFAULT_SCHEDULE, parseBackupSchedule } from '../../settings/server/backup-values.ts';
 import type { Exec } from '../capture/hooks.ts';
+import { TAKEOVER_MS, withRepositoryLock } from '../model/lock.ts';
 import { backupsOf, shortId } from '../repository/catalog.ts';
 import { type ClusterContext, listCatalogs } from '../repository/context.ts';
 import { describeSize } from '../repository/describe.ts';
@@ -18,7 +19,6 @@ import { readBack } from '../repository/read-back.ts';
 import { despiteStaleLocks } from '../repository/stale-locks.ts';
 import { takeBackup } from '../repository/take-backup.ts';
 import { isMissing } from '../repository/target.ts';
-import { TAKEOVER_MS, withRepositoryLock } from './lock.ts';
 import { maxAgeSeconds, nextBackupAt } from './timing.ts';
 
 /** With `ifDue` it may do nothing, and a failure is only recorded. */

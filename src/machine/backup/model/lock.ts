@@ -1,9 +1,10 @@
-// One command at a time writes to the repository, on whichever server it runs.
+// One command at a time takes, deletes or restores a backup, on whichever server it runs.
 import { hostname } from 'node:os';
 import { isWriteRace } from '../../../kube/api/machinery/errors.ts';
 import { LeaseLock } from '../../../kube/client/lease.ts';
 import { within } from '../../../lib/async/hedge.ts';
-import type { ClusterContext } from '../repository/context.ts';
+import type { Progress } from '../../../lib/progress.ts';
+import type { RunningCluster } from './context.ts';
 
 const LEASE_MS = 30_000;
 const RENEW_MS = 5000;
@@ -11,7 +12,7 @@ const RETRY_MS = 2000;
 
 /** Waits for the turn, up to `waitMs`; undefined if it did not come. The signal that `work` gets ends with the Lease. */
 export async function withRepositoryLock<T>(
-  context: ClusterContext,
+  context: Pick<RunningCluster, 'client' | 'clock' | 'signal'> & { readonly progress: Pick<Progress, 'say'> },
   waitMs: number,
   work: (signal: AbortSignal) => Promise<T>,
 ): Promise<T | undefined> {
@@ -31,7 +32,10 @@ export async function withRepositoryLock<T>(
       (error: unknown) => (isWriteRace(error) ? false : Promise.reject(error)),
     );
   for (let waited = 0; !(await isOurs()); waited += RETRY_MS) {
-    if (waited === 0) progress.say('Waiting for another backup command to end.');
+    if (waited === 0)
+      progress.say(
+        'Waiting for another backup or restore to end; the Lease kube-system/skiff-backup names its machine and process.',
+      );
     if (waited >= waitMs) return undefined;
     await clock.sleep(RETRY_MS, signal);
     signal?.throwIfAborted();
