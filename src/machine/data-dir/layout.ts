@@ -50,7 +50,7 @@ const coreLayout: readonly LayoutEntry[] = [
   directory('builds', 'up', file('selected.json', 'up'), tree(BUILD_DIR)),
   // worker-dirs.ts decides which of its children are Skiff's.
   directory('nodes', undefined),
-  file(/(store|shared-flags|manifests-report)\.json/, 'server'),
+  file(/(store|shared-flags|manifests-report|last-restore)\.json/, 'server'),
   file(/floating-server|crash-marker|quarantine\.json/, 'server'),
   file(/(admin|node|kube-proxy)\.kubeconfig/, 'server'),
   directory('db', 'server', file(/(data|lock)\.mdb|reader-\d+/, 'server'), tree(/\.rollback|\.build-\w{6}/, 'server')),

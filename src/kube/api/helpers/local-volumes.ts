@@ -10,6 +10,8 @@ export const HOLD_ANNOTATION = 'skiff.dev/volume-hold';
 export const HOLD_FOR_RESTORE = 'being restored from a backup';
 /** The node has the restored data, so a backup may take it from there. */
 export const HOLD_FOR_REPLICAS = 'restored, and waiting for pods with old data in its namespace to stop';
+/** Beside a restore's hold: what it waits for, and the remedy. */
+export const WAIT_ANNOTATION = 'skiff.dev/volume-wait';
 export const moveHold = (to: string): string => `being moved to node ${to}`;
 /** Names the node that still has a copy from before a move. */
 export const MOVED_FROM_ANNOTATION = 'skiff.dev/volume-moved-from';
@@ -17,6 +19,7 @@ export const MOVED_FROM_ANNOTATION = 'skiff.dev/volume-moved-from';
 export const COPIED_TO_ANNOTATION = 'skiff.dev/volume-copied-to';
 
 export const holdOf = ({ metadata }: KubeObject): string | undefined => metadata.annotations?.[HOLD_ANNOTATION];
+export const waitOf = ({ metadata }: KubeObject): string | undefined => metadata.annotations?.[WAIT_ANNOTATION];
 
 /** The name of a volume's directory in DATA_DIR/volumes; undefined for the volumes of other provisioners. */
 export const volumeDirectoryOf = (volume: PersistentVolume): string | undefined =>

@@ -25,6 +25,8 @@ export interface VolumeCopy extends VolumePlace {
 export interface StoredVolume extends VolumeCopy {
   /** Creates `scratch`/DIRECTORY on this machine, and syncs it. `scratch` belongs to `volumes`. */
   load(volumes: VolumeDirectory, scratch: string): Promise<void>;
+  /** Only if the source has it as one stream of `exportVolume`, which needs neither root nor an image's whole size. */
+  readonly exported?: () => AsyncIterable<Buffer>;
   /**
    * Stages the data as `directory` in a node's workspace. Without a workspace it installs the data, and returns where the
    * node keeps what that replaced.
