@@ -25,7 +25,10 @@ const within = (command: Command, titles: readonly string[]) =>
 
 const table = all(createProgram());
 const leaves = table.filter(({ commands }) => commands.length === 0);
-const onCluster = leaves.filter((command) => option(command, 'data-dir'));
+/** `backup FILE` acts by itself, beside its subcommands. */
+const onCluster = [...leaves, ...table.filter((command) => titleOf(command) === 'backup')].filter((command) =>
+  option(command, 'data-dir'),
+);
 const CREATING = ['up', 'restore', 'service install', 'server', 'agent'];
 const onExisting = onCluster.filter((command) => !within(command, CREATING));
 /** The --name of `compose run` is Docker's. */

@@ -1,10 +1,11 @@
 import { Command } from 'commander';
 import { addons } from '../../addons/catalog.ts';
 import { addAddonCommands } from './addon-commands.ts';
+import { backupCommand, backupsCommand } from './backup/command.ts';
+import { restoreCommand } from './backup/restore.ts';
+import { saveCommand } from './backup/save.ts';
 import { addonCommand } from './commands/addon.ts';
 import { agentCommand } from './commands/agent.ts';
-import { backupCommand, restoreCommand, saveCommand } from './commands/backup.ts';
-import { backupsCommand } from './commands/backups.ts';
 import { certsCommand } from './commands/certs.ts';
 import { addCompletionCommands } from './commands/completion.ts';
 import { configCommand } from './commands/config.ts';
@@ -91,7 +92,6 @@ First steps:
       kubeconfigCommand(),
       certsCommand(),
       secretsEncryptCommand(),
-      backupsCommand(),
       backupCommand(),
       restoreCommand(),
       saveCommand(),
@@ -108,6 +108,7 @@ First steps:
     for (const command of commands) program.addCommand(command);
     if (heading === ADDON_GROUP) addAddonCommands(program, addons);
   }
+  program.addCommand(backupsCommand(), { hidden: true });
   program.addCommand(driverCommand(), { hidden: true });
   program.addCommand(followCommand(), { hidden: true });
   addClusterSelection(program);

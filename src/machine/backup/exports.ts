@@ -9,7 +9,6 @@ export {
 } from './archive/age-keys.ts';
 export { type AddEntry, type Entry, fileChunks, fileEntry } from './archive/archive.ts';
 export {
-  type CommandOptions,
   explainFailure,
   openStoreSnapshot,
   prepareDirectory,
@@ -44,3 +43,4 @@ export { runBackupCommand, startRepositorySchedule } from './schedule/repository
 export const loadBackupCommands = () => import('./commands/commands.ts');
 export const loadImport = () => import('./import/import-cluster.ts');
 export const loadImportRegistries = () => import('./import/registries/install.ts');
+export type { BaseContext } from './model/context.ts';

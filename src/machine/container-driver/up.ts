@@ -126,6 +126,23 @@ export async function up(
   return 0;
 }
 
+/** Runs `work` while the container runs. A stopped cluster stays stopped. `variables` are those of its proxy. */
+export async function withContainer<T>(
+  request: DriverRequest,
+  work: (cluster: DriverCluster, variables?: NodeJS.ProcessEnv) => Promise<T>,
+): Promise<T> {
+  const plan = await planCluster(request);
+  if (isActive(plan.container)) return work(plan.cluster);
+  const storeProxy = await prepareProxy(plan.cluster, plan.container, plan.stored ? {} : process.env, request.progress);
+  const cluster = await start(request, plan);
+  try {
+    storeProxy();
+    return await work(cluster, await proxyForNode(cluster, request.progress));
+  } finally {
+    await cluster.engine.run(['stop', cluster.record.container]);
+  }
+}
+
 /** Runs an `up` that only prints, in the running container. Returns the exit code. */
 export async function preview(
   request: DriverRequest,

@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { UsageError } from '../../../kube/component-base/cli/usage-error.ts';
+import { checkSavedFile } from '../backup/save.ts';
 import { givenMachineFlag } from '../flags/machine.ts';
-import { checkSavedFile } from './backup.ts';
 
 /** The value of `up --from`. */
 export function savedClusterFile(command: Command): string | undefined {

@@ -20,6 +20,7 @@ import {
 import { readDriverRecord } from '../../../machine/data-dir/driver-record.ts';
 import { formatStatus } from '../../../machine/host/exports.ts';
 import type { StopFlags } from '../flags/stop.ts';
+import { runBackupCommand } from './backups.ts';
 import { commandLine } from './command-line.ts';
 import { loadImages, writeArchive } from './files.ts';
 
@@ -46,7 +47,8 @@ const ownActions: Readonly<Record<string, Action>> = {
     return report.healthy ? 0 : 1;
   },
   save: writeArchive,
-  backup: writeArchive,
+  backup: runBackupCommand,
+  backups: runBackupCommand,
   diagnostics: writeArchive,
   'image load': loadImages,
   'certs rotate': replaceCertificates,
@@ -66,7 +68,7 @@ export async function runAction(name: string, route: 'node' | 'volume' | 'own', 
   const record = readDriverRecord(dataDir);
   if (!record) throw new Error(`No permission to read ${dataDir}: run this as its owner.`);
   const cluster = driverCluster(dataDir, record);
-  const own = ownActions[name];
+  const own = ownActions[name] ?? ownActions[name.replace(/ .*/, '')];
   if (own) return own(cluster, command);
   const target = await (route === 'volume' ? volumeTarget(cluster, consoleProgress()) : runningTarget(cluster));
   const input = name === 'node exec' && !process.stdin.isTTY ? 0 : undefined;

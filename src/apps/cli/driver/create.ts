@@ -29,6 +29,7 @@ import { loadHostPreflight } from '../../../machine/host/exports.ts';
 import { overrideFlags } from '../../../machine/settings/model/flags.ts';
 import { mapFlagPaths } from '../../../machine/settings/table.ts';
 import { SettingValues } from '../../../machine/settings/values.ts';
+import { restoresAll } from '../backup/restore.ts';
 import { declaredMode } from '../commands/up-declared.ts';
 import { readUpFlags } from '../commands/up-flags.ts';
 import { savedClusterFile } from '../commands/up-from.ts';
@@ -166,10 +167,13 @@ export async function up(command: Command): Promise<number | undefined> {
 /** On Linux anybody can restore a control plane, so only --driver makes a new cluster one of the container driver. */
 export async function restore(command: Command): Promise<number | undefined> {
   const { dataDir, name, verifyOnly } = command.opts<{ dataDir: string; name?: string; verifyOnly?: boolean }>();
-  const request = verifyOnly
-    ? undefined
-    : await choose(dataDir, name, readDriverFlags(command), process.platform === 'linux');
-  if (request !== 'simulated') return request && (await import('./files.ts')).restore(request, command);
+  // Only a restore of everything creates a cluster. The others report that there is none.
+  const hasNoCluster = !restoresAll(command) && !existsSync(dataDir);
+  const request =
+    verifyOnly || hasNoCluster
+      ? undefined
+      : await choose(dataDir, name, readDriverFlags(command), process.platform === 'linux');
+  if (request !== 'simulated') return request && (await import('./backups.ts')).restore(request, command);
   if (command.getOptionValue('driver') && !isSimulatedCluster(dataDir))
     throw new UsageError('Leave out --driver simulated: a restored cluster is simulated if the original was.');
   return undefined;

@@ -42,7 +42,8 @@ import {
   withImageArchive,
 } from '../../../machine/container-driver/exports.ts';
 import { resolveSymlinks } from '../../../machine/data-dir/files.ts';
-import { checkBackupFile, checkSavedFile } from '../commands/backup.ts';
+import { checkBackupFile } from '../backup/flags.ts';
+import { checkSavedFile } from '../backup/save.ts';
 import { readLoadArguments } from '../commands/image.ts';
 import { commandLine } from './command-line.ts';
 
@@ -68,13 +69,20 @@ function printAs(
   return code;
 }
 
+/** The exit code of `with-output` in image/skiff-node after a backup that is written but not good. */
+const FAILED_WITH_OUTPUT = 3;
+
+export const DRIVER_FLAGS = ['driver', 'image', 'base-image', 'mount', 'publish'];
+export const NOT_RESTORED =
+  'Not restored: --registry, --secure-port, --publish and --mount. Pass them to "skiff up" again.';
+
 /** The keys stay on the host, which encrypts and decrypts: a stopped cluster shares no files with it. */
 const KEY_FLAGS = ['recipient', 'recipients-file', 'passphrase-file', 'identity'];
 
 /** `backup`, `save` and `diagnostics`. The file appears complete or not at all, and belongs to the user. */
 export async function writeArchive(cluster: DriverCluster, command: Command): Promise<number> {
   const [given = ''] = command.args;
-  const isBackup = command.name() === 'backup';
+  const isBackup = ['backup', 'create'].includes(command.name());
   const isSave = command.name() === 'save';
   if (isSave) checkSavedFile(given);
   const toOutput = isBackup && given === STDIO;
@@ -104,20 +112,23 @@ export async function writeArchive(cluster: DriverCluster, command: Command): Pr
     output: (plain ?? output)?.fd,
     errors: 'capture',
   });
-  if (code === 0 && keys && plain) {
+  const isWritten = code === 0 || code === FAILED_WITH_OUTPUT;
+  if (isWritten && keys && plain) {
     const { chunks } = await encrypt(fileChunks(plain), keys, withVolumes);
     await (output ? writeFile(output, chunks) : pipeline(chunks, process.stdout, { end: false }));
   }
   await output?.sync();
   await output?.close();
-  const isPartial = stderr.includes(PARTIAL_WARNING);
+  // The node image of an earlier release exits with 0.
+  const isPartial = code === FAILED_WITH_OUTPUT || stderr.includes(PARTIAL_WARNING);
   const replaced =
-    code === 0 && output && (await installBackup(temporary, file, { hadVolumes, withVolumes, isPartial }));
+    isWritten && output && (await installBackup(temporary, file, { hadVolumes, withVolumes, isPartial }));
   const text = (keys ? stderr.replace(UNENCRYPTED_NOTE, ENCRYPTED_NOTE) : stderr) + (replaced ? `${replaced}\n` : '');
-  return printAs(file, scratch, { code, stderr: text }, isPartial ? process.stderr : messages);
+  return printAs(file, scratch, { code: isPartial ? 1 : code, stderr: text }, isPartial ? process.stderr : messages);
 }
 
-export async function restore(request: DriverRequest, command: Command): Promise<number> {
+/** `restore FILE` and `backup verify FILE`. */
+export async function readArchive(request: DriverRequest, command: Command): Promise<number> {
   const [file = ''] = command.args;
   checkBackupFile(file, process.stdin);
   const keys = await readDecryptionKeys(command.opts<DecryptionFlags>());
@@ -131,12 +142,11 @@ export async function restore(request: DriverRequest, command: Command): Promise
     await ensureVolume(plan.cluster);
   });
   const scratch = scratchPath();
-  const omit = ['driver', 'image', 'base-image', 'mount', 'publish', ...KEY_FLAGS];
+  const omit = [...DRIVER_FLAGS, ...KEY_FLAGS];
   const args = commandLine(command, { omit, path: (path) => sharedPath(plan.cluster, path), operands: [scratch] });
   const result = await execInNode(plan.cluster, target, ['with-input', scratch, ...args], { input, errors: 'capture' });
   const code = printAs(file === STDIO ? 'standard input' : file, scratch, result, process.stdout);
-  if (code === 0 && !plan.stored)
-    console.log('Not restored: --registry, --secure-port, --publish and --mount. Pass them to "skiff up" again.');
+  if (code === 0 && !plan.stored) console.log(NOT_RESTORED);
   return code;
 }
 

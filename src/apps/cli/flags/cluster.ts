@@ -16,7 +16,7 @@ const GROUP = 'Cluster selection:';
 const CREATING = ['up', 'restore', 'service install', 'server', 'agent'];
 
 /** These connect to registries, download sites or storage. */
-const REACHING_OUT = ['addon', 'backups', 'compose', 'dashboard', 'driver', 'image', 'package'];
+const REACHING_OUT = ['addon', 'backup', 'backups', 'compose', 'dashboard', 'driver', 'image', 'package', 'restore'];
 
 interface Selection {
   /** Whether the action uses the context's credentials. Otherwise it needs the cluster's data directory. */
@@ -103,6 +103,8 @@ function addSelectors(command: Command): () => Promise<void> {
   const contexts = selection ? valuesOf(command, `${selection.prefix}context`) : [];
   const files = selection ? valuesOf(command, `${selection.prefix}kubeconfig`) : [];
   if (!hasOwnName) for (const flag of ['data-dir', 'name']) findOption(command, flag)?.helpGroup(GROUP);
+  if (findOption(command, 'data-dir')?.hidden)
+    for (const flag of ['name', 'context', 'kubeconfig']) findOption(command, flag)?.hideHelp();
 
   return async () => {
     // The --name of `compose run` is a container's.

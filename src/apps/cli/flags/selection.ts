@@ -1,4 +1,4 @@
-// What `skiff backups restore` and `skiff import` select, and where they put it.
+// What `skiff restore` and `skiff import` select, and where they put it.
 import type { Command } from 'commander';
 import { UsageError } from '../../../kube/component-base/cli/usage-error.ts';
 import { listOption } from '../../../kube/component-base/cli/values.ts';

@@ -1,12 +1,13 @@
-// The part of `skiff backups setup` that comes before the settings: the password and the repository.
+// The part of `skiff backup setup` that comes before the settings: the password and the repository.
 import { randomBytes } from 'node:crypto';
-import { existsSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { chownSync, existsSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
 import { fsyncPath } from '../../../lib/fs/fsync.ts';
 import { isWithin } from '../../../lib/fs/mount-table.ts';
 import { findProgram } from '../../../lib/process/find-program.ts';
 import { requireProgram } from '../../../node/volumes/exports.ts';
+import { driverHost } from '../../data-dir/driver-host.ts';
 import { resolveSymlinks } from '../../data-dir/files.ts';
 import { noClusterError } from '../../data-dir/no-cluster.ts';
 import { readSettings } from '../../data-dir/settings.ts';
@@ -15,7 +16,7 @@ import { usesEtcd } from '../../state-checks/open-etcd.ts';
 import { readStoreRecord } from '../../state-checks/store-record.ts';
 import type { BaseContext } from '../model/context.ts';
 import type { RepositoryFlags } from './config.ts';
-import { openTarget } from './context.ts';
+import { openTarget, serverFlags, storedFlags } from './context.ts';
 
 export function requireManagedServer({ paths }: Pick<BaseContext, 'paths'>): void {
   if (!existsSync(paths.dataDir)) throw noClusterError(paths);
@@ -35,24 +36,37 @@ export function requireOutside(paths: BaseContext['paths'], repository: string):
     );
 }
 
-export async function prepareRepository(
-  base: BaseContext,
-  flags: RepositoryFlags & { backupRepository: string; backupPasswordFile: string },
-): Promise<void> {
+/** The cluster's settings stand in for those that `given` lacks. */
+export async function prepareRepository(base: BaseContext, given: RepositoryFlags): Promise<void> {
   const { paths, progress } = base;
-  const { backupPasswordFile: passwordFile } = flags;
   requireManagedServer(base);
+  const started = serverFlags(paths);
+  const stored = started.backupRepository ? started : storedFlags(paths);
+  const { backupRepository = stored.backupRepository, backupPasswordFile: passwordFile = stored.backupPasswordFile } =
+    given;
+  if (!backupRepository || !passwordFile)
+    throw new ConfigurationError('the cluster has no backup repository yet: name one, and its --password-file');
+  // A schedule must be changeable while its target is away.
+  if (!Object.values(given).some(Boolean)) return;
   requireProgram('restic');
-  const { text, s3 } = parseLocation(flags.backupRepository);
+  const { text, s3 } = parseLocation(backupRepository);
+  const flags = {
+    backupRepository,
+    backupPasswordFile: passwordFile,
+    backupCredentialsFile: given.backupCredentialsFile ?? (s3 && stored.backupCredentialsFile),
+    backupCaFile: given.backupCaFile ?? (s3 && stored.backupCaFile),
+  };
   const dir = s3 ? undefined : resolveSymlinks(text);
   requireOutside(paths, text);
   if (dir && isWithin(dir, resolveSymlinks(passwordFile)))
     throw new ConfigurationError(
       `${passwordFile} is in the repository that it protects: choose another --password-file`,
     );
-  const isNew = !existsSync(passwordFile);
+  const isNew = given.backupPasswordFile !== undefined && !existsSync(passwordFile);
   if (isNew) {
     writeFileSync(passwordFile, `${randomBytes(24).toString('base64url')}\n`, { flag: 'wx', mode: 0o600, flush: true });
+    // The user of the container driver is not root, and must be able to copy the file.
+    if (driverHost()) chownSync(passwordFile, statSync(dirname(passwordFile)).uid, -1);
     fsyncPath(dirname(passwordFile));
   }
   await progress
@@ -77,6 +91,6 @@ export async function prepareRepository(
     progress.say(`Warning: ${text} is on the cluster's own disk, and would be lost with it.`);
   if (dir && usesEtcd(readStoreRecord(paths.dataDir) ?? {}))
     progress.say(`Any server may take a backup, so mount ${text} on all of them.`);
-  if (!findProgram('rclone'))
+  if (!findProgram('rclone') && !driverHost())
     progress.say('Servers also need rclone once other machines have volumes: apt-get install rclone');
 }

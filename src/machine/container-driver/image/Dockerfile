@@ -7,7 +7,7 @@ FROM ${BASE_IMAGE}
 RUN apt-get update \
   && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends \
     buildah ca-certificates conntrack containerd containernetworking-plugins docker-registry e2fsprogs haproxy iproute2 iptables \
-    mount netavark nftables procps runc tini util-linux wireguard-go wireguard-tools \
+    mount netavark nftables procps restic runc tini util-linux wireguard-go wireguard-tools \
   && rm -rf /var/lib/apt/lists/*
 
 WORKDIR /usr/lib/skiff

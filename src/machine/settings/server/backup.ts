@@ -1,3 +1,4 @@
+import { isAbsolute } from 'node:path';
 import { UsageError } from '../../../kube/component-base/cli/usage-error.ts';
 import { section } from '../model/setting.ts';
 import { count, dir, file, repeated, type SettingType, text, wait } from '../model/types.ts';
@@ -22,8 +23,12 @@ const checkedBy = (check: (value: string) => unknown, value: string): SettingTyp
 
 export const backupSettings = section('Scheduled backups:', 'cluster', {
   'backup-repository': {
-    type: checkedBy(parseLocation, 'place'),
-    help: 'Directory or S3 URL for backups of objects and volumes; see "skiff backups setup"',
+    type: {
+      ...checkedBy(parseLocation, 'place'),
+      names: 'dir',
+      mapPaths: (value, map) => (isAbsolute(value) ? map(value) : value),
+    },
+    help: 'Directory or S3 URL for backups of objects and volumes; see "skiff backup setup"',
     upHeading: 'Backups:',
   },
   'backup-password-file': { type: file, isSecret: true, help: "The repository's password", upHeading: 'Backups:' },

@@ -1,0 +1,77 @@
+import { Command } from 'commander';
+import { UsageError } from '../../../kube/component-base/cli/usage-error.ts';
+import { loadBackupCommands } from '../../../machine/backup/exports.ts';
+import { clusterPaths } from '../../../machine/data-dir/paths.ts';
+import { addFileFlags, type CreateFlags, createCommand, ifDueOption, takeBackup, writeFile } from './create.ts';
+import { clusterCommand, type Flags, refuseFlags } from './flags.ts';
+import { restoreSubcommand } from './restore.ts';
+import { removeSettings, setupCommand } from './setup.ts';
+import { deleteCommand, listCommand, prune, verifyCommand } from './stored.ts';
+
+const EXAMPLES = `
+Examples:
+  skiff backup setup /mnt/nas/skiff --password-file backup.password
+  skiff backup create
+  skiff backup create cluster.tar.gz
+
+To bring a backup back, see "skiff restore".`;
+
+/** These verbs of "skiff backups" and Velero must not become files with the cluster's keys. */
+const MEANT: ReadonlyMap<string, string> = new Map([
+  ['run', 'backup create'],
+  ['get', 'backup list'],
+  ['prune', 'backup delete'],
+  ['disable', 'backup setup --schedule off'],
+  ['restore', 'restore'],
+]);
+
+function notAVerb(file: string): string {
+  const meant = MEANT.get(file);
+  if (!meant) return file;
+  throw new UsageError(`"${file}" is not a command. Use "skiff ${meant}", or write ./${file} for a file of that name.`);
+}
+
+export function backupCommand(): Command {
+  const backup = clusterCommand('backup', 'Back up the objects, keys and volumes, on a schedule or to a file')
+    .usage('[command]')
+    .enablePositionalOptions()
+    .addHelpText('after', EXAMPLES);
+  for (const make of [setupCommand, createCommand, listCommand, verifyCommand, deleteCommand])
+    backup.addCommand(make());
+  // "skiff backup FILE" is the released spelling of "create FILE --no-volumes".
+  addFileFlags(backup.argument('[file]', '', notAVerb).option('--volumes'));
+  for (const option of backup.options) option.hideHelp();
+  return backup
+    .hook('preSubcommand', () =>
+      refuseFlags(
+        backup,
+        backup.options.map((option) => option.name()),
+        'goes after the subcommand. For a file with the name of a subcommand, start with "./"',
+      ),
+    )
+    .action((file: string | undefined, flags: CreateFlags) =>
+      file === undefined ? backup.help({ error: true }) : writeFile(file, flags),
+    );
+}
+
+/** The spellings of 0.3.0. */
+export function backupsCommand(): Command {
+  const backups = new Command('backups').description('An earlier spelling of "skiff backup" and "skiff restore"');
+  for (const make of [setupCommand, listCommand, verifyCommand, deleteCommand, restoreSubcommand])
+    backups.addCommand(make());
+  return backups
+    .addCommand(clusterCommand('run', 'Take a backup now').addOption(ifDueOption()).action(takeBackup))
+    .addCommand(
+      clusterCommand('prune', 'Delete the backups that the retention does not keep').action((flags: Flags) =>
+        prune([], flags),
+      ),
+    )
+    .addCommand(
+      clusterCommand('disable', 'Remove the settings of the repository, which stays').action(
+        async ({ dataDir }: Flags, command: Command) => {
+          (await loadBackupCommands()).requireManagedServer({ paths: clusterPaths(dataDir) });
+          await removeSettings(command);
+        },
+      ),
+    );
+}

@@ -1,0 +1,92 @@
+import { existsSync } from 'node:fs';
+import { type Command, Option } from 'commander';
+import { UsageError } from '../../../kube/component-base/cli/usage-error.ts';
+import { loadBackupRestore } from '../../../machine/backup/exports.ts';
+import { noClusterError } from '../../../machine/data-dir/no-cluster.ts';
+import { clusterPaths } from '../../../machine/data-dir/paths.ts';
+import type { EtcdFlags } from '../../../machine/state-checks/open-etcd.ts';
+import { addDriverFlags } from '../flags/driver.ts';
+import { addSelectionFlags, type SelectionFlags, selectionOf } from '../flags/selection.ts';
+import {
+  addEtcdLocation,
+  addSourceFlags,
+  checkEtcdFlags,
+  checkSource,
+  clusterCommand,
+  type Flags,
+  refuseFlags,
+} from './flags.ts';
+import { interruptibly, withTarget } from './run.ts';
+
+interface RestoreFlags extends Flags, EtcdFlags, SelectionFlags {
+  readonly backup?: string;
+  readonly lostNode?: string;
+  readonly missing?: boolean;
+  readonly all?: boolean;
+}
+
+const EXAMPLES = `
+Examples:
+  skiff restore --namespace shop --overwrite
+  skiff restore --missing
+  skiff restore --all --repository /mnt/nas/skiff --password-file backup.password
+  skiff restore cluster.tar.gz
+
+To restore from another running cluster, see "skiff import".`;
+const SELECTED = ['namespace', 'claim', 'toNamespace', 'toClaim', 'overwrite'];
+const PART = ['namespace', 'claim', 'lostNode', 'missing', 'toNamespace', 'toClaim', 'toNode'];
+
+export function restoreCommand(): Command {
+  const command = restoreSubcommand().addOption(new Option('--verify-only').conflicts(PART).hideHelp());
+  return addDriverFlags(command, 'native on Linux, else an engine').addHelpText('after', EXAMPLES);
+}
+
+export function restoreSubcommand(): Command {
+  const command = clusterCommand('restore', 'Restore a claim, namespaces, lost volumes, or everything')
+    .argument('[file]', `A backup in a file, or "-" for standard input (default: the cluster's repository)`)
+    .option('--backup <id>', 'Default: the newest good one that has what you select');
+  addSelectionFlags(command, 'Restore')
+    .addOption(new Option('--missing', 'Restore the volumes that have no data').conflicts(SELECTED))
+    .addOption(new Option('--lost-node <name>', 'The same for one node').conflicts(SELECTED).hideHelp())
+    .addOption(
+      new Option('--all', 'Restore everything into a new or stopped cluster (default for a file)').conflicts(PART),
+    )
+    .addOption(new Option('--embedded', 'With --all: move from etcd to the embedded store').conflicts('etcdServers'));
+  return addEtcdLocation(addSourceFlags(command), 'With --all, restore into etcd:').action(restore);
+}
+
+/** Whether the command replaces the cluster, which may therefore be new or stopped. */
+export const restoresAll = (command: Command): boolean =>
+  command.getOptionValue('all') === true ||
+  (command.args.length > 0 && PART.every((key) => command.getOptionValue(key) === undefined));
+
+async function restore(file: string | undefined, flags: RestoreFlags, command: Command): Promise<void> {
+  checkEtcdFlags(flags);
+  checkSource(command, file);
+  if (restoresAll(command)) return restoreAll(file, flags);
+  if (!existsSync(flags.dataDir)) throw noClusterError(clusterPaths(flags.dataDir));
+  refuseFlags(command, ['embedded', 'etcd-servers', 'driver'], 'needs --all');
+  const selection = selectionOf(flags);
+  if (!selection && !flags.missing && flags.lostNode === undefined)
+    throw new UsageError('select what to restore with --namespace, --missing or --all');
+  if (file !== undefined) throw new UsageError('a file is restored whole');
+  await withTarget(flags, (commands, context) =>
+    commands.withCluster(context, async (cluster) => {
+      const candidates = await commands.candidatesFor(cluster, flags.backup);
+      await (selection
+        ? commands.restorePart(cluster, candidates, selection, flags)
+        : commands.restoreMissing(cluster, candidates, flags.lostNode, flags));
+    }),
+  );
+}
+
+async function restoreAll(file: string | undefined, flags: RestoreFlags): Promise<void> {
+  if (flags.dryRun) throw new UsageError('--dry-run needs --namespace or --missing');
+  if (file !== undefined)
+    return interruptibly(flags.dataDir, async (base) =>
+      (await loadBackupRestore()).restore({ ...flags, ...base, file }),
+    );
+  if (!existsSync(flags.dataDir) && !flags.repository)
+    throw new UsageError('on a new machine, --all needs a file, or --repository and --password-file');
+  await withTarget(flags, (commands, context) => commands.rebuild(context, flags));
+}

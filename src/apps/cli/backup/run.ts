@@ -1,0 +1,43 @@
+import { consoleProgress } from '../../../kube/component-base/cli/progress.ts';
+import { realClock } from '../../../lib/async/clock.ts';
+import { isErrno } from '../../../lib/errors/errno.ts';
+import { messageOf } from '../../../lib/errors/message-of.ts';
+import { type BaseContext, loadBackupCommands } from '../../../machine/backup/exports.ts';
+import { clusterPaths } from '../../../machine/data-dir/paths.ts';
+import { type Flags, repositoryFlags } from './flags.ts';
+
+type Commands = Awaited<ReturnType<typeof loadBackupCommands>>;
+type Context = ReturnType<Commands['openTarget']>;
+
+/** The first SIGINT or SIGTERM lets the command run the pods' hooks and remove its files; a second one ends it at once. */
+export async function interruptibly(
+  dataDir: string,
+  work: (base: BaseContext) => Promise<unknown>,
+  messages: NodeJS.WriteStream = process.stdout,
+): Promise<void> {
+  const interrupted = new AbortController();
+  const stop = () =>
+    interrupted.abort(new Error('interrupted; no backup or volume is damaged. Run the command again to finish'));
+  const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'];
+  for (const signal of signals) process.once(signal, stop);
+  const base = {
+    paths: clusterPaths(dataDir),
+    progress: consoleProgress(messages),
+    clock: realClock,
+    signal: interrupted.signal,
+  };
+  try {
+    await work(base);
+  } catch (error) {
+    interrupted.signal.throwIfAborted();
+    throw isErrno(error, 'EACCES') ? new Error(`${messageOf(error)}: try again with sudo`) : error;
+  } finally {
+    for (const signal of signals) process.off(signal, stop);
+  }
+}
+
+export const withTarget = (flags: Flags, work: (commands: Commands, context: Context) => Promise<void>) =>
+  interruptibly(flags.dataDir, async (base) => {
+    const commands = await loadBackupCommands();
+    await work(commands, commands.openTarget(base, repositoryFlags(flags)));
+  });

@@ -1,0 +1,26 @@
+import { Command } from 'commander';
+import { UsageError } from '../../../kube/component-base/cli/usage-error.ts';
+import { loadSaveCluster } from '../../../machine/backup/saved/exports.ts';
+import { defaultDataDir } from '../../../machine/data-dir/paths.ts';
+import type { Flags } from './flags.ts';
+import { interruptibly } from './run.ts';
+
+export function saveCommand(): Command {
+  return new Command('save')
+    .summary('Save a prepared cluster, to start copies of it')
+    .description(
+      'Save the objects, volumes and images of a running cluster. Pods with volumes are paused while those are read.',
+    )
+    .argument('<file>', 'File to write (mode 0600); replaces an older saved cluster. It contains the Secrets')
+    .option('--data-dir <dir>', 'Data directory', defaultDataDir)
+    .addHelpText('after', '\nExamples:\n  skiff save prepared.skiff\n  skiff up --name copy --from prepared.skiff')
+    .action(async (file: string, flags: Flags) => {
+      checkSavedFile(file);
+      const { saveCluster } = await loadSaveCluster();
+      await interruptibly(flags.dataDir, (base) => saveCluster({ ...flags, ...base, file }));
+    });
+}
+
+export function checkSavedFile(file: string): void {
+  if (file === '' || file === '-') throw new UsageError('name a file: a saved cluster cannot go through a pipe');
+}
