@@ -46,6 +46,8 @@ export async function declareBackupSchedule(
     const kept: BackupStatus = old?.target === target ? old : { target, maxAgeSeconds: 0, since: formatTime(now) };
     const found = schedule.lastSuccess === undefined ? '' : formatTime(schedule.lastSuccess);
     const isNewer = found > (kept.lastSuccess ?? '');
+    const isTurnedOff = schedule.maxAgeSeconds === 0 && kept.maxAgeSeconds > 0;
+    if (isTurnedOff) return { ...kept, maxAgeSeconds: 0, failure: undefined, warnings: undefined };
     return { ...kept, maxAgeSeconds: schedule.maxAgeSeconds, ...(isNewer && { lastSuccess: found }) };
   });
 }

@@ -31,7 +31,7 @@ export interface Verification {
 export interface BackupStatus extends Verification {
   /** Where the backups go. It has no credentials. */
   readonly target: string;
-  /** The last good backup is overdue at this age. */
+  /** The last good backup is overdue at this age. 0 if the schedule is off. */
   readonly maxAgeSeconds: number;
   /** When the schedule got this target. */
   readonly since: string;
@@ -89,7 +89,7 @@ export function backupProblem(status: BackupStatus, now: number): string | undef
   if (failure === SERVER_GONE) return failure;
   if (failure !== undefined) return `the last attempt failed: ${failure}`;
   const maxAgeMs = maxAgeSeconds * 1000;
-  if (now - Date.parse(lastSuccess ?? since) > maxAgeMs)
+  if (maxAgeMs > 0 && now - Date.parse(lastSuccess ?? since) > maxAgeMs)
     return `none has succeeded in the last ${humanDuration(maxAgeMs)}`;
   return warnings.length > 0 ? `the last one had warnings: ${warnings.join('; ')}` : undefined;
 }

@@ -27,6 +27,11 @@ test('the wait after a failure doubles, up to the next scheduled time', () => {
   ]);
 });
 
+test('no backup is due or overdue while the schedule is off', () => {
+  const off = parseBackupSchedule('off');
+  expect([nextBackupAt(off, undefined, 0), maxAgeSeconds(off, 0)]).toEqual([Number.POSITIVE_INFINITY, 0]);
+});
+
 test('a record from a clock that was ahead does not stop the backups', () => {
   expect(next('1T12:00', { lastAttempt: at('9T03:00'), lastSuccess: at('9T03:00') })).toBe('1T12:00');
 });

@@ -13,7 +13,8 @@ const SAMPLES = 200;
  * The first backup is due at once, and so is one that was missed. After a failure, the wait doubles with each attempt,
  * up to the next scheduled time.
  */
-export function nextBackupAt(schedule: Schedule, status: BackupStatus | undefined, now: number): number {
+export function nextBackupAt(schedule: Schedule | undefined, status: BackupStatus | undefined, now: number): number {
+  if (!schedule) return Number.POSITIVE_INFINITY;
   const [succeeded, attempted] = [Date.parse(status?.lastSuccess ?? ''), Date.parse(status?.lastAttempt ?? '')];
   const after = (time: number) => schedule.next(time) ?? Number.POSITIVE_INFINITY;
   // A record from a clock that was far ahead must not stop the backups.
@@ -24,7 +25,8 @@ export function nextBackupAt(schedule: Schedule, status: BackupStatus | undefine
 }
 
 /** The age at which the last good backup is overdue: the schedule's longest gap, and time for a backup. */
-export function maxAgeSeconds(schedule: Schedule, now: number): number {
+export function maxAgeSeconds(schedule: Schedule | undefined, now: number): number {
+  if (!schedule) return 0;
   let longest = 0;
   for (let time = schedule.next(now), i = 0; time !== undefined && i < SAMPLES; i++) {
     const next = schedule.next(time);

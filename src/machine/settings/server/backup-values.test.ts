@@ -24,7 +24,7 @@ test.for([
 });
 
 test('takes a time of day in a time zone, or a CronJob schedule', () => {
-  const next = (text: string) => new Date(parseBackupSchedule(text).next(Date.UTC(2026, 0, 1, 12)) ?? 0).toISOString();
+  const next = (text: string) => new Date(parseBackupSchedule(text)?.next(Date.UTC(2026, 0, 1, 12)) ?? 0).toISOString();
   expect(next('TZ=Europe/Berlin 3:05')).toBe('2026-01-02T02:05:00.000Z');
   expect(next('TZ=UTC 0 */6 * * *')).toBe('2026-01-01T18:00:00.000Z');
   for (const text of ['25:00', '3', 'daily', '0 0 30 2 *']) expect(() => next(text)).toThrow('not a backup schedule');

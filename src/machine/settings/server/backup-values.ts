@@ -33,15 +33,16 @@ export function parseLocation(given: string): Location {
   return { text: `s3:${scheme}${host}${path}`, s3: { endpoint: scheme + host, path: path.slice(1) } };
 }
 
-/** A time of day, or a CronJob's schedule. Either may follow "TZ=ZONE ". */
-export function parseBackupSchedule(text: string): Schedule {
+/** A time of day, or a CronJob's schedule. Either may follow "TZ=ZONE ". Undefined for "off". */
+export function parseBackupSchedule(text: string): Schedule | undefined {
+  if (text === 'off') return undefined;
   try {
     const schedule = parseSchedule(text.replace(/(^| )(\d\d?):(\d\d)$/, '$1$3 $2 * * *'));
     if (schedule.next(0) === undefined) throw new Error('that time never comes');
     return schedule;
   } catch (error) {
     throw new UsageError(
-      `"${text}" is not a backup schedule (${messageOf(error)}). Give a time such as 03:00, or a CronJob's schedule such as "0 */6 * * *".`,
+      `"${text}" is not a backup schedule (${messageOf(error)}). Give a time such as 03:00, a CronJob's schedule such as "0 */6 * * *", or "off".`,
     );
   }
 }

@@ -41,7 +41,7 @@ export const backupSettings = section('Scheduled backups:', 'cluster', {
   'backup-ca-file': { type: file, help: "The CA of the S3 server's certificate", upHeading: 'Backups:' },
   'backup-schedule': {
     type: checkedBy(parseBackupSchedule, 'time'),
-    help: "When to back up to the repository: a time of day, or a CronJob's schedule",
+    help: "When to back up to the repository: a time of day, a CronJob's schedule, or off",
     default: DEFAULT_SCHEDULE,
     upHeading: 'Backups:',
   },
