@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { readdir, rm, writeFile } from 'node:fs/promises';
 import type { IncomingMessage } from 'node:http';
-import { basename, join } from 'node:path';
+import { basename, dirname, join, normalize } from 'node:path';
 import type { Duplex } from 'node:stream';
 import { WebSocketServer } from 'ws';
 import type { JsonObject } from '../../kube/schema/json/json.ts';
@@ -12,8 +12,9 @@ import { poll } from '../../lib/async/poll.ts';
 import { messageOf } from '../../lib/errors/message-of.ts';
 import type { Logger } from '../../lib/log.ts';
 import { serveCapture } from './capture/serve.ts';
-import type { VolumeDirectory } from './images/volume-directory.ts';
+import { isGeneratedName, type VolumeDirectory } from './images/volume-directory.ts';
 import { Channel, HEARTBEAT_MS, socketOptions } from './transfer/channel.ts';
+import { inspectVolume } from './transfer/inspect.ts';
 import {
   digestVolume,
   exportVolume,
@@ -77,12 +78,23 @@ interface Call extends VolumeServerContext {
 
 const workspaceOf = ({ volumes, query }: Call): string => volumes.workspace(query.get('workspace') ?? '');
 
+/** The volume itself, or one that was set aside. */
+function keptPath({ volumes, name, query }: Call): string {
+  const path = normalize(query.get('kept') ?? '');
+  const isKept = dirname(dirname(path)) === join(volumes.path, '.rollback') && isGeneratedName(basename(path));
+  if (!isKept && path !== volumes.pathOf(name)) throw new Error(`it no longer has ${path} among its volumes`);
+  return path;
+}
+
 async function perform(operation: string, call: Call): Promise<JsonObject> {
   const { volumes, name, channel, query, signal, log } = call;
   const exists = volumes.has(name);
   const label = rollbackLabel(call.clock.now());
   switch (operation) {
+    case 'list':
+      return { names: existsSync(volumes.path) ? (await readdir(volumes.path)).filter(isGeneratedName) : [] };
     case 'stat':
+      if (query.has('id')) return { ...(await inspectVolume(volumes, name, query.get('id') ?? '')) };
       return { exists, user: await userOf(volumes, name) };
     case 'mark':
       return { exists, mark: await leaveMark(volumes, name) };
@@ -115,6 +127,8 @@ async function perform(operation: string, call: Call): Promise<JsonObject> {
       const staged = join(workspaceOf(call), basename(volumes.pathOf(query.get('staged') ?? '')));
       return { kept: await installStaged(volumes, name, staged, { label, signal }).finally(call.onChange) };
     }
+    case 'bring-back':
+      return { kept: await installStaged(volumes, name, keptPath(call), { label, signal }).finally(call.onChange) };
     case 'begin-capture':
     case 'finish-capture':
       return serveCapture(operation, call, await channel.request());

@@ -8,9 +8,11 @@ import { identityHeaders } from '../../../kube/client/http/identity.ts';
 import { isJsonObject, type JsonObject } from '../../../kube/schema/json/json.ts';
 import type { Clock } from '../../../lib/async/clock.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
+import { Fields } from '../../../lib/json-fields.ts';
 import { jsonParse } from '../../../lib/json-parse.ts';
 import { ALL_VOLUMES } from '../images/volume-directory.ts';
 import { Channel, HEARTBEAT_MS, socketOptions } from './channel.ts';
+import type { VolumeDetails } from './inspect.ts';
 
 const SILENCE_MS = 12 * HEARTBEAT_MS;
 const CONNECT_MS = 30_000;
@@ -40,6 +42,8 @@ interface CallOptions {
 }
 
 const optionalText = (value: unknown): string | undefined => (typeof value === 'string' ? value : undefined);
+const unlessUnknown = (error: unknown) =>
+  /unknown operation/.test(messageOf(error)) ? undefined : Promise.reject(error);
 
 /** The volumes of a node, reached through the API server's node proxy, and so also behind NAT. See `../serve.ts`. */
 export class NodeVolumes {
@@ -55,6 +59,24 @@ export class NodeVolumes {
   async stat(name: string): Promise<{ readonly exists: boolean; readonly user: string | undefined }> {
     const { exists, user } = await this.#result('stat', name);
     return { exists: exists === true, user: optionalText(user) };
+  }
+
+  /** `wanted`: the ID of data to look for. */
+  async inspect(name: string, wanted = ''): Promise<VolumeDetails> {
+    const { exists, isEmpty, id, found, room } = await this.#result('stat', name, { query: { id: wanted } });
+    return {
+      exists: exists === true,
+      isEmpty: isEmpty === true,
+      id: optionalText(id),
+      found: optionalText(found),
+      room: typeof room === 'number' ? room : undefined,
+    };
+  }
+
+  /** The names in the node's directory. Undefined for an agent of an earlier release. */
+  async list(): Promise<string[] | undefined> {
+    const answer = await this.#result('list', ALL_VOLUMES).catch(unlessUnknown);
+    return answer && new Fields(answer).strings('names');
   }
 
   /** Whether both nodes keep their volumes in the same directory. */
@@ -90,9 +112,7 @@ export class NodeVolumes {
     const { signal = closed.signal } = this.#access;
     const holder = new NodeVolumes({ ...this.#access, signal: AbortSignal.any([signal, closed.signal]) }, this.node);
     const call = holder.#call('workspace', ALL_VOLUMES, {});
-    const first = await call
-      .next()
-      .catch((error: unknown) => (/unknown operation/.test(messageOf(error)) ? undefined : Promise.reject(error)));
+    const first = await call.next().catch(unlessUnknown);
     if (!first) return undefined;
     // If it ends early, the next operation in it says so.
     const ended = call.next().catch(() => {});
@@ -108,6 +128,11 @@ export class NodeVolumes {
   /** Makes the data that is staged as `staged` the volume. Returns where the node keeps what this replaced, if any. */
   async switchTo(name: string, workspace: string, staged: string): Promise<string | undefined> {
     return optionalText((await this.#result('switch', name, { query: { workspace, staged } })).kept);
+  }
+
+  /** The same for data that the node has kept at that path. */
+  async bringBack(name: string, kept: string): Promise<string | undefined> {
+    return optionalText((await this.#result('bring-back', name, { query: { kept } })).kept);
   }
 
   /** See `../capture/capture.ts`. */

@@ -1,7 +1,8 @@
 // Exports, imports and compares the data of a volume or snapshot of either kind.
 import { createHash } from 'node:crypto';
+import { existsSync } from 'node:fs';
 import { mkdir, readdir, readFile, rename } from 'node:fs/promises';
-import { join, relative } from 'node:path';
+import { basename, join, relative } from 'node:path';
 import { isImageName } from '../../../kube/api/helpers/sized-volumes.ts';
 import { fsyncPath } from '../../../lib/fs/fsync.ts';
 import { makeDirectory } from '../../../lib/fs/make-directory.ts';
@@ -97,29 +98,36 @@ export function installVolume(
   fill: (scratch: string) => Promise<void>,
   { label, workspace, signal }: InstallOptions,
 ): Promise<string | undefined> {
-  const path = volumes.pathOf(name);
   return volumes.withScratch(async (scratch) => {
-    const dir = join(scratch, name);
+    const dir = join(scratch, basename(volumes.pathOf(name)));
     await fill(scratch);
     if (workspace) return void (await rename(dir, join(workspace, name)));
-    return volumes.lock.run(name, async () => {
-      signal?.throwIfAborted();
-      const kept = volumes.has(name) ? join(volumes.path, '.rollback', label) : undefined;
-      if (kept) {
-        await requireUnused(volumes, name);
-        await makeDirectory(kept, 0o700);
-        await rename(path, join(kept, name));
-        fsyncPath(kept);
-      }
-      await volumes.install(dir, name);
-      return kept && join(kept, name);
-    });
+    return installStaged(volumes, name, dir, { label, signal });
   });
 }
 
-/** Makes the directory `staged` the volume. */
-export const installStaged = (volumes: VolumeDirectory, name: string, staged: string, options: InstallOptions) =>
-  installVolume(volumes, name, (scratch) => rename(staged, join(scratch, name)), options);
+/** Makes the directory `staged` the volume. After a failure it is still where it was. */
+export function installStaged(
+  volumes: VolumeDirectory,
+  name: string,
+  staged: string,
+  { label, signal }: InstallOptions,
+): Promise<string | undefined> {
+  return volumes.lock.run(name, async () => {
+    signal?.throwIfAborted();
+    if (!existsSync(staged)) throw new Error(`it no longer has ${staged}`);
+    if (staged === volumes.pathOf(name)) return undefined;
+    const kept = volumes.has(name) ? join(volumes.path, '.rollback', label) : undefined;
+    if (kept) {
+      await requireUnused(volumes, name);
+      await makeDirectory(kept, 0o700);
+      await rename(volumes.pathOf(name), join(kept, name));
+      fsyncPath(kept);
+    }
+    await volumes.install(staged, name);
+    return kept && join(kept, name);
+  });
+}
 
 /** What has the volume open on this machine. The API may not know: a pod can be deleted by force. */
 export async function userOf(volumes: VolumeDirectory, name: string): Promise<string | undefined> {
