@@ -25,6 +25,7 @@ import { placeMarker, removeMarker } from '../../machine/supervisor/crash-guard/
 import { apiServerOptions, type ServerParts, servingOptions } from './api-server.ts';
 import { type AssemblyOptions, type RunningApiServer, startControlPlane } from './assemble.ts';
 import { keepBackupHealth } from './backup-health.ts';
+import { watchBackupHooks } from './backup-hooks.ts';
 import { startBackupSchedule } from './backup-schedule.ts';
 import { startSettingsFollower } from './cluster-settings.ts';
 import { readServerConfig, type ServerConfig, type ServerOptions } from './config.ts';
@@ -134,6 +135,7 @@ async function startOnce(config: ServerConfig, runtime: Runtime, ownsProcess: bo
     keepBackupHealth({ ...runtime, ...backups, client: api.plane.client('kube-apiserver') }),
   );
   await startSettingsFollower(parts, api.plane.client('kube-apiserver'), runtime);
+  manager.add('backup hooks', watchBackupHooks(api.plane.client('kube-apiserver'), paths.adminKubeconfig, runtime));
   await deliverRestoredVolumes(paths, storage.store, api.plane.client('kube-apiserver'), runtime);
   if (ownsProcess) startBackupSchedule(config, api.plane.client('kube-apiserver'), runtime);
   if (flags.simulatedNodes) {

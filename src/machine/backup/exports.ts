@@ -44,3 +44,4 @@ export const loadBackupCommands = () => import('./commands/commands.ts');
 export const loadImport = () => import('./import/import-cluster.ts');
 export const loadImportRegistries = () => import('./import/registries/install.ts');
 export type { BaseContext } from './model/context.ts';
+export const loadPendingHooks = () => import('./capture/pending-hooks.ts');

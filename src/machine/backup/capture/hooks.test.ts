@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Pod } from '../../../kube/api/core/v1.gen.ts';
+import { ExecError } from '../../../kube/client/http/exec.ts';
 import { FakeClock } from '../../../lib/async/clock.ts';
 import { PodHooks } from './hooks.ts';
 
@@ -68,4 +69,36 @@ test("a namespace's commands get an hour", async () => {
   const { hooks } = recording();
   for (const _ of [1, 2]) await hooks.before([podWith('slow')]).then(() => hooks.after());
   await expect(hooks.before([podWith('slow')])).rejects.toThrow('already taken an hour');
+});
+
+test.for([
+  ['succeeds', () => Promise.resolve(0), [false]],
+  ['fails', () => Promise.resolve(1), [false]],
+  ['does not exist', () => Promise.reject(new ExecError('not found')), [false]],
+  ['cannot be reached', () => Promise.reject(new Error('connection refused')), []],
+] as const)(
+  'an after-hook that %s is pending from before the first command until it has run',
+  async ([, after, end]) => {
+    const steps: unknown[] = [];
+    const exec = async (_: Pod, __: string, [word]: readonly string[]) => {
+      steps.push(word);
+      return word === 'unlock' ? after() : 0;
+    };
+    const hooks = new PodHooks(
+      exec,
+      () => {},
+      new FakeClock(),
+      async (_, isPending) => void steps.push(isPending),
+    );
+    await hooks.before([podWith('["lock"]')]);
+    await hooks.after();
+    expect(steps).toEqual([true, 'lock', 'unlock', ...end]);
+  },
+);
+
+test("says that Velero's hooks are not run", async () => {
+  const { ran, warnings, hooks } = recording();
+  const metadata = { ...podWith('').metadata, annotations: { 'pre.hook.backup.velero.io/command': 'fsfreeze' } };
+  await hooks.before([{ ...podWith(''), metadata }]);
+  expect([ran, warnings]).toEqual([[], [expect.stringContaining("Velero's hooks are not run")]]);
 });
