@@ -115,7 +115,7 @@ export const allowed: Readonly<Record<string, readonly string[]>> = {
   'machine/backup': [
     ...libraries,
     'kube/helm',
-    'control-plane/store',
+    ...controlPlane('apiserver', 'store'),
     ...node('container-runtime', 'volumes'),
     'addons',
     ...machineState,

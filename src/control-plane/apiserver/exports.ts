@@ -99,4 +99,5 @@ export { serviceResolver } from './webhooks/services.ts';
 
 export const loadApiserverEncryption = () => import('./encryption/encryption.ts');
 export const loadApiserverVersionLosses = () => import('./kube-storage/version-losses.ts');
+export const loadStoredDecoder = () => import('./kube-storage/check.ts');
 export const loadFairness = () => import('./flowcontrol/start.ts');

@@ -44,6 +44,7 @@ export { describeWait, stopPods, waitingFor } from './stop-pods.ts';
 export { inChunksOf } from './transfer/byte-reader.ts';
 export { decodeImage } from './transfer/image-stream.ts';
 export { type NodeAccess, NodeVolumes, type Workspace } from './transfer/node-volumes.ts';
+export { packTree, unpackTree } from './transfer/tree-stream.ts';
 export { exportVolume, rollbackLabel, userOf } from './transfer/volume-data.ts';
 
 export const loadVolumesCommands = () => import('./commands.ts');

@@ -39,7 +39,7 @@ export async function checkStoredObjects(
 ): Promise<void> {
   const wasOpenedBefore = (await store.get(MODEL_KEY)) !== undefined;
   if (wasOpenedBefore && !(await store.get(KUBE_APISERVER_KEY))) return;
-  const decode = decoder(encryption, minor);
+  const decode = storedDecoder(encryption, minor);
   const byReason = new Map<string, { readonly key: string; count: number }>();
   for (let start = ROOT; ; ) {
     const { items } = await store.range(start, prefixEnd(ROOT), { limit: PAGE });
@@ -62,7 +62,10 @@ export async function checkStoredObjects(
   );
 }
 
-function decoder(encryption: Providers | undefined, minor: Minor): (item: KeyValue) => Promise<void> {
+export function storedDecoder(
+  encryption?: Providers,
+  minor = baselineMinor,
+): (item: Pick<KeyValue, 'key' | 'value'>) => Promise<object> {
   const resources = storableResources(minor);
   const keys = new KeyResources(resources);
   return async ({ key, value: stored }) => {
@@ -76,8 +79,8 @@ function decoder(encryption: Providers | undefined, minor: Minor): (item: KeyVal
     } catch (error) {
       throw new Error(`--encryption-provider-config does not decrypt it (${messageOf(error)}); add the cluster's key`);
     }
-    if (builtIn && !isNative(value)) decodeBuiltIn(value, builtIn, resources);
-    else if (hasPrefix(value, PROTOBUF)) throw new Error(`Skiff has no protobuf schema for ${ROOT}${group}/`);
-    else decodeCustom(value);
+    if (builtIn && !isNative(value)) return decodeBuiltIn(value, builtIn, resources);
+    if (hasPrefix(value, PROTOBUF)) throw new Error(`Skiff has no protobuf schema for ${ROOT}${group}/`);
+    return decodeCustom(value);
   };
 }

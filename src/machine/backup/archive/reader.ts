@@ -25,9 +25,9 @@ import {
   SETTINGS_ENTRIES,
   STORE_ENTRY,
 } from './format.ts';
+import { type ReleasedVolume, ReleasedVolumes, VolumeCursor } from './released-volumes.ts';
 import { STDIO, spoolInput } from './stdio.ts';
-import { LOCAL, STREAM_PREFIX, StreamIndex } from './volume-streams.ts';
-import { VolumeTree } from './volume-tree.ts';
+import { STREAM_PREFIX } from './volume-streams.ts';
 
 const MAX_FILE_BYTES = 2 ** 20;
 const MAX_RECORDS_BYTES = 2 ** 27;
@@ -50,15 +50,18 @@ export interface BackupContents extends Gaps {
   /** The node of each other volume. */
   readonly remoteVolumes: ReadonlyMap<string, string>;
   readonly hasStreams: boolean;
+  /** The volumes of formats 1 to 3. */
+  readonly released: ReadonlyMap<string, ReleasedVolume>;
 }
 
 /** An open backup file. Every pass reads the same file, even if its name is reused meanwhile. */
 export class BackupReader implements AsyncDisposable {
-  readonly #name: string;
+  readonly name: string;
   readonly #file: FileHandle;
   readonly #signal: AbortSignal | undefined;
   /** Reads the archive from its start, decrypted. */
   readonly plaintext: () => Chunks;
+  readonly cursor = new VolumeCursor(() => this.#entries());
   #checksum: Checksum = 'sha256';
 
   /** The path "-" reads standard input. */
@@ -74,7 +77,7 @@ export class BackupReader implements AsyncDisposable {
   }
 
   private constructor(name: string, file: FileHandle, plaintext: () => Chunks, signal: AbortSignal | undefined) {
-    this.#name = name;
+    this.name = name;
     this.#file = file;
     this.plaintext = plaintext;
     this.#signal = signal;
@@ -98,7 +101,7 @@ export class BackupReader implements AsyncDisposable {
     } catch (error) {
       if (error instanceof ConfigurationError || this.#signal?.aborted) throw error;
       throw new ConfigurationError(
-        `${this.#name} is damaged or not a Skiff ${kind} (${messageOf(error)}). Nothing was changed; use another ${kind}.`,
+        `${this.name} is damaged or not a Skiff ${kind} (${messageOf(error)}). Nothing was changed; use another ${kind}.`,
       );
     }
   }
@@ -141,8 +144,9 @@ export class BackupReader implements AsyncDisposable {
     return false;
   }
 
-  [Symbol.asyncDispose](): Promise<void> {
-    return this.#file.close();
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.cursor.close();
+    await this.#file.close();
   }
 
   #entries(): AsyncIterable<Entry> {
@@ -168,8 +172,7 @@ export async function verifyEntries(entries: AsyncIterable<Entry>): Promise<Back
   let manifest: Manifest | undefined;
   const files = new Map<string, string>();
   const addonFiles = new Set<string>();
-  const tree = new VolumeTree();
-  const streams = new StreamIndex();
+  const released = new ReleasedVolumes();
   const store = new StoreSummary();
   let hasImages = false;
   let gaps: Gaps = { gaps: [], truncated: [] };
@@ -178,25 +181,20 @@ export async function verifyEntries(entries: AsyncIterable<Entry>): Promise<Back
       if (entry.name !== MANIFEST_ENTRY) break;
       manifest = decodeManifest((await readBody(entry, MAX_FILE_BYTES)).toString());
     } else if (files.has(SAVED_ENTRY) && isImageBlob(entry)) {
-      if (tree.volumes.length + streams.places.size > 0) throw new Error(`${quotedName(entry.name)} follows a volume`);
+      if (released.found.size > 0) throw new Error(`${quotedName(entry.name)} follows a volume`);
       hasImages = true;
     } else if (entry.name === SAVED_ENTRY) {
       files.set(entry.name, (await readBody(entry, MAX_RECORDS_BYTES)).toString());
     } else if (SETTINGS_ENTRIES.includes(entry.name) || PKI_ENTRY.test(entry.name)) {
       files.set(entry.name, (await readBody(entry, MAX_FILE_BYTES)).toString());
-    } else if (
-      STORE_ENTRY.test(entry.name) &&
-      !hasImages &&
-      tree.volumes.length + addonFiles.size + streams.places.size === 0
-    ) {
+    } else if (STORE_ENTRY.test(entry.name) && !hasImages && released.found.size + addonFiles.size === 0) {
       for (const record of decodeRecords(await readBody(entry, MAX_RECORDS_BYTES))) store.add(record);
     } else if (areaOf(entry.name) && entry.type === 'file' && !addonFiles.has(entry.name)) {
       addonFiles.add(entry.name);
-    } else if (entry.name.startsWith(STREAM_PREFIX)) streams.enter(entry);
-    else if (entry.name === MANIFEST_ENTRY) gaps = decodeGaps((await readBody(entry, MAX_FILE_BYTES)).toString());
-    else tree.enter(entry);
+    } else if (entry.name === MANIFEST_ENTRY) gaps = decodeGaps((await readBody(entry, MAX_FILE_BYTES)).toString());
+    else await released.enter(entry);
   }
-  for (const name of gaps.truncated) streams.places.delete(name);
+  for (const name of gaps.truncated) released.found.delete(name);
   if (!manifest) throw new Error(`it does not start with ${MANIFEST_ENTRY}`);
   const missing = SIGNING_FILES.find((name) => !files.has(`pki/${name}`));
   if (missing && !files.has(SAVED_ENTRY)) throw new Error(`it has no pki/${missing}`);
@@ -207,9 +205,10 @@ export async function verifyEntries(entries: AsyncIterable<Entry>): Promise<Back
     ...gaps,
     encryptionKeys: [...store.encryptionKeys],
     addonFiles: [...addonFiles],
-    volumes: [...tree.volumes, ...[...streams.places].flatMap(([name, place]) => (place === LOCAL ? name : []))],
-    remoteVolumes: new Map([...streams.places].filter(([, place]) => place !== LOCAL)),
-    hasStreams: streams.places.size > 0,
+    volumes: [...released.found].flatMap(([name, { node }]) => (node ? [] : name)),
+    remoteVolumes: new Map([...released.found].flatMap(([name, { node }]) => (node ? [[name, node]] : []))),
+    hasStreams: manifest.skiffBackupFormat === 3,
+    released: released.found,
   };
 }
 

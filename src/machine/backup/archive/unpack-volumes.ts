@@ -69,12 +69,13 @@ async function create(entry: Entry, pathOf: (name: string) => Buffer): Promise<v
   }
 }
 
+export const isZero = (chunk: Buffer): boolean => chunk[0] === 0 && chunk.subarray(1).equals(chunk.subarray(0, -1));
+
 /** Leaves holes for zeros, so that a sparse file does not grow to its full size. */
 export async function writeSparse(file: FileHandle, { body, size }: Entry): Promise<void> {
   let position = 0;
   for await (const chunk of body) {
-    const isZero = chunk[0] === 0 && chunk.subarray(1).equals(chunk.subarray(0, -1));
-    for (let done = isZero ? chunk.length : 0; done < chunk.length; ) {
+    for (let done = isZero(chunk) ? chunk.length : 0; done < chunk.length; ) {
       done += (await file.write(chunk, done, chunk.length - done, position + done)).bytesWritten;
     }
     position += chunk.length;

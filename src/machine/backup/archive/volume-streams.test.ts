@@ -16,8 +16,8 @@ import type { Progress } from '../../../lib/progress.ts';
 import { writeLaunch } from '../../supervisor/launch-record.ts';
 import { fileEntry } from './archive.ts';
 import { BackupReader } from './reader.ts';
+import { ReleasedVolumes } from './released-volumes.ts';
 import { withRestoreHold } from './stored-volumes.ts';
-import { StreamIndex } from './volume-streams.ts';
 
 const IMAGE = 'sized-00000000-0000-0000-0000-000000000001';
 const KEY = '/registry/persistentvolumes/pv';
@@ -150,8 +150,10 @@ test.each([
   [[`a/${IMAGE}/000000000`, `a/${IMAGE}/000000002`]],
   [['a/../000000000']],
   [[`_local/${IMAGE.replace('sized', 'pvc')}/000000000`]],
-])('rejects the stream entries %j', (names) => {
-  const index = new StreamIndex();
-  const enterAll = () => names.map((name) => index.enter(fileEntry(`streams/${name}`, Buffer.alloc(0), 0)));
-  expect(enterAll).toThrow(/is unexpected|out of order/);
+])('rejects the stream entries %j', async (names) => {
+  const index = new ReleasedVolumes();
+  const enterAll = async () => {
+    for (const name of names) await index.enter(fileEntry(`streams/${name}`, Buffer.alloc(0), 0));
+  };
+  await expect(enterAll()).rejects.toThrow(/is unexpected|out of order/);
 });

@@ -23,21 +23,6 @@ function parse({ name: entryName, type }: Entry) {
   return { place, name, index: Number(index) };
 }
 
-/** Follows the stream entries of an archive, and checks that each stream's chunks come together and in order. */
-export class StreamIndex {
-  /** The node of each volume, or LOCAL. */
-  readonly places = new Map<string, string>();
-  #next = '';
-
-  enter(entry: Entry): void {
-    const { place, name, index } = parse(entry);
-    if (index === 0 ? this.places.has(name) : entry.name !== this.#next)
-      throw new Error(`entry ${quotedName(entry.name)} is out of order`);
-    this.places.set(name, place);
-    this.#next = streamEntryName(place, name, index + 1);
-  }
-}
-
 export interface StreamTargets {
   /** Returns the empty directory for the volumes of this machine. */
   readonly local: () => string;
