@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import * as http from 'node:http';
 import * as https from 'node:https';
 import type { Server } from 'node:net';
@@ -18,7 +18,21 @@ import { groupListeners } from '../../src/addons/ingress/model/sockets.ts';
 import type { Secret } from '../../src/kube/api/core/v1.gen.ts';
 import { realClock } from '../../src/lib/async/clock.ts';
 import { silent } from '../../src/lib/log.ts';
-import { needs } from './needs.ts';
+import { whyNoProgram } from './hosts/requirements.ts';
+import { checked, needs } from './needs.ts';
+
+const CAP_SYS_PTRACE = 1n << 19n;
+
+/** For `startTestProxy`. Root runs HAProxy as another user, and signals a process only after reading its /proc/PID/cwd. */
+export function whyNoHaproxy(): string | undefined {
+  const status = process.platform === 'linux' ? readFileSync('/proc/self/status', 'utf8') : '';
+  const capabilities = BigInt(`0x${/^CapEff:\s*(\w+)/m.exec(status)?.[1] ?? 0}`);
+  const canInspect = process.getuid?.() !== 0 || (capabilities & CAP_SYS_PTRACE) !== 0n;
+  return (
+    whyNoProgram('haproxy') ??
+    checked('whyNoHaproxy()', canInspect ? undefined : 'root without CAP_SYS_PTRACE cannot reload HAProxy')
+  );
+}
 
 /** Listens on loopback, and returns the port. */
 export async function listen(server: Server): Promise<number> {
@@ -42,7 +56,7 @@ export function startTestProxy(onExit = () => {}) {
     accessLogFile,
     haproxy: create(),
     async apply(listeners: readonly Listener[], endpoints: EndpointLookup, network = OPEN_NETWORK) {
-      needs("whyNoProgram('haproxy')");
+      needs('whyNoHaproxy()');
       const { sockets, problems } = groupListeners(listeners);
       const result = await proxy.haproxy.apply({ sockets, endpoints, network, accessLog: true });
       return { sockets: result.sockets, problems: [...problems, ...result.problems] };

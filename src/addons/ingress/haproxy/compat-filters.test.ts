@@ -1,7 +1,14 @@
 import { createServer } from 'node:net';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { type EchoBackend, listen, send, startEchoBackend, startTestProxy } from '../../../../test/support/haproxy.ts';
-import { unmet, whyNoProgram } from '../../../../test/support/hosts/requirements.ts';
+import {
+  type EchoBackend,
+  listen,
+  send,
+  startEchoBackend,
+  startTestProxy,
+  whyNoHaproxy,
+} from '../../../../test/support/haproxy.ts';
+import { unmet } from '../../../../test/support/hosts/requirements.ts';
 import { ingressOf } from '../../../../test/support/ingress-fixtures.ts';
 import { traefikObject, translateManifests } from '../../../../test/support/ingress-manifests.ts';
 
@@ -21,7 +28,7 @@ const MIDDLEWARES = {
   compress: { chain: { middlewares: [{ name: 'gzip' }, { name: 'limit' }] } },
 };
 
-describe.skipIf(unmet(whyNoProgram('haproxy')))('the classes for ingress-nginx and Traefik in HAProxy', () => {
+describe.skipIf(unmet(whyNoHaproxy()))('the classes for ingress-nginx and Traefik in HAProxy', () => {
   let proxy: ReturnType<typeof startTestProxy>;
   let backend: EchoBackend;
   const ports = { http: 0, https: 0 };

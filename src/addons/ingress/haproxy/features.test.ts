@@ -13,8 +13,9 @@ import {
   send,
   startEchoBackend,
   startTestProxy,
+  whyNoHaproxy,
 } from '../../../../test/support/haproxy.ts';
-import { unmet, whyNoProgram } from '../../../../test/support/hosts/requirements.ts';
+import { unmet } from '../../../../test/support/hosts/requirements.ts';
 import { testAuthority } from '../../../../test/support/x509-testing.ts';
 import type { EndpointLookup } from '../model/endpoints.ts';
 import type {
@@ -98,7 +99,7 @@ afterAll(() => {
   for (const backend of Object.values(backends)) backend.stop();
 });
 
-describe.skipIf(unmet(whyNoProgram('haproxy')))('external authentication', () => {
+describe.skipIf(unmet(whyNoHaproxy()))('external authentication', () => {
   const auth = (more: Partial<ForwardAuth> = {}, request: Partial<Subrequest> = {}): Filter => ({
     type: 'ForwardAuth',
     request: { destination: toService('auth'), uri: ['/oauth2/auth'], ...request },
@@ -220,7 +221,7 @@ describe.skipIf(unmet(whyNoProgram('haproxy')))('external authentication', () =>
   });
 });
 
-describe.skipIf(unmet(whyNoProgram('haproxy')))('client certificates', () => {
+describe.skipIf(unmet(whyNoHaproxy()))('client certificates', () => {
   const [ann, mallory] = [ca.issue({ commonName: 'ann' }), otherCa.issue({ commonName: 'mallory' })];
   const at = (host: string, pair = {}, servername = host) => ({
     servername,
@@ -305,7 +306,7 @@ describe.skipIf(unmet(whyNoProgram('haproxy')))('client certificates', () => {
   });
 });
 
-describe.skipIf(unmet(whyNoProgram('haproxy')))('limits, error pages and buffers', () => {
+describe.skipIf(unmet(whyNoHaproxy()))('limits, error pages and buffers', () => {
   beforeAll(async () => {
     const rate = { type: 'RateLimit', requests: 1, periodMs: 60_000, burst: 3, status: 429 } as const;
     const request: Subrequest = {
@@ -385,7 +386,7 @@ describe.skipIf(unmet(whyNoProgram('haproxy')))('limits, error pages and buffers
   });
 });
 
-test.skipIf(unmet(whyNoProgram('haproxy')))(
+test.skipIf(unmet(whyNoHaproxy()))(
   'the access log keeps its lines across a reload, and starts anew after a rotation',
   async () => {
     const logged = (path: string) =>
@@ -405,7 +406,7 @@ test.skipIf(unmet(whyNoProgram('haproxy')))(
   },
 );
 
-describe.skipIf(unmet(whyNoProgram('haproxy')))('trusted proxies', () => {
+describe.skipIf(unmet(whyNoHaproxy()))('trusted proxies', () => {
   beforeAll(async () => {
     const rules = [
       rule('/secure', [{ type: 'Redirect', status: 308, scheme: 'https', unlessSecure: true }]),

@@ -16,8 +16,9 @@ import {
   send,
   startEchoBackend,
   startTestProxy,
+  whyNoHaproxy,
 } from '../../../../test/support/haproxy.ts';
-import { unmet, whyNoProgram } from '../../../../test/support/hosts/requirements.ts';
+import { unmet } from '../../../../test/support/hosts/requirements.ts';
 import { testAuthority } from '../../../../test/support/x509-testing.ts';
 import { isOlderThan } from '../../../lib/process/program-versions.ts';
 import { run } from '../../../lib/process/run.ts';
@@ -80,7 +81,7 @@ afterAll(() => {
   for (const backend of Object.values(backends)) backend.stop();
 });
 
-describe.skipIf(unmet(whyNoProgram('haproxy')))('matching', () => {
+describe.skipIf(unmet(whyNoHaproxy()))('matching', () => {
   test('the most specific hostname wins', async () => {
     const hosts = { 'x.example': 'a', '?.example': 'b', '*.example': 'c', '*.deep.example': 'a' };
     const virtualHosts = Object.entries(hosts).map(([hostname, name]) => ({ hostname, rules: [rule('/', name)] }));
@@ -139,9 +140,9 @@ describe.skipIf(unmet(whyNoProgram('haproxy')))('matching', () => {
   });
 });
 
-const lacksLuaFilters = !whyNoProgram('haproxy') && isOlderThan(await run('haproxy', ['-v']), '2.6');
+const lacksLuaFilters = !whyNoHaproxy() && isOlderThan(await run('haproxy', ['-v']), '2.6');
 
-describe.skipIf(unmet(whyNoProgram('haproxy')))('filters', () => {
+describe.skipIf(unmet(whyNoHaproxy()))('filters', () => {
   const filtered = (path: string, ...filters: Filter[]) => rule(path, 'a', { filters });
 
   test('modifies headers and passes on the client address', async () => {
@@ -267,7 +268,7 @@ describe.skipIf(unmet(whyNoProgram('haproxy')))('filters', () => {
   });
 });
 
-describe.skipIf(unmet(whyNoProgram('haproxy')))('backends', () => {
+describe.skipIf(unmet(whyNoHaproxy()))('backends', () => {
   test('applies timeouts and retries', async () => {
     await serve(
       rule('/slow', 'slow', { timeouts: { backend: 50 } }),
@@ -327,7 +328,7 @@ describe.skipIf(unmet(whyNoProgram('haproxy')))('backends', () => {
   });
 });
 
-describe.skipIf(unmet(whyNoProgram('haproxy')))('TLS and TCP', () => {
+describe.skipIf(unmet(whyNoHaproxy()))('TLS and TCP', () => {
   const certificate = (name: string, dns?: string[]) => ({ keyPair: keyPairOf(name, issue(name, dns)) });
   const https = (name: string, hostname: string | undefined, backend: string, tls = {}) =>
     listener({
@@ -387,7 +388,7 @@ describe.skipIf(unmet(whyNoProgram('haproxy')))('TLS and TCP', () => {
   });
 });
 
-describe.skipIf(unmet(whyNoProgram('haproxy')))('operation', () => {
+describe.skipIf(unmet(whyNoHaproxy()))('operation', () => {
   test('routes, weights, endpoints and certificates change without a reload', async () => {
     const site = (certificates: Certificate[], virtualHosts: VirtualHost[]) =>
       listener({ tls: { certificates }, virtualHosts });

@@ -1,7 +1,13 @@
 import { afterAll, describe, expect, test } from 'vitest';
 import { freePort } from '../../../../../test/support/free-port.ts';
-import { send, startEchoBackend, startTestProxy, tlsSecret } from '../../../../../test/support/haproxy.ts';
-import { unmet, whyNoProgram } from '../../../../../test/support/hosts/requirements.ts';
+import {
+  send,
+  startEchoBackend,
+  startTestProxy,
+  tlsSecret,
+  whyNoHaproxy,
+} from '../../../../../test/support/haproxy.ts';
+import { unmet } from '../../../../../test/support/hosts/requirements.ts';
 import { type IngressOptions, ingressOf, serviceOf } from '../../../../../test/support/ingress-fixtures.ts';
 import { testAuthority } from '../../../../../test/support/x509-testing.ts';
 import type { ConfigMap, Secret } from '../../../../kube/api/core/v1.gen.ts';
@@ -231,7 +237,7 @@ describe('a canary', () => {
   });
 });
 
-describe.skipIf(unmet(whyNoProgram('haproxy')))('in HAProxy', async () => {
+describe.skipIf(unmet(whyNoHaproxy()))('in HAProxy', async () => {
   const proxy = startTestProxy();
   const secure = {
     ...ca.issue({ commonName: 'backend', names: { dns: ['backend.test'] } }),

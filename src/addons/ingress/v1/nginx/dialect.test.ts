@@ -1,8 +1,8 @@
 import { hash } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { freePort } from '../../../../../test/support/free-port.ts';
-import { send, startEchoBackend, startTestProxy } from '../../../../../test/support/haproxy.ts';
-import { unmet, whyNoProgram } from '../../../../../test/support/hosts/requirements.ts';
+import { send, startEchoBackend, startTestProxy, whyNoHaproxy } from '../../../../../test/support/haproxy.ts';
+import { unmet } from '../../../../../test/support/hosts/requirements.ts';
 import { type IngressOptions, ingressOf } from '../../../../../test/support/ingress-fixtures.ts';
 import { translateManifests } from '../../../../../test/support/ingress-manifests.ts';
 import { explainRoute } from '../../explain/explain-route.ts';
@@ -38,7 +38,7 @@ const OBJECTS = [
   { apiVersion: 'v1', kind: 'Secret', metadata: { namespace: 'default', name: 'users' }, data: { auth: btoa(users) } },
 ];
 
-describe.skipIf(unmet(whyNoProgram('haproxy')))('the class for ingress-nginx in HAProxy', async () => {
+describe.skipIf(unmet(whyNoHaproxy()))('the class for ingress-nginx in HAProxy', async () => {
   const proxy = startTestProxy();
   const web = await startEchoBackend('web', {
     handle: ({ url }, response) => url === '/gone' && !!response.writeHead(404).end(),

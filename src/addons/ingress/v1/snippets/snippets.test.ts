@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { freePort } from '../../../../../test/support/free-port.ts';
-import { send, startEchoBackend, startTestProxy } from '../../../../../test/support/haproxy.ts';
-import { unmet, whyNoProgram } from '../../../../../test/support/hosts/requirements.ts';
+import { send, startEchoBackend, startTestProxy, whyNoHaproxy } from '../../../../../test/support/haproxy.ts';
+import { unmet } from '../../../../../test/support/hosts/requirements.ts';
 import { type IngressOptions, ingressOf } from '../../../../../test/support/ingress-fixtures.ts';
 import { inventoryFrom, translateManifests } from '../../../../../test/support/ingress-manifests.ts';
 import { judge } from '../../commands/judge.ts';
@@ -106,7 +106,7 @@ test.each([
 });
 
 // The expected values are those of nginx 1.22 with headers-more 0.34.
-describe.skipIf(unmet(whyNoProgram('haproxy')))('snippets in HAProxy', async () => {
+describe.skipIf(unmet(whyNoHaproxy()))('snippets in HAProxy', async () => {
   const proxy = startTestProxy();
   const web = await startEchoBackend('web', {
     handle({ url }, response) {

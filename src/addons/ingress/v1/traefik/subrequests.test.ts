@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { freePort } from '../../../../../test/support/free-port.ts';
-import { send, startEchoBackend, startTestProxy } from '../../../../../test/support/haproxy.ts';
-import { unmet, whyNoProgram } from '../../../../../test/support/hosts/requirements.ts';
+import { send, startEchoBackend, startTestProxy, whyNoHaproxy } from '../../../../../test/support/haproxy.ts';
+import { unmet } from '../../../../../test/support/hosts/requirements.ts';
 import { ingressOf } from '../../../../../test/support/ingress-fixtures.ts';
 import { traefikObject, translateManifests } from '../../../../../test/support/ingress-manifests.ts';
 
@@ -38,7 +38,7 @@ test.each([
   expect(warnings.map(({ message }) => message)).toEqual(text ? [expect.stringContaining(text)] : []);
 });
 
-describe.skipIf(unmet(whyNoProgram('haproxy')))('the Middleware errors with forwardAuth in HAProxy', async () => {
+describe.skipIf(unmet(whyNoHaproxy()))('the Middleware errors with forwardAuth in HAProxy', async () => {
   const proxy = startTestProxy();
   const web = await startEchoBackend('web', {
     handle: ({ url }, response) => url === '/forbidden' && Boolean(response.writeHead(403).end()),
