@@ -1,37 +1,49 @@
 // One command at a time takes, deletes or restores a backup, on whichever server it runs.
+
+import { readlink } from 'node:fs/promises';
 import { hostname } from 'node:os';
-import { isWriteRace } from '../../../kube/api/machinery/errors.ts';
+import { leases } from '../../../kube/api/coordination/v1.gen.ts';
+import { isWriteRace, unlessNotFound } from '../../../kube/api/machinery/errors.ts';
 import { LeaseLock } from '../../../kube/client/lease.ts';
 import { within } from '../../../lib/async/hedge.ts';
 import type { Progress } from '../../../lib/progress.ts';
+import { recordOf } from '../../supervisor/process.ts';
 import type { RunningCluster } from './context.ts';
 
+const LEASE = { namespace: 'kube-system', name: 'skiff-backup' };
 const LEASE_MS = 30_000;
 const RENEW_MS = 5000;
 const RETRY_MS = 2000;
 
-/** Waits for the turn, up to `waitMs`; undefined if it did not come. The signal that `work` gets ends with the Lease. */
+/**
+ * Waits for the turn, up to `waitMs`; undefined if it did not come. The signal that `work` gets ends with the Lease.
+ * `deadHost` is the machine of a command that did not release it.
+ */
 export async function withRepositoryLock<T>(
   context: Pick<RunningCluster, 'client' | 'clock' | 'signal'> & { readonly progress: Pick<Progress, 'say'> },
   waitMs: number,
-  work: (signal: AbortSignal) => Promise<T>,
+  work: (signal: AbortSignal, deadHost?: string) => Promise<T>,
 ): Promise<T | undefined> {
   const { client, clock, signal, progress } = context;
-  const identity = `${hostname()}_${process.pid}`;
-  const lock = new LeaseLock({
-    client,
-    clock,
-    namespace: 'kube-system',
-    name: 'skiff-backup',
-    identity,
-    leaseDurationMs: LEASE_MS,
-  });
+  // A process ID says something only within its namespace.
+  const pidNamespace = (await readlink('/proc/self/ns/pid').catch(() => '')).replace(/\D/g, '');
+  const lockOf = (identity: string) => new LeaseLock({ ...LEASE, client, clock, identity, leaseDurationMs: LEASE_MS });
+  const lock = lockOf(`${hostname()}_${process.pid}_${pidNamespace}`);
   const isOurs = () =>
     lock.claim().then(
       (left) => left === 0,
       (error: unknown) => (isWriteRace(error) ? false : Promise.reject(error)),
     );
-  for (let waited = 0; !(await isOurs()); waited += RETRY_MS) {
+  let lastHost: string | undefined;
+  const takeOver = async () => {
+    const lease = await client.resource(leases).get(LEASE.namespace, LEASE.name).catch(unlessNotFound);
+    const [holder, host, pid, namespace] = /^(.+)_(\d+)_(\d+)$/.exec(lease?.spec.holderIdentity ?? '') ?? [];
+    if (holder && host === hostname() && namespace === pidNamespace && !recordOf(Number(pid)))
+      await lockOf(holder).release();
+    lastHost = host;
+    return isOurs();
+  };
+  for (let waited = 0; !(await takeOver()); waited += RETRY_MS) {
     if (waited === 0)
       progress.say(
         'Waiting for another backup or restore to end; the Lease kube-system/skiff-backup names its machine and process.',
@@ -63,7 +75,7 @@ export async function withRepositoryLock<T>(
     }
   })();
   try {
-    return await work(AbortSignal.any([lost.signal, ...(signal ? [signal] : [])]));
+    return await work(AbortSignal.any([lost.signal, ...(signal ? [signal] : [])]), lastHost);
   } finally {
     ended.abort();
     await renewing;
