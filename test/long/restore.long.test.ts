@@ -27,8 +27,7 @@ const claim = (name: string, storageClassName: string, more = {}) => ({
 });
 const apply = (machine: Machine, object: object) => machine.sh('kubectl apply -f -', JSON.stringify(object));
 
-/** Runs a script in a pod that has the claim at /d, and returns its output. */
-async function inClaim(machine: Machine, name: string, script: string, nodeName?: string): Promise<string> {
+function podWith(name: string, script: string, nodeName?: string) {
   const container = { name, image: busyboxImageName, command: ['sh', '-c', script] };
   const spec = {
     restartPolicy: 'Never',
@@ -36,7 +35,12 @@ async function inClaim(machine: Machine, name: string, script: string, nodeName?
     containers: [{ ...container, volumeMounts: [{ name: 'd', mountPath: '/d' }] }],
     volumes: [{ name: 'd', persistentVolumeClaim: { claimName: name } }],
   };
-  await apply(machine, { apiVersion: 'v1', kind: 'Pod', metadata: { name }, spec });
+  return { apiVersion: 'v1', kind: 'Pod', metadata: { name }, spec };
+}
+
+/** Runs a script in a pod that has the claim at /d, and returns its output. */
+async function inClaim(machine: Machine, name: string, script: string, nodeName?: string): Promise<string> {
+  await apply(machine, podWith(name, script, nodeName));
   return machine.sh(`kubectl wait --for=jsonpath={.status.phase}=Succeeded pod/${name} --timeout=180s >&2
     kubectl logs ${name}; kubectl delete pod ${name} >&2`);
 }
@@ -98,6 +102,7 @@ describe.skipIf(skip)('restoring elsewhere', () => {
     await a.sh(`kubectl wait --for=jsonpath={.status.readyToUse}=true vs/saved --timeout=100s
       skiff backup backup.age --volumes --strict -R recipients`);
     await write('ruined');
+    await a.sh('kubectl create configmap later');
     await b.sh('skiff down');
     await a.sh('skiff down; rm -r /var/lib/skiff/volumes/snapshot-*');
     expect(await b.sh(restore)).toContain('sends their volumes to');
@@ -105,6 +110,18 @@ describe.skipIf(skip)('restoring elsewhere', () => {
     await a.join(b, 'server');
     await expectRestored(b);
     expect([await clearCopies(a), await clearCopies(b)]).toEqual(['', '']);
+  });
+
+  test("an undo brings back the supervised etcd and both servers' volumes", async () => {
+    const revision = async () => Number(await b.sh('kubectl get ns default -o jsonpath={.metadata.resourceVersion}'));
+    const before = await revision();
+    for (const machine of [a, b]) await machine.sh('skiff down');
+    await b.sh(`skiff restore --undo --identity ${a.dir}/key; skiff up`);
+    await a.join(b, 'server');
+    expect(await revision()).toBeGreaterThan(before);
+    expect(await b.sh('kubectl get configmaps,pvc -o name')).toMatch(/^(?!.*copy).*later/s);
+    for (const name of Object.keys(claims)) expect(await inClaim(b, name, 'cat /d/file')).toBe('ruined');
+    expect(await clearCopies(b)).toBe('');
     for (const machine of [a, b]) await machine.sh('skiff down');
   });
 
@@ -119,5 +136,55 @@ describe.skipIf(skip)('restoring elsewhere', () => {
     await expectRestored(machine);
     expect(await clearCopies(machine)).toBe('');
     await machine.sh('skiff down');
+  });
+
+  describe('with an agent and encrypted PersistentVolumes', () => {
+    let server: Machine;
+    let agent: Machine;
+    const status = async () => (await server.attempt('skiff status')).stdout;
+    const expectStatus = (text: RegExp) => eventually(async () => expect(await status()).toMatch(text), patience);
+    const read = () => Promise.all(['server', 'agent'].map((name) => inClaim(server, name, 'cat /d/file')));
+
+    test('a volume stays closed while a replica may run on a silent node, or without a controller', async () => {
+      [server, agent] = [await lan.add('server'), await lan.add('agent')];
+      const providers = [{ aescbc: { keys: [{ name: 'one', secret: btoa('k'.repeat(32)) }] } }];
+      const resources = [{ resources: ['persistentvolumes'], providers }];
+      const config = { apiVersion: 'apiserver.config.k8s.io/v1', kind: 'EncryptionConfiguration', resources };
+      await server.sh('cat >encryption.json', JSON.stringify(config));
+      await server.sh(
+        `skiff up --node-ip ${server.address} --server-flag encryption-provider-config=$PWD/encryption.json`,
+      );
+      await agent.join(server, 'agent');
+      for (const machine of [server, agent]) {
+        await machine.sh(`skiff image load ${image}`);
+        await apply(server, claim(machine.name, 'standard'));
+        await inClaim(server, machine.name, 'echo good >/d/file', machine.name);
+      }
+      await apply(server, podWith('agent', 'yes | head -c 40000000 >/d/large; touch /d/done; exec sleep 9999'));
+      await eventually(() => server.sh('kubectl exec agent -- ls /d/done'), patience);
+      await server.sh('skiff backup create cluster.tar.gz; skiff down');
+      await agent.sh('cd /var/lib/skiff/volumes/pvc-*; echo ruined >file');
+      await agent.partition(true);
+      await server.sh('skiff restore cluster.tar.gz; skiff up');
+      await server.sh('kubectl wait --for=condition=Ready=Unknown node/agent --timeout=150s; sleep 40');
+      await expectStatus(/unfinished for 2 volumes.*node agent does not answer/s);
+      await agent.partition(false);
+      await expectStatus(/unfinished for 2 volumes.*the pod agent uses the data from before/s);
+      await server.sh('kubectl delete pod agent --grace-period=1');
+      expect(await read()).toEqual(['good', 'good']);
+    });
+
+    test("without room on the server, the agent's volume goes directly to it", async () => {
+      await server.sh(
+        'skiff backup create cluster.tar.gz; skiff down; mount -t tmpfs -o size=90m small /var/lib/skiff/volumes',
+      );
+      await agent.sh('cd /var/lib/skiff/volumes/pvc-*; echo ruined >file');
+      const [, advice = ''] =
+        /directly to their nodes: (.*)/.exec(await server.sh('skiff restore cluster.tar.gz')) ?? [];
+      await server.sh('skiff up');
+      await expectStatus(/unfinished for 1 volume.*had no room/s);
+      await server.sh(advice);
+      expect(await read()).toEqual(['good', 'good']);
+    });
   });
 });

@@ -9,6 +9,7 @@ import { silent } from '../../src/lib/log.ts';
 import type { Progress } from '../../src/lib/progress.ts';
 import { backup } from '../../src/machine/backup/archive/backup.ts';
 import { type RestoreOptions, restore } from '../../src/machine/backup/rebuild/restore.ts';
+import { undoRebuild } from '../../src/machine/backup/rebuild/undo.ts';
 import { claimDataDir } from '../../src/machine/data-dir/ownership.ts';
 import { type ClusterPaths, clusterPaths } from '../../src/machine/data-dir/paths.ts';
 import { ensureCertificates } from '../../src/machine/pki/certificates.ts';
@@ -89,6 +90,10 @@ export class TestDataDir {
     const { file = join(scratchDirectory(), 'backup.tar.gz') } = options;
     await backup({ file, dataDir: this.paths.dataDir, progress: this.#progress, clock, ...options });
     return file;
+  }
+
+  undo(options: Parameters<typeof undoRebuild>[1] & Partial<ReturnType<typeof interruptAt>> = {}): Promise<void> {
+    return undoRebuild({ paths: this.paths, progress: this.#progress, clock, ...options }, options);
   }
 
   restore(file: string, options: Partial<RestoreOptions> = {}): Promise<void> {

@@ -39,7 +39,7 @@ import { reservedPorts } from './reserved-ports.ts';
 import type { Runtime } from './runtime.ts';
 import { startSecretsEncryption } from './secrets-encryption.ts';
 import { startStorage } from './storage.ts';
-import { deliverRestoredVolumes } from './volume-delivery.ts';
+import { deliverRestoredVolumes, holdEncryptedVolumes } from './volume-delivery.ts';
 
 export interface RunningServer {
   readonly url: string;
@@ -116,6 +116,7 @@ async function startOnce(config: ServerConfig, runtime: Runtime, ownsProcess: bo
       ),
     ]);
   };
+  await holdEncryptedVolumes(storage.store, storage.encryption, log);
   const api = await startControlPlane(manager, {
     clock,
     log,

@@ -1,13 +1,27 @@
 import { existsSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
+import { EncryptedStore, type Encryption } from '../../control-plane/apiserver/exports.ts';
 import type { Store } from '../../control-plane/store/store.ts';
 import type { Client } from '../../kube/client/client.ts';
 import { makeDirectorySync } from '../../lib/fs/make-directory.ts';
+import type { Logger } from '../../lib/log.ts';
+import { loadEncryptedVolumes, loadLastRestore } from '../../machine/backup/exports.ts';
 import { readIfPresent } from '../../machine/data-dir/files.ts';
 import type { ClusterPaths } from '../../machine/data-dir/paths.ts';
-import { PENDING_VOLUMES_KEY } from '../../machine/state-checks/keys.ts';
+import { PENDING_VOLUMES_KEY, RESTORED_VOLUMES_KEY } from '../../machine/state-checks/keys.ts';
 import { loadVolumesDeliver, PENDING_DIR, PENDING_ID_FILE } from '../../node/volumes/exports.ts';
 import type { Runtime } from './runtime.ts';
+
+/** Call it before the API is served, so that no pod gets a volume that a restore keeps closed. */
+export async function holdEncryptedVolumes(
+  store: Store,
+  encryption: Encryption | undefined,
+  log: Logger,
+): Promise<void> {
+  if (!(await store.get(RESTORED_VOLUMES_KEY))) return;
+  const volumes = encryption ? new EncryptedStore(store, () => encryption.of('', 'persistentvolumes'), log) : store;
+  await (await loadEncryptedVolumes()).restoreEncryptedVolumes(store, volumes);
+}
 
 /** After a restore, sends the volumes of other machines to them. */
 export async function deliverRestoredVolumes(
@@ -22,10 +36,11 @@ export async function deliverRestoredVolumes(
   if (kept) return log.warn({ kept }, 'not sending the volumes of an earlier restore: another one has replaced it');
   const { loadKubeconfig } = await import('../../kube/client/http/kubeconfig.ts');
   const { startVolumeDelivery } = await loadVolumesDeliver();
+  const onReplace = (await loadLastRestore()).recordDelivery.bind(undefined, paths);
   const config = () => loadKubeconfig(paths.adminKubeconfig);
   manager.add(
     'volume delivery',
-    startVolumeDelivery({ dir, client, config, clock, log: log.child({ component: 'volumes' }) }),
+    startVolumeDelivery({ dir, client, config, clock, onReplace, log: log.child({ component: 'volumes' }) }),
   );
 }
 

@@ -23,9 +23,6 @@ export { finishInterruptedRestore, rollbackDirectories, Staging } from './archiv
 export { openSpool, STDIO, spool } from './archive/stdio.ts';
 export { storedObject } from './archive/stored-volumes.ts';
 export { hasEmbeddedStore, moveIntoEtcd } from './rebuild/move-into-etcd.ts';
-export { stageAddonFiles } from './rebuild/restore-addons.ts';
-export { restoredRecord } from './rebuild/restore-plan.ts';
-export { stageVolumes } from './rebuild/restore-volumes.ts';
 export { type BackupFlags, checkBackupDirectory, checkBackupFlags, startScheduledBackups } from './schedule/flags.ts';
 
 export const loadBackup = () => import('./archive/backup.ts');
@@ -33,6 +30,9 @@ export const loadBackupPreMigration = () => import('./archive/pre-migration.ts')
 export const loadBackupPreVersionChange = () => import('./archive/pre-version-change.ts');
 export const loadBackupRecipients = () => import('./archive/recipients.ts');
 export const loadBackupRestore = () => import('./rebuild/restore.ts');
+export const loadCreateCopy = () => import('./rebuild/create-copy.ts');
+export const loadEncryptedVolumes = () => import('./rebuild/encrypted-volumes.ts');
+export const loadLastRestore = () => import('./rebuild/last-restore.ts');
 export const loadBackupRollbackCopies = () => import('./rebuild/rollback-copies.ts');
 export const loadBackupWriter = () => import('./archive/writer.ts');
 export type { Exec } from './capture/hooks.ts';

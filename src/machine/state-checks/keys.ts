@@ -13,6 +13,8 @@ export const SERVER_PREFIXES = ['/registry/masterleases/', SERVERS_PREFIX];
 export const RESTORE_MARKER = '/skiff/restore';
 /** The ID of the last restore, if it left volumes to be sent to their nodes. */
 export const PENDING_VOLUMES_KEY = '/skiff/pending-volumes';
+/** What the last restore could not write into encrypted PersistentVolumes. The next server does, and deletes it. */
+export const RESTORED_VOLUMES_KEY = '/skiff/unwritten-holds';
 /** A new ID after each restore from a backup. A copy for a drill must not pass for its original. */
 export const LAST_RESTORE_KEY = '/skiff/last-restore';
 /** Written by every Skiff server (src/control-plane/apiserver/stored-defaults.ts). */

@@ -14,7 +14,7 @@ const STORE_RECORD = 'store.json';
 const fileFlags = ['etcdCafile', 'etcdCertfile', 'etcdKeyfile'] as const;
 
 /** Only the flags that locate the cluster in etcd, with absolute paths. */
-function etcdLocation(flags: EtcdFlags): EtcdFlags {
+export function etcdLocation(flags: EtcdFlags): EtcdFlags {
   if (!usesEtcd(flags)) return {};
   const { etcdServers, etcdPrefix } = flags;
   const files = fileFlags.flatMap((name) => (flags[name] ? [[name, resolve(flags[name])] as const] : []));

@@ -4,9 +4,15 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { scratchDirectory } from '../../../test/support/backup-fixture.ts';
 import { testCluster } from '../../../test/support/controller-cluster.ts';
 import { serveNodeVolumes } from '../../../test/support/node-volumes.ts';
-import { persistentvolumes, pods } from '../../kube/api/core/v1.gen.ts';
+import { nodes, persistentvolumes, pods } from '../../kube/api/core/v1.gen.ts';
 import { PROVISIONER } from '../../kube/api/helpers/local-path-orders.ts';
-import { HOLD_ANNOTATION, HOLD_FOR_REPLICAS, HOLD_FOR_RESTORE, holdOf } from '../../kube/api/helpers/local-volumes.ts';
+import {
+  HOLD_ANNOTATION,
+  HOLD_FOR_REPLICAS,
+  HOLD_FOR_RESTORE,
+  holdOf,
+  waitOf,
+} from '../../kube/api/helpers/local-volumes.ts';
 import { realClock as clock } from '../../lib/async/clock.ts';
 import { silent as log } from '../../lib/log.ts';
 import { startVolumeDelivery } from './deliver.ts';
@@ -20,6 +26,7 @@ async function deliver(...volumes: { namespace: string; node?: string; podOn?: s
   onTestFinished(() => cluster.stop());
   const { client } = cluster;
   const { server, directories } = await serveNodeVolumes('one');
+  for (const name of ['one', 'down']) await client.resource(nodes).create('', { metadata: { name } });
   const dir = scratchDirectory();
   const onNode = (i: number) => directories[0]?.pathOf(nameOf(i)) ?? expect.unreachable();
   const annotations = { 'pv.kubernetes.io/provisioned-by': PROVISIONER, [HOLD_ANNOTATION]: HOLD_FOR_RESTORE };
@@ -49,10 +56,12 @@ async function deliver(...volumes: { namespace: string; node?: string; podOn?: s
       writeFileSync(join(path, 'file'), text);
     }
   }
-  const delivery = startVolumeDelivery({ dir, client, config: () => ({ server }), clock, log });
+  const delivery = startVolumeDelivery({ dir, client, config: () => ({ server }), clock, log, onReplace() {} });
   onTestFinished(() => delivery.stop());
   return {
     dir,
+    onNode,
+    wait: async (i: number) => waitOf(await client.resource(persistentvolumes).get('', nameOf(i))),
     client,
     isPending: (i: number) => existsSync(join(dir, nameOf(i))) || existsSync(join(dir, `${nameOf(i)}.delivered`)),
     text: (i: number) => readFileSync(join(onNode(i), 'file'), 'utf8'),
@@ -61,8 +70,8 @@ async function deliver(...volumes: { namespace: string; node?: string; podOn?: s
 }
 
 describe.runIf(process.platform === 'linux')('a volume that a restore has unpacked', () => {
-  test('replaces the data on its node, and opens although another node stays down', async () => {
-    const { isPending, text, hold } = await deliver(
+  test('replaces the data on its node, and waits for a silent node with old data until that is out of service', async () => {
+    const { client, isPending, text, hold, wait } = await deliver(
       { namespace: 'shop' },
       { namespace: 'shop', node: 'down' },
       { namespace: 'other' },
@@ -70,8 +79,9 @@ describe.runIf(process.platform === 'linux')('a volume that a restore has unpack
     await expect.poll(() => isPending(0)).toBe(false);
     await expect.poll(() => hold(2)).toBeUndefined();
     expect(await hold(0)).toBe(HOLD_FOR_REPLICAS);
-    const now = Date.now();
-    using _ = vi.spyOn(clock, 'now').mockImplementation(() => now + 60 * (Date.now() - now));
+    expect(await wait(0)).toContain('kubectl taint node down node.kubernetes.io/out-of-service:NoExecute');
+    const taints = [{ key: 'node.kubernetes.io/out-of-service', effect: 'NoExecute' }];
+    await client.resource(nodes).patch('', 'down', { type: 'merge', body: { spec: { taints } } });
     await expect.poll(() => hold(0)).toBeUndefined();
     expect([text(0), await hold(0), await hold(1)]).toEqual(['good', undefined, HOLD_FOR_RESTORE]);
   });
@@ -86,6 +96,18 @@ describe.runIf(process.platform === 'linux')('a volume that a restore has unpack
     expect(items.filter(({ metadata }) => !metadata.deletionTimestamp).map(({ spec }) => spec.nodeName)).toEqual([
       'one',
     ]);
+  });
+
+  test('stays closed while a node uses a volume that the backup does not know', async () => {
+    using stat = vi
+      .spyOn(NodeVolumes.prototype, 'stat')
+      .mockImplementation(async (name) => ({ exists: true, user: name === nameOf(9) ? 'a replica' : undefined }));
+    const { dir, onNode, hold, wait } = await deliver({ namespace: 'shop' });
+    mkdirSync(onNode(9));
+    await expect.poll(() => wait(0)).toContain(`a replica on node one still uses ${nameOf(9)}`);
+    stat.mockRestore();
+    await expect.poll(() => existsSync(dir)).toBe(false);
+    expect([await hold(0), await wait(0)]).toEqual([undefined, undefined]);
   });
 
   test('stays closed while a pod in its namespace uses old data', async () => {

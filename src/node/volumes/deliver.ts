@@ -1,8 +1,15 @@
 // Sends the volumes that `skiff restore` has left in the server's data directory to their nodes.
 import { createReadStream } from 'node:fs';
-import { readdir, rename, stat } from 'node:fs/promises';
-import { basename, join } from 'node:path';
-import { HOLD_ANNOTATION, HOLD_FOR_REPLICAS, HOLD_FOR_RESTORE, holdOf } from '../../kube/api/helpers/local-volumes.ts';
+import { readdir, readFile, rename, stat } from 'node:fs/promises';
+import { join, parse } from 'node:path';
+import {
+  HOLD_ANNOTATION,
+  HOLD_FOR_REPLICAS,
+  HOLD_FOR_RESTORE,
+  holdOf,
+  releaseAdvice,
+  WAIT_ANNOTATION,
+} from '../../kube/api/helpers/local-volumes.ts';
 import type { Client } from '../../kube/client/client.ts';
 import type { ClientConfig } from '../../kube/client/http/config.ts';
 import { createEventRecorder } from '../../kube/client/recorder.ts';
@@ -22,7 +29,7 @@ import {
   titleOf,
   updateVolume,
 } from './cluster-volumes.ts';
-import { PENDING_ID_FILE } from './images/volume-directory.ts';
+import { KEPT_SUFFIX, PENDING_ID_FILE } from './images/volume-directory.ts';
 import { openRestored } from './open-restored.ts';
 import { describeWait, stopPods, waitingFor } from './stop-pods.ts';
 import { NodeVolumes } from './transfer/node-volumes.ts';
@@ -35,20 +42,21 @@ const TRANSFER_RETRY_MS = 60_000;
 const DELIVERED = '.delivered';
 
 export interface DeliveryOptions {
-  /** Has each volume under the name of its directory, exported or unpacked. Removed once all are sent. */
+  /** Has each volume under the name of its directory, exported or unpacked. Removed once all are sent and open. */
   readonly dir: string;
   readonly client: Client;
   readonly config: () => ClientConfig;
   readonly clock: Clock;
   readonly log: Logger;
+  /** Called with the ID of a node's data, before a delivery replaces that. */
+  readonly onReplace: (directory: string, node: string, id: string) => void;
 }
 
-export function startVolumeDelivery({ dir, client, config, clock, log }: DeliveryOptions): Running {
+export function startVolumeDelivery({ dir, client, config, clock, log, onReplace }: DeliveryOptions): Running {
   const recorder = createEventRecorder({ client, component: 'volume-restore', clock, log });
   const stopped = new AbortController();
   const notBefore = new Map<string, number>();
   const problems = new Map<string, string>();
-  const silentSince = new Map<string, number>();
   const access = () => ({ config: config(), clock, signal: stopped.signal });
   const pendingNames = async () => (await readdir(dir)).filter((name) => name !== PENDING_ID_FILE);
 
@@ -65,7 +73,16 @@ export function startVolumeDelivery({ dir, client, config, clock, log }: Deliver
     if (problem) return problem;
     // A snapshot never changes.
     if (exists && volume.kind === 'snapshot') return undefined;
-    const kept = await node.import(volume.directory, chunksOf(file, log)).catch((error: unknown) => {
+    const wanted = file.endsWith(KEPT_SUFFIX) ? await readFile(file, 'utf8') : undefined;
+    const { id = '', found } = await node.inspect(volume.directory, wanted);
+    if (wanted !== undefined && !found) {
+      // Waiting does not help, so the volume is left to the user.
+      await removeTree(file);
+      return `node ${volume.node} cannot find the data from before the restore in volumes/.rollback. Put it in place yourself, or use "skiff restore --missing". ${releaseAdvice(volume.name)}`;
+    }
+    if (exists) onReplace(volume.directory, volume.node, id);
+    const change = found ? node.bringBack(volume.directory, found) : node.import(volume.directory, chunksOf(file, log));
+    const kept = await change.catch((error: unknown) => {
       notBefore.set(volume.directory, clock.now() + TRANSFER_RETRY_MS);
       throw error;
     });
@@ -78,10 +95,10 @@ export function startVolumeDelivery({ dir, client, config, clock, log }: Deliver
   async function deliver(name: string, volume: ClusterVolume, podsUsing: PodsUsing): Promise<string | undefined> {
     const done = join(dir, `${volume.directory}${DELIVERED}`);
     if (!name.endsWith(DELIVERED)) {
-      // The restore cannot set the hold in an encrypted object.
+      // An encrypted snapshot has no hold yet, nor has an encrypted volume that 0.3.0 restored.
       if (holdOf(volume.object) !== HOLD_FOR_RESTORE)
         await updateVolume(client, volume, { [HOLD_ANNOTATION]: HOLD_FOR_RESTORE });
-      if (clock.now() < (notBefore.get(name) ?? 0)) return problems.get(name);
+      if (clock.now() < (notBefore.get(volume.directory) ?? 0)) return problems.get(name);
       const problem = await send(volume, join(dir, name), podsUsing);
       if (problem) return problem;
       if ((await reread(client, volume)).node !== volume.node) return 'it was moved meanwhile';
@@ -89,7 +106,7 @@ export function startVolumeDelivery({ dir, client, config, clock, log }: Deliver
       fsyncPath(dir);
     }
     const hold = volume.kind === 'volume' ? HOLD_FOR_REPLICAS : null;
-    await updateVolume(client, await reread(client, volume), { [HOLD_ANNOTATION]: hold });
+    await updateVolume(client, await reread(client, volume), { [HOLD_ANNOTATION]: hold, [WAIT_ANNOTATION]: null });
     await removeTree(done);
     return undefined;
   }
@@ -107,12 +124,14 @@ export function startVolumeDelivery({ dir, client, config, clock, log }: Deliver
       problems.set(name, problem);
       recorder.event(volume.object, 'Warning', 'VolumeRestorePending', problem);
       log.warn(`cannot restore ${titleOf(volume)} yet: ${problem}`);
+      // If the volume has changed meanwhile, the event still tells.
+      await updateVolume(client, volume, { [WAIT_ANNOTATION]: problem }).catch(() => {});
     }
   }
 
   let isAllSent = false;
   const sending = new SyncLoop('restored volumes', { clock, log }, async () => {
-    const names = new Map((await pendingNames()).map((name) => [basename(name, DELIVERED), name]));
+    const names = new Map((await pendingNames()).map((name) => [parse(name).name, name]));
     const volumes = await listClusterVolumes(client);
     const directories = new Set(volumes.map(({ directory }) => directory));
     // The user has deleted the others since. The backup still has their data.
@@ -128,11 +147,7 @@ export function startVolumeDelivery({ dir, client, config, clock, log }: Deliver
   // A loop of its own, because a transfer can take hours.
   const opening = new SyncLoop('holds of restored volumes', { clock, log }, async () => {
     const isLast = isAllSent;
-    const names = new Set(isLast ? [] : await pendingNames());
-    const volumes = await listClusterVolumes(client);
-    const unsent = volumes.filter(({ directory }) => names.has(directory));
-    await openRestored({ client, access: access(), log, silentSince }, volumes, unsent);
-    if (!isLast) return RETRY_MS;
+    if (!(await openRestored(client, access())) || !isLast) return RETRY_MS;
     await removeTree(dir);
     return undefined;
   });

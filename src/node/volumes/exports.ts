@@ -24,6 +24,7 @@ export { startUpkeep } from './images/upkeep.ts';
 export {
   defaultReserve,
   isGeneratedName,
+  KEPT_SUFFIX,
   PENDING_DIR,
   PENDING_ID_FILE,
   VolumeDirectory,

@@ -1,88 +1,85 @@
 // Opens restored volumes to pods. A restored replica would catch up from one that still runs, which undoes the restore.
-import { HOLD_ANNOTATION, HOLD_FOR_REPLICAS, holdOf } from '../../kube/api/helpers/local-volumes.ts';
+import { isSimulated } from '../../kube/api/contracts/simulated-usage.ts';
+import { type Node, nodes } from '../../kube/api/core/v1.gen.ts';
+import {
+  HOLD_ANNOTATION,
+  HOLD_FOR_REPLICAS,
+  HOLD_FOR_RESTORE,
+  holdOf,
+  WAIT_ANNOTATION,
+  waitOf,
+} from '../../kube/api/helpers/local-volumes.ts';
+import { hasOutOfServiceTaint, isNodeReady, OUT_OF_SERVICE_TAINT } from '../../kube/api/helpers/node-conditions.ts';
 import type { Client } from '../../kube/client/client.ts';
-import type { Logger } from '../../lib/log.ts';
-import { type ClusterVolume, type PodsUsing, podsUsingOnce, updateVolume } from './cluster-volumes.ts';
-import { isBare, stopPods } from './stop-pods.ts';
+import { type ClusterVolume, listClusterVolumes, podsUsingOnce, updateVolume } from './cluster-volumes.ts';
+import { describeWait, stopPods } from './stop-pods.ts';
 import { type NodeAccess, NodeVolumes } from './transfer/node-volumes.ts';
 
-/** A node counts as down once it has not answered for this long. */
-const RECONNECT_MS = 60_000;
-/** In `silentSince`, a node that has been reported as down. */
-const GIVEN_UP = -Infinity;
-
-export interface OpenOptions {
-  readonly client: Client;
-  readonly access: NodeAccess;
-  readonly log: Logger;
-  /** By node, the time of its first failure since it last answered. The caller keeps it between calls. */
-  readonly silentSince: Map<string, number>;
+interface Wait {
+  /** Undefined if it is not known, so that all namespaces wait. */
+  readonly namespace?: string;
+  readonly text: string;
 }
 
-const namespaceOf = ({ owner }: ClusterVolume) => owner?.namespace;
+const namespaceOf = ({ owner }: ClusterVolume) => owner?.namespace ?? '';
+const isClosed = ({ object }: ClusterVolume) => holdOf(object) === HOLD_FOR_REPLICAS;
+const hasOldData = ({ kind, object }: ClusterVolume) => kind === 'volume' && holdOf(object) === HOLD_FOR_RESTORE;
 
 /**
- * Opens the restored ones of `volumes`, except in a namespace where a pod uses the old data of an `unsent` one. Goes on
- * after a volume that cannot be opened, and then rejects.
+ * Opens the restored volumes of each namespace in which no node uses old data, and notes on the others what they wait for.
+ * Returns whether all are open. Goes on after a volume that cannot be changed, and then rejects.
  */
-export async function openRestored(
-  options: OpenOptions,
-  volumes: readonly ClusterVolume[],
-  unsent: readonly ClusterVolume[],
-): Promise<void> {
-  const { client } = options;
-  const closed = Map.groupBy(
-    volumes.filter(({ object }) => holdOf(object) === HOLD_FOR_REPLICAS),
-    namespaceOf,
-  );
-  let failure: unknown;
-  const openExcept = async (blocking: readonly ClusterVolume[]) => {
-    const blocked = new Set(blocking.map(namespaceOf));
-    for (const [namespace, some] of closed) {
-      if (blocked.has(namespace)) continue;
-      for (const volume of some)
-        await updateVolume(client, volume, { [HOLD_ANNOTATION]: null }).catch((error: unknown) => {
-          failure ??= error;
-        });
-      closed.delete(namespace);
-    }
-  };
-  const old = unsent.filter((volume) => volume.kind === 'volume' && closed.has(namespaceOf(volume)));
-  // Asking a node can take until its timeout, which other namespaces need not wait for.
-  await openExcept(old);
+export async function openRestored(client: Client, access: NodeAccess): Promise<boolean> {
+  const volumes = await listClusterVolumes(client);
+  const closed = volumes.filter(isClosed);
+  if (closed.length === 0) return true;
+  const namespaces = new Set(closed.map(namespaceOf));
+  const held = volumes.filter((one) => (isClosed(one) || hasOldData(one)) && namespaces.has(namespaceOf(one)));
+  const known = new Set(volumes.map(({ directory }) => directory));
   const podsUsing = podsUsingOnce(client);
-  const byNode = [...Map.groupBy(old, ({ node }) => node)];
-  await openExcept((await Promise.all(byNode.map(([node, some]) => stopUsers(options, node, some, podsUsing)))).flat());
+
+  // Every node is asked: since the backup, a volume may have moved there, or a replica with a new volume may have started.
+  async function stopUsersOn(name: string): Promise<Wait[]> {
+    const node = new NodeVolumes(access, name);
+    const waits: Wait[] = [];
+    for (const directory of (await node.list()) ?? held.map((one) => one.directory)) {
+      const volume = held.find((one) => one.directory === directory);
+      if (!volume && known.has(directory)) continue;
+      const { user } = await node.stat(directory);
+      if (!user) continue;
+      const running = volume ? (await podsUsing(volume)).filter(({ spec }) => spec.nodeName === name) : [];
+      // The wait names the pod, and the next pass tries again. The kubelet stops the pods that the backup lacks.
+      await stopPods(client, running).catch(() => {});
+      const text = describeWait(running) ?? `${user} on node ${name} still uses ${directory} from before the restore`;
+      waits.push({ namespace: volume && namespaceOf(volume), text });
+    }
+    return waits;
+  }
+
+  const ask = (node: Node) => stopUsersOn(node.metadata.name).catch(() => waitsForSilent(node, held));
+  const real = (await client.resource(nodes).list('')).items.filter((node) => !isSimulated(node));
+  const waits = (await Promise.all(real.map(ask))).flat();
+  access.signal?.throwIfAborted();
+  let failure: unknown;
+  for (const volume of closed) {
+    const wait = waits.find(({ namespace = namespaceOf(volume) }) => namespace === namespaceOf(volume));
+    if (wait && wait.text === waitOf(volume.object)) continue;
+    const annotations = { [HOLD_ANNOTATION]: wait ? HOLD_FOR_REPLICAS : null, [WAIT_ANNOTATION]: wait?.text ?? null };
+    await updateVolume(client, volume, annotations).catch((error: unknown) => {
+      failure ??= error;
+    });
+  }
   if (failure) throw failure;
+  return waits.length === 0;
 }
 
-/** Returns the volumes to wait for. A pod without a controller is not waited for, since it may run for ever. */
-async function stopUsers(
-  { client, access, log, silentSince }: OpenOptions,
-  node: string,
-  volumes: readonly ClusterVolume[],
-  podsUsing: PodsUsing,
-): Promise<readonly ClusterVolume[]> {
-  const since = silentSince.get(node) ?? access.clock.now();
-  const inUse: ClusterVolume[] = [];
-  for (const volume of volumes) {
-    // The delivery reports the failures of this function.
-    const state = await new NodeVolumes(access, node).stat(volume.directory).catch(() => undefined);
-    access.signal?.throwIfAborted();
-    if (!state) {
-      silentSince.set(node, since);
-      if (access.clock.now() < since + RECONNECT_MS) return volumes;
-      silentSince.set(node, GIVEN_UP);
-      if (since !== GIVEN_UP)
-        log.warn({ node }, 'not waiting for the pods of a node that does not answer, which may still use old data');
-      return inUse;
-    }
-    if (!state.user) continue;
-    const running = await podsUsing(volume);
-    if (running.some(isBare)) continue;
-    await stopPods(client, running).catch(() => {});
-    inUse.push(volume);
-  }
-  silentSince.delete(node);
-  return inUse;
+/** Containers outlive their agent, so only the user can say that a node with old data is down. */
+function waitsForSilent(node: Node, held: readonly ClusterVolume[]): Wait[] {
+  const { name } = node.metadata;
+  if (hasOutOfServiceTaint(node)) return [];
+  const text = `node ${name} does not answer, and a replica there could undo the restore. Start Skiff there; or, once its machine is off, run: kubectl taint node ${name} ${OUT_OF_SERVICE_TAINT}:NoExecute`;
+  if (isNodeReady(node)) return [{ text }];
+  return held
+    .filter((one) => one.node === name && hasOldData(one))
+    .map((one) => ({ namespace: namespaceOf(one), text }));
 }

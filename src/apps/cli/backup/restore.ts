@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { type Command, Option } from 'commander';
 import { UsageError } from '../../../kube/component-base/cli/usage-error.ts';
-import { loadBackupRestore } from '../../../machine/backup/exports.ts';
+import { loadBackupCommands, loadBackupRestore } from '../../../machine/backup/exports.ts';
 import { noClusterError } from '../../../machine/data-dir/no-cluster.ts';
 import { clusterPaths } from '../../../machine/data-dir/paths.ts';
 import type { EtcdFlags } from '../../../machine/state-checks/open-etcd.ts';
@@ -23,6 +23,7 @@ interface RestoreFlags extends Flags, EtcdFlags, SelectionFlags {
   readonly lostNode?: string;
   readonly missing?: boolean;
   readonly all?: boolean;
+  readonly undo?: boolean;
 }
 
 const EXAMPLES = `
@@ -35,6 +36,18 @@ Examples:
 To restore from another running cluster, see "skiff import".`;
 const SELECTED = ['namespace', 'claim', 'toNamespace', 'toClaim', 'overwrite'];
 const PART = ['namespace', 'claim', 'lostNode', 'missing', 'toNamespace', 'toClaim', 'toNode'];
+const NOT_FOR_UNDO = [
+  'all',
+  'overwrite',
+  'verifyOnly',
+  'embedded',
+  'etcdServers',
+  'backup',
+  'repository',
+  'passwordFile',
+  'credentialsFile',
+  'caFile',
+];
 
 export function restoreCommand(): Command {
   const command = restoreSubcommand().addOption(new Option('--verify-only').conflicts(PART).hideHelp());
@@ -51,6 +64,7 @@ export function restoreSubcommand(): Command {
     .addOption(
       new Option('--all', 'Restore everything into a new or stopped cluster (default for a file)').conflicts(PART),
     )
+    .addOption(new Option('--undo', 'Bring back what the last restore replaced').conflicts([...PART, ...NOT_FOR_UNDO]))
     .addOption(new Option('--embedded', 'With --all: move from etcd to the embedded store').conflicts('etcdServers'));
   return addEtcdLocation(addSourceFlags(command), 'With --all, restore into etcd:').action(restore);
 }
@@ -62,6 +76,10 @@ export const restoresAll = (command: Command): boolean =>
 
 async function restore(file: string | undefined, flags: RestoreFlags, command: Command): Promise<void> {
   checkEtcdFlags(flags);
+  if (flags.undo) {
+    if (file !== undefined) throw new UsageError('--undo needs no file');
+    return interruptibly(flags.dataDir, async (base) => (await loadBackupCommands()).undoRebuild(base, flags));
+  }
   checkSource(command, file);
   if (restoresAll(command)) return restoreAll(file, flags);
   if (!existsSync(flags.dataDir)) throw noClusterError(clusterPaths(flags.dataDir));
@@ -81,7 +99,6 @@ async function restore(file: string | undefined, flags: RestoreFlags, command: C
 }
 
 async function restoreAll(file: string | undefined, flags: RestoreFlags): Promise<void> {
-  if (flags.dryRun) throw new UsageError('--dry-run needs --namespace or --missing');
   if (file !== undefined)
     return interruptibly(flags.dataDir, async (base) =>
       (await loadBackupRestore()).restore({ ...flags, ...base, file }),

@@ -8,7 +8,7 @@ import {
   persistentvolumes,
   pods,
 } from '../../../kube/api/core/v1.gen.ts';
-import { isNodeReady } from '../../../kube/api/helpers/node-conditions.ts';
+import { hasOutOfServiceTaint, isNodeReady } from '../../../kube/api/helpers/node-conditions.ts';
 import { claimNamesOf } from '../../../kube/api/helpers/persistent-volumes.ts';
 import { attachmentName, uniqueVolumeName } from '../../../kube/api/helpers/volume-attachments.ts';
 import { isAlreadyExists, unlessNotFound } from '../../../kube/api/machinery/errors.ts';
@@ -22,7 +22,6 @@ import { KeyedLock } from '../../../lib/async/keyed-lock.ts';
 import { Uptime } from '../../../lib/async/uptime.ts';
 import { labelText } from '../../../lib/metrics.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
-import { hasOutOfServiceTaint } from '../shared/nodes.ts';
 import { indexByClaim, podsUsing } from '../shared/pods-by-claim.ts';
 import { startReconciler } from '../shared/start.ts';
 import { allowsMultiAttach, type DesiredVolume, desiredVolumes, hasReleasedVolumes } from './desired-volumes.ts';

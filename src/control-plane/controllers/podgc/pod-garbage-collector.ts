@@ -1,5 +1,5 @@
 import { type Node, nodes, type Pod, pods } from '../../../kube/api/core/v1.gen.ts';
-import { isNodeReady } from '../../../kube/api/helpers/node-conditions.ts';
+import { hasOutOfServiceTaint, isNodeReady } from '../../../kube/api/helpers/node-conditions.ts';
 import { isPodTerminal } from '../../../kube/api/helpers/pod-status.ts';
 import { isNotFound } from '../../../kube/api/machinery/errors.ts';
 import { indexByNode, podsOnNode } from '../../../kube/client/node-pods.ts';
@@ -11,7 +11,6 @@ import { jsonParse } from '../../../lib/json-parse.ts';
 import { labelText } from '../../../lib/metrics.ts';
 import { runAll } from '../shared/batches.ts';
 import type { ControllerContext, ControllerHandle } from '../shared/context.ts';
-import { hasOutOfServiceTaint } from '../shared/nodes.ts';
 import { byCreation } from '../shared/order.ts';
 import { startReconciler } from '../shared/start.ts';
 

@@ -12,6 +12,8 @@ export const HOLD_FOR_RESTORE = 'being restored from a backup';
 export const HOLD_FOR_REPLICAS = 'restored, and waiting for pods with old data in its namespace to stop';
 /** Beside a restore's hold: what it waits for, and the remedy. */
 export const WAIT_ANNOTATION = 'skiff.dev/volume-wait';
+export const releaseAdvice = (volume: string): string =>
+  `To use the data that its node has instead: kubectl annotate pv ${volume} ${HOLD_ANNOTATION}- ${WAIT_ANNOTATION}-`;
 export const moveHold = (to: string): string => `being moved to node ${to}`;
 /** Names the node that still has a copy from before a move. */
 export const MOVED_FROM_ANNOTATION = 'skiff.dev/volume-moved-from';

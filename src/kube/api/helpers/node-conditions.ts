@@ -102,3 +102,12 @@ export function betaLabels(node: Node): Record<string, string> | undefined {
   if (wrong.length === 0) return undefined;
   return Object.fromEntries(wrong.map((name) => [`beta.kubernetes.io/${name}`, labels[`kubernetes.io/${name}`] ?? '']));
 }
+
+export const OUT_OF_SERVICE_TAINT = 'node.kubernetes.io/out-of-service';
+
+/**
+ * Whether an administrator has marked the node as shut down, so that it no longer writes to its volumes.
+ * https://kubernetes.io/docs/concepts/cluster-administration/node-shutdown/#non-graceful-node-shutdown
+ */
+export const hasOutOfServiceTaint = ({ spec }: Node): boolean =>
+  spec.taints?.some(({ key }) => key === OUT_OF_SERVICE_TAINT) ?? false;

@@ -1,5 +1,5 @@
 import { existsSync, lstatSync, readdirSync, renameSync, rmSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { dirname, join, relative } from 'node:path';
 import { isErrno } from '../../../lib/errors/errno.ts';
 import { fsyncPath } from '../../../lib/fs/fsync.ts';
 import { makeDirectorySync } from '../../../lib/fs/make-directory.ts';
@@ -30,6 +30,12 @@ export const rollbackDirectories = (dataDir: string): string[] =>
 const exists = (path: string): boolean => lstatSync(path, { throwIfNoEntry: false }) !== undefined;
 const makeDirectory = (path: string) => makeDirectorySync(path, 0o700);
 
+/** Where the switch named `label` has put an entry that it replaced. */
+export const findKept = (dataDir: string, label: string, area: Area, name: string): string | undefined =>
+  rollbackDirectories(dataDir)
+    .map((base) => join(base, label, area, name))
+    .find(exists);
+
 const journalFile = stateFile({
   schema: {
     decode: (fields) => ({
@@ -48,9 +54,10 @@ const journalFile = stateFile({
  */
 export class Staging {
   readonly #dataDir: string;
-  readonly #label: string;
+  readonly label: string;
   /** For each area in use, a work directory on the same mount. */
   readonly #bases = new Map<Area, string>();
+  readonly #returning: { area: Area; name: string; from: string }[] = [];
 
   /** Replaced files are kept in a directory named `label`. */
   constructor(dataDir: string, label: string) {
@@ -58,7 +65,7 @@ export class Staging {
     let unused = label;
     for (let n = 2; rollbackDirectories(dataDir).some((base) => exists(join(base, unused))); n++)
       unused = `${label}-${n}`;
-    this.#label = unused;
+    this.label = unused;
   }
 
   /** Where to write the new entries of an area. */
@@ -69,8 +76,13 @@ export class Staging {
   }
 
   /** Where replaced top-level files are kept. */
-  get keptDirectory(): string {
-    return join(this.#dataDir, ROLLBACK_DIR, this.#label);
+  get keptArea(): Area {
+    return join(ROLLBACK_DIR, this.label);
+  }
+
+  /** Adds an entry from `findKept`. It stays there until the commit, because a failure deletes what is staged. */
+  bringBack(area: Area, name: string, kept: string): void {
+    this.#returning.push({ area, name, from: relative(this.#dataDir, kept) });
   }
 
   /** Commits to moving the staged entries in and `obsolete` ones out. Returns the directories that keep old files. */
@@ -78,23 +90,25 @@ export class Staging {
     const incoming = [...this.#bases.keys()].flatMap((area) => {
       const directory = this.directory(area);
       this.#syncParents(directory);
-      return readdirSync(directory).map((name) => [area, name] as const);
+      return readdirSync(directory).map((name) => ({ area, name, from: join(this.#staged(area), name) }));
     });
-    const outgoing = [...obsolete, ...incoming].filter(([area, name]) => exists(join(this.#dataDir, area, name)));
+    incoming.push(...this.#returning);
+    const replaced = incoming.map(({ area, name }) => [area, name] as const);
+    const outgoing = [...obsolete, ...replaced].filter(([area, name]) => exists(join(this.#dataDir, area, name)));
     const moves: Move[] = [
       ...outgoing.map(([area, name]) => ({
         from: join(area, name),
-        to: join(this.#base(area), this.#label, area, name),
+        to: join(this.#base(area), this.label, area, name),
       })),
-      ...incoming.map(([area, name]) => ({ from: join(this.#staged(area), name), to: join(area, name) })),
+      ...incoming.map(({ area, name, from }) => ({ from, to: join(area, name) })),
     ];
     for (const directory of new Set(moves.map(({ to }) => join(this.#dataDir, dirname(to))))) {
       makeDirectory(directory);
       this.#syncParents(directory);
     }
-    if (outgoing.length > 0) markForEncryption(this.#dataDir, this.#label);
+    if (outgoing.length > 0) markForEncryption(this.#dataDir, this.label);
     journalFile.write(join(this.#dataDir, JOURNAL), { moves });
-    return [...new Set(outgoing.map(([area]) => join(this.#dataDir, this.#base(area), this.#label)))];
+    return [...new Set(outgoing.map(([area]) => join(this.#dataDir, this.#base(area), this.label)))];
   }
 
   /** Removes staged files, including those of a killed restore, unless a journal still needs them. */
@@ -118,7 +132,7 @@ export class Staging {
 
   /** Device numbers do not show bind mounts. rename(2) compares the mounts before it looks for the file. */
   #isOnOtherMount(area: Area): boolean {
-    const absent = `.absent-${this.#label}`;
+    const absent = `.absent-${this.label}`;
     try {
       renameSync(join(this.#dataDir, absent), join(this.#dataDir, area, absent));
     } catch (error) {

@@ -4,20 +4,12 @@ import { generateIdentity, identityToRecipient } from 'age-encryption';
 import { expect, test } from 'vitest';
 import { TestDataDir } from '../../../../test/support/backup-fixture.ts';
 import { serveNodeVolumes } from '../../../../test/support/node-volumes.ts';
-import {
-  COPIED_TO_ANNOTATION,
-  HOLD_ANNOTATION,
-  HOLD_FOR_REPLICAS,
-  HOLD_FOR_RESTORE,
-  MOVED_FROM_ANNOTATION,
-} from '../../../kube/api/helpers/local-volumes.ts';
 import { SIZED_DRIVER } from '../../../kube/api/helpers/sized-volumes.ts';
 import type { Progress } from '../../../lib/progress.ts';
 import { writeLaunch } from '../../supervisor/launch-record.ts';
 import { fileEntry } from './archive.ts';
 import { BackupReader } from './reader.ts';
 import { ReleasedVolumes } from './released-volumes.ts';
-import { withRestoreHold } from './stored-volumes.ts';
 
 const IMAGE = 'sized-00000000-0000-0000-0000-000000000001';
 const KEY = '/registry/persistentvolumes/pv';
@@ -126,22 +118,6 @@ test('a missing directory of this machine is a warning, and needs no running ser
   writeLaunch(dir.paths.dataDir, 'agent', { args: ['agent', '--node-name', 'far'], cwd: '/' });
   await dir.backup({ volumes: true });
   expect(dir.output.join()).toContain(`the volume ${name}: node far has no data for it`);
-});
-
-test('a restore holds exactly the volumes whose data is still to be sent', () => {
-  const restored = (annotations: object, ...pending: string[]) =>
-    withRestoreHold({ key: KEY, value: Buffer.from(volume(annotations)) }, new Set(pending)).toString();
-  expect(restored({}, IMAGE)).toBe(volume({ [HOLD_ANNOTATION]: HOLD_FOR_RESTORE }));
-  expect(restored({ [HOLD_ANNOTATION]: 'being moved to node b' })).toBe(volume());
-  expect(restored({ [COPIED_TO_ANNOTATION]: 'b' })).toBe(volume());
-  expect(restored({ [MOVED_FROM_ANNOTATION]: 'b' })).toBe(volume());
-});
-
-test("the server's own volume starts closed only if other machines have old data", () => {
-  const restored = (...pending: string[]) =>
-    withRestoreHold({ key: KEY, value: Buffer.from(volume()) }, new Set(pending), new Set([IMAGE])).toString();
-  expect(restored('another')).toBe(volume({ [HOLD_ANNOTATION]: HOLD_FOR_REPLICAS }));
-  expect(restored()).toBe(volume());
 });
 
 test.each([

@@ -7,7 +7,9 @@ import { type ClusterContext, listCatalogs } from '../repository/context.ts';
 import { applyRetention, deleteBackups } from '../repository/prune.ts';
 import { backupOf } from '../repository/source.ts';
 
+export { lastRebuild } from '../rebuild/last-restore.ts';
 export { rebuild } from '../rebuild/rebuild.ts';
+export { undoRebuild } from '../rebuild/undo.ts';
 export { openTarget, withCluster } from '../repository/context.ts';
 export { listBackups } from '../repository/describe.ts';
 export { prepareRepository, requireManagedServer } from '../repository/prepare.ts';

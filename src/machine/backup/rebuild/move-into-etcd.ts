@@ -12,8 +12,8 @@ import { backupExtension, readRecipients, recipientFlagsOf } from '../archive/re
 import { finishInterruptedRestore, Staging } from '../archive/staging.ts';
 import { fileTimestamp, readClusterFiles, writeBackup } from '../archive/writer.ts';
 import { restoreIntoEtcd } from './restore-etcd.ts';
-import { restoredRecord } from './restore-plan.ts';
 import { embeddedRevision } from './restore-target.ts';
+import { restoredRecords } from './restored-records.ts';
 
 export const hasEmbeddedStore = (paths: ClusterPaths): boolean => existsSync(dataFile(paths.database));
 
@@ -40,23 +40,9 @@ export async function moveIntoEtcd(
     onProgress,
   });
   await using reader = await BackupReader.open(file, undefined, contents.keys);
-  const volumes = { names: new Set<string>(), dir: paths.localVolumes, onNotIncluded() {}, onUnreadable() {} };
-  async function* records() {
-    for await (const record of reader.records()) yield restoredRecord(record, volumes);
-  }
   const flags = storeFlags(paths, member);
+  await restoreIntoEtcd({ flags, contents, records: restoredRecords(reader.records()), revision, clock, onProgress });
   const staging = new Staging(paths.dataDir, label);
-  await restoreIntoEtcd({
-    flags,
-    contents,
-    records: records(),
-    revision,
-    previousFile: join(staging.keptDirectory, `etcd${backupExtension(encryption)}`),
-    encryption,
-    commit() {},
-    clock,
-    onProgress,
-  });
   await staging.clean();
   const dataDir = staging.directory('.');
   writeStoreRecord(dataDir, flags);

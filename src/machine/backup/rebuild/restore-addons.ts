@@ -1,10 +1,14 @@
 import { join } from 'node:path';
-import type { Progress } from '../../../lib/progress.ts';
 import { addonAreas, filesIn, unpackAddonFiles } from '../archive/addon-files.ts';
-import type { VolumeRestore } from './restore-volumes.ts';
+import type { BackupContents, BackupReader } from '../archive/reader.ts';
+import type { Staging } from '../archive/staging.ts';
+import type { BaseContext } from '../model/context.ts';
 
-export async function stageAddonFiles(restore: VolumeRestore, progress: Progress, isOnEtcd: boolean): Promise<void> {
-  const { paths, reader, contents, staging, notes } = restore;
+export async function stageAddonFiles(
+  restore: BaseContext & { reader: BackupReader; contents: BackupContents; staging: Staging; notes: string[] },
+  isOnEtcd: boolean,
+): Promise<void> {
+  const { paths, progress, reader, contents, staging, notes } = restore;
   for (const area of addonAreas.filter((one) => filesIn(one, contents.addonFiles).length > 0)) {
     await progress.step(`Restore ${area.title}`, () =>
       unpackAddonFiles(area, reader.addonEntries(area), staging.directory(area.directory)),

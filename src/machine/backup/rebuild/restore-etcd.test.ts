@@ -41,6 +41,9 @@ describe.skipIf(unmet(whyNoProgram('etcd')))('backup and restore with etcd', () 
     expect(await dir.values()).toEqual(values);
     expect(args()).toEqual(['--secure-port', '1']);
     expect(await dir.run((store) => store.revision())).toBeGreaterThan(2e9);
+    await dir.undo();
+    expect(await dir.values(flags)).toEqual(values);
+    expect(args()).toContain('--etcd-prefix=/move');
   });
 
   test('a joined server restores into its etcd without flags', async () => {
@@ -64,6 +67,9 @@ describe.skipIf(unmet(whyNoProgram('etcd')))('backup and restore with etcd', () 
     await expect(dir.backup()).rejects.toThrow('was interrupted');
     await dir.restore(file, flags);
     expect(await dir.values(flags)).toEqual(values);
+    await dir.undo();
+    expect(await dir.values(flags)).toEqual({ ...values, '/registry/later': 'x' });
+    await dir.restore(file, flags);
     await dir.restore(previous, flags);
     expect(await dir.values(flags)).toEqual({ ...values, '/registry/later': 'x' });
   });

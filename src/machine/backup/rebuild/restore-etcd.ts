@@ -1,12 +1,10 @@
-import { dirname } from 'node:path';
 import { raiseEtcdRevision } from '../../../control-plane/store/etcd/etcd-store.ts';
-import { keyPages, type RestoredRecord, rangeSnapshot } from '../../../control-plane/store/snapshot.ts';
+import { keyPages, type RestoredRecord } from '../../../control-plane/store/snapshot.ts';
 import { type Operation, type Store, ValueTooLargeError } from '../../../control-plane/store/store.ts';
 import type { Clock } from '../../../lib/async/clock.ts';
 import { batches } from '../../../lib/collections/batches.ts';
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
-import { makeDirectorySync } from '../../../lib/fs/make-directory.ts';
 import { silent } from '../../../lib/log.ts';
 import {
   clusterUid,
@@ -18,9 +16,7 @@ import {
   SYSTEM_NAMESPACE_KEY,
 } from '../../state-checks/keys.ts';
 import { type EtcdFlags, etcdOptions, openEtcd } from '../../state-checks/open-etcd.ts';
-import type { EncryptionKeys } from '../archive/age-keys.ts';
 import type { BackupContents } from '../archive/reader.ts';
-import { writeBackup } from '../archive/writer.ts';
 
 /** Below etcd's defaults for --max-txn-ops (128) and --max-request-bytes (1.5 MiB). */
 const TRANSACTION = {
@@ -36,12 +32,10 @@ export interface EtcdRestore {
   readonly contents: BackupContents;
   readonly records: AsyncIterable<RestoredRecord>;
   readonly revision: number;
-  /** Where to back up what etcd holds now. */
-  readonly previousFile: string;
-  /** For that file. */
-  readonly encryption: EncryptionKeys | undefined;
-  /** Called when etcd is complete, before servers may start on it. */
-  readonly commit: () => void;
+  /** Backs up what etcd holds now, and returns the file. Without it, etcd must be empty. */
+  readonly keep?: (store: Store) => Promise<string>;
+  /** Called with that file when etcd is complete, before servers may start on it. */
+  readonly commit?: (kept: string | undefined) => void;
   readonly clock: Clock;
   readonly signal?: AbortSignal;
   readonly onProgress: (text: string) => void;
@@ -60,15 +54,16 @@ export async function restoreIntoEtcd(restore: EtcdRestore): Promise<void> {
   };
   // Raising the revision invalidates open stores.
   const raise = (minimum: number) => raiseEtcdRevision(etcdOptions(flags, options), minimum);
-  await withStore(async (store) => {
-    await prepare(store, restore);
-    await mark(store);
+  const kept = await withStore(async (store) => {
+    const file = await prepare(store, restore);
+    await mark(store, file);
+    return file;
   });
   try {
     await raise(restore.revision);
-    await withStore((store) => replaceRecords(store, restore));
+    await withStore((store) => replaceRecords(store, restore, kept));
     await raise(0);
-    restore.commit();
+    restore.commit?.(kept);
     await withStore((store) => store.txn([{ type: 'delete', key: RESTORE_MARKER }]));
   } catch (error) {
     throw new Error(
@@ -77,30 +72,25 @@ export async function restoreIntoEtcd(restore: EtcdRestore): Promise<void> {
   }
 }
 
-const mark = async (store: Store): Promise<number> =>
-  (await store.txn([{ type: 'put', key: RESTORE_MARKER, value: Buffer.from('incomplete') }])).revision;
+/** The marker names the backup of the previous contents, which a repeated restore can no longer take. */
+const mark = async (store: Store, kept = ''): Promise<number> =>
+  (await store.txn([{ type: 'put', key: RESTORE_MARKER, value: Buffer.from(`incomplete ${kept}`) }])).revision;
 
 /** Checks that etcd may be overwritten and backs it up. Changes nothing in etcd. */
-async function prepare(store: Store, restore: EtcdRestore): Promise<void> {
-  const { contents, previousFile, encryption, clock, signal } = restore;
+async function prepare(store: Store, restore: EtcdRestore): Promise<string | undefined> {
+  const { contents, keep } = restore;
   await checkRequestSize(store, contents.largestRecord);
-  if ((await store.get(RESTORE_MARKER)) || !(await hasKeys(store, '/registry/'))) return;
+  const marker = await store.get(RESTORE_MARKER);
+  if (marker || !(await hasKeys(store, '/registry/'))) return marker?.value.toString().split(' ')[1];
   const uid = clusterUid((await store.get(SYSTEM_NAMESPACE_KEY))?.value);
-  if (!(await store.get(MODEL_KEY)) || (uid && contents.clusterUid && uid !== contents.clusterUid)) {
+  if (!keep || !(await store.get(MODEL_KEY)) || (uid && contents.clusterUid && uid !== contents.clusterUid)) {
     throw new ConfigurationError(
       `etcd at ${restore.flags.etcdServers} holds a different cluster from the one in the backup: restore into an empty etcd or another --etcd-prefix`,
     );
   }
   await waitForServersToStop(store, restore);
   restore.onProgress('backing up the current contents');
-  makeDirectorySync(dirname(previousFile), 0o700);
-  await writeBackup(previousFile, {
-    snapshot: () => rangeSnapshot(store),
-    files: contents.files,
-    encryption,
-    now: clock.now(),
-    signal,
-  });
+  return keep(store);
 }
 
 /** etcd does not report its limit, but it checks a request's size before its conditions, which fail here. */
@@ -132,8 +122,8 @@ async function waitForServersToStop(store: Store, { clock, signal, onProgress }:
   }
 }
 
-async function replaceRecords(store: Store, { records, signal }: EtcdRestore): Promise<void> {
-  const marker = await mark(store);
+async function replaceRecords(store: Store, { records, signal }: EtcdRestore, kept?: string): Promise<void> {
+  const marker = await mark(store, kept);
   const write = async (operations: readonly Operation[]) => {
     signal?.throwIfAborted();
     const { ok } = await store.txn([{ type: 'check', key: RESTORE_MARKER, expect: marker }, ...operations]);

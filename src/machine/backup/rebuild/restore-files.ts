@@ -3,6 +3,8 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
 import { replaceFile } from '../../../lib/fs/replace-file.ts';
 import { NewerStateError } from '../../../lib/fs/state-file.ts';
+import { Fields } from '../../../lib/json-fields.ts';
+import { jsonParse } from '../../../lib/json-parse.ts';
 import { copiesDir, withAbsoluteFiles, withRestoredFiles } from '../../cluster-settings/exports.ts';
 import { commandFor } from '../../data-dir/invocation.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
@@ -27,30 +29,21 @@ import {
   withInherited,
 } from '../archive/recipients.ts';
 import type { Staging } from '../archive/staging.ts';
-import { restoredArgs, revertedSettings } from './restore-plan.ts';
+import { restoredArgs, revertedSettings } from './restored-settings.ts';
 import type { Machines } from './volume-placement.ts';
 
-export interface StagedFiles {
-  /** What the operator should check. */
-  readonly notes: readonly string[];
-  /** Set if this machine keeps its own nodes, and does not take those of the backup's. */
-  readonly machines: Machines | undefined;
-}
-
-/** Stages the keys and the settings, pointed at the target store. */
+/** Stages the keys and the settings, pointed at the target store. Returns what the operator should check. */
 export function stageFiles(
   { files, settings: records }: Pick<BackupContents, 'files' | 'settings'>,
   target: EtcdFlags,
   paths: ClusterPaths,
   staging: Staging,
-): StagedFiles {
+  machines: Machines,
+): string[] {
   const top = staging.directory('.');
   for (const [name, text] of files)
     replaceFile(join(name.startsWith('pki/') ? staging.directory('pki') : top, basename(name)), text);
   const notes = dropDamagedSettings(top);
-  // One of several servers must not take the node name and address of the one that wrote the backup.
-  const ownNodes = isOneOfSeveral(paths, files) ? nodesOf(paths.dataDir) : undefined;
-  const machines = ownNodes && { source: nodesOf(top) ?? [], target: ownNodes };
   writeStoreRecord(top, target);
   const location = etcdLocationFlags(target);
   const backedUp = { records, frontProxyKey: files.get('pki/front-proxy-ca.key') ?? '' };
@@ -73,7 +66,7 @@ export function stageFiles(
     launch = { ...launch, args: restoredArgs(args, location) };
     writeLaunch(top, 'server', launch);
   }
-  const settings = (machines ? undefined : readSettings(top)) ?? readSettings(paths.dataDir);
+  const settings = (machines.target ? undefined : readSettings(top)) ?? readSettings(paths.dataDir);
   if (!settings) rmSync(join(top, 'cluster.json'), { force: true });
   if (settings) {
     const args = restoredArgs(
@@ -94,7 +87,7 @@ export function stageFiles(
   if (launch) notes.push(...hostSpecificFlags(launch, copiesDir(paths)));
   if (hasUnit(paths, 'server'))
     notes.push(`If the flags changed, update the systemd unit: ${commandFor(paths, 'service install')}`);
-  return { notes, machines };
+  return notes;
 }
 
 /** The restored server goes on encrypting, also if it had no recipients itself or lacks their file. */
@@ -127,15 +120,27 @@ function isOneOfSeveral(paths: ClusterPaths, files: ReadonlyMap<string, string>)
   return isSameCluster && usesEtcd(unlessDamaged(() => readStoreRecord(paths.dataDir)) ?? {});
 }
 
-/** The nodes that the settings in `dir` name, the first node first. Undefined if no server has run there. */
-function nodesOf(dir: string): string[] | undefined {
-  const settings = readSettings(dir);
-  if (settings) return [settings.nodeName, ...(settings.workers ?? []).map(({ name }) => name)];
-  const server = readLaunch(dir, 'server');
-  const name = SettingValues.fromArgs([...(server?.args ?? []), ...(readLaunch(dir, 'agent')?.args ?? [])]).get(
-    'node-name',
-  );
-  return server && (name === undefined ? [] : [name]);
+/** One of several servers must not take the node name and address of the one that wrote the backup. */
+export const machinesOf = (paths: ClusterPaths, files: ReadonlyMap<string, string>): Machines => ({
+  source: nodesIn((name) => files.get(name)) ?? [],
+  target: isOneOfSeveral(paths, files) ? nodesIn((name) => read(join(paths.dataDir, name))) : undefined,
+});
+
+/** The nodes that a machine's settings name, the first node first. Undefined if no server has run there. */
+function nodesIn(textOf: (file: string) => string | undefined): string[] | undefined {
+  const fieldsOf = (file: string) => new Fields(jsonParse(textOf(file) ?? '{}'));
+  try {
+    const settings = fieldsOf('cluster.json');
+    const workers = settings.has('workers') ? settings.objects('workers') : [];
+    if (settings.has('nodeName')) return [settings.string('nodeName'), ...workers.map((one) => one.string('name'))];
+    if (textOf('skiff-server.json') === undefined) return undefined;
+    const launches = ['skiff-server.json', 'skiff-agent.json'].map(fieldsOf).filter((one) => one.has('args'));
+    return SettingValues.fromArgs(launches.flatMap((one) => one.strings('args')))
+      .all('node-name')
+      .slice(-1);
+  } catch {
+    return []; // `stageFiles` reports damaged settings
+  }
 }
 
 /** Settings that were already damaged when the backup was taken must not keep its objects and keys from being restored. */

@@ -19,7 +19,6 @@ import { type EtcdFlags, usesEtcd } from '../../state-checks/open-etcd.ts';
 import { etcdLocationFlags, readStoreRecord } from '../../state-checks/store-record.ts';
 import { componentProcesses } from '../../supervisor/component-processes.ts';
 import { PKI_ENTRY } from '../archive/format.ts';
-import type { BackupContents } from '../archive/reader.ts';
 import type { Area } from '../archive/staging.ts';
 
 const stillRunning = (paths: ClusterPaths, what: string, pid: number) =>
@@ -28,7 +27,7 @@ const stillRunning = (paths: ClusterPaths, what: string, pid: number) =>
   );
 
 /** The agent may keep running, like the agents of other nodes, unless its volumes are replaced. */
-export function requireStopped(paths: ClusterPaths, { volumes }: BackupContents): void {
+export function requireStopped(paths: ClusterPaths, volumes: readonly string[]): void {
   const running = componentProcesses(paths.dataDir).find(
     ({ component }) => component === 'server' || volumes.length > 0,
   );
@@ -68,7 +67,8 @@ export async function embeddedRevision(paths: ClusterPaths): Promise<number> {
 export async function requireReplaceable(
   paths: ClusterPaths,
   ownership: OwnershipRecord,
-  { files, volumes }: BackupContents,
+  files: ReadonlyMap<string, string>,
+  volumes: readonly string[],
 ): Promise<void> {
   const changed = [...files].filter(
     ([name, text]) => ownership.preexisting.includes(name) && read(join(paths.dataDir, name)) !== text,

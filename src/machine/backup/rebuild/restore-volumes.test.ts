@@ -5,13 +5,14 @@ import { TestDataDir } from '../../../../test/support/backup-fixture.ts';
 import { setAsideIfOutdated } from '../../../daemons/server/volume-delivery.ts';
 import { NODE_ANNOTATION, PROVISIONER } from '../../../kube/api/helpers/local-path-orders.ts';
 import { HOLD_FOR_RESTORE } from '../../../kube/api/helpers/local-volumes.ts';
+import type { ClusterVolume } from '../../../node/volumes/exports.ts';
 import { claimDataDir } from '../../data-dir/ownership.ts';
 import { defaultSettings, readSettings, storeSettings } from '../../data-dir/settings.ts';
 import { memberFiles } from '../../ha/etcd/record.ts';
-import type { StoredVolumes } from '../archive/stored-volumes.ts';
-import { placeVolumes } from './volume-placement.ts';
+import { placeVolume, type StoredVolumes, withinRoom } from './volume-placement.ts';
 
 const VOLUME = 'pvc-00000000-0000-0000-0000-000000000001';
+const COPY = { directory: VOLUME, claim: '', node: '', isLocal: true, takenAt: '', isConsistent: true };
 const KEY = `/registry/persistentvolumes/${VOLUME}`;
 
 function write(path: string, text: string): void {
@@ -70,27 +71,42 @@ test('a volume that cannot be sent to its node fails the restore, which changes 
 });
 
 const stored = (node?: string, hasUnreadable = false): StoredVolumes => ({
-  volumes: node ? [{ directory: VOLUME, node }] : [],
+  volumes: new Map(node ? [[VOLUME, { node, size: '1Gi' } as ClusterVolume]] : []),
   paths: [],
   nodes: new Set(['one', 'worker', 'two', 'far']),
   hasUnreadable,
 });
 
 test.each([
-  ["a worker's volume", stored('worker'), ['one', 'worker'], { sent: new Map([[VOLUME, 'worker']]) }],
-  ["a deleted node's volume", stored('gone'), ['one'], { sent: new Map([[VOLUME, 'gone']]) }],
-  ['an encrypted PersistentVolume', stored(undefined, true), ['one'], { sent: new Map([[VOLUME, 'one']]) }],
-  ["an outdated copy of an agent's volume", stored('far'), ['one'], { stray: [VOLUME] }],
-  ["an outdated copy of this server's volume", stored('two'), ['one'], { stray: [VOLUME] }],
-  ['a directory without a PersistentVolume', stored(), ['one'], { stray: [VOLUME] }],
-  ['its own volume from an unnamed machine', stored('two'), [], { here: [VOLUME] }],
-  ["another's volume from an unnamed machine", stored('one'), [], { sent: new Map([[VOLUME, 'one']]) }],
+  ["a worker's volume", stored('worker'), ['one', 'worker'], { place: 'sent', node: 'worker' }],
+  ["a deleted node's volume", stored('gone'), ['one'], { place: 'sent', node: 'gone' }],
+  ['an encrypted PersistentVolume', stored(undefined, true), ['one'], { place: 'sent', node: 'one' }],
+  ["an outdated copy of an agent's volume", stored('far'), ['one'], { place: 'stray' }],
+  ["an outdated copy of this server's volume", stored('two'), ['one'], { place: 'stray' }],
+  ['a directory without a PersistentVolume', stored(), ['one'], { place: 'stray' }],
+  ['its own volume from an unnamed machine', stored('two'), [], { place: 'here' }],
+  ["another's volume from an unnamed machine", stored('one'), [], { place: 'sent', node: 'one' }],
 ])('another server places %s', (_, objects, source, expected) => {
-  const placement = placeVolumes([VOLUME], objects, { source, target: ['two'] }, false);
-  expect(placement).toEqual({ here: [], sent: new Map(), stray: [], ...expected });
+  expect(placeVolume(COPY, objects, { source, target: ['two'] }, false)).toMatchObject(expected);
 });
 
 test('a copy that may be outdated is not sent', () => {
   const machines = { source: ['one'], target: ['two'] };
-  expect(() => placeVolumes([VOLUME], stored(undefined, true), machines, true)).toThrow('the backup is partial');
+  expect(() => placeVolume(COPY, stored(undefined, true), machines, true)).toThrow('the backup is partial');
+});
+
+test("a node's volumes wait here together or not at all, and this machine's own must fit", () => {
+  const volumes = [
+    ['far', 30],
+    ['own', 50],
+    ['near', 40],
+    ['far', 30],
+  ] as const;
+  const placed = volumes.map(
+    ([node, bytes]) => ({ ...COPY, node, bytes, place: node === 'own' ? 'here' : 'sent' }) as const,
+  );
+  const places = (bytes: number) => withinRoom(placed, stored(), { dir: '/v', bytes }).map(({ place }) => place);
+  expect(places(150)).toEqual(['sent', 'here', 'sent', 'sent']);
+  expect(places(100)).toEqual(['later', 'here', 'sent', 'later']);
+  expect(() => places(49)).toThrow('/v has no room');
 });

@@ -1,118 +1,148 @@
-// Stages the volumes of a backup: those of this machine in place, and the others for the server to send.
-
-import { randomUUID } from 'node:crypto';
-import { existsSync, renameSync } from 'node:fs';
-import { join } from 'node:path';
-import { makeDirectorySync } from '../../../lib/fs/make-directory.ts';
+// Plans and stages the volumes of a backup: those of this machine in place, and the others for the server to send.
+import { existsSync } from 'node:fs';
+import { chmod, mkdir, rename, writeFile } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+import { isImageName } from '../../../kube/api/helpers/sized-volumes.ts';
+import { fsyncPath } from '../../../lib/fs/fsync.ts';
 import { removeTree } from '../../../lib/fs/remove-tree.ts';
-import { replaceFile } from '../../../lib/fs/replace-file.ts';
-import type { Progress } from '../../../lib/progress.ts';
-import { PENDING_DIR, PENDING_ID_FILE } from '../../../node/volumes/exports.ts';
+import { PENDING_DIR, titleOf, VolumeDirectory } from '../../../node/volumes/exports.ts';
 import { commandFor } from '../../data-dir/invocation.ts';
-import type { ClusterPaths } from '../../data-dir/paths.ts';
-import type { Entry } from '../archive/archive.ts';
-import type { BackupContents, BackupReader } from '../archive/reader.ts';
+import { isInitialized } from '../../state-checks/store-record.ts';
 import type { Staging } from '../archive/staging.ts';
-import { readStoredVolumes } from '../archive/stored-volumes.ts';
-import { unpackVolumes } from '../archive/unpack-volumes.ts';
-import { unpackStreams } from '../archive/volume-streams.ts';
-import { isSameMachine, type Machines, type Placement, placeVolumes } from './volume-placement.ts';
+import type { Backup, StoredVolume, VolumePlace } from '../model/backup.ts';
+import type { BaseContext } from '../model/context.ts';
+import { describeLeftOut } from '../restore/left-out.ts';
+import { type VolumeOutcome, whyMissing } from './restored-records.ts';
+import { type Machines, type Placement, placeVolume, type StoredVolumes, withinRoom } from './volume-placement.ts';
 
-export interface VolumeRestore {
-  readonly paths: ClusterPaths;
-  readonly reader: BackupReader;
-  readonly contents: BackupContents;
-  readonly staging: Staging;
-  /** Printed at the end. */
-  readonly notes: string[];
+export interface VolumePlan {
+  readonly outcome: VolumeOutcome;
+  readonly lines: readonly string[];
+  /** Returns the volumes whose copy turns out to be damaged. */
+  stage(staging: Staging): Promise<readonly VolumePlace[]>;
 }
 
-/** A volume whose data is not in the archive, but in a backup repository. */
-export interface OutsideVolume {
-  readonly name: string;
-  readonly node: string;
-  /** Whether it was on the machine that took the backup. */
-  readonly isLocal: boolean;
-  /** Creates `dir`/NAME. An image that is still to be sent to its node stays an exported stream. */
-  unpack(dir: string, isPending: boolean): Promise<void>;
-  /** Called after `unpack` has failed. If it is true, the restore goes on without the volume. */
-  isLost?(): Promise<boolean>;
+/** What the archive says about the cluster. */
+export interface Layout {
+  readonly stored: StoredVolumes;
+  readonly machines: Machines;
 }
 
-export interface StagedVolumes {
-  readonly here: ReadonlySet<string>;
-  readonly pending: ReadonlySet<string>;
-  /** Ties the pending volumes to the restored store. Undefined without any. */
-  readonly pendingId: string | undefined;
-}
+type Placed = StoredVolume & Placement;
 
-/** Without `machines`, this machine takes the place of the one that took the backup. */
-export async function stageVolumes(
-  restore: VolumeRestore,
-  machines: Machines | undefined,
-  progress: Progress,
-  outside: readonly OutsideVolume[] = [],
-): Promise<StagedVolumes> {
-  const { paths, reader, contents, staging, notes } = restore;
-  const { here, sent, stray } = await place(restore, machines);
-  const skipped = stray.filter((name) => existsSync(join(paths.localVolumes, name)));
-  const staysHere = ({ node, isLocal }: OutsideVolume) => (machines ? machines.target.includes(node) : isLocal);
-  const leaving = outside.filter((one) => !staysHere(one)).map(({ name, node }) => [name, node] as const);
-  const pending = new Map([...contents.remoteVolumes, ...sent, ...leaving]);
-  const local = () => staging.directory('volumes');
-  const pendingDir = () => join(local(), PENDING_DIR);
-  if (pending.size > 0) makeDirectorySync(pendingDir(), 0o700);
-  if (contents.volumes.length > 0) {
-    let count = 0;
-    await progress.step('Restore local volumes', (detail) =>
-      unpackVolumes(without(skipped, reader.volumeEntries()), local(), () => detail(`${++count} files`)),
-    );
-    for (const name of sent.keys())
-      if (existsSync(join(local(), name))) renameSync(join(local(), name), join(pendingDir(), name));
-  }
-  if (contents.hasStreams) {
-    const targets = { local, pending: pendingDir, isPending: (name: string) => pending.has(name) };
-    await progress.step('Restore sized volumes and those of other machines', (detail) =>
-      unpackStreams(reader.streamEntries(), [...contents.truncated, ...skipped], targets, detail),
-    );
-  }
-  for (const volume of outside) {
-    const isPending = pending.has(volume.name);
-    const dir = isPending ? pendingDir() : local();
-    await progress
-      .step(`Restore ${volume.name}`, () => volume.unpack(dir, isPending))
-      .catch(async (error: unknown) => {
-        if (!(await volume.isLost?.())) throw error;
-        await removeTree(join(dir, volume.name));
-        pending.delete(volume.name);
-        if (pending.size === 0) await removeTree(pendingDir());
-      });
-  }
-  for (const name of stray) {
-    const outcome = skipped.includes(name) ? 'this machine keeps its own' : `it is unpacked in ${paths.localVolumes}`;
-    notes.push(`Warning: no PersistentVolume uses the copy of ${name} that ${machines?.source[0]} had; ${outcome}.`);
-  }
-  const staged = {
-    here: new Set([...here, ...outside.filter(staysHere).map(({ name }) => name)]),
-    pending: new Set(pending.keys()),
-  };
-  if (pending.size === 0) return { ...staged, pendingId: undefined };
-  const pendingId = randomUUID();
-  replaceFile(join(pendingDir(), PENDING_ID_FILE), pendingId);
-  notes.push(
-    `Once it runs, the server sends their volumes to ${[...new Set(pending.values())].join(', ')}, and restarts the pods that use them. Follow that with: ${commandFor(paths, 'volume list')}`,
-    `If one of those machines is lost, send its volumes to another node: ${commandFor(paths, 'volume move --from LOST --to OTHER')}`,
+export const namesOf = (volumes: readonly VolumePlace[]): string =>
+  volumes.map(({ claim, directory }) => claim || directory).join(', ');
+const directoriesOf = (volumes: readonly VolumePlace[]) => volumes.map(({ directory }) => directory);
+const nodesOf = (volumes: readonly VolumePlace[]) => [...new Set(volumes.map(({ node }) => node))].join(', ');
+
+export const otherBackupAdvice = ({ paths }: BaseContext): string =>
+  `Restore it from another backup with "${commandFor(paths, 'restore --missing')}" and its FILE or --backup ID`;
+
+const roomIn = (path: string): Promise<number> =>
+  existsSync(path) ? new VolumeDirectory({ path, owner: 'restore' }).room() : roomIn(dirname(path));
+
+/** Changes nothing. `source` names the backup in a `skiff restore` command. */
+export async function planVolumes(
+  context: BaseContext,
+  backup: Backup,
+  { stored, machines }: Layout,
+  source: string,
+): Promise<VolumePlan> {
+  const { paths } = context;
+  const [dir, isPartial] = [paths.localVolumes, backup.gaps > 0];
+  const isPresent = ({ directory }: VolumePlace) => existsSync(join(dir, directory));
+  const all = backup.volumes.map((volume) => ({ ...volume, ...placeVolume(volume, stored, machines, isPartial) }));
+  const wanted = all.filter((one) => one.place !== 'stray' || !isPresent(one));
+  const volumes = withinRoom(wanted, stored, { dir, bytes: await roomIn(dir) });
+  const { here = [], sent = [], later = [] } = Object.groupBy(volumes, ({ place }) => place);
+  // Only a new machine is known to lack the data. Any other may still have its own, which must stay.
+  const empty = backup.leftOut.filter(
+    (one) => one.isLocal && !isImageName(one.directory) && !isInitialized(paths) && !isPresent(one),
   );
-  return { ...staged, pendingId };
+  const fetch = commandFor(paths, `restore --missing ${source}`);
+  const noRoom = `the server had no room for it. Restore it with "${fetch}"`;
+  const outcome = {
+    dir,
+    here: directoriesOf([...here, ...empty]),
+    sent: directoriesOf(sent),
+    missing: Object.fromEntries(later.map(({ directory }) => [directory, noRoom])),
+    lacking: {
+      restoredClaims: volumes.map(({ claim }) => claim),
+      optedOut: directoriesOf(backup.leftOut),
+      isPartial,
+      why: `the backup lacks it, and as a replica it could undo the restore. ${otherBackupAdvice(context)}`,
+    },
+  };
+  const lines = [
+    here.length > 0 && `These volumes are restored in ${dir}: ${namesOf(here)}.`,
+    sent.length > 0 &&
+      `Once it runs, the server sends their volumes to ${nodesOf(sent)}, and restarts the pods that use them. Follow that with: ${commandFor(paths, 'volume list')}\nIf one of those machines is lost, send its volumes to another node: ${commandFor(paths, 'volume move --from LOST --to OTHER')}`,
+    later.length > 0 &&
+      `Warning: ${dir} has no room for the volumes of ${nodesOf(later)}, so their pods wait. Once the cluster runs, restore those directly to their nodes: ${fetch}`,
+    ...all.map((one) => describeCopy(one, backup, wanted.includes(one))),
+    ...backup.leftOut.map((one) =>
+      empty.includes(one) ? `The volume ${namesOf([one])} opted out of backups, and is empty.` : describeLeftOut(one),
+    ),
+    ...describeLacking(backup, stored, outcome),
+  ];
+  return {
+    outcome,
+    lines: lines.flatMap((line) => line || []),
+    async stage(staging) {
+      for (const path of empty.map(({ directory }) => join(staging.directory('volumes'), directory))) {
+        await mkdir(path);
+        // As a new volume has it, whatever the umask.
+        await chmod(path, 0o777);
+      }
+      const damaged: VolumePlace[] = [];
+      for (const volume of volumes.filter(({ place }) => place !== 'later'))
+        await context.progress
+          .step(`Restore ${namesOf([volume])}`, () => stageVolume(volume, staging.directory('volumes')))
+          .catch(async (error: unknown) => {
+            if (context.signal?.aborted || !(await volume.isDamaged())) throw error;
+            damaged.push(volume);
+          });
+      return damaged;
+    },
+  };
 }
 
-async function place({ reader, contents }: VolumeRestore, machines: Machines | undefined): Promise<Placement> {
-  const { volumes, gaps } = contents;
-  if (!machines || isSameMachine(machines) || volumes.length === 0)
-    return { here: volumes, sent: new Map(), stray: [] };
-  return placeVolumes(volumes, await readStoredVolumes(reader.records()), machines, gaps.length > 0);
+function describeCopy(volume: Placed, { startedAt }: Backup, isWanted: boolean): string | undefined {
+  const copy = `the copy of ${namesOf([volume])}`;
+  if (volume.place === 'stray')
+    return `Warning: no PersistentVolume uses ${copy} that the backup's machine had; ${isWanted ? 'it is unpacked here' : 'this machine keeps its own'}.`;
+  if (!volume.isConsistent) return `Warning: ${copy} may be inconsistent: it is not of one instant.`;
+  // A file's volumes have whole seconds.
+  const isOlder = volume.claim && Date.parse(volume.takenAt) < Date.parse(startedAt) - 1000;
+  return isOlder ? `Warning: ${copy} is from ${volume.takenAt}, before this backup.` : undefined;
 }
 
-async function* without(names: readonly string[], entries: AsyncIterable<Entry>): AsyncIterable<Entry> {
-  for await (const entry of entries) if (!names.includes(entry.name.split('/', 2)[1] ?? '')) yield entry;
+function describeLacking(backup: Backup, stored: StoredVolumes, outcome: VolumeOutcome): string[] {
+  const copies = new Set(directoriesOf(backup.volumes));
+  const own = [...stored.volumes.values()].filter(({ kind, directory }) => kind === 'volume' && !copies.has(directory));
+  const others = stored.paths.filter((path) => !copies.has(basename(path)) && !stored.volumes.has(basename(path)));
+  return [
+    ...own.flatMap((volume) => {
+      const why = whyMissing(volume, outcome);
+      if (why) return `Warning: ${titleOf(volume)} stays closed, because ${why}.`;
+      if (outcome.lacking?.optedOut.includes(volume.directory)) return [];
+      return `PersistentVolume ${volume.name} has no data in the backup; it still uses what node ${volume.node} has.`;
+    }),
+    ...others.map((path) => `A PersistentVolume has no data in the backup; it still uses ${path} on its node.`),
+  ];
+}
+
+async function stageVolume(volume: Placed, path: string): Promise<void> {
+  const { directory, place, exported } = volume;
+  const volumes = new VolumeDirectory({ path, owner: 'restore' });
+  const target = place === 'sent' ? join(path, PENDING_DIR) : path;
+  const fill = async (scratch: string) => {
+    if (place === 'sent' && exported)
+      await writeFile(join(scratch, directory), exported(), { mode: 0o600, flush: true });
+    else await volume.load(volumes, scratch);
+    await mkdir(target, { recursive: true, mode: 0o700 });
+    await rename(join(scratch, directory), join(target, directory));
+    fsyncPath(join(target, directory));
+  };
+  await volumes.withScratch(fill).finally(() => removeTree(volumes.workPath()));
 }

@@ -1,7 +1,6 @@
 // `skiff up --from`.
 import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { importFile } from '../../../control-plane/store/lmdb/build.ts';
 import { dataFile } from '../../../control-plane/store/lmdb/environment.ts';
 import type { Clock } from '../../../lib/async/clock.ts';
 import { isErrno } from '../../../lib/errors/errno.ts';
@@ -13,11 +12,10 @@ import { findOwnership } from '../../data-dir/ownership.ts';
 import { type ClusterPaths, clusterPaths } from '../../data-dir/paths.ts';
 import { type ClusterSettings, readSettings, storeSettings } from '../../data-dir/settings.ts';
 import { claimWorkerDir, reset, type UpOptions, up, workersOf } from '../../host/exports.ts';
-import { createSigningKeys } from '../../pki/certificates.ts';
 import { overrideFlags, type StoredFlags } from '../../settings/model/flags.ts';
-import { isInitialized, writeStoreRecord } from '../../state-checks/store-record.ts';
+import { isInitialized } from '../../state-checks/store-record.ts';
 import { findInstallation } from '../../supervisor/installation.ts';
-import { finishInterruptedRestore, restoredRecord, Staging, stageAddonFiles, stageVolumes } from '../exports.ts';
+import { finishInterruptedRestore, loadCreateCopy } from '../exports.ts';
 import { addressTranslator, rangeMoves } from './addresses.ts';
 import { awaitPods } from './await-pods.ts';
 import { CopyRecords } from './copy-records.ts';
@@ -108,26 +106,10 @@ async function unpack(
     ...node,
     paths: workers.find(({ name }) => name === node.name)?.paths ?? paths,
   }));
-  const staging = new Staging(paths.dataDir, 'before-copy');
-  await staging.clean();
-  try {
-    const restore = { paths, reader, contents, staging, notes: [] };
-    const volumes = await stageVolumes(restore, undefined, progress);
-    await stageAddonFiles(restore, progress, false);
-    await progress.step('Restore images', () => unpackImages(reader.imageEntries(), nodes));
-    // `skiff save` has named the volumes that are not in the file.
-    const placement = { names: volumes.here, pending: volumes.pending, dir: paths.localVolumes };
-    async function* records() {
-      for await (const record of reader.records())
-        yield restoredRecord(copy.convert(record), { ...placement, onNotIncluded() {}, onUnreadable() {} });
-    }
-    await importFile(staging.directory('db'), records(), { after: contents.manifest.revision, now: clock.now() });
-    createSigningKeys(staging.directory('pki'), clock.now());
-    writeStoreRecord(staging.directory('.'), {});
-    staging.commit([]);
-    finishInterruptedRestore(paths);
-  } finally {
-    await staging.clean();
+  await progress.step('Restore images', () => unpackImages(reader.imageEntries(), nodes));
+  async function* records() {
+    for await (const record of reader.records()) yield copy.convert(record);
   }
+  await (await loadCreateCopy()).createCopy({ paths, progress, clock }, saved, records());
   return copy;
 }

@@ -36,7 +36,7 @@ export {
   updateMember,
   writeMember,
 } from './record.ts';
-export { requireRecoverable, rewriteCopy } from './recover.ts';
+export { requireRecoverable, rewriteCopy, withStoppedMember } from './recover.ts';
 export { leave, removeMember } from './remove.ts';
 export { changeFlags, requireRestartable, stepDown, upgradeMember } from './restart.ts';
 export { followAddress, startMember } from './start.ts';

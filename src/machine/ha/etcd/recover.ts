@@ -3,10 +3,12 @@ import { createServer } from 'node:net';
 import { RESTORE_MARGIN, raiseEtcdRevision } from '../../../control-plane/store/etcd/etcd-store.ts';
 import { realClock } from '../../../lib/async/clock.ts';
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
+import { removeTree } from '../../../lib/fs/remove-tree.ts';
 import { silent } from '../../../lib/log.ts';
 import { runProgram, systemEnv } from '../../../lib/process/run.ts';
+import type { ClusterPaths } from '../../data-dir/paths.ts';
 import { MEMBER_REMOVAL_COST } from '../../data-dir/reset-cost.ts';
-import { etcdOptions } from '../../state-checks/open-etcd.ts';
+import { type EtcdFlags, etcdOptions } from '../../state-checks/open-etcd.ts';
 import { chooseProgram } from './choose-program.ts';
 import { copyData } from './data.ts';
 import { type Bootstrap, etcdArgs } from './flags.ts';
@@ -14,7 +16,7 @@ import { errorIn, startEtcd } from './process.ts';
 import { type EtcdProgram, guardedCommand } from './programs.ts';
 import { isHealthy, namesOf, spareVoters } from './quorum.ts';
 import { clientUrl, hasMemberData, memberFiles, storeFlags } from './record.ts';
-import { awaitQuorum, isSuperseded, REJOIN_HINT, repeatFor, type Session, survey } from './survey.ts';
+import { awaitQuorum, isSuperseded, openSession, REJOIN_HINT, repeatFor, type Session, survey } from './survey.ts';
 
 const REWRITE_TIMEOUT_MS = 120_000;
 
@@ -65,13 +67,28 @@ export async function rewriteCopy(session: Session, copy: string): Promise<void>
   });
 }
 
-async function withEtcdOn(
+/** Reads a stopped member without a quorum, through a copy of its data at `copy`, which is deleted afterwards. */
+export async function withStoppedMember<T>(
+  paths: ClusterPaths,
+  copy: string,
+  read: (flags: EtcdFlags) => Promise<T>,
+): Promise<T> {
+  using session = openSession(paths);
+  if (session.member.state !== 'member' || !hasMemberData(paths))
+    throw new Error('this server has no complete copy of it');
+  const program = await chooseProgram(paths, session.member);
+  await copyData(paths, copy);
+  const use = (url: string) => read({ ...storeFlags(paths, session.member), etcdServers: [url] });
+  return await withEtcdOn(copy, program, session, { kind: 'recover' }, use).finally(() => removeTree(copy));
+}
+
+async function withEtcdOn<T>(
   data: string,
   program: EtcdProgram,
   { paths, admin, member }: Session,
   bootstrap: Bootstrap,
-  use: (url: string) => Promise<void>,
-): Promise<void> {
+  use: (url: string) => Promise<T>,
+): Promise<T> {
   const urlOf = (port: number) => clientUrl({ address: member.address, port });
   const listen = { client: urlOf(await unusedPort(member.address)), peer: urlOf(0) };
   const args = etcdArgs(member, { ...memberFiles(paths), data }, bootstrap, program.version, listen);

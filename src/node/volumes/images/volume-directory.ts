@@ -19,6 +19,8 @@ export const ALL_VOLUMES = 'pvc-00000000-0000-0000-0000-000000000000';
 export const PENDING_DIR = '.pending';
 /** In that directory: the ID of the restore that filled it. */
 export const PENDING_ID_FILE = '.restore';
+/** In that directory, after a volume's name: the file has the ID of data that the node itself has kept. */
+export const KEPT_SUFFIX = '.kept';
 
 /** Whether Skiff generates such names for volumes and snapshots. No other name reaches the disk. */
 export const isGeneratedName = (name: string): boolean => NAME.test(name);

@@ -1,0 +1,32 @@
+// What a restore changes in the settings of a backup. No I/O.
+
+import { allFlags, type ClusterSettings } from '../../data-dir/settings.ts';
+import { SettingValues, withoutArgs } from '../../settings/values.ts';
+
+/** Server arguments, pointed at the store that was restored into. `location` is empty for the embedded one. */
+export function restoredArgs(args: readonly string[], location: readonly string[]): string[] {
+  const replaced = ['etcd-servers', 'etcd-prefix', 'etcd-cafile', 'etcd-certfile', 'etcd-keyfile'] as const;
+  return [
+    ...withoutArgs(args, location.length > 0 ? replaced : [...replaced, 'etcd-compaction-interval']),
+    ...location,
+  ];
+}
+
+/** A note, if the restore changes settings of this machine. It has no values, which may be secret. */
+export function revertedSettings(current: ClusterSettings | undefined, restored: ClusterSettings): string[] {
+  if (!current) return [];
+  const valuesOf = (settings: ClusterSettings) => {
+    const { serverFlags = [], agentFlags = [] } = allFlags(settings);
+    // The command's own flags choose the store.
+    return new SettingValues([...serverFlags, ...agentFlags].filter((flag) => !flag.startsWith('etcd-'))).byName;
+  };
+  const [before, after] = [valuesOf(current), valuesOf(restored)];
+  const names = [...new Set([...before.keys(), ...after.keys()])].filter(
+    (name) => before.get(name)?.join() !== after.get(name)?.join(),
+  );
+  if (names.length === 0) return [];
+  const flags = names.map((name) => `--${name}`).sort();
+  return [
+    `These settings go back to those of the backup: ${flags.join(', ')}. To keep a later value, give it to "up" again.`,
+  ];
+}

@@ -1,0 +1,78 @@
+import { existsSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { generateX25519Identity, identityToRecipient } from 'age-encryption';
+import { expect, test } from 'vitest';
+import { interruptAt, manyValues, scratchDirectory, TestDataDir } from '../../../../test/support/backup-fixture.ts';
+import { claimDataDir } from '../../data-dir/ownership.ts';
+import { defaultSettings, readSettings, storeSettings } from '../../data-dir/settings.ts';
+import { LAST_RESTORE_KEY } from '../../state-checks/keys.ts';
+
+/** Each volume has a file with the node's name. */
+async function cluster(nodeName: string, volumes: string[], ...serverFlags: string[]) {
+  const dir = await TestDataDir.create(manyValues(150));
+  claimDataDir(dir.paths, 'up', 'agent');
+  storeSettings(dir.paths.dataDir, { ...defaultSettings, nodeName, serverFlags });
+  for (const name of volumes) {
+    mkdirSync(dir.path(`volumes/${name}`), { recursive: true });
+    writeFileSync(dir.path(`volumes/${name}/file`), nodeName);
+  }
+  return dir;
+}
+
+const otherBackup = async () => (await cluster('other', ['both', 'added'])).backup({ volumes: true });
+const texts = (dir: TestDataDir, pattern: string) =>
+  globSync(dir.path(pattern)).map((path) => readFileSync(path, 'utf8'));
+const stateOf = async (dir: TestDataDir) => [
+  await dir.values(),
+  await dir.restoreId(),
+  readSettings(dir.paths.dataDir)?.nodeName,
+  texts(dir, 'pki/ca.key'),
+  texts(dir, 'volumes/*/file'),
+];
+
+test('an undo brings back the objects, keys, settings and volumes, also when it is interrupted and repeated', async () => {
+  const dir = await cluster('own', ['both', 'untouched']);
+  const before = await stateOf(dir);
+  await expect(dir.undo()).rejects.toThrow('records no restore');
+  await dir.restore(await otherBackup());
+  const [revision, restored] = [await dir.run((store) => store.revision()), dir.files()];
+  await dir.undo({ dryRun: true });
+  await expect(dir.undo(interruptAt(/records/))).rejects.toThrow('aborted');
+  expect(dir.files()).toEqual(restored);
+  for (let run = 0; run < 2; run++) {
+    await dir.undo();
+    expect(await stateOf(dir)).toEqual(before);
+  }
+  expect(await dir.run(async (store) => store.compactedRevision)).toBeGreaterThan(revision);
+  expect(texts(dir, 'rollback/*/volumes/*/file')).toEqual(['other', 'other']);
+});
+
+test('with recipients, an undo needs the secret key', async () => {
+  const [secret, key] = [await generateX25519Identity(), join(scratchDirectory(), 'key')];
+  writeFileSync(key, secret);
+  const dir = await cluster('own', ['both'], `backup-recipient=${await identityToRecipient(secret)}`);
+  const before = await stateOf(dir);
+  await dir.restore(await otherBackup());
+  await expect(dir.undo()).rejects.toThrow('add --identity');
+  await dir.undo({ identity: [key] });
+  expect(await stateOf(dir)).toEqual(before);
+});
+
+test('an undo is refused after a later restore, and without a kept volume', async () => {
+  const dir = await cluster('own', ['both']);
+  await dir.restore(await otherBackup());
+  await dir.put({ [LAST_RESTORE_KEY]: 'later' });
+  await expect(dir.undo()).rejects.toThrow('on another server');
+  await dir.put({ '/registry/secrets/kube-system/skiff-undo': '{}' });
+  await expect(dir.undo()).rejects.toThrow('of namespaces or claims');
+  for (const path of globSync(dir.path('rollback/*/volumes'))) rmSync(path, { recursive: true });
+  await expect(dir.undo()).rejects.toThrow(/the volume both .* was deleted/);
+  expect(texts(dir, 'volumes/both/file')).toEqual(['other']);
+});
+
+test('a dry run prints the plan, and creates nothing', async () => {
+  const dir = new TestDataDir();
+  await dir.restore(await otherBackup(), { dryRun: true });
+  expect(dir.output).toContain(`These volumes are restored in ${dir.paths.localVolumes}: added, both.`);
+  expect(existsSync(dir.paths.dataDir)).toBe(false);
+});
