@@ -13,6 +13,5 @@ const isStored = <T>(value: unknown): value is T => isJsonObject(value) && isJso
 /** Undefined if the value is encrypted or protobuf. */
 export function storedObject<T>(value: Buffer): T | undefined {
   const object = value.toString('latin1', 0, 1) === '{' ? parseExactJson(value.toString()) : undefined;
-  const whole = isJsonObject(object) && !object.metadata ? { ...object, metadata: { name: '' } } : object;
-  return isStored<T>(whole) ? whole : undefined;
+  return isStored<T>(object) ? object : undefined;
 }

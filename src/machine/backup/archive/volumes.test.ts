@@ -13,7 +13,8 @@ import { unpackVolumes } from './unpack-volumes.ts';
 const VOLUME = 'pvc-00000000-0000-0000-0000-000000000001';
 const KEY = `/registry/persistentvolumes/${VOLUME}`;
 const volumeOf = (dir: TestDataDir) => dir.path(`volumes/${VOLUME}`);
-const volumeObject = (dir: TestDataDir) => JSON.stringify({ spec: { local: { path: volumeOf(dir) } } });
+const volumeObject = (dir: TestDataDir) =>
+  JSON.stringify({ metadata: { name: VOLUME }, spec: { local: { path: volumeOf(dir) } } });
 
 function inVolume(dir: TestDataDir, script: string): string {
   mkdirSync(volumeOf(dir), { recursive: true });

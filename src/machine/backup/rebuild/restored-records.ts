@@ -90,14 +90,14 @@ export function restoredVolume({ key, value }: SnapshotRecord, outcome: VolumeOu
   const object = volume ?? content;
   if (!object) return value;
   const [own] = clusterVolumesOf(volume ? [volume] : [], content ? [content] : []);
-  const [name, before] = [basename(key), object.metadata.annotations];
+  const { name, annotations: before } = object.metadata;
   const others = Object.entries(before ?? {}).filter(([annotation]) => !OUTDATED.includes(annotation));
   const annotations = { ...Object.fromEntries(others), ...(own && holdFor(own, outcome)) };
   const metadata = before || HOLD_ANNOTATION in annotations ? { ...object.metadata, annotations } : object.metadata;
   const local = volume?.spec.local;
   const isHere = local && basename(local.path) === name && outcome.here.includes(name);
   const spec = isHere ? { ...object.spec, local: { ...local, path: join(outcome.dir, name) } } : object.spec;
-  return Buffer.from(JSON.stringify({ ...object, metadata: metadata.name ? metadata : undefined, spec }));
+  return Buffer.from(JSON.stringify({ ...object, metadata, spec }));
 }
 
 /** Without an `outcome`, the volumes stay as they are. */
