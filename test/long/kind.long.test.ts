@@ -195,6 +195,14 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl()).each(['native', 'docker'] a
       expect(await host.sh('docker exec demo-control-plane cat /proc/1/mountinfo')).not.toContain('/demo-worker/.host');
     });
 
+  if (driver === 'docker')
+    test('lets "docker cp" give a worker a CA, and refuses a path that would not reach it', async () => {
+      const ca = '/usr/local/share/ca-certificates/own.crt';
+      await host.sh(`docker cp demo-control-plane:/etc/kubernetes/pki/ca.crt .; docker cp ca.crt demo-worker:${ca}`);
+      expect(await host.sh(`docker exec demo-worker cat ${ca}`)).toContain('BEGIN CERTIFICATE');
+      expect(await host.refusal('docker cp ca.crt demo-worker:/opt')).toContain('read-only');
+    });
+
   test('exports logs', async () => {
     expect(await host.sh(`KIND_CLUSTER_NAME=demo ${kind} export logs out`)).toBe('out');
     expect(
@@ -204,6 +212,13 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl()).each(['native', 'docker'] a
       'second_default_main.log\nskiff-dns_kube-system_dns.log\n./demo-control-plane/containerd.log\n./demo-control-plane/kubelet.log\n./demo-control-plane/server.log',
     );
   }, 600_000);
+
+  if (driver === 'docker')
+    test('lets "docker exec" enter a worker after the engine has restarted the cluster', async () => {
+      await host.sh(`kubectl delete pods --all --now; docker restart demo-control-plane
+        timeout 300 sh -c 'until docker exec demo-worker true; do sleep 1; done'`);
+      expect(await host.sh('docker exec demo-worker journalctl -u kubelet -n 2 | wc -l')).toBe('2');
+    }, 600_000);
 
   test('deletes the cluster and its contexts, and keeps the mounted files', async () => {
     await host.sh(`${kind} get kubeconfig -n demo >copy`);

@@ -2,6 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { constants, createReadStream } from 'node:fs';
 import { chmod, chown, lchown, mkdir, open, readlink, rename, rm, symlink, utimes } from 'node:fs/promises';
+import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { extract, type Header, type Pack, pack } from 'tar-stream';
 import { ignoreErrno, isErrno } from '../errors/errno.ts';
@@ -36,15 +37,38 @@ export async function packTree(
   }
 }
 
-function addEntry(archive: Pack, path: string | Buffer, name: string, options: TreeOptions, depth: number) {
+/** By the name in the archive: the path of a file or directory, or a file's content. */
+export type Files = Readonly<Record<string, string | Buffer>>;
+
+/** As Docker packs a build context: entries are root's and keep their mode. Windows has no execute bit, so all get it. */
+export function packFiles(files: Files): Readable {
+  const archive = pack();
+  const modeOf = (mode: number) => (process.platform === 'win32' ? 0o755 : mode & 0o7777);
+  const fill = async () => {
+    for (const [name, source] of Object.entries(files)) {
+      if (typeof source === 'string') await addEntry(archive, source, name, { owners: false, modeOf }, 0);
+      else await addWhole(archive, { name }, source);
+    }
+    archive.finalize();
+  };
+  fill().catch((error: Error) => archive.destroy(error));
+  return Readable.from(archive, { objectMode: false });
+}
+
+const addWhole = (archive: Pack, header: Parameters<Pack['entry']>[0], content: Buffer = Buffer.alloc(0)) =>
+  new Promise<void>((resolve, reject) =>
+    archive.entry(header, content, (error) => (error ? reject(error) : resolve())).on('error', reject),
+  );
+
+type EntryOptions = TreeOptions & { readonly modeOf?: (mode: number) => number };
+
+function addEntry(archive: Pack, path: string | Buffer, name: string, options: EntryOptions, depth: number) {
   return withPinned(path, async (file): Promise<void> => {
     const { stats } = file;
     const { uid, gid } = options.owners ? stats : { uid: 0, gid: 0 };
-    const header = { name, uid, gid, mode: stats.mode & (options.owners ? 0o7777 : 0o1777), mtime: stats.mtime };
-    const add = (fields: Partial<Header>) =>
-      new Promise<void>((resolve, reject) =>
-        archive.entry({ ...header, ...fields }, Buffer.alloc(0), (error) => (error ? reject(error) : resolve())),
-      );
+    const mode = options.modeOf?.(stats.mode) ?? stats.mode & (options.owners ? 0o7777 : 0o1777);
+    const header = { name, uid, gid, mode, mtime: stats.mtime };
+    const add = (fields: Partial<Header>) => addWhole(archive, { ...header, ...fields });
     if (stats.isSocket()) return;
     if (stats.isSymbolicLink()) return add({ type: 'symlink', linkname: await readlink(path) });
     await options.check?.(file);

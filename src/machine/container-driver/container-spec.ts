@@ -81,6 +81,15 @@ export const volumeName = ({ volume, container }: DriverRecord): string => volum
 export const volumeFlag = (record: DriverRecord, isPodman: boolean): string =>
   `--volume=${volumeName(record)}:${systemDataDir}${isPodman ? ':suid,exec,dev' : ''}`;
 
+/** Scripts for kind `docker cp` files to these directories of every node, so the nodes' containers share them. */
+const KIND_DIRS = { containerd: '/etc/containerd', cas: '/usr/local/share/ca-certificates' };
+
+export const kindVolumes = (record: DriverRecord): { readonly name: string; readonly dir: string }[] =>
+  Object.entries(record.kindCluster ? KIND_DIRS : {}).map(([key, dir]) => ({
+    name: `${volumeName(record)}_${key}`,
+    dir,
+  }));
+
 export const IMAGE_CACHE_FLAG = `--volume=${IMAGE_CACHE_VOLUME}:${systemImageCacheDir}`;
 
 /** For `create`, without the name. */
@@ -100,6 +109,7 @@ export function containerArgs(spec: ContainerSpec) {
     '--tmpfs=/run:exec,suid,dev,mode=755',
     volumeFlag(record, isPodman),
     IMAGE_CACHE_FLAG,
+    ...kindVolumes(record).map(({ name, dir }) => `--volume=${name}:${dir}`),
     ...networkFlags(spec),
     ...(isPodman ? ['--http-proxy=false', '--systemd=false'] : []),
     ...(spec.namesHost ? [`--add-host=${HOST_NAMES[0]}:host-gateway`] : []),

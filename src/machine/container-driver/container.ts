@@ -11,6 +11,7 @@ import {
   type ContainerSpec,
   containerArgs,
   IMAGE_LABEL,
+  kindVolumes,
   PORTS_LABEL,
   SPEC_LABEL,
   volumeFlag,
@@ -86,6 +87,13 @@ const uncovered = (path: string) => (isWithin(path, COVERED_DIR) ? path.slice(CO
 export const hasVolume = async (cluster: DriverCluster): Promise<boolean> =>
   (await inspect(cluster, 'volume', volumeName(cluster.record))) !== undefined;
 
+function createVolume({ engine, record }: DriverCluster, name: string): Promise<string> {
+  const create = (...options: string[]) =>
+    engine.run(['volume', 'create', `--label=${CLUSTER_LABEL}=${record.id}`, ...options, name]);
+  // Docker's prune commands spare a volume that has options. This one means "no quota".
+  return engine.name === 'docker' ? create('--opt=size=0').catch(() => create()) : create();
+}
+
 /** An engine would create a missing volume silently, and the cluster would come back empty. */
 export async function ensureVolume(cluster: DriverCluster): Promise<DriverCluster> {
   const { engine, record, dataDir } = cluster;
@@ -94,11 +102,10 @@ export async function ensureVolume(cluster: DriverCluster): Promise<DriverCluste
       throw new ConfigurationError(
         `${engine.name} has no volume ${volumeName(record)}, which holds this cluster. If ${engine.name} is connected to another engine now, switch back. If the volume was removed, reset the cluster; see "skiff help reset".`,
       );
-    const create = (...options: string[]) =>
-      engine.run(['volume', 'create', `--label=${CLUSTER_LABEL}=${record.id}`, ...options, volumeName(record)]);
-    // Docker's prune commands spare a volume that has options. This one means "no quota".
-    await (engine.name === 'docker' ? create('--opt=size=0').catch(() => create()) : create());
+    await createVolume(cluster, volumeName(record));
   }
+  for (const { name } of kindVolumes(record))
+    if (!(await inspect(cluster, 'volume', name))) await createVolume(cluster, name);
   const updated = { ...record, hasVolume: true };
   writeDriverRecord(dataDir, updated);
   return { ...cluster, record: updated };
@@ -192,6 +199,8 @@ export async function removeContainerAndVolume(cluster: DriverCluster): Promise<
     if (container) await engine.run(['rm', '--force', container.id]);
   }
   await removeNetwork(engine, record);
+  for (const { name } of kindVolumes(record))
+    if (await inspect(cluster, 'volume', name)) await engine.run(['volume', 'rm', name]);
   if (!(await hasVolume(cluster))) return false;
   await engine.run(['volume', 'rm', volumeName(record)]);
   return true;

@@ -92,11 +92,17 @@ export class Engine {
       child.stdout?.destroy();
       return messageOf(error);
     };
+    const timer = setTimeout(() => {
+      errors = 'no answer';
+      child.kill('SIGKILL');
+      // A process that the client has started may hold the pipes.
+      for (const pipe of child.stdio) pipe?.destroy();
+    }, TIMEOUT_MS);
     const [code, ...problems] = await Promise.all([
       this.wait(child),
       input && feed(child, input),
       child.stdout && read?.(child.stdout).catch(failed),
-    ]);
+    ]).finally(() => clearTimeout(timer));
     const causes = [...problems, code !== 0 && (errors.trim() || `ended with ${code}`)].filter(Boolean);
     if (causes.length > 0) throw this.failure(args[0] ?? '', causes.join('; ').replaceAll(/\s*\n\s*/g, ' '));
   }

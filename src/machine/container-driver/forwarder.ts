@@ -17,6 +17,7 @@ import { clusterPaths } from '../data-dir/paths.ts';
 import { connect } from '../pki/connect.ts';
 import { type DriverCluster, findContainer } from './container.ts';
 import { readForwarderFile, writeForwarderFile } from './forwarder-control.ts';
+import { keepWorkerContainers } from './kind-workers.ts';
 import { localhostPorts } from './localhost-ports.ts';
 import { loopbackProxyRelay } from './loopback-proxy.ts';
 import { type ForwarderStatus, PortListeners } from './port-listeners.ts';
@@ -88,6 +89,7 @@ export async function runForwarder(cluster: DriverCluster, clock: Clock, onReady
   writeForwarderFile(dataDir, typeof address === 'object' && address ? address.port : 0, token);
   await sync();
   onReady();
+  if (cluster.record.kindCluster) void keepWorkerContainers(cluster, clock);
   while (!stopping && readForwarderFile(dataDir)?.token === token) {
     await Promise.race([stopped.promise, clock.sleep(RETRY_MS)]);
     await sync();

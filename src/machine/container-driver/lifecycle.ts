@@ -57,7 +57,7 @@ export async function down(cluster: DriverCluster, request: StopRequest, progres
     );
   } else progress.say(`Stopped; the data is kept. To start again: ${commandFor(cluster, 'up')}`);
   await stopForwarder(cluster.dataDir);
-  removeLoginItem(cluster);
+  removeLoginItem(cluster.record.id, progress);
   // After a failed `down --force`, the container's own attempt to stop must not be awaited.
   if (container) await cluster.engine.run(['stop', '-t', '30', container.id]);
   return 0;
@@ -77,7 +77,7 @@ export async function reset(
   const image = async () => (await ensureNodeImage(engine, record, progress)).id;
   await copyFromVolume(cluster, `${systemDataDir}/backups`, paths.backups, image);
   await stopForwarder(dataDir);
-  removeLoginItem(cluster);
+  removeLoginItem(record.id, progress);
   await removeWorkerContainers(cluster);
   const hadVolume = await progress.step('Container and volume', () => removeContainerAndVolume(cluster));
   const ownership = findOwnership(paths);

@@ -1,5 +1,7 @@
-import { expect, it } from 'vitest';
-import { loginItem } from './login-item.ts';
+import fs from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { loginItem, removeLoginItem } from './login-item.ts';
 
 it.each([
   ['linux', 'ExecStart=:/usr/bin/env PATH=/bin node "/a <&> 5%%"\n'],
@@ -10,4 +12,21 @@ it.each([
   const text = loginItem('id', platform, '/home', env).text(['node', '/a <&> 5%']);
   expect(text).toContain(expected);
   expect(text).not.toContain('secret');
+});
+
+it.each(['EACCES', 'EROFS'])('warns of an item that stays because of %s', (code) => {
+  const say = vi.fn();
+  const lstat = vi.spyOn(fs, 'lstatSync');
+  vi.spyOn(fs, 'unlinkSync').mockImplementation(() => {
+    throw Object.assign(new Error(code), { code });
+  });
+  syncBuiltinESMExports();
+  onTestFinished(() => {
+    vi.restoreAllMocks();
+    syncBuiltinESMExports();
+  });
+  removeLoginItem('absent', { say });
+  lstat.mockReturnValueOnce(fs.statSync('.'));
+  removeLoginItem('id', { say });
+  expect(say.mock.calls).toEqual([[expect.stringContaining(`${loginItem('id').file}; delete it yourself: ${code}`)]]);
 });

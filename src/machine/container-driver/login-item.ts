@@ -1,7 +1,9 @@
 // After a reboot, Docker starts the cluster, and an item of the user's login session starts its forwarder.
-import { mkdirSync, symlinkSync, unlinkSync, writeFileSync } from 'node:fs';
+import { lstatSync, mkdirSync, symlinkSync, unlinkSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
+import { messageOf } from '../../lib/errors/message-of.ts';
+import type { Progress } from '../../lib/progress.ts';
 import { unlessErrno } from '../data-dir/files.ts';
 import { skiffCommandLine } from '../supervisor/launch-record.ts';
 import { commandText } from '../supervisor/systemd-unit.ts';
@@ -61,14 +63,25 @@ RemainAfterExit=yes
 
 export function addLoginItem(cluster: DriverCluster): void {
   const { file, link, text } = loginItem(cluster.record.id);
-  removeLoginItem(cluster);
+  for (const path of existingPaths(cluster.record.id)) unlinkSync(path);
   mkdirSync(dirname(link ?? file), { recursive: true });
   writeFileSync(file, text(skiffCommandLine(['driver', 'resume', cluster.dataDir])), { mode: 0o644 });
   if (link) symlinkSync(`../${basename(file)}`, link);
 }
 
-export function removeLoginItem({ record }: DriverCluster): void {
-  const { file, link } = loginItem(record.id);
-  for (const path of [link, file])
-    if (path) unlessErrno(['ENOENT', 'ENOTDIR', 'EACCES', 'EROFS'], () => unlinkSync(path));
+/** On a read-only file system, even unlinking a missing file fails. */
+function existingPaths(id: string): string[] {
+  const { file, link } = loginItem(id);
+  return [...(link ? [link] : []), file].filter((path) => unlessErrno(['ENOENT', 'ENOTDIR'], () => lstatSync(path)));
+}
+
+/** An item that stays must not keep the cluster from stopping. */
+export function removeLoginItem(id: string, progress: Pick<Progress, 'say'>): void {
+  try {
+    for (const path of existingPaths(id)) unlinkSync(path);
+  } catch (error) {
+    progress.say(
+      `Warning: cannot remove the login item ${loginItem(id).file}; delete it yourself: ${messageOf(error)}`,
+    );
+  }
 }

@@ -6,13 +6,14 @@ import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
+import { type Files, packFiles } from '../../lib/fs/tar-tree.ts';
 import { proxyEnv } from '../../lib/net/proxy/current.ts';
 import type { Progress } from '../../lib/progress.ts';
 import { skiffVersion } from '../../lib/version.ts';
 import type { DriverRecord } from '../data-dir/driver-record.ts';
 import { buildProxy } from '../host/exports.ts';
 import { type Engine, feed } from './engine.ts';
-import { archiveOf, copyIn, type Files } from './engine-streams.ts';
+import { copyIn } from './engine-streams.ts';
 
 const FAILURE_LINES = 15;
 const MAX_LINE = 500;
@@ -73,7 +74,7 @@ function build(engine: Engine, name: string, base: string | undefined, detail: D
   const remedy = 'Check the connection and HTTP_PROXY, or name a prebuilt image with --image.';
   const [proxy, onHost] = [buildProxy(false), buildProxy(true)];
   const attempt = ({ flags, env }: typeof proxy, ...network: string[]) =>
-    follow(engine, [...args, ...flags, ...network, '-'], report, remedy, archiveOf(files), env);
+    follow(engine, [...args, ...flags, ...network, '-'], report, remedy, packFiles(files), env);
   if (onHost.flags.length === proxy.flags.length || process.platform !== 'linux') return attempt(proxy);
   // Only the host's network has a proxy on its loopback, and only if the engine is in no virtual machine.
   return attempt(onHost, '--network=host').catch(() => attempt(proxy));

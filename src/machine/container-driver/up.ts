@@ -107,6 +107,8 @@ export async function up(
   const renewals = trackRenewals(paths);
   progress.say(`API server: https://${LOOPBACK}:${cluster.record.securePort}, ${configureKubectl(cluster, isFresh)}.`);
   for (const text of renewals()) progress.say(text);
+  if (container && cluster.record.kindCluster)
+    for (const problem of await addWorkerContainers(cluster, container)) progress.say(`Warning: ${problem}`);
   if (!(await forwarderStatus(dataDir))) await startForwarder(dataDir);
   try {
     // Podman has no daemon that would start the cluster after a reboot.
@@ -114,8 +116,6 @@ export async function up(
   } catch (error) {
     progress.say(`Warning: after a reboot, the forwarded ports need "${commandFor(paths, 'up')}": ${messageOf(error)}`);
   }
-  if (container && cluster.record.kindCluster)
-    for (const problem of await addWorkerContainers(cluster, container)) progress.say(`Warning: ${problem}`);
   for (const line of describe(cluster, container)) progress.say(line);
   for (const problem of (await forwarderStatus(dataDir))?.problems ?? []) progress.say(`Warning: ${problem}`);
   if (!started && container?.image.name !== nodeImageName(cluster.record))

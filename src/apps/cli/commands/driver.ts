@@ -38,9 +38,9 @@ export function driverCommand(): Command {
     .action(async (dataDir: string) => (await loadDriverForwarderControl()).resumeForwarder(dataDir));
   driver
     .command('crictl [arguments...]')
-    .description("Run one of crictl's image commands")
+    .description("Run one of crictl's commands")
     .action(async (args: string[]) => {
-      for (const line of await (await loadDriverCrictl()).crictl(args)) console.log(line);
+      for await (const line of (await loadDriverCrictl()).crictl(args)) console.log(line);
     });
   driver
     .command('relay')

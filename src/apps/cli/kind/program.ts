@@ -188,6 +188,7 @@ function kindProgram(): Command {
   const info = (line: string) => void (flags().quiet || console.error(line));
   const output: Output = {
     result: console.log,
+    alert: console.error,
     info,
     detail: (line) => void (Number(flags().verbosity) > 0 && info(line)),
   };

@@ -70,8 +70,15 @@ class Registries {
   hostsDir(dir: string): boolean {
     const draft = this.#draft;
     const found = this.onHost(dir);
-    if (found === undefined) return false;
-    const files = draft.machine.readFiles(found, 'hosts.toml');
+    const mounted = this.#mounts.flatMap((mounts) => mounts.mountedIn(dir));
+    if (found === undefined && mounted.length === 0) return false;
+    const files = new Map<string, string>();
+    for (const registry of [...(found ? draft.machine.subdirectories(found) : []), ...mounted]) {
+      const file = this.onHost(`${dir}/${registry}/hosts.toml`);
+      const text = file && draft.machine.readFile(file);
+      if (text) files.set(registry, text);
+      else draft.warn(`${dir}/${registry}`, 'no effect, because it has no hosts.toml');
+    }
     for (const [registry, text] of files) {
       const path = `${dir}/${registry}/hosts.toml`;
       const file = parseToml(draft, text, path);
@@ -103,8 +110,10 @@ export function planContainerd(draft: Draft, patches: readonly string[], mounts:
     config_path(dirs, path) {
       hasHostsDir = true;
       // In a container, scripts fill the default directory later, with `docker exec`.
-      for (const dir of String(dirs).split(':').filter(Boolean))
-        if (!registries.hostsDir(dir) && (draft.machine.isNative || dir.replace(/\/$/, '') !== DEFAULT_HOSTS_DIR))
+      for (const dir of String(dirs)
+        .split(/\/?(?::|$)/)
+        .filter(Boolean))
+        if (!registries.hostsDir(dir) && (draft.machine.isNative || dir !== DEFAULT_HOSTS_DIR))
           draft.warn(
             path,
             `no extraMounts entry holds ${dir}; "docker exec" can add files only to ${DEFAULT_HOSTS_DIR}, with KIND_EXPERIMENTAL_PROVIDER=docker`,
@@ -136,6 +145,8 @@ export function planContainerd(draft: Draft, patches: readonly string[], mounts:
     use_local_image_pull: own,
     tolerate_missing_hugetlb_controller: own,
     enable_cdi: isOn,
+    enable_unprivileged_ports: isOn,
+    enable_unprivileged_icmp: isOn,
     containerd: draft.section({
       snapshotter: own,
       discard_unpacked_layers: own,
@@ -148,7 +159,11 @@ export function planContainerd(draft: Draft, patches: readonly string[], mounts:
     'io.containerd.grpc.v1.cri': cri,
     'io.containerd.cri.v1.images': cri,
     'io.containerd.cri.v1.runtime': cri,
-    'io.containerd.nri.v1.nri': draft.section({ disable: (value, path) => isOn(!value, path) }),
+    'io.containerd.nri.v1.nri': draft.section({
+      disable: (value, path) => isOn(!value, path),
+      disable_connections: draft.fixed('false'),
+      socket_path: draft.fixed('/var/run/nri/nri.sock'),
+    }),
   });
   draft.each(asMapping(merged), PATH, { version: handled, plugins });
   if (!hasHostsDir) registries.hostsDir(DEFAULT_HOSTS_DIR);

@@ -11,8 +11,10 @@ export interface Machine {
   readonly filesDir: string;
   /** An absolute path without symlinks, from one that is relative to the working directory. */
   resolvePath(path: string): string;
-  /** The files of that name in the subdirectories of `dir`, by the subdirectory's name. */
-  readFiles(dir: string, name: string): ReadonlyMap<string, string>;
+  /** Their names. */
+  subdirectories(dir: string): readonly string[];
+  /** Undefined if it is missing. */
+  readFile(path: string): string | undefined;
   /** Another one at each call. */
   freePort(): number;
 }
@@ -26,6 +28,8 @@ export const asList = (value: unknown): readonly unknown[] => (Array.isArray(val
 export class Draft {
   readonly machine: Machine;
   readonly minor: Minor;
+  /** An image that does not name `minor`, so that the file may be meant for another version. */
+  readonly replacedImage: string | undefined;
   readonly args: string[] = [];
   readonly warnings = new Set<string>();
   readonly refusals = new Set<string>();
@@ -34,7 +38,8 @@ export class Draft {
   /** Files and directories of the host with CAs that the nodes must trust. */
   readonly authorities = new Set<string>();
 
-  constructor(machine: Machine, minor: Minor) {
+  constructor(machine: Machine, minor: Minor, replacedImage?: string) {
+    this.replacedImage = replacedImage;
     this.machine = machine;
     this.minor = minor;
   }

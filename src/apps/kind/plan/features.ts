@@ -1,4 +1,5 @@
-// Feature gates and API versions. Those that Skiff would only log a warning about are refused.
+// Feature gates and API versions. A gate that Skiff lacks is refused, because its fields would be dropped in silence.
+// An API version that it lacks gets a warning, because each request for it fails.
 import { readFeatureFlags } from '../../../kube/component-base/features.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import { minorVersion } from '../../../lib/kubernetes-version.ts';
@@ -17,6 +18,18 @@ export const splitList = (value: unknown): string[] =>
 /** Entries for many gates or versions at once, of which the cluster gets those that Skiff has. */
 const isClass = (pair: string) => /^(AllAlpha|AllBeta|api\/(all|alpha|beta|ga))=/.test(pair);
 
+const isEnabling = (pair: string) => pair.endsWith('=true');
+
+/** Kubernetes removes a gate or a beta version some time after the feature has become stable. */
+function isUnknown({ minor }: Draft, key: string, pair: string): boolean {
+  try {
+    readFeatureFlags({ [key]: [pair] }, minor);
+    return false;
+  } catch (error) {
+    return /^unrecognized feature gate|has not been registered$/.test(messageOf(error));
+  }
+}
+
 export function planFeatures(
   draft: Draft,
   key: 'featureGates' | 'runtimeConfig',
@@ -26,13 +39,17 @@ export function planFeatures(
   const rootless = pairs.filter((pair) => pair.startsWith('KubeletInUserNamespace='));
   if (rootless.length > 0)
     draft.warn(path, 'KubeletInUserNamespace has no effect, because Skiff needs no setting for it');
-  const asked = pairs.filter((pair) => !rootless.includes(pair));
   const version = `Kubernetes ${minorVersion(draft.minor)}`;
+  const gone = draft.replacedImage ? pairs.filter((pair) => isEnabling(pair) && isUnknown(draft, key, pair)) : [];
+  if (gone.length > 0) draft.warn(path, `no effect, because ${version} has no setting ${gone.join(', ')}`);
+  const asked = pairs.filter((pair) => !rootless.includes(pair) && !gone.includes(pair));
   try {
     const { unsupported } = readFeatureFlags({ [key]: asked }, draft.minor);
     const missing = asked.filter((pair) => !isClass(pair) && unsupported.includes(pair));
-    if (missing.length > 0) draft.refuse(path, `Skiff's ${version} does not implement ${missing.join(', ')}`);
-    else if (unsupported.length > 0)
+    const lack = `Skiff's ${version} does not implement ${missing.join(', ')}`;
+    if (missing.some((pair) => key === 'featureGates' || !isEnabling(pair))) draft.refuse(path, lack);
+    else if (missing.length > 0) draft.warn(path, `${lack}, so requests for that fail`);
+    if (unsupported.length > missing.length)
       draft.warn(
         path,
         `${asked.filter(isClass).join(', ') || unsupported.join(', ')} applies only to the features that Skiff implements`,

@@ -76,6 +76,13 @@ export class NodeMounts {
     return this.#draft.machine.resolvePath(entry.hostPath + path.slice(entry.containerPath.length));
   }
 
+  /** The entries of a directory of the node that are mounted, or that have a mount below them. */
+  mountedIn(dir: string): string[] {
+    return this.#entries.flatMap(
+      ({ containerPath }) => (isWithin(containerPath, dir) && posix.relative(dir, containerPath).split('/')[0]) || [],
+    );
+  }
+
   /** Call it after all `onHost`. Returns the host's paths, which must exist. */
   plan(): string[] {
     return this.#entries.filter((entry) => this.#planOne(entry)).map(({ hostPath }) => hostPath);

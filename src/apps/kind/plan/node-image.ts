@@ -1,10 +1,11 @@
 // Skiff runs no node image: its tag selects the version.
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
-import { findMinor, type Minor, minorVersion, supportedRange } from '../../../lib/kubernetes-version.ts';
+import { findMinor, minorVersion, supportedRange } from '../../../lib/kubernetes-version.ts';
 
-export function minorOf(image: string): Minor | undefined {
-  const [, tag = ''] = /:(v?1\.\d+(?:\.\d+)?)(?:[-+_][^/@]*)?(?:@.*)?$/.exec(image) ?? [];
-  return findMinor(tag);
+/** The minor in the tag, which Skiff may lack. */
+export function minorOf(image: string): number | undefined {
+  const minor = /:v?1\.(\d+)(?:\.\d+)?(?:[-+_][^/@]*)?(?:@.*)?$/.exec(image)?.[1];
+  return minor === undefined ? undefined : Number(minor);
 }
 
 export interface BuildOptions {

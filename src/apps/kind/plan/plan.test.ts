@@ -14,7 +14,8 @@ function plan(file: object, { isNative = true, image = '' } = {}) {
     isNative,
     filesDir: '/files',
     resolvePath: (path) => posix.resolve('/work', path),
-    readFiles: (dir) => new Map(dir === '/work/certs' ? [['ghcr.io', hostsToml]] : []),
+    subdirectories: (dir) => (dir === '/work/certs' ? ['ghcr.io'] : []),
+    readFile: (path) => (path === '/work/certs/ghcr.io/hosts.toml' ? hostsToml : undefined),
     freePort: () => 40_000,
   });
 }
@@ -49,17 +50,35 @@ describe('nodes', () => {
     ['kindest/node:v1.34.0@sha256:0123', 34],
     ['registry:5000/kindest/node:v1.37.2', 37],
   ])('takes the version from %s', (image, minor) => {
-    expect(plan({ nodes: [{ image }] })).toMatchObject({ minor, warnings: [] });
+    expect(plan({ nodes: [{ image }] })).toMatchObject({ minor, warnings: [], versionWarning: undefined });
     expect(plan({ nodes: [{ image: 'kindest/node:v1.20.0' }] }, { image }).minor).toBe(minor);
   });
 
-  it.each(['kindest/node:v1.33.1', 'kindest/node:latest', 'kindest/node@sha256:0123'])('refuses %s', (image) => {
-    expect(() => plan({}, { image })).toThrow(`image ${image}: its tag must name a Kubernetes version from 1.34`);
+  it.each([
+    ['kindest/node:v1.29.1', 34],
+    ['kindest/node:latest', 36],
+    ['kindest/node@sha256:0123', 36],
+  ])('says that %s gets 1.%i', (image, minor) => {
+    const versionWarning = expect.stringContaining(`runs Kubernetes 1.${minor}, NOT that of ${image}`);
+    expect(plan({}, { image })).toMatchObject({ minor, versionWarning });
+  });
+
+  it('warns of a removed gate only if a file for an earlier version turns it on', () => {
+    const [image, featureGates] = ['kindest/node:v1.24.0', { EphemeralContainers: true }];
+    expect(plan({ featureGates }, { image }).warnings).toEqual([expect.stringContaining('no setting Ephemeral')]);
+    expect(() => plan({ featureGates })).toThrow('unrecognized feature gate');
+    expect(() => plan({ featureGates: { EphemeralContainers: false } }, { image })).toThrow('unrecognized');
+  });
+
+  it('warns of an API version that it lacks, and refuses to keep one that is turned off', () => {
+    const { warnings } = plan({ runtimeConfig: { 'resource.k8s.io/v1beta1': 'true' } });
+    expect(warnings).toEqual([expect.stringContaining('v1beta1=true, so requests for that fail')]);
+    expect(() => plan({ runtimeConfig: { 'batch/v1': 'false' } })).toThrow('batch/v1=false');
   });
 
   it('names an unsupported version together with the other refused settings', () => {
-    const file = { nodes: [{ image: 'kindest/node:v1.27.3' }], networking: { dnsSearch: ['example.com'] } };
-    expect(() => plan(file)).toThrow(/image kindest\/node:v1\.27\.3: .*\n.*networking\.dnsSearch/);
+    const file = { nodes: [{ image: 'kindest/node:v1.99.3' }], networking: { dnsSearch: ['example.com'] } };
+    expect(() => plan(file)).toThrow(/image kindest\/node:v1\.99\.3: .*\n.*networking\.dnsSearch/);
   });
 
   it('gives InitConfiguration to the first node and JoinConfiguration to the others, in both forms of arguments', () => {
@@ -179,6 +198,14 @@ describe('registries', () => {
     ]);
     expect(plan({ containerdConfigPatches }).warnings).toEqual([expect.stringContaining('no extraMounts entry holds')]);
     expect(plan({ containerdConfigPatches }, { isNative: false }).warnings).toEqual([]);
+  });
+
+  it.each([[['']], [['/hosts.toml', '/ca.crt']]])("get them from mounts %j of one registry's directory", (paths) => {
+    const extraMounts = paths.map((path) => ({
+      hostPath: `certs/ghcr.io${path}`,
+      containerPath: `/etc/containerd/certs.d/ghcr.io${path}`,
+    }));
+    expect(argsOf({ nodes: [{ extraMounts }] })).toContain('--registry-mirror=ghcr.io=https://cache:5000');
   });
 
   it("get mounted CAs, and the kubelet's logins", () => {

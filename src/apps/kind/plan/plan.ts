@@ -1,6 +1,13 @@
 // Turns a kind configuration into the arguments of `skiff up`. No I/O.
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
-import { type Minor, minorVersion, newClusterMinor, supportedRange } from '../../../lib/kubernetes-version.ts';
+import {
+  type Minor,
+  minorVersion,
+  newClusterMinor,
+  newestMinor,
+  supportedMinors,
+  supportedRange,
+} from '../../../lib/kubernetes-version.ts';
 import { isNodeName } from '../../../machine/data-dir/worker-settings.ts';
 import type { PortForward } from '../../../machine/settings/node-values.ts';
 import type { KindConfig, NodeConfig } from '../file/config.ts';
@@ -17,6 +24,8 @@ import { planPortMappings } from './ports.ts';
 
 export interface Plan {
   readonly minor: Minor;
+  /** Set if the image does not name `minor`. */
+  readonly versionWarning: string | undefined;
   /** The first node comes first. */
   readonly nodes: readonly { readonly name: string; readonly isControlPlane: boolean }[];
   readonly args: readonly string[];
@@ -31,13 +40,20 @@ export interface Plan {
   readonly warnings: readonly string[];
 }
 
+/** A later Kubernetes serves the stable APIs of an earlier one, so it can stand in for it, but not the reverse. */
 function draftFor(images: readonly string[], machine: Machine): Draft {
   const minors = images.flatMap((image) => minorOf(image) ?? []);
-  const draft = new Draft(machine, minors[0] ?? newClusterMinor);
-  for (const image of images.filter((one) => one && minorOf(one) === undefined))
+  const [asked = newClusterMinor] = minors;
+  const minor = supportedMinors.find((one) => one >= asked) ?? newestMinor;
+  const draft = new Draft(
+    machine,
+    minor,
+    images.find((image) => image && minorOf(image) !== minor),
+  );
+  if (asked > minor)
     draft.refuse(
-      `image ${image}`,
-      `its tag must name a Kubernetes version from ${supportedRange}. To override it, set SKIFF_KIND_IMAGE=kindest/node:v${minorVersion(newClusterMinor)}.0`,
+      `image ${draft.replacedImage}`,
+      `Skiff has Kubernetes ${supportedRange}. To override it, set SKIFF_KIND_IMAGE=kindest/node:v${minorVersion(minor)}.0`,
     );
   if (new Set(minors).size > 1)
     draft.refuse('image', 'all nodes must have the same minor version. To choose one, use --image');
@@ -94,7 +110,7 @@ function planNodes(draft: Draft, cluster: string, config: KindConfig) {
 export function planCluster(cluster: string, config: KindConfig, image: string, machine: Machine): Plan {
   const images = image ? [image] : config.nodes.map((node) => node.image);
   const draft = draftFor(images, machine);
-  for (const custom of images.filter((one) => one && !/(^|\/)kindest\/node:/.test(one)))
+  for (const custom of images.filter((one) => one && !/(^|\/)kindest\/node[:@]/.test(one)))
     draft.warn(`image ${custom}`, 'only its tag counts, so the nodes lack whatever was added to it');
   if (config.hasFurtherDocuments) draft.warn('The file', 'as in kind, only its first YAML document counts');
   if (config.containerdConfigPatchesJSON6902.length > 0)
@@ -134,6 +150,9 @@ export function planCluster(cluster: string, config: KindConfig, image: string, 
     throw new ConfigurationError(['Skiff cannot apply these settings:', ...draft.refusals].join('\n  '));
   return {
     minor: draft.minor,
+    versionWarning:
+      draft.replacedImage &&
+      `the cluster runs Kubernetes ${minorVersion(draft.minor)}, NOT that of ${draft.replacedImage}, whose tag names no version from ${supportedRange}. SKIFF_KIND_IMAGE chooses another.`,
     nodes: nodes.map(({ name, isControlPlane }) => ({ name, isControlPlane })),
     args: draft.args,
     defaultRanges,

@@ -70,6 +70,9 @@ export async function createCluster(options: CreateOptions, output: Output): Pro
   const replaced = await checkContextFree(cluster, options.kubeconfig);
   using _claim = claimCluster(cluster, { nodes: plan.nodes.map(({ name }) => name), apiAddress: plan.apiAddress });
   output.info(`Creating cluster "${cluster.name}" ...`);
+  // GitHub shows such a line on the run's page, where a job for another version would otherwise just be green.
+  const prefix = process.env.GITHUB_ACTIONS ? '::warning::' : ' • WARNING: ';
+  if (plan.versionWarning) output.alert(prefix + plan.versionWarning);
   for (const warning of [...plan.warnings, ...(replaced ? [replaced] : [])]) warn(output, warning);
   try {
     await start(cluster, plan, driver, output);

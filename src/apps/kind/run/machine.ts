@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { createServer } from 'node:net';
-import { basename, join, resolve } from 'node:path';
+import { basename, resolve } from 'node:path';
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
 import { readTextFile } from '../../../lib/fs/text-file.ts';
 import { loadDriverEngine } from '../../../machine/container-driver/exports.ts';
@@ -42,12 +42,8 @@ export async function machineFor(driver: Driver, filesDir: string, { nodes }: Ki
     isNative: driver === 'native',
     filesDir,
     resolvePath: (path) => resolveSymlinks(resolve(path)),
-    readFiles: (dir, name) =>
-      new Map(
-        subdirectories(dir)
-          .filter((child) => existsSync(join(child, name)))
-          .map((child) => [basename(child), readTextFile(join(child, name), 'extraMounts')]),
-      ),
+    subdirectories: (dir) => subdirectories(dir).map((child) => basename(child)),
+    readFile: (path) => (existsSync(path) ? readTextFile(path, 'extraMounts') : undefined),
     freePort: () => ports.pop() ?? 0,
   };
 }

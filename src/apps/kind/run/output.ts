@@ -1,6 +1,8 @@
 /** As in kind, results go to standard output and everything else to standard error. */
 export interface Output {
   result(line: string): void;
+  /** Also with --quiet. */
+  alert(line: string): void;
   /** Dropped with --quiet. */
   info(line: string): void;
   /** Only with --verbosity. */
