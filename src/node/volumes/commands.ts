@@ -1,6 +1,7 @@
 // `skiff volume list` and `move`.
-import { persistentvolumeclaims } from '../../kube/api/core/v1.gen.ts';
-import { HOLD_FOR_RESTORE, holdOf } from '../../kube/api/helpers/local-volumes.ts';
+import { nodes, persistentvolumeclaims } from '../../kube/api/core/v1.gen.ts';
+import { HOLD_FOR_RESTORE, holdOf, waitOf } from '../../kube/api/helpers/local-volumes.ts';
+import { isNodeReady } from '../../kube/api/helpers/node-conditions.ts';
 import { unlessNotFound } from '../../kube/api/machinery/errors.ts';
 import type { Client } from '../../kube/client/client.ts';
 import { messageOf } from '../../lib/errors/message-of.ts';
@@ -8,17 +9,45 @@ import { type ClusterVolume, listClusterVolumes, podsUsingOnce } from './cluster
 import { type MoveContext, movedFrom, moveVolume } from './move.ts';
 import type { Silence } from './old-copy.ts';
 import { describeWait } from './stop-pods.ts';
+import { type NodeAccess, NodeVolumes } from './transfer/node-volumes.ts';
 import { copiedTo } from './unfinished-copies.ts';
 
-export async function describeVolumes(client: Client) {
+const ANSWER_MS = 5000;
+
+/** By node: its volumes, or undefined if it does not tell, as to a user who may not ask nodes. */
+async function namesOnNodes(volumes: readonly ClusterVolume[], access: NodeAccess) {
+  const bounded = { ...access, signal: AbortSignal.timeout(ANSWER_MS) };
+  const ask = async (node: string) =>
+    [node, await new NodeVolumes(bounded, node).list().catch(() => undefined)] as const;
+  return new Map(await Promise.all([...new Set(volumes.map(({ node }) => node))].map(ask)));
+}
+
+export async function describeVolumes(client: Client, access?: NodeAccess) {
+  const volumes = await listClusterVolumes(client);
+  const names = access && (await namesOnNodes(volumes, access));
+  const all =
+    access &&
+    (
+      await client
+        .resource(nodes)
+        .list('')
+        .catch(() => undefined)
+    )?.items;
+  const lossOf = ({ node, directory }: ClusterVolume) => {
+    if (all && !all.some((one) => one.metadata.name === node && isNodeReady(one))) return 'node down';
+    return names?.get(node)?.includes(directory) === false ? 'no data' : undefined;
+  };
   const podsUsing = podsUsingOnce(client);
   const described = [];
-  for (const volume of await listClusterVolumes(client)) {
+  for (const volume of volumes) {
     const { kind, name, node, size, owner, object } = volume;
     const others = [movedFrom(volume) ?? [], copiedTo(volume)].flat();
-    const state = holdOf(object) ?? (others.length > 0 ? `old copy on ${others.join(', ')}` : 'ready');
+    const loss = holdOf(object) ? undefined : lossOf(volume);
+    const state = holdOf(object) ?? loss ?? (others.length > 0 ? `old copy on ${others.join(', ')}` : 'ready');
     // A user who may list volumes need not be allowed to list pods.
-    const wait = state === HOLD_FOR_RESTORE ? await podsUsing(volume).then(describeWait, messageOf) : undefined;
+    const pods = state === HOLD_FOR_RESTORE ? await podsUsing(volume).then(describeWait, messageOf) : undefined;
+    const wait =
+      waitOf(object) ?? pods ?? (loss && 'if its data is lost, "skiff restore --missing" brings it back from a backup');
     described.push({ name, kind, owner: owner ? `${owner.namespace}/${owner.name}` : '', node, size, state, wait });
   }
   return described;

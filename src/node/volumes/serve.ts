@@ -14,7 +14,7 @@ import type { Logger } from '../../lib/log.ts';
 import { serveCapture } from './capture/serve.ts';
 import { isGeneratedName, type VolumeDirectory } from './images/volume-directory.ts';
 import { Channel, HEARTBEAT_MS, socketOptions } from './transfer/channel.ts';
-import { inspectVolume } from './transfer/inspect.ts';
+import { inspectVolume, listVolumes } from './transfer/inspect.ts';
 import {
   digestVolume,
   exportVolume,
@@ -92,7 +92,7 @@ async function perform(operation: string, call: Call): Promise<JsonObject> {
   const label = rollbackLabel(call.clock.now());
   switch (operation) {
     case 'list':
-      return { names: existsSync(volumes.path) ? (await readdir(volumes.path)).filter(isGeneratedName) : [] };
+      return { names: await listVolumes(volumes) };
     case 'stat':
       if (query.has('id')) return { ...(await inspectVolume(volumes, name, query.get('id') ?? '')) };
       return { exists, user: await userOf(volumes, name) };

@@ -28,7 +28,11 @@ Examples:
     .addOption(outputOption())
     .action(async (flags: ClusterFlags & { readonly output: string }) => {
       const { describeVolumes } = await loadVolumesCommands();
-      const volumes = await withCluster(flags, describeVolumes, LIST_TIMEOUT_MS);
+      const volumes = await withCluster(
+        flags,
+        (client, config) => describeVolumes(client, { config, clock: realClock }),
+        LIST_TIMEOUT_MS,
+      );
       if (flags.output === 'json') return console.log(JSON.stringify(volumes, null, 2));
       const rows = volumes.map(({ name, kind, owner, node, size, state }) => [name, kind, owner, node, size, state]);
       console.log(table([['NAME', 'KIND', 'OWNER', 'NODE', 'SIZE', 'STATE'], ...rows]));

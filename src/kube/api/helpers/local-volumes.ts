@@ -19,6 +19,8 @@ export const moveHold = (to: string): string => `being moved to node ${to}`;
 export const MOVED_FROM_ANNOTATION = 'skiff.dev/volume-moved-from';
 /** Names the nodes, separated by commas, that may have a copy from a move that did not finish. */
 export const COPIED_TO_ANNOTATION = 'skiff.dev/volume-copied-to';
+/** On a claim that waits for a volume which does not exist: why a restore had no data for it. */
+export const DATA_MISSING_ANNOTATION = 'skiff.dev/restore-data-missing';
 
 export const holdOf = ({ metadata }: KubeObject): string | undefined => metadata.annotations?.[HOLD_ANNOTATION];
 export const waitOf = ({ metadata }: KubeObject): string | undefined => metadata.annotations?.[WAIT_ANNOTATION];

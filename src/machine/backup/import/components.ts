@@ -33,6 +33,8 @@ const NAMED: readonly (readonly [RegExp, string])[] = [
   [/^helmchart(config)?s\.helm\.cattle\.io$/, 'k3s'],
   [/^kubeadm[-:]|^(kube-proxy|kubelet-config)$/, 'Kubernetes'],
 ];
+/** Calico's operator would create its DaemonSet again. */
+const NETWORK_NAMESPACES = ['kube-flannel', 'calico-system', 'tigera-operator'];
 /** The service accounts of kube-controller-manager. */
 const CONTROLLER_ACCOUNT = /-(controller|collector|publisher|cleaner|signer|binder|autoscaler|provider)$/;
 
@@ -56,6 +58,8 @@ export function componentOf(object: ApiObject): string | undefined {
   if (annotations[OWNER_KIND] === `${HELM_GROUP}/v1, Kind=HelmChart`) return "k3s' Helm controller";
   if (isFromK3sManifest(object) && Object.hasOwn(K3S_MANIFESTS, manifestNameOf(object)))
     return K3S_MANIFESTS[manifestNameOf(object)];
+  if (kind === 'DaemonSet' && installsCni(object)) return `the network plugin ${name}`;
+  if (namespace && NETWORK_NAMESPACES.includes(namespace)) return `the network plugin in ${namespace}`;
   if (namespace && namespace !== 'kube-system') return undefined;
   const releases = [
     annotations['meta.helm.sh/release-namespace'] === 'kube-system' && annotations['meta.helm.sh/release-name'],
@@ -70,12 +74,6 @@ export function componentOf(object: ApiObject): string | undefined {
   const isBare = Object.keys({ ...labels, ...annotations }).length === 0;
   if (kind === 'ServiceAccount' && isBare && CONTROLLER_ACCOUNT.test(name) && isOfControllerManager(object))
     return 'Kubernetes';
-  if (
-    kind === 'DaemonSet' &&
-    fieldOf(object, 'spec', 'template', 'spec', 'hostNetwork') === true &&
-    installsCni(object)
-  )
-    return `the network plugin ${name}`;
   return undefined;
 }
 
@@ -84,6 +82,7 @@ const isOfControllerManager = ({ metadata }: ApiObject): boolean =>
   (metadata.managedFields ?? []).every(({ manager }) => manager === 'kube-controller-manager' || manager === 'k3s');
 
 function installsCni(daemonSet: ApiObject): boolean {
+  if (fieldOf(daemonSet, 'spec', 'template', 'spec', 'hostNetwork') !== true) return false;
   const volumes = fieldOf(daemonSet, 'spec', 'template', 'spec', 'volumes');
   return Array.isArray(volumes) && volumes.some((one) => textAt(one, 'hostPath', 'path')?.includes('/cni/'));
 }

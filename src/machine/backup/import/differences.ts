@@ -37,6 +37,7 @@ export async function differencesOf(
     const type = served.find((one) => one.kind === object.kind && apiVersionOf(one) === object.apiVersion);
     const texts = [
       ...ofPods(podSpecOf(object), allNodes),
+      ...ofHooks(object),
       ...ofKind(object, ingressClasses),
       ...(type ? await ofTrial(client, type, object) : []),
     ];
@@ -44,6 +45,11 @@ export async function differencesOf(
   };
   await inParallel(objects, check, 8);
   return found.sort();
+}
+
+function* ofHooks(object: ApiObject): Generator<string> {
+  if (/"(pre\.|post\.)?hook\.backup\.velero\.io\/command":/.test(JSON.stringify(object)))
+    yield "has a hook for Velero, which Skiff's backups do not run; they run the annotations skiff.dev/backup-before and skiff.dev/backup-after";
 }
 
 function* ofPods(spec: unknown, allNodes: readonly Node[]): Generator<string> {

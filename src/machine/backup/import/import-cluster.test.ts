@@ -20,6 +20,7 @@ const workload = (kind: string, metadata: string, spec = '') =>
 const claim = (name: string, className: string) =>
   `{ apiVersion: v1, kind: PersistentVolumeClaim, metadata: { name: ${name} }, spec: { storageClassName: ${className}, accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Gi } } } }`;
 const OBJECTS = [
+  '{ apiVersion: v1, kind: Namespace, metadata: { name: network } }',
   `{ apiVersion: storage.k8s.io/v1, kind: StorageClass, metadata: { name: local-path, ${fromK3s('local-storage')} }, provisioner: rancher.io/local-path, volumeBindingMode: WaitForFirstConsumer }`,
   workload('Deployment', `name: local-path-provisioner, namespace: kube-system, ${fromK3s('local-storage')}`),
   workload(
@@ -34,6 +35,12 @@ const OBJECTS = [
   `{ apiVersion: batch/v1, kind: Job, metadata: { name: slow }, spec: { template: { spec: { ${POD}, restartPolicy: Never, nodeSelector: { some: where } } } } }`,
   `{ apiVersion: batch/v1, kind: CronJob, metadata: { name: report }, spec: { schedule: "0 0 29 2 *", jobTemplate: { spec: { template: { spec: { ${POD}, restartPolicy: Never } } } } } }`,
   '{ apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: { name: web }, spec: { ingressClassName: traefik, defaultBackend: { service: { name: web, port: { number: 80 } } } } }',
+  workload(
+    'DaemonSet',
+    'name: flannel, namespace: network',
+    'hostNetwork: true, volumes: [{ name: a, hostPath: { path: /etc/cni/net.d } }]',
+  ),
+  `{ apiVersion: v1, kind: Pod, metadata: { name: db, annotations: { pre.hook.backup.velero.io/command: sync } }, spec: { ${POD} } }`,
   claim('unused', 'local-path'),
   claim('shared', 'nas'),
   '{ apiVersion: v1, kind: PersistentVolume, metadata: { name: nas }, spec: { storageClassName: nas, accessModes: [ReadWriteOnce], capacity: { storage: 1Gi }, nfs: { server: nas.invalid, path: /a } } }',
@@ -77,6 +84,8 @@ test("leaves out k3s' own components, and says what differs", async () => {
   ]);
   for (const text of [
     'The objects of Traefik (1) are left out',
+    'The objects of the network plugin flannel (1) are left out',
+    'Pod default/db has a hook for Velero',
     'k3s applies mine from its manifests directory',
     "DaemonSet kube-system/logs mounts the host's /var/log",
     'Deployment default/web selects nodes with node-role.kubernetes.io/master=true',

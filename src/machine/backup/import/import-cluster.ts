@@ -18,6 +18,7 @@ import {
 } from '../model/request.ts';
 import { exportObjects } from '../objects/export-objects.ts';
 import { type ApiObject, asApiObject, nameOf } from '../objects/objects.ts';
+import { withJournal } from '../restore/journal.ts';
 import { restoreSelection } from '../restore/restore.ts';
 import { stopPatches } from '../restore/workloads.ts';
 import { archiveOf } from './archive-stream.ts';
@@ -94,16 +95,9 @@ export async function importCluster(request: ImportRequest): Promise<ImportRepor
 
   try {
     const objects = () => survey.read(exportObjects(source, exportOptions), stopSource);
-    return {
-      ...(await restoreSelection({
-        ...request,
-        objects,
-        volumes: volumesOf(request, survey, now),
-        review,
-        beforeChanges,
-      })),
-      unread,
-    };
+    const restore = { ...request, objects, volumes: volumesOf(request, survey, now), review, beforeChanges };
+    const report = await withJournal(restore, (journal, signal) => restoreSelection({ ...restore, signal }, journal));
+    return { ...report, unread };
   } finally {
     if (toStart.length > 0)
       say(
@@ -172,7 +166,7 @@ function volumesOf(request: ImportRequest, survey: Survey, now: string): VolumeS
       return { layout: 'directory', takenAt: stopSource || isHandedOver ? stoppedAt : undefined, isHandedOver };
     },
     // On the node of its last pod, because a volume may be attached to one node only.
-    fill: (claim, { node, directory, workspace }, signal) =>
+    stage: (claim, { node, directory, workspace }, signal) =>
       withHelper(request, claim, survey.usersOf(claim)[0]?.node, async (pod) => {
         const warn = (text: string) => say(`Warning: ${claimKey(claim)}: ${text}.`);
         async function* data(): AsyncIterable<Buffer> {
@@ -186,9 +180,7 @@ function volumesOf(request: ImportRequest, survey: Survey, now: string): VolumeS
           const [writer] = stopSource ? await podsWriting(source, claim) : [];
           if (writer) throw new Error(`${nameOf(writer)} was started in the source during the copy`);
         }
-        return {
-          kept: await new NodeVolumes({ ...access, signal }, node).import(directory, data(), undefined, workspace),
-        };
+        await new NodeVolumes({ ...access, signal }, node).import(directory, data(), undefined, workspace);
       }),
   };
 }

@@ -43,6 +43,7 @@ export class Survey {
       if (source.metadata.labels?.[HELPER_LABEL]) continue;
       const component = isGenerated(source) ? undefined : componentOf(source);
       if (component) {
+        if (source.kind === 'DaemonSet') this.infrastructure.add(source.metadata.namespace ?? '');
         this.components.set(component, (this.components.get(component) ?? 0) + 1);
         continue;
       }

@@ -10,25 +10,33 @@ export interface ClaimName {
 
 export type VolumeLayout = 'directory' | 'image';
 
+export interface ClaimData {
+  readonly layout: VolumeLayout;
+  readonly takenAt?: string;
+  readonly bytes?: number;
+  readonly isInconsistent?: boolean;
+  /** The source has stopped using it, so a volume that has this data is newer, and is never filled again. */
+  readonly isHandedOver?: boolean;
+  /** Where a node has it already, so that it needs no staging. */
+  readonly kept?: { readonly node: string; readonly path: string };
+}
+
 /** The data of claims, by their names in the source. */
 export interface VolumeSource {
-  /**
-   * Called after the objects have been read. `missing` says why there is no data.
-   * `isHandedOver`: the source has stopped using it, so a volume that has this data is newer, and is never filled again.
-   */
-  describe(
+  /** That of the backup. */
+  readonly name?: string;
+  /** Called after the objects have been read. `missing` says why there is no data. */
+  describe(claim: ClaimName): ClaimData | { missing: string };
+  /** Puts the checked data into a node's workspace, as `directory`. */
+  stage(
     claim: ClaimName,
-  ): { takenAt?: string; layout: VolumeLayout; isHandedOver?: boolean; isInconsistent?: boolean } | { missing: string };
-  /**
-   * Installs the data atomically as DATA_DIR/volumes/DIRECTORY, or only stages it in the node's `workspace`. `kept` is where
-   * the node keeps what that replaced.
-   */
-  fill(
-    claim: ClaimName,
-    target: { node: string; directory: string; layout: VolumeLayout; workspace?: string },
+    target: { node: string; directory: string; workspace: string },
     signal: AbortSignal,
-  ): Promise<{ kept?: string }>;
+  ): Promise<void>;
 }
+
+/** A copy that no further attempt can read. */
+export class DamageError extends Error {}
 
 export type Selection =
   | { readonly namespaces: readonly string[] | 'all' }
@@ -38,7 +46,7 @@ export type Selection =
 export interface RestoreRequest {
   readonly client: Client;
   readonly access: NodeAccess;
-  readonly objects: () => AsyncIterable<JsonObject>;
+  readonly objects: () => AsyncIterable<JsonObject> | Iterable<JsonObject>;
   readonly volumes: VolumeSource;
   readonly selection: Selection;
   readonly toNamespace?: string;
@@ -46,7 +54,7 @@ export interface RestoreRequest {
   readonly toNode?: string;
   readonly overwrite?: boolean;
   readonly dryRun?: boolean;
-  /** No pod can use the selected claims, so each gets its data whatever becomes of the others. */
+  /** The claims need data, not an earlier state, so replicas may go on running. */
   readonly isDataLost?: boolean;
   /** The source's workloads are stopped, so a copy takes over their CronJobs. */
   readonly stopSource?: boolean;

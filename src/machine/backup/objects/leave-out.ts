@@ -3,6 +3,8 @@ import { SIZED_DRIVER } from '../../../kube/api/helpers/sized-volumes.ts';
 import { fieldOf, textAt } from '../../../kube/schema/json/fields.ts';
 import { type ApiObject, groupKindOf } from './objects.ts';
 
+export const UNDO_SECRET_TYPE = 'skiff.dev/undo';
+
 /** They describe one cluster's machines, allocations or moment. */
 const CLUSTER_STATE: ReadonlySet<string> = new Set([
   'Node',
@@ -64,7 +66,8 @@ export function isGenerated(object: ApiObject): boolean {
   )
     return true;
   if (kind === 'ConfigMap' && name === 'kube-root-ca.crt') return true;
-  if (kind === 'Secret' && object.type === 'bootstrap.kubernetes.io/token') return true;
+  if (kind === 'Secret' && ['bootstrap.kubernetes.io/token', UNDO_SECRET_TYPE].includes(String(object.type)))
+    return true;
   if (kind === 'APIService.apiregistration.k8s.io') return !fieldOf(object, 'spec', 'service');
   const isSystem = namespace === '' || namespace === 'kube-system' || namespace === 'kube-public';
   return (

@@ -1,20 +1,20 @@
 // Carries out a plan. It goes on after a failure, unless that could start a pod without its data.
 import { persistentvolumeclaims, persistentvolumes } from '../../../kube/api/core/v1.gen.ts';
-import { ApiError } from '../../../kube/api/machinery/errors.ts';
 import type { KubeObject } from '../../../kube/api/machinery/resource.ts';
 import { inParallel } from '../../../lib/async/in-parallel.ts';
-import { getOrCreate } from '../../../lib/collections/get-or-create.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import type { ClusterVolume } from '../../../node/volumes/exports.ts';
+import { describeAge } from '../model/backup.ts';
 import { claimKey, isCopy, type RestoredVolume, type RestoreRequest, selectedClaims } from '../model/request.ts';
 import { nameOf } from '../objects/objects.ts';
 import { VOLUMES_RANK } from './order.ts';
 import type { ClaimStep, FillStep } from './plan-claims.ts';
 import type { ObjectStep, TypeFinder } from './plan-objects.ts';
-import { createPlainClaim, fillVolume, giveBack, holdVolume, stopUsers } from './restore-claims.ts';
+import { createPlainClaim, giveBack, holdVolume, releaseVolume } from './restore-claims.ts';
 import { linkOwners, restoreManagers, restoreStatus } from './settle.ts';
-import { stopOutdated } from './stop-outdated.ts';
-import { pause, writeObject } from './write-object.ts';
+import type { Switch } from './stage.ts';
+import { stopOutdated, stopUsers } from './stop.ts';
+import { mayPass, pause, writeObject } from './write-object.ts';
 
 /** How long objects are tried again that wait for a CRD, a service account or a webhook's pods. */
 const RETRY_MS = 120_000;
@@ -26,15 +26,10 @@ export interface Plan {
   readonly typeOf: TypeFinder;
 }
 
-const mayPass = (error: unknown): boolean =>
-  error instanceof ApiError &&
-  (error.code >= 500 ||
-    [404, 405, 409, 429].includes(error.code) ||
-    /serviceaccount .* not found|status unknown for quota/.test(error.message));
-
 export async function applyPlan(
   request: RestoreRequest,
   plan: Plan,
+  { switches, at }: { readonly switches: ReadonlyMap<ClaimStep, Switch>; readonly at: string },
   note: (text: string) => void,
 ): Promise<RestoredVolume[]> {
   const { client, clock, signal } = request;
@@ -81,18 +76,27 @@ export async function applyPlan(
       await writeAll(waiting);
     }
   };
-  const requireSuccess = (rest: string) => {
+  const failure = (rest: string) => {
     const lines = [...failures].slice(0, MAX_FAILURES_NAMED).map(([title, error]) => `  ${title}: ${messageOf(error)}`);
     if (failures.size > lines.length) lines.push(`  and ${failures.size - lines.length} more`);
-    if (failures.size > 0)
-      throw new Error(
-        `not restored:\n${lines.join('\n')}\n${rest} Remove the cause, and run the command again to finish`,
-      );
+    return new Error(`not restored:\n${lines.join('\n')}\n${rest}`);
   };
 
-  await writeAll(plan.objects.filter(({ rank }) => rank < VOLUMES_RANK));
-  const { volumes, isSafe } = await restoreClaims(request, plan, attempt);
-  if (!isSafe) requireSuccess('No workload was restored.');
+  const early = plan.objects.filter(({ rank }) => rank < VOLUMES_RANK);
+  await writeAll(early.filter(({ action }) => action !== 'replace'));
+  const held = await closeVolumes(request, plan.claims).catch((error: unknown) => {
+    failures.set('the claims', error);
+    throw failure('No data and no workload was replaced.');
+  });
+  await stopOutdated(request, plan.objects, [...held.values()]);
+  const volumes: RestoredVolume[] = [];
+  for (const [step, volume] of held) volumes.push(await switchVolume(request, step, volume, switches.get(step)));
+  const replaced = early.filter(({ action }) => action === 'replace');
+  await writeAll(replaced);
+  if (replaced.map(({ wanted }) => failures.get(nameOf(wanted))).some((error) => error && !mayPass(error)))
+    throw failure('The pods of the restored claims wait.');
+  // Only now, so that no pod starts with one old and one restored volume, or with a newer Secret.
+  for (const [step, volume] of held) await releaseVolume(request, step, volume, at);
   const lastRank = VOLUMES_RANK + 4;
   await writeAll(plan.objects.filter(({ rank }) => rank >= VOLUMES_RANK && rank < lastRank));
   await retry(plan.objects);
@@ -106,7 +110,7 @@ export async function applyPlan(
         note(`${nameOf(wanted)} is no longer owned by ${kind} ${name}, which was not restored.`);
     });
   }
-  requireSuccess('Everything else was restored.');
+  if (failures.size > 0) throw failure('Everything else was restored.');
   return volumes;
 }
 
@@ -114,55 +118,50 @@ export async function applyPlan(
 export const isCreated = ({ selection }: RestoreRequest, { action, live }: ClaimStep): boolean =>
   !live && (action !== 'wait' || !selectedClaims(selection));
 
-/** `isSafe`: every claim exists and has its data or is held, so that workloads can be created. */
-async function restoreClaims(
+/** Creates the claims, holds their volumes and stops their pods. After a failure, the pods go on with the data they had. */
+async function closeVolumes(
   request: RestoreRequest,
-  { claims: steps, objects }: Plan,
-  attempt: (title: string, work: () => Promise<unknown>) => Promise<boolean>,
-): Promise<{ readonly volumes: RestoredVolume[]; readonly isSafe: boolean }> {
-  const { client } = request;
+  steps: readonly ClaimStep[],
+): Promise<Map<FillStep, ClusterVolume>> {
+  const { client, signal } = request;
   const others = steps.length > 0 ? (await client.resource(persistentvolumes).list('')).items : [];
   const held = new Map<FillStep, ClusterVolume>();
-  const volumes: RestoredVolume[] = [];
-  let isSafe = true;
-  // All are held before any is filled, so that no pod starts with one old and one restored volume.
-  for (const step of steps) {
-    const isDone = await attempt(nameOf(step.wanted), async () => {
-      if (step.action === 'fill') held.set(step, await holdVolume(request, step, others));
-      else if (isCreated(request, step)) await createPlainClaim(request, step);
-      else return;
-      const live = await client.resource(persistentvolumeclaims).get(step.to.namespace, step.to.name);
-      await restoreManagers(client, persistentvolumeclaims, step.source, live);
-    });
-    isSafe &&= isDone;
-  }
-  const failed = new Map<FillStep, unknown>();
-  const changed = new Set<string>();
-  // A restored replica would catch up from one that still runs, which undoes the restore.
-  const stops = new Map<string, Promise<void>>();
-  const stopAllIn = async (namespace: string) => {
-    for (const [{ to }, volume] of held) if (to.namespace === namespace) await stopUsers(request, volume);
+  const close = async (step: ClaimStep) => {
+    signal.throwIfAborted();
+    if (step.action === 'fill') held.set(step, await holdVolume(request, step, others));
+    else if (isCreated(request, step)) await createPlainClaim(request, step);
+    else return;
+    const live = await client.resource(persistentvolumeclaims).get(step.to.namespace, step.to.name);
+    await restoreManagers(client, persistentvolumeclaims, step.source, live);
   };
-  for (const [step, volume] of held) {
-    try {
-      request.signal.throwIfAborted();
-      await getOrCreate(stops, step.to.namespace, () => stopAllIn(step.to.namespace));
-      const beforeRelease = () => {
-        changed.add(step.to.namespace);
-        return stopOutdated(request, objects, step.to);
-      };
-      volumes.push(await fillVolume(request, step, volume, beforeRelease));
-    } catch (error) {
-      failed.set(step, error);
-    }
+  try {
+    for (const step of steps)
+      await close(step).catch((cause: unknown) => {
+        throw new Error(`${claimKey(step.to)}: ${messageOf(cause)}`, { cause });
+      });
+    await stopUsers(request, held);
+    return held;
+  } catch (error) {
+    for (const [step, volume] of held) await giveBack(request, step, volume);
+    throw error;
   }
-  const outcomes: [string, string][] = [];
-  for (const [step, volume] of held) {
-    if (!failed.has(step)) continue;
-    const isMixed = changed.has(step.to.namespace);
-    const outcome = isMixed ? 'its pods wait for the data' : await giveBack(request, step, volume);
-    outcomes.push([`the data of the claim ${claimKey(step.to)}`, `${messageOf(failed.get(step))}; ${outcome}`]);
-  }
-  for (const [title, message] of outcomes) await attempt(title, () => Promise.reject(new Error(message)));
-  return { volumes, isSafe: isSafe && failed.size === 0 };
+}
+
+async function switchVolume(
+  { say, clock }: RestoreRequest,
+  step: FillStep,
+  volume: ClusterVolume,
+  switchTo: Switch | undefined,
+): Promise<RestoredVolume> {
+  const [{ to, takenAt }, node] = [step, step.node.metadata.name];
+  if (!switchTo) throw new Error(`the data of ${claimKey(to)} was not staged`);
+  const setAside = await switchTo(volume.directory);
+  const age = takenAt && Date.parse(takenAt) ? `, from ${describeAge(takenAt, clock.now())}` : '';
+  say(`Restored the data of ${claimKey(to)} on node ${node}${age}.`);
+  const isLeft = node !== volume.node && step.present?.exists;
+  const kept = isLeft
+    ? `volumes/${volume.directory} in the data directory of node ${volume.node}`
+    : setAside && `${setAside} on node ${node}`;
+  if (kept) say(`The earlier data of the claim ${claimKey(to)} is kept in ${kept}.`);
+  return { claim: to, node, takenAt, kept };
 }

@@ -1,16 +1,19 @@
 // Chooses the nodes for restored volumes.
 import { runsOtherKubelet } from '../../../kube/api/contracts/node-agent.ts';
 import { isSimulated } from '../../../kube/api/contracts/simulated-usage.ts';
-import type { Node, PodSpec } from '../../../kube/api/core/v1.gen.ts';
+import type { Node, Pod, PodSpec } from '../../../kube/api/core/v1.gen.ts';
 import { requiredNodes } from '../../../kube/api/helpers/node-affinity.ts';
 import { isNodeReady } from '../../../kube/api/helpers/node-conditions.ts';
+import { claimNamesOf } from '../../../kube/api/helpers/persistent-volumes.ts';
 import { sizedCapacityOf } from '../../../kube/api/helpers/sized-volumes.ts';
 import { untolerated } from '../../../kube/api/helpers/tolerations.ts';
-import type { VolumeLayout } from '../model/request.ts';
+import { claimKey, type VolumeLayout } from '../model/request.ts';
 
 export interface Wish {
   readonly key: string;
   readonly layout: VolumeLayout;
+  /** The only node that will do. */
+  readonly toNode: string | undefined;
   /** Where the volume is or was, best first. */
   readonly homes: readonly (string | undefined)[];
 }
@@ -20,13 +23,17 @@ export interface ClaimUser {
   readonly spec: PodSpec;
 }
 
+export const claimUser = (pod: Pod, namespace = pod.metadata.namespace ?? ''): ClaimUser => ({
+  spec: pod.spec,
+  claims: claimNamesOf(pod).map((name) => claimKey({ namespace, name })),
+});
+
 export interface Placing {
   readonly wishes: readonly Wish[];
   readonly users: readonly ClaimUser[];
   /** The nodes of the claims that stay where they are. */
   readonly fixed: ReadonlyMap<string, string>;
   readonly nodes: readonly Node[];
-  readonly toNode: string | undefined;
 }
 
 function whyNot(node: Node, layout: VolumeLayout): string | undefined {
@@ -38,7 +45,7 @@ function whyNot(node: Node, layout: VolumeLayout): string | undefined {
 }
 
 /** For each claim, the claims that pods join it with. */
-function groupsOf(users: readonly ClaimUser[]): Map<string, Set<string>> {
+export function groupsOf(users: readonly ClaimUser[]): Map<string, Set<string>> {
   const groups = new Map<string, Set<string>>();
   for (const { claims } of users) {
     const group = new Set(claims.flatMap((key) => [...(groups.get(key) ?? [key])]));
@@ -53,16 +60,16 @@ const suits = (node: Node, { spec }: ClaimUser): boolean =>
 
 /** The node of each claim. Throws if a claim has none. */
 export function placeVolumes(
-  { wishes, users, fixed, nodes, toNode }: Placing,
+  { wishes, users, fixed, nodes }: Placing,
   note: (text: string) => void,
 ): Map<string, Node> {
   const groups = groupsOf(users);
   const placed = new Map<string, Node>();
   const load = new Map<Node, number>();
-  for (const { key } of wishes) {
+  for (const { key, toNode } of wishes) {
     if (placed.has(key)) continue;
     const group = groups.get(key) ?? new Set([key]);
-    const members = wishes.filter((one) => group.has(one.key));
+    const members = wishes.filter((one) => group.has(one.key) && one.toNode === toNode);
     const problemOf = (node: Node) => members.map(({ layout }) => whyNot(node, layout)).find(Boolean);
     const allowed = nodes.filter(({ metadata }) => toNode === undefined || metadata.name === toNode);
     const able = allowed.filter((node) => !problemOf(node));

@@ -1,5 +1,6 @@
 // Decides what happens to each claim and its data. It only reads the cluster.
 
+import { NO_KUBELET } from '../../../kube/api/contracts/simulated-usage.ts';
 import {
   type Node,
   type PersistentVolume,
@@ -9,24 +10,31 @@ import {
   persistentvolumes,
   pods,
 } from '../../../kube/api/core/v1.gen.ts';
-import { HOLD_FOR_RESTORE, holdOf, volumeDirectoryOf, volumeNodeOf } from '../../../kube/api/helpers/local-volumes.ts';
+import {
+  DATA_MISSING_ANNOTATION,
+  HOLD_FOR_RESTORE,
+  holdOf,
+  volumeDirectoryOf,
+  volumeNodeOf,
+  waitOf,
+} from '../../../kube/api/helpers/local-volumes.ts';
 import { isNodeReady } from '../../../kube/api/helpers/node-conditions.ts';
-import { claimNamesOf, storageOf, volumeAnnotations } from '../../../kube/api/helpers/persistent-volumes.ts';
-import { sizedHandleOf } from '../../../kube/api/helpers/sized-volumes.ts';
+import { claimNamesOf, volumeAnnotations } from '../../../kube/api/helpers/persistent-volumes.ts';
 import { unlessNotFound } from '../../../kube/api/machinery/errors.ts';
 import type { KubeObject } from '../../../kube/api/machinery/resource.ts';
-import { compareQuantities } from '../../../kube/schema/scalars/quantity.ts';
-import { clusterVolumesOf, isGeneratedName, podsUsing } from '../../../node/volumes/exports.ts';
+import { messageOf } from '../../../lib/errors/message-of.ts';
+import { type ClusterVolume, clusterVolumesOf, type NodeAccess, NodeVolumes } from '../../../node/volumes/exports.ts';
 import {
+  type ClaimData,
   type ClaimName,
   claimKey,
   isCopy,
   type RestoreRequest,
   selectedClaims,
-  type VolumeLayout,
 } from '../model/request.ts';
 import { type ApiObject, isOfType, put } from '../objects/objects.ts';
-import { placeVolumes } from './placement.ts';
+import type { Journal } from './journal.ts';
+import { claimUser, groupsOf, placeVolumes } from './placement.ts';
 import type { Findings } from './plan-objects.ts';
 import { portable } from './portable.ts';
 import type { Source } from './read-source.ts';
@@ -34,8 +42,8 @@ import { moveToNamespace } from './rename.ts';
 
 /** On a PersistentVolume: the data that it was given, or is being given while it is held. */
 export const RESTORED_FROM = 'skiff.dev/restored-from';
-/** On a claim that waits for a volume which does not exist: why the source had no data. */
-export const DATA_MISSING = 'skiff.dev/restore-data-missing';
+/** Beside it: the restore that has released the volume. */
+export const RESTORED_AT = 'skiff.dev/restored-at';
 
 interface ClaimFacts {
   readonly from: ClaimName;
@@ -48,10 +56,8 @@ interface ClaimFacts {
   readonly volume: PersistentVolume | undefined;
 }
 
-interface Fill {
+interface Fill extends ClaimData {
   readonly action: 'fill';
-  readonly layout: VolumeLayout;
-  readonly takenAt: string | undefined;
   readonly mark: string;
   /** Whether the claim has data now. */
   readonly replaces: boolean;
@@ -64,25 +70,41 @@ interface Fill {
  */
 type Other = { readonly action: 'unchanged' | 'create' | 'attach' } | { readonly action: 'wait'; readonly why: string };
 
-export type FillStep = ClaimFacts & Fill & { readonly node: Node };
+export interface FillStep extends ClaimFacts, Fill {
+  readonly node: Node;
+  /** The keys of the claims that share pods with it, and its own. */
+  readonly group: ReadonlySet<string>;
+  /** What the volume's node has now. The ID is empty if that node is not Ready. */
+  readonly present: { readonly exists: boolean; readonly id?: string } | undefined;
+}
 export type ClaimStep = FillStep | (ClaimFacts & Other);
 
-export const isBeingFilled = (volume: KubeObject): boolean =>
-  holdOf(volume) === HOLD_FOR_RESTORE && volume.metadata.annotations?.[RESTORED_FROM] !== undefined;
+export interface ClaimPlan {
+  readonly steps: readonly ClaimStep[];
+  /** The live pods with claims, in the namespaces that get data. */
+  readonly pods: readonly Pod[];
+  /** The nodes of the live claims, by their keys. */
+  readonly bound: ReadonlyMap<string, string>;
+  /** By the nodes that get data. An agent of an earlier release tells none. */
+  readonly rooms: ReadonlyMap<string, number | undefined>;
+}
 
-const isFor = ({ spec: { claimRef } }: PersistentVolume, { namespace, name }: ClaimName): boolean =>
+export const isBeingFilled = (volume: KubeObject): boolean =>
+  holdOf(volume) === HOLD_FOR_RESTORE && !waitOf(volume) && volume.metadata.annotations?.[RESTORED_FROM] !== undefined;
+
+export const isFor = ({ spec: { claimRef } }: PersistentVolume, { namespace, name }: ClaimName): boolean =>
   claimRef?.namespace === namespace && claimRef.name === name;
 
 export async function planClaims(
   request: RestoreRequest,
+  journal: Journal,
   source: Source,
   nodes: readonly Node[],
   findings: Findings,
-): Promise<ClaimStep[]> {
-  const { client, toNamespace, toClaim, toNode } = request;
+): Promise<ClaimPlan> {
+  const { client, access, toNamespace, toClaim, toNode } = request;
   const claims = source.selected.flatMap((one) => (isOfType(persistentvolumeclaims, one) ? [one] : []));
-  if (claims.length === 0) return [];
-  const volumes = (await client.resource(persistentvolumes).list('')).items;
+  const volumes = claims.length > 0 ? (await client.resource(persistentvolumes).list('')).items : [];
   const decided: (ClaimFacts & (Fill | Other))[] = [];
   for (const claim of claims) {
     const from = { namespace: claim.metadata.namespace ?? '', name: claim.metadata.name };
@@ -98,28 +120,23 @@ export async function planClaims(
     );
     const sourceVolume = source.volumes.get(claim.spec.volumeName ?? '');
     const facts = { from, to, source: claim, sourceVolume, wanted, live, volume };
-    const decision = decide(request, facts, volumes, findings);
-    decided.push({ ...facts, ...decision });
-    if (decision.action === 'fill') await check(request, { ...facts, ...decision }, nodes, findings);
+    decided.push({ ...facts, ...decide(request, journal, facts, volumes, findings) });
   }
   const fills = decided.filter((one) => one.action === 'fill');
   const livePods: Pod[] = [];
   for (const namespace of new Set(fills.map(({ to }) => to.namespace)))
     livePods.push(...(await client.resource(pods).list(namespace)).items.filter((pod) => claimNamesOf(pod).length > 0));
-  const userOf = (pod: Pod, namespace = pod.metadata.namespace ?? '') => ({
-    spec: pod.spec,
-    claims: claimNamesOf(pod).map((name) => claimKey({ namespace, name })),
-  });
   const placing = {
-    wishes: fills.map(({ to, layout, volume, sourceVolume, source: { metadata } }) => ({
+    wishes: fills.map(({ to, layout, kept, volume, sourceVolume, source: { metadata } }) => ({
       key: claimKey(to),
       layout,
+      toNode: kept?.node ?? toNode,
       homes: [
         ...[volume, sourceVolume].map((one) => one && volumeNodeOf(one)),
         metadata.annotations?.[volumeAnnotations.selectedNode],
       ],
     })),
-    users: [...source.pods.map((pod) => userOf(pod, toNamespace)), ...livePods.map((pod) => userOf(pod))],
+    users: [...source.pods.map((pod) => claimUser(pod, toNamespace)), ...livePods.map((pod) => claimUser(pod))],
     fixed: new Map(
       clusterVolumesOf(
         volumes.filter(({ status }) => status.phase === 'Bound'),
@@ -127,18 +144,38 @@ export async function planClaims(
       ).flatMap(({ owner, node }) => (owner ? [[claimKey(owner), node] as const] : [])),
     ),
     nodes,
-    toNode,
   };
   const placed = placeVolumes(placing, (text) => findings.notes.push(text));
-  return decided.flatMap((step): ClaimStep[] => {
-    if (step.action !== 'fill') return [step];
-    const node = placed.get(claimKey(step.to));
-    return node ? [{ ...step, node }] : [];
-  });
+  const groups = groupsOf(placing.users);
+  const steps: ClaimStep[] = [];
+  for (const step of decided) {
+    const key = claimKey(step.to);
+    const [node, group = new Set([key])] = [placed.get(key), groups.get(key)];
+    if (step.action !== 'fill') steps.push(step);
+    else if (node) steps.push({ ...step, node, group, present: await presentData(request, step, nodes) });
+  }
+  const rooms = new Map<string, number | undefined>();
+  for (const { metadata } of new Set(placed.values()))
+    rooms.set(metadata.name, await new NodeVolumes(access, metadata.name).room());
+  return { steps, pods: livePods, bound: placing.fixed, rooms };
 }
+
+async function presentData({ access }: RestoreRequest, { volume }: ClaimFacts, nodes: readonly Node[]) {
+  const [own] = clusterVolumesOf(volume ? [volume] : [], []);
+  const node = nodes.find(({ metadata }) => metadata.name === own?.node);
+  if (!own || !node) return undefined;
+  return isNodeReady(node) ? inspect(access, own) : { exists: true, id: '' };
+}
+
+/** Undefined on a simulated node. */
+export const inspect = (access: NodeAccess, { node, directory }: ClusterVolume) =>
+  new NodeVolumes(access, node)
+    .inspect(directory)
+    .catch((error: unknown) => (messageOf(error).includes(NO_KUBELET) ? undefined : Promise.reject(error)));
 
 function decide(
   request: RestoreRequest,
+  journal: Journal,
   facts: ClaimFacts,
   volumes: readonly PersistentVolume[],
   { notes }: Findings,
@@ -164,59 +201,19 @@ function decide(
     return { action: 'wait', why: data.missing };
   }
   const mark = [claimKey(from), source.metadata.uid, data.takenAt].filter(Boolean).join(' ');
-  const isDone = volume?.metadata.annotations?.[RESTORED_FROM] === mark && !holdOf(volume);
-  if (isDone && !request.overwrite) return { action: 'unchanged' };
+  const marks = volume?.metadata.annotations;
+  const isDone = volume && marks?.[RESTORED_FROM] === mark && !holdOf(volume) && !request.isDataLost;
+  // An interrupted restore must reach each of its volumes once: pods may have written to those that it has released.
+  if (isDone && marks[RESTORED_AT] === journal.entry.at) return { action: 'unchanged' };
+  if (isDone && !request.overwrite && !journal.has(volume)) return { action: 'unchanged' };
   if (isDone && data.isHandedOver && 'namespaces' in request.selection) {
     notes.push(
       `The claim ${claimKey(facts.to)} has been moved already, and keeps its data. --claim with --overwrite copies it again.`,
     );
     return { action: 'unchanged' };
   }
-  if (data.isInconsistent)
-    notes.push(`The copy of the claim ${claimKey(from)} is not crash consistent, so a database may not start from it.`);
   const hasData = volume
     ? !isBeingFilled(volume)
-    : !!live?.spec.volumeName && !live.metadata.annotations?.[DATA_MISSING];
-  return { action: 'fill', layout: data.layout, takenAt: data.takenAt, mark, replaces: hasData };
-}
-
-async function check(
-  { client }: RestoreRequest,
-  { to, live, volume, source, sourceVolume, layout, replaces }: ClaimFacts & Fill,
-  nodes: readonly Node[],
-  { conflicts, obstacles, notes }: Findings,
-): Promise<void> {
-  const title = `the claim ${claimKey(to)}`;
-  const refuse = (why: string) => void obstacles.push(`${title} ${why}`);
-  const elsewhere = 'restore it under another name with --to-claim';
-  if (replaces) conflicts.push(`the data of ${title}`);
-  if (!live) return;
-  if (live.metadata.deletionTimestamp)
-    return refuse('is being deleted; stop its pods, and run the command again when it is gone');
-  if (live.spec.volumeMode !== source.spec.volumeMode)
-    return refuse(`has another volumeMode than the source's; ${elsewhere}`);
-  const { volumeName } = live.spec;
-  if (!volume)
-    return volumeName && !isGeneratedName(volumeName)
-      ? refuse(`names a volume that does not exist; ${elsewhere}`)
-      : undefined;
-  const [own] = clusterVolumesOf([volume], []);
-  if (!own) return refuse(`has a volume that Skiff did not provision; ${elsewhere}`);
-  // Anyone can write another's volume into a claim's volumeName.
-  if (!isFor(volume, to)) return refuse(`names a volume that is not bound to it; ${elsewhere}`);
-  if ((sizedHandleOf(volume) !== undefined) !== (layout === 'image'))
-    return refuse(`has another kind of volume than the source's; ${elsewhere}`);
-  if (holdOf(volume) && !isBeingFilled(volume))
-    return refuse(`is ${holdOf(volume)}; finish that first, see "skiff volume list"`);
-  const size = storageOf(sourceVolume?.spec.capacity);
-  if (layout === 'image' && sourceVolume && compareQuantities(size, storageOf(volume.spec.capacity)) !== 0)
-    notes.push(`The restored volume of ${title} has its earlier size, ${size}.`);
-  if (!replaces || !nodes.some((node) => node.metadata.name === own.node && isNodeReady(node))) return;
-  const bare = (await podsUsing(client, own)).filter(
-    ({ metadata }) => !metadata.ownerReferences?.some(({ controller }) => controller),
-  );
-  if (bare.length > 0)
-    refuse(
-      `is used by the pod ${bare.map(({ metadata }) => metadata.name).join(', ')}, which nothing would recreate; delete it first`,
-    );
+    : !!live?.spec.volumeName && !live.metadata.annotations?.[DATA_MISSING_ANNOTATION];
+  return { ...data, action: 'fill', mark, replaces: hasData };
 }

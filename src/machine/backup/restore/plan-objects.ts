@@ -28,6 +28,8 @@ export interface ObjectStep {
   readonly action: 'create' | 'replace' | 'unchanged';
   /** The live workload, if its pods differ from the wanted ones and so must not get restored data. */
   readonly outdated?: ApiObject;
+  /** The API server's answer to a dry run of the update, if that failed. */
+  readonly refusal?: ApiError;
 }
 
 /** What both halves of a plan have to say. */
@@ -84,14 +86,16 @@ export async function planObjects(
     if (live.metadata.deletionTimestamp)
       return void findings.obstacles.push(`${nameOf(live)} is being deleted; run the command again when it is gone`);
     if (options.onlyClaims) return undefined;
-    if (await isUnchanged(client, type, live, wanted)) return { ...step, action: 'unchanged' };
+    const { isUnchanged, refusal } = await tryUpdate(client, type, live, wanted);
+    if (isUnchanged) return { ...step, action: 'unchanged' };
     if (isFinishedJob(live)) return skip(wanted, 'it has finished in this cluster, and would run again');
     if (isShared(request, wanted)) return skip(wanted, 'this cluster has a different one, which others may use');
     if (deletesClaims(live, wanted))
       findings.obstacles.push(
         `${nameOf(live)} would get fewer replicas, and its policy would delete their claims; scale it down first`,
       );
-    const hasOtherPods = resourceOf(live) !== undefined && !deepEqual(podSpecOf(live), podSpecOf(wanted));
+    const hasOtherPods =
+      resourceOf(live) !== undefined && (!deepEqual(podSpecOf(live), podSpecOf(wanted)) || isShrinking(live, wanted));
     // An operator would start it again at once.
     const isOperated = live.metadata.ownerReferences?.some(({ controller }) => controller);
     if (hasOtherPods && isOperated && stopPatches(live))
@@ -99,7 +103,7 @@ export async function planObjects(
         `${nameOf(live)} has other pods now, which its operator may start on restored data. Stopping both first prevents that.`,
       );
     if (!isPlaceholder(live)) findings.conflicts.push(nameOf(wanted));
-    return { ...written('replace'), outdated: hasOtherPods && !isOperated ? live : undefined };
+    return { ...written('replace'), refusal, outdated: hasOtherPods && !isOperated ? live : undefined };
   }
 
   const objects = [...needed, ...source.selected.filter((one) => groupKindOf(one) !== 'PersistentVolumeClaim')];
@@ -152,21 +156,32 @@ function adapt(request: RestoreRequest, object: ApiObject, nodes: readonly Node[
   return wanted;
 }
 
-async function isUnchanged(client: Client, type: ResourceType<ApiObject>, live: ApiObject, wanted: ApiObject) {
-  if (hasContentOf(live, wanted)) return true;
+async function tryUpdate(client: Client, type: ResourceType<ApiObject>, live: ApiObject, wanted: ApiObject) {
+  if (hasContentOf(live, wanted)) return { isUnchanged: true };
   try {
     // The source may lack this version's defaults, or have fields that it prunes.
     const options = { dryRun: true, fieldValidation: 'Ignore' } as const;
-    return hasContentOf(live, await client.resource(type).update(replacementOf(live, wanted), options));
+    return {
+      isUnchanged: hasContentOf(live, await client.resource(type).update(replacementOf(live, wanted), options)),
+    };
   } catch (error) {
-    if (error instanceof ApiError) return false;
+    if (error instanceof ApiError) return { refusal: error };
     throw error;
   }
 }
 
+/** The further replicas of a StatefulSet have claims of their own, which are not restored. */
+const losesReplicas = (live: ApiObject, wanted: ApiObject): boolean =>
+  live.kind === 'StatefulSet' &&
+  Number(fieldOf(wanted, 'spec', 'replicas')) < Number(fieldOf(live, 'spec', 'replicas'));
+
+/** Also one that an interrupted restore has scaled down, while its pods are still ending. */
+const isShrinking = (live: ApiObject, wanted: ApiObject): boolean =>
+  losesReplicas(live, wanted) || (live.kind === 'StatefulSet' && fieldOf(live, 'spec', 'replicas') === 0);
+
 const deletesClaims = (live: ApiObject, wanted: ApiObject): boolean =>
   textAt(wanted, 'spec', 'persistentVolumeClaimRetentionPolicy', 'whenScaled') === 'Delete' &&
-  Number(fieldOf(wanted, 'spec', 'replicas')) < Number(fieldOf(live, 'spec', 'replicas'));
+  losesReplicas(live, wanted);
 
 /** Such an object is created if it is missing, and never replaced. */
 function isShared({ selection }: RestoreRequest, object: ApiObject): boolean {

@@ -4,6 +4,7 @@ import { fieldOf, textAt } from '../../../kube/schema/json/fields.ts';
 import { type ApiObject, drop, groupKindOf, nameOf, nestedObjects, objectsAt, put } from '../objects/objects.ts';
 import { HELM_NAMESPACE } from './needs.ts';
 import { dropClusterIPs, dropNodePorts } from './portable.ts';
+import { podSpecOf } from './workloads.ts';
 
 const NAME_LABEL = 'kubernetes.io/metadata.name';
 const ROUTES = /^(Ingress\.networking\.k8s\.io|\w+Route\.gateway\.networking\.k8s\.io)$/;
@@ -35,6 +36,8 @@ export function moveToNamespace(object: ApiObject, from: string, to: string): st
     drop(object, ['spec'], 'externalIPs', 'loadBalancerIP');
   }
   if (ROUTES.test(kind)) notes.push(`${nameOf(object)} has the same hosts and paths as the original.`);
+  if (objectsAt(podSpecOf(object), 'volumes').some(({ hostPath, nfs }) => hostPath ?? nfs))
+    notes.push(`${nameOf(object)} mounts the same hostPath or NFS directory as the original.`);
   // A pod's search path also completes "db.shop".
   const service = new RegExp(`\\.${from}(\\.svc|(?![\\w-]|\\.\\w))`, 'i');
   if (textsOf(object).some((text) => service.test(text)))
@@ -45,7 +48,7 @@ export function moveToNamespace(object: ApiObject, from: string, to: string): st
 const textsOf = (object: ApiObject): string[] =>
   groupKindOf(object) === 'Secret'
     ? Object.values(object.data ?? {}).map((value) => Buffer.from(String(value), 'base64').toString('latin1'))
-    : [JSON.stringify([object.spec, object.data])];
+    : [JSON.stringify([object.spec, object.data, object.metadata.annotations])];
 
 /** Keeps the copy of a Job or CronJob from doing the original's work again. Changes it in place, and returns a note. */
 export function suspendRuns(object: ApiObject): string[] {

@@ -1,61 +1,89 @@
-// Restores claims and namespaces into the running cluster.
-import { isImageName } from '../../../kube/api/helpers/sized-volumes.ts';
-import { Fields } from '../../../lib/json-fields.ts';
-import { type ClusterVolume, listClusterVolumes } from '../../../node/volumes/exports.ts';
-import { type Backup, describeAge, isGood, type StoredVolume } from '../model/backup.ts';
+import { persistentvolumes } from '../../../kube/api/core/v1.gen.ts';
+import { type ClusterVolume, clusterVolumesOf, listClusterVolumes } from '../../../node/volumes/exports.ts';
+import { commandFor } from '../../data-dir/invocation.ts';
+import { type Backup, describeAge, isGood } from '../model/backup.ts';
 import type { RunningCluster } from '../model/context.ts';
-import {
-  claimKey,
-  isCopy,
-  type RestoreRequest,
-  type Selection,
-  selectedNamespaces,
-  type VolumeSource,
-} from '../model/request.ts';
+import { claimKey, isCopy, type Selection, selectedClaims, selectedNamespaces } from '../model/request.ts';
+import { asApiObject, groupKindOf, isOfType } from '../objects/objects.ts';
+import { withJournal } from './journal.ts';
 import { withoutVolumes } from './left-out.ts';
 import { restoreSelection } from './restore.ts';
+import { isCarriedOver, type PartOptions, requestFor, storedData } from './sources.ts';
 
-export type PartOptions = Pick<
-  RestoreRequest,
-  'toNamespace' | 'toClaim' | 'toNode' | 'overwrite' | 'dryRun' | 'isDataLost'
->;
-
-export const isBound = ({ status }: ClusterVolume['object']): boolean =>
+const isBound = ({ status }: ClusterVolume['object']): boolean =>
   !!status && 'phase' in status && status.phase === 'Bound';
 
-/** Takes the first of the candidates that has the selection. */
-export async function restorePart(
-  context: RunningCluster,
+/** `candidates` are best first. */
+export function restorePart(
+  cluster: RunningCluster,
   candidates: readonly Backup[],
   selection: Selection,
   options: PartOptions,
 ): Promise<void> {
-  const backup = (await findBackup(context, candidates, selection)) ?? candidates[0];
-  if (!backup) throw new Error('there is no backup');
-  const good = isGood(backup) ? undefined : candidates.find(isGood);
-  if (good)
-    context.progress.say(
-      `The backup ${backup.name} is incomplete or inconsistent. The last good one is ${good.name}, from ${good.startedAt}.`,
-    );
-  await restoreFrom(context, backup, backup.volumes, selection, options);
+  const request = { ...requestFor(cluster, options), selection };
+  const { say, clock } = request;
+  return withJournal(request, async (journal, signal) => {
+    const begun = candidates.find(({ name }) => name === journal.entry.backup);
+    if (begun) say(`Finishing the restore that began at ${journal.entry.at}.`);
+    const backup = begun ?? (await chooseBackup(candidates, selection, say));
+    say(`Using the backup ${backup.name} from ${describeAge(backup.startedAt, clock.now())}.`);
+    if (!isGood(backup)) say('It is incomplete or inconsistent; the plan names the selected claims that this affects.');
+    const empty = await emptyClaims(cluster, backup, selection, options);
+    for (const claim of empty) say(`The claim ${claim} opted out of backups: if it is created, its volume is empty.`);
+    const source = {
+      objects: () => withoutVolumes(backup.objects(), new Set(empty)),
+      volumes: storedData(cluster, backup, new Map(backup.volumes.map((copy) => [copy.claim, copy]))),
+    };
+    const { created, replaced, volumes, missing } = await restoreSelection({ ...request, ...source, signal }, journal);
+    if (options.dryRun) return say('Nothing was changed.');
+    say(`Restored: ${created.length} objects created, ${replaced.length} replaced, ${volumes.length} volumes.`);
+    if (missing.length === 0) return;
+    const named = missing.map(({ claim, why }) => `${claimKey(claim)} (${why})`).join(', ');
+    const remedy = isCopy(request)
+      ? ''
+      : `\nTo look in the other backups: ${commandFor(cluster.paths, 'restore --missing')}`;
+    throw new Error(`these claims got no data: ${named}${remedy}`);
+  });
 }
 
-async function findBackup(context: RunningCluster, candidates: readonly Backup[], selection: Selection) {
-  if (candidates.length === 1) return undefined;
-  if ('claim' in selection) {
-    const key = claimKey({ ...selection, name: selection.claim });
-    return candidates.find(({ volumes }) => volumes.some(({ claim }) => claim === key));
+/** The first in which the selection is complete and consistent, or else the first that has it. */
+async function chooseBackup(candidates: readonly Backup[], selection: Selection, say: (text: string) => void) {
+  const flaws = new Map<Backup, Flaw>();
+  for (const backup of candidates.length > 1 ? candidates : []) {
+    const flaw = await flawOf(backup, selection);
+    if (!flaw) break;
+    flaws.set(backup, flaw);
   }
-  for (const candidate of candidates) {
-    const wanted = new Set(selectedNamespaces(selection));
-    for await (const { kind, apiVersion, metadata } of candidate.objects()) {
-      const fields = new Fields(metadata);
-      // One that was being deleted has lost objects already.
-      if (kind === 'Namespace' && apiVersion === 'v1' && !fields.has('deletionTimestamp'))
-        wanted.delete(fields.string('name'));
-      if (wanted.size === 0) return candidate;
-    }
-    context.progress.say(`The backup ${candidate.name} lacks the namespace ${[...wanted].join(', ')}.`);
+  const chosen = candidates[flaws.size] ?? candidates.find((one) => !flaws.get(one)?.isAbsent) ?? candidates[0];
+  if (!chosen) throw new Error('there is no backup');
+  for (const [{ name }, { text, isAbsent }] of [...flaws].slice(0, candidates.indexOf(chosen)))
+    say(`The backup ${name} ${text}.${isAbsent ? '' : ` It is newer, and --backup ${name} selects it anyway.`}`);
+  return chosen;
+}
+
+interface Flaw {
+  readonly text: string;
+  readonly isAbsent?: boolean;
+}
+
+async function flawOf(backup: Backup, selection: Selection): Promise<Flaw | undefined> {
+  const [namespaces, named] = [selectedNamespaces(selection), selectedClaims(selection)?.map(claimKey)];
+  const [absent, claims] = [new Set(named || namespaces === 'all' ? [] : namespaces), named ?? []];
+  for await (const value of named ? [] : backup.objects()) {
+    const object = asApiObject(value);
+    // One that was being deleted has lost objects already.
+    if (groupKindOf(object) === 'Namespace' && !object.metadata.deletionTimestamp) absent.delete(object.metadata.name);
+    if (!isOfType(persistentvolumes, object) || !isBound(object)) continue;
+    const owner = clusterVolumesOf([object], [])[0]?.owner;
+    if (owner && (namespaces === 'all' || namespaces.includes(owner.namespace))) claims.push(claimKey(owner));
+  }
+  if (absent.size > 0) return { text: `lacks the namespace ${[...absent].join(', ')}`, isAbsent: true };
+  for (const claim of claims) {
+    const copy = backup.volumes.find((one) => one.claim === claim);
+    if (!copy && !named && (backup.gaps === 0 || backup.leftOut.some((one) => one.claim === claim))) continue;
+    if (!copy) return { text: `has no copy of ${claim}`, isAbsent: !!named };
+    if (isCarriedOver(copy, backup) && !named) return { text: `could not read ${claim}` };
+    if (!copy.isConsistent) return { text: `has an inconsistent copy of ${claim}` };
   }
   return undefined;
 }
@@ -75,50 +103,4 @@ async function emptyClaims(context: RunningCluster, backup: Backup, selection: S
     .filter(({ directory }) => !released.some((one) => one.directory === directory))
     .map(({ claim }) => claim)
     .filter((claim) => claim && (namespaces === 'all' || namespaces.some((one) => claim.startsWith(`${one}/`))));
-}
-
-export async function restoreFrom(
-  context: RunningCluster,
-  backup: Backup,
-  entries: readonly StoredVolume[],
-  selection: Selection,
-  options: PartOptions,
-): Promise<void> {
-  const { client, clock, progress, signal = new AbortController().signal } = context;
-  const say = (text: string) => progress.say(text);
-  const byClaim = new Map(entries.map((entry) => [entry.claim, entry]));
-  const volumes: VolumeSource = {
-    describe(claim) {
-      const entry = byClaim.get(claimKey(claim));
-      if (!entry) return { missing: `the backup ${backup.name} has no copy of its volume` };
-      return {
-        takenAt: entry.takenAt,
-        isInconsistent: !entry.isConsistent,
-        layout: isImageName(entry.directory) ? 'image' : 'directory',
-      };
-    },
-    async fill(claim, { node, directory, workspace }) {
-      const entry = byClaim.get(claimKey(claim));
-      if (!entry) throw new Error(`the backup has no data for ${claimKey(claim)}`);
-      const kept = await entry.send(context, { node, directory, workspace });
-      say(
-        `${workspace ? 'Fetched' : 'Restored'} the data of ${claimKey(claim)} on node ${node}, from ${describeAge(entry.takenAt, clock.now())}.`,
-      );
-      return { kept };
-    },
-  };
-  say(`Using the backup ${backup.name} from ${describeAge(backup.startedAt, clock.now())}.`);
-  const empty = await emptyClaims(context, backup, selection, options);
-  for (const claim of empty) say(`The claim ${claim} opted out of backups: if it is created, its volume is empty.`);
-  const objects = () => withoutVolumes(backup.objects(), new Set(empty));
-  const {
-    created,
-    replaced,
-    volumes: filled,
-    missing,
-  } = await restoreSelection({ ...options, client, access: context, objects, volumes, selection, say, clock, signal });
-  if (options.dryRun) return say('Nothing was changed.');
-  say(`Restored: ${created.length} objects created, ${replaced.length} replaced, ${filled.length} volumes.`);
-  if (missing.length > 0)
-    throw new Error(`these claims got no data: ${missing.map(({ claim }) => claimKey(claim)).join(', ')}`);
 }

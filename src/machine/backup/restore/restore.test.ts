@@ -1,5 +1,6 @@
 import { gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { serveNodeVolumes } from '../../../../test/support/node-volumes.ts';
 import { deployments, statefulsets } from '../../../kube/api/apps/v1.gen.ts';
 import { cronjobs, jobs } from '../../../kube/api/batch/v1.gen.ts';
 import {
@@ -16,10 +17,12 @@ import { holdOf, volumeNodeOf } from '../../../kube/api/helpers/local-volumes.ts
 import { clusterrolebindings, rolebindings } from '../../../kube/api/rbac/v1.gen.ts';
 import type { JsonObject } from '../../../kube/schema/json/json.ts';
 import { realClock } from '../../../lib/async/clock.ts';
+import { NodeVolumes } from '../../../node/volumes/exports.ts';
 import { startCluster, type TestCluster } from '../../../testing/cluster/index.ts';
 import type { RestoreRequest, VolumeSource } from '../model/request.ts';
 import { exportObjects } from '../objects/export-objects.ts';
 import { type ApiObject, asApiObject, nameOf } from '../objects/objects.ts';
+import { withJournal } from './journal.ts';
 import { readSource } from './read-source.ts';
 import { restoreSelection } from './restore.ts';
 
@@ -96,18 +99,31 @@ async function* objects() {
   yield* exported;
 }
 
-function restore(cluster: TestCluster, request: Partial<RestoreRequest>, volumes: Partial<VolumeSource> = {}) {
-  return restoreSelection({
+/** `atSwitch` stands in for each volume's switch. */
+async function restore(
+  cluster: TestCluster,
+  request: Partial<RestoreRequest>,
+  { atSwitch, ...volumes }: Partial<VolumeSource> & { atSwitch?: () => Promise<string | undefined> } = {},
+) {
+  const { items } = await cluster.client.resource(nodes).list('');
+  const { server } = await serveNodeVolumes(...items.map(({ metadata }) => metadata.name));
+  vi.spyOn(NodeVolumes.prototype, 'switchTo').mockImplementation(async () => atSwitch?.());
+  const whole: RestoreRequest = {
     client: cluster.client,
-    access: { config: { server: 'https://127.0.0.1:1' }, clock: realClock },
+    access: { config: { server }, clock: realClock },
     objects,
-    volumes: { describe: () => ({ layout: 'directory', takenAt: 'noon' }), fill: async () => ({}), ...volumes },
+    volumes: {
+      describe: () => ({ layout: 'directory', takenAt: 'noon', bytes: 0 }),
+      stage: async () => {},
+      ...volumes,
+    },
     selection: { namespaces: ['shop'] },
     say: () => {},
     clock: realClock,
     signal,
     ...request,
-  });
+  };
+  return withJournal(whole, (journal) => restoreSelection(whole, journal));
 }
 
 beforeAll(async () => {
@@ -156,8 +172,8 @@ test('restores a namespace into another cluster, also after an interruption', as
   const { client } = target;
   expect((await restore(target, { dryRun: true })).created).toContain('Namespace shop');
   await expect(client.resource(namespaces).get('', 'shop')).rejects.toThrow('not found');
-  await expect(restore(target, {}, { fill: () => Promise.reject(new Error('the disk is full')) })).rejects.toThrow(
-    'the disk is full; its pods wait for the data',
+  await expect(restore(target, {}, { atSwitch: () => Promise.reject(new Error('the disk is full')) })).rejects.toThrow(
+    'the disk is full\nRemove the cause, and run the command again',
   );
   expect(holdOf(await volumeOf(target, 'shop', 'data'))).toBeDefined();
   const report = await restore(target, {});
@@ -179,7 +195,7 @@ test('restores a namespace into another cluster, also after an interruption', as
     (await cluster.client.resource(configmaps).get('shop', 'settings')).metadata.managedFields;
   expect(await managersIn(target)).toEqual(await managersIn(source));
 
-  const again = await restore(target, {}, { fill: () => expect.unreachable() });
+  const again = await restore(target, {}, { stage: () => expect.unreachable() });
   expect([again.created, again.replaced]).toEqual([[], []]);
 }, 60_000);
 
@@ -215,16 +231,16 @@ test('changes nothing on a conflict, and replaces objects and data with overwrit
     restore(
       source,
       { selection: { namespace: 'shop', claim: 'data' }, overwrite: true },
-      { fill: () => Promise.reject(new Error('broken')) },
+      { stage: () => Promise.reject(new Error('broken')) },
     ),
-  ).rejects.toThrow('broken; it keeps its data');
+  ).rejects.toThrow('nothing was changed: cannot fetch the data of the claim shop/data: broken');
   await until(() => phases(source, 'shop')).toEqual(['Running']);
 
-  const fill = async () => {
+  const atSwitch = async () => {
     expect((await webPods(source, 'shop')).filter(({ spec }) => spec.nodeName)).toEqual([]);
-    return { kept: '/old' };
+    return '/old';
   };
-  const report = await restore(source, { overwrite: true }, { fill });
+  const report = await restore(source, { overwrite: true }, { atSwitch });
   expect(report.replaced).toEqual([
     'ConfigMap shop/settings',
     'PersistentVolumeClaim shop/data',
@@ -246,14 +262,12 @@ test('a newer image never gets restored data, and what the source lacks is named
   const images = async () => (await webPods(source, 'shop')).map(({ spec }) => spec.containers[0]?.image);
   await until(images).toEqual(['newer']);
   const atFill: (string | undefined)[][] = [];
-  const fill = async () => {
-    // The pod that waits for the first volume would start once both are released.
-    if (atFill.length === 0) await until(images).toEqual(['newer']);
+  const atSwitch = async () => {
     atFill.push(await images());
-    return {};
+    return undefined;
   };
-  const { notes } = await restore(source, { overwrite: true }, { fill });
-  expect(atFill).toEqual([['newer'], []]);
+  const { notes } = await restore(source, { overwrite: true }, { atSwitch });
+  expect(atFill).toEqual([[], []]);
   expect(notes).toEqual([
     'ConfigMap shop/later is not in the source, and stays.',
     'Deployment shop/web keeps what the source lacks: the label later.',
@@ -291,13 +305,13 @@ test('stops every replica before it restores the first, which would catch up fro
   const uids = async () => (await webPods(target, 'replicas')).map(({ metadata }) => metadata.uid);
   const before = await uids();
   const leftAtFill: number[] = [];
-  const fill = async () => {
+  const atSwitch = async () => {
     leftAtFill.push((await uids()).filter((uid) => before.includes(uid)).length);
-    return {};
+    return undefined;
   };
   const selection = { namespaces: ['replicas'] };
   const saved = () => exportObjects(client, { ...selection, warn: expect.unreachable, signal });
-  await restore(target, { objects: saved, selection, overwrite: true }, { fill });
+  await restore(target, { objects: saved, selection, overwrite: true }, { atSwitch });
   expect(leftAtFill).toEqual([0, 0]);
   await until(() => phases(target, 'replicas')).toEqual(['Running', 'Running']);
 }, 60_000);
@@ -409,7 +423,7 @@ test('names the kinds and fields that the cluster lacks, and creates a webhook a
 });
 
 test('restores everything into a cluster that has it already', async () => {
-  const report = await restore(target, { selection: { namespaces: 'all' } }, { fill: () => expect.unreachable() });
+  const report = await restore(target, { selection: { namespaces: 'all' } }, { stage: () => expect.unreachable() });
   expect([report.created, report.replaced]).toEqual([[], []]);
 }, 60_000);
 

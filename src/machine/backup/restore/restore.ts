@@ -1,6 +1,9 @@
-// Plans a restore, prints the plan, and carries it out.
+// The one path of a restore: plan, stage, verify, switch.
 
 import { nodes } from '../../../kube/api/core/v1.gen.ts';
+import { holdOf } from '../../../kube/api/helpers/local-volumes.ts';
+import { unlessNotFound } from '../../../kube/api/machinery/errors.ts';
+import { messageOf } from '../../../lib/errors/message-of.ts';
 import {
   claimKey,
   type RestoreReport,
@@ -8,19 +11,27 @@ import {
   selectedClaims,
   selectedNamespaces,
 } from '../model/request.ts';
-import { nameOf } from '../objects/objects.ts';
+import { type ApiObject, copyOf, nameOf } from '../objects/objects.ts';
 import { applyPlan, isCreated, type Plan } from './apply.ts';
-import { type ClaimStep, planClaims } from './plan-claims.ts';
+import { checkClaims } from './check-claims.ts';
+import type { Journal } from './journal.ts';
+import { type ClaimStep, type FillStep, planClaims } from './plan-claims.ts';
 import { type Findings, planObjects } from './plan-objects.ts';
 import { readSource } from './read-source.ts';
 import { remainderOf } from './remainder.ts';
-import { withStagedVolumes } from './stage.ts';
+import { Stage } from './stage.ts';
+import { whyRefused } from './write-object.ts';
 
 const LABEL = '[a-z0-9]([-a-z0-9]*[a-z0-9])?';
 const MAX_NAMED = 20;
+/** On a PersistentVolume in the journal: the ID of its data, if an undo can bring that back. */
+export const DATA_ID = 'skiff.dev/data-id';
+
+const someOf = (names: readonly string[]): string =>
+  `${names.slice(0, MAX_NAMED).join(', ')}${names.length > MAX_NAMED ? ` and ${names.length - MAX_NAMED} more` : ''}`;
 
 /** Rejects without a change if anything conflicts. After any other failure, running it again finishes the restore. */
-export async function restoreSelection(request: RestoreRequest): Promise<RestoreReport> {
+export async function restoreSelection(request: RestoreRequest, journal: Journal): Promise<RestoreReport> {
   const { client, toNode, say } = request;
   checkRequest(request);
   const allNodes = (await client.resource(nodes).list('')).items;
@@ -29,8 +40,10 @@ export async function restoreSelection(request: RestoreRequest): Promise<Restore
   const source = await readSource(request);
   const findings: Findings = { skipped: [], notes: [], conflicts: [], obstacles: [] };
   const { steps: objects, typeOf } = await planObjects(request, source, allNodes, findings);
-  const plan = { objects, typeOf, claims: await planClaims(request, source, allNodes, findings) };
-  findings.notes.push(...(await remainderOf(request, source, plan)));
+  const claims = await planClaims(request, journal, source, allNodes, findings);
+  checkClaims(request, claims, allNodes, findings);
+  const plan = { objects, typeOf, claims: claims.steps };
+  if (!journal.entry.isUndo) findings.notes.push(...(await remainderOf(request, source, plan)));
   const report = reportOf(request, plan, findings);
   const [missing] = report.missing;
   if (missing && 'claim' in request.selection)
@@ -43,28 +56,70 @@ export async function restoreSelection(request: RestoreRequest): Promise<Restore
     plan.claims.filter(({ action }) => action === 'fill').map(({ from }) => from),
   );
   const problems = [...findings.obstacles];
-  if (findings.conflicts.length > 0 && !request.overwrite) {
-    const { length } = findings.conflicts;
-    const named = `${findings.conflicts.slice(0, MAX_NAMED).join(', ')}${length > MAX_NAMED ? ` and ${length - MAX_NAMED} more` : ''}`;
-    problems.push(
-      `this would replace ${named}. With --overwrite the objects' present content is lost, and the present data is set aside. --to-namespace or --to-claim makes a copy instead`,
-    );
+  for (const step of objects) {
+    const why = await whyRefused(request, step);
+    if (why) problems.push(why);
   }
+  if (findings.conflicts.length > 0 && !request.overwrite)
+    problems.push(
+      `this would replace ${someOf(findings.conflicts)}. --overwrite allows that, and keeps them for "skiff restore --undo". --to-namespace or --to-claim makes a copy instead`,
+    );
   if (problems.length > 0) throw new Error(`nothing was changed: ${problems.join(';\n')}`);
   if (request.dryRun) return report;
   await request.beforeChanges?.();
+  return await carryOut(request, journal, plan, findings);
+}
+
+async function carryOut(
+  request: RestoreRequest,
+  journal: Journal,
+  planned: Plan,
+  findings: Findings,
+): Promise<RestoreReport> {
+  await using stage = new Stage(request);
+  const plan = { ...planned, claims: await stage.fetch(planned.claims) };
+  const report = reportOf(request, plan, findings);
+  if (report.created.length + report.replaced.length + report.volumes.length > 0)
+    await journal
+      .begin(await replacedBy(request, plan), someOf(report.created), request.volumes.name)
+      .catch((cause: unknown) => {
+        throw new Error(`nothing was changed: cannot keep what this would replace: ${messageOf(cause)}`, { cause });
+      });
   const notes = new Set(report.notes);
   const note = (text: string) => {
-    if (!notes.has(text)) say(`Note: ${text}`);
+    if (!notes.has(text)) request.say(`Note: ${text}`);
     notes.add(text);
   };
-  // Where nothing is replaced, a volume that has arrived is kept even if the next one fails.
-  const toStage =
-    findings.conflicts.length > 0 && !request.isDataLost ? plan.claims.filter((step) => step.action === 'fill') : [];
-  const volumes = await withStagedVolumes(request, toStage, (staged) =>
-    applyPlan({ ...request, volumes: staged }, plan, note),
-  );
+  const { at, isUndo, replaced } = journal.entry;
+  const volumes = await applyPlan(request, plan, { switches: stage.switches, at }, note).catch((cause: unknown) => {
+    const back = isUndo || replaced.length === 0 ? '' : ', or go back with "skiff restore --undo"';
+    throw new Error(`${messageOf(cause)}\nRemove the cause, and run the command again to finish${back}`, { cause });
+  });
+  await journal.finish();
   return { ...report, volumes, notes: [...notes] };
+}
+
+/** What an undo needs. The objects are read again, because staging can take hours. */
+async function replacedBy({ client }: RestoreRequest, plan: Plan): Promise<ApiObject[]> {
+  const objects: ApiObject[] = [];
+  for (const { type, wanted } of plan.objects.filter(({ action }) => action === 'replace')) {
+    const { namespace = '', name } = wanted.metadata;
+    const live = await client.resource(type).get(namespace, name).catch(unlessNotFound);
+    if (live) objects.push(live);
+  }
+  const fills = plan.claims.filter((step) => step.action === 'fill');
+  const lacksData = ({ live, volume, present }: FillStep) => live && (!volume || holdOf(volume) || !present?.exists);
+  const lacking = fills.filter(lacksData).map(({ to }) => claimKey(to));
+  for (const { live, volume, present, group } of fills) {
+    if (!live || !volume) continue;
+    // A pod's volumes come back together or not at all.
+    const annotations = {
+      ...volume.metadata.annotations,
+      [DATA_ID]: lacking.some((key) => group.has(key)) ? undefined : (present?.id ?? ''),
+    };
+    objects.push(copyOf(live), copyOf({ ...volume, metadata: { ...volume.metadata, annotations } }));
+  }
+  return objects;
 }
 
 function checkRequest({ selection, toNamespace, toClaim }: RestoreRequest): void {
@@ -98,7 +153,7 @@ function reportOf(request: RestoreRequest, { objects, claims }: Plan, { skipped,
       one.action === 'fill' ? { claim: one.to, node: one.node.metadata.name, takenAt: one.takenAt } : [],
     ),
     missing: claims.flatMap((one) => (one.action === 'wait' ? { claim: one.to, why: one.why } : [])),
-    notes: notes.toSorted(),
+    notes: [...new Set(notes)].sort(),
   };
 }
 
@@ -115,7 +170,7 @@ function* describe(request: RestoreRequest, { claims }: Plan, report: RestoreRep
     else if (step.action === 'attach')
       yield `  attach   ${claim} to the volume ${step.source.spec.volumeName} as it is now, with the policy Retain`;
     else if (step.action === 'unchanged' && step.source.spec.volumeName)
-      yield `  keep     the data of ${claim}, which it already has; --overwrite replaces it`;
+      yield `  keep     the data of ${claim}, which it already has${request.overwrite ? '' : '; --overwrite replaces it'}`;
     else if (step.action === 'wait') {
       const waits = 'Its pods wait; for an empty volume, delete the claim and create it again';
       yield `  no data  ${claim}: ${step.why}. ${isCreated(request, step) ? waits : 'It is left as it is'}.`;

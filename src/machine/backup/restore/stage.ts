@@ -1,58 +1,62 @@
-// Brings the data of all claims to their nodes before a restore changes anything that runs.
+// Brings data to its nodes before a restore changes anything that runs.
 import { randomUUID } from 'node:crypto';
-import { isSimulated } from '../../../kube/api/contracts/simulated-usage.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import { NodeVolumes, type Workspace } from '../../../node/volumes/exports.ts';
-import { claimKey, type RestoreRequest, type VolumeSource } from '../model/request.ts';
-import type { FillStep } from './plan-claims.ts';
+import { claimKey, DamageError, type RestoreRequest, selectedClaims } from '../model/request.ts';
+import type { ClaimStep, FillStep } from './plan-claims.ts';
 
-interface Step extends Pick<FillStep, 'from' | 'layout'> {
-  readonly node: Pick<FillStep['node'], 'metadata'>;
-}
+/** Makes the staged data that directory. Returns where the node keeps what this replaced, if any. */
+export type Switch = (directory: string) => Promise<string | undefined>;
 
-/** Runs `work` with a source that fills each claim by a rename. */
-export async function withStagedVolumes<T>(
-  { volumes, access, signal, say }: Pick<RestoreRequest, 'volumes' | 'access' | 'signal' | 'say'>,
-  steps: readonly Step[],
-  work: (staged: VolumeSource) => Promise<T>,
-): Promise<T> {
-  const workspaces = new Map<string, Workspace | undefined>();
-  const switches = new Map<string, (directory: string) => Promise<string | undefined>>();
-  async function stage({
-    from,
-    layout,
-    node: {
-      metadata: { name: node },
-    },
-  }: Step): Promise<void> {
+/** The nodes delete what is still staged when this ends. */
+export class Stage implements AsyncDisposable {
+  readonly switches = new Map<ClaimStep, Switch>();
+  readonly #request: RestoreRequest;
+  readonly #workspaces = new Map<string, Workspace | undefined>();
+
+  constructor(request: RestoreRequest) {
+    this.#request = request;
+  }
+
+  /** Returns the steps, in which a claim with a damaged copy gets no data. */
+  async fetch(steps: readonly ClaimStep[]): Promise<ClaimStep[]> {
+    const fills = steps.filter((step) => step.action === 'fill');
+    const damaged = new Map<ClaimStep, ClaimStep>();
+    for (const step of fills) {
+      try {
+        this.switches.set(step, await this.#fetch(step));
+      } catch (cause) {
+        // A pod that works must not get old Secrets or one old volume.
+        const isLive = fills.some(({ to, replaces }) => replaces && step.group.has(claimKey(to)));
+        const isAlone = selectedClaims(this.#request.selection) !== undefined;
+        const remedy = isAlone ? '' : '\nRemove the cause, or select the other claims one by one with --claim';
+        if (!(cause instanceof DamageError) || isLive || isAlone)
+          throw new Error(
+            `nothing was changed: cannot fetch the data of the claim ${claimKey(step.from)}: ${messageOf(cause)}${remedy}`,
+            { cause },
+          );
+        damaged.set(step, { ...step, action: 'wait', why: cause.message });
+      }
+    }
+    return steps.map((step) => damaged.get(step) ?? step);
+  }
+
+  async #fetch({ from, layout, kept, node: home }: FillStep): Promise<Switch> {
+    const { access, volumes, signal, say } = this.#request;
+    const node = home.metadata.name;
     const agent = new NodeVolumes({ ...access, signal }, node);
-    if (!workspaces.has(node)) workspaces.set(node, await agent.openWorkspace());
-    const workspace = workspaces.get(node)?.id;
-    if (!workspace)
-      return say(
-        `Warning: node ${node} has an older Skiff, so ${claimKey(from)} is read only after its pods have stopped.`,
-      );
+    if (kept) return (directory) => agent.bringBack(directory, kept.path);
+    if (!this.#workspaces.has(node)) this.#workspaces.set(node, await agent.openWorkspace());
+    const workspace = this.#workspaces.get(node)?.id;
+    if (!workspace) throw new Error(`upgrade Skiff on node ${node}`);
     // A new claim has no volume yet, and so no name for its directory.
     const staged = `${layout === 'image' ? 'sized' : 'pvc'}-${randomUUID()}`;
-    await volumes.fill(from, { node, directory: staged, layout, workspace }, signal);
-    switches.set(claimKey(from), (directory) => agent.switchTo(directory, workspace, staged));
+    say(`Fetching the data of ${claimKey(from)} to node ${node}.`);
+    await volumes.stage(from, { node, directory: staged, workspace }, signal);
+    return (directory) => agent.switchTo(directory, workspace, staged);
   }
-  try {
-    for (const step of steps.filter(({ node }) => !isSimulated(node)))
-      await stage(step).catch((cause: unknown) => {
-        throw new Error(
-          `nothing was changed: cannot fetch the data of the claim ${claimKey(step.from)}: ${messageOf(cause)}\nRemove the cause, or select the other claims one by one with --claim`,
-          { cause },
-        );
-      });
-    return await work({
-      ...volumes,
-      async fill(claim, target) {
-        const switchTo = switches.get(claimKey(claim));
-        return switchTo ? { kept: await switchTo(target.directory) } : volumes.fill(claim, target, signal);
-      },
-    });
-  } finally {
-    for (const workspace of workspaces.values()) await workspace?.[Symbol.asyncDispose]();
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    for (const workspace of this.#workspaces.values()) await workspace?.[Symbol.asyncDispose]();
   }
 }

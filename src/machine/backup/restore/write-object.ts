@@ -2,13 +2,14 @@
 import { ApiError, isAlreadyExists, isReason, unlessNotFound } from '../../../kube/api/machinery/errors.ts';
 import { retryOnConflict } from '../../../kube/client/retry.ts';
 import { textAt } from '../../../kube/schema/json/fields.ts';
+import { messageOf } from '../../../lib/errors/message-of.ts';
 import type { RestoreRequest } from '../model/request.ts';
 import { type ApiObject, copyOf, groupKindOf, nameOf } from '../objects/objects.ts';
 import { isPlaceholder, type ObjectStep } from './plan-objects.ts';
 import { dropClusterIPs, dropNodePorts, hasContentOf, replacementOf } from './portable.ts';
 
 export const FIELD_MANAGER = 'skiff-restore';
-const DELETION_MS = 120_000;
+const WAIT_MS = 120_000;
 
 /** Kinds with immutable content that have no data besides it. */
 const RECREATED: ReadonlySet<string> = new Set([
@@ -25,6 +26,38 @@ const RECREATED: ReadonlySet<string> = new Set([
 export async function pause({ clock, signal }: Pick<RestoreRequest, 'clock' | 'signal'>, ms: number): Promise<void> {
   await clock.sleep(ms, signal);
   signal.throwIfAborted();
+}
+
+/** Asks until there is no problem, and rejects with the last one after two minutes. */
+export async function waitUntil(
+  request: RestoreRequest,
+  findProblem: () => Promise<string | undefined>,
+  extraMs = 0,
+): Promise<void> {
+  const deadline = request.clock.now() + WAIT_MS + extraMs;
+  for (let problem = await findProblem(); problem; problem = await findProblem()) {
+    if (request.clock.now() > deadline) throw new Error(problem);
+    await pause(request, 200);
+  }
+}
+
+/** Whether the write may only be waiting for a CRD, a service account or a webhook's pods. */
+export const mayPass = (error: unknown): boolean =>
+  error instanceof ApiError &&
+  (error.code >= 500 ||
+    [404, 405, 409, 429].includes(error.code) ||
+    /serviceaccount .* not found|status unknown for quota/.test(error.message));
+
+const mustRecreate = ({ wanted }: ObjectStep, error: unknown) =>
+  isReason(error, 'Invalid') && RECREATED.has(groupKindOf(wanted));
+
+/** Why the API server would refuse to replace the object, by the dry run of the plan. */
+export async function whyRefused(request: RestoreRequest, step: ObjectStep): Promise<string | undefined> {
+  const error = mustRecreate(step, step.refusal)
+    ? await tryCreate(request, step).catch((one: unknown) => one)
+    : step.refusal;
+  if (!error || mayPass(error)) return undefined;
+  return `${nameOf(step.wanted)} cannot be replaced: ${messageOf(error)}. Remove the cause, or delete the object with --cascade=orphan`;
 }
 
 export async function writeObject(
@@ -54,7 +87,7 @@ export async function writeObject(
       return withKnownFields(wanted, note, (options) => api.update(object, options));
     });
   } catch (error) {
-    if (!request.overwrite || !isReason(error, 'Invalid') || !RECREATED.has(groupKindOf(wanted))) throw error;
+    if (!request.overwrite || !mustRecreate(step, error)) throw error;
     await remove(request, step);
     return create(request, step, note);
   }
@@ -119,21 +152,26 @@ function noteNewAddresses(wanted: ApiObject, created: ApiObject, note: (text: st
       note(`${nameOf(wanted)} has the ${what} ${read(created)} in place of ${read(wanted)}.`);
 }
 
-async function remove(request: RestoreRequest, { wanted, type }: ObjectStep): Promise<void> {
-  const { namespace = '', name } = wanted.metadata;
-  const api = request.client.resource(type);
+async function tryCreate({ client }: RestoreRequest, { wanted, type }: ObjectStep): Promise<void> {
   const trial = copyOf(wanted);
   if (wanted.kind === 'Service') for (const giveUp of [dropClusterIPs, dropNodePorts]) giveUp(trial);
-  // Nothing is deleted for an object that would be refused.
-  await api
-    .create(namespace, trial, { dryRun: true })
+  await client
+    .resource(type)
+    .create(wanted.metadata.namespace ?? '', trial, { dryRun: true })
     .catch((error: unknown) => isAlreadyExists(error) || Promise.reject(error));
+}
+
+async function remove(request: RestoreRequest, step: ObjectStep): Promise<void> {
+  const { wanted, type } = step;
+  const { namespace = '', name } = wanted.metadata;
+  const api = request.client.resource(type);
+  // Nothing is deleted for an object that would be refused.
+  await tryCreate(request, step);
   const { uid } = (await api.get(namespace, name)).metadata;
   const propagationPolicy = ['Job', 'Pod', 'Service'].includes(wanted.kind) ? 'Background' : 'Orphan';
   await api.delete(namespace, name, { preconditions: { uid }, propagationPolicy });
-  const deadline = request.clock.now() + DELETION_MS;
-  while ((await api.get(namespace, name).catch(unlessNotFound))?.metadata.uid === uid) {
-    if (request.clock.now() > deadline) throw new Error('the one that it replaces is still being deleted');
-    await pause(request, 250);
-  }
+  await waitUntil(request, async () => {
+    const live = await api.get(namespace, name).catch(unlessNotFound);
+    return live?.metadata.uid === uid ? 'the one that it replaces is still being deleted' : undefined;
+  });
 }

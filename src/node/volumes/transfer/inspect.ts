@@ -5,7 +5,7 @@ import { isImageName } from '../../../kube/api/helpers/sized-volumes.ts';
 import { ignoreErrno } from '../../../lib/errors/errno.ts';
 import { runStorageTool } from '../../../lib/process/storage-tool.ts';
 import { findImage } from '../images/image.ts';
-import type { VolumeDirectory } from '../images/volume-directory.ts';
+import { isGeneratedName, type VolumeDirectory } from '../images/volume-directory.ts';
 
 /** An agent of 0.3.0 tells only `exists`. */
 export interface VolumeDetails {
@@ -34,9 +34,19 @@ async function findData(volumes: VolumeDirectory, name: string, id: string): Pro
   return undefined;
 }
 
+const hasData = async (volumes: VolumeDirectory, name: string) =>
+  isImageName(name) ? !!(await findImage(volumes, name)) : volumes.has(name);
+
+export async function listVolumes(volumes: VolumeDirectory): Promise<string[]> {
+  const names: string[] = [];
+  for (const name of (await readdir(volumes.path).catch(ignoreErrno('ENOENT'))) ?? [])
+    if (isGeneratedName(name) && (await hasData(volumes, name))) names.push(name);
+  return names;
+}
+
 export async function inspectVolume(volumes: VolumeDirectory, name: string, wanted: string): Promise<VolumeDetails> {
   const dir = volumes.pathOf(name);
-  const exists = isImageName(name) ? !!(await findImage(volumes, name)) : volumes.has(name);
+  const exists = await hasData(volumes, name);
   // It fails on files that a pod deletes meanwhile.
   const firstFile = () => runStorageTool('find', [dir, '!', '-type', 'd', '-print', '-quit']).catch(() => undefined);
   return {

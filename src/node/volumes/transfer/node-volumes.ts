@@ -73,6 +73,10 @@ export class NodeVolumes {
     };
   }
 
+  async room(): Promise<number | undefined> {
+    return (await this.inspect(ALL_VOLUMES)).room;
+  }
+
   /** The names in the node's directory. Undefined for an agent of an earlier release. */
   async list(): Promise<string[] | undefined> {
     const answer = await this.#result('list', ALL_VOLUMES).catch(unlessUnknown);

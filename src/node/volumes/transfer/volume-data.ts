@@ -98,8 +98,9 @@ export function installVolume(
   fill: (scratch: string) => Promise<void>,
   { label, workspace, signal }: InstallOptions,
 ): Promise<string | undefined> {
+  const checkedName = basename(volumes.pathOf(name));
   return volumes.withScratch(async (scratch) => {
-    const dir = join(scratch, basename(volumes.pathOf(name)));
+    const dir = join(scratch, checkedName);
     await fill(scratch);
     if (workspace) return void (await rename(dir, join(workspace, name)));
     return installStaged(volumes, name, dir, { label, signal });

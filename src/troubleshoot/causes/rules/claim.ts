@@ -6,6 +6,7 @@ import {
   pods,
 } from '../../../kube/api/core/v1.gen.ts';
 import { defaultClass } from '../../../kube/api/helpers/default-class.ts';
+import { DATA_MISSING_ANNOTATION } from '../../../kube/api/helpers/local-volumes.ts';
 import { storageClassOf } from '../../../kube/api/helpers/storage-class.ts';
 import { refOf } from '../../../kube/api/machinery/object-ref.ts';
 import { storageclasses } from '../../../kube/api/storage/v1.gen.ts';
@@ -56,7 +57,11 @@ export function claimCauses(claim: PersistentVolumeClaim, users: () => readonly 
   const { phase = 'Pending' } = claim.status;
   if (phase === 'Lost')
     return found('VolumeLost', `Its PersistentVolume ${claim.spec.volumeName} is gone, or bound to another claim.`, {
-      text: 'Create the PersistentVolume again if its storage still exists. Otherwise restore a backup into a new claim.',
+      text: 'Create the PersistentVolume again if its storage still exists. Otherwise restore a backup into a new claim. For Skiff\'s own classes, "skiff restore --missing" does either in place.',
+    });
+  if (phase === 'Pending' && claim.metadata.annotations?.[DATA_MISSING_ANNOTATION])
+    return found('VolumeLost', 'A restore or an import had no data for the claim.', {
+      text: '"skiff restore --missing" looks for it in all backups. For an empty volume, delete the claim and create it again.',
     });
   if (phase === 'Bound') {
     const resize = conditionsOf(claim).find(({ type, status }) => type.endsWith('ResizeError') && status === 'True');

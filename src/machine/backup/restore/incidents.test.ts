@@ -1,0 +1,278 @@
+// Real volume directories behind simulated nodes, and backups that a test can damage.
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { afterAll, afterEach, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
+import { scratchDirectory } from '../../../../test/support/backup-fixture.ts';
+import { serveNodeVolumes } from '../../../../test/support/node-volumes.ts';
+import { statefulsets } from '../../../kube/api/apps/v1.gen.ts';
+import { leases } from '../../../kube/api/coordination/v1.gen.ts';
+import { namespaces, nodes, persistentvolumeclaims, pods, secrets } from '../../../kube/api/core/v1.gen.ts';
+import { holdOf } from '../../../kube/api/helpers/local-volumes.ts';
+import { formatMicroTime } from '../../../kube/schema/scalars/time.ts';
+import { realClock as clock } from '../../../lib/async/clock.ts';
+import { silentProgress } from '../../../lib/progress.ts';
+import { listClusterVolumes, NodeVolumes } from '../../../node/volumes/exports.ts';
+import { startCluster, type TestCluster } from '../../../testing/cluster/index.ts';
+import { clusterPaths } from '../../data-dir/paths.ts';
+import type { Backup, StoredVolume } from '../model/backup.ts';
+import { exportObjects } from '../objects/export-objects.ts';
+import { Journal } from './journal.ts';
+import { isNodeLost } from './lost-node.ts';
+import { restoreMissing } from './restore-missing.ts';
+import { restorePart } from './restore-part.ts';
+import { undoRestore } from './undo.ts';
+
+vi.setConfig({ testTimeout: 60_000 });
+const claim = (name: string) =>
+  `{ metadata: { name: ${name} }, spec: { storageClassName: standard, accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Gi } } } }`;
+const DATABASE = `
+{ apiVersion: v1, kind: Secret, metadata: { name: login } }
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: { name: db }
+spec:
+  selector: { matchLabels: { app: db } }
+  template:
+    metadata: { labels: { app: db } }
+    spec: { terminationGracePeriodSeconds: 0, containers: [{ name: main, image: db }] }
+  volumeClaimTemplates: [${claim('data')}, ${claim('wal')}]`;
+
+let simulated: TestCluster;
+let count = 0;
+beforeAll(async () => {
+  simulated = await startCluster();
+}, 60_000);
+afterEach(() => vi.restoreAllMocks());
+afterAll(() => simulated.stop());
+
+/** A database whose Secret and two volumes say "new", and a backup in which they say "old". */
+async function setUp() {
+  const [{ client }, namespace] = [simulated, `shop-${++count}`];
+  const until = <T>(read: () => Promise<T>) => expect.poll(read, { timeout: 20_000, interval: 20 });
+  const running = async () =>
+    (await client.resource(pods).list(namespace)).items
+      .filter(({ status }) => status.phase === 'Running')
+      .map(({ metadata }) => metadata.uid);
+  await client.resource(namespaces).create('', { metadata: { name: namespace } });
+  await simulated.applyYaml(DATABASE, { namespace });
+  await until(running).toHaveLength(1);
+  const node = (await listClusterVolumes(client))[0]?.node ?? '';
+  const {
+    server,
+    directories: [disk = expect.unreachable()],
+  } = await serveNodeVolumes(node);
+  const said: string[] = [];
+  const progress = { ...silentProgress, say: (text: string) => void said.push(text) };
+  const cluster = {
+    client,
+    clock,
+    progress,
+    config: { server },
+    paths: clusterPaths(scratchDirectory()),
+    cluster: '',
+    localNodes: new Set<string>(),
+  };
+  const volumes = async () =>
+    (await listClusterVolumes(client))
+      .filter(({ owner }) => owner?.namespace === namespace)
+      .sort((a, b) => String(a.owner?.name).localeCompare(String(b.owner?.name)));
+  const dirs = async () => (await volumes()).map(({ directory }) => disk.pathOf(directory));
+  const fill = (dir: string, text: string) => {
+    mkdirSync(dir, { recursive: true });
+    writeFileSync(join(dir, 'state'), text);
+  };
+  async function write(text: string) {
+    for (const { directory } of await listClusterVolumes(client)) fill(disk.pathOf(directory), text);
+    await client.resource(secrets).patch(namespace, 'login', { type: 'merge', body: { stringData: { text } } });
+  }
+  /** `wal` changes the copy of the second volume. */
+  async function backUp(name: string, wal: Partial<StoredVolume> = {}): Promise<Backup> {
+    await write(name);
+    const objects = await Readable.from(
+      exportObjects(client, {
+        namespaces: [namespace],
+        warn: expect.unreachable,
+        signal: new AbortController().signal,
+      }),
+    ).toArray();
+    const takenAt = new Date().toISOString();
+    const copies = (await volumes()).map(
+      ({ directory, owner }, index): StoredVolume => ({
+        ...{
+          directory,
+          node,
+          takenAt,
+          claim: `${namespace}/${owner?.name}`,
+          bytes: 3,
+          isLocal: true,
+          isConsistent: true,
+        },
+        load: () => expect.unreachable(),
+        send: async (_, to) => void fill(join(disk.workspace(to.workspace ?? ''), to.directory), name),
+        isDamaged: async () => false,
+        ...(index === 1 && wal),
+      }),
+    );
+    await write('new');
+    return {
+      name,
+      startedAt: takenAt,
+      gaps: 0,
+      volumes: copies,
+      leftOut: [],
+      notes: async () => [],
+      async *objects() {
+        yield* objects;
+      },
+    };
+  }
+  const old = await backUp('old');
+  return {
+    ...{ client, cluster, namespace, said, old, backUp, write, dirs, running, until, volumes },
+    restore: (candidates = [old], options: object = { overwrite: true }) =>
+      restorePart(cluster, candidates, { namespaces: [namespace] }, options),
+    missing: (candidates = [old], options = {}) => restoreMissing(cluster, candidates, undefined, options),
+    undo: () => undoRestore(cluster, {}),
+    scale: (replicas: number) =>
+      client.resource(statefulsets).patch(namespace, 'db', { type: 'merge', body: { spec: { replicas } } }),
+    state: async () =>
+      [
+        atob((await client.resource(secrets).get(namespace, 'login')).data?.text ?? ''),
+        ...(await dirs()).map((dir) => readFileSync(join(dir, 'state'), 'utf8')),
+      ].join(' '),
+  };
+}
+
+const DAMAGED = { send: () => Promise.reject(new Error('bad pack')), isDamaged: async () => true };
+
+function failSecond(method: 'switchTo' | 'bringBack') {
+  const real = NodeVolumes.prototype[method];
+  vi.spyOn(NodeVolumes.prototype, method).mockImplementationOnce(real).mockRejectedValueOnce(new Error('power cut'));
+}
+
+test('a lack of room, a damaged copy and a refused object each change nothing', async () => {
+  const { restore, backUp, running, state, client, namespace, until } = await setUp();
+  const before = await running();
+  await expect(restore([await backUp('big', { bytes: 2 ** 50 })], { overwrite: true, dryRun: true })).rejects.toThrow(
+    'no room to stage',
+  );
+  await expect(restore([await backUp('bad', DAMAGED)])).rejects.toThrow(/^nothing was changed.*wal-db-0.*is damaged/);
+  const api = client.resource(statefulsets);
+  await api.delete(namespace, 'db', { propagationPolicy: 'Orphan' });
+  await until(async () => (await api.list(namespace)).items).toEqual([]);
+  await simulated.applyYaml(`${DATABASE}\n  podManagementPolicy: Parallel`, { namespace });
+  await expect(restore()).rejects.toThrow(/^nothing was changed: StatefulSet \S+ cannot be replaced/);
+  expect([await state(), await running()]).toEqual(['new new new', before]);
+});
+
+test('an interrupted restore and an interrupted undo are finished by a repeat, and a second undo changes nothing', async () => {
+  const { restore, undo, state, volumes, running, until, write, said, backUp, old } = await setUp();
+  const newer = await backUp('newer');
+  failSecond('switchTo');
+  await expect(restore()).rejects.toThrow('power cut');
+  expect([await state(), await running()]).toEqual(['new old new', []]);
+  expect((await volumes()).filter(({ object }) => holdOf(object))).toHaveLength(2);
+  await restore([newer, old]);
+  expect(await state()).toBe('old old old');
+  await write('later');
+  failSecond('bringBack');
+  await expect(undo()).rejects.toThrow('power cut');
+  for (const _ of [1, 2]) {
+    await undo();
+    expect(await state()).toBe('new new new');
+  }
+  const kept = said.flatMap((line) => /is kept in (\S+)/.exec(line)?.[1] ?? []).slice(-2);
+  expect(kept.map((dir) => readFileSync(join(dir, 'state'), 'utf8'))).toEqual(['later', 'later']);
+  await until(running).toHaveLength(1);
+});
+
+test('an interrupted restore is undone', async () => {
+  const { restore, undo, state, running, until } = await setUp();
+  failSecond('switchTo');
+  await expect(restore()).rejects.toThrow('skiff restore --undo');
+  await undo();
+  expect(await state()).toBe('new new new');
+  await until(running).toHaveLength(1);
+});
+
+test('a repeat keeps the writes to claims that were finished, and a new restore does not', async () => {
+  const { restore, state, write } = await setUp();
+  vi.spyOn(Journal.prototype, 'finish').mockRejectedValueOnce(new Error('power cut'));
+  await expect(restore()).rejects.toThrow('power cut');
+  await write('later');
+  await restore();
+  expect(await state()).toBe('old later later');
+  await restore();
+  expect(await state()).toBe('old old old');
+});
+
+test('a replaced Secret is kept in its own namespace, and is not trusted once it has changed there', async () => {
+  const { restore, undo, client, namespace } = await setUp();
+  await restore();
+  const api = client.resource(secrets);
+  const [kept = expect.unreachable()] = (await api.list(namespace, { fieldSelector: 'type=skiff.dev/undo' })).items;
+  await api.update({ ...kept, data: { part: btoa('other') } });
+  await expect(undo()).rejects.toThrow('was deleted or changed');
+});
+
+test('a replica that was added since the backup stops before the switch', async () => {
+  const { restore, scale, running, until } = await setUp();
+  await scale(2);
+  await until(running).toHaveLength(2);
+  vi.spyOn(NodeVolumes.prototype, 'switchTo').mockImplementation(async () => void expect(await running()).toEqual([]));
+  await restore();
+  await until(running).toHaveLength(1);
+});
+
+test('skips a newer backup with an inconsistent copy, and warns about a claim without its partner', async () => {
+  const { restore, backUp, old, said, cluster, namespace, state } = await setUp();
+  await restore([await backUp('torn', { isConsistent: false }), old]);
+  expect([said[0], await state()]).toEqual([expect.stringContaining('torn has an inconsistent copy'), 'old old old']);
+  await restorePart(cluster, [old], { namespace, claim: 'data-db-0' }, { overwrite: true, dryRun: true });
+  expect(said.join()).toContain('wal-db-0, whose data is of another time');
+});
+
+test('--missing restores all volumes of a stopped pod, from an older backup if the newest is damaged', async () => {
+  const { missing, backUp, old, dirs, state, scale, until, running, undo } = await setUp();
+  const bad = await backUp('bad', DAMAGED);
+  await scale(0);
+  await until(running).toEqual([]);
+  rmSync((await dirs())[0] ?? '', { recursive: true });
+  await missing([bad, old]);
+  expect(await state()).toBe('new old old');
+  await undo();
+  expect(await state()).toBe('new old old');
+});
+
+test('--missing asks before an empty directory costs a Ready pod its other data', async () => {
+  const { missing, old, dirs, state } = await setUp();
+  rmSync(join((await dirs())[1] ?? '', 'state'));
+  await expect(missing()).rejects.toThrow('is empty, but its pod is Ready');
+  await missing([old], { overwrite: true });
+  expect(await state()).toBe('new old old');
+});
+
+test('a damaged copy leaves a deleted claim without data, which --missing then brings', async () => {
+  const { restore, missing, backUp, old, state, client, namespace, until, volumes, running } = await setUp();
+  const bad = await backUp('bad', DAMAGED);
+  await client.resource(statefulsets).delete(namespace, 'db');
+  for (const name of ['data-db-0', 'wal-db-0']) await client.resource(persistentvolumeclaims).delete(namespace, name);
+  await until(volumes).toEqual([]);
+  await expect(restore([bad])).rejects.toThrow(/got no data: \S+wal-db-0 \(its copy in the backup bad is damaged/);
+  await missing([bad, old]);
+  expect(await state()).toBe('bad old old');
+  await until(running).toHaveLength(1);
+});
+
+test('a silent node is lost only two minutes after its last heartbeat', async () => {
+  const { cluster, client, said } = await setUp();
+  const [metadata, heard] = [{ name: 'silent' }, Date.now() - 119_000];
+  await client.resource(nodes).create('', { metadata });
+  onTestFinished(async () => void (await client.resource(nodes).delete('', 'silent')));
+  await client.resource(leases).create('kube-node-lease', { metadata, spec: { renewTime: formatMicroTime(heard) } });
+  expect([await isNodeLost(cluster, 'silent', true), said]).toEqual([true, []]);
+  expect(await isNodeLost(cluster, 'silent', false)).toBe(true);
+  expect(Date.now() - heard).toBeGreaterThan(120_000);
+});

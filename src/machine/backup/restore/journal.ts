@@ -1,0 +1,125 @@
+// The cluster's record of its last restore: what it replaced, and whether it has finished.
+import { persistentvolumes, secrets } from '../../../kube/api/core/v1.gen.ts';
+import { HOLD_FOR_RESTORE, holdOf } from '../../../kube/api/helpers/local-volumes.ts';
+import { unlessNotFound } from '../../../kube/api/machinery/errors.ts';
+import type { KubeObject } from '../../../kube/api/machinery/resource.ts';
+import type { Client } from '../../../kube/client/client.ts';
+import { Fields } from '../../../lib/json-fields.ts';
+import { jsonParse } from '../../../lib/json-parse.ts';
+import { withRepositoryLock } from '../model/lock.ts';
+import type { RestoreRequest } from '../model/request.ts';
+import { type ApiObject, groupOf, nameOf } from '../objects/objects.ts';
+import { type Batch, deleteOtherBatches, loadObjects, SYSTEM, saveObjects } from './saved-objects.ts';
+
+const NAME = 'skiff-undo';
+/** After this time, the same command is a new restore, unless volumes still wait for the first. */
+const RESUME_MS = 24 * 3600_000;
+
+export interface Entry {
+  /** When the restore began, which also identifies it. */
+  readonly at: string;
+  /** Equal for a command and its repeat. */
+  readonly command: string;
+  readonly backup: string;
+  readonly isUndo: boolean;
+  readonly isFinished: boolean;
+  /** For the user: the objects that it created. */
+  readonly created: string;
+  readonly replaced: readonly Batch[];
+  readonly replacedByUndo: readonly Batch[];
+}
+
+export async function readEntry(client: Client): Promise<Entry | undefined> {
+  const secret = await client.resource(secrets).get(SYSTEM, NAME).catch(unlessNotFound);
+  if (!secret?.data?.entry) return undefined;
+  const fields = new Fields(jsonParse(Buffer.from(secret.data.entry, 'base64').toString()));
+  const batchOf = (one: Fields) => ({
+    namespace: one.string('namespace'),
+    names: one.strings('names'),
+    digest: one.string('digest'),
+  });
+  return {
+    at: fields.string('at'),
+    command: fields.string('command'),
+    backup: fields.string('backup'),
+    isUndo: fields.isTrue('isUndo'),
+    isFinished: fields.isTrue('isFinished'),
+    created: fields.string('created'),
+    replaced: fields.objects('replaced').map(batchOf),
+    replacedByUndo: fields.objects('replacedByUndo').map(batchOf),
+  };
+}
+
+const keyOf = (object: KubeObject) => `${groupOf(object)} ${nameOf(object)}`;
+
+export class Journal {
+  entry: Entry;
+  readonly #client: Client;
+  readonly #saved = new Set<string>();
+
+  constructor(client: Client, entry: Entry) {
+    this.#client = client;
+    this.entry = entry;
+  }
+
+  /** Continues an unfinished restore, so that an undo goes back to before its first attempt. */
+  static async open({ client, clock, selection, toNamespace, toClaim }: Command): Promise<Journal> {
+    const [last, command] = [await readEntry(client), JSON.stringify([selection, toNamespace, toClaim])];
+    const start = { command, backup: '', isUndo: false, isFinished: false };
+    if (last && !last.isFinished) {
+      const isRepeat = last.command === command && !last.isUndo;
+      const journal = new Journal(client, isRepeat ? last : { ...last, ...start });
+      for (const batch of last.replaced)
+        for (const object of (await loadObjects(client, batch)) ?? []) journal.#saved.add(keyOf(object));
+      if ((isRepeat && clock.now() < Date.parse(last.at) + RESUME_MS) || (await journal.#holdsVolumes()))
+        return journal;
+    }
+    const at = new Date(clock.now()).toISOString();
+    return new Journal(client, { ...start, at, created: '', replaced: [], replacedByUndo: [] });
+  }
+
+  has(object: KubeObject): boolean {
+    return this.#saved.has(keyOf(object));
+  }
+
+  /** Called before the first change, with the objects as they are. */
+  async begin(objects: readonly ApiObject[], created: string, backup = ''): Promise<void> {
+    const list = this.entry.isUndo ? 'replacedByUndo' : 'replaced';
+    const unsaved = objects.filter((one) => !this.has(one));
+    const batches = [...this.entry[list], ...(await saveObjects(this.#client, unsaved))];
+    await this.#write({ [list]: batches, created: this.entry.created || created, backup, isFinished: false });
+    for (const object of unsaved) this.#saved.add(keyOf(object));
+    await deleteOtherBatches(this.#client, [...this.entry.replaced, ...this.entry.replacedByUndo]);
+  }
+
+  /** A restore that had nothing to change leaves the last one's record. */
+  async finish(): Promise<void> {
+    if (this.entry.replaced.length > 0) await this.#write({ isFinished: !(await this.#holdsVolumes()) });
+  }
+
+  async #holdsVolumes(): Promise<boolean> {
+    const { items } = await this.#client.resource(persistentvolumes).list('');
+    return items.some((one) => holdOf(one) === HOLD_FOR_RESTORE && this.has(one));
+  }
+
+  async #write(change: Partial<Entry>): Promise<void> {
+    const [api, entry] = [this.#client.resource(secrets), { ...this.entry, ...change }];
+    const body = { metadata: { name: NAME }, stringData: { entry: JSON.stringify(entry) } };
+    if (!(await api.patch(SYSTEM, NAME, { type: 'merge', body }).catch(unlessNotFound))) await api.create(SYSTEM, body);
+    this.entry = entry;
+  }
+}
+
+type Command = Pick<RestoreRequest, 'client' | 'clock' | 'say' | 'signal'> & Partial<RestoreRequest>;
+
+/** Runs `work` while no backup and no other restore runs. Its signal ends if that is no longer certain. */
+export async function withJournal<T>(
+  command: Command,
+  work: (journal: Journal, signal: AbortSignal) => Promise<T>,
+): Promise<T> {
+  const run = async (signal: AbortSignal) => ({ value: await work(await Journal.open(command), signal) });
+  const context = { ...command, progress: { say: command.say } };
+  const result = await (command.dryRun ? run(command.signal) : withRepositoryLock(context, Infinity, run));
+  if (!result) throw new Error('another backup or restore is running');
+  return result.value;
+}

@@ -1,0 +1,76 @@
+// `skiff restore --undo`: a restore whose source is what the last one replaced.
+import { persistentvolumeclaims, persistentvolumes } from '../../../kube/api/core/v1.gen.ts';
+import { messageOf } from '../../../lib/errors/message-of.ts';
+import { clusterVolumesOf } from '../../../node/volumes/exports.ts';
+import { describeAge } from '../model/backup.ts';
+import type { RunningCluster } from '../model/context.ts';
+import { type ClaimData, claimKey, type Selection } from '../model/request.ts';
+import { type ApiObject, isOfType } from '../objects/objects.ts';
+import { Journal, readEntry, withJournal } from './journal.ts';
+import { DATA_ID, restoreSelection } from './restore.ts';
+import { loadObjects } from './saved-objects.ts';
+import { findKept, keptData, type PartOptions, requestFor } from './sources.ts';
+
+/** When the last restore or import into the running cluster began. */
+export const lastRestoreAt = async ({ client }: RunningCluster): Promise<string | undefined> =>
+  (await readEntry(client))?.at;
+
+export function undoRestore(cluster: RunningCluster, { dryRun }: Pick<PartOptions, 'dryRun'>): Promise<void> {
+  const request = requestFor(cluster, { dryRun, overwrite: true });
+  const { client, clock, say } = request;
+  return withJournal(request, async (_, signal) => {
+    const last = await readEntry(client);
+    if (!last) throw new Error('there is no restore or import to undo');
+    const title = `restore of ${describeAge(last.at, clock.now())}`;
+    if (last.isUndo && last.isFinished) return say(`The ${title} has been undone already. Nothing was changed.`);
+    say(`Undoing the ${title}.`);
+    const saved: ApiObject[] = [];
+    for (const batch of last.replaced) {
+      const objects = await loadObjects(client, batch);
+      if (!objects)
+        throw new Error(
+          `nothing was changed: the Secret ${batch.namespace}/${batch.names.join(', ')}, which had what the restore replaced, was deleted or changed`,
+        );
+      for (const object of objects) saved.push(object);
+    }
+    const data = await findData(cluster, saved);
+    const objects = saved.filter(
+      (one) => !isOfType(persistentvolumeclaims, one) || data.has(`${one.metadata.namespace}/${one.metadata.name}`),
+    );
+    if (last.created) say(`What the restore created stays: ${last.created}.`);
+    say('Labels and annotations that it added stay.');
+    const journal = new Journal(client, { ...last, isUndo: true });
+    const source = { objects: () => objects, volumes: keptData(data), selection: selectionOf(objects) };
+    const { created, replaced, volumes } = await restoreSelection({ ...request, ...source, signal }, journal);
+    if (dryRun) return say('Nothing was changed.');
+    for (const { namespace, names } of journal.entry.replacedByUndo)
+      say(`Objects that this replaced are kept in the Secret ${namespace}/${names.join(', ')} until the next restore.`);
+    say(`Undone: ${created.length + replaced.length} objects and ${volumes.length} volumes are back.`);
+  });
+}
+
+/** By the keys of the claims. */
+async function findData(cluster: RunningCluster, saved: readonly ApiObject[]): Promise<Map<string, ClaimData>> {
+  const data = new Map<string, ClaimData>();
+  for (const volume of saved.flatMap((one) => (isOfType(persistentvolumes, one) ? clusterVolumesOf([one], []) : []))) {
+    if (!volume.owner) continue;
+    const [claim, id] = [claimKey(volume.owner), volume.object.metadata.annotations?.[DATA_ID]];
+    if (id === undefined) {
+      cluster.progress.say(`The claim ${claim} stays as it is, because its pod lacked data before the restore.`);
+      continue;
+    }
+    const kept = (await findKept(cluster, volume, id).catch(messageOf)) ?? `node ${volume.node} no longer has it`;
+    if (typeof kept === 'string')
+      throw new Error(`nothing was changed: cannot bring back the earlier data of the claim ${claim}: ${kept}`);
+    data.set(claim, { ...kept, takenAt: 'before the restore' });
+  }
+  return data;
+}
+
+/** Only a restore of all namespaces replaces cluster-wide objects. A claim's volume comes with the claim. */
+function selectionOf(objects: readonly ApiObject[]): Selection {
+  const names = objects
+    .filter((one) => !isOfType(persistentvolumes, one) || !one.spec.claimRef)
+    .map(({ kind, metadata }) => metadata.namespace ?? (kind === 'Namespace' ? metadata.name : ''));
+  return { namespaces: names.includes('') ? 'all' : [...new Set(names)] };
+}
