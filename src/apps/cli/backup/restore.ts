@@ -34,7 +34,7 @@ Examples:
   skiff restore cluster.tar.gz
 
 To restore from another running cluster, see "skiff import".`;
-const SELECTED = ['namespace', 'claim', 'toNamespace', 'toClaim', 'overwrite'];
+const SELECTED = ['namespace', 'claim', 'toNamespace', 'toClaim'];
 const PART = ['namespace', 'claim', 'lostNode', 'missing', 'toNamespace', 'toClaim', 'toNode'];
 const NOT_FOR_UNDO = [
   'all',
@@ -78,7 +78,7 @@ async function restore(file: string | undefined, flags: RestoreFlags, command: C
   checkEtcdFlags(flags);
   if (flags.undo) {
     if (file !== undefined) throw new UsageError('--undo needs no file');
-    return interruptibly(flags.dataDir, async (base) => (await loadBackupCommands()).undoRebuild(base, flags));
+    return interruptibly(flags.dataDir, async (base) => (await loadBackupCommands()).undoLast(base, flags));
   }
   checkSource(command, file);
   if (restoresAll(command)) return restoreAll(file, flags);
@@ -87,13 +87,14 @@ async function restore(file: string | undefined, flags: RestoreFlags, command: C
   const selection = selectionOf(flags);
   if (!selection && !flags.missing && flags.lostNode === undefined)
     throw new UsageError('select what to restore with --namespace, --missing or --all');
-  if (file !== undefined) throw new UsageError('a file is restored whole');
+  if (file !== undefined)
+    return interruptibly(flags.dataDir, async (base) =>
+      (await loadBackupCommands()).restoreFromFile(base, file, selection, flags),
+    );
   await withTarget(flags, (commands, context) =>
     commands.withCluster(context, async (cluster) => {
       const candidates = await commands.candidatesFor(cluster, flags.backup);
-      await (selection
-        ? commands.restorePart(cluster, candidates, selection, flags)
-        : commands.restoreMissing(cluster, candidates, flags.lostNode, flags));
+      await commands.restoreInto(cluster, candidates, selection, flags);
     }),
   );
 }

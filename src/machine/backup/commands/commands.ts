@@ -7,15 +7,12 @@ import { type ClusterContext, listCatalogs } from '../repository/context.ts';
 import { applyRetention, deleteBackups } from '../repository/prune.ts';
 import { backupOf } from '../repository/source.ts';
 
-export { lastRebuild } from '../rebuild/last-restore.ts';
 export { rebuild } from '../rebuild/rebuild.ts';
-export { undoRebuild } from '../rebuild/undo.ts';
 export { openTarget, withCluster } from '../repository/context.ts';
 export { listBackups } from '../repository/describe.ts';
 export { prepareRepository, requireManagedServer } from '../repository/prepare.ts';
-export { restoreMissing } from '../restore/restore-missing.ts';
-export { restorePart } from '../restore/restore-part.ts';
 export { runBackup } from '../schedule/run-backup.ts';
+export { restoreFromFile, restoreInto, undoLast } from './restore.ts';
 export { verifyBackup } from './verify.ts';
 
 /** The backups that a restore may use, best first. */

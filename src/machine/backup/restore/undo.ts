@@ -11,10 +11,6 @@ import { DATA_ID, restoreSelection } from './restore.ts';
 import { loadObjects } from './saved-objects.ts';
 import { findKept, keptData, type PartOptions, requestFor } from './sources.ts';
 
-/** When the last restore or import into the running cluster began. */
-export const lastRestoreAt = async ({ client }: RunningCluster): Promise<string | undefined> =>
-  (await readEntry(client))?.at;
-
 export function undoRestore(cluster: RunningCluster, { dryRun }: Pick<PartOptions, 'dryRun'>): Promise<void> {
   const request = requestFor(cluster, { dryRun, overwrite: true });
   const { client, clock, say } = request;
