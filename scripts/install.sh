@@ -73,6 +73,12 @@ if [ "$purpose" = test ]; then
   need chromium chromium
   need systemd-analyze systemd
   need pgrep procps
+  need setfacl acl
+  need setfattr attr
+  # For PostgreSQL.
+  need "/usr/lib/$(uname -m)-linux-gnu/libpq.so.5" libpq5
+  need "/usr/lib/$(uname -m)-linux-gnu/libxml2.so.2" libxml2
+  need "/usr/lib/$(uname -m)-linux-gnu/libreadline.so.8" libreadline8
   need shellcheck shellcheck
   need update-ca-certificates ca-certificates
 fi
@@ -176,20 +182,27 @@ install_jest() {
   npm install --prefix .tools/jest --include=optional --ignore-scripts --no-audit --no-fund --loglevel=error jest@30.5.2
 }
 
-# For the test of the container driver. Unpacked, so that the host gets no second engine and no further service.
-# buildah and Chromium bring the libraries.
-install_podman() {
-  if [ -d .tools/podman ] || [ "$(id -u)" != 0 ] || ! command -v apt-get >/dev/null 2>&1; then return; fi
-  echo "Unpacking Podman into .tools"
-  rm -rf .tools/podman.new
-  mkdir -p .tools/podman.new
+# Unpacked, so that the host gets no second engine and no further service.
+unpack_from_debian() { # unpack_from_debian FOLDER FUNCTION-THAT-DOWNLOADS
+  if [ -d ".tools/$1" ] || [ "$(id -u)" != 0 ] || ! command -v apt-get >/dev/null 2>&1; then return; fi
+  echo "Unpacking $1 into .tools"
+  rm -rf ".tools/$1.new"
+  mkdir -p ".tools/$1.new"
   (
-    cd .tools/podman.new
-    download() { apt-get download -qq podman conmon netavark tini; }
-    download 2>/dev/null || { apt-get update -qq && download; }
+    cd ".tools/$1.new"
+    "$2" 2>/dev/null || { apt-get update -qq && "$2"; }
     for deb in *.deb; do dpkg-deb --extract "$deb" root; done
   )
-  mv .tools/podman.new .tools/podman
+  mv ".tools/$1.new" ".tools/$1"
+}
+
+# For the test of the container driver. buildah and Chromium bring the libraries.
+download_podman() { apt-get download -qq podman conmon netavark tini; }
+
+# For the tests of backups.
+download_postgres() {
+  version=$(LC_ALL=C apt-cache depends postgresql | sed -n 's/.*Depends: postgresql-\([0-9][0-9]*\)$/\1/p')
+  apt-get download -qq "postgresql-$version" "postgresql-client-$version"
 }
 
 # Each gets a prefix of its own, so that Kubernetes' kubectl and etcd do not replace those of the other tests.
@@ -244,7 +257,11 @@ if [ "$purpose" != test ]; then
 fi
 
 # Skiff installs and builds while the tools download. kubectl and Helm come first, since conda creates .tools.
-(install_clients; install_oldest_node; install_jest; install_podman; install_docs) &
+(
+  install_clients; install_oldest_node; install_jest; install_docs
+  unpack_from_debian podman download_podman
+  unpack_from_debian postgres download_postgres
+) &
 tools=$!
 trap 'wait "$tools"' EXIT
 install_skiff

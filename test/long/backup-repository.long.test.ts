@@ -6,7 +6,7 @@ import { eventually } from '../support/eventually.ts';
 import { Lan, type Machine } from '../support/hosts/machines.ts';
 import { toolPath, whyNoContainers, whyNoKubectl, whyNoProgram } from '../support/hosts/requirements.ts';
 import { busyboxImage, busyboxImageName } from '../support/hosts/workloads/busybox-image.ts';
-import { postgresImage, postgresImageName } from './postgres-image.ts';
+import { postgresImage, postgresImageName } from '../support/hosts/workloads/postgres-image.ts';
 
 const minio = toolPath('minio/bin/minio');
 const skip = whyNoContainers() ?? whyNoKubectl() ?? whyNoProgram('restic', 'rclone', 'openssl', minio);

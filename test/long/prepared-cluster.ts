@@ -6,7 +6,7 @@ import type { TarEntry } from '../../src/lib/fs/tar.ts';
 import { packImage } from '../../src/node/container-runtime/oci/image.ts';
 import { hostMachine } from '../../src/node/container-runtime/pause/image.ts';
 import type { PrivateHost } from '../support/hosts/private-host.ts';
-import { postgresImage } from './postgres-image.ts';
+import { postgresImage } from '../support/hosts/workloads/postgres-image.ts';
 
 export const REGISTRY = '127.0.0.1:5000';
 

@@ -7,7 +7,7 @@ import { PrivateHost } from '../support/hosts/private-host.ts';
 import { checkOutRelease } from '../support/hosts/programs/package.ts';
 import { whyNoContainers, whyNoKubectl } from '../support/hosts/requirements.ts';
 import { busyboxImage } from '../support/hosts/workloads/busybox-image.ts';
-import { postgresImage, postgresImageName } from './postgres-image.ts';
+import { postgresImage, postgresImageName } from '../support/hosts/workloads/postgres-image.ts';
 import {
   note,
   notingPod,

@@ -9,8 +9,8 @@ import { whyNoContainers, whyNoKubectl } from '../support/hosts/requirements.ts'
 import { SkiffCluster } from '../support/hosts/skiff-cluster.ts';
 import { busyboxImage } from '../support/hosts/workloads/busybox-image.ts';
 import { podManifest } from '../support/hosts/workloads/image-pods.ts';
+import { postgresImage, postgresImageName } from '../support/hosts/workloads/postgres-image.ts';
 import { natBehind } from './nat.ts';
-import { postgresImage, postgresImageName } from './postgres-image.ts';
 
 const reason = whyNoContainers() ?? whyNoKubectl();
 if (reason) console.log(`the tests of volumes are skipped: ${reason}`);
@@ -236,12 +236,12 @@ describe.skipIf(reason !== undefined)('volumes on two machines', () => {
     expect(loopDevices().filter((line) => line.includes(cluster.dataDir))).toEqual([]);
     expect(await skiff(`restore ${file}`)).toContain('the server sends their volumes to far');
     await skiff('up');
-    await eventually(async () => expect(await exec('plain-0', 'cat /data/file')).toBe('one\n'), { withinMs: 120_000 });
-    await eventually(async () => expect(await exec('disk-copy', 'head -c 4 /dev/data')).toBe('one\n'));
     await eventually(async () =>
       expect(await cluster.kubectl('describe pv')).toContain('the pod data uses the data from before'),
     );
     await cluster.kubectl('delete pod data');
+    await eventually(async () => expect(await exec('plain-0', 'cat /data/file')).toBe('one\n'), { withinMs: 120_000 });
+    await eventually(async () => expect(await exec('disk-copy', 'head -c 4 /dev/data')).toBe('one\n'));
     await run('data');
     expect(await exec('data', 'cat /data/file')).toBe('one\n');
     await eventually(async () => expect(existsSync(join(cluster.dataDir, 'volumes/.pending'))).toBe(false));

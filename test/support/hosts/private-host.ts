@@ -96,6 +96,10 @@ export class PrivateHost extends Host {
     return this.#init;
   }
 
+  get isOn(): boolean {
+    return this.#holder !== undefined;
+  }
+
   /** Starts a bash script in `dir`. */
   spawn(script: string): ChildProcessWithoutNullStreams {
     const args = ['--target', this.#init, '--net', '--uts', '--mount', '--pid', 'bash', '-ec', `cd "$T"; ${script}`];

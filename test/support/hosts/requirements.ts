@@ -1,6 +1,6 @@
 // Each whyNo function returns in one line why a test cannot run on this machine, or undefined if it can.
 import { spawnSync } from 'node:child_process';
-import { existsSync } from 'node:fs';
+import { existsSync, globSync } from 'node:fs';
 import { join } from 'node:path';
 import { findProgram } from '../../../src/lib/process/find-program.ts';
 import { missingPackages } from '../../../src/machine/host/checks/preflight.ts';
@@ -98,6 +98,26 @@ export function whyNoPodman(): string | undefined {
     existsSync(podmanDir) ? undefined : 'no Podman in .tools (sh scripts/install.sh test, as root on Debian)',
   );
 }
+
+/** The PostgreSQL that `make test` unpacks, or else an installed one. */
+export function findPostgres(): { readonly root: string; readonly version: string } | undefined {
+  return [toolPath('postgres/root'), '/'].flatMap((root) =>
+    globSync('*/bin/initdb', { cwd: join(root, 'usr/lib/postgresql') }).map((path) => ({
+      root,
+      version: join(path, '../..'),
+    })),
+  )[0];
+}
+
+export function whyNoPostgres(): string | undefined {
+  return checked(
+    'whyNoPostgres()',
+    findPostgres() ? undefined : 'no PostgreSQL in .tools (sh scripts/install.sh test, as root on Debian)',
+  );
+}
+
+export const whyNoLoopDevices = (): string | undefined =>
+  checked('whyNoLoopDevices()', existsSync('/dev/loop-control') ? undefined : 'no loop devices');
 
 /** The directory with etcd and Kubernetes' own programs. */
 export const peerDir = (): string => process.env.KUBERNETES_PEER ?? toolPath('kubernetes/bin');
