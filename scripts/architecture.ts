@@ -148,7 +148,7 @@ export const allowed: Readonly<Record<string, readonly string[]>> = {
   'machine/container-driver': [
     ...libraries,
     'node/container-runtime',
-    ...node('kubelet', 'tunnel'),
+    ...node('kubelet', 'tunnel', 'volumes'),
     ...machineState,
     'machine/host',
   ],

@@ -221,7 +221,7 @@ describe.skipIf(reason !== undefined)('volumes on two machines', () => {
     await killAgent();
     await expect(skiff(`backup ${file} --volumes --strict`)).rejects.toThrow(/--strict.*node far/);
     expect(await cluster.skiff('backup', file, '--volumes')).toMatchObject({
-      code: 0,
+      code: 1,
       stderr: expect.stringMatching(/backup is partial.*the volume default\/plain: node far/s),
     });
     expect(await skiff(`restore ${file} --verify-only`)).toMatch(/1 local volume.*backup is partial/s);

@@ -12,7 +12,7 @@ import { scratchDirectory } from './backup-fixture.ts';
 export async function serveNodeVolumes(...names: string[]) {
   const directories = names.map((owner) => new VolumeDirectory({ path: scratchDirectory(), owner }));
   const stopped = new AbortController();
-  const http = createServer().on('upgrade', (request, socket, head) => {
+  const http = createServer((_, response) => response.writeHead(404).end()).on('upgrade', (request, socket, head) => {
     const [, node = '', path] = /^\/api\/v1\/nodes\/([^/]+)\/proxy(.*)/.exec(request.url ?? '') ?? [];
     const volumes = directories[names.indexOf(node)];
     if (!volumes) return void socket.destroy();

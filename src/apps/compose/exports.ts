@@ -34,7 +34,7 @@ export { EXIT_CODE_ANNOTATION } from './run/annotations.ts';
 export { removeAfterExit } from './run/auto-remove.ts';
 export { podSnapshots } from './run/changes.ts';
 export { setControl, stopInstances } from './run/control.ts';
-export { fillVolume, type NamedVolume, namedVolumes, newVolumes } from './run/copy-volumes.ts';
+export { fillVolumes, type NamedVolume, namedVolumes, newVolumes } from './run/copy-volumes.ts';
 export { checkSharedContainers } from './run/docker-checks.ts';
 export { reportContainers } from './run/docker-progress.ts';
 export { down, removeServices } from './run/down.ts';

@@ -12,13 +12,14 @@ export {
   explainFailure,
   openStoreSnapshot,
   prepareDirectory,
+  withLeaseIfRunning,
 } from './archive/backup.ts';
 export { IMAGE_PREFIX, SAVED_ENTRY, settingsIn } from './archive/format.ts';
 export { ENCRYPTED_NOTE, UNENCRYPTED_NOTE } from './archive/notes.ts';
-export { planVolumes } from './archive/pack-cluster-volumes.ts';
 export { installBackup, PARTIAL_WARNING } from './archive/partial.ts';
 export { type BackupContents, BackupReader } from './archive/reader.ts';
 export { checkReplaceable } from './archive/replaceable.ts';
+export { planFileVolumes, StrictError } from './archive/save-volumes.ts';
 export { finishInterruptedRestore, rollbackDirectories, Staging } from './archive/staging.ts';
 export { openSpool, STDIO, spool } from './archive/stdio.ts';
 export { storedObject } from './archive/stored-volumes.ts';
@@ -35,7 +36,6 @@ export const loadEncryptedVolumes = () => import('./rebuild/encrypted-volumes.ts
 export const loadLastRestore = () => import('./rebuild/last-restore.ts');
 export const loadBackupRollbackCopies = () => import('./rebuild/rollback-copies.ts');
 export const loadBackupWriter = () => import('./archive/writer.ts');
-export type { Exec } from './capture/hooks.ts';
 export type { Selection } from './model/request.ts';
 export { discover } from './objects/discovery.ts';
 export { type RepositoryFlags, readRepositoryConfig } from './repository/config.ts';
@@ -43,5 +43,5 @@ export { runBackupCommand, startRepositorySchedule } from './schedule/repository
 export const loadBackupCommands = () => import('./commands/commands.ts');
 export const loadImport = () => import('./import/import-cluster.ts');
 export const loadImportRegistries = () => import('./import/registries/install.ts');
-export type { BaseContext } from './model/context.ts';
+export type { BaseContext, RunningCluster } from './model/context.ts';
 export const loadPendingHooks = () => import('./capture/pending-hooks.ts');

@@ -3,7 +3,7 @@ import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process'
 import { PassThrough, type Readable } from 'node:stream';
 import { Fields } from '../../lib/json-fields.ts';
 import { jsonParse } from '../../lib/json-parse.ts';
-import { TAR_FLAGS } from '../host/exports.ts';
+import { CREATE_TAR } from '../../node/volumes/exports.ts';
 import { type DriverCluster, findContainer } from './container.ts';
 import { Engine } from './engine.ts';
 
@@ -20,14 +20,7 @@ export interface VolumeSource {
 }
 
 const lines = (text: string) => text.split(/\r?\n/).filter(Boolean);
-const tarArgs = (directory: string) => [
-  '--create',
-  '--file=-',
-  `--directory=${directory}`,
-  '--sparse',
-  ...TAR_FLAGS,
-  '.',
-];
+const tarArgs = (directory: string) => [...CREATE_TAR, `--directory=${directory}`, '.'];
 const PIPED: SpawnOptions = { stdio: ['ignore', 'pipe', 'inherit'] };
 
 /** The volume may be in a virtual machine, and only root can read it. The node image has tar. */

@@ -70,7 +70,7 @@ export type { UpgradeFlags } from './upgrade/flags.ts';
 export { uninterrupted } from './upgrade/uninterrupted.ts';
 export { backUpBeforeUpgrade } from './upgrade/upgrade-backup.ts';
 export { pruneBackups, startOrUpgrade } from './upgrade.ts';
-export { TAR_FLAGS, type VolumeCopies, volumeCopies } from './volume-copies.ts';
+export { type VolumeCopies, volumeCopies } from './volume-copies.ts';
 
 export const loadHostChecks = () => import('./checks/checks.ts');
 export const loadHostConfigFile = () => import('./config/file.ts');

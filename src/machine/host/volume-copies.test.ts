@@ -31,7 +31,7 @@ describe.skipIf(process.platform !== 'linux')('a copy into a volume', () => {
   it('changes nothing if the archive is truncated', async () => {
     const { dir, volume, rows, archive } = setUp();
     await expect(volumeCopies.unpack(volume, Readable.from([archive.subarray(0, 1500)]))).rejects.toThrow(
-      'cannot unpack',
+      'Unexpected EOF',
     );
     await volumeCopies.discard(volume);
     expect([rows(volume), readdirSync(dir)]).toEqual(['old', ['aside', 'source', 'volume']]);

@@ -1,24 +1,10 @@
 // Replaces the files of a local volume with those of an archive. The volume's directory stays, since pods have it mounted.
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { chmod, chown, mkdir, readdir, rename, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
-import { pipeline } from 'node:stream/promises';
 import { removeTree } from '../../lib/fs/remove-tree.ts';
-import { outputOf, systemEnv } from '../../lib/process/run.ts';
-
-/** For GNU tar, on both ends. The labels of SELinux belong to the place, not to the files. */
-export const TAR_FLAGS = [
-  '--numeric-owner',
-  '--acls',
-  '--xattrs',
-  '--xattrs-include=*',
-  '--xattrs-exclude=security.selinux',
-];
-
-const SYNC_TIMEOUT_MS = 3_600_000;
+import { unpackTree } from '../../node/volumes/exports.ts';
 
 /** On the volume's file system, and out of the containers' reach. */
 const copyOf = (directory: string) => `${directory}.import`;
@@ -37,12 +23,7 @@ export const volumeCopies = {
     const copy = copyOf(directory);
     await removeTree(copy);
     await mkdir(copy, 0o700);
-    const args = ['--extract', '--file=-', `--directory=${copy}`, '--same-permissions', ...TAR_FLAGS];
-    const tar = spawn('tar', args, { stdio: ['pipe', 'ignore', 'inherit'], env: systemEnv() });
-    // tar reports why it has stopped reading.
-    const [[code]] = await Promise.all([once(tar, 'close'), pipeline(archive, tar.stdin).catch(() => {})]);
-    if (code !== 0) throw new Error(`cannot unpack into ${copy}: see the message of tar above`);
-    await outputOf('sync', ['-f', copy], { env: systemEnv(), timeoutMs: SYNC_TIMEOUT_MS });
+    await unpackTree(copy, archive);
   },
   hasFiles: async (directory: string): Promise<boolean> => (await readdir(directory)).length > 0,
   /** Deletes nothing: the files that the volume has go to `aside`, an empty directory. */

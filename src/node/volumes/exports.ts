@@ -3,9 +3,12 @@ export {
   beginCapture,
   type CaptureRequest,
   type CaptureResult,
+  type CaptureWork,
   finishCapture,
   PAUSE_EXPIRED,
+  readCaptured,
 } from './capture/capture.ts';
+export { addChanges } from './capture/changes.ts';
 export {
   type ClusterVolume,
   clusterVolumesOf,
@@ -24,6 +27,7 @@ export { startUpkeep } from './images/upkeep.ts';
 export {
   defaultReserve,
   isGeneratedName,
+  isVolumeName,
   KEPT_SUFFIX,
   PENDING_DIR,
   PENDING_ID_FILE,
@@ -45,8 +49,8 @@ export { describeWait, stopPods, waitingFor } from './stop-pods.ts';
 export { inChunksOf } from './transfer/byte-reader.ts';
 export { decodeImage } from './transfer/image-stream.ts';
 export { type NodeAccess, NodeVolumes, type Workspace } from './transfer/node-volumes.ts';
-export { packTree, unpackTree } from './transfer/tree-stream.ts';
-export { exportVolume, rollbackLabel, userOf } from './transfer/volume-data.ts';
+export { CREATE_TAR, packTree, unpackTree } from './transfer/tree-stream.ts';
+export { exportVolume, omittedFrom, rollbackLabel, userOf } from './transfer/volume-data.ts';
 
 export const loadVolumesCommands = () => import('./commands.ts');
 export const loadVolumesDeliver = () => import('./deliver.ts');

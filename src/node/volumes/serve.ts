@@ -11,6 +11,8 @@ import type { Clock } from '../../lib/async/clock.ts';
 import { poll } from '../../lib/async/poll.ts';
 import { messageOf } from '../../lib/errors/message-of.ts';
 import type { Logger } from '../../lib/log.ts';
+import { readCaptured } from './capture/capture.ts';
+import { addChanges } from './capture/changes.ts';
 import { serveCapture } from './capture/serve.ts';
 import { isGeneratedName, type VolumeDirectory } from './images/volume-directory.ts';
 import { Channel, HEARTBEAT_MS, socketOptions } from './transfer/channel.ts';
@@ -103,6 +105,11 @@ async function perform(operation: string, call: Call): Promise<JsonObject> {
     case 'digest':
       return { digest: await digestVolume(volumes, name, signal) };
     case 'export': {
+      const captured = query.get('captured');
+      if (captured) {
+        await channel.sendData(readCaptured({ ...call, workspace: volumes.workspace(captured) }, name));
+        return {};
+      }
       const warnings: string[] = [];
       await channel.sendData(exportVolume(volumes, name, (text) => warnings.push(text), signal));
       for (const warning of warnings) await channel.send({ warning });
@@ -115,6 +122,11 @@ async function perform(operation: string, call: Call): Promise<JsonObject> {
       log.info({ volume: name, kept }, 'imported a volume');
       call.onChange?.();
       return { kept };
+    }
+    case 'add-changes': {
+      const source = basename(volumes.pathOf(query.get('source') ?? ''));
+      await addChanges(volumes, join(workspaceOf(call), name), source, channel.data());
+      return {};
     }
     case 'workspace':
       return volumes.withScratch(async (dir) => {

@@ -1,11 +1,8 @@
 import { type Command, Option } from 'commander';
-import { loadKubeconfig } from '../../../kube/client/http/kubeconfig.ts';
 import { UsageError } from '../../../kube/component-base/cli/usage-error.ts';
 import { repeatedOption } from '../../../kube/component-base/cli/values.ts';
-import { type BaseContext, type EncryptionFlags, type Exec, loadBackup } from '../../../machine/backup/exports.ts';
-import { clusterPaths } from '../../../machine/data-dir/paths.ts';
+import { type BaseContext, type EncryptionFlags, loadBackup } from '../../../machine/backup/exports.ts';
 import type { EtcdFlags } from '../../../machine/state-checks/open-etcd.ts';
-import { exec } from '../../compose/exports.ts';
 import { addEtcdLocation, checkBackupFile, checkEtcdFlags, clusterCommand, type Flags, refuseFlags } from './flags.ts';
 import { interruptibly, withTarget } from './run.ts';
 
@@ -52,20 +49,16 @@ export async function writeFile(file: string, flags: CreateFlags): Promise<void>
   checkEtcdFlags(flags);
   const { backup } = await loadBackup();
   // Alerts go to standard error, because scripts often discard standard output.
-  const write = (base: BaseContext) => backup({ ...flags, ...base, file, alert: console.error });
+  const write = async (base: BaseContext) => {
+    const { gaps, inconsistencies } = await backup({ ...flags, ...base, file, alert: console.error });
+    if (gaps.length + inconsistencies.length > 0)
+      throw new Error(`the backup was written, but it is ${gaps.length > 0 ? 'incomplete' : 'inconsistent'}`);
+  };
   await interruptibly(flags.dataDir, write, file === '-' ? process.stderr : process.stdout);
 }
 
 export function takeBackup({ ifDue = false, ...flags }: CreateFlags): Promise<void> {
-  const execHook: Exec = (pod, name, command, timeoutMs) => {
-    const config = loadKubeconfig(clusterPaths(flags.dataDir).adminKubeconfig);
-    return exec(
-      config,
-      { pod, container: { name } },
-      { command, stderr: () => {}, signal: AbortSignal.timeout(timeoutMs) },
-    );
-  };
   return withTarget(flags, (commands, context) =>
-    commands.withCluster(context, (cluster) => commands.runBackup(cluster, execHook, ifDue)),
+    commands.withCluster(context, (cluster) => commands.runBackup(cluster, ifDue)),
   );
 }

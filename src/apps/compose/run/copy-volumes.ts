@@ -23,7 +23,7 @@ export interface NamedVolume {
 /** Works on the directory of a claim, on its node. */
 export interface VolumeFiller {
   /** Fetches the new files, and leaves the directory as it is. */
-  prepare(directory: string): Promise<void>;
+  prepare(directory: string, dockerName: string): Promise<void>;
   hasFiles(directory: string): Promise<boolean>;
   /** Moves the directory's files to `aside`, and the new ones in. */
   install(directory: string, aside: string | null): Promise<void>;
@@ -84,29 +84,37 @@ async function volumeForOldFiles(session: Session, volume: Volume): Promise<Volu
 const mounts = ({ pod }: Instance, claim: string) =>
   pod.spec.volumes?.some(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName === claim);
 
-/** The containers that use the volume are stopped while the files change places. `begin` starts a time limit. */
-export async function fillVolume(
+/** Fetches all volumes, and then stops their containers while the files change places. `begin` starts a time limit. */
+export async function fillVolumes(
   begin: () => Session,
   application: Application,
-  volume: Volume,
+  volumes: readonly NamedVolume[],
   filler: VolumeFiller,
 ): Promise<void> {
   const { project, namespace } = application;
   const session = begin();
   if (!(await existing(session, namespace))) await session.client.resource(namespace.type).create('', namespace.object);
-  const { directory, node } = await provision(session, volume, await nodeFor(session, project, volume));
+  const users = async () =>
+    (await selectInstances(session, [])).filter((one) =>
+      volumes.some(({ volume }) => mounts(one, resourceName(volume))),
+    );
+  const targets: (NamedVolume & Awaited<ReturnType<typeof provision>>)[] = [];
+  for (const one of volumes)
+    targets.push({ ...one, ...(await provision(begin(), one.volume, await nodeFor(session, project, one.volume))) });
   await releaseExternal(session, application);
-  const users = async () => (await selectInstances(session, [])).filter((one) => mounts(one, resourceName(volume)));
   try {
-    await filler.prepare(directory);
+    for (const { directory, dockerName } of targets) await filler.prepare(directory, dockerName);
     const active = (await users()).filter(({ state }) => state === 'running' || state === 'restarting');
     await stop(session, active);
-    const aside = (await filler.hasFiles(directory)) ? await volumeForOldFiles(session, volume) : undefined;
-    await filler.install(directory, aside ? (await provision(begin(), aside, node)).directory : null);
-    if (aside) session.report(`${volume.key}: its previous files are in the claim ${resourceName(aside)}`);
+    for (const { volume, dockerName, directory, node } of targets) {
+      const aside = (await filler.hasFiles(directory)) ? await volumeForOldFiles(session, volume) : undefined;
+      await filler.install(directory, aside ? (await provision(begin(), aside, node)).directory : null);
+      if (aside) session.report(`${volume.key}: its previous files are in the claim ${resourceName(aside)}`);
+      session.report(`${volume.key}: copied from ${dockerName}`);
+    }
     const stopped = (await users()).filter(({ name }) => active.some((one) => one.name === name));
     await start(begin(), stopped, { file: undefined });
   } finally {
-    await filler.discard(directory);
+    for (const { directory } of targets) await filler.discard(directory);
   }
 }

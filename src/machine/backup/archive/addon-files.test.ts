@@ -66,7 +66,7 @@ test("subdirectories that match an add-on's pattern are neither backed up nor re
   const dir = await TestDataDir.create();
   writeFiles(dir.path('notes'), { 'a.txt': 'a' });
   for (const name of ['cache', '.rollback']) writeFiles(dir.path(`notes/${name}`), { 'b.txt': 'b' });
-  const areas = areasOf([notes(4)]);
+  const areas = areasOf([notes(5)]);
   expect(await listAddonFiles(dir.paths.dataDir, areas)).toEqual(['notes/a.txt']);
   expect(areas[0]?.entry.test('notes/cache/b.txt')).toBe(false);
 });

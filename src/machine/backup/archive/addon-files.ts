@@ -7,8 +7,8 @@ import { ignoreErrno, isErrno } from '../../../lib/errors/errno.ts';
 import { type AddEntry, type Entry, exactChunks, fileEntry } from './archive.ts';
 import { writeSparse } from './unpack-volumes.ts';
 
-/** The backup format that added the entries of volume-streams.ts. No add-on may take it. */
-export const STREAMS_FORMAT = 3;
+/** The backup format of a file with volumes. No add-on may take it. */
+export const VOLUMES_FORMAT = 4;
 
 export interface AddonArea extends AddonBackup {
   readonly addon: string;
@@ -19,8 +19,8 @@ export interface AddonArea extends AddonBackup {
 
 /** The directories of the add-ons that have a backup rule. */
 export function areasOf(catalog: readonly Addon[]): AddonArea[] {
-  // Format 1 has no files of add-ons.
-  const formats = new Set([1, STREAMS_FORMAT]);
+  // Format 1 has no files of add-ons, and 3 had volumes.
+  const formats = new Set([1, 3, VOLUMES_FORMAT]);
   return catalog.flatMap(({ name, data }) => {
     if (!data?.backup) return [];
     const { directory, files, backup } = data;

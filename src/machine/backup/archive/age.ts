@@ -1,13 +1,16 @@
 // Backups in the age format (https://age-encryption.org/v1). The library is loaded on first use.
+import { createDecipheriv, hkdfSync } from 'node:crypto';
 import type { FileHandle } from 'node:fs/promises';
 import { buffer } from 'node:stream/consumers';
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
 import type { DecryptionKeys, EncryptionKeys } from './age-keys.ts';
-import { type Chunks, fileChunks } from './archive.ts';
+import { type Chunks, fileChunks, type Range } from './archive.ts';
 
 const MAGIC = 'age-encryption.org/v1\n';
 const ARMOR = '-----BEGIN AGE ENCRYPTED FILE-----';
 const MAX_HEADER_BYTES = 2 ** 18;
+const [NONCE_BYTES, TAG_BYTES, PLAIN_BYTES] = [16, 16, 2 ** 16];
+const SEALED_BYTES = PLAIN_BYTES + TAG_BYTES;
 /**
  * A header stanza, which age ignores. It lets a later backup, which has no secret key, decide whether it may replace the
  * file. The format allows none beside a passphrase.
@@ -60,15 +63,21 @@ export async function encrypt(
   return { chunks, keys: { fileKey } };
 }
 
-/** Returns a function that reads the file from its start, decrypted if it is encrypted. */
+/** A file's content, decrypted if it is encrypted. */
+export interface Plaintext {
+  readonly size: number;
+  readonly read: (range?: Range) => Chunks;
+}
+
 export async function openPlaintext(
   file: FileHandle,
   name: string,
   keys: DecryptionKeys | undefined,
-): Promise<() => Chunks> {
+): Promise<Plaintext> {
+  const { size } = await file.stat();
   const header = await readAgeHeader(file, name);
   if (!header) {
-    if (!keys) return () => fileChunks(file);
+    if (!keys) return { size, read: (range) => fileChunks(file, range?.end, range?.start) };
     throw new ConfigurationError(
       `${name} is not encrypted with age. If you trust it, leave out --identity and --passphrase-file.`,
     );
@@ -76,11 +85,34 @@ export async function openPlaintext(
   const { Decrypter } = await import('age-encryption');
   // Unwrapped once, because scrypt is slow and a restore reads the file several times.
   const fileKey = keys?.fileKey ?? (await unwrapFileKey(header, name, keys));
-  return async function* () {
+  async function* readAll() {
     const decrypter = new Decrypter();
     decrypter.addIdentity({ unwrapFileKey: () => fileKey });
     yield* await decrypter.decrypt(ReadableStream.from(fileChunks(file)));
-  };
+  }
+  const payload = header.bytes.indexOf('\n', header.bytes.indexOf('\n--- ') + 1) + 1 + NONCE_BYTES;
+  const salt = header.bytes.subarray(payload - NONCE_BYTES, payload);
+  const count = Math.ceil((size - payload) / SEALED_BYTES);
+  // The library can neither seek nor go on after a damaged chunk. See "Payload" in the format's specification.
+  async function* readRange({ start, end }: Range) {
+    const key = Buffer.from(hkdfSync('sha256', fileKey, salt, 'payload', 32));
+    for (let index = Math.floor(start / PLAIN_BYTES); index * PLAIN_BYTES < end; index++) {
+      const at = payload + index * SEALED_BYTES;
+      const plain = openChunk(key, await buffer(fileChunks(file, at + SEALED_BYTES, at)), index, index === count - 1);
+      yield plain.subarray(Math.max(0, start - index * PLAIN_BYTES), end - index * PLAIN_BYTES);
+    }
+  }
+  return { size: size - payload - count * TAG_BYTES, read: (range) => (range ? readRange(range) : readAll()) };
+}
+
+/** Throws unless the chunk is authentic, and in its place. */
+function openChunk(key: Buffer, sealed: Buffer, index: number, isLast: boolean): Buffer {
+  const nonce = Buffer.alloc(12);
+  nonce.writeUIntBE(index, 5, 6);
+  nonce.writeUInt8(Number(isLast), 11);
+  const decipher = createDecipheriv('chacha20-poly1305', key, nonce, { authTagLength: TAG_BYTES });
+  decipher.setAuthTag(sealed.subarray(-TAG_BYTES));
+  return Buffer.concat([decipher.update(sealed.subarray(0, -TAG_BYTES)), decipher.final()]);
 }
 
 async function unwrapFileKey(header: AgeHeader, name: string, keys: DecryptionKeys = {}): Promise<Uint8Array> {

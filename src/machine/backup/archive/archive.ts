@@ -1,4 +1,4 @@
-// The container of a backup: a gzipped tar whose last entry is a SHA-256 over all entries before it.
+// The container of a backup: a gzipped tar whose last entry is a SHA-256 over the entries since the previous one.
 import { isUtf8 } from 'node:buffer';
 import { createHash } from 'node:crypto';
 import { constants } from 'node:fs';
@@ -39,6 +39,15 @@ export type Chunks = AsyncIterable<Uint8Array>;
 /** Entries are added one at a time. */
 export type AddEntry = (entry: Entry) => Promise<void>;
 
+/** With "continued" the tar archive gets no end, so that another can follow. */
+export type Fill = (add: AddEntry) => Promise<'continued' | undefined> | Promise<void>;
+
+/** Of bytes; `end` is not included. */
+export interface Range {
+  readonly start: number;
+  readonly end: number;
+}
+
 export const nameBytes = (name: string): Buffer => Buffer.from(name, 'latin1');
 export const quotedName = (name: string): string => JSON.stringify(nameBytes(name).toString());
 
@@ -61,7 +70,7 @@ const digestLine = ({ name, target, type, size, mode, uid, gid, mtime }: EntryHe
 
 export async function writeArchive(
   store: (chunks: Chunks) => Promise<void>,
-  fill: (add: AddEntry) => Promise<void>,
+  fill: Fill,
   signal?: AbortSignal,
 ): Promise<void> {
   const tar = pack();
@@ -71,9 +80,10 @@ export async function writeArchive(
     return packEntry(tar, entry, (chunk) => hash.update(chunk));
   };
   const produce = async () => {
-    await fill(add);
+    const isContinued = await fill(add);
     await packEntry(tar, fileEntry(DIGEST_ENTRY, Buffer.from(hash.digest('hex')), 1000), () => {});
-    tar.finalize();
+    if (isContinued) tar.push(null);
+    else tar.finalize();
   };
   const producing = produce().catch((error: Error) => tar.destroy(error));
   try {
@@ -146,9 +156,13 @@ function fromTar(header: Header): EntryHeader {
   };
 }
 
-/** Up to `limit` bytes from the start of an open file, which stays open. */
-export async function* fileChunks(file: FileHandle, limit = Number.POSITIVE_INFINITY): AsyncIterable<Buffer> {
-  for (let position = 0; position < limit; ) {
+/** The bytes of an open file before `limit`. The file stays open. */
+export async function* fileChunks(
+  file: FileHandle,
+  limit = Number.POSITIVE_INFINITY,
+  start = 0,
+): AsyncIterable<Buffer> {
+  for (let position = start; position < limit; ) {
     const buffer = Buffer.allocUnsafe(Math.min(CHUNK_BYTES, limit - position));
     const { bytesRead } = await file.read(buffer, 0, buffer.length, position);
     if (bytesRead === 0) return;
@@ -183,7 +197,7 @@ export async function* readArchive(
   const feeding = pipeline(chunks, createGunzip({ chunkSize: CHUNK_BYTES }), plain, { signal }).catch((error: Error) =>
     tar.destroy(error),
   );
-  const hash = checksum === 'sha256' ? createHash('sha256') : undefined;
+  let hash = checksum === 'sha256' ? createHash('sha256') : undefined;
   let verified = false;
   try {
     for await (const source of tar) {
@@ -198,8 +212,10 @@ export async function* readArchive(
         }
       })();
       const digest = isDigest ? (await readBody({ ...header, body }, 64)).toString() : undefined;
-      verified = isDigest && (!hash || hash.copy().digest('hex') === digest);
+      verified = isDigest && (!hash || hash.digest('hex') === digest);
       if (!isDigest) yield { ...header, body };
+      else if (!verified) break;
+      else hash &&= createHash('sha256');
       for await (const _ of body);
     }
     if (!verified) throw new Error('its SHA-256 checksum is missing or wrong');

@@ -23,17 +23,18 @@ import { checkDriver, explainDamage } from '../../state-checks/state-check.ts';
 import { isInitialized, readStoreRecord } from '../../state-checks/store-record.ts';
 import { type EncryptionFlags, readEncryptionKeys } from './age-keys.ts';
 import { ENCRYPTED_NOTE, UNENCRYPTED_NOTE } from './notes.ts';
-import { planVolumes } from './pack-cluster-volumes.ts';
-import { listVolumes } from './pack-volumes.ts';
+import { isGood } from '../model/backup.ts';
+import { type BaseContext, type RunningCluster, withRunningCluster } from '../model/context.ts';
+import { withRepositoryLock } from '../model/lock.ts';
+import { type FileVolumeOptions, listDirectories, planFileVolumes } from './save-volumes.ts';
+import { VOLUME_PREFIX } from './stored-volumes.ts';
 import { describeGaps, installBackup } from './partial.ts';
-import { describeContents } from './reader.ts';
+import { type BackupContents, describeContents } from './reader.ts';
 import { unlessDamaged } from './recipients.ts';
 import { checkReplaceable } from './replaceable.ts';
 import { finishInterruptedRestore } from './staging.ts';
 import { STDIO } from './stdio.ts';
 import { type BackupSource, readClusterFiles, streamBackup, writeBackup } from './writer.ts';
-
-const MAX_WARNINGS = 20;
 
 export interface CommandOptions extends EtcdFlags {
   readonly file: string;
@@ -43,22 +44,25 @@ export interface CommandOptions extends EtcdFlags {
   readonly signal?: AbortSignal;
 }
 
-export interface BackupOptions extends CommandOptions, EncryptionFlags {
+export interface BackupOptions extends CommandOptions, EncryptionFlags, Pick<FileVolumeOptions, 'skipsOptedOut' | 'maxBytes'> {
+  /** Takes the place of the data directory's store. It may be called twice. */
+  readonly snapshot?: () => Promise<Snapshot>;
   /** Takes the place of standard output. */
   readonly output?: Writable;
   readonly volumes?: boolean;
-  /** Fail instead of leaving out the volumes that cannot be read. */
+  /** Write nothing if the backup would be incomplete or inconsistent. */
   readonly strict?: boolean;
-  /** Reports a partial backup. By default it is `progress.say`. */
+  /** Reports such a backup. By default it is `progress.say`. */
   readonly alert?: (text: string) => void;
 }
 
-/** `skiff backup`. It reads the store directly, so the server may be running or stopped. */
-export async function backup(options: BackupOptions): Promise<void> {
+/** Writes a file. It reads the store directly, so the server may be stopped. The caller decides what gaps mean. */
+export async function backup(options: BackupOptions): Promise<BackupContents> {
   const { progress, clock, signal } = options;
   const paths = clusterPaths(options.dataDir);
-  const flags = locateStore(paths, options);
-  await using _member = await borrowMember(paths);
+  const flags = options.snapshot ? undefined : locateStore(paths, options);
+  await using _member = flags && (await borrowMember(paths));
+  const { snapshot = () => openStoreSnapshot(paths, clock, flags) } = options;
   const files = readClusterFiles(paths);
   const encryption = await readEncryptionKeys(options);
   const toOutput = options.file === STDIO;
@@ -71,38 +75,54 @@ export async function backup(options: BackupOptions): Promise<void> {
   const write = (source: BackupSource) =>
     toOutput
       ? streamBackup(options.output ?? process.stdout, source)
-      : writeBackup(file, source, async (temporary, { gaps }) => {
-          replaced = await installBackup(temporary, file, { hadVolumes, withVolumes, isPartial: gaps.length > 0 });
+      : writeBackup(file, source, async (temporary, { gaps, volumes }) => {
+ const isPartial = !isGood({ gaps: gaps.length, volumes });
+          replaced = await installBackup(temporary, file, { hadVolumes, withVolumes, isPartial });
         });
-  const warnings: string[] = [];
-  let warningCount = 0;
-  const warn = (text: string) => {
-    if (warningCount++ < MAX_WARNINGS) warnings.push(text);
-  };
-  const volumes = (snapshot: Snapshot) => planVolumes(snapshot, { paths, clock, signal, warn, strict });
-  const contents = await progress.step('Write and verify the backup', (onProgress) =>
+  const run = (cluster?: RunningCluster) => progress.step('Write and verify the backup', (onProgress) =>
     write({
-      snapshot: () => openStoreSnapshot(paths, clock, flags),
+      snapshot,
       files,
       dataDir: paths.dataDir,
-      ...(options.volumes && { volumes }),
+      ...(withVolumes && { volumes: (state) => planFileVolumes(state, { ...options, paths, cluster, strict }) }),
       encryption,
       now: clock.now(),
       signal,
       onProgress,
     }).catch((error: unknown) => explainFailure(error, file, paths)),
   );
-  for (const text of warnings) progress.say(`Warning: ${text}.`);
-  if (warningCount > MAX_WARNINGS) progress.say(`${warningCount - MAX_WARNINGS} more warnings are not shown.`);
+  const needsApi = withVolumes && (await hasPersistentVolumes(await snapshot()));
+  const contents = await (needsApi ? withLeaseIfRunning({ paths, progress, clock, signal }, run) : run());
+  for (const text of contents.warnings) progress.say(`Warning: ${text}.`);
   progress.say(`Wrote ${toOutput ? 'to ' : ''}${file}: ${describeContents(contents)}`);
-  if (!options.volumes && (await listVolumes(paths.localVolumes)).length > 0) {
-    progress.say(`The local volumes in ${paths.localVolumes} are not included: add --volumes for that.`);
+  if (!options.volumes && (await listDirectories(paths.localVolumes)).length > 0) {
+    progress.say(`The local volumes in ${paths.localVolumes} are not included. "skiff backup create FILE" saves them too.`);
   }
   const server = new SettingValues(unlessDamaged(() => readSettings(paths.dataDir))?.serverFlags);
   for (const { message, remedy } of describeUnsharedFiles(server)) progress.say(`Warning: ${message}. ${remedy}`);
   progress.say(encryption ? ENCRYPTED_NOTE : UNENCRYPTED_NOTE);
-  if (contents.gaps.length > 0) alert(`${describeGaps(contents.gaps)}\nTo fail in this case, add --strict.`);
+  if (contents.gaps.length > 0) alert(describeGaps(contents.gaps));
+  for (const text of contents.inconsistencies) alert(`WARNING: ${text}.`);
   if (replaced) progress.say(replaced);
+  return contents;
+}
+
+async function hasPersistentVolumes(snapshot: Snapshot): Promise<boolean> {
+  try {
+    for await (const _ of snapshot.records(VOLUME_PREFIX)) return true;
+    return false;
+  } finally {
+    await snapshot.close();
+  }
+}
+
+/** `work` gets no cluster if the server is stopped or takes no writes. */
+export async function withLeaseIfRunning<T>(context: BaseContext, work: (cluster?: RunningCluster) => Promise<T>) {
+  let started: Promise<T> | undefined;
+  await withRunningCluster(context, (cluster) =>
+    withRepositoryLock(cluster, Number.POSITIVE_INFINITY, (signal) => (started = work({ ...cluster, signal }))),
+  ).catch(() => context.signal?.throwIfAborted());
+  return started ?? work();
 }
 
 function locateStore(paths: ClusterPaths, given: EtcdFlags): EtcdFlags {

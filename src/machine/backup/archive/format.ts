@@ -1,16 +1,16 @@
-// The entries of a backup, in order: manifest.json, settings, pki/*, store/NNNNNN, the files of add-ons, streams/**, volumes/**.
-// A partial backup ends with a second manifest.json, which adds `Gaps`. Earlier releases ignore that entry.
+// The entries of a backup, in order: manifest.json, settings, pki/*, store/NNNNNN, the files of add-ons, data/**, volumes.json.
+// A partial backup of formats 1 to 3 ends with a second manifest.json, which adds `Gaps`.
 
 import type { SnapshotRecord } from '../../../control-plane/store/snapshot.ts';
 import { isJsonObject, type JsonObject } from '../../../kube/schema/json/json.ts';
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
 import { Fields } from '../../../lib/json-fields.ts';
 import { jsonParse } from '../../../lib/json-parse.ts';
-import { type AddonArea, addonAreas, STREAMS_FORMAT } from './addon-files.ts';
+import { type AddonArea, addonAreas, VOLUMES_FORMAT } from './addon-files.ts';
 
 /** The lowest format that has the files of these add-ons. Without any it is 1, which every release reads. */
 export const formatFor = (areas: readonly AddonArea[]): number => Math.max(1, ...areas.map(({ format }) => format));
-const BACKUP_FORMAT = Math.max(formatFor(addonAreas), STREAMS_FORMAT);
+const BACKUP_FORMAT = Math.max(formatFor(addonAreas), VOLUMES_FORMAT);
 export const MANIFEST_ENTRY = 'manifest.json';
 /** The options of `skiff up`, and the flags of a server that was started by hand. */
 export const SETTINGS_ENTRIES = ['cluster.json', 'skiff-server.json'];
@@ -41,6 +41,8 @@ export interface Manifest {
   /** RFC 3339. */
   readonly createdAt: string;
   readonly revision: number;
+  /** Whether the file ends with a list of volumes. */
+  readonly hasList?: boolean;
 }
 
 export function decodeManifest(text: string): Manifest {
@@ -54,7 +56,8 @@ export function decodeManifest(text: string): Manifest {
   const createdAt = new Date(fields.string('createdAt')).toISOString();
   const revision = fields.number('revision');
   if (!Number.isSafeInteger(revision) || revision < 0) throw new Error('its revision is invalid');
-  return { skiffBackupFormat, skiffVersion: fields.string('skiffVersion'), createdAt, revision };
+  const hasList = fields.isTrue('hasList');
+  return { skiffBackupFormat, skiffVersion: fields.string('skiffVersion'), createdAt, revision, hasList };
 }
 
 export interface Gaps {

@@ -9,9 +9,9 @@ import { SETTINGS_PREFIX } from '../../cluster-settings/exports.ts';
 import { SIGNING_FILES } from '../../pki/pki-check.ts';
 import { clusterUid, encryptionKeyOf, KEY_PREFIXES, SYSTEM_NAMESPACE_KEY } from '../../state-checks/keys.ts';
 import { type AddonArea, addonAreas, areaOf, filesIn } from './addon-files.ts';
-import { openPlaintext } from './age.ts';
+import { openPlaintext, type Plaintext } from './age.ts';
 import type { DecryptionKeys } from './age-keys.ts';
-import { type Checksum, type Chunks, type Entry, quotedName, readArchive, readBody } from './archive.ts';
+import { type Checksum, type Entry, quotedName, type Range, readArchive, readBody } from './archive.ts';
 import {
   decodeGaps,
   decodeManifest,
@@ -26,14 +26,15 @@ import {
   STORE_ENTRY,
 } from './format.ts';
 import { type ReleasedVolume, ReleasedVolumes, VolumeCursor } from './released-volumes.ts';
+import { findSections } from './sections.ts';
 import { STDIO, spoolInput } from './stdio.ts';
-import { STREAM_PREFIX } from './volume-streams.ts';
+import { DATA_PREFIX, decodeList, emptyList, LIST_ENTRY, type StoredPart, type VolumeList } from './volume-list.ts';
 
 const MAX_FILE_BYTES = 2 ** 20;
 const MAX_RECORDS_BYTES = 2 ** 27;
 
 /** What verification found. */
-export interface BackupContents extends Gaps {
+export interface BackupContents extends VolumeList {
   readonly manifest: Manifest;
   /** Settings and keys, by their path in the data directory. */
   readonly files: ReadonlyMap<string, string>;
@@ -45,11 +46,8 @@ export interface BackupContents extends Gaps {
   readonly encryptionKeys: readonly string[];
   /** Entry names. */
   readonly addonFiles: readonly string[];
-  /** Those of the machine that took the backup. */
-  readonly volumes: readonly string[];
-  /** The node of each other volume. */
-  readonly remoteVolumes: ReadonlyMap<string, string>;
-  readonly hasStreams: boolean;
+  /** The directories of those `volumes` whose data is damaged. */
+  readonly damaged: readonly string[];
   /** The volumes of formats 1 to 3. */
   readonly released: ReadonlyMap<string, ReleasedVolume>;
 }
@@ -59,8 +57,8 @@ export class BackupReader implements AsyncDisposable {
   readonly name: string;
   readonly #file: FileHandle;
   readonly #signal: AbortSignal | undefined;
-  /** Reads the archive from its start, decrypted. */
-  readonly plaintext: () => Chunks;
+  readonly plaintext: Plaintext['read'];
+  #sections: { head: Range; list: Range } | undefined;
   readonly cursor = new VolumeCursor(() => this.#entries());
   #checksum: Checksum = 'sha256';
 
@@ -69,14 +67,17 @@ export class BackupReader implements AsyncDisposable {
     const name = path === STDIO ? 'standard input' : path;
     const file = await (path === STDIO ? spoolInput(process.stdin, signal) : openRegularFile(path));
     try {
-      return new BackupReader(name, file, await openPlaintext(file, name, keys), signal);
+      const plaintext = await openPlaintext(file, name, keys);
+      const reader = new BackupReader(name, file, plaintext.read, signal);
+      reader.#sections = await findSections(plaintext);
+      return reader;
     } catch (error) {
       await file.close();
       throw error;
     }
   }
 
-  private constructor(name: string, file: FileHandle, plaintext: () => Chunks, signal: AbortSignal | undefined) {
+  private constructor(name: string, file: FileHandle, plaintext: Plaintext['read'], signal: AbortSignal | undefined) {
     this.name = name;
     this.#file = file;
     this.plaintext = plaintext;
@@ -92,12 +93,22 @@ export class BackupReader implements AsyncDisposable {
     throw new Error(`it does not start with ${MANIFEST_ENTRY}`);
   }
 
-  /** Reads the whole file and checks every name, record and checksum. Call it before the methods that read entries. */
+  /** Checks every name, record and checksum; call it first. Damage in a backup's volume is only listed in the result. */
   async verify(kind: 'backup' | 'saved cluster' = 'backup'): Promise<BackupContents> {
     // A copy is started often and replaces nothing, and containerd checks the digest of each blob.
     if (kind === 'saved cluster') this.#checksum = 'crc32';
     try {
-      return await verifyEntries(this.#entries());
+      const contents = await verifyEntries(this.#entries());
+      const damaged: string[] = [];
+      for (const { directory, data, changes } of this.#sections ? contents.volumes : []) {
+        try {
+          for (const part of changes ? [data, changes] : [data]) for await (const _ of this.part(part));
+        } catch (error) {
+          if (kind === 'saved cluster' || this.#signal?.aborted) throw error;
+          damaged.push(directory);
+        }
+      }
+      return { ...contents, damaged };
     } catch (error) {
       if (error instanceof ConfigurationError || this.#signal?.aborted) throw error;
       throw new ConfigurationError(
@@ -117,12 +128,10 @@ export class BackupReader implements AsyncDisposable {
     for await (const entry of this.#entries()) if (area.entry.test(entry.name)) yield entry;
   }
 
-  async *volumeEntries(): AsyncIterable<Entry> {
-    for await (const entry of this.#entries()) if (entry.name.startsWith('volumes/')) yield entry;
-  }
-
-  async *streamEntries(): AsyncIterable<Entry> {
-    for await (const entry of this.#entries()) if (entry.name.startsWith(STREAM_PREFIX)) yield entry;
+  /** It rejects at its end if the data is damaged. */
+  async *part(part: StoredPart): AsyncIterable<Buffer> {
+    for await (const { name, body } of this.#read(this.#sections && part))
+      if (name.startsWith(part.prefix)) yield* body;
   }
 
   async *imageEntries(): AsyncIterable<Entry> {
@@ -140,6 +149,7 @@ export class BackupReader implements AsyncDisposable {
 
   /** Reads up to the first volume entry. */
   async hasVolumes(): Promise<boolean> {
+    if (this.#sections) return true;
     for await (const entry of this.#entries()) if (isVolumeData(entry)) return true;
     return false;
   }
@@ -149,12 +159,18 @@ export class BackupReader implements AsyncDisposable {
     await this.#file.close();
   }
 
-  #entries(): AsyncIterable<Entry> {
-    return readArchive(this.plaintext(), this.#signal, this.#checksum);
+  /** Without the sections of volumes. */
+  async *#entries(): AsyncIterable<Entry> {
+    yield* this.#read(this.#sections?.head);
+    if (this.#sections) yield* this.#read(this.#sections.list);
+  }
+
+  #read(range: Range | undefined): AsyncIterable<Entry> {
+    return readArchive(this.plaintext(range), this.#signal, this.#checksum);
   }
 }
 
-const isVolumeData = ({ name }: Entry): boolean => name.startsWith('volumes/') || name.startsWith(STREAM_PREFIX);
+const isVolumeData = ({ name }: Entry): boolean => /^(volumes|streams|data)\//.test(name);
 
 const isImageBlob = ({ name, type }: Entry): boolean =>
   type === 'file' && name.startsWith(IMAGE_PREFIX) && /^[0-9a-f]{64}$/.test(name.slice(IMAGE_PREFIX.length));
@@ -175,6 +191,7 @@ export async function verifyEntries(entries: AsyncIterable<Entry>): Promise<Back
   const released = new ReleasedVolumes();
   const store = new StoreSummary();
   let hasImages = false;
+  let list: VolumeList | undefined;
   let gaps: Gaps = { gaps: [], truncated: [] };
   for await (const entry of entries) {
     if (!manifest) {
@@ -192,22 +209,22 @@ export async function verifyEntries(entries: AsyncIterable<Entry>): Promise<Back
     } else if (areaOf(entry.name) && entry.type === 'file' && !addonFiles.has(entry.name)) {
       addonFiles.add(entry.name);
     } else if (entry.name === MANIFEST_ENTRY) gaps = decodeGaps((await readBody(entry, MAX_FILE_BYTES)).toString());
-    else await released.enter(entry);
+    else if (entry.name === LIST_ENTRY) list = decodeList((await readBody(entry, MAX_RECORDS_BYTES)).toString());
+    else if (!manifest.hasList || !entry.name.startsWith(DATA_PREFIX)) await released.enter(entry);
   }
   for (const name of gaps.truncated) released.found.delete(name);
   if (!manifest) throw new Error(`it does not start with ${MANIFEST_ENTRY}`);
+  if (manifest.hasList && !list) throw new Error('it is truncated');
   const missing = SIGNING_FILES.find((name) => !files.has(`pki/${name}`));
   if (missing && !files.has(SAVED_ENTRY)) throw new Error(`it has no pki/${missing}`);
   return {
     manifest,
     files,
     ...store,
-    ...gaps,
+    ...(list ?? { ...emptyList(), gaps: [...gaps.gaps] }),
+    damaged: [],
     encryptionKeys: [...store.encryptionKeys],
     addonFiles: [...addonFiles],
-    volumes: [...released.found].flatMap(([name, { node }]) => (node ? [] : name)),
-    remoteVolumes: new Map([...released.found].flatMap(([name, { node }]) => (node ? [[name, node]] : []))),
-    hasStreams: manifest.skiffBackupFormat === 3,
     released: released.found,
   };
 }
@@ -241,13 +258,15 @@ class StoreSummary {
 
 /** For the output of backup and restore. `outsideVolumes` counts those that a repository holds beside the archive. */
 export function describeContents(contents: BackupContents, outsideVolumes = 0): string {
-  const { manifest, records, volumes, remoteVolumes, addonFiles, encryptionKeys } = contents;
-  const remote = remoteVolumes.size > 0 ? ` and ${remoteVolumes.size} of other machines` : '';
+  const { manifest, records, volumes, released, addonFiles, encryptionKeys } = contents;
+  const areLocal = [...volumes.map(({ isLocal }) => isLocal), ...[...released.values()].map(({ node }) => !node)];
+  const local = areLocal.filter(Boolean).length;
+  const remote = areLocal.length > local ? ` and ${areLocal.length - local} of other machines` : '';
   const addons = addonAreas.map((area) => {
     const files = filesIn(area, addonFiles);
     return files.length > 0 ? `, ${area.describe(files)}` : '';
   });
-  const summary = `${records} records at revision ${manifest.revision}, ${plural(volumes.length + outsideVolumes, 'local volume')}${remote}${addons.join('')}, taken ${manifest.createdAt}.`;
+  const summary = `${records} records at revision ${manifest.revision}, ${plural(local + outsideVolumes, 'local volume')}${remote}${addons.join('')}, taken ${manifest.createdAt}.`;
   if (encryptionKeys.length === 0) return summary;
   return `${summary}\nEncryption keys are not in the backup. The restored cluster needs an --encryption-provider-config with: ${encryptionKeys.join(', ')}.`;
 }

@@ -25,7 +25,7 @@ export async function checkReplaceable(file: string, withVolumes: boolean, keys?
     throw new ConfigurationError(`${file} is not a regular file: name one, or "-" for standard output`);
   const hasVolumes = await containsVolumes(file, keys);
   if (hasVolumes && !withVolumes)
-    throw new ConfigurationError(`${file} contains volumes and the new backup would not: add --volumes, ${REMEDY}`);
+    throw new ConfigurationError(`${file} contains volumes and the new backup would not: save them too, ${REMEDY}`);
   return hasVolumes;
 }
 

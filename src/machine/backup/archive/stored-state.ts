@@ -8,7 +8,7 @@ import { CONTENT_PREFIX, NODE_PREFIX, storedObject, VOLUME_PREFIX } from './stor
 
 const CLAIM_PREFIX = '/registry/persistentvolumeclaims/';
 const POD_PREFIX = '/registry/pods/';
-const STATE_PREFIXES = [NODE_PREFIX, VOLUME_PREFIX, CONTENT_PREFIX, CLAIM_PREFIX, POD_PREFIX];
+export const STATE_PREFIXES = [NODE_PREFIX, VOLUME_PREFIX, CONTENT_PREFIX, CLAIM_PREFIX, POD_PREFIX];
 
 export interface StoredState extends ClusterState {
   /** Those that may have claims. */

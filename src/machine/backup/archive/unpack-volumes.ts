@@ -10,7 +10,6 @@ const PARALLEL_SYNCS = 2;
 export async function unpackVolumes(
   entries: AsyncIterable<Entry> | Iterable<Entry>,
   dir: string,
-  onEntry: () => void,
 ): Promise<void> {
   const root = await realpath(dir, 'buffer');
   const pathOf = (name: string) => Buffer.concat([root, nameBytes(name.slice('volumes'.length))]);
@@ -35,7 +34,6 @@ export async function unpackVolumes(
         await written;
         if (syncs.length > PARALLEL_SYNCS) await syncs.shift();
       } else await create(entry, pathOf);
-      onEntry();
     }
     await Promise.all(syncs);
     await finishDirectories(tree.finish());

@@ -61,7 +61,7 @@ async function expectPartialRestore(file: string, gap: RegExp) {
   expect((await target.values())[KEY]).toBe(volume());
 }
 
-test('a node that cannot be reached makes the backup partial, in the format of earlier releases', async () => {
+test('a node that cannot be reached makes the backup partial', async () => {
   const { dir, stop } = await twoMachines();
   stop();
   const file = dir.path('backup.tar.gz');
@@ -70,8 +70,6 @@ test('a node that cannot be reached makes the backup partial, in the format of e
   const alerts: string[] = [];
   await dir.backup({ file, volumes: true, alert: (text) => alerts.push(text) });
   expect(alerts).toEqual([expect.stringMatching(/partial.*\n.*the volume pv: node far/)]);
-  await using reader = await BackupReader.open(file);
-  expect((await reader.manifest()).skiffBackupFormat).toBe(1);
   await expectPartialRestore(file, /the volume pv: node far/);
 });
 
@@ -80,7 +78,7 @@ test('a node that fails during its transfer makes the backup partial, and its da
   const progress: Progress = { step: (_, work) => work((text) => text === '4 MiB read' && stop()), say: () => {} };
   const file = await dir.backup({ volumes: true, progress });
   await using reader = await BackupReader.open(file);
-  expect((await reader.verify()).truncated).toEqual([IMAGE]);
+  expect((await reader.verify()).volumes).toMatchObject([{ directory: 'pvc-local' }]);
   await expectPartialRestore(file, /the volume pv: node far: the connection was lost/);
 });
 

@@ -1,15 +1,13 @@
 import { dirname } from 'node:path/posix';
+import { isVolumeName } from '../../../node/volumes/exports.ts';
 import { type EntryHeader, quotedName } from './archive.ts';
 
 const VOLUME_PATH = /^volumes\/([^/]+)/;
 /** Leaves room for the data directory and the staging directory within Linux's PATH_MAX of 4096. */
-export const MAX_NAME_BYTES = 3500;
+const MAX_NAME_BYTES = 3500;
 
 const isPlainPath = (name: string): boolean =>
   VOLUME_PATH.test(name) && !name.includes('\0') && name.split('/').every((part) => !['', '.', '..'].includes(part));
-
-/** Hidden names in DATA_DIR/volumes are Skiff's own work directories. */
-export const isVolumeName = (name: string): boolean => /^\w[\w.-]*$/.test(name);
 
 /**
  * Follows the volume entries of an archive, which come depth first. An entry must lie directly in a directory that the

@@ -7,7 +7,7 @@ import { scratchMount } from '../../../../test/support/hosts/mount-testing.ts';
 import { unmet, whyNoNamespaces, whyNoRoot } from '../../../../test/support/hosts/requirements.ts';
 import { mount } from '../../../lib/fs/mount.ts';
 import { type Entry, fileEntry } from './archive.ts';
-import { packVolumes } from './pack-volumes.ts';
+import { BackupReader } from './reader.ts';
 import { unpackVolumes } from './unpack-volumes.ts';
 
 const VOLUME = 'pvc-00000000-0000-0000-0000-000000000001';
@@ -32,10 +32,9 @@ test.skipIf(unmet(whyNoRoot()))('volumes keep content, owners, modes, times and 
     chmod 4750 a/data; chmod 2770 a; chmod 0 none; chmod 1777 .; touch -d 2040-01-01 a/data; touch -d 1960-01-01 none`,
   );
   const file = await source.backup({ volumes: true });
-  expect(source.output.join()).toContain('pipe" is a socket, pipe or device');
   const target = new TestDataDir();
   await target.restore(file);
-  const listing = String.raw`find . ! -type p -printf '%p %y %m %U:%G %n %Ts %l\n' -type f -exec cksum {} + | sort`;
+  const listing = String.raw`find . -printf '%p %y %m %U:%G %n %Ts %l\n' -type f -exec cksum {} + | sort`;
   expect(inVolume(target, listing)).toBe(inVolume(source, listing));
   expect(statSync(join(volumeOf(target), 'sparse')).blocks).toBe(0);
   expect((await target.values())[KEY]).toBe(volumeObject(target));
@@ -43,11 +42,12 @@ test.skipIf(unmet(whyNoRoot()))('volumes keep content, owners, modes, times and 
 
 test.runIf(process.platform === 'linux')('paths that are too long to restore make the backup partial', async () => {
   const [source, target] = [await TestDataDir.create(), new TestDataDir()];
-  inVolume(source, 'echo kept > z; d=$(printf %0200d 0); for i in $(seq 18); do mkdir $d; cd $d; done');
-  await expect(source.backup({ volumes: true, strict: true })).rejects.toThrow('paths longer than 3451 bytes');
+  inVolume(source, 'echo kept > z; d=$(printf %0200d 0); for i in $(seq 20); do mkdir $d; cd -P $d; done; mkdir $d');
+  await expect(source.backup({ volumes: true, strict: true })).rejects.toThrow('paths longer than 4093 bytes');
   await target.restore(await source.backup({ volumes: true }));
-  expect(target.output.join()).toMatch(/partial.*paths longer than 3451 bytes, such as "volumes\/pvc-/s);
-  expect(inVolume(target, 'cat z; find . -name "0*" | wc -l')).toBe('kept\n17\n');
+  expect(target.output.join()).toMatch(/partial.*paths longer than 4093 bytes, such as "0000/s);
+  expect(inVolume(target, 'cat z; find . -name "0*" | wc -l')).toBe('kept\n20\n');
+  for (const dir of [source, target]) inVolume(dir, 'rm -r 0*');
 });
 
 test('a backup without volumes leaves them alone and says so', async () => {
@@ -56,18 +56,20 @@ test('a backup without volumes leaves them alone and says so', async () => {
   inVolume(dir, 'echo kept > file');
   await dir.restore(await dir.backup());
   expect(inVolume(dir, 'cat file')).toBe('kept\n');
-  expect(dir.output.join()).toMatch(/add --volumes.*has no data in the backup/);
+  expect(dir.output.join()).toMatch(/backup create FILE.*has no data in the backup/);
 });
 
 test('a backup without volumes does not replace one with volumes', async () => {
   const dir = await TestDataDir.create();
   const file = await dir.backup({ volumes: true });
+  await using reader = await BackupReader.open(file);
+  expect((await reader.manifest()).skiffBackupFormat).toBe(1);
   // There was no volume to include yet.
   await dir.backup({ file });
   inVolume(dir, 'echo kept > file');
   await dir.backup({ file, volumes: true });
   const before = readFileSync(file);
-  await expect(dir.backup({ file })).rejects.toThrow('contains volumes and the new backup would not: add --volumes');
+  await expect(dir.backup({ file })).rejects.toThrow('contains volumes and the new backup would not: save them too');
   expect(readFileSync(file)).toEqual(before);
   await dir.backup({ file, volumes: true });
 });
@@ -86,19 +88,6 @@ test.skipIf(unmet(whyNoNamespaces()))('the store and the volumes may be on mount
   await target.restore(file);
   expect(inVolume(target, 'cat file ../.rollback/*/volumes/*/file')).toBe('old\nnew\n');
   expect(await target.values()).toEqual(await source.values());
-});
-
-test('a file that shrinks while it is read keeps its announced size and is reported', async () => {
-  const dir = new TestDataDir();
-  inVolume(dir, 'printf 1234 > file');
-  const [warnings, chunks]: [string[], Buffer[]] = [[], []];
-  const add = async ({ type, body }: Entry) => {
-    if (type === 'file') inVolume(dir, 'printf 12 > file');
-    for await (const chunk of body) chunks.push(chunk);
-  };
-  await packVolumes(dir.paths.localVolumes, add, (text) => warnings.push(text));
-  expect(Buffer.concat(chunks).toString()).toBe('12\0\0');
-  expect(warnings).toEqual([`"volumes/${VOLUME}/file" changed while it was read`]);
 });
 
 const entry = (name: string, type: Entry['type'] = 'file', target = ''): Entry => ({
@@ -123,9 +112,9 @@ test.each<[string, Entry[]]>([
   const outside = join(dir, 'outside');
   writeFileSync(outside, 'untouched');
   mkdirSync(join(dir, 'volumes'));
-  await expect(
-    unpackVolumes([entry('volumes/v', 'directory'), ...entries], join(dir, 'volumes'), () => {}),
-  ).rejects.toThrow(/escapes|EEXIST/);
+  await expect(unpackVolumes([entry('volumes/v', 'directory'), ...entries], join(dir, 'volumes'))).rejects.toThrow(
+    /escapes|EEXIST/,
+  );
   expect([readdirSync(dir), readFileSync(outside, 'utf8'), statSync(outside).nlink]).toEqual([
     ['outside', 'volumes'],
     'untouched',

@@ -17,14 +17,13 @@ import { overrideFlags } from '../../settings/model/flags.ts';
 import { SettingValues } from '../../settings/values.ts';
 import { backupRecords } from '../../state-checks/keys.ts';
 import { readLastStart } from '../../supervisor/launch-record.ts';
-import { areaOf, listAddonFiles, packAddonFiles, STREAMS_FORMAT } from './addon-files.ts';
+import { areaOf, listAddonFiles, packAddonFiles, VOLUMES_FORMAT } from './addon-files.ts';
 import { encrypt } from './age.ts';
 import type { DecryptionKeys, EncryptionKeys } from './age-keys.ts';
-import { type AddEntry, type Chunks, fileEntry, readArchive, writeArchive } from './archive.ts';
+import { type AddEntry, type Chunks, fileEntry, readArchive } from './archive.ts';
 import {
   encodeRecords,
   formatFor,
-  type Gaps,
   MANIFEST_ENTRY,
   type Manifest,
   PKI_ENTRY,
@@ -34,15 +33,12 @@ import {
 import { withPartialFile } from './partial-file.ts';
 import { type BackupContents, BackupReader, verifyEntries } from './reader.ts';
 import { recipientKeysOf, unlessDamaged } from './recipients.ts';
+import type { SaveVolumes } from './save-volumes.ts';
+import { type Sections, writeSections } from './sections.ts';
+import { LIST_ENTRY } from './volume-list.ts';
 
 /** Small, because a scheduled backup reads each entry in one turn of the server's event loop. */
 const RECORDS_PER_ENTRY = { count: 1000, bytes: 2 ** 20, sizeOf: ({ value }: SnapshotRecord) => value.length };
-
-export interface VolumePlan {
-  /** Whether it may write entries that need STREAMS_FORMAT. */
-  readonly hasStreams: boolean;
-  pack(add: AddEntry): Promise<Gaps>;
-}
 
 export interface BackupSource {
   /** Closed as soon as its records are written. */
@@ -51,7 +47,8 @@ export interface BackupSource {
   readonly files: ReadonlyMap<string, string>;
   /** Where the files of add-ons are. Without it they are left out. */
   readonly dataDir?: string;
-  readonly volumes?: (snapshot: Snapshot) => Promise<VolumePlan>;
+  readonly volumes?: (snapshot: Snapshot) => Promise<SaveVolumes | undefined>;
+  readonly addImages?: (add: AddEntry) => Promise<void>;
   readonly encryption?: EncryptionKeys;
   /** Milliseconds since the epoch. */
   readonly now: number;
@@ -114,11 +111,12 @@ export function writeBackup(
       keys = sealed.keys;
       await writeFile(file, sealed.chunks);
     };
-    await writeArchive(store, (add) => addEntries(add, source), source.signal);
+    await writeSections(store, (sections) => addSections(sections, source), source.signal);
     await file.sync();
     source.onProgress?.('verifying');
     await using reader = await BackupReader.open(partial, source.signal, keys);
     const contents = await reader.verify();
+    if (contents.damaged.length > 0) throw new Error(`${path} did not read back as it was written: check its disk`);
     await install(partial, contents);
     return { ...contents, keys };
   });
@@ -148,7 +146,7 @@ export async function streamBackup(output: Writable, source: BackupSource): Prom
     await copying;
   };
   try {
-    await writeArchive(store, (add) => addEntries(add, source), source.signal);
+    await writeSections(store, (sections) => addSections(sections, source), source.signal);
     return await verifying;
   } finally {
     sent.destroy();
@@ -161,30 +159,44 @@ const seal = async (
 ): Promise<{ chunks: Chunks; keys?: DecryptionKeys }> =>
   encryption ? encrypt(chunks, encryption, volumes !== undefined) : { chunks };
 
-async function addEntries(write: AddEntry, source: BackupSource): Promise<void> {
-  const { now, volumes, dataDir } = source;
+async function addSections(plain: Sections, source: BackupSource): Promise<void> {
   let bytes = 0;
-  const add: AddEntry = async (entry) => {
-    await write(entry);
-    bytes += entry.size;
-    source.onProgress?.(`${Math.round(bytes / 2 ** 20)} MiB read`);
-  };
+  const counted =
+    (write: AddEntry): AddEntry =>
+    async (entry) => {
+      await write(entry);
+      bytes += entry.size;
+      source.onProgress?.(`${Math.round(bytes / 2 ** 20)} MiB read`);
+    };
+  const sections: Sections = { ...plain, add: (fill) => plain.add((write) => fill(counted(write))) };
+  let saveVolumes: SaveVolumes | undefined;
+  await sections.add(async (add) => {
+    saveVolumes = await addObjects(add, source);
+    return saveVolumes && 'continued';
+  });
+  if (!saveVolumes) return;
+  const list = fileEntry(LIST_ENTRY, Buffer.from(indentedJson(await saveVolumes(sections))), source.now);
+  await sections.add((add) => add(list));
+}
+
+async function addObjects(add: AddEntry, source: BackupSource): Promise<SaveVolumes | undefined> {
+  const { now, volumes, dataDir } = source;
   const snapshot = await source.snapshot();
   let addonFiles: readonly string[] = [];
-  let plan: VolumePlan | undefined;
-  let manifest: Manifest;
+  let plan: SaveVolumes | undefined;
   try {
     plan = await volumes?.(snapshot);
     // Listed after the snapshot, so that every object in it has its files.
     if (dataDir) addonFiles = await listAddonFiles(dataDir);
-    manifest = {
+    const manifest: Manifest = {
       skiffBackupFormat: Math.max(
         formatFor(addonFiles.flatMap((name) => areaOf(name) ?? [])),
-        plan?.hasStreams ? STREAMS_FORMAT : 1,
+        plan ? VOLUMES_FORMAT : 1,
       ),
       skiffVersion,
       createdAt: new Date(now).toISOString(),
       revision: snapshot.revision,
+      hasList: plan && true,
     };
     await add(fileEntry(MANIFEST_ENTRY, Buffer.from(indentedJson(manifest)), now));
     for (const [name, text] of source.files) await add(fileEntry(name, Buffer.from(text), now));
@@ -197,6 +209,6 @@ async function addEntries(write: AddEntry, source: BackupSource): Promise<void> 
     await snapshot.close();
   }
   if (dataDir) await packAddonFiles(dataDir, addonFiles, add, now);
-  const gaps = await plan?.pack(add);
-  if (gaps?.gaps.length) await add(fileEntry(MANIFEST_ENTRY, Buffer.from(indentedJson({ ...manifest, ...gaps })), now));
+  await source.addImages?.(add);
+  return plan;
 }

@@ -1,6 +1,8 @@
 // Which volumes a backup reads. No I/O.
 import { isSimulated } from '../../../kube/api/contracts/simulated-usage.ts';
-import type { Node, PersistentVolume, PersistentVolumeClaim } from '../../../kube/api/core/v1.gen.ts';
+import type { Node, PersistentVolume, PersistentVolumeClaim, Pod } from '../../../kube/api/core/v1.gen.ts';
+import { claimNamesOf } from '../../../kube/api/helpers/persistent-volumes.ts';
+import { isPodTerminal } from '../../../kube/api/helpers/pod-status.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import type { ClusterVolume } from '../../../node/volumes/exports.ts';
 import { claimKey } from '../model/request.ts';
@@ -23,7 +25,9 @@ export interface PlannedVolume {
 export interface VolumePlan {
   readonly planned: readonly PlannedVolume[];
   /** The volumes of Skiff's classes that have opted out. */
-  readonly leftOut: readonly Omit<PlannedVolume, 'pauseMs'>[];
+  readonly leftOut: readonly PlannedVolume[];
+  /** The bound claims that are not planned. */
+  readonly otherClaims: ReadonlySet<string>;
 }
 
 const keyOf = ({ namespace = '', name = '' }) => claimKey({ namespace, name });
@@ -45,31 +49,43 @@ export function planVolumes(state: ClusterState, warn: (text: string) => void): 
   };
   const own = new Map(state.volumes.map((volume) => [`${volume.kind}/${volume.name}`, volume]));
   const planned: PlannedVolume[] = [];
-  const leftOut: Omit<PlannedVolume, 'pauseMs'>[] = [];
+  const leftOut: PlannedVolume[] = [];
   for (const object of state.persistentVolumes) {
     const [volume, claim] = [own.get(`volume/${object.metadata.name}`), claimOf(object)];
     const title = claim ? `the claim ${keyOf(claim.metadata)}` : `the volume ${object.metadata.name}`;
     const isDoomed = object.status?.phase === 'Released' && object.spec.persistentVolumeReclaimPolicy === 'Delete';
     if (isDoomed) continue;
     const key = claim ? keyOf(claim.metadata) : '';
-    if (read(title, () => isOptedOut(object) || (claim && isOptedOut(claim)))) {
-      if (volume) leftOut.push({ volume, claim: key });
-      continue;
-    }
-    if (!volume && claim)
+    const isLeftOut = read(title, () => isOptedOut(object) || (claim && isOptedOut(claim)));
+    if (!volume && claim && !isLeftOut)
       warn(
         `${title} is not of Skiff's classes, so its data is not saved; if that is intended, annotate it with ${BACKUP_ANNOTATION}=false`,
       );
     if (!volume) continue;
     const pauseMs = read(title, () => pauseMsOf(claim)) ?? pauseMsOf(undefined);
-    planned.push({ volume, claim: key, pauseMs });
+    (isLeftOut ? leftOut : planned).push({ volume, claim: key, pauseMs });
   }
   for (const volume of state.volumes.filter(({ kind }) => kind === 'snapshot')) {
-    if (read(volume.name, () => isOptedOut(volume.object))) leftOut.push({ volume, claim: '' });
+    if (read(volume.name, () => isOptedOut(volume.object))) leftOut.push({ volume, claim: '', pauseMs: 0 });
     else planned.push({ volume, claim: '', pauseMs: 0 });
   }
   const isReal = ({ volume }: Pick<PlannedVolume, 'volume'>) => !simulated.has(volume.node);
-  return { planned: planned.filter(isReal), leftOut: leftOut.filter(isReal) };
+  const otherClaims = new Set([...claims].flatMap(([key, { spec }]) => (spec.volumeName ? key : [])));
+  for (const { claim } of planned) otherClaims.delete(claim);
+  return { planned: planned.filter(isReal), leftOut: leftOut.filter(isReal), otherClaims };
+}
+
+const claimsOf = (pod: Pod) => claimNamesOf(pod).map((name) => keyOf({ ...pod.metadata, name }));
+
+/** The pods that have a node and may have one of the claims mounted. */
+export const usersOf = (pods: readonly Pod[], claims: readonly string[]): Pod[] =>
+  pods.filter((pod) => pod.spec.nodeName && !isPodTerminal(pod) && claimsOf(pod).some((key) => claims.includes(key)));
+
+/** A pod that appeared after the groups were made may write to a claim outside its group. */
+export function lateClaim(users: readonly Pod[], expected: ReadonlySet<string>): string | undefined {
+  const hasStarted = ({ status }: Pod) =>
+    status?.phase !== 'Pending' || status.initContainerStatuses?.some(({ state }) => !state?.waiting);
+  return users.filter(hasStarted).flatMap(claimsOf).find((claim) => !expected.has(claim));
 }
 
 /** Volumes that share a pod, also by way of a third volume, are captured together. */

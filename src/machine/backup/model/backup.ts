@@ -27,14 +27,8 @@ export interface StoredVolume extends VolumeCopy {
   load(volumes: VolumeDirectory, scratch: string): Promise<void>;
   /** Only if the source has it as one stream of `exportVolume`, which needs neither root nor an image's whole size. */
   readonly exported?: () => AsyncIterable<Buffer>;
-  /**
-   * Stages the data as `directory` in a node's workspace. Without a workspace it installs the data, and returns where the
-   * node keeps what that replaced.
-   */
-  send(
-    cluster: RunningCluster,
-    target: { node: string; directory: string; workspace?: string },
-  ): Promise<string | undefined>;
+  /** Stages the data as `directory` in a node's workspace. */
+  send(cluster: RunningCluster, target: { node: string; directory: string; workspace: string }): Promise<unknown>;
   /** After a failure, tells a damaged copy from another cause, such as a full disk. */
   isDamaged(): Promise<boolean>;
 }

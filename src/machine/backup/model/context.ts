@@ -36,14 +36,18 @@ export interface RunningCluster extends BaseContext {
   readonly localNodes: ReadonlySet<string>;
 }
 
+export function localNodesOf(paths: ClusterPaths): Set<string> {
+  const installation = findInstallation(paths);
+  const own = installation?.launches.agent ? [nodeIdentity(installation).name ?? ''] : [];
+  return new Set([...own, ...workerDirNames(paths.dataDir)]);
+}
+
 export function withRunningCluster<T>(context: BaseContext, work: (cluster: RunningCluster) => Promise<T>): Promise<T> {
   const { paths } = context;
   const withClient = async (client: Client) => {
     const system = client.resource(namespaces).get('', 'kube-system');
     const { uid: cluster = '' } = (await untilAborted(system, AbortSignal.timeout(FIRST_ANSWER_MS))).metadata;
-    const installation = findInstallation(paths);
-    const own = installation?.launches.agent ? [nodeIdentity(installation).name ?? ''] : [];
-    const localNodes = new Set([...own, ...workerDirNames(paths.dataDir)]);
+    const localNodes = localNodesOf(paths);
     return work({ ...context, client, config: loadKubeconfig(paths.adminKubeconfig), cluster, localNodes });
   };
   return withAdminClient(paths.adminKubeconfig, withClient, COMMAND_TIMEOUT_MS);

@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { expect, test } from 'vitest';
@@ -38,7 +39,7 @@ test("another server holds the first one's volume for it, and that server restor
   await two.restore(file);
   expect(readSettings(two.paths.dataDir)?.nodeName).toBe('two');
   expect(readdirSync(two.path('volumes'))).toEqual(['.pending']);
-  expect(readFileSync(two.path(`volumes/.pending/${VOLUME}/file`), 'utf8')).toBe('good');
+  expect(execFileSync('tar', ['-xOf', two.path(`volumes/.pending/${VOLUME}`), './file']).toString()).toBe('good');
   expect((await two.values())[KEY]).toMatch(new RegExp(`${HOLD_FOR_RESTORE}.*"/data/${VOLUME}"`));
   write(one.path(`volumes/${VOLUME}/file`), 'ruined');
   await one.restore(file);
@@ -47,7 +48,7 @@ test("another server holds the first one's volume for it, and that server restor
   // Once "two" has joined the cluster that "one" restored later, its copy is outdated.
   expect(await two.run((store) => setAsideIfOutdated(two.paths, store))).toBeUndefined();
   const kept = await one.run((store) => setAsideIfOutdated(two.paths, store));
-  expect([existsSync(two.path('volumes/.pending')), existsSync(`${kept}/${VOLUME}/file`)]).toEqual([false, true]);
+  expect([existsSync(two.path('volumes/.pending')), existsSync(`${kept}/${VOLUME}`)]).toEqual([false, true]);
 });
 
 test("a backup does not take the data that a restore is replacing for the volume's", async () => {

@@ -20,7 +20,7 @@ export interface Taken {
 
 export async function takeBackup(
   outer: ClusterContext,
-  run: Pick<VolumeRun, 'exec' | 'previous' | 'damaged'> & Pick<Catalog, 'isManual'>,
+  run: Pick<VolumeRun, 'previous' | 'damaged'> & Pick<Catalog, 'isManual'>,
 ): Promise<Taken> {
   const failed = new AbortController();
   const context = { ...outer, signal: AbortSignal.any([failed.signal, ...(outer.signal ? [outer.signal] : [])]) };
@@ -37,18 +37,10 @@ export async function takeBackup(
     onAdded(saved.addedBytes);
     return saved;
   };
-  const parts = [
-    save(ARCHIVE_FILE, archiveOf(context)),
-    save(OBJECTS_FILE, objectLines(context, warn)),
-    saveVolumes(context, {
-      ...run,
-      warn,
-      gap: (text) => gaps.push(text),
-      inconsistent: (text) => inconsistencies.push(text),
-      onAdded,
-    }),
-    run.previous,
-  ] as const;
+  const own = [save(ARCHIVE_FILE, archiveOf(context)), save(OBJECTS_FILE, objectLines(context, warn))] as const;
+  const [gap, inconsistent] = [(text: string) => gaps.push(text), (text: string) => inconsistencies.push(text)];
+  const saving = saveVolumes(context, { ...run, warn, gap, inconsistent, onAdded }, Promise.allSettled(own));
+  const parts = [...own, saving] as const;
   await Promise.all(parts.map((part) => part.catch((error: unknown) => failed.abort(error))));
   signal.throwIfAborted();
   const [archive, objects, { volumes, leftOut }] = await Promise.all(parts);

@@ -27,7 +27,10 @@ import {
   explainFailure,
   loadBackupWriter,
   openStoreSnapshot,
-  planVolumes,
+  planFileVolumes,
+  type RunningCluster,
+  StrictError,
+  withLeaseIfRunning,
   prepareDirectory,
   SAVED_ENTRY,
   settingsIn,
@@ -90,20 +93,19 @@ async function save(options: SaveOptions, paths: ClusterPaths, settings: Cluster
   const warn = (text: string) => void (warnings.length < 20 && warnings.push(text));
   const readSecret: ReadSecret = (namespace, name) =>
     client.resource(secrets).get(namespace, name).catch(unlessNotFound);
-  const volumes = async (snapshot: Snapshot) => {
-    const plan = await planVolumes(snapshot, { paths, clock, signal, warn, strict: 'the cluster was not saved' });
-    const pack = async (add: AddEntry) => {
-      await packBlobs(blobs, add, clock.now());
-      return whileUsersPaused(client, paths, () => plan.pack(add));
-    };
-    return { ...plan, pack };
+  const volumesOf = (cluster: RunningCluster | undefined, isPausedThroughout: boolean) => async (snapshot: Snapshot) => {
+    const [strict, pauseAllMs] = ['the cluster was not saved', isPausedThroughout ? 0 : MAX_TIMER_MS];
+    const plain = await planFileVolumes(snapshot, { ...options, paths, cluster, strict, pauseAllMs });
+    const paused: typeof plain = plain && ((sections) => whileUsersPaused(client, paths, () => plain(sections)));
+    return isPausedThroughout ? paused : plain;
   };
   // Before the snapshot: a pod that ends during the save may be running in it.
   const { items: allPods } = await client.resource(pods).list('');
-  const contents = await progress.step('Save objects, volumes and images', (onProgress) => {
+  const write = (volumes: ReturnType<typeof volumesOf>, onProgress: (text: string) => void) => {
     const source = {
       snapshot: async () => withSavedRecords(await openStoreSnapshot(paths, clock), readSecret),
       files: new Map([[SAVED_ENTRY, JSON.stringify(description)]]),
+      addImages: (add: AddEntry) => packBlobs(blobs, add, clock.now()),
       ...{ dataDir: paths.dataDir, volumes, now: clock.now(), signal, onProgress },
     };
     const install = async (temporary: string) => {
@@ -111,7 +113,17 @@ async function save(options: SaveOptions, paths: ClusterPaths, settings: Cluster
       await rename(temporary, file);
     };
     return writeBackup(file, source, install).catch((error: unknown) => explainFailure(error, file, paths));
-  });
+  };
+  const contents = await withLeaseIfRunning({ ...options, paths }, (cluster) =>
+    progress.step('Save objects, volumes and images', (onProgress) =>
+      write(volumesOf(cluster, false), onProgress).catch((error: unknown) => {
+        if (!(error instanceof StrictError)) throw error;
+        warn(`the pods were paused for the whole copy, because with a short pause ${error.cause}`);
+        return write(volumesOf(cluster, true), onProgress);
+      }),
+    ),
+  );
+  contents.warnings.forEach(warn);
   const shared = sharedPaths(
     allPods,
     (await client.resource(persistentvolumes).list('')).items,
@@ -167,7 +179,7 @@ const withSavedRecords = (snapshot: Snapshot, readSecret: ReadSecret): Snapshot 
   },
 });
 
-/** All at once, so that the volumes of one database, and of its replicas, are of the same instant. */
+/** Unlike a capture's own pause, this needs no room for a copy of what changes. */
 async function whileUsersPaused<T>(client: Client, paths: ClusterPaths, work: () => Promise<T>): Promise<T> {
   const volumes = await listClusterVolumes(client);
   const uids = usersAmong((await client.resource(pods).list('')).items, volumes).map(

@@ -8,7 +8,6 @@ import {
 } from '../../../kube/client/backup-status.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import { DEFAULT_KEEP, DEFAULT_SCHEDULE, parseBackupSchedule } from '../../settings/server/backup-values.ts';
-import type { Exec } from '../capture/hooks.ts';
 import { TAKEOVER_MS, withRepositoryLock } from '../model/lock.ts';
 import { backupsOf, shortId } from '../repository/catalog.ts';
 import { type ClusterContext, listCatalogs } from '../repository/context.ts';
@@ -22,7 +21,7 @@ import { isMissing } from '../repository/target.ts';
 import { maxAgeSeconds, nextBackupAt } from './timing.ts';
 
 /** With `ifDue` it may do nothing, and a failure is only recorded. */
-export async function runBackup(outer: ClusterContext, exec: Exec, ifDue: boolean): Promise<void> {
+export async function runBackup(outer: ClusterContext, ifDue: boolean): Promise<void> {
   const { client, clock, flags, target, progress } = outer;
   const schedule = parseBackupSchedule(flags.backupSchedule || DEFAULT_SCHEDULE);
   const result = await withRepositoryLock(outer, ifDue ? TAKEOVER_MS : Number.POSITIVE_INFINITY, async (signal) => {
@@ -30,13 +29,11 @@ export async function runBackup(outer: ClusterContext, exec: Exec, ifDue: boolea
     await declareBackupSchedule(client, REPOSITORY_SCHEDULE, declaration, clock.now());
     const status = (await readBackupStatuses(client)).get(REPOSITORY_SCHEDULE);
     if (ifDue && nextBackupAt(schedule, status, clock.now()) > clock.now()) return undefined;
-    const outcome = await backUpAndPrune({ ...outer, signal }, exec, status, ifDue).catch(
-      (error: unknown): BackupResult => {
-        // It is no fault of the target, and is due again at the next start.
-        outer.signal?.throwIfAborted();
-        return { failure: messageOf(error) };
-      },
-    );
+    const outcome = await backUpAndPrune({ ...outer, signal }, status, ifDue).catch((error: unknown): BackupResult => {
+      // It is no fault of the target, and is due again at the next start.
+      outer.signal?.throwIfAborted();
+      return { failure: messageOf(error) };
+    });
     await recordBackupResult(client, REPOSITORY_SCHEDULE, outcome, clock.now());
     return outcome;
   });
@@ -46,13 +43,12 @@ export async function runBackup(outer: ClusterContext, exec: Exec, ifDue: boolea
 
 async function backUpAndPrune(
   context: ClusterContext,
-  exec: Exec,
   status: BackupStatus | undefined,
   isScheduled: boolean,
 ): Promise<BackupResult> {
   const { target, flags, progress } = context;
   const list = async () => backupsOf(await listCatalogs(context), context);
-  const run = { exec, damaged: status?.damaged ?? [], isManual: !isScheduled || undefined };
+  const run = { damaged: status?.damaged ?? [], isManual: !isScheduled || undefined };
   // Later, a missing repository is a disk that is not mounted, and a new one there would hide that.
   if (status?.lastSuccess === undefined) {
     // `skiff up` takes the setting without the checks of `skiff backups setup`.

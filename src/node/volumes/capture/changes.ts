@@ -1,9 +1,10 @@
 // The changes of a directory since a backup began to read it. They are a tar archive with all its directories and the
 // changed files under NAME/, and a file "unchanged" with the other paths, each ended by a NUL.
 import { createReadStream } from 'node:fs';
-import { lstat, realpath, rename, utimes } from 'node:fs/promises';
+import { lstat, mkdir, realpath, rename, utimes } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { outputOf, systemEnv } from '../../../lib/process/run.ts';
+import { runStorageTool } from '../../../lib/process/storage-tool.ts';
 import { SLOW_TOOL } from '../images/image.ts';
 import type { VolumeDirectory } from '../images/volume-directory.ts';
 import { confinedTo } from '../transfer/confine.ts';
@@ -41,6 +42,33 @@ export async function* packChanges(tree: TrackedTree): AsyncIterable<Buffer> {
   await list('compare', tree);
   const changed = ['-C', volumes.path, '--no-recursion', '--null', `--files-from=${join(state, 'changed')}`];
   yield* packEntries(['-C', state, UNCHANGED, ...changed], () => {});
+}
+
+/** Brings `dir`, a copy of the volume `source`, to the instant of the capture, and syncs it. */
+export function addChanges(
+  volumes: VolumeDirectory,
+  dir: string,
+  source: string,
+  changes: AsyncIterable<Buffer>,
+): Promise<void> {
+  return volumes.withScratch(async (scratch) => {
+    const [base, target] = [join(scratch, 'a'), join(scratch, 'b')];
+    for (const one of [base, target]) await mkdir(one, 0o700);
+    await rename(dir, join(base, source));
+    await applyChanges(
+      base,
+      volumes.whileThereIsRoom(changes, ({ length }) => length),
+      target,
+    );
+    await takeDirectory(join(target, source), dir);
+  });
+}
+
+export async function takeDirectory(from: string, to: string): Promise<void> {
+  // The node that wrote the backup could have put a link there.
+  if (!(await lstat(from)).isDirectory()) throw new Error('the backup has no directory for the volume');
+  await rename(from, to);
+  await runStorageTool('sync', ['--file-system', to], SLOW_TOOL);
 }
 
 /**

@@ -22,8 +22,11 @@ export const PENDING_ID_FILE = '.restore';
 /** In that directory, after a volume's name: the file has the ID of data that the node itself has kept. */
 export const KEPT_SUFFIX = '.kept';
 
-/** Whether Skiff generates such names for volumes and snapshots. No other name reaches the disk. */
+/** Whether Skiff generates such names for volumes and snapshots. An agent accepts no others. */
 export const isGeneratedName = (name: string): boolean => NAME.test(name);
+
+/** Also a directory of the user's. Hidden names are Skiff's own work directories. */
+export const isVolumeName = (name: string): boolean => /^\w[\w.-]*$/.test(name);
 
 /** For a command, which does not know the kubelet's settings: the default eviction threshold, and some headroom. */
 export const defaultReserve = (totalBytes: number): number => totalBytes * 0.07;
@@ -45,15 +48,22 @@ export class VolumeDirectory {
   /** By volume name. */
   readonly lock = new KeyedLock();
   readonly #options: VolumeDirectoryOptions;
+  #isName = isGeneratedName;
 
   constructor(options: VolumeDirectoryOptions) {
     this.#options = options;
     this.path = options.path;
   }
 
+  /** For a backup, which also reads the user's own directories. */
+  withAnyNames(): VolumeDirectory {
+    const volumes = new VolumeDirectory(this.#options);
+    volumes.#isName = isVolumeName;
+    return volumes;
+  }
+
   pathOf(name: string): string {
-    if (!isGeneratedName(name))
-      throw new Error(`${JSON.stringify(name)} is not the name of a volume that Skiff created`);
+    if (!this.#isName(name)) throw new Error(`${JSON.stringify(name)} is not the name of a volume that Skiff created`);
     return join(this.path, name);
   }
 

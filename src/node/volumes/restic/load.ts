@@ -1,11 +1,10 @@
 // Reads a volume back from a restic snapshot.
-import { lstat, mkdir, rename } from 'node:fs/promises';
+import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isImageName } from '../../../kube/api/helpers/sized-volumes.ts';
 import { isOlderThan } from '../../../lib/process/program-versions.ts';
 import { runStorageTool } from '../../../lib/process/storage-tool.ts';
-import { applyChanges } from '../capture/changes.ts';
-import { SLOW_TOOL } from '../images/image.ts';
+import { addChanges, takeDirectory } from '../capture/changes.ts';
 import { isGeneratedName } from '../images/volume-directory.ts';
 import { decodeImage } from '../transfer/image-stream.ts';
 import { type InstallOptions, installVolume } from '../transfer/volume-data.ts';
@@ -56,25 +55,8 @@ export async function loadVolume(work: VolumeWork, request: LoadRequest, scratch
 export async function loadChanges(work: VolumeWork, request: Required<LoadRequest>, scratch: string): Promise<void> {
   const { volumes, name, repository } = work;
   checkRequest(request, name);
-  await volumes.withScratch(async (dir) => {
-    const [base, target] = [join(dir, 'a'), join(dir, 'b')];
-    for (const one of [base, target]) await mkdir(one, 0o700);
-    await rename(join(scratch, name), join(base, request.source));
-    const changes = streamRestic(repository, dumpArguments(request.changes, CHANGES_FILE), work);
-    await applyChanges(
-      base,
-      volumes.whileThereIsRoom(changes, ({ length }) => length),
-      target,
-    );
-    await takeDirectory(join(target, request.source), join(scratch, name));
-  });
-}
-
-async function takeDirectory(from: string, to: string): Promise<void> {
-  // The node that wrote the snapshot could have put a link there.
-  if (!(await lstat(from)).isDirectory()) throw new Error('the backup has no directory for the volume');
-  await rename(from, to);
-  await runStorageTool('sync', ['--file-system', to], SLOW_TOOL);
+  const changes = streamRestic(repository, dumpArguments(request.changes, CHANGES_FILE), work);
+  await addChanges(volumes, join(scratch, name), request.source, changes);
 }
 
 /** Makes the snapshot the volume, as `installVolume` does. */

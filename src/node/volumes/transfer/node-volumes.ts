@@ -93,9 +93,14 @@ export class NodeVolumes {
     return String((await this.#result('digest', name)).digest);
   }
 
-  /** `omit` gets the files that the data lacks. */
-  async *export(name: string, warn: (text: string) => void, omit = warn): AsyncIterable<Buffer> {
-    const omitted = optionalText((yield* this.#call('export', name, { warn })).omitted);
+  /** `omit` gets the files that the data lacks. With a capture's workspace as `captured`, it gives what was copied there. */
+  async *export(
+    name: string,
+    warn: (text: string) => void,
+    omit = warn,
+    query?: { live?: string; captured?: string },
+  ): AsyncIterable<Buffer> {
+    const omitted = optionalText((yield* this.#call('export', name, { warn, query })).omitted);
     if (omitted) omit(omitted);
   }
 
@@ -108,6 +113,15 @@ export class NodeVolumes {
   ): Promise<string | undefined> {
     const query = { ...(digest && { digest }), ...(workspace && { workspace }) };
     return optionalText((await this.#result('import', name, { body, query })).kept);
+  }
+
+  /** Applies the changes that a capture made of `source` to the directory that is staged as `name`. */
+  async addChanges(
+    name: string,
+    body: AsyncIterable<Buffer>,
+    query: { workspace: string; source: string },
+  ): Promise<void> {
+    await this.#result('add-changes', name, { body, query });
   }
 
   /** Undefined for an agent of an earlier release. */

@@ -11,12 +11,15 @@ import { EXCLUDE_LONG_PATHS } from './long-paths.ts';
 
 /** ACLs are extended attributes too. SELinux labels belong to the host. */
 const METADATA = ['--numeric-owner', '--xattrs', '--xattrs-include=*', '--xattrs-exclude=security.selinux'];
+/** The arguments of GNU tar that write this stream, before those that select the files. */
+export const CREATE_TAR = ['--create', '--file=-', '--format=posix', '--sparse', ...METADATA];
 const MAX_MESSAGES = 20;
 /** tar(1): some files changed while they were read. */
 const CHANGED = 1;
 
 function startTar(args: readonly string[]) {
-  const { child, kill } = spawnProgram('tar', args, { env: systemEnv() });
+  // It would otherwise take a backslash in a directory's name for an escape.
+  const { child, kill } = spawnProgram('tar', ['--no-unquote', ...args], { env: systemEnv() });
   const messages: string[] = [];
   createInterface(child.stderr).on('line', (line) => {
     // The last ones, which include a fatal error.
@@ -34,8 +37,7 @@ export const packTree = (dir: string, warn: (text: string) => void): AsyncIterab
 
 /** The same for the entries that these arguments of tar select. */
 export async function* packEntries(selection: readonly string[], warn: (text: string) => void): AsyncIterable<Buffer> {
-  const args = ['--create', '--file=-', '--format=posix', '--sparse', ...METADATA, ...selection];
-  const { child, kill, messages, closed, failure } = startTar(args);
+  const { child, kill, messages, closed, failure } = startTar([...CREATE_TAR, ...selection]);
   try {
     yield* child.stdout;
     await closed;

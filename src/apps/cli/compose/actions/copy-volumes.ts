@@ -1,6 +1,6 @@
 import { UsageError } from '../../../../kube/component-base/cli/usage-error.ts';
 import { type VolumeSource, volumeSource } from '../../../../machine/container-driver/exports.ts';
-import { fillVolume, type NamedVolume, namedVolumes } from '../../../compose/exports.ts';
+import { fillVolumes, type NamedVolume, namedVolumes } from '../../../compose/exports.ts';
 import { hasContext } from '../../commands/admin-kubeconfig.ts';
 import { localNodes } from '../../commands/local-nodes.ts';
 import type { ProjectFlags } from '../commands/flags.ts';
@@ -24,11 +24,8 @@ export async function copyVolumes(flags: ProjectFlags, keys: readonly string[]):
   const { copies } = localNodes(flags.dataDir);
   await connected(flags, application.project.name, async (session) => {
     const { found, missing } = await findInEngine(source, wanted, keys.length > 0);
-    for (const { volume, dockerName } of found) {
-      const prepare = (directory: string) => source.read(dockerName, (archive) => copies.unpack(directory, archive));
-      await fillVolume(() => limited(session, {}), application, volume, { ...copies, prepare });
-      session.report(`${volume.key}: copied from ${dockerName}`);
-    }
+    const prepare = (directory: string, name: string) => source.read(name, (tar) => copies.unpack(directory, tar));
+    await fillVolumes(() => limited(session, {}), application, found, { ...copies, prepare });
     for (const { volume, dockerName } of missing)
       session.report(`${volume.key}: skipped, since ${source.engineName} has no volume ${dockerName}`);
   });
