@@ -60,7 +60,7 @@ export async function saveCluster(options: SaveOptions): Promise<void> {
   if (!settings && process.getuid?.() !== 0) throw new ConfigurationError('Only root can save this cluster: use sudo.');
   if (!settings || new SettingValues(settings.agentFlags).has('container-runtime-endpoint'))
     throw new ConfigurationError(
-      'Only a cluster of "skiff up" with its own containerd can be saved: use "skiff backup".',
+      'Only a cluster of "skiff up" with its own containerd can be saved: use "skiff backup create FILE".',
     );
   if (!existsSync(paths.containerd.socket))
     throw new ConfigurationError(`The cluster is stopped. Start it first: ${commandFor(paths, 'up')}`);
@@ -164,7 +164,7 @@ async function requireOneMachine(client: Client, local: readonly LocalNode[]): P
     .map(({ metadata }) => metadata.name);
   if (others.length > 0)
     throw new ConfigurationError(
-      `Only a cluster on one machine can be saved, and this one also has ${someOf(others)}. Use "skiff backup --volumes".`,
+      `Only a cluster on one machine can be saved, and this one also has ${someOf(others)}. Use "skiff backup create FILE".`,
     );
 }
 

@@ -26,7 +26,7 @@ import {
 import { fetchBundle, joinCluster } from '../servers/exports.ts';
 import type { JoinRequest } from './request.ts';
 
-const ELSEWHERE = `Join from another machine, or with another --data-dir. To reuse this one, back its cluster up with --volumes and reset it. ${CLUSTER_RESET_COST}`;
+const ELSEWHERE = `Join from another machine, or with another --data-dir. To reuse this one, back its cluster up with "skiff backup create FILE" and reset it. ${CLUSTER_RESET_COST}`;
 
 /** `skiff up --join`: fetches the cluster's credentials and flags, and returns the options with which to start. */
 export async function joinAsServer(options: UpOptions, request: JoinRequest): Promise<UpOptions> {

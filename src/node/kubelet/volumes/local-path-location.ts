@@ -21,7 +21,7 @@ export async function withCurrentPath(volume: PersistentVolume, volumesDir: stri
   if (!current) return spec;
   if (recorded && (recorded.dev !== current.dev || recorded.ino !== current.ino)) {
     throw new Error(
-      `the volume exists at ${quote(local.path)} and at ${quote(path)}. Rename the obsolete copy; to clone a cluster, use "skiff backup --volumes" and "skiff restore"`,
+      `the volume exists at ${quote(local.path)} and at ${quote(path)}. Rename the obsolete copy; to clone a cluster, use "skiff backup create FILE" and "skiff restore"`,
     );
   }
   return { ...spec, local: { ...local, path } };
