@@ -21,19 +21,19 @@ import { SettingValues } from '../../settings/values.ts';
 import { type EtcdFlags, openEtcd, usesEtcd } from '../../state-checks/open-etcd.ts';
 import { checkDriver, explainDamage } from '../../state-checks/state-check.ts';
 import { isInitialized, readStoreRecord } from '../../state-checks/store-record.ts';
-import { type EncryptionFlags, readEncryptionKeys } from './age-keys.ts';
-import { ENCRYPTED_NOTE, UNENCRYPTED_NOTE } from './notes.ts';
 import { isGood } from '../model/backup.ts';
 import { type BaseContext, type RunningCluster, withRunningCluster } from '../model/context.ts';
 import { withRepositoryLock } from '../model/lock.ts';
-import { type FileVolumeOptions, listDirectories, planFileVolumes } from './save-volumes.ts';
-import { VOLUME_PREFIX } from './stored-volumes.ts';
+import { type EncryptionFlags, readEncryptionKeys } from './age-keys.ts';
+import { ENCRYPTED_NOTE, UNENCRYPTED_NOTE } from './notes.ts';
 import { describeGaps, installBackup } from './partial.ts';
 import { type BackupContents, describeContents } from './reader.ts';
 import { unlessDamaged } from './recipients.ts';
 import { checkReplaceable } from './replaceable.ts';
+import { type FileVolumeOptions, listDirectories, planFileVolumes } from './save-volumes.ts';
 import { finishInterruptedRestore } from './staging.ts';
 import { STDIO } from './stdio.ts';
+import { VOLUME_PREFIX } from './stored-volumes.ts';
 import { type BackupSource, readClusterFiles, streamBackup, writeBackup } from './writer.ts';
 
 export interface CommandOptions extends EtcdFlags {
@@ -44,7 +44,10 @@ export interface CommandOptions extends EtcdFlags {
   readonly signal?: AbortSignal;
 }
 
-export interface BackupOptions extends CommandOptions, EncryptionFlags, Pick<FileVolumeOptions, 'skipsOptedOut' | 'maxBytes'> {
+export interface BackupOptions
+  extends CommandOptions,
+    EncryptionFlags,
+    Pick<FileVolumeOptions, 'skipsOptedOut' | 'maxBytes'> {
   /** Takes the place of the data directory's store. It may be called twice. */
   readonly snapshot?: () => Promise<Snapshot>;
   /** Takes the place of standard output. */
@@ -76,27 +79,30 @@ export async function backup(options: BackupOptions): Promise<BackupContents> {
     toOutput
       ? streamBackup(options.output ?? process.stdout, source)
       : writeBackup(file, source, async (temporary, { gaps, volumes }) => {
- const isPartial = !isGood({ gaps: gaps.length, volumes });
+          const isPartial = !isGood({ gaps: gaps.length, volumes });
           replaced = await installBackup(temporary, file, { hadVolumes, withVolumes, isPartial });
         });
-  const run = (cluster?: RunningCluster) => progress.step('Write and verify the backup', (onProgress) =>
-    write({
-      snapshot,
-      files,
-      dataDir: paths.dataDir,
-      ...(withVolumes && { volumes: (state) => planFileVolumes(state, { ...options, paths, cluster, strict }) }),
-      encryption,
-      now: clock.now(),
-      signal,
-      onProgress,
-    }).catch((error: unknown) => explainFailure(error, file, paths)),
-  );
+  const run = (cluster?: RunningCluster) =>
+    progress.step('Write and verify the backup', (onProgress) =>
+      write({
+        snapshot,
+        files,
+        dataDir: paths.dataDir,
+        ...(withVolumes && { volumes: (state) => planFileVolumes(state, { ...options, paths, cluster, strict }) }),
+        encryption,
+        now: clock.now(),
+        signal,
+        onProgress,
+      }).catch((error: unknown) => explainFailure(error, file, paths)),
+    );
   const needsApi = withVolumes && (await hasPersistentVolumes(await snapshot()));
   const contents = await (needsApi ? withLeaseIfRunning({ paths, progress, clock, signal }, run) : run());
   for (const text of contents.warnings) progress.say(`Warning: ${text}.`);
   progress.say(`Wrote ${toOutput ? 'to ' : ''}${file}: ${describeContents(contents)}`);
   if (!options.volumes && (await listDirectories(paths.localVolumes)).length > 0) {
-    progress.say(`The local volumes in ${paths.localVolumes} are not included. "skiff backup create FILE" saves them too.`);
+    progress.say(
+      `The local volumes in ${paths.localVolumes} are not included. "skiff backup create FILE" saves them too.`,
+    );
   }
   const server = new SettingValues(unlessDamaged(() => readSettings(paths.dataDir))?.serverFlags);
   for (const { message, remedy } of describeUnsharedFiles(server)) progress.say(`Warning: ${message}. ${remedy}`);

@@ -48,7 +48,10 @@ function addNote(notes: string[], text: string): void {
 }
 
 /** Undefined if there is nothing to save or to report. */
-export async function planFileVolumes(snapshot: Snapshot, options: FileVolumeOptions): Promise<SaveVolumes | undefined> {
+export async function planFileVolumes(
+  snapshot: Snapshot,
+  options: FileVolumeOptions,
+): Promise<SaveVolumes | undefined> {
   const { cluster, strict, pauseAllMs } = options;
   const list = emptyList();
   const warn = (text: string) => addNote(list.warnings, text);
@@ -62,24 +65,27 @@ export async function planFileVolumes(snapshot: Snapshot, options: FileVolumeOpt
     const [omitted, substitutes]: [string[], Member[]] = [[], []];
     const omit = (text: string) => void omitted.push(text);
     const read = (wanted: readonly Member[]) =>
-      capture(wanted.map((one) => ({ ...one, pauseMs: pauseAllMs ?? one.pauseMs })), {
-        ...options,
-        ...found,
-        ...(pauseAllMs !== undefined && { isOneGroup: true, skipsHooks: true }),
-        signal: AbortSignal.any([sections.signal, ...(cluster?.signal ? [cluster.signal] : [])]),
-        destination: fileDestination(sections, { ...options, now: options.clock.now(), warn, omit }),
-        warn,
-        saved: (_, copy, data, changes) =>
-          list.volumes.push({ ...copy, bytes: data.bytes + (changes?.bytes ?? 0), data, changes }),
-        failed(member, why) {
-          gap(`${member.title}: ${why}`);
-          substitutes.push(...copyHere(member));
+      capture(
+        wanted.map((one) => ({ ...one, pauseMs: pauseAllMs ?? one.pauseMs })),
+        {
+          ...options,
+          ...found,
+          ...(pauseAllMs !== undefined && { isOneGroup: true, skipsHooks: true }),
+          signal: AbortSignal.any([sections.signal, ...(cluster?.signal ? [cluster.signal] : [])]),
+          destination: fileDestination(sections, { ...options, now: options.clock.now(), warn, omit }),
+          warn,
+          saved: (_, copy, data, changes) =>
+            list.volumes.push({ ...copy, bytes: data.bytes + (changes?.bytes ?? 0), data, changes }),
+          failed(member, why) {
+            gap(`${member.title}: ${why}`);
+            substitutes.push(...copyHere(member));
+          },
+          inconsistent(text) {
+            if (strict) throw new StrictError(`${strict}; ${text}`, { cause: text });
+            addNote(list.inconsistencies, text);
+          },
         },
-        inconsistent(text) {
-          if (strict) throw new StrictError(`${strict}; ${text}`, { cause: text });
-          addNote(list.inconsistencies, text);
-        },
-      });
+      );
     try {
       await read(members);
       await read(substitutes);
@@ -119,7 +125,9 @@ async function findMembers(snapshot: Snapshot, options: FileVolumeOptions, warn:
   const claims = members.flatMap((member) => member.claims);
   for (const { metadata } of cluster ? [] : usersOf(pods, claims))
     if (metadata.annotations?.['skiff.dev/backup-before'])
-      warn(`pod ${metadata.namespace}/${metadata.name}: its backup commands need a working API server, and were skipped`);
+      warn(
+        `pod ${metadata.namespace}/${metadata.name}: its backup commands need a working API server, and were skipped`,
+      );
   return {
     members,
     leftOut: skipsOptedOut ? leftOut.map((one) => asMember(one).place) : [],

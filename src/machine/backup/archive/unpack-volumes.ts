@@ -7,10 +7,7 @@ import { VolumeTree } from './volume-tree.ts';
 const PARALLEL_SYNCS = 2;
 
 /** Extracts volume entries into an empty directory that no other user can write to, and syncs them. */
-export async function unpackVolumes(
-  entries: AsyncIterable<Entry> | Iterable<Entry>,
-  dir: string,
-): Promise<void> {
+export async function unpackVolumes(entries: AsyncIterable<Entry> | Iterable<Entry>, dir: string): Promise<void> {
   const root = await realpath(dir, 'buffer');
   const pathOf = (name: string) => Buffer.concat([root, nameBytes(name.slice('volumes'.length))]);
   const finishDirectories = async (directories: readonly EntryHeader[]) => {

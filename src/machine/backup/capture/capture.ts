@@ -22,7 +22,8 @@ export async function capture<T>(members: readonly Member[], run: CaptureRun<T>)
   const byNode = Map.groupBy(members, ({ place }) => (place.isLocal ? '' : place.node));
   // Every node's work must have ended, with its hooks, before a failure is passed on.
   const failures: unknown[] = [];
-  const captureAll = (onNode: Member[]) => captureNode(run, onNode).catch((error: unknown) => void failures.push(error));
+  const captureAll = (onNode: Member[]) =>
+    captureNode(run, onNode).catch((error: unknown) => void failures.push(error));
   await inParallel(byNode.values(), captureAll, run.destination.parallelNodes);
   if (failures.length > 0) throw failures[0];
 }
@@ -33,7 +34,9 @@ async function captureNode<T>(run: CaptureRun<T>, members: readonly Member[]): P
   const hooks = run.cluster && !run.skipsHooks ? hooksFor(run.cluster, run.warn) : undefined;
   const unreachable = place.isLocal ? undefined : await whyUnreachable(run, place);
   const pods = await listUsers(run, members);
-  const users = new Map(members.map((one) => [one, usersOf(pods, one.claims).map(({ metadata }) => metadata.uid ?? '')]));
+  const users = new Map(
+    members.map((one) => [one, usersOf(pods, one.claims).map(({ metadata }) => metadata.uid ?? '')]),
+  );
   for (const together of run.isOneGroup ? [members] : groupByPods(users)) {
     const group = new GroupCapture(run, together);
     const failure = unreachable ?? (await withSite(run, place, (site) => group.read(site, hooks)).catch(messageOf));
@@ -42,7 +45,10 @@ async function captureNode<T>(run: CaptureRun<T>, members: readonly Member[]): P
 }
 
 /** Asked once, so that a dead node costs one timeout and no pod's hook. */
-async function whyUnreachable<T>(run: CaptureRun<T>, { node, directory }: Member['place']): Promise<string | undefined> {
+async function whyUnreachable<T>(
+  run: CaptureRun<T>,
+  { node, directory }: Member['place'],
+): Promise<string | undefined> {
   if (!run.nodeNames.includes(node)) return `node ${node} no longer exists`;
   try {
     return void (await agentOf(run, node).stat(directory));

@@ -85,7 +85,10 @@ export const usersOf = (pods: readonly Pod[], claims: readonly string[]): Pod[] 
 export function lateClaim(users: readonly Pod[], expected: ReadonlySet<string>): string | undefined {
   const hasStarted = ({ status }: Pod) =>
     status?.phase !== 'Pending' || status.initContainerStatuses?.some(({ state }) => !state?.waiting);
-  return users.filter(hasStarted).flatMap(claimsOf).find((claim) => !expected.has(claim));
+  return users
+    .filter(hasStarted)
+    .flatMap(claimsOf)
+    .find((claim) => !expected.has(claim));
 }
 
 /** Volumes that share a pod, also by way of a third volume, are captured together. */

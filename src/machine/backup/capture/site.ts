@@ -2,7 +2,13 @@
 import { loadKubeconfig } from '../../../kube/client/http/kubeconfig.ts';
 import { isErrno } from '../../../lib/errors/errno.ts';
 import { Fields } from '../../../lib/json-fields.ts';
-import { beginCapture, type CaptureRequest, type CaptureResult, finishCapture, NodeVolumes } from '../../../node/volumes/exports.ts';
+import {
+  beginCapture,
+  type CaptureRequest,
+  type CaptureResult,
+  finishCapture,
+  NodeVolumes,
+} from '../../../node/volumes/exports.ts';
 import type { VolumePlace } from '../model/backup.ts';
 import { type BaseContext, withOwnVolumes } from '../model/context.ts';
 import type { Site } from './destination.ts';
@@ -23,7 +29,9 @@ export async function withSite(context: BaseContext, place: VolumePlace, work: (
       let running: Promise<void> | undefined;
       await own
         .withScratch((workspace) => (running = run(workspace)))
-        .catch((error: unknown) => (!running && isErrno(error, 'ENOSPC', 'EDQUOT', 'EROFS', 'EACCES') ? run('') : Promise.reject(error)));
+        .catch((error: unknown) =>
+          !running && isErrno(error, 'ENOSPC', 'EDQUOT', 'EROFS', 'EACCES') ? run('') : Promise.reject(error),
+        );
     });
   const agent = agentOf(context, place.node);
   await using workspace = await agent.openWorkspace().catch(() => undefined);
@@ -32,7 +40,11 @@ export async function withSite(context: BaseContext, place: VolumePlace, work: (
 
 export async function beginAt(site: Site, names: readonly string[]): Promise<void> {
   if (!site.workspace)
-    throw new Error('agent' in site ? `upgrade Skiff on node ${site.agent.node}, or make room on its disk` : `${site.volumes.path} is full or cannot be written`);
+    throw new Error(
+      'agent' in site
+        ? `upgrade Skiff on node ${site.agent.node}, or make room on its disk`
+        : `${site.volumes.path} is full or cannot be written`,
+    );
   if (!('agent' in site)) return beginCapture(site, names);
   await site.agent.capture('begin', { workspace: site.workspace, names: [...names] });
 }

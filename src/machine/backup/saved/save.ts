@@ -28,12 +28,12 @@ import {
   loadBackupWriter,
   openStoreSnapshot,
   planFileVolumes,
-  type RunningCluster,
-  StrictError,
-  withLeaseIfRunning,
   prepareDirectory,
+  type RunningCluster,
   SAVED_ENTRY,
+  StrictError,
   settingsIn,
+  withLeaseIfRunning,
 } from '../exports.ts';
 import { type Description, SAVED_FORMAT } from './description.ts';
 import { requireSavedOrEmpty } from './file.ts';
@@ -93,12 +93,13 @@ async function save(options: SaveOptions, paths: ClusterPaths, settings: Cluster
   const warn = (text: string) => void (warnings.length < 20 && warnings.push(text));
   const readSecret: ReadSecret = (namespace, name) =>
     client.resource(secrets).get(namespace, name).catch(unlessNotFound);
-  const volumesOf = (cluster: RunningCluster | undefined, isPausedThroughout: boolean) => async (snapshot: Snapshot) => {
-    const [strict, pauseAllMs] = ['the cluster was not saved', isPausedThroughout ? 0 : MAX_TIMER_MS];
-    const plain = await planFileVolumes(snapshot, { ...options, paths, cluster, strict, pauseAllMs });
-    const paused: typeof plain = plain && ((sections) => whileUsersPaused(client, paths, () => plain(sections)));
-    return isPausedThroughout ? paused : plain;
-  };
+  const volumesOf =
+    (cluster: RunningCluster | undefined, isPausedThroughout: boolean) => async (snapshot: Snapshot) => {
+      const [strict, pauseAllMs] = ['the cluster was not saved', isPausedThroughout ? 0 : MAX_TIMER_MS];
+      const plain = await planFileVolumes(snapshot, { ...options, paths, cluster, strict, pauseAllMs });
+      const paused: typeof plain = plain && ((sections) => whileUsersPaused(client, paths, () => plain(sections)));
+      return isPausedThroughout ? paused : plain;
+    };
   // Before the snapshot: a pod that ends during the save may be running in it.
   const { items: allPods } = await client.resource(pods).list('');
   const write = (volumes: ReturnType<typeof volumesOf>, onProgress: (text: string) => void) => {
