@@ -61,6 +61,7 @@ async function setUp() {
   const node = (await listClusterVolumes(client))[0]?.node ?? '';
   const {
     server,
+    stop: stopAgent,
     directories: [disk = expect.unreachable()],
   } = await serveNodeVolumes(node);
   const said: string[] = [];
@@ -130,7 +131,7 @@ async function setUp() {
   }
   const old = await backUp('old');
   return {
-    ...{ client, cluster, namespace, said, old, backUp, write, dirs, running, until, volumes },
+    ...{ client, cluster, namespace, said, old, backUp, write, dirs, running, until, volumes, stopAgent },
     restore: (candidates = [old], options: object = { overwrite: true }) =>
       restorePart(cluster, candidates, { namespaces: [namespace] }, options),
     missing: (candidates = [old], options = {}) => restoreMissing(cluster, candidates, undefined, options),
@@ -186,6 +187,17 @@ test('an interrupted restore and an interrupted undo are finished by a repeat, a
   const kept = said.flatMap((line) => /is kept in (\S+)/.exec(line)?.[1] ?? []).slice(-2);
   expect(kept.map((dir) => readFileSync(join(dir, 'state'), 'utf8'))).toEqual(['later', 'later']);
   await until(running).toHaveLength(1);
+});
+
+test('an agent that restarts before the switch changes nothing', async () => {
+  const { restore, backUp, running, stopAgent } = await setUp();
+  const before = await running();
+  const send = async () => {
+    stopAgent();
+    return void (await clock.sleep(200));
+  };
+  await expect(restore([await backUp('cut', { send })])).rejects.toThrow(/^nothing was changed.*lost its connection/);
+  expect(await running()).toEqual(before);
 });
 
 test('an interrupted restore is undone', async () => {

@@ -65,16 +65,17 @@ export class Journal {
   /** Continues an unfinished restore, so that an undo goes back to before its first attempt. */
   static async open({ client, clock, selection, toNamespace, toClaim }: Command): Promise<Journal> {
     const [last, command] = [await readEntry(client), JSON.stringify([selection, toNamespace, toClaim])];
+    const at = new Date(clock.now()).toISOString();
     const start = { command, backup: '', isUndo: false, isFinished: false };
     if (last && !last.isFinished) {
       const isRepeat = last.command === command && !last.isUndo;
-      const journal = new Journal(client, isRepeat ? last : { ...last, ...start });
+      // After part of an undo, no volume counts as finished.
+      const journal = new Journal(client, isRepeat ? last : { ...last, ...start, at: last.isUndo ? at : last.at });
       for (const batch of last.replaced)
         for (const object of (await loadObjects(client, batch)) ?? []) journal.#saved.add(keyOf(object));
       if ((isRepeat && clock.now() < Date.parse(last.at) + RESUME_MS) || (await journal.#holdsVolumes()))
         return journal;
     }
-    const at = new Date(clock.now()).toISOString();
     return new Journal(client, { ...start, at, created: '', replaced: [], replacedByUndo: [] });
   }
 

@@ -130,6 +130,7 @@ async function restoreGroups(run: Run, holders: readonly Holder[], states: State
   await readEarlier(run, [...lost]);
   const { items: live } = await client.resource(pods).list('');
   const groups = groupsOf([...live, ...run.earlier.pods].map((pod) => claimUser(pod)));
+  const hasCopy = (holder: Holder) => copiesOf(run, holder).length > 0;
   let count = 0;
   for (const holder of lost) {
     const optOut = optOutOf(run, holder);
@@ -138,7 +139,7 @@ async function restoreGroups(run: Run, holders: readonly Holder[], states: State
       continue;
     }
     const isMate = (one: Holder) => groups.get(holder.key)?.has(one.key) && !optOutOf(run, one);
-    const group = holders.filter((one) => one === holder || (isMate(one) && copiesOf(run, one).length > 0));
+    const group = holders.filter((one) => one === holder || (isMate(one) && [holder, one].every(hasCopy)));
     try {
       if (!holder.volume && (await reattach(run, holder))) {
         count++;

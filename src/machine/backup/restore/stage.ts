@@ -38,6 +38,11 @@ export class Stage implements AsyncDisposable {
         damaged.set(step, { ...step, action: 'wait', why: cause.message });
       }
     }
+    for (const [node, workspace] of this.#workspaces)
+      if (!workspace?.isOpen())
+        throw new Error(
+          `nothing was changed: node ${node} lost its connection and the staged data; run the command again`,
+        );
     return steps.map((step) => damaged.get(step) ?? step);
   }
 

@@ -41,7 +41,7 @@ export function undoRestore(cluster: RunningCluster, { dryRun }: Pick<PartOption
     if (dryRun) return say('Nothing was changed.');
     for (const { namespace, names } of journal.entry.replacedByUndo)
       say(`Objects that this replaced are kept in the Secret ${namespace}/${names.join(', ')} until the next restore.`);
-    say(`Undone: ${created.length + replaced.length} objects and ${volumes.length} volumes are back.`);
+    say(`Undone: ${created.length} objects created, ${replaced.length} replaced, ${volumes.length} volumes.`);
   });
 }
 
@@ -52,7 +52,9 @@ async function findData(cluster: RunningCluster, saved: readonly ApiObject[]): P
     if (!volume.owner) continue;
     const [claim, id] = [claimKey(volume.owner), volume.object.metadata.annotations?.[DATA_ID]];
     if (id === undefined) {
-      cluster.progress.say(`The claim ${claim} stays as it is, because its pod lacked data before the restore.`);
+      cluster.progress.say(
+        `The claim ${claim} stays as it is, because its pod lacked data before the restore. If it still does, "skiff restore --missing" brings it.`,
+      );
       continue;
     }
     const kept = (await findKept(cluster, volume, id).catch(messageOf)) ?? `node ${volume.node} no longer has it`;

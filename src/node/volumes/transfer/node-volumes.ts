@@ -31,6 +31,7 @@ export interface NodeAccess {
 /** A scratch directory on a node. The node deletes it when the connection ends, so a killed command leaves nothing. */
 export interface Workspace extends AsyncDisposable {
   readonly id: string;
+  isOpen(): boolean;
 }
 
 interface CallOptions {
@@ -133,9 +134,10 @@ export class NodeVolumes {
     const first = await call.next().catch(unlessUnknown);
     if (!first) return undefined;
     // If it ends early, the next operation in it says so.
-    const ended = call.next().catch(() => {});
+    const ended = call.next().catch(() => closed.abort());
     return {
       id: String(first.value),
+      isOpen: () => !closed.signal.aborted,
       async [Symbol.asyncDispose]() {
         closed.abort();
         await ended;
