@@ -22,6 +22,17 @@ function exposedGc(): NodeJS.GCFunction | undefined {
 /** Runs a full garbage collection. */
 export const collectGarbage = (): void => exposedGc()?.();
 
+const RELAYED_BYTES_PER_COLLECTION = 4 * 2 ** 20;
+let relayedBytes = 0;
+
+/** Frees the buffers of a large transfer while they are young. V8 would mark the whole heap after every 64 MB of them. */
+export function reportRelayed(bytes: number): void {
+  relayedBytes += bytes;
+  if (relayedBytes < RELAYED_BYTES_PER_COLLECTION) return;
+  relayedBytes = 0;
+  if (!disabledTunings().has('forced-gc')) exposedGc()?.({ type: 'minor' });
+}
+
 function loadMallocTrim(log: Pick<Logger, 'info'>): (padding: number) => void {
   try {
     return libcFunction('int malloc_trim(size_t)');

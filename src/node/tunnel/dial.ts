@@ -4,6 +4,7 @@ import type { ClientConfig } from '../../kube/client/http/config.ts';
 import { serverAgent } from '../../kube/client/http/http1.ts';
 import { identityHeaders } from '../../kube/client/http/identity.ts';
 import { MAX_TUNNEL_MESSAGE_BYTES, TUNNEL_PROTOCOL } from '../../kube/component-base/node-tunnel.ts';
+import { zeroMask } from '../../lib/net/websocket-mask.ts';
 
 const TIMEOUT_MS = 5_000;
 
@@ -16,6 +17,7 @@ export async function dialTunnel(config: ClientConfig, node: string): Promise<We
     agent: serverAgent(config),
     maxPayload: MAX_TUNNEL_MESSAGE_BYTES,
     perMessageDeflate: false,
+    generateMask: zeroMask,
   });
   const timer = setTimeout(() => socket.terminate(), TIMEOUT_MS).unref();
   return new Promise<WebSocket>((resolve, reject) => {

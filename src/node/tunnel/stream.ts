@@ -1,4 +1,5 @@
 import { Duplex } from 'node:stream';
+import { reportRelayed } from '../../lib/memory/process-memory.ts';
 import { MAX_FRAME_BYTES, WINDOW_BYTES } from './limits.ts';
 
 /** The first byte of a message. A 32-bit stream ID and the payload follow. */
@@ -46,6 +47,7 @@ export class TunnelStream extends Duplex {
       this.#peerEnded = true;
       this.push(null);
     } else if (type === FRAME.data) {
+      reportRelayed(payload.length);
       this.#received += payload.length;
       if (this.#received > WINDOW_BYTES) throw new Error('data beyond the window');
       // A small slice would keep its whole network buffer alive.
@@ -100,6 +102,7 @@ export class TunnelStream extends Duplex {
       const isLast = size === chunk.length;
       this.#pending = isLast ? undefined : { chunk: chunk.subarray(size), done };
       if (this.#peerGone) return void done();
+      reportRelayed(size);
       this.#credit -= size;
       this.#send(FRAME.data, chunk.subarray(0, size), isLast ? () => done() : undefined);
     }

@@ -4,10 +4,12 @@ import type { WebSocket } from 'ws';
 import { isJsonObject, type JsonObject } from '../../../kube/schema/json/json.ts';
 import { Fields } from '../../../lib/json-fields.ts';
 import { jsonParse } from '../../../lib/json-parse.ts';
+import { reportRelayed } from '../../../lib/memory/process-memory.ts';
+import { zeroMask } from '../../../lib/net/websocket-mask.ts';
 import { inChunksOf } from './byte-reader.ts';
 
 const CHUNK_BYTES = 2 ** 18;
-export const socketOptions = { maxPayload: CHUNK_BYTES, perMessageDeflate: false };
+export const socketOptions = { maxPayload: CHUNK_BYTES, perMessageDeflate: false, generateMask: zeroMask };
 /** The node sends an empty message this often, because an operation may be silent for a long time. */
 export const HEARTBEAT_MS = 5000;
 
@@ -29,6 +31,7 @@ export class Channel {
 
   send(message: Buffer | Control): Promise<void> {
     const data = Buffer.isBuffer(message) ? message : JSON.stringify(message);
+    reportRelayed(data.length);
     return new Promise((resolve, reject) => this.#socket.send(data, (error) => (error ? reject(error) : resolve())));
   }
 
@@ -57,7 +60,10 @@ export class Channel {
     const { done, value } = await this.#messages.next();
     if (done) throw new Error('the connection was lost');
     const [data, isBinary] = value;
-    if (isBinary && Buffer.isBuffer(data)) return data;
+    if (isBinary && Buffer.isBuffer(data)) {
+      reportRelayed(data.length);
+      return data;
+    }
     const control: unknown = jsonParse(String(data));
     if (!isJsonObject(control)) throw new Error('the peer sent an invalid message');
     const [warning, error] = [control.warning, control.error].map((one) => (typeof one === 'string' ? one : undefined));
