@@ -7,6 +7,7 @@ import {
   type CompanyNetwork,
   minio,
   PROXY_SECRET,
+  REPOSITORY,
   SET_UP_BACKUPS,
   startCompanyNetwork,
 } from '../support/hosts/programs/company-network.ts';
@@ -66,6 +67,11 @@ async function build(): Promise<void> {
   await expectOutput('app', "--image=app:1 -- sh -c 'cat /greeting; env | grep -i proxy'", 'hello');
 }
 
+async function backUp(): Promise<void> {
+  await host.sh(SET_UP_BACKUPS);
+  expect(network.log()).toMatch(/200 \d+ PUT https:\/\/storage.test:9000\/backups\/site\/cluster\/snapshots/);
+}
+
 /** As Cntlm or an SSH tunnel would. */
 function onLoopback(): string {
   machine.spawn(`busybox nc -ll -p 3128 -e busybox nc ${ROUTER} 3128`);
@@ -99,10 +105,7 @@ describe.skipIf(skip)('natively', { timeout: 600_000 }, () => {
 
   test('a build', build);
 
-  test('a backup', async () => {
-    await host.sh(SET_UP_BACKUPS);
-    expect(network.log()).toMatch(/200 \d+ PUT https:\/\/storage.test:9000\/backups\/site\/cluster\/snapshots/);
-  });
+  test('a backup', backUp);
 
   test('the password is shown nowhere, and the cluster does not use the proxy for itself', async () => {
     const shown = await host.sh(`skiff status || true; skiff config view; ps -eww -o args
@@ -180,8 +183,19 @@ describe.skipIf(skip)('with Docker', { timeout: 900_000 }, () => {
     await expectPull('relayed');
   });
 
+  test('a backup', backUp);
+
   test('a backup is written, and a reset leaves no settings', async () => {
     await host.sh('skiff backup cluster.tar.gz; skiff reset --yes');
     expect(await host.sh(`zgrep -c ${PROXY_SECRET} cluster.tar.gz || true; find . -name skiff-proxy`)).toBe('0');
+  });
+
+  test('the cluster is restored from the storage', async () => {
+    await host.sh(
+      `${variables()} skiff restore --all --driver docker --base-image localhost/with-source --repository ${REPOSITORY}`,
+    );
+    expect(await host.sh('docker ps -q')).toBe('');
+    await host.sh('skiff up; kubectl get deployment web; skiff backup create; skiff down');
+    expect((await host.sh('skiff backup list')).match(/ complete/g)?.length).toBeGreaterThan(1);
   });
 });

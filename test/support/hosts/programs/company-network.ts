@@ -19,8 +19,9 @@ export const BUILD = `mkdir -p app
   printf 'FROM docker.io/library/busybox:base\\nRUN wget -O /greeting http://files.test/greeting\\n' >app/Dockerfile
   skiff image build -t app:1 app`;
 
+export const REPOSITORY = 's3:https://storage.test:9000/backups/site --password-file password --credentials-file keys';
 export const SET_UP_BACKUPS = `printf 'AWS_ACCESS_KEY_ID=skiff\\nAWS_SECRET_ACCESS_KEY=storage-key\\n' >keys
-  skiff backups setup s3:https://storage.test:9000/backups/site --password-file password --credentials-file keys`;
+  skiff backup setup ${REPOSITORY}`;
 
 const NAMES = ['registry-1.docker.io', 'storage.test', 'files.test'];
 const PACKAGES = ['squid-openssl', 'squid-common', 'squid-langpack', 'libecap3', 'libltdl7'];
