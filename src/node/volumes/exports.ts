@@ -7,6 +7,7 @@ export {
   finishCapture,
   PAUSE_EXPIRED,
   readCaptured,
+  readListIn,
 } from './capture/capture.ts';
 export { addChanges } from './capture/changes.ts';
 export {

@@ -11,7 +11,7 @@ import type { Clock } from '../../lib/async/clock.ts';
 import { poll } from '../../lib/async/poll.ts';
 import { messageOf } from '../../lib/errors/message-of.ts';
 import type { Logger } from '../../lib/log.ts';
-import { readCaptured } from './capture/capture.ts';
+import { readCaptured, readListIn } from './capture/capture.ts';
 import { addChanges } from './capture/changes.ts';
 import { serveCapture } from './capture/serve.ts';
 import { isGeneratedName, type VolumeDirectory } from './images/volume-directory.ts';
@@ -111,7 +111,9 @@ async function perform(operation: string, call: Call): Promise<JsonObject> {
         return {};
       }
       const warnings: string[] = [];
-      await channel.sendData(exportVolume(volumes, name, (text) => warnings.push(text), signal));
+      const live = query.get('live');
+      const readList = live ? readListIn(volumes.workspace(live), name) : undefined;
+      await channel.sendData(exportVolume(volumes, name, (text) => warnings.push(text), signal, readList));
       for (const warning of warnings) await channel.send({ warning });
       return { omitted: await omittedFrom(volumes, name, signal) };
     }

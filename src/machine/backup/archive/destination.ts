@@ -1,6 +1,6 @@
 // The file as the destination of a capture.
 import { formatSize, isImageName } from '../../../kube/api/helpers/sized-volumes.ts';
-import { exportVolume, inChunksOf, omittedFrom, readCaptured } from '../../../node/volumes/exports.ts';
+import { exportVolume, inChunksOf, omittedFrom, readCaptured, readListIn } from '../../../node/volumes/exports.ts';
 import type { Destination, Member, Part, Site } from '../capture/destination.ts';
 import { fileEntry } from './archive.ts';
 import type { Sections } from './sections.ts';
@@ -64,9 +64,10 @@ async function* read(site: Site, { place, title }: Member, part: Part, options: 
   const name = place.directory;
   const warn = (text: string) => void (HARMLESS.test(text) || options.warn(`${title}: ${text}`));
   const omit = (text: string) => options.omit(`part of ${title}: ${text}`);
-  if ('agent' in site) return yield* site.agent.export(name, warn, omit, site.workspace ? { [part]: site.workspace } : {});
+  if ('agent' in site)
+    return yield* site.agent.export(name, warn, omit, site.workspace ? { [part]: site.workspace } : {});
   if (part === 'captured') return yield* readCaptured(site, name);
-  yield* exportVolume(site.volumes, name, warn, site.signal);
+  yield* exportVolume(site.volumes, name, warn, site.signal, readListIn(site.workspace, name));
   const omitted = await omittedFrom(site.volumes, name, site.signal);
   if (omitted) omit(omitted);
 }

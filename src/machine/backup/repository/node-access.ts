@@ -42,7 +42,7 @@ export async function saveAt(
   const { workspace } = site;
   if (!('agent' in site)) {
     const work = { ...site, name, repository: await context.target.volume(repository) };
-    return saveVolume(work, part === 'captured' ? workspace : undefined);
+    return saveVolume(work, part);
   }
   // An agent of an earlier release requires `pods` and `pauseMs`, and syncs the volume first if it has a pod.
   const request = part === 'captured' ? { workspace } : { live: workspace, pods: [''], pauseMs: 0 };
@@ -50,7 +50,12 @@ export async function saveAt(
   const saved = answer.object('saved');
   if (!isSnapshotId(saved.string('snapshot'))) throw new Error(`node ${site.agent.node} named no snapshot`);
   return {
-    saved: { snapshot: saved.string('snapshot'), bytes: saved.number('bytes'), addedBytes: saved.number('addedBytes') },
+    saved: {
+      snapshot: saved.string('snapshot'),
+      bytes: saved.number('bytes'),
+      addedBytes: saved.number('addedBytes'),
+      holes: saved.has('holes') ? saved.number('holes') : undefined,
+    },
     hasChanged: answer.isTrue('hasChanged'),
     warning: textIn(answer, 'warning'),
   };

@@ -1,27 +1,32 @@
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { describe, expect, test, vi } from 'vitest';
 import { scratchDirectory } from '../../../../test/support/backup-fixture.ts';
-import { unmet, whyNoNamespaces } from '../../../../test/support/hosts/requirements.ts';
+import { unmet, whyNoNamespaces, whyNoProgram } from '../../../../test/support/hosts/requirements.ts';
 import { realClock as clock } from '../../../lib/async/clock.ts';
 import { VolumeDirectory } from '../images/volume-directory.ts';
+import { loadVolume } from '../restic/load.ts';
+import { runRestic } from '../restic/run.ts';
+import { saveVolume } from '../restic/save.ts';
 import { digestTree } from '../transfer/tree-digest.ts';
-import { beginCapture, finishCapture, PAUSE_EXPIRED, readCaptured } from './capture.ts';
+import { packTree, unpackTree } from '../transfer/tree-stream.ts';
+import { beginCapture, finishCapture, PAUSE_EXPIRED, readCaptured, readListIn } from './capture.ts';
 import { applyChanges } from './changes.ts';
 
 const [DATA, LOG] = ['pvc-00000000-0000-0000-0000-000000000001', 'pvc-00000000-0000-0000-0000-000000000002'];
 const request = { names: [DATA, LOG], pods: [], pauseMs: 60_000 };
 const sh = (cwd: string, script: string) => execFileSync('sh', ['-ec', script], { cwd });
 
-async function begin() {
+async function begin(more = '') {
   const volumes = new VolumeDirectory({ path: scratchDirectory(), owner: 'a' });
   for (const name of request.names) mkdirSync(volumes.pathOf(name));
   const change = (script: string) => sh(volumes.pathOf(DATA), script);
   change(`mkdir a b quiet; echo 1 >a/f; echo 2 >b/f; echo 3 >row; echo 4 >quiet/f; ln quiet/f twin; ln -s /etc link
     head -c 1000000 /dev/urandom >large; echo 5 >"$(printf 'quiet/-x \n\\377')"; mkfifo pipe; touch -d 2020-01-01 quiet row`);
+  change(more);
   const work = { volumes, clock, workspace: scratchDirectory() };
   await beginCapture(work, request.names);
   return { volumes, work, change };
@@ -50,6 +55,42 @@ describe.skipIf(unmet(whyNoNamespaces()))('a capture', () => {
     await applyChanges(base, Readable.from([changes]), target);
     expect(await digestTree(join(target, DATA))).toBe(instant);
   });
+
+  test('has a directory that was away while tar read the volume', async () => {
+    const { volumes, work, change } = await begin();
+    const [base, target] = [scratchDirectory(), scratchDirectory()];
+    change(`mv a away; mkdir ${base}/${DATA}`);
+    await unpackTree(
+      join(base, DATA),
+      packTree(volumes.pathOf(DATA), () => {}, readListIn(work.workspace, DATA)),
+    );
+    change('mv away a; touch a/new');
+    await finishCapture(work, request);
+    expect((await buffer(readCaptured(work, DATA))).length).toBeLessThan(100_000);
+    await applyChanges(base, readCaptured(work, DATA), target);
+    expect(await digestTree(join(target, DATA))).toBe(await digestTree(volumes.pathOf(DATA)));
+  });
+
+  test.skipIf(unmet(whyNoProgram('restic')))(
+    'has it with restic too, and keeps holes',
+    { timeout: 120_000 },
+    async () => {
+      const { volumes, work, change } = await begin('truncate -s 20M holes; echo end >>holes');
+      const repository = { password: 'x', access: { RESTIC_REPOSITORY: scratchDirectory() } };
+      const [volume, target] = [{ ...work, name: DATA, repository }, scratchDirectory()];
+      await runRestic(repository, ['init'], work);
+      change('mv a away');
+      const { saved } = await saveVolume(volume, 'live');
+      change('mv away a; touch a/new');
+      await finishCapture(work, request);
+      const { saved: changes } = await saveVolume(volume, 'captured');
+      expect(changes.bytes).toBeLessThan(100_000);
+      expect(saved.bytes).toBeLessThan(1_100_000);
+      await loadVolume(volume, { ...saved, changes: changes.snapshot, source: DATA }, target);
+      expect(await digestTree(join(target, DATA))).toBe(await digestTree(volumes.pathOf(DATA)));
+      expect(statSync(join(target, DATA, 'holes')).blocks).toBeLessThan(2048);
+    },
+  );
 
   test('is inconsistent if one volume is written while the other is copied', async () => {
     const { volumes, work, change } = await begin();

@@ -47,6 +47,10 @@ const treesOf = (work: CaptureWork, names: readonly string[]): TrackedTree[] =>
     .filter((name) => !isImageName(name))
     .map((name) => ({ ...work, name, state: join(work.workspace, `${name}.lists`) }));
 
+/** Where the reader of a directory lists its files, each as a line "./PATH". */
+export const readListIn = (workspace: string | undefined, name: string): string | undefined =>
+  workspace ? join(workspace, `${name}.lists.read`) : undefined;
+
 export async function beginCapture(work: CaptureWork, names: readonly string[]): Promise<void> {
   const { volumes, clock, signal } = work;
   // The destination reports one that is missing.

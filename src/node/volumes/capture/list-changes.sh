@@ -20,6 +20,17 @@ paths() {
   sorted -o "$2" found
 }
 
+# The destination misses unchanged files if their directory is renamed and later gets its name back.
+# STATE.read has a line "./PATH" for each file that it has read. restic cannot report a name that is not UTF-8.
+add_missed() {
+  sed "s|^\.|$name|" "$state.read" | tr '\n' '\0' | sorted -o read
+  comm -z -23 unchanged read >found
+  LC_ALL=C.UTF-8 grep -azx '.*' found >missed || [ $? = 1 ]
+  comm -z -23 unchanged missed >found
+  mv found unchanged
+  sorted -o changed changed missed
+}
+
 case $1 in
   # Files vanish while pods run. One that is not listed counts as changed.
   begin) list last 2>/dev/null || true ;;
@@ -27,12 +38,13 @@ case $1 in
   compare)
     list now
     cd "$state"
-    # Every directory counts as changed, so that the changes have the whole structure.
-    grep -azv '^d' last >files || [ $? = 1 ]
+    # All but regular files count as changed, so that the changes have the whole structure.
+    grep -az '^f' last >files || [ $? = 1 ]
     comm -z -12 files now >entries
     paths entries unchanged
     comm -z -13 files now >entries
     paths entries changed
+    [ ! -e "$state.read" ] || add_missed
     mv now last
     ;;
 esac

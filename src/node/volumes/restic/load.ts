@@ -1,13 +1,16 @@
 // Reads a volume back from a restic snapshot.
+
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isImageName } from '../../../kube/api/helpers/sized-volumes.ts';
+import { messageOf } from '../../../lib/errors/message-of.ts';
 import { isOlderThan } from '../../../lib/process/program-versions.ts';
 import { runStorageTool } from '../../../lib/process/storage-tool.ts';
 import { addChanges, takeDirectory } from '../capture/changes.ts';
 import { isGeneratedName } from '../images/volume-directory.ts';
 import { decodeImage } from '../transfer/image-stream.ts';
 import { type InstallOptions, installVolume } from '../transfer/volume-data.ts';
+import { digHoles } from './holes.ts';
 import { runRestic, streamRestic } from './run.ts';
 import { CHANGES_FILE, IMAGE_FILE, type VolumeWork } from './save.ts';
 
@@ -18,6 +21,7 @@ export interface LoadRequest {
   /** The name that the volume had in the backup. */
   readonly source: string;
   readonly bytes: number;
+  readonly holes?: number;
 }
 
 export const isSnapshotId = (text: string): boolean => /^[0-9a-f]{8,64}$/.test(text);
@@ -33,7 +37,7 @@ function checkRequest({ snapshot, changes = snapshot, source }: LoadRequest, nam
 /** Fills `scratch`/NAME, and syncs it. */
 export async function loadVolume(work: VolumeWork, request: LoadRequest, scratch: string): Promise<void> {
   const { volumes, name, repository, clock, signal } = work;
-  const { snapshot, changes, source, bytes } = request;
+  const { snapshot, changes, source, bytes, holes = 0 } = request;
   checkRequest(request, name);
   const dir = join(scratch, name);
   if (isImageName(name)) {
@@ -41,18 +45,27 @@ export async function loadVolume(work: VolumeWork, request: LoadRequest, scratch
     await decodeImage(volumes, name, dir, streamRestic(repository, dumpArguments(snapshot, IMAGE_FILE), work));
     return;
   }
+  const isSparse = !isOlderThan(await runStorageTool('restic', ['version']), '0.15');
   await volumes.requireRoom(bytes);
+  if (!isSparse && holes > 0)
+    await volumes.requireRoom(bytes + holes).catch((error: unknown) => {
+      throw new Error(`${messageOf(error)}. restic 0.15 or later needs no room for the holes of sparse files`);
+    });
   const target = join(scratch, 'restic');
   await mkdir(target, 0o700);
-  const sparse = isOlderThan(await runStorageTool('restic', ['version']), '0.15') ? [] : ['--sparse'];
-  const args = ['restore', '--no-lock', '--quiet', ...sparse, `--target=${target}`, snapshot];
+  const args = ['restore', '--no-lock', '--quiet', ...(isSparse ? ['--sparse'] : []), `--target=${target}`, snapshot];
   await runRestic(repository, args, { clock, signal, confined: target, cacheDir: join(scratch, 'cache') });
+  if (!isSparse && holes > 0) await digHoles(target, signal);
   await takeDirectory(join(target, source), dir);
   if (changes) await loadChanges(work, { ...request, changes }, scratch);
 }
 
 /** Brings `scratch`/NAME, which has `request.snapshot`, to the instant of the capture. */
-export async function loadChanges(work: VolumeWork, request: Required<LoadRequest>, scratch: string): Promise<void> {
+export async function loadChanges(
+  work: VolumeWork,
+  request: LoadRequest & { readonly changes: string },
+  scratch: string,
+): Promise<void> {
   const { volumes, name, repository } = work;
   checkRequest(request, name);
   const changes = streamRestic(repository, dumpArguments(request.changes, CHANGES_FILE), work);

@@ -64,8 +64,19 @@ function start({ password, access }: Repository, args: readonly string[], { cwd,
     ...(!isRelayed && access.RESTIC_CACERT ? [`--cacert=${access.RESTIC_CACERT}`] : []),
     ...args,
   ]);
-  const storage = isRelayed ? { RESTIC_REPOSITORY: 'rclone:relay' } : { ...proxyEnv(), ...access };
-  const env = { ...systemEnv(), TMPDIR: process.env.TMPDIR, ...storage, RESTIC_PASSWORD: password };
+  // A new machine has no stored CAs yet. Go reads the system's directories besides this file.
+  const extraCas = process.env.NODE_EXTRA_CA_CERTS;
+  const storage = isRelayed
+    ? { RESTIC_REPOSITORY: 'rclone:relay' }
+    : { ...proxyEnv({ SSL_CERT_FILE: extraCas, ...process.env }), ...access };
+  // Progress reports would hide a stall.
+  const env = {
+    ...systemEnv(),
+    TMPDIR: process.env.TMPDIR,
+    RESTIC_PROGRESS_FPS: '0.000001',
+    ...storage,
+    RESTIC_PASSWORD: password,
+  };
   // Its own session, so that it cannot take the terminal, and Ctrl-C reaches it only through `signal`.
   const stdio = ['pipe', 'pipe', 'pipe', isRelayed ? 'pipe' : 'ignore'] as const;
   const child = spawn(program, rest, { cwd: cwd ?? '/', env, detached: true, stdio: [...stdio] });

@@ -1,5 +1,6 @@
 // Saves a volume, or any stream, as a restic snapshot.
-import { lstat, writeFile } from 'node:fs/promises';
+
+import { appendFile, lstat, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { isImageName } from '../../../kube/api/helpers/sized-volumes.ts';
 import type { Clock } from '../../../lib/async/clock.ts';
@@ -8,12 +9,13 @@ import { mountsBelow } from '../../../lib/fs/mount-table.ts';
 import { Fields } from '../../../lib/json-fields.ts';
 import { jsonParse } from '../../../lib/json-parse.ts';
 import { runStorageTool } from '../../../lib/process/storage-tool.ts';
-import { readCaptured } from '../capture/capture.ts';
+import { readCaptured, readListIn } from '../capture/capture.ts';
 import { TIMESTAMP_TICK_MS } from '../images/consistent-read.ts';
 import { requireImage, SLOW_TOOL } from '../images/image.ts';
 import type { VolumeDirectory } from '../images/volume-directory.ts';
 import { encodeImage } from '../transfer/image-stream.ts';
-import { type Repository, type ResticOptions, runRestic } from './run.ts';
+import { holesIn } from './holes.ts';
+import { type Repository, type ResticOptions, runRestic, streamRestic } from './run.ts';
 
 /** The name of an image's stream in its snapshot. */
 export const IMAGE_FILE = 'image';
@@ -21,12 +23,13 @@ export const CHANGES_FILE = 'changes.tar';
 /** Of the paths that restic could not read. With more, the volume is not saved. */
 const MAX_UNREAD_BYTES = 16 * 2 ** 20;
 /** restic finds the previous snapshot by host and path, and a volume may move. */
-const BACKUP = ['backup', '--json', '--quiet', '--host=skiff'];
+const BACKUP = ['backup', '--json', '--host=skiff'];
 
 export interface Saved {
   readonly snapshot: string;
-  /** The size of the data. */
+  /** The size of the data, without the `holes` of sparse files. */
   readonly bytes: number;
+  readonly holes?: number;
   /** What the repository did not have yet, before compression. */
   readonly addedBytes: number;
 }
@@ -57,18 +60,23 @@ export async function saveStream(
   { file, tags = [] }: { readonly file: string; readonly tags?: readonly string[] },
   options: ResticOptions & Required<Pick<ResticOptions, 'input'>>,
 ): Promise<Saved> {
-  const args = [...BACKUP, '--stdin', `--stdin-filename=${file}`, ...tags.map((tag) => `--tag=${tag}`)];
+  const args = [...BACKUP, '--quiet', '--stdin', `--stdin-filename=${file}`, ...tags.map((tag) => `--tag=${tag}`)];
   return summaryIn(await runRestic(repository, args, options));
 }
 
 /** Saves the volume as it is now, or what a capture has left of it in `workspace`. */
-export async function saveVolume(work: VolumeWork, workspace?: string): Promise<SaveResult> {
-  const { volumes, name, repository, clock, signal } = work;
+export async function saveVolume(
+  work: VolumeWork & { readonly workspace?: string },
+  part: 'live' | 'captured',
+): Promise<SaveResult> {
+  const { volumes, name, repository, clock, signal, workspace = '' } = work;
   if (!volumes.has(name)) throw new Error(`${volumes.pathOf(name)} does not exist`);
-  if (!workspace && !isImageName(name)) return volumes.withScratch((scratch) => saveTree(work, scratch));
-  const input = workspace
-    ? readCaptured({ ...work, workspace }, name)
-    : encodeImage(volumes, await requireImage(volumes, name), signal);
+  if (part === 'live' && !isImageName(name))
+    return volumes.withScratch((scratch) => saveTree(work, scratch, readListIn(workspace, name)));
+  const input =
+    part === 'captured'
+      ? readCaptured({ ...work, workspace }, name)
+      : encodeImage(volumes, await requireImage(volumes, name), signal);
   const file = isImageName(name) ? IMAGE_FILE : CHANGES_FILE;
   return { saved: await saveStream(repository, { file }, { clock, signal, input }), hasChanged: false };
 }
@@ -76,6 +84,7 @@ export async function saveVolume(work: VolumeWork, workspace?: string): Promise<
 async function saveTree(
   { volumes, name, repository, clock, signal }: VolumeWork,
   scratch: string,
+  readList: string | undefined,
 ): Promise<SaveResult> {
   const [dir, marker] = [volumes.pathOf(name), join(scratch, 'started')];
   await writeFile(marker, '');
@@ -93,7 +102,8 @@ async function saveTree(
     failure = message;
   };
   const options = { clock, signal, cwd: volumes.path, cacheDir, confined: dir, onMessage, onIncomplete };
-  const saved = summaryIn(await runRestic(repository, [...BACKUP, name], options));
+  const saved = summaryIn(await listFiles(streamRestic(repository, [...BACKUP, '-vv', name], options), name, readList));
+  const holes = Math.min(await holesIn(dir, signal), saved.bytes);
   const find = [dir, '-xdev', '-ignore_readdir_race', '-cnewer', marker, '-print', '-quit'];
   const hasChanged = (await runStorageTool('find', find, { ...SLOW_TOOL, signal })) !== '';
   if (failure && (!hasChanged || unreadBytes > MAX_UNREAD_BYTES)) throw new Error(failure);
@@ -104,5 +114,25 @@ async function saveTree(
     if (stats && stats.ctimeMs <= started.mtimeMs) throw new Error(`restic cannot read ${item}`);
   }
   const mount = (await mountsBelow(dir)).find(({ point }) => point !== dir);
-  return { saved, hasChanged, warning: mount && `${mount.point} is a mount point and was skipped` };
+  return {
+    saved: { ...saved, ...(holes > 0 && { bytes: saved.bytes - holes, holes }) },
+    hasChanged,
+    warning: mount && `${mount.point} is a mount point and was skipped`,
+  };
+}
+
+/** Writes the files that restic reports to `readList`, and returns its summary. */
+async function listFiles(output: AsyncIterable<Buffer>, name: string, readList = '/dev/null'): Promise<string> {
+  let [rest, summary] = ['', ''];
+  const decoder = new TextDecoder();
+  for await (const chunk of output) {
+    const lines = (rest + decoder.decode(chunk, { stream: true })).split('\n');
+    rest = lines.pop() ?? '';
+    summary = lines.find((line) => line.includes('"message_type":"summary"')) ?? summary;
+    const items = lines.flatMap((line) => /"verbose_status".*?"item":("(?:[^"\\]|\\.)*")/.exec(line)?.[1] ?? []);
+    const paths = items.map((item) => `.${String(jsonParse(item)).slice(name.length + 1)}\n`);
+    // The capture copies a file that the list lacks.
+    await appendFile(readList, paths.join('')).catch(ignoreErrno('ENOSPC', 'EDQUOT'));
+  }
+  return summary;
 }

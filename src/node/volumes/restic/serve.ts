@@ -20,13 +20,18 @@ export async function serveRestic(
   const work = { ...call, repository: { password: request.string('password'), access } };
   const workspace = request.has('workspace') ? call.volumes.workspace(request.string('workspace')) : undefined;
   if (operation === 'backup') {
-    const { saved, ...rest } = await saveVolume(work, workspace);
+    const live = request.has('live') ? call.volumes.workspace(request.string('live')) : undefined;
+    const { saved, ...rest } = await saveVolume(
+      { ...work, workspace: workspace ?? live },
+      workspace ? 'captured' : 'live',
+    );
     return { ...rest, saved: { ...saved } };
   }
   const load = {
     snapshot: request.string('snapshot'),
     source: request.string('source'),
     bytes: request.number('bytes'),
+    holes: request.has('holes') ? request.number('holes') : 0,
   };
   if (!request.has('changes')) return { kept: await restoreVolume(work, load, { label, workspace }) };
   // A connection serves one restic, so the changes come in a second request.

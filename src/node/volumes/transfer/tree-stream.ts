@@ -23,7 +23,7 @@ function startTar(args: readonly string[]) {
   const messages: string[] = [];
   createInterface(child.stderr).on('line', (line) => {
     // The last ones, which include a fatal error.
-    if (messages.push(line.slice(0, 300)) > MAX_MESSAGES) messages.shift();
+    if (messages.push(line.slice(0, 300).replace(/\p{Cc}/gu, '?')) > MAX_MESSAGES) messages.shift();
   });
   const closed = once(child, 'close');
   closed.catch(() => {}); // awaited by the caller
@@ -32,8 +32,10 @@ function startTar(args: readonly string[]) {
 }
 
 /** A tar archive of the directory, without what `findLongPath` reports. `warn` gets what changed or else was left out. */
-export const packTree = (dir: string, warn: (text: string) => void): AsyncIterable<Buffer> =>
-  packEntries(['--sort=name', '--one-file-system', ...EXCLUDE_LONG_PATHS, '-C', dir, '.'], warn);
+export function packTree(dir: string, warn: (text: string) => void, readList?: string): AsyncIterable<Buffer> {
+  const listing = readList ? ['--verbose', '--quoting-style=literal', `--index-file=${readList}`] : [];
+  return packEntries([...listing, '--sort=name', '--one-file-system', ...EXCLUDE_LONG_PATHS, '-C', dir, '.'], warn);
+}
 
 /** The same for the entries that these arguments of tar select. */
 export async function* packEntries(selection: readonly string[], warn: (text: string) => void): AsyncIterable<Buffer> {

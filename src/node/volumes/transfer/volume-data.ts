@@ -21,11 +21,12 @@ export async function* exportVolume(
   name: string,
   warn: (text: string) => void,
   signal?: AbortSignal,
+  readList?: string,
 ): AsyncIterable<Buffer> {
   if (isImageName(name)) return yield* encodeImage(volumes, await requireImage(volumes, name), signal);
   const dir = volumes.pathOf(name);
   for (const { point } of await mountsBelow(dir)) if (point !== dir) warn(`${point} is a mount point and was skipped`);
-  yield* packTree(dir, warn);
+  yield* packTree(dir, warn, readList);
 }
 
 /** What an export lacks of the volume's files. */
