@@ -14,7 +14,6 @@ export {
   type ClusterVolume,
   clusterVolumesOf,
   listClusterVolumes,
-  podsUsing,
   podsUsingOnce,
   reread,
   titleOf,
