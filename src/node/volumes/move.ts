@@ -8,6 +8,7 @@ import {
   holdOf,
   MOVED_FROM_ANNOTATION,
   moveHold,
+  waitOf,
 } from '../../kube/api/helpers/local-volumes.ts';
 import { isNodeReady } from '../../kube/api/helpers/node-conditions.ts';
 import { volumeAnnotations } from '../../kube/api/helpers/persistent-volumes.ts';
@@ -99,7 +100,8 @@ async function redirectRestore(
     throw new Error(`${titleOf(volume)} went to node ${fresh.node} meanwhile; see "skiff volume list"`);
   await updateVolume(client, fresh, {}, target);
   await updateClaim(context, volume, to);
-  progress.say(`The server will restore ${titleOf(volume)} to node ${to}.`);
+  const actor = waitOf(fresh.object)?.includes('--missing') ? '"skiff restore --missing"' : 'The server';
+  progress.say(`${actor} will restore ${titleOf(volume)} to node ${to}.`);
   // A node that is down cannot be asked whether it shares the directory.
   progress.say(
     `Node ${volume.node} may keep an old copy in volumes/${volume.directory}. If it shares its volumes directory with ${to}, that path is the restored data instead: do not delete it.`,

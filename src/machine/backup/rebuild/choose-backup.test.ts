@@ -1,17 +1,22 @@
 import { expect, test } from 'vitest';
 import { bestFirst } from './choose-backup.ts';
 
-const backup = (day: number, restore?: string, gaps = 0) => ({
-  ...{ cluster: 'c', archive: '', objects: '', volumes: [], leftOut: [] },
-  ...{ startedAt: `2026-01-0${day}T00:00:00Z`, restore, gaps },
+const volume = { directory: 'a', claim: '', node: '', isLocal: true, snapshot: '', takenAt: '', bytes: 0 };
+const torn = { volumes: [{ ...volume, isConsistent: false }] };
+const [copy, second] = [{ restore: 'copy' }, { restore: 'second' }];
+const on = (day: number, more = {}) => ({
+  ...{ cluster: 'c', archive: '', objects: '', gaps: 0, volumes: [{ ...volume, isConsistent: true }], leftOut: [] },
+  ...{ startedAt: `2026-01-0${day}T00:00:00Z`, ...more },
 });
 
 test.each([
-  ['a good backup to a newer one with gaps', [backup(9, undefined, 1), backup(8), backup(7)], 1],
-  ['one with gaps to a much older good one', [backup(9, undefined, 1), backup(1)], 0],
-  ["the original's to a drill's", [backup(9, 'drill'), backup(8, undefined, 1)], 1],
-  ["a successor's to its drill's and the lost original's", [backup(9, 'drill'), backup(8, 'next'), backup(1)], 1],
-  ["this data directory's to the original's", [backup(9), backup(8, 'own')], 1],
+  ['a consistent backup to a newer one', [on(9, torn), on(8), on(7)], 1],
+  ['an inconsistent one to a much older one', [on(9, torn), on(1)], 0],
+  ['an inconsistent one to one without that volume', [on(9, torn), on(8, { volumes: [] })], 0],
+  ['one with a gap to an older one', [on(9, { gaps: 1 }), on(8)], 0],
+  ["the original's to those of a copy that ran beside it", [on(9, copy), on(8), on(7, copy)], 1],
+  ["a successor's to the lost original's", [on(9, copy), on(8)], 0],
+  ["a successor's to its own drill's", [on(9, second), on(8, copy), on(7, second), on(6, copy), on(5)], 1],
 ])('prefers %s', (_, backups, best) => {
-  expect(bestFirst(backups, 'own')[0]).toBe(backups[best]);
+  expect(bestFirst(backups)[0]).toBe(backups[best]);
 });

@@ -1,18 +1,22 @@
 // Which backup restores a whole cluster if the user names none. No I/O.
-import { isGood } from '../model/backup.ts';
 import type { Contents } from '../repository/catalog.ts';
 
-/** A much older backup is the greater loss, and a restored cluster that is alone for this long is no drill. */
+/** A much older backup is the greater loss, whatever is wrong with the newest. */
 const MAX_SETBACK_MS = 3 * 86_400_000;
 
-/**
- * Sorts backups that come newest first, so that the original's precede a drill's, and good ones precede worse ones.
- * `ownRestore` is the last restore of the data directory, whose cluster is the one to bring back.
- */
-export function bestFirst<T extends Contents>(backups: readonly T[], ownRestore: string | undefined): T[] {
+/** Sorts backups that come newest first. A gap does not count, since the backup then has that volume's last copy. */
+export function bestFirst<T extends Contents>(backups: readonly T[]): T[] {
   const since = Date.parse(backups[0]?.startedAt ?? '') - MAX_SETBACK_MS;
   const recent = backups.filter(({ startedAt }) => Date.parse(startedAt) >= since);
-  const writers = [...(ownRestore ? [ownRestore] : []), undefined, ...backups.map(({ restore }) => restore).reverse()];
-  const rank = (backup: T) => 2 * writers.indexOf(backup.restore) + Number(!isGood(backup));
-  return [...new Set([...recent.sort((a, b) => rank(a) - rank(b)), ...backups])];
+  // By writer, the position of its first backup. The retention may have deleted the original's.
+  const firsts = new Map(backups.map(({ restore }, i) => [restore, restore ? i : backups.length]));
+  const firstOf = ({ restore }: T) => firsts.get(restore) ?? 0;
+  // An earlier cluster went on beside it, which it does not after a real loss.
+  const isDrill = (backup: T) => backups.slice(0, firstOf(backup)).some((one) => firstOf(one) > firstOf(backup));
+  const own = recent.filter((one) => !isDrill(one));
+  const torn = own[0]?.volumes.filter(({ isConsistent }) => !isConsistent) ?? [];
+  const cures = ({ volumes }: T) =>
+    volumes.every(({ isConsistent }) => isConsistent) &&
+    torn.every(({ directory }) => volumes.some((one) => one.directory === directory));
+  return [...new Set([...own.filter(cures), ...own, ...backups])];
 }

@@ -11,7 +11,6 @@ import { type CommandContext, listCatalogs, storedFlags } from '../repository/co
 import { withArchive } from '../repository/read-backup.ts';
 import { backupOf } from '../repository/source.ts';
 import { bestFirst } from './choose-backup.ts';
-import { lastRebuild } from './last-restore.ts';
 import { replaceCluster, type TargetOptions } from './replace-cluster.ts';
 import { planVolumes } from './restore-volumes.ts';
 
@@ -27,19 +26,24 @@ export async function rebuild(context: CommandContext, options: RebuildOptions):
       `${paths.dataDir} has a cluster. Pass --overwrite to replace all of it; what is replaced is kept.`,
     );
   const all = chooseBackups(await listCatalogs(context), options.backup);
-  const ranked = bestFirst(all, lastRebuild(paths)?.id);
+  const ranked = bestFirst(all);
   const opened = await openFirstReadable(context, ranked);
   await using reader = opened.reader;
   const [backup, [newest]] = [backupOf(context, opened.catalog), all];
   progress.say(`Using the backup ${backup.name} from ${describeAge(backup.startedAt, clock.now())}.`);
   if (ranked.indexOf(newest) > ranked.indexOf(opened.catalog)) {
     const why = isWrittenBy(newest, opened.catalog)
-      ? 'it is incomplete or inconsistent'
-      : 'another copy of the cluster took it, which may be a drill';
+      ? 'some of its volumes are inconsistent'
+      : 'another copy of the cluster took it, as in a drill';
     progress.say(
       `Warning: the newest backup is from ${newest.startedAt}, but ${why}. To use it, add --backup ${shortId(newest.id)}.`,
     );
   }
+  const other = opened.catalog.restore && all.find((one) => !isWrittenBy(one, opened.catalog));
+  if (other && other !== newest)
+    progress.say(
+      `A restored cluster took it. If that was a drill, the last backup of another one is ${shortId(other.id)}, from ${other.startedAt}.`,
+    );
   const contents = await progress.step('Verify the backup', () => reader.verify());
   progress.say(describeContents(contents, backup.volumes.length));
   // They are no reason to give up a damaged backup.

@@ -1,4 +1,5 @@
 import { execFileSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { expect, test } from 'vitest';
@@ -69,6 +70,20 @@ test('a volume that cannot be sent to its node fails the restore, which changes 
   const [file, before] = [await one.backup({ volumes: true }), two.files()];
   await expect(two.restore(file)).rejects.toThrow('The volume mine cannot be sent to node one');
   expect(two.files()).toEqual(before);
+});
+
+test('a damaged volume is held and keeps its data, and the rest is restored', async () => {
+  const one = await server('one');
+  const [damaged, intact] = [one.path(`volumes/${VOLUME}/file`), one.path('volumes/other/file')];
+  write(damaged, randomBytes(2 ** 19).toString('hex'));
+  write(intact, 'good');
+  const file = await one.backup({ volumes: true });
+  writeFileSync(file, readFileSync(file).fill(7, 2 ** 18, 2 ** 18 + 16));
+  for (const path of [damaged, intact]) write(path, 'newer');
+  await expect(one.restore(file, { verifyOnly: true })).rejects.toThrow(`the copy of ${VOLUME} is damaged`);
+  await expect(one.restore(file)).rejects.toThrow(`everything was restored but ${VOLUME}`);
+  expect([damaged, intact].map((path) => readFileSync(path, 'utf8'))).toEqual(['newer', 'good']);
+  expect((await one.values())[KEY]).toMatch(new RegExp(`${HOLD_FOR_RESTORE}.*restore --missing`));
 });
 
 const stored = (node?: string, hasUnreadable = false): StoredVolumes => ({

@@ -112,7 +112,7 @@ function describeCopy(volume: Placed, { startedAt }: Backup, isWanted: boolean):
   if (volume.place === 'stray')
     return `Warning: no PersistentVolume uses ${copy} that the backup's machine had; ${isWanted ? 'it is unpacked here' : 'this machine keeps its own'}.`;
   if (!volume.isConsistent) return `Warning: ${copy} may be inconsistent: it is not of one instant.`;
-  // A file's volumes have whole seconds.
+  // Either time may be rounded to seconds.
   const isOlder = volume.claim && Date.parse(volume.takenAt) < Date.parse(startedAt) - 1000;
   return isOlder ? `Warning: ${copy} is from ${volume.takenAt}, before this backup.` : undefined;
 }

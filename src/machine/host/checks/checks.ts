@@ -95,7 +95,10 @@ export function formatStatus({ checks }: { readonly checks: readonly CheckResult
   return checks
     .flatMap((check) => {
       const [mark, remedy] = check.healthy ? [check.warning ? '!' : '✓', check.warning] : ['✗', check.remedy];
-      return [line(mark, check.name, check.message), ...(remedy ? [line(' ', '', remedy)] : [])];
+      return [
+        line(mark, check.name, check.message),
+        ...(remedy ? remedy.split('\n').map((text) => line(' ', '', text)) : []),
+      ];
     })
     .join('\n');
 }
