@@ -47,7 +47,10 @@ export async function describeVolumes(client: Client, access?: NodeAccess) {
     // A user who may list volumes need not be allowed to list pods.
     const pods = state === HOLD_FOR_RESTORE ? await podsUsing(volume).then(describeWait, messageOf) : undefined;
     const wait =
-      waitOf(object) ?? pods ?? (loss && 'if its data is lost, "skiff restore --missing" brings it back from a backup');
+      waitOf(object) ??
+      pods ??
+      (loss &&
+        'if its data is lost, "skiff restore --missing --dry-run" on a server shows what a backup can bring back');
     described.push({ name, kind, owner: owner ? `${owner.namespace}/${owner.name}` : '', node, size, state, wait });
   }
   return described;

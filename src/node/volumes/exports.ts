@@ -48,6 +48,7 @@ export { watchForStall } from './restic/stall.ts';
 export { describeWait, stopPods, waitingFor } from './stop-pods.ts';
 export { inChunksOf } from './transfer/byte-reader.ts';
 export { decodeImage } from './transfer/image-stream.ts';
+export { hasNoFiles } from './transfer/inspect.ts';
 export { type NodeAccess, NodeVolumes, type Workspace } from './transfer/node-volumes.ts';
 export { CREATE_TAR, packTree, unpackTree } from './transfer/tree-stream.ts';
 export { exportVolume, omittedFrom, rollbackLabel, userOf } from './transfer/volume-data.ts';

@@ -62,6 +62,8 @@ export interface RestoreRequest {
   readonly review?: (objects: readonly JsonObject[], claims: readonly ClaimName[]) => Promise<void>;
   /** Called once the plan is accepted, before the first change. */
   readonly beforeChanges?: () => Promise<void>;
+  /** With the flags that select this cluster. An import, which may run elsewhere, has none. */
+  readonly undoCommand?: string;
   readonly say: (text: string) => void;
   readonly clock: Clock;
   readonly signal: AbortSignal;

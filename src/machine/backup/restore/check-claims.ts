@@ -92,7 +92,7 @@ function checkUsers(
     if (isNodeReady(node)) continue;
     if (others.some(({ action }) => action === 'fill'))
       obstacles.push(
-        `${used}, which may still run on node ${nodeName} and pass its data to restored replicas. Make that node Ready, or switch its machine off and run "kubectl delete node ${nodeName}"`,
+        `${used}, which may still run on node ${nodeName} and pass its data to restored replicas. Make that node Ready, or switch its machine off and restore its volumes with --missing, which says how to remove it`,
       );
     else
       notes.push(

@@ -8,11 +8,20 @@ import {
 } from '../../../kube/api/core/v1.gen.ts';
 import { DATA_MISSING_ANNOTATION, HOLD_FOR_RESTORE, holdOf } from '../../../kube/api/helpers/local-volumes.ts';
 import { ignoreErrno } from '../../../lib/errors/errno.ts';
-import { type ClusterVolume, isGeneratedName, listClusterVolumes, PENDING_DIR } from '../../../node/volumes/exports.ts';
+import {
+  type ClusterVolume,
+  hasNoFiles,
+  isGeneratedName,
+  listClusterVolumes,
+  PENDING_DIR,
+} from '../../../node/volumes/exports.ts';
 import { commandFor, shellQuote } from '../../data-dir/invocation.ts';
 import type { Backup, StoredVolume } from '../model/backup.ts';
-import type { RunningCluster } from '../model/context.ts';
+import { type RunningCluster, withOwnVolumes } from '../model/context.ts';
 import { inspect, RESTORED_FROM } from './plan-claims.ts';
+
+/** Enough for the tar headers of 40,000 directories. */
+const MAX_EMPTY_BYTES = 64 * 2 ** 20;
 
 /** A claim with its volume, or one of them without the other. */
 export interface Holder {
@@ -50,6 +59,17 @@ export function copyIn({ volumes }: Backup, { key, claim, volume }: Holder): Sto
   }
   const isRestored = volume.object.metadata.annotations?.[RESTORED_FROM]?.startsWith(`${key} `);
   return volumes.find(({ directory }) => directory === volume.directory) ?? (isRestored ? named : undefined);
+}
+
+/** A copy's size may include its directories, so a small one is unpacked to see. */
+export async function hasFiles({ paths }: RunningCluster, copy: StoredVolume | undefined): Promise<boolean> {
+  if (!copy?.bytes || copy.bytes > MAX_EMPTY_BYTES) return !!copy?.bytes;
+  return withOwnVolumes(paths.localVolumes, (volumes) =>
+    volumes.withScratch(async (scratch) => {
+      await copy.load(volumes, scratch);
+      return !(await hasNoFiles(join(scratch, copy.directory)));
+    }),
+  ).catch(async (error: unknown) => (await copy.isDamaged()) || Promise.reject(error));
 }
 
 /** `isLost`: whether its node is. Rejects if the state is not known. */

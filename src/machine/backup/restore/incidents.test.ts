@@ -110,7 +110,7 @@ async function setUp() {
           isLocal: true,
           isConsistent: true,
         },
-        load: () => expect.unreachable(),
+        load: async (_, scratch) => fill(join(scratch, directory), name),
         send: async (_, to) => void fill(join(disk.workspace(to.workspace ?? ''), to.directory), name),
         isDamaged: async () => false,
         ...(index === 1 && wal),
@@ -203,7 +203,7 @@ test('an agent that restarts before the switch changes nothing', async () => {
 test('an interrupted restore is undone', async () => {
   const { restore, undo, state, running, until } = await setUp();
   failSecond('switchTo');
-  await expect(restore()).rejects.toThrow('skiff restore --undo');
+  await expect(restore()).rejects.toThrow('restore --undo --data-dir');
   await undo();
   expect(await state()).toBe('new new new');
   await until(running).toHaveLength(1);
@@ -238,9 +238,9 @@ test('a replica that was added since the backup stops before the switch', async 
   await until(running).toHaveLength(1);
 });
 
-test('skips a newer backup with an inconsistent copy, and warns about a claim without its partner', async () => {
+test('skips newer backups that are inconsistent or unreadable, and warns about a claim without its partner', async () => {
   const { restore, backUp, old, said, cluster, namespace, state } = await setUp();
-  await restore([await backUp('torn', { isConsistent: false }), old]);
+  await restore([await backUp('torn', { isConsistent: false }), { ...old, objects: () => expect.unreachable() }, old]);
   expect([said[0], await state()]).toEqual([expect.stringContaining('torn has an inconsistent copy'), 'old old old']);
   await restorePart(cluster, [old], { namespace, claim: 'data-db-0' }, { overwrite: true, dryRun: true });
   expect(said.join()).toContain('wal-db-0, whose data is of another time');
@@ -259,8 +259,13 @@ test('--missing restores all volumes of a stopped pod, from an older backup if t
 });
 
 test('--missing asks before an empty directory costs a Ready pod its other data', async () => {
-  const { missing, old, dirs, state } = await setUp();
+  const { missing, old, dirs, state, said } = await setUp();
   rmSync(join((await dirs())[1] ?? '', 'state'));
+  const empty = old.volumes.map(
+    (copy): StoredVolume => ({ ...copy, load: async (_, scratch) => mkdirSync(join(scratch, copy.directory)) }),
+  );
+  await missing([{ ...old, volumes: empty }]);
+  expect(said).toEqual(['No volume lacks its data.']);
   await expect(missing()).rejects.toThrow('is empty, but its pod is Ready');
   await missing([old], { overwrite: true });
   expect(await state()).toBe('new old old');

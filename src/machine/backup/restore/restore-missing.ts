@@ -20,7 +20,7 @@ import { type Backup, describeAge, type StoredVolume } from '../model/backup.ts'
 import type { RunningCluster } from '../model/context.ts';
 import { DamageError, type VolumeSource } from '../model/request.ts';
 import { asApiObject, copyOf, isOfType } from '../objects/objects.ts';
-import { copyIn, type Holder, listHolders, stateOf } from './find-missing.ts';
+import { copyIn, type Holder, hasFiles, listHolders, stateOf } from './find-missing.ts';
 import { type Journal, withJournal } from './journal.ts';
 import { describeLeftOut } from './left-out.ts';
 import { isNodeLost } from './lost-node.ts';
@@ -89,17 +89,16 @@ async function findLost(run: Run, holders: readonly Holder[]): Promise<States> {
   const states: States = new Map();
   for (const holder of holders) {
     const { volume, key } = holder;
-    const unknown = (error: unknown) => void run.failures.add(messageOf(error));
-    const state = volume
-      ? await run
-          .isLost(volume.node)
-          .then((isLost) => stateOf(run, volume, isLost))
-          .catch(unknown)
-      : 'lost';
-    if (state === 'empty' && !copiesOf(run, holder)[0]?.bytes) {
-      const older = run.candidates.find((one) => copyIn(one, holder)?.bytes);
-      if (older) run.progress.say(`${key} is empty, as in its last backup. --backup ${older.name} has files for it.`);
-    } else if (state !== 'present') states.set(holder, state ?? 'unknown');
+    try {
+      const state = volume ? await stateOf(run, volume, await run.isLost(volume.node)) : 'lost';
+      if (state === 'empty' && !(await hasFiles(run, copiesOf(run, holder)[0]))) {
+        const older = run.candidates.slice(1).find((one) => copyIn(one, holder)?.bytes);
+        if (older) run.progress.say(`${key} is empty, as in its last backup. --backup ${older.name} has files for it.`);
+      } else if (state !== 'present') states.set(holder, state);
+    } catch (error) {
+      run.failures.add(messageOf(error));
+      states.set(holder, 'unknown');
+    }
   }
   return states;
 }

@@ -1,4 +1,5 @@
 import { persistentvolumes } from '../../../kube/api/core/v1.gen.ts';
+import { messageOf } from '../../../lib/errors/message-of.ts';
 import { type ClusterVolume, clusterVolumesOf, listClusterVolumes } from '../../../node/volumes/exports.ts';
 import { commandFor } from '../../data-dir/invocation.ts';
 import { type Backup, describeAge, isGood } from '../model/backup.ts';
@@ -50,7 +51,11 @@ export function restorePart(
 async function chooseBackup(candidates: readonly Backup[], selection: Selection, say: (text: string) => void) {
   const flaws = new Map<Backup, Flaw>();
   for (const backup of candidates.length > 1 ? candidates : []) {
-    const flaw = await flawOf(backup, selection);
+    const read = () => flawOf(backup, selection);
+    // Twice, so that one broken connection does not select older data.
+    const flaw = await read()
+      .catch(read)
+      .catch((error: unknown) => ({ text: `cannot be read: ${messageOf(error)}`, isAbsent: true }));
     if (!flaw) break;
     flaws.set(backup, flaw);
   }

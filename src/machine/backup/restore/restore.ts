@@ -62,7 +62,7 @@ export async function restoreSelection(request: RestoreRequest, journal: Journal
   }
   if (findings.conflicts.length > 0 && !request.overwrite)
     problems.push(
-      `this would replace ${someOf(findings.conflicts)}. --overwrite allows that, and keeps them for "skiff restore --undo". --to-namespace or --to-claim makes a copy instead`,
+      `this would replace ${someOf(findings.conflicts)}. --overwrite allows that, and keeps them for an undo. --to-namespace or --to-claim makes a copy instead`,
     );
   if (problems.length > 0) throw new Error(`nothing was changed: ${problems.join(';\n')}`);
   if (request.dryRun) return report;
@@ -92,7 +92,8 @@ async function carryOut(
   };
   const { at, isUndo, replaced } = journal.entry;
   const volumes = await applyPlan(request, plan, { switches: stage.switches, at }, note).catch((cause: unknown) => {
-    const back = isUndo || replaced.length === 0 ? '' : ', or go back with "skiff restore --undo"';
+    const how = request.undoCommand ? `"${request.undoCommand}"` : "the restore command's --undo on a server";
+    const back = isUndo || replaced.length === 0 ? '' : `, or go back with ${how}`;
     throw new Error(`${messageOf(cause)}\nRemove the cause, and run the command again to finish${back}`, { cause });
   });
   await journal.finish();

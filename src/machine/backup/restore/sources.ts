@@ -1,6 +1,7 @@
 // What the restores from backups and the undo share: a request, and the two kinds of data.
 import { isImageName } from '../../../kube/api/helpers/sized-volumes.ts';
 import { type ClusterVolume, type NodeAccess, NodeVolumes } from '../../../node/volumes/exports.ts';
+import { commandFor } from '../../data-dir/invocation.ts';
 import type { Backup, StoredVolume } from '../model/backup.ts';
 import type { RunningCluster } from '../model/context.ts';
 import { type ClaimData, claimKey, DamageError, type RestoreRequest, type VolumeSource } from '../model/request.ts';
@@ -9,7 +10,8 @@ export type PartOptions = Pick<RestoreRequest, 'toNamespace' | 'toClaim' | 'toNo
 
 export function requestFor(cluster: RunningCluster, options: PartOptions) {
   const { client, clock, progress, signal = new AbortController().signal } = cluster;
-  return { ...options, client, clock, signal, access: cluster, say: (text: string) => progress.say(text) };
+  const undoCommand = commandFor(cluster.paths, 'restore --undo');
+  return { ...options, undoCommand, client, clock, signal, access: cluster, say: (text: string) => progress.say(text) };
 }
 
 const layoutOf = (directory: string) => (isImageName(directory) ? 'image' : 'directory');

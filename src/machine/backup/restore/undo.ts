@@ -53,7 +53,7 @@ async function findData(cluster: RunningCluster, saved: readonly ApiObject[]): P
     const [claim, id] = [claimKey(volume.owner), volume.object.metadata.annotations?.[DATA_ID]];
     if (id === undefined) {
       cluster.progress.say(
-        `The claim ${claim} stays as it is, because its pod lacked data before the restore. If it still does, "skiff restore --missing" brings it.`,
+        `The claim ${claim} stays as it is, because its pod lacked data before the restore. If it still does, --missing brings it.`,
       );
       continue;
     }

@@ -44,14 +44,16 @@ export async function listVolumes(volumes: VolumeDirectory): Promise<string[]> {
   return names;
 }
 
+/** find fails on files that a pod deletes meanwhile. */
+export const hasNoFiles = async (dir: string): Promise<boolean> =>
+  (await runStorageTool('find', [dir, '!', '-type', 'd', '-print', '-quit']).catch(() => undefined)) === '';
+
 export async function inspectVolume(volumes: VolumeDirectory, name: string, wanted: string): Promise<VolumeDetails> {
   const dir = volumes.pathOf(name);
   const exists = await hasData(volumes, name);
-  // It fails on files that a pod deletes meanwhile.
-  const firstFile = () => runStorageTool('find', [dir, '!', '-type', 'd', '-print', '-quit']).catch(() => undefined);
   return {
     exists,
-    isEmpty: exists && (await firstFile()) === '',
+    isEmpty: exists && (await hasNoFiles(dir)),
     id: exists ? await idOf(dir) : undefined,
     found: wanted ? await findData(volumes, name, wanted) : undefined,
     room: await volumes.room(),

@@ -5,7 +5,7 @@ import type { Cause } from '../model/cause.ts';
 const ADVICE = new Map([
   [
     HOLD_FOR_RESTORE,
-    `After "skiff restore", wait: the server goes on by itself, and the PersistentVolume's events say what it waits for. A volume that it left out needs "skiff restore --missing". Only an import, or a restore of single namespaces or claims, must be run again if it was interrupted.`,
+    `After "skiff restore", wait: the server goes on by itself, and the PersistentVolume's events say what it waits for. For a volume that it left out, see "skiff restore --missing --dry-run". Only an import, or a restore of single namespaces or claims, must be run again if it was interrupted.`,
   ],
   [HOLD_FOR_REPLICAS, 'Wait: the server opens the volume once the pods with old data in its namespace have stopped.'],
   [moveHold(''), 'Wait for the move, or run its command again if it was interrupted.'],

@@ -226,7 +226,7 @@ function fromMessage(message: string, pod: Pod, template: Template, usable: read
   }
   if (/volume node affinity conflict|PersistentVolume's node affinity|no available volume zone/.test(message)) {
     const text =
-      'Let the pod run where its volume is, by dropping its own node constraints. If it has none, that node is gone or unusable: bring it back, or restore its volumes with "skiff restore --missing".';
+      'Let the pod run where its volume is, by dropping its own node constraints. If it has none, that node is gone or unusable: bring it back, or restore its volumes; see "skiff restore --missing --dry-run".';
     const isConstrained = spec.nodeSelector || spec.affinity?.nodeAffinity;
     return {
       reason: 'VolumeNodeConflict',

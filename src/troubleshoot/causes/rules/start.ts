@@ -278,7 +278,7 @@ export function setUpCause(pod: Pod, waiting: ContainerStatus | undefined, clust
   }
   if (/\/pvc-[0-9a-f-]{36}" does not exist|there is no image in /.test(message))
     return found('VolumeLost', `Node ${pod.spec.nodeName} lacks the data of a volume of the pod.`, {
-      text: 'Mount the disk that has it. If the data is lost, "skiff restore --missing" brings it back from a backup.',
+      text: 'Mount the disk that has it. If the data is lost, "skiff restore --missing --dry-run" on a server shows what a backup can bring back.',
     });
   const held = heldVolume(message);
   if (held) return found(held.reason, held.cause, held.fix);
