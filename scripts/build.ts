@@ -192,7 +192,6 @@ const children = await build({
   ...library,
   entryPoints: {
     'announce-child': 'src/node/network/announce-child.ts',
-    'directory-child': 'src/machine/backup/schedule/directory-child.ts',
     'guard-child': 'src/testing/commands/guard-child.ts',
     'loopback-relay-child': 'src/machine/host/nodes/loopback-relay-child.ts',
     'probe-pods-child': 'src/node/network/probe-pods-child.ts',

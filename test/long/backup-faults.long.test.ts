@@ -13,11 +13,15 @@ const skip = whyNoContainers() ?? whyNoKubectl() ?? whyNoProgram('restic');
 /** ext4 releases reserved and deleted blocks when it syncs, so one round may leave room. */
 const FILL = 'for round in 1 2 3; do sync -f nas; cat /dev/zero >>nas/photos || true; done';
 
+const damage = (files: string) =>
+  `for file in ${files}; do dd if=/dev/zero of=$file bs=1 seek=40 count=8 conv=notrunc status=none; done`;
+
 describe.skipIf(skip)('faults during backups', () => {
   let host: PrivateHost;
   let image: string;
   const VOLUME = '/var/lib/skiff/volumes/pvc-*';
   const digest = () => host.sh(`cat ${VOLUME}/* | sha256sum`);
+  const status = async () => (await host.attempt('skiff status')).stdout;
   const change = () => host.sh(`cd ${VOLUME}; head -c 30000000 /dev/urandom >changing`);
   const backups = async (): Promise<string[]> =>
     JSON.parse(await host.sh('skiff backups list -o json')).map(({ id }: { id: string }) => id);
@@ -31,9 +35,7 @@ describe.skipIf(skip)('faults during backups', () => {
   async function killAt(command: string, pattern: string, delay: number): Promise<void> {
     await host.sh(`skiff backups ${command} >killed.log 2>&1 & command=$!
       until pgrep -f '^/usr/bin/restic .*${pattern}' >/dev/null; do kill -0 $command; sleep 0.02; done
-      sleep ${delay}; kill -9 $command || true
-      # It would expire after half a minute.
-      kubectl delete lease -n kube-system skiff-backup --ignore-not-found`);
+      sleep ${delay}; kill -9 $command || true`);
     await eventually(() => host.sh('! pgrep -x restic'));
   }
 
@@ -146,5 +148,60 @@ describe.skipIf(skip)('faults during backups', () => {
     const { code, stdout, stderr } = await host.attempt('skiff backups verify');
     expect([code, stderr]).toEqual([1, expect.stringContaining('can be restored, but it is incomplete')]);
     expect(stdout + stderr).toContain('✓ Restore default/data');
+    expect(await status()).toContain('Not protected: default/data (last saved');
+  });
+
+  test('a full target loses what the retention does not keep, and then takes a backup', async () => {
+    await host.sh('skiff backup setup --schedule off --keep last=9');
+    for (let i = 0; i < 2; i++) await change().then(() => host.sh('skiff backup create'));
+    await change();
+    await host.sh(`skiff backup setup --keep last=1; ${FILL}`);
+    expect(await host.refusal('skiff backup create')).toMatch(/no space left/i);
+    await host.sh('skiff backup create; skiff backup verify; rm nas/photos');
+  });
+
+  test('damaged indexes hide no backup, and stop no new one', async () => {
+    await host.sh(`${damage('nas/skiff/cluster/index/* nas/skiff/volumes/*/index/*')}; skiff backup verify`);
+    await host.sh(`${damage('nas/skiff/cluster/index/* nas/skiff/volumes/*/index/*')}; skiff backup create`);
+  });
+
+  test('damage to the objects is listed, and the next backup does not inherit it', async () => {
+    await host.sh(damage('nas/skiff/cluster/data/*/*'));
+    expect(await host.refusal('skiff backup verify')).toContain('the store and the keys');
+    expect(await host.sh('skiff backup list')).toContain('objects possibly damaged');
+    expect(await host.sh('skiff backup create; skiff backup verify')).not.toContain('Warning');
+    expect(await host.sh('ls nas/skiff')).toContain('cluster.1');
+  });
+
+  test('a damaged catalogue hides only its own backup', async () => {
+    await host.sh('skiff backup setup --keep last=9; skiff backup create');
+    const [newest, ...others] = await backups();
+    await host.sh(damage(`nas/skiff/cluster/snapshots/${newest}`));
+    expect(await backups()).toEqual(others);
+    expect(await host.sh('skiff backup create; skiff backup verify')).toContain('a backup may be lost');
+  });
+
+  test('a schedule that the settings lose is reported with its volumes, until it is disabled', async () => {
+    await host.sh(`skiff backup setup --schedule @yearly
+      skiff up --backup-repository= --backup-password-file= --backup-schedule= --backup-keep=`);
+    await eventually(async () =>
+      expect(await status()).toContain('no longer have this schedule. Not protected: default/data'),
+    );
+    await host.sh('skiff backups disable');
+    expect(await status()).not.toContain('backups');
+  });
+
+  test('scheduled files have the volumes while those fit, and the last good file stays', async () => {
+    const until = (text: RegExp) => eventually(async () => expect(await status()).toMatch(text), { withinMs: 120_000 });
+    await host.sh('rm -r nas/skiff; skiff up --backup-interval 5s --backup-retention 1 --backup-dir nas/files');
+    await until(/last proven readable.*the last good backup is \d+s old$/m);
+    await host.sh('fallocate -l 380M nas/photos');
+    await until(/lacks.*Not protected: default\/data \(last saved/);
+    await host.sh('skiff up --backup-interval 0');
+    const [partial, good] = [(await backups())[0], (await backups()).at(-1)];
+    expect(await host.refusal(`skiff backup verify ${partial}`)).toContain('it is incomplete');
+    expect(await host.sh(`skiff backup verify ${good} >&2; skiff backup list ${good}`)).toContain('default/data');
+    await host.sh(`rm nas/photos; skiff backup delete ${partial}; skiff backup create; skiff backup verify`);
+    expect((await backups()).slice(1)).toEqual([good]);
   });
 });

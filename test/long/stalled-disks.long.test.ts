@@ -61,7 +61,7 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl() ?? whyNoProgram('mkfs.ext4',
     await expectProblem(cluster, 'still does not answer');
     // The killed child lingers without a command line, and no other has started.
     expect(existsSync(`/proc/${/process (\d+)/.exec((await backupCheck(cluster))?.message ?? '')?.[1]}`)).toBe(true);
-    expect(String(spawnSync('pgrep', ['-f', `directory-child.* ${dir}`]).stdout)).toBe('');
+    expect(String(spawnSync('pgrep', ['-f', `backup create --data-dir=${cluster.dataDir}`]).stdout)).toBe('');
     await cluster.kubectl('create configmap during');
     await cluster.skiffOutput('down');
     await cluster.skiffOutput('up');

@@ -64,7 +64,7 @@ export function servingOptions({ config, storage, identity, nodes }: ServerParts
     storeState: { storeBytes: storage.bytes, isStoreFull: storage.isFull },
     async prepare({ plane }) {
       const connector = nodes.connect(plane);
-      await storage.markInitialized(plane.client('kube-apiserver'));
+      await storage.markInitialized();
       return {
         connector,
         memberPods: plane.memberPods,

@@ -7,6 +7,7 @@ import {
   type BackupStatus,
   backupProblem,
   backupStatusesIn,
+  isActive,
   SERVER_GONE,
 } from '../../kube/api/contracts/backup-status.ts';
 import { leases } from '../../kube/api/coordination/v1.gen.ts';
@@ -27,8 +28,6 @@ type Statuses = ReadonlyMap<string, BackupStatus>;
 export interface BackupHealthOptions extends Pick<Runtime, 'clock' | 'log' | 'registry'> {
   readonly client: Client;
   readonly hostname: string;
-  /** Whether this server has a --backup-interval. */
-  readonly hasSchedule: boolean;
   /** Whether there may be other servers. */
   readonly shared: boolean;
 }
@@ -51,15 +50,13 @@ export function keepBackupHealth(options: BackupHealthOptions): Running {
   };
 }
 
-/** The schedule of a server that is gone is forgotten if another one remains. The last one fails instead. */
+/** A server's schedule that has ended, or whose server is gone, is forgotten if another one remains. The last one fails instead. */
 async function tidy(options: BackupHealthOptions, statuses: Statuses): Promise<number | undefined> {
-  const { client, clock, hasSchedule, shared } = options;
+  const { client, clock, shared } = options;
   const { recordBackupResult, removeBackupSchedule } = await import('../../kube/client/backup-status.ts');
   const own = archiveScheduleOf(options.hostname);
-  if (!hasSchedule && statuses.has(own)) {
-    await removeBackupSchedule(client, own);
-    return undefined;
-  }
+  const active = [...statuses].filter(([, status]) => isActive(status)).map(([name]) => name);
+  if (statuses.get(own)?.isEnded && active.length > 0) await removeBackupSchedule(client, own);
   const others = [...statuses].filter(([name]) => name.startsWith(ARCHIVE_SCHEDULE_PREFIX) && name !== own);
   if (others.length === 0) return undefined;
   const isRecent = (time = '') => shared && clock.now() - Date.parse(time) < GONE_AFTER_MS;
@@ -70,7 +67,7 @@ async function tidy(options: BackupHealthOptions, statuses: Statuses): Promise<n
   // A starting server declares its schedule before it has a Lease.
   const gone = others.filter(([name, one]) => !present.includes(name) && !isRecent(one.lastSuccess ?? one.since));
   for (const [name, { failure }] of gone) {
-    if (gone.length < statuses.size) await removeBackupSchedule(client, name);
+    if (active.some((one) => !gone.some(([other]) => other === one))) await removeBackupSchedule(client, name);
     else if (failure !== SERVER_GONE) await recordBackupResult(client, name, { failure: SERVER_GONE }, clock.now());
   }
   return shared ? RECHECK_MS : undefined;
@@ -88,9 +85,23 @@ function renderMetrics(lines: string[], statuses: Statuses, now: number): void {
     'skiff_backup_failing',
     "[ALPHA] 1 if a schedule's last attempt failed or had warnings, or its last good backup is overdue.",
   );
+  const verified = new Values(
+    'gauge',
+    'skiff_backup_last_verified_timestamp_seconds',
+    '[ALPHA] When a backup of a schedule was last proven readable; 0 before the first time.',
+  );
+  const unprotected = new Values(
+    'gauge',
+    'skiff_backup_unprotected_volumes',
+    "[ALPHA] The volumes without a good copy in a schedule's newest backup, or whose schedule has ended.",
+  );
+  const secondsOf = (time: string | undefined) => (time ? Date.parse(time) / 1000 : 0);
   for (const [schedule, status] of statuses) {
-    last.set(labelText({ schedule }), status.lastSuccess ? Date.parse(status.lastSuccess) / 1000 : 0);
-    failing.set(labelText({ schedule }), Number(backupProblem(status, now) !== undefined));
+    const labels = labelText({ schedule });
+    last.set(labels, secondsOf(status.lastSuccess));
+    failing.set(labels, Number(backupProblem(status, now) !== undefined));
+    verified.set(labels, secondsOf(status.lastVerified));
+    unprotected.set(labels, status.unprotected?.count ?? 0);
   }
-  for (const family of [last, failing]) family.render(lines);
+  for (const family of [last, failing, verified, unprotected]) family.render(lines);
 }

@@ -3,17 +3,17 @@ import { dataFile } from '../../control-plane/store/lmdb/environment.ts';
 import { LmdbStore } from '../../control-plane/store/lmdb/lmdb-store.ts';
 import { rangeSnapshot, type Snapshot } from '../../control-plane/store/snapshot.ts';
 import type { Store } from '../../control-plane/store/store.ts';
-import type { Client } from '../../kube/client/client.ts';
 import type { Clock } from '../../lib/async/clock.ts';
 import type { Logger } from '../../lib/log.ts';
 import {
   type BackupFlags,
+  checkBackupDirectory,
   checkBackupFlags,
+  checkBackupRecipients,
   finishInterruptedRestore,
   loadBackupPreMigration,
   type RepositoryFlags,
   readRepositoryConfig,
-  startScheduledBackups,
 } from '../../machine/backup/exports.ts';
 import type { ClusterPaths } from '../../machine/data-dir/paths.ts';
 import { type EtcdFlags, openEtcd, usesEtcd } from '../../machine/state-checks/open-etcd.ts';
@@ -41,12 +41,8 @@ interface Driver {
 }
 
 export interface OpenedStore extends Driver {
-  /**
-   * Call once the keys and the first objects exist. From then on their absence is damage, and scheduled backups run.
-   * They record their results through `client`.
-   */
-  markInitialized(client?: Client): Promise<void>;
-  /** Stops scheduled backups and closes the store. */
+  /** Call once the keys and the first objects exist. From then on their absence is damage. */
+  markInitialized(): Promise<void>;
   close(): Promise<void>;
 }
 
@@ -64,17 +60,14 @@ export async function openStore(flags: StoreFlags, paths: ClusterPaths, context:
     await driver.store.close();
     throw error;
   }
-  let backups: { stop(): Promise<void> } | undefined;
   return {
     ...driver,
-    async markInitialized(client) {
+    async markInitialized() {
       writeStoreRecord(paths.dataDir, flags);
-      backups = await startScheduledBackups(flags, paths, { ...context, client, snapshot: driver.snapshot });
+      await checkBackupRecipients(flags);
+      await checkBackupDirectory(flags, paths, context.clock);
     },
-    async close() {
-      await backups?.stop();
-      await driver.store.close();
-    },
+    close: () => driver.store.close(),
   };
 }
 

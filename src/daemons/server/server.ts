@@ -9,6 +9,7 @@ import type { Logger } from '../../lib/log.ts';
 import { Registry } from '../../lib/metrics.ts';
 import { localAddresses } from '../../lib/net/local-addresses.ts';
 import { formatNetworkSettings } from '../../machine/addressing/network-settings.ts';
+import { startBackupSchedules } from '../../machine/backup/exports.ts';
 import { defaultRegistryAddress } from '../../machine/data-dir/driver-host.ts';
 import { readSettings } from '../../machine/data-dir/settings.ts';
 import { Membership, type ReloadableServer, reloadWhenInvalidated } from '../../machine/ha/servers/exports.ts';
@@ -26,7 +27,6 @@ import { apiServerOptions, type ServerParts, servingOptions } from './api-server
 import { type AssemblyOptions, type RunningApiServer, startControlPlane } from './assemble.ts';
 import { keepBackupHealth } from './backup-health.ts';
 import { watchBackupHooks } from './backup-hooks.ts';
-import { startBackupSchedule } from './backup-schedule.ts';
 import { startSettingsFollower } from './cluster-settings.ts';
 import { readServerConfig, type ServerConfig, type ServerOptions } from './config.ts';
 import type { ControlPlane } from './control-plane.ts';
@@ -130,7 +130,7 @@ async function startOnce(config: ServerConfig, runtime: Runtime, ownsProcess: bo
     guards: ownsProcess ? processGuards(config, runtime) : [],
     components: (running) => componentConfig(parts, running, membership),
   });
-  const backups = { hostname: hostname(), hasSchedule: Boolean(flags.backupInterval), shared: storage.shared };
+  const backups = { hostname: hostname(), shared: storage.shared };
   manager.add(
     'backup-health',
     keepBackupHealth({ ...runtime, ...backups, client: api.plane.client('kube-apiserver') }),
@@ -138,7 +138,13 @@ async function startOnce(config: ServerConfig, runtime: Runtime, ownsProcess: bo
   await startSettingsFollower(parts, api.plane.client('kube-apiserver'), runtime);
   manager.add('backup hooks', watchBackupHooks(api.plane.client('kube-apiserver'), paths.adminKubeconfig, runtime));
   await deliverRestoredVolumes(paths, storage.store, api.plane.client('kube-apiserver'), runtime);
-  if (ownsProcess) startBackupSchedule(config, api.plane.client('kube-apiserver'), runtime);
+  if (ownsProcess) {
+    const context = { paths, clock, log: log.child({ component: 'backups' }), snapshot: storage.snapshot };
+    manager.add(
+      'backup schedule',
+      startBackupSchedules(flags, { ...context, client: api.plane.client('kube-apiserver') }),
+    );
+  }
   if (flags.simulatedNodes) {
     const { startOwnNodes } = await import('./simulated-nodes.ts');
     const cluster = { client: api.plane.client('kubelet'), informers: api.informers, minor: storage.features.minor };

@@ -5,6 +5,7 @@ import {
   backupStatusesIn,
   describeLastBackup,
   describeTarget,
+  isActive,
   type Verification,
 } from '../api/contracts/backup-status.ts';
 import { type ConfigMap, configmaps, events } from '../api/core/v1.gen.ts';
@@ -15,8 +16,10 @@ import { truncateNote } from './event-series.ts';
 import { retryOnConflict } from './retry.ts';
 
 const { namespace, name: MAP_NAME } = BACKUP_STATUS;
-/** With texts of at most 1 KiB, a record stays under 13 KiB. */
+/** With texts of at most 1 KiB, the failure and the warnings stay under 13 KiB. */
 const MAX_WARNINGS = 10;
+/** The next backup leaves a damaged repository, so only the latest names matter. */
+const MAX_DAMAGED = 1000;
 const RACES = { attempts: 20, retryIf: isWriteRace };
 
 export interface BackupSchedule extends Pick<BackupStatus, 'target' | 'maxAgeSeconds'> {
@@ -27,6 +30,9 @@ export interface BackupSchedule extends Pick<BackupStatus, 'target' | 'maxAgeSec
 export interface BackupResult {
   readonly failure?: string;
   readonly warnings?: readonly string[];
+  readonly isManual?: boolean;
+  /** The fields that change. Its `damaged` is added to the record's. */
+  readonly verification?: Verification;
 }
 
 const readMap = (client: Client) => client.resource(configmaps).get(namespace, MAP_NAME).catch(unlessNotFound);
@@ -40,43 +46,61 @@ export async function declareBackupSchedule(
   name: string,
   schedule: BackupSchedule,
   now: number,
-): Promise<void> {
+): Promise<BackupStatus | undefined> {
   const target = truncateNote(schedule.target);
-  await change(client, name, (old) => {
+  const { status } = await change(client, name, (old) => {
     const kept: BackupStatus = old?.target === target ? old : { target, maxAgeSeconds: 0, since: formatTime(now) };
     const found = schedule.lastSuccess === undefined ? '' : formatTime(schedule.lastSuccess);
     const isNewer = found > (kept.lastSuccess ?? '');
     const isTurnedOff = schedule.maxAgeSeconds === 0 && kept.maxAgeSeconds > 0;
-    if (isTurnedOff) return { ...kept, maxAgeSeconds: 0, failure: undefined, warnings: undefined };
-    return { ...kept, maxAgeSeconds: schedule.maxAgeSeconds, ...(isNewer && { lastSuccess: found }) };
+    return {
+      ...kept,
+      maxAgeSeconds: schedule.maxAgeSeconds,
+      isEnded: undefined,
+      ...(isNewer && { lastSuccess: found }),
+      ...(isTurnedOff && { failure: undefined, warnings: undefined, scheduled: undefined, unprotected: undefined }),
+    };
   });
+  return status;
+}
+
+function withVerification(old: BackupStatus, found: Verification = {}): BackupStatus {
+  const damaged = [...new Set([...(old.damaged ?? []), ...(found.damaged ?? [])])].slice(-MAX_DAMAGED);
+  return { ...old, ...found, damaged: damaged.length > 0 ? damaged : undefined };
+}
+
+export function withResult(old: BackupStatus, result: BackupResult, now: number): BackupStatus {
+  const [{ failure, warnings = [] }, time] = [result, formatTime(now)];
+  const more = warnings.length - MAX_WARNINGS;
+  const shown = [...warnings.slice(0, MAX_WARNINGS).map(truncateNote), ...(more > 0 ? [`and ${more} more`] : [])];
+  // The backup that "skiff backup setup" takes stands in for the schedule's first.
+  const scheduled = old.scheduled ?? {
+    lastAttempt: old.lastAttempt ?? time,
+    lastSuccess: old.lastSuccess,
+    failure: old.failure,
+  };
+  return {
+    ...withVerification(old, result.verification),
+    scheduled: result.isManual && isActive(old) ? scheduled : undefined,
+    lastAttempt: time,
+    lastSuccess: failure === undefined ? time : old.lastSuccess,
+    failure: failure === undefined ? undefined : truncateNote(failure),
+    warnings: shown.length > 0 ? shown : undefined,
+  };
 }
 
 /** Also emits an Event. A schedule that is not declared, such as one that was just removed, gets no record. */
 export async function recordBackupResult(
   client: Client,
   name: string,
-  { failure, warnings = [] }: BackupResult,
+  result: BackupResult,
   now: number,
 ): Promise<void> {
-  const time = formatTime(now);
-  const more = warnings.length - MAX_WARNINGS;
-  const shown = [...warnings.slice(0, MAX_WARNINGS).map(truncateNote), ...(more > 0 ? [`and ${more} more`] : [])];
-  const { map, status } = await change(
-    client,
-    name,
-    (old) =>
-      old && {
-        ...old,
-        lastAttempt: time,
-        lastSuccess: failure === undefined ? time : old.lastSuccess,
-        failure: failure === undefined ? undefined : truncateNote(failure),
-        warnings: shown.length > 0 ? shown : undefined,
-      },
-  );
+  const { map, status } = await change(client, name, (old) => old && withResult(old, result, now));
   if (!map || !status) return;
+  const [{ failure, warnings }, time] = [status, formatTime(now)];
   const subject = `The backup to ${describeTarget(name, status)}`;
-  const withWarnings = shown.length > 0 ? `, with warnings: ${shown.join('; ')}` : '';
+  const withWarnings = warnings ? `, with warnings: ${warnings.join('; ')}` : '';
   const [type, reason, message] =
     failure === undefined
       ? ['Normal', 'BackupSucceeded', `${subject} succeeded${withWarnings}`]
@@ -85,13 +109,16 @@ export async function recordBackupResult(
   await countEvent(client, map, name, { type, reason, message: truncateNote(message) }, time).catch(() => undefined);
 }
 
-/** `edit` returns the fields that change. */
-export async function recordVerification(
+export async function recordVerification(client: Client, name: string, found: Verification): Promise<void> {
+  await change(client, name, (old) => old && withVerification(old, found));
+}
+
+export async function endBackupSchedule(
   client: Client,
   name: string,
-  edit: (old: Verification) => Verification,
+  unprotected: Verification['unprotected'],
 ): Promise<void> {
-  await change(client, name, (old) => old && { ...old, ...edit(old) });
+  await change(client, name, (old) => old && { ...old, isEnded: true, unprotected });
 }
 
 export async function removeBackupSchedule(client: Client, name: string): Promise<void> {

@@ -63,7 +63,6 @@ test('no other source renames a file that it has written', () => {
     'control-plane/apiserver/audit/rotating-file.ts': 'log rotation',
     'lib/fs/replace-file.ts': 'the replacement itself',
     'lib/fs/tar-tree.ts': 'extraction',
-    'machine/backup/schedule/directory-child.ts': 'a scheduled archive, which is read back first',
     'machine/backup/archive/writer.ts': 'an archive in a directory that other hosts may share',
     'machine/backup/rebuild/restore-volumes.ts': 'a staged volume, which may be a directory',
     'machine/data-dir/log-files.ts': 'log rotation',

@@ -24,7 +24,7 @@ export { finishInterruptedRestore, rollbackDirectories, Staging } from './archiv
 export { openSpool, STDIO, spool } from './archive/stdio.ts';
 export { storedObject } from './archive/stored-volumes.ts';
 export { hasEmbeddedStore, moveIntoEtcd } from './rebuild/move-into-etcd.ts';
-export { type BackupFlags, checkBackupDirectory, checkBackupFlags, startScheduledBackups } from './schedule/flags.ts';
+export { checkBackupDirectory, checkBackupFlags, checkBackupRecipients } from './schedule/flags.ts';
 
 export const loadBackup = () => import('./archive/backup.ts');
 export const loadBackupPreMigration = () => import('./archive/pre-migration.ts');
@@ -39,7 +39,8 @@ export const loadBackupWriter = () => import('./archive/writer.ts');
 export type { Selection } from './model/request.ts';
 export { discover } from './objects/discovery.ts';
 export { type RepositoryFlags, readRepositoryConfig } from './repository/config.ts';
-export { runBackupCommand, startRepositorySchedule } from './schedule/repository-schedule.ts';
+export type { BackupFlags } from './schedule/messages.ts';
+export { startBackupSchedules } from './schedule/schedule.ts';
 export const loadBackupCommands = () => import('./commands/commands.ts');
 export const loadImport = () => import('./import/import-cluster.ts');
 export const loadImportRegistries = () => import('./import/registries/install.ts');

@@ -5,6 +5,7 @@ import { clusterPaths } from '../../../machine/data-dir/paths.ts';
 import { addFileFlags, type CreateFlags, createCommand, ifDueOption, takeBackup, writeFile } from './create.ts';
 import { clusterCommand, type Flags, refuseFlags } from './flags.ts';
 import { restoreSubcommand } from './restore.ts';
+import { withCommands } from './run.ts';
 import { removeSettings, setupCommand } from './setup.ts';
 import { deleteCommand, listCommand, prune, verifyCommand } from './stored.ts';
 
@@ -71,6 +72,7 @@ export function backupsCommand(): Command {
         async ({ dataDir }: Flags, command: Command) => {
           (await loadBackupCommands()).requireManagedServer({ paths: clusterPaths(dataDir) });
           await removeSettings(command);
+          await withCommands(dataDir, (commands, base) => commands.forgetRepository(base));
         },
       ),
     );

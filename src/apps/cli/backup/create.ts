@@ -4,7 +4,7 @@ import { repeatedOption } from '../../../kube/component-base/cli/values.ts';
 import { type BaseContext, type EncryptionFlags, loadBackup } from '../../../machine/backup/exports.ts';
 import type { EtcdFlags } from '../../../machine/state-checks/open-etcd.ts';
 import { addEtcdLocation, checkBackupFile, checkEtcdFlags, clusterCommand, type Flags, refuseFlags } from './flags.ts';
-import { interruptibly, withTarget } from './run.ts';
+import { interruptibly, withCommands } from './run.ts';
 
 export interface CreateFlags extends Flags, EtcdFlags, EncryptionFlags {
   readonly volumes?: boolean;
@@ -57,8 +57,5 @@ export async function writeFile(file: string, flags: CreateFlags): Promise<void>
   await interruptibly(flags.dataDir, write, file === '-' ? process.stderr : process.stdout);
 }
 
-export function takeBackup({ ifDue = false, ...flags }: CreateFlags): Promise<void> {
-  return withTarget(flags, (commands, context) =>
-    commands.withCluster(context, (cluster) => commands.runBackup(cluster, ifDue)),
-  );
-}
+export const takeBackup = ({ ifDue, dataDir }: CreateFlags): Promise<void> =>
+  withCommands(dataDir, (commands, base) => (ifDue ? commands.runScheduled(base) : commands.createBackup(base)));

@@ -36,8 +36,11 @@ export async function interruptibly(
   }
 }
 
+export const withCommands = (
+  dataDir: string,
+  work: (commands: Commands, base: BaseContext) => Promise<void>,
+  messages?: NodeJS.WriteStream,
+) => interruptibly(dataDir, async (base) => work(await loadBackupCommands(), base), messages);
+
 export const withTarget = (flags: Flags, work: (commands: Commands, context: Context) => Promise<void>) =>
-  interruptibly(flags.dataDir, async (base) => {
-    const commands = await loadBackupCommands();
-    await work(commands, commands.openTarget(base, repositoryFlags(flags)));
-  });
+  withCommands(flags.dataDir, (commands, base) => work(commands, commands.openTarget(base, repositoryFlags(flags))));

@@ -2,20 +2,38 @@ import { type Command, Option } from 'commander';
 import { printable } from '../../../kube/component-base/cli/printable.ts';
 import { table } from '../../../kube/component-base/cli/table.ts';
 import { outputOption } from '../../../kube/component-base/cli/values.ts';
-import { addSourceFlags, checkSource, clusterCommand, type Flags, isFileName, refuseFlags } from './flags.ts';
-import { withTarget } from './run.ts';
+import {
+  addSourceFlags,
+  checkSource,
+  clusterCommand,
+  type Flags,
+  isFileName,
+  refuseFlags,
+  repositoryFlags,
+} from './flags.ts';
+import { withCommands } from './run.ts';
+
+function choiceOf(word: string | undefined, flags: Flags & { readonly backup?: string }, command: Command) {
+  const [file, id] = isFileName(word) ? [word] : [undefined, word ?? flags.backup];
+  checkSource(command, file);
+  return { ...flags, repository: repositoryFlags(flags), file, id };
+}
 
 export const listCommand = (): Command =>
   addSourceFlags(clusterCommand('list', 'List the backups, or the volumes of one').addOption(outputOption()))
     .argument('[backup]', 'An ID or a file')
     .action((id: string | undefined, flags: Flags & { readonly output: string }, command: Command) => {
-      checkSource(command, isFileName(id) ? id : undefined);
-      return withTarget(flags, async (commands, context) => {
-        const { json, rows, notes } = await commands.listBackups(context, id);
-        console.log(
-          flags.output === 'json' ? JSON.stringify(json, null, 2) : printable([table(rows), ...notes].join('\n')),
-        );
-      });
+      const choice = choiceOf(id, flags, command);
+      return withCommands(
+        flags.dataDir,
+        async (commands, base) => {
+          const { json, rows, notes } = await commands.listBackups(base, choice);
+          console.log(
+            flags.output === 'json' ? JSON.stringify(json, null, 2) : printable([table(rows), ...notes].join('\n')),
+          );
+        },
+        process.stderr,
+      );
     });
 
 export function verifyCommand(): Command {
@@ -26,10 +44,8 @@ export function verifyCommand(): Command {
   return addSourceFlags(command).action(
     (id: string | undefined, flags: Flags & { readonly backup?: string; readonly scratchDir?: string }) => {
       if (id !== undefined) refuseFlags(command, ['backup'], 'names a second backup: give one');
-      checkSource(command, isFileName(id) ? id : undefined);
-      return withTarget(flags, (commands, context) =>
-        commands.verifyBackup(context, id ?? flags.backup, flags.scratchDir),
-      );
+      const choice = choiceOf(id, flags, command);
+      return withCommands(flags.dataDir, (commands, base) => commands.verifyBackup(base, choice, flags.scratchDir));
     },
   );
 }
@@ -41,6 +57,6 @@ export const deleteCommand = (): Command =>
 
 /** Without IDs, it applies the retention. */
 export const prune = (ids: readonly string[], flags: Flags): Promise<void> =>
-  withTarget(flags, (commands, context) =>
-    commands.withCluster(context, (cluster) => commands.pruneBackups(cluster, ids)),
+  withCommands(flags.dataDir, (commands, base) =>
+    ids.some(isFileName) ? commands.deleteFiles(base, ids) : commands.pruneBackups(base, ids),
   );

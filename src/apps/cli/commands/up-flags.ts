@@ -51,7 +51,7 @@ export function addUpFlags(command: Command): Command {
     for (const setting of offered(component)) {
       const [usage, help] = [usageOf(setting), helpOf(setting)];
       const option = setting.type.isRepeatable ? repeatedOption(usage, help) : new Option(usage, help);
-      command.addOption(option.helpGroup(setting.upHeading ?? ''));
+      command.addOption(option.helpGroup(setting.upHeading ?? '').hideHelp(setting.isUnlisted === true));
     }
     command.addOption(
       repeatedOption(

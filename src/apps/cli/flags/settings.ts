@@ -12,7 +12,7 @@ export const helpOf = ({ help, type, default: byDefault }: Setting): string =>
 
 export function optionOf(setting: Setting): Option {
   const { type, heading, initial } = setting;
-  const option = new Option(usageOf(setting), helpOf(setting));
+  const option = new Option(usageOf(setting), helpOf(setting)).hideHelp(setting.isUnlisted === true);
   const { parse, isRepeatable, isClearable, choices } = type;
   if (heading) option.helpGroup(heading);
   if (type.json === 'boolean' && parse) option.preset('true');

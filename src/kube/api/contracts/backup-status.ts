@@ -23,22 +23,31 @@ export interface Verification {
   /** When the schedule began its present round through the volumes, and the last one that it has read. */
   readonly verifyingSince?: string;
   readonly verifiedUpTo?: string;
-  /** The restic repositories in which damage was found. */
+  /** The restic repositories or files in which damage was found. */
   readonly damaged?: readonly string[];
+  /** The volumes of which the newest backup has no good copy. Only the first few are named. */
+  readonly unprotected?: { readonly count: number; readonly names: readonly string[] };
+}
+
+export interface Attempts {
+  readonly lastSuccess?: string;
+  readonly lastAttempt?: string;
+  /** Why the last attempt failed. */
+  readonly failure?: string;
 }
 
 /** Times are in RFC 3339. */
-export interface BackupStatus extends Verification {
+export interface BackupStatus extends Verification, Attempts {
   /** Where the backups go. It has no credentials. */
   readonly target: string;
   /** The last good backup is overdue at this age. 0 if the schedule is off. */
   readonly maxAgeSeconds: number;
   /** When the schedule got this target. */
   readonly since: string;
-  readonly lastSuccess?: string;
-  readonly lastAttempt?: string;
-  /** Why the last attempt failed. */
-  readonly failure?: string;
+  /** The schedule's own attempts, while the last one was manual. */
+  readonly scheduled?: Attempts;
+  /** The settings lost the schedule, although nobody turned it off. */
+  readonly isEnded?: true;
   /** What the last attempt lacks. */
   readonly warnings?: readonly string[];
 }
@@ -50,20 +59,30 @@ export function backupStatusesIn(map: ConfigMap | undefined): Map<string, Backup
   return new Map(Object.entries(map?.data ?? {}).map(([name, text]) => [name, parseStatus(text) ?? damaged]));
 }
 
+function timeIn(fields: Fields, key: string): string {
+  if (Number.isNaN(Date.parse(fields.string(key)))) throw new Error(`${key} must be a time`);
+  return fields.string(key);
+}
+
+const attemptsIn = (fields: Fields): Attempts => ({
+  ...(fields.has('lastSuccess') && { lastSuccess: timeIn(fields, 'lastSuccess') }),
+  ...(fields.has('lastAttempt') && { lastAttempt: timeIn(fields, 'lastAttempt') }),
+  ...(fields.has('failure') && { failure: fields.string('failure') }),
+});
+
 function parseStatus(text: string): BackupStatus | undefined {
   try {
     const fields = new Fields(jsonParse(text));
-    const time = (key: string) => {
-      if (Number.isNaN(Date.parse(fields.string(key)))) throw new Error(`${key} must be a time`);
-      return fields.string(key);
-    };
+    const time = (key: string) => timeIn(fields, key);
+    const unprotected = fields.has('unprotected') && fields.object('unprotected');
     return {
       target: fields.string('target'),
       maxAgeSeconds: fields.number('maxAgeSeconds'),
       since: time('since'),
-      ...(fields.has('lastSuccess') && { lastSuccess: time('lastSuccess') }),
-      ...(fields.has('lastAttempt') && { lastAttempt: time('lastAttempt') }),
-      ...(fields.has('failure') && { failure: fields.string('failure') }),
+      ...attemptsIn(fields),
+      ...(fields.has('scheduled') && { scheduled: attemptsIn(fields.object('scheduled')) }),
+      ...(fields.has('isEnded') && { isEnded: true }),
+      ...(unprotected && { unprotected: { count: unprotected.number('count'), names: unprotected.strings('names') } }),
       ...(fields.has('warnings') && { warnings: fields.strings('warnings') }),
       ...(fields.has('lastVerified') && { lastVerified: time('lastVerified') }),
       ...(fields.has('verifyingSince') && { verifyingSince: time('verifyingSince') }),
@@ -78,18 +97,36 @@ function parseStatus(text: string): BackupStatus | undefined {
 export const describeTarget = (name: string, { target }: BackupStatus): string =>
   name.startsWith(ARCHIVE_SCHEDULE_PREFIX) ? `${target} on ${name.slice(ARCHIVE_SCHEDULE_PREFIX.length)}` : target;
 
+const ageOf = (time: string, now: number) => humanDuration(Math.max(now - Date.parse(time), 0));
+
 export const describeLastBackup = ({ lastSuccess }: BackupStatus, now: number): string =>
-  lastSuccess
-    ? `the last good backup is ${humanDuration(Math.max(now - Date.parse(lastSuccess), 0))} old`
-    : 'there is no good backup yet';
+  lastSuccess ? `the last good backup is ${ageOf(lastSuccess, now)} old` : 'there is no good backup yet';
+
+export const isActive = ({ maxAgeSeconds, isEnded }: BackupStatus): boolean => maxAgeSeconds > 0 && !isEnded;
 
 /** What is wrong with a schedule. One that hangs, or whose server is gone, reports nothing and so becomes overdue. */
 export function backupProblem(status: BackupStatus, now: number): string | undefined {
-  const { failure, warnings = [], lastSuccess, since, maxAgeSeconds } = status;
+  const { failure, warnings = [], scheduled = status, since, maxAgeSeconds } = status;
+  if (status.isEnded) return 'the settings no longer have this schedule';
   if (failure === SERVER_GONE) return failure;
   if (failure !== undefined) return `the last attempt failed: ${failure}`;
+  if (scheduled.failure !== undefined) return `the last scheduled attempt failed: ${scheduled.failure}`;
   const maxAgeMs = maxAgeSeconds * 1000;
-  if (maxAgeMs > 0 && now - Date.parse(lastSuccess ?? since) > maxAgeMs)
-    return `none has succeeded in the last ${humanDuration(maxAgeMs)}`;
+  if (maxAgeMs > 0 && now - Date.parse(scheduled.lastSuccess ?? since) > maxAgeMs)
+    return `${status.scheduled ? 'no scheduled one' : 'none'} has succeeded in the last ${humanDuration(maxAgeMs)}`;
   return warnings.length > 0 ? `the last one had warnings: ${warnings.join('; ')}` : undefined;
+}
+
+/** For `skiff status` and the dashboard, after the word "Backups". */
+export function describeBackups(name: string, status: BackupStatus, now: number): string {
+  const { lastVerified, maxAgeSeconds, unprotected: { count = 0, names = [] } = {} } = status;
+  const proof = lastVerified ? `last proven readable ${ageOf(lastVerified, now)} ago` : 'not yet proven readable';
+  const problem = backupProblem(status, now);
+  return [
+    `to ${describeTarget(name, status)} (${maxAgeSeconds === 0 ? 'not scheduled, ' : ''}${proof}): `,
+    describeLastBackup(status, now),
+    problem ? `, and ${problem}` : '',
+    count > 0 ? `. Not protected: ${names.join(', ')}` : '',
+    count > names.length ? ` and ${count - names.length} more` : '',
+  ].join('');
 }

@@ -5,6 +5,9 @@ import { Decrypter, Encrypter, generateX25519Identity, identityToRecipient } fro
 import { expect, test } from 'vitest';
 import { manyValues, scratchDirectory, TestDataDir } from '../../../../test/support/backup-fixture.ts';
 import { openSnapshot } from '../../../control-plane/store/lmdb/snapshot.ts';
+import { realClock } from '../../../lib/async/clock.ts';
+import { silentProgress } from '../../../lib/progress.ts';
+import { Directory } from '../schedule/directory.ts';
 import { readEncryptionKeys } from './age-keys.ts';
 import { readClusterFiles, streamBackup } from './writer.ts';
 
@@ -104,7 +107,8 @@ test('scheduled backups are encrypted to --backup-recipient', async () => {
   const { recipient, identity } = await keyPair();
   const source = await TestDataDir.create(manyValues(5));
   const written = () => readdirSync(source.paths.backups).filter((name) => name.endsWith('.tar.gz.age'));
-  await source.run(() => expect.poll(written).toHaveLength(1), { backupInterval: 1e6, backupRecipient: recipient });
+  const base = { paths: source.paths, clock: realClock, progress: silentProgress };
+  await new Directory(base, { backupRecipient: recipient }).write(base, { isManual: false, status: undefined });
   const target = new TestDataDir();
   await target.restore(join(source.paths.backups, `${written()}`), { identity });
   expect(await target.values()).toEqual(await source.values());

@@ -1,91 +1,159 @@
-// `skiff backups verify`: restores a backup aside, one volume at a time, and deletes the copies.
+// `skiff backup verify`: restores a backup aside, one volume at a time, and deletes the copies.
 import { existsSync } from 'node:fs';
 import { mkdtemp } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { REPOSITORY_SCHEDULE } from '../../../kube/api/contracts/backup-status.ts';
 import { recordBackupResult, recordVerification } from '../../../kube/client/backup-status.ts';
 import { formatTime } from '../../../kube/schema/scalars/time.ts';
+import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import { removeTree } from '../../../lib/fs/remove-tree.ts';
-import { silentProgress } from '../../../lib/progress.ts';
-import { loadVolume } from '../../../node/volumes/exports.ts';
-import { describeAge, isGood } from '../model/backup.ts';
-import { withOwnVolumes } from '../model/context.ts';
-import { restore } from '../rebuild/restore.ts';
-import { loadRequestFor, repositoryOf, shortId } from '../repository/catalog.ts';
-import { type ClusterContext, type CommandContext, chooseBackup, withCluster } from '../repository/context.ts';
-import { describeSize } from '../repository/describe.ts';
-import { CLUSTER_REPOSITORY, isDamaged, recordDamage } from '../repository/read-back.ts';
+import { type Backup, describeAge, describeSize, isGood } from '../model/backup.ts';
+import { type BaseContext, withOwnVolumes, withRunningCluster } from '../model/context.ts';
+import { isWrittenBy } from '../repository/catalog.ts';
+import { chooseBackup, openTarget } from '../repository/context.ts';
+import { areObjectsDamaged } from '../repository/read-back.ts';
 import { verifiedAt } from '../repository/read-back-share.ts';
-import { notesOf, objectsOf, withArchive } from '../repository/read-backup.ts';
+import { withArchive } from '../repository/read-backup.ts';
+import { backupOf } from '../repository/source.ts';
+import type { Destination, Listed } from '../schedule/destination.ts';
+import { unprotectedAmong, volumesToSave } from '../schedule/protection.ts';
+import { readStatus } from '../schedule/run-backup.ts';
+import { type Choice, openDestination, openDirectory, withFile } from './choose.ts';
 
-export async function verifyBackup(
-  context: CommandContext,
-  id: string | undefined,
-  dir: string | undefined,
-): Promise<void> {
-  const { progress, clock, signal, target, paths } = context;
-  const isServer = existsSync(paths.adminKubeconfig);
-  const scratchDir =
-    dir === undefined && isServer
-      ? paths.localVolumes
-      : await mkdtemp(join(resolve(dir ?? '/var/tmp'), 'skiff-verify-'));
-  await using _scratch = {
-    [Symbol.asyncDispose]: async () => (scratchDir === paths.localVolumes ? undefined : removeTree(scratchDir)),
+export async function verifyBackup(base: BaseContext, choice: Choice, scratchDir: string | undefined): Promise<void> {
+  const trial = new Trial(base, scratchDir);
+  const destination = choice.file === undefined ? openDestination(base, choice.repository) : undefined;
+  if (destination && (destination.plan.isShared || choice.id !== undefined)) {
+    const context = openTarget(base, choice.repository);
+    const catalog = await chooseBackup(context, choice.id);
+    const backup = backupOf(context, catalog);
+    trial.announce(backup);
+    await trial.check('the store and the keys', () =>
+      withArchive(context, catalog, (file) => withFile(base, file, {}, async () => {})),
+    );
+    await trial.check('the objects', async () => {
+      for await (const _ of backup.objects());
+    });
+    if (trial.failures.length > 0)
+      trial.hasDamagedObjects = await areObjectsDamaged(context, catalog).catch(() => false);
+    await trial.restoreVolumes(backup);
+    if (context.flags.backupRepository) await trial.record(destination, catalog.id);
+    return trial.conclude(backup);
+  }
+  const file = choice.file ?? (await destination?.list())?.[0]?.id;
+  if (file === undefined) throw new ConfigurationError(`${destination?.plan.target} has no backup of this server`);
+  const record = async () => {
+    const directory = openDirectory(base);
+    if (directory?.plan.target === resolve(file, '..')) await trial.record(directory, resolve(file));
   };
-  const backup = await chooseBackup(context, id);
-  progress.say(`Verifying the backup ${shortId(backup.id)} from ${describeAge(backup.startedAt, clock.now())}.`);
-  const [failures, startedAt]: [string[], string] = [[], formatTime(clock.now())];
-  const check = (title: string, work: () => Promise<unknown>) =>
-    progress.step(`Restore ${title}`, work).then(
+  await withFile(base, file, choice, async (backup) => {
+    trial.announce(backup);
+    await trial.restoreVolumes(backup);
+    await record();
+    await trial.conclude(backup);
+  }).catch(async (error: unknown) => {
+    if (error instanceof ConfigurationError && /is damaged/.test(error.message)) {
+      trial.failures.push(error.message);
+      trial.hasDamagedObjects = true;
+      await record();
+    }
+    throw error;
+  });
+}
+
+class Trial {
+  readonly failures: string[] = [];
+  hasDamagedObjects = false;
+  readonly #damagedVolumes = new Set<string>();
+  readonly #base: BaseContext;
+  readonly #scratchDir: string | undefined;
+  readonly #startedAt: string;
+
+  constructor(base: BaseContext, scratchDir: string | undefined) {
+    this.#base = base;
+    this.#scratchDir = scratchDir;
+    this.#startedAt = formatTime(base.clock.now());
+  }
+
+  announce({ name, startedAt }: Backup): void {
+    this.#base.progress.say(`Verifying the backup ${name} from ${describeAge(startedAt, this.#base.clock.now())}.`);
+  }
+
+  check(title: string, work: () => Promise<unknown>): Promise<boolean> {
+    return this.#base.progress.step(`Restore ${title}`, work).then(
       () => true,
       (error: unknown) => {
-        signal?.throwIfAborted();
-        failures.push(`${title}: ${messageOf(error)}`);
+        this.#base.signal?.throwIfAborted();
+        this.failures.push(`${title}: ${messageOf(error)}`);
         return false;
       },
     );
-  await check('the store and the keys', () =>
-    withArchive(context, backup, (file) =>
-      restore({ file, dataDir: paths.dataDir, progress: silentProgress, clock, signal, verifyOnly: true }),
-    ),
-  );
-  await check('the objects', async () => {
-    for await (const _ of objectsOf(context, backup));
-  });
-  const damaged = failures.length > 0 ? [CLUSTER_REPOSITORY] : [];
-  // restic checks each piece against its hash as it reads it.
-  for (const entry of backup.volumes) {
-    const { claim, directory: name, bytes } = entry;
-    const isRestored = await check(`${claim || name} (${describeSize(bytes)})`, async () => {
-      const repository = await target.volume(repositoryOf(entry));
-      await withOwnVolumes(scratchDir, (volumes) =>
-        volumes.withScratch((scratch) =>
-          loadVolume({ ...context, volumes, name, repository }, loadRequestFor(entry), scratch),
-        ),
-      );
-    });
-    // The failure may also be this machine's, such as a full disk.
-    if (!isRestored && (await isDamaged(context, entry).catch(() => false))) damaged.push(repositoryOf(entry));
   }
-  const record = async (cluster: ClusterContext) => {
-    if (failures.length === 0 && id === undefined)
-      await recordVerification(cluster.client, REPOSITORY_SCHEDULE, () => verifiedAt(startedAt));
-    if (damaged.length === 0) return;
-    await recordDamage(cluster, damaged);
-    const failure = `the backup ${shortId(backup.id)} cannot be restored: ${failures.join('; ')}`;
-    await recordBackupResult(cluster.client, REPOSITORY_SCHEDULE, { failure }, clock.now());
-  };
-  if (context.flags.backupRepository)
-    await withCluster(context, record).catch((error: unknown) =>
-      progress.say(`Warning: the result is not recorded in the cluster: ${messageOf(error)}`),
+
+  async restoreVolumes(backup: Backup): Promise<void> {
+    const { paths } = this.#base;
+    if (backup.volumes.length === 0) return;
+    const isOwn = this.#scratchDir === undefined && existsSync(paths.adminKubeconfig);
+    const dir = isOwn
+      ? paths.localVolumes
+      : await mkdtemp(join(resolve(this.#scratchDir ?? '/var/tmp'), 'skiff-verify-'));
+    await using _scratch = { [Symbol.asyncDispose]: async () => (isOwn ? undefined : removeTree(dir)) };
+    for (const volume of backup.volumes) {
+      const isRestored = await this.check(`${volume.claim || volume.directory} (${describeSize(volume.bytes)})`, () =>
+        withOwnVolumes(dir, (volumes) => volumes.withScratch((scratch) => volume.load(volumes, scratch))),
+      );
+      // The failure may also be this machine's, such as a full disk.
+      if (!isRestored && (await volume.isDamaged().catch(() => false))) this.#damagedVolumes.add(volume.directory);
+    }
+  }
+
+  /** For the status, the list, the retention and the next backup. */
+  async record(destination: Destination, id: string): Promise<void> {
+    const [base, { name }] = [this.#base, destination.plan];
+    await withRunningCluster(base, async ({ client }) => {
+      const all = await destination.list();
+      const backup = all.find((one) => one.id === id);
+      if (!backup) return;
+      const isOwn = (one: Listed) => isWrittenBy(one, backup);
+      if (
+        this.failures.length === 0 &&
+        backup === all.find(isOwn) &&
+        backup.cluster === (await destination.writer()).cluster
+      )
+        await recordVerification(client, name, verifiedAt(this.#startedAt));
+      const damaged = [
+        ...(this.hasDamagedObjects ? [destination.partOf(backup)] : []),
+        ...backup.volumes
+          .filter(({ directory }) => this.#damagedVolumes.has(directory))
+          .map((one) => destination.partOf(backup, one)),
+      ];
+      if (damaged.length === 0) return;
+      const marked = await destination.list([...damaged, ...((await readStatus(base, destination))?.damaged ?? [])]);
+      const verification = {
+        damaged,
+        unprotected: unprotectedAmong(await volumesToSave(client), marked.filter(isOwn)),
+      };
+      const failure = `the backup of ${backup.startedAt} cannot be restored: ${this.failures.join('; ')}`;
+      await recordBackupResult(client, name, { failure, verification, isManual: true }, base.clock.now());
+    }).catch((error: unknown) =>
+      base.progress.say(`Warning: the result is not recorded in the cluster: ${messageOf(error)}`),
     );
-  for (const note of await notesOf(context, backup)) progress.say(note);
-  if (failures.length > 0)
-    throw new Error(`these parts of the backup ${shortId(backup.id)} were not restored:\n  ${failures.join('\n  ')}`);
-  if (backup.gaps > 0)
-    throw new Error(`what the backup ${shortId(backup.id)} has can be restored, but it is incomplete`);
-  progress.say(
-    `The backup ${shortId(backup.id)} can be restored${isGood(backup) ? '' : ', but not all of its volumes are crash consistent'}.`,
-  );
+  }
+
+  async conclude(backup: Backup): Promise<void> {
+    const [{ name, gaps, volumes }, { progress }] = [backup, this.#base];
+    for (const note of await backup.notes()) progress.say(note);
+    const verdict = this.hasDamagedObjects || this.#damagedVolumes.size > 0 ? ', and it is damaged' : '';
+    if (this.failures.length > 0)
+      throw new Error(
+        `these parts of the backup ${name} were not restored${verdict}:\n  ${this.failures.join('\n  ')}`,
+      );
+    if (gaps > 0) throw new Error(`what the backup ${name} has can be restored, but it is incomplete`);
+    const torn = volumes.flatMap(({ claim, directory, isConsistent }) => (isConsistent ? [] : claim || directory));
+    if (!isGood(backup))
+      throw new Error(
+        `the backup ${name} can be restored, but these volumes are not crash consistent: ${torn.join(', ')}`,
+      );
+    progress.say(`The backup ${name} can be restored.`);
+  }
 }

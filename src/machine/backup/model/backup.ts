@@ -1,4 +1,5 @@
 // A backup as a restore sees it, whether it is a file or in a repository.
+import { formatSize } from '../../../kube/api/helpers/sized-volumes.ts';
 import type { JsonObject } from '../../../kube/schema/json/json.ts';
 import { humanDuration } from '../../../kube/schema/scalars/duration.ts';
 import type { VolumeDirectory } from '../../../node/volumes/exports.ts';
@@ -57,5 +58,7 @@ export const isGood = ({
   readonly volumes: readonly VolumeCopy[];
 }): boolean => gaps === 0 && volumes.every(({ isConsistent }) => isConsistent);
 
+export const describeSize = (bytes: number): string =>
+  bytes < 2 ** 20 ? `${Math.ceil(bytes / 1024)}Ki` : formatSize(bytes);
 export const ageOf = (time: string, now: number) => humanDuration(Math.max(0, now - Date.parse(time)));
 export const describeAge = (time: string, now: number): string => `${time} (${ageOf(time, now)} ago)`;

@@ -43,7 +43,10 @@ export async function withRepositoryLock<T>(
     lastHost = host;
     return isOurs();
   };
-  for (let waited = 0; !(await takeOver()); waited += RETRY_MS) {
+  const hasTurn = async () =>
+    (await within(clock, LEASE_MS - RENEW_MS, takeOver())) ??
+    Promise.reject(new Error('the API server does not write the Lease skiff-backup'));
+  for (let waited = 0; !(await hasTurn()); waited += RETRY_MS) {
     if (waited === 0)
       progress.say(
         'Waiting for another backup or restore to end; the Lease kube-system/skiff-backup names its machine and process.',

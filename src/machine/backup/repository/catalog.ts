@@ -6,7 +6,7 @@ import { jsonParse } from '../../../lib/json-parse.ts';
 import type { LoadRequest } from '../../../node/volumes/exports.ts';
 import type { VolumeCopy, VolumePlace } from '../model/backup.ts';
 
-/** 2 has volumes with `changes` or a `generation`. A backup without those is written as 1. */
+/** 2 has `changes` or a `generation`. A backup without those is written as 1. */
 const FORMATS = ['1', '2'];
 export const CATALOG_FILE = 'catalog.txt';
 export const ARCHIVE_FILE = 'cluster.tar';
@@ -34,6 +34,8 @@ export interface Contents {
   /** Absent for a scheduled backup, and for all those of 0.3.0. */
   readonly isManual?: true;
   readonly startedAt: string;
+  /** How often the objects have got a new repository, because the last one was damaged. */
+  readonly generation?: number;
   /** The snapshots of ARCHIVE_FILE and OBJECTS_FILE. */
   readonly archive: string;
   readonly objects: string;
@@ -66,6 +68,33 @@ export const isWrittenBy = (backup: Writer, { cluster, restore }: Writer): boole
 export const repositoryOf = ({ directory, generation }: Pick<VolumeEntry, 'directory' | 'generation'>): string =>
   generation ? `${directory}.${generation}` : directory;
 
+/** The repository with the catalogues, and until it is damaged also with the objects and the keys. */
+export const CLUSTER_REPOSITORY = 'cluster';
+
+export const objectsRepositoryOf = ({ generation }: Pick<Contents, 'generation'>): string =>
+  repositoryOf({ directory: CLUSTER_REPOSITORY, generation });
+
+/** Backups leave a repository only because of damage. */
+export function abandonedRepositories(all: readonly Catalog[]): Set<string> {
+  const parts = all.flatMap(({ generation, volumes }) => [{ directory: CLUSTER_REPOSITORY, generation }, ...volumes]);
+  return new Set(
+    parts.flatMap(({ directory, generation: length = 0 }) =>
+      Array.from({ length }, (_, generation) => repositoryOf({ directory, generation })),
+    ),
+  );
+}
+
+/** restic trusts its index, so a new snapshot in a damaged repository would refer to the damaged data. */
+export function soundGeneration(
+  directory: string,
+  last: number | undefined,
+  damaged: readonly string[],
+): number | undefined {
+  let generation = last;
+  while (damaged.includes(repositoryOf({ directory, generation }))) generation = (generation ?? 0) + 1;
+  return generation;
+}
+
 export const loadRequestFor = ({ snapshot, changes, directory, bytes }: VolumeEntry): LoadRequest => ({
   snapshot,
   changes,
@@ -96,7 +125,7 @@ export function tagsOf({ volumes, leftOut, ...backup }: Contents): string[] {
     ...volumes.map((volume) => encode('volume', { ...volume })),
     ...leftOut.map((volume) => encode('left-out', { ...volume })),
   ];
-  const format = volumes.some(({ changes, generation }) => changes || generation) ? 2 : 1;
+  const format = backup.generation || volumes.some(({ changes, generation }) => changes || generation) ? 2 : 1;
   return [CATALOG_TAG, clusterTag(backup.cluster), encode('backup', { format, ...backup }), ...entries];
 }
 
@@ -126,6 +155,7 @@ function catalogOf({ id, tags }: ResticSnapshot): Catalog {
     ...(backup.has('restore') && { restore: backup.string('restore') }),
     ...(backup.has('isManual') && { isManual: true }),
     startedAt: backup.string('startedAt'),
+    ...(backup.has('generation') && { generation: Number(backup.string('generation')) }),
     archive: backup.string('archive'),
     objects: backup.string('objects'),
     gaps: Number(backup.string('gaps')),

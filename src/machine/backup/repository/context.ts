@@ -27,12 +27,13 @@ export interface CommandContext extends BaseContext {
 
 export interface ClusterContext extends CommandContext, RunningCluster, Writer {}
 
-/** The flags that this machine's server last started with. */
+/** The settings that this machine's server last started with. */
+export const serverValues = (paths: ClusterPaths, last = readLastStart(paths.dataDir, 'server')): SettingValues =>
+  new SettingValues(overrideFlags(inheritedFlags(paths) ?? [], last ? withAbsoluteFiles('server', last).flags : []));
+
 export function serverFlags(paths: ClusterPaths): RepositoryFlags {
   const last = readLastStart(paths.dataDir, 'server');
-  const values = new SettingValues(
-    overrideFlags(inheritedFlags(paths) ?? [], last ? withAbsoluteFiles('server', last).flags : []),
-  );
+  const values = serverValues(paths, last);
   return flagsIn(values, (name) => {
     const [path, digest] = [values.get(name), last?.files?.[name]?.at(-1)];
     // Users are told to keep the password elsewhere, and the server has a copy.
@@ -69,8 +70,15 @@ export function openTarget(base: BaseContext, given: RepositoryFlags = {}): Comm
   );
 }
 
-export const listCatalogs = async ({ target }: CommandContext): Promise<Catalog[]> =>
-  catalogsIn(parseSnapshots(await target.read(['snapshots', '--json'])));
+/** restic only warns of a snapshot that it cannot read. */
+export const isSkippedSnapshot = (line: string): boolean => /could not load snapshot|^Ignoring /.test(line);
+
+export async function listCatalogs({ target, progress }: CommandContext): Promise<Catalog[]> {
+  const warn = (line: string) => {
+    if (isSkippedSnapshot(line)) progress.say(`Warning: ${target.name} is damaged, and a backup may be lost: ${line}`);
+  };
+  return catalogsIn(parseSnapshots(await target.read(['snapshots', '--json'], warn)));
+}
 
 /** The newest backup, or that with the ID. Among several clusters, a server's own repository means the running one. */
 export async function chooseBackup(context: CommandContext, id: string | undefined): Promise<Catalog> {
@@ -89,8 +97,11 @@ export function withCluster<T>(context: CommandContext, work: (context: ClusterC
   );
 }
 
-async function lastRestore({ paths, clock }: CommandContext): Promise<string | undefined> {
-  const snapshot = await openStoreSnapshot(paths, clock);
+export async function lastRestore(
+  { paths, clock }: BaseContext,
+  open = () => openStoreSnapshot(paths, clock),
+): Promise<string | undefined> {
+  const snapshot = await open();
   try {
     for await (const { value } of snapshot.records(LAST_RESTORE_KEY)) return value.toString();
     return undefined;

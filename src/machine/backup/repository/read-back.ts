@@ -1,18 +1,29 @@
-// Finds damage in the repositories, and records it so that the next backup avoids it.
-import { REPOSITORY_SCHEDULE, type Verification } from '../../../kube/api/contracts/backup-status.ts';
-import { recordVerification } from '../../../kube/client/backup-status.ts';
+// Finds damage in the repositories, so that the next backup avoids it.
+import type { Verification } from '../../../kube/api/contracts/backup-status.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import { runRestic } from '../../../node/volumes/exports.ts';
-import { type Catalog, repositoryOf, type VolumeEntry } from './catalog.ts';
-import type { ClusterContext, CommandContext } from './context.ts';
+import { type Catalog, objectsRepositoryOf, repositoryOf, type VolumeEntry } from './catalog.ts';
+import type { CommandContext } from './context.ts';
 import { nextShare } from './read-back-share.ts';
 import { readOwnParts } from './read-backup.ts';
 import { isMissing } from './target.ts';
 
-/** The next backup of a volume leaves its damaged repository, so only the latest names matter. */
-const MAX_RECORDED = 1000;
-/** Among the damaged repositories, the one with the objects and the keys. */
-export const CLUSTER_REPOSITORY = 'cluster';
+const DAMAGE =
+  /contains errors|returned errors|damaged|invalid data|verification failed|wrong password|not found in|no matching ID|cannot dump|loading tree/i;
+
+/** Rejects if the error says nothing about the data. */
+async function showsDamage(context: CommandContext, error: unknown): Promise<true> {
+  if (!isMissing(error) && !DAMAGE.test(messageOf(error))) throw error;
+  // restic says the same if the connection broke off.
+  await context.target.read(['cat', 'config']);
+  return true;
+}
+
+export const areObjectsDamaged = (context: CommandContext, backup: Catalog): Promise<boolean> =>
+  readOwnParts(context, backup).then(
+    () => false,
+    (error: unknown) => showsDamage(context, error),
+  );
 
 /** Reads all backups of the volume. Rejects if the target does not answer, which says nothing about the data. */
 export async function isDamaged(context: CommandContext, entry: VolumeEntry): Promise<boolean> {
@@ -24,34 +35,22 @@ export async function isDamaged(context: CommandContext, entry: VolumeEntry): Pr
     const ids = (await read('list', 'snapshots')).split('\n');
     return ![entry.snapshot, entry.changes ?? []].flat().every((start) => ids.some((id) => id.startsWith(start)));
   } catch (error) {
-    const isDamage = /contains errors|returned errors|damaged|invalid data|verification failed|wrong password/i;
-    if (!isMissing(error) && !isDamage.test(messageOf(error))) throw error;
-    // restic says the same if the connection broke off.
-    await context.target.read(['cat', 'config']);
-    return true;
+    return showsDamage(context, error);
   }
 }
 
-export const recordDamage = ({ client }: ClusterContext, names: readonly string[]): Promise<void> =>
-  recordVerification(client, REPOSITORY_SCHEDULE, ({ damaged = [] }) => ({
-    damaged: [...new Set([...damaged, ...names])].slice(-MAX_RECORDED),
-  }));
-
-const describeDamage = (entries: readonly VolumeEntry[]): string =>
-  `the backups of ${entries.map(({ claim, directory }) => claim || directory).join(', ')} are damaged; the next backup uploads that data anew`;
-
-/** Reads the schedule's share of a new backup, and rejects if that fails. */
-export async function readBack(context: ClusterContext, backup: Catalog, status: Verification = {}): Promise<void> {
+/** Reads the objects of a new backup, and the schedule's share of its volumes. */
+export async function readBack(
+  context: CommandContext,
+  backup: Catalog,
+  status: Verification = {},
+): Promise<{ verification: Verification; problems: string[] }> {
   const share = backup.isManual ? undefined : nextShare(backup.volumes, status, context.clock.now());
-  if (share || status.damaged?.includes(CLUSTER_REPOSITORY))
-    await readOwnParts(context, backup).catch(async (error: unknown) => {
-      await recordDamage(context, [CLUSTER_REPOSITORY]);
-      throw new Error(`its objects cannot be read back (${messageOf(error)}); if that lasts, set up a new repository`);
-    });
-  if (!share) return;
-  const damaged: VolumeEntry[] = [];
-  for (const entry of share.volumes) if (await isDamaged(context, entry)) damaged.push(entry);
-  if (damaged.length === 0) return recordVerification(context.client, REPOSITORY_SCHEDULE, () => share.progress);
-  await recordDamage(context, damaged.map(repositoryOf));
-  throw new Error(describeDamage(damaged));
+  const titles = new Map<string, string>();
+  if (await areObjectsDamaged(context, backup)) titles.set(objectsRepositoryOf(backup), 'the objects');
+  for (const entry of share?.volumes ?? [])
+    if (await isDamaged(context, entry)) titles.set(repositoryOf(entry), entry.claim || entry.directory);
+  if (titles.size === 0) return { verification: share?.progress ?? {}, problems: [] };
+  const problem = `the backups of ${[...titles.values()].join(', ')} are damaged; the next backup uploads that data anew`;
+  return { verification: { damaged: [...titles.keys()] }, problems: [problem] };
 }

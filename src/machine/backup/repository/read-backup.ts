@@ -2,20 +2,56 @@
 import type { FileHandle } from 'node:fs/promises';
 import { createInterface } from 'node:readline';
 import { PassThrough } from 'node:stream';
+import { text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
 import { isJsonObject, type JsonObject, parseExactJson } from '../../../kube/schema/json/json.ts';
+import { messageOf } from '../../../lib/errors/message-of.ts';
 import { dumpArguments, streamRestic } from '../../../node/volumes/exports.ts';
 import { spool } from '../archive/stdio.ts';
-import { ARCHIVE_FILE, CATALOG_FILE, type Catalog, OBJECTS_FILE } from './catalog.ts';
+import {
+  ARCHIVE_FILE,
+  CATALOG_FILE,
+  type Catalog,
+  CLUSTER_REPOSITORY,
+  OBJECTS_FILE,
+  objectsRepositoryOf,
+} from './catalog.ts';
 import type { CommandContext } from './context.ts';
+import { repair } from './repair.ts';
 
-const dump = (context: CommandContext, snapshot: string, file: string) =>
-  streamRestic(context.target.cluster, dumpArguments(snapshot, file), context);
+export async function* dump(
+  context: CommandContext,
+  name: string,
+  snapshot: string,
+  file: string,
+): AsyncIterable<Buffer> {
+  const repository = await context.target.volume(name);
+  const read = () => streamRestic(repository, dumpArguments(snapshot, file), context);
+  let hasBegun = false;
+  try {
+    for await (const chunk of read()) {
+      hasBegun = true;
+      yield chunk;
+    }
+  } catch (error) {
+    await repair(repository, context, error).catch((cause: unknown) => {
+      const isDamage = /verification failed|invalid data/.test(messageOf(cause));
+      throw isDamage ? new Error(`the backup's ${file} is damaged: ${messageOf(cause)}`) : cause;
+    });
+    if (hasBegun) throw error;
+    yield* read();
+  }
+}
 
-export async function* objectsOf(context: CommandContext, { objects }: Catalog): AsyncIterable<JsonObject> {
+const dumpObjects = (context: CommandContext, backup: Catalog) =>
+  dump(context, objectsRepositoryOf(backup), backup.objects, OBJECTS_FILE);
+const dumpArchive = (context: CommandContext, backup: Catalog) =>
+  dump(context, objectsRepositoryOf(backup), backup.archive, ARCHIVE_FILE);
+
+export async function* objectsOf(context: CommandContext, backup: Catalog): AsyncIterable<JsonObject> {
   const input = new PassThrough();
-  const reading = pipeline(dump(context, objects, OBJECTS_FILE), input);
+  const reading = pipeline(dumpObjects(context, backup), input);
   reading.catch(() => {}); // the lines end with the same error
   try {
     for await (const line of createInterface({ input })) {
@@ -30,23 +66,26 @@ export async function* objectsOf(context: CommandContext, { objects }: Catalog):
 }
 
 /** restic checks each piece against its hash as it reads it. */
-export async function readOwnParts(context: CommandContext, { archive, objects }: Catalog): Promise<void> {
-  for await (const _ of dump(context, archive, ARCHIVE_FILE));
-  for await (const _ of dump(context, objects, OBJECTS_FILE));
+export async function readOwnParts(context: CommandContext, backup: Catalog): Promise<void> {
+  for await (const _ of dumpArchive(context, backup));
+  for await (const _ of dumpObjects(context, backup));
 }
 
-/** What the backup lacks, and its warnings. */
-export const notesOf = async ({ target }: CommandContext, { id }: Catalog): Promise<string[]> =>
-  (await target.read(['dump', id, `/${CATALOG_FILE}`])).trim().split('\n').slice(1);
+/** What the backup lacks, and its warnings. A restore can do without them. */
+export const notesOf = (context: CommandContext, { id }: Catalog): Promise<string[]> =>
+  text(dump(context, CLUSTER_REPOSITORY, id, CATALOG_FILE)).then(
+    (notes) => notes.trim().split('\n').slice(1),
+    (error: unknown) => [`Warning: the backup's notes cannot be read: ${messageOf(error)}`],
+  );
 
 /** Runs `work` with the path of the archive, as `skiff restore` takes it. The file has no name on any disk. */
 export async function withArchive<T>(
   context: CommandContext,
-  { archive }: Catalog,
+  backup: Catalog,
   work: (path: string) => Promise<T>,
 ): Promise<T> {
   const gzip = createGzip({ level: 1 });
-  pipeline(dump(context, archive, ARCHIVE_FILE), gzip).catch(() => {}); // gzip ends with the same error
+  pipeline(dumpArchive(context, backup), gzip).catch(() => {}); // gzip ends with the same error
   await using file: FileHandle = await spool(gzip);
   return await work(`/dev/fd/${file.fd}`);
 }

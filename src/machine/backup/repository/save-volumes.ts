@@ -4,10 +4,10 @@ import { capture, listClusterState } from '../capture/capture.ts';
 import { type Destination, type Member, memberOf } from '../capture/destination.ts';
 import { type PlannedVolume, planVolumes } from '../capture/plan-volumes.ts';
 import { ageOf } from '../model/backup.ts';
-import { type Catalog, type Contents, repositoryOf, type VolumeEntry } from './catalog.ts';
+import { type Catalog, type Contents, repositoryOf, soundGeneration, type VolumeEntry } from './catalog.ts';
 import type { ClusterContext } from './context.ts';
 import { saveAt } from './node-access.ts';
-import { despiteStaleLocks } from './stale-locks.ts';
+import { withRepair } from './repair.ts';
 
 export interface VolumeRun {
   readonly previous: Promise<readonly Catalog[]>;
@@ -27,14 +27,15 @@ export async function saveVolumes(
   objectsSaved: Promise<unknown>,
 ): Promise<Pick<Contents, 'volumes' | 'leftOut'>> {
   const { client, clock, localNodes } = context;
-  const copies = Map.groupBy((await run.previous).flatMap(({ volumes }) => volumes), ({ directory }) => directory);
+  const copies = Map.groupBy(
+    (await run.previous).flatMap(({ volumes }) => volumes),
+    ({ directory }) => directory,
+  );
   const lastCopy = ({ place }: Member) => copies.get(place.directory)?.[0];
-  // restic trusts its index, so a new snapshot in a damaged repository would refer to the damaged data.
-  function homeOf(member: Member) {
-    const home = { directory: member.place.directory, generation: lastCopy(member)?.generation };
-    while (run.damaged.includes(repositoryOf(home))) home.generation = (home.generation ?? 0) + 1;
-    return home;
-  }
+  const homeOf = (member: Member) => ({
+    directory: member.place.directory,
+    generation: soundGeneration(member.place.directory, lastCopy(member)?.generation, run.damaged),
+  });
   const asMember = (one: PlannedVolume) => memberOf(one, localNodes.has(one.volume.node));
   const entries: VolumeEntry[] = [];
   async function round(done: readonly PlannedVolume[], warn: VolumeRun['warn']) {
@@ -79,12 +80,16 @@ export async function saveVolumes(
   };
 }
 
-const destinationOf = (context: ClusterContext, run: VolumeRun, nameOf: (one: Member) => string): Destination<Saved> => ({
+const destinationOf = (
+  context: ClusterContext,
+  run: VolumeRun,
+  nameOf: (one: Member) => string,
+): Destination<Saved> => ({
   // Each has an rclone on this machine.
   parallelNodes: 4,
   prepare: async (member) => void (await context.target.create(await context.target.volume(nameOf(member)))),
   async save(site, member, part) {
-    const result = await despiteStaleLocks(await context.target.volume(nameOf(member)), context, () =>
+    const result = await withRepair(await context.target.volume(nameOf(member)), context, () =>
       saveAt(context, site, member.place.directory, nameOf(member), part),
     );
     run.onAdded(result.saved.addedBytes);

@@ -1,27 +1,36 @@
 // The backups of a repository as the source of a restore.
+
+import { rename } from 'node:fs/promises';
+import { join } from 'node:path';
 import { isImageName } from '../../../kube/api/helpers/sized-volumes.ts';
-import { dumpArguments, IMAGE_FILE, loadVolume, streamRestic } from '../../../node/volumes/exports.ts';
+import { IMAGE_FILE, loadVolume } from '../../../node/volumes/exports.ts';
 import type { Backup, StoredVolume } from '../model/backup.ts';
 import { type Catalog, loadRequestFor, repositoryOf, shortId, type VolumeEntry } from './catalog.ts';
 import type { CommandContext } from './context.ts';
 import { restoreOn } from './node-access.ts';
 import { isDamaged } from './read-back.ts';
-import { notesOf, objectsOf } from './read-backup.ts';
+import { dump, notesOf, objectsOf } from './read-backup.ts';
+import { withRepair } from './repair.ts';
 
 const storedVolume = (context: CommandContext, entry: VolumeEntry): StoredVolume => ({
   ...entry,
   async load(volumes, scratch) {
     const repository = await context.target.volume(repositoryOf(entry));
-    await loadVolume({ ...context, volumes, name: entry.directory, repository }, loadRequestFor(entry), scratch);
+    // Each try gets an empty directory.
+    await withRepair(repository, context, () =>
+      volumes.withScratch(async (dir) => {
+        await loadVolume({ ...context, volumes, name: entry.directory, repository }, loadRequestFor(entry), dir);
+        await rename(join(dir, entry.directory), join(scratch, entry.directory));
+      }),
+    );
   },
   ...(isImageName(entry.directory) && {
-    async *exported() {
-      const repository = await context.target.volume(repositoryOf(entry));
-      yield* streamRestic(repository, dumpArguments(entry.snapshot, IMAGE_FILE), context);
-    },
+    exported: () => dump(context, repositoryOf(entry), entry.snapshot, IMAGE_FILE),
   }),
-  send: (cluster, { node, directory, workspace }) =>
-    restoreOn({ ...context, ...cluster }, node, directory, entry, workspace),
+  send: async (cluster, { node, directory, workspace }) =>
+    withRepair(await context.target.volume(repositoryOf(entry)), context, () =>
+      restoreOn({ ...context, ...cluster }, node, directory, entry, workspace),
+    ),
   isDamaged: () => isDamaged(context, entry),
 });
 

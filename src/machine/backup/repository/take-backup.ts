@@ -5,8 +5,19 @@ import { silentProgress } from '../../../lib/progress.ts';
 import { type Saved, saveStream } from '../../../node/volumes/exports.ts';
 import { backup } from '../archive/backup.ts';
 import { exportObjects } from '../objects/export-objects.ts';
-import { ARCHIVE_FILE, CATALOG_FILE, type Catalog, clusterTag, OBJECTS_FILE, tagsOf } from './catalog.ts';
+import {
+  ARCHIVE_FILE,
+  CATALOG_FILE,
+  type Catalog,
+  CLUSTER_REPOSITORY,
+  clusterTag,
+  OBJECTS_FILE,
+  objectsRepositoryOf,
+  soundGeneration,
+  tagsOf,
+} from './catalog.ts';
 import type { ClusterContext } from './context.ts';
+import { withRepair } from './repair.ts';
 import { saveVolumes, type VolumeRun } from './save-volumes.ts';
 
 export interface Taken {
@@ -32,12 +43,24 @@ export async function takeBackup(
     addedBytes += bytes;
   };
   const warn = (text: string) => void warnings.push(text);
-  const save = async (file: string, input: AsyncIterable<Uint8Array>, tags = [clusterTag(cluster)]): Promise<Saved> => {
-    const saved = await saveStream(target.cluster, { file, tags }, { clock, signal, input });
+  const generation = soundGeneration(CLUSTER_REPOSITORY, (await run.previous)[0]?.generation, run.damaged);
+  const home = await target.volume(objectsRepositoryOf({ generation }));
+  if (generation) await target.create(home);
+  const save = async (
+    file: string,
+    read: () => AsyncIterable<Uint8Array>,
+    tags = [clusterTag(cluster)],
+  ): Promise<Saved> => {
+    const repository = file === CATALOG_FILE ? target.cluster : home;
+    const saved = await withRepair(repository, context, () =>
+      saveStream(repository, { file, tags }, { clock, signal, input: read() }),
+    );
     onAdded(saved.addedBytes);
     return saved;
   };
-  const own = [save(ARCHIVE_FILE, archiveOf(context)), save(OBJECTS_FILE, objectLines(context, warn))] as const;
+  // In turn, so that they do not both repair the repository.
+  const archived = save(ARCHIVE_FILE, () => archiveOf(context));
+  const own = [archived, archived.then(() => save(OBJECTS_FILE, () => objectLines(context, warn)))] as const;
   const [gap, inconsistent] = [(text: string) => gaps.push(text), (text: string) => inconsistencies.push(text)];
   const saving = saveVolumes(context, { ...run, warn, gap, inconsistent, onAdded }, Promise.allSettled(own));
   const parts = [...own, saving] as const;
@@ -49,6 +72,7 @@ export async function takeBackup(
     restore: context.restore,
     isManual: run.isManual,
     startedAt,
+    generation,
     archive: archive.snapshot,
     objects: objects.snapshot,
     gaps: gaps.length,
@@ -60,7 +84,7 @@ export async function takeBackup(
     ...gaps.map((gap) => `Not saved: ${gap}`),
     ...[...inconsistencies, ...warnings].map((one) => `Warning: ${one}`),
   ];
-  const { snapshot: id } = await save(CATALOG_FILE, textOf(lines), tagsOf(contents));
+  const { snapshot: id } = await save(CATALOG_FILE, () => textOf(lines), tagsOf(contents));
   return { backup: { ...contents, id, isExpired: false }, addedBytes, gaps, inconsistencies, warnings };
 }
 

@@ -1,4 +1,4 @@
-// The restic repositories of a target: "cluster", and "volumes/NAME" for each volume.
+// The restic repositories of a target: "cluster", and "volumes/NAME" for each volume. After damage, a name gets a number.
 import { spawn } from 'node:child_process';
 import { createHmac } from 'node:crypto';
 import { once } from 'node:events';
@@ -19,6 +19,7 @@ import {
   tiedToParent,
   watchForStall,
 } from '../../../node/volumes/exports.ts';
+import { CLUSTER_REPOSITORY } from './catalog.ts';
 import type { RepositoryConfig } from './config.ts';
 
 /** One node must not hold up a backup for ever. It may first copy an image for an hour. */
@@ -45,22 +46,23 @@ export class Target {
     this.#config = config;
     this.#context = context;
     this.name = config.location.text;
-    this.cluster = this.#repository('cluster', config.password);
+    this.cluster = this.#repository(CLUSTER_REPOSITORY, config.password);
   }
 
   /**
    * A volume's password derives from the master key of the cluster's repository, so it says nothing about the user's
-   * password or another volume's, and outlasts `restic key passwd`.
+   * password or another volume's, and outlasts `restic key passwd`. It also takes the names of `objectsRepositoryOf`.
    */
   async volume(name: string): Promise<Repository> {
+    if (name === CLUSTER_REPOSITORY) return this.cluster;
     this.#masterKey ??= this.read(['cat', 'masterkey']).then((text) => new Fields(jsonParse(text)).string('encrypt'));
     const password = createHmac('sha256', await this.#masterKey).update(`skiff volume ${name}`);
-    return this.#repository(volumePath(name), password.digest('hex'));
+    return this.#repository(/^cluster\.\d+$/.test(name) ? name : volumePath(name), password.digest('hex'));
   }
 
   /** Runs a command that only reads the cluster's repository. */
-  read(args: readonly string[]): Promise<string> {
-    return runRestic(this.cluster, [...args, '--no-lock'], this.#context).catch((error: unknown) => {
+  read(args: readonly string[], onMessage?: (line: string) => void): Promise<string> {
+    return runRestic(this.cluster, [...args, '--no-lock'], { ...this.#context, onMessage }).catch((error: unknown) => {
       const message = messageOf(error);
       if (/wrong password/.test(message))
         throw new ConfigurationError(`the password does not open the backup repository ${this.name}`);

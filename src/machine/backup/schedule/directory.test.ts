@@ -1,33 +1,78 @@
-import { mkdirSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
-import { scratchDirectory } from '../../../../test/support/backup-fixture.ts';
-import { realClock as clock } from '../../../lib/async/clock.ts';
-import { ChildDirectory } from './directory.ts';
+import { fileURLToPath } from 'node:url';
+import { expect, onTestFinished, test } from 'vitest';
+import { manyValues, scratchDirectory, TestDataDir } from '../../../../test/support/backup-fixture.ts';
+import { rangeSnapshot } from '../../../control-plane/store/snapshot.ts';
+import { realClock } from '../../../lib/async/clock.ts';
+import { silentProgress } from '../../../lib/progress.ts';
+import { writeLaunch } from '../../supervisor/launch-record.ts';
+import { CommandRunner } from './command-runner.ts';
+import { Directory } from './directory.ts';
+import { runBackup } from './run-backup.ts';
 
-test('a file gets its name only when it is complete', async () => {
-  const path = join(scratchDirectory(), 'new');
-  const directory = new ChildDirectory(path, { clock });
-  expect(await directory.list('a-')).toEqual({ names: [], wasMissing: true });
-  const data = Buffer.alloc(5 * 2 ** 20, 'skiff');
-  await directory.write('a-1', async (output) => output.write(data));
-  expect(readFileSync(join(path, 'a-1')).equals(data)).toBe(true);
-  expect(statSync(join(path, 'a-1')).mode & 0o777).toBe(0o600);
-  const halfWay = directory.write('a-2', async (output) => {
-    output.write(data);
-    await expect.poll(() => readdirSync(path), { timeout: 20_000 }).toHaveLength(2);
-    throw new Error('the store is closed');
-  });
-  await expect(halfWay).rejects.toThrow('the store is closed');
-  expect(readdirSync(path).filter((name) => !name.startsWith('.'))).toEqual(['a-1']);
+const HOUR = 3_600_000;
+
+/** A server starts its own script as the command. */
+function actAsSkiff() {
+  const before = process.argv.splice(1, 1, fileURLToPath(new URL('../../../apps/cli/main.ts', import.meta.url)));
+  onTestFinished(() => void process.argv.splice(1, 1, ...before));
+}
+
+function open({ paths }: TestDataDir, backupDir: string, hours: number) {
+  const clock = Object.assign(Object.create(realClock), { now: () => hours * HOUR });
+  const base = { paths, clock, progress: silentProgress };
+  const directory = new Directory(base, { backupDir, backupInterval: HOUR, backupRetention: 1 });
+  const backUp = async (isManual = false) => {
+    expect(await runBackup(base, directory, isManual)).toMatchObject({ failure: undefined, warnings: [] });
+    return (await directory.list()).map(({ startedAt }) => Date.parse(startedAt) / HOUR);
+  };
+  return { base, directory, backUp };
+}
+
+test("neither a manual file nor a drill displaces the schedule's, and other files stay", async () => {
+  const [source, drill, dir] = [await TestDataDir.create(), new TestDataDir(), scratchDirectory()];
+  writeFileSync(join(dir, 'skiff-other-20000101T000000Z.tar.gz'), 'other');
+  await open(source, dir, 1).backUp();
+  expect(await open(source, dir, 2).backUp()).toEqual([2]);
+  expect(await open(source, dir, 3).backUp(true)).toEqual([3, 2]);
+  expect(await open(source, dir, 2.5).directory.recentBackup()).toBe(2 * HOUR);
+  expect(await open(source, dir, 3.5).directory.recentBackup()).toBeUndefined();
+  await drill.restore(await source.backup());
+  await open(drill, dir, 4).backUp();
+  expect(await open(drill, dir, 5).backUp()).toEqual([5, 3, 2]);
+  expect(await open(source, dir, 6).backUp()).toEqual([6, 5]);
+  // The other file, two backups and the drill's summary.
+  expect(readdirSync(dir)).toHaveLength(4);
 });
 
-test("the disk's error is reported, not the broken pipe", async () => {
-  const path = scratchDirectory();
-  mkdirSync(join(path, 'taken'));
-  const write = (dir: string) =>
-    new ChildDirectory(dir, { clock }).write('taken', async (output) => output.write(Buffer.alloc(2 ** 22)));
-  await expect(write(path)).rejects.toThrow('EISDIR');
-  await expect(write(join(path, 'absent'))).rejects.toThrow('ENOENT');
-  expect(readdirSync(path)).toEqual(['taken']);
+test('a directory that has gone missing causes a warning', async () => {
+  const { base, directory } = open(await TestDataDir.create(), join(scratchDirectory(), 'gone'), 1);
+  const status = { target: '', maxAgeSeconds: 1, since: '', lastSuccess: '2026-01-01T00:00:00Z' };
+  expect((await directory.write(base, { isManual: false, status })).warnings).toEqual([
+    expect.stringContaining('was missing'),
+  ]);
+});
+
+test("the command writes the server's snapshot to a file that restores, without an API", async () => {
+  actAsSkiff();
+  const source = await TestDataDir.create(manyValues(2500));
+  const { paths } = source;
+  const { result } = await source.run((store) =>
+    new CommandRunner({ paths, clock: realClock, snapshot: () => rangeSnapshot(store) }).run({ directory: {} }),
+  );
+  expect(result).toMatchObject({ failure: undefined });
+  const target = new TestDataDir();
+  await target.restore(join(paths.backups, `${readdirSync(paths.backups)}`));
+  expect(await target.values()).toEqual(await source.values());
+});
+
+test('a directory that cannot be written is refused only while it is new', async () => {
+  actAsSkiff();
+  const source = await TestDataDir.create();
+  const flags = { backupInterval: HOUR, backupDir: source.path('pki/ca.crt/below') };
+  await expect(source.values(flags)).rejects.toThrow(/ENOTDIR.*choose another --backup-dir/);
+  writeLaunch(source.paths.dataDir, 'server', { args: ['--backup-dir', 'ca.crt/below'], cwd: source.path('pki') });
+  expect(await source.values(flags)).toEqual(await source.values());
+  await expect(source.values({ backupRetention: 3 })).rejects.toThrow('need --backup-interval');
 });

@@ -1,89 +1,107 @@
-// `skiff backups run`: a backup, the retention, and the record of both.
-import { type BackupStatus, REPOSITORY_SCHEDULE } from '../../../kube/api/contracts/backup-status.ts';
+// `skiff backup create` without a file: a backup, the retention, and the record of both.
 import {
   type BackupResult,
   declareBackupSchedule,
   readBackupStatuses,
   recordBackupResult,
 } from '../../../kube/client/backup-status.ts';
+import type { Client } from '../../../kube/client/client.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
-import { DEFAULT_KEEP, DEFAULT_SCHEDULE, parseBackupSchedule } from '../../settings/server/backup-values.ts';
+import { withAdminClient } from '../../pki/admin-client.ts';
+import type { PlannedVolume } from '../capture/plan-volumes.ts';
+import { type BaseContext, withRunningCluster } from '../model/context.ts';
 import { TAKEOVER_MS, withRepositoryLock } from '../model/lock.ts';
-import { backupsOf, shortId } from '../repository/catalog.ts';
-import { type ClusterContext, listCatalogs } from '../repository/context.ts';
-import { describeSize } from '../repository/describe.ts';
-import { requireOutside } from '../repository/prepare.ts';
-import { applyRetention } from '../repository/prune.ts';
-import { readBack } from '../repository/read-back.ts';
-import { despiteStaleLocks } from '../repository/stale-locks.ts';
-import { takeBackup } from '../repository/take-backup.ts';
-import { isMissing } from '../repository/target.ts';
+import { isFull } from '../repository/reserve.ts';
+import type { Destination, Listed, Run, Written } from './destination.ts';
+import { unprotectedAmong, volumesToSave } from './protection.ts';
+import { unwantedBackups } from './retention.ts';
 import { maxAgeSeconds, nextBackupAt } from './timing.ts';
 
-/** With `ifDue` it may do nothing, and a failure is only recorded. */
-export async function runBackup(outer: ClusterContext, ifDue: boolean): Promise<void> {
-  const { client, clock, flags, target, progress } = outer;
-  const schedule = parseBackupSchedule(flags.backupSchedule || DEFAULT_SCHEDULE);
-  const result = await withRepositoryLock(outer, ifDue ? TAKEOVER_MS : Number.POSITIVE_INFINITY, async (signal) => {
-    const declaration = { target: target.name, maxAgeSeconds: maxAgeSeconds(schedule, clock.now()) };
-    await declareBackupSchedule(client, REPOSITORY_SCHEDULE, declaration, clock.now());
-    const status = (await readBackupStatuses(client)).get(REPOSITORY_SCHEDULE);
-    if (ifDue && nextBackupAt(schedule, status, clock.now()) > clock.now()) return undefined;
-    const outcome = await backUpAndPrune({ ...outer, signal }, status, ifDue).catch((error: unknown): BackupResult => {
-      // It is no fault of the target, and is due again at the next start.
-      outer.signal?.throwIfAborted();
-      return { failure: messageOf(error) };
-    });
-    await recordBackupResult(client, REPOSITORY_SCHEDULE, outcome, clock.now());
-    return outcome;
-  });
-  for (const warning of result?.warnings ?? []) progress.say(`Warning: ${warning}.`);
-  if (result?.failure !== undefined && !ifDue) throw new Error(result.failure);
+const API_WAIT_MS = 10_000;
+
+/** Undefined if the API does not answer: a stopped or failing cluster needs its backups most. */
+export const askCluster = <T>({ paths }: BaseContext, ask: (client: Client) => Promise<T>): Promise<T | undefined> =>
+  withAdminClient(paths.adminKubeconfig, ask, API_WAIT_MS).catch(() => undefined);
+
+export async function readStatus(base: BaseContext, { plan }: Destination) {
+  const status = (await askCluster(base, readBackupStatuses))?.get(plan.name);
+  return status?.target === plan.target ? status : undefined;
 }
 
-async function backUpAndPrune(
-  context: ClusterContext,
-  status: BackupStatus | undefined,
-  isScheduled: boolean,
-): Promise<BackupResult> {
-  const { target, flags, progress } = context;
-  const list = async () => backupsOf(await listCatalogs(context), context);
-  const run = { damaged: status?.damaged ?? [], isManual: !isScheduled || undefined };
-  // Later, a missing repository is a disk that is not mounted, and a new one there would hide that.
-  if (status?.lastSuccess === undefined) {
-    // `skiff up` takes the setting without the checks of `skiff backups setup`.
-    requireOutside(context.paths, target.name);
-    await target.create(target.cluster);
-  }
-  const taken = await despiteStaleLocks(target.cluster, context, () =>
-    takeBackup(context, { ...run, previous: list() }),
-  ).catch(async (error: unknown) => {
-    // The parts fail side by side, and this one explains a wrong password or a missing repository.
-    if (/wrong password/.test(messageOf(error)) || isMissing(error)) await list();
-    throw error;
+/** Undefined if another server has the scheduled backup. A scheduled file's result is left for its server to record. */
+export async function runBackup(
+  base: BaseContext,
+  destination: Destination,
+  isManual: boolean,
+): Promise<BackupResult | undefined> {
+  const { name, target, schedule, isShared } = destination.plan;
+  const { clock } = base;
+  const attempt = async (context: BaseContext, status: Run['status']) => ({
+    ...(await backUpAndPrune(context, destination, { isManual, status })),
+    isManual,
   });
-  const { backup, addedBytes, gaps, inconsistencies } = taken;
-  const { id, volumes } = backup;
-  progress.say(
-    `Wrote the backup ${shortId(id)} to ${target.name}: the objects and ${volumes.length} volumes, with ${describeSize(addedBytes)} of new data.`,
+  if (!isShared) {
+    const result = await attempt(base, await readStatus(base, destination));
+    if (isManual) await askCluster(base, (client) => recordBackupResult(client, name, result, clock.now()));
+    return result;
+  }
+  return withRunningCluster(base, (cluster) =>
+    withRepositoryLock(cluster, isManual ? Number.POSITIVE_INFINITY : TAKEOVER_MS, async (signal, deadHost) => {
+      const declaration = { target, maxAgeSeconds: maxAgeSeconds(schedule, clock.now()) };
+      const status = await declareBackupSchedule(cluster.client, name, declaration, clock.now());
+      if (!isManual && nextBackupAt(schedule, status, clock.now()) > clock.now()) return undefined;
+      const context = { ...base, signal, deadHost };
+      const result = await attempt(context, status);
+      await recordBackupResult(cluster.client, name, result, clock.now());
+      return result;
+    }),
   );
-  const warnings = [...taken.warnings];
-  const problems = [
-    ...(gaps.length > 0 ? [`the backup ${shortId(id)} lacks ${gaps.join('; ')}`] : []),
-    ...inconsistencies,
-  ];
-  try {
-    await readBack(context, backup, status);
-  } catch (error) {
+}
+
+async function backUpAndPrune(context: BaseContext, destination: Destination, run: Run): Promise<BackupResult> {
+  const volumes = await askCluster(context, volumesToSave);
+  const written = await destination.write(context, run).catch((error: unknown): Partial<Written> => {
+    // An interruption is no fault of the destination.
     context.signal?.throwIfAborted();
-    // An old backup may be the only one that can be read, so none is deleted.
-    return { failure: [messageOf(error), ...problems].join('; '), warnings };
-  }
+    return { problems: [messageOf(error)] };
+  });
+  const { id, gaps = [], problems = [], warnings = [], verification } = written;
+  const failure =
+    [...(gaps.length > 0 ? [`the backup ${id} lacks ${gaps.join('; ')}`] : []), ...problems].join('; ') || undefined;
+  const sweeps = isFull(failure);
+  // An old backup may be the only one that can be read.
+  if (!verification && (id !== undefined || !sweeps)) return { failure, warnings };
+  let unprotected = run.status?.unprotected;
+  const notes = [...warnings];
   try {
-    const count = await applyRetention(context, flags.backupKeep || DEFAULT_KEEP, id);
-    if (count > 0) progress.say(`Deleted ${count} old backups.`);
+    const all = await destination.list([...(run.status?.damaged ?? []), ...(verification?.damaged ?? [])]);
+    if (volumes) unprotected = unprotectedAmong(volumes, upTo(all, id));
+    const count = await applyRetention(context, destination, all, { volumes, spared: id, sweeps });
+    if (count > 0) context.progress.say(`Deleted ${count} old backups.`);
   } catch (error) {
-    warnings.push(`old backups were not all deleted: ${messageOf(error)}`);
+    notes.push(`old backups were not all deleted: ${messageOf(error)}`);
   }
-  return { failure: problems.join('; ') || undefined, warnings };
+  return { failure, warnings: notes, verification: verification && { ...verification, unprotected } };
+}
+
+/** That backup and those before it. */
+const upTo = (all: readonly Listed[], start = '') => all.slice(all.findIndex(({ id }) => id.startsWith(start)));
+
+/** Deletes this cluster's backups that the plan does not keep, but never `spared`. Returns their number. */
+export async function applyRetention(
+  context: BaseContext,
+  destination: Destination,
+  all: readonly Listed[],
+  { volumes, spared, sweeps }: { volumes: readonly PlannedVolume[] | undefined; spared?: string; sweeps: boolean },
+): Promise<number> {
+  const existing = volumes?.map(({ volume }) => volume.directory);
+  const retention = {
+    writer: await destination.writer(),
+    rules: destination.plan.keep,
+    now: context.clock.now(),
+    existing,
+  };
+  const ids = unwantedBackups(all, retention).flatMap(({ id }) => (spared && id.startsWith(spared) ? [] : id));
+  await destination.remove(context, ids, sweeps ? (existing ?? []) : undefined);
+  return ids.length;
 }

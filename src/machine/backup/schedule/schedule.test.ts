@@ -1,128 +1,107 @@
-import { readdirSync } from 'node:fs';
-import { join } from 'node:path';
-import { expect, test } from 'vitest';
-import { manyValues, TestDataDir } from '../../../../test/support/backup-fixture.ts';
+import { expect, onTestFinished, test } from 'vitest';
 import { memoryServer } from '../../../../test/support/memory-server.ts';
 import { backupProblem } from '../../../kube/api/contracts/backup-status.ts';
+import { declareBackupSchedule, readBackupStatuses, recordBackupResult } from '../../../kube/client/backup-status.ts';
+import { SyncLoop } from '../../../kube/client/sync-loop.ts';
 import { FakeClock } from '../../../lib/async/clock.ts';
-import { silent } from '../../../lib/log.ts';
-import { writeLaunch } from '../../supervisor/launch-record.ts';
-import { fileTimestamp } from '../archive/writer.ts';
-import type { BackupDirectory } from './directory.ts';
-import { runSchedule, type ScheduleRecord } from './schedule.ts';
-import { recordOf } from './start-schedule.ts';
+import { silent as log } from '../../../lib/log.ts';
+import { clusterPaths } from '../../data-dir/paths.ts';
+import { directoryPlan } from './flags.ts';
+import { follow, startBackupSchedules } from './schedule.ts';
 
 const MINUTE = 60_000;
+const paths = clusterPaths('/nonexistent');
+const plan = directoryPlan({ backupInterval: 60 * MINUTE }, paths);
 
-class MemoryDirectory implements BackupDirectory {
-  readonly path = '/backups';
-  names: string[] = [];
-  failing = false;
-  wasMissing = false;
-
-  async list() {
-    return { names: [...this.names], wasMissing: this.wasMissing };
-  }
-  async write(name: string) {
-    if (this.failing) throw new Error('full');
-    this.names = [...this.names, name].sort();
-  }
-  async remove(names: readonly string[]) {
-    this.names = this.names.filter((name) => !names.includes(name));
-  }
-}
-
-function start(directory: BackupDirectory, clock: FakeClock, record?: ScheduleRecord) {
-  const stopped = new AbortController();
-  const settings = { prefix: 'a', intervalMs: 60 * MINUTE, retention: 2, produce: async () => {} };
-  const running = runSchedule({ ...settings, directory, record, signal: stopped.signal, clock, log: silent });
-  return {
-    stop() {
-      stopped.abort();
-      return running;
-    },
-  };
-}
-
-test('backups follow the interval across restarts, and only a successful one prunes', async () => {
-  const [dir, clock] = [new MemoryDirectory(), new FakeClock()];
+async function setUp() {
+  const [clock, stopped] = [new FakeClock(), new AbortController()];
+  const { client } = await memoryServer({ clock: new FakeClock(), namespaces: ['kube-system'] });
   const began = clock.now();
-  const others = ['a-b-20000101T000000Z.tar.gz', 'manual.tar.gz'];
-  dir.names = others;
-  const expectAfter = async (minutes: number, kept: number[]) => {
-    await clock.advance(0);
-    await clock.advance(minutes * MINUTE);
-    expect(dir.names).toEqual([...kept.map((at) => `a-${fileTimestamp(began + at * MINUTE)}.tar.gz`), ...others]);
+  const state: { failure?: string; foundAt?: number; api?: () => Promise<never> } = {};
+  const runs: number[] = [];
+  const resource = (kind: Parameters<typeof client.resource>[0]) =>
+    state.api ? { get: state.api, list: state.api } : client.resource(kind);
+  const context = { client: Object.assign(Object.create(client), { resource }), clock, log, signal: stopped.signal };
+  const loop = new SyncLoop(
+    'test',
+    context,
+    follow(context, plan, async (maySkip) => {
+      if (maySkip && state.foundAt) return { foundAt: state.foundAt };
+      runs.push(Math.floor((clock.now() - began) / MINUTE));
+      if (state.failure) throw new Error(state.failure);
+      return { result: { verification: {} } };
+    }),
+  );
+  onTestFinished(() => {
+    stopped.abort();
+    return loop.stop();
+  });
+  const problem = async () =>
+    backupProblem((await readBackupStatuses(client)).get(plan.name) ?? expect.unreachable(), clock.now());
+  const pass = async (minutes: number) => {
+    for (let i = 0; i < minutes; i++) {
+      await loop.sync();
+      await clock.advance(MINUTE);
+    }
+    await loop.sync();
   };
-  let schedule = start(dir, clock);
-  await expectAfter(90, [0, 60]);
-  await schedule.stop();
-  schedule = start(dir, clock);
-  await expectAfter(30, [60, 120]);
-  dir.failing = true;
-  await expectAfter(60, [60, 120]);
-  dir.failing = false;
-  await expectAfter(5, [120, 185]);
-  await schedule.stop();
-  expect(clock.pending).toBe(0);
-});
+  return { clock, client, loop, state, runs, pass, problem };
+}
 
-test('backups that a wrong clock dated in the future do not displace new ones', async () => {
-  const [dir, clock] = [new MemoryDirectory(), new FakeClock()];
-  const name = (minutes: number) => `a-${fileTimestamp(clock.now() + minutes * MINUTE)}.tar.gz`;
-  dir.names = [-70, 1e6, 2e6].map(name);
-  const schedule = start(dir, clock);
-  await clock.advance(0);
-  await schedule.stop();
-  expect(dir.names).toEqual([name(-70), name(0)]);
+test('backups follow the interval from the newest file, and a failed one is repeated every five minutes', async () => {
+  const { clock, state, runs, pass } = await setUp();
+  state.foundAt = clock.now() - 30 * MINUTE;
+  await pass(89);
+  state.failure = 'full';
+  await pass(12);
+  state.failure = undefined;
+  await pass(65);
+  expect(runs).toEqual([30, 90, 95, 100, 105, 165]);
 });
 
 test('each result is recorded, also after an outage of the API', async () => {
-  const [dir, clock] = [new MemoryDirectory(), new FakeClock()];
-  const { client } = await memoryServer({ clock: new FakeClock(), namespaces: ['kube-system'] });
-  const real = recordOf(client, 'a', clock);
-  let isDown = false;
-  const declare: ScheduleRecord['declare'] = (one) => (isDown ? Promise.reject(new Error('down')) : real.declare(one));
-  const schedule = start(dir, clock, { ...real, declare });
-  const problemAfter = async (minutes: number) => {
-    await clock.advance(minutes * MINUTE);
-    return backupProblem((await real.read()) ?? expect.unreachable(), clock.now());
-  };
-  await expect.poll(real.read).toHaveProperty('lastSuccess');
-  [dir.failing, isDown] = [true, true];
-  expect(await problemAfter(61)).toBeUndefined();
-  isDown = false;
-  expect(await problemAfter(5)).toBe('the last attempt failed: full');
-  [dir.failing, dir.wasMissing] = [false, true];
-  expect(await problemAfter(5)).toContain('the directory was missing');
-  dir.wasMissing = false;
-  expect(await problemAfter(60)).toBeUndefined();
-  await schedule.stop();
+  const { state, pass, problem } = await setUp();
+  await pass(1);
+  Object.assign(state, { failure: 'full', api: () => Promise.reject(new Error('down')) });
+  await pass(60);
+  expect(await problem()).toBeUndefined();
+  state.api = undefined;
+  await pass(1);
+  expect(await problem()).toBe('the last attempt failed: full');
 });
 
 test('a record that cannot be written holds up neither a backup nor a stop', async () => {
-  const [dir, clock] = [new MemoryDirectory(), new FakeClock()];
-  const hang = () => new Promise<never>(() => {});
-  const schedule = start(dir, clock, { read: hang, declare: hang, record: hang });
-  await clock.advance(61 * MINUTE);
-  expect(dir.names).toHaveLength(2);
-  await schedule.stop();
+  const { clock, loop, state, runs } = await setUp();
+  state.api = () => new Promise(() => {});
+  loop.trigger();
+  await clock.advance(0);
+  await clock.advance(62 * MINUTE);
+  expect(runs).toEqual([0, 60]);
 });
 
-test('a directory that cannot be written is refused only while it is new', async () => {
-  const source = await TestDataDir.create();
-  const flags = { backupInterval: 60 * MINUTE, backupDir: source.path('pki/ca.crt/below') };
-  await expect(source.values(flags)).rejects.toThrow(/ENOTDIR.*choose another --backup-dir/);
-  writeLaunch(source.paths.dataDir, 'server', { args: ['--backup-dir', 'ca.crt/below'], cwd: source.path('pki') });
-  expect(await source.values(flags)).toEqual(await source.values());
+test('a manual backup neither postpones the schedule, nor hides that it fails or is overdue', async () => {
+  const { clock, client, state, runs, pass, problem } = await setUp();
+  const byHand = (time = clock.now()) => recordBackupResult(client, plan.name, { isManual: true }, time);
+  await pass(50);
+  await byHand();
+  const status = (await readBackupStatuses(client)).get(plan.name) ?? expect.unreachable();
+  expect(backupProblem(status, clock.now() + 45 * MINUTE)).toBe('no scheduled one has succeeded in the last 90m');
+  state.failure = 'full';
+  await pass(11);
+  await byHand();
+  expect([runs, await problem()]).toEqual([[0, 60], 'the last scheduled attempt failed: full']);
 });
 
-test('a server with --backup-interval writes a backup that restores', async () => {
-  const source = await TestDataDir.create(manyValues(5));
-  const written = () => readdirSync(source.paths.backups).filter((name) => name.endsWith('.tar.gz'));
-  await source.run(async () => await expect.poll(written).toHaveLength(1), { backupInterval: 60 * MINUTE });
-  const target = new TestDataDir();
-  await target.restore(join(source.paths.backups, `${written()}`));
-  expect(await target.values()).toEqual(await source.values());
-  await expect(source.values({ backupRetention: 3 })).rejects.toThrow('need --backup-interval');
+test.for([
+  ['lost', {}, true, ['the settings no longer have this schedule']],
+  ['turned off', { backupInterval: 0 }, true, []],
+  ['lost before its first attempt', {}, false, []],
+] as const)('the record of a schedule that was %s', async ([, flags, hasRun, problems]) => {
+  const { clock, client } = await setUp();
+  await declareBackupSchedule(client, plan.name, { target: '/b', maxAgeSeconds: 60 }, clock.now());
+  if (hasRun) await recordBackupResult(client, plan.name, {}, clock.now());
+  onTestFinished(startBackupSchedules(flags, { client, clock, log, paths }).stop);
+  const read = async () =>
+    [...(await readBackupStatuses(client)).values()].map((one) => backupProblem(one, clock.now()));
+  await expect.poll(read).toStrictEqual(problems);
 });

@@ -1,59 +1,106 @@
-import { join } from 'node:path';
-import type { BackupStatus } from '../../../kube/api/contracts/backup-status.ts';
-import type { BackupResult, BackupSchedule } from '../../../kube/client/backup-status.ts';
-import type { Clock } from '../../../lib/async/clock.ts';
+// A server's part: it starts `skiff backup create` whenever a backup to one of its destinations is due.
+import { type BackupStatus, isActive, REPOSITORY_SCHEDULE } from '../../../kube/api/contracts/backup-status.ts';
+import { persistentvolumes } from '../../../kube/api/core/v1.gen.ts';
+import {
+  type BackupResult,
+  declareBackupSchedule,
+  endBackupSchedule,
+  readBackupStatuses,
+  recordBackupResult,
+  removeBackupSchedule,
+  withResult,
+} from '../../../kube/client/backup-status.ts';
+import type { Client } from '../../../kube/client/client.ts';
+import { SyncLoop, type SyncLoopContext } from '../../../kube/client/sync-loop.ts';
+import type { Running } from '../../../kube/component-base/component.ts';
+import { formatTime } from '../../../kube/schema/scalars/time.ts';
 import { within } from '../../../lib/async/hedge.ts';
 import { untilAborted } from '../../../lib/async/until-aborted.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
-import type { Logger } from '../../../lib/log.ts';
-import { fileTimestamp } from '../archive/writer.ts';
-import type { BackupDirectory, Listing, Produce } from './directory.ts';
+import type { RepositoryFlags } from '../repository/config.ts';
+import { CommandRunner, type RunnerOptions } from './command-runner.ts';
+import { directoryPlan, type Plan, repositoryPlan } from './flags.ts';
+import type { BackupFlags, Outcome } from './messages.ts';
+import { FIRST_RETRY_MS, maxAgeSeconds, nextBackupAt } from './timing.ts';
 
-const RETRY_MS = 300_000;
+/** Lets the nodes connect after a start. */
+const START_DELAY_MS = 30_000;
+/** The wall clock may step, and another server may die during its backup. */
+const RECHECK_MS = 60_000;
 /** A store that takes no writes must not hold up its own backup. */
 const RECORD_WAIT_MS = 5000;
-const WAS_MISSING = 'the directory was missing, and was created without the earlier backups; is its disk mounted?';
 
-/** This schedule's entry in the cluster's record of backups. */
-export interface ScheduleRecord {
-  read(): Promise<BackupStatus | undefined>;
-  declare(schedule: BackupSchedule): Promise<void>;
-  record(result: BackupResult, time: number): Promise<void>;
-}
-
-export interface ScheduleOptions {
-  readonly directory: BackupDirectory;
-  /** Starts the file names. Retention counts only these files, so servers and clusters can share a directory. */
-  readonly prefix: string;
-  readonly encrypted?: boolean;
-  readonly intervalMs: number;
-  readonly retention: number;
-  readonly produce: Produce;
-  readonly record?: ScheduleRecord;
+interface ScheduleContext extends SyncLoopContext {
+  readonly client: Client;
   readonly signal: AbortSignal;
-  readonly clock: Clock;
-  readonly log: Logger;
 }
 
-/**
- * Writes a backup whenever the newest is older than the interval, so restarts neither skip nor repeat one. Resolves after
- * the signal, and never rejects.
- */
-export async function runSchedule(options: ScheduleOptions): Promise<void> {
-  const { directory, prefix, intervalMs, record, signal, clock, log } = options;
-  const maxAgeSeconds = Math.ceil((intervalMs + Math.max(intervalMs / 2, RETRY_MS)) / 1000);
+export function startBackupSchedules(
+  flags: BackupFlags & RepositoryFlags,
+  options: Omit<ScheduleContext, 'signal'> & RunnerOptions,
+): Running {
+  const stopped = new AbortController();
+  const context = { ...options, signal: stopped.signal };
+  const { backupRepository, backupInterval, backupRetention, backupDir, backupRecipient, backupRecipientsFile } = flags;
+  const directory = { backupInterval, backupRetention, backupDir, backupRecipient, backupRecipientsFile };
+  const files = directoryPlan(directory, options.paths);
+  const [toRepository, toDirectory] = [new CommandRunner(context), new CommandRunner(context)];
+  const loops = [
+    backupRepository
+      ? follow(context, repositoryPlan(backupRepository, flags), () => toRepository.run({}))
+      : () => noteAbsence(context, REPOSITORY_SCHEDULE, false),
+    backupInterval
+      ? follow(context, files, (maySkip) => toDirectory.run({ directory, maySkip }))
+      : () => noteAbsence(context, files.name, backupInterval === 0),
+  ].map((step) => new SyncLoop('the backup schedule', context, step));
+  for (const loop of loops) loop.trigger();
+  return {
+    async stop() {
+      stopped.abort();
+      await Promise.all(loops.map((loop) => loop.stop()));
+    },
+  };
+}
+
+/** A schedule that has run stays on record unless it was turned off, because an old configuration file also removes it. */
+async function noteAbsence({ client }: ScheduleContext, name: string, isOff: boolean): Promise<void> {
+  const statuses = await readBackupStatuses(client);
+  const status = statuses.get(name);
+  if (!status) return;
+  if (isOff || status.maxAgeSeconds === 0 || !(status.lastAttempt ?? status.lastSuccess))
+    return removeBackupSchedule(client, name);
+  const { unprotectedAmong, volumesToSave } = await import('./protection.ts');
+  const isCovered = [...statuses].some(([other, one]) => other !== name && isActive(one));
+  await endBackupSchedule(client, name, isCovered ? undefined : unprotectedAmong(await volumesToSave(client)));
+}
+
+/** Returns the step of a SyncLoop. Every server follows a shared plan, and a Lease lets one of their commands work. */
+export function follow(
+  context: ScheduleContext,
+  plan: Plan,
+  run: (maySkip: boolean) => Promise<Outcome>,
+): () => Promise<number> {
+  const { client, clock, log, signal } = context;
+  const { name, target, schedule, isShared } = plan;
+  const declaration = { target, maxAgeSeconds: maxAgeSeconds(schedule, clock.now()) };
+  /** The history of a directory since this start. Before that, its files tell whether a backup is due. */
+  let own: BackupStatus | undefined;
   let lastSuccess: number | undefined;
   let unrecorded: { readonly result: BackupResult; readonly time: number } | undefined;
-  let publishing: Promise<void> | undefined;
+  let publishing: Promise<BackupStatus | undefined> | undefined;
+  let [isStarting, retryAt] = [true, Number.POSITIVE_INFINITY];
+
   const briefly = <T>(work: Promise<T>) => {
     const failure = (err: unknown) => void (signal.aborted || log.warn({ err }, 'cannot update the record of backups'));
     return within(clock, RECORD_WAIT_MS, untilAborted(work, signal).catch(failure));
   };
   const send = async () => {
     const latest = unrecorded;
-    await record?.declare({ target: directory.path, maxAgeSeconds, lastSuccess });
-    if (latest) await record?.record(latest.result, latest.time);
+    const status = await declareBackupSchedule(client, name, { ...declaration, lastSuccess }, clock.now());
+    if (!latest) return status;
+    await recordBackupResult(client, name, latest.result, latest.time);
     if (unrecorded === latest) unrecorded = undefined;
+    return status && withResult(status, latest.result, latest.time);
   };
   const publish = () => {
     publishing ??= send().finally(() => {
@@ -61,65 +108,45 @@ export async function runSchedule(options: ScheduleOptions): Promise<void> {
     });
     return briefly(publishing);
   };
-
-  const status = record && (await briefly(record.read()));
-  const before = status?.target === directory.path ? status : undefined;
-  let hadBackups = before?.lastSuccess !== undefined;
-  let isFirst = true;
-  /** Returns undefined if no backup was due. */
-  const attempt = async (): Promise<BackupResult | undefined> => {
-    const mayWait = isFirst && before?.failure === undefined;
-    isFirst = false;
-    const listing = await directory.list(`${prefix}-`);
-    const files = backupsIn(listing, options);
-    lastSuccess ??= files.findLast(({ name, time }) => time <= clock.now() && name.endsWith(extension(options)))?.time;
-    if (mayWait && lastSuccess !== undefined && lastSuccess + intervalMs > clock.now()) return undefined;
-    const warnings = await backUpAndPrune(options, files);
-    if (listing.wasMissing && hadBackups) warnings.push(WAS_MISSING);
-    [lastSuccess, hadBackups] = [clock.now(), true];
-    return { warnings };
+  const dueAt = (recorded: BackupStatus | undefined) => {
+    const next = (status: BackupStatus | undefined) => nextBackupAt(schedule, status, clock.now());
+    if (isShared) return recorded ? next(recorded) : Number.POSITIVE_INFINITY;
+    return Math.min(next(own && recorded?.scheduled && !unrecorded ? recorded : own), retryAt);
+  };
+  const attempt = async (before: BackupStatus | undefined) => {
+    const { result, foundAt } = await run(!own && (before?.failure ?? before?.scheduled?.failure) === undefined).catch(
+      (error: unknown): Outcome => ({ result: { failure: messageOf(error) } }),
+    );
+    // An interrupted backup is due again at the next start.
+    signal.throwIfAborted();
+    const time = foundAt ?? clock.now();
+    lastSuccess ??= foundAt;
+    if (result) unrecorded = { result, time };
+    own = withResult(own ?? before ?? { ...declaration, since: formatTime(time) }, result ?? {}, time);
+    // Without any file, the wait does not grow.
+    retryAt = result?.failure !== undefined && !result.verification ? time + FIRST_RETRY_MS : Number.POSITIVE_INFINITY;
+    return result;
   };
 
-  await publish();
-  while (!signal.aborted) {
-    const result = await attempt().catch((error: unknown): BackupResult => {
-      if (!signal.aborted) log.error({ err: error, dir: directory.path }, 'scheduled backup failed');
-      return { failure: messageOf(error) };
-    });
-    if (signal.aborted) return;
-    if (result) unrecorded = { result, time: clock.now() };
-    const due =
-      result?.failure === undefined ? (lastSuccess ?? 0) + intervalMs : clock.now() + Math.min(intervalMs, RETRY_MS);
-    // In steps, each of which repairs the record. `left` ends the wait if the clock was set back.
-    for (let left = intervalMs; left > 0 && !signal.aborted; left -= RETRY_MS) {
-      await publish();
-      await clock.sleep(Math.max(Math.min(due - clock.now(), left, RETRY_MS), 0), signal);
-      if (clock.now() >= due) break;
+  return async () => {
+    const before = await publish();
+    if (isStarting) {
+      isStarting = false;
+      const volumes = await briefly(client.resource(persistentvolumes).list('', { metadataOnly: true }));
+      if (isShared) return START_DELAY_MS;
+      if (volumes?.items.length) return Math.min(START_DELAY_MS, schedule?.next(0) ?? 0);
     }
-  }
-}
-
-/** Returns warnings. The new file stays even if the clock was set back. */
-async function backUpAndPrune(options: ScheduleOptions, older: readonly { name: string }[]): Promise<string[]> {
-  const { directory, prefix, retention, clock, log } = options;
-  const file = `${prefix}-${fileTimestamp(clock.now())}${extension(options)}`;
-  await directory.write(file, options.produce);
-  log.info({ file: join(directory.path, file) }, 'scheduled backup written');
-  const others = older.map(({ name }) => name).filter((name) => name !== file);
-  return directory.remove(others.reverse().slice(retention - 1)).then(
-    () => [],
-    (error: unknown) => [`older backups were not deleted: ${messageOf(error)}`],
-  );
-}
-
-const extension = ({ encrypted }: ScheduleOptions) => (encrypted ? '.tar.gz.age' : '.tar.gz');
-
-/** Oldest first. Those dated in the future by a wrong clock come before the rest, or they would displace every new one. */
-function backupsIn({ names }: Listing, { prefix, clock }: ScheduleOptions): { name: string; time: number }[] {
-  const stamp = /^-(\d{4})(\d\d)(\d\dT\d\d)(\d\d)(\d\dZ)\.tar\.gz(?:\.age)?$/;
-  return names
-    .filter((name) => name.startsWith(prefix) && stamp.test(name.slice(prefix.length)))
-    .sort()
-    .map((name) => ({ name, time: Date.parse(name.slice(prefix.length).replace(stamp, '$1-$2-$3:$4:$5')) }))
-    .sort((a, b) => Number(b.time > clock.now()) - Number(a.time > clock.now()));
+    const waitMs = dueAt(before) - clock.now();
+    if (waitMs > 0) return Math.min(waitMs, RECHECK_MS);
+    const result = await attempt(before);
+    const after = await publish();
+    if (isShared && after?.lastAttempt === before?.lastAttempt) return RECHECK_MS;
+    const ended = isShared ? after : result;
+    if (ended?.failure !== undefined) log.error({ error: ended.failure, target }, 'scheduled backup failed');
+    else if (ended) log.info({ target }, 'scheduled backup written');
+    // The fault may be this server's, so another one gets the first retry.
+    return isShared && ended?.failure && dueAt(after) - clock.now() >= FIRST_RETRY_MS - RECHECK_MS
+      ? FIRST_RETRY_MS + RECHECK_MS
+      : 0;
+  };
 }

@@ -5,7 +5,7 @@ import type { Schedule } from '../../../kube/api/helpers/cron-schedule.ts';
 export const FIRST_RETRY_MS = 300_000;
 /** For the backup itself, which may take hours. */
 const MAX_ALLOWANCE_MS = 12 * 3_600_000;
-const MIN_ALLOWANCE_MS = 600_000;
+const MIN_ALLOWANCE_MS = 300_000;
 /** Enough to meet the weekend of an hourly schedule. */
 const SAMPLES = 200;
 
@@ -15,6 +15,12 @@ const SAMPLES = 200;
  */
 export function nextBackupAt(schedule: Schedule | undefined, status: BackupStatus | undefined, now: number): number {
   if (!schedule) return Number.POSITIVE_INFINITY;
+  if (status?.scheduled) {
+    // A manual run postpones nothing. After one that failed, or that may follow a repair, the schedule tries soon.
+    const { target, maxAgeSeconds, since, scheduled, failure = scheduled.failure, lastAttempt = since } = status;
+    const due = nextBackupAt(schedule, { target, maxAgeSeconds, since, ...scheduled }, now);
+    return failure === undefined ? due : Math.min(due, Date.parse(lastAttempt) + FIRST_RETRY_MS);
+  }
   const [succeeded, attempted] = [Date.parse(status?.lastSuccess ?? ''), Date.parse(status?.lastAttempt ?? '')];
   const after = (time: number) => schedule.next(time) ?? Number.POSITIVE_INFINITY;
   // A record from a clock that was far ahead must not stop the backups.

@@ -3,11 +3,9 @@ import {
   BACKUP_STATUS,
   type BackupStatus,
   backupProblem,
-  describeLastBackup,
-  describeTarget,
+  describeBackups,
   SERVER_GONE,
 } from '../../../kube/api/contracts/backup-status.ts';
-import { humanDuration } from '../../../kube/schema/scalars/duration.ts';
 import type { CheckResult } from '../../../lib/check-result.ts';
 
 /** One check for each schedule. They only warn, because the cluster itself works. */
@@ -16,24 +14,20 @@ export function checkBackups(
   logsCommand: string,
   now: number,
 ): CheckResult[] {
-  return [...statuses].map(([name, status]) => {
-    const problem = backupProblem(status, now);
-    const message = `to ${describeTarget(name, status)}: ${describeLastBackup(status, now)}${describeVerified(status, now)}`;
-    if (problem === undefined) return { name: 'backups', healthy: true, message };
-    const warning = remedyFor(name, status, logsCommand);
-    return { name: 'backups', healthy: true, message: `${message}, and ${problem}`, warning };
-  });
+  return [...statuses].map(([name, status]) => ({
+    name: 'backups',
+    healthy: true,
+    message: describeBackups(name, status, now),
+    ...(backupProblem(status, now) !== undefined && { warning: remedyFor(name, status, logsCommand) }),
+  }));
 }
 
-const describeVerified = ({ lastVerified }: BackupStatus, now: number): string =>
-  lastVerified
-    ? ` (one was last proven readable ${humanDuration(Math.max(now - Date.parse(lastVerified), 0))} ago)`
-    : '';
-
-function remedyFor(name: string, { failure }: BackupStatus, logsCommand: string): string {
-  if (failure === SERVER_GONE) {
+function remedyFor(name: string, { failure, isEnded }: BackupStatus, logsCommand: string): string {
+  if (isEnded || failure === SERVER_GONE) {
     // The name of a ConfigMap's key needs no quoting.
     const forget = `kubectl -n ${BACKUP_STATUS.namespace} patch configmap ${BACKUP_STATUS.name} -p '{"data":{"${name}":null}}'`;
+    if (isEnded)
+      return `Put the backup settings back, also in any configuration file, or do without these backups: ${forget}`;
     return `Nothing backs up this cluster. Schedule backups on another server, or do without them: ${forget}`;
   }
   return name.startsWith(ARCHIVE_SCHEDULE_PREFIX)

@@ -47,6 +47,8 @@ export interface Declaration {
   readonly reason?: string;
   /** Makes it a flag of `skiff up` too, in this section of the help. The others need --server-flag or --agent-flag. */
   readonly upHeading?: string;
+  /** An earlier spelling, which works but is left out of the help. */
+  readonly isUnlisted?: boolean;
 }
 
 export interface Setting<Name extends string = string> extends Declaration {

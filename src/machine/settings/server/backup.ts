@@ -53,9 +53,10 @@ export const backupSettings = section('Scheduled backups:', 'cluster', {
   },
   'backup-interval': {
     type: wait,
-    help: 'Time between archives without volumes, such as 6h',
+    help: 'Time between backups to files, such as 6h',
     default: '0, no backups',
     scope: 'server',
+    isUnlisted: true,
     upHeading: 'Backups:',
   },
   'backup-retention': {
@@ -63,6 +64,7 @@ export const backupSettings = section('Scheduled backups:', 'cluster', {
     help: 'Number of scheduled backups to keep',
     default: '7',
     scope: 'server',
+    isUnlisted: true,
     upHeading: 'Backups:',
   },
   'backup-dir': {
@@ -70,6 +72,7 @@ export const backupSettings = section('Scheduled backups:', 'cluster', {
     help: 'Directory for scheduled backups',
     default: 'DATA_DIR/backups',
     scope: 'server',
+    isUnlisted: true,
     upHeading: 'Backups:',
   },
   'backup-recipient': {

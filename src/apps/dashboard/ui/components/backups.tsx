@@ -2,8 +2,7 @@ import {
   BACKUP_STATUS,
   backupProblem,
   backupStatusesIn,
-  describeLastBackup,
-  describeTarget,
+  describeBackups,
 } from '../../../../kube/api/contracts/backup-status.ts';
 import { configmaps } from '../../../../kube/api/core/v1.gen.ts';
 import { Notice } from '../../../../kube/dashboard-kit/ui/components/states.tsx';
@@ -12,8 +11,7 @@ import { fieldIs, useObjects } from '../../../../kube/dashboard-kit/ui/data/use-
 
 interface Schedule {
   readonly name: string;
-  readonly target: string;
-  readonly age: string;
+  readonly text: string;
   readonly problem: string | undefined;
 }
 
@@ -23,8 +21,7 @@ export function useBackups(): Schedule[] {
   const [map] = useObjects(configmaps, { namespace, fieldSelector: fieldIs('metadata.name', mapName) }).items;
   return [...backupStatusesIn(map)].map(([name, status]) => ({
     name,
-    target: describeTarget(name, status),
-    age: describeLastBackup(status, now.value),
+    text: describeBackups(name, status, now.value),
     problem: backupProblem(status, now.value),
   }));
 }
@@ -32,10 +29,9 @@ export function useBackups(): Schedule[] {
 export function BackupNotices({ schedules }: { readonly schedules: readonly Schedule[] }) {
   return (
     <>
-      {schedules.map(({ name, target, age, problem }) => (
+      {schedules.map(({ name, text, problem }) => (
         <Notice key={name} tone={problem ? 'warning' : 'neutral'}>
-          Backups to {target}: {age}
-          {problem && `, and ${problem}`}.
+          Backups {text}.
         </Notice>
       ))}
     </>

@@ -1,0 +1,58 @@
+// `skiff backup create` without a file, and `skiff backup delete`.
+import { existsSync } from 'node:fs';
+import { basename, resolve } from 'node:path';
+import { REPOSITORY_SCHEDULE } from '../../../kube/api/contracts/backup-status.ts';
+import { removeBackupSchedule } from '../../../kube/client/backup-status.ts';
+import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
+import { noClusterError } from '../../data-dir/no-cluster.ts';
+import { type BaseContext, withRunningCluster } from '../model/context.ts';
+import { withRepositoryLock } from '../model/lock.ts';
+import { chooseBackups, shortId } from '../repository/catalog.ts';
+import { listCatalogs, openTarget } from '../repository/context.ts';
+import { volumesToSave } from '../schedule/protection.ts';
+import { applyRetention, askCluster, readStatus, runBackup } from '../schedule/run-backup.ts';
+import { openDestination, openDirectory } from './choose.ts';
+
+export async function createBackup(base: BaseContext): Promise<void> {
+  const result = await runBackup(base, openDestination(base), true);
+  for (const warning of result?.warnings ?? []) base.progress.say(`Warning: ${warning}.`);
+  if (result?.failure !== undefined) throw new Error(result.failure);
+}
+
+/** Deletes those backups, or without any what the retention does not keep. */
+export async function pruneBackups(base: BaseContext, ids: readonly string[]): Promise<void> {
+  const destination = openDestination(base);
+  const prune = async (context: BaseContext) => {
+    if (ids.length === 0) {
+      const all = await destination.list((await readStatus(base, destination))?.damaged);
+      const volumes = await askCluster(base, volumesToSave);
+      return `${await applyRetention(context, destination, all, { volumes, sweeps: false })} old backups`;
+    }
+    const all = await listCatalogs(openTarget(context));
+    const chosen = [...new Set(ids.map((id) => chooseBackups(all, id)[0].id))];
+    await destination.remove(context, chosen);
+    return chosen.map(shortId).join(', ');
+  };
+  const deleted = await withRunningCluster(base, (cluster) =>
+    withRepositoryLock(cluster, Number.POSITIVE_INFINITY, (signal) => prune({ ...base, signal })),
+  );
+  base.progress.say(`Deleted ${deleted}.`);
+}
+
+/** Deletes only files of this server's schedule, given by path or by name. */
+export async function deleteFiles(base: BaseContext, given: readonly string[]): Promise<void> {
+  if (!existsSync(base.paths.dataDir)) throw noClusterError(base.paths);
+  const directory = openDirectory(base);
+  const all = (await directory?.list()) ?? [];
+  const files = given.map((name) => {
+    const found = all.find(({ id }) => id === resolve(name) || basename(id) === name);
+    if (!found) throw new ConfigurationError(`${name} is not a backup in this server's list, so nothing was deleted`);
+    return found.id;
+  });
+  await directory?.remove(base, files);
+  base.progress.say(`Deleted ${files.join(', ')}.`);
+}
+
+/** After an explicit end of the schedule, `skiff status` must not warn of it. */
+export const forgetRepository = (base: BaseContext): Promise<void> =>
+  withRunningCluster(base, ({ client }) => removeBackupSchedule(client, REPOSITORY_SCHEDULE));
