@@ -20,6 +20,8 @@ export interface VolumeEntry extends VolumeCopy {
   /** How often the volume has got a new repository, because the last one was damaged. */
   readonly generation?: number;
   readonly snapshot: string;
+  /** The size of the holes in its sparse files, which `bytes` leaves out. */
+  readonly holes?: number;
   /** The snapshot of what changed in a directory while `snapshot` was made. */
   readonly changes?: string;
   /** A first pass that 0.3.0 replaced by a second. No restore reads it, but it holds most of the same data. */
@@ -95,11 +97,12 @@ export function soundGeneration(
   return generation;
 }
 
-export const loadRequestFor = ({ snapshot, changes, directory, bytes }: VolumeEntry): LoadRequest => ({
+export const loadRequestFor = ({ snapshot, changes, directory, bytes, holes }: VolumeEntry): LoadRequest => ({
   snapshot,
   changes,
   source: directory,
   bytes,
+  holes,
 });
 
 function snapshotOf(fields: Fields): ResticSnapshot {
@@ -165,6 +168,7 @@ function catalogOf({ id, tags }: ResticSnapshot): Catalog {
       ...(fields.has('changes') && { changes: fields.string('changes') }),
       ...(fields.has('generation') && { generation: Number(fields.string('generation')) }),
       ...(fields.has('draft') && { draft: fields.string('draft') }),
+      ...(fields.has('holes') && { holes: Number(fields.string('holes')) }),
       takenAt: fields.string('takenAt'),
       bytes: Number(fields.string('bytes')),
       isConsistent: fields.string('isConsistent') === 'true',

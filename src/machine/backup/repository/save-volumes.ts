@@ -57,8 +57,8 @@ export async function saveVolumes(
       destination: destinationOf(context, run, (member) => repositoryOf(homeOf(member))),
       nodeNames: state.nodes.map(({ metadata }) => metadata.name),
       otherClaims: plan.otherClaims,
-      saved(member, copy, { snapshot, bytes }, changes) {
-        entries.push({ ...copy, ...homeOf(member), snapshot, bytes, changes: changes?.snapshot });
+      saved(member, copy, { snapshot, bytes, holes }, changes) {
+        entries.push({ ...copy, ...homeOf(member), snapshot, bytes, holes, changes: changes?.snapshot });
         context.progress.say(`Saved ${member.title}.`);
       },
       failed(member, why) {
