@@ -1,4 +1,4 @@
-/** `npm run bench -- backups [MEGABYTES]`: `skiff backups` beside restic alone, on the same files and disk. */
+/** `npm run bench -- backups [MEGABYTES]`: `skiff backup` beside restic alone, on the same files and disk. */
 import { rmSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { Lan, type Machine } from '../test/support/hosts/machines.ts';
@@ -61,12 +61,12 @@ async function measure(server: Machine, node: Machine): Promise<string[][]> {
       megabytes(Math.max(...peaks)),
     ]);
   }
-  await compare('First backup', 'skiff backups run', `${restic('init')}; ${restic(`backup ${VOLUME}`)}`);
+  await compare('First backup', 'skiff backup create', `${restic('init')}; ${restic(`backup ${VOLUME}`)}`);
   await node.sh(write(files / 100));
-  await compare('1 % changed', 'skiff backups run', restic(`backup ${VOLUME}`));
+  await compare('1 % changed', 'skiff backup create', restic(`backup ${VOLUME}`));
   await compare(
     'Restore',
-    'skiff backups restore -n default --claim data --to-claim copy',
+    'skiff restore -n default --claim data --to-claim copy',
     `${restic('restore latest --target restored')}; sync -f restored`,
   );
   await node.sh('rm -r alone restored');
@@ -78,7 +78,7 @@ const image = await busyboxImage();
 await using lan = await Lan.create();
 const [server, agent] = [await lan.add('server'), await lan.add('agent')];
 await server.sh(
-  `skiff up --node-ip ${server.address}; skiff backups setup repository --password-file password --schedule @yearly --keep last=9`,
+  `skiff up --node-ip ${server.address}; skiff backup setup repository --password-file password --schedule off --keep last=9`,
 );
 await agent.join(server, 'agent');
 for (const machine of [server, agent]) await machine.sh(`skiff image load ${image}`);

@@ -40,7 +40,7 @@ export function backupCommand(): Command {
   for (const make of [setupCommand, createCommand, listCommand, verifyCommand, deleteCommand])
     backup.addCommand(make());
   // "skiff backup FILE" is the released spelling of "create FILE --no-volumes".
-  addFileFlags(backup.argument('[file]', '', notAVerb).option('--volumes'));
+  addFileFlags(backup.argument('[file]', '', notAVerb).option('--volumes', 'Include the volumes'));
   for (const option of backup.options) option.hideHelp();
   return backup
     .hook('preSubcommand', () =>

@@ -50,7 +50,9 @@ const NOT_FOR_UNDO = [
 ];
 
 export function restoreCommand(): Command {
-  const command = restoreSubcommand().addOption(new Option('--verify-only').conflicts(PART).hideHelp());
+  const command = restoreSubcommand().addOption(
+    new Option('--verify-only', 'Check the file and change nothing').conflicts(PART).hideHelp(),
+  );
   return addDriverFlags(command, 'native on Linux, else an engine').addHelpText('after', EXAMPLES);
 }
 

@@ -40,7 +40,7 @@ export function verifyCommand(): Command {
   const command = clusterCommand('verify', 'Restore a backup aside, one volume at a time, and delete the copies')
     .argument('[backup]', 'An ID or a file (default: the newest backup)')
     .option('--scratch-dir <dir>', 'With room for the largest volume (default: DATA_DIR/volumes, or else /var/tmp)')
-    .addOption(new Option('--backup <id>').hideHelp());
+    .addOption(new Option('--backup <id>', 'The same as the argument').hideHelp());
   return addSourceFlags(command).action(
     (id: string | undefined, flags: Flags & { readonly backup?: string; readonly scratchDir?: string }) => {
       if (id !== undefined) refuseFlags(command, ['backup'], 'names a second backup: give one');

@@ -77,6 +77,8 @@ const simulatedRefusals: Readonly<Record<string, string>> = {
   import: noContainers,
   node: '"skiff up --nodes COUNT" sets the number of its nodes, and "kubectl get nodes" lists them',
   save: '"skiff backup create FILE" and "skiff restore FILE" copy it',
+  'backup setup': '"skiff backup create FILE" saves its objects',
+  backups: '"skiff backup create FILE" saves its objects',
   upgrade: '"skiff up" upgrades it',
   service: '"skiff up" starts it again after a boot',
   [FOLLOW_COMMAND]: alone,
