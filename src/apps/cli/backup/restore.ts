@@ -28,7 +28,7 @@ interface RestoreFlags extends Flags, EtcdFlags, SelectionFlags {
 
 const EXAMPLES = `
 Examples:
-  skiff restore --namespace shop --overwrite
+  skiff restore --namespace shop --dry-run
   skiff restore --missing
   skiff restore --all --repository /mnt/nas/skiff --password-file backup.password
   skiff restore cluster.tar.gz
