@@ -93,7 +93,11 @@ export class TestRun {
     const unmet = readFileSync(this.#reasonsFile, { encoding: 'utf8', flag: 'a+' }).split('\n');
     for (const { name, message, assertionResults } of testResults) {
       const reasons = unmet.flatMap((line) => (line.startsWith(`${name}\t`) ? line.slice(name.length + 1) : []));
-      if (message) this.#failures.push(`${relative(root, name)}\n${message.slice(0, 600)}`);
+      if (message) {
+        this.#failures.push(`${relative(root, name)}\n${message.slice(0, 600)}`);
+        // Vitest skips the tests after a failed beforeAll.
+        reasons.push('the file failed outside its tests');
+      }
       for (const { fullName, status, failureMessages } of assertionResults) {
         const title = `${relative(root, name)} > ${fullName}`;
         if (status === 'passed') this.#passed++;
