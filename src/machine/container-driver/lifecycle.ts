@@ -40,6 +40,7 @@ import { saveNodeFiles } from './node-files.ts';
 import { ensureNodeImage } from './node-image.ts';
 import { LOOPBACK, portName } from './ports.ts';
 import { type StopRequest, stopNode } from './stop-node.ts';
+import { holdVolumes, releaseVolumes } from './volume-holder.ts';
 
 /** The stopped container is kept, so that the next start need not create one. */
 export async function down(cluster: DriverCluster, request: StopRequest, progress: Progress): Promise<number> {
@@ -58,6 +59,10 @@ export async function down(cluster: DriverCluster, request: StopRequest, progres
   } else progress.say(`Stopped; the data is kept. To start again: ${commandFor(cluster, 'up')}`);
   await stopForwarder(cluster.dataDir);
   removeLoginItem(cluster.record.id, progress);
+  if (container)
+    await holdVolumes(cluster, container).catch((error: unknown) =>
+      progress.say(`Warning: do not prune volumes, which could delete this cluster: ${messageOf(error)}`),
+    );
   // After a failed `down --force`, the container's own attempt to stop must not be awaited.
   if (container) await cluster.engine.run(['stop', '-t', '30', container.id]);
   return 0;
@@ -79,6 +84,7 @@ export async function reset(
   await stopForwarder(dataDir);
   removeLoginItem(record.id, progress);
   await removeWorkerContainers(cluster);
+  await releaseVolumes(cluster);
   const hadVolume = await progress.step('Container and volume', () => removeContainerAndVolume(cluster));
   const ownership = findOwnership(paths);
   try {

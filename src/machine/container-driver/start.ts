@@ -25,6 +25,7 @@ import { hiddenDirs, PROJECT_DIRS_LABEL, readableDirs, withProjectDirs } from '.
 import { type Fallback, fallbackFor, namesPort } from './refusals.ts';
 import type { DriverFlags } from './settings.ts';
 import { ENGINE_SOCKET } from './shared-paths.ts';
+import { releaseVolumes } from './volume-holder.ts';
 
 const MAX_REFUSED_API_PORTS = 3;
 
@@ -101,6 +102,7 @@ export async function start({ name, flags, progress }: StartRequest, plan: Start
       );
       // Only now, so that a flag with which the container cannot start is not stored.
       writeDriverRecord(dataDir, cluster.record);
+      if (stored) await releaseVolumes(cluster);
       return cluster;
     } catch (error) {
       // Nothing has run in a new cluster, and the next `up` must not inherit its choices.
