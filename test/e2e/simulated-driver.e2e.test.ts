@@ -3,6 +3,7 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
+import { SIMULATED_LABEL } from '../../src/kube/api/contracts/simulated-usage.ts';
 import { nodes, pods } from '../../src/kube/api/core/v1.gen.ts';
 import { runProgram } from '../../src/lib/process/run.ts';
 import { clusterPaths } from '../../src/machine/data-dir/paths.ts';
@@ -68,6 +69,18 @@ test('keeps its driver and objects after a kill, and takes a new number of nodes
   await skiff('up --nodes 1');
   expect(await nodeNames()).toEqual(['simulated-node-0']);
   expect(await pod()).toMatchObject({ metadata: { uid }, status: { phase: 'Running' } });
+});
+
+test('keeps nodes above its count, as a restore brings them, until --nodes is given', async () => {
+  const metadata = { name: 'simulated-node-1', labels: { [SIMULATED_LABEL]: 'true' } };
+  const created = await withClient(kubeconfig, (client) => client.resource(nodes).create('', { metadata }));
+  await skiff('down');
+  expect(await skiff('up')).toContain('2 simulated nodes');
+  const kept = await withClient(kubeconfig, (client) => client.resource(nodes).get('', metadata.name));
+  expect(kept.metadata.uid).toBe(created.metadata.uid);
+  expect(kept.status.conditions).toContainEqual(expect.objectContaining({ type: 'Ready', status: 'True' }));
+  await skiff('up --nodes 1');
+  expect(await nodeNames()).toEqual(['simulated-node-0']);
 });
 
 test('resumes after down', async () => {

@@ -1,7 +1,11 @@
 import { ensureDefaultStorageClass } from '../../control-plane/controllers/exports.ts';
+import { countIncluding, REMOVE_ANNOTATION } from '../../kube/api/contracts/simulated-driver.ts';
+import { nodes } from '../../kube/api/core/v1.gen.ts';
+import type { Client } from '../../kube/client/client.ts';
 import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
 import { messageOf } from '../../lib/errors/message-of.ts';
 import { plural } from '../../lib/plural.ts';
+import { MAX_NODES } from '../../node/kubelet/exports.ts';
 import { finishInterruptedRestore } from '../backup/exports.ts';
 import { claimName, namedDataDirs } from '../data-dir/cluster-name.ts';
 import { clusterSelector, commandFor, skiffCommand } from '../data-dir/invocation.ts';
@@ -22,6 +26,7 @@ import { withClient } from '../pki/connect.ts';
 import { SettingValues } from '../settings/values.ts';
 import { findInstallation, valuesOf } from '../supervisor/installation.ts';
 import { readLastStart, writeLaunch } from '../supervisor/launch-record.ts';
+import { stopComponent } from '../supervisor/supervision.ts';
 import { runServer } from './server.ts';
 import { LOOPBACK, refuseUnusable, serverValues } from './settings.ts';
 
@@ -65,7 +70,27 @@ async function start(paths: ClusterPaths, options: UpOptions) {
   if (!isSimulatedCluster(paths.dataDir)) writeLaunch(paths.dataDir, 'server', { args: values.args, cwd: '/' });
   const installation = findInstallation(paths);
   if (!installation) throw new Error(`${paths.dataDir} was removed: try again.`);
-  return { installation, values, outcome: await runServer(installation, values, options) };
+  const outcome = await runServer(installation, values, options);
+  const existing = await withClient(paths.adminKubeconfig, (client) => countNodes(client, asked.nodes), 600_000);
+  if (existing <= Number(values.get('simulated-nodes'))) return { installation, values, outcome };
+  const settled = serverValues(values, { nodes: asked.nodes ?? existing }, port);
+  await stopComponent(paths, 'server');
+  // This is what has run. `runServer` waits until the server has deleted the nodes and recorded the lower count.
+  const last = readLastStart(paths.dataDir, 'server');
+  if (last)
+    writeLaunch(paths.dataDir, 'server', { ...last, args: serverValues(values, { nodes: existing }, port).args });
+  await runServer(installation, settled, options);
+  return { installation, values: settled, outcome: outcome === 'started' ? outcome : 'restarted' };
+}
+
+/** The count that covers the existing nodes. Marks those above an explicit --nodes for removal. */
+async function countNodes(client: Client, asked = MAX_NODES): Promise<number> {
+  const api = client.resource(nodes);
+  const own = (await api.list('')).items.filter((node) => countIncluding(node) <= MAX_NODES);
+  const body = { metadata: { annotations: { [REMOVE_ANNOTATION]: 'true' } } };
+  for (const node of own)
+    if (countIncluding(node) > asked) await api.patch('', node.metadata.name, { type: 'merge', body });
+  return Math.max(0, ...own.map(countIncluding));
 }
 
 /** The search begins at a place of the directory's own, so that clusters that are created together differ. */
