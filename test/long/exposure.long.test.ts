@@ -128,6 +128,11 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl() ?? whyNoProgram('wg', 'wireg
       expect([await exitCode(a.address), await exitCode('fd00:1::10')]).toEqual([28, 28]);
       expect(await a.sh('skiff status')).not.toContain('firewall');
       await a.sh('nft flush ruleset');
+      for (const address of [a.address, 'fd00:1::10']) {
+        // HAProxy resets the connection at some stage, unless the table is back already.
+        expect([7, 28, 52, 55, 56]).toContain(await exitCode(address));
+        await answers(a, urlOf(address, port));
+      }
       await expect.poll(() => exitCode(a.address), patiently).toBe(28);
       expect(await a.sh('skiff down >/dev/null 2>&1; nft list tables')).toBe('');
     });

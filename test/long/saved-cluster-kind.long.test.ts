@@ -55,6 +55,7 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('a saved cluster of skiff k
   test("starts after the original is deleted, with its kubelet configuration and the worker's volume", async () => {
     const output = await host.sh('skiff kind delete cluster --name dev; skiff up --name b --from dev.skiff');
     expect(output).toContain('settings of the original: --bind-address, --forward-port.');
+    expect(await host.sh("ss -Hltn | awk '{ print $4 }'")).not.toMatch(/^(0\.0\.0\.0|\*|\[::\]):/m);
     expect(await host.sh('kubectl exec writer -- cat /sized/file')).toBe('kept');
     expect(await maxPods()).toBe('33');
     // Backups and saves read only the cluster's directory.

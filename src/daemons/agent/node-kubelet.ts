@@ -103,7 +103,7 @@ export async function startNodeKubelet(
     client,
     nodeName,
     nodeIPs: network.firstNodeIPs,
-    externalIPs: parseExternalIPs(context.nodeExternalIp, context.clusterCidr),
+    externalIPs: parseExternalIPs(context.nodeExternalIp, context),
     runtime: context.containerRuntimeEndpoint
       ? {
           socket: context.containerRuntimeEndpoint,

@@ -106,7 +106,7 @@ export async function startNodeNetwork(options: NodeNetworkOptions): Promise<Nod
   const externalPodNetwork = settings.disabled.includes('pod-network');
   const vxlan = vxlanIdentity(clusterCIDRs[0] ?? '', settings.vxlanPort);
   const common = { informers, nodeName, names, clusterCIDRs, externalPodNetwork, externalProxy, run, clock, log };
-  const externalIPs = parseExternalIPs(options.nodeExternalIp, options.clusterCidr);
+  const externalIPs = parseExternalIPs(options.nodeExternalIp, options);
   const bindAddresses = readProxyFlags(options);
 
   const [lacks, rewrites, hasNumgenKeys] = await Promise.all([

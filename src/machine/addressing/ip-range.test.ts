@@ -1,6 +1,12 @@
 import { expect, test } from 'vitest';
 import { parseBindAddress } from './bind-address.ts';
-import { checkClusterRanges, defaultRanges, parseNodeIPs, readLoadBalancerAddresses } from './ip-range.ts';
+import {
+  checkClusterRanges,
+  defaultRanges,
+  parseExternalIPs,
+  parseNodeIPs,
+  readLoadBalancerAddresses,
+} from './ip-range.ts';
 
 const DUAL = '10.244.0.0/16,fd00:10:244::/56';
 
@@ -49,4 +55,13 @@ test('parses bind addresses', () => {
     undefined,
   ]);
   for (const text of ['localhost:80', '127.0.0.1:70000', ':80']) expect(() => parse(text)).toThrow('--flag');
+});
+
+test.each([
+  ['10.244.3.4', 'pod'],
+  ['203.0.113.1,fd00:10:244::1', 'pod'],
+  ['10.96.0.1', 'Service'],
+])('refuses the external IP %s in the %s range', (value, name) => {
+  const ranges = { clusterCidr: DUAL, serviceClusterIpRange: '10.96.0.0/16' };
+  expect(() => parseExternalIPs(value, ranges)).toThrow(`is in the ${name} range`);
 });

@@ -9,6 +9,7 @@ import {
   familyOf,
   familyOfRange,
   type IPFamily,
+  rangesContain,
 } from '../../lib/net/ip.ts';
 import { canonicalRange, lastAddress, prefixLength } from '../../node/dataplane/host-state.ts';
 import { type ClusterRanges, overlap } from '../../node/dataplane/range-conflicts.ts';
@@ -104,8 +105,20 @@ export function parseNodeIPs(
 }
 
 /** Parses --node-external-ip. The address of the primary family comes first. */
-export const parseExternalIPs = (value: string | undefined, clusterCidr: string): string[] =>
-  parseNodeIPs(value, clusterCidr, 'node-external-ip').flatMap((ip) => ip ?? []);
+export function parseExternalIPs(
+  value: string | undefined,
+  { clusterCidr, serviceClusterIpRange }: { readonly clusterCidr: string; readonly serviceClusterIpRange: string },
+): string[] {
+  const addresses = parseNodeIPs(value, clusterCidr, 'node-external-ip').flatMap((ip) => ip ?? []);
+  for (const [name, ranges] of Object.entries({ pod: clusterCidr, Service: serviceClusterIpRange })) {
+    const inside = addresses.find((ip) => rangesContain(ranges.split(','), ip));
+    if (inside)
+      throw new ConfigurationError(
+        `--node-external-ip ${inside} is in the ${name} range ${ranges}. Give the address at which other networks reach this machine.`,
+      );
+  }
+  return addresses;
+}
 
 /** Parses --load-balancer-ip-range. `others` are the pod and Service ranges, which it must not overlap. */
 export function readLoadBalancerAddresses(flag: string, others: readonly string[]): LoadBalancerAddresses {

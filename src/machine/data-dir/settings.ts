@@ -270,7 +270,7 @@ function validate(settings: ClusterSettings): void {
   const balancers = new SettingValues(settings.serverFlags).get('load-balancer-ip-range');
   if (balancers) readLoadBalancerAddresses(balancers, [serviceClusterIpRange, clusterCidr]);
   parseNodeIPs(nodeIp, clusterCidr);
-  parseExternalIPs(externalIpOf(settings), clusterCidr);
+  parseExternalIPs(externalIpOf(settings), settings);
   if (!isNodeName(nodeName)) {
     throw new ConfigurationError(
       `"${nodeName}" cannot be the name of a node (a-z, 0-9, "-" and "." only, at most 63): choose one with --node-name.`,

@@ -1,4 +1,5 @@
 import { isIPv6 } from 'node:net';
+import { familyOf, familyOfRange } from '../../../lib/net/ip.ts';
 import type { HttpRule } from '../model/model.ts';
 import { normalizePath, prefixOf } from '../model/paths.ts';
 import { quoteRegex } from '../model/regex.ts';
@@ -14,6 +15,8 @@ export interface FrontendOptions {
   /** Also listen on IPv6 where a listener has no address. */
   readonly ipv6: boolean;
   readonly accessLog: boolean;
+  /** The addresses and ranges that may connect to a private listener without its Service. */
+  readonly directClients?: readonly string[] | undefined;
   /** The directory of internal sockets as servers see it, which is after chroot. */
   readonly jail: string;
 }
@@ -161,6 +164,17 @@ function byServerName(socket: Socket, fetch: string, key: string): string[] {
   ];
 }
 
+/** Holds while a firewall reload has removed the rules of private-ports.ts. `dst` is the address before IPv4's DNAT. */
+function privateLines({ listeners, port }: Socket, { directClients = [] }: FrontendOptions): string[] {
+  if (!listeners.some(({ isPrivate }) => isPrivate)) return [];
+  const clients = directClients.filter((client) => familyOf(client) ?? familyOfRange(client)).sort();
+  return [
+    ...clients.map((client) => `acl direct_client src ${client}`),
+    'acl direct_client src_is_local',
+    `tcp-request connection reject if { dst_port ${port} } !direct_client { dst_is_local }`,
+  ];
+}
+
 interface SocketPlan {
   readonly conditions: readonly string[];
   /** The CAs of client certificates for the whole socket. */
@@ -179,7 +193,7 @@ export function renderFrontends(
   const frontend = (id: string, binds: readonly string[], suffix: string, lines: readonly string[]) =>
     section(`frontend ${id} from frontends`, [
       ...binds.map((bind) => `bind ${bind}${suffix}`),
-      ...(id === name ? proxyProtocolLines(socket) : []),
+      ...(id === name ? [...privateLines(socket, options), ...proxyProtocolLines(socket)] : []),
       ...lines,
     ]);
   const self = selfBackendOf(socket);

@@ -20,6 +20,7 @@ export interface ProxyInput {
   readonly endpoints: EndpointLookup;
   readonly network: Network;
   readonly accessLog: boolean;
+  readonly directClients?: readonly string[];
 }
 
 export interface ProxyResult {
@@ -72,8 +73,14 @@ export class Haproxy {
       this.#process.retire();
       return { sockets: [], problems };
     }
-    const { accessLog } = input;
-    const options = { ipv6, accessLog, jail: this.#process.settings.jail, fallbackPem: this.#fallbackPem };
+    const { accessLog, directClients } = input;
+    const options = {
+      ipv6,
+      accessLog,
+      directClients,
+      jail: this.#process.settings.jail,
+      fallbackPem: this.#fallbackPem,
+    };
     const planWithout = async (rejected: ReadonlySet<string>) =>
       this.#subrequests.route(await runSteps(this.#plans.plan(sockets, { ...options, rejected })), {
         ...input,

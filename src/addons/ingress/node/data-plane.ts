@@ -98,7 +98,13 @@ export function startDataPlane(
     const reports = await Promise.all([
       attempt(tcp, () =>
         privatePorts.guard(closed, directClients(), () =>
-          haproxy.apply({ sockets: tcp, endpoints: endpoints.lookup, network, accessLog: settings.accessLog }),
+          haproxy.apply({
+            sockets: tcp,
+            endpoints: endpoints.lookup,
+            network,
+            accessLog: settings.accessLog,
+            directClients: directClients(),
+          }),
         ),
       ),
       attempt(datagram, () => udp.apply(datagram, endpoints.lookup)),

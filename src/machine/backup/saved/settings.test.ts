@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { settingsOf } from '../../settings/table.ts';
-import { generatedKubeletConfig, savedFlags, settingsOfCopy } from './settings.ts';
+import { generatedKubeletConfig, savedFlags, settingsOfCopy, withClosedListeners } from './settings.ts';
 
 const saved = {
   format: 1,
@@ -59,4 +59,14 @@ test.each([
   [{ clusterCidr: 'fd00::/56' }, 'IP families'],
 ])('refuses %j', (asked, message) => {
   expect(() => settingsOfCopy(saved, asked, () => true)).toThrow(message);
+});
+
+test.each([
+  ['serverFlags', 'bind-address=127.0.0.1', 'bind-address=127.0.0.1'],
+  ['serverFlags', 'bind-address=192.0.2.1', 'bind-address=127.0.0.1'],
+  ['serverFlags', 'bind-address=0.0.0.0', 'bind-address=0.0.0.0'],
+  ['agentFlags', 'proxy-healthz-bind-address=127.0.0.1:1', 'proxy-healthz-bind-address=none'],
+  ['agentFlags', 'host-port-addresses=node', 'host-port-addresses=node'],
+] as const)('a copy listens no more widely than an original with the %s %s', (key, flag, expected) => {
+  expect(withClosedListeners({ ...saved, ...savedFlags({ [key]: [flag] }) })[key]).toEqual([expected]);
 });

@@ -18,7 +18,11 @@ const OF_THE_ORIGINAL = [
   /^service-account-(signing-)?key-file$/,
 ];
 
-const isPortable = (flag: string) => !OF_THE_ORIGINAL.some((pattern) => pattern.test(flagName(flag)));
+/** These values name nothing of the original. */
+const NEUTRAL = /^(bind-address=(0\.0\.0\.0|::)|proxy-\w+-bind-address=none|host-port-addresses=node)$/;
+
+const isPortable = (flag: string) =>
+  NEUTRAL.test(flag) || !OF_THE_ORIGINAL.some((pattern) => pattern.test(flagName(flag)));
 
 export function savedFlags({
   serverFlags = [],
@@ -28,6 +32,16 @@ export function savedFlags({
     serverFlags: serverFlags.filter(isPortable),
     agentFlags: agentFlags.filter(isPortable),
     omitted: [...new Set([...serverFlags, ...agentFlags].filter((flag) => !isPortable(flag)).map(flagName))],
+  };
+}
+
+/** By default these listen on all addresses, which would expose a copy more than its original. */
+export function withClosedListeners(saved: Description): Description {
+  const instead = (flag: string) => (saved.omitted.includes(flagName(flag)) ? [flag] : []);
+  return {
+    ...saved,
+    serverFlags: [...saved.serverFlags, ...instead('bind-address=127.0.0.1')],
+    agentFlags: [...saved.agentFlags, ...instead('proxy-healthz-bind-address=none')],
   };
 }
 

@@ -7,6 +7,7 @@ import { isErrno } from '../../../lib/errors/errno.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import { replaceFile } from '../../../lib/fs/replace-file.ts';
 import type { Progress } from '../../../lib/progress.ts';
+import { DRIVER_HOST_VARIABLE } from '../../data-dir/driver-host.ts';
 import { commandFor } from '../../data-dir/invocation.ts';
 import { findOwnership } from '../../data-dir/ownership.ts';
 import { type ClusterPaths, clusterPaths } from '../../data-dir/paths.ts';
@@ -23,7 +24,7 @@ import type { Description } from './description.ts';
 import { existsError, openSavedCluster, type SavedCluster } from './file.ts';
 import { unpackImages } from './images.ts';
 import { someOf } from './notes.ts';
-import { ownKubeletConfig, settingsOfCopy } from './settings.ts';
+import { ownKubeletConfig, settingsOfCopy, withClosedListeners } from './settings.ts';
 
 /** A start that was killed before it had stored anything can be repeated. */
 function requireNew(paths: ClusterPaths): void {
@@ -40,7 +41,9 @@ export async function upFrom(file: string, options: UpOptions, clock: Clock): Pr
   const { kubeletConfig } = saved.description;
   const ownFile = kubeletConfig === undefined ? undefined : ownKubeletConfig(paths.dataDir);
   const agentFlags = overrideFlags(saved.description.agentFlags, ownFile ? [`kubelet-config=${ownFile}`] : []);
-  const description = { ...saved.description, agentFlags };
+  const original = { ...saved.description, agentFlags };
+  // In a container, the engine decides what is published, and cannot reach the container's loopback.
+  const description = process.env[DRIVER_HOST_VARIABLE] ? original : withClosedListeners(original);
   const settings = settingsOfCopy(description, options.settings, (path) => path === ownFile || existsSync(path));
   const beforeChecks = () => {
     requireNew(paths);
@@ -69,6 +72,8 @@ export async function upFrom(file: string, options: UpOptions, clock: Clock): Pr
   const omitted = saved.description.omitted.filter((name) => !asked.some((flag) => flag.startsWith(`${name}=`)));
   if (omitted.length > 0)
     progress.say(`The copy does not have these settings of the original: ${someOf(omitted.map((one) => `--${one}`))}.`);
+  if (description !== original && omitted.includes('bind-address'))
+    progress.say('Its API server listens on 127.0.0.1. For another address, use --server-flag bind-address=ADDRESS.');
   const changed = copy?.readdressed.map((key) => key.slice('/registry/'.length)) ?? [];
   if (changed.length > 0) progress.say(`The copy has other address ranges, which changed ${someOf(changed)}.`);
   if (copy && copy.staleSecrets.length > 0)

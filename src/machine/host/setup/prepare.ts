@@ -324,8 +324,11 @@ async function chooseSettings(
     settings = resolveSettings(undefined, { ...settings, ...ranges, ordinal, securePort }, { running });
   } else reportRangeConflicts(paths, settings, takenRanges(host), options.progress);
   checkNodeCidr(settings, takenRanges(host));
+  // Pods reach a server on loopback through the node network. Only a copy brings its list of workers.
+  const isClosedCopy = asked.workers && new SettingValues(settings.serverFlags).get('bind-address') === '127.0.0.1';
   // With its own node address, a named cluster's NodePorts, host ports and load balancers cannot conflict with others.
-  if (settings.nodeCidr || !(settings.workers || (named && isNew && !settings.nodeIp))) return settings;
+  if (settings.nodeCidr || !(settings.workers || ((named || isClosedCopy) && isNew && !settings.nodeIp)))
+    return settings;
   // The other servers must go on reaching this one.
   const nodeIp = settings.nodeIp ?? readMember(paths)?.address;
   const nodeCidr = pickNodeCidr(settings, reservedRanges(host, named));
