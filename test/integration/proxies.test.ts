@@ -1,7 +1,7 @@
 // Clients behind proxies, against a server that speaks only HTTP/1.1. The proxies lead every name to loopback.
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import * as http from 'node:http';
 import * as https from 'node:https';
 import * as net from 'node:net';
@@ -10,18 +10,22 @@ import { text } from 'node:stream/consumers';
 import { promisify } from 'node:util';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { WebSocketServer } from 'ws';
+import { connectionProblem, memberClient } from '../../src/addons/federation/commands/member-client.ts';
+import { serverOf } from '../../src/addons/federation/pods/connections.ts';
 import { dialPod } from '../../src/apps/dashboard/server/forwards/dial.ts';
 import { Cluster } from '../../src/apps/dashboard/server/kube/cluster.ts';
 import { HttpsClient } from '../../src/control-plane/apiserver/authentication/jwt/https.ts';
-import { configmaps, type Pod } from '../../src/kube/api/core/v1.gen.ts';
+import { configmaps, type Pod, type Secret } from '../../src/kube/api/core/v1.gen.ts';
 import { ConnectionPool } from '../../src/kube/client/http/connection-pool.ts';
 import { exec } from '../../src/kube/client/http/exec.ts';
 import { createHttpClient } from '../../src/kube/client/http/http-client.ts';
 import { loadConfig } from '../../src/kube/client/http/load-config.ts';
 import { Transport } from '../../src/kube/client/http/transport.ts';
+import { tunnelAgent } from '../../src/kube/component-base/node-tunnel.ts';
 import { RemoteWebhook } from '../../src/kube/component-base/webhook/remote-webhook.ts';
 import { realClock as clock } from '../../src/lib/async/clock.ts';
 import { useProxy } from '../../src/lib/net/proxy/current.ts';
+import { refusesLogin } from '../../src/lib/net/proxy/tunnel.ts';
 import { joinSockets } from '../../src/lib/net/sockets.ts';
 import { scratchDir } from '../../src/machine/data-dir/files.testing.ts';
 import { kubectlProgram, unmet, whyNoKubectl } from '../support/hosts/requirements.ts';
@@ -177,7 +181,8 @@ describe.each([
 });
 
 test.each(['http', 'socks5'])('a refusal names the %s proxy without the password', async (via) => {
-  const { client } = await setUp('https', via, 'me:wrong');
+  const { client, proxy } = await setUp('https', via, 'me:wrong');
+  expect(await refusesLogin(new URL(proxy))).toBe(true);
   await expect(client.raw('/a')).rejects.toThrow(/^proxy 127.0.0.1:\d+: (407 No login|it refused the login)$/);
 });
 
@@ -195,4 +200,83 @@ test('webhooks and OIDC use the stored proxy and CA, and a timeout covers the pr
   await expect(new RemoteWebhook({ server, proxyUrl }, { ...options, timeoutMs: 20 }).post({})).rejects.toThrow(
     'deadline exceeded',
   );
+});
+
+test("a federation's hub reaches a member through the stored proxy, also for streams", async () => {
+  const { config, proxy } = await setUp('https', 'http');
+  expect(await refusesLogin(new URL(proxy))).toBe(false);
+  onTestFinished(() => useProxy(undefined));
+  useProxy({ variables: { HTTPS_PROXY: proxy }, isFinal: true });
+  const secret = { data: { server: btoa(config.server), 'ca.crt': btoa(tls.ca) } } as unknown as Secret;
+  const member = memberClient(secret, clock);
+  onTestFinished(() => member.close());
+  expect(await connectionProblem(member, clock)).toBe('');
+  const server = serverOf({ secret });
+  const [response] = await once(
+    https.get({ ...server, ...server.tls, path: '/log', agent: tunnelAgent() }),
+    'response',
+  );
+  expect(await text(response)).toBe('{"url":"/log"}');
+});
+
+describe('auth-provider: oidc', () => {
+  const jwt = (exp: number) => `e30.${Buffer.from(JSON.stringify({ exp })).toString('base64url')}.x`;
+  const FRESH = jwt(2 ** 32);
+
+  /** One server is the cluster and the issuer, whose refresh token works once. */
+  async function setUpIssuer(refreshToken: string) {
+    const grants: object[] = [];
+    const issuer = https.createServer(tls, async (request, response) => {
+      const { authorization } = request.headers;
+      const form = Object.fromEntries(new URLSearchParams(await text(request)));
+      const answer = (code: number, body: object) =>
+        response.writeHead(code, { 'content-type': 'application/json' }).end(JSON.stringify(body));
+      if (request.url !== '/token') return answer(200, { token_endpoint: `${server}/token`, authorization });
+      if (grants.push({ ...form, authorization }) > 1 || form.refresh_token !== 'first')
+        return answer(400, { error: 'invalid_grant' });
+      return answer(200, { access_token: 'a', id_token: FRESH, refresh_token: 'second' });
+    });
+    const server: string = `https://127.0.0.1:${await listen(issuer)}`;
+    const kubeconfig = join(scratchDir(), 'config');
+    writeFileSync(
+      kubeconfig,
+      `current-context: a
+contexts: [{name: a, context: {cluster: a, user: a}}]
+clusters: [{name: a, cluster: {server: "${server}", certificate-authority-data: ${btoa(tls.ca)}}}]
+users: [{name: a, user: {auth-provider: {name: oidc, config: {client-id: me, client-secret: se/cret, id-token: ${jwt(1)},
+  refresh-token: ${refreshToken}, idp-issuer-url: "${server}", idp-certificate-authority-data: ${btoa(tls.ca)}}}}}]`,
+    );
+    const { token } = loadConfig({ kubeconfig, env: {} });
+    const skiff = async () => (typeof token === 'function' ? token() : token);
+    const kubectl = async () =>
+      (
+        await promisify(execFile)(kubectlProgram, ['--kubeconfig', kubeconfig, 'get', '--raw=/a'], {
+          env: { PATH: process.env.PATH },
+        })
+      ).stdout;
+    return { kubeconfig, grants, skiff, kubectl };
+  }
+
+  test.skipIf(unmet(whyNoKubectl())).each(['skiff', 'kubectl'] as const)(
+    'both use the token that %s has refreshed',
+    async (first) => {
+      const clients = await setUpIssuer('first');
+      await clients[first]();
+      expect(await clients.skiff()).toBe(FRESH);
+      expect(await clients.kubectl()).toContain(`Bearer ${FRESH}`);
+      expect(clients.grants).toEqual([
+        { grant_type: 'refresh_token', refresh_token: 'first', authorization: `Basic ${btoa(LOGIN)}` },
+      ]);
+      expect(readFileSync(clients.kubeconfig, 'utf8')).toContain('refresh-token: second');
+    },
+  );
+
+  test('concurrent requests share one refresh', async () => {
+    const { skiff } = await setUpIssuer('first');
+    expect(await Promise.all([skiff(), skiff()])).toEqual([FRESH, FRESH]);
+  });
+
+  test('a refusal names its cause', async () => {
+    await expect((await setUpIssuer('revoked')).skiff()).rejects.toThrow('("invalid_grant"); log in again');
+  });
 });

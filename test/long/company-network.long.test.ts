@@ -132,6 +132,23 @@ describe.skipIf(skip)('natively', { timeout: 600_000 }, () => {
     expect(await host.sh('kubectl get secrets -n p -o name')).toBe('');
   });
 
+  test('another machine of the cluster is exempt, also for containerd', async () => {
+    const status = { addresses: [{ type: 'InternalIP', address: '192.168.77.50' }] };
+    await host.sh(
+      'kubectl create -f -',
+      JSON.stringify({ apiVersion: 'v1', kind: 'Node', metadata: { name: 'other' }, status }),
+    );
+    const exceptions = () => host.sh('grep -z ^NO_PROXY= /proc/$(cat /run/skiff/containerd/containerd.pid)/environ');
+    await expect.poll(exceptions, patience).toContain('192.168.77.50');
+    await host.sh('kubectl delete node other');
+    await expect.poll(exceptions, patience).not.toContain('192.168.77.50');
+  });
+
+  test('status fails for a wrong password', async () => {
+    await host.sh(`${variables(network.url.replace(PROXY_SECRET, 'wrong'))} skiff up`);
+    expect((await host.attempt('skiff status')).stdout).toMatch(/✗ http proxy .*:3128 refuses the login/);
+  });
+
   test('a further node pulls through a proxy on loopback', async () => {
     await host.sh(`${variables(onLoopback())} skiff up --worker-names second`);
     await expectPull('second', 'second');

@@ -7,6 +7,7 @@ import type { Logger } from '../../lib/log.ts';
 import { exemptFromProxy } from '../../lib/net/proxy/current.ts';
 import { checkRange } from '../../machine/addressing/ip-range.ts';
 import { followRequests } from '../../machine/cluster-settings/exports.ts';
+import { followNodeAddresses } from '../../machine/data-dir/proxy-exceptions.ts';
 import { checkNode } from '../../machine/host/exports.ts';
 import { loadKubeletConfig, loadProviders } from '../../node/kubelet/exports.ts';
 import { addonFiles } from './addon-files.ts';
@@ -43,6 +44,10 @@ export async function startAgent(options: AgentFlags & { readonly log: Logger })
     const { nodeName, clusterCidr, serviceClusterIpRange, clusterDomain, resolvConf, metrics } = context;
     // A joined node has learnt these from the server.
     exemptFromProxy(clusterCidr, serviceClusterIpRange, `.${clusterDomain}`);
+    manager.add(
+      'proxy-exceptions',
+      followNodeAddresses(context.paths.dataDir, () => agentNodes(context.informers), context),
+    );
     const setDnsServer: typeof network.setDnsServer = (server) => {
       policy?.setDnsServiceIPs(server ? [dnsServiceIP(serviceClusterIpRange)] : []);
       return network.setDnsServer(server);

@@ -2,6 +2,7 @@ import { hostname } from 'node:os';
 import { resolve } from 'node:path';
 import { addons } from '../../addons/catalog.ts';
 import { reservedHostAddresses } from '../../control-plane/controllers/exports.ts';
+import { nodes } from '../../kube/api/core/v1.gen.ts';
 import { type Component, ComponentManager } from '../../kube/component-base/component.ts';
 import { realClock } from '../../lib/async/clock.ts';
 import { overloadDetector } from '../../lib/async/event-loop-load.ts';
@@ -11,6 +12,7 @@ import { localAddresses } from '../../lib/net/local-addresses.ts';
 import { formatNetworkSettings } from '../../machine/addressing/network-settings.ts';
 import { startBackupSchedules } from '../../machine/backup/exports.ts';
 import { defaultRegistryAddress } from '../../machine/data-dir/driver-host.ts';
+import { followNodeAddresses } from '../../machine/data-dir/proxy-exceptions.ts';
 import { readSettings } from '../../machine/data-dir/settings.ts';
 import { Membership, type ReloadableServer, reloadWhenInvalidated } from '../../machine/ha/servers/exports.ts';
 import { announceRegistry, loadRegistryProcess } from '../../machine/host/exports.ts';
@@ -134,6 +136,10 @@ async function startOnce(config: ServerConfig, runtime: Runtime, ownsProcess: bo
   manager.add(
     'backup-health',
     keepBackupHealth({ ...runtime, ...backups, client: api.plane.client('kube-apiserver') }),
+  );
+  manager.add(
+    'proxy-exceptions',
+    followNodeAddresses(paths.dataDir, () => api.informers.informer(nodes), runtime),
   );
   await startSettingsFollower(parts, api.plane.client('kube-apiserver'), runtime);
   manager.add('backup hooks', watchBackupHooks(api.plane.client('kube-apiserver'), paths.adminKubeconfig, runtime));

@@ -46,7 +46,7 @@ const coreLayout: readonly LayoutEntry[] = [
   file('role-change.json', 'up'),
   file('saved-kubelet-config.json', 'up'),
   directory('settings', undefined, file(/(agreed|sources)\.json|[a-z0-9-]+-[0-9a-f]{32}/, 'up')),
-  directory('skiff-proxy', 'up', file(/settings\.json|ca\.crt/, 'up')),
+  directory('skiff-proxy', 'up', file(/settings\.json|ca\.crt|nodes/, 'up')),
   directory('builds', 'up', file('selected.json', 'up'), tree(BUILD_DIR)),
   // worker-dirs.ts decides which of its children are Skiff's.
   directory('nodes', undefined),

@@ -16,7 +16,7 @@ const dirOf = (dataDir: string) => join(machineDirOf(dataDir), 'skiff-proxy');
 
 export function proxyFiles(dataDir: string) {
   const dir = dirOf(dataDir);
-  return { dir, settings: join(dir, 'settings.json'), cas: join(dir, 'ca.crt') };
+  return { dir, settings: join(dir, 'settings.json'), cas: join(dir, 'ca.crt'), nodes: join(dir, 'nodes') };
 }
 
 const settingsFile = stateFile<ProxySettings>({

@@ -5,6 +5,8 @@ import type { Draft } from '../../../kube/api/machinery/resource.ts';
 import type { Client } from '../../../kube/client/client.ts';
 import type { ClientConfig } from '../../../kube/client/http/config.ts';
 import { formatTime } from '../../../kube/schema/scalars/time.ts';
+import { proxyVariables } from '../../../lib/net/proxy/current.ts';
+import { proxyFor } from '../../../lib/net/proxy/variables.ts';
 import { GROUP, HUB_NAMESPACE } from '../api/names.ts';
 
 export const SECRET_TYPE = `${GROUP}/member`;
@@ -21,16 +23,23 @@ export const SERVICE_ACCOUNT = 'hub';
 export const accessName = (hubId: string): string => `skiff-hub-${hubId.slice(0, 8)}`;
 export const secretName = (member: string): string => `skiff-member-${member}`;
 
-export type Endpoint = Pick<ClientConfig, 'server' | 'ca' | 'serverName'>;
+export type Endpoint = Pick<ClientConfig, 'server' | 'ca' | 'serverName' | 'proxyUrl'>;
 
 const field = ({ data }: Secret, name: string): string | undefined =>
   data?.[name] ? Buffer.from(data[name], 'base64').toString() : undefined;
 
-export const endpointOf = (secret: Secret): Endpoint => ({
-  server: field(secret, 'server') ?? '',
-  ca: field(secret, 'ca.crt'),
-  serverName: field(secret, 'tls-server-name'),
-});
+/** With this machine's proxy, which is not in the Secret. */
+export function endpointOf(secret: Secret): Endpoint {
+  const server = field(secret, 'server') ?? '';
+  const url = URL.parse(server);
+  const proxy = url && proxyFor(url, proxyVariables());
+  return {
+    server,
+    ca: field(secret, 'ca.crt'),
+    serverName: field(secret, 'tls-server-name'),
+    ...(proxy && { proxyUrl: proxy.href }),
+  };
+}
 
 export const tokenOf = (secret: Secret): string => field(secret, 'token') ?? '';
 

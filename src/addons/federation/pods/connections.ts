@@ -9,6 +9,7 @@ import type { AddonContext } from '../../../kube/component-base/addon.ts';
 import type { MemberPod } from '../../../kube/component-base/member-pods.ts';
 import { within } from '../../../lib/async/hedge.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
+import { ProxyTunnel } from '../../../lib/net/proxy/tunnel.ts';
 import { HUB_NAMESPACE } from '../api/names.ts';
 import { memberClient } from '../commands/member-client.ts';
 import { endpointOf, secretName, tokenOf } from '../members/credentials.ts';
@@ -28,8 +29,8 @@ export interface Answers<T> {
 }
 
 /** The address and credentials for a stream to a member's API server. */
-export function serverOf({ secret }: Connection): MemberPod['server'] & { readonly prefix: string } {
-  const { server, ca, serverName } = endpointOf(secret);
+export function serverOf({ secret }: Pick<Connection, 'secret'>): MemberPod['server'] & { readonly prefix: string } {
+  const { server, ca, serverName, proxyUrl } = endpointOf(secret);
   const url = new URL(server);
   const host = url.hostname.replace(/^\[|\]$/g, '');
   const name = serverName ?? host;
@@ -38,6 +39,9 @@ export function serverOf({ secret }: Connection): MemberPod['server'] & { readon
     port: Number(url.port || 443),
     prefix: url.pathname.replace(/\/$/, ''),
     token: tokenOf(secret),
+    ...(proxyUrl && {
+      tunnel: { id: 'proxy', open: (to, port) => new ProxyTunnel(new URL(proxyUrl), to, port, { ca }) },
+    }),
     tls: {
       ca,
       ...(!isIP(name) && { servername: name }),

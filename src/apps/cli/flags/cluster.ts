@@ -16,7 +16,18 @@ const GROUP = 'Cluster selection:';
 const CREATING = ['up', 'restore', 'service install', 'server', 'agent'];
 
 /** These connect to registries, download sites or storage. */
-const REACHING_OUT = ['addon', 'backup', 'backups', 'compose', 'dashboard', 'driver', 'image', 'package', 'restore'];
+const REACHING_OUT = [
+  'addon',
+  'backup',
+  'backups',
+  'compose',
+  'dashboard',
+  'driver',
+  'federation',
+  'image',
+  'package',
+  'restore',
+];
 
 interface Selection {
   /** Whether the action uses the context's credentials. Otherwise it needs the cluster's data directory. */

@@ -14,12 +14,12 @@ const TOKEN_AGE_MS = 60_000;
 /** A parsed kubeconfig, for API clients and webhooks alike. Methods throw a ConfigurationError that quotes no secret. */
 export class KubeconfigDocument {
   readonly root: JsonObject;
-  readonly #source: string;
+  readonly source: string;
   readonly #directory: string;
 
   /** `source` starts each error message. Relative paths resolve against `directory`. */
   constructor(text: string, source: string, directory: string) {
-    this.#source = source;
+    this.source = source;
     this.#directory = directory;
     try {
       const { value } = parseYamlFile(text);
@@ -31,7 +31,7 @@ export class KubeconfigDocument {
   }
 
   error(cause: string): ConfigurationError {
-    return new ConfigurationError(`${this.#source}: ${cause}`);
+    return new ConfigurationError(`${this.source}: ${cause}`);
   }
 
   /** Undefined for an absent or empty field. */
@@ -49,7 +49,7 @@ export class KubeconfigDocument {
 
   proxyUrl(cluster: JsonObject): string | undefined {
     const text = this.string(cluster, 'proxy-url');
-    return text && parseProxyUrl(`${this.#source}: proxy-url`, text).href;
+    return text && parseProxyUrl(`${this.source}: proxy-url`, text).href;
   }
 
   find(kind: 'context' | 'cluster' | 'user', name: string): JsonObject | undefined {
@@ -96,7 +96,7 @@ export class KubeconfigDocument {
     // A failed read would print the "path": PEM, PEM in base64, or a JWT.
     if (/-----BEGIN|^LS0tLS1|^eyJ/.test(file))
       throw this.error(`${key} must be a path: put inline content in ${key === 'tokenFile' ? 'token' : `${key}-data`}`);
-    return readTextFile(resolve(this.#directory, file), `${this.#source}: ${key}`);
+    return readTextFile(resolve(this.#directory, file), `${this.source}: ${key}`);
   }
 }
 

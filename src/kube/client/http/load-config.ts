@@ -9,8 +9,9 @@ import { proxyFor, type Variables } from '../../../lib/net/proxy/variables.ts';
 import { isJsonObject } from '../../schema/json/json.ts';
 import type { ClientConfig } from './config.ts';
 import { execPluginTokens } from './exec-plugin.ts';
-import { clientConfigOf, MAX_KUBECONFIG_BYTES, refuseFields, selectContext } from './kubeconfig.ts';
+import { clientConfigOf, MAX_KUBECONFIG_BYTES, selectContext } from './kubeconfig.ts';
 import { KubeconfigDocument, rereadToken } from './kubeconfig-document.ts';
+import { oidcTokens } from './oidc-provider.ts';
 
 const SERVICE_ACCOUNT_DIR = '/var/run/secrets/kubernetes.io/serviceaccount';
 
@@ -34,8 +35,9 @@ export interface LoadConfigOptions {
 export function loadConfig({ kubeconfig, context, env = process.env }: LoadConfigOptions = {}): ClientConfig {
   if (!kubeconfig && !env.KUBECONFIG && !context && env.KUBERNETES_SERVICE_HOST) return inClusterConfig(env);
   const selected = selectContext(readDocuments(kubeconfig, env, 'run inside a pod'), context);
-  refuseFields(selected.user, ['auth-provider']);
   const config = withProxyOf(env, clientConfigOf(selected));
+  if (selected.user.fields['auth-provider'] && config.token === undefined)
+    return { ...config, token: oidcTokens(selected, env, realClock) };
   const hasStaticCredentials = config.token !== undefined || config.cert !== undefined;
   if (!selected.user.fields.exec || hasStaticCredentials) return config;
   return { ...config, token: execPluginTokens(selected.user, realClock) };

@@ -1,6 +1,6 @@
 // The proxy and the CAs with which this process, and the programs that it starts, reach the outside.
 import { hash } from 'node:crypto';
-import { inBothCases, joinExceptions, proxyVariablesIn, type Variables } from './variables.ts';
+import { inBothCases, isExempt, joinExceptions, proxyVariablesIn, type Variables } from './variables.ts';
 
 export interface StoredProxy {
   readonly variables: Variables;
@@ -17,6 +17,7 @@ const CA_DIGEST_VARIABLE = 'SKIFF_CA_DIGEST';
 
 let stored: StoredProxy | undefined;
 let exceptions = 'localhost,.localhost,127.0.0.1,::1';
+let nodeExceptions = '';
 
 export function useProxy(settings: StoredProxy | undefined): void {
   stored = settings;
@@ -29,7 +30,14 @@ export function exemptFromProxy(...entries: readonly (string | undefined)[]): vo
   exceptions = joinExceptions(exceptions, ...entries);
 }
 
-export const ownExceptions = (): string => exceptions;
+/** Replaces those of the last call. One that is exempt anyway is not listed, because a change restarts containerd. */
+export function exemptNodes(addresses: readonly string[]): void {
+  nodeExceptions = '';
+  const { NO_PROXY = '' } = proxyVariables();
+  nodeExceptions = addresses.filter((address) => !isExempt(NO_PROXY, address)).join();
+}
+
+export const ownExceptions = (): string => joinExceptions(exceptions, nodeExceptions);
 
 /** In both spellings. Those that do not apply are undefined, which keeps a child process from inheriting them. */
 export function proxyVariables(env: Variables = process.env): Variables {
@@ -37,7 +45,7 @@ export function proxyVariables(env: Variables = process.env): Variables {
     ...stored?.variables,
     ...(!stored?.isFinal && proxyVariablesIn(env)),
   };
-  const all = joinExceptions(NO_PROXY, exceptions);
+  const all = joinExceptions(NO_PROXY, exceptions, nodeExceptions);
   return inBothCases({
     HTTP_PROXY: HTTP_PROXY || undefined,
     HTTPS_PROXY: HTTPS_PROXY || undefined,

@@ -7,11 +7,11 @@ import { Duplex } from 'node:stream';
 import { type ConnectionOptions, connect as connectTls } from 'node:tls';
 import { messageOf } from '../../errors/message-of.ts';
 import { joinHostPort } from '../ip.ts';
-import { askSocksProxy } from './socks.ts';
 import { defaultTrust } from './trust.ts';
 import { addressOf } from './variables.ts';
 
 const HANDSHAKE_TIMEOUT_MS = 30_000;
+const LOGIN_TIMEOUT_MS = 3000;
 const KEEP_ALIVE_MS = 10_000;
 
 export const isSocks = (proxy: URL): boolean => proxy.protocol.startsWith('socks');
@@ -41,13 +41,47 @@ export function connectToProxy(proxy: URL, options: ProxyTrust = {}): Socket {
 
 type ProxyTrust = Pick<ConnectionOptions, 'ca' | 'rejectUnauthorized'>;
 
+class LoginError extends Error {}
+
+async function askSocksProxy(socket: Socket, proxy: URL, host: string, port: number): Promise<void> {
+  const [{ default: socks }] = await Promise.all([import('socks'), once(socket, 'connect')]);
+  await socks.SocksClient.createConnection({
+    command: 'connect',
+    existing_socket: socket,
+    proxy: {
+      type: 5,
+      ...addressOf(proxy),
+      userId: percentDecode(proxy.username),
+      password: percentDecode(proxy.password),
+    },
+    destination: { host, port },
+  }).catch((error: unknown) => {
+    // The library's error holds the password.
+    throw /authentication/i.test(messageOf(error))
+      ? new LoginError('it refused the login')
+      : new Error(messageOf(error));
+  });
+}
+
 async function askHttpProxy(socket: Socket, proxy: URL, host: string, port: number): Promise<void> {
   const path = joinHostPort(host, port);
   const headers = { host: path, connection: 'keep-alive', ...loginHeaders(proxy) };
   const sent = request({ method: 'CONNECT', path, headers, createConnection: () => socket }).end();
   // In HTTP and TLS the client speaks first, so no data follows the response.
   const [{ statusCode, statusMessage }] = await once(sent, 'connect');
-  if (statusCode >= 300) throw new Error(`${statusCode} ${statusMessage}`);
+  if (statusCode >= 300) throw new (statusCode === 407 ? LoginError : Error)(`${statusCode} ${statusMessage}`);
+}
+
+const handshakeOf = (proxy: URL) => (isSocks(proxy) ? askSocksProxy : askHttpProxy);
+
+/** Asks for a host that cannot exist, so that the proxy checks the login and connects nowhere. */
+export async function refusesLogin(proxy: URL, trust?: ProxyTrust): Promise<boolean> {
+  const socket = connectToProxy(proxy, trust).on('error', () => {});
+  const timer = setTimeout(() => socket.destroy(new Error('no answer')), LOGIN_TIMEOUT_MS);
+  const outcome = await handshakeOf(proxy)(socket, proxy, 'skiff-status.invalid', 443).catch((error: unknown) => error);
+  clearTimeout(timer);
+  socket.destroy();
+  return outcome instanceof LoginError;
 }
 
 /** Like a socket, it exists before it is connected. So a request's timeout or signal also ends the wait for the proxy. */
@@ -64,7 +98,7 @@ export class ProxyTunnel extends Duplex {
     const timer = setTimeout(fail, HANDSHAKE_TIMEOUT_MS, `no answer within ${HANDSHAKE_TIMEOUT_MS / 1000} s`).unref();
     socket.on('error', (error) => (this.#isOpen ? this.destroy(error) : fail(error)));
     socket.on('timeout', () => this.emit('timeout'));
-    this.#opened = (isSocks(proxy) ? askSocksProxy : askHttpProxy)(socket, proxy, host, port)
+    this.#opened = handshakeOf(proxy)(socket, proxy, host, port)
       .then(() => {
         this.#isOpen = true;
         socket.on('data', (chunk) => this.push(chunk) || socket.pause());

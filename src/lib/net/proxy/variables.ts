@@ -72,12 +72,14 @@ function isException(entry: string, host: string, port: number): boolean {
   return host === name || host.endsWith(name.replace(/^(\*?\.)?/, '.'));
 }
 
+export const isExempt = (noProxy: string, host: string, port = 0): boolean =>
+  noProxy.split(',').some((entry) => isException(entry.trim().toLowerCase(), host, port));
+
 /** Undefined for a direct connection. */
 export function proxyFor(url: URL, env: Variables): URL | undefined {
   const name = url.protocol === 'https:' ? 'HTTPS_PROXY' : 'HTTP_PROXY';
   const { [name]: proxy, NO_PROXY = '' } = proxyVariablesIn(env);
   const { host, port } = addressOf(url);
   if (!proxy || isLoopback(host)) return undefined;
-  const isExempt = NO_PROXY.split(',').some((entry) => isException(entry.trim().toLowerCase(), host, port));
-  return isExempt ? undefined : parseProxyUrl(name, proxy);
+  return isExempt(NO_PROXY, host, port) ? undefined : parseProxyUrl(name, proxy);
 }

@@ -2,6 +2,7 @@ import { chmodSync, chownSync, existsSync, rmSync, statSync } from 'node:fs';
 import { homedir, userInfo } from 'node:os';
 import { delimiter, dirname, join, resolve } from 'node:path';
 import { loadKubeconfig } from '../../../kube/client/http/kubeconfig.ts';
+import { withKubeconfigLock } from '../../../kube/client/http/kubeconfig-lock.ts';
 import { deepEqual } from '../../../kube/schema/json/equal.ts';
 import { readTextFile } from '../../../lib/fs/text-file.ts';
 import { readIfPresent, removeIfEmpty, resolveSymlinks, unlessErrno } from '../../data-dir/files.ts';
@@ -19,7 +20,6 @@ import {
   nameOwner,
   withCurrentContext,
 } from './kubeconfig-context.ts';
-import { withKubeconfigLock } from './kubeconfig-lock.ts';
 import { asAccount, sudoUser } from './sudo-user.ts';
 
 const listedFiles = (env: NodeJS.ProcessEnv) =>

@@ -120,6 +120,8 @@ class Supervisor implements Containerd {
   #seenDropIns = '';
   #dropInPoll: Timer | undefined;
   #isReconfiguring = false;
+  /** That of the running process. */
+  #proxyEnv = proxyEnv();
   #startedAt = 0;
   #backoff = INITIAL_BACKOFF_MS;
 
@@ -184,6 +186,7 @@ class Supervisor implements Containerd {
     if (pid && hasCurrentProxy(variablesOf(pid)) && (await this.#isInNamespace(pid)) && (await answers(this.socket))) {
       this.#options.log.info({ pid, socket: this.socket }, 'adopted a running containerd');
       this.#pid = pid;
+      this.#proxyEnv = variablesOf(pid);
       this.#watchProcess();
       return;
     }
@@ -204,7 +207,7 @@ class Supervisor implements Containerd {
     return config;
   }
 
-  /** Restarts containerd for changed drop-ins. After an invalid one it keeps running as it is. */
+  /** Restarts containerd for changed drop-ins or proxy exceptions. After an invalid drop-in it keeps running as it is. */
   watchDropIns(): void {
     const { dropInDirs = [], runDir, clock, log } = this.#options;
     let isBusy = false;
@@ -235,6 +238,10 @@ class Supervisor implements Containerd {
       if (isBusy) return;
       isBusy = true;
       await apply().catch(report);
+      if (this.#watched && this.#pid && !this.#isReconfiguring && !hasCurrentProxy(this.#proxyEnv)) {
+        this.#isReconfiguring = true;
+        this.restart();
+      }
       isBusy = false;
     });
   }
@@ -315,12 +322,13 @@ class Supervisor implements Containerd {
     const enter = namespace === undefined ? [] : [requireProgram('nsenter', 'util-linux'), `--mount=${namespace}`];
     const [program = '', ...args] = [...enter, this.#program, '--config', this.#config, '--log-level', 'warn'];
     const out = openSync(logFile, 'a', 0o600);
+    this.#proxyEnv = proxyEnv();
     let child: ChildProcess;
     try {
       child = spawn(program, args, {
         detached: true, // its own session, so that it outlives the agent and does not get its ^C
         stdio: ['ignore', out, out],
-        env: { ...process.env, ...proxyEnv(), PATH: searchPath() },
+        env: { ...process.env, ...this.#proxyEnv, PATH: searchPath() },
       });
     } finally {
       closeSync(out);
@@ -378,7 +386,8 @@ class Supervisor implements Containerd {
     if (isPlanned || clock.now() - this.#startedAt > STABLE) this.#backoff = INITIAL_BACKOFF_MS;
     const wait = this.#backoff;
     this.#backoff = Math.min(2 * wait, MAX_BACKOFF_MS);
-    if (isPlanned) log.info('restarting containerd for its changed drop-ins; containers keep running');
+    if (isPlanned)
+      log.info('restarting containerd for its changed drop-ins or proxy exceptions; containers keep running');
     else {
       log.error({ how, retryInMs: wait }, 'containerd exited, restarting it; containers keep running');
       this.#exitListener?.(how);
