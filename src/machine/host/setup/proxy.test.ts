@@ -66,11 +66,12 @@ test.each([
 
 test.runIf(process.platform === 'linux')('takes over the proxy that a running agent has inherited, once', async () => {
   const dir = scratchDir();
-  writeFileSync(join(dir, 'skiff.mjs'), 'process.stdin.resume()');
+  writeFileSync(join(dir, 'skiff.mjs'), 'console.log(); process.stdin.resume()');
   const env = { https_proxy: 'http://proxy.test:1' };
   const agent = spawn(process.execPath, [join(dir, 'skiff.mjs'), 'agent', '--data-dir', dir], { env });
   onTestFinished(() => void agent.kill());
-  await once(agent, 'spawn');
+  // At the event "spawn", its command line in /proc may still be empty.
+  await once(agent.stdout, 'data');
   expect(up(dir, {})).toEqual({ HTTPS_PROXY: env.https_proxy });
   up(dir, { HTTPS_PROXY: '' });
   expect(up(dir, {})).toEqual({});
