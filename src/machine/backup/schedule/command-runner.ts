@@ -47,6 +47,7 @@ export class CommandRunner {
     if (this.#pid !== undefined) throw new Error(`the disk still does not answer process ${this.#pid}`);
     const [program, ...args] = skiffCommandLine(['backup', 'create', `--data-dir=${paths.dataDir}`, '--if-due']);
     const child = spawn(program, args, {
+      cwd: '/',
       stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
       serialization: 'advanced',
       windowsHide: true,

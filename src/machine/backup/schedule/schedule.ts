@@ -1,4 +1,5 @@
 // A server's part: it starts `skiff backup create` whenever a backup to one of its destinations is due.
+import { resolve } from 'node:path';
 import { type BackupStatus, isActive, REPOSITORY_SCHEDULE } from '../../../kube/api/contracts/backup-status.ts';
 import { persistentvolumes } from '../../../kube/api/core/v1.gen.ts';
 import {
@@ -41,9 +42,10 @@ export function startBackupSchedules(
 ): Running {
   const stopped = new AbortController();
   const context = { ...options, signal: stopped.signal };
-  const { backupRepository, backupInterval, backupRetention, backupDir, backupRecipient, backupRecipientsFile } = flags;
-  const directory = { backupInterval, backupRetention, backupDir, backupRecipient, backupRecipientsFile };
-  const files = directoryPlan(directory, options.paths);
+  const { backupRepository, backupInterval, backupRetention, backupRecipient } = flags;
+  const files = directoryPlan(flags, options.paths);
+  const backupRecipientsFile = flags.backupRecipientsFile?.map((file) => resolve(file));
+  const directory = { backupInterval, backupRetention, backupDir: files.target, backupRecipient, backupRecipientsFile };
   const [toRepository, toDirectory] = [new CommandRunner(context), new CommandRunner(context)];
   const loops = [
     backupRepository
