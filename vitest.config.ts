@@ -68,7 +68,17 @@ export const projects: Readonly<Record<string, Options>> = {
   },
 };
 
-const slow = new Set(['cluster', 'upgrade', 'kills', 'installed', 'ingress', 'backup', 'certificates', 'streams']);
+const slow = new Set([
+  'cluster',
+  'upgrade',
+  'kills',
+  'installed',
+  'ingress',
+  'backup',
+  'backup-contract',
+  'certificates',
+  'streams',
+]);
 const isSlow = ({ moduleId }: TestSpecification) => Number(slow.has(basename(moduleId, '.e2e.test.ts')));
 
 /** A fresh clone has no recorded durations, and a slow file that starts last would run alone. */

@@ -97,9 +97,9 @@ export class Application {
     return this.kubectl('get pod db-0 -o jsonpath={.spec.nodeName}');
   }
 
-  /** The directories of the data and the WAL. */
+  /** Shell patterns for the directories of the data and the WAL, whose prefix depends on the class. */
   async volumes(): Promise<string[]> {
-    return (await this.kubectl('get pvc -o jsonpath={..volumeName}')).split(' ');
+    return (await this.kubectl('get pvc -o jsonpath={..volumeName}')).replaceAll('pvc-', '*-').split(' ');
   }
 
   /** Changes when an object is replaced or edited, or the container restarts. */
@@ -167,7 +167,7 @@ export class Database extends Application {
     return `pid=$(pgrep -of '^postgres -c cluster_name=${this.namespace} ')
       root=/sys/fs/cgroup/freezer file=freezer.state; test -d $root || root=/sys/fs/cgroup file=cgroup.events
       file=$(dirname $(grep -rlsx --include=cgroup.procs $pid $root))/$file
-      is_paused() { read -rd '' state <$file; [[ $state =~ FROZEN|FREEZING|frozen\\ 1 ]]; }
+      is_paused() { read -rd '' state <$file || true; [[ $state =~ FROZEN|FREEZING|frozen\\ 1 ]]; }
       is_stopped() { ! test -e /proc/$pid; }
       exec 3<> <(:)
       await() { until $1; do ((SECONDS < 120)); read -rt 0.005 -u 3 || true; done; }`;

@@ -23,6 +23,8 @@ export interface Destination {
   keep(last: number): Promise<unknown>;
   /** The files with a backup's data, or with that of one volume. The largest comes first. */
   files(id: string, volume?: string): Promise<string[]>;
+  read(file: string): Promise<Buffer>;
+  write(file: string, bytes: Buffer): Promise<unknown>;
 }
 
 interface Summary {
@@ -34,9 +36,17 @@ interface Summary {
 const isGood = ({ gaps, volumes }: Summary) => gaps === 0 && volumes.every(({ isConsistent }) => isConsistent);
 const lines = (text: string) => text.split('\n').filter(Boolean);
 
+const onDisk = (disk: Disk): Pick<Destination, 'disk' | 'read' | 'write'> => ({
+  disk,
+  read: async (file) => Buffer.from(await disk.host.sh(`base64 ${file}`), 'base64'),
+  // Files are listed by their times.
+  write: (file, bytes) =>
+    disk.host.sh(`test -e ${file} || exit 0; touch -r ${file} time; cat >${file}; touch -r time ${file}`, bytes),
+});
+
 export function fileDestination({ operator, target }: Site): Destination {
   return {
-    disk: target,
+    ...onDisk(target),
     access: '',
     create: (name) => `skiff backup create ${target.path}/${name}.tar.gz`,
     restore: (id) => `skiff restore ${id}`,
@@ -53,22 +63,40 @@ export function fileDestination({ operator, target }: Site): Destination {
   };
 }
 
+async function listAll(operator: Host, limit?: number): Promise<Listed[]> {
+  const all: Summary[] = JSON.parse(await operator.sh('skiff backup list -o json'));
+  return all.slice(0, limit).map((one) => ({ id: one.id, isGood: isGood(one) }));
+}
+
+/** Files in the directory of the server's schedule, which names them. */
+export async function scheduledFiles(site: Site): Promise<Destination> {
+  const { operator, target } = site;
+  await operator.sh(`skiff up --backup-interval 240h --backup-dir ${target.path}/files --backup-retention 20`);
+  return {
+    ...fileDestination(site),
+    create: () => 'skiff backup create',
+    keep: (last) => operator.sh(`skiff up --backup-retention ${last}`),
+    list: (limit) => listAll(operator, limit),
+  };
+}
+
 async function setUp(operator: Host, disk: Disk, repository: string): Promise<Destination> {
   await operator.sh(`skiff backup setup ${repository} --schedule @yearly --keep last=20`);
   return {
-    disk,
+    ...onDisk(disk),
     access: `--repository ${repository}`,
     create: () => 'skiff backup create',
     restore: (id) => `skiff restore --backup ${id}`,
-    async files(_, volume = '') {
-      const find = `find ${disk.path}/backups -type f -path '*${volume}*/data/*' -printf '%s %p\\n'`;
+    async files(_, volume) {
+      // After damage, a volume gets another repository.
+      const root = volume
+        ? `$(find ${disk.path}/backups -name '${volume}*' | sort | tail -n 1)`
+        : `${disk.path}/backups`;
+      const find = `find ${root} -type f -path '*/data/*' -printf '%s %p\\n'`;
       return lines(await disk.host.sh(`${find} | sort -rn | cut -d' ' -f2`));
     },
     keep: (last) => operator.sh(`skiff backup setup --keep last=${last}`),
-    async list(limit) {
-      const all: Summary[] = JSON.parse(await operator.sh('skiff backup list -o json'));
-      return all.slice(0, limit).map((one) => ({ id: one.id, isGood: isGood(one) }));
-    },
+    list: (limit) => listAll(operator, limit),
   };
 }
 
@@ -94,11 +122,22 @@ export async function s3Repository(site: NativeSite): Promise<Destination> {
     printf 'AWS_ACCESS_KEY_ID=skiff\\nAWS_SECRET_ACCESS_KEY=${S3_SECRET_KEY}\\n' >access/credentials`);
   await startMinio(site);
   const flags = ['password', 'credentials', 'ca'].map((name) => `--${name}-file ${gateway.dir}/access/${name}`);
-  return setUp(site.operator, disk, `s3:https://192.168.1.1:9000/backups/site ${flags.join(' ')}`);
+  // MinIO would notice a change to its own files, and refuse to serve the object.
+  const rclone = (
+    verb: string,
+    file: string,
+  ) => `rclone --ca-cert certs/public.crt --s3-provider Minio --s3-endpoint https://192.168.1.1:9000 \
+    --s3-access-key-id skiff --s3-secret-access-key ${S3_SECRET_KEY} ${verb} :s3:${/backups\/.*\/\w{64}/.exec(file)?.[0]}`;
+  return {
+    ...(await setUp(site.operator, disk, `s3:https://192.168.1.1:9000/backups/site ${flags.join(' ')}`)),
+    read: async (file) => Buffer.from(await gateway.sh(`set -o pipefail; ${rclone('cat', file)} | base64`), 'base64'),
+    write: (file, bytes) => gateway.sh(rclone('rcat', file), bytes),
+  };
 }
 
-/** Overwrites 16 bytes. `offset` is a shell expression that may use the file's `size`. */
-export async function damage({ host }: Disk, file: string, offset: string): Promise<void> {
-  await host.sh(`size=$(stat -c %s ${file}); time=$(stat -c %y ${file})
-    printf 'sixteen bad byte' | dd of=${file} bs=1 seek=$((${offset})) conv=notrunc; touch -d "$time" ${file}`);
+/** A copy with 16 other bytes at each offset. */
+export function damaged(bytes: Buffer, offsets: readonly number[]): Buffer {
+  const copy = Buffer.from(bytes);
+  for (const offset of offsets) copy.write('sixteen bad byte', Math.floor(offset));
+  return copy;
 }

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { Chance } from '../fuzz/chance.ts';
 import type { CommandResult } from '../support/hosts/host.ts';
 import { Database, patiently, type Rows } from './database.ts';
-import { type Destination, damage } from './destination.ts';
+import { type Destination, damaged } from './destination.ts';
 import type { Loss, Scenario, Strike } from './scenario.ts';
 import type { MachineNode, NativeSite } from './site.ts';
 import { type Outcome, runNoted, runUnder, type Stage } from './strikes.ts';
@@ -106,9 +106,10 @@ export class Incident implements Stage {
     for (;;) {
       const [file] = files.splice(chance.below(files.length), 1);
       assert(file, 'verify notices no damage');
-      const offset = `(size - 16) * ${chance.below(1000)} / 1000`;
-      this.note(`! damage to ${file} at ${offset}`);
-      await damage(this.site.target, file, offset);
+      const bytes = await this.#destination.read(file);
+      const offset = chance.below(bytes.length - 16);
+      this.note(`! damage to ${file} at ${offset} of ${bytes.length}`);
+      await this.#destination.write(file, damaged(bytes, [offset]));
       const result = await runNoted(this, `skiff backup verify ${newest.id}`);
       if (succeeded(result)) continue;
       assert(namesDamage(result), 'verify does not name the damage');

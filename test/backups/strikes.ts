@@ -77,7 +77,8 @@ export async function runUnder(
       await inflict[strike.kind]();
     }),
   ]);
-  for (const disk of [site.target, node.disk]) await disk.makeRoom();
+  if (struck.some(({ kind }) => kind.startsWith('full')))
+    for (const disk of [site.target, node.disk]) await disk.makeRoom();
   if (struck.some(({ kind }) => kind === 'killed agent' || kind === 'killed server'))
     await patiently(() => site.operator.sh(`kubectl get --raw /api/v1/nodes/${node.name}/proxy/healthz`));
   const hasHit = ({ kind }: Strike) =>
