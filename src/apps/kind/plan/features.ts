@@ -1,8 +1,9 @@
 // Feature gates and API versions. A gate that Skiff lacks is refused, because its fields would be dropped in silence.
 // An API version that it lacks gets a warning, because each request for it fails.
+import { stageOf } from '../../../kube/api/feature-gate-history.ts';
 import { readFeatureFlags } from '../../../kube/component-base/features.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
-import { minorVersion } from '../../../lib/kubernetes-version.ts';
+import { minorVersion, supportedMinors } from '../../../lib/kubernetes-version.ts';
 import type { Draft } from './draft.ts';
 
 /** "A=true" for each entry. */
@@ -30,6 +31,10 @@ function isUnknown({ minor }: Draft, key: string, pair: string): boolean {
   }
 }
 
+/** The feature was already always on in an earlier version. A file with no image is for the default of an earlier kind. */
+const hasGraduated = ({ minor }: Draft, pair: string) =>
+  supportedMinors.some((earlier) => earlier < minor && stageOf(pair.replace(/=.*/, ''), earlier) === 'locked');
+
 export function planFeatures(
   draft: Draft,
   key: 'featureGates' | 'runtimeConfig',
@@ -40,7 +45,9 @@ export function planFeatures(
   if (rootless.length > 0)
     draft.warn(path, 'KubeletInUserNamespace has no effect, because Skiff needs no setting for it');
   const version = `Kubernetes ${minorVersion(draft.minor)}`;
-  const gone = draft.replacedImage ? pairs.filter((pair) => isEnabling(pair) && isUnknown(draft, key, pair)) : [];
+  const gone = pairs.filter(
+    (pair) => isEnabling(pair) && (draft.replacedImage || hasGraduated(draft, pair)) && isUnknown(draft, key, pair),
+  );
   if (gone.length > 0) draft.warn(path, `no effect, because ${version} has no setting ${gone.join(', ')}`);
   const asked = pairs.filter((pair) => !rootless.includes(pair) && !gone.includes(pair));
   try {
@@ -57,6 +64,9 @@ export function planFeatures(
     for (const pair of asked)
       draft.flag('server-flag', `${key === 'featureGates' ? 'feature-gates' : 'runtime-config'}=${pair}`);
   } catch (error) {
-    draft.refuse(path, `${messageOf(error)} (${version})`);
+    const advice = asked.some((pair) => isEnabling(pair) && isUnknown(draft, key, pair))
+      ? '. If the file is for another version, set SKIFF_KIND_IMAGE to the node image of that version'
+      : '';
+    draft.refuse(path, `${messageOf(error)} (${version})${advice}`);
   }
 }

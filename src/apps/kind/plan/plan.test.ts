@@ -63,11 +63,20 @@ describe('nodes', () => {
     expect(plan({}, { image })).toMatchObject({ minor, versionWarning });
   });
 
-  it('warns of a removed gate only if a file for an earlier version turns it on', () => {
+  it('warns of an unknown gate only if a file for an earlier version turns it on', () => {
     const [image, featureGates] = ['kindest/node:v1.24.0', { EphemeralContainers: true }];
     expect(plan({ featureGates }, { image }).warnings).toEqual([expect.stringContaining('no setting Ephemeral')]);
-    expect(() => plan({ featureGates })).toThrow('unrecognized feature gate');
+    expect(() => plan({ featureGates })).toThrow(/unrecognized feature gate.*set SKIFF_KIND_IMAGE/);
     expect(() => plan({ featureGates: { EphemeralContainers: false } }, { image })).toThrow('unrecognized');
+  });
+
+  it('warns of the removed gate of a stable feature without an image, unless it is turned off', () => {
+    const { warnings, args } = plan({ featureGates: { StatefulSetAutoDeletePVC: true } });
+    expect(warnings).toEqual([expect.stringContaining('no setting StatefulSetAutoDeletePVC=true')]);
+    expect(args.join()).not.toContain('StatefulSetAutoDeletePVC');
+    expect(() => plan({ featureGates: { StatefulSetAutoDeletePVC: false } })).toThrow('unrecognized');
+    // This feature was dropped.
+    expect(() => plan({ featureGates: { WatchFromStorageWithoutResourceVersion: true } })).toThrow('unrecognized');
   });
 
   it('warns of an API version that it lacks, and refuses to keep one that is turned off', () => {
