@@ -220,6 +220,13 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl()).each(['native', 'docker'] a
       expect(await host.sh('docker exec demo-worker journalctl -u kubelet -n 2 | wc -l')).toBe('2');
     }, 600_000);
 
+  if (driver === 'docker')
+    test('keeps the context if the engine cannot be reached for a deletion', async () => {
+      const { stderr } = await host.attempt(`DOCKER_HOST=unix://$PWD/none ${kind} delete cluster -n demo`);
+      expect(stderr).toContain('failed to delete cluster');
+      expect(await host.sh('kubectl --context kind-demo get --raw /healthz')).toBe('ok');
+    }, 600_000);
+
   test('deletes the cluster and its contexts, and keeps the mounted files', async () => {
     await host.sh(`${kind} get kubeconfig -n demo >copy`);
     const { stderr } = await host.attempt(`KUBECONFIG=copy ${kind} delete cluster -n demo`);

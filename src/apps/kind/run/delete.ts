@@ -1,5 +1,7 @@
 // `delete cluster`
 import { existsSync } from 'node:fs';
+import { driverCluster } from '../../../machine/container-driver/exports.ts';
+import { readDriverRecord } from '../../../machine/data-dir/driver-record.ts';
 import { hasData, type KindCluster, readRecord, removeClusterDir } from './clusters.ts';
 import { removeContexts } from './kubeconfig.ts';
 import { type Output, quotedList, warn } from './output.ts';
@@ -13,6 +15,9 @@ export async function deleteCluster(
 ): Promise<void> {
   if (!existsSync(cluster.dir)) return;
   const nodes = hasData(cluster) ? (readRecord(cluster)?.nodes ?? []) : undefined;
+  const driver = readDriverRecord(cluster.dataDir);
+  // This throws if the engine is stopped. The cluster then stays, and so must its context.
+  if (driver) await driverCluster(cluster.dataDir, driver).engine.info();
   try {
     removeContexts(cluster, kubeconfig);
   } finally {
