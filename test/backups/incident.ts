@@ -145,8 +145,8 @@ export class Incident implements Stage {
   /** Restores under faults. The operator's only remedy is to repeat the command. */
   async #recover({ id, rows }: GoodBackup, how: Scenario['restore'], live: Rows): Promise<void> {
     const { operator, image } = this.site;
-    const access = how === 'all' && this.#isDataLost ? this.#destination.access : '';
-    let command = how === 'namespace' ? this.#overwrite(id) : `${this.#destination.restore(id)} --${how} ${access}`;
+    const flags = how === 'all' ? `--overwrite ${this.#isDataLost ? this.#destination.access : ''}` : '';
+    let command = how === 'namespace' ? this.#overwrite(id) : `${this.#destination.restore(id)} --${how} ${flags}`;
     if (how === 'all' && !this.#isDataLost) await operator.sh('skiff down');
     let [isDone, isUntouched] = [false, how === 'namespace'];
     const run = async (strikes: readonly Strike[]) => {

@@ -190,7 +190,7 @@ export const promises: Checks = {
     await c.withDamage(id, c.files, async () => {
       await c.operator.sh('skiff down');
       await disk.host.sh(`rm -r ${disk.path}/${volume}`);
-      const result = await c.operator.attempt(`${c.destination.restore(id)} --all`);
+      const result = await c.operator.attempt(`${c.destination.restore(id)} --all --overwrite`);
       await c.operator.sh('skiff up');
       expect.soft(result).toMatchObject({ code: 1, stderr: expect.stringContaining('files/data-db-0') });
     });
