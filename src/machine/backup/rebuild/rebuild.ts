@@ -32,7 +32,7 @@ export async function rebuild(context: CommandContext, options: RebuildOptions):
   const [backup, [newest]] = [backupOf(context, opened.catalog), all];
   progress.say(`Using the backup ${backup.name} from ${describeAge(backup.startedAt, clock.now())}.`);
   if (ranked.indexOf(newest) > ranked.indexOf(opened.catalog)) {
-    const why = isWrittenBy(newest, opened.catalog)
+    const why = newest.volumes.some(({ isConsistent }) => !isConsistent)
       ? 'some of its volumes are inconsistent'
       : 'another copy of the cluster took it, as in a drill';
     progress.say(
