@@ -1,13 +1,16 @@
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { eventually } from '../../../../../test/support/eventually.ts';
 import { ask, json, TestServer } from '../server.testing.ts';
 import { MANY_CONNECTIONS } from './tls-listener.ts';
 
 let server: TestServer;
 beforeAll(async () => {
   server = await TestServer.start({ limits: { handshakeTimeoutMs: 2000 } });
-  for (let i = 0; i < MANY_CONNECTIONS; i++) await ask(server.session(), 'GET', '/version');
+  // The server rightly drops a handshake during which this process pauses for longer than the timeout.
+  for (let i = 0; i < MANY_CONNECTIONS; i++)
+    await eventually(async () => expect((await ask(server.session(), 'GET', '/version')).status).toBe(200));
 }, 60_000);
 afterAll(() => server.stop());
 
