@@ -16,7 +16,8 @@ test.skipIf(unmet(whyNoContainers(), whyNoKubectl())).each([
   async (engine, prefix, all) => {
     const host = await EngineHost.create(engine, engineFiles(engine));
     onTestFinished(() => host.machine.remove());
-    await host.sh(`${prefix} skiff up --driver ${engine} --base-image ${BASE_IMAGE}; kubectl create configmap kept`);
+    const up = `${prefix} SKIFF_BASE_IMAGE=${BASE_IMAGE} skiff up --driver ${engine} --disable ingress`;
+    expect(await host.sh(`${up}; kubectl create configmap kept`)).toContain('Ingress: off.');
     await host.sh(`skiff down; ${engine} system prune --force --volumes; ${engine} volume prune --force ${all}`);
     expect(await host.sh('skiff up >&2; kubectl get configmap kept -o name')).toBe('configmap/kept');
     await host.sh('skiff down; skiff reset --yes');

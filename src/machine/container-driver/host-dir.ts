@@ -62,6 +62,7 @@ export async function newRecord(
     container: `${hostname}-${id.slice(0, 6)}`,
     hostname,
     ...(await freeOrdinal(named)),
+    baseImage: process.env.SKIFF_BASE_IMAGE || undefined,
     mounts: [],
     projectDirs: hasMounts ? [] : defaults.filter((dir) => existsSync(dir)),
     publish: [],

@@ -59,10 +59,7 @@ export async function down(cluster: DriverCluster, request: StopRequest, progres
   } else progress.say(`Stopped; the data is kept. To start again: ${commandFor(cluster, 'up')}`);
   await stopForwarder(cluster.dataDir);
   removeLoginItem(cluster.record.id, progress);
-  if (container)
-    await holdVolumes(cluster, container).catch((error: unknown) =>
-      progress.say(`Warning: do not prune volumes, which could delete this cluster: ${messageOf(error)}`),
-    );
+  await holdVolumes(cluster, progress);
   // After a failed `down --force`, the container's own attempt to stop must not be awaited.
   if (container) await cluster.engine.run(['stop', '-t', '30', container.id]);
   return 0;

@@ -42,6 +42,10 @@ describe('planPorts', () => {
     expect((await plan({ named: true, ordinal: 2, securePort: 6445 })).ports).toBe('6445:6445 18082:80 18445:443');
   });
 
+  it('publishes no ingress port for a kind cluster', async () => {
+    expect((await plan({ named: true, kindCluster: 'kind' })).ports).toBe('6443:6443');
+  });
+
   it('says why the ingress gets other ports', async () => {
     expect(await plan({ rootless: true }, { 80: 'privileged', 443: 'taken' })).toEqual({
       ports: '6443:6443 18080:80 18443:443',

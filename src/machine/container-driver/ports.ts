@@ -108,8 +108,10 @@ export async function chooseOrdinal(
 const fallbackPort = (nodePort: number, ordinal: number) => 18_000 + nodePort + ordinal;
 
 /** The ports of the ingress that the user has not published. */
-const ingressPorts = (given: readonly PublishedPort[]) =>
-  [80, 443].filter((nodePort) => !given.some((port) => port.nodePort === nodePort && port.protocol === 'tcp'));
+const ingressPorts = (given: readonly PublishedPort[], { kindCluster }: Pick<PortRequest, 'kindCluster'>) =>
+  (kindCluster ? [] : [80, 443]).filter(
+    (nodePort) => !given.some((port) => port.nodePort === nodePort && port.protocol === 'tcp'),
+  );
 
 /** The engine refuses a host port twice, unless each is on an address of its own. */
 const collide = (a: PublishedPort, b: PublishedPort) =>
@@ -125,6 +127,8 @@ export interface PortRequest {
   readonly ordinal: number;
   readonly publish: readonly string[];
   readonly refusedPorts?: readonly string[];
+  /** Such a cluster has no ingress of Skiff's. */
+  readonly kindCluster?: string | undefined;
   readonly named: boolean;
   readonly rootless: boolean;
 }
@@ -133,7 +137,7 @@ export interface PortRequest {
 export function possiblePorts(request: Omit<PortRequest, 'rootless'>): PublishedPort[] {
   const { securePort, registryPort, ordinal, named } = request;
   const given = request.publish.map(parsePublish);
-  const ingress = ingressPorts(given).flatMap((nodePort) =>
+  const ingress = ingressPorts(given, request).flatMap((nodePort) =>
     [...(named ? [] : [nodePort]), fallbackPort(nodePort, ordinal)].map((port) => loopbackPort(port, nodePort)),
   );
   return [loopbackPort(securePort), ...(registryPort ? [loopbackPort(registryPort)] : []), ...given, ...ingress];
@@ -182,7 +186,7 @@ export async function planPorts(
   }
   ports.push(...given);
   const notes: string[] = [];
-  for (const nodePort of ingressPorts(given)) {
+  for (const nodePort of ingressPorts(given, request)) {
     const fallback = fallbackPort(nodePort, request.ordinal);
     const obstacle = async (port: number) => (publisherOf(port) ? `--publish takes port ${port}` : problem(port));
     const candidates = [...(request.named ? [] : [nodePort]), fallback].filter(

@@ -7,7 +7,7 @@ import { resolveSymlinks } from '../data-dir/files.ts';
 import { commandFor, shellQuote } from '../data-dir/invocation.ts';
 import { findOwnership } from '../data-dir/ownership.ts';
 import { clusterPaths, defaultDataDir } from '../data-dir/paths.ts';
-import { addUserContext, loadHostPreflight, nextSteps, trackRenewals } from '../host/exports.ts';
+import { addUserContext, isAddonOff, loadHostPreflight, nextSteps, trackRenewals } from '../host/exports.ts';
 import { withClient } from '../pki/connect.ts';
 import { type Container, type DriverCluster, driverCluster, findContainer } from './container.ts';
 import { Engine } from './engine.ts';
@@ -25,6 +25,7 @@ import { prepareProxy, proxyForNode } from './proxy.ts';
 import { type DriverFlags, portFlags, withFlags } from './settings.ts';
 import { ENGINE_SOCKET } from './shared-paths.ts';
 import { start } from './start.ts';
+import { holdVolumes } from './volume-holder.ts';
 
 export interface DriverRequest {
   readonly dataDir: string;
@@ -116,7 +117,8 @@ export async function up(
   } catch (error) {
     progress.say(`Warning: after a reboot, the forwarded ports need "${commandFor(paths, 'up')}": ${messageOf(error)}`);
   }
-  for (const line of describe(cluster, container)) progress.say(line);
+  for (const line of describe(cluster, container, await isAddonOff(paths.adminKubeconfig, 'ingress')))
+    progress.say(line);
   for (const problem of (await forwarderStatus(dataDir))?.problems ?? []) progress.say(`Warning: ${problem}`);
   if (!started && container?.image.name !== nodeImageName(cluster.record))
     progress.say(
@@ -139,6 +141,7 @@ export async function withContainer<T>(
     storeProxy();
     return await work(cluster, await proxyForNode(cluster, request.progress));
   } finally {
+    await holdVolumes(cluster, request.progress);
     await cluster.engine.run(['stop', cluster.record.container]);
   }
 }
@@ -186,7 +189,7 @@ function configureKubectl({ dataDir }: DriverCluster, started: boolean): string 
   }
 }
 
-function describe(cluster: DriverCluster, container: Container | undefined): string[] {
+function describe(cluster: DriverCluster, container: Container | undefined, isOff: boolean): string[] {
   const { record } = cluster;
   // It starts without the ingress, and needs the files that it shares.
   if (record.kindCluster) return [];
@@ -195,7 +198,7 @@ function describe(cluster: DriverCluster, container: Container | undefined): str
       .filter((port) => port.nodePort === nodePort && port.protocol === 'tcp')
       .map(({ hostPort }) => `${scheme}://localhost${hostPort === nodePort ? '' : `:${hostPort}`}`);
   return [
-    `Ingress: ${[...url('http', 80), ...url('https', 443)].join(' and ') || 'not published'}.`,
+    `Ingress: ${isOff ? 'off' : [...url('http', 80), ...url('https', 443)].join(' and ') || 'not published'}.`,
     ...(hiddenDirs(record).length > 0
       ? [`Compose and builds can use ${hiddenDirs(record).join(', ')}. Pods get only the paths that a project names.`]
       : []),

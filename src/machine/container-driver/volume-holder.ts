@@ -1,12 +1,25 @@
 // An engine's prune commands remove a stopped container, and then its volumes. So while a cluster is down, a container that
 // they spare holds the volumes. Docker needs none for a volume with options, which those of Skiff 0.3 and earlier lack.
-import type { Container, DriverCluster } from './container.ts';
+
+import { messageOf } from '../../lib/errors/message-of.ts';
+import type { Progress } from '../../lib/progress.ts';
+import { type Container, type DriverCluster, findContainer } from './container.ts';
 import { kindVolumes, volumeName } from './container-spec.ts';
 
 /** The value is the record's ID. */
 const LABEL = 'dev.skiff.holder-of';
 
-export async function holdVolumes(cluster: DriverCluster, { image, mounts }: Container): Promise<void> {
+/** A failure must not keep the cluster from stopping. */
+export async function holdVolumes(cluster: DriverCluster, progress: Progress): Promise<void> {
+  try {
+    const container = await findContainer(cluster);
+    if (container) await createHolder(cluster, container);
+  } catch (error) {
+    progress.say(`Warning: do not prune volumes, which could delete this cluster: ${messageOf(error)}`);
+  }
+}
+
+async function createHolder(cluster: DriverCluster, { image, mounts }: Container): Promise<void> {
   const { engine, record } = cluster;
   await releaseVolumes(cluster);
   const name = `${volumeName(record)}_holder`;

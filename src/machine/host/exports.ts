@@ -1,4 +1,5 @@
 // What other components may import from machine/host.
+export { isAddonOff } from './addon-state.ts';
 export { failed, formatStatus, passed } from './checks/checks.ts';
 export { findClosedPorts } from './checks/firewall-check.ts';
 export { foreignNetworkProblem } from './checks/foreign-network.ts';

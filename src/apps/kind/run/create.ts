@@ -122,8 +122,7 @@ async function start(cluster: KindCluster, plan: Plan, driver: Driver, output: O
   else {
     const networkName = process.env[`KIND_EXPERIMENTAL_${driver.toUpperCase()}_NETWORK`] || 'kind';
     const network = `--network=${networkName}:${cluster.name}-control-plane`;
-    const base = process.env.SKIFF_BASE_IMAGE;
-    await up([...plan.defaultRanges, network, ...(base ? [`--base-image=${base}`] : [])]);
+    await up([...plan.defaultRanges, network]);
   }
   const where = driver === 'native' ? 'on this machine, whose files they share' : `in one ${driver} container`;
   output.info(` ✓ Starting Kubernetes ${minorVersion(plan.minor)} with Skiff, the nodes ${where}`);
