@@ -266,11 +266,14 @@ export const schedulePromises: Checks = {
 
   async '5: status names the volumes that have lost their protection'(c) {
     await c.anyBackup();
-    await c.operator.sh('skiff backup setup --schedule off');
+    // An older configuration file does the same. Only "--schedule off" ends a schedule without a warning.
+    const settings = ['repository', 'password-file', 'credentials-file', 'ca-file', 'schedule', 'keep'];
+    await c.operator.sh(`skiff up ${settings.map((name) => `--server-flag=backup-${name}=`).join(' ')}`);
     try {
-      await patiently(async () => expect(await c.status()).toContain('files/data-db-0'));
+      await patiently(async () => expect(await c.status()).toMatch(/Not protected: .*files\/data-db-0/));
     } finally {
-      await c.operator.sh('skiff backup setup --schedule @yearly');
+      const repository = c.destination.access.replace('--repository ', '');
+      await c.operator.sh(`skiff backup setup ${repository} --schedule @yearly --keep last=20`);
     }
   },
 };
