@@ -98,6 +98,8 @@ describe.skipIf(unmet(whyNoContract(), whyNoProgram('rclone', 'openssl', minio))
       for (const _ of [1, 2])
         expect(await operator.refusal('skiff backups run')).toMatch(/shop\/data-db-0 \(its last copy is \w+ old\)/);
       expect((await destination.list(3)).map(({ isGood }) => isGood)).toEqual([false, false, true]);
+      const listed = JSON.parse(await operator.sh('skiff backups list -o json'));
+      expect(listed.slice(0, 3)).toMatchObject([{ gaps: 2 }, { gaps: 2 }, { gaps: 0 }]);
       const said = await operator.sh('skiff backups restore --lost-node b');
       expect(said).toMatch(/Restored the data of shop\/data-db-0 on node a, from \S+ \(\w+ ago\)/);
       await operator.sh(/: (\S*skiff node retire .*)/.exec(said)?.[1] ?? 'false');
