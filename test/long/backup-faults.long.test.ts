@@ -193,9 +193,11 @@ describe.skipIf(skip)('faults during backups', () => {
 
   test('scheduled files have the volumes while those fit, and the last good file stays', async () => {
     const until = (text: RegExp) => eventually(async () => expect(await status()).toMatch(text), { withinMs: 120_000 });
-    await host.sh('rm -r nas/skiff; skiff up --backup-interval 5s --backup-retention 1 --backup-dir nas/files');
+    await host.sh(
+      'skiff backups disable; rm -r nas/skiff; skiff up --backup-interval 5s --backup-retention 1 --backup-dir nas/files',
+    );
     await until(/last proven readable.*the last good backup is \d+s old$/m);
-    await host.sh('fallocate -l 380M nas/photos');
+    await host.sh('fallocate -l 430M nas/photos');
     await until(/lacks.*Not protected: default\/data \(last saved/);
     await host.sh('skiff up --backup-interval 0');
     const [partial, good] = [(await backups())[0], (await backups()).at(-1)];
