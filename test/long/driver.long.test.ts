@@ -318,6 +318,16 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl() ?? whyNoHelm())('the contain
         );
       });
 
+    if (engine === 'podman')
+      it("builds the node image through Podman's remote client, without root", async () => {
+        await sh(`podman tag ${BASE_IMAGE} localhost/remote-base
+          setsid podman system service --time 0 unix:///run/remote.sock >/dev/null 2>&1 </dev/null &
+          timeout 60 sh -c 'until chown dev /run/remote.sock; do sleep 0.2; done'`);
+        const output = await host.as('dev').sh(`export CONTAINER_HOST=unix:///run/remote.sock
+          skiff up --driver podman --base-image localhost/remote-base; skiff reset --yes`);
+        expect(output).toMatch(/✓ Node image.*The cluster is ready/s);
+      });
+
     if (engine === 'podman' && !existsSync('/sys/fs/cgroup/cgroup.controllers'))
       it('names the setting that rootless Podman lacks on cgroup v1', async () => {
         expect((await host.as('dev').attempt('skiff up --driver podman')).stderr).toContain(

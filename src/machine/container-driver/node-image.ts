@@ -1,12 +1,13 @@
 // Builds the node image from this installation's own files, so that the host and the container run the same Skiff.
 import { createHash } from 'node:crypto';
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { dirname, join, posix, relative, sep } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
-import { type Files, packFiles } from '../../lib/fs/tar-tree.ts';
+import { packFiles } from '../../lib/fs/tar-tree.ts';
 import { proxyEnv } from '../../lib/net/proxy/current.ts';
 import type { Progress } from '../../lib/progress.ts';
 import { skiffVersion } from '../../lib/version.ts';
@@ -59,14 +60,29 @@ export async function ensureNodeImage(engine: Engine, record: DriverRecord, prog
 }
 
 /** The files that a node needs, below the directory `name`. */
-const packageFiles = (name: string): Files =>
+const packageFiles = (name: string): Record<string, string> =>
   Object.fromEntries(imageFiles().map((file) => [`${name}/${file.replaceAll(sep, '/')}`, join(distDir(), file)]));
 
 export const copyPackage = (engine: Engine, container: string, dir: string): Promise<void> =>
   copyIn(engine, container, posix.dirname(dir), packageFiles(posix.basename(dir)));
 
-function build(engine: Engine, name: string, base: string | undefined, detail: Detail, progress: Progress) {
+/**
+ * Docker gets the build context as an archive, since its snap cannot read the temporary directory. Podman gets a
+ * directory, since its remote client takes an archive on standard input for a Dockerfile.
+ */
+async function withContext(engine: Engine, use: (path: string, input?: Readable) => Promise<void>): Promise<void> {
   const files = { Dockerfile: join(distDir(), 'node-image', 'Dockerfile'), ...packageFiles('dist') };
+  if (!(await engine.info()).isPodman) return use('-', packFiles(files));
+  const dir = mkdtempSync(join(tmpdir(), 'skiff-node-image-'));
+  try {
+    for (const [name, source] of Object.entries(files)) cpSync(source, join(dir, name));
+    await use(dir);
+  } finally {
+    rmSync(dir, { recursive: true, force: true });
+  }
+}
+
+function build(engine: Engine, name: string, base: string | undefined, detail: Detail, progress: Progress) {
   const args = ['build', `--tag=${name}`, '--force-rm', ...(base ? [`--build-arg=BASE_IMAGE=${base}`] : [])];
   // Without a terminal there are no details, and a CI log would be silent for minutes.
   const report = (line: string) =>
@@ -74,7 +90,9 @@ function build(engine: Engine, name: string, base: string | undefined, detail: D
   const remedy = 'Check the connection and HTTP_PROXY, or name a prebuilt image with --image.';
   const [proxy, onHost] = [buildProxy(false), buildProxy(true)];
   const attempt = ({ flags, env }: typeof proxy, ...network: string[]) =>
-    follow(engine, [...args, ...flags, ...network, '-'], report, remedy, packFiles(files), env);
+    withContext(engine, (path, input) =>
+      follow(engine, [...args, ...flags, ...network, path], report, remedy, input, env),
+    );
   if (onHost.flags.length === proxy.flags.length || process.platform !== 'linux') return attempt(proxy);
   // Only the host's network has a proxy on its loopback, and only if the engine is in no virtual machine.
   return attempt(onHost, '--network=host').catch(() => attempt(proxy));
