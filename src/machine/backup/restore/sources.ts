@@ -8,7 +8,10 @@ import { type ClaimData, claimKey, DamageError, type RestoreRequest, type Volume
 
 export type PartOptions = Pick<RestoreRequest, 'toNamespace' | 'toClaim' | 'toNode' | 'overwrite' | 'dryRun'>;
 
-export function requestFor(cluster: RunningCluster, options: PartOptions) {
+type CommonRequest = PartOptions &
+  Pick<RestoreRequest, 'undoCommand' | 'client' | 'clock' | 'signal' | 'access' | 'say'>;
+
+export function requestFor(cluster: RunningCluster, options: PartOptions): CommonRequest {
   const { client, clock, progress, signal = new AbortController().signal } = cluster;
   const undoCommand = commandFor(cluster.paths, 'restore --undo');
   return { ...options, undoCommand, client, clock, signal, access: cluster, say: (text: string) => progress.say(text) };
