@@ -6,6 +6,7 @@ import { isNodeReady } from '../../../kube/api/helpers/node-conditions.ts';
 import { claimNamesOf } from '../../../kube/api/helpers/persistent-volumes.ts';
 import { isPodReady } from '../../../kube/api/helpers/pod-status.ts';
 import { getOrCreate } from '../../../lib/collections/get-or-create.ts';
+import { isError } from '../../../lib/errors/is-error.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import {
   type ClusterVolume,
@@ -193,7 +194,7 @@ async function restoreGroup(run: Run, group: readonly Holder[]): Promise<void> {
       if (unclaimed && copy) return await restoreUnclaimed(run, unclaimed, backup, copy);
       return await restoreClaims(run, group, storedData(run, backup, copies));
     } catch (error) {
-      if (![error, error instanceof Error && error.cause].some((one) => one instanceof DamageError)) throw error;
+      if (![error, isError(error) && error.cause].some((one) => one instanceof DamageError)) throw error;
       progress.say(`Warning: ${messageOf(error)}.`);
     }
   }

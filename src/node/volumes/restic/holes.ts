@@ -1,16 +1,11 @@
 // restic counts the holes of sparse files as data, and before 0.15 it restores them as zeros.
 import { runStorageTool } from '../../../lib/process/storage-tool.ts';
 import { SLOW_TOOL } from '../images/image.ts';
+import { DIG_HOLES } from './shell-scripts.ts';
 
 /** Less than a block is data that the file system keeps in the inode. */
 const MEASURE = `find "$1" -xdev -ignore_readdir_race -type f -printf '%s %b\\n' |
   awk '$1 - $2 * 512 >= 4096 { sum += $1 - $2 * 512 } END { printf "%.0f", sum }'`;
-/** A program would lose its file capabilities. Where the file system has no holes, the zeros stay. */
-const DIG = `time=$1; shift
-  for file; do
-    [ -x "$file" ] && head -c 4 "$file" | grep -q ELF && continue
-    touch -r "$file" "$time"; fallocate --dig-holes "$file" || true; touch -r "$time" "$file"
-  done`;
 
 /** In bytes. */
 export const holesIn = async (dir: string, signal?: AbortSignal): Promise<number> =>
@@ -18,6 +13,6 @@ export const holesIn = async (dir: string, signal?: AbortSignal): Promise<number
 
 /** Turns the zeros of files into holes. Nothing else may use `dir`. */
 export async function digHoles(dir: string, signal?: AbortSignal): Promise<void> {
-  const dig = ['-exec', 'sh', '-ec', DIG, 'sh', `${dir}.time`, '{}', '+'];
+  const dig = ['-exec', 'sh', '-c', DIG_HOLES, 'sh', `${dir}.time`, '{}', '+'];
   await runStorageTool('find', [dir, '-type', 'f', '-size', '+64k', ...dig], { ...SLOW_TOOL, signal });
 }
