@@ -83,6 +83,7 @@ async function restore(file: string | undefined, flags: RestoreFlags, command: C
     return interruptibly(flags.dataDir, async (base) => (await loadBackupCommands()).undoLast(base, flags));
   }
   checkSource(command, file);
+  if (file === undefined) refuseFlags(command, ['verify-only'], 'needs a file; see "skiff backup verify --help"');
   if (restoresAll(command)) return restoreAll(file, flags);
   if (!existsSync(flags.dataDir)) throw noClusterError(clusterPaths(flags.dataDir));
   refuseFlags(command, ['embedded', 'etcd-servers', 'driver'], 'needs --all');
