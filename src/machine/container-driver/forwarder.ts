@@ -11,6 +11,7 @@ import { Informer } from '../../kube/client/informer.ts';
 import type { Clock } from '../../lib/async/clock.ts';
 import { untilAborted } from '../../lib/async/until-aborted.ts';
 import { silent } from '../../lib/log.ts';
+import { hostResolvers } from '../../lib/net/host-resolvers.ts';
 import type { Multiplexer } from '../../node/tunnel/exports.ts';
 import { commandFor, shellQuote } from '../data-dir/invocation.ts';
 import { clusterPaths } from '../data-dir/paths.ts';
@@ -20,6 +21,7 @@ import { readForwarderFile, writeForwarderFile } from './forwarder-control.ts';
 import { keepWorkerContainers } from './kind-workers.ts';
 import { localhostPorts } from './localhost-ports.ts';
 import { loopbackProxyRelay } from './loopback-proxy.ts';
+import { nameServerFollower } from './name-servers.ts';
 import { type ForwarderStatus, PortListeners } from './port-listeners.ts';
 import { LOOPBACK } from './ports.ts';
 import { portReservations } from './reserved-ports.ts';
@@ -89,12 +91,25 @@ export async function runForwarder(cluster: DriverCluster, clock: Clock, onReady
   writeForwarderFile(dataDir, typeof address === 'object' && address ? address.port : 0, token);
   await sync();
   onReady();
+  if (process.platform === 'linux') void followNameServers(cluster, clock);
   if (cluster.record.kindCluster) void keepWorkerContainers(cluster, clock);
   while (!stopping && readForwarderFile(dataDir)?.token === token) {
     await Promise.race([stopped.promise, clock.sleep(RETRY_MS)]);
     await sync();
   }
   if (stopping) await stopped.promise;
+}
+
+async function followNameServers({ engine, record }: DriverCluster, clock: Clock): Promise<never> {
+  const follow = nameServerFollower({
+    hostServers: async () => (await hostResolvers({})).podNetwork.servers,
+    read: () => engine.run(['exec', record.container, 'cat', '/etc/resolv.conf']),
+    write: (text) => engine.run(['exec', record.container, 'sh', '-c', 'printf %s "$0" >/etc/resolv.conf', text]),
+  });
+  for (;;) {
+    await follow().catch(() => {}); // the container does not run
+    await clock.sleep(RETRY_MS);
+  }
 }
 
 /** The flag replaces the stored list, so the command repeats that. */

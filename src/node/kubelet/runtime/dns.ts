@@ -1,5 +1,5 @@
 import type { Pod } from '../../../kube/api/core/v1.gen.ts';
-import { type DnsConfig, type HostResolvers, hostResolvers } from './host-resolvers.ts';
+import { type DnsConfig, type HostResolvers, hostResolvers } from '../../../lib/net/host-resolvers.ts';
 
 export interface DnsSettings {
   /** Addresses of the cluster's DNS service; empty: there is none. */

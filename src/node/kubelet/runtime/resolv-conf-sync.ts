@@ -5,12 +5,12 @@ import type { SyncLoop } from '../../../kube/client/sync-loop.ts';
 import type { Clock } from '../../../lib/async/clock.ts';
 import { ignoreErrno } from '../../../lib/errors/errno.ts';
 import type { Logger } from '../../../lib/log.ts';
+import { type DnsConfig, hostResolvers } from '../../../lib/net/host-resolvers.ts';
 import { podUid } from '../container/pod.ts';
 import { sandboxDir } from '../container/pod-files.ts';
 import { periodicLoop } from '../util/sync-loop.ts';
 import { type DnsSettings, podDnsConfig } from './dns.ts';
 import { hasContent } from './has-content.ts';
-import { type DnsConfig, hostResolvers } from './host-resolvers.ts';
 
 export interface ResolvConfSyncOptions {
   readonly settings: DnsSettings;

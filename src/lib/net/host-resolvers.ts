@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { isIP, isIPv4 } from 'node:net';
-import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
-import { readTextFile } from '../../../lib/fs/text-file.ts';
+import { ConfigurationError } from '../errors/configuration-error.ts';
+import { readTextFile } from '../fs/text-file.ts';
 
 export interface DnsConfig {
   readonly servers: readonly string[];
