@@ -86,7 +86,7 @@ export const corePromises: Checks = {
   },
 };
 
-/** For every destination, except that `status` and the metrics do not know of a file with a name of its own. */
+/** For every destination. */
 export const promises: Checks = {
   ...corePromises,
 
@@ -136,6 +136,8 @@ export const promises: Checks = {
     await c.backUp();
     expect(await c.isFailingInMetrics()).toBe(false);
     await withFailingHook(c.shop, () => expectReportedAsBad(c, /incomplete|partial|not (read|saved)/i));
+    await c.backUp();
+    expect(await c.isFailingInMetrics()).toBe(false);
   },
 
   async '4: worse backups do not displace the last good one'(c) {

@@ -35,7 +35,9 @@ describe.skipIf(unmet(whyNoContract(), whyNoPodman()))('the container driver', (
     );
   });
   describe('with files', () => {
-    const checks = Object.entries(promises).filter(([title]) => title in corePromises || title.startsWith('4:'));
+    const checks = Object.entries(promises).filter(
+      ([title]) => title in corePromises || /^(3: an incomplete|4:)/.test(title),
+    );
     keeps(Object.fromEntries(checks), {
       site: startDriverSite,
       destination: fileDestination,

@@ -4,6 +4,7 @@ import {
   ARCHIVE_SCHEDULE_PREFIX,
   archiveScheduleOf,
   BACKUP_STATUS,
+  BAD_FILE,
   type BackupStatus,
   backupProblem,
   backupStatusesIn,
@@ -98,8 +99,9 @@ function renderMetrics(lines: string[], statuses: Statuses, now: number): void {
   const secondsOf = (time: string | undefined) => (time ? Date.parse(time) / 1000 : 0);
   for (const [schedule, status] of statuses) {
     const labels = labelText({ schedule });
-    last.set(labels, secondsOf(status.lastSuccess));
     failing.set(labels, Number(backupProblem(status, now) !== undefined));
+    if (schedule === BAD_FILE) continue;
+    last.set(labels, secondsOf(status.lastSuccess));
     verified.set(labels, secondsOf(status.lastVerified));
     unprotected.set(labels, status.unprotected?.count ?? 0);
   }

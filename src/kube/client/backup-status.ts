@@ -1,6 +1,7 @@
 // Writes the record of contracts/backup-status.ts. `now` is in milliseconds since the epoch.
 import {
   BACKUP_STATUS,
+  BAD_FILE,
   type BackupStatus,
   backupStatusesIn,
   describeLastBackup,
@@ -101,10 +102,11 @@ export async function recordBackupResult(
   const [{ failure, warnings }, time] = [status, formatTime(now)];
   const subject = `The backup to ${describeTarget(name, status)}`;
   const withWarnings = warnings ? `, with warnings: ${warnings.join('; ')}` : '';
+  const lastGood = name === BAD_FILE ? '' : `, and ${describeLastBackup(status, now)}`;
   const [type, reason, message] =
     failure === undefined
       ? ['Normal', 'BackupSucceeded', `${subject} succeeded${withWarnings}`]
-      : ['Warning', 'BackupFailed', `${subject} failed, and ${describeLastBackup(status, now)}: ${failure}`];
+      : ['Warning', 'BackupFailed', `${subject} failed${lastGood}: ${failure}`];
   // The record has the result, so a refused Event is no failure of the caller.
   await countEvent(client, map, name, { type, reason, message: truncateNote(message) }, time).catch(() => undefined);
 }

@@ -9,6 +9,8 @@ export const SERVERS_PREFIX = '/skiff/servers/';
 export const ROLLOUT_PREFIX = '/skiff/rollout/';
 /** Leases of running API servers. */
 export const SERVER_PREFIXES = ['/registry/masterleases/', SERVERS_PREFIX];
+/** A backup holds this Lease while it reads the store, so a restored cluster would wait for it. */
+const BACKUP_LEASE_KEY = '/registry/leases/kube-system/skiff-backup';
 /** Present while a restore into etcd is incomplete. */
 export const RESTORE_MARKER = '/skiff/restore';
 /** The ID of the last restore, if it left volumes to be sent to their nodes. */
@@ -44,6 +46,7 @@ export async function* backupRecords(snapshot: Snapshot): AsyncIterable<Snapshot
   for (const prefix of KEY_PREFIXES) {
     for await (const record of snapshot.records(prefix)) {
       if (record.key === RESTORE_MARKER) throw new Error('a restore into this etcd is running or was interrupted');
+      if (record.key === BACKUP_LEASE_KEY) continue;
       if (![...SERVER_PREFIXES, ROLLOUT_PREFIX].some((one) => record.key.startsWith(one))) yield record;
     }
   }

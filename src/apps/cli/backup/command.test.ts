@@ -21,6 +21,7 @@ test.for([
   ['backup run', 'Use "skiff backup create", or write ./run'],
   ['backup --name b delete 1234', '--name goes after the subcommand'],
   ['backup create --no-volumes', '--no-volumes is for a backup in a file'],
+  ['backup create a.tar.gz --if-due', '--if-due takes no file'],
   ['backup create -r age1x', '--recipient is for a backup in a file'],
   ['backup list a.tar.gz --repository /r', '--repository is for a repository'],
   ['restore a.tar.gz --backup 1234', '--backup is for a repository'],

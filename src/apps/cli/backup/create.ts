@@ -1,14 +1,16 @@
 import { type Command, Option } from 'commander';
 import { UsageError } from '../../../kube/component-base/cli/usage-error.ts';
 import { repeatedOption } from '../../../kube/component-base/cli/values.ts';
-import { type BaseContext, type EncryptionFlags, loadBackup } from '../../../machine/backup/exports.ts';
+import type { EncryptionFlags } from '../../../machine/backup/exports.ts';
 import type { EtcdFlags } from '../../../machine/state-checks/open-etcd.ts';
 import { addEtcdLocation, checkBackupFile, checkEtcdFlags, clusterCommand, type Flags, refuseFlags } from './flags.ts';
-import { interruptibly, withCommands } from './run.ts';
+import { withCommands } from './run.ts';
 
 export interface CreateFlags extends Flags, EtcdFlags, EncryptionFlags {
   readonly volumes?: boolean;
   readonly strict?: boolean;
+  /** Unset for the released "skiff backup FILE --volumes", which saves every claim. */
+  readonly skipsOptedOut?: boolean;
   readonly ifDue?: boolean;
 }
 
@@ -23,7 +25,10 @@ export function createCommand(): Command {
   return addFileFlags(command)
     .optionsGroup('Options:')
     .action((file: string | undefined, flags: CreateFlags) => {
-      if (file !== undefined) return writeFile(file, flags);
+      if (file !== undefined) {
+        refuseFlags(command, ['if-due'], 'takes no file');
+        return writeFile(file, { ...flags, skipsOptedOut: true });
+      }
       refuseFlags(command, FILE_FLAGS, 'is for a backup in a file: name that file');
       checkEtcdFlags(flags);
       return takeBackup(flags);
@@ -47,14 +52,10 @@ export async function writeFile(file: string, flags: CreateFlags): Promise<void>
   if (flags.strict && !flags.volumes) throw new UsageError('--strict needs a backup with volumes');
   checkBackupFile(file, process.stdout);
   checkEtcdFlags(flags);
-  const { backup } = await loadBackup();
   // Alerts go to standard error, because scripts often discard standard output.
-  const write = async (base: BaseContext) => {
-    const { gaps, inconsistencies } = await backup({ ...flags, ...base, file, alert: console.error });
-    if (gaps.length + inconsistencies.length > 0)
-      throw new Error(`the backup was written, but it is ${gaps.length > 0 ? 'incomplete' : 'inconsistent'}`);
-  };
-  await interruptibly(flags.dataDir, write, file === '-' ? process.stderr : process.stdout);
+  const options = { ...flags, file, alert: console.error };
+  const messages = file === '-' ? process.stderr : process.stdout;
+  await withCommands(flags.dataDir, (commands, base) => commands.createFile({ ...options, ...base }), messages);
 }
 
 export const takeBackup = ({ ifDue, dataDir }: CreateFlags): Promise<void> =>

@@ -78,13 +78,15 @@ export function checkSource(command: Command, file: string | undefined): void {
 /** The ID of a backup is hexadecimal. A file with such a name needs a path, such as ./1234. */
 export const isFileName = (word: string | undefined): boolean => word !== undefined && !/^[0-9a-f]+$/.test(word);
 
+/** "sftp:host" must be refused, and not become a directory. One letter is a drive of Windows. */
+export const isRemotePlace = (repository: string): boolean => /^[a-z0-9]{2,}:/.test(repository);
+
 export function repositoryFlags(flags: Flags): RepositoryFlags {
   const { repository, passwordFile, credentialsFile, caFile } = flags;
   if ([repository, passwordFile, credentialsFile, caFile].includes(''))
     throw new UsageError('a repository or file is empty: give one, or omit the flag.');
   return {
-    // "sftp:host" must be refused, and not become a directory.
-    backupRepository: repository && (/^[a-z0-9]+:/.test(repository) ? repository : resolve(repository)),
+    backupRepository: repository && (isRemotePlace(repository) ? repository : resolve(repository)),
     backupPasswordFile: passwordFile && resolve(passwordFile),
     backupCredentialsFile: credentialsFile && resolve(credentialsFile),
     backupCaFile: caFile && resolve(caFile),

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { type Command, Option } from 'commander';
 import { UsageError } from '../../../kube/component-base/cli/usage-error.ts';
-import { loadBackupCommands, loadBackupRestore } from '../../../machine/backup/exports.ts';
+import { loadBackupRestore } from '../../../machine/backup/exports.ts';
 import { noClusterError } from '../../../machine/data-dir/no-cluster.ts';
 import { clusterPaths } from '../../../machine/data-dir/paths.ts';
 import type { EtcdFlags } from '../../../machine/state-checks/open-etcd.ts';
@@ -16,7 +16,7 @@ import {
   type Flags,
   refuseFlags,
 } from './flags.ts';
-import { interruptibly, withTarget } from './run.ts';
+import { interruptibly, withCommands, withTarget } from './run.ts';
 
 interface RestoreFlags extends Flags, EtcdFlags, SelectionFlags {
   readonly backup?: string;
@@ -80,7 +80,7 @@ async function restore(file: string | undefined, flags: RestoreFlags, command: C
   checkEtcdFlags(flags);
   if (flags.undo) {
     if (file !== undefined) throw new UsageError('--undo needs no file');
-    return interruptibly(flags.dataDir, async (base) => (await loadBackupCommands()).undoLast(base, flags));
+    return withCommands(flags.dataDir, (commands, base) => commands.undoLast(base, flags));
   }
   checkSource(command, file);
   if (file === undefined) refuseFlags(command, ['verify-only'], 'needs a file; see "skiff backup verify --help"');
@@ -91,9 +91,7 @@ async function restore(file: string | undefined, flags: RestoreFlags, command: C
   if (!selection && !flags.missing && flags.lostNode === undefined)
     throw new UsageError('select what to restore with --namespace, --missing or --all');
   if (file !== undefined)
-    return interruptibly(flags.dataDir, async (base) =>
-      (await loadBackupCommands()).restoreFromFile(base, file, selection, flags),
-    );
+    return withCommands(flags.dataDir, (commands, base) => commands.restoreFromFile(base, file, selection, flags));
   await withTarget(flags, (commands, context) =>
     commands.withCluster(context, async (cluster) => {
       const candidates = await commands.candidatesFor(cluster, flags.backup);

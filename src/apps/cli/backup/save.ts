@@ -9,7 +9,7 @@ export function saveCommand(): Command {
   return new Command('save')
     .summary('Save a prepared cluster, to start copies of it')
     .description(
-      'Save the objects, volumes and images of a running cluster. Pods with volumes are paused while those are read.',
+      'Save the objects, volumes and images of a running cluster. Pods that write to volumes are paused for a moment.',
     )
     .argument('<file>', 'File to write (mode 0600); replaces an older saved cluster. It contains the Secrets')
     .option('--data-dir <dir>', 'Data directory', defaultDataDir)

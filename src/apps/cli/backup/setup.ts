@@ -1,6 +1,5 @@
 import { type Command, Option } from 'commander';
 import { Handled } from '../../../kube/component-base/cli/usage-error.ts';
-import { loadBackupCommands } from '../../../machine/backup/exports.ts';
 import {
   DEFAULT_KEEP,
   DEFAULT_SCHEDULE,
@@ -9,7 +8,7 @@ import {
 } from '../../../machine/settings/server/backup-values.ts';
 import { lineage } from '../flags/lineage.ts';
 import { addS3Flags, clusterCommand, type Flags, repositoryFlags } from './flags.ts';
-import { interruptibly } from './run.ts';
+import { withCommands } from './run.ts';
 
 interface SetupFlags extends Flags {
   readonly schedule?: string;
@@ -33,8 +32,9 @@ export function setupCommand(): Command {
   return addS3Flags(command).action(async (repository: string | undefined, flags: SetupFlags) => {
     if (flags.schedule !== undefined) parseBackupSchedule(flags.schedule);
     if (flags.keep !== undefined) parseKeep(flags.keep);
-    const { prepareRepository } = await loadBackupCommands();
-    await interruptibly(flags.dataDir, (base) => prepareRepository(base, repositoryFlags({ ...flags, repository })));
+    await withCommands(flags.dataDir, (commands, base) =>
+      commands.prepareRepository(base, repositoryFlags({ ...flags, repository })),
+    );
     if (!flags.prepareOnly) await finishSetup(command);
   });
 }

@@ -1,19 +1,24 @@
 // `skiff backup` and `skiff restore` for a cluster of the container driver. restic runs in its container.
 import type { Command } from 'commander';
 import { consoleProgress } from '../../../kube/component-base/cli/progress.ts';
+import { silentProgress } from '../../../lib/progress.ts';
 import {
   type DriverCluster,
   type DriverRequest,
+  driverCluster,
   execInNode,
   loadDriverUp,
+  reset,
   runningTarget,
   sharedPath,
 } from '../../../machine/container-driver/exports.ts';
 import { readDriverRecord } from '../../../machine/data-dir/driver-record.ts';
-import { isFileName } from '../backup/flags.ts';
+import { isFileName, isRemotePlace } from '../backup/flags.ts';
 import { finishSetup } from '../backup/setup.ts';
 import { commandLine } from './command-line.ts';
-import { DRIVER_FLAGS, NOT_RESTORED, readArchive, writeArchive } from './files.ts';
+import { DRIVER_FLAGS, readArchive, writeArchive } from './files.ts';
+
+const NOT_RESTORED = 'Not restored: --registry, --secure-port, --publish and --mount. Pass them to "skiff up" again.';
 
 /** Undefined lets the host run the command. */
 export async function runBackupCommand(cluster: DriverCluster, command: Command): Promise<number | undefined> {
@@ -30,11 +35,18 @@ export async function runBackupCommand(cluster: DriverCluster, command: Command)
 }
 
 export async function restore(request: DriverRequest, command: Command): Promise<number> {
-  if (command.args.length > 0) return readArchive(request, command);
-  const isNew = !readDriverRecord(request.dataDir);
-  const code = await runInNode(request, command);
-  if (code === 0 && isNew) console.log(NOT_RESTORED);
-  return code;
+  const { dataDir } = request;
+  const [isNew, isDryRun] = [!readDriverRecord(dataDir), command.getOptionValue('dryRun') === true];
+  try {
+    const code = await (command.args.length > 0 ? readArchive : runInNode)(request, command);
+    if (code === 0 && isNew && !isDryRun) console.log(NOT_RESTORED);
+    return code;
+  } finally {
+    // The plan needed a volume, which is still empty.
+    const record = isNew && isDryRun && readDriverRecord(dataDir);
+    if (record)
+      await reset(driverCluster(dataDir, record), { confirmed: true, timeoutSeconds: undefined }, silentProgress);
+  }
 }
 
 async function runInNode(request: DriverRequest, command: Command): Promise<number> {
@@ -46,7 +58,7 @@ async function runInNode(request: DriverRequest, command: Command): Promise<numb
 }
 
 function nodeArgs(command: Command, path: (hostPath: string) => string): string[] {
-  const place = (text: string) => (/^[a-z0-9]{2,}:/.test(text) ? text : path(text));
+  const place = (text: string) => (isRemotePlace(text) ? text : path(text));
   const [isSetup, { repository }] = [command.name() === 'setup', command.opts<{ repository?: string }>()];
   const words = commandLine(command, {
     omit: [...DRIVER_FLAGS, 'repository'],

@@ -73,8 +73,6 @@ function printAs(
 const FAILED_WITH_OUTPUT = 3;
 
 export const DRIVER_FLAGS = ['driver', 'image', 'base-image', 'mount', 'publish'];
-export const NOT_RESTORED =
-  'Not restored: --registry, --secure-port, --publish and --mount. Pass them to "skiff up" again.';
 
 /** The keys stay on the host, which encrypts and decrypts: a stopped cluster shares no files with it. */
 const KEY_FLAGS = ['recipient', 'recipients-file', 'passphrase-file', 'identity'];
@@ -133,8 +131,8 @@ export async function readArchive(request: DriverRequest, command: Command): Pro
   checkBackupFile(file, process.stdin);
   const keys = await readDecryptionKeys(command.opts<DecryptionFlags>());
   await using reader = keys && (await BackupReader.open(file, undefined, keys));
-  await reader?.verify();
-  await using plain = reader && (await spool(reader.plaintext()));
+  const contents = await reader?.verify();
+  await using plain = reader && (await spool(reader.plaintext(contents?.damaged.length ? 'salvage' : undefined)));
   const input = plain?.fd ?? (file === STDIO ? 0 : openInput(file));
   const plan = await planCluster(request);
   const target = await volumeTarget(plan.cluster, request.progress, async () => {
@@ -145,9 +143,7 @@ export async function readArchive(request: DriverRequest, command: Command): Pro
   const omit = [...DRIVER_FLAGS, ...KEY_FLAGS];
   const args = commandLine(command, { omit, path: (path) => sharedPath(plan.cluster, path), operands: [scratch] });
   const result = await execInNode(plan.cluster, target, ['with-input', scratch, ...args], { input, errors: 'capture' });
-  const code = printAs(file === STDIO ? 'standard input' : file, scratch, result, process.stdout);
-  if (code === 0 && !plan.stored) console.log(NOT_RESTORED);
-  return code;
+  return printAs(file === STDIO ? 'standard input' : file, scratch, result, process.stdout);
 }
 
 /** Like the native command, it continues after a failure. */

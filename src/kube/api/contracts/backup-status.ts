@@ -8,6 +8,8 @@ import type { ConfigMap } from '../core/v1.gen.ts';
 export const BACKUP_STATUS = { namespace: 'kube-system', name: 'skiff-backup-status' } as const;
 
 export const REPOSITORY_SCHEDULE = 'repository';
+/** Not a schedule: it exists from an incomplete or inconsistent `skiff backup create FILE` until a good one. */
+export const BAD_FILE = 'file';
 /** With a server's host name, the name of its --backup-interval. */
 export const ARCHIVE_SCHEDULE_PREFIX = 'archive-';
 
@@ -120,6 +122,8 @@ export function backupProblem(status: BackupStatus, now: number): string | undef
 /** For `skiff status` and the dashboard, after the word "Backups". */
 export function describeBackups(name: string, status: BackupStatus, now: number): string {
   const { lastVerified, maxAgeSeconds, unprotected: { count = 0, names = [] } = {} } = status;
+  if (name === BAD_FILE)
+    return `to ${status.target}: the last one failed ${ageOf(status.lastAttempt ?? status.since, now)} ago: ${status.failure}`;
   const proof = lastVerified ? `last proven readable ${ageOf(lastVerified, now)} ago` : 'not yet proven readable';
   const problem = backupProblem(status, now);
   return [

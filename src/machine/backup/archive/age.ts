@@ -66,7 +66,8 @@ export async function encrypt(
 /** A file's content, decrypted if it is encrypted. */
 export interface Plaintext {
   readonly size: number;
-  readonly read: (range?: Range) => Chunks;
+  /** "salvage" reads all of it, with zeros for damaged blocks. The archive's checksums then find those. */
+  readonly read: (range?: Range | 'salvage') => Chunks;
 }
 
 export async function openPlaintext(
@@ -77,7 +78,11 @@ export async function openPlaintext(
   const { size } = await file.stat();
   const header = await readAgeHeader(file, name);
   if (!header) {
-    if (!keys) return { size, read: (range) => fileChunks(file, range?.end, range?.start) };
+    if (!keys)
+      return {
+        size,
+        read: (range) => (range === 'salvage' ? fileChunks(file) : fileChunks(file, range?.end, range?.start)),
+      };
     throw new ConfigurationError(
       `${name} is not encrypted with age. If you trust it, leave out --identity and --passphrase-file.`,
     );
@@ -102,7 +107,15 @@ export async function openPlaintext(
       yield plain.subarray(Math.max(0, start - index * PLAIN_BYTES), end - index * PLAIN_BYTES);
     }
   }
-  return { size: size - payload - count * TAG_BYTES, read: (range) => (range ? readRange(range) : readAll()) };
+  const plainSize = size - payload - count * TAG_BYTES;
+  async function* salvage() {
+    for (let start = 0; start < plainSize; start += PLAIN_BYTES) {
+      const end = Math.min(start + PLAIN_BYTES, plainSize);
+      yield await buffer(readRange({ start, end })).catch(() => Buffer.alloc(end - start));
+    }
+  }
+  const read = (range?: Range) => (range ? readRange(range) : readAll());
+  return { size: plainSize, read: (range) => (range === 'salvage' ? salvage() : read(range)) };
 }
 
 /** Throws unless the chunk is authentic, and in its place. */

@@ -1,7 +1,9 @@
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { generateIdentity, identityToRecipient } from 'age-encryption';
 import { describe, expect, test } from 'vitest';
@@ -33,6 +35,15 @@ async function load(file: string, keys?: DecryptionKeys) {
   return found;
 }
 
+test("a backup leaves out its own Lease, for which the restored cluster's commands would wait", async () => {
+  const dir = await TestDataDir.create();
+  const key = '/registry/leases/kube-system/skiff-backup';
+  await dir.put({ [key]: '{}', [`${key}-other`]: '{}' });
+  await using reader = await BackupReader.open(await dir.backup());
+  const keys = (await Readable.from(reader.records()).toArray()).map((record) => record.key);
+  expect(keys.filter((one) => one.startsWith(key))).toEqual([`${key}-other`]);
+});
+
 describe.runIf(process.platform === 'linux')('a file with volumes', () => {
   test.each(['plain', 'encrypted'])('loses only the volume that is damaged (%s)', async (kind) => {
     const identity = await generateIdentity();
@@ -46,6 +57,10 @@ describe.runIf(process.platform === 'linux')('a file with volumes', () => {
     };
     const damagedAt = (at: number) => Buffer.from(whole).fill(7, at, at + 16);
     expect(await loadChanged(damagedAt(whole.length >> 1))).toEqual(['a:data', 'c:data']);
+    // The container driver's host decrypts it for the container.
+    await using reader = await BackupReader.open(file, undefined, keys);
+    await writeFile(`${file}.plain`, reader.plaintext('salvage'));
+    expect(await load(`${file}.plain`)).toEqual(['a:data', 'c:data']);
     for (const bytes of [damagedAt(1000), damagedAt(whole.length - 200), whole.subarray(0, 2 ** 21)])
       await expect(loadChanged(bytes)).rejects.toThrow('is damaged or not a Skiff backup');
   });

@@ -1,10 +1,11 @@
-// `skiff backup create` without a file, and `skiff backup delete`.
+// `skiff backup create` and `skiff backup delete`.
 import { existsSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
-import { REPOSITORY_SCHEDULE } from '../../../kube/api/contracts/backup-status.ts';
-import { removeBackupSchedule } from '../../../kube/client/backup-status.ts';
+import { BAD_FILE, REPOSITORY_SCHEDULE } from '../../../kube/api/contracts/backup-status.ts';
+import { declareBackupSchedule, recordBackupResult, removeBackupSchedule } from '../../../kube/client/backup-status.ts';
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
 import { noClusterError } from '../../data-dir/no-cluster.ts';
+import { type BackupOptions, backup } from '../archive/backup.ts';
 import { type BaseContext, withRunningCluster } from '../model/context.ts';
 import { withRepositoryLock } from '../model/lock.ts';
 import { chooseBackups, shortId } from '../repository/catalog.ts';
@@ -17,6 +18,19 @@ export async function createBackup(base: BaseContext): Promise<void> {
   const result = await runBackup(base, openDestination(base), true);
   for (const warning of result?.warnings ?? []) base.progress.say(`Warning: ${warning}.`);
   if (result?.failure !== undefined) throw new Error(result.failure);
+}
+
+export async function createFile(options: BackupOptions & BaseContext): Promise<void> {
+  const { gaps, inconsistencies } = await backup(options);
+  const failure = [...gaps.map((gap) => `it lacks ${gap}`), ...inconsistencies].join('; ');
+  if (options.volumes)
+    await askCluster(options, async (client) => {
+      if (!failure) return removeBackupSchedule(client, BAD_FILE);
+      // Its name may be that of a pipe, or of a temporary file in the driver's container.
+      await declareBackupSchedule(client, BAD_FILE, { target: 'a file', maxAgeSeconds: 0 }, options.clock.now());
+      await recordBackupResult(client, BAD_FILE, { failure }, options.clock.now());
+    });
+  if (failure) throw new Error(`the backup was written, but it is ${gaps.length > 0 ? 'incomplete' : 'inconsistent'}`);
 }
 
 /** Deletes those backups, or without any what the retention does not keep. */

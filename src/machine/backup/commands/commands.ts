@@ -1,4 +1,4 @@
-// What the `skiff backups` commands load.
+// What the `skiff backup` and `skiff restore` commands load.
 import type { Backup } from '../model/backup.ts';
 import { chooseBackups } from '../repository/catalog.ts';
 import { type ClusterContext, listCatalogs } from '../repository/context.ts';
@@ -8,7 +8,7 @@ export { rebuild } from '../rebuild/rebuild.ts';
 export { openTarget, withCluster } from '../repository/context.ts';
 export { prepareRepository, requireManagedServer } from '../repository/prepare.ts';
 export { runScheduled } from '../schedule/scheduled-command.ts';
-export { createBackup, deleteFiles, forgetRepository, pruneBackups } from './change.ts';
+export { createBackup, createFile, deleteFiles, forgetRepository, pruneBackups } from './change.ts';
 export { listBackups } from './list.ts';
 export { restoreFromFile, restoreInto, undoLast } from './restore.ts';
 export { verifyBackup } from './verify.ts';

@@ -40,9 +40,9 @@ export const restoreFromFile = (base: BaseContext, file: string, selection: Sele
 export async function undoLast(base: BaseContext, options: Options): Promise<void> {
   if (!componentProcesses(base.paths.dataDir).some(({ component }) => component === 'server'))
     return undoRebuild(base, options);
-  await withRunningCluster(base, async (cluster) =>
-    lastRebuild(base.paths) && !(await readEntry(cluster.client))
-      ? undoRebuild(base, options)
-      : undoRestore(cluster, options),
-  );
+  await withRunningCluster(base, async (cluster) => {
+    if (lastRebuild(base.paths) && !(await readEntry(cluster.client))) return undoRebuild(base, options);
+    if (await readDecryptionKeys(options)) base.progress.say('The key is not used: only the undo of --all needs one.');
+    await undoRestore(cluster, options);
+  });
 }

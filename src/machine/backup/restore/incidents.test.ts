@@ -229,6 +229,18 @@ test('a replaced Secret is kept in its own namespace, and is not trusted once it
   await expect(undo()).rejects.toThrow('was deleted or changed');
 });
 
+test('a full quota of Secrets prevents neither a restore nor its undo', async () => {
+  const { namespace, restore, undo, state } = await setUp();
+  await simulated.applyYaml(
+    '{ apiVersion: v1, kind: ResourceQuota, metadata: { name: few }, spec: { hard: { secrets: "1" } } }',
+    { namespace },
+  );
+  await restore();
+  expect(await state()).toBe('old old old');
+  await undo();
+  expect(await state()).toBe('new new new');
+});
+
 test('a replica that was added since the backup stops before the switch', async () => {
   const { restore, scale, running, until } = await setUp();
   await scale(2);

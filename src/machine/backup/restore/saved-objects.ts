@@ -1,7 +1,7 @@
 // Keeps replaced objects in Secrets, which every server can read and the store encrypts.
 import { createHash, randomUUID } from 'node:crypto';
 import { gunzipSync, gzipSync } from 'node:zlib';
-import { secrets } from '../../../kube/api/core/v1.gen.ts';
+import { resourcequotas, secrets } from '../../../kube/api/core/v1.gen.ts';
 import { unlessNotFound } from '../../../kube/api/machinery/errors.ts';
 import type { Client } from '../../../kube/client/client.ts';
 import { Fields } from '../../../lib/json-fields.ts';
@@ -29,16 +29,27 @@ export async function saveObjects(client: Client, objects: readonly ApiObject[])
   // The undo of a whole cluster knows a later restore by its new Secret in kube-system.
   for (const [namespace, items] of new Map([[SYSTEM, []], ...Map.groupBy(objects, homeOf)])) {
     const bytes = gzipSync(JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
-    const names: string[] = [];
-    for (let at = 0; at < bytes.length; at += PART_BYTES) {
-      const metadata = { name: `skiff-undo-${randomUUID()}` };
-      const data = { part: bytes.toString('base64', at, at + PART_BYTES) };
-      await client.resource(secrets).create(namespace, { metadata, type: UNDO_SECRET_TYPE, data });
-      names.push(metadata.name);
-    }
-    batches.push({ namespace, names, digest: digestOf(bytes) });
+    // It must not take the last Secret that a quota allows, and a team's policy must not prevent its restore.
+    const quotas = (await client.resource(resourcequotas).list(namespace)).items;
+    const isLimited = quotas.some(({ spec }) => spec.hard?.secrets ?? spec.hard?.['count/secrets']);
+    batches.push(
+      await saveBatch(client, isLimited ? SYSTEM : namespace, bytes).catch((error: unknown) =>
+        namespace === SYSTEM ? Promise.reject(error) : saveBatch(client, SYSTEM, bytes),
+      ),
+    );
   }
   return batches;
+}
+
+async function saveBatch(client: Client, namespace: string, bytes: Buffer): Promise<Batch> {
+  const names: string[] = [];
+  for (let at = 0; at < bytes.length; at += PART_BYTES) {
+    const metadata = { name: `skiff-undo-${randomUUID()}` };
+    const data = { part: bytes.toString('base64', at, at + PART_BYTES) };
+    await client.resource(secrets).create(namespace, { metadata, type: UNDO_SECRET_TYPE, data });
+    names.push(metadata.name);
+  }
+  return { namespace, names, digest: digestOf(bytes) };
 }
 
 /** Undefined if one of its Secrets was deleted or changed. */

@@ -1,6 +1,8 @@
 // Stops the pods that have the present data, and the workloads that must not get the restored data.
+
 import { isSimulated } from '../../../kube/api/contracts/simulated-usage.ts';
 import { nodes, type Pod, pods } from '../../../kube/api/core/v1.gen.ts';
+import { holdOf } from '../../../kube/api/helpers/local-volumes.ts';
 import { isNodeReady } from '../../../kube/api/helpers/node-conditions.ts';
 import { isPodTerminal } from '../../../kube/api/helpers/pod-status.ts';
 import { unlessNotFound } from '../../../kube/api/machinery/errors.ts';
@@ -22,10 +24,10 @@ import type { ObjectStep } from './plan-objects.ts';
 import { stopPatches, usesClaim } from './workloads.ts';
 import { FIELD_MANAGER, waitUntil } from './write-object.ts';
 
-/** A pod without a controller may stay if it only waits for data that is not there. */
-export const mustStop = (pod: Pod, { present }: FillStep): boolean =>
+/** A pod without a controller may stay if it only waits for its data. */
+export const mustStop = (pod: Pod, { present, volume }: FillStep): boolean =>
   !!controllerOf(pod) ||
-  present?.exists !== false ||
+  (present?.exists !== false && !(volume && holdOf(volume))) ||
   !!pod.status.containerStatuses?.some(({ state }) => state?.running);
 
 /** All stop before any volume is switched, because a restored replica would catch up from one that still runs. */

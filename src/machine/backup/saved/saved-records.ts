@@ -11,7 +11,7 @@ const SECRETS = '/registry/secrets/';
 /** The server, the controllers and the kubelets write these again. */
 const LEFT_OUT = [
   /^\/registry\/(events|certificatesigningrequests|podcertificaterequests|ipaddresses|ranges)\//,
-  /^\/registry\/leases\/(kube-node-lease\/|kube-system\/(apiserver-|skiff-backup$))/,
+  /^\/registry\/leases\/(kube-node-lease\/|kube-system\/apiserver-)/,
   /^\/registry\/configmaps\/[^/]+\/kube-root-ca\.crt$/,
   /^\/registry\/configmaps\/(kube-public\/(cluster-info|local-registry-hosting)|kube-system\/(extension-apiserver-authentication|skiff-backup-status))$/,
   /^\/registry\/clustertrustbundles\/kubernetes\.io:kube-apiserver-serving:/,

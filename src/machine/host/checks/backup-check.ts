@@ -1,6 +1,7 @@
 import {
   ARCHIVE_SCHEDULE_PREFIX,
   BACKUP_STATUS,
+  BAD_FILE,
   type BackupStatus,
   backupProblem,
   describeBackups,
@@ -23,9 +24,10 @@ export function checkBackups(
 }
 
 function remedyFor(name: string, { failure, isEnded }: BackupStatus, logsCommand: string): string {
-  if (isEnded || failure === SERVER_GONE) {
+  if (isEnded || failure === SERVER_GONE || name === BAD_FILE) {
     // The name of a ConfigMap's key needs no quoting.
     const forget = `kubectl -n ${BACKUP_STATUS.namespace} patch configmap ${BACKUP_STATUS.name} -p '{"data":{"${name}":null}}'`;
+    if (name === BAD_FILE) return `Remove the cause and write the file again, or do without it: ${forget}`;
     if (isEnded)
       return `Put the backup settings back, also in any configuration file, or do without these backups: ${forget}`;
     return `Nothing backs up this cluster. Schedule backups on another server, or do without them: ${forget}`;
