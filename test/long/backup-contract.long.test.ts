@@ -62,6 +62,14 @@ describe.skipIf(unmet(whyNoContract(), whyNoProgram('rclone', 'openssl', minio))
       expect(await operator.sh(`${grep} /var/lib/skiff/logs /var/lib/skiff/db || true`)).toBe('');
     });
 
+    test('a claim that was expanded after the backup keeps its size', async () => {
+      const [{ shop }, backup] = [contract(), await contract().anyBackup()];
+      await shop.kubectl(`patch pvc data-db-0 -p '{"spec":{"resources":{"requests":{"storage":"128Mi"}}}}'`);
+      await patiently(async () => expect(await shop.kubectl('get pv')).toContain('128Mi'));
+      await contract().expectRestores(backup);
+      expect(Number(await shop.exec(`df -m /data | awk 'END { print $2 }'`))).toBeGreaterThan(100);
+    });
+
     test('setup takes a backup, from which a deleted claim comes back', async () => {
       const { operator, files, shop, destination } = contract();
       const setUp = `skiff backup setup ${destination.access.replace('--repository', '')} --keep last=2`;

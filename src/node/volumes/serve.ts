@@ -14,6 +14,8 @@ import type { Logger } from '../../lib/log.ts';
 import { readCaptured, readListIn } from './capture/capture.ts';
 import { addChanges } from './capture/changes.ts';
 import { serveCapture } from './capture/serve.ts';
+import { findImage } from './images/image.ts';
+import { growImage } from './images/requests.ts';
 import { isGeneratedName, type VolumeDirectory } from './images/volume-directory.ts';
 import { Channel, HEARTBEAT_MS, socketOptions } from './transfer/channel.ts';
 import { inspectVolume, listVolumes } from './transfer/inspect.ts';
@@ -128,6 +130,15 @@ async function perform(operation: string, call: Call): Promise<JsonObject> {
     case 'add-changes': {
       const source = basename(volumes.pathOf(query.get('source') ?? ''));
       await addChanges(volumes, join(workspaceOf(call), name), source, channel.data());
+      return {};
+    }
+    case 'grow': {
+      const [image, bytes] = [
+        await findImage(volumes, name, join(workspaceOf(call), name)),
+        Number(query.get('bytes')),
+      ];
+      if (!image || !Number.isSafeInteger(bytes)) throw new Error('the request lacks a staged image or a size');
+      await growImage(volumes, image, bytes);
       return {};
     }
     case 'workspace':

@@ -42,7 +42,6 @@ const NOT_FOR_UNDO = [
   'verifyOnly',
   'embedded',
   'etcdServers',
-  'backup',
   'repository',
   'passwordFile',
   'credentialsFile',

@@ -1,6 +1,13 @@
 // The file as the destination of a capture.
 import { formatSize, isImageName } from '../../../kube/api/helpers/sized-volumes.ts';
-import { exportVolume, inChunksOf, omittedFrom, readCaptured, readListIn } from '../../../node/volumes/exports.ts';
+import {
+  exportVolume,
+  hasNoFiles,
+  inChunksOf,
+  omittedFrom,
+  readCaptured,
+  readListIn,
+} from '../../../node/volumes/exports.ts';
 import type { Destination, Member, Part, Site } from '../capture/destination.ts';
 import { fileEntry } from './archive.ts';
 import type { Sections } from './sections.ts';
@@ -48,10 +55,15 @@ export function fileDestination(sections: Sections, options: FileOptions): Desti
       });
       if (failure) throw failure;
       const isUnchanged = isImageName(directory) || (wasIdle && (await checkVolume(site, member)));
+      // As in a repository, the size tells the retention that a volume has no files.
+      if (part === 'live' && (await isEmpty(site, directory))) bytes = 0;
       return { saved: { ...range, prefix, bytes }, hasChanged: !isUnchanged };
     },
   };
 }
+
+const isEmpty = async (site: Site, name: string): Promise<boolean> =>
+  'agent' in site ? (await site.agent.inspect(name)).isEmpty : hasNoFiles(site.volumes.pathOf(name));
 
 /** Rejects if the data is missing. An agent of 0.3.0 cannot track changes: returns true if nothing uses the volume there. */
 async function checkVolume(site: Site, { place: { node, directory } }: Member): Promise<boolean> {

@@ -17,8 +17,11 @@ const MAX_MS = 1_800_000;
 
 const invalid = (name: string, wanted: string) => new Error(`the annotation ${name} must be ${wanted}`);
 
-export function isOptedOut({ metadata }: KubeObject): boolean {
-  const value = metadata.annotations?.[BACKUP_ANNOTATION] ?? metadata.labels?.[BACKUP_ANNOTATION] ?? 'true';
+export const backupSettingOf = ({ metadata }: KubeObject): string =>
+  metadata.annotations?.[BACKUP_ANNOTATION] ?? metadata.labels?.[BACKUP_ANNOTATION] ?? 'true';
+
+export function isOptedOut(object: KubeObject): boolean {
+  const value = backupSettingOf(object);
   if (value !== 'true' && value !== 'false') throw invalid(BACKUP_ANNOTATION, '"true" or "false"');
   return value === 'false';
 }

@@ -16,6 +16,7 @@ import { undoRestore } from '../restore/undo.ts';
 
 interface Options extends PartOptions, DecryptionFlags {
   readonly lostNode?: string;
+  readonly backup?: string;
 }
 
 /** Without a selection, it restores what is missing. */
@@ -38,10 +39,11 @@ export const restoreFromFile = (base: BaseContext, file: string, selection: Sele
 
 /** The restore of a whole cluster drops the journal, so a restore that has one is the later. */
 export async function undoLast(base: BaseContext, options: Options): Promise<void> {
-  if (!componentProcesses(base.paths.dataDir).some(({ component }) => component === 'server'))
+  const isLast = options.backup === undefined;
+  if (isLast && !componentProcesses(base.paths.dataDir).some(({ component }) => component === 'server'))
     return undoRebuild(base, options);
   await withRunningCluster(base, async (cluster) => {
-    if (lastRebuild(base.paths) && !(await readEntry(cluster.client))) return undoRebuild(base, options);
+    if (isLast && lastRebuild(base.paths) && !(await readEntry(cluster.client))) return undoRebuild(base, options);
     if (await readDecryptionKeys(options)) base.progress.say('The key is not used: only the undo of --all needs one.');
     await undoRestore(cluster, options);
   });

@@ -154,6 +154,6 @@ class Trial {
       throw new Error(
         `the backup ${name} can be restored, but these volumes are not crash consistent: ${torn.join(', ')}`,
       );
-    progress.say(`The backup ${name} can be restored.`);
+    progress.say(`The backup ${name} can be restored.${volumes.length === 0 ? ' It has no volumes.' : ''}`);
   }
 }

@@ -72,6 +72,8 @@ export async function applyPlan(
     for (let delay = 100; clock.now() < deadline; delay = Math.min(delay * 2, 5000)) {
       const waiting = steps.filter(({ wanted }) => mayPass(failures.get(nameOf(wanted))));
       if (waiting.length === 0) return;
+      const title = waiting[0] && nameOf(waiting[0].wanted);
+      if (title && delay > 2000) note(`${title} is tried again for two minutes: ${messageOf(failures.get(title))}`);
       await pause(request, delay);
       await writeAll(waiting);
     }

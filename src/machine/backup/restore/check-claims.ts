@@ -56,7 +56,9 @@ function whyRefused(
 function* notesAbout(step: FillStep, { steps, bound }: ClaimPlan): Generator<string> {
   const { volume, sourceVolume, layout, takenAt } = step;
   const [key, size] = [claimKey(step.to), storageOf(sourceVolume?.spec.capacity)];
-  if (layout === 'image' && volume && sourceVolume && compareQuantities(size, storageOf(volume.spec.capacity)) !== 0)
+  const excess = volume && sourceVolume ? compareQuantities(size, storageOf(volume.spec.capacity)) : 0;
+  // Only a staged image grows to the claim's size.
+  if (layout === 'image' && (step.kept ? excess !== 0 : excess > 0))
     yield `The restored volume of the claim ${key} has its earlier size, ${size}.`;
   if (step.isInconsistent)
     yield `The copy of the claim ${claimKey(step.from)} is not crash consistent, so a database may not start from it.`;
@@ -115,10 +117,10 @@ function checkUsers(
 function checkRoom(node: string, room: number | undefined, steps: readonly FillStep[], findings: Findings): void {
   if (room === undefined) return void findings.obstacles.push(`node ${node} cannot stage data; upgrade Skiff there`);
   let [needed, unknown] = [0, 0];
-  for (const { layout, bytes, source, sourceVolume } of steps.filter(({ kept }) => !kept)) {
+  for (const { layout, bytes, source, sourceVolume, volume } of steps.filter(({ kept }) => !kept)) {
     const capacity = quantityUnits(storageOf(sourceVolume?.spec.capacity ?? source.spec.resources.requests));
     if (bytes === undefined) unknown += capacity;
-    else needed += layout === 'image' ? capacity : bytes;
+    else needed += layout === 'image' ? Math.max(capacity, quantityUnits(storageOf(volume?.spec.capacity))) : bytes;
   }
   const free = Math.max(room, 0);
   if (needed > free)

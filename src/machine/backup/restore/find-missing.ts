@@ -29,6 +29,8 @@ export interface Holder {
   readonly key: string;
   readonly claim?: PersistentVolumeClaim;
   readonly volume?: ClusterVolume;
+  /** Set once it is known to be empty, and to have no copy with data. */
+  isBlank?: boolean;
 }
 
 export async function listHolders({ client }: RunningCluster): Promise<Holder[]> {
@@ -50,15 +52,15 @@ export async function listHolders({ client }: RunningCluster): Promise<Holder[]>
   return [...holders, ...[...volumes.values()].map((volume) => ({ key: volume.name, volume }))];
 }
 
-/** By directory, since a claim of the same name may have had other data. Only a restore gives a claim a new directory. */
-export function copyIn({ volumes }: Backup, { key, claim, volume }: Holder): StoredVolume | undefined {
+/** By directory, since a claim of the same name may have had other data. One that was restored or has nothing to lose takes that. */
+export function copyIn({ volumes }: Backup, { key, claim, volume, isBlank }: Holder): StoredVolume | undefined {
   const named = volumes.find((one) => one.claim === key);
   if (!volume) {
     const isSame = named?.directory.replace(/^sized-/, 'pvc-') === claim?.spec.volumeName;
     return isSame || claim?.metadata.annotations?.[DATA_MISSING_ANNOTATION] ? named : undefined;
   }
   const isRestored = volume.object.metadata.annotations?.[RESTORED_FROM]?.startsWith(`${key} `);
-  return volumes.find(({ directory }) => directory === volume.directory) ?? (isRestored ? named : undefined);
+  return volumes.find(({ directory }) => directory === volume.directory) ?? (isRestored || isBlank ? named : undefined);
 }
 
 /** A copy's size may include its directories, so a small one is unpacked to see. */

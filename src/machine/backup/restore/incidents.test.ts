@@ -7,7 +7,7 @@ import { scratchDirectory } from '../../../../test/support/backup-fixture.ts';
 import { serveNodeVolumes } from '../../../../test/support/node-volumes.ts';
 import { statefulsets } from '../../../kube/api/apps/v1.gen.ts';
 import { leases } from '../../../kube/api/coordination/v1.gen.ts';
-import { namespaces, nodes, persistentvolumeclaims, pods, secrets } from '../../../kube/api/core/v1.gen.ts';
+import { namespaces, nodes, persistentvolumeclaims, pods, secrets, services } from '../../../kube/api/core/v1.gen.ts';
 import { holdOf } from '../../../kube/api/helpers/local-volumes.ts';
 import { formatMicroTime } from '../../../kube/schema/scalars/time.ts';
 import { realClock as clock } from '../../../lib/async/clock.ts';
@@ -227,6 +227,78 @@ test('a replaced Secret is kept in its own namespace, and is not trusted once it
   const [kept = expect.unreachable()] = (await api.list(namespace, { fieldSelector: 'type=skiff.dev/undo' })).items;
   await api.update({ ...kept, data: { part: btoa('other') } });
   await expect(undo()).rejects.toThrow('was deleted or changed');
+});
+
+test('a restore can still be undone after a repeat and after a copy', async () => {
+  const { cluster, namespace, old, restore, undo, state, said } = await setUp();
+  for (const _ of [1, 2]) await restore();
+  await restorePart(cluster, [old], { namespace, claim: 'wal-db-0' }, { toClaim: 'wal-peek' });
+  await undo();
+  const advised = () => ({ backup: /--backup '?([^' ]+)/.exec(said.at(-1) ?? '')?.[1] });
+  await undoRestore(cluster, advised());
+  expect(await state()).toBe('old old old old');
+  const first = advised();
+  for (const _ of [1, 2]) await undoRestore(cluster, first);
+  expect(await state()).toBe('new new new old');
+  await expect(undoRestore(cluster, { backup: '1234abcd' })).rejects.toThrow('takes the time of a restore');
+});
+
+test('the plan refuses to stop a pod that admission would not let back, and names pods that keep a replaced Secret', async () => {
+  const { client, namespace, restore, state, said, until, running } = await setUp();
+  await client.resource(pods).create(namespace, {
+    metadata: { name: 'web' },
+    spec: { containers: [{ name: 'web', image: 'web', envFrom: [{ secretRef: { name: 'login' } }] }] },
+  });
+  await until(running).toHaveLength(2);
+  const labels = { 'pod-security.kubernetes.io/enforce': 'restricted' };
+  await client.resource(namespaces).patch('', namespace, { type: 'merge', body: { metadata: { labels } } });
+  await expect(restore()).rejects.toThrow(/db-0 could not be created again: .*PodSecurity/);
+  expect(said.join()).toContain(`/web keeps the present values of Secret ${namespace}/login`);
+  expect(await state()).toBe('new new new');
+});
+
+test("the advice for a StatefulSet that would delete its further replicas' claims keeps them", async () => {
+  const { client, namespace, restore, backUp, scale, until, running, write, state } = await setUp();
+  const patch = (body: object) => client.resource(statefulsets).patch(namespace, 'db', { type: 'merge', body });
+  await patch({ spec: { persistentVolumeClaimRetentionPolicy: { whenScaled: 'Delete' } } });
+  const one = await backUp('one');
+  await scale(2);
+  await until(running).toHaveLength(2);
+  await write('two');
+  await patch(JSON.parse(/-p '(.*)'/.exec(String(await restore([one]).catch(String)))?.[1] ?? ''));
+  await until(async () => (await client.resource(statefulsets).get(namespace, 'db')).status?.replicas).toBe(1);
+  await restore([one]);
+  await until(running).toHaveLength(1);
+  expect(await state()).toBe('one one two one two');
+});
+
+test("a copy's plan names text with the cluster IP of an original Service", async () => {
+  const { client, namespace, restore, backUp, said } = await setUp();
+  const { spec } = await client
+    .resource(services)
+    .create(namespace, { metadata: { name: 'db' }, spec: { ports: [{ port: 5432 }] } });
+  await client
+    .resource(secrets)
+    .create(namespace, { metadata: { name: 'url' }, stringData: { url: `${spec.clusterIP}:5432` } });
+  await restore([await backUp('ip')], { toNamespace: 'copy', dryRun: true });
+  expect(said.filter((line) => line.includes('the address of'))).toEqual([
+    expect.stringContaining(`copy/url has the address of Service ${namespace}/db`),
+  ]);
+});
+
+test('--missing fills a claim that was deleted and created again, unless it has new data', async () => {
+  const { client, namespace, missing, scale, until, running, volumes, write, dirs, state, said } = await setUp();
+  await scale(0);
+  for (const name of ['data-db-0', 'wal-db-0']) await client.resource(persistentvolumeclaims).delete(namespace, name);
+  await until(volumes).toEqual([]);
+  await scale(1);
+  await until(running).toHaveLength(1);
+  await write('new');
+  await missing();
+  expect([said[0], await state()]).toEqual([expect.stringContaining('was created again'), 'new new new']);
+  for (const dir of await dirs()) rmSync(join(dir, 'state'));
+  await missing();
+  expect(await state()).toBe('new old old');
 });
 
 test('a full quota of Secrets prevents neither a restore nor its undo', async () => {

@@ -15,9 +15,16 @@ const NAME = 'skiff-undo';
 /** After this time, the same command is a new restore, unless volumes still wait for the first. */
 const RESUME_MS = 24 * 3600_000;
 
-export interface Entry {
+/** How many restores before the last one can be undone. */
+const MAX_EARLIER = 20;
+
+interface Undoable {
   /** When the restore began, which also identifies it. */
   readonly at: string;
+  readonly replaced: readonly Batch[];
+}
+
+export interface Entry extends Undoable {
   /** Equal for a command and its repeat. */
   readonly command: string;
   readonly backup: string;
@@ -25,9 +32,16 @@ export interface Entry {
   readonly isFinished: boolean;
   /** For the user: the objects that it created. */
   readonly created: string;
-  readonly replaced: readonly Batch[];
   readonly replacedByUndo: readonly Batch[];
+  /** Newest first. */
+  readonly earlier: readonly Undoable[];
 }
+
+/** The restores that replaced something and are not undone, newest first. */
+export const undoable = ({ at, replaced, isUndo, isFinished, earlier }: Entry): Undoable[] => [
+  ...(replaced.length > 0 && !(isUndo && isFinished) ? [{ at, replaced }] : []),
+  ...earlier,
+];
 
 export async function readEntry(client: Client): Promise<Entry | undefined> {
   const secret = await client.resource(secrets).get(SYSTEM, NAME).catch(unlessNotFound);
@@ -47,6 +61,10 @@ export async function readEntry(client: Client): Promise<Entry | undefined> {
     created: fields.string('created'),
     replaced: fields.objects('replaced').map(batchOf),
     replacedByUndo: fields.objects('replacedByUndo').map(batchOf),
+    earlier: (fields.has('earlier') ? fields.objects('earlier') : []).map((one) => ({
+      at: one.string('at'),
+      replaced: one.objects('replaced').map(batchOf),
+    })),
   };
 }
 
@@ -56,14 +74,16 @@ export class Journal {
   entry: Entry;
   readonly #client: Client;
   readonly #saved = new Set<string>();
+  #isStored: boolean;
 
-  constructor(client: Client, entry: Entry) {
+  constructor(client: Client, entry: Entry, isStored = true) {
+    this.#isStored = isStored;
     this.#client = client;
     this.entry = entry;
   }
 
   /** Continues an unfinished restore, so that an undo goes back to before its first attempt. */
-  static async open({ client, clock, selection, toNamespace, toClaim }: Command): Promise<Journal> {
+  static async open({ client, clock, say, selection, toNamespace, toClaim }: Command): Promise<Journal> {
     const [last, command] = [await readEntry(client), JSON.stringify([selection, toNamespace, toClaim])];
     const at = new Date(clock.now()).toISOString();
     const start = { command, backup: '', isUndo: false, isFinished: false };
@@ -76,7 +96,10 @@ export class Journal {
       if ((isRepeat && clock.now() < Date.parse(last.at) + RESUME_MS) || (await journal.#holdsVolumes()))
         return journal;
     }
-    return new Journal(client, { ...start, at, created: '', replaced: [], replacedByUndo: [] });
+    const earlier = last ? undoable(last) : [];
+    for (const one of earlier.splice(MAX_EARLIER))
+      say(`After this restore, that of ${one.at} can no longer be undone.`);
+    return new Journal(client, { ...start, at, created: '', replaced: [], replacedByUndo: [], earlier }, false);
   }
 
   has(object: KubeObject): boolean {
@@ -90,12 +113,13 @@ export class Journal {
     const batches = [...this.entry[list], ...(await saveObjects(this.#client, unsaved))];
     await this.#write({ [list]: batches, created: this.entry.created || created, backup, isFinished: false });
     for (const object of unsaved) this.#saved.add(keyOf(object));
-    await deleteOtherBatches(this.#client, [...this.entry.replaced, ...this.entry.replacedByUndo]);
+    const needed = undoable(this.entry).flatMap(({ replaced }) => replaced);
+    await deleteOtherBatches(this.#client, [...needed, ...this.entry.replacedByUndo]);
   }
 
   /** A restore that had nothing to change leaves the last one's record. */
   async finish(): Promise<void> {
-    if (this.entry.replaced.length > 0) await this.#write({ isFinished: !(await this.#holdsVolumes()) });
+    if (this.#isStored) await this.#write({ isFinished: !(await this.#holdsVolumes()) });
   }
 
   async #holdsVolumes(): Promise<boolean> {
@@ -108,6 +132,7 @@ export class Journal {
     const body = { metadata: { name: NAME }, stringData: { entry: JSON.stringify(entry) } };
     if (!(await api.patch(SYSTEM, NAME, { type: 'merge', body }).catch(unlessNotFound))) await api.create(SYSTEM, body);
     this.entry = entry;
+    this.#isStored = true;
   }
 }
 

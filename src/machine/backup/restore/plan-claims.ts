@@ -24,6 +24,7 @@ import { unlessNotFound } from '../../../kube/api/machinery/errors.ts';
 import type { KubeObject } from '../../../kube/api/machinery/resource.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import { type ClusterVolume, clusterVolumesOf, type NodeAccess, NodeVolumes } from '../../../node/volumes/exports.ts';
+import { backupSettingOf } from '../capture/annotations.ts';
 import {
   type ClaimData,
   type ClaimName,
@@ -195,7 +196,8 @@ function decide(
         ? isFor(present, from) && present.spec.persistentVolumeReclaimPolicy === 'Retain'
         : isExternal;
       if (!live && isFree) return { action: 'attach' };
-      if (isExternal && volume === present && volume && !selectedClaims(request.selection))
+      const isLeftOut = isExternal || [source, sourceVolume].some((one) => backupSettingOf(one) === 'false');
+      if (isLeftOut && volume === present && volume && !selectedClaims(request.selection))
         return { action: 'unchanged' };
     }
     return { action: 'wait', why: data.missing };

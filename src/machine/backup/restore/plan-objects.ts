@@ -16,7 +16,7 @@ import { CRD, clusterObjectsFor, isClass, subjectNamespace } from './needs.ts';
 import { rankOf } from './order.ts';
 import { hasContentOf, isFinishedJob, portable, replacementOf } from './portable.ts';
 import type { Source } from './read-source.ts';
-import { moveToNamespace, suspendRuns } from './rename.ts';
+import { moveToNamespace, notesOnAddresses, serviceAddresses, suspendRuns } from './rename.ts';
 import { podSpecOf, resourceOf, stopPatches } from './workloads.ts';
 
 export interface ObjectStep {
@@ -68,12 +68,15 @@ export async function planObjects(
   );
   const typeOf: TypeFinder = ({ apiVersion, kind }) => types.get(`${apiVersion} ${kind}`);
 
+  const addresses = serviceAddresses(source.selected);
+
   async function plan(object: ApiObject): Promise<ObjectStep | undefined> {
     signal.throwIfAborted();
     const [why, type] = [whyLeftOut(object, options.isCopy), typeOf(object)];
     if (why || !type) return skip(object, why ?? `this cluster does not serve ${object.kind} in ${object.apiVersion}`);
     const notes: string[] = [];
     const wanted = adapt(request, object, nodes, notes);
+    if (options.isCopy) notes.push(...notesOnAddresses(wanted, addresses));
     const isCustom = customKinds.has(groupKindOf(object)) || !hasBuiltInGroup(object);
     const step = { source: object, wanted, type, isCustom, rank: rankOf(object, isCustom) };
     const { namespace = '', name } = wanted.metadata;
@@ -92,7 +95,7 @@ export async function planObjects(
     if (isShared(request, wanted)) return skip(wanted, 'this cluster has a different one, which others may use');
     if (deletesClaims(live, wanted))
       findings.obstacles.push(
-        `${nameOf(live)} would get fewer replicas, and its policy would delete their claims; scale it down first`,
+        `${nameOf(live)} would get fewer replicas, and its policy would delete their claims. Scale it down in a way that keeps them, and wait for those pods to end: ${scaleDownCommand(wanted)}`,
       );
     const hasOtherPods =
       resourceOf(live) !== undefined && (!deepEqual(podSpecOf(live), podSpecOf(wanted)) || isShrinking(live, wanted));
@@ -171,9 +174,8 @@ async function tryUpdate(client: Client, type: ResourceType<ApiObject>, live: Ap
 }
 
 /** The further replicas of a StatefulSet have claims of their own, which are not restored. */
-const losesReplicas = (live: ApiObject, wanted: ApiObject): boolean =>
-  live.kind === 'StatefulSet' &&
-  Number(fieldOf(wanted, 'spec', 'replicas')) < Number(fieldOf(live, 'spec', 'replicas'));
+const losesReplicas = (live: ApiObject, wanted: ApiObject, field = 'spec'): boolean =>
+  live.kind === 'StatefulSet' && Number(fieldOf(wanted, 'spec', 'replicas')) < Number(fieldOf(live, field, 'replicas'));
 
 /** Also one that an interrupted restore has scaled down, while its pods are still ending. */
 const isShrinking = (live: ApiObject, wanted: ApiObject): boolean =>
@@ -181,7 +183,16 @@ const isShrinking = (live: ApiObject, wanted: ApiObject): boolean =>
 
 const deletesClaims = (live: ApiObject, wanted: ApiObject): boolean =>
   textAt(wanted, 'spec', 'persistentVolumeClaimRetentionPolicy', 'whenScaled') === 'Delete' &&
-  losesReplicas(live, wanted);
+  (losesReplicas(live, wanted) || losesReplicas(live, wanted, 'status'));
+
+function scaleDownCommand(wanted: ApiObject): string {
+  const { namespace, name } = wanted.metadata;
+  const spec = {
+    replicas: Number(fieldOf(wanted, 'spec', 'replicas')),
+    persistentVolumeClaimRetentionPolicy: { whenScaled: 'Retain' },
+  };
+  return `kubectl -n ${namespace} patch statefulset ${name} -p '${JSON.stringify({ spec })}'`;
+}
 
 /** Such an object is created if it is missing, and never replaced. */
 function isShared({ selection }: RestoreRequest, object: ApiObject): boolean {

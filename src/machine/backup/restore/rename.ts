@@ -45,6 +45,20 @@ export function moveToNamespace(object: ApiObject, from: string, to: string): st
   return notes;
 }
 
+/** The names of Services by their cluster IPs. */
+export const serviceAddresses = (objects: readonly ApiObject[]): Map<unknown, string> =>
+  new Map(
+    objects
+      .filter((one) => groupKindOf(one) === 'Service')
+      .flatMap((one) => [fieldOf(one, 'spec', 'clusterIPs')].flat().map((ip) => [ip, nameOf(one)])),
+  );
+
+export const notesOnAddresses = (copy: ApiObject, services: ReadonlyMap<unknown, string>): string[] =>
+  textsOf(copy)
+    .flatMap((text) => text.match(/(?<!\d)\d{1,3}(\.\d{1,3}){3}|\b[\da-f]{1,4}(:[\da-f]{0,4}){2,7}/g) ?? [])
+    .filter((ip) => services.has(ip))
+    .map((ip) => `${nameOf(copy)} has the address of ${services.get(ip)}, so the copy may connect to the original.`);
+
 const textsOf = (object: ApiObject): string[] =>
   groupKindOf(object) === 'Secret'
     ? Object.values(object.data ?? {}).map((value) => Buffer.from(String(value), 'base64').toString('latin1'))

@@ -92,16 +92,29 @@ async function findLost(run: Run, holders: readonly Holder[]): Promise<States> {
     const { volume, key } = holder;
     try {
       const state = volume ? await stateOf(run, volume, await run.isLost(volume.node)) : 'lost';
-      if (state === 'empty' && !(await hasFiles(run, copiesOf(run, holder)[0]))) {
+      holder.isBlank = state === 'empty' && copiesOf(run, holder).every(({ bytes }) => bytes === 0);
+      if (state === 'present') noteEarlierClaim(run, holder);
+      else if (state === 'empty' && !(await hasFiles(run, copiesOf(run, holder)[0]))) {
         const older = run.candidates.slice(1).find((one) => copyIn(one, holder)?.bytes);
         if (older) run.progress.say(`${key} is empty, as in its last backup. --backup ${older.name} has files for it.`);
-      } else if (state !== 'present') states.set(holder, state);
+      } else states.set(holder, state);
     } catch (error) {
       run.failures.add(messageOf(error));
       states.set(holder, 'unknown');
     }
   }
   return states;
+}
+
+/** A database fills a new volume at once, so only the user knows whether the claim was deleted by mistake. */
+function noteEarlierClaim({ candidates, progress }: Run, holder: Holder): void {
+  const backup = candidates.find(
+    (one) => !copyIn(one, holder) && one.volumes.some(({ claim }) => claim === holder.key),
+  );
+  if (backup)
+    progress.say(
+      `${holder.key} was created again after the backup ${backup.name}, and keeps its new data. Restoring its namespace from that backup with --overwrite brings back the earlier data.`,
+    );
 }
 
 /** A workload may be scaled to 0 by now, so the backup that took a copy tells which claims belong together. */

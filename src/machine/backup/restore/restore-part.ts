@@ -40,9 +40,12 @@ export function restorePart(
     say(`Restored: ${created.length} objects created, ${replaced.length} replaced, ${volumes.length} volumes.`);
     if (missing.length === 0) return;
     const named = missing.map(({ claim, why }) => `${claimKey(claim)} (${why})`).join(', ');
-    const remedy = isCopy(request)
-      ? ''
-      : `\nTo look in the other backups: ${commandFor(cluster.paths, 'restore --missing')}`;
+    const isOwn =
+      backup.gaps > 0 || missing.some(({ claim }) => backup.volumes.some((one) => one.claim === claimKey(claim)));
+    const remedy =
+      isCopy(request) || !isOwn
+        ? ''
+        : `\nTo look in the other backups: ${commandFor(cluster.paths, 'restore --missing')}`;
     throw new Error(`these claims got no data: ${named}${remedy}`);
   });
 }

@@ -14,6 +14,7 @@ import {
 import { type ApiObject, copyOf, nameOf } from '../objects/objects.ts';
 import { applyPlan, isCreated, type Plan } from './apply.ts';
 import { checkClaims } from './check-claims.ts';
+import { checkPods } from './check-pods.ts';
 import type { Journal } from './journal.ts';
 import { type ClaimStep, type FillStep, planClaims } from './plan-claims.ts';
 import { type Findings, planObjects } from './plan-objects.ts';
@@ -43,6 +44,7 @@ export async function restoreSelection(request: RestoreRequest, journal: Journal
   const claims = await planClaims(request, journal, source, allNodes, findings);
   checkClaims(request, claims, allNodes, findings);
   const plan = { objects, typeOf, claims: claims.steps };
+  await checkPods(request, plan, findings);
   if (!journal.entry.isUndo) findings.notes.push(...(await remainderOf(request, source, plan)));
   const report = reportOf(request, plan, findings);
   const [missing] = report.missing;
@@ -158,6 +160,11 @@ function reportOf(request: RestoreRequest, { objects, claims }: Plan, { skipped,
   };
 }
 
+function whyKept({ volumes, overwrite }: RestoreRequest, { from }: ClaimStep): string {
+  if ('missing' in volumes.describe(from)) return 'of which the source has no copy';
+  return `which it already has${overwrite ? '' : '; --overwrite replaces it'}`;
+}
+
 function* describe(request: RestoreRequest, { claims }: Plan, report: RestoreReport): Generator<string> {
   const { created, replaced, unchanged, skipped, notes } = report;
   yield `Plan: ${created.length} to create, ${replaced.length} to replace, ${unchanged.length} unchanged, ${skipped.length} to skip.`;
@@ -171,7 +178,7 @@ function* describe(request: RestoreRequest, { claims }: Plan, report: RestoreRep
     else if (step.action === 'attach')
       yield `  attach   ${claim} to the volume ${step.source.spec.volumeName} as it is now, with the policy Retain`;
     else if (step.action === 'unchanged' && step.source.spec.volumeName)
-      yield `  keep     the data of ${claim}, which it already has${request.overwrite ? '' : '; --overwrite replaces it'}`;
+      yield `  keep     the data of ${claim}, ${whyKept(request, step)}`;
     else if (step.action === 'wait') {
       const waits = 'Its pods wait; for an empty volume, delete the claim and create it again';
       yield `  no data  ${claim}: ${step.why}. ${isCreated(request, step) ? waits : 'It is left as it is'}.`;

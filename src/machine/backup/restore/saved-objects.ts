@@ -26,8 +26,7 @@ const digestOf = (bytes: Buffer) => createHash('sha256').update(bytes).digest('h
 export async function saveObjects(client: Client, objects: readonly ApiObject[]): Promise<Batch[]> {
   const homeOf = (one: ApiObject) => (groupKindOf(one) === 'Secret' && one.metadata.namespace) || SYSTEM;
   const batches: Batch[] = [];
-  // The undo of a whole cluster knows a later restore by its new Secret in kube-system.
-  for (const [namespace, items] of new Map([[SYSTEM, []], ...Map.groupBy(objects, homeOf)])) {
+  for (const [namespace, items] of Map.groupBy(objects, homeOf)) {
     const bytes = gzipSync(JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
     // It must not take the last Secret that a quota allows, and a team's policy must not prevent its restore.
     const quotas = (await client.resource(resourcequotas).list(namespace)).items;

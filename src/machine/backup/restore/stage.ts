@@ -1,5 +1,7 @@
 // Brings data to its nodes before a restore changes anything that runs.
 import { randomUUID } from 'node:crypto';
+import { storageOf } from '../../../kube/api/helpers/persistent-volumes.ts';
+import { quantityUnits } from '../../../kube/schema/scalars/quantity.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import { NodeVolumes, type Workspace } from '../../../node/volumes/exports.ts';
 import { claimKey, DamageError, type RestoreRequest, selectedClaims } from '../model/request.ts';
@@ -46,7 +48,7 @@ export class Stage implements AsyncDisposable {
     return steps.map((step) => damaged.get(step) ?? step);
   }
 
-  async #fetch({ from, layout, kept, node: home }: FillStep): Promise<Switch> {
+  async #fetch({ from, layout, kept, volume, node: home }: FillStep): Promise<Switch> {
     const { access, volumes, signal, say } = this.#request;
     const node = home.metadata.name;
     const agent = new NodeVolumes({ ...access, signal }, node);
@@ -58,6 +60,9 @@ export class Stage implements AsyncDisposable {
     const staged = `${layout === 'image' ? 'sized' : 'pvc'}-${randomUUID()}`;
     say(`Fetching the data of ${claimKey(from)} to node ${node}.`);
     await volumes.stage(from, { node, directory: staged, workspace }, signal);
+    // The claim may have been expanded since the backup.
+    if (layout === 'image' && volume)
+      await agent.grow(staged, workspace, quantityUnits(storageOf(volume.spec.capacity)));
     return (directory) => agent.switchTo(directory, workspace, staged);
   }
 

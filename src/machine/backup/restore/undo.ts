@@ -1,24 +1,36 @@
-// `skiff restore --undo`: a restore whose source is what the last one replaced.
+// `skiff restore --undo`: a restore whose source is what an earlier one replaced.
 import { persistentvolumeclaims, persistentvolumes } from '../../../kube/api/core/v1.gen.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import { clusterVolumesOf } from '../../../node/volumes/exports.ts';
+import { commandFor, shellQuote } from '../../data-dir/invocation.ts';
 import { describeAge } from '../model/backup.ts';
 import type { RunningCluster } from '../model/context.ts';
 import { type ClaimData, claimKey, type Selection } from '../model/request.ts';
 import { type ApiObject, isOfType } from '../objects/objects.ts';
-import { Journal, readEntry, withJournal } from './journal.ts';
+import { type Entry, Journal, readEntry, undoable, withJournal } from './journal.ts';
 import { DATA_ID, restoreSelection } from './restore.ts';
 import { loadObjects } from './saved-objects.ts';
 import { findKept, keptData, type PartOptions, requestFor } from './sources.ts';
 
-export function undoRestore(cluster: RunningCluster, { dryRun }: Pick<PartOptions, 'dryRun'>): Promise<void> {
+/** `backup` is the time of a restore. Without it, a repeated command undoes no further one. */
+export function undoRestore(
+  cluster: RunningCluster,
+  { dryRun, backup }: Pick<PartOptions, 'dryRun'> & { readonly backup?: string },
+): Promise<void> {
   const request = requestFor(cluster, { dryRun, overwrite: true });
   const { client, clock, say } = request;
   return withJournal(request, async (_, signal) => {
-    const last = await readEntry(client);
-    if (!last) throw new Error('there is no restore or import to undo');
+    const last = chooseEntry(await readEntry(client), backup);
     const title = `restore of ${describeAge(last.at, clock.now())}`;
-    if (last.isUndo && last.isFinished) return say(`The ${title} has been undone already. Nothing was changed.`);
+    const conclude = (text: string) => {
+      say(text);
+      const before = last.earlier.find(({ at }) => at < last.at)?.at;
+      if (before)
+        say(
+          `To go back to before the restore of ${describeAge(before, clock.now())}: ${commandFor(cluster.paths, `restore --undo --backup ${shellQuote(before)}`)}`,
+        );
+    };
+    if (last.isUndo && last.isFinished) return conclude(`The ${title} has been undone already. Nothing was changed.`);
     say(`Undoing the ${title}.`);
     const saved: ApiObject[] = [];
     for (const batch of last.replaced) {
@@ -38,11 +50,24 @@ export function undoRestore(cluster: RunningCluster, { dryRun }: Pick<PartOption
     const journal = new Journal(client, { ...last, isUndo: true });
     const source = { objects: () => objects, volumes: keptData(data), selection: selectionOf(objects) };
     const { created, replaced, volumes } = await restoreSelection({ ...request, ...source, signal }, journal);
-    if (dryRun) return say('Nothing was changed.');
+    if (dryRun) return conclude('Nothing was changed.');
     for (const { namespace, names } of journal.entry.replacedByUndo)
       say(`Objects that this replaced are kept in the Secret ${namespace}/${names.join(', ')} until the next restore.`);
-    say(`Undone: ${created.length} objects created, ${replaced.length} replaced, ${volumes.length} volumes.`);
+    conclude(`Undone: ${created.length} objects created, ${replaced.length} replaced, ${volumes.length} volumes.`);
   });
+}
+
+function chooseEntry(last: Entry | undefined, at = last?.at): Entry {
+  if (!last) throw new Error('there is no restore or import to undo');
+  if (at === last.at) return last;
+  const all = undoable(last);
+  const chosen = all.find((one) => one.at === at);
+  if (!chosen)
+    throw new Error(
+      `with --undo, --backup takes the time of a restore: ${all.map((one) => one.at).join(', ') || 'none is left'}`,
+    );
+  if (!last.isFinished) throw new Error('the last restore is unfinished: undo that one first, without --backup');
+  return { ...last, ...chosen, isUndo: false, created: '', earlier: all.filter((one) => one !== chosen) };
 }
 
 /** By the keys of the claims. */

@@ -22,6 +22,14 @@ function whyUnprotected({ volume }: PlannedVolume, backups: readonly Listed[]): 
   return copy.isConsistent ? undefined : 'not crash consistent';
 }
 
+/** The volumes that have no data in the newest backup, but had some in the one before. */
+export function emptiedAmong(volumes: readonly PlannedVolume[], [newest, before]: readonly Listed[]): string[] {
+  return volumes.flatMap(({ claim, volume }) => {
+    const bytesIn = (one?: Listed) => one?.volumes.find(({ directory }) => directory === volume.directory)?.bytes;
+    return bytesIn(newest) === 0 && bytesIn(before) ? claim || volume.name : [];
+  });
+}
+
 /** `backups` is newest first, and is left out if no more will be taken. */
 export function unprotectedAmong(
   volumes: readonly PlannedVolume[],

@@ -105,3 +105,11 @@ test("a restored copy deletes none of its original's backups, nor the reverse", 
   expect(kept('last=1', backups, 'drill')).toEqual(backups.toSpliced(1, 1));
   expect(kept('last=1', backups)).toEqual(backups.toSpliced(3, 1));
 });
+
+test('a volume that has become empty keeps its last backup with data', () => {
+  const backups = [0, 0, 5, 5].map((bytes, i) => ({
+    ...backupAt(TIMES[i] ?? ''),
+    volumes: [{ ...entryOf('a'), bytes }],
+  }));
+  expect(kept('last=1', backups)).toEqual([backups[0], backups[2]]);
+});

@@ -61,6 +61,8 @@ export function unwantedBackups(all: readonly Listed[], { writer, rules, now, ex
     ...[...volumes].flatMap((name) => [
       ...lastCopies(own, ({ directory }) => directory === name),
       ...lastCopies(own, ({ directory, isConsistent }) => directory === name && isConsistent),
+      // The volume may have lost its files.
+      ...lastCopies(own, ({ directory, bytes, isConsistent }) => directory === name && isConsistent && bytes > 0),
     ]),
     // Any of them may have the last objects that can be read.
     ...(own.every(({ isDamaged }) => isDamaged) ? own : []),

@@ -13,7 +13,7 @@ import { type BaseContext, withRunningCluster } from '../model/context.ts';
 import { TAKEOVER_MS, withRepositoryLock } from '../model/lock.ts';
 import { isFull } from '../repository/reserve.ts';
 import type { Destination, Listed, Run, Written } from './destination.ts';
-import { unprotectedAmong, volumesToSave } from './protection.ts';
+import { emptiedAmong, unprotectedAmong, volumesToSave } from './protection.ts';
 import { unwantedBackups } from './retention.ts';
 import { maxAgeSeconds, nextBackupAt } from './timing.ts';
 
@@ -76,6 +76,8 @@ async function backUpAndPrune(context: BaseContext, destination: Destination, ru
   try {
     const all = await destination.list([...(run.status?.damaged ?? []), ...(verification?.damaged ?? [])]);
     if (volumes) unprotected = unprotectedAmong(volumes, upTo(all, id));
+    for (const title of id === undefined ? [] : emptiedAmong(volumes ?? [], upTo(all, id)))
+      notes.push(`${title} has become empty; its last backup with data is kept`);
     const count = await applyRetention(context, destination, all, { volumes, spared: id, sweeps });
     if (count > 0) context.progress.say(`Deleted ${count} old backups.`);
   } catch (error) {

@@ -23,7 +23,7 @@ export function checkBackups(
   }));
 }
 
-function remedyFor(name: string, { failure, isEnded }: BackupStatus, logsCommand: string): string {
+function remedyFor(name: string, { failure, isEnded, warnings }: BackupStatus, logsCommand: string): string {
   if (isEnded || failure === SERVER_GONE || name === BAD_FILE) {
     // The name of a ConfigMap's key needs no quoting.
     const forget = `kubectl -n ${BACKUP_STATUS.namespace} patch configmap ${BACKUP_STATUS.name} -p '{"data":{"${name}":null}}'`;
@@ -32,6 +32,7 @@ function remedyFor(name: string, { failure, isEnded }: BackupStatus, logsCommand
       return `Put the backup settings back, also in any configuration file, or do without these backups: ${forget}`;
     return `Nothing backs up this cluster. Schedule backups on another server, or do without them: ${forget}`;
   }
+  if (failure === undefined && warnings) return 'The next backup without warnings clears this.';
   return name.startsWith(ARCHIVE_SCHEDULE_PREFIX)
     ? `Check that disk. The server tries again by itself; see its log on that machine: ${logsCommand}`
     : `Check the target, and see the server's log: ${logsCommand}`;

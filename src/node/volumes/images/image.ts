@@ -31,9 +31,13 @@ export const imageIn = (dir: string, name: string, format: ImageFormat, bytes: n
   bytes,
 });
 
-export async function findImage(volumes: VolumeDirectory, name: string): Promise<Image | undefined> {
+export async function findImage(
+  volumes: VolumeDirectory,
+  name: string,
+  dir = volumes.pathOf(name),
+): Promise<Image | undefined> {
   for (const format of imageFormats) {
-    const image = imageIn(volumes.pathOf(name), name, format, 0);
+    const image = imageIn(dir, name, format, 0);
     const stats = await stat(image.file).catch(ignoreErrno('ENOENT'));
     if (stats) return { ...image, bytes: stats.size };
   }

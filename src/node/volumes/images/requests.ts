@@ -96,8 +96,8 @@ async function snapshot(volumes: VolumeDirectory, name: string, from: string, si
   });
 }
 
-async function expand(volumes: VolumeDirectory, name: string, bytes: number): Promise<Outcome> {
-  const before = await requireImage(volumes, name);
+/** Its file system grows when it is next mounted. */
+export async function growImage(volumes: VolumeDirectory, before: Image, bytes: number): Promise<Image> {
   const image = { ...before, bytes: Math.max(bytes, before.bytes) };
   if (image.bytes > before.bytes) {
     await volumes.requireRoom(image.bytes - before.bytes);
@@ -105,6 +105,11 @@ async function expand(volumes: VolumeDirectory, name: string, bytes: number): Pr
     await allocateNew(volumes, image, image.bytes - before.bytes);
     await syncImage(image);
   }
+  return image;
+}
+
+async function expand(volumes: VolumeDirectory, name: string, bytes: number): Promise<Outcome> {
+  const image = await growImage(volumes, await requireImage(volumes, name), bytes);
   const [device] = await loopDevicesOf(image.file);
   if (device) await refreshSize(device);
   const mountPoint = await mountPointOf(device);

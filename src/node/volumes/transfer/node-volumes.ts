@@ -125,6 +125,11 @@ export class NodeVolumes {
     await this.#result('add-changes', name, { body, query });
   }
 
+  /** Enlarges the image that is staged as `name`. */
+  async grow(name: string, workspace: string, bytes: number): Promise<void> {
+    await this.#result('grow', name, { query: { workspace, bytes: String(bytes) } });
+  }
+
   /** Undefined for an agent of an earlier release. */
   async openWorkspace(): Promise<Workspace | undefined> {
     const closed = new AbortController();
