@@ -68,6 +68,7 @@ export const corePromises: Checks = {
       const said = await c.operator.refusal(`${c.destination.restore(id)} --namespace shop --overwrite`);
       expect.soft(said).toContain('shop/data-db-0');
       expect.soft(said).toContain('damaged');
+      if (c.destination.access) expect.soft(await c.status()).toContain('shop/data-db-0 (damaged)');
     });
     expect(await c.shop.fingerprint()).toBe(before);
     await c.shop.expectRows(live);
@@ -197,6 +198,7 @@ export const promises: Checks = {
       expect.soft(result).toMatchObject({ code: 1, stderr: expect.stringContaining('files/data-db-0') });
     });
     await c.shop.expectRows(rows, live);
+    if (c.destination.access) expect.soft(await c.status()).toContain('a damaged copy of files/data-db-0');
     await c.operator.sh(`${c.destination.restore(id)} --missing`);
     expect(await patiently(() => c.files.exec('md5sum /data/ballast'))).toBe(sum);
   },

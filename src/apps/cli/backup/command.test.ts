@@ -25,6 +25,7 @@ test.for([
   ['backup create -r age1x', '--recipient is for a backup in a file'],
   ['backup list a.tar.gz --repository /r', '--repository is for a repository'],
   ['restore a.tar.gz --backup 1234', '--backup is for a repository'],
+  ['restore ab0e97a1 -n shop', 'write --backup ab0e97a1'],
   ['restore --all --verify-only', '--verify-only needs a file'],
 ])('"%s" is refused', ([line = '', message]) => expect(run(line)).rejects.toThrow(message));
 

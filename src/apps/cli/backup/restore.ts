@@ -14,6 +14,7 @@ import {
   checkSource,
   clusterCommand,
   type Flags,
+  isFileName,
   refuseFlags,
 } from './flags.ts';
 import { interruptibly, withCommands, withTarget } from './run.ts';
@@ -65,6 +66,9 @@ export function restoreSubcommand(): Command {
     .addOption(
       new Option('--all', 'Restore everything into a new or stopped cluster (default for a file)').conflicts(PART),
     )
+    .addOption(
+      new Option('--no-volumes', 'With --all: leave the data of volumes as it is').conflicts([...PART, 'undo']),
+    )
     .addOption(new Option('--undo', 'Bring back what the last restore replaced').conflicts([...PART, ...NOT_FOR_UNDO]))
     .addOption(new Option('--embedded', 'With --all: move from etcd to the embedded store').conflicts('etcdServers'));
   return addEtcdLocation(addSourceFlags(command), 'With --all, restore into etcd:').action(restore);
@@ -81,6 +85,8 @@ async function restore(file: string | undefined, flags: RestoreFlags, command: C
     if (file !== undefined) throw new UsageError('--undo needs no file');
     return withCommands(flags.dataDir, (commands, base) => commands.undoLast(base, flags));
   }
+  if (file !== undefined && !isFileName(file) && !existsSync(file))
+    throw new UsageError(`there is no file ${file}; for the backup with that ID, write --backup ${file}`);
   checkSource(command, file);
   if (file === undefined) refuseFlags(command, ['verify-only'], 'needs a file; see "skiff backup verify --help"');
   if (restoresAll(command)) return restoreAll(file, flags);

@@ -8,6 +8,7 @@ import { plural } from '../../../lib/plural.ts';
 import { SETTINGS_PREFIX } from '../../cluster-settings/exports.ts';
 import { SIGNING_FILES } from '../../pki/pki-check.ts';
 import { clusterUid, encryptionKeyOf, KEY_PREFIXES, SYSTEM_NAMESPACE_KEY } from '../../state-checks/keys.ts';
+import type { VolumePlace } from '../model/backup.ts';
 import { type AddonArea, addonAreas, areaOf, filesIn } from './addon-files.ts';
 import { openPlaintext, type Plaintext } from './age.ts';
 import type { DecryptionKeys } from './age-keys.ts';
@@ -256,9 +257,9 @@ class StoreSummary {
   }
 }
 
-/** For the output of backup and restore. `outsideVolumes` counts those that a repository holds beside the archive. */
-export function describeContents(contents: BackupContents, outsideVolumes = 0): string {
-  const { manifest, records, volumes, released, addonFiles, encryptionKeys } = contents;
+/** For the output of backup and restore. A repository holds the `volumes` beside the archive. */
+export function describeContents(contents: BackupContents, volumes: readonly VolumePlace[] = contents.volumes): string {
+  const { manifest, records, released, addonFiles, encryptionKeys } = contents;
   const areLocal = [...volumes.map(({ isLocal }) => isLocal), ...[...released.values()].map(({ node }) => !node)];
   const local = areLocal.filter(Boolean).length;
   const remote = areLocal.length > local ? ` and ${areLocal.length - local} of other machines` : '';
@@ -266,7 +267,7 @@ export function describeContents(contents: BackupContents, outsideVolumes = 0): 
     const files = filesIn(area, addonFiles);
     return files.length > 0 ? `, ${area.describe(files)}` : '';
   });
-  const summary = `${records} records at revision ${manifest.revision}, ${plural(local + outsideVolumes, 'local volume')}${remote}${addons.join('')}, taken ${manifest.createdAt}.`;
+  const summary = `${records} records at revision ${manifest.revision}, ${plural(local, 'local volume')}${remote}${addons.join('')}, taken ${manifest.createdAt}.`;
   if (encryptionKeys.length === 0) return summary;
   return `${summary}\nEncryption keys are not in the backup. The restored cluster needs an --encryption-provider-config with: ${encryptionKeys.join(', ')}.`;
 }

@@ -3,6 +3,8 @@ import type { Backup } from '../model/backup.ts';
 import { chooseBackups } from '../repository/catalog.ts';
 import { type ClusterContext, listCatalogs } from '../repository/context.ts';
 import { backupOf } from '../repository/source.ts';
+import { repositoryDestination } from '../schedule/repository.ts';
+import { recordingDamage } from './damage.ts';
 
 export { rebuild } from '../rebuild/rebuild.ts';
 export { openTarget, withCluster } from '../repository/context.ts';
@@ -19,5 +21,7 @@ export async function candidatesFor(context: ClusterContext, id: string | undefi
   const chosen = chooseBackups(all, id, context);
   if (id === undefined && all.some(({ cluster, isExpired }) => !isExpired && cluster !== chosen[0].cluster))
     context.progress.say('The repository also has backups of another cluster, which only --backup ID selects.');
-  return chosen.map((catalog) => backupOf(context, catalog));
+  return chosen.map((catalog) =>
+    recordingDamage(context, repositoryDestination(context), catalog.id, backupOf(context, catalog)),
+  );
 }

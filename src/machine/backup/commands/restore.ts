@@ -1,4 +1,5 @@
 // The parts of `skiff restore` that choose between sources, and between the two kinds of undo.
+import { resolve } from 'node:path';
 import { componentProcesses } from '../../supervisor/component-processes.ts';
 import { type DecryptionFlags, readDecryptionKeys } from '../archive/age-keys.ts';
 import { BackupReader } from '../archive/reader.ts';
@@ -13,6 +14,8 @@ import { restoreMissing } from '../restore/restore-missing.ts';
 import { restorePart } from '../restore/restore-part.ts';
 import type { PartOptions } from '../restore/sources.ts';
 import { undoRestore } from '../restore/undo.ts';
+import { openDirectory } from './choose.ts';
+import { recordingDamage } from './damage.ts';
 
 interface Options extends PartOptions, DecryptionFlags {
   readonly lostNode?: string;
@@ -34,7 +37,9 @@ export const restoreFromFile = (base: BaseContext, file: string, selection: Sele
   withRunningCluster(base, async (cluster) => {
     await using reader = await BackupReader.open(file, base.signal, await readDecryptionKeys(options));
     const backup = await backupOfFile(reader, await reader.verify(), selection ?? { claims: [] });
-    await restoreInto(cluster, [backup], selection, options);
+    const directory = openDirectory(base);
+    const source = directory ? recordingDamage(cluster, directory, resolve(file), backup) : backup;
+    await restoreInto(cluster, [source], selection, options);
   });
 
 /** The restore of a whole cluster drops the journal, so a restore that has one is the later. */

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { mkdtemp } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { recordBackupResult, recordVerification } from '../../../kube/client/backup-status.ts';
+import { recordVerification } from '../../../kube/client/backup-status.ts';
 import { formatTime } from '../../../kube/schema/scalars/time.ts';
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
@@ -15,10 +15,9 @@ import { areObjectsDamaged } from '../repository/read-back.ts';
 import { verifiedAt } from '../repository/read-back-share.ts';
 import { withArchive } from '../repository/read-backup.ts';
 import { backupOf } from '../repository/source.ts';
-import type { Destination, Listed } from '../schedule/destination.ts';
-import { unprotectedAmong, volumesToSave } from '../schedule/protection.ts';
-import { readStatus } from '../schedule/run-backup.ts';
+import type { Destination } from '../schedule/destination.ts';
 import { type Choice, openDestination, openDirectory, withFile } from './choose.ts';
+import { recordDamage } from './damage.ts';
 
 export async function verifyBackup(base: BaseContext, choice: Choice, scratchDir: string | undefined): Promise<void> {
   const trial = new Trial(base, scratchDir);
@@ -107,34 +106,20 @@ class Trial {
     }
   }
 
-  /** For the status, the list, the retention and the next backup. */
   async record(destination: Destination, id: string): Promise<void> {
     const [base, { name }] = [this.#base, destination.plan];
-    await withRunningCluster(base, async ({ client }) => {
+    await withRunningCluster(base, async (cluster) => {
+      const damage = { hasObjects: this.hasDamagedObjects, directories: [...this.#damagedVolumes] };
+      if (this.failures.length > 0)
+        return recordDamage(cluster, destination, id, { ...damage, text: this.failures.join('; ') });
       const all = await destination.list();
       const backup = all.find((one) => one.id === id);
-      if (!backup) return;
-      const isOwn = (one: Listed) => isWrittenBy(one, backup);
       if (
-        this.failures.length === 0 &&
-        backup === all.find(isOwn) &&
+        backup &&
+        backup === all.find((one) => isWrittenBy(one, backup)) &&
         backup.cluster === (await destination.writer()).cluster
       )
-        await recordVerification(client, name, verifiedAt(this.#startedAt));
-      const damaged = [
-        ...(this.hasDamagedObjects ? [destination.partOf(backup)] : []),
-        ...backup.volumes
-          .filter(({ directory }) => this.#damagedVolumes.has(directory))
-          .map((one) => destination.partOf(backup, one)),
-      ];
-      if (damaged.length === 0) return;
-      const marked = await destination.list([...damaged, ...((await readStatus(base, destination))?.damaged ?? [])]);
-      const verification = {
-        damaged,
-        unprotected: unprotectedAmong(await volumesToSave(client), marked.filter(isOwn)),
-      };
-      const failure = `the backup of ${backup.startedAt} cannot be restored: ${this.failures.join('; ')}`;
-      await recordBackupResult(client, name, { failure, verification, isManual: true }, base.clock.now());
+        await recordVerification(cluster.client, name, verifiedAt(this.#startedAt));
     }).catch((error: unknown) =>
       base.progress.say(`Warning: the result is not recorded in the cluster: ${messageOf(error)}`),
     );

@@ -1,18 +1,19 @@
 // Restores a whole cluster from a repository.
+import type { BackupResult } from '../../../kube/client/backup-status.ts';
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import { commandFor, shellQuote } from '../../data-dir/invocation.ts';
 import { isInitialized } from '../../state-checks/store-record.ts';
 import { BackupReader, describeContents } from '../archive/reader.ts';
-import { describeAge } from '../model/backup.ts';
-import { type Catalog, chooseBackups, isWrittenBy, shortId } from '../repository/catalog.ts';
+import { describeAge, isGood, type VolumePlace } from '../model/backup.ts';
+import { type Catalog, chooseBackups, isWrittenBy, repositoryOf, shortId } from '../repository/catalog.ts';
 import { differingFlags } from '../repository/config.ts';
 import { type CommandContext, listCatalogs, storedFlags } from '../repository/context.ts';
 import { withArchive } from '../repository/read-backup.ts';
 import { backupOf } from '../repository/source.ts';
 import { bestFirst } from './choose-backup.ts';
 import { replaceCluster, type TargetOptions } from './replace-cluster.ts';
-import { planVolumes } from './restore-volumes.ts';
+import { namesOf, planVolumes } from './restore-volumes.ts';
 
 export interface RebuildOptions extends TargetOptions {
   readonly backup?: string;
@@ -45,7 +46,7 @@ export async function rebuild(context: CommandContext, options: RebuildOptions):
       `A restored cluster took it. If that was a drill, the last backup of another one is ${shortId(other.id)}, from ${other.startedAt}.`,
     );
   const contents = await progress.step('Verify the backup', () => reader.verify());
-  progress.say(describeContents(contents, backup.volumes.length));
+  progress.say(describeContents(contents, backup.volumes));
   // They are no reason to give up a damaged backup.
   for (const note of await backup.notes().catch((error: unknown) => [`Warning: ${messageOf(error)}`]))
     progress.say(note);
@@ -53,8 +54,17 @@ export async function rebuild(context: CommandContext, options: RebuildOptions):
     reader,
     contents,
     plan: (layout) => planVolumes(context, backup, layout, `--backup ${backup.name}`),
+    resultOf: (damaged) => resultOf(opened.catalog, damaged),
     afterSwitch: () => describeNextBackups(context),
   });
+}
+
+function resultOf(catalog: Catalog, damaged: readonly VolumePlace[]): BackupResult {
+  const { isManual, volumes, id } = catalog;
+  if (isGood(catalog) && damaged.length === 0) return { isManual, verification: { unprotected: undefined } };
+  const parts = volumes.filter((one) => damaged.some(({ directory }) => directory === one.directory)).map(repositoryOf);
+  const flaw = parts.length > 0 ? `has a damaged copy of ${namesOf(damaged)}` : 'is incomplete or inconsistent';
+  return { isManual, failure: `the restored backup ${shortId(id)} ${flaw}`, verification: { damaged: parts } };
 }
 
 async function openFirstReadable(context: CommandContext, catalogs: readonly Catalog[]) {

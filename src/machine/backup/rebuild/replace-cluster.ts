@@ -1,8 +1,10 @@
 // The restore of a whole cluster, from any source: plan, stage everything beside the current state, and then switch.
+
 import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { importFile } from '../../../control-plane/store/lmdb/build.ts';
+import type { BackupResult } from '../../../kube/client/backup-status.ts';
 import { replaceFile } from '../../../lib/fs/replace-file.ts';
 import { PENDING_DIR, PENDING_ID_FILE } from '../../../node/volumes/exports.ts';
 import { commandFor } from '../../data-dir/invocation.ts';
@@ -41,7 +43,7 @@ import {
   requireStopped,
 } from './restore-target.ts';
 import { type Layout, namesOf, otherBackupAdvice, type VolumePlan } from './restore-volumes.ts';
-import { restoredRecords, restoredRevision, type VolumeOutcome, withKeys } from './restored-records.ts';
+import { restoredRecords, restoredRevision, type VolumeOutcome, withKeys, withOwnResult } from './restored-records.ts';
 import { encryptRollbackCopies } from './rollback-copies.ts';
 import { storedVolumesOf } from './volume-placement.ts';
 
@@ -49,6 +51,8 @@ export interface TargetOptions extends EtcdFlags {
   /** Confirms that a data directory moves from etcd to the embedded store. */
   readonly embedded?: boolean;
   readonly dryRun?: boolean;
+  /** False leaves the present data, which may be newer than the backup's. */
+  readonly volumes?: boolean;
 }
 
 export interface Source {
@@ -58,12 +62,15 @@ export interface Source {
   plan(layout: Layout): Promise<VolumePlan>;
   /** The restore that this one undoes. */
   readonly undoes?: LastRebuild;
+  /** A backup's record of backups was written before its own result. */
+  readonly resultOf?: (damaged: readonly VolumePlace[]) => BackupResult;
   readonly afterSwitch?: () => void;
 }
 
 interface Restore extends BaseContext, Source, Layout {
   readonly target: TargetOptions;
   readonly staging: Staging;
+  readonly result?: BackupResult;
   /** Printed at the end. */
   readonly notes: string[];
 }
@@ -76,7 +83,7 @@ export async function replaceCluster(context: BaseContext, options: TargetOption
     const target = withRecordedEtcd(options, paths);
     if (!isSupervised(paths)) requireDriverChoice(target, paths);
     const machines = machinesOf(paths, contents.files);
-    const plan = await source.plan({ stored, machines });
+    const plan = await source.plan({ stored, machines, keepsData: options.volumes === false });
     progress.say(
       `Plan: the objects, keys and settings of ${paths.dataDir} become those of ${contents.manifest.createdAt}.`,
     );
@@ -105,7 +112,7 @@ export async function replaceCluster(context: BaseContext, options: TargetOption
       notes.push(...stageFiles(contents, target, paths, staging, machines));
       await stageAddonFiles(restore, usesEtcd(target));
       damaged = await plan.stage(staging);
-      await switchTo(restore, outcomeOf(restore, plan, damaged), ownership);
+      await switchTo({ ...restore, result: source.resultOf?.(damaged) }, outcomeOf(restore, plan, damaged), ownership);
     } finally {
       await staging.clean();
     }
@@ -164,7 +171,9 @@ async function switchTo(restore: Restore, outcome: VolumeOutcome, ownership: Own
     const kept = staging.commit([...obsoleteEntries(paths, ownership), ...addonFiles, ...volumes, memberEntry]);
     finishInterruptedRestore(paths);
     if (kept.length > 0)
-      notes.push(`The replaced files are kept in ${kept.join(' and ')}; delete them when the cluster works.`);
+      notes.push(
+        `The replaced files are kept in ${kept.join(' and ')}; delete them when the cluster works${replaced.length > 0 ? ' and you do not need the newer data of their volumes' : ''}.`,
+      );
     if (previous && !undoes) notes.push(`Until then, this brings them back: ${commandFor(paths, 'restore --undo')}`);
   };
   await progress.step(`Restore into ${usesEtcd(target) ? 'etcd' : 'the embedded store'}`, async (onProgress) => {
@@ -183,11 +192,12 @@ async function switchTo(restore: Restore, outcome: VolumeOutcome, ownership: Own
   await encryptRollbackCopies(paths, (text) => notes.push(text), keeping.recipients);
 }
 
-async function* recordsOf({ reader, contents }: Source, onProgress: (text: string) => void) {
+async function* recordsOf({ reader, contents, result }: Restore, onProgress: (text: string) => void) {
   let count = 0;
   for await (const record of reader.records()) {
     if (++count % 100 === 0) onProgress(`${count} of ${contents.records} records`);
-    if (!SELECTION_UNDO.test(record.key)) yield record;
+    if (!SELECTION_UNDO.test(record.key))
+      yield result ? withOwnResult(record, result, contents.manifest.createdAt) : record;
   }
   if (count !== contents.records) throw new Error('the backup file changed during the restore');
 }

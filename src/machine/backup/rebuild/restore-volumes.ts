@@ -26,6 +26,7 @@ export interface VolumePlan {
 export interface Layout {
   readonly stored: StoredVolumes;
   readonly machines: Machines;
+  readonly keepsData?: boolean;
 }
 
 type Placed = StoredVolume & Placement;
@@ -45,11 +46,16 @@ const roomIn = (path: string): Promise<number> =>
 export async function planVolumes(
   context: BaseContext,
   backup: Backup,
-  { stored, machines }: Layout,
+  { stored, machines, keepsData }: Layout,
   source: string,
 ): Promise<VolumePlan> {
   const { paths } = context;
   const [dir, isPartial] = [paths.localVolumes, backup.gaps > 0];
+  const fetch = commandFor(paths, `restore --missing ${source}`);
+  if (keepsData) {
+    const line = `Volumes keep their present data. Once the cluster runs, this restores those that have none: ${fetch}`;
+    return { outcome: { dir, here: [], sent: [], missing: {} }, lines: [line], stage: async () => [] };
+  }
   const isPresent = ({ directory }: VolumePlace) => existsSync(join(dir, directory));
   const all = backup.volumes.map((volume) => ({ ...volume, ...placeVolume(volume, stored, machines, isPartial) }));
   const wanted = all.filter((one) => one.place !== 'stray' || !isPresent(one));
@@ -59,7 +65,6 @@ export async function planVolumes(
   const empty = backup.leftOut.filter(
     (one) => one.isLocal && !isImageName(one.directory) && !isInitialized(paths) && !isPresent(one),
   );
-  const fetch = commandFor(paths, `restore --missing ${source}`);
   const noRoom = `the server had no room for it. Restore it with "${fetch}"`;
   const outcome = {
     dir,
@@ -74,6 +79,9 @@ export async function planVolumes(
     },
   };
   const lines = [
+    isInitialized(paths) &&
+      volumes.length > 0 &&
+      'Later objects disappear, and volumes go back too, unless you add --no-volumes. If the present store is damaged, --undo cannot reverse that.',
     here.length > 0 && `These volumes are restored in ${dir}: ${namesOf(here)}.`,
     sent.length > 0 &&
       `Once it runs, the server sends their volumes to ${nodesOf(sent)}, and restarts the pods that use them. Follow that with: ${commandFor(paths, 'volume list')}\nIf one of those machines is lost, send its volumes to another node: ${commandFor(paths, 'volume move --from LOST --to OTHER')}`,

@@ -1,9 +1,11 @@
 // What a restore changes in the records of a backup. No I/O.
+
 import { basename, join } from 'node:path';
 import { compareKeys } from '../../../control-plane/store/keys.ts';
 import type { RestoredRecord, SnapshotRecord } from '../../../control-plane/store/snapshot.ts';
+import { BACKUP_STATUS, backupStatusesIn, REPOSITORY_SCHEDULE } from '../../../kube/api/contracts/backup-status.ts';
 import type { VolumeSnapshotContent } from '../../../kube/api/contracts/volume-snapshots.ts';
-import type { PersistentVolume } from '../../../kube/api/core/v1.gen.ts';
+import type { ConfigMap, PersistentVolume } from '../../../kube/api/core/v1.gen.ts';
 import {
   COPIED_TO_ANNOTATION,
   HOLD_ANNOTATION,
@@ -13,6 +15,7 @@ import {
   releaseAdvice,
   WAIT_ANNOTATION,
 } from '../../../kube/api/helpers/local-volumes.ts';
+import { type BackupResult, withResult } from '../../../kube/client/backup-status.ts';
 import { isJsonObject } from '../../../kube/schema/json/json.ts';
 import { jsonParse } from '../../../lib/json-parse.ts';
 import { type ClusterVolume, clusterVolumesOf } from '../../../node/volumes/exports.ts';
@@ -116,6 +119,16 @@ export async function* restoredRecords(
 function withoutRevision(value: Buffer): Buffer {
   const model: unknown = jsonParse(value.toString());
   return isJsonObject(model) && model.since !== 0 ? Buffer.from(JSON.stringify({ ...model, hash: '' })) : value;
+}
+
+/** Adds a result to the repository's record of backups, unless that is encrypted. Any other record stays as it is. */
+export function withOwnResult({ key, value }: SnapshotRecord, result: BackupResult, time: string): SnapshotRecord {
+  const isStatus = key === `/registry/configmaps/${BACKUP_STATUS.namespace}/${BACKUP_STATUS.name}`;
+  const map = isStatus ? storedObject<ConfigMap>(value) : undefined;
+  const old = backupStatusesIn(map).get(REPOSITORY_SCHEDULE);
+  if (!old) return { key, value };
+  const data = { ...map?.data, [REPOSITORY_SCHEDULE]: JSON.stringify(withResult(old, result, Date.parse(time))) };
+  return { key, value: Buffer.from(JSON.stringify({ ...map, data })) };
 }
 
 /** Sets these keys among sorted records, and removes those without a value. */

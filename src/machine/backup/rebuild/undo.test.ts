@@ -70,6 +70,14 @@ test('an undo is refused after a later restore, and without a kept volume', asyn
   expect(texts(dir, 'volumes/both/file')).toEqual(['other']);
 });
 
+test('--no-volumes replaces a damaged store, and leaves the newer data', async () => {
+  const dir = await cluster('own', ['db']);
+  const [values, file] = [await dir.values(), await dir.backup({ volumes: true })];
+  for (const path of ['volumes/db/file', 'db/data.mdb']) writeFileSync(dir.path(path), 'newer');
+  await dir.restore(file, { volumes: false });
+  expect([await dir.values(), texts(dir, 'volumes/*/file')]).toEqual([values, ['newer']]);
+});
+
 test('a dry run prints the plan, and creates nothing', async () => {
   const dir = new TestDataDir();
   await dir.restore(await otherBackup(), { dryRun: true });

@@ -44,11 +44,17 @@ export async function readBack(
   context: CommandContext,
   backup: Catalog,
   status: Verification = {},
+  gaps: readonly string[] = [],
 ): Promise<{ verification: Verification; problems: string[] }> {
   const share = backup.isManual ? undefined : nextShare(backup.volumes, status, context.clock.now());
   const titles = new Map<string, string>();
   if (await areObjectsDamaged(context, backup)) titles.set(objectsRepositoryOf(backup), 'the objects');
-  for (const entry of share?.volumes ?? [])
+  // restic cannot save a volume whose last snapshot has a damaged directory, and 0.14 does not say why.
+  const suspicious = gaps.filter((gap) => DAMAGE.test(gap) || gap.includes('"during":"archival"'));
+  const unsaved = backup.volumes.filter(({ claim, directory }) =>
+    suspicious.some((gap) => gap.includes(`${claim || directory} (`)),
+  );
+  for (const entry of new Set([...unsaved, ...(share?.volumes ?? [])]))
     if (await isDamaged(context, entry)) titles.set(repositoryOf(entry), entry.claim || entry.directory);
   if (titles.size === 0) return { verification: share?.progress ?? {}, problems: [] };
   const problem = `the backups of ${[...titles.values()].join(', ')} are damaged; the next backup uploads that data anew`;

@@ -208,7 +208,7 @@ async function restoreGroup(run: Run, group: readonly Holder[]): Promise<void> {
       return await restoreClaims(run, group, storedData(run, backup, copies));
     } catch (error) {
       if (![error, isError(error) && error.cause].some((one) => one instanceof DamageError)) throw error;
-      progress.say(`Warning: ${messageOf(error)}.`);
+      progress.say(`Warning: ${messageOf(error).split('\n')[0]}.`);
     }
   }
   throw new Error(choices.length > 0 ? 'every copy is damaged' : 'no backup has a copy');

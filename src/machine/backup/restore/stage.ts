@@ -31,7 +31,8 @@ export class Stage implements AsyncDisposable {
         // A pod that works must not get old Secrets or one old volume.
         const isLive = fills.some(({ to, replaces }) => replaces && step.group.has(claimKey(to)));
         const isAlone = selectedClaims(this.#request.selection) !== undefined;
-        const remedy = isAlone ? '' : '\nRemove the cause, or select the other claims one by one with --claim';
+        const cure = cause instanceof DamageError ? 'Choose an earlier backup' : 'Remove the cause';
+        const remedy = `\n${cure}${isAlone ? '' : ', or select the other claims one by one with --claim'}`;
         if (!(cause instanceof DamageError) || isLive || isAlone)
           throw new Error(
             `nothing was changed: cannot fetch the data of the claim ${claimKey(step.from)}: ${messageOf(cause)}${remedy}`,

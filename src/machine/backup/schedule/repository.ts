@@ -70,7 +70,7 @@ async function write(context: ClusterContext, { isManual, status }: Run): Promis
   progress.say(
     `Wrote the backup ${id} to ${target.name}: the objects and ${backup.volumes.length} volumes, with ${describeSize(addedBytes)} of new data.`,
   );
-  const { verification, problems } = await readBack(context, backup, status).catch((error: unknown) => {
+  const { verification, problems } = await readBack(context, backup, status, gaps).catch((error: unknown) => {
     context.signal?.throwIfAborted();
     return { verification: undefined, problems: [`it cannot be read back: ${messageOf(error)}`] };
   });
