@@ -88,7 +88,7 @@ async function openFirstReadable(context: CommandContext, catalogs: readonly Cat
 function describeNextBackups({ paths, progress, source }: CommandContext): void {
   const restored = storedFlags(paths);
   progress.say(
-    `It will add its backups to ${restored.backupRepository}. Those that are there now stay until you delete them. For a drill, start this one without a schedule instead: ${commandFor(paths, 'backup setup --schedule off')}`,
+    `It will add its backups to ${restored.backupRepository}. Those that are there now stay until you delete them. A drill also runs all workloads and CronJobs, so keep it from production's network, and start it without a schedule: ${commandFor(paths, 'backup setup --schedule off')}`,
   );
   const flags = differingFlags(restored, source);
   if (flags.length > 0)

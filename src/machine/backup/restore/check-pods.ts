@@ -1,12 +1,16 @@
 // What a restore means for the pods that run now. It only reads the cluster.
+
+import { cronjobs, jobs } from '../../../kube/api/batch/v1.gen.ts';
 import { type Pod, pods } from '../../../kube/api/core/v1.gen.ts';
 import { ApiError } from '../../../kube/api/machinery/errors.ts';
 import { controllerOf } from '../../../kube/api/machinery/owner-references.ts';
 import { clusterVolumesOf, usersAmong } from '../../../node/volumes/exports.ts';
 import type { RestoreRequest } from '../model/request.ts';
-import { nameOf } from '../objects/objects.ts';
+import { type ApiObject, asApiObject, nameOf } from '../objects/objects.ts';
 import type { Plan } from './apply.ts';
 import type { Findings } from './plan-objects.ts';
+import { isFinishedJob } from './portable.ts';
+import { suspendCommand, usesClaim } from './workloads.ts';
 
 export async function checkPods(request: RestoreRequest, { objects, claims }: Plan, findings: Findings): Promise<void> {
   const replaced = objects.flatMap(({ action, wanted }) => (action === 'replace' ? wanted : []));
@@ -24,6 +28,7 @@ export async function checkPods(request: RestoreRequest, { objects, claims }: Pl
     ...fills.map(({ to }) => to.namespace),
     ...replaced.flatMap(({ metadata }) => metadata.namespace ?? []),
   ])) {
+    if (!request.isDataLost) findings.obstacles.push(...(await laterRuns(request, { objects, claims }, namespace)));
     const { items } = await request.client.resource(pods).list(namespace);
     for (const pod of items.filter(
       ({ status, metadata }) => status.phase === 'Running' && !metadata.deletionTimestamp,
@@ -42,6 +47,36 @@ export async function checkPods(request: RestoreRequest, { objects, claims }: Pl
         );
     }
   }
+}
+
+/** A Job from after the backup may be what did the damage, and its next pod would do it again. */
+async function laterRuns(
+  { client, selection }: RestoreRequest,
+  { objects, claims }: Omit<Plan, 'typeOf'>,
+  namespace: string,
+): Promise<string[]> {
+  const fills = claims.filter((step) => step.action === 'fill').filter(({ to }) => to.namespace === namespace);
+  if (fills.length === 0) return [];
+  const restored = new Set(objects.map(({ wanted }) => nameOf(wanted)));
+  // With single claims, the plan has no objects to compare with.
+  const isLater = (run: ApiObject, takenAt = '') =>
+    'namespaces' in selection
+      ? Date.parse(takenAt) > 0 && !restored.has(nameOf(run))
+      : Date.parse(run.metadata.creationTimestamp ?? '') >= Date.parse(takenAt);
+  const runs = [
+    ...(await client.resource(jobs).list(namespace)).items,
+    ...(await client.resource(cronjobs).list(namespace)).items,
+  ];
+  return runs
+    .filter((run) => !run.spec?.suspend && controllerOf(run)?.kind !== 'CronJob')
+    .map(asApiObject)
+    .filter(
+      (run) => !isFinishedJob(run) && fills.some(({ to, takenAt }) => usesClaim(run, to.name) && isLater(run, takenAt)),
+    )
+    .map(
+      (run) =>
+        `${nameOf(run)} is newer than the backup, and would run on the restored data. Suspend it first: ${suspendCommand(run, true)}`,
+    );
 }
 
 /** Variables and subPath mounts do not follow a change. */

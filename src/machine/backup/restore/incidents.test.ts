@@ -6,6 +6,7 @@ import { afterAll, afterEach, beforeAll, expect, onTestFinished, test, vi } from
 import { scratchDirectory } from '../../../../test/support/backup-fixture.ts';
 import { serveNodeVolumes } from '../../../../test/support/node-volumes.ts';
 import { statefulsets } from '../../../kube/api/apps/v1.gen.ts';
+import { jobs } from '../../../kube/api/batch/v1.gen.ts';
 import { leases } from '../../../kube/api/coordination/v1.gen.ts';
 import { namespaces, nodes, persistentvolumeclaims, pods, secrets, services } from '../../../kube/api/core/v1.gen.ts';
 import { holdOf } from '../../../kube/api/helpers/local-volumes.ts';
@@ -299,6 +300,30 @@ test('--missing fills a claim that was deleted and created again, unless it has 
   for (const dir of await dirs()) rmSync(join(dir, 'state'));
   await missing();
   expect(await state()).toBe('new old old');
+});
+
+test('a Job from after the backup must be suspended before its claim is restored', async () => {
+  const { client, namespace, restore, state } = await setUp();
+  const spec = {
+    restartPolicy: 'Never',
+    nodeSelector: { no: 'node' },
+    containers: [{ name: 'main', image: 'db' }],
+    volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data-db-0' } }],
+  };
+  await simulated.applyYaml(
+    JSON.stringify({
+      apiVersion: 'batch/v1',
+      kind: 'Job',
+      metadata: { name: 'migration' },
+      spec: { template: { spec } },
+    }),
+    { namespace },
+  );
+  await expect(restore()).rejects.toThrow(`patch Job migration -p '{"spec":{"suspend":true}}'`);
+  expect(await state()).toBe('new new new');
+  await client.resource(jobs).patch(namespace, 'migration', { type: 'merge', body: { spec: { suspend: true } } });
+  await restore();
+  expect(await state()).toBe('old old old');
 });
 
 test('a full quota of Secrets prevents neither a restore nor its undo', async () => {

@@ -4,7 +4,7 @@ import { fieldOf, textAt } from '../../../kube/schema/json/fields.ts';
 import { type ApiObject, drop, groupKindOf, nameOf, nestedObjects, objectsAt, put } from '../objects/objects.ts';
 import { HELM_NAMESPACE } from './needs.ts';
 import { dropClusterIPs, dropNodePorts } from './portable.ts';
-import { podSpecOf } from './workloads.ts';
+import { podSpecOf, suspendCommand } from './workloads.ts';
 
 const NAME_LABEL = 'kubernetes.io/metadata.name';
 const ROUTES = /^(Ingress\.networking\.k8s\.io|\w+Route\.gateway\.networking\.k8s\.io)$/;
@@ -68,7 +68,6 @@ const textsOf = (object: ApiObject): string[] =>
 export function suspendRuns(object: ApiObject): string[] {
   if (!/^(Cron)?Job\.batch$/.test(groupKindOf(object)) || fieldOf(object, 'spec', 'suspend')) return [];
   put(object, ['spec'], 'suspend', true);
-  const { namespace, name } = object.metadata;
-  const start = `kubectl -n ${namespace} patch ${object.kind} ${name} -p '{"spec":{"suspend":false}}'`;
+  const start = suspendCommand(object, false);
   return [`${nameOf(object)} is suspended, because it may act on the original. To start it: ${start}`];
 }

@@ -34,6 +34,9 @@ export function usesClaim(workload: ApiObject, claim: string): boolean {
   );
 }
 
+export const suspendCommand = ({ kind, metadata }: ApiObject, suspend: boolean): string =>
+  `kubectl -n ${metadata.namespace} patch ${kind} ${metadata.name} -p '{"spec":{"suspend":${suspend}}}'`;
+
 /** Merge patches of the spec that stop the workload and start it again. Undefined if it does not run. */
 export function stopPatches(
   workload: ApiObject,
