@@ -68,8 +68,12 @@ export class Incident implements Stage {
   }
 
   /** A fault that came too late strikes a repetition of the command, and earlier. */
-  async #untilAllHit(phase: Strike['phase'], run: (strikes: readonly Strike[]) => Promise<Outcome>): Promise<void> {
-    let left = this.#scenario.strikes.filter((strike) => strike.phase === phase);
+  async #untilAllHit(
+    phase: Strike['phase'],
+    run: (strikes: readonly Strike[]) => Promise<Outcome>,
+    isDue = (_: Strike) => true,
+  ): Promise<void> {
+    let left = this.#scenario.strikes.filter((strike) => strike.phase === phase && isDue(strike));
     for (let round = 0; left.length > 0; round++) {
       assert(round < MAX_ROUNDS, `${left.map(({ kind }) => kind)} never hit`);
       const { hits } = await run(left);
@@ -160,14 +164,27 @@ export class Incident implements Stage {
       command = this.#overwrite(id);
       return outcome;
     };
-    await this.#untilAllHit('restore', run);
+    // An agent gets its part of a whole restore only after the next start.
+    const isLate = ({ kind, phase }: Strike) =>
+      how === 'all' && this.node === this.site.agent && phase === 'restore' && kind === 'full node disk';
+    await this.#untilAllHit('restore', run, (strike) => !isLate(strike));
     if (!isDone) await run([]);
     assert(isDone, 'a good backup does not restore');
     if (how === 'all') {
-      await operator.sh(`skiff up; ${this.#isDataLost ? `skiff image load ${image}` : ''}`);
+      if (this.#scenario.strikes.some(isLate)) await this.#deliverToFullDisk();
+      else await operator.sh(`skiff up; ${this.#isDataLost ? `skiff image load ${image}` : ''}`);
       await this.database.expectRows(rows, live);
     }
     this.counted.push('backup restored');
+  }
+
+  async #deliverToFullDisk(): Promise<void> {
+    const { operator } = this.site;
+    await this.node.disk.fill(4096);
+    await operator.sh('skiff up');
+    await patiently(async () => assert.match(await operator.sh('skiff volume list'), /room|space/));
+    await this.node.disk.makeRoom();
+    this.counted.push('full node disk in a restore');
   }
 
   async #check({ id, rows, mayBeDamaged }: GoodBackup): Promise<void> {

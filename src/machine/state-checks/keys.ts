@@ -19,6 +19,8 @@ export const PENDING_VOLUMES_KEY = '/skiff/pending-volumes';
 export const RESTORED_VOLUMES_KEY = '/skiff/unwritten-holds';
 /** A new ID after each restore from a backup. A copy for a drill must not pass for its original. */
 export const LAST_RESTORE_KEY = '/skiff/last-restore';
+/** What a restore of namespaces or claims has replaced. A whole restore drops these records, so any are of a later one. */
+export const SELECTION_UNDO = /^\/registry\/secrets\/(kube-system\/skiff-undo|[^/]+\/skiff-undo-[0-9a-f-]{36})$/;
 /** Written by every Skiff server (src/control-plane/apiserver/stored-defaults.ts). */
 export const MODEL_KEY = '/skiff/model';
 /** The cluster's Kubernetes version, such as "1.35". Absent for the baseline, unless the version was ever changed. */

@@ -1,10 +1,13 @@
 // The parts of `skiff restore` that choose between sources, and between the two kinds of undo.
+
+import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { componentProcesses } from '../../supervisor/component-processes.ts';
 import { type DecryptionFlags, readDecryptionKeys } from '../archive/age-keys.ts';
+import { keptBackupOf } from '../archive/partial.ts';
 import { BackupReader } from '../archive/reader.ts';
 import { backupOfFile } from '../archive/source.ts';
-import type { Backup } from '../model/backup.ts';
+import { type Backup, isGood } from '../model/backup.ts';
 import { type BaseContext, type RunningCluster, withRunningCluster } from '../model/context.ts';
 import type { Selection } from '../model/request.ts';
 import { lastRebuild } from '../rebuild/last-restore.ts';
@@ -37,6 +40,8 @@ export const restoreFromFile = (base: BaseContext, file: string, selection: Sele
   withRunningCluster(base, async (cluster) => {
     await using reader = await BackupReader.open(file, base.signal, await readDecryptionKeys(options));
     const backup = await backupOfFile(reader, await reader.verify(), selection ?? { claims: [] });
+    if (!isGood(backup) && existsSync(keptBackupOf(file)))
+      base.progress.say(`${keptBackupOf(file)} is an earlier backup, which may have what this one lacks.`);
     const directory = openDirectory(base);
     const source = directory ? recordingDamage(cluster, directory, resolve(file), backup) : backup;
     await restoreInto(cluster, [source], selection, options);
@@ -44,11 +49,10 @@ export const restoreFromFile = (base: BaseContext, file: string, selection: Sele
 
 /** The restore of a whole cluster drops the journal, so a restore that has one is the later. */
 export async function undoLast(base: BaseContext, options: Options): Promise<void> {
-  const isLast = options.backup === undefined;
-  if (isLast && !componentProcesses(base.paths.dataDir).some(({ component }) => component === 'server'))
+  if (!componentProcesses(base.paths.dataDir).some(({ component }) => component === 'server'))
     return undoRebuild(base, options);
   await withRunningCluster(base, async (cluster) => {
-    if (isLast && lastRebuild(base.paths) && !(await readEntry(cluster.client))) return undoRebuild(base, options);
+    if (lastRebuild(base.paths) && !(await readEntry(cluster.client))) return undoRebuild(base, options);
     if (await readDecryptionKeys(options)) base.progress.say('The key is not used: only the undo of --all needs one.');
     await undoRestore(cluster, options);
   });

@@ -3,7 +3,8 @@ import { formatSize } from '../../../kube/api/helpers/sized-volumes.ts';
 import type { JsonObject } from '../../../kube/schema/json/json.ts';
 import { humanDuration } from '../../../kube/schema/scalars/duration.ts';
 import type { VolumeDirectory } from '../../../node/volumes/exports.ts';
-import type { RunningCluster } from './context.ts';
+import { commandFor, shellQuote } from '../../data-dir/invocation.ts';
+import type { BaseContext, RunningCluster } from './context.ts';
 
 export interface VolumePlace {
   /** Its name in DATA_DIR/volumes. */
@@ -62,3 +63,6 @@ export const describeSize = (bytes: number): string =>
   bytes < 2 ** 20 ? `${Math.ceil(bytes / 1024)}Ki` : formatSize(bytes);
 export const ageOf = (time: string, now: number) => humanDuration(Math.max(0, now - Date.parse(time)));
 export const describeAge = (time: string, now: number): string => `${time} (${ageOf(time, now)} ago)`;
+
+export const earlierUndoAdvice = ({ paths, clock }: BaseContext, at: string): string =>
+  `To go back to before the restore of ${describeAge(at, clock.now())}: ${commandFor(paths, `restore --undo --backup ${shellQuote(at)}`)}`;

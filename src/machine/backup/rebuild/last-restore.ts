@@ -21,6 +21,20 @@ export interface LastRebuild {
   readonly added: readonly string[];
   /** By directory, the data that the server's deliveries replace. An agent of 0.3.0 gives it no ID. */
   readonly onNodes: Readonly<Record<string, { readonly node: string; readonly id: string }>>;
+  /** The restores that can be undone after this one, in that order. */
+  readonly earlier?: readonly LastRebuild[];
+}
+
+const MAX_EARLIER = 20;
+
+/** The `earlier` of a restore that follows `last`, or undoes it. */
+export function earlierThan(last: LastRebuild | undefined, isUndone: boolean): LastRebuild[] {
+  if (!last) return [];
+  const { earlier = [], ...own } = last;
+  if (last.isUndo) return [...earlier];
+  // If an earlier one had not reached a node, this one replaced the data from before both.
+  const rest = earlier.map((one) => ({ ...one, onNodes: { ...own.onNodes, ...one.onNodes } }));
+  return isUndone ? rest : [own, ...rest].slice(0, MAX_EARLIER);
 }
 
 type DataDir = Pick<ClusterPaths, 'dataDir'>;

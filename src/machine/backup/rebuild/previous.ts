@@ -26,9 +26,6 @@ import { readClusterFiles, writeBackup } from '../archive/writer.ts';
 import type { BaseContext } from '../model/context.ts';
 import type { LastRebuild } from './last-restore.ts';
 
-/** What a restore of namespaces or claims has replaced. A whole restore drops these records, so any are of a later one. */
-export const SELECTION_UNDO = /^\/registry\/secrets\/(kube-system\/skiff-undo|[^/]+\/skiff-undo-[0-9a-f-]{36})$/;
-
 interface Keeping extends BaseContext {
   readonly target: EtcdFlags;
   readonly staging: Staging;

@@ -12,7 +12,12 @@ import { withLock } from '../../data-dir/lock.ts';
 import { claimDataDir } from '../../data-dir/ownership.ts';
 import type { OwnershipRecord } from '../../data-dir/ownership-record.ts';
 import { clusterPaths } from '../../data-dir/paths.ts';
-import { LAST_RESTORE_KEY, PENDING_VOLUMES_KEY, RESTORED_VOLUMES_KEY } from '../../state-checks/keys.ts';
+import {
+  LAST_RESTORE_KEY,
+  PENDING_VOLUMES_KEY,
+  RESTORED_VOLUMES_KEY,
+  SELECTION_UNDO,
+} from '../../state-checks/keys.ts';
 import { type EtcdFlags, usesEtcd } from '../../state-checks/open-etcd.ts';
 import { etcdLocation } from '../../state-checks/store-record.ts';
 import { findInstallation, startCommand } from '../../supervisor/installation.ts';
@@ -23,8 +28,8 @@ import { readStoredState } from '../archive/stored-state.ts';
 import { fileTimestamp } from '../archive/writer.ts';
 import type { VolumePlace } from '../model/backup.ts';
 import type { BaseContext } from '../model/context.ts';
-import { type LastRebuild, lastRebuild, recordRebuild } from './last-restore.ts';
-import { keepCluster, keepEtcd, recipientsForRestore, SELECTION_UNDO } from './previous.ts';
+import { earlierThan, type LastRebuild, lastRebuild, recordRebuild } from './last-restore.ts';
+import { keepCluster, keepEtcd, recipientsForRestore } from './previous.ts';
 import { stageAddonFiles } from './restore-addons.ts';
 import { restoreIntoEtcd } from './restore-etcd.ts';
 import { machinesOf, stageFiles } from './restore-files.ts';
@@ -165,7 +170,8 @@ async function switchTo(restore: Restore, outcome: VolumeOutcome, ownership: Own
       (name) => (existsSync(join(outcome.dir, name)) ? 'replaced' : 'added'),
     );
     const record = { at: new Date(clock.now()).toISOString(), id, revision, isUndo: !!undoes, label: staging.label };
-    recordRebuild({ dataDir: staging.directory('.') }, { ...record, previous, replaced, added, onNodes: {} });
+    const earlier = earlierThan(undoes ?? last, !!undoes);
+    recordRebuild({ dataDir: staging.directory('.') }, { ...record, previous, replaced, added, onNodes: {}, earlier });
     recordReplacement(paths, target);
     const volumes = [PENDING_DIR, ...replaced].map((name) => ['volumes', name] as const);
     const kept = staging.commit([...obsoleteEntries(paths, ownership), ...addonFiles, ...volumes, memberEntry]);

@@ -78,6 +78,16 @@ test('--no-volumes replaces a damaged store, and leaves the newer data', async (
   expect([await dir.values(), texts(dir, 'volumes/*/file')]).toEqual([values, ['newer']]);
 });
 
+test('after a repeated restore, the printed command goes back to before the first', async () => {
+  const dir = await cluster('own', ['both']);
+  const [before, file] = [await stateOf(dir), await otherBackup()];
+  for (const _ of [1, 2]) await dir.restore(file);
+  await dir.undo();
+  await expect(dir.undo({ backup: '2020' })).rejects.toThrow('newest first');
+  await dir.undo({ backup: /--undo --backup '?([^' ]+)/.exec(String(dir.output))?.[1] });
+  expect(await stateOf(dir)).toEqual(before);
+});
+
 test('a dry run prints the plan, and creates nothing', async () => {
   const dir = new TestDataDir();
   await dir.restore(await otherBackup(), { dryRun: true });

@@ -9,7 +9,7 @@ import { ROLLBACK_DIR } from '../../data-dir/rollback.ts';
 import { type DecryptionFlags, readDecryptionKeys } from '../archive/age-keys.ts';
 import { BackupReader } from '../archive/reader.ts';
 import { findKept, finishInterruptedRestore } from '../archive/staging.ts';
-import { describeAge } from '../model/backup.ts';
+import { describeAge, earlierUndoAdvice } from '../model/backup.ts';
 import type { BaseContext } from '../model/context.ts';
 import { type LastRebuild, lastRebuild } from './last-restore.ts';
 import { replaceCluster } from './replace-cluster.ts';
@@ -18,19 +18,24 @@ import { type Layout, otherBackupAdvice, type VolumePlan } from './restore-volum
 
 export async function undoRebuild(
   context: BaseContext,
-  options: DecryptionFlags & { readonly dryRun?: boolean },
+  options: DecryptionFlags & { readonly dryRun?: boolean; readonly backup?: string },
 ): Promise<void> {
   const { paths, progress, clock, signal } = context;
   finishInterruptedRestore(paths);
-  const last = lastRebuild(paths);
+  const last = chooseRebuild(lastRebuild(paths), options.backup);
   if (!last)
     throw new ConfigurationError(
       `${paths.dataDir} records no restore of the whole cluster. To undo one of namespaces or claims, start the cluster.`,
     );
   const { previous, isUndo, label } = last;
   const [when, kept] = [describeAge(last.at, clock.now()), join(paths.dataDir, ROLLBACK_DIR, label)];
+  const [next] = last.earlier ?? [];
+  const advise = () => next?.previous && progress.say(earlierUndoAdvice(context, next.at));
   // The command may be repeated after a kill, and must not redo the restore then.
-  if (isUndo) return progress.say(`The last restore was undone at ${when}. What that replaced is kept in ${kept}.`);
+  if (isUndo) {
+    progress.say(`The last restore was undone at ${when}. What that replaced is kept in ${kept}.`);
+    return advise();
+  }
   if (!previous) throw new ConfigurationError(`The restore of ${when} replaced no cluster that it could read.`);
   const file = join(paths.dataDir, previous.file);
   if (!existsSync(file)) throw deletedError(file);
@@ -39,7 +44,16 @@ export async function undoRebuild(
   const contents = await progress.step('Verify what it replaced', () => reader.verify());
   const target = { ...previous.store, embedded: !isSupervised(paths), dryRun: options.dryRun };
   const plan = async (layout: Layout) => planUndo(context, last, layout);
-  await replaceCluster(context, target, { reader, contents, plan, undoes: last });
+  await replaceCluster(context, target, { reader, contents, plan, undoes: last, afterSwitch: advise });
+}
+
+function chooseRebuild(last: LastRebuild | undefined, at: string | undefined): LastRebuild | undefined {
+  if (!last || at === undefined || at === last.at) return last;
+  const [next, ...earlier] = last.earlier ?? [];
+  if (last.isUndo && next?.at === at) return { ...next, earlier };
+  throw new ConfigurationError(
+    'Restores of the whole cluster are undone newest first: leave out --backup. To undo one of namespaces or claims, start the cluster.',
+  );
 }
 
 const deletedError = (what: string) =>

@@ -2,8 +2,7 @@
 import { persistentvolumeclaims, persistentvolumes } from '../../../kube/api/core/v1.gen.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import { clusterVolumesOf } from '../../../node/volumes/exports.ts';
-import { commandFor, shellQuote } from '../../data-dir/invocation.ts';
-import { describeAge } from '../model/backup.ts';
+import { describeAge, earlierUndoAdvice } from '../model/backup.ts';
 import type { RunningCluster } from '../model/context.ts';
 import { type ClaimData, claimKey, type Selection } from '../model/request.ts';
 import { type ApiObject, isOfType } from '../objects/objects.ts';
@@ -25,10 +24,7 @@ export function undoRestore(
     const conclude = (text: string) => {
       say(text);
       const before = last.earlier.find(({ at }) => at < last.at)?.at;
-      if (before)
-        say(
-          `To go back to before the restore of ${describeAge(before, clock.now())}: ${commandFor(cluster.paths, `restore --undo --backup ${shellQuote(before)}`)}`,
-        );
+      if (before) say(earlierUndoAdvice(cluster, before));
     };
     if (last.isUndo && last.isFinished) return conclude(`The ${title} has been undone already. Nothing was changed.`);
     say(`Undoing the ${title}.`);

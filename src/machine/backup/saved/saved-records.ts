@@ -3,7 +3,7 @@ import type { SnapshotRecord } from '../../../control-plane/store/snapshot.ts';
 import { clusterprofiles } from '../../../kube/api/contracts/federation/cluster-profile.ts';
 import type { Secret } from '../../../kube/api/core/v1.gen.ts';
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
-import { MODEL_KEY, VERSION_KEY } from '../../state-checks/keys.ts';
+import { MODEL_KEY, SELECTION_UNDO, VERSION_KEY } from '../../state-checks/keys.ts';
 import { storedObject } from '../exports.ts';
 
 const SECRETS = '/registry/secrets/';
@@ -27,7 +27,7 @@ export type ReadSecret = (namespace: string, name: string) => Promise<Secret | u
 /** Returns undefined to leave the record out. `readSecret` is for one that is encrypted in the store. */
 export async function savedValue({ key, value }: SnapshotRecord, readSecret: ReadSecret): Promise<Buffer | undefined> {
   if (!key.startsWith('/registry/')) return key === MODEL_KEY || key === VERSION_KEY ? value : undefined;
-  if (LEFT_OUT.some((pattern) => pattern.test(key))) return undefined;
+  if ([...LEFT_OUT, SELECTION_UNDO].some((pattern) => pattern.test(key))) return undefined;
   if (key.startsWith(`/registry/${clusterprofiles.group}/${clusterprofiles.resource}/`))
     throw new ConfigurationError(
       'This cluster is a federation hub, and each copy would control its members too. Save it before they join, or use "skiff backup create FILE".',
