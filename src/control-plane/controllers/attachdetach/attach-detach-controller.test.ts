@@ -188,7 +188,8 @@ test('converges despite failed writes and lagging informers', async () => {
 test('a ReadWriteOnce volume is attached to one node while the cache of attachments lags', async () => {
   await volume('data');
   cluster.lag = { volumeattachments: 1000 };
-  await Promise.all([pod('first', 'a', 'data'), pod('second', 'b', 'data')]);
+  await pod('first', 'a', 'data');
+  await pod('second', 'b', 'data');
   await cluster.advance(2000);
   expect(await attachments()).toEqual(['a data']);
   await removePod('first');

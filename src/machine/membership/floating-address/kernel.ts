@@ -1,9 +1,10 @@
 import { createSocket } from 'node:dgram';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import type { Clock } from '../../../lib/async/clock.ts';
 import { addressInRange, familyOf, rangeContains } from '../../../lib/net/ip.ts';
 import { localAddresses } from '../../../lib/net/local-addresses.ts';
+import { hasCapability } from '../../../lib/process/capabilities.ts';
 import { run } from '../../../lib/process/run.ts';
 import { hostRange, lastAddress, prefixLength } from '../../../node/dataplane/host-state.ts';
 import { FLOATING_ADDRESS_METRIC } from '../../../node/dataplane/names.ts';
@@ -23,14 +24,9 @@ export interface FloatingLink {
   drop(device: string): Promise<void>;
 }
 
-const CAP_NET_ADMIN = 1n << 12n;
 const DISCARD_PORT = 9;
 
-export function canManageAddresses(): boolean {
-  if (process.platform !== 'linux') return false;
-  const [, effective = '0'] = /^CapEff:\s*(\w+)/m.exec(readFileSync('/proc/self/status', 'utf8')) ?? [];
-  return (BigInt(`0x${effective}`) & CAP_NET_ADMIN) !== 0n;
-}
+export const canManageAddresses = (): boolean => hasCapability('NET_ADMIN');
 
 export function hasHostAddress(subnet: string, address: string): boolean {
   if (!rangeContains(subnet, address) || subnet === hostRange(address)) return false;

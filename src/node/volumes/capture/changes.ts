@@ -1,8 +1,10 @@
 // The changes of a directory since a backup began to read it. They are a tar archive with all its directories and the
 // changed files under NAME/, and a file "unchanged" with the other paths, each ended by a NUL.
+
 import { createReadStream } from 'node:fs';
 import { lstat, mkdir, realpath, rename, utimes } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { hasCapability } from '../../../lib/process/capabilities.ts';
 import { outputOf, systemEnv } from '../../../lib/process/run.ts';
 import { runStorageTool } from '../../../lib/process/storage-tool.ts';
 import { SLOW_TOOL } from '../images/image.ts';
@@ -24,7 +26,9 @@ export interface TrackedTree {
 
 function list(action: 'begin' | 'compare' | 'confirm', { volumes, name, state, signal }: TrackedTree): Promise<string> {
   const script = ['/bin/sh', '-c', LIST_CHANGES, 'sh', action, volumes.path, name, state];
-  const [program = '', ...args] = [...confinedTo(volumes.pathOf(name)), ...script];
+  // find follows no link by itself, so this only hides mounts. Root in a plain container can make none.
+  const confinement = hasCapability('SYS_ADMIN') ? confinedTo(volumes.pathOf(name)) : [];
+  const [program = '', ...args] = [...confinement, ...script];
   return outputOf(program, args, { ...SLOW_TOOL, env: systemEnv(), signal });
 }
 

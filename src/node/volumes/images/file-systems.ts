@@ -1,22 +1,19 @@
 import { readFileSync } from 'node:fs';
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { hasCapability } from '../../../lib/process/capabilities.ts';
 import { findProgram } from '../../../lib/process/find-program.ts';
 import { CommandError } from '../../../lib/process/run.ts';
 import { runStorageTool } from '../../../lib/process/storage-tool.ts';
 import { allocate, hasMarker, type Image, SLOW_TOOL, setMarker } from './image.ts';
 
-const CAP_SYS_RESOURCE = 24n;
 /** e2fsck(8): lower codes mean that it is clean now. */
 const FSCK_UNCORRECTED = 4;
 /** mkfs.xfs 5.19 and later want a flag for anything smaller. */
 const XFS_USUAL_MIN_BYTES = 300 * 2 ** 20;
 
 /** The kernel grows a mounted ext4 only for a process with CAP_SYS_RESOURCE, which some sandboxes withhold. */
-export function canGrowMountedExt4(): boolean {
-  const effective = /^CapEff:\s*(\w+)/m.exec(readFileSync('/proc/self/status', 'utf8'))?.[1] ?? '0';
-  return ((BigInt(`0x${effective}`) >> CAP_SYS_RESOURCE) & 1n) === 1n;
-}
+export const canGrowMountedExt4 = (): boolean => hasCapability('SYS_RESOURCE');
 
 /** ext4, unless only XFS could be expanded while it is in use. */
 export function defaultFileSystem(): 'ext4' | 'xfs' {
