@@ -182,7 +182,7 @@ export class Incident implements Stage {
     const { operator } = this.site;
     await this.node.disk.fill(4096);
     await operator.sh('skiff up');
-    await patiently(async () => assert.match(await operator.sh('skiff volume list'), /room|space/));
+    await patiently(async () => assert.match(await operator.sh('skiff volume list 2>&1'), /not enough space/));
     await this.node.disk.makeRoom();
     this.counted.push('full node disk in a restore');
   }

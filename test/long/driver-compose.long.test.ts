@@ -141,7 +141,7 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('Compose in the container d
       services: { app: { ...idle, build: '.', platform: 'linux/s390x' } },
     });
     for (const command of ['build', 'pull'])
-      expect((await attempt(`compose ${command}`)).stderr).toContain('no node is linux/s390x');
+      expect((await attempt(`compose ${command}`)).stderr).toContain('no node is or emulates linux/s390x');
   });
 
   it("treats DOCKER_DEFAULT_PLATFORM as the default of a service's platform", async () => {

@@ -64,8 +64,9 @@ async function foreignPlatform(nodes: LocalNodes, flag: string | undefined): Pro
   if (os === 'linux' && architecture === own) return undefined;
   const name = platformName(wanted);
   if (os === 'linux' && architecture === (await nodes.emulatedArchitecture())) return name;
+  const remedy = flag === undefined ? 'unset the variable to build for' : 'build with --platform';
   throw new Error(
-    `${source} asks for ${name}, which the nodes do not emulate: build with --platform linux/${own}${orEmulate(name)}`,
+    `${source} asks for ${name}, which the nodes do not emulate: ${remedy} linux/${own}${orEmulate(name)}`,
   );
 }
 

@@ -1,14 +1,11 @@
 // `skiff backup` and `skiff restore` for a cluster of the container driver. restic runs in its container.
 import type { Command } from 'commander';
 import { consoleProgress } from '../../../kube/component-base/cli/progress.ts';
-import { silentProgress } from '../../../lib/progress.ts';
 import {
   type DriverCluster,
   type DriverRequest,
-  driverCluster,
   execInNode,
   loadDriverUp,
-  reset,
   runningTarget,
   sharedPath,
 } from '../../../machine/container-driver/exports.ts';
@@ -35,18 +32,13 @@ export async function runBackupCommand(cluster: DriverCluster, command: Command)
 }
 
 export async function restore(request: DriverRequest, command: Command): Promise<number> {
-  const { dataDir } = request;
-  const [isNew, isDryRun] = [!readDriverRecord(dataDir), command.getOptionValue('dryRun') === true];
-  try {
-    const code = await (command.args.length > 0 ? readArchive : runInNode)(request, command);
-    if (code === 0 && isNew && !isDryRun) console.log(NOT_RESTORED);
-    return code;
-  } finally {
-    // The plan needed a volume, which is still empty.
-    const record = isNew && isDryRun && readDriverRecord(dataDir);
-    if (record)
-      await reset(driverCluster(dataDir, record), { confirmed: true, timeoutSeconds: undefined }, silentProgress);
-  }
+  const isNew = !readDriverRecord(request.dataDir);
+  const code = await (command.args.length > 0 ? readArchive : runInNode)(request, command);
+  if (code !== 0 || !isNew) return code;
+  if (command.getOptionValue('dryRun'))
+    console.log('Only an empty, stopped cluster was created for this plan. The restore fills it.');
+  console.log(NOT_RESTORED);
+  return code;
 }
 
 async function runInNode(request: DriverRequest, command: Command): Promise<number> {

@@ -91,7 +91,8 @@ export async function writeArchive(cluster: DriverCluster, command: Command): Pr
   else if (isSave) await (await loadSavedFile()).requireSavedOrEmpty(file);
   else if (existsSync(file))
     throw new ConfigurationError(`${file} exists already: choose another name, or move that file away.`);
-  const hadVolumes = isBackup && !toOutput && (await checkReplaceable(file, withVolumes, keys));
+  const checkFile = async () => isBackup && !toOutput && checkReplaceable(file, withVolumes, keys);
+  await checkFile();
   if (isSave || (isBackup && !toOutput)) makeDirectorySync(dirname(file), 0o700);
   const messages = toOutput ? process.stderr : process.stdout;
   const target = await (isSave ? runningTarget(cluster) : volumeTarget(cluster, consoleProgress(messages)));
@@ -120,7 +121,9 @@ export async function writeArchive(cluster: DriverCluster, command: Command): Pr
   // The node image of an earlier release exits with 0.
   const isPartial = code === FAILED_WITH_OUTPUT || stderr.includes(PARTIAL_WARNING);
   const replaced =
-    isWritten && output && (await installBackup(temporary, file, { hadVolumes, withVolumes, isPartial }));
+    isWritten &&
+    output &&
+    (await installBackup(temporary, file, { hadVolumes: await checkFile(), withVolumes, isPartial }));
   const text = (keys ? stderr.replace(UNENCRYPTED_NOTE, ENCRYPTED_NOTE) : stderr) + (replaced ? `${replaced}\n` : '');
   return printAs(file, scratch, { code: isPartial ? 1 : code, stderr: text }, isPartial ? process.stderr : messages);
 }

@@ -73,13 +73,14 @@ export async function backup(options: BackupOptions): Promise<BackupContents> {
   const strict = options.strict ? 'no backup was written, because of --strict' : undefined;
   const { volumes: withVolumes = false, alert = (text: string) => progress.say(text) } = options;
   if (!toOutput) prepareDirectory(file, paths);
-  const hadVolumes = !toOutput && (await checkReplaceable(file, withVolumes, encryption));
+  if (!toOutput) await checkReplaceable(file, withVolumes, encryption);
   let replaced: string | undefined;
   const write = (source: BackupSource) =>
     toOutput
       ? streamBackup(options.output ?? process.stdout, source)
       : writeBackup(file, source, async (temporary, { gaps, volumes }) => {
           const isPartial = !isGood({ gaps: gaps.length, volumes });
+          const hadVolumes = await checkReplaceable(file, withVolumes, encryption);
           replaced = await installBackup(temporary, file, { hadVolumes, withVolumes, isPartial });
         });
   const run = (cluster?: RunningCluster) =>

@@ -1,6 +1,6 @@
 // Backups that lack volume data: how they are reported, and what they may replace.
 import { existsSync } from 'node:fs';
-import { rename, rm } from 'node:fs/promises';
+import { rename } from 'node:fs/promises';
 
 export const PARTIAL_WARNING = 'WARNING: this backup is partial. It lacks:';
 
@@ -11,6 +11,7 @@ export const describeGaps = (gaps: readonly string[]): string =>
 export const keptBackupOf = (file: string): string => `${file}.before-partial`;
 
 export interface Replacement {
+  /** As of now: another command may have written the file since this one began. */
   readonly hadVolumes: boolean;
   readonly withVolumes: boolean;
   readonly isPartial: boolean;
@@ -24,9 +25,13 @@ export async function installBackup(
 ): Promise<string | undefined> {
   const kept = keptBackupOf(file);
   if (isPartial && hadVolumes && !existsSync(kept)) await rename(file, kept);
-  await rename(temporary, file);
-  if (!withVolumes || !existsSync(kept)) return undefined;
-  if (isPartial) return `An earlier backup is kept as ${kept} until a complete one is written.`;
-  await rm(kept);
+  if (!withVolumes || !existsSync(kept)) return void (await rename(temporary, file));
+  if (isPartial) {
+    await rename(temporary, file);
+    return `An earlier backup is kept as ${kept} until a complete one is written.`;
+  }
+  // By way of that name, so that after a kill no partial backup can replace this one.
+  await rename(temporary, kept);
+  await rename(kept, file);
   return `Deleted ${kept}: this backup is complete.`;
 }

@@ -88,6 +88,17 @@ describe.runIf(process.platform === 'linux')('a file with volumes', () => {
     expect(await load(await dir.backup({ volumes: true, strict: true, progress }))).toEqual(['a:new']);
   });
 
+  test('that is partial keeps a good one which another command has written meanwhile', async () => {
+    const dir = await withVolumes('a', 'b');
+    const file = join(scratchDirectory(), 'backup.tar.gz');
+    const progress: Progress = {
+      step: (_, work) => dir.backup({ file, volumes: true }).then(() => work(() => {})),
+      say() {},
+    };
+    await dir.backup({ file, volumes: true, maxBytes: 2 ** 20, progress });
+    expect([await load(file), await load(`${file}.before-partial`)]).toEqual([['a:data'], ['a:data', 'b:data']]);
+  });
+
   test('has gaps beyond its byte budget', async () => {
     const dir = await withVolumes('a', 'b');
     expect(await load(await dir.backup({ volumes: true, maxBytes: 2 ** 20 }))).toEqual(['a:data']);
