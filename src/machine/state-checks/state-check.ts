@@ -17,7 +17,7 @@ import { type EtcdFlags, usesEtcd } from './open-etcd.ts';
 import { etcdLocationFlags, isInitialized, readStoreRecord } from './store-record.ts';
 
 const remedy = (paths: ClusterPaths): string =>
-  `Restore a backup with "${commandFor(paths, 'restore FILE')}", which loses the writes since. Add --no-volumes to keep the volumes' data. For the cluster's backup repository: "${commandFor(paths, 'restore --all --overwrite --no-volumes')}". Without a backup, the cluster can only be reset. ${CLUSTER_RESET_COST}`;
+  `Restore a backup with "${commandFor(paths, 'restore FILE')}", which loses the writes since. Add --no-volumes to keep the volumes' data. For the cluster's backup repository: "${commandFor(paths, 'restore --all --no-volumes')}". Without a backup, the cluster can only be reset. ${CLUSTER_RESET_COST}`;
 
 /** For `.catch()`: makes store damage a permanent error that names the way out. */
 export const explainDamage =

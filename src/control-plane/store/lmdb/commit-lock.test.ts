@@ -1,10 +1,12 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import {
+  existsSync,
   lchownSync,
   mkdtempSync,
   readdirSync,
   readFileSync,
+  readlinkSync,
   realpathSync,
   rmSync,
   symlinkSync,
@@ -124,6 +126,18 @@ describe.skipIf(process.platform !== 'linux')('opening a store that another proc
     using _ = vi.spyOn(process, 'pid', 'get').mockReturnValue(Number(writer.pid));
     await expect(readProbe(mode)).rejects.toThrow(`has the same ID ${writer.pid}`);
     expect(readdirSync(dir).sort()).toEqual(['data.mdb', 'lock.mdb']);
+  });
+
+  test('a descriptor holds the lock that keeps LMDB from resetting the mutex, as overlayfs needs', async () => {
+    await startUntilPause("const file = await acquire(dir, 'read'); pause(); file.read.transaction.done();");
+    const lock = CommitLock.of(dir);
+    const descriptors = () =>
+      readdirSync('/proc/self/fd')
+        .filter((fd) => existsSync(`/proc/self/fd/${fd}`) && readlinkSync(`/proc/self/fd/${fd}`) === lockFile(dir))
+        .map((fd) => readFileSync(`/proc/self/fdinfo/${fd}`, 'utf8').includes('OFDLCK'));
+    expect([await lock?.betweenCommits(descriptors), descriptors()]).toEqual([[true], [false]]);
+    lock?.close();
+    expect(descriptors()).toEqual([]);
   });
 
   test('Ctrl-Z is caught only while the lock is held', async () => {

@@ -43,6 +43,8 @@ export class CommitLock {
   readonly #libc: Libc;
   readonly #mutexOffset: number;
   readonly #waitMs: number;
+  /** Of the lock file, from `betweenCommits` until `close`. */
+  #fd: number | undefined;
 
   /** Undefined on a platform other than Linux with glibc on x64 or arm64. */
   static of(directory: string, waitMs = WAIT_MS): CommitLock | undefined {
@@ -85,7 +87,7 @@ export class CommitLock {
   /** Runs `open` between two commits. If no other process has the store open, it returns undefined instead. */
   async betweenCommits<T>(open: () => T): Promise<T | undefined> {
     const address = await this.#mapIfShared();
-    if (address === undefined) return undefined;
+    if (address === undefined) return void this.close();
     const mutex = address + this.#mutexOffset;
     // Ctrl-Z would stop the server's writes for as long as this process is suspended.
     const ignore = () => {};
@@ -97,7 +99,14 @@ export class CommitLock {
     } finally {
       process.off('SIGTSTP', ignore);
       this.#libc.munmap(address, MAPPED_BYTES);
+      if (this.#fd !== undefined) this.#libc.fcntl(this.#fd, F_OFD_SETLK, byteLock(F_UNLCK, 0));
     }
+  }
+
+  /** Call it once this process has closed the store. */
+  close(): void {
+    if (this.#fd !== undefined) closeSync(this.#fd);
+    this.#fd = undefined;
   }
 
   /** The mutex in an unused lock file means nothing: after a power failure it can look held. */
@@ -105,21 +114,18 @@ export class CommitLock {
     const { fcntl, mmap } = this.#libc;
     if (!this.#isLocked(0)) return undefined;
     const fd = openSync(lockFile(this.#directory), 'r+');
-    try {
-      // Without this lock, which lasts as long as the mapping, LMDB would reset the held mutex if the others exit.
-      await this.#retry(() => fcntl(fd, F_OFD_SETLK, byteLock(F_RDLCK, 0)));
-      const kind = new Int32Array(1);
-      readSync(fd, kind, { position: this.#mutexOffset + MUTEX_KIND.offset });
-      // The last other process has just closed the store.
-      if (kind[0] === MUTEX_KIND.destroyed) return undefined;
-      if (kind[0] !== MUTEX_KIND.value)
-        throw this.#error('a process with another C library has it open. Run this command where that one runs');
-      const address = mmap(0, MAPPED_BYTES, PROT_READ_WRITE, MAP_SHARED, fd, 0);
-      if (address === -1) throw this.#error('its lock file cannot be mapped');
-      return address;
-    } finally {
-      closeSync(fd);
-    }
+    this.#fd = fd;
+    // Without this lock, LMDB would reset the held mutex if the others exit. On overlayfs, the mapping does not keep it.
+    await this.#retry(() => fcntl(fd, F_OFD_SETLK, byteLock(F_RDLCK, 0)));
+    const kind = new Int32Array(1);
+    readSync(fd, kind, { position: this.#mutexOffset + MUTEX_KIND.offset });
+    // The last other process has just closed the store.
+    if (kind[0] === MUTEX_KIND.destroyed) return undefined;
+    if (kind[0] !== MUTEX_KIND.value)
+      throw this.#error('a process with another C library has it open. Run this command where that one runs');
+    const address = mmap(0, MAPPED_BYTES, PROT_READ_WRITE, MAP_SHARED, fd, 0);
+    if (address === -1) throw this.#error('its lock file cannot be mapped');
+    return address;
   }
 
   #isLocked(offset: number): boolean {

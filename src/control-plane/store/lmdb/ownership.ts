@@ -45,13 +45,14 @@ export async function acquire(directory: string, mode: 'read' | 'write'): Promis
   opened.add(directory);
   const marker = readerMarker(directory, process.pid);
   let ownsMarker = false;
+  const lock = CommitLock.of(directory);
   const release = () => {
+    lock?.close();
     opened.delete(directory);
     if (ownsMarker) rmSync(marker, { force: true });
   };
   try {
     refuseForeignLink(lockFile(directory));
-    const lock = CommitLock.of(directory);
     using _ = await lock?.excludeOpeners();
     lock?.requireUniquePid();
     ownsMarker = true;
