@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { FakeClock } from '../async/clock.ts';
-import { checkHeapPeriodically, reportWrite, startHeapTuner } from './heap-tuner.ts';
+import { addTransferHeadroom, checkHeapPeriodically, reportWrite, startHeapTuner } from './heap-tuner.ts';
 
 /** Returns a function that writes with these sizes in MB, and returns what the tuner did. */
 function setUp(isWarm = true, hasMaglev = true) {
@@ -43,6 +43,15 @@ test('stops the growth of the young generation, and allows it again once that ha
     [],
     ['--semi-space-growth-factor=2'],
   ]);
+});
+
+test('gives a small heap room during a transfer, until the next check', () => {
+  const [write, flags] = [setUp(), [] as string[]];
+  write({}, true);
+  for (const mib of [32, 200])
+    addTransferHeadroom({ heapUsedBytes: () => mib * 2 ** 20, setFlag: (flag) => flags.push(flag) });
+  expect(flags).toEqual(['--heap-growing-percent=200']);
+  expect([write({}, true), write({}, true)]).toEqual([['--heap-growing-percent=40'], []]);
 });
 
 test('collects earlier once objects are replaced', () => {

@@ -9,6 +9,10 @@ const CHECK_INTERVAL_MS = 10_000;
 /** Both semi-spaces. Twice this is no faster. */
 const MAX_YOUNG_BYTES = 24 * MIB;
 const LARGE_HEAP_BYTES = 192 * MIB;
+const GROWING_PERCENT = 40;
+const GROWING_FLAG = `--heap-growing-percent=${GROWING_PERCENT}`;
+/** More than the young generation and the buffers of a transfer. With less, V8 marks the heap without a break. */
+const TRANSFER_HEADROOM_BYTES = 64 * MIB;
 /** Resident memory that V8 does not account for may grow by this much between trims. */
 const MAX_UNACCOUNTED_GROWTH = 24 * MIB;
 
@@ -46,6 +50,16 @@ export interface TunableHeap {
   deprioritizeHelperThreads(): void;
 }
 
+let hasHeadroom = false;
+
+/** Lets a small heap grow further between full collections, until the tuner's next check. */
+export function addTransferHeadroom(heap: Pick<TunableHeap, 'heapUsedBytes' | 'setFlag'>): void {
+  const percent = Math.round((100 * TRANSFER_HEADROOM_BYTES) / heap.heapUsedBytes());
+  if (percent <= GROWING_PERCENT) return;
+  heap.setFlag(`--heap-growing-percent=${percent}`);
+  hasHeadroom = true;
+}
+
 /**
  * Adjusts V8 and the allocator while objects are written. The flags are set here because `skiff server` may be started
  * without Node options, and because V8 discards Node's own code cache once a flag differs, which would slow the start.
@@ -77,8 +91,10 @@ export function startHeapTuner(heap: TunableHeap): Timer {
       // Marking now takes a second or more. On two cores, its four threads would leave requests a third of one.
       heap.deprioritizeHelperThreads();
     }
+    if (hasHeadroom) set.delete(GROWING_FLAG);
+    hasHeadroom = false;
     // V8 would let garbage pile up to three times the live heap. A small heap that only grows has little of it.
-    if (replaces || hasLargeHeap) setOnce('--heap-growing-percent=40');
+    if (replaces || hasLargeHeap) setOnce(GROWING_FLAG);
     const now = unaccounted();
     lowest = Math.min(lowest, now);
     if (now - lowest < Math.max(MAX_UNACCOUNTED_GROWTH, heap.allocatedBytes() / 10)) return;

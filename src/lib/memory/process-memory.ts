@@ -2,7 +2,7 @@ import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'n
 import { runInNewContext } from 'node:vm';
 import { messageOf } from '../errors/message-of.ts';
 import type { Logger } from '../log.ts';
-import type { TunableHeap } from './heap-tuner.ts';
+import { addTransferHeadroom, type TunableHeap } from './heap-tuner.ts';
 import { deprioritizeHelperThreads } from './helper-threads.ts';
 import { libcFunction } from './libc.ts';
 import type { ProcessMemory } from './memory-reclaimer.ts';
@@ -23,6 +23,7 @@ function exposedGc(): NodeJS.GCFunction | undefined {
 export const collectGarbage = (): void => exposedGc()?.();
 
 const RELAYED_BYTES_PER_COLLECTION = 4 * 2 ** 20;
+const heapUsedBytes = () => getHeapStatistics().used_heap_size;
 let relayedBytes = 0;
 
 /** Frees the buffers of a large transfer while they are young. V8 would mark the whole heap after every 64 MB of them. */
@@ -30,7 +31,9 @@ export function reportRelayed(bytes: number): void {
   relayedBytes += bytes;
   if (relayedBytes < RELAYED_BYTES_PER_COLLECTION) return;
   relayedBytes = 0;
-  if (!disabledTunings().has('forced-gc')) exposedGc()?.({ type: 'minor' });
+  const disabled = disabledTunings();
+  if (!disabled.has('forced-gc')) exposedGc()?.({ type: 'minor' });
+  if (!disabled.has('v8-flags')) addTransferHeadroom({ heapUsedBytes, setFlag: setFlagsFromString });
 }
 
 function loadMallocTrim(log: Pick<Logger, 'info'>): (padding: number) => void {
@@ -62,7 +65,7 @@ export function processMemory(
 ): ProcessMemory & TunableHeap {
   let mallocTrim: ((padding: number) => void) | undefined;
   return {
-    heapUsedBytes: () => getHeapStatistics().used_heap_size,
+    heapUsedBytes,
     youngBytes: () => getHeapSpaceStatistics().find((space) => space.space_name === 'new_space')?.space_size ?? 0,
     hasMaglev: Boolean(Reflect.get(process.config.variables, 'v8_enable_maglev')),
     setFlag(flag) {

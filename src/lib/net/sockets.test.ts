@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
+import { Duplex } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { closeClient, joinSockets, whenClosed } from './sockets.ts';
@@ -31,3 +32,12 @@ test.each(['client', 'backend'])(
     await Promise.all([front, back, writer].map(whenClosed));
   },
 );
+
+test('joins the chunks of one turn, and stops reading at 256 KiB while the other side takes nothing', async () => {
+  const writes: number[] = [];
+  const client = new Duplex({ read() {}, writev: (chunks) => writes.push(chunks.length) });
+  const backend: Duplex = new Duplex({ read: () => backend.push(Buffer.alloc(16_384)) });
+  joinSockets(client, backend);
+  await expect.poll(() => writes).toEqual([16]);
+  expect([client.writableLength, backend.isPaused()]).toEqual([262_144, true]);
+});

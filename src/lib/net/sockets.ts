@@ -40,10 +40,28 @@ function lingeringClose(socket: Duplex, { ms, discardBytes }: Linger): void {
   socket.resume().end(() => destroyAfter(ms));
 }
 
+const BATCH_BYTES = 256 * 1024;
+
+/** Like `pipe`, but with one write for each turn of the event loop. TLS delivers only 16 KiB at a time. */
+function relay(from: Duplex, to: Duplex): void {
+  from.on('data', (chunk: Buffer) => {
+    if (!to.writable) return;
+    if (!to.writableCorked) {
+      to.cork();
+      setImmediate(() => to.uncork());
+    }
+    if (!to.write(chunk) && to.writableLength >= BATCH_BYTES) from.pause();
+  });
+  to.on('drain', () => from.resume());
+  if (from.readableEnded) to.end();
+  else from.once('end', () => to.end()).resume();
+}
+
 /** Copies both ways with backpressure. When one side closes, the other still gets everything that was read. */
 export function joinSockets(client: Duplex, backend: Duplex): void {
   for (const socket of [client, backend]) socket.on('error', () => socket.destroy());
-  client.pipe(backend).pipe(client);
+  relay(client, backend);
+  relay(backend, client);
   void whenClosed(client).then(() => closeBackend(backend));
   void whenClosed(backend).then(() => closeClient(client));
 }

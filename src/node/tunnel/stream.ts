@@ -83,6 +83,10 @@ export class TunnelStream extends Duplex {
     this.#flush();
   }
 
+  override _writev(chunks: readonly { chunk: Buffer }[], done: () => void): void {
+    this._write(Buffer.concat(chunks.map(({ chunk }) => chunk)), '', done);
+  }
+
   override _final(done: () => void): void {
     if (!this.#peerGone) this.#send(FRAME.end);
     done();

@@ -1,7 +1,10 @@
 // One operation on a node's volume, over a WebSocket. Binary messages are data; text messages are `Control` as JSON.
+
 import { on } from 'node:events';
+import { Readable } from 'node:stream';
 import type { WebSocket } from 'ws';
 import { isJsonObject, type JsonObject } from '../../../kube/schema/json/json.ts';
+import { realClock } from '../../../lib/async/clock.ts';
 import { Fields } from '../../../lib/json-fields.ts';
 import { jsonParse } from '../../../lib/json-parse.ts';
 import { reportRelayed } from '../../../lib/memory/process-memory.ts';
@@ -20,6 +23,16 @@ export interface Control {
   readonly error?: string;
 }
 
+const BURST_MS = 4;
+
+/** Joins the chunks that follow each other closely. On its way through a tunnel, a tiny message costs as much as a large one. */
+async function* inBursts(chunks: AsyncIterable<Buffer>): AsyncIterable<Buffer> {
+  for await (const burst of Readable.from(chunks, { objectMode: false, highWaterMark: CHUNK_BYTES })) {
+    yield burst;
+    if (burst.length < CHUNK_BYTES) await realClock.sleep(BURST_MS);
+  }
+}
+
 export class Channel {
   readonly #socket: WebSocket;
   readonly #messages: AsyncIterator<unknown[]>;
@@ -35,9 +48,9 @@ export class Channel {
     return new Promise((resolve, reject) => this.#socket.send(data, (error) => (error ? reject(error) : resolve())));
   }
 
-  /** `isInteractive`: the peer may wait for what there is so far, so nothing is held back to fill a message. */
+  /** `isInteractive`: the peer may wait for what there is so far, so it is not held back until a message is full. */
   async sendData(chunks: AsyncIterable<Buffer>, { isInteractive = false } = {}): Promise<void> {
-    for await (const chunk of isInteractive ? chunks : inChunksOf(CHUNK_BYTES, chunks))
+    for await (const chunk of isInteractive ? inBursts(chunks) : inChunksOf(CHUNK_BYTES, chunks))
       for (let at = 0; at < chunk.length; at += CHUNK_BYTES) await this.send(chunk.subarray(at, at + CHUNK_BYTES));
   }
 
