@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { valueAt, withValue } from '../../../../test/differential/json-paths.ts';
 import { readReference } from '../../../../test/support/reference-data.ts';
 import { builtInResources } from '../http/fake-core.testing.ts';
 import { OpenApiDocuments } from './documents.ts';
@@ -19,16 +20,16 @@ function meaning(value: unknown): unknown {
   return Object.fromEntries(kept.map(([key, v]) => [key, meaning(v)]));
 }
 
-/** Kubernetes marks its caBundle, a byte string, as an atomic list. */
-const known = /APIServiceSpec/;
+const API_SERVICE_SPEC = 'io.k8s.kube-aggregator.pkg.apis.apiregistration.v1.APIServiceSpec';
 
 test('definitions and paths match v1.36', async () => {
   const expected: OpenApi = readReference('facts/openapi-v2.json');
   const made: OpenApi = JSON.parse((await new OpenApiDocuments(builtInResources()).v2()).bytes.toString());
-  const names = Object.keys(expected.definitions).filter((name) => made.definitions[name] && !known.test(name));
-  expect(Object.keys(expected.definitions).filter((name) => !made.definitions[name])).toEqual([]);
-  for (const name of names) {
-    expect(meaning(made.definitions[name]), name).toEqual(meaning(expected.definitions[name]));
+  // Kubernetes marks this byte string as an atomic list.
+  const mark = [API_SERVICE_SPEC, 'properties', 'caBundle', 'x-kubernetes-list-type'];
+  const definitions = withValue(expected.definitions, mark, undefined);
+  for (const name of Object.keys(expected.definitions)) {
+    expect(meaning(made.definitions[name]), name).toEqual(meaning(valueAt(definitions, [name])));
   }
   for (const [path, item] of Object.entries(expected.paths)) {
     for (const method of ['get', 'post', 'put', 'patch', 'delete', 'options', 'head']) {

@@ -24,8 +24,8 @@ const beyond = new Set([
   'Pod',
 ]);
 
-/** The registry reports metadata errors. */
-const ofKind = ({ field }: { field: string }): boolean => !/^metadata\.(?!taints)/.test(field);
+/** The registry reports invalid names. */
+const ofKind = ({ field }: { field: string }): boolean => field !== 'metadata.name';
 
 describe('invalid objects get the recorded errors', () => {
   for (const { id, steps } of casesOf('golden')) {
@@ -36,7 +36,7 @@ describe('invalid objects get the recorded errors', () => {
     test(id, async () => {
       const { found } = await createAsync(resource, step.body);
       const lines = found.map(({ field, body }) => `${field}: ${body}`);
-      expect(lines.filter((line) => !line.startsWith('metadata.name')).sort()).toEqual(
+      expect(lines.sort()).toEqual(
         causes
           .filter(ofKind)
           .map(({ field, message }) => `${field}: ${message}`)
@@ -48,16 +48,17 @@ describe('invalid objects get the recorded errors', () => {
 
 /** The placeholder for the namespace in recordings. */
 const NAMESPACE = ['$', '{ns}'].join('');
-const marks = new Set(['uid', 'resourceVersion', 'creationTimestamp']);
+const OF_REGISTRY = /^\.metadata\.(uid|resourceVersion|creationTimestamp)$/;
+const OF_ADMISSION = /^\.metadata\.finalizers=kubernetes\.io\/(pvc|vac)-protection$/;
 
 /** Removes IDs, times and fields set by other parts of the server. */
-function comparable(value: unknown, key = ''): unknown {
-  if (marks.has(key) || key === 'finalizers') return undefined;
+function comparable(value: unknown, path = ''): unknown {
+  if (OF_REGISTRY.test(path) || (Array.isArray(value) && OF_ADMISSION.test(`${path}=${value}`))) return undefined;
   if (typeof value === 'string')
     return value.replace(/[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}/g, '<uid>').replaceAll(NAMESPACE, '<ns>');
-  if (Array.isArray(value)) return value.map((item) => comparable(item));
+  if (Array.isArray(value)) return value.map((item) => comparable(item, `${path}[]`));
   if (typeof value !== 'object' || value === null) return value;
-  const entries = Object.entries(value).map(([k, v]): [string, unknown] => [k, comparable(v, k)]);
+  const entries = Object.entries(value).map(([k, v]): [string, unknown] => [k, comparable(v, `${path}.${k}`)]);
   return Object.fromEntries(entries.filter(([, v]) => v !== undefined).sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 

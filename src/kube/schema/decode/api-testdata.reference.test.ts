@@ -36,12 +36,10 @@ describe('objects of every kind, from Kubernetes', () => {
     if (!gvk) return;
 
     const fromJson = decodeKind(schema, gvk, json, { defaults: false });
-    // Objects from a later version's round trip may have unknown fields, which must be dropped.
-    const later = name.includes('after_roundtrip');
-    if (!later) {
-      expect(fromJson.unknown).toEqual([]);
-      expect(JSON.stringify(fromJson.object)).toBe(JSON.stringify(json));
-    }
+    // This one went through a later version, which gave it a status.
+    const later = name === 'storage.k8s.io.v1.CSINode.after_roundtrip';
+    expect(fromJson.unknown).toEqual(later ? ['status'] : []);
+    expect(JSON.stringify(fromJson.object)).toBe(JSON.stringify(later ? { ...json, status: undefined } : json));
 
     const yaml: unknown = parse(read(`${name}.yaml`).toString());
     expect(decodeKind(schema, gvk, yaml, { defaults: false }).object).toEqual(fromJson.object);
