@@ -4,7 +4,7 @@ import { jobs } from '../../src/kube/api/batch/v1.gen.ts';
 import { namespaces, nodes, type PodSpec, pods, services } from '../../src/kube/api/core/v1.gen.ts';
 import type { Draft } from '../../src/kube/api/machinery/resource.ts';
 import { ingresses } from '../../src/kube/api/networking/v1.gen.ts';
-import { deviceclasses } from '../../src/kube/api/resource/v1.gen.ts';
+import { deviceclasses, resourceclaims } from '../../src/kube/api/resource/v1.gen.ts';
 import { csidrivers } from '../../src/kube/api/storage/v1.gen.ts';
 import { messageOf } from '../../src/lib/errors/message-of.ts';
 import { type Client, startCluster, type TestCluster } from '../../src/testing/cluster/index.ts';
@@ -99,6 +99,43 @@ test('the resources of a suspended Job and of an init container are immutable', 
   expect(await inBoth(resize)).toMatchObject([
     expect.stringContaining('non-sidecar init containers are immutable'),
     { kind: 'Pod' },
+  ]);
+});
+
+test("a change to a suspended Job's template is reported at the template, also beside other errors", async () => {
+  const template = { spec: { restartPolicy: 'Never', containers: [container] } } as const;
+  await inBoth((client) =>
+    client.resource(jobs).create('default', { metadata: { name: 'c' }, spec: { suspend: true, template } }),
+  );
+  const change = (spec: object) =>
+    inBoth((client) => client.resource(jobs).patch('default', 'c', { type: 'merge', body: { spec } }));
+  expect(await change({ template: { spec: { hostname: 'a' } } })).toEqual([
+    expect.stringContaining('is invalid: spec.template: Invalid value'),
+    expect.stringContaining('is invalid: spec.template.spec: Invalid value'),
+  ]);
+  expect(await change({ parallelism: -1, template: { metadata: { name: 'a' } } })).toEqual([
+    expect.stringMatching(/spec\.parallelism: .*spec\.template: /),
+    expect.stringContaining('is invalid: spec.parallelism: '),
+  ]);
+});
+
+test('a resize of a pod with pod-level resources gets one error, for the whole pod', async () => {
+  const resize = async (client: Client) => {
+    await createPod(client, 'whole', { resources: { requests: { cpu: '1' } }, schedulingGates: [{ name: 'a' }] });
+    const body = { spec: { containers: [{ name: 'a', resources: { requests: { cpu: '2' } } }] } };
+    return client.resource(pods).patch('default', 'whole', { type: 'strategic', body }, { subresource: 'resize' });
+  };
+  expect(await inBoth(resize)).toEqual([
+    'Pod "whole" is invalid: []: Forbidden: pods with pod-level resources cannot be resized',
+    expect.stringContaining('spec.resources.requests'),
+  ]);
+});
+
+test('the error for an empty constraint of a claim does not offer distinctAttribute', async () => {
+  const claim = { metadata: { name: 'a' }, spec: { devices: { constraints: [{}] } } };
+  expect(await inBoth((client) => client.resource(resourceclaims).create('default', claim))).toEqual([
+    expect.stringMatching(/constraints\[0\]\.matchAttribute: Required value$/),
+    expect.stringContaining('"distinctAttribute" is required'),
   ]);
 });
 

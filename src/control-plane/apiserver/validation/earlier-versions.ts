@@ -5,6 +5,7 @@ import type { VersionAndGates } from '../../../kube/api/feature-gates.ts';
 import { hasPodResources } from '../../../kube/api/helpers/pod-qos.ts';
 import { dns1035LabelProblems, dns1123LabelProblems } from '../../../kube/api/machinery/names.ts';
 import type { Ingress } from '../../../kube/api/networking/v1.gen.ts';
+import { IMMUTABLE } from '../../../kube/api/validation/constraints.ts';
 import { type FieldError, fieldErrors, Path } from '../../../kube/schema/errors/field-error.ts';
 import { deepEqual } from '../../../kube/schema/json/equal.ts';
 import { masked } from '../metadata/names.ts';
@@ -62,15 +63,13 @@ export function unsupportedRestartActions({ spec }: Pod, { gates }: VersionAndGa
   );
 }
 
-export function unsupportedResize(pod: Pod, old: Pod, { minor, gates }: VersionAndGates): Errors {
-  const forbidden = (detail: string) => [fieldErrors.forbidden(Path.of('spec'), detail)];
+export function withUnsupportedResize(found: Errors, pod: Pod, old: Pod, { minor, gates }: VersionAndGates): Errors {
   if (!gates.has('InPlacePodLevelResourcesVerticalScaling') && (hasPodResources(pod.spec) || hasPodResources(old.spec)))
-    return forbidden('pods with pod-level resources cannot be resized');
-  if (minor >= 36) return none;
+    return [fieldErrors.forbidden(Path.root.key(''), 'pods with pod-level resources cannot be resized')];
   const oneShot = ({ spec }: Pod) => spec.initContainers?.filter(({ restartPolicy }) => restartPolicy !== 'Always');
-  return deepEqual(oneShot(pod), oneShot(old))
-    ? none
-    : forbidden('resources for non-sidecar init containers are immutable');
+  return minor >= 36 || deepEqual(oneShot(pod), oneShot(old))
+    ? found
+    : [...found, fieldErrors.forbidden(Path.of('spec'), 'resources for non-sidecar init containers are immutable')];
 }
 
 /** Where resources are mutable, Kubernetes does not compare the template's metadata either. */
@@ -88,15 +87,31 @@ const schedulingOf = ({ metadata, spec }: PodTemplateSpec) => [
   spec.affinity?.nodeAffinity,
 ];
 
-/** For an update that the other rules accept, which is that of a suspended Job if it changes the template. */
-export function immutableJobTemplate(job: Job, old: Job, { gates }: VersionAndGates): Errors {
+/** The other rules let more of a suspended Job's template change, and report the rest at its `spec`. */
+export function withImmutableJobTemplate(found: Errors, job: Job, old: Job, { gates }: VersionAndGates): Errors {
   const changes = (part: (template: PodTemplateSpec) => unknown) =>
     !deepEqual(part(job.spec.template), part(old.spec.template));
+  const isImmutable = (path: string) => (error: FieldError) => error.field === path && error.body.endsWith(IMMUTABLE);
+  const isOfSpec = isImmutable('spec.template.spec');
   const isRefused =
-    (!gates.has('MutablePodResourcesForSuspendedJobs') && changes(resourcesOf)) ||
+    (!gates.has('MutablePodResourcesForSuspendedJobs') && (changes(resourcesOf) || found.some(isOfSpec))) ||
     (!gates.has('MutableSchedulingDirectivesForSuspendedJobs') && old.status.startTime && changes(schedulingOf));
-  return isRefused ? [fieldErrors.invalid(Path.of('spec', 'template'), job.spec.template, 'field is immutable')] : none;
+  if (!isRefused || found.some(isImmutable('spec.template'))) return found;
+  return [
+    ...found.filter((error) => !isOfSpec(error)),
+    fieldErrors.invalid(Path.of('spec', 'template'), job.spec.template, IMMUTABLE),
+  ];
 }
+
+/** Without its gate, `distinctAttribute` is dropped, so an error must not offer it. */
+export const withoutDistinctAttribute = (found: Errors, { gates }: VersionAndGates): Errors =>
+  gates.has('DRAConsumableCapacity')
+    ? found
+    : found.map((error) =>
+        error.type === 'FieldValueRequired' && /\.constraints\[\d+\]$/.test(error.field)
+          ? fieldErrors.required(Path.of(error.field, 'matchAttribute'))
+          : error,
+      );
 
 /** 1.34 accepts a nominated node for a pod that is already bound. */
 export const withLateNominations = (found: Errors, { minor }: VersionAndGates): Errors =>

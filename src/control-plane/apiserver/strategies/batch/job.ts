@@ -7,7 +7,7 @@ import { Path } from '../../../../kube/schema/errors/field-error.ts';
 import { inKeyOrder } from '../../../../kube/schema/json/json.ts';
 import { humanDuration } from '../../../../kube/schema/scalars/duration.ts';
 import { timeToMs } from '../../../../kube/schema/scalars/time.ts';
-import { immutableJobTemplate } from '../../validation/earlier-versions.ts';
+import { withImmutableJobTemplate } from '../../validation/earlier-versions.ts';
 import { withoutTolerated } from '../../validation/pods/tolerated.ts';
 import { validateJob, validateJobUpdate } from '../../validation/workloads/batch.ts';
 import { validateJobStatusUpdate } from '../../validation/workloads/job-status.ts';
@@ -132,7 +132,7 @@ export const job = defineTemplated<Job>(specTemplate, {
   },
   validateUpdate: (job, old, context) => {
     const found = withoutTolerated(validateJobUpdate(job, old), old.spec.template.spec, context);
-    return found.length > 0 ? found : immutableJobTemplate(job, old, context);
+    return withImmutableJobTemplate(found, job, old, context);
   },
   subresources: { status: { prepareForUpdate: updateJobStatus, validateUpdate: validateJobStatusUpdate } },
   // The legacy default of batch/v1.

@@ -8,10 +8,10 @@ import { deepEqual } from '../../../../kube/schema/json/equal.ts';
 import { formatTime } from '../../../../kube/schema/scalars/time.ts';
 import type { SubresourceStrategy } from '../../interfaces/strategy.ts';
 import {
-  unsupportedResize,
   unsupportedRestartActions,
   withErrors,
   withLateNominations,
+  withUnsupportedResize,
 } from '../../validation/earlier-versions.ts';
 import { validatePod } from '../../validation/pods/pod.ts';
 import { validatePodResize } from '../../validation/pods/pod-resize.ts';
@@ -134,9 +134,11 @@ const resize: SubresourceStrategy<Pod> = {
     countGeneration(pod, old);
   },
   validateUpdate: (pod, old, context) =>
-    withErrors(
+    withUnsupportedResize(
       withoutTolerated(validatePodResize(pod, old, context.minor), old.spec, context),
-      unsupportedResize(pod, old, context),
+      pod,
+      old,
+      context,
     ),
 };
 

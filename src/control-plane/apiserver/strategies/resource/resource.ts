@@ -24,6 +24,7 @@ import {
   validateResourceClaimUpdate,
 } from '../../validation/devices/resource-claims.ts';
 import { validateResourceSlice } from '../../validation/devices/resource-slices.ts';
+import { withoutDistinctAttribute } from '../../validation/earlier-versions.ts';
 import { age, nameAndAge } from '../shared/cells.ts';
 import { define } from '../shared/define.ts';
 import { countsChanges, keepStatus, updateOnlyStatus } from '../shared/spec-and-status.ts';
@@ -65,9 +66,9 @@ export const resourceClaim = define<ResourceClaim>({
     claim.status = {};
   },
   prepareForUpdate: keepStatus<ResourceClaim>,
-  validateCreate: async (claim, { namespaceLabels, minor }) => [
+  validateCreate: async (claim, { namespaceLabels, minor, gates }) => [
     ...checkAdminRequests(claim.spec.devices?.requests, () => namespaceLabels(claim.metadata.namespace ?? '')),
-    ...(await validateResourceClaim(claim)),
+    ...withoutDistinctAttribute(await validateResourceClaim(claim), { minor, gates }),
     ...(minor >= 38 ? strictClaim(claim) : []),
   ],
   validateUpdate: validateResourceClaimUpdate,
@@ -91,17 +92,19 @@ export const resourceClaim = define<ResourceClaim>({
 
 export const resourceClaimTemplate = define<ResourceClaimTemplate>({
   setDefaults: ({ spec }) => setClaimDefaults(spec.spec),
-  validateCreate: async (template, { namespaceLabels, minor }) => [
+  validateCreate: async (template, { namespaceLabels, minor, gates }) => [
     ...checkAdminRequests(template.spec.spec.devices?.requests, () =>
       namespaceLabels(template.metadata.namespace ?? ''),
     ),
-    ...(await validateResourceClaimTemplate(template)),
+    ...withoutDistinctAttribute(await validateResourceClaimTemplate(template), { minor, gates }),
     ...(minor >= 38 ? strictClaimTemplate(template) : []),
   ],
-  validateUpdate: async (template, old) => {
+  validateUpdate: async (template, old, context) => {
     const changes = validateResourceClaimTemplateUpdate(template, old);
     // An unchanged spec is not checked again, so one stored before a limit existed can lose its finalizers.
-    return changes.length > 0 ? [...(await validateResourceClaimTemplate(template)), ...changes] : changes;
+    return changes.length > 0
+      ? [...withoutDistinctAttribute(await validateResourceClaimTemplate(template), context), ...changes]
+      : changes;
   },
   tableCells: nameAndAge,
 });
