@@ -29,6 +29,13 @@ const conditions = (s: PodStatus) =>
   );
 const exited = (c: typeof a, exitCode: number) => instance(c, 'exited', { exitCode });
 
+it('a running ephemeral container is neither started nor ready', () => {
+  const debugged = pod({ containers: [a], ephemeralContainers: [b] });
+  const [debug] = status(debugged, [instance(a, 'running'), instance(b, 'running')]).ephemeralContainerStatuses ?? [];
+  expect(debug).toMatchObject({ state: { running: {} }, ready: false });
+  expect(debug).not.toHaveProperty('started');
+});
+
 describe('the phase', () => {
   const spec = (restartPolicy: 'Always' | 'Never' | 'OnFailure') =>
     pod({ restartPolicy, initContainers: [one], containers: [a, b] });

@@ -67,7 +67,10 @@ export function podStatus(input: StatusInput): PodStatus {
     (specs ?? []).map((spec) => limitMessages(pod, containerStatus(indexed, spec, statusNamed(before, spec.name))));
   const init = lists(pod.spec.initContainers, old.initContainerStatuses);
   const containers = lists(pod.spec.containers, old.containerStatuses);
-  const ephemeral = lists(pod.spec.ephemeralContainers, old.ephemeralContainerStatuses);
+  // As in Kubernetes, an ephemeral container is never started or ready.
+  const ephemeral = lists(pod.spec.ephemeralContainers, old.ephemeralContainerStatuses).map(
+    ({ started: _, ...status }) => ({ ...status, ready: false }),
+  );
   // Report Failed only after the containers have stopped, or other pods would be given resources still in use.
   const ended = input.terminal && old.phase !== 'Succeeded' ? input.failed : undefined;
   const phase = ended

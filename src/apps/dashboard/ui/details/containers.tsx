@@ -14,11 +14,11 @@ function podSpecOf(object: KubeObject): PodSpec | undefined {
   return isWorkload(object) ? object.spec.template?.spec : undefined;
 }
 
-/** An ordinary init container is never ready while it runs. */
-function State({ status, init }: { readonly status: ContainerStatus | undefined; readonly init: boolean }) {
+/** Ordinary init containers and ephemeral containers are never ready while they run. */
+function State({ status, runsOnce }: { readonly status: ContainerStatus | undefined; readonly runsOnce: boolean }) {
   const { running, waiting, terminated } = status?.state ?? {};
   const text = running
-    ? podStatusText({ status: 'Running', ready: init || !!status?.ready })
+    ? podStatusText({ status: 'Running', ready: runsOnce || !!status?.ready })
     : (waiting?.reason ?? terminated?.reason ?? 'Not started');
   const last = terminated ?? status?.lastState?.terminated;
   return (
@@ -54,7 +54,11 @@ export function Containers({ object }: { readonly object: KubeObject }) {
       </Copyable>,
       ...(statuses
         ? [
-            <State key="state" status={status} init={init && container.restartPolicy !== 'Always'} />,
+            <State
+              key="state"
+              status={status}
+              runsOnce={init ? container.restartPolicy !== 'Always' : !containers.includes(container)}
+            />,
             status?.restartCount ?? 0,
           ]
         : []),
