@@ -1,11 +1,12 @@
 /** Sends the same requests to both servers, and shrinks those whose responses differ. */
 
 import { deepEqual } from '../../src/kube/schema/json/equal.ts';
-import { baselineMinor } from '../../src/lib/kubernetes-version.ts';
+import { baselineMinor, type Minor } from '../../src/lib/kubernetes-version.ts';
 import { factsOf } from './facts.ts';
 import { childKeys, type JsonPath, valueAt, withValue } from './json-paths.ts';
+import { judge, type Verdict } from './judge.ts';
 import { type Kind, removeObject } from './kinds.ts';
-import { judge, knownIn, REORDERED, type Verdict } from './known.ts';
+import { REORDERED } from './known/rule.ts';
 import { type Connection, isStoredWrite, type Request, type Response, Session } from './session.ts';
 
 export interface Exchange extends Verdict {
@@ -17,7 +18,7 @@ export interface Exchange extends Verdict {
 export class Pair {
   readonly #connections: readonly [peer: Connection, skiff: Connection];
   readonly #kind: Kind;
-  readonly #known: ReturnType<typeof knownIn>;
+  readonly #minor: Minor;
   #sessions: readonly [peer: Session, skiff: Session];
   #hasObject = false;
   /** Skiff's last response that showed the stored object. */
@@ -26,7 +27,7 @@ export class Pair {
   #isReordered = false;
 
   constructor(peer: Connection, skiff: Connection, kind: Kind, minor = baselineMinor) {
-    this.#known = knownIn(minor);
+    this.#minor = minor;
     this.#connections = [peer, skiff];
     this.#kind = kind;
     this.#sessions = [new Session(peer), new Session(skiff)];
@@ -42,8 +43,9 @@ export class Pair {
       this.#isReordered = !deepEqual(managersOf(peer), managersOf(skiff));
     }
     if (deepEqual(peer, skiff)) return { peer, skiff, reasons: [], difference: undefined };
-    const before = stored && new Map(factsOf(request, stored)).set(REORDERED, String(isReordered));
-    return { peer, skiff, ...judge(request, factsOf(request, peer), factsOf(request, skiff), this.#known, before) };
+    const before = new Map(stored && [...factsOf(request, stored), [REORDERED, String(isReordered)] as const]);
+    const context = { request, peer: factsOf(request, peer), skiff: factsOf(request, skiff), before };
+    return { peer, skiff, ...judge(context, this.#minor) };
   }
 
   async reset(): Promise<void> {

@@ -7,9 +7,38 @@ import type { JsonObject } from '../../src/kube/schema/json/json.ts';
 import { jsonParse } from '../../src/lib/json-parse.ts';
 import type { Connection } from './session.ts';
 
-/** The CRDs of this test, which kube-apiserver publishes late; Skiff's own binding; and list types on what is no list. */
-const ignored =
-  /example|skiff:apiserver-kubelet-client|skiff:node-liveness|(caBundle|request|certificate|details): x-kubernetes-list-type is undefined in Skiff/;
+/** The CRDs of this test, which kube-apiserver publishes late. */
+const ownDefinitions = /^(com\.example\.differential\.|(\w+:)?\/apis\/differential\.example\.com\b)/;
+
+const apiGroup = 'rbac.authorization.k8s.io';
+const ownLine = (name: string, ...content: unknown[]) =>
+  `${name}: ${JSON.stringify([{ 'kubernetes.io/bootstrapping': 'rbac-defaults' }, ...content])} in Skiff, undefined in Kubernetes`;
+const ownBinding = (name: string, user: string, role: string) =>
+  ownLine(`clusterrolebindings /${name}`, null, [{ kind: 'User', apiGroup, name: user }], {
+    apiGroup,
+    kind: 'ClusterRole',
+    name: role,
+  });
+
+/** Kubernetes has list types on fields that are no lists, and Skiff has RBAC objects of its own. */
+export const knownLines: readonly string[] = [
+  ...[
+    'kube-aggregator.pkg.apis.apiregistration.v1.APIServiceSpec caBundle',
+    'api.certificates.v1.CertificateSigningRequestSpec request',
+    'api.certificates.v1.CertificateSigningRequestStatus certificate',
+    'apimachinery.pkg.apis.meta.v1.Status details',
+  ].map((field) => `io.k8s.${field}: x-kubernetes-list-type is undefined in Skiff, "atomic" in Kubernetes`),
+  ownLine(
+    'clusterroles /skiff:node-liveness',
+    [{ verbs: ['get'], nonResourceURLs: ['/skiff/node-liveness'] }],
+    null,
+    null,
+  ),
+  ownBinding('skiff:node-liveness', 'system:kube-scheduler', 'skiff:node-liveness'),
+  ownBinding('skiff:apiserver-kubelet-client', 'kube-apiserver-kubelet-client', 'system:kubelet-api-admin'),
+];
+
+export const isKnownLine = (line: string): boolean => ownDefinitions.test(line) || knownLines.includes(line);
 
 /** What a kube-apiserver that is built from OpenShift's tree adds to the default roles. */
 const openShiftRoles = /^system:(openshift:|controller:service-ca-cert-publisher$)/;
@@ -60,5 +89,5 @@ export async function surfaceDifferences(peer: Connection, skiff: Connection) {
     if (!isDeepStrictEqual(a, b))
       lines.push(`${name}: ${JSON.stringify(a)} in Skiff, ${JSON.stringify(b)} in Kubernetes`);
   }
-  return { compared: names.size, lines: lines.filter((line) => !ignored.test(line.replace(/: \S*[[{].*/, ''))) };
+  return { compared: names.size, lines: lines.filter((line) => !isKnownLine(line)) };
 }

@@ -1,0 +1,87 @@
+/** Takes the known differences out of two responses, and compares the rest. */
+
+import { existsIn, type Minor } from '../../src/lib/kubernetes-version.ts';
+import { compare, type Difference, type Facts } from './facts.ts';
+import { inAllVersions } from './known/all-versions.ts';
+import { inEarlierVersions } from './known/earlier-versions.ts';
+import type { Context, Expected, Known } from './known/rule.ts';
+
+export const known: readonly Known[] = [...inAllVersions, ...inEarlierVersions];
+
+export interface Verdict {
+  /** The reasons for the known differences in the responses. */
+  readonly reasons: readonly string[];
+  readonly difference: Difference | undefined;
+}
+
+const SIDES = ['peer', 'skiff'] as const;
+const NEXT_MESSAGE = / \| (?=\w+ value|Forbidden|Too \w+|Not found|Internal error)/;
+
+/** Two errors with the same `id` differ at most in their wording. */
+function errorsOf(facts: Facts) {
+  return [...facts].flatMap(([key, messages]) => {
+    if (!key.startsWith('message')) return [];
+    const field = key.slice('message'.length);
+    const place = `${facts.get('code')}${field}`;
+    return messages
+      .split(NEXT_MESSAGE)
+      .map((message) => ({ field, id: `${place} ${field && message.split(':')[0]}`, text: `${place}: ${message}` }));
+  });
+}
+
+/** Returns the facts that follow from known errors, and adds the rules for these to `used`. */
+function explainErrors(
+  context: Context,
+  rules: readonly Known[],
+  differing: readonly string[],
+  used: Set<Known>,
+): readonly string[] {
+  const only = (own: Facts, other: Facts) =>
+    errorsOf(own).filter(({ id }) => !errorsOf(other).some((one) => one.id === id));
+  const lone = { peer: only(context.peer, context.skiff), skiff: only(context.skiff, context.peer) };
+  const all = [...lone.peer, ...lone.skiff];
+  const left = new Set(all);
+  for (const rule of rules) {
+    const isMet = SIDES.every(
+      (side) => !rule[side] || errorsOf(context[side]).some(({ text }) => rule[side]?.test(text)),
+    );
+    if (!isMet) continue;
+    const named = SIDES.map((side) => lone[side].filter(({ text }) => rule[side]?.test(text)));
+    if (rule.refusesEarly) named.push(lone.peer);
+    for (const error of named.flat()) if (left.delete(error)) used.add(rule);
+  }
+  const code = context.skiff.get('code');
+  if (code === context.peer.get('code')) {
+    const settled = all.filter(({ field }) => !left.values().some((error) => error.field === field));
+    return settled.flatMap(({ field }) => [`error${field}`, `message${field}`]);
+  }
+  const { request, before } = context;
+  const success = request.method === 'POST' || (request.method.startsWith('P') && before.size === 0) ? '201' : '200';
+  // A refusal has no object to compare, and lacks the warnings of the later stages.
+  return all.length > 0 && left.size === 0 && (lone.skiff.length > 0 || code === success) ? differing : [];
+}
+
+export function judge(context: Context, minor: Minor): Verdict {
+  const { request, peer, skiff } = context;
+  const sent = `${request.method} ${request.path} ${request.contentType ?? ''} ${JSON.stringify(request.body)}`;
+  const rules = known.filter(
+    (rule) => existsIn(minor, rule) && rule.request.test(sent) && (rule.when?.(context) ?? true),
+  );
+  const differing = [...new Set([...peer.keys(), ...skiff.keys()])].filter((key) => peer.get(key) !== skiff.get(key));
+  const used = new Set<Known>();
+  const explained = new Set(explainErrors(context, rules, differing, used));
+  for (const key of peer.get('code') === skiff.get('code') ? differing : []) {
+    const holds = (facts: Facts, expected: Expected) => {
+      const value = typeof expected === 'function' ? expected(context, key) : expected;
+      return value instanceof RegExp ? value.test(facts.get(key) ?? '') : value === facts.get(key);
+    };
+    const rule = rules.find(({ facts }) =>
+      facts?.some(([name, theirs, ours]) => name.test(key) && holds(peer, theirs) && holds(skiff, ours)),
+    );
+    if (!rule) continue;
+    used.add(rule);
+    explained.add(key);
+  }
+  const rest = (facts: Facts) => new Map([...facts].filter(([key]) => !explained.has(key)));
+  return { reasons: [...used].map(({ reason }) => reason), difference: compare(rest(peer), rest(skiff)) };
+}

@@ -1,0 +1,199 @@
+/** Where Skiff's 1.34 and 1.35 behave as a later Kubernetes does. */
+
+import { type Context, changed, type Known, keepsSpec, owned, PRESENT, sameGeneration, sameManagers } from './rule.ts';
+
+/** Whether the fact shows a struct that had members and has lost them, and that a field manager still owns. */
+function isEmptied(key: string, { skiff, before }: Context): boolean {
+  // An empty rollingUpdate gets a default.
+  const struct = key.replace(/(?<=\.rollingUpdate)\.partition$/, '');
+  const field = struct.replace('object ', ' .').replace(/\[\d+\]/g, '[]');
+  return (
+    skiff.get(key) === (struct === key ? '{}' : '0') &&
+    before.keys().some((other) => other.startsWith(`${struct}.`)) &&
+    skiff
+      .keys()
+      .some((owned) => /^managedFields/.test(owned) && `${owned.replace(/\.k:\{.*?\}/g, '[]')}.`.includes(`${field}.`))
+  );
+}
+
+export const inEarlierVersions: readonly Known[] = [
+  {
+    reason: 'Ambiguous IP addresses and CIDRs are invalid in every version, since they reach the packet filter.',
+    removed: 36,
+    request: /\b0\d+\.|\.0\d|::ffff:|[\d:]\/\d/i,
+    skiff: /^422 .*must not (have leading 0s|(be|have) an IPv4-mapped|have bits set beyond)/,
+  },
+  {
+    reason:
+      "Kubernetes 1.34 fails to drop a distinctAttribute, and then keeps the claim's other gated fields on update.",
+    removed: 35,
+    request: /\/resourceclaim.*capacity/,
+    when: keepsSpec,
+    peer: /^422 spec: .*DistinctAttribute":".*field is immutable/,
+  },
+  {
+    reason:
+      'A status write to a custom resource does not own the metadata that it cannot change. Kubernetes fixed that in 1.36.',
+    removed: 36,
+    request: /^\S+ \/apis\/differential\S*\/status/,
+    facts: [sameManagers(/\.metadata/)],
+  },
+  {
+    reason: 'The managedFields of a dropped image volume name its default pullPolicy.',
+    removed: 35,
+    request: /image("|","value"):\{|\/image\//,
+    facts: [
+      [/^managedFields .*\.volumes\.k:.*\.image\.(pullPolicy|\.)$/, undefined, owned],
+      [/^managedFields .*\.volumes\.k:.*\.image$/, owned, undefined],
+    ],
+  },
+  {
+    reason: 'Setting a dropped field of a ResourceSlice leaves its generation.',
+    removed: 36,
+    request: /^(PUT|PATCH) \S*\/resourceslices/,
+    when: keepsSpec,
+    facts: [sameGeneration],
+  },
+  {
+    reason: 'A resize may add only CPU and memory. Kubernetes 1.34 overlooks others in a list that was absent.',
+    removed: 35,
+    request: /\/resize.*(ephemeral-storage|hugepages-|\.\w+(\/|~1))/,
+    skiff: /^422 spec: Forbidden: only cpu and memory resources/,
+  },
+  {
+    reason: 'The allocatable count of a CSINode can change, as from 1.35.',
+    removed: 35,
+    request: /\/csinodes/,
+    when: (context) =>
+      changed(context).every(
+        (key) =>
+          !/^object spec\.drivers\[\d+\]\.(?!allocatable)/.test(key) ||
+          !context.before.has(key.replace(/\].*/, '].name')),
+      ),
+    peer: /^422 spec\.drivers: .*field is immutable/,
+  },
+  {
+    reason: 'A Binding clears nominatedNodeName, as from 1.35.',
+    removed: 35,
+    request: /^GET \S*\/pods\//,
+    when: ({ skiff, before }) => skiff.has('object spec.nodeName') && !before.has('object spec.nodeName'),
+    facts: [[/^object status\.nominatedNodeName$/, /./, undefined]],
+  },
+  {
+    reason: 'A status apply to a custom resource has no conflict over metadata that it cannot change, as from 1.36.',
+    removed: 36,
+    request: /^PATCH \/apis\/differential\S*\/status.*apply-patch/,
+    peer: /^409 \.metadata\..*conflict with/,
+  },
+  {
+    reason: 'An apply that empties a struct keeps it if another manager owns it. Kubernetes fixed that in 1.36.',
+    removed: 36,
+    request: /apply-patch/,
+    facts: [[/^object /, undefined, (context, fact) => (isEmptied(fact, context) ? /^(\{\}|0)$/ : undefined)]],
+  },
+  {
+    reason:
+      'An apply may empty an object of a custom resource. Before 1.36, Kubernetes makes it null and refuses that.',
+    removed: 36,
+    request: /^PATCH \/apis\/differential.*apply-patch/,
+    when: (context) =>
+      context.peer
+        .keys()
+        .every((key) => !key.startsWith('error spec') || isEmptied(key.replace('error', 'object'), context)),
+    peer: /^422 .*must be of type object: "null"/,
+  },
+  {
+    reason: 'A JSON patch test without a value matches a null or absent field. kube-apiserver 1.34 panics.',
+    removed: 35,
+    request: /json-patch.*\{"op":"test",("from":"[^"]*",)?"path":"[^"]*"\}/,
+    peer: /^599: no response/,
+  },
+  {
+    reason: "A change to a claim's spec is refused without validating the new spec, as in 1.36.",
+    removed: 36,
+    request: /^(PUT|PATCH) \S*\/resourceclaims\//,
+    when: ({ skiff }) => skiff.get('error spec') === 'Invalid',
+    peer: /^422 spec\.devices\./,
+  },
+  {
+    reason: 'A device request with both exactly and firstAvailable is refused without validating them, as in 1.36.',
+    removed: 36,
+    request: /\/resourceclaim/,
+    when: ({ skiff }) => skiff.values().some((text) => text.includes('`firstAvailable` is required, but multiple')),
+    peer: /^422 \S*\.requests\[\d+\]\.(exactly|firstAvailable)/,
+  },
+  {
+    reason: 'A duplicate in a claim or ResourceSlice is reported at the item, not at its key, as in 1.36.',
+    removed: 36,
+    request: /\/resource(claim|slice)/,
+    peer: /^422 \S*\]\.(name|uid|deviceID|counterSet): Duplicate value/,
+    skiff: /^422 \S*\]: Duplicate value/,
+  },
+  {
+    reason: 'An empty driver name is required, and not also invalid, as in 1.36.',
+    removed: 36,
+    request: /^(POST|PUT|PATCH) /,
+    when: ({ skiff }) =>
+      skiff
+        .entries()
+        .some(
+          ([key, types]) => /^error \S*(driver|attacher|drivers\[\d+\]\.name)$/.test(key) && types.includes('Required'),
+        ),
+    peer: /^422 \S*(driver|attacher|drivers\[\d+\]\.name): Invalid value: "": a lowercase RFC 1123 subdomain/,
+  },
+  {
+    reason: 'An empty attribute name, or an empty part of one, is invalid and not required, as in 1.36.',
+    removed: 36,
+    request: /\/resource(claim|slice)/,
+    peer: /^422 \S*: Required value: (name required|the \w+ must not be empty)/,
+    skiff: /^422 \S*: Invalid value: "": (a fully qualified name|a valid C identifier|the \w+ must not be empty)/,
+  },
+  {
+    reason: 'The format int32 of a CRD applies, as in 1.36.',
+    removed: 36,
+    request: /\/widgets.*replicas/,
+    skiff: /^422 <nil>: .*must be of type integer with format int32 in spec\.replicas$/,
+  },
+  {
+    reason: 'A maxReplicas of 0 is missing, as in 1.36.',
+    removed: 36,
+    request: /\/horizontalpodautoscalers/,
+    when: ({ peer }) => !!peer.get('message spec.maxReplicas')?.includes('0: must be greater than 0'),
+    skiff: /^422 spec\.maxReplicas: Required value/,
+  },
+  {
+    reason: 'A change to a StorageClass is invalid, not forbidden, as in 1.36.',
+    removed: 36,
+    request: /\/storageclasses\//,
+    when: ({ peer, skiff }) =>
+      peer
+        .entries()
+        .every(([key, text]) => !text.includes('updates to') || skiff.get(key)?.includes('field is immutable')),
+    peer: /^422 (provisioner|parameters|reclaimPolicy): Forbidden: updates to/,
+    skiff: /^422 (provisioner|parameters|reclaimPolicy): Invalid value: .*field is immutable/,
+  },
+  {
+    reason: 'An empty handler of a RuntimeClass is missing, as in 1.36.',
+    removed: 36,
+    request: /\/runtimeclasses/,
+    peer: /^422 handler: Invalid value: "": a lowercase/,
+    skiff: /^422 handler: Required value/,
+  },
+  {
+    reason: 'The path of a toleration in a RuntimeClass has "tolerations" once, as in 1.36.',
+    removed: 36,
+    request: /\/runtimeclasses/,
+    facts: [
+      [
+        /^(error|message) scheduling\.tolerations\[/,
+        undefined,
+        ({ peer }, fact) => (fact.startsWith('error') ? peer.get(fact.replace('[', '.tolerations[')) : PRESENT),
+      ],
+      [
+        /^(error|message) scheduling\.tolerations\.tolerations\[/,
+        ({ skiff }, fact) => (skiff.has(fact.replace('.tolerations', '')) ? PRESENT : undefined),
+        undefined,
+      ],
+    ],
+  },
+];

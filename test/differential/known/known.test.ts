@@ -1,0 +1,52 @@
+import { afterAll, assert, expect, test } from 'vitest';
+import type { Facts } from '../facts.ts';
+import { judge, known } from '../judge.ts';
+import { type Recording, readRecordings } from '../recording.ts';
+import { startReplay } from '../replay.ts';
+import { isKnownLine, knownLines } from '../surface.ts';
+import { type Context, type Known, REORDERED } from './rule.ts';
+
+const examples = readRecordings(`${import.meta.dirname}/examples.jsonl`);
+const servers = { 34: await startReplay(false, 34), 36: await startReplay(true, 36) };
+afterAll(() => Promise.all(Object.values(servers).map(({ stop }) => stop())));
+
+function edited(facts: Facts, changes: Recording['expected']): Facts {
+  const all = Object.entries({ ...Object.fromEntries(facts), ...changes });
+  return new Map(all.flatMap(([key, value]) => (value === null ? [] : [[key, value] as const])));
+}
+
+const otherError = { 'error other': 'Invalid', 'message other': 'Invalid value' };
+
+function* nearMisses({ peer, skiff }: Context, rule: Known): Generator<readonly [string, Partial<Context>]> {
+  yield ['another request', { request: { method: 'GET', path: '/api/v1/secrets' } }];
+  yield ['another code', { skiff: edited(skiff, { code: skiff.has('reason') ? '503' : '202' }) }];
+  if (skiff.has('reason')) yield ["another error of Skiff's", { skiff: edited(skiff, otherError) }];
+  if (peer.has('reason')) yield ["another error of the peer's", { peer: edited(peer, otherError) }];
+  const isAccepted = !skiff.has('reason') && !peer.has('reason');
+  for (const key of new Set([...peer.keys(), ...skiff.keys(), 'object other'])) {
+    const isOwnError = rule.skiff && key.startsWith('message') && skiff.has(key) && skiff.get(key) !== peer.get(key);
+    if (isAccepted || isOwnError || (rule.facts && key.startsWith('error') && skiff.has(key)))
+      yield [`a wrong ${key}`, { skiff: edited(skiff, { [key]: 'wrong' }) }];
+  }
+}
+
+test.for(known)('$reason', async (rule) => {
+  const example = examples.find(({ title }) => title === rule.reason);
+  const request = example?.requests.at(-1);
+  assert(example && request, 'examples.jsonl needs a line with this title');
+  const minor = rule.removed ? 34 : 36;
+  const { facts: skiff, before } = await servers[minor].play(example);
+  const peer = edited(example.expected.code === skiff.get('code') ? skiff : new Map(), example.expected);
+  // Whether the peer has its managers in another order depends on the second of each write.
+  const context = { request, peer, skiff, before: before.size > 0 ? edited(before, { [REORDERED]: 'true' }) : before };
+  const { reasons, difference } = judge(context, minor);
+  expect(difference?.isWording ? undefined : difference).toBeUndefined();
+  expect(reasons).toContain(rule.reason);
+  for (const [name, miss] of nearMisses(context, rule))
+    expect(judge({ ...context, ...miss }, minor).difference?.isWording, name).toBe(false);
+});
+
+test.for(knownLines)('the surface may have "%s", and no other value', (line) => {
+  expect(isKnownLine(line)).toBe(true);
+  expect(isKnownLine(line.replace(/\S+ in Skiff/, '"wrong" in Skiff'))).toBe(false);
+});
