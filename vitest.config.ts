@@ -47,7 +47,7 @@ export const projects: Readonly<Record<string, Options>> = {
   integration: {
     ...inProcess,
     include: [
-      'test/{attacks,conformance,controller-differential,differential,durability,etcd-faults,growth,integration,network-policy,node-stress,plan-differential,proxy-differential,scheduler-differential,scheduler-faults,simulation}/**/*.test.ts',
+      'test/{attacks,conformance,controller-differential,differential,durability,etcd-faults,growth,integration,network-policy,node-differential,node-stress,plan-differential,proxy-differential,scheduler-differential,scheduler-faults,simulation}/**/*.test.ts',
     ],
   },
   // Comparisons with output recorded from Kubernetes.

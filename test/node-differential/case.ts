@@ -2,6 +2,7 @@
 
 import type { Event, Pod } from '../../src/kube/api/core/v1.gen.ts';
 import type { JsonObject } from '../../src/kube/schema/json/json.ts';
+import type { Machine } from './machine.ts';
 
 export type ObjectKind = 'ConfigMap' | 'Secret' | 'Service' | 'ServiceAccount';
 
@@ -57,6 +58,5 @@ export interface Observation {
   readonly setbacks?: readonly string[] | undefined;
   /** Texts that belong to this node or this run, and the names that replace them. */
   readonly aliases: readonly (readonly [text: string, name: string])[];
-  /** The facts of the machine on which limits, mounts and the runtime's errors depend. */
-  readonly machine: string;
+  readonly machine: Machine;
 }

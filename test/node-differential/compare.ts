@@ -1,12 +1,21 @@
 import type { Case, Observation } from './case.ts';
 import { deliberate } from './known/deliberate.ts';
+import { diverging } from './known/diverging.ts';
+import { otherMachine } from './known/other-machine.ts';
 import { faultsOfThePeer } from './known/peer-faults.ts';
 import type { Context, Difference } from './known/rules.ts';
 import { timing } from './known/timing.ts';
 import { withoutEffect } from './known/without-effect.ts';
 import { loopingContainers, viewOf } from './view.ts';
 
-const knownDifferences = [...withoutEffect, ...faultsOfThePeer, ...deliberate, ...timing];
+export const knownDifferences = [
+  ...withoutEffect,
+  ...faultsOfThePeer,
+  ...deliberate,
+  ...timing,
+  ...otherMachine,
+  ...diverging,
+];
 
 const isOfAllSteps = (fact: string) => /^(event|setback) /.test(fact);
 
@@ -24,6 +33,21 @@ export interface Verdict {
 const countWarnings = ({ events }: Observation): number =>
   events.reduce((sum, { type, count = 1 }) => sum + (type === 'Warning' ? count : 0), 0);
 
+/** Sorts the differences of one step into known ones and others. */
+export function judge(context: Context) {
+  const rules = knownDifferences.filter(({ when }) => when?.(context) ?? true);
+  const reasons = new Set<string>();
+  const unexplained: Difference[] = [];
+  for (const fact of Object.keys({ ...context.peer, ...context.skiff })) {
+    const difference = { fact, peer: context.peer[fact], skiff: context.skiff[fact] };
+    if (difference.peer === difference.skiff) continue;
+    const rule = rules.find((one) => one.matches(difference, context));
+    if (rule) reasons.add(rule.reason);
+    else unexplained.push(difference);
+  }
+  return { reasons, unexplained };
+}
+
 export function compare(played: Case, peer: Observation | undefined, skiff: Observation | undefined): Verdict {
   const known = new Set<string>();
   let alike = 0;
@@ -39,26 +63,18 @@ export function compare(played: Case, peer: Observation | undefined, skiff: Obse
       peer: viewOf(theirs, peer),
       skiff: viewOf(ours, skiff),
       looping,
-      isSameMachine: peer.machine === skiff.machine,
+      machines: { peer: peer.machine, skiff: skiff.machine },
       warnings: { peer: countWarnings(peer), skiff: countWarnings(skiff) },
     };
-    const unexplained: Difference[] = [];
-    let diverges = false;
-    for (const fact of new Set([context.peer, context.skiff].flatMap(Object.keys))) {
-      const difference = { fact, peer: context.peer[fact], skiff: context.skiff[fact] };
-      if (difference.peer === difference.skiff) {
-        if (!isOfAllSteps(fact) || step === 0) alike++;
-        continue;
-      }
-      const rule = knownDifferences.find((one) => one.matches(difference, context));
-      if (rule) known.add(rule.reason);
-      else unexplained.push(difference);
-      diverges ||= rule?.diverges ?? false;
-    }
-    if (diverges) break;
+    const { reasons, unexplained } = judge(context);
+    for (const reason of reasons) known.add(reason);
+    for (const [fact, value] of Object.entries(context.peer))
+      if (value === context.skiff[fact] && (!isOfAllSteps(fact) || step === 0)) alike++;
+    const isLast = step === played.steps.length || diverging.some(({ reason }) => reasons.has(reason));
     // A later step may explain an event.
-    const counts = ({ fact }: Difference) => step === played.steps.length || !isOfAllSteps(fact);
-    if (unexplained.some(counts)) return { played, step, known, alike, unexplained };
+    if (unexplained.some(({ fact }) => isLast || !isOfAllSteps(fact)))
+      return { played, step, known, alike, unexplained };
+    if (isLast) break;
   }
   return { played, step: 0, known, alike, unexplained: [] };
 }

@@ -72,7 +72,7 @@ export class Game {
   }
 
   async play(): Promise<Omit<Observation, 'events'>> {
-    const { client, machine, record } = this.#node;
+    const { client, images, machine, record } = this.#node;
     const { namespace, steps } = this.#case;
     await this.#create();
     const snapshots = [await this.#settle()];
@@ -87,7 +87,7 @@ export class Game {
       .resource(pods)
       .patch(namespace, this.#name, { type: 'merge', body: { metadata: { finalizers: null } } });
     record.forget(namespace);
-    return { snapshots, aliases: this.#aliases, machine };
+    return { snapshots, aliases: [...this.#aliases, ...images], machine };
   }
 
   async #create(): Promise<void> {

@@ -18,7 +18,7 @@ const variants = {
 /** Nothing listens on that port, so a pull fails at once. */
 export const imageName = (variant: keyof typeof variants | 'missing'): string => `localhost:1/probe:${variant}`;
 
-export function packImages(): Promise<Buffer[]> {
+export function packImages(): Promise<{ name: string; id: string; archive: Buffer }[]> {
   const file = (path: string, data: Buffer, mode = 0o755): TarEntry => ({ path, type: 'file', mode, data });
   const files: TarEntry[] = [
     ...['.probe', 'etc', 'home', 'var', 'run'].map((path): TarEntry => ({ path, type: 'directory', mode: 0o755 })),
@@ -32,6 +32,12 @@ export function packImages(): Promise<Buffer[]> {
   ];
   const shared = { architecture: hostMachine(), entrypoint: [RUN], cmd: ['exit=0'], env: ['FROM_IMAGE=1'], files };
   return Promise.all(
-    Object.entries(variants).map(([tag, more]) => packImage({ ...shared, ...more, name: `localhost:1/probe:${tag}` })),
+    Object.entries(variants).map(async ([tag, more]) => {
+      const name = `localhost:1/probe:${tag}`;
+      const archive = await packImage({ ...shared, ...more, name });
+      const id = /"config":\{[^}]*"digest":"(sha256:\w+)"/.exec(archive.toString('latin1'))?.[1];
+      if (!id) throw new Error(`the archive of ${name} has no manifest`);
+      return { name, id, archive };
+    }),
   );
 }

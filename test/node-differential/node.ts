@@ -1,8 +1,6 @@
 /** A private host with a Skiff server, containerd and one of the two kubelets. Only the kubelet differs between the two. */
 
-import { execFileSync } from 'node:child_process';
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
-import { availableParallelism, release, totalmem } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { certificatesigningrequests } from '../../src/kube/api/certificates/v1.gen.ts';
 import { pauseImage } from '../../src/kube/api/contracts/pause-image.ts';
@@ -21,8 +19,10 @@ import { eventually, eventuallyFinds } from '../support/eventually.ts';
 import { ForwardedPort } from '../support/hosts/forwarded-port.ts';
 import { PrivateHost } from '../support/hosts/private-host.ts';
 import { UpstreamNode } from '../support/hosts/upstream-node.ts';
+import type { Observation } from './case.ts';
 import { startProxy } from './cri-proxy.ts';
 import { packImages } from './images.ts';
+import { type Machine, readMachine } from './machine.ts';
 import { RuntimeRecord } from './runtime-record.ts';
 
 export const MINOR = 34;
@@ -33,7 +33,9 @@ export interface TestNode extends AsyncDisposable {
   readonly kubelet: Kubelet;
   readonly client: Client;
   readonly record: RuntimeRecord;
-  readonly machine: string;
+  readonly machine: Machine;
+  /** The IDs of the images, which depend on the machine's BusyBox, with their names. */
+  readonly images: Observation['aliases'];
   /** Leads to the node's files. */
   readonly root: string;
   /** Sends a signal to the first process of a container or sandbox. */
@@ -83,7 +85,12 @@ export async function startNode(kubelet: Kubelet): Promise<TestNode> {
     mount -t tmpfs tmpfs /dev/shm; mount --make-rshared /var/lib
     printf 'nameserver 192.168.77.1\nsearch a.example b.example.\noptions edns0 timeout:2\n' >/etc/resolv.conf
     printf '127.0.0.1 localhost\n192.0.2.9 nas\n' >/etc/hosts`);
-  await startContainerd(host, runtimeSocket);
+  const images = await packImages();
+  await startContainerd(
+    host,
+    runtimeSocket,
+    images.map(({ archive }) => archive),
+  );
   const record = new RuntimeRecord(root);
   stack.use(await startProxy(socket, runtimeSocket, (path) => record.tapOf(path)));
   const channel = stack.adopt(openChannel(runtimeSocket), (one) => one.close());
@@ -118,7 +125,8 @@ export async function startNode(kubelet: Kubelet): Promise<TestNode> {
     client,
     record,
     root,
-    machine: machineFacts(),
+    machine: readMachine(host.initPid, ociRuntime()),
+    images: images.map(({ id, name }) => [id, `ID(${name})`]),
     signal: (containerId, signal) =>
       callUnary(channel, tasks, 'Kill', { containerId, signal }, 60_000, containerdNamespace()),
     [Symbol.asyncDispose]: () => parts.disposeAsync(),
@@ -126,7 +134,7 @@ export async function startNode(kubelet: Kubelet): Promise<TestNode> {
 }
 
 /** With the configuration that Skiff gives its own containerd. */
-async function startContainerd(host: PrivateHost, socket: string): Promise<void> {
+async function startContainerd(host: PrivateHost, socket: string, images: readonly Buffer[]): Promise<void> {
   const config = containerdConfig({
     version: await versionOf('containerd'),
     root: '/run/runtime/root',
@@ -145,7 +153,7 @@ async function startContainerd(host: PrivateHost, socket: string): Promise<void>
     systemdCgroup: false,
   });
   writeFileSync(join(host.dir, 'containerd.toml'), config);
-  for (const [i, image] of [await packPauseImage(hostMachine()), ...(await packImages())].entries())
+  for (const [i, image] of [await packPauseImage(hostMachine()), ...images].entries())
     writeFileSync(join(host.dir, `image-${i}.tar`), image);
   // Its own IPC namespace is the one that pods with hostIPC get.
   await host.sh(
@@ -163,15 +171,6 @@ async function approveServingCertificate(client: Client): Promise<void> {
   if (!request) throw new Error('the kubelet has not asked for a serving certificate');
   const status = { conditions: [{ type: 'Approved', status: 'True' }] };
   await requests.updateSubresource('', request.metadata.name, 'approval', { ...request, status });
-}
-
-function machineFacts(): string {
-  const versions = ['containerd', ociRuntime()].map(
-    (name) => execFileSync(name, ['--version'], { encoding: 'utf8' }).split('\n')[0],
-  );
-  const cgroups = existsSync('/sys/fs/cgroup/cgroup.controllers') ? 'cgroup v2' : 'cgroup v1';
-  const inherited = /CapBnd:\s*(\w+)/.exec(readFileSync('/proc/self/status', 'utf8'))?.[1];
-  return [...versions, cgroups, release(), availableParallelism(), totalmem(), inherited].join(', ');
 }
 
 async function printLog(host: PrivateHost): Promise<void> {

@@ -1,60 +1,116 @@
+import { resolve } from 'node:path';
 import { allContainers } from '../../../src/kube/api/helpers/pod-containers.ts';
 import { isJsonObject } from '../../../src/kube/schema/json/json.ts';
-import { either, equalAfter, has, type KnownDifference, listOf, namedAlike, only } from './rules.ts';
+import {
+  type Context,
+  containerOf,
+  derived,
+  either,
+  has,
+  type KnownDifference,
+  listOf,
+  nameIn,
+  onlyPeer,
+  onlySkiff,
+  reworded,
+} from './rules.ts';
+
+const START_ERROR = /^event Warning Failed |\.waiting\.message$/;
+const HOOK_FAILURE =
+  /: (its command (exited with \d+|could not be run)|its request got no response|it did not end in time|tcpSocket lifecycle hooks are not supported; .*)$/;
+
+/** The request that Skiff sends in place of one of the peer's. */
+function asSkiffSends(request: string): string {
+  return request.replace(/\|Referer: [^|]*/, '').replace(/(?<= served GET ).*?(?= HTTP\/)/, (target) => {
+    const url = new URL(`http://pod${Buffer.from(target, 'latin1')}`);
+    return url.pathname + url.search;
+  });
+}
+
+/** A hook's request, without the headers that only say how to transfer the response. */
+const withoutTransfer = (request: string) =>
+  request.includes('User-Agent: kube-probe')
+    ? request
+    : request.replace(/\|(Accept-Encoding: gzip|Connection: close)/g, '');
+
+/** Whether the file is named like a directory on the way to a mount or subPath. */
+function isMountPoint(fact: string, { pod }: Context): boolean {
+  const name = /^inside \S+ file .*\/([^/]+)$/.exec(fact)?.[1] ?? '';
+  const paths = allContainers(pod).flatMap(({ volumeMounts = [], terminationMessagePath = '' }) => [
+    terminationMessagePath,
+    ...volumeMounts.map(({ mountPath, subPath = '' }) => `${mountPath}/${subPath}`),
+  ]);
+  return paths.some((path) => resolve('/', path).split('/').slice(2).includes(name));
+}
 
 /** Those that a user can observe are also in docs/differences.md. */
 export const deliberate: readonly KnownDifference[] = [
   {
-    reason: 'A critical pod for which no preemption makes room is rejected for the resource that it lacks',
-    diverges: true,
-    matches: ({ fact, peer, skiff = '' }, context) =>
-      fact === 'status.reason' &&
-      peer === 'UnexpectedAdmissionError' &&
-      skiff.startsWith('OutOf') &&
-      has(context.peer, /no set of running pods found to reclaim/),
-  },
-  {
     reason: 'Some errors are worded differently, or add a remedy',
     matches: either(
-      namedAlike(/^event Warning Failed /, /stat \S+ no such file or directory$|failed to create subPath directory .*/),
-      ({ peer = '', skiff = '' }) =>
-        /^stat \S+ no such file/.test(peer) && skiff.startsWith('failed to create subPath directory'),
-      namedAlike(/^event Warning Failed /, /(prepare subPath|create subPath directory) /),
-      equalAfter(/\.waiting\.message$/, (text) => text.replace('prepare subPath', 'create subPath directory')),
-      namedAlike(
+      reworded(
+        START_ERROR,
+        /stat \S+ no such file or directory$/,
+        /failed to create subPath directory for volumeMount .*/,
+      ),
+      reworded(START_ERROR, /prepare subPath/, /create subPath directory/),
+      reworded(
         /^event Warning FailedMount /,
-        /(?<= : )((mkdir|open|E[A-Z]+:) .*(ROOT\/pods|\/host-paths\/).*|invalid path: must be relative path: \.$)/,
+        /(?<= : )((mkdir|open) .*(ROOT\/pods|\/host-paths\/).*|invalid path: must be relative path: \.$)/,
+        /(?<= : )(E[A-Z]+: .*(ROOT\/pods|\/host-paths\/).*|invalid path: must be relative path: \.$)/,
       ),
-      namedAlike(/^event Warning FailedMount /, /(?<= : medium HugePages).*/),
+      reworded(/^event Warning FailedMount /, /(?<= : medium HugePages).*/, / needs a request for hugepages-.*/),
       // Kubernetes replaces the container's ID with its name.
-      namedAlike(/^event Warning Failed /, /(?<=\/k8s\.io\/)[\w-]+(?=\/rootfs)/),
-      namedAlike(/^event Normal Killing \S+ Init container/, /, will be restarted$/),
-      namedAlike(/^event Warning Unhealthy /, /strconv\.Atoi: .*|couldn't find port: .*/),
-      namedAlike(
-        /^event Warning (AppArmor|SupplementalGroupsPolicyNotSupported|SysctlForbidden) /,
-        /( [io]n this node)?(; .*)?$/,
+      reworded(START_ERROR, /\/k8s\.io\/[\w-]+\/rootfs/, /\/k8s\.io\/ID\/rootfs/),
+      reworded(/^event Normal Killing \S+ Init container/, /$/, /, will be restarted$/),
+      reworded(/^event Warning Unhealthy /, /strconv\.Atoi: .*/, /couldn't find port: .*/),
+      reworded(
+        /^event Warning (AppArmor|SupplementalGroupsPolicyNotSupported|SysctlForbidden) |^status\.message$/,
+        /( in this node)?$/,
+        /( on this node)?; .*(AppArmor|profile|containerd 2\.0|--allowed-unsafe-sysctls).*$/,
       ),
-      equalAfter(/^status\.message$/, (text) => text.replace(/( [io]n this node)?(; .*)?$/, '')),
     ),
   },
   {
     reason:
-      'A request has no Referer after a redirect, and that of a hook asks for neither compression nor an open connection',
-    matches: namedAlike(
-      /^inside \S+ served /,
-      /\|Referer: [^|]*|\|(Accept-Encoding: gzip|Connection: close)(?=.*kube-lifecycle)|\|(Accept-Encoding: gzip|Connection: close)(?!.*User-Agent: kube-probe)/g,
-    ),
+      'A request has no dot segments, an escaped query and no Referer, and that of a hook asks for neither compression nor an open connection',
+    matches: ({ fact, peer }, context) => {
+      const isPair = (theirs: string, ours: string) => withoutTransfer(asSkiffSends(theirs)) === withoutTransfer(ours);
+      if (!/^inside \S+ served /.test(fact)) return false;
+      return peer
+        ? Object.keys(context.skiff).some((ours) => isPair(fact, ours))
+        : Object.keys(context.peer).some((theirs) => isPair(theirs, fact));
+    },
   },
   {
     reason: 'Mount points inside read-only volumes are made by Skiff, in a view of the volume if need be',
-    matches: ({ fact, peer = '', skiff = '' }, context) => {
-      if (fact.startsWith('event Warning MountPointMissing ')) return true;
-      if (/^inside \S+ file /.test(fact) && /^drwxr-.r-t/.test(peer) && /^drwxr-.r-x/.test(skiff)) return true;
-      const instance = /^(?:inside|CreateContainer) (\S+?#\d+)(?: (?:mount|file|content) |\.config\.mounts)/.exec(
-        fact,
-      )?.[1];
-      return instance !== undefined && has(context.skiff, new RegExp(`^CreateContainer ${instance}.*\\.view/tree$`));
-    },
+    matches: either(
+      onlySkiff(/^event Warning MountPointMissing \S+ The read-only volume at /),
+      derived(/^inside \S+ file /, (mode, context, fact) =>
+        isMountPoint(fact, context) ? mode.replace(/^(drwxr-.r-)t/, '$1x') : undefined,
+      ),
+      ({ fact, peer, skiff = '' }, context) => {
+        const [, instance, kind = 'request', path = ''] =
+          /^\w+ (\S+#\d+)(?: (mount|file) |\.config\.mounts\[)([^\]]+)/.exec(fact) ?? [];
+        const isInView = Object.entries(context.skiff).some(([other, source]) => {
+          const top =
+            source.endsWith('.view/tree') &&
+            other.startsWith(`CreateContainer ${instance}.`) &&
+            /\[(.*)\]/.exec(other)?.[1];
+          return (
+            top &&
+            `${path}/`.replace(/^\/var(?=\/run\/)/, '').startsWith(`${resolve(top).replace(/^\/var(?=\/run)/, '')}/`)
+          );
+        });
+        if (!isInView) return false;
+        // The view is a read-only tree of mount points, with a mount for each entry of the volume.
+        if (kind === 'mount') return /^\w+ ro,/.test(skiff);
+        if (kind === 'file') return skiff.startsWith('d') && (peer ?? 'd').startsWith('d');
+        return fact.endsWith('.hostPath')
+          ? /^ROOT\/pods\/UID\/.*\.view\//.test(skiff)
+          : !peer && /^(true|PROPAGATION_PRIVATE)$/.test(skiff);
+      },
+    ),
   },
   {
     reason: 'recursiveReadOnly: IfPossible takes effect with containerd 1.x too, which does not report that feature',
@@ -73,78 +129,63 @@ export const deliberate: readonly KnownDifference[] = [
   {
     reason: 'Pods do not get the annotations kubernetes.io/config.seen and config.source',
     matches: either(
-      only('peer', /\.annotations\.kubernetes\.io\/config\.(seen|source)$/),
-      equalAfter(/^inside \S+ content /, (text) =>
-        text.replace(/^kubernetes\.io\/config\.(seen|source)=.*\n?/gm, '').trimEnd(),
+      onlyPeer(/\.annotations\.kubernetes\.io\/config\.(seen|source)$/),
+      derived(/^inside \S+ content /, (text) =>
+        text
+          .split('\n')
+          .filter((line) => !/^kubernetes\.io\/config\.(seen|source)=/.test(line))
+          .join('\n'),
       ),
     ),
   },
   {
     reason: 'Events have the wording of Kubernetes 1.36',
     matches: either(
-      namedAlike(/^event Normal (Created|Started) /, /: .*/),
-      only('skiff', /^event Normal ResizeStarted /),
-      namedAlike(/^event Normal ResizeCompleted /, /,"generation":\d+/),
-      namedAlike(/^event Normal Pulled /, / and can be accessed by the pod$/),
+      reworded(/^event Normal Created /, /Created container: \S+$/, /Container created$/),
+      reworded(/^event Normal Started /, /Started container \S+$/, /Container started$/),
+      onlySkiff(/^event Normal ResizeStarted pod: Pod resize started: \{/),
+      reworded(/^event Normal ResizeCompleted /, /$/, /,"generation":\d+/),
+      reworded(/^event Normal Pulled /, /$/, / and can be accessed by the pod$/),
     ),
   },
   {
     reason: 'Events say why a sandbox ends',
     matches: either(
-      only('skiff', /^event \w+ (StoppingSandbox|SandboxLost) /),
-      ({ fact }, { skiff }) =>
-        fact.startsWith('event Normal SandboxChanged ') && has(skiff, /^event Warning SandboxLost /),
+      onlySkiff(
+        /^event Normal StoppingSandbox pod: Stopping pod sandbox: (the pod is being deleted|the pod's phase is \w+|no container is left to run|DeadlineExceeded: .*)$/,
+      ),
+      (difference, context) =>
+        context.steps.some((step) => step.do === 'kill the sandbox') &&
+        either(
+          onlySkiff(/^event Warning SandboxLost pod: Pod sandbox lost: the container runtime reports it as not ready$/),
+          onlyPeer(/^event Normal SandboxChanged /),
+        )(difference, context) &&
+        has(context.skiff, /^event Warning SandboxLost /),
     ),
   },
   {
     reason: "A hook's event says how it failed, and a postStart hook's output is the termination message",
     matches: either(
-      namedAlike(/^event Warning FailedP(reStop|ostStart)Hook /, /(?<=Hook failed): .*/),
-      ({ fact, skiff = '' }) => fact.endsWith('.message') && skiff.startsWith('Exec lifecycle hook'),
+      reworded(/^event Warning FailedP(reStop|ostStart)Hook /, /$/, HOOK_FAILURE),
+      ({ fact, skiff = '' }, context) =>
+        /\.(terminated|crashLoop)\.message$/.test(fact) &&
+        `event Warning FailedPostStartHook ${nameIn(fact)}: PostStartHook failed` in context.peer &&
+        skiff.startsWith(
+          `Exec lifecycle hook ([${containerOf(fact, context)?.lifecycle?.postStart?.exec?.command?.join(' ')}])`,
+        ),
     ),
   },
   {
     reason: 'A missing pull secret is reported only if the image must be pulled',
-    matches: (difference, context) =>
-      only('peer', /^event Warning FailedToRetrieveImagePullSecret /)(difference, context) &&
-      !has(context.skiff, /^event Normal Pulling/),
-  },
-  {
-    reason: 'A pod that asks for what the node cannot enforce is refused, or gets a warning',
-    diverges: true,
-    matches: ({ fact, skiff = '' }) =>
-      fact === 'status.reason' && /^(SELinux|EmptyDirMedium|UserNamespaces|RecursiveReadOnly)NotSupported$/.test(skiff),
-  },
-  {
-    reason: 'Of two reasons to reject a pod, Skiff names first what the node cannot enforce',
-    diverges: true,
-    matches: ({ fact, peer = '', skiff = '' }) =>
-      fact === 'status.reason' &&
-      /^(OutOf|NodeAffinity|PodOS)/.test(peer) &&
-      /^(AppArmor|SupplementalGroupsPolicyNotSupported)$/.test(skiff),
-  },
-  {
-    reason: "A pod's AppArmor profile needs no AppArmor if every container overrides it with Unconfined",
-    diverges: true,
-    matches: ({ fact, peer }, { pod }) =>
-      fact === 'status.reason' &&
-      peer === 'AppArmor' &&
-      allContainers(pod).every(({ securityContext }) => securityContext?.appArmorProfile?.type === 'Unconfined'),
+    when: ({ skiff }) => !has(skiff, /^event Normal Pulling/),
+    matches: onlyPeer(/^event Warning FailedToRetrieveImagePullSecret /),
   },
   {
     reason: 'Fields without effect get a warning',
-    matches: only('skiff', /^event Warning (SELinuxNotApplied|WindowsOptionsNotApplied) /),
-  },
-  {
-    reason: 'A pod with runAsGroup and no runAsUser starts, where containerd 1.6 refuses the sandbox of Kubernetes',
-    diverges: true,
-    matches: only('peer', /^event Warning FailedCreatePodSandBox .* is specified without user$/),
-  },
-  {
-    reason:
-      'Binary data of a Secret is refused for one variable and skipped by envFrom. Kubernetes 1.34 refuses both, and 1.36 changes it',
-    diverges: true,
-    matches: only('skiff', /^event Warning .*: a variable cannot hold binary data/),
+    matches: ({ fact, peer }, { pod }) => {
+      const field = /^event Warning \w+NotApplied pod: (seLinux|windows)Options .*have no effect/.exec(fact)?.[1];
+      return !peer && !!field && JSON.stringify(pod.spec).includes(`"${field}`);
+    },
   },
   {
     reason: 'A container that could not start has no start time, instead of 1970',
@@ -152,40 +193,8 @@ export const deliberate: readonly KnownDifference[] = [
       skiff === undefined && peer[fact.replace(/startedAt$/, 'reason')] === 'StartError' && fact.endsWith('startedAt'),
   },
   {
-    reason: "A probe's path loses its dot segments, and its query is escaped",
-    matches: (_, { pod }) =>
-      /^inside \S+ served /.test(_.fact) &&
-      allContainers(pod).some((container) => /"path":"[^"]*(\/\.\.\/|\?[^"]* )/.test(JSON.stringify(container))),
-  },
-  {
-    reason:
-      'A projected source that is empty, as after the server has dropped a newer field, keeps the pod from starting',
-    diverges: true,
-    matches: only('skiff', /^event Warning FailedMount .*a projected source is empty or unsupported/),
-  },
-  {
-    reason: 'A volume is mounted inside a read-only one that lacks the mount point, where Kubernetes fails',
-    diverges: true,
-    matches: only(
-      'peer',
-      /^event Warning Failed .*OCI runtime create failed: .*mount.* to .*(No such file|Not a directory|[Rr]ead-only file system)/,
-    ),
-  },
-  {
-    reason: 'A subPathExpr that expands to the whole volume is refused',
-    diverges: true,
-    matches: only('skiff', /^event Warning Failed .*, which is the whole volume/),
-  },
-  {
     reason: 'The kubelets leave different empty directories behind as mount points',
-    matches: ({ fact, peer, skiff }, { pod }) => {
-      const name = /^inside \S+ file .*\/([^/]+)$/.exec(fact)?.[1] ?? '';
-      const parts = allContainers(pod).flatMap(({ volumeMounts = [] }) =>
-        volumeMounts.flatMap(({ mountPath, subPath = '' }) =>
-          `${mountPath}/${subPath}`.split('/').filter(Boolean).slice(1),
-        ),
-      );
-      return (peer === undefined || skiff === undefined) && `${peer ?? skiff}`.startsWith('d') && parts.includes(name);
-    },
+    matches: ({ fact, peer, skiff }, context) =>
+      !(peer && skiff) && `${peer ?? skiff}`.startsWith('d') && isMountPoint(fact, context),
   },
 ];

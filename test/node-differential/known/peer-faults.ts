@@ -1,92 +1,137 @@
-import { invalidRates } from '../../../src/kube/api/helpers/bandwidth.ts';
+import type { ResourceFieldSelector } from '../../../src/kube/api/core/v1.gen.ts';
 import { allContainers, isSidecar } from '../../../src/kube/api/helpers/pod-containers.ts';
-import { either, equalAfter, has, type KnownDifference, listOf, only } from './rules.ts';
+import { podTotals } from '../../../src/kube/api/helpers/pod-resources.ts';
+import { quantityMillis, quantityUnits } from '../../../src/kube/schema/scalars/quantity.ts';
+import { allocatableMemory } from '../machine.ts';
+import {
+  type Context,
+  containerOf,
+  type Difference,
+  derived,
+  ENDED,
+  either,
+  fits,
+  is,
+  type KnownDifference,
+  LOG_START,
+  LOST,
+  nameIn,
+  onlyPeer,
+  onlySkiff,
+  statusOf,
+  withHostPort,
+} from './rules.ts';
+
+/** Whether the fact shows this limit of the pod in its cgroup, or in the size of a tmpfs. 0 is no limit. */
+function showsLimit(
+  { fact, peer = '', skiff }: Difference,
+  { pod, machines }: Context,
+  resource: string,
+  millis: number,
+): boolean {
+  if (resource === 'cpu')
+    return (
+      /^cgroup\.cpu\.(cfs_quota_us|max)$/.test(fact) &&
+      fits(skiff?.split(' ')[0], millis ? `${millis * 100}` : /^(-1|max)$/)
+    );
+  const bytes = Math.ceil(millis / 1000);
+  if (fact.startsWith('cgroup.memory.')) return fits(skiff, bytes ? `${bytes - (bytes % 4096)}` : /^(9223\d{15}|max)$/);
+  const own = (pod.spec.volumes ?? []).map(({ emptyDir }) => quantityUnits(emptyDir?.sizeLimit));
+  const sizes = [bytes || allocatableMemory(machines.skiff), ...own.filter(Boolean)];
+  return (
+    /^inside \S+ mount /.test(fact) &&
+    sizes.some((size) => skiff === peer.replace(/size=\d+/g, `size=${Math.ceil(size / 4096) * 4}`))
+  );
+}
+
+const selectorsIn = (part: unknown): ResourceFieldSelector[] =>
+  (JSON.stringify(part ?? {}).match(/(?<="resourceFieldRef":)\{.*?\}/g) ?? []).map((json) => JSON.parse(json));
+
+/** What the downward API gives for a container without that limit, as a pattern. */
+function defaultLimit({ resource, divisor }: ResourceFieldSelector, { pod, machines }: Context): string {
+  const name = resource.replace('limits.', '');
+  if (name === 'ephemeral-storage') return '[1-9]\\d*';
+  const ofNode = { cpu: machines.skiff.cpus, memory: allocatableMemory(machines.skiff) }[name] ?? 0;
+  return String(
+    Math.ceil(
+      (quantityMillis(pod.spec.resources?.limits?.[name]) || ofNode * 1000) / (quantityMillis(divisor) || 1000),
+    ),
+  );
+}
 
 /** Faults of Kubernetes that Skiff does not copy. */
 export const faultsOfThePeer: readonly KnownDifference[] = [
   {
-    reason: 'Kubernetes cannot start a container whose CPU limit is beyond the largest quota of the kernel',
-    diverges: true,
-    matches: (_, { peer }) =>
-      has(peer, /cpu\.cfs_quota_us.{0,2}: invalid argument/i) && has(peer, /\.cpuQuota="?\d{14}/),
-  },
-  {
-    reason: 'With an invalid bandwidth annotation, Kubernetes creates a sandbox that containerd cannot remove',
-    diverges: true,
-    matches: (_, { pod, skiff }) =>
-      invalidRates(pod).length > 0 && !pod.spec.hostNetwork && !has(skiff, /^RunPodSandbox/),
-  },
-  {
     reason: 'Kubernetes limits a pod with an unlimited init container, if a sidecar before it has a limit',
-    matches: ({ fact, peer, skiff }, context) => {
-      const { initContainers = [] } = context.pod.spec;
-      const followsSidecar = (resource: string) =>
-        initContainers.some(
-          (one, i) =>
-            !Number.parseFloat(one.resources?.limits?.[resource] ?? '0') && initContainers.slice(0, i).some(isSidecar),
+    matches: (difference, context) =>
+      ['cpu', 'memory'].some((resource) => {
+        const { initContainers = [], resources } = context.pod.spec;
+        const isUnlimited = initContainers.some(
+          (one, i) => !quantityMillis(one.resources?.limits?.[resource]) && initContainers.slice(0, i).some(isSidecar),
         );
-      if (fact === 'cgroup.cpu.cfs_quota_us') return skiff === '-1' && followsSidecar('cpu');
-      const isMemory =
-        fact === 'cgroup.memory.limit_in_bytes' ||
-        (/^inside \S+ mount /.test(fact) && [peer, skiff].every((one) => one?.includes('size=')));
-      // A pod that has ended has no cgroup.
-      const [theirs, ours] = [context.peer, context.skiff].map((facts) => facts['cgroup.memory.limit_in_bytes']);
-      return isMemory && (theirs === undefined || theirs !== ours) && followsSidecar('memory');
-    },
+        return isUnlimited && !resources?.limits?.[resource] && showsLimit(difference, context, resource, 0);
+      }),
   },
   {
     reason:
       "Kubernetes gives 0 for a missing limit of an init container that a variable or file names, instead of the node's",
-    matches: ({ fact, peer = '' }, { pod }) =>
-      /^(CreateContainer \S+\.config\.(envs|args|command)|inside \S+ (variable|content|arguments))/.test(fact) &&
-      /\b0/.test(peer) &&
-      /"containerName":"(init|sidecar)\d","resource":"limits/.test(JSON.stringify(pod.spec)),
+    matches: ({ fact, peer = '', skiff = '' }, context) => {
+      if (!/^(CreateContainer \S+\.config\.(envs|args|command)|inside \S+ (variable|content|arguments))/.test(fact))
+        return false;
+      const { spec } = context.pod;
+      const amounts = selectorsIn([containerOf(fact, context), spec.volumes])
+        .filter(({ containerName }) => spec.initContainers?.some(({ name }) => name === containerName))
+        .map((selector) => defaultLimit(selector, context));
+      return (
+        new RegExp(
+          `^${peer
+            .split(/(?<!\d)0(?!\d)/)
+            .map((text) => text.replace(/\W/g, '\\$&'))
+            .join(`(${['0', ...amounts].join('|')})`)}$`,
+        ).test(skiff) && amounts.length > 0
+      );
+    },
   },
   {
     reason:
       "For a missing limit, Kubernetes writes the node's amount to a file, and the pod's limit only to a variable",
-    matches: ({ fact, peer, skiff }, { pod }) =>
+    when: ({ pod }) => pod.spec.resources?.limits !== undefined,
+    matches: ({ fact, peer, skiff }, context) =>
       /^inside \S+ content /.test(fact) &&
       Number(skiff) < Number(peer) &&
-      pod.spec.resources?.limits !== undefined &&
-      /"resource":"limits\.(cpu|memory)"/.test(JSON.stringify(pod.spec.volumes)),
-  },
-  {
-    reason: 'Kubernetes lowers no memory limit until it has statistics of the container',
-    diverges: true,
-    matches: ({ fact, peer = '' }) =>
-      fact === 'status.conditions[PodResizeInProgress].message' && /: missing .* memory usage$/.test(peer),
+      selectorsIn(context.pod.spec.volumes).some(
+        (selector) => /^limits\.(cpu|memory)/.test(selector.resource) && skiff === defaultLimit(selector, context),
+      ),
   },
   {
     reason: 'Kubernetes leaves the reason ContainersNotReady on a pod that fails by its deletion before it has started',
-    matches: ({ fact }, { peer, skiff }) =>
-      /^status\.conditions\[\w*Ready\]\.(reason|message)$/.test(fact) &&
-      peer['status.phase'] === 'Failed' &&
-      skiff['status.conditions[Ready].reason'] === 'PodFailed',
-  },
-  {
-    reason: 'Kubernetes gives a rejected pod the status of a started one when it is deleted',
-    diverges: true,
-    matches: ({ fact, skiff }, context) =>
-      fact === 'status.hostIP' &&
-      skiff === undefined &&
-      has(context.skiff, /^status\.message=Pod was rejected/) &&
-      context.steps.length > 0,
+    when: ({ peer }) => peer['status.phase'] === 'Failed',
+    matches: either(
+      is(/^status\.conditions\[\w*Ready\]\.reason$/, 'ContainersNotReady', 'PodFailed'),
+      is(/^status\.conditions\[\w*Ready\]\.message$/, /^containers with unready status/, undefined),
+    ),
   },
   {
     reason: "Kubernetes removes a container's previous instance sooner, and its log and last state with it",
     matches: either(
-      ({ fact, peer = '' }) =>
-        fact.endsWith('&previous=true') &&
-        /^(unable to retrieve container logs|previous terminated container|failed to try resolving symlinks)/.test(
-          peer,
-        ),
-      ({ fact, peer = '' }) =>
-        fact.endsWith('.message') && peer.startsWith('Error on reading termination message from logs'),
-      (difference, context) =>
+      is(
+        /^logs\..*&previous=true$/,
+        /^(unable to retrieve container logs|previous terminated container|failed to try resolving symlinks)/,
+        LOG_START,
+      ),
+      is(
+        /^status\.\S+\.message$/,
+        /^Error on reading termination message from logs/,
+        /(exiting|terminated|shown)\r?\n$/,
+      ),
+      ({ fact, peer, skiff = '' }, context) =>
         (/Succeeded|Failed/.test(context.peer['status.phase'] ?? '') ||
           context.steps.some((step) => step.do === 'kill the sandbox')) &&
-        only('skiff', /^status\.\S+\.lastState\./)(difference, context),
+        !peer &&
+        fact.includes('.lastState.') &&
+        !statusOf(fact, context.peer, 'lastState.terminated.reason') &&
+        `CreateContainer ${nameIn(fact)}#1.called` in context.peer &&
+        ENDED.test(`${fact}=${skiff}`),
     ),
   },
   {
@@ -102,50 +147,32 @@ export const faultsOfThePeer: readonly KnownDifference[] = [
   },
   {
     reason: 'Kubernetes tries to read a directory that is mounted at the path of the termination message',
-    matches: equalAfter(/\.message$/, (text) =>
-      text.replace(/: Error on reading termination log (ROOT\/pods\/UID\/volume|\/var\/lib\/host-paths\/).*/, ''),
+    matches: derived(/^status\.\S+\.message$/, (text) =>
+      text.replace(/(: )?Error on reading termination log (ROOT\/pods\/UID\/volume|\/var\/lib\/host-paths\/).*/, ''),
     ),
   },
   {
     reason: "Kubernetes finds no address for the HTTP hook of a pod on the host's network",
-    matches: (difference, context) => {
-      const name = /^(?:event Warning FailedPreStopHook |inside )([\w-]+)/.exec(difference.fact)?.[1];
-      const hook = allContainers(context.pod).find((one) => one.name === name)?.lifecycle?.preStop?.httpGet;
-      const isOfHook = either(only('peer', /^event /), only('skiff', /^inside \S+ served /));
-      return (
-        !!hook &&
-        context.pod.spec.hostNetwork === true &&
-        context.pod.metadata.deletionTimestamp !== undefined &&
-        isOfHook(difference, context)
-      );
-    },
+    when: ({ pod }) => pod.spec.hostNetwork === true && pod.metadata.deletionTimestamp !== undefined,
+    matches: (difference, context) =>
+      !!containerOf(difference.fact, context)?.lifecycle?.preStop?.httpGet &&
+      either(onlyPeer(/^event Warning FailedPreStopHook /), onlySkiff(/^inside \S+ served GET \/(?!.*kube-probe)/))(
+        difference,
+        context,
+      ),
   },
   {
     reason: "If a probe ends a pod's last container for good, Kubernetes names no probe and ignores its grace period",
-    matches: ({ fact }, { skiff }) => {
-      const name = /^(?:event Normal Killing|StopContainer) ([\w-]+)/.exec(fact)?.[1];
-      const killed = new RegExp(`^event Normal Killing ${name}: Container \\S+ failed \\w+ probe=`);
-      return name !== undefined && has(skiff, killed);
-    },
-  },
-  {
-    reason: 'Kubernetes ends a pod that has passed its deadline only after two minutes of waiting for its volumes',
-    diverges: true,
-    matches: ({ fact, peer }, context) =>
-      fact === 'status.phase' &&
-      peer === 'Pending' &&
-      context.skiff['status.reason'] === 'DeadlineExceeded' &&
-      has(context.peer, /^event Warning FailedMount /),
-  },
-  {
-    reason: "Kubernetes notices a change of a pod's spec only after two minutes of waiting for its volumes",
-    diverges: true,
     matches: ({ fact, peer, skiff }, context) =>
-      fact === 'status.observedGeneration' &&
-      Number(peer) < Number(skiff) &&
-      [context.peer, context.skiff].every(
-        (facts) => facts['status.phase'] === 'Pending' && has(facts, /^event Warning FailedMount /),
-      ),
+      (['liveness', 'startup'] as const).some((kind) => {
+        const name = nameIn(fact);
+        const killed = `event Normal Killing ${name}: Container ${name} failed ${kind} probe`;
+        const probe = containerOf(fact, context)?.[`${kind}Probe`];
+        if (!probe || !context.skiff[killed]) return false;
+        if (fact === `StopContainer ${name}#0`)
+          return Number(skiff) === Math.max(2, Number(probe.terminationGracePeriodSeconds));
+        return fact === (peer ? `event Normal Killing ${name}: Stopping container ${name}` : killed);
+      }),
   },
   {
     // The status manager's TerminatePod replaces every waiting state.
@@ -162,37 +189,45 @@ export const faultsOfThePeer: readonly KnownDifference[] = [
   },
   {
     reason: 'Kubernetes ignores the host ports of sidecars',
-    matches: ({ fact, peer = '', skiff = '' }, { pod }) => {
-      const ports = (pod.spec.initContainers ?? [])
-        .filter(isSidecar)
-        .flatMap(({ ports = [] }) => ports.map((port) => `"containerPort":${port.containerPort},`));
-      const ofMain = (list: string) =>
-        listOf(list)
-          .map((port) => JSON.stringify(port))
-          .filter((port) => ![...ports, '"hostPort":0'].some((text) => port.includes(text)));
-      return fact.endsWith('.portMappings') && ofMain(peer).join() === ofMain(skiff).join();
-    },
+    matches: derived(/\.portMappings$/, (list, { pod }) => {
+      const ports = (pod.spec.initContainers ?? []).filter(isSidecar).flatMap(({ ports = [] }) => ports);
+      const added = ports.flatMap(({ protocol, containerPort, hostPort, hostIP = '' }) =>
+        hostPort ? { protocol, containerPort, hostPort, hostIp: hostIP } : [],
+      );
+      return JSON.stringify([...withHostPort(list), ...added]);
+    }),
   },
   {
     reason:
       "With an empty spec.resources, Kubernetes 1.34 takes a pod for BestEffort, and leaves out its cgroup's limits",
-    matches: ({ fact, peer }, { pod }) =>
-      (fact.startsWith('cgroup.') || (/^inside \S+ mount /.test(fact) && !!peer?.includes('size='))) &&
-      pod.spec.resources !== undefined &&
-      pod.status?.qosClass === 'BestEffort',
+    when: ({ pod }) => pod.spec.resources !== undefined && pod.status?.qosClass === 'BestEffort',
+    matches: either(
+      derived(/^cgroup\.cpu\.shares$/, (_, { pod }) =>
+        String(Math.floor(quantityMillis(podTotals(pod.spec, 'requests').cpu) * 1.024)),
+      ),
+      (difference, context) =>
+        ['cpu', 'memory'].some((resource) =>
+          showsLimit(difference, context, resource, quantityMillis(podTotals(context.pod.spec, 'limits')[resource])),
+        ),
+    ),
   },
   {
     reason:
       'Kubernetes leaves a container waiting in an ended pod if it is ephemeral, the deadline has passed, or a sidecar has ended',
-    matches: ({ fact }, { pod, peer, skiff }) => {
-      const name = /^(?:status\.\w+\[([^\]]+)\]\.state\.|logs\.(.+))/.exec(fact)?.slice(1).join('');
-      return (
-        (fact.startsWith('status.ephemeral') ||
-          pod.status?.reason === 'DeadlineExceeded' ||
-          !!pod.spec.initContainers?.some(isSidecar)) &&
-        has(peer, new RegExp(`\\[${name}\\]\\.state\\.waiting\\.reason=`)) &&
-        has(skiff, new RegExp(`\\[${name}\\]\\.state\\.terminated\\.reason=ContainerStatusUnknown`))
-      );
+    when: ({ peer }) => /Succeeded|Failed/.test(peer['status.phase'] ?? ''),
+    matches: ({ fact, skiff }, { pod, peer, skiff: ours }) => {
+      const isLeft =
+        fact.startsWith('status.ephemeral') ||
+        pod.status?.reason === 'DeadlineExceeded' ||
+        pod.spec.initContainers?.some(isSidecar);
+      if (
+        !isLeft ||
+        !statusOf(fact, peer, 'state.waiting.reason') ||
+        statusOf(fact, ours, 'state.terminated.reason') !== LOST.reason
+      )
+        return false;
+      if (fact.startsWith('logs.')) return fits(skiff, /^container "\S+" in pod "\S+" is terminated$/);
+      return fact.includes('].state.') && skiff === LOST[fact.split('.state.terminated.')[1] ?? ''];
     },
   },
 ];

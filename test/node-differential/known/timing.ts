@@ -1,19 +1,38 @@
-import { allContainers, isSidecar } from '../../../src/kube/api/helpers/pod-containers.ts';
+import { isSidecar } from '../../../src/kube/api/helpers/pod-containers.ts';
+import type { Facts } from '../report.ts';
 import { wordsOf } from '../rest.ts';
-import { has, type KnownDifference } from './rules.ts';
+import {
+  containerOf,
+  either,
+  fits,
+  has,
+  type KnownDifference,
+  LOG_START,
+  nameIn,
+  onlyPeer,
+  onlySkiff,
+  statusOf,
+} from './rules.ts';
 
-/** What depends on the moment of the snapshot or on the machine, with either kubelet. */
+/** What depends on the moment of the snapshot, with either kubelet. */
 export const timing: readonly KnownDifference[] = [
   {
     reason: 'A start that keeps failing has been retried since the last step, or not yet',
     matches: ({ fact, peer, skiff }, context) => {
-      if (context.steps.length === 0) return false;
+      const step = context.steps.find((one) => one.do === 'change');
+      if (!step) return false;
       if (/^RunPodSandbox \S+\.annotations\.changed$/.test(fact))
-        return ![context.peer, context.skiff].some((facts) => has(facts, /^CreateContainer/));
-      const isOfKey = (text = '') => text.startsWith("couldn't find key");
-      const isOfObject = (text = '') => text.endsWith('" not found');
-      const isOneAhead = (isOfKey(peer) && isOfObject(skiff)) || (isOfKey(skiff) && isOfObject(peer));
-      return fact.endsWith('.state.waiting.message') && isOneAhead;
+        return (
+          (skiff ?? peer) === step.name &&
+          ![context.peer, context.skiff].some((facts) => has(facts, /^CreateContainer/))
+        );
+      const noKey = new RegExp(`^couldn't find key \\S+ in ${step.kind} \\S+/${step.name}$`);
+      const both = [peer, skiff];
+      return (
+        fact.endsWith('.state.waiting.message') &&
+        both.includes(`${step.kind.toLowerCase()} "${step.name}" not found`) &&
+        both.some((one) => fits(one, noKey))
+      );
     },
   },
   {
@@ -32,10 +51,10 @@ export const timing: readonly KnownDifference[] = [
   },
   {
     reason: 'A hook, or the wait for other containers, takes more or less of the grace period',
-    matches: ({ fact, peer, skiff }, { pod }) => {
-      const container = allContainers(pod).find(({ name }) => fact.startsWith(`StopContainer ${name}#`));
+    matches: ({ fact, peer, skiff }, context) => {
+      const container = /^StopContainer \S+$/.test(fact) && containerOf(fact, context);
       const waits = container && (isSidecar(container) || container.lifecycle?.preStop);
-      return !!waits && Math.abs(Number(peer) - Number(skiff)) <= 10;
+      return !!waits && Number(skiff) >= 2 && Math.abs(Number(peer) - Number(skiff)) <= 10;
     },
   },
   {
@@ -54,13 +73,17 @@ export const timing: readonly KnownDifference[] = [
   },
   {
     reason: 'A crash loop has had more or fewer rounds',
-    matches: ({ fact, peer, skiff }, { looping }) =>
-      [...looping].some(
-        (name) =>
-          ((peer === undefined || skiff === undefined) &&
-            new RegExp(`^(\\w+ ${name}#([2-9]|\\d\\d)|event Warning BackOff ${name}:)`).test(fact)) ||
-          new RegExp(`^(status\\.\\w+\\[${name}\\]\\.restartCount$|logs\\.${name})`).test(fact),
-      ),
+    matches: ({ fact, peer, skiff }, context) => {
+      if (!context.looping.has(nameIn(fact))) return false;
+      if (/^status\.\S+\.restartCount$/.test(fact)) return fits(skiff, /^(\d+|several)$/);
+      if (fact.startsWith('logs.')) return fits(skiff, LOG_START);
+      if (peer !== undefined && skiff !== undefined) return false;
+      const round = /^\w+ [\w-]+#([2-9]|\d\d)\b/.exec(fact)?.[1];
+      if (!round) return /^event Warning BackOff \S+ Back-off restarting failed container/.test(fact);
+      // A further round repeats the second.
+      const second = context.skiff[fact.replace(`#${round}`, '#1')];
+      return skiff === undefined || skiff === second || skiff === second?.replace(/(?<=^|\/)1(?=$|\.log$)/, round);
+    },
   },
   {
     reason: 'The first probe may come before the container listens',
@@ -80,49 +103,72 @@ export const timing: readonly KnownDifference[] = [
   },
   {
     reason: 'A pod gets at most 25 Warning events at once, and a failing probe has used them up on the slower node',
-    matches: ({ fact, peer, skiff }, { warnings }) =>
-      fact.startsWith('event Warning ') &&
-      ((peer === undefined && warnings.peer >= 25) || (skiff === undefined && warnings.skiff >= 25)),
+    matches: ({ fact, peer }, { warnings }) =>
+      peer
+        ? warnings.skiff >= 25 && fact.startsWith('event Warning ')
+        : warnings.peer >= 25 &&
+          /^event Warning (Unhealthy \S+ \w+ probe|FailedPreStopHook \S+ PreStopHook) failed/.test(fact),
   },
   {
     reason: "The end of a log, as a termination message, has more or fewer of the probes' requests",
-    matches: ({ fact, peer = '', skiff = '' }) =>
-      fact.endsWith('erminated.message') &&
-      `${peer}${skiff}`.includes('request <>') &&
-      /exiting\n(request <>.*\n)*$/.test(peer) === /exiting\n(request <>.*\n)*$/.test(skiff),
+    matches: ({ fact, peer = '', skiff = '' }) => {
+      // The first line may be cut.
+      const [theirs = '', ours = ''] = [peer, skiff].map((log) => log.replace(/^.*\r?\n|request <>.*\r?\n/g, ''));
+      return (
+        fact.endsWith('.terminated.message') &&
+        `${peer}${skiff}`.includes('request <>') &&
+        skiff.endsWith('\n') &&
+        (theirs.endsWith(ours) || ours.endsWith(theirs))
+      );
+    },
   },
   {
     reason: 'Kubernetes may report the end of a resize only at its next periodic sync',
-    matches: ({ fact }, context) =>
-      /^(status\.conditions\[PodResizeInProgress\]|event Normal ResizeCompleted )/.test(fact) &&
-      has(context.skiff, /^event Normal ResizeCompleted /) &&
-      !has(context.peer, /^event Normal ResizeCompleted /),
+    when: ({ peer, skiff }) =>
+      has(skiff, /^event Normal ResizeCompleted /) && !has(peer, /^event Normal ResizeCompleted /),
+    matches: either(
+      onlyPeer(/^status\.conditions\[PodResizeInProgress\]\.(?!reason|message)/),
+      onlySkiff(/^event Normal ResizeCompleted pod: Pod resize completed: \{/),
+    ),
   },
   {
     reason: 'A failed pull alternates with its backoff',
-    matches: ({ fact }, context) => {
-      if (/^event (Normal BackOff \S+: Back-off pulling|Warning Failed \S+: Error: ImagePullBackOff)/.test(fact))
-        return true;
-      const name = /^(?:status\.\w+\[([^\]]+)\]\.(?:state|lastState)\.|logs\.([\w-]+)|event Warning BackOff (\S+):)/
-        .exec(fact)
-        ?.slice(1)
-        .join('');
-      const failed = new RegExp(`^event Warning Failed ${name}: Error: ErrImage(Never)?Pull`);
-      return name !== undefined && has(context.peer, failed) && has(context.skiff, failed);
+    matches: ({ fact, skiff = '' }, context) => {
+      const failed = ['ErrImagePull', 'ErrImageNeverPull'].map(
+        (reason) => `event Warning Failed ${nameIn(fact)}: Error: ${reason}`,
+      );
+      if (!failed.some((event) => context.peer[event] && context.skiff[event])) return false;
+      if (fact.startsWith('event '))
+        return /^event \w+ \w+ \S+ (Back-off (pulling|restarting)|Error: ImagePullBackOff$)/.test(fact);
+      if (fact.startsWith('logs.'))
+        return LOG_START.test(skiff) || /^container .* is waiting to start: .*(pull|Pull)/.test(skiff);
+      const isLooping = !skiff && statusOf(fact, context.skiff, 'restartCount') === 'several';
+      if (fact.endsWith('.waiting.reason'))
+        return /^(ErrImage(Never)?Pull|ImagePullBackOff|CrashLoopBackOff)$/.test(skiff) || isLooping;
+      if (fact.endsWith('.waiting.message'))
+        return (
+          /^(Back-off pulling|back-off \w+ restarting|failed to pull|Container image|rpc error)/.test(skiff) ||
+          isLooping
+        );
+      // The instance with the previous image is the state or the last state.
+      const field = /\]\.(?:state|lastState)\.(?:terminated|crashLoop)\.(\w+)$/.exec(fact)?.[1];
+      const ended = (facts: Facts) =>
+        ['state.terminated', 'state.crashLoop', 'lastState.terminated']
+          .map((state) => statusOf(fact, facts, `${state}.${field}`))
+          .find(Boolean);
+      return !!field && ended(context.peer) === ended(context.skiff);
     },
   },
   {
     reason: 'A sidecar does not wait for its turn beyond the grace period',
-    matches: ({ fact, peer = '', skiff = '' }, context) =>
-      fact.endsWith(' after') &&
-      context[peer.length < skiff.length ? 'peer' : 'skiff'][fact.slice(0, -' after'.length)] === '2',
-  },
-  {
-    reason: 'The recording is from another machine',
-    matches: ({ fact }, { isSameMachine }) =>
-      !isSameMachine &&
-      /^(inside \S+ (process (Cap|Max|Seccomp)|kernel|mount) ?|cgroup\.|status\.\S+\.(imageID|user\.))|\.resources\.(oomScoreAdj|unified|hugepageLimits)|\.(image\.image|maskedPaths|recursiveReadOnly)$/.test(
-        fact,
-      ),
+    matches: ({ fact, peer = '', skiff = '' }, context) => {
+      const [side, fewer, more] =
+        peer.length < skiff.length ? (['peer', peer, skiff] as const) : (['skiff', skiff, peer] as const);
+      return (
+        fact.endsWith(' after') &&
+        context[side][fact.slice(0, -' after'.length)] === '2' &&
+        fewer.split(',').every((name) => !name || more.split(',').includes(name))
+      );
+    },
   },
 ];

@@ -1,50 +1,73 @@
 import { quantityUnits } from '../../../src/kube/schema/scalars/quantity.ts';
-import { either, equalAfter, type KnownDifference, listOf, only } from './rules.ts';
+import {
+  ANY,
+  containerOf,
+  derived,
+  either,
+  is,
+  type KnownDifference,
+  listOf,
+  nameIn,
+  onlyPeer,
+  withHostPort,
+} from './rules.ts';
 
 /** Requests that are spelled differently, and give the same container. */
 export const withoutEffect: readonly KnownDifference[] = [
   {
     reason: 'Each kubelet keeps its own records in annotations of the runtime',
-    matches: ({ fact }) =>
-      /^(Create|Run)\S+ \S+\.config\.annotations\.(skiff\.dev\/|io\.kubernetes\.container\.(hash|ports|preStopHandler)$)/.test(
-        fact,
+    matches: either(
+      is(/^CreateContainer \S+\.annotations\.io\.kubernetes\.container\.hash$/, ANY, /^[\da-f]+$/),
+      onlyPeer(/^CreateContainer \S+\.annotations\.io\.kubernetes\.container\.ports$/),
+      is(/^CreateContainer \S+\.annotations\.skiff\.dev\/recursive-read-only$/, undefined, /^\["\/.*"\]$/),
+      derived(
+        /^CreateContainer \S+\.annotations\.skiff\.dev\/termination-message-file$/,
+        (_, __, fact) => `ROOT/pods/UID/containers/${nameIn(fact)}/FILE`,
       ),
+      derived(/^CreateContainer \S+\.annotations\.skiff\.dev\/sidecar-position$/, (_, { pod }, fact) =>
+        String(pod.spec.initContainers?.findIndex(({ name }) => name === nameIn(fact))),
+      ),
+      derived(
+        /^CreateContainer \S+\.annotations\.io\.kubernetes\.container\.preStopHandler$/,
+        (json) => json && JSON.stringify(JSON.parse(json)),
+      ),
+    ),
   },
   {
     reason: "Skiff leaves out values that are the runtime's defaults",
     matches: either(
-      ({ fact, peer }) => fact.endsWith('.usernsOptions.mode') && peer === 'NODE',
-      ({ fact, peer, skiff }) => fact.endsWith('.cpuPeriod') && peer === '100000' && skiff === '0',
-      ({ fact, peer, skiff }) => /\.hugepageLimits\[\w+\]\.limit$/.test(fact) && peer === '0' && skiff === undefined,
+      is(/\.usernsOptions\.mode$/, 'NODE', undefined),
+      is(/\.cpuPeriod$/, '100000', '0'),
+      is(/\.hugepageLimits\[\w+\]\.limit$/, '0', undefined),
       // memory_swap_limit_in_bytes, which containerd sets to the memory limit.
-      only(
-        'peer',
-        /^(CreateContainer \S+\.unknown\.config\.linux\.resources|UpdateContainerResources \S+\.unknown\.linux)\.10$/,
-      ),
+      ({ fact, peer, skiff }, context) =>
+        !skiff &&
+        peer ===
+          context.skiff[fact.replace(/\.unknown(\.config\.linux\.resources|\.linux)\.10$/, '$1.memoryLimitInBytes')],
       // apparmor_profile, the older form of a field that both send.
-      only('peer', /\.unknown\.config\.linux\.securityContext\.9$/),
-      equalAfter(/\.portMappings$/, (list) =>
-        JSON.stringify(listOf(list).filter((port) => !JSON.stringify(port).includes('"hostPort":0'))),
+      onlyPeer(/\.unknown\.config\.linux\.securityContext\.9$/),
+      derived(/\.portMappings$/, (list, { pod }) =>
+        pod.spec.hostNetwork ? '' : JSON.stringify(withHostPort(list)).replace('[]', ''),
       ),
-      (difference, context) =>
-        context.pod.spec.hostNetwork === true && only('peer', /\.portMappings$/)(difference, context),
-      equalAfter(/\.supplementalGroups$/, (list) => [...new Set(listOf(list))].join()),
+      derived(/\.supplementalGroups$/, (list) => JSON.stringify([...new Set(listOf(list))])),
     ),
   },
   {
     reason: "Kubernetes repeats the containers' memory.oom.group among a sandbox's totals, which are not its cgroup's",
-    matches: only('peer', /^RunPodSandbox \S+\.resources\.unified\.memory\.oom\.group$/),
+    matches: is(/^RunPodSandbox \S+\.resources\.unified\.memory\.oom\.group$/, '1', undefined),
   },
   {
-    reason: 'After a resize, Kubernetes reports a fractional memory request in whole bytes',
-    matches: equalAfter(/^status\.\S+\.resources\.requests\.memory$/, (amount) =>
-      String(amount && quantityUnits(amount)),
-    ),
+    reason: 'After a resize, one kubelet may report a fractional amount of memory in whole bytes',
+    matches: ({ fact, peer, skiff }) =>
+      /^status\.\S+\.resources\.(requests|limits)\.memory$/.test(fact) &&
+      [peer, skiff].some((amount) => amount?.endsWith('m')) &&
+      quantityUnits(peer) === quantityUnits(skiff),
   },
   {
     reason: 'The runtime neither masks paths in a privileged container nor filters its system calls',
-    matches: ({ fact }, { skiff }) =>
-      skiff[fact.replace(/\.(maskedPaths|readonlyPaths|seccomp\.\w+)$/, '.privileged')] === 'true' &&
-      !fact.endsWith('.privileged'),
+    matches: ({ fact, skiff }, context) =>
+      /^CreateContainer \S+\.(maskedPaths|readonlyPaths|seccomp\.\w+)$/.test(fact) &&
+      containerOf(fact, context)?.securityContext?.privileged === true &&
+      (skiff === undefined || skiff === 'Unconfined'),
   },
 ];

@@ -1,0 +1,214 @@
+import { invalidRates } from '../../../src/kube/api/helpers/bandwidth.ts';
+import { allContainers } from '../../../src/kube/api/helpers/pod-containers.ts';
+import { podTotals } from '../../../src/kube/api/helpers/pod-resources.ts';
+import { quantityUnits } from '../../../src/kube/schema/scalars/quantity.ts';
+import { containersHeldBy, failingWith, rejectedBy, rejectionBy, sandboxHeldBy } from './progress.ts';
+import {
+  ANY,
+  type Context,
+  containerOf,
+  derived,
+  either,
+  fits,
+  has,
+  is,
+  type KnownDifference,
+  LOST,
+  onlyPeer,
+  onlySkiff,
+} from './rules.ts';
+
+/** Whether the pod asks for what Skiff has refused it for, and the machine gives cause. */
+function deservesRefusal({ pod, peer, skiff, machines }: Context): boolean {
+  const spec = JSON.stringify(pod.spec);
+  const isPeerHeld = !Object.keys(peer).some((fact) => fact.startsWith('CreateContainer '));
+  const causes: Record<string, boolean> = {
+    SELinuxNotSupported:
+      machines.skiff.paths.includes('/sys/fs/selinux/enforce') &&
+      /"seLinuxOptions":\{"(?![^}]*(spc|unconfined)_t")/.test(spec),
+    EmptyDirMediumNotSupported: /"medium":"(?!Memory"|HugePages)/.test(spec),
+    UserNamespacesNotSupported: pod.spec.hostUsers === false && isPeerHeld,
+    RecursiveReadOnlyNotSupported:
+      spec.includes('"recursiveReadOnly":"Enabled"') && (isPeerHeld || has(peer, /failed to resolve recursive/)),
+    AppArmor: /"appArmorProfile":\{"type":"(?!Unconfined)/.test(spec) && 'status.reason' in peer,
+    SupplementalGroupsPolicyNotSupported:
+      spec.includes('"supplementalGroupsPolicy":"Strict"') && 'status.reason' in peer,
+  };
+  return (
+    causes[skiff['status.reason'] ?? ''] === true &&
+    fits(skiff['status.message'], /^Pod was rejected: (Cannot enforce|.* is not supported on this node)/)
+  );
+}
+
+/** The peer cannot start a container for this error, and Skiff has started it. */
+const startsDespite = (error: RegExp) => (context: Context) =>
+  failingWith(error, 'peer', context).some((name) => {
+    const shows = (state: string) => has(context.skiff, new RegExp(`\\[${name}\\]\\.state\\.${state}`));
+    return shows('\\w+\\.startedAt=') && !shows('waiting');
+  });
+
+const HUGE_QUOTA = /cpu\.cfs_quota_us.{0,2}: invalid argument/i;
+const NO_MOUNT_POINT =
+  /OCI runtime create failed: .*mount.* to .*(No such file|Not a directory|read-only file system)/i;
+const NOT_UTF8 = /string field contains invalid UTF-8/;
+const BINARY = /^couldn't use key \S+ in Secret \S+\/binary: a variable cannot hold binary data/;
+const WHOLE_VOLUME = /^subPathExpr ".*" expands to "[./]*", which is the whole volume/;
+const NO_USER = /^event Warning FailedCreatePodSandBox .* is specified without user/;
+const EMPTY_SOURCE = /^event Warning FailedMount pod: MountVolume.* : .*a projected source is empty or unsupported/;
+
+const awaitsVolumes = ({ peer, skiff }: Context) =>
+  peer['status.phase'] === 'Pending' && [peer, skiff].every((facts) => has(facts, /^event Warning FailedMount /));
+const newestGeneration = derived(/^status\.(\S+\.)?observedGeneration$/, (_, { pod }) =>
+  String(pod.metadata.generation),
+);
+
+/** After one of these the pods are in different states. The rest of that step is compared, but no later step. */
+export const diverging: readonly KnownDifference[] = [
+  {
+    reason: 'A critical pod for which no preemption makes room is rejected for the resource that it lacks',
+    when: ({ peer, skiff }) => {
+      const resource = /^Pod was rejected: Node didn't have enough resource: (\S+),/.exec(
+        skiff['status.message'] ?? '',
+      )?.[1];
+      return (
+        skiff['status.reason'] === `OutOf${resource}` &&
+        fits(peer['status.message'], new RegExp(`no set of running pods found to reclaim.*res: ${resource},`))
+      );
+    },
+    matches: either(rejectionBy('peer'), rejectionBy('skiff')),
+  },
+  {
+    reason: 'A pod that asks for what the node cannot enforce is refused, before any other reason',
+    when: (context) => deservesRefusal(context) && context.peer['status.reason'] !== context.skiff['status.reason'],
+    matches: either(rejectionBy('skiff'), rejectedBy('skiff')),
+  },
+  {
+    reason: "A pod's AppArmor profile needs no AppArmor if every container overrides it with Unconfined",
+    when: ({ pod, peer, skiff }) =>
+      peer['status.reason'] === 'AppArmor' &&
+      !skiff['status.reason'] &&
+      !skiff['status.message'] &&
+      allContainers(pod).every(({ securityContext }) => securityContext?.appArmorProfile?.type === 'Unconfined'),
+    matches: either(rejectionBy('peer'), rejectedBy('peer')),
+  },
+  {
+    reason: 'A pod with runAsGroup and no runAsUser starts, where containerd 1.6 refuses the sandbox of Kubernetes',
+    when: ({ pod, peer, skiff }) =>
+      has(peer, NO_USER) &&
+      !has(skiff, /^event Warning FailedCreatePodSandBox /) &&
+      skiff['status.podIP'] === (pod.spec.hostNetwork ? skiff['status.hostIP'] : 'POD_IP'),
+    matches: either(onlyPeer(NO_USER), onlyPeer(/^RunPodSandbox \S+\.runAsGroup\.value$/), sandboxHeldBy('peer')),
+  },
+  {
+    reason: 'Binary data of a Secret is refused for a variable. Kubernetes 1.34 fails later, or cuts the value',
+    when: (context) => failingWith(BINARY, 'skiff', context).length > 0,
+    matches: containersHeldBy('skiff', BINARY),
+  },
+  {
+    reason: 'envFrom skips binary data of a Secret. Kubernetes 1.34 cannot create the container',
+    when: startsDespite(NOT_UTF8),
+    matches: containersHeldBy('peer', NOT_UTF8),
+  },
+  {
+    reason:
+      'A projected source that is empty, as after the server has dropped a newer field, keeps the pod from starting',
+    when: ({ pod, skiff }) =>
+      has(skiff, EMPTY_SOURCE) &&
+      !!pod.spec.volumes?.some(({ projected }) => projected?.sources?.some((one) => Object.keys(one).length === 0)),
+    matches: either(onlySkiff(EMPTY_SOURCE), sandboxHeldBy('skiff')),
+  },
+  {
+    reason: 'A volume is mounted inside a read-only one that lacks the mount point, where Kubernetes fails',
+    when: startsDespite(NO_MOUNT_POINT),
+    matches: containersHeldBy('peer', NO_MOUNT_POINT),
+  },
+  {
+    reason: 'A subPathExpr that expands to the whole volume is refused',
+    when: (context) => failingWith(WHOLE_VOLUME, 'skiff', context).length > 0,
+    matches: containersHeldBy('skiff', WHOLE_VOLUME),
+  },
+  {
+    reason: 'Kubernetes cannot start a container whose CPU limit is beyond the largest quota of the kernel',
+    when: startsDespite(HUGE_QUOTA),
+    matches: either(
+      is(/\.cpuQuota$|^cgroup\.cpu\.cfs_quota_us$/, /^(\d{14,}|-1)$/, '100000000000'),
+      containersHeldBy('peer', HUGE_QUOTA),
+    ),
+  },
+  {
+    reason: 'With an invalid bandwidth annotation, Kubernetes creates a sandbox that containerd cannot remove',
+    when: ({ pod, skiff }) =>
+      invalidRates(pod).length > 0 && !pod.spec.hostNetwork && has(skiff, /^event .*-bandwidth must be a quantity/),
+    matches: either(
+      onlySkiff(
+        /^event Warning FailedCreatePodSandBox pod: Failed to create pod sandbox: \S+-bandwidth must be a quantity/,
+      ),
+      onlyPeer(/^(RunPodSandbox |cgroup\.|event Normal SandboxChanged |event Warning Failed\w+ pod: .*bandwidth)/),
+    ),
+  },
+  {
+    reason: 'Kubernetes lowers no memory limit until it has statistics of the container',
+    when: ({ peer }) => fits(peer['status.conditions[PodResizeInProgress].message'], /: missing .* memory usage$/),
+    matches: either(
+      onlyPeer(/^status\.conditions\[PodResizeInProgress\]|^event Warning ResizeError /),
+      is(/^UpdateContainerResources /, undefined, ANY),
+      derived(
+        /^status\.\S+\.resources\.limits\.memory$/,
+        (_, context, fact) => containerOf(fact, context)?.resources?.limits?.memory,
+      ),
+      ({ fact, skiff }, context) => {
+        const limit = quantityUnits(
+          (fact.startsWith('cgroup')
+            ? podTotals(context.pod.spec, 'limits')
+            : containerOf(fact, context)?.resources?.limits
+          )?.memory,
+        );
+        return /^(cgroup\.|inside \S+ kernel )memory\./.test(fact) && Number(skiff) === limit - (limit % 4096);
+      },
+    ),
+  },
+  {
+    reason: 'Kubernetes gives a rejected pod the status of a started one when it is changed or deleted',
+    when: ({ peer, skiff, steps }) =>
+      steps.length > 0 &&
+      fits(skiff['status.message'], /^Pod was rejected/) &&
+      has(peer, new RegExp(`^event Warning ${skiff['status.reason']} `)),
+    matches: either(
+      is(/^status\.reason$/, 'DeadlineExceeded', ANY),
+      is(/^status\.message$/, /^Pod was active on the node longer/, /^Pod was rejected/),
+      onlyPeer(/^event Normal DeadlineExceeded /),
+      onlyPeer(/^status\.(conditions|\w+Statuses|hostIP|podIP)|^logs\./),
+      is(/^status\.observedGeneration$/, ANY, '1'),
+    ),
+  },
+  {
+    reason: 'Kubernetes ends a pod that has passed its deadline only after two minutes of waiting for its volumes',
+    when: (context) => awaitsVolumes(context) && context.pod.spec.activeDeadlineSeconds === 1,
+    matches: either(
+      newestGeneration,
+      is(/^status\.phase$/, 'Pending', 'Failed'),
+      is(/^status\.reason$/, undefined, 'DeadlineExceeded'),
+      is(/^status\.message$/, undefined, 'Pod was active on the node longer than the specified deadline'),
+      onlySkiff(/^event Normal DeadlineExceeded pod: Pod was active/),
+      is(/^status\.conditions\[\w*Ready\]\.reason$/, 'ContainersNotReady', 'PodFailed'),
+      onlyPeer(/^status\.conditions\[\w*Ready\]\.message$|\.state\.waiting\.reason$/),
+      derived(/\.state\.terminated\./, (_, __, fact) => LOST[fact.split('.').at(-1) ?? '']),
+      derived(/^logs\./, (error) => error.replace(/waiting to start: \w+$/, 'terminated')),
+    ),
+  },
+  {
+    reason: "Kubernetes notices a change of a pod's spec only after two minutes of waiting for its volumes",
+    when: (context) =>
+      awaitsVolumes(context) &&
+      Number(context.peer['status.observedGeneration']) < Number(context.pod.metadata.generation),
+    matches: either(
+      newestGeneration,
+      derived(/^status\.\S+\.image$/, (_, context, fact) => containerOf(fact, context)?.image),
+      is(
+        /^status\.ephemeral\S+\.(restartCount|state\.waiting\.reason)$|^logs\.debug$/,
+        undefined,
+        /^0$|(ContainerCreating|PodInitializing)$/,
+      ),
+    ),
+  },
+];

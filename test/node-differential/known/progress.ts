@@ -1,0 +1,108 @@
+/** The facts that follow when a pod gets further on one side than on the other. */
+
+import { allContainers } from '../../../src/kube/api/helpers/pod-containers.ts';
+import { type Context, either, is, type Matches, nameIn, type Side, statusOf } from './rules.ts';
+
+const other = (side: Side): Side => (side === 'peer' ? 'skiff' : 'peer');
+const OF_INSTANCE = /^(inside|\w+Container\w*|ExecSync) ([\w-]+#\d+)/;
+const OF_SANDBOX =
+  /^(RunPodSandbox |cgroup\.|status\.podIPs?$|event \w+ (FailedCreatePodSandBox|DNSConfigForming|Sandbox\w+) )/;
+
+/** Without a counterpart, what a container does cannot be compared. */
+const lackedBy =
+  (side: Side, name: RegExp): Matches =>
+  (difference) =>
+    !difference[side] && name.test(difference.fact);
+
+/** The side rejects the pod. The other goes on to start it. */
+export const rejectedBy = (side: Side): Matches =>
+  either(
+    (difference) =>
+      difference.fact === 'status.phase' &&
+      difference[side] === 'Failed' &&
+      /^(Pending|Running|Succeeded)$/.test(difference[other(side)] ?? ''),
+    lackedBy(side, /^(status\.(conditions|\w+Statuses|hostIP)|logs\.|event |setback |order of starts)/),
+    lackedBy(side, OF_INSTANCE),
+    lackedBy(side, OF_SANDBOX),
+  );
+
+/** The side's reason and message for a rejection, in the status and as an event. */
+export const rejectionBy =
+  (side: Side): Matches =>
+  ({ fact }, context) => {
+    const { 'status.reason': reason, 'status.message': message } = context[side];
+    return (
+      /^status\.(reason|message)$/.test(fact) ||
+      fact === `event Warning ${reason} pod: ${message?.replace('Pod was rejected: ', '')}`
+    );
+  };
+
+/** The containers whose state has this message on that side. */
+export function failingWith(message: RegExp, side: Side, context: Context): string[] {
+  return Object.entries(context[side]).flatMap(([fact, text]) =>
+    /\.state\.\w+\.message$/.test(fact) && message.test(text) ? nameIn(fact) : [],
+  );
+}
+
+/** The phase and conditions of a pod that has a container which does not run. */
+const HELD_POD =
+  /^status\.(phase=(Pending|Running|Failed)|conditions\[(Initialized|\w*Ready)\]\.(status=False|reason=(ContainersNot\w+|PodFailed)|message=(containers with .*)?))$/;
+const ANY_POD =
+  /^(Pending|Running|Succeeded|Failed|True|False|ContainersNot\w+|Pod(Failed|Completed)|ReadinessGatesNotReady|containers with .*|.*readiness gate .*|)$/;
+
+function held(side: Side, namesOf: (context: Context) => readonly string[]): Matches {
+  return (difference, context) => {
+    const { fact, skiff = '' } = difference;
+    const [own, names] = [context[side], namesOf(context)];
+    const isHeld = (name: string) =>
+      names.includes(name) || statusOf(`logs.${name}`, own, 'state.waiting.reason') === 'PodInitializing';
+    const others = (starts = '') =>
+      starts
+        .split(',')
+        .filter((one) => one && !isHeld(one.replace('#0', '')))
+        .join();
+    if (fact === 'order of starts') return others(difference.peer) === others(skiff);
+    if (HELD_POD.test(`${fact}=${own[fact] ?? ''}`)) return ANY_POD.test(skiff);
+    // A pod that has ended has lost its sandbox.
+    const isEnded = (one: Side) => /Succeeded|Failed/.test(context[one]['status.phase'] ?? '');
+    if (
+      isEnded('peer') !== isEnded('skiff') &&
+      /^(cgroup\.|status\.conditions\[(PodReadyTo\w+\]\.status|Initialized\]\.reason))/.test(fact)
+    )
+      return true;
+    if (!isHeld(nameIn(fact))) return false;
+    // If both sides have created an instance, their requests must still be equal.
+    const [, call, instance] = OF_INSTANCE.exec(fact) ?? [];
+    if (call === 'CreateContainer' || call === 'StartContainer')
+      return [context.peer, context.skiff].some((facts) => !facts[`${call} ${instance}.called`]);
+    if (call) return !own[fact];
+    if (fact.startsWith('event ')) return !own[fact] || /^event Warning (Failed|BackOff) /.test(fact);
+    if (fact.startsWith('logs.')) return side === 'peer' || /^$|is waiting to start: \w+$/.test(skiff);
+    if (/\]\.(ready|started|state\.running\.startedAt)$/.test(fact)) return !own[fact] && /^(true|TIME|)$/.test(skiff);
+    if (side === 'skiff' && skiff)
+      return /\]\.(restartCount=0|state\.waiting\.(reason=(CreateContainerConfigError|ContainerCreating|PodInitializing)|message=.*))$/.test(
+        `${fact}=${skiff}`,
+      );
+    return /\]\.(state|lastState|restartCount|imageID|containerID|resources|allocatedResources|user)\b/.test(fact);
+  };
+}
+
+/** These containers cannot start on that side. The others are still compared, unless they wait for one of these. */
+export const containersHeldBy = (side: Side, message: RegExp): Matches =>
+  held(side, (context) => failingWith(message, side, context));
+
+/** The side has no sandbox for the pod. */
+export const sandboxHeldBy = (side: Side): Matches =>
+  either(
+    held(side, ({ pod }) => allContainers(pod).map(({ name }) => name)),
+    is(
+      /^status\.conditions\[PodReadyToStartContainers\]\.status$/,
+      side === 'peer' ? 'False' : 'True',
+      side === 'peer' ? 'True' : 'False',
+    ),
+    (difference, context) =>
+      lackedBy(side, context[side]['RunPodSandbox sandbox#0.called'] ? /^status\.podIPs?$/ : OF_SANDBOX)(
+        difference,
+        context,
+      ),
+  );
