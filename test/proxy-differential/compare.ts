@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { deepEqual } from '../../src/kube/schema/json/equal.ts';
 import { SHORT_AFFINITY_SECONDS } from './generate.ts';
-import { type Difference, knownReason } from './known.ts';
+import { controlOf, type Difference, knownReason } from './known.ts';
 import type { Outcome, Probe, ProbeRequest, Round } from './probes.ts';
 import type { Side } from './side.ts';
 
@@ -45,6 +45,7 @@ export async function play(
   for (const [round, { state, probes }] of rounds.entries()) {
     const theirs = new Map(probes.map((probe, i) => [probe, recorded[round]?.[i] ?? []]));
     const own = new Map<Probe, Outcome>();
+    const controls = new Map<Probe, Outcome>();
     const differenceOf = (probe: Probe): Difference => ({
       seed,
       round,
@@ -53,6 +54,7 @@ export async function play(
       before: rounds[round - 1]?.state,
       peer: theirs.get(probe) ?? [],
       skiff: own.get(probe) ?? [],
+      control: controls.get(probe) ?? [],
     });
     const differs = (probe: Probe) => !deepEqual(theirs.get(probe), own.get(probe));
     const isUnexplained = (probe: Probe) => differs(probe) && !knownReason(differenceOf(probe));
@@ -63,6 +65,9 @@ export async function play(
       };
       await store(peer, theirs);
       await store(skiff, own, effort === FIRST ? some.map((probe) => theirs.get(probe)) : undefined);
+      const disputed = some.filter((probe) => differs(probe) && controlOf(probe));
+      const replies = await skiff.probe({ ...effort, probes: disputed.flatMap((probe) => controlOf(probe) ?? []) });
+      for (const [i, probe] of disputed.entries()) controls.set(probe, replies[i] ?? []);
     }
     async function compare(some: readonly Probe[], closeEarlier = false): Promise<void> {
       await send(some, FIRST, closeEarlier);
@@ -96,13 +101,17 @@ export async function play(
   return { recording: { seed, rounds, outcomes }, compared, repeated, known, unexplained };
 }
 
-export function describe({ seed, round, probe, state, before, peer, skiff }: Difference, full = false): string {
+export function describe(
+  { seed, round, probe, state, before, peer, skiff, control }: Difference,
+  full = false,
+): string {
   const subject = (of = state) =>
     JSON.stringify(probe.index ? { zone: of.zone, restart: of.restart, ...of.cases[probe.index - 1] } : of.hostPorts);
   return [
     `seed ${seed}, round ${round}, s${probe.index}: ${probe.kind}${probe.keepsSocket ? ' with the socket' : ''}, ${probe.id}`,
     `  Kubernetes: ${peer.join('; ')}`,
     `  Skiff:      ${skiff.join('; ')}`,
+    ...(control.length > 0 ? [`  control:    ${control.join('; ')}`] : []),
     ...(full && before ? [`  before: ${subject(before)}`] : []),
     ...(full ? [`  now: ${subject()}`] : []),
   ].join('\n');

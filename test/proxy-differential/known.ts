@@ -1,8 +1,10 @@
 /** Differences that are deliberate or chance. Deliberate ones that a user can observe are also in docs/differences.md. */
 
+import { BlockList } from 'node:net';
 import { deepEqual } from '../../src/kube/schema/json/equal.ts';
 import { looseAddress } from '../../src/lib/net/ip.ts';
 import { familyNames, hosts, nameOf } from './addresses.ts';
+import { isAnswer } from './connection.ts';
 import type { State } from './generate.ts';
 import type { Outcome, Probe } from './probes.ts';
 
@@ -14,6 +16,8 @@ export interface Difference {
   readonly before: State | undefined;
   readonly peer: Outcome;
   readonly skiff: Outcome;
+  /** Skiff's outcome for `controlOf(probe)`. */
+  readonly control: Outcome;
 }
 
 interface KnownDifference {
@@ -82,10 +86,15 @@ function statesBetween({ probe, before, state }: Difference): State[] {
   return cases.map((one) => ({ ...state, cases: state.cases.with(probe.index - 1, one) }));
 }
 
+/** Whether a flow fared as new connections do. */
+const startsAnew = ({ control }: Difference, fates: string): boolean =>
+  fates.split(',').every((fate) => control.some((outcome) => (isAnswer(outcome) ? 'moves' : outcome) === fate));
+
 /** kube-proxy deletes the flows of an endpoint that is not serving at every sync, so also before the change. */
 function followsFromServing(difference: Difference, server: string, theirs: string, own: string): boolean {
   const now = endpointOf(difference, server);
-  if (!now?.isUsable) return theirs === 'stays';
+  const peerKeeps = now?.serving || !endpointsOf(difference).some(({ serving }) => serving);
+  if (!now?.isUsable) return peerKeeps && theirs === 'stays' && startsAnew(difference, own);
   return own === 'stays' && (!now.serving || endpointOf(difference, server, difference.before)?.serving === false);
 }
 
@@ -109,14 +118,35 @@ function differsOnlyFor(
 }
 
 const isFlow = ({ protocol, keepsSocket }: Probe) => protocol === 'UDP' && keepsSocket === true;
-const sourceRangesAnnotation = (difference: Difference) =>
-  serviceOf(difference)?.metadata?.annotations?.['service.beta.kubernetes.io/load-balancer-source-ranges'];
+
+/** A probe of a kind that is compared with the peer, and whose outcome says what a rule expects of this one. */
+export function controlOf(probe: Probe): Probe | undefined {
+  if (probe.kind === 'health') return { ...probe, host: hosts.node[probe.host.includes(':') ? 0 : 1] };
+  if (probe.via === 'nodePort at localhost') return { ...probe, host: hosts.node[0] };
+  if (probe.kind !== 'return' || !isFlow(probe)) return undefined;
+  return { ...probe, kind: probe.from === 'outside' ? 'clients' : 'spread', endpoints: Number.MAX_SAFE_INTEGER };
+}
+
+/** As with the field, a family without ranges is open. */
+function isOutsideAnnotatedRanges(difference: Difference): boolean {
+  const { host, source, from } = difference.probe;
+  const { annotations } = serviceOf(difference)?.metadata ?? {};
+  const isIPv6 = host.includes(':');
+  const family = isIPv6 ? 'ipv6' : 'ipv4';
+  const allowed = new BlockList();
+  for (const range of annotations?.['service.beta.kubernetes.io/load-balancer-source-ranges']?.split(',') ?? []) {
+    const [network = '', prefix] = range.trim().split('/');
+    if (network.includes(':') === isIPv6) allowed.addSubnet(network, Number(prefix), family);
+  }
+  return allowed.rules.length > 0 && !allowed.check(source ?? hosts[from][isIPv6 ? 1 : 0], family);
+}
+
 function affinityTimeout(difference: Difference): number | undefined {
   const { sessionAffinity, sessionAffinityConfig } = serviceOf(difference)?.spec ?? {};
   return sessionAffinity === 'ClientIP' ? (sessionAffinityConfig?.clientIP?.timeoutSeconds ?? 10_800) : undefined;
 }
 
-const known: readonly KnownDifference[] = [
+export const known: readonly KnownDifference[] = [
   {
     reason: 'A new timeout starts session affinity anew, because older kernels cannot change the timeout of a set',
     matches(difference) {
@@ -190,25 +220,24 @@ const known: readonly KnownDifference[] = [
     reason: 'The annotation with source ranges is enforced. kube-proxy leaves it to the cloud provider',
     matches: (difference) =>
       difference.probe.via === 'loadBalancer' &&
-      sourceRangesAnnotation(difference) !== undefined &&
+      isOutsideAnnotatedRanges(difference) &&
       (difference.skiff.join() === 'dropped' ||
         differsOnlyFor(difference, (server, _, own) => (own === 'stays' ? server : own) === 'dropped')),
   },
   {
     reason: 'Node ports answer on localhost, as they do in the iptables mode of kube-proxy',
-    matches: ({ probe, peer }) => probe.via === 'nodePort at localhost' && peer.join() === 'refused',
+    matches: ({ probe, peer, skiff, control }) =>
+      probe.via === 'nodePort at localhost' && peer.join() === 'refused' && deepEqual(skiff, control),
   },
   {
     reason: 'The health check of a single-stack Service answers at both addresses of the node',
     matches(difference) {
-      const { probe, peer } = difference;
-      const other = serviceOf({
-        ...difference,
-        probe: { ...probe, host: hosts.node[probe.host.includes(':') ? 0 : 1] },
-      });
+      const { probe, peer, skiff, control } = difference;
+      const other = serviceOf({ ...difference, probe: controlOf(probe) ?? probe });
       return (
         probe.kind === 'health' &&
         peer.join() === 'refused' &&
+        deepEqual(skiff, control) &&
         !serviceOf(difference) &&
         other?.spec?.healthCheckNodePort === probe.port
       );
