@@ -21,13 +21,13 @@ const allContainers = ({ spec }: Pod) => [...(spec.initContainers ?? []), ...spe
 const running = ({ spec }: Pod) => [...(spec.initContainers ?? []).filter(isSidecar), ...spec.containers];
 
 /**
- * The pod's peak request. `otherwise` is the default for a container without a request, unless it shares pod-level
- * requests.
+ * The pod's peak request. `otherwise` is the default for a container without a request, unless the pod is placed
+ * and has pod-level requests.
  */
-function request(pod: Pod, name: string, otherwise?: string): number {
+function request(pod: Pod, name: string, otherwise?: string, isPlaced = true): number {
   const { initContainers = [], resources, overhead } = pod.spec;
   const isAsked = [overhead, ...allContainers(pod).map((one) => one.resources?.requests)].some((list) => list?.[name]);
-  if (otherwise && resources && isAsked) return request(pod, name);
+  if (otherwise && isPlaced && resources && isAsked) return request(pod, name);
   const stages = [
     running(pod),
     ...initContainers.map((one, i) => [...initContainers.slice(0, i).filter(isSidecar), one]),
@@ -122,7 +122,7 @@ export function fitScore(
     .map(({ name, weight }) => {
       const all = allocatable(node, name);
       const otherwise = { cpu: '100m', memory: '200Mi' }[name];
-      const used = Math.min(all, sum([...there, pod].map((one) => request(one, name, otherwise))));
+      const used = Math.min(all, sum([...there, pod].map((one) => request(one, name, otherwise, one !== pod))));
       const percent = Math.floor((100 * (type === 'LeastAllocated' ? all - used : used)) / all);
       if (!isRatio) return { weight, score: percent };
       const from = shape.findLast(({ utilization }) => utilization < percent);

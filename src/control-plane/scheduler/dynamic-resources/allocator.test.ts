@@ -108,6 +108,17 @@ test('limits a claim to 32 devices, and tries alternatives that need fewer', () 
   expect(devices?.at(-1)).toBe('r/few gpu-20');
 });
 
+test('a later alternative that asks for all devices gets them all', () => {
+  const either: DeviceRequest = {
+    name: 'r',
+    firstAvailable: [
+      { name: 'three', deviceClassName: 'gpu', allocationMode: 'ExactCount', count: 3 },
+      { name: 'all', deviceClassName: 'gpu', allocationMode: 'All' },
+    ],
+  };
+  expect(ask({ slices: [makeSlice('s', ['a', 'b'])] }, [makeClaim('c', [either])])).toEqual([['r/all a', 'r/all b']]);
+});
+
 test('supports per-device node selection', () => {
   const nodeSelector = (rack: string) => ({
     nodeSelectorTerms: [{ matchExpressions: [{ key: 'rack', operator: 'In' as const, values: [rack] }] }],

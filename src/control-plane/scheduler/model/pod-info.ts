@@ -13,6 +13,8 @@ export interface PodInfo {
   readonly requests: Resources;
   /** Requests with defaults for containers that have none; for scoring only. */
   readonly nonZero: Resources;
+  /** What the pod adds to a node's `nonZero` when that node is scored for it. */
+  readonly scored: Resources;
   readonly hostPorts: readonly HostPort[];
   /** Names of the volume claims that it uses. */
   readonly claims: readonly string[];
@@ -28,17 +30,17 @@ const noClaims: readonly string[] = [];
 
 export function podInfo(pod: Pod): PodInfo {
   const { priority = 0, volumes } = pod.spec;
-  const { requests, nonZero, hostPorts, sort } = sharedBy(pod);
+  const { requests, nonZero, scored, hostPorts, sort } = sharedBy(pod);
   // Not shared by signature, because pods of one template may have different claims.
   const hasClaims = volumes?.some((volume) => volume.persistentVolumeClaim ?? volume.ephemeral);
   const claims = hasClaims ? claimNamesOf(pod) : noClaims;
-  const info = { pod, priority, requests, nonZero, hostPorts, sort, claims, affinity: affinityTerms(pod) };
+  const info = { pod, priority, requests, nonZero, scored, hostPorts, sort, claims, affinity: affinityTerms(pod) };
   const exceeded = pod.spec.nodeName ? undefined : exceededLimit(pod.spec, requests.scalar?.size ?? 0);
   return exceeded ? { ...info, exceededLimit: exceeded } : info;
 }
 
 /** Shared by all pods with the same signature. */
-type Shared = Pick<PodInfo, 'requests' | 'nonZero' | 'hostPorts' | 'sort'>;
+type Shared = Pick<PodInfo, 'requests' | 'nonZero' | 'scored' | 'hostPorts' | 'sort'>;
 
 /** Cached by object: when the API server is in the same process, pods of one template share their spec object. */
 const bySpec = new LruMap<Pod['spec'], Shared>(64);
@@ -52,11 +54,26 @@ function sharedBy(pod: Pod): Shared {
   shared = bySignature.get(signature);
   if (!shared) {
     const sort = ++sortsSeen;
-    shared = { requests: podRequests(pod), nonZero: podRequests(pod, true), hostPorts: hostPortsOf(pod), sort };
+    const nonZero = podRequests(pod, true);
+    shared = {
+      requests: podRequests(pod),
+      nonZero,
+      scored: scoredRequests(pod, nonZero),
+      hostPorts: hostPortsOf(pod),
+      sort,
+    };
     bySignature.set(signature, shared);
   }
   bySpec.set(pod.spec, shared);
   return shared;
+}
+
+/** Here kube-scheduler gives each container the default for a resource that the pod-level requests do not name. */
+function scoredRequests(pod: Pod, nonZero: Resources): Resources {
+  const own = pod.spec.resources?.requests;
+  if (!own) return nonZero;
+  const { milliCpu, memory } = podRequests({ ...pod, spec: { ...pod.spec, resources: undefined } }, true);
+  return { ...nonZero, ...(!own.cpu && { milliCpu }), ...(!own.memory && { memory }) };
 }
 
 /**

@@ -35,7 +35,7 @@ export function nodeScorer({ type, resources, shape = [] }: ScoringStrategy): No
 }
 
 /** Fast path for the default strategy, which nearly every pod runs on thousands of nodes. */
-function leastAllocated({ nonZero: pod }: PodInfo, { columns: { allocatable, nonZero }, slot }: NodeInfo): number {
+function leastAllocated({ scored: pod }: PodInfo, { columns: { allocatable, nonZero }, slot }: NodeInfo): number {
   const cpu = allocatable.milliCpu[slot] ?? 0;
   const memory = allocatable.memory[slot] ?? 0;
   const ofCpu = leastRequested((nonZero.milliCpu[slot] ?? 0) + pod.milliCpu, cpu);
@@ -51,7 +51,7 @@ function average(
   scoreOf: (used: number, all: number) => number,
   leavesOutZero = false,
 ): NodeScorer {
-  return ({ nonZero: pod }, node, state) => {
+  return ({ scored: pod }, node, state) => {
     let sum = 0;
     let weights = 0;
     for (const { name, weight } of resources) {

@@ -101,6 +101,16 @@ describe('one scheduling cycle', () => {
     );
   });
 
+  it('keeps a host port taken until both pods that were bound with it are gone', () => {
+    const twins = [1, 2].map(() => makePod({ hostPort: 80, nodeName: 'a' }));
+    const cache = cacheOf([makeNode({ name: 'a' })], twins);
+    for (const twin of twins) {
+      expect(messageOf(cache, makePod({ hostPort: 80 }))).toContain("didn't have free ports");
+      cache.removePod(twin);
+    }
+    expect(messageOf(cache, makePod({ hostPort: 80 }))).toBe('scheduled on a');
+  });
+
   it('counts init containers, sidecars and overhead at their peak', () => {
     const cache = cacheOf([makeNode({ name: 'a', cpu: '1' })]);
     const container = (name: string, cpu: string, more: object = {}) => ({
