@@ -1,10 +1,11 @@
 /** Skiff's half of a sequence, which needs only the peer's answers, and their file format. */
 
 import { readFileSync } from 'node:fs';
-import { type Pod, pods } from '../../src/kube/api/core/v1.gen.ts';
+import { nodes, pods } from '../../src/kube/api/core/v1.gen.ts';
+import { resourceclaims } from '../../src/kube/api/resource/v1.gen.ts';
 import { compare, type Difference } from './compare.ts';
 import type { Profile } from './generate/profiles.ts';
-import { isOnNode, known } from './known.ts';
+import { type Context, ruleFor } from './known.ts';
 import type { Skiff } from './skiff.ts';
 import type { Answer, Step } from './steps.ts';
 
@@ -32,33 +33,33 @@ export interface Verdict {
   readonly hasDiverged: boolean;
 }
 
+export function verdictOf(differences: readonly Difference[], context: Context): Verdict {
+  const rules = differences.map((difference) => ruleFor(difference, context));
+  return {
+    unexplained: differences.filter((_, i) => !rules[i]),
+    reasons: rules.flatMap((rule) => rule?.reason ?? []),
+    hasDiverged: differences.some(({ about }) => about.startsWith('fact')),
+  };
+}
+
 export class Judge {
   readonly #skiff: Skiff;
-  readonly #steps: Step[] = [];
-  readonly #placed: (readonly Pod[])[] = [];
-  readonly #facts: Record<'peer' | 'skiff', Record<string, string | null>> = { peer: {}, skiff: {} };
+  readonly #titles: string[] = [];
+  #facts: Record<'peer' | 'skiff', Answer['facts']> = { peer: {}, skiff: {} };
 
   constructor(skiff: Skiff) {
     this.#skiff = skiff;
   }
 
   async check({ decisions = [], facts = {}, asleep = [], ...step }: AnsweredStep): Promise<Verdict> {
-    this.#steps.push(step);
+    this.#titles.push(step.title);
     const ours = await this.#skiff.follow(step, { decisions, facts });
-    const differences = compare(
-      { decisions, facts: Object.assign(this.#facts.peer, facts) },
-      { decisions: ours.decisions, facts: Object.assign(this.#facts.skiff, ours.facts) },
-    );
-    const { mirror } = this.#skiff;
-    this.#placed.push(mirror.list(pods, isOnNode));
-    const context = { mirror, steps: this.#steps, placed: this.#placed, asleep, hasDecided: decisions.length > 0 };
-    const matches = differences.map((difference) => known.find((one) => one.matches(difference, context)));
-    const isExcused = matches.some((match) => match?.diverges);
-    const unexplained = isExcused ? [] : differences.filter((_, i) => !matches[i]);
-    return {
-      unexplained,
-      reasons: matches.flatMap((match) => match?.reason ?? []),
-      hasDiverged: isExcused || unexplained.some(({ about }) => about.startsWith('fact')),
-    };
+    const before = this.#facts.peer;
+    const peer = { decisions, asleep, facts: { ...before, ...facts } };
+    const skiff = { decisions: ours.decisions, facts: { ...this.#facts.skiff, ...ours.facts } };
+    this.#facts = { peer: peer.facts, skiff: skiff.facts };
+    const { mirror, profile } = this.#skiff;
+    const objects = { pods: mirror.list(pods), nodes: mirror.list(nodes), claims: mirror.list(resourceclaims) };
+    return verdictOf(compare(peer, skiff), { ...objects, profile, titles: this.#titles, before, peer, skiff });
   }
 }

@@ -1,23 +1,18 @@
 import { closeSync, type FSWatcher, openSync, readSync, watch } from 'node:fs';
+import type { Usage } from './steps.ts';
 
 /** kube-scheduler's flags for the lines that are read here. */
 export const logFlags = ['-v=2', '--vmodule=schedule_one=10,resource_allocation=10,scheduling_queue=5,eventhandlers=4'];
 
 const BALANCED = 'NodeResourcesBalancedAllocation';
 
-/** What NodeResourcesBalancedAllocation computed for a node. `requested` includes the pod. */
-export interface Balance {
-  readonly allocatable: readonly number[];
-  readonly requested: readonly number[];
-  readonly score: number;
-}
-
 /** One scheduling cycle. */
 export interface Attempt {
   readonly pod: string;
   /** Weighted scores by node, then by plugin. Empty unless several nodes were feasible. */
   readonly scores: Map<string, Map<string, number>>;
-  readonly balances: Map<string, Balance>;
+  readonly balances: Map<string, Usage>;
+  readonly fits: Map<string, Usage>;
   bound?: string;
   nominated?: string;
   readonly victims: string[];
@@ -81,7 +76,7 @@ export class PeerLog {
       else this.busy.add(pod);
     } else if (message === 'Attempting to schedule pod') {
       this.busy.add(pod);
-      this.attempts.push({ pod, scores: new Map(), balances: new Map(), victims: [] });
+      this.attempts.push({ pod, scores: new Map(), balances: new Map(), fits: new Map(), victims: [] });
     } else if (attempt) this.#note(attempt, message, field);
   }
 
@@ -90,9 +85,10 @@ export class PeerLog {
     const numbers = (key: string) => field(key).slice(1, -1).split(',').map(Number);
     if (message === 'Plugin scored node for pod') {
       attempt.scores.set(node, (attempt.scores.get(node) ?? new Map()).set(field('plugin'), Number(field('score'))));
-    } else if (field('resourceAllocationScorer') === BALANCED) {
+    } else if (field('resourceAllocationScorer')) {
       const score = Number(field('resourceScore'));
-      attempt.balances.set(node, {
+      const byNode = field('resourceAllocationScorer') === BALANCED ? attempt.balances : attempt.fits;
+      byNode.set(node, {
         allocatable: numbers('allocatableResource'),
         requested: numbers('requestedResource'),
         score,

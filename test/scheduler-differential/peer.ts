@@ -10,10 +10,11 @@ import type { Client } from '../../src/kube/client/client.ts';
 import { keyOf } from '../../src/kube/client/store.ts';
 import { connect } from '../../src/machine/pki/connect.ts';
 import { Cluster } from './cluster.ts';
+import { equivalentOf } from './equivalents.ts';
 import type { Profile } from './generate/profiles.ts';
-import { balancedScore } from './known.ts';
 import { Mirror } from './mirror.ts';
 import { type Attempt, logFlags, PeerLog } from './peer-log.ts';
+import { balancedScore } from './scores.ts';
 import {
   type Answer,
   create,
@@ -100,7 +101,7 @@ export class Peer extends Cluster {
 
   override async step(write: Step): Promise<Answer> {
     this.#tried.clear();
-    const answer = await super.step(write);
+    const answer = await super.step(equivalentOf(write));
     const asleep = this.mirror.pending.filter((pod) => pod.status.nominatedNodeName && !this.#tried.has(keyOf(pod)));
     return { ...answer, ...(asleep.length > 0 && { asleep: asleep.map(keyOf) }) };
   }
@@ -199,7 +200,7 @@ export class Peer extends Cluster {
   }
 
   #decisionOf(attempt: Attempt, before: Pod | undefined, all: readonly Attempt[]): Decision[] {
-    const { pod, bound, nominated, scores, balances } = attempt;
+    const { pod, bound, nominated, scores, balances, fits } = attempt;
     if (nominated) return [{ pod, node: nominated, isPreemption: true }];
     if (!bound || !before) return [];
     if (scores.size === 0) {
@@ -216,6 +217,7 @@ export class Peer extends Cluster {
     };
     const plugins = [...(scores.get(bound)?.keys() ?? [])];
     const byPlugin = plugins.map((plugin) => [plugin, feasible.map((node) => scoreOf(plugin, node))]);
-    return [{ pod, node: bound, feasible, scores: Object.fromEntries(byPlugin) }];
+    const usage = before.spec.resources && feasible.flatMap((node) => fits.get(node) ?? []);
+    return [{ pod, node: bound, feasible, scores: Object.fromEntries(byPlugin), usage }];
   }
 }

@@ -89,11 +89,13 @@ function choiceOf(pod: string, node: string, results: readonly NodeResult[]): De
 }
 
 export class Skiff extends Cluster {
+  readonly profile: Profile;
   readonly #cluster: TestCluster;
   readonly #follower: Follower;
 
-  private constructor(cluster: TestCluster, follower: Follower) {
+  private constructor(cluster: TestCluster, follower: Follower, profile: Profile) {
     super(new Mirror(cluster.client));
+    this.profile = profile;
     this.#cluster = cluster;
     this.#follower = follower;
   }
@@ -115,6 +117,7 @@ export class Skiff extends Cluster {
     const skiff = new Skiff(
       await testClusterAt(PEER_MINOR, (context) => startScheduler({ ...context, ...options })),
       follower,
+      profile,
     );
     await skiff.mirror.start();
     return skiff;

@@ -84,6 +84,13 @@ export const remove = ({ kind }: ResourceType, key: string): Step => ({ title: `
 /** Weighted scores by plugin, in the order of the feasible nodes. */
 export type Scores = Readonly<Record<string, readonly number[]>>;
 
+/** What a plugin of the peer computed from a node's resources. `requested` includes the pod. */
+export interface Usage {
+  readonly allocatable: readonly number[];
+  readonly requested: readonly number[];
+  readonly score: number;
+}
+
 /** A scheduler chose a node for a pod, or for a preemption. */
 export interface Decision {
   readonly pod: string;
@@ -94,6 +101,8 @@ export interface Decision {
   /** Sorted. Absent if only the nominated node was tried. */
   readonly feasible?: readonly string[];
   readonly scores?: Scores;
+  /** From NodeResourcesFit, for each feasible node. Only for a pod with pod-level resources. */
+  readonly usage?: readonly Usage[];
 }
 
 export interface Answer {

@@ -54,14 +54,15 @@ function createClaim({ chance }: World, key: string): Step {
     `device.attributes["${driver}"].model == "large"`,
     `device.capacity["${driver}"].memory.isLessThan(quantity("16Gi"))`,
   ];
-  const wanted = () => ({
+  // 1.34 returns to the first alternative after one device of a later one that asks for all.
+  const wanted = (isFirst = true) => ({
     deviceClassName,
-    ...(chance.oneIn(8) ? { allocationMode: 'All' as const } : { count: chance.pick([1, 1, 1, 2]) }),
+    ...(chance.oneIn(8) && isFirst ? { allocationMode: 'All' as const } : { count: chance.pick([1, 1, 1, 2]) }),
     ...(chance.oneIn(3) && { selectors: cel(chance.pick(selectors)) }),
   });
   const requests = several(chance, chance.pick([1, 1, 2]), (i) =>
     chance.oneIn(5)
-      ? { name: `r${i}`, firstAvailable: ['a', 'b'].map((name) => ({ name, ...wanted() })) }
+      ? { name: `r${i}`, firstAvailable: ['a', 'b'].map((name) => ({ name, ...wanted(name === 'a') })) }
       : { name: `r${i}`, exactly: wanted() },
   );
   const constraints = chance.oneIn(4) ? [{ matchAttribute: `${driver}/numa` }] : undefined;

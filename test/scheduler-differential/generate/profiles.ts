@@ -5,12 +5,21 @@ import { some } from './world.ts';
 /** A profile of a KubeSchedulerConfiguration. */
 export interface Profile {
   readonly schedulerName: string;
-  readonly plugins?: object;
+  readonly plugins?: { readonly score: { readonly enabled: Weights } };
   readonly pluginConfig?: readonly { readonly name: string; readonly args: Args }[];
 }
 
+type Weights = readonly { readonly name: string; readonly weight: number }[];
+
+interface ScoringStrategy {
+  readonly type: string;
+  readonly resources: Weights;
+  readonly requestedToCapacityRatio?: { readonly shape: readonly { utilization: number; score: number }[] };
+}
+
 interface Args {
-  readonly resources?: readonly { readonly name: string; readonly weight: number }[];
+  readonly resources?: Weights;
+  readonly scoringStrategy?: ScoringStrategy;
   readonly [field: string]: unknown;
 }
 
@@ -31,6 +40,15 @@ export const balancedResourcesOf = (profile: Profile | undefined): readonly stri
     'cpu',
     'memory',
   ];
+
+export const scoringStrategyOf = ({ pluginConfig }: Profile): ScoringStrategy =>
+  pluginConfig?.find(({ name }) => name === 'NodeResourcesFit')?.args.scoringStrategy ?? {
+    type: 'LeastAllocated',
+    resources: ['cpu', 'memory'].map((name) => ({ name, weight: 1 })),
+  };
+
+export const weightOf = ({ plugins }: Profile, plugin: 'ImageLocality' | 'NodeResourcesFit'): number =>
+  plugins?.score.enabled.find(({ name }) => name === plugin)?.weight ?? 1;
 
 /** The default profile, then others with each scoring strategy. */
 export const profilesOf = (chance: Chance): [Profile, ...Profile[]] => [

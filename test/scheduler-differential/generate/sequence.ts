@@ -1,4 +1,4 @@
-import { nodes, type Pod, pods } from '../../../src/kube/api/core/v1.gen.ts';
+import { type Node, nodes, type Pod, pods } from '../../../src/kube/api/core/v1.gen.ts';
 import type { Draft } from '../../../src/kube/api/machinery/resource.ts';
 import { keyOf } from '../../../src/kube/client/store.ts';
 import type { Chance } from '../../fuzz/chance.ts';
@@ -52,6 +52,8 @@ function* setUp(world: World): Steps {
   if (world.has('devices')) yield* setUpDevices(world);
 }
 
+const hasHostPorts = (spec: object = {}): boolean => /"host(Port|Network)":/.test(JSON.stringify(spec));
+
 function* createPod(
   world: World,
   name: string,
@@ -59,8 +61,12 @@ function* createPod(
 ): Steps {
   const volumes = yield* volumesOf(world, namespace);
   const resourceClaims = yield* deviceClaimsOf(world, namespace);
+  // kube-scheduler frees a host port when the first of two pods leaves that were bound with it.
+  const hasFreePorts = ({ metadata: { name: node } }: Node) =>
+    !hasHostPorts(spec) || !world.mirror.list(pods).some((pod) => pod.spec.nodeName === node && hasHostPorts(pod.spec));
   // A pod that bypasses the scheduler may overcommit its node.
-  const node = world.chance.oneIn(25) && !spec?.schedulingGates ? world.any(world.mirror.list(nodes)) : undefined;
+  const node =
+    world.chance.oneIn(25) && !spec?.schedulingGates ? world.any(world.mirror.list(nodes, hasFreePorts)) : undefined;
   const more = {
     ...(volumes.length > 0 && { volumes }),
     ...(resourceClaims.length > 0 && { resourceClaims }),

@@ -65,7 +65,7 @@ function createCapacity(world: World): Step {
 }
 
 /** Sizes differ, because kube-scheduler chooses at random among volumes of one size. */
-function volumeOf(world: World, name: string): Draft<PersistentVolume> {
+function volumeOf(world: World, name: string, isEphemeral = false): Draft<PersistentVolume> {
   const { chance } = world;
   const where = chance.pick([
     { matchExpressions: [{ key: HOSTNAME, operator: 'In' as const, values: [`n${chance.below(4)}`] }] },
@@ -77,7 +77,8 @@ function volumeOf(world: World, name: string): Draft<PersistentVolume> {
   ]);
   const zone = { [chance.pick([ZONE, 'failure-domain.beta.kubernetes.io/zone'])]: some(chance, zones, 2).join('__') };
   return {
-    metadata: { labels: { ...(chance.oneIn(4) && zone), ...(chance.oneIn(2) && { fast: 'yes' }) } },
+    // kube-scheduler ignores the zone labels of an ephemeral volume, and Skiff does not.
+    metadata: { labels: { ...(chance.oneIn(4) && !isEphemeral && zone), ...(chance.oneIn(2) && { fast: 'yes' }) } },
     spec: {
       storageClassName: chance.pick(['local', 'local', 'local', 'dynamic']),
       capacity: { storage: `${chance.pick([1, 2, 3, 3]) * 1024 + world.serial()}Mi` },
@@ -122,7 +123,7 @@ function* createClaim(
   const spec = claimSpecOf(world);
   if (chance.oneIn(2)) return yield create(persistentvolumeclaims, key, { metadata, spec });
   const volumeName = `v${world.serial()}`;
-  const volume = volumeOf(world, volumeName);
+  const volume = volumeOf(world, volumeName, metadata.ownerReferences !== undefined);
   const state = chance.oneIn(4) ? chance.pick(['no volume', 'lost', 'reserved', 'named', 'terminating']) : 'bound';
   // The volume controller binds a reserved volume of another class by itself, and never one without the claim's access modes.
   const { storageClassName, accessModes } = state === 'reserved' ? spec : (volume.spec ?? {});
@@ -194,7 +195,7 @@ function* supplyClaim(world: World): Steps {
       if (!claim) return yield* createClaim(world, namespace, claimName, volume.ephemeral && { ownerReferences });
       const { volumeName } = claim.spec;
       if (volumeName && !mirror.get(persistentvolumes, volumeName)) {
-        const made = volumeOf(world, volumeName);
+        const made = volumeOf(world, volumeName, volume.ephemeral !== undefined);
         return yield create(persistentvolumes, volumeName, {
           ...made,
           spec: { ...made.spec, claimRef: { namespace, name: claimName } },
