@@ -36,5 +36,5 @@ test.for(replayed)('the plan of $name agrees with what Kubernetes did', async (r
   const kubeconfig = writeKubeconfig(scratch, `https://127.0.0.1:${server.port}`, 'any');
   const planned = await planInProcess([...planArgumentsOf(one, scratch), '--kubeconfig', kubeconfig]);
   const comparison = compare(one, planned, recording);
-  expect(isUnexplained(one.name, comparison) ? comparison.differences : []).toEqual([]);
+  expect(isUnexplained(one.name, comparison), JSON.stringify(comparison)).toBe(false);
 });
