@@ -1,6 +1,8 @@
 import type { Minor } from '../../src/lib/kubernetes-version.ts';
 import { Chance } from '../fuzz/chance.ts';
+import { deletes } from './known/rule.ts';
 import { cronJob, job } from './scenarios/batch.ts';
+import { corner } from './scenarios/corners.ts';
 import { daemonSet } from './scenarios/daemon-set.ts';
 import { garbage } from './scenarios/garbage.ts';
 import { quota } from './scenarios/quota.ts';
@@ -31,6 +33,7 @@ const scenarios = [
   quota,
   deployment,
   replicationController,
+  corner,
 ];
 
 export async function generate(minor: Minor, first: number, count: number): Promise<Sequence[]> {
@@ -45,7 +48,10 @@ export async function generate(minor: Minor, first: number, count: number): Prom
     await scenario(script);
     const { rounds } = script;
     const handovers = [...rounds.keys()].filter((i) => i > 1 && isCompared(rounds, i));
-    sequences.push({ seed, scenario: scenario.name, rounds, handover: chance.pick(handovers.slice(0, -2)) });
+    // A revision that Skiff created again would have another hash than the peer's pods.
+    const earliest = rounds.findLastIndex((steps) => deletes(steps, 'ControllerRevision'));
+    const handover = Math.max(earliest, chance.pick(handovers.slice(0, -2)));
+    sequences.push({ seed, scenario: scenario.name, rounds, handover });
   }
   return sequences;
 }

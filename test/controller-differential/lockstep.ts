@@ -84,9 +84,13 @@ class Table {
   async play({ client, isPeer }: Cluster): Promise<void> {
     const { sequence, epoch, from } = this.#game;
     const round = this.outcomes.length;
-    this.view.beginRound();
-    this.#responses = [];
-    if (from && round === sequence.handover) return;
+    const isHandover = from !== undefined && round === sequence.handover;
+    // The responses and extremes of a round that is not compared count for the next.
+    if (isHandover || this.outcomes.at(-1) !== null) {
+      this.view.beginRound();
+      this.#responses = [];
+    }
+    if (isHandover) return;
     const player = new Player(client, this.view, epoch, round);
     for (const step of sequence.rounds[round] ?? [])
       this.#responses.push(step.do === 'resync' && !isPeer ? 200 : await player.play(step));

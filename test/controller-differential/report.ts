@@ -9,8 +9,8 @@ const shortened = (value: unknown, length: number): string => {
 
 /** Verdicts with the same signature probably have the same cause. */
 export function signatureOf({ unexplained, recording }: Verdict): string {
-  const { subject = '', path = '' } = unexplained?.differences[0] ?? {};
-  return `${recording.sequence.scenario}: ${subject.split('/')[0]} ${path.replace(/#\w+|\d+/g, '')}`;
+  const { subject = '', path = [] } = unexplained?.differences[0] ?? {};
+  return `${recording.sequence.scenario}: ${subject.split('/')[0]} ${path.join('.').replace(/#\w+|\d+/g, '')}`;
 }
 
 /** `isFull` adds the rounds that led to the difference, and shortens nothing. */
@@ -27,7 +27,7 @@ export function describe({ recording: { sequence }, isTakeover, unexplained }: V
       .slice(0, isFull ? undefined : SHOWN_DIFFERENCES)
       .map(
         (one) =>
-          `    ${one.subject} ${one.path}: peer ${shortened(one.peer, length)}, Skiff ${shortened(one.skiff, length)}`,
+          `    ${one.subject} ${one.path.join('.')}: peer ${shortened(one.peer, length)}, Skiff ${shortened(one.skiff, length)}`,
       ),
   ].join('\n');
 }

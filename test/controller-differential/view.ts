@@ -22,8 +22,12 @@ export interface Extremes {
 
 export interface Outcome {
   readonly objects: JsonObject;
+  /** The names of the sequence's own nodes. */
+  readonly nodes: readonly string[];
   /** All so far, without their messages and counts. */
   readonly events: readonly string[];
+  /** The objects and types, such as "Pod/a Normal", whose events have reached Kubernetes' rate limit. */
+  readonly limited?: readonly string[];
   /** The status code of each step. */
   readonly responses: readonly number[];
   readonly extremes: Extremes;
@@ -40,6 +44,9 @@ export interface Dump {
 /** Only the test writes these. */
 const BACKGROUND = new Set(['Namespace', 'ServiceAccount', 'Node', 'StorageClass', 'Event']);
 
+/** client-go's burst of events for one object and type. */
+const EVENT_BURST = 25;
+
 const isOf =
   <T extends KubeObject>(type: ResourceType<T>) =>
   (object: KubeObject): object is T =>
@@ -52,6 +59,8 @@ export class View {
   readonly #aliases: Aliases;
   readonly #objects = new Map<string, KubeObject>();
   readonly #events = new Set<string>();
+  /** The last version of each, by UID. */
+  readonly #repeats = new Map<string, Event>();
   #entries = new WeakMap<KubeObject, Entry>();
   #readyAtFirst = 0;
   #extremes = { activePods: 0, unfinishedPods: 0, readyPodsLost: 0, podsCreated: 0 };
@@ -65,6 +74,7 @@ export class View {
   observe(object: KubeObject, isGone: boolean): boolean {
     const { uid } = object.metadata;
     if (isOf(kinds.Event)(object)) {
+      this.#repeats.set(uid, object);
       if (this.#events.has(summaryOf(object))) return false;
       this.#events.add(summaryOf(object));
     } else if (this.#aliases.learn(object)) this.#entries = new WeakMap();
@@ -89,8 +99,13 @@ export class View {
 
   outcome(responses: readonly number[]): Outcome {
     const compared = [...this.#objects.values()].filter(({ kind }) => !BACKGROUND.has(kind));
+    const limited = [...Map.groupBy(this.#repeats.values(), (event) => summaryOf(event).split(' ', 2).join(' '))]
+      .filter(([, all]) => all.reduce((sum, { count = 1 }) => sum + count, 0) >= EVENT_BURST)
+      .map(([key]) => this.#aliases.apply(key));
     return {
+      ...(limited.length > 0 && { limited }),
       objects: objectsOf(compared.map((object) => this.#entry(object))),
+      nodes: this.list(kinds.Node).map(({ metadata }) => this.#aliases.apply(metadata.name)),
       events: [...new Set(this.#events.values().map((text) => this.#aliases.apply(text)))].sort(),
       responses,
       extremes: { ...this.#extremes },

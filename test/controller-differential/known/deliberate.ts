@@ -1,249 +1,287 @@
 /** Where Skiff does something else on purpose. Those that a user can observe are also in docs/differences.md. */
 
-import { childKeys, valueAt } from '../../differential/json-paths.ts';
+import { deepEqual } from '../../../src/kube/schema/json/equal.ts';
+import { valueAt, withValue } from '../../differential/json-paths.ts';
 import type { Outcome } from '../view.ts';
+import { budgetOfPods, isOnDeletedNode, sorted } from './consequences.ts';
 import {
   at,
-  distinct,
+  count,
+  type Expectation,
+  has,
   hasEnded,
-  hasMistakenPod,
-  hasOnlyEndedPods,
-  hasPodOfDeletedNode,
-  isEvent,
+  isReady,
   isTerminating,
-  type KnownDifference,
-  mentions,
+  itemsAt,
+  lacks,
   ofKind,
-  readyReplicas,
+  omits,
+  ownerOf,
+  podsOf,
+  type Rule,
+  reports,
+  stays,
+  TRIGGER_TIME,
+  uidOf,
+  when,
 } from './rule.ts';
 
-export const deliberate: readonly KnownDifference[] = [
-  {
+const SET = 'StatefulSet/web';
+const CRON = 'CronJob/web';
+const OWNERS = 'metadata.ownerReferences';
+
+const claimsOf = (side: Outcome) => ofKind(side, 'PersistentVolumeClaim').filter((key) => key.includes('/data-web-'));
+const podOf = (claim: string) => claim.replace(/.*\/data-/, 'Pod/');
+const policyOf = (side: Outcome, name: string) => at(side, SET, `spec.persistentVolumeClaimRetentionPolicy.${name}`);
+const isParallel = (side: Outcome) => at(side, SET, 'spec.podManagementPolicy') === 'Parallel';
+const isInForeground = (side: Outcome, key: string) =>
+  isTerminating(side, key) && itemsAt(side, key, 'metadata.finalizers').includes('foregroundDeletion');
+
+function isInRange(side: Outcome, claim: string): boolean {
+  const index = Number(claim.split('-').at(-1)) - count(side, SET, 'spec.ordinals.start');
+  return index >= 0 && index < count(side, SET, 'spec.replicas');
+}
+
+type Goes = (item: unknown, index: number, all: unknown[]) => boolean;
+
+/** Undefined if nothing is left. */
+function without(items: unknown[], goes: Goes): unknown[] | undefined {
+  const left = items.filter((...item) => !goes(...item));
+  return left.length > 0 ? left : undefined;
+}
+
+/** An empty slice is deleted, unless it is the last. */
+function slicesWithout(peer: Outcome, goes: Goes): Expectation[] {
+  const keys = ofKind(peer, 'EndpointSlice');
+  if (!keys.some((key) => itemsAt(peer, key, 'endpoints').some(goes))) return [];
+  const left = keys.map((key) =>
+    withValue(at(peer, key), ['endpoints'], without(itemsAt(peer, key, 'endpoints'), goes) ?? null),
+  );
+  const filled = left.filter((slice) => valueAt(slice, ['endpoints']));
+  const slices = filled.length > 0 ? sorted(filled) : [withValue(left[0], ['ports'], null)];
+  return keys.flatMap((key, i) => (slices[i] ? rewritten(key, slices[i]) : lacks(key)));
+}
+
+function subsetsWithout(peer: Outcome, goes: Goes): Expectation[] {
+  const key = 'Endpoints/web';
+  const left = itemsAt(peer, key, 'subsets').map((subset, i) =>
+    withValue(subset, ['notReadyAddresses'], without(itemsAt(peer, key, `subsets.${i}.notReadyAddresses`), goes)),
+  );
+  const filled = without(
+    sorted(left),
+    (subset) => !valueAt(subset, ['addresses']) && !valueAt(subset, ['notReadyAddresses']),
+  );
+  return when(
+    !deepEqual(left, itemsAt(peer, key, 'subsets')),
+    ...rewritten(key, withValue(at(peer, key), ['subsets'], filled)),
+  );
+}
+
+/** Its trigger time depends on whether a pod's readiness changed in the same round. */
+const rewritten = (key: string, object: unknown) =>
+  ['$TIME', undefined].map((time) => has(key, '', withValue(object, TRIGGER_TIME, time)));
+
+export const deliberate = {
+  falseCycle: {
     reason: 'A pod that has lost its foregroundDeletion finalizer is no sign of a cycle, so its owner keeps blocking.',
     diverges: true,
-    matches: ({ subject, path, peer: theirs, skiff: ours }, { peer, steps }) => {
-      const isReleased = (pod: string) =>
-        valueAt(peer.objects, [pod, 'metadata', 'ownerReferences', 0, 'uid']) ===
-          at(peer, subject, 'metadata', 'uid') &&
-        isTerminating(peer, pod) &&
-        !mentions(peer, pod, 'foregroundDeletion');
-      return (
-        path.endsWith('.blockOwnerDeletion') &&
-        theirs === false &&
-        ours === true &&
-        steps.some((step) => step.do === 'delete' && step.policy === 'Foreground') &&
-        String(at(peer, subject, 'spec', 'template', 'metadata', 'finalizers')).includes('foregroundDeletion') &&
-        ofKind(peer, 'Pod').some(isReleased)
+    expects(context) {
+      const { peer, before, steps } = context;
+      const hasReleasedPod = (key: string) =>
+        itemsAt(before, key, 'spec.template.metadata.finalizers').includes('foregroundDeletion') &&
+        podsOf(before, key).some((pod) => isTerminating(before, pod) && !isInForeground(before, pod));
+      const blocking = [...ofKind(before, 'ReplicaSet'), ...ofKind(before, 'Job')].filter(hasReleasedPod);
+      const waiting = { 'metadata.finalizers': ['foregroundDeletion'], 'metadata.deletionTimestamp': '$TIME' };
+      const gone = [...blocking, 'Deployment/web', CRON].filter((key) => at(before, key) && !at(peer, key));
+      return when(
+        blocking.length > 0 && steps.some((step) => step.do === 'delete' && step.policy === 'Foreground'),
+        ...blocking.map((key) => has(key, `${OWNERS}.0.blockOwnerDeletion`, true)),
+        ...gone.flatMap((key) => stays(context, key, waiting)),
       );
     },
+    follows: budgetOfPods,
   },
-  {
+  retainedClaim: {
     reason:
       'A StatefulSet releases each claim that its policy retains, also one without a pod or behind an unready one.',
     diverges: true,
-    matches: ({ subject, path }, { peer, skiff }) => {
-      const owner = ({ objects }: Outcome) => valueAt(objects, [subject, 'metadata', 'ownerReferences']);
-      const isReleased = owner(peer) !== undefined && owner(skiff) === undefined;
-      const isRetained = mentions(peer, 'StatefulSet/web', '"whenDeleted":"Retain"');
-      const wasScaledAway = mentions(peer, subject, '"kind":"Pod"');
-      const isClaimOwner = subject.startsWith('PersistentVolumeClaim/') && path.includes('ownerReferences');
-      return isClaimOwner && isReleased && (isRetained || wasScaledAway);
-    },
+    expects: ({ peer }) =>
+      claimsOf(peer).map((claim) =>
+        has(
+          claim,
+          OWNERS,
+          without(itemsAt(peer, claim, OWNERS), (owner) =>
+            valueAt(owner, ['uid']) === uidOf(peer, podOf(claim))
+              ? policyOf(peer, 'whenScaled') === 'Retain' ||
+                (isInRange(peer, claim) && !isTerminating(peer, podOf(claim)))
+              : valueAt(owner, ['uid']) === uidOf(peer, SET) && policyOf(peer, 'whenDeleted') === 'Retain',
+          ),
+        ),
+      ),
   },
-  {
+  claimBehindOrphan: {
     reason:
       "A parallel StatefulSet applies its Delete policy to each pod's claims, also while an orphan is in its way.",
     diverges: true,
-    matches: ({ subject, path, peer: missing }, { peer }) =>
-      subject.startsWith('PersistentVolumeClaim/') &&
-      path === '.metadata.ownerReferences' &&
-      missing === undefined &&
-      mentions(peer, 'StatefulSet/web', '"whenDeleted":"Delete"') &&
-      mentions(peer, 'StatefulSet/web', '"Parallel"') &&
-      ofKind(peer, 'Pod').some((pod) => !mentions(peer, pod, 'ownerReferences')),
+    expects({ peer }) {
+      const set = { apiVersion: 'apps/v1', kind: 'StatefulSet', name: 'web', uid: uidOf(peer, SET) };
+      const owned = claimsOf(peer).filter((claim) => podsOf(peer, SET).includes(podOf(claim)) && !ownerOf(peer, claim));
+      return when(
+        isParallel(peer) &&
+          policyOf(peer, 'whenDeleted') === 'Delete' &&
+          ofKind(peer, 'Pod').some((pod) => !ownerOf(peer, pod)),
+        ...owned.map((claim) => has(claim, OWNERS, [{ ...set, controller: true, blockOwnerDeletion: true }])),
+      );
+    },
+    follows: () => [reports(`${SET} Normal SuccessfulUpdate from statefulset-controller`)],
   },
-  {
-    reason: "A StatefulSet replaces a pending pod's deleted claim at once, without waiting for another change.",
-    diverges: true,
-    matches: ({ subject, path, peer: missing }, { peer, steps }) =>
-      subject.startsWith('PersistentVolumeClaim/data-') &&
-      path === '' &&
-      missing === undefined &&
-      at(peer, `Pod/${subject.replace(/.*data-/, '')}`, 'status', 'phase') === 'Pending' &&
-      steps.some((step) => step.do === 'delete' && step.target.kind === 'PersistentVolumeClaim'),
-  },
-  {
-    reason: 'A revision is reused if its template differs only in how an earlier version wrote it.',
-    diverges: true,
-    matches: ({ subject }, { peer, skiff }) =>
-      subject.startsWith('ControllerRevision/') &&
-      ofKind(peer, 'ControllerRevision').some((key) => mentions(peer, key, '"creationTimestamp":null')) &&
-      skiff.extremes.readyPodsLost <= peer.extremes.readyPodsLost &&
-      skiff.extremes.podsCreated <= peer.extremes.podsCreated,
-  },
-  {
-    reason: 'A new DaemonSet does not take an adopted pod for updated because their template generations are equal.',
-    diverges: true,
-    matches: ({ path }, { peer }) =>
-      /^\.status\.updatedNumberScheduled|^\.metadata\.deletionTimestamp|^$/.test(path) && hasMistakenPod(peer),
-  },
-  {
-    reason: "A revision that Skiff creates again has another hash, which the peer's pods do not have.",
-    diverges: true,
-    matches: ({ subject, path, skiff: missing }, { peer, steps, sinceTakeover }) =>
-      (path === '.status.updatedNumberScheduled' ||
-        steps.some((step) => step.do === 'create' && step.kind === 'DaemonSet') ||
-        (subject.startsWith('ControllerRevision/') && missing === undefined && 'DaemonSet/web' in peer.objects)) &&
-      sinceTakeover.some((step) => step.do === 'delete' && step.target.kind === 'ControllerRevision'),
-  },
-  {
-    reason:
-      'A Deployment that is scaled down during a rollout keeps its available pods, as far as maxUnavailable asks.',
-    diverges: true,
-    matches: ({ subject, path }, { peer, skiff, steps }) =>
-      subject.startsWith('ReplicaSet/') &&
-      path === '.spec.replicas' &&
-      JSON.stringify(steps).includes('"replicas"') &&
-      skiff.extremes.readyPodsLost < peer.extremes.readyPodsLost &&
-      readyReplicas(skiff) <= Number(at(skiff, 'Deployment/web', 'spec', 'replicas')),
-  },
-  {
-    reason: "A budget follows the size of a Deployment as soon as that adopts its pods' ReplicaSets.",
-    diverges: true,
-    matches: ({ subject, path, skiff }, { peer, steps }) =>
-      subject.startsWith('PodDisruptionBudget/') &&
-      path === '.status.expectedPods' &&
-      skiff === at(peer, 'Deployment/web', 'spec', 'replicas') &&
-      steps.some((step) => step.do === 'create' && step.kind === 'Deployment'),
-  },
-  {
-    reason: 'A Recreate rollout that is paused still waits for the old pods to end.',
-    diverges: true,
-    matches: ({ subject, path, skiff: replicas }, { peer, skiff }) =>
-      subject.startsWith('ReplicaSet/') &&
-      path === '.spec.replicas' &&
-      replicas === 0 &&
-      at(peer, 'Deployment/web', 'spec', 'paused') === true &&
-      mentions(peer, 'Deployment/web', '"Recreate"') &&
-      ofKind(skiff, 'Pod').some((pod) => isTerminating(skiff, pod) && !hasEnded(skiff, pod)),
-  },
-  {
-    reason: 'A Recreate rollout continues when its old pods have ended, although finalizers or their phase keep them.',
-    diverges: true,
-    matches: ({ subject, path, peer: missing }, { peer }) =>
-      (path === '.status.unavailableReplicas' ? missing === undefined : path.endsWith('kubernetes.io/revision')) &&
-      mentions(peer, subject, '"Recreate"') &&
-      hasOnlyEndedPods(peer),
-  },
-  {
-    reason:
-      'A rollout that is changed to Recreate grows to its size once the old pods are gone, although new ones exist.',
-    diverges: true,
-    matches: ({ subject, path, skiff }, { peer }) =>
-      path === '.status.updatedReplicas' &&
-      mentions(peer, subject, '"Recreate"') &&
-      skiff === at(peer, subject, 'spec', 'replicas') &&
-      distinct(
-        peer,
-        ofKind(peer, 'Pod').filter((pod) => !hasEnded(peer, pod)),
-        'metadata',
-        'labels',
-        'pod-template-hash',
-      ) === 1,
-  },
-  {
-    reason: 'A paused Deployment without history keeps the ReplicaSet that it has just scaled up again.',
-    diverges: true,
-    matches: ({ subject, path, peer: missing }, { peer }) =>
-      subject.startsWith('ReplicaSet/') &&
-      path === '' &&
-      missing === undefined &&
-      ofKind(peer, 'ReplicaSet').length === 0 &&
-      at(peer, 'Deployment/web', 'spec', 'paused') === true &&
-      at(peer, 'Deployment/web', 'spec', 'revisionHistoryLimit') === 0,
-  },
-  {
-    reason: "A pod whose node is deleted does not hold a DaemonSet's rollout up.",
-    diverges: true,
-    matches: ({ subject }, { peer }) =>
-      subject.startsWith('Pod/') && hasPodOfDeletedNode(peer) && ofKind(peer, 'ControllerRevision').length > 1,
-  },
-  {
-    reason: 'A pod leaves its EndpointSlice as soon as its node is deleted.',
-    diverges: true,
-    matches: ({ subject, path, peer: listed, skiff: left }, { history }) =>
-      subject.startsWith('EndpointSlice/') &&
-      path === '.endpoints' &&
-      childKeys(listed).length > childKeys(left).length &&
-      history.some((step) => step.do === 'delete' && step.target.kind === 'Node'),
-  },
-  {
-    reason: 'The foreground deletion of a pod that owns its claim finishes.',
-    diverges: true,
-    matches: ({ subject, skiff: missing }, { peer }) =>
-      missing === undefined &&
-      subject.startsWith('Pod/') &&
-      hasEnded(peer, subject) &&
-      isTerminating(peer, subject) &&
-      mentions(peer, subject, 'foregroundDeletion') &&
-      ofKind(peer, 'PersistentVolumeClaim').some((claim) => mentions(peer, claim, `"uid":"${subject}`)),
-  },
-  {
+  claimBehindRefusal: {
     reason: 'A parallel StatefulSet creates no claims for the ordinals behind a pod that is refused.',
     diverges: true,
-    matches: ({ subject, path, skiff: missing }, { peer }) =>
-      subject.startsWith('PersistentVolumeClaim/data-') &&
-      path === '' &&
-      missing === undefined &&
-      !(`Pod/${subject.replace(/.*data-/, '')}` in peer.objects) &&
-      at(peer, 'StatefulSet/web', 'spec', 'template', 'spec', 'priorityClassName') === 'missing',
+    expects({ peer, before }) {
+      const [, ...behind] = claimsOf(peer).filter((claim) => isInRange(peer, claim) && !at(peer, podOf(claim)));
+      const eventsOf = (claim: string) => peer.events.filter((event) => event.startsWith(`${claim} `));
+      return when(
+        isParallel(peer) && at(peer, SET, 'spec.template.spec.priorityClassName') === 'missing',
+        ...behind.flatMap((claim) => when(!at(before, claim), lacks(claim), ...eventsOf(claim).map(omits))),
+      );
+    },
   },
-  {
-    reason: 'Endpoints lose the headless label when their Service gets a cluster IP, also if nothing else changes.',
-    matches: ({ path, skiff }, { peer }) =>
-      path.endsWith('/headless') && skiff === undefined && at(peer, 'Service/web', 'spec', 'clusterIP') !== 'None',
-  },
-  {
-    reason: 'A volume whose claimRef is removed stays with the claim that is bound to it.',
+  podOwnsClaim: {
+    reason: 'The foreground deletion of a pod that owns its claim finishes.',
     diverges: true,
-    matches: ({ subject, path, skiff }, { steps }) =>
-      subject.startsWith('PersistentVolumeClaim/') &&
-      path === '.status.phase' &&
-      skiff === 'Bound' &&
-      JSON.stringify(steps).includes('"claimRef":null'),
-  },
-  {
-    reason: 'A pod that ends while it is not ready is removed from the endpoints at once.',
-    diverges: true,
-    matches: ({ subject }, { peer }) =>
-      subject.startsWith('EndpointSlice/') &&
-      mentions(peer, subject, '"serving":false') &&
-      ofKind(peer, 'Pod').some(
-        (pod) => hasEnded(peer, pod) && mentions(peer, subject, `"uid":"${at(peer, pod, 'metadata', 'uid')}"`),
+    expects({ peer }) {
+      const stuck = claimsOf(peer).filter((claim) => {
+        const pod = podOf(claim);
+        return ownerOf(peer, claim) === uidOf(peer, pod) && hasEnded(peer, pod) && isInForeground(peer, pod);
+      });
+      return stuck.flatMap((claim) => [lacks(claim), lacks(podOf(claim))]);
+    },
+    follows: ({ peer, skiff }) =>
+      when(
+        isInForeground(peer, SET) && ofKind(skiff, 'Pod').length === 0,
+        lacks(SET),
+        ...ofKind(peer, 'ControllerRevision').map((key) => lacks(key)),
       ),
   },
-  {
-    reason: 'An ExternalName Service has no internalTrafficPolicy.',
-    matches: ({ subject, path }, { peer }) =>
-      path === '.spec.internalTrafficPolicy' && mentions(peer, subject, 'ExternalName'),
-  },
-  {
+  terminatingSet: {
     reason: 'A terminating StatefulSet gets no new revision in place of those that the garbage collector deletes.',
-    matches: ({ subject, path }, { peer }) =>
-      isTerminating(peer, 'StatefulSet/web') &&
-      (subject.startsWith('ControllerRevision/') || /^\.status\.(current|update)/.test(path)),
+    expects: ({ peer, before }) =>
+      when(
+        isInForeground(peer, SET),
+        ...ofKind(peer, 'ControllerRevision').map((key) => lacks(key)),
+        ...['status.currentRevision', 'status.updateRevision'].map((path) => has(SET, path, at(before, SET, path))),
+      ),
   },
-  {
+  endpointWithoutNode: {
+    reason: 'A pod leaves its EndpointSlice as soon as its node is deleted.',
+    expects({ peer }) {
+      const gone = ofKind(peer, 'Pod').filter((pod) => isOnDeletedNode(peer, pod));
+      const nodes = gone.map((pod) => at(peer, pod, 'spec.nodeName'));
+      return when(
+        gone.length > 0,
+        ...slicesWithout(peer, (endpoint) => nodes.includes(valueAt(endpoint, ['nodeName']))),
+        reports('Service/web Warning FailedToUpdateEndpointSlices from endpoint-slice-controller'),
+      );
+    },
+  },
+  endedPod: {
+    reason: 'A pod that ends while it is not ready is removed from the endpoints at once.',
+    diverges: true,
+    expects({ peer }) {
+      // Pods of one workload share an alias, so each list loses only as many as it has too many.
+      const excess = (isListed: (pod: string) => boolean, marks: (pod: string) => unknown = () => undefined) => {
+        const idOf = (pod: string) => `${uidOf(peer, pod)} ${at(peer, pod, 'spec.nodeName')} ${marks(pod)}`;
+        const unready = ofKind(peer, 'Pod').filter((pod) => !isReady(peer, pod) && isListed(pod));
+        const {
+          Running = [],
+          Failed = [],
+          Succeeded = [],
+        } = Object.groupBy(unready, (pod) => `${at(peer, pod, 'status.phase')}`);
+        return (item: unknown, index: number, all: unknown[]) => {
+          const id = [['targetRef', 'uid'], ['nodeName'], ['conditions', 'terminating']]
+            .map((path) => `${valueAt(item, path)}`)
+            .join(' ');
+          const earlier = all.slice(0, index).filter((other) => deepEqual(other, item)).length;
+          const among = (pods: string[]) => pods.filter((pod) => idOf(pod) === id).length;
+          return (
+            !valueAt(item, ['conditions', 'serving']) &&
+            among([...Failed, ...Succeeded]) > 0 &&
+            earlier >= among(Running)
+          );
+        };
+      };
+      return [
+        ...slicesWithout(
+          peer,
+          excess(
+            () => true,
+            (pod) => isTerminating(peer, pod),
+          ),
+        ),
+        ...subsetsWithout(
+          peer,
+          excess((pod) => !isTerminating(peer, pod)),
+        ),
+      ];
+    },
+  },
+  headlessLabel: {
+    reason: 'Endpoints lose the headless label when their Service gets a cluster IP, also if nothing else changes.',
+    expects: ({ peer }) =>
+      [...ofKind(peer, 'Endpoints'), ...ofKind(peer, 'EndpointSlice')].flatMap((key) =>
+        when(
+          at(peer, 'Service/web', 'spec.clusterIP') === '$IP',
+          lacks(key, ['metadata', 'labels', 'service.kubernetes.io/headless']),
+        ),
+      ),
+  },
+  externalName: {
+    reason: 'An ExternalName Service has no internalTrafficPolicy.',
+    expects: ({ peer }) =>
+      when(at(peer, 'Service/web', 'spec.type') === 'ExternalName', lacks('Service/web', 'spec.internalTrafficPolicy')),
+  },
+  removedClaimRef: {
+    reason: 'A volume whose claimRef is removed stays with the claim that is bound to it.',
+    diverges: true,
+    expects: ({ peer, before, steps }) =>
+      ofKind(before, 'PersistentVolumeClaim').flatMap((claim) => {
+        const volume = `PersistentVolume/${at(before, claim, 'spec.volumeName')}`;
+        const thief = `PersistentVolumeClaim/${at(peer, volume, 'spec.claimRef.name')}`;
+        return when(
+          JSON.stringify(steps).includes('"claimRef":null') &&
+            at(peer, volume) &&
+            at(before, claim, 'status.phase') === 'Bound' &&
+            at(peer, claim, 'status.phase') === 'Lost',
+          ...[claim, thief].map((key) => has(key, '', at(before, key))),
+          has(volume, 'spec.claimRef', at(before, volume, 'spec.claimRef')),
+          omits(`${claim} Warning ClaimMisbound from persistentvolume-controller`),
+        );
+      }),
+  },
+  earlierCronJob: {
     reason: 'A CronJob that was created again does not count the Jobs of its predecessor.',
     diverges: true,
-    matches: ({ subject, path }, { peer }) =>
-      subject === 'CronJob/web' &&
-      path.startsWith('.status.') &&
-      at(peer, subject, 'metadata', 'uid') === 'CronJob/web~2' &&
-      ofKind(peer, 'Job').some((job) => mentions(peer, job, 'CronJob/web~1')),
+    expects({ peer }) {
+      const owners = new Set(ofKind(peer, 'Job').map((job) => ownerOf(peer, job)));
+      return when(
+        uidOf(peer, CRON) === `${CRON}~2` && owners.has(`${CRON}~1`) && !owners.has(`${CRON}~2`),
+        has(CRON, 'status', {}),
+        omits(`${CRON} Warning UnexpectedJob from cronjob-controller`),
+      );
+    },
   },
-  {
-    reason: 'A CronJob reports a finished Job also if its history limit deletes that Job at once.',
-    matches: (difference) => isEvent(difference, /SawCompletedJob/) && difference.skiff === true,
+  prunedJob: {
+    reason: 'A CronJob reports a Job that its history limit deletes at once as finished, and not as missing.',
+    expects: ({ peer, before }) =>
+      when(
+        ofKind(before, 'Job').some(
+          (job) =>
+            !at(peer, job) &&
+            peer.events.some((event) => event.startsWith(`${job} `) && / (Completed|\w+Exceeded) /.test(event)),
+        ) && at(peer, CRON, 'spec.failedJobsHistoryLimit') !== undefined,
+        reports(`${CRON} Normal SawCompletedJob from cronjob-controller`),
+        omits(`${CRON} Normal MissingJob from cronjob-controller`),
+      ),
   },
-];
+} satisfies Record<string, Rule>;

@@ -1,172 +1,254 @@
-/** Where Kubernetes differs from itself between two runs. */
+/** Where Kubernetes differs from itself between two runs. A rare race needs no rule, since a rerun does not repeat it. */
 
-import { childKeys, valueAt } from '../../differential/json-paths.ts';
+import { valueAt } from '../../differential/json-paths.ts';
+import type { Outcome } from '../view.ts';
+import { otherPods } from './consequences.ts';
 import {
   at,
-  countsItsPods,
-  isEvent,
+  BUDGET,
+  conditionOf,
+  count,
+  deletes,
+  has,
+  hasEnded,
+  isActive,
+  isReady,
   isTerminating,
-  type KnownDifference,
-  lacksController,
-  mentions,
+  itemsAt,
+  lacks,
+  mayReport,
+  nameOf,
   ofKind,
+  ownerOf,
+  podsOf,
+  type Rule,
+  reports,
+  TRIGGER_TIME,
+  when,
 } from './rule.ts';
 
-export const races: readonly KnownDifference[] = [
-  {
-    reason: 'A write of endpoints that is retried or repeated loses its trigger time.',
-    matches: ({ path }) => path.endsWith('/last-change-trigger-time'),
+const DAEMONS = 'DaemonSet/web';
+const HASH = 'metadata.labels.controller-revision-hash';
+const OWNERS = 'metadata.ownerReferences';
+const failureTarget = {
+  type: 'FailureTarget',
+  status: 'True',
+  reason: 'BackoffLimitExceeded',
+  message: 'Job has reached the specified backoff limit',
+  lastProbeTime: '$TIME',
+  lastTransitionTime: '$TIME',
+};
+
+export const races = {
+  triggerTime: {
+    reason: "The peer's write of endpoints loses its trigger time if it is retried or repeated.",
+    expects: ({ peer }) =>
+      [...ofKind(peer, 'Endpoints'), ...ofKind(peer, 'EndpointSlice')].flatMap((key) =>
+        // A mirrored slice never has one.
+        when(
+          !at(peer, key, TRIGGER_TIME) && at(peer, key, `${OWNERS}.0.kind`) !== 'Endpoints',
+          has(key, TRIGGER_TIME, '$TIME'),
+        ),
+      ),
   },
-  {
-    reason:
-      "A quota's usage can be wrong until the next recount, after a create that failed or that overlapped with one.",
-    diverges: true,
-    matches: ({ subject }, { peer, skiff }) =>
-      subject.startsWith('ResourceQuota/') && !countsItsPods(peer) && countsItsPods(skiff),
-  },
-  {
-    reason: "The peer's repair of cluster IPs can see a new Service before its IPAddress.",
-    matches: (difference) => isEvent(difference, /ClusterIPNotAllocated/) && difference.peer === true,
-  },
-  {
-    reason:
-      "A CronJob's new run can start before the garbage collector has deleted the pods of the one that it replaces.",
-    matches: ({ subject, path }, { peer }) =>
-      subject === 'extremes' && path === 'activePods' && mentions(peer, 'CronJob/web', '"concurrencyPolicy":"Replace"'),
-  },
-  {
-    reason: 'A deleted Job of a CronJob may fail between the end of its last pods and its own removal.',
-    matches: (difference, { peer }) =>
-      isEvent(difference, /^Job.* BackoffLimitExceeded/) &&
-      'CronJob/web' in peer.objects &&
-      !((difference.path.split(' ')[0] ?? '') in peer.objects),
-  },
-  {
-    reason: "A new ReplicaSet counts as progress only if the Deployment's next pass sees a change of its pods.",
-    diverges: true,
-    matches: ({ path, peer, skiff }) =>
-      /^\.status\.conditions\.\d\.reason$/.test(path) &&
-      peer === 'NewReplicaSetCreated' &&
-      skiff === 'ReplicaSetUpdated',
-  },
-  {
-    reason: "A StatefulSet that was created again waits out its backoff after its predecessor's pod has gone.",
-    diverges: true,
-    matches: ({ subject, path, peer: missing }, { peer, steps }) =>
-      /^Pod\/web-\d+$/.test(subject) &&
-      path === '' &&
-      missing === undefined &&
-      at(peer, 'StatefulSet/web', 'metadata', 'uid') === 'StatefulSet/web~2' &&
-      steps.some((step) => step.do === 'tick' || step.do === 'stop'),
-  },
-  {
-    reason:
-      'A reference to an owner that was already gone or terminating can stay on an object that has another owner.',
-    diverges: true,
-    matches: ({ subject, path, peer: references }, { peer }) =>
-      subject.startsWith('ConfigMap/') &&
-      path === '.metadata.ownerReferences' &&
-      childKeys(references)
-        .map((i) => `ConfigMap/${valueAt(references, [i, 'name'])}`)
-        .some((owner) => !(owner in peer.objects) || isTerminating(peer, owner)),
-  },
-  {
-    reason: 'A budget learns of a deleted controller only with the next change of a pod.',
-    matches: ({ subject }, context) => subject.startsWith('PodDisruptionBudget/') && lacksController(context),
-  },
-  {
+  budgetEvents: {
     reason: 'A budget reports pods between two owners, or their absence, only if it is reconciled in that moment.',
-    matches: (difference) => isEvent(difference, /UnmanagedPods|CalculateExpectedPodCountFailed|NoPods/),
-  },
-  {
-    reason: 'A StatefulSet reports a failure when it has not yet seen the last change of a claim.',
-    matches: (difference, { peer }) =>
-      isEvent(difference, /^StatefulSet.* Failed(Create|Update)/) &&
-      mentions(peer, 'StatefulSet/web', 'volumeClaimTemplates'),
-  },
-  {
-    reason: 'The peer repeats the events of a waiting claim each second, until its rate limit drops those that follow.',
-    matches: (difference, { peer }) =>
-      isEvent(difference, /^PersistentVolumeClaim/) &&
-      difference.skiff === true &&
-      peer.events.some((event) => event.startsWith(difference.path.split(' ', 2).join(' '))),
-  },
-  {
-    reason: 'A CronJob may report a Job as missing that its history limit has deleted.',
-    matches: (difference, { steps }) =>
-      isEvent(difference, /MissingJob/) && difference.peer === true && steps.every((step) => step.do !== 'delete'),
-  },
-  {
-    reason: 'A terminating Job counts a pod as failed only if the garbage collector deletes it before it is released.',
-    matches: ({ subject, path }, { peer }) => {
-      const [job = ''] = (subject === 'events' ? path : subject).split(' ');
-      return job.startsWith('Job/') && isTerminating(peer, job) && /^\.status\.(failed|conditions)|Exceeded/.test(path);
+    expects({ peer, before, steps }) {
+      const [earlier, now] = [before, peer].map(
+        (side) => ofKind(side, 'Pod').filter((pod) => !ownerOf(side, pod)).length,
+      );
+      const isAdopted = earlier !== now || steps.some((step) => step.do === 'create' && step.kind === 'Pod');
+      const hasLostOwner = ['Deployment', 'ReplicaSet', 'ReplicationController', 'StatefulSet', 'DaemonSet'].some(
+        (kind) => deletes(steps, kind),
+      );
+      const event = (reason: string) => mayReport(`${BUDGET} ${reason} from controllermanager`);
+      return [
+        ...when(isAdopted, ...event('Warning UnmanagedPods')),
+        ...when(hasLostOwner, ...event('Warning CalculateExpectedPodCountFailed')),
+        ...when(peer.extremes.podsCreated >= ofKind(peer, 'Pod').length, ...event('Normal NoPods')),
+      ];
     },
   },
-  {
-    reason: 'An object whose owners all go may lose its reference to the first before it is deleted with the last.',
-    diverges: true,
-    matches: ({ subject, path }, { peer }) =>
-      subject.startsWith('ConfigMap/') && path.startsWith('.metadata.ownerReferences') && isTerminating(peer, subject),
+  failedBudget: {
+    reason: 'A budget whose pods lose their controller names any of them, and keeps the counts of its last pass.',
+    expects({ peer, skiff, before }) {
+      const message = 'status.conditions.0.message';
+      const owned = ofKind(peer, 'Pod').filter((pod) => ownerOf(peer, pod));
+      const upTo = (field: string, least = 0) =>
+        Array.from({ length: Math.max(count(before, BUDGET, field), least) + 1 }, (_, n) => has(BUDGET, field, n));
+      // ReplicaSets count by themselves while they outlast their Deployment.
+      const sizes = ofKind(before, 'ReplicaSet').reduce((sum, set) => sum + count(before, set, 'spec.replicas'), 0);
+      return when(
+        [peer, skiff].every((side) => String(at(side, BUDGET, message)).startsWith('found no controllers')),
+        ...owned.map((pod) => has(BUDGET, message, `found no controllers for pod "${at(peer, pod, 'metadata.name')}"`)),
+        ...upTo('status.currentHealthy'),
+        ...upTo('status.desiredHealthy', sizes),
+        ...upTo('status.expectedPods', sizes),
+      );
+    },
   },
-  {
-    reason: 'A Job that waits for its last pods may finish between their release and its own deletion.',
-    matches: (difference, { peer, steps, history }) =>
-      isEvent(difference, /^Job.* (Completed|\w+Exceeded)/) &&
-      (ofKind(peer, 'Job').length === 0 ? history : steps).some(
-        (step) => step.do === 'delete' && step.target.kind !== 'Pod',
+  terminatingJob: {
+    reason: 'A terminating Job counts a pod as failed only if the garbage collector deletes it before it is released.',
+    expects: ({ peer, skiff, before }) =>
+      ofKind(peer, 'Job').flatMap((job) => {
+        const running = podsOf(before, job).filter((pod) => !hasEnded(before, pod));
+        const failed = [...running.keys(), running.length].map((n) => count(before, job, 'status.failed') + n);
+        const earlier = at(before, job, 'status.conditions');
+        const isFailing =
+          !at(before, job, conditionOf(before, job, 'FailureTarget')) &&
+          count(skiff, job, 'status.failed') > count(peer, job, 'spec.backoffLimit');
+        return when(
+          isTerminating(peer, job),
+          ...failed.map((n) => has(job, 'status.failed', n || undefined)),
+          has(
+            job,
+            'status.conditions',
+            isFailing ? [failureTarget, ...itemsAt(before, job, 'status.conditions')] : earlier,
+          ),
+        );
+      }),
+  },
+  missingJob: {
+    reason: 'A terminating CronJob may see its last Job go before it goes itself.',
+    expects: ({ peer, before }) =>
+      when(
+        isTerminating(before, 'CronJob/web') && !at(peer, 'CronJob/web'),
+        ...mayReport('CronJob/web Normal MissingJob from cronjob-controller'),
       ),
   },
-  {
+  replacedRun: {
+    reason:
+      "A CronJob's new run can start before the garbage collector has deleted the pods of the one that it replaces.",
+    expects({ peer, before }) {
+      const active = ofKind(before, 'Pod').filter((pod) => isActive(before, pod)).length;
+      return when(
+        at(peer, 'CronJob/web', 'spec.concurrencyPolicy') === 'Replace' &&
+          ofKind(before, 'Job').some((job) => !at(peer, job)),
+        has('extremes', 'activePods', active + peer.extremes.podsCreated),
+        has(
+          'extremes',
+          'unfinishedPods',
+          ofKind(before, 'Pod').filter((pod) => !hasEnded(before, pod)).length + peer.extremes.podsCreated,
+        ),
+      );
+    },
+  },
+  goneOwner: {
+    reason: 'A reference to an owner that is gone or terminating can stay on an object that has another owner.',
+    diverges: true,
+    expects: ({ peer, before }) =>
+      ofKind(peer, 'ConfigMap').flatMap((key) => {
+        const isLive = (reference: unknown, owner = `ConfigMap/${valueAt(reference, ['name'])}`) =>
+          at(peer, owner) && !itemsAt(peer, owner, 'metadata.finalizers').includes('foregroundDeletion');
+        const live = itemsAt(peer, key, OWNERS).filter((reference) => isLive(reference));
+        const earlier = itemsAt(before, key, OWNERS);
+        // If both owners go, it may lose its reference to either before it is deleted with the other.
+        const left =
+          live.length > 0 ? [live] : isTerminating(peer, key) ? [earlier, ...earlier.map((one) => [one])] : [];
+        return when(ownerOf(peer, key), ...left.map((references) => has(key, OWNERS, references)));
+      }),
+  },
+  eventLimit: {
+    reason: 'The peer repeats the events of a waiting claim each second, until its rate limit drops those that follow.',
+    expects: ({ peer, skiff }) =>
+      ofKind(peer, 'PersistentVolumeClaim').flatMap((claim) => {
+        const reasons = {
+          Pending: [
+            'Normal ExternalProvisioning',
+            'Normal FailedBinding',
+            'Normal WaitForFirstConsumer',
+            'Normal WaitForPodScheduled',
+            'Warning FailedBinding',
+            'Warning ProvisioningFailed',
+            'Warning VolumeMismatch',
+          ],
+          Lost: ['Warning ClaimLost', 'Warning ClaimMisbound'],
+        }[String(at(skiff, claim, 'status.phase'))];
+        const isLimited = (reason: string) => peer.limited?.includes(`${claim} ${reason.split(' ')[0]}`);
+        return (reasons ?? [])
+          .filter(isLimited)
+          .map((reason) => reports(`${claim} ${reason} from persistentvolume-controller`));
+      }),
+  },
+  reservedVolumes: {
     reason: 'A claim takes any one of the volumes that are reserved for it.',
     diverges: true,
-    matches: ({ subject, path, peer: theirs, skiff: ours }, { peer }) =>
-      path === '.spec.volumeName' &&
-      [theirs, ours].every(
-        (volume) => at(peer, `PersistentVolume/${volume}`, 'spec', 'claimRef', 'name') === subject.split('/')[1],
-      ),
+    expects: ({ peer, skiff, before }) =>
+      ofKind(peer, 'PersistentVolumeClaim').flatMap((claim) => {
+        const [theirs = '', ours = ''] = [peer, skiff].map(
+          (side) => `PersistentVolume/${at(side, claim, 'spec.volumeName')}`,
+        );
+        const isReserved = (volume: string) =>
+          at(before, volume, 'spec.claimRef.name') === nameOf(claim) && !at(before, volume, 'spec.claimRef.uid');
+        return when(
+          theirs !== ours && [theirs, ours].every(isReserved),
+          has(claim, 'spec.volumeName', nameOf(ours)),
+          ...['capacity', 'accessModes'].map((field) => has(claim, ['status', field], at(peer, ours, ['spec', field]))),
+          ...['spec.claimRef', 'status'].map((path) => has(ours, path, at(peer, theirs, path))),
+          has(theirs, '', at(before, theirs)),
+        );
+      }),
   },
-  {
-    reason: 'A controller can delete a pod between the moments in which the kubelet lists it and starts it.',
-    diverges: true,
-    matches: ({ subject, peer }, { steps }) =>
-      subject === 'responses' && peer === 404 && steps.some((step) => step.do === 'tick' || step.do === 'start'),
+  deletedJob: {
+    reason: 'A deleted Job may finish between the end of its last pods and its own removal.',
+    expects: ({ peer, before, steps }) =>
+      ofKind(before, 'Job').flatMap((job) => {
+        const reasonOf = (type: string) => at(before, job, `${conditionOf(before, job, type)}.reason`);
+        const running = podsOf(before, job).filter((pod) => !hasEnded(before, pod)).length;
+        const mayFail = count(before, job, 'status.failed') + running > count(before, job, 'spec.backoffLimit');
+        const failure = reasonOf('FailureTarget') ?? (mayFail && 'BackoffLimitExceeded');
+        const event = reasonOf('SuccessCriteriaMet') ? 'Normal Completed' : failure && `Warning ${failure}`;
+        const isDeleted = deletes(steps, 'Job') || isTerminating(before, job) || at(before, 'CronJob/web');
+        return when(event && isDeleted && !at(peer, job), ...mayReport(`${job} ${event} from job-controller`));
+      }),
   },
-  {
-    reason: 'A quota can refuse a replacement before it has counted the end of the pod that it replaces.',
-    matches: (difference, { peer, history }) =>
-      isEvent(difference, /^ReplicaSet.* FailedCreate/) &&
-      'ResourceQuota/pods' in peer.objects &&
-      !mentions(peer, difference.path.split(' ')[0] ?? '', 'ReplicaFailure') &&
-      history.some((step) => step.do === 'delete' && step.target.kind === 'Pod'),
-  },
-  {
+  unusedRevision: {
     reason: 'Which unused revision a DaemonSet keeps depends on the order in which it sees the last pods go.',
     diverges: true,
-    matches: ({ subject, path }, { peer, skiff, steps }) =>
-      subject.startsWith('ControllerRevision/') &&
-      path === '' &&
-      'DaemonSet/web' in peer.objects &&
-      ofKind(peer, 'ControllerRevision').length === ofKind(skiff, 'ControllerRevision').length &&
-      ![peer, skiff].some((side) => ofKind(side, 'Pod').some((pod) => mentions(side, pod, subject.slice(-5)))) &&
-      steps.some((step) => step.do === 'tick' || step.do === 'stop'),
+    expects({ peer, skiff, before }) {
+      const isUsed = (side: Outcome, key: string) =>
+        ofKind(side, 'Pod').some((pod) => at(side, pod, HASH) === at(before, key, HASH));
+      const freed = ofKind(before, 'ControllerRevision').filter((key) => isUsed(before, key) && !isUsed(peer, key));
+      const [theirs, ours] = [peer, skiff].map((side) => freed.filter((key) => at(side, key)).length);
+      return when(
+        at(peer, DAEMONS) && theirs === ours,
+        ...freed.flatMap((key) => [lacks(key), has(key, '', at(before, key))]),
+      );
+    },
   },
-  {
-    reason: 'A DaemonSet updates its nodes in random order, which shows if a taint lowers its maxUnavailable.',
+  nodeOrder: {
+    reason: "A DaemonSet updates its nodes in random order, which shows after a taint or in its pods' generations.",
     diverges: true,
-    matches: ({ subject, path }, { peer, skiff }) =>
-      subject.startsWith('Pod/') &&
-      path === '.spec.nodeName' &&
-      Number(at(peer, 'DaemonSet/web', 'status', 'numberMisscheduled')) > 0 &&
-      skiff.extremes.readyPodsLost === peer.extremes.readyPodsLost,
+    expects(context) {
+      const { peer, skiff, before } = context;
+      const generations = new Set(
+        podsOf(before, DAEMONS).map((pod) => at(before, pod, 'metadata.labels.pod-template-generation')),
+      );
+      const [earlier, theirs, ours] = [before, peer, skiff].map((side) =>
+        String(
+          podsOf(side, DAEMONS)
+            .map((pod) => [at(side, pod, HASH), isActive(side, pod), isReady(side, pod)])
+            .sort(),
+        ),
+      );
+      const shows =
+        count(peer, DAEMONS, 'status.numberMisscheduled') > 0 ||
+        (generations.size > 1 && peer.nodes.includes('$NS-twin'));
+      return shows && theirs === ours && theirs !== earlier ? otherPods(context) : [];
+    },
   },
-  {
-    reason: 'A DaemonSet updates its nodes in random order, which shows if their pods have different generations.',
+  newReplicaSet: {
+    reason: "A new ReplicaSet counts as progress only if the Deployment's next pass sees a change of its pods.",
     diverges: true,
-    matches: ({ subject, path }, { peer, steps }) =>
-      path.endsWith('.pod-template-generation') &&
-      mentions(peer, subject, '-twin') &&
-      new Set(ofKind(peer, 'Pod').map((pod) => valueAt(peer.objects, [pod, ...path.split('.').slice(1)]))).size > 1 &&
-      steps.every((step) => step.do !== 'create'),
+    expects({ peer }) {
+      const condition = conditionOf(peer, 'Deployment/web', 'Progressing');
+      const [, name] =
+        /^Created new replica set (.*)/.exec(`${at(peer, 'Deployment/web', `${condition}.message`)}`) ?? [];
+      return when(
+        name,
+        has('Deployment/web', `${condition}.reason`, 'ReplicaSetUpdated'),
+        has('Deployment/web', `${condition}.message`, `ReplicaSet ${name} is progressing.`),
+      );
+    },
   },
-];
+} satisfies Record<string, Rule>;

@@ -1,81 +1,97 @@
-/** What a rule for a known difference is given, and the conditions that the rules share. */
+/** What a rule for a known difference is given and returns, and the conditions that the rules share. */
 
-import { valueAt } from '../../differential/json-paths.ts';
+import { deepEqual } from '../../../src/kube/schema/json/equal.ts';
+import { type JsonPath, valueAt, withValue } from '../../differential/json-paths.ts';
 import type { Round } from '../steps.ts';
 import type { Outcome } from '../view.ts';
 
-export interface Difference {
-  /** An object's key, "events", "extremes" or "responses". */
-  readonly subject: string;
-  /** Such as ".status.replicas". Empty if only one cluster has the object. */
-  readonly path: string;
-  readonly peer: unknown;
-  readonly skiff: unknown;
-}
-
-interface Context {
+export interface Context {
   readonly peer: Outcome;
   readonly skiff: Outcome;
+  /** Skiff's previous outcome. */
+  readonly before: Outcome;
+  /** The steps since then. */
   readonly steps: Round;
-  /** The steps of all rounds so far, including this one. */
-  readonly history: Round;
-  /** The steps since Skiff took over the peer's objects; none if it did not. */
-  readonly sinceTakeover: Round;
 }
 
-export interface KnownDifference {
+/** Excuses the differences at and below one path, if Skiff has exactly this value there. */
+export interface Expectation {
+  /** An object's key, "events", "extremes" or "responses". */
+  readonly subject: string;
+  readonly path: JsonPath;
+  readonly value: unknown;
+}
+
+export interface Rule {
   readonly reason: string;
-  /** The clusters are in different states from here on, so the comparison of the sequence ends. */
+  /** The clusters are in different states from here on, so this round is the last that is compared. */
   readonly diverges?: true;
-  matches(difference: Difference, context: Context): boolean;
+  /** After a race, it may give several values for one path. */
+  expects(context: Context): readonly Expectation[];
+  /** The consequences. They count only if Skiff meets all of `expects`, and the peer does not. */
+  follows?(context: Context): readonly Expectation[];
 }
 
-export const isEvent = ({ subject, path }: Difference, pattern: RegExp): boolean =>
-  subject === 'events' && pattern.test(path);
+export const TRIGGER_TIME = ['metadata', 'annotations', 'endpoints.kubernetes.io/last-change-trigger-time'];
+export const BUDGET = 'PodDisruptionBudget/web';
+
+const split = (path: string | JsonPath): JsonPath =>
+  typeof path === 'string' ? path.split('.').filter(Boolean) : path;
+
+export const has = (subject: string, path: string | JsonPath, value: unknown): Expectation => ({
+  subject,
+  path: split(path),
+  value,
+});
+export const lacks = (subject: string, path: string | JsonPath = ''): Expectation => has(subject, path, undefined);
+export const reports = (event: string): Expectation => has('events', [event], true);
+export const omits = (event: string): Expectation => has('events', [event], false);
+export const mayReport = (event: string): Expectation[] => [reports(event), omits(event)];
+export const when = (holds: unknown, ...expected: Expectation[]): Expectation[] => (holds ? expected : []);
+
+export const at = ({ objects }: Outcome, key: string, path: string | JsonPath = ''): unknown =>
+  valueAt(objects[key], split(path));
+export const count = (outcome: Outcome, key: string, path: string): number => Number(at(outcome, key, path) ?? 0);
+export function itemsAt(outcome: Outcome, key: string, path: string): unknown[] {
+  const list = at(outcome, key, path);
+  return Array.isArray(list) ? list : [];
+}
+
 export const ofKind = ({ objects }: Outcome, kind: string): string[] =>
   Object.keys(objects).filter((key) => key.startsWith(`${kind}/`));
-export const mentions = ({ objects }: Outcome, key: string, text: string): boolean =>
-  JSON.stringify(objects[key] ?? '').includes(text);
-export const isTerminating = ({ objects }: Outcome, key: string): boolean =>
-  valueAt(objects, [key, 'metadata', 'deletionTimestamp']) !== undefined;
-export const lacksController = ({ peer, skiff }: Context): boolean =>
-  [peer, skiff].some((side) => mentions(side, 'PodDisruptionBudget/web', 'found no controllers'));
+export const nameOf = (key: string): string => key.slice(key.indexOf('/') + 1);
+export const uidOf = (outcome: Outcome, key: string): unknown => at(outcome, key, 'metadata.uid');
+export const ownerOf = (outcome: Outcome, key: string): unknown => at(outcome, key, 'metadata.ownerReferences.0.uid');
+export const podsOf = (outcome: Outcome, owner: string): string[] =>
+  ofKind(outcome, 'Pod').filter((pod) => owner in outcome.objects && ownerOf(outcome, pod) === uidOf(outcome, owner));
+export const conditionOf = (outcome: Outcome, key: string, type: string): string =>
+  `status.conditions.${itemsAt(outcome, key, 'status.conditions').findIndex((one) => valueAt(one, ['type']) === type)}`;
 
-/** Whether a DaemonSet has adopted a pod of its generation, but of another revision than its newest. */
-export function hasMistakenPod(outcome: Outcome): boolean {
-  const label = (key: string, name: string) => at(outcome, key, 'metadata', 'labels', name);
-  const [newest = ''] = ofKind(outcome, 'ControllerRevision').sort(
-    (a, b) => Number(at(outcome, b, 'revision')) - Number(at(outcome, a, 'revision')),
+export const isTerminating = (outcome: Outcome, key: string): boolean =>
+  at(outcome, key, 'metadata.deletionTimestamp') !== undefined;
+export const hasEnded = (outcome: Outcome, pod: string): boolean =>
+  /Failed|Succeeded/.test(String(at(outcome, pod, 'status.phase')));
+export const isActive = (outcome: Outcome, pod: string): boolean =>
+  !isTerminating(outcome, pod) && !hasEnded(outcome, pod);
+export const isReady = (outcome: Outcome, pod: string): boolean =>
+  at(outcome, pod, `${conditionOf(outcome, pod, 'Ready')}.status`) === 'True';
+export const deletes = (steps: Round, kind: string): boolean =>
+  steps.some((step) => step.do === 'delete' && step.target.kind === kind);
+
+/** An object that the peer has deleted, and that Skiff keeps with its UID, its spec and these changes. */
+export function stays({ skiff, before }: Context, key: string, changes: Record<string, unknown>): Expectation[] {
+  const expected = Object.entries(changes).reduce(
+    (all, [path, value]) => withValue(all, split(path), value),
+    at(before, key),
   );
-  const isMistaken = (pod: string) =>
-    label(pod, 'pod-template-generation') === '1' &&
-    label(pod, 'controller-revision-hash') !== label(newest, 'controller-revision-hash');
-  const isRecreated = at(outcome, 'DaemonSet/web', 'metadata', 'uid') === 'DaemonSet/web~2';
-  const isAdopted = (pod: string) => isRecreated || !pod.includes('*');
-  return 'DaemonSet/web' in outcome.objects && ofKind(outcome, 'Pod').filter(isAdopted).some(isMistaken);
+  const paths = [
+    'metadata.uid',
+    'metadata.labels',
+    'metadata.ownerReferences',
+    'spec',
+    'data',
+    ...Object.keys(changes),
+  ];
+  const isKept = paths.every((path) => deepEqual(at(skiff, key, path), valueAt(expected, split(path))));
+  return [has(key, '', isKept ? at(skiff, key) : expected)];
 }
-
-export const hasEnded = ({ objects }: Outcome, pod: string): boolean =>
-  /Failed|Succeeded/.test(String(valueAt(objects, [pod, 'status', 'phase'])));
-
-export function hasOnlyEndedPods(outcome: Outcome): boolean {
-  const owned = ofKind(outcome, 'Pod').filter((pod) => mentions(outcome, pod, 'ownerReferences'));
-  return owned.length > 0 && owned.every((pod) => hasEnded(outcome, pod));
-}
-
-export const at = ({ objects }: Outcome, key: string, ...path: string[]): unknown => valueAt(objects, [key, ...path]);
-export const distinct = (outcome: Outcome, pods: readonly string[], ...path: string[]): number =>
-  new Set(pods.map((pod) => at(outcome, pod, ...path))).size;
-
-/** No test plays the pod garbage collector, so such a pod stays. */
-export function hasPodOfDeletedNode(outcome: Outcome): boolean {
-  const count = (field: string) => Number(at(outcome, 'DaemonSet/web', 'status', field) ?? 0);
-  const nodes = distinct(outcome, ofKind(outcome, 'Pod'), 'spec', 'nodeName');
-  return 'DaemonSet/web' in outcome.objects && nodes > count('currentNumberScheduled') + count('numberMisscheduled');
-}
-
-export const countsItsPods = (outcome: Outcome): boolean =>
-  at(outcome, 'ResourceQuota/others', 'status', 'used', 'count/pods') === String(ofKind(outcome, 'Pod').length);
-
-export const readyReplicas = (outcome: Outcome): number =>
-  Number(at(outcome, 'Deployment/web', 'status', 'readyReplicas'));

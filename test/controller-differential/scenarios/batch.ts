@@ -84,9 +84,11 @@ export async function job(script: Script): Promise<void> {
 /** Its schedule is a day of each year. Moving that day forward makes another run overdue. */
 export async function cronJob(script: Script): Promise<void> {
   const template = merged(await podTemplate(script), { spec: { restartPolicy: 'Never' } });
+  // In the current month, the later days would not be due yet.
+  const month = new Date().getUTCMonth() === 0 ? 7 : 1;
   let day = 1;
   const web = new Workload(script, 'CronJob', {
-    schedule: `30 2 ${day} 1 *`,
+    schedule: `30 2 ${day} ${month} *`,
     jobTemplate: await script.templates.job({ template, backoffLimit: 0 }),
     concurrencyPolicy: script.pick('Allow', 'Forbid', 'Replace'),
     ...script.sometimes(2, { timeZone: script.pick('Europe/Berlin', 'Asia/Kolkata', 'UTC') }),
@@ -98,7 +100,7 @@ export async function cronJob(script: Script): Promise<void> {
   web.create();
   script.add({ do: 'status', target: web.target, body: { lastScheduleTime: `$AGO(${YEAR_SECONDS})` } });
   const run = () => {
-    web.change({ schedule: `30 2 ${++day} 1 *` });
+    web.change({ schedule: `30 2 ${++day} ${month} *` });
     script.add({ do: 'nudge', kind: 'CronJob' });
   };
   // As `kubectl create job --from` does.

@@ -29,6 +29,7 @@ export class Script {
   readonly rounds: Round[] = [[create('Namespace', '$NS', {}, scoped())]];
 
   hasBudget = false;
+  hasRecreateStrategy = false;
 
   constructor(chance: Chance, templates: Templates) {
     this.chance = chance;
@@ -38,6 +39,9 @@ export class Script {
   /** Adds a round. The controllers do not settle between its steps, so their order must not matter. */
   add(...steps: Step[]): void {
     this.rounds.push(steps);
+    // The peer's Recreate rollout notices the end of a pod only if no other pod is left in the API.
+    if (this.hasRecreateStrategy && steps.some((step) => step.do === 'tick' || step.do === 'stop'))
+      this.rounds.push([{ do: 'resync', kind: 'Deployment' }]);
   }
 
   /** After a change that the peer's budget would notice only with the next change of one of its pods. */

@@ -56,7 +56,10 @@ export async function statefulSet(script: Script): Promise<void> {
     () => web.change(retention(script)),
     () => web.change({ ordinals: { start: script.pick(0, 1, 2) } }),
     () => script.add({ do: 'undo', target: web.target }),
-    () => script.add({ do: 'delete', target: script.any('PersistentVolumeClaim') }),
+    () => {
+      script.add({ do: 'delete', target: script.any('PersistentVolumeClaim') });
+      script.add({ do: 'resync', kind: 'StatefulSet' });
+    },
     () => script.add(patch(script.pod(), { metadata: { labels: { 'statefulset.kubernetes.io/pod-name': null } } })),
     () => {
       // Before 1.31, a set did not mark itself as the controller of its claims.

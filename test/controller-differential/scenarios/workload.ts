@@ -23,12 +23,18 @@ export class Workload {
     const metadata = this.#script.sometimes(3, { labels: { team: 'a' }, annotations: { note: 'first' } });
     if (before.length > 0) this.#script.add(...before);
     this.#script.add(create(this.target.kind, 'web', { spec: this.#spec }, metadata));
+    this.#noteStrategy();
   }
 
   change(spec: JsonObject): void {
     this.#spec = merged(this.#spec, spec);
     this.#script.add(patch(this.target, { spec }));
     if ('replicas' in spec) this.#script.resyncBudget();
+    this.#noteStrategy();
+  }
+
+  #noteStrategy(): void {
+    this.#script.hasRecreateStrategy = valueAt(this.#spec, ['strategy', 'type']) === 'Recreate';
   }
 
   readonly scale: Move = () => this.change({ replicas: this.#script.pick(0, 1, 2, 3, 4, 5) });
@@ -77,7 +83,10 @@ export class Workload {
     script.resyncBudget();
     if (script.chance.oneIn(2)) script.add({ do: 'stop' });
     this.create();
+    script.resyncBudget();
     script.tick();
+    // The peer's new set waits out its backoff after its predecessor's pod has gone.
+    if (this.target.kind === 'StatefulSet') script.add({ do: 'resync', kind: 'StatefulSet' });
   }
 }
 
