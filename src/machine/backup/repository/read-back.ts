@@ -44,16 +44,14 @@ export async function readBack(
   context: CommandContext,
   backup: Catalog,
   status: Verification = {},
-  gaps: readonly string[] = [],
+  gaps: ReadonlyMap<string, string> = new Map(),
 ): Promise<{ verification: Verification; problems: string[] }> {
   const share = backup.isManual ? undefined : nextShare(backup.volumes, status, context.clock.now());
   const titles = new Map<string, string>();
   if (await areObjectsDamaged(context, backup)) titles.set(objectsRepositoryOf(backup), 'the objects');
   // restic cannot save a volume whose last snapshot has a damaged directory, and 0.14 does not say why.
-  const suspicious = gaps.filter((gap) => DAMAGE.test(gap) || gap.includes('"during":"archival"'));
-  const unsaved = backup.volumes.filter(({ claim, directory }) =>
-    suspicious.some((gap) => gap.includes(`${claim || directory} (`)),
-  );
+  const isSuspicious = (gap = '') => DAMAGE.test(gap) || gap.includes('"during":"archival"');
+  const unsaved = backup.volumes.filter(({ directory }) => isSuspicious(gaps.get(directory)));
   for (const entry of new Set([...unsaved, ...(share?.volumes ?? [])]))
     if (await isDamaged(context, entry)) titles.set(repositoryOf(entry), entry.claim || entry.directory);
   if (titles.size === 0) return { verification: share?.progress ?? {}, problems: [] };

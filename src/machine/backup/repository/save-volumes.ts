@@ -14,7 +14,7 @@ export interface VolumeRun {
   /** The names of the repositories in which damage was found. */
   readonly damaged: readonly string[];
   /** For a volume that could not be read. */
-  readonly gap: (text: string) => void;
+  readonly gap: (directory: string, text: string) => void;
   readonly inconsistent: (text: string) => void;
   readonly warn: (text: string) => void;
   readonly onAdded: (bytes: number) => void;
@@ -66,7 +66,7 @@ export async function saveVolumes(
         const last = lastCopy(member);
         if (last) entries.push({ ...last, ...member.place });
         const rest = last ? `its last copy is ${ageOf(last.takenAt, clock.now())} old` : 'it has no copy';
-        run.gap(`${member.title} (${rest}): ${why}`);
+        run.gap(member.place.directory, `${member.title} (${rest}): ${why}`);
       },
     });
     return plan;

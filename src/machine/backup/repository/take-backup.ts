@@ -23,8 +23,8 @@ import { saveVolumes, type VolumeRun } from './save-volumes.ts';
 export interface Taken {
   readonly backup: Catalog;
   readonly addedBytes: number;
-  /** What the backup lacks, or has only an earlier copy of. */
-  readonly gaps: readonly string[];
+  /** What the backup lacks, or has only an earlier copy of, by the volumes' directories. */
+  readonly gaps: ReadonlyMap<string, string>;
   readonly inconsistencies: readonly string[];
   readonly warnings: readonly string[];
 }
@@ -37,7 +37,8 @@ export async function takeBackup(
   const context = { ...outer, signal: AbortSignal.any([failed.signal, ...(outer.signal ? [outer.signal] : [])]) };
   const { target, cluster, clock, signal } = context;
   const startedAt = formatTime(clock.now());
-  const [gaps, inconsistencies, warnings]: [string[], string[], string[]] = [[], [], []];
+  const gaps = new Map<string, string>();
+  const [inconsistencies, warnings]: [string[], string[]] = [[], []];
   let addedBytes = 0;
   const onAdded = (bytes: number) => {
     addedBytes += bytes;
@@ -61,7 +62,8 @@ export async function takeBackup(
   // In turn, so that they do not both repair the repository.
   const archived = save(ARCHIVE_FILE, () => archiveOf(context));
   const own = [archived, archived.then(() => save(OBJECTS_FILE, () => objectLines(context, warn)))] as const;
-  const [gap, inconsistent] = [(text: string) => gaps.push(text), (text: string) => inconsistencies.push(text)];
+  const gap = (directory: string, text: string) => gaps.set(directory, text);
+  const inconsistent = (text: string) => inconsistencies.push(text);
   const saving = saveVolumes(context, { ...run, warn, gap, inconsistent, onAdded }, Promise.allSettled(own));
   const parts = [...own, saving] as const;
   await Promise.all(parts.map((part) => part.catch((error: unknown) => failed.abort(error))));
@@ -75,13 +77,13 @@ export async function takeBackup(
     generation,
     archive: archive.snapshot,
     objects: objects.snapshot,
-    gaps: gaps.length,
+    gaps: gaps.size,
     volumes,
     leftOut,
   };
   const lines = [
     `Backup of ${startedAt}`,
-    ...gaps.map((gap) => `Not saved: ${gap}`),
+    ...Array.from(gaps.values(), (gap) => `Not saved: ${gap}`),
     ...[...inconsistencies, ...warnings].map((one) => `Warning: ${one}`),
   ];
   const { snapshot: id } = await save(CATALOG_FILE, () => textOf(lines), tagsOf(contents));

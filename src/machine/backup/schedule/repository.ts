@@ -74,5 +74,5 @@ async function write(context: ClusterContext, { isManual, status }: Run): Promis
     context.signal?.throwIfAborted();
     return { verification: undefined, problems: [`it cannot be read back: ${messageOf(error)}`] };
   });
-  return { id, gaps, problems: [...problems, ...inconsistencies], warnings, verification };
+  return { id, gaps: [...gaps.values()], problems: [...problems, ...inconsistencies], warnings, verification };
 }
