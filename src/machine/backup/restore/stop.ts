@@ -28,7 +28,9 @@ import { FIELD_MANAGER, waitUntil } from './write-object.ts';
 export const mustStop = (pod: Pod, { present, volume }: FillStep): boolean =>
   !!controllerOf(pod) ||
   (present?.exists !== false && !(volume && holdOf(volume))) ||
-  !!pod.status.containerStatuses?.some(({ state }) => state?.running);
+  [...(pod.status.initContainerStatuses ?? []), ...(pod.status.containerStatuses ?? [])].some(
+    ({ state }) => state?.running,
+  );
 
 /** All stop before any volume is switched, because a restored replica would catch up from one that still runs. */
 export async function stopUsers(request: RestoreRequest, held: ReadonlyMap<FillStep, ClusterVolume>): Promise<void> {
