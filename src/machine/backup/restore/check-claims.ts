@@ -76,7 +76,7 @@ const usersOf = (pods: readonly Pod[], { volume }: ClaimStep) =>
 
 /** A restored replica catches up from one that still runs, which undoes the restore. */
 function checkUsers(
-  { isDataLost, selection }: RestoreRequest,
+  { isDataLost, selection, volumes }: RestoreRequest,
   step: FillStep,
   { steps, pods }: ClaimPlan,
   nodes: readonly Node[],
@@ -101,9 +101,8 @@ function checkUsers(
         `Node ${nodeName} is not Ready. A StatefulSet replaces its pods there only once the node is back or deleted.`,
       );
   }
-  const staying = selectedClaims(selection)
-    ? pods
-    : others.flatMap((one) => (one.action === 'wait' ? usersOf(pods, one) : []));
+  const getsNoData = ({ action, from }: ClaimStep) => action === 'wait' || 'missing' in volumes.describe(from);
+  const staying = selectedClaims(selection) ? pods : others.filter(getsNoData).flatMap((one) => usersOf(pods, one));
   const owners = users.flatMap((pod) => controllerOf(pod)?.uid ?? []);
   const replica = staying.find(
     (pod) => pod.status.phase === 'Running' && !users.includes(pod) && owners.includes(controllerOf(pod)?.uid ?? ''),

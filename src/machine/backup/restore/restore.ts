@@ -177,7 +177,7 @@ function* describe(request: RestoreRequest, { claims }: Plan, report: RestoreRep
       yield `  data     ${claim} on node ${step.node.metadata.name}${step.takenAt ? `, as of ${step.takenAt}` : ''}`;
     else if (step.action === 'attach')
       yield `  attach   ${claim} to the volume ${step.source.spec.volumeName} as it is now, with the policy Retain`;
-    else if (step.action === 'unchanged' && step.source.spec.volumeName)
+    else if (step.action === 'unchanged' && (step.source.spec.volumeName || step.volume))
       yield `  keep     the data of ${claim}, ${whyKept(request, step)}`;
     else if (step.action === 'wait') {
       const waits = 'Its pods wait; for an empty volume, delete the claim and create it again';
