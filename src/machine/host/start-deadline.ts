@@ -1,4 +1,4 @@
-import { setTimeout as sleep } from 'node:timers/promises';
+import { pollClock } from '../../lib/async/poll-clock.ts';
 import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
 
 const FAST_POLL_MS = 50;
@@ -18,17 +18,17 @@ export function startTimeoutSeconds(defaultSeconds: number, given = process.env.
 
 export class StartDeadline {
   readonly seconds: number;
-  readonly #start = performance.now();
+  readonly #start = pollClock.now();
 
   constructor(defaultSeconds: number) {
     this.seconds = startTimeoutSeconds(defaultSeconds);
   }
 
   get hasPassed(): boolean {
-    return performance.now() - this.#start > this.seconds * 1000;
+    return pollClock.now() - this.#start > this.seconds * 1000;
   }
 
   nextPoll(): Promise<void> {
-    return sleep(pollInterval(performance.now() - this.#start));
+    return pollClock.sleep(pollInterval(pollClock.now() - this.#start));
   }
 }

@@ -2,6 +2,7 @@
 
 import { rmSync } from 'node:fs';
 import { NODE_DELETION_COST } from '../../../kube/api/contracts/node-deletion.ts';
+import { pollClock } from '../../../lib/async/poll-clock.ts';
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import { removeTree } from '../../../lib/fs/remove-tree.ts';
@@ -85,8 +86,8 @@ async function addLearner(session: Session, detail: Detail): Promise<string> {
   const own = peerUrl(member);
   const lastHealthy = new Map<string, number>();
   const isAbandoned = (learner: MemberView) => {
-    if (isHealthy(learner) || !lastHealthy.has(learner.id)) lastHealthy.set(learner.id, performance.now());
-    return performance.now() - (lastHealthy.get(learner.id) ?? 0) > ABANDONED_AFTER_MS;
+    if (isHealthy(learner) || !lastHealthy.has(learner.id)) lastHealthy.set(learner.id, pollClock.now());
+    return pollClock.now() - (lastHealthy.get(learner.id) ?? 0) > ABANDONED_AFTER_MS;
   };
   let problem = '';
   const added = await repeatFor(TURN_TIMEOUT_MS, async () => {

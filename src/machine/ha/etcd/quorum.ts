@@ -46,6 +46,16 @@ export function whyNotRestartable(members: readonly MemberView[], id: string): s
   return `without this member it would lose its quorum: first start or remove ${down}`;
 }
 
+/** After the loss of the quorum: why the member `own` must not go on alone; undefined if it may. */
+export function whyNotRecoverHere(members: readonly MemberView[], own: string): string | undefined {
+  const running = members.filter(({ id, status }) => id !== own && status);
+  const progress = Number(members.find(({ id }) => id === own)?.status?.raftIndex ?? 0);
+  const ahead = votersOf(running).filter(({ status }) => Number(status?.raftIndex) > progress);
+  if (ahead.length > 0) return `${namesOf(ahead)} may have newer data: recover there.`;
+  if (running.length === 0) return undefined;
+  return `${namesOf(running)} still runs, and must not be recovered too. Run "skiff down" there first.`;
+}
+
 export function alarmsOf(members: readonly Pick<MemberView, 'status'>[]): EtcdAlarm[] {
   const texts = new Set(members.flatMap(({ status }) => status?.errors ?? []));
   return [...texts].flatMap((text) => {

@@ -14,7 +14,7 @@ import { copyData } from './data.ts';
 import { type Bootstrap, etcdArgs } from './flags.ts';
 import { errorIn, startEtcd } from './process.ts';
 import { type EtcdProgram, guardedCommand } from './programs.ts';
-import { isHealthy, namesOf, spareVoters } from './quorum.ts';
+import { isHealthy, namesOf, spareVoters, whyNotRecoverHere } from './quorum.ts';
 import { clientUrl, hasMemberData, memberFiles, storeFlags } from './record.ts';
 import { awaitQuorum, isSuperseded, openSession, REJOIN_HINT, repeatFor, type Session, survey } from './survey.ts';
 
@@ -35,16 +35,8 @@ export async function requireRecoverable(session: Session): Promise<void> {
       down.length > 0 ? ` Start ${namesOf(down)}, or remove what is gone for good. ${MEMBER_REMOVAL_COST}` : '';
     throw new ConfigurationError(`etcd has a quorum, so there is nothing to recover.${hint}`);
   }
-  const { members } = await survey(session);
-  const running = members.filter(({ id, status }) => id !== member.id && status);
-  const progress = Number(members.find(({ id }) => id === member.id)?.status?.raftIndex ?? 0);
-  const ahead = running.filter(({ status, isLearner }) => !isLearner && Number(status?.raftIndex) > progress);
-  if (ahead.length > 0) throw new ConfigurationError(`${namesOf(ahead)} may have newer data: recover there.`);
-  if (running.length > 0) {
-    throw new ConfigurationError(
-      `${namesOf(running)} still runs, and must not be recovered too. Run "skiff down" there first.`,
-    );
-  }
+  const problem = whyNotRecoverHere((await survey(session)).members, member.id);
+  if (problem) throw new ConfigurationError(problem);
 }
 
 /**

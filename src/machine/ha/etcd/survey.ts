@@ -1,7 +1,8 @@
 // Asks the members of a supervised etcd for their state.
+
 import { existsSync } from 'node:fs';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { EtcdAdmin } from '../../../control-plane/store/etcd/admin.ts';
+import { pollClock } from '../../../lib/async/poll-clock.ts';
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
 import { commandFor } from '../../data-dir/invocation.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
@@ -79,9 +80,9 @@ export async function survey({ admin, member }: Session): Promise<Survey> {
 
 /** Repeats `attempt` until it returns something, or for `ms`. */
 export async function repeatFor<T>(ms: number, attempt: () => Promise<T | undefined>): Promise<T | undefined> {
-  for (const end = performance.now() + ms; ; await sleep(RETRY_MS)) {
+  for (const end = pollClock.now() + ms; ; await pollClock.sleep(RETRY_MS)) {
     const result = await attempt();
-    if (result !== undefined || performance.now() > end) return result;
+    if (result !== undefined || pollClock.now() > end) return result;
   }
 }
 

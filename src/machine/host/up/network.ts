@@ -1,6 +1,6 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { nodes } from '../../../kube/api/core/v1.gen.ts';
 import type { Client } from '../../../kube/client/client.ts';
+import { pollClock } from '../../../lib/async/poll-clock.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import { hasExternalPodNetwork, memberOf, standardCniDirs } from '../../../node/network/exports.ts';
 import { defaultNetworkFlags } from '../../addressing/network-settings.ts';
@@ -86,13 +86,13 @@ async function networkWarnings(
   }
   if (config['pod-routing'] !== 'wireguard') return warnings;
   const isSwitch = flags['pod-routing'] === 'wireguard' && before['pod-routing'] !== 'wireguard';
-  const start = performance.now();
+  const start = pollClock.now();
   for (;;) {
     const { items } = await client.resource(nodes).list('');
     const warning = clearTextWarning(items.filter(memberOf));
     if (!warning) return warnings;
-    const elapsed = performance.now() - start;
+    const elapsed = pollClock.now() - start;
     if (!isSwitch || elapsed > FOLLOW_TIMEOUT_MS) return [...warnings, warning];
-    await sleep(pollInterval(elapsed));
+    await pollClock.sleep(pollInterval(elapsed));
   }
 }
