@@ -1,8 +1,9 @@
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import fs, { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connect } from 'node:tls';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { testControlPlane } from '../../../test/support/memory-control-plane.ts';
 import { createHttpServer } from '../../control-plane/apiserver/http/server.ts';
 import { configmaps } from '../../kube/api/core/v1.gen.ts';
@@ -156,4 +157,16 @@ test('a watch survives certificate and CA rotation', async () => {
     await http.close();
     await plane.close();
   }
+});
+
+test('a watcher that fails is closed, and does not end the process', () => {
+  using watch = vi.spyOn(fs, 'watch');
+  syncBuiltinESMExports();
+  onTestFinished(syncBuiltinESMExports);
+  keeper.stop();
+  keeper = new CertificateRenewer({ dir, names, clock: fake, log: silent });
+  const watcher: fs.FSWatcher = watch.mock.results[0]?.value;
+  const close = vi.spyOn(watcher, 'close');
+  watcher.emit('error', new Error('ENOSPC'));
+  expect(close).toHaveBeenCalledOnce();
 });

@@ -52,7 +52,7 @@ describe("a login on the proxy's own routes", () => {
   function outcome(...objects: object[]) {
     const { listeners, warnings } = translateManifests(objects);
     const states = listeners
-      .flatMap(({ virtualHosts }) => virtualHosts.flatMap(({ rules }) => rules))
+      .flatMap(({ virtualHosts }) => virtualHosts.flatMap(({ rules, lastRules = [] }) => [...rules, ...lastRules]))
       .filter(({ source }) => source.namespace === 'shop')
       .flatMap(({ filters = [] }) => filters)
       .flatMap((filter) => {
@@ -68,6 +68,7 @@ describe("a login on the proxy's own routes", () => {
   const named = guarded('https://login.b.test/oauth2/auth');
   const login = (namespace: string, host = 'login.b.test', path = '/oauth2') =>
     ingress(namespace, { host, paths: [path] });
+  const traefik = { ingressClassName: 'traefik' };
   const sharing = guarded(self);
   const annotations = { ...sharing.metadata.annotations, 'skiff.dev/share-hosts-with': 'auth' };
 
@@ -98,6 +99,15 @@ describe("a login on the proxy's own routes", () => {
       'a later owner of the host',
       [login('dev', 'a.test'), guarded(self), record({ bindings: 'host:a.test auth\n' })],
       ['503', 'reported'],
+    ],
+    [
+      'a shared host that only inherits the rule',
+      [
+        guarded(self, { ...traefik, host: '' }),
+        ingress('shop', { ...traefik, paths: ['/x'], annotations: { 'skiff.dev/share-hosts-with': 'auth' } }),
+        ingress('auth', { ...traefik, paths: ['/oauth2'] }),
+      ],
+      expect.arrayContaining(['503', 'reported']),
     ],
     ["another host's owner", [named, login('auth'), login('dev')], ['asked']],
     [

@@ -1,4 +1,4 @@
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { memoryServer } from '../../../../test/support/memory-server.ts';
 import { backupProblem } from '../../../kube/api/contracts/backup-status.ts';
 import { declareBackupSchedule, readBackupStatuses, recordBackupResult } from '../../../kube/client/backup-status.ts';
@@ -6,7 +6,7 @@ import { SyncLoop } from '../../../kube/client/sync-loop.ts';
 import { FakeClock } from '../../../lib/async/clock.ts';
 import { silent as log } from '../../../lib/log.ts';
 import { clusterPaths } from '../../data-dir/paths.ts';
-import { directoryPlan } from './flags.ts';
+import { directoryPlan, repositoryPlan } from './flags.ts';
 import { follow, startBackupSchedules } from './schedule.ts';
 
 const MINUTE = 60_000;
@@ -104,4 +104,28 @@ test.for([
   const read = async () =>
     [...(await readBackupStatuses(client)).values()].map((one) => backupProblem(one, clock.now()));
   await expect.poll(read).toStrictEqual(problems);
+});
+
+test('a backup that the end of the server interrupts is not recorded as a failure', async () => {
+  const [{ clock, client, problem }, stopped] = [await setUp(), new AbortController()];
+  const step = follow({ client, clock, log, signal: stopped.signal }, plan, async () => {
+    stopped.abort(new Error('stopped'));
+    throw new Error('killed');
+  });
+  await expect(step()).rejects.toThrow('stopped');
+  expect(await problem()).toBeUndefined();
+});
+
+test.each([
+  ['succeeds', {}, 0],
+  ['fails', { failure: 'full' }, 6],
+  ['is left to another server', undefined, 1],
+])('after a backup to the repository that %s, the server waits', async (_, result, minutes) => {
+  const [{ clock, client }, shared] = [await setUp(), repositoryPlan('/repo', {})];
+  const run = vi.fn(async () => {
+    if (result) await recordBackupResult(client, shared.name, result, clock.now());
+    return {};
+  });
+  const step = follow({ client, clock, log, signal: new AbortController().signal }, shared, run);
+  expect([await step(), await step(), run.mock.calls.length]).toEqual([MINUTE / 2, minutes * MINUTE, 1]);
 });

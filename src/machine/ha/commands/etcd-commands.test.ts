@@ -1,0 +1,57 @@
+import { expect, test } from 'vitest';
+import { fakeEtcd } from '../../../../test/support/fake-etcd.ts';
+import { listTree } from '../../data-dir/files.testing.ts';
+import { stopEtcd } from '../etcd/process.ts';
+import { readMember } from '../etcd/record.ts';
+import { formatMembers, listMembers, recover } from './etcd-commands.ts';
+
+test('lists each role and state', async () => {
+  const { paths, etcd } = await fakeEtcd('a b* c- d?');
+  etcd.errors.push('memberID:2 alarm:NOSPACE');
+  expect(formatMembers(await listMembers(paths.dataDir))).toMatchInlineSnapshot(`
+    "NAME   URL                      STATUS        ROLE       VERSION   SIZE
+    a      https://127.0.0.1:2479   healthy       follower   3.5.26    1.0 MiB
+    b      https://127.0.0.2:2479   NOSPACE       leader     3.5.26    1.0 MiB
+    c      https://127.0.0.3:2479   unreachable   follower   -         -
+    d      https://127.0.0.4:2479   healthy       learner    3.5.26    1.0 MiB"
+  `);
+  etcd.members.splice(1, 1);
+  expect((await listMembers(paths.dataDir))[0]?.status).toBe('no leader');
+  await stopEtcd(paths);
+  await expect(listMembers(paths.dataDir)).rejects.toThrow('No etcd member answers');
+});
+
+test.each([
+  ['a b c', {}, /^Error: etcd has a quorum, so there is nothing to recover.$/],
+  ['a b c-', {}, /^Error: etcd has a quorum.* Start c, or remove/],
+  ['a b- c-', {}, /^Error: Recovery drops the servers at 127.0.0.2, 127.0.0.3,/],
+  ['a- b- c-', {}, /^> start etcd\n> stop etcd\nError: Recovery drops/],
+  ['a b+ c- d-', {}, /^Error: b may have newer data/],
+  ['a b c- d-', {}, /^Error: b still runs/],
+  ['a b?+ c-', {}, /^Error: b still runs/],
+  ['b* c', {}, /^Error: The cluster has gone on without this server/],
+  ['a- b-', { state: 'removed' }, /^Error: The cluster has gone on without this server/],
+  ['a- b-', { state: 'joining' }, /^Error: This server has no complete copy/],
+] as const)('an unconfirmed recovery of %s with %j', async (spec, record, done) => {
+  const { paths, progress, told } = await fakeEtcd(spec, record);
+  expect(await told(recover(paths.dataDir, false, progress))).toMatch(done);
+});
+
+test('a recovery that fails has worked on a copy, and starts what it stopped', async () => {
+  const { host, paths, progress, told } = await fakeEtcd('a b- c-');
+  await host.start('server');
+  host.install('setpriv', (args) => {
+    host.log.add(`> etcd ${args.filter((arg) => /^--(data-dir|force)/.test(arg)).join(' ')}`);
+    throw new Error('panic: bad page');
+  });
+  const files = () => listTree(paths.dataDir).filter((name) => name.endsWith('wal/0'));
+  expect(await told(recover(paths.dataDir, true, progress))).toMatchInlineSnapshot(`
+    "> stop server
+    > stop etcd
+    > etcd --data-dir=/data/rollback/staging/etcd-member/data --force-new-cluster=true
+    > start etcd
+    > start server
+    Error: etcd cannot continue from this member's data (panic: bad page): use another server, or restore a backup. Nothing was changed."
+  `);
+  expect([files(), readMember(paths)?.peers.length]).toEqual([['etcd-member/data/member/wal/0'], 2]);
+});

@@ -1,0 +1,125 @@
+import { existsSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { fakeEtcd } from '../../../../test/support/fake-etcd.ts';
+import type { FakeHost } from '../../../../test/support/fake-host.ts';
+import { writeFiles } from '../../data-dir/files.testing.ts';
+import { componentArgs } from '../../data-dir/settings.ts';
+import { writeStoreRecord } from '../../state-checks/store-record.ts';
+import { writeLaunch } from '../../supervisor/launch-record.ts';
+import { readEtcdCa } from '../etcd/certificates.ts';
+import { storeInvitation } from '../etcd/invitation.ts';
+import { stopEtcd } from '../etcd/process.ts';
+import { memberFiles, readMember } from '../etcd/record.ts';
+import { REPLACES_KEY } from '../etcd/survey.ts';
+import type { MachineRequest } from './request.ts';
+import { withEtcd } from './with-etcd.ts';
+
+const PLAIN = { ha: false, join: undefined, etcdPort: undefined, etcdFlags: [], upgradeEtcd: false, service: false };
+
+/** What `skiff up` does around its own steps, for which `start` stands.  */
+async function upWith(host: FakeHost, request: Partial<MachineRequest> = {}, start = async () => host.log.add('> up')) {
+  const { paths, progress } = host;
+  writeLaunch(paths.dataDir, 'server', {
+    args: componentArgs(host.setUp({ nodeIp: '127.0.0.1' }).settings, 'server'),
+    cwd: '/',
+  });
+  const options = { dataDir: paths.dataDir, settings: {}, progress, upgrade: { skipBackup: true } };
+  const run = async () =>
+    (await withEtcd(options, { ...PLAIN, ...request })).around?.(host.setUp({ nodeIp: '127.0.0.1' }), start);
+  return await host.log.of(run());
+}
+
+const THREE = '\n\netcd has 3 members; 1 may fail.';
+
+test.each([
+  ['a b* c', {}, `> up${THREE}`],
+  ['a- b* c', {}, `> start etcd\n> up${THREE}`],
+  ['a', {}, '> up\n\netcd has 1 member; none may fail. To add a server: skiff token create --role server'],
+  ['a b* c', { etcdFlags: ['x=1'] }, `> stop etcd\n> start etcd\n> up${THREE}`],
+  ['a b* c', { etcdPort: 3000 }, expect.stringMatching(/^> stop etcd\n> start etcd\n> up/)],
+  ['a b', { etcdPort: 3000 }, expect.stringMatching(/^Error: .*first add a third server/)],
+  ['a', { etcdPort: 6442 }, expect.stringMatching(/^Error: Port 6443, which etcd needs, is taken/)],
+  [
+    'a- b- c-',
+    {},
+    expect.stringMatching(
+      /^> start etcd\n> start server\n> start agent\nError: This server is started, and becomes ready when etcd has a quorum. Start/,
+    ),
+  ],
+])('up on a member of %s with %j', async (spec, request, done) => {
+  expect(await upWith((await fakeEtcd(spec)).host, request)).toEqual(done);
+});
+
+test.each([
+  ['a-', {}, /^> start etcd\nError: etcd failed to start.*$/],
+  ['a- b* c', {}, /\nIf this member's data is damaged, remove the member a/],
+  ['a- b* c', { etcdFlags: ['x=1'] }, /^> start etcd\nError: etcd failed to start.*$/],
+  [
+    'a b* c',
+    { etcdPort: 3000 },
+    /^> stop server\n> stop etcd\n> start etcd\n> start server\nError: etcd failed to start.*$/,
+  ],
+])('a member of %s that does not start with %j keeps its settings', async (spec, request, done) => {
+  const { host, paths } = await fakeEtcd(spec);
+  await host.start('server');
+  host.onStart = (name) => name !== 'etcd';
+  expect(await upWith(host, request)).toMatch(done);
+  expect(readMember(paths)).toMatchObject({ port: 2479, flags: [] });
+});
+
+test('a running member takes a new etcd only on request, and a stopped one goes back if that fails', async () => {
+  const { host, paths, install } = await fakeEtcd('a b* c');
+  install('3.5.27');
+  expect(await upWith(host)).toBe(`> up${THREE}`);
+  await upWith(host, { upgradeEtcd: true });
+  install('3.5.99');
+  host.onStart = (_, command) => !command.includes('3.5.99');
+  await stopEtcd(paths);
+  expect(await upWith(host)).toMatchInlineSnapshot(`
+    "> stop etcd
+    Changing from etcd 3.5.27 to 3.5.99. Its data from before is kept in /data/rollback/etcd-TIME.
+    > start etcd
+    Warning: going back to etcd 3.5.27. etcd failed to start: it logged no error. Log: skiff logs etcd
+    > start etcd
+    > up
+
+    etcd has 3 members; 1 may fail."
+  `);
+});
+
+test('a server gets its vote only after it has started, and else leaves again', async () => {
+  const { host, paths, session } = await fakeEtcd('b* c');
+  await host.start('server', 'agent');
+  storeInvitation(paths, readEtcdCa(paths), session.member);
+  expect(await upWith(host, {}, () => Promise.reject(new Error('not ready')))).toMatchInlineSnapshot(`
+    "> stop agent
+    > stop server
+    > b: add https://127.0.0.1:2480
+    > start etcd
+    > b: remove a
+    > stop etcd
+    Error: not ready"
+  `);
+  expect(await upWith(host)).toBe(`> b: add https://127.0.0.1:2480\n> start etcd\n> up\n> b: promote a${THREE}`);
+});
+
+test('the first member is recorded only once it runs, and names the cluster that it replaces', async () => {
+  const { host, paths, etcd } = await fakeEtcd('a-');
+  rmSync(memberFiles(paths).record);
+  expect(await upWith(host)).toBe('');
+  expect(await upWith(host, { etcdPort: 3000 })).toContain('add --ha');
+  writeStoreRecord(paths.dataDir, { etcdServers: ['https://127.0.0.1:2379'] });
+  expect(await upWith(host, { ha: true })).toContain('This cluster is in an etcd that you run');
+  rmSync(join(paths.dataDir, 'store.json'));
+  host.onStart = () => false;
+  expect(await upWith(host, { ha: true })).toMatch(/^> start etcd\nError: etcd failed to start/);
+  expect([readMember(paths), existsSync(memberFiles(paths).data)]).toEqual([undefined, false]);
+  host.onStart = () => writeFiles(memberFiles(paths).data, ['member/wal/0']);
+  writeFileSync(memberFiles(paths).replaces, '6');
+  expect(await upWith(host)).toMatch(/^> start etcd\n> up\n/);
+  expect([readMember(paths), [...etcd.keys]]).toMatchObject([
+    { id: '1', clusterId: '7', port: 2479 },
+    [[REPLACES_KEY, '6']],
+  ]);
+});

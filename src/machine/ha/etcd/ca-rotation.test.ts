@@ -1,0 +1,46 @@
+import { readFileSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import { fakeEtcd } from '../../../../test/support/fake-etcd.ts';
+import { silent } from '../../../lib/silent-log.ts';
+import { readIfPresent } from '../../data-dir/files.ts';
+import { splitPem } from '../../pki/key-pairs.ts';
+import { awaitEtcdCaRotation, followCaRotation, rotateEtcdCa } from './ca-rotation.ts';
+import { readEtcdCa } from './certificates.ts';
+import { memberFiles } from './record.ts';
+import { requireQuorum } from './survey.ts';
+
+test('a member restarts once all have the new CA, and drops the old one when all have restarted', async () => {
+  const { host, session, paths, etcd, told } = await fakeEtcd('a b');
+  const old = readEtcdCa(paths);
+  const stage = (id: number) => `skiff_ca_rotation/stage/${id}`;
+  const follow = async () => {
+    const { via, members } = await requireQuorum(session);
+    await followCaRotation(session, via, members, silent);
+  };
+  const certificates = () =>
+    (['ca', 'cross'] as const).map(
+      (file) => splitPem(readIfPresent(memberFiles(paths)[file]) ?? '').filter(Boolean).length,
+    );
+  host.onWait = follow;
+  expect(await told(rotateEtcdCa(session, () => {}))).toMatch(/^Error: The rotation of etcd's CA waits for b,/);
+  expect([certificates(), splitPem(readFileSync(memberFiles(paths).keyPair, 'utf8')).length]).toEqual([[2, 1], 3]);
+
+  etcd.keys.set(stage(2), etcd.keys.get(stage(1)) ?? '');
+  expect([await told(follow()), await told(follow()), certificates()]).toEqual([
+    '> stop etcd\n> start etcd',
+    '',
+    [1, 1],
+  ]);
+  host.onWait = () => etcd.keys.set(stage(2), etcd.keys.get(stage(1)) ?? '');
+  expect(await told(awaitEtcdCaRotation(session, host.log.add))).toBe('waiting for b');
+  expect([await told(follow()), certificates()]).toEqual(['', [1, 0]]);
+  expect(readEtcdCa(paths).key).not.toBe(old.key);
+});
+
+test('no rotation begins while a member is down', async () => {
+  const { session, etcd, told } = await fakeEtcd('a b c-');
+  expect([await told(rotateEtcdCa(session, () => {})), etcd.keys.size]).toEqual([
+    expect.stringContaining('c is down'),
+    0,
+  ]);
+});

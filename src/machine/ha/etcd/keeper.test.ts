@@ -1,0 +1,71 @@
+import { expect, test, vi } from 'vitest';
+import { fakeEtcd } from '../../../../test/support/fake-etcd.ts';
+import { realClock } from '../../../lib/async/clock.ts';
+import { warningsTo } from '../../../lib/log.ts';
+import type { ClusterPaths } from '../../data-dir/paths.ts';
+import type { KeeperFlags } from './keeper.ts';
+import { EtcdKeeper } from './keeper.ts';
+import { purgeEtcdHistory } from './purge.ts';
+import { readMember } from './record.ts';
+import { REPLACES_KEY } from './survey.ts';
+
+const FLAGS = { advertiseAddress: '127.0.0.1', clusterCidr: '10.244.0.0/16' };
+
+async function runTwice(paths: ClusterPaths, flags: KeeperFlags = FLAGS) {
+  const keeper = await EtcdKeeper.start(paths, flags, warningsTo(expect.unreachable));
+  using _ = vi
+    .spyOn(realClock, 'sleep')
+    .mockResolvedValueOnce()
+    .mockImplementation(async () => keeper.stop());
+  await keeper.run();
+}
+
+test.each([
+  ['a- b*', {}, '> start etcd', { state: 'member' }],
+  ['a b', { peers: [] }, '', { peers: ['https://127.0.0.2:2479'] }],
+  ['a b-', {}, '', { state: 'member' }],
+  ['a? b*', { state: 'joining' }, '> b: promote a', { state: 'member' }],
+  ['a', { address: '127.0.0.9' }, '> stop etcd\n> start etcd', { address: '127.0.0.1' }],
+  ['a b* c', { port: 3000 }, expect.stringMatching(/^> b: move a to https:\/\/127.0.0.1:3001/), {}],
+  ['b* c', {}, expect.stringMatching(/^Error: This server is no longer a member/), { state: 'removed' }],
+  ['a', { state: 'removed' }, expect.stringMatching(/^> stop etcd\nError: This server is no longer a member/), {}],
+] as const)('a server of %s with %j', async (spec, before, done, after) => {
+  const { paths, told } = await fakeEtcd(spec, before);
+  expect(await told(runTwice(paths))).toEqual(done);
+  expect(readMember(paths)).toMatchObject(after);
+});
+
+test.each([
+  ['a', '> a: defragment'],
+  ['a b*', ''],
+  ['a b c-', ''],
+])('only the leader of a healthy etcd defragments, and only once: %s', async (spec, done) => {
+  const { paths, etcd, told } = await fakeEtcd(spec);
+  etcd.dbSize = String(2 ** 30);
+  expect(await told(runTwice(paths))).toBe(done);
+});
+
+test('a member stays down with flags for another etcd, without its data, and after a restore elsewhere', async () => {
+  const { paths, etcd, told, loseData } = await fakeEtcd('a- b* c');
+  expect(await told(runTwice(paths, { ...FLAGS, etcdPrefix: '/x' }))).toContain('remove the --etcd-* flags');
+  loseData();
+  etcd.clusterId = '8';
+  expect(await told(runTwice(paths))).toMatch(/^Error: etcd's data in \S+ is missing. To join again/);
+  etcd.keys.set(REPLACES_KEY, '7');
+  expect(await told(runTwice(paths))).toMatch(/^Error: This server is no longer a member/);
+});
+
+test.each([
+  ['a', '> chosen\n> a: compact 5\n> a: defragment\ntrue'],
+  ['a b*', 'false'],
+  ['a b c-', expect.stringContaining('Error: Defragmentation would pause etcd while c is down')],
+])('the history of %s is purged by its leader', async (spec, done) => {
+  const { host, paths, told } = await fakeEtcd(spec);
+  expect(
+    await told(
+      purgeEtcdHistory(paths, async () => host.log.add('> chosen'))
+        .then(String)
+        .then(host.log.add),
+    ),
+  ).toEqual(done);
+});

@@ -1,0 +1,138 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test, vi } from 'vitest';
+import { FakeHost } from '../../../../../test/support/fake-host.ts';
+import { writeFiles } from '../../../data-dir/files.testing.ts';
+import type { Credentials } from '../docker-credentials.ts';
+import type { ClusterImage, ClusterImages } from '../images.ts';
+import { buildImage, buildWith } from './build-image.ts';
+import type { BuildRequest } from './job.ts';
+import { podmanBuilder } from './podman.ts';
+
+const loaded = (name: string, id: string): ClusterImage => ({
+  id,
+  repoTags: [`docker.io/library/${name}:latest`],
+  repoDigests: [],
+  sizeBytes: 1,
+  loaded: true,
+});
+const LOGINS = new Map([['registry.invalid', { auth: 'x' }]]);
+const OPTIONS: Partial<BuildRequest> = {
+  pull: true,
+  noCache: true,
+  network: 'none',
+  target: 't',
+  tags: ['more'],
+  args: new Map([['TOKEN', 'secret']]),
+  secrets: new Map([['key', Buffer.from('x')]]),
+  contexts: new Map([['lib', 'docker-image://own']]),
+};
+
+function setUp() {
+  const host = new FakeHost();
+  const present: ClusterImage[] = [];
+  const program = (args: readonly string[]) => {
+    const line = args
+      .filter((arg) => !/^--(iidfile|ulimit|mount|\w*root|registries-conf|quiet)|\/bin\//.test(arg))
+      .join(' ');
+    if (/version|^info/.test(line)) return 'buildx version 1.40.0';
+    if (/^(image inspect|context)/.test(line)) return '1';
+    for (const arg of args) if (arg.startsWith('--iidfile=')) writeFileSync(arg.slice(10), 'sha256:new');
+    host.log.add(
+      line
+        .replace(/localhost\/skiff\/build:\S+/g, 'TEMP')
+        .replace(/\/[^\s:]+\/(?=image.tar|auth.json|secret-|ignore)/g, ''),
+    );
+    return '';
+  };
+  for (const name of ['docker', 'podman', 'buildah', 'unshare']) host.install(name, program);
+  const images: ClusterImages = {
+    list: async () => present,
+    load: vi.fn().mockImplementation(async (_, name) => host.log.add(`> load ${name}`)),
+    save: vi.fn(),
+    configuration: vi.fn(),
+    remove: vi.fn(),
+  };
+  writeFiles(host.dir, ['app/Dockerfile'], 'FROM own\nFROM remote');
+  const request = { context: join(host.dir, 'app'), args: new Map() };
+  return {
+    host,
+    present,
+    images,
+    request,
+    build: (more: Partial<BuildRequest>, logins: Credentials = new Map(), name = 'app') =>
+      host.log.of(buildImage(host.paths, images, name, { ...request, ...more }, logins)),
+  };
+}
+
+test('buildah gets the loaded base images, and an unchanged result is not loaded again', async () => {
+  const { build, present } = setUp();
+  expect(await build({ pull: true })).toMatchInlineSnapshot(`
+    "build --layers --runtime=runc --format=docker --network=host --tag=docker.io/library/app:latest --file=/app/Dockerfile --pull=always /app
+    push new docker-archive:image.tar:docker.io/library/app:latest
+    > load docker.io/library/app:latest"
+  `);
+  present.push(loaded('own', 'sha256:own'), loaded('app', 'sha256:new'), loaded('more', 'sha256:old'));
+  expect(await build(OPTIONS, LOGINS)).toMatchInlineSnapshot(`
+    "pull --policy=always --authfile=auth.json docker.io/library/remote:latest
+    tag own docker.io/library/own:latest
+    build --layers --runtime=runc --format=docker --network=none --tag=docker.io/library/app:latest --file=/app/Dockerfile --no-cache --pull=missing --authfile=auth.json --target=t --build-arg=TOKEN --secret=id=key,src=secret-0 --build-context=lib=docker-image://own /app
+    push new docker-archive:image.tar:docker.io/library/app:latest
+    > load docker.io/library/more:latest"
+  `);
+  expect(await build({})).toMatch(/--pull=missing \/app$/);
+});
+
+test("Docker gets them under temporary tags, and keeps the user's", async () => {
+  const { build, present } = setUp();
+  expect(await build({ builder: 'docker', pull: true })).toMatchInlineSnapshot(`
+    "buildx build --load --tag=TEMP --file=/app/Dockerfile --pull -- /app
+    save --output=image.tar TEMP
+    > load docker.io/library/app:latest
+    image rm --no-prune TEMP"
+  `);
+  present.push(loaded('own', 'sha256:own'));
+  expect(await build({ builder: 'docker', ...OPTIONS }, LOGINS)).toMatchInlineSnapshot(`
+    "tag sha256:own TEMP
+    pull docker.io/library/remote:latest
+    buildx build --load --tag=TEMP --builder=1 --file=/app/Dockerfile --network=none --no-cache --target=t --build-arg=TOKEN --secret=id=key,src=secret-0 --build-context=docker.io/library/own:latest=docker-image://TEMP --build-context=lib=docker-image://TEMP -- /app
+    save --output=image.tar TEMP
+    > load docker.io/library/app:latest
+    > load docker.io/library/more:latest
+    image rm --no-prune TEMP TEMP"
+  `);
+});
+
+test("the user's Podman pulls only what it lacks, unless it is asked to", async () => {
+  const { host, images, request } = setUp();
+  const builder = podmanBuilder('1.40.0', [], (name) => name.includes('own'));
+  const build = (more: Partial<BuildRequest>, credentials: Credentials) =>
+    host.log.of(
+      buildWith(images, 'app', { ...request, ...more }, async () => ({ builder, loadedBases: new Map(), credentials })),
+    );
+  expect(await build({}, new Map())).toMatchInlineSnapshot(`
+    "pull docker.io/library/remote:latest
+    build --layers --format=docker --tag=TEMP --file=/app/Dockerfile --pull=missing /app
+    save --output=image.tar TEMP
+    > load docker.io/library/app:latest
+    untag TEMP TEMP"
+  `);
+  expect(await build(OPTIONS, LOGINS)).toMatchInlineSnapshot(`
+    "pull --authfile=auth.json docker.io/library/own:latest
+    pull --authfile=auth.json docker.io/library/remote:latest
+    build --layers --format=docker --tag=TEMP --file=/app/Dockerfile --network=none --no-cache --pull=missing --authfile=auth.json --target=t --build-arg=TOKEN --secret=id=key,src=secret-0 --build-context=lib=docker-image://own /app
+    save --output=image.tar TEMP
+    > load docker.io/library/app:latest
+    > load docker.io/library/more:latest
+    untag TEMP TEMP"
+  `);
+});
+
+test.each([
+  ['App', {}, 'expected NAME[:TAG] in lower case'],
+  ['app', { ssh: ['key=/file', 'default'] }, 'start one, and use "sudo --preserve-env'],
+  ['app', { context: '/nonexistent' }, 'is not a directory'],
+  ['app', { dockerfile: 'Other' }, '/app/Other does not exist'],
+])('refuses to build %s with %j', async (name, request, error) => {
+  expect(await setUp().build(request, undefined, name)).toContain(error);
+});

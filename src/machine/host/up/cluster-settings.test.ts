@@ -1,0 +1,95 @@
+import { rmSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import { FakeHost } from '../../../../test/support/fake-host.ts';
+import { recordWith, shareStore } from '../../../../test/support/shared-settings.ts';
+import { copiesDir } from '../../cluster-settings/files.ts';
+import { TURN_KEY } from '../../cluster-settings/keys.ts';
+import { readAgreement, writeAgreement } from '../../cluster-settings/local.ts';
+import { agreementOn } from '../../cluster-settings/model/merge.ts';
+import { revisionOf } from '../../cluster-settings/model/record.ts';
+import { readRecord } from '../../cluster-settings/stored-record.ts';
+import { readTurn } from '../../cluster-settings/turn.ts';
+import { readSettings } from '../../data-dir/settings.ts';
+import { stopComponent } from '../../supervisor/supervision.ts';
+import { shareSettings, takeClusterSettings, takeTurn } from './cluster-settings.ts';
+import { applySteps, runOf } from './step.testing.ts';
+import type { Run } from './step.ts';
+
+const [OLD, NEW] = [['request-timeout=1h'], ['request-timeout=2h']];
+
+/** The server last agreed with the cluster on OLD. */
+async function setUp(own: string[], cluster: string[], more: Partial<Run> = {}) {
+  const host = new FakeHost();
+  const run = runOf(host.setUp({ serverFlags: own }), host.progress, more);
+  const shared = shareStore(host);
+  await shared.setRecord(cluster, { fallback: { ...recordWith(OLD), until: Date.now() + 60_000 } });
+  writeAgreement(host.paths, agreementOn(recordWith(OLD).settings));
+  await host.start('server');
+  return { ...shared, host, run };
+}
+
+test.each([
+  [OLD, OLD, {}, OLD, false, ''],
+  [NEW, OLD, {}, NEW, true, ''],
+  [OLD, NEW, {}, NEW, false, "Taking --request-timeout from the cluster's settings."],
+  [OLD, NEW, { isDeclared: true }, OLD, true, ''],
+])('a server with %j in a cluster with %j, and %j', async (own, cluster, more, result, changed, said) => {
+  const { host, run, store, ownReport } = await setUp(own, cluster, more);
+  expect(await host.log.of(applySteps(run, takeTurn, takeClusterSettings, shareSettings))).toBe(said);
+  const [{ settings }, revision] = [recordWith(result), revisionOf(recordWith(result))];
+  expect([
+    readSettings(host.paths.dataDir)?.serverFlags,
+    (await readRecord(store))?.settings,
+    readAgreement(host.paths),
+  ]).toEqual([result, settings, agreementOn(settings)]);
+  expect([run.done.changed, run.done.rollout, run.done.notes]).toEqual([
+    changed,
+    changed ? { revision, restartsAgents: false } : undefined,
+    [],
+  ]);
+  expect([await ownReport(), await readTurn(store)]).toEqual([{ server: 'a', revision }, undefined]);
+});
+
+test.each([
+  [OLD, false, 'bad'],
+  [OLD, true, undefined],
+  [[...OLD, 'tls-min-version=VersionTLS13'], false, undefined],
+])(
+  "a failure with %j (after the start: %s) undoes the cluster's change only if that is its cause",
+  async (own, isRunning, error) => {
+    const { run, store, ownReport } = await setUp(own, NEW);
+    await applySteps(run, takeTurn, takeClusterSettings);
+    run.done.isRunning = isRunning;
+    await takeClusterSettings.onFailure?.(run, new Error('bad'));
+    expect([(await readRecord(store))?.settings, (await ownReport())?.error]).toEqual([
+      recordWith(error ? OLD : NEW).settings,
+      error,
+    ]);
+  },
+);
+
+test("a running server waits for another's restart, and a stopped one does not", async () => {
+  const { host, run, put } = await setUp(OLD, OLD);
+  await put(TURN_KEY, 'b');
+  expect(await host.log.of(applySteps(run, takeTurn))).toBe(
+    'Waiting for the restart of b.\nError: The restart of b has not ended in 15 minutes.',
+  );
+  await stopComponent(host.paths, 'server');
+  expect(await host.log.of(applySteps(run, takeTurn))).toBe('> stop server');
+});
+
+test.each([
+  ['a', NEW, 0],
+  ['b', OLD, 1],
+])('without an agreement, and with a report of %s, the cluster gets %j', async (server, flags, exceptions) => {
+  const { host, run, store, setServer } = await setUp(NEW, OLD);
+  rmSync(copiesDir(host.paths), { recursive: true });
+  await setServer(server, { revision: '' });
+  await applySteps(run, shareSettings);
+  const record = await readRecord(store);
+  expect([record?.settings, record?.exceptions.length, run.done.notes.length]).toEqual([
+    recordWith(flags).settings,
+    exceptions,
+    exceptions,
+  ]);
+});

@@ -1,0 +1,25 @@
+import { expect, test } from 'vitest';
+import { FakeHost } from '../../../../test/support/fake-host.ts';
+import { realClock } from '../../../lib/async/clock.ts';
+import { kernelLink } from './kernel.ts';
+
+test('the address is probed and held on the interface of its subnet', async () => {
+  const host = new FakeHost();
+  host.install('ip', (args) => {
+    host.log.add(args.join(' '));
+    return '192.0.2.9 lladdr 02:aa REACHABLE';
+  });
+  const devices = ['192.0.2.0', '192.0.2.9', '192.0.2.255', '192.0.3.9'].map((address) =>
+    kernelLink(address, realClock).device(),
+  );
+  expect(devices).toEqual([undefined, 'eth0', undefined, undefined]);
+  const link = kernelLink('192.0.2.9', realClock);
+  expect([link.isLocal(), await link.probe('eth0', 1000)]).toEqual([false, '02:aa']);
+  await link.hold('eth0', 9);
+  expect(await host.log.of(link.drop('eth0'))).toMatchInlineSnapshot(`
+    "-4 neigh flush to 192.0.2.9 dev eth0
+    -4 neigh show to 192.0.2.9 dev eth0
+    -4 address replace 192.0.2.9/32 dev eth0 noprefixroute valid_lft 9 preferred_lft 0 metric 6443000
+    -4 address del 192.0.2.9/32 dev eth0"
+  `);
+});

@@ -1,0 +1,227 @@
+// A machine for commands that start and stop processes. For the length of one test, no program runs, no signal is sent,
+// only the test's own servers answer, polls take no time, and the system's directories are empty ones of the test's.
+
+import childProcess from 'node:child_process';
+import dgram from 'node:dgram';
+import { EventEmitter } from 'node:events';
+import fs from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
+import net from 'node:net';
+import os from 'node:os';
+import { basename, dirname, join } from 'node:path';
+import { PassThrough } from 'node:stream';
+import timers from 'node:timers/promises';
+import { expect, onTestFinished } from 'vitest';
+import { fieldOf } from '../../src/kube/schema/json/fields.ts';
+import { realClock } from '../../src/lib/async/clock.ts';
+import { pollClock } from '../../src/lib/async/poll-clock.ts';
+import { messageOf } from '../../src/lib/errors/message-of.ts';
+import { useProxy } from '../../src/lib/net/proxy/current.ts';
+import { claimDataDir } from '../../src/machine/data-dir/ownership.ts';
+import { clusterPaths, defaultDataDir } from '../../src/machine/data-dir/paths.ts';
+import type { ClusterSettings } from '../../src/machine/data-dir/settings.ts';
+import { defaultSettings, storeSettings } from '../../src/machine/data-dir/settings.ts';
+import type { Prepared } from '../../src/machine/host/setup/prepare.ts';
+import type { Component } from '../../src/machine/settings/model/flags.ts';
+import { withSettings } from '../../src/machine/supervisor/installation.ts';
+import { recordProcess } from '../../src/machine/supervisor/process.ts';
+import { startComponent } from '../../src/machine/supervisor/supervision.ts';
+import { scratchDirectory } from './backup-fixture.ts';
+import { Transcript } from './transcript.ts';
+
+/** Returns the standard output. An error is printed, and ends the program with 1. */
+type FakeProgram = (args: readonly string[], path: string, child: EventEmitter) => string | Buffer | Promise<string>;
+
+/** Above the kernel's limit. */
+const FIRST_PID = 10_000_000;
+const SYSTEM_PATH =
+  /^\/(run|sys|etc\/(systemd|cni)|opt\/cni|var\/(lib|log|run)|proc\/(1|\d{8}|sys\/net))(\/|$)|^\/proc$/;
+
+/** Until the end of the test. */
+export function replace(owner: object, name: string, value: unknown): void {
+  const before = Object.getOwnPropertyDescriptor(owner, name);
+  Object.defineProperty(owner, name, { value, configurable: true, writable: true });
+  onTestFinished(
+    () => void (before ? Object.defineProperty(owner, name, before) : Reflect.deleteProperty(owner, name)),
+  );
+}
+
+function redirectSystemPaths(root: string): void {
+  const isHosts = (path: string) =>
+    (SYSTEM_PATH.test(path) || path.startsWith(defaultDataDir) || path === dirname(defaultDataDir)) &&
+    ![root, process.cwd()].some((own) => path.startsWith(own));
+  const redirect = (path: unknown) => (typeof path === 'string' && isHosts(path) ? root + path : path);
+  for (const owner of [fs, fs.promises])
+    for (const [name, real] of Object.entries(owner)) {
+      if (typeof real !== 'function' || !/^[a-z]/.test(name)) continue;
+      const count = /^(rename|copyFile|cp|link|symlink)/.test(name) ? 2 : 1;
+      const call = (...args: unknown[]) =>
+        Reflect.apply(
+          real,
+          owner,
+          args.map((arg, i) => (i < count ? redirect(arg) : arg)),
+        );
+      replace(owner, name, Object.assign(call, real));
+    }
+  replace(fs, 'fsyncSync', () => {});
+  for (const dir of ['run', 'proc', 'etc/systemd/system', 'bin', dirname(defaultDataDir)])
+    fs.mkdirSync(join(root, dir), { recursive: true });
+}
+
+/** The machine has 192.0.2.1. Every port is free, and only a server on port 0 of 127.0.0.1 really listens. */
+function closeNetwork(): void {
+  const [{ listen }, { connect }] = [net.Server.prototype, net.Socket.prototype];
+  const servers: net.Server[] = [];
+  const succeed = (...args: unknown[]) => args.find((arg) => typeof arg === 'function')?.();
+  const placeOf = ([first, host]: unknown[]) =>
+    typeof first === 'object' ? `${fieldOf(first, 'host')}:${fieldOf(first, 'port')}` : `${host}:${first}`;
+  replace(net.Server.prototype, 'listen', function (this: net.Server, ...args: unknown[]) {
+    if (placeOf(args) !== '127.0.0.1:0') return succeed(...args);
+    servers.push(this);
+    return Reflect.apply(listen, this, args);
+  });
+  replace(net.Socket.prototype, 'connect', function (this: net.Socket, ...args: unknown[]) {
+    const isOwn = servers.some((server) => placeOf(args.flat()) === `127.0.0.1:${fieldOf(server.address(), 'port')}`);
+    if (isOwn) return Reflect.apply(connect, this, args);
+    process.nextTick(() => this.destroy(Object.assign(new Error('ECONNREFUSED'), { code: 'ECONNREFUSED' })));
+    return Object.assign(this, { connecting: true });
+  });
+  for (const name of ['bind', 'send']) replace(dgram.Socket.prototype, name, succeed);
+  const address = {
+    address: '192.0.2.1',
+    cidr: '192.0.2.1/24',
+    netmask: '255.255.255.0',
+    family: 'IPv4',
+    mac: '02:00:00:00:00:01',
+  };
+  replace(os, 'networkInterfaces', () => ({ eth0: [address] }));
+}
+
+export class FakeHost {
+  readonly dir = scratchDirectory();
+  readonly paths = clusterPaths(join(this.dir, 'data'));
+  readonly log = new Transcript(this.dir);
+  readonly progress = this.log.progress;
+  /** What the world does between two polls. */
+  onWait: () => unknown = () => {};
+  /** Called when a supervisor starts "server", "agent" or "etcd". If it returns false, both exit at once. */
+  onStart: (name: string, command: readonly string[]) => unknown = () => {};
+  readonly #programs = new Map<string, FakeProgram>([['flock', () => '']]);
+  readonly #names = new Map<number, string>();
+  #lastPid = FIRST_PID;
+
+  constructor() {
+    onTestFinished(syncBuiltinESMExports);
+    onTestFinished(() => useProxy(undefined));
+    redirectSystemPaths(this.dir);
+    closeNetwork();
+    this.#skipWaits();
+    replace(os, 'homedir', () => this.dir);
+    replace(os, 'tmpdir', () => this.dir);
+    replace(childProcess, 'spawn', (path: string, args: readonly string[]) => this.#spawn(path, args));
+    replace(childProcess, 'spawnSync', (path: string) => expect.unreachable(`${path} must not run`));
+    replace(process, 'kill', (pid: number) => this.#kill(pid));
+    replace(process, 'umask', () => 0o022);
+    replace(process, 'env', { PATH: join(this.dir, 'bin'), HOME: this.dir });
+    this.actAs(0);
+    syncBuiltinESMExports();
+  }
+
+  actAs(uid: number): void {
+    replace(process, 'getuid', () => uid);
+  }
+
+  /** Puts a program on PATH, and returns its path. All others fail. */
+  install(name: string, program: FakeProgram, content = ''): string {
+    this.#programs.set(name, program);
+    fs.writeFileSync(join(this.dir, 'bin', name), content, { mode: 0o755 });
+    return join(this.dir, 'bin', name);
+  }
+
+  /** Makes the data directory one of `skiff up`, with the node "a". */
+  setUp(more: Partial<ClusterSettings> = {}): Prepared & { readonly settings: ClusterSettings } {
+    const settings = { ...defaultSettings, nodeName: 'a', ...more };
+    const ownership = claimDataDir(this.paths, 'up');
+    storeSettings(this.paths.dataDir, settings);
+    return {
+      ...withSettings({ paths: this.paths, ownership }, settings),
+      settings,
+      previous: settings,
+      wasDown: false,
+    };
+  }
+
+  /** Starts components under their supervisors, and empties the transcript. */
+  async start(...components: readonly Component[]): Promise<void> {
+    for (const one of components) await startComponent(this.paths, one, { args: [], cwd: '/' });
+    await this.log.of();
+  }
+
+  #skipWaits(): void {
+    let skipped = 0;
+    // Each wait is longer than the last, so that a timeout costs few polls.
+    const wait = async (ms: number) => {
+      skipped += Math.max(ms, Math.min(1000 + skipped, 20_000));
+      await timers.setImmediate();
+      await this.onWait();
+    };
+    const sleep = realClock.sleep.bind(realClock);
+    replace(pollClock, 'now', () => skipped);
+    replace(pollClock, 'sleep', wait);
+    replace(realClock, 'now', () => Date.now() + skipped);
+    // Background loops would spin. They have a signal, or belong to a client's connections.
+    const isPoll = (signal?: AbortSignal) => !signal && !new Error().stack?.includes('/kube/client/');
+    replace(realClock, 'sleep', (ms: number, signal?: AbortSignal) => (isPoll(signal) ? wait(ms) : sleep(ms, signal)));
+  }
+
+  #addProcess(argv: readonly string[]): number {
+    const pid = ++this.#lastPid;
+    fs.mkdirSync(`/proc/${pid}`);
+    fs.writeFileSync(`/proc/${pid}/stat`, `${pid} (fake) S ${'1 '.repeat(30)}`);
+    fs.writeFileSync(`/proc/${pid}/cmdline`, argv.join('\0'));
+    return pid;
+  }
+
+  #kill(pid: number): void {
+    if (this.#names.has(pid)) this.log.add(`> stop ${this.#names.get(pid)}`);
+    fs.rmSync(join(this.dir, 'proc', String(pid)), { recursive: true });
+  }
+
+  #supervise([pidFile = '', ...command]: readonly string[]): number {
+    const [name, supervisor] = [basename(pidFile, '.pid.command'), this.#addProcess(['sh', ...command])];
+    this.log.add(`> start ${name}`);
+    if (this.onStart(name, command) === false) queueMicrotask(() => this.#kill(supervisor));
+    else {
+      const pid = this.#addProcess(command);
+      recordProcess(pidFile, pid);
+      this.#names.set(pid, name);
+    }
+    return supervisor;
+  }
+
+  #spawn(path: string, args: readonly string[]) {
+    const [stdin, stdout, stderr] = [new PassThrough().resume(), new PassThrough(), new PassThrough()];
+    const isSupervisor = args[2] === 'skiff-supervisor';
+    const pid = isSupervisor ? this.#supervise(args.slice(3)) : FIRST_PID;
+    const exit = (exitCode: number, output: string | Buffer = '') => {
+      if (stdout.writableEnded) return;
+      stdout.end(exitCode === 0 ? output : '');
+      stderr.end(exitCode === 0 ? '' : output);
+      setImmediate(() => {
+        for (const event of ['exit', 'close']) Object.assign(child, { exitCode }).emit(event, exitCode, null);
+      });
+    };
+    const streams = { stdin, stdout, stderr, stdio: [stdin, stdout, stderr] };
+    const child = Object.assign(new EventEmitter(), streams, { pid, ref() {}, unref() {}, kill: () => exit(143) });
+    const run = async () =>
+      this.#programs.get(basename(path).replace(/\..*/, ''))?.(args, path, child) ??
+      Promise.reject(new Error('not found'));
+    Promise.resolve()
+      .then(run)
+      .then(
+        (output) => exit(0, output),
+        (error: unknown) => exit(1, messageOf(error)),
+      );
+    return child;
+  }
+}

@@ -1,0 +1,42 @@
+// A machine of `skiff up` on a FakeHost, whose server and agent record their starts and are ready at once.
+
+import { join } from 'node:path';
+import { leases } from '../../src/kube/api/coordination/v1.gen.ts';
+import { formatMicroTime } from '../../src/kube/schema/scalars/time.ts';
+import { skiffBuild } from '../../src/lib/version.ts';
+import { writeFiles } from '../../src/machine/data-dir/files.testing.ts';
+import type { ClusterSettings } from '../../src/machine/data-dir/settings.ts';
+import { launchOf } from '../../src/machine/supervisor/installation.ts';
+import { restartArgs, writeLaunch } from '../../src/machine/supervisor/launch-record.ts';
+import { startComponent } from '../../src/machine/supervisor/supervision.ts';
+import { FakeHost } from './fake-host.ts';
+import { serveCluster } from './served-cluster.ts';
+
+export async function runningMachine(settings: Partial<ClusterSettings> = {}, host = new FakeHost()) {
+  const installation = host.setUp({ nodeIp: '192.0.2.1', ...settings });
+  const { paths, progress } = host;
+  const cluster = await serveCluster(paths);
+  await cluster.addNode('a');
+  await cluster.add(leases, 'a', {
+    metadata: { namespace: 'kube-node-lease' },
+    spec: { renewTime: formatMicroTime(Date.now() + 86_400_000) },
+  });
+  /** A process exits at once if its command line matches. */
+  const failing: RegExp[] = [];
+  host.onStart = (name, command) => {
+    if (name !== 'server' && name !== 'agent') return true;
+    if (failing.some((pattern) => pattern.test(command.join(' ')))) return false;
+    const [script = '', , ...args] = command.slice(command.indexOf(name) - 1);
+    const build = /builds\/([\d.]+)/.exec(script)?.[1] ?? skiffBuild;
+    return writeLaunch(paths.dataDir, name, { args: restartArgs(name, args), cwd: '/', script, build });
+  };
+  /** Starts both, from the copy of an earlier build if one is given. */
+  async function start(build?: string) {
+    const file = `builds/${build}-00000000/dist/skiff.mjs`;
+    if (build) writeFiles(paths.dataDir, [file]);
+    for (const one of installation.components)
+      await startComponent(paths, one, { ...launchOf(installation, one), script: build && join(paths.dataDir, file) });
+    await host.log.of();
+  }
+  return { ...cluster, host, paths, progress, installation, failing, start, told: host.log.of };
+}
