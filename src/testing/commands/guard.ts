@@ -5,6 +5,7 @@ import { mkdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { resolve } from 'node:path';
 import type { Readable } from 'node:stream';
+import { spawn as spawnCommand } from 'cross-spawn';
 import { isErrno } from '../../lib/errors/errno.ts';
 import { messageOf } from '../../lib/errors/message-of.ts';
 import { entryFile } from '../../lib/process/entry-file.ts';
@@ -12,7 +13,6 @@ import { exitStatusOf } from '../../lib/process/run-in-foreground.ts';
 import { killTree } from './kill-tree.ts';
 import { processTime } from './process-table.ts';
 import { GUARD_VARIABLE, type ProcessTree } from './process-tree.ts';
-import { windowsInvocation } from './windows-invocation.ts';
 
 export interface CommandOptions {
   readonly env: NodeJS.ProcessEnv;
@@ -122,9 +122,8 @@ async function launch(
   // Before the command exists, so that no moment is unguarded.
   track(marked);
   try {
-    const call = isWindows ? windowsInvocation(program, args, env, cwd) : { program, args, isVerbatim: false };
-    const settings = { cwd, stdio, detached, windowsVerbatimArguments: call.isVerbatim };
-    const child = spawn(call.program, call.args, { ...settings, env: { ...env, [variable]: '1' } });
+    // Windows runs batch files, such as npm, mvn and gradlew, only through cmd.exe, with its own quoting.
+    const child = spawnCommand(program, args, { cwd, stdio, detached, env: { ...env, [variable]: '1' } });
     const { pid, stdout, stderr } = child;
     if (pid === undefined) throw (await once(child, 'error'))[0];
     // Once the command has been reaped, its ID may be reused.

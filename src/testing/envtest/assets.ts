@@ -1,21 +1,12 @@
 import { createHash } from 'node:crypto';
-import {
-  accessSync,
-  chmodSync,
-  constants,
-  lstatSync,
-  readFileSync,
-  readlinkSync,
-  realpathSync,
-  rmSync,
-  symlinkSync,
-} from 'node:fs';
+import { chmodSync, lstatSync, readFileSync, readlinkSync, realpathSync, rmSync, symlinkSync } from 'node:fs';
 import { homedir } from 'node:os';
-import { delimiter, join, resolve } from 'node:path';
+import { join, resolve } from 'node:path';
 import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
 import { makeDirectorySync } from '../../lib/fs/make-directory.ts';
 import { replaceFile } from '../../lib/fs/replace-file.ts';
 import { baselineMinor, type Minor, minorVersion } from '../../lib/kubernetes-version.ts';
+import { programsOn } from '../../lib/process/find-program.ts';
 import { skiffVersion } from '../../lib/version.ts';
 
 export interface AssetOptions {
@@ -53,7 +44,7 @@ export function ensureAssets(options: AssetOptions): string {
     replaceFile(file, `#!/bin/sh\nexec ${quoted(node)} ${quoted(script)} envtest ${program}${option} -- "$@"\n`);
     chmodSync(file, 0o700);
   }
-  const kubectl = onPath('kubectl', env.PATH ?? '', dir);
+  const [kubectl] = programsOn(env.PATH ?? '', 'kubectl', (other) => resolve(other) !== dir);
   if (kubectl !== undefined) link(kubectl, join(dir, 'kubectl'));
   return dir;
 }
@@ -72,20 +63,6 @@ const hash = (...parts: readonly string[]): string =>
   createHash('sha256').update(parts.join('\0')).digest('hex').slice(0, 8);
 
 const quoted = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`;
-
-function onPath(program: string, path: string, except: string): string | undefined {
-  for (const dir of path.split(delimiter)) {
-    if (dir === '' || resolve(dir) === except) continue;
-    const file = resolve(dir, program);
-    try {
-      accessSync(file, constants.X_OK);
-      return file;
-    } catch {
-      // Not here.
-    }
-  }
-  return undefined;
-}
 
 function link(target: string, file: string): void {
   const existing = lstatSync(file, { throwIfNoEntry: false });

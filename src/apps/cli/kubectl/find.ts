@@ -1,8 +1,9 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { delimiter, dirname, isAbsolute, join } from 'node:path';
+import { dirname, isAbsolute } from 'node:path';
 import { makeDirectorySync } from '../../../lib/fs/make-directory.ts';
 import { gitVersion, newClusterMinor } from '../../../lib/kubernetes-version.ts';
+import { programsOn } from '../../../lib/process/find-program.ts';
 import { isOlderThan, minimumVersions } from '../../../lib/process/program-versions.ts';
 import { passesOnce } from './checked-program.ts';
 import { kubectlFileName, kubectlRelease, type Machine } from './release.ts';
@@ -14,10 +15,7 @@ const PROBING = 'SKIFF_KUBECTL_PROBE';
 export async function findKubectl(machine: Machine, cacheDir: string, say: (line: string) => void): Promise<string> {
   const { env, platform } = machine;
   if (env[PROBING]) throw new Error('this kubectl calls "skiff kubectl"');
-  const candidates = [...new Set((env.PATH ?? '').split(delimiter))]
-    .filter((dir) => isAbsolute(dir))
-    .map((dir) => join(dir, kubectlFileName(platform)))
-    .filter((file) => existsSync(file));
+  const candidates = [...programsOn(env.PATH ?? '', kubectlFileName(platform), isAbsolute)];
   const suitable = candidates.find((file) => passesOnce(file, cacheDir, () => isSuitable(file, env)));
   if (suitable) return suitable;
 

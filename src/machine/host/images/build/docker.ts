@@ -30,11 +30,9 @@ const PROBE_TIMEOUT_MS = 10_000;
 
 type Docker = (args: readonly string[], quiet?: boolean) => Promise<void>;
 
-const findDocker = () => findProgram(process.platform === 'win32' ? 'docker.exe' : 'docker');
-
 /** Why Docker cannot build; undefined if it can. */
 export async function dockerProblem(): Promise<string | undefined> {
-  const program = findDocker();
+  const program = findProgram('docker');
   if (!program) return 'Docker is not installed';
   const ask = (...args: string[]) => runProgram(program, args, { timeoutMs: PROBE_TIMEOUT_MS });
   // Podman's "docker" command answers as buildah.
@@ -109,7 +107,7 @@ function readConfig(file: string): Record<string, unknown> {
 
 export const dockerBuilder: Builder = async (job, use) => {
   const { request, dockerfile, scratch, loadedBases } = job;
-  const program = findDocker() ?? 'docker';
+  const program = findProgram('docker') ?? 'docker';
   const [result, idFile] = [temporaryTag(), join(scratch, 'id')];
   const proxy = buildProxy(request.network === 'host');
   // An attestation has a time stamp, which would make every build a new image.
