@@ -5,7 +5,6 @@ import {
   buildWith,
   dockerBuilder,
   dockerProblem,
-  featuresOf,
   findCredentials,
   loadedAmong,
   podmanBuildahVersion,
@@ -23,7 +22,7 @@ import { type ComparedImage, compareImages, copyImages, isPublished } from './sh
 export async function buildForDriver(link: NodeLink, name: string, request: BuildRequest): Promise<void> {
   const { engine } = link.cluster;
   const images = imagesThrough(link);
-  const { text, bases } = readDockerfile(request);
+  const { features, bases } = await readDockerfile(request);
   const wanted = wantedBuilder(request);
   const builderName = wanted ?? engine.name;
   const report = request.quiet ? () => {} : console.error;
@@ -53,7 +52,7 @@ export async function buildForDriver(link: NodeLink, name: string, request: Buil
     const [foreign] = loadedBases.keys();
     if (foreign) return `Podman does not have the cluster's image ${foreign}`;
     const version = await podmanBuildahVersion();
-    const problem = podmanProblem(version, featuresOf(text, request));
+    const problem = podmanProblem(version, features);
     if (problem || !version) return problem;
     const builder = podmanBuilder(version, engine.limitFlags(), isInBuilder);
     await buildWith(images, name, request, async () => ({ builder, loadedBases, credentials: await logins() }));

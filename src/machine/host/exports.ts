@@ -8,7 +8,6 @@ export type { Declared as DeclaredConfig } from './config/plan.ts';
 export { stopInstallation } from './down.ts';
 export { buildImage, buildWith, loadedAmong, readDockerfile, wantedBuilder } from './images/build/build-image.ts';
 export { dockerBuilder, dockerProblem } from './images/build/docker.ts';
-export { featuresOf } from './images/build/dockerfile.ts';
 export { type BuilderName, type BuildRequest, builderNames } from './images/build/job.ts';
 export { podmanBuildahVersion, podmanBuilder, podmanProblem } from './images/build/podman.ts';
 export { buildProxy } from './images/build/proxy.ts';

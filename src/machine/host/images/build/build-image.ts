@@ -9,15 +9,8 @@ import type { ClusterImage, ClusterImages } from '../images.ts';
 import { findImage, IMAGE_CONTEXT, qualify } from '../lookup.ts';
 import { buildahBuilder, buildahVersion } from './buildah.ts';
 import { dockerBuilder, dockerProblem } from './docker.ts';
-import { baseImages, featuresOf } from './dockerfile.ts';
-import {
-  type Builder,
-  type BuilderName,
-  type BuildJob,
-  type BuildPlan,
-  type BuildRequest,
-  builderNames,
-} from './job.ts';
+import type { Feature } from './dockerfile.ts';
+import { type Builder, type BuilderName, type BuildPlan, type BuildRequest, builderNames } from './job.ts';
 import { BuilderFailedError } from './process.ts';
 import { scratchDirectory } from './scratch.ts';
 import { selectBuilder, titleOf } from './select.ts';
@@ -30,8 +23,8 @@ export function buildImage(
   request: BuildRequest,
   logins?: Credentials,
 ): Promise<void> {
-  return buildWith(images, name, request, async ({ text, bases }) => {
-    const choice = await builderFor(paths, text, request);
+  return buildWith(images, name, request, async ({ features, bases }) => {
+    const choice = await builderFor(paths, features, request);
     const loadedBases = loadedAmong(await images.list(), bases);
     const remote = bases.filter((base) => !loadedBases.has(base));
     return { ...choice, loadedBases, credentials: logins ?? (await findCredentials(registriesOf(remote))) };
@@ -51,13 +44,13 @@ export async function buildWith(
   images: ClusterImages<unknown>,
   name: string,
   request: BuildRequest,
-  plan: (dockerfile: Pick<BuildJob, 'text' | 'bases'>) => Promise<BuildPlan>,
+  plan: (dockerfile: Pick<Dockerfile, 'features' | 'bases'>) => Promise<BuildPlan>,
 ): Promise<void> {
   const tag = checkTag(name);
   const tags = [...new Set([tag, ...(request.tags ?? []).map(checkTag)])];
   checkSshAgent(request);
-  const { text, bases, ...local } = readDockerfile(request);
-  const { builder, shortfall, loadedBases, credentials } = await plan({ text, bases });
+  const { text, bases, features, ...local } = await readDockerfile(request);
+  const { builder, shortfall, loadedBases, credentials } = await plan({ features, bases });
   const { path: scratch, remove } = scratchDirectory();
   try {
     const dockerfile =
@@ -102,8 +95,17 @@ function isOnEveryNode(images: readonly ClusterImage[], tag: string, id: string)
   return image?.id === id && image.loaded && (image.nodes?.length ?? 0) === nodeCount;
 }
 
-/** `text` is empty for a remote context. `bases` are fully qualified. */
-export function readDockerfile(request: BuildRequest): { path: string | undefined; text: string; bases: string[] } {
+interface Dockerfile {
+  readonly path: string | undefined;
+  /** Empty for a remote context. */
+  readonly text: string;
+  /** Fully qualified. */
+  readonly bases: string[];
+  readonly features: Feature[];
+}
+
+export async function readDockerfile(request: BuildRequest): Promise<Dockerfile> {
+  const { baseImages, featuresOf } = await import('./dockerfile.ts');
   const { dockerfileInline, args, contexts = new Map<string, string>() } = request;
   const path = localDockerfile(request);
   const text = dockerfileInline ?? (path ? readTextFile(path, 'Dockerfile') : '');
@@ -113,7 +115,8 @@ export function readDockerfile(request: BuildRequest): { path: string | undefine
       value.startsWith(IMAGE_CONTEXT) ? value.slice(IMAGE_CONTEXT.length) : [],
     ),
   ];
-  return { path, text, bases: [...new Set(names.flatMap((base) => qualify(base) ?? []))] };
+  const bases = [...new Set(names.flatMap((base) => qualify(base) ?? []))];
+  return { path, text, bases, features: featuresOf(text, request) };
 }
 
 /** Undefined if the user has left the choice to Skiff. */
@@ -127,10 +130,10 @@ export function wantedBuilder({ builder }: BuildRequest): BuilderName | undefine
 
 async function builderFor(
   paths: ClusterPaths,
-  text: string,
+  features: Feature[],
   request: BuildRequest,
 ): Promise<{ builder: Builder; shortfall?: string }> {
-  const choice = await selectBuilder(featuresOf(text, request), wantedBuilder(request), {
+  const choice = await selectBuilder(features, wantedBuilder(request), {
     buildahVersion: (name) => buildahVersion(name, paths),
     dockerProblem,
   });

@@ -35,6 +35,15 @@ test('stages are not base images, and mounted images are', () => {
   expect(baseImages(dockerfile, new Map())).toEqual(['a', 'b', 'c']);
 });
 
+test.each([
+  ['ARG REGISTRY=r.example TAG=1\nARG BASE=$REGISTRY/a\nFROM "$BASE:$TAG"', ['r.example/a:1']],
+  ['ARG A=a\nARG A=b\nFROM $A\nARG A=c\nFROM $A', ['b']],
+  ['FROM a\n# COPY --from=b / /\nRUN pandoc --from=markdown\nRUN python <<EOF\nfrom os import path\nEOF', ['a']],
+  ['# escape=`\nFROM `\n  a', ['a']],
+])('the base images of %j are %j', (dockerfile, names) => {
+  expect(baseImages(dockerfile, new Map())).toEqual(names);
+});
+
 test('selects pull flags by buildah version', () => {
   expect([pullFlag('1.23.1', false), pullFlag('1.23.1', true)]).toEqual(['--pull=false', '--pull-always']);
   expect([pullFlag('1.24.0', false), pullFlag('1.39.3', true)]).toEqual(['--pull=missing', '--pull=always']);
@@ -45,6 +54,9 @@ test.each([
   ['RUN cat <<-"EOF" >a\r\nEOF', ['a heredoc', 'a changed heredoc']],
   ['# RUN <<EOF\nRUN echo $((1<<N)) && cat <<< x', []],
   ['copy --chown=1 \\\n  --link a b', ['COPY --link']],
+  ['COPY --chown=1 \\\n  --exclude=a --parents b c', ['COPY --exclude', 'COPY --parents']],
+  ['# RUN --mount=target=. x\nRUN nsenter --mount=/a', []],
+  ['# check=skip=all\n# syntax=example.com/frontend', ['a custom frontend']],
   ['RUN cp --link a b', []],
   ['RUN --mount=type=cache,target=/a --mount=type=secret,id=a x', []],
   ['RUN --mount=target=. x', ['RUN --mount=type=bind']],
@@ -55,12 +67,15 @@ test.each([
   expect(featuresOf(dockerfile, {}).map(({ name }) => name)).toEqual(names);
 });
 
-test('drops --link from instructions, but not from the body of a heredoc', () => {
-  const heredoc = 'COPY <<EOF /Dockerfile\nCOPY --link a b\nEOF\n';
-  expect(withoutLinkFlags(`COPY --from=a --link=true b c\n${heredoc}ADD --link --chmod=1 d --link\n`)).toBe(
-    `COPY --from=a b c\n${heredoc}ADD --chmod=1 d --link\n`,
-  );
-});
+test.each(['COPY <<EOF /Dockerfile', 'ADD <<-"EOF" /a', 'RUN cat 3<<EOF', 'ONBUILD RUN <<EOF'])(
+  'drops --link from instructions, but not from the body of %s',
+  (start) => {
+    const heredoc = `${start}\nCOPY --link a b\nEOF\n`;
+    expect(withoutLinkFlags(`COPY --from=a --link=true b c\n${heredoc}ADD --link --chmod=1 d --link\n`)).toBe(
+      `COPY --from=a b c\n${heredoc}ADD --chmod=1 d --link\n`,
+    );
+  },
+);
 
 function select(dockerfile: string, has: Partial<Record<BuilderName, string>>, wanted?: BuilderName) {
   return selectBuilder(featuresOf(dockerfile, { contexts: new Map([['a', 'b']]) }), wanted, {

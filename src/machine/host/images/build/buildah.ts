@@ -11,7 +11,7 @@ import type { ClusterPaths } from '../../../data-dir/paths.ts';
 import { registryFlagsOf } from '../../../settings/registry-values.ts';
 import { findInstallation, valuesOf } from '../../../supervisor/installation.ts';
 import { authsOf } from '../docker-credentials.ts';
-import { type Feature, withoutLinkFlags } from './dockerfile.ts';
+import type { Feature } from './dockerfile.ts';
 import type { Builder, BuildJob } from './job.ts';
 import { commonFlags, pairFlags, passBuildArgs, pullRemoteBases, runBuilder } from './process.ts';
 import { buildProxy } from './proxy.ts';
@@ -84,10 +84,10 @@ export function ignoreFlags({ dockerfile, request: { context }, scratch }: Build
   return [`--ignorefile=${join(scratch, 'ignore')}`];
 }
 
-function fileFlags({ dockerfile, text, scratch }: BuildJob, dropsLink: boolean): string[] {
+async function fileFlags({ dockerfile, text, scratch }: BuildJob, dropsLink: boolean): Promise<string[]> {
   if (!dockerfile) return [];
   const file = dropsLink ? join(scratch, 'Dockerfile') : dockerfile;
-  if (dropsLink) writeFileSync(file, withoutLinkFlags(text));
+  if (dropsLink) writeFileSync(file, (await import('./dockerfile.ts')).withoutLinkFlags(text));
   return [`--file=${file}`];
 }
 
@@ -154,7 +154,7 @@ export const buildahBuilder =
         `--network=${request.network ?? 'host'}`,
         `--iidfile=${idFile}`,
         `--tag=${tag}`,
-        ...fileFlags(job, needs('drop')),
+        ...(await fileFlags(job, needs('drop'))),
         ...ignoreFlags(job),
         ...(request.noCache || needs('no-cache') ? ['--no-cache'] : []),
         pullFlag(version, request.pull === true && loadedBases.size === 0),

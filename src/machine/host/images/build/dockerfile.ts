@@ -1,29 +1,55 @@
-// Searches a Dockerfile's text for hints. Only the builder parses it, so a wrong hint must never change the image.
+// Reads hints from a Dockerfile. The builder parses it again, so a wrong hint must never change the image.
+import {
+  type Dockerfile,
+  DockerfileParser,
+  type Flag,
+  From,
+  type Instruction,
+  ModifiableInstruction,
+} from 'dockerfile-ast';
 import type { BuildRequest } from './job.ts';
 
-/** The words of a Dockerfile that may name base images, with the ARG values that are known before its first stage. */
-export function baseImages(dockerfile: string, args: BuildRequest['args']): string[] {
-  const defaults = new Map(
-    [...dockerfile.matchAll(/^[ \t]*ARG[ \t]+(\w+)=["']?([^\s"']*)/gim)]
-      .map(([, name, value]) => [name, value] as const)
-      .reverse(),
-  );
+const allFlags = (instruction: Instruction): Flag[] =>
+  instruction instanceof ModifiableInstruction ? instruction.getFlags() : [];
+
+const optionOf = (flag: Flag, name: string) => flag.getOption(name)?.getValue()?.replace(/["']/g, '');
+
+/** The names of the base images, with the ARG values that are known before the build. */
+export function baseImages(text: string, args: BuildRequest['args']): string[] {
+  const dockerfile = DockerfileParser.parse(text);
+  const defaults = new Map<string, string>();
+  // The library's own expansion knows no build arguments.
   const expand = (word: string) =>
-    word.replace(
-      /\$(?:(\w+)|\{(\w+)(?::?-([^${}]*))?\})/g,
-      (_, bare, braced, fallback) => (args.get(bare ?? braced) ?? defaults.get(bare ?? braced)) || (fallback ?? ''),
-    );
-  const references = dockerfile
-    .replace(/\\[ \t]*\r?\n/g, ' ')
-    .matchAll(/^[ \t]*FROM[ \t]+(?:--\S+[ \t]+)*(\S+)(?:[ \t]+AS[ \t]+(\S+))?|(?:--|[=,])from=([^\s,]+)/gim);
+    word
+      .replace(
+        /\$(?:(\w+)|\{(\w+)(?::?-([^${}]*))?\})|["']/g,
+        (_, bare, braced, fallback) => (args.get(bare ?? braced) ?? defaults.get(bare ?? braced)) || (fallback ?? ''),
+      )
+      .slice(0, MAX_NAME_LENGTH);
+  const global = new Set(dockerfile.getInitialARGs());
+  for (const arg of dockerfile.getARGs())
+    for (const property of arg.getProperties()) {
+      const [name, value] = [property.getName(), property.getValue()];
+      if (value !== null && (global.has(arg) || !defaults.has(name))) defaults.set(name, expand(value));
+    }
   const [stages, images] = [new Set(['scratch']), new Set<string>()];
-  for (const [, base, stage, copied] of references) {
-    const name = expand(base ?? copied ?? '');
-    if (!stages.has(name.toLowerCase()) && !/^\d*$/.test(name)) images.add(name);
-    if (stage) stages.add(stage.toLowerCase());
+  for (const instruction of withTriggers(dockerfile)) {
+    const isFrom = instruction instanceof From;
+    const words = isFrom
+      ? [instruction.getArguments()[0]?.getValue()]
+      : allFlags(instruction).map((flag) => (flag.getName() === 'from' ? flag.getValue() : optionOf(flag, 'from')));
+    for (const name of words.map((word) => expand(word ?? '')))
+      if (!stages.has(name.toLowerCase()) && !/^\d*$/.test(name)) images.add(name);
+    if (isFrom) stages.add(instruction.getBuildStage()?.toLowerCase() ?? '');
   }
   return [...images];
 }
+
+/** More than any image name has. ARGs that refer to each other could otherwise grow without bound. */
+const MAX_NAME_LENGTH = 1024;
+
+/** A later stage may run what follows ONBUILD. */
+const withTriggers = (dockerfile: Dockerfile) => [...dockerfile.getInstructions(), ...dockerfile.getOnbuildTriggers()];
 
 export interface Feature {
   readonly name: string;
@@ -33,48 +59,52 @@ export interface Feature {
   readonly workaround?: 'drop' | 'no-cache';
 }
 
-const LINK_FLAG =
-  /^([ \t]*(?:COPY|ADD)(?:(?:[ \t]|\\\r?\n)+--\S+)*?)(?:[ \t]|\\\r?\n)+--link(?:=(?:true|false))?(?=\s)/gim;
+const linkFlags = (dockerfile: Dockerfile): Flag[] =>
+  dockerfile
+    .getInstructions()
+    .filter((one) => /^(COPY|ADD)$/.test(one.getKeyword()))
+    .flatMap(allFlags)
+    .filter((flag) => /^--link(=true|=false)?$/i.test(String(flag)));
 
-const HEREDOC = /^[^#\n]*\s\d?<<-?["']?[A-Za-z_]/m;
+/** `getHeredocs` misses those of ADD, and those with a file descriptor. */
+const hasHeredoc = (instruction: Instruction): boolean =>
+  /^(RUN|COPY|ADD)$/.test(instruction.getKeyword()) &&
+  instruction.getArguments().some((word) => /^\d?<<-?["']?[A-Za-z_]/.test(word.getValue()));
 
-/** From buildah's change log. */
-const FEATURES: readonly (Feature & { readonly pattern: RegExp })[] = [
-  { name: 'a heredoc', pattern: HEREDOC, buildah: '1.33' },
-  { name: 'a changed heredoc', pattern: HEREDOC, buildah: '1.35', workaround: 'no-cache' },
-  { name: 'COPY --exclude', pattern: /^[ \t]*(COPY|ADD)([ \t]+--\S+)*[ \t]+--exclude/im, buildah: '1.38' },
-  {
-    name: 'RUN --mount=type=bind',
-    pattern: /--mount=(?!\S*(type=(?!bind)|from=))/,
-    buildah: '1.39',
-    workaround: 'no-cache',
-  },
-  { name: 'COPY --parents', pattern: /^[ \t]*COPY([ \t]+--\S+)*[ \t]+--parents/im, buildah: '1.40' },
-  { name: 'COPY --link', pattern: LINK_FLAG, buildah: '1.41', workaround: 'drop' },
-  { name: 'a secret as a variable', pattern: /--mount=(?=\S*type=secret)(\S*,)?env=/, buildah: '1.44' },
-  { name: 'a custom frontend', pattern: /^#[ \t]*syntax[ \t]*=(?![ \t]*\S*docker\/dockerfile)/i, buildah: undefined },
-];
-
-export function featuresOf(dockerfile: string, { contexts }: Pick<BuildRequest, 'contexts'>): Feature[] {
-  const used = FEATURES.filter(({ pattern }) => dockerfile.search(pattern) >= 0);
-  return contexts?.size ? [...used, { name: 'an additional build context', buildah: '1.27' }] : used;
+export function featuresOf(text: string, { contexts }: Pick<BuildRequest, 'contexts'>): Feature[] {
+  const dockerfile = DockerfileParser.parse(text);
+  const instructions = withTriggers(dockerfile);
+  const flags = (name: string) => instructions.flatMap(allFlags).filter((flag) => flag.getName() === name);
+  const mounts = (type: string) => flags('mount').filter((flag) => (optionOf(flag, 'type') ?? 'bind') === type);
+  const heredoc = instructions.some(hasHeredoc);
+  const bindsContext = mounts('bind').some((flag) => !optionOf(flag, 'from'));
+  const frontend = dockerfile.getDirectives().find((one) => one.getName().toLowerCase() === 'syntax');
+  // From buildah's change log.
+  const features: readonly (readonly [isUsed: unknown, Feature])[] = [
+    [heredoc, { name: 'a heredoc', buildah: '1.33' }],
+    [heredoc, { name: 'a changed heredoc', buildah: '1.35', workaround: 'no-cache' }],
+    [flags('exclude').length, { name: 'COPY --exclude', buildah: '1.38' }],
+    [bindsContext, { name: 'RUN --mount=type=bind', buildah: '1.39', workaround: 'no-cache' }],
+    [flags('parents').length, { name: 'COPY --parents', buildah: '1.40' }],
+    [linkFlags(dockerfile).length, { name: 'COPY --link', buildah: '1.41', workaround: 'drop' }],
+    [mounts('secret').some((flag) => optionOf(flag, 'env')), { name: 'a secret as a variable', buildah: '1.44' }],
+    [frontend && !frontend.getValue().includes('docker/dockerfile'), { name: 'a custom frontend', buildah: undefined }],
+    [contexts?.size, { name: 'an additional build context', buildah: '1.27' }],
+  ];
+  return features.flatMap(([isUsed, feature]) => (isUsed ? feature : []));
 }
 
 /** --link changes how a layer is cached. The body of a heredoc stays as it is. */
-export function withoutLinkFlags(dockerfile: string): string {
-  let delimiters: string[] = [];
-  let instructions = '';
-  let result = '';
-  for (const line of dockerfile.split(/(?<=\n)/)) {
-    if (delimiters.length === 0) {
-      instructions += line;
-      if (!/^\s*#/.test(line))
-        delimiters = [...line.matchAll(/\s\d?<<-?["']?([A-Za-z_][\w.-]*)/g)].map(([, word = '']) => word);
-      continue;
-    }
-    result += instructions.replace(LINK_FLAG, '$1') + line;
-    instructions = '';
-    if (line.trim() === delimiters[0]) delimiters.shift();
+export function withoutLinkFlags(text: string): string {
+  const lines = text.split(/(?<=\n|\r(?!\n))/);
+  // The parser does not know "3<<EOF". The space keeps the positions.
+  const dockerfile = DockerfileParser.parse(text.replace(/(?<=\s)\d(?=<<)/g, ' '));
+  for (const { start, end } of linkFlags(dockerfile)
+    .map((flag) => flag.getRange())
+    .reverse()) {
+    const line = lines[start.line] ?? '';
+    if (start.line === end.line)
+      lines[start.line] = line.slice(0, start.character).trimEnd() + line.slice(end.character);
   }
-  return result + instructions.replace(LINK_FLAG, '$1');
+  return lines.join('');
 }
