@@ -3,8 +3,9 @@ import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { appendFileSync, existsSync, lstatSync, readFileSync, readlinkSync } from 'node:fs';
 import { join } from 'node:path';
+import * as v from 'valibot';
 import { messageOf } from '../src/lib/errors/message-of.ts';
-import { Fields } from '../src/lib/json-fields.ts';
+import { validateJson } from '../src/lib/validate.ts';
 import type { Result } from './test-release-results.ts';
 
 /** It reports the results, so writing them down must not outdate them. */
@@ -25,19 +26,18 @@ export function sourceHash(root: string): string {
   return hash.digest('hex').slice(0, 16);
 }
 
-function parseResult(line: string): Result {
-  const fields = new Fields(JSON.parse(line));
-  return {
-    part: fields.string('part'),
-    source: fields.string('source'),
-    commit: fields.string('commit'),
-    seed: fields.string('seed'),
-    seconds: fields.number('seconds'),
-    passed: fields.number('passed'),
-    failed: fields.number('failed'),
-    skipped: fields.number('skipped'),
-  };
-}
+const resultSchema = v.object({
+  part: v.string(),
+  source: v.string(),
+  commit: v.string(),
+  seed: v.string(),
+  seconds: v.number(),
+  passed: v.number(),
+  failed: v.number(),
+  skipped: v.number(),
+});
+
+const parseResult = (line: string): Result => validateJson(resultSchema, line);
 
 /** The file has one line for each run of a part. A damaged line may have been a failure, so it is an error. */
 export function readResults(file: string): Result[] {

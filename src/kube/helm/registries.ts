@@ -3,6 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { get as httpGet, type IncomingMessage } from 'node:http';
 import { get as httpsGet } from 'node:https';
 import { join } from 'node:path';
+import * as v from 'valibot';
 import { readBody } from '../../lib/async/read-body.ts';
 import { messageOf } from '../../lib/errors/message-of.ts';
 import { stateFile } from '../../lib/fs/state-file.ts';
@@ -43,12 +44,7 @@ const isRegistry = (value: unknown): value is Registry =>
   isJsonObject(value) && typeof value.name === 'string' && typeof value.url === 'string' && Array.isArray(value.charts);
 
 const registryList = stateFile<Registry[]>({
-  schema: {
-    decode(_, json) {
-      if (!Array.isArray(json) || !json.every(isRegistry)) throw new Error('not a list of registries');
-      return json;
-    },
-  },
+  schema: { content: v.array(v.custom<Registry>(isRegistry, 'must have a name, a URL and charts')) },
   version: 1,
   durability: 'synced',
   onDamage: { remedy: 'repair it, or delete it and add the registries again' },

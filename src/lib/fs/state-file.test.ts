@@ -1,9 +1,10 @@
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import * as v from 'valibot';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { ConfigurationError } from '../errors/configuration-error.ts';
-import type { Fields } from '../json-fields.ts';
+import { validate } from '../validate.ts';
 import { NewerStateError, type StateFileOptions, stateFile } from './state-file.ts';
 
 interface State {
@@ -19,9 +20,9 @@ beforeEach(() => {
 afterEach(() => rmSync(dir, { recursive: true }));
 
 const state = { key: 'secret' };
-const decode = (fields: Fields): State => ({ key: fields.string('key') });
+const content = v.object({ key: v.string() });
 const fileWith = (options: Partial<StateFileOptions<State, State>> = {}) =>
-  stateFile<State>({ schema: { decode }, version: 1, durability: 'unsynced', onDamage: 'discard', ...options });
+  stateFile<State>({ schema: { content }, version: 1, durability: 'unsynced', onDamage: 'discard', ...options });
 
 /** The bytes that released versions write and expect. */
 const layouts = [
@@ -32,7 +33,7 @@ const layouts = [
 ] as const;
 
 test.each(layouts)('writes and reads the %s layout', async (layout, text) => {
-  const file = fileWith({ schema: { layout, decode } });
+  const file = fileWith({ schema: { layout, content } });
   for (const write of [file.write, file.writeAsync]) {
     rmSync(path, { force: true });
     expect(file.load(path)).toEqual({});
@@ -45,7 +46,7 @@ test.each(layouts)('writes and reads the %s layout', async (layout, text) => {
 test.each(layouts)('a %s file that is truncated anywhere is damaged', (layout, text) => {
   for (let length = 0; length < text.trimEnd().length; length++) {
     writeFileSync(path, text.slice(0, length));
-    expect(fileWith({ schema: { layout, decode } }).load(path)).toEqual({ damage: expect.any(String) });
+    expect(fileWith({ schema: { layout, content } }).load(path)).toEqual({ damage: expect.any(String) });
   }
 });
 
@@ -61,7 +62,8 @@ test('a checksum finds a change of any byte', () => {
 test.each([
   ['{"key":secret}', 'invalid JSON'],
   ['\0'.repeat(16), 'invalid JSON'],
-  ['null', 'key must be a string'],
+  ['null', 'the content must be a mapping'],
+  ['{}', 'key is missing'],
   ['{"key":1}', 'key must be a string'],
   ['{"key":"secret","format":"2"}', 'format must be a number'],
 ])('%j is refused with the cause and the remedy, without being quoted', (text, cause) => {
@@ -85,7 +87,7 @@ test('reads a file that a Windows editor has saved', () => {
 });
 
 test.each(layouts)('a newer %s file is refused, and never counts as damaged', (layout) => {
-  const schema = { layout, decode };
+  const schema = { layout, content };
   fileWith({ schema, version: 2 }).write(path, state);
   expect(fileWith({ schema, version: 2 }).read(path)).toEqual(state);
   for (const onDamage of ['discard', 'keep-copy', { remedy: 'delete it' }] as const)
@@ -100,9 +102,9 @@ test('a later version reads a file of the first', () => {
 
 test('a schema can find the version in another field', () => {
   writeFileSync(path, '{"v":3}');
-  expect(() => fileWith({ schema: { decode, versionOf: (fields) => fields.number('v') } }).read(path)).toThrow(
-    'it has format 3, and this release reads formats up to 1. Upgrade Skiff',
-  );
+  expect(() =>
+    fileWith({ schema: { content, versionOf: (json) => validate(v.object({ v: v.number() }), json).v } }).read(path),
+  ).toThrow('it has format 3, and this release reads formats up to 1. Upgrade Skiff');
 });
 
 test('a file that cannot be read is an error, unless it is to count as missing or damaged', () => {

@@ -1,10 +1,11 @@
 import { createHash } from 'node:crypto';
 import { copyFileSync, readFileSync } from 'node:fs';
+import * as v from 'valibot';
 import { ConfigurationError } from '../errors/configuration-error.ts';
 import { isErrno } from '../errors/errno.ts';
 import { messageOf } from '../errors/message-of.ts';
-import { Fields } from '../json-fields.ts';
 import { jsonParse } from '../json-parse.ts';
+import { type Schema, validate } from '../validate.ts';
 import { type Durability, replaceFile, replaceFileAsync } from './replace-file.ts';
 
 const sha256 = (text: string): string => createHash('sha256').update(text).digest('hex');
@@ -25,15 +26,15 @@ const layouts = {
 interface Codec<Value, Written> {
   /** The default is `indented`. Earlier releases must be able to read it, so a file keeps its layout. */
   readonly layout?: keyof typeof layouts;
-  /** Throws if the content is invalid; the message must not quote a secret. It also reads the earlier versions. */
-  readonly decode: (fields: Fields, json: unknown) => Value;
+  /** It must also read the earlier versions. */
+  readonly content: Schema<Value>;
   /** The default is the value itself. */
   readonly encode?: (value: Written) => object;
   /** For a file that states its version elsewhere than in `format`. */
-  readonly versionOf?: (fields: Fields) => number;
+  readonly versionOf?: (json: unknown) => number;
 }
 
-/** A valid checksum implies the type, so such a file needs no decoder. */
+/** A valid checksum implies the type, so such a file needs no `content`. */
 export type StateSchema<Value, Written = Value> =
   | Codec<Value, Written>
   | (Partial<Codec<Value, Written>> & { readonly layout: 'checksummed' });
@@ -89,13 +90,12 @@ export function stateFile<Value, Written extends object = Value & object>(
   options: StateFileOptions<Value, Written>,
 ): StateFile<Value, Written> {
   const { schema, version, durability, onDamage, ifUnreadable = 'error' } = options;
-  const { layout = 'indented', decode, encode, versionOf = formatOf } = schema;
+  const { layout = 'indented', content, encode, versionOf = formatOf } = schema;
 
   function parse(path: string, text: string): Value {
     const json = jsonParse(layout === 'checksummed' ? verified(text) : text.replace(/^\uFEFF/, ''));
-    const fields = new Fields(json);
-    if (versionOf(fields) > version) throw new NewerStateError(path, versionOf(fields), version);
-    return decode ? decode(fields, json) : json;
+    if (versionOf(json) > version) throw new NewerStateError(path, versionOf(json), version);
+    return content ? validate(content, json) : json;
   }
 
   function damaged(path: string, damage: string): Loaded<Value> {
@@ -137,7 +137,8 @@ export function stateFile<Value, Written extends object = Value & object>(
   };
 }
 
-const formatOf = (fields: Fields): number => (fields.has('format') ? fields.number('format') : 1);
+const versioned = v.object({ format: v.optional(v.number(), 1) });
+const formatOf = (json: unknown): number => validate(versioned, json).format;
 
 function verified(text: string): string {
   const [json = '', checksum] = text.split('\n');

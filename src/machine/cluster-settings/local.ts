@@ -1,7 +1,9 @@
 // This server's side of the merge: what it runs with, and what it has from the cluster.
 
 import { join, resolve } from 'node:path';
+import * as v from 'valibot';
 import { stateFile } from '../../lib/fs/state-file.ts';
+import { converted, recordOf, strings } from '../../lib/validate.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
 import type { ClusterSettings } from '../data-dir/settings.ts';
 import { inheritedFlagsFile, readFlagsFile } from '../membership/exports.ts';
@@ -15,12 +17,7 @@ import { changedNames, type Entry, entriesOf } from './model/entries.ts';
 import { type Agreement, agreementOn } from './model/merge.ts';
 
 const agreementFile = stateFile<Agreement, { readonly agreed: Agreement }>({
-  schema: {
-    decode(fields) {
-      const agreed = fields.object('agreed');
-      return Object.fromEntries(agreed.keys().map((name) => [name, agreed.strings(name)]));
-    },
-  },
+  schema: { content: converted(v.object({ agreed: recordOf(strings) }), ({ agreed }) => agreed) },
   version: 1,
   durability: 'synced',
   // The server then keeps its values, and those that differ from the cluster's are reported.

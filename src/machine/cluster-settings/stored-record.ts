@@ -1,7 +1,8 @@
 // Reads and writes the cluster's settings, and each server's report on them.
+
+import * as v from 'valibot';
 import { prefixEnd, type Store } from '../../control-plane/store/store.ts';
-import { Fields } from '../../lib/json-fields.ts';
-import { jsonParse } from '../../lib/json-parse.ts';
+import { validateJson } from '../../lib/validate.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
 import { readFlagsFile, sharedFlagsFile } from '../membership/exports.ts';
 import { SERVERS_PREFIX } from '../state-checks/keys.ts';
@@ -76,11 +77,5 @@ export async function readServers(store: Store): Promise<ServerState[]> {
   return all.filter(({ isRunning, report }) => isRunning || !active.includes(report?.server ?? ''));
 }
 
-function decodeReport(bytes: Buffer): Report {
-  const fields = new Fields(jsonParse(bytes.toString()));
-  return {
-    server: fields.string('server'),
-    revision: fields.string('revision'),
-    ...(fields.has('error') && { error: fields.string('error') }),
-  };
-}
+const reportSchema = v.object({ server: v.string(), revision: v.string(), error: v.optional(v.string()) });
+const decodeReport = (bytes: Buffer): Report => validateJson(reportSchema, bytes.toString());

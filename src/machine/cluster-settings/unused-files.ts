@@ -1,7 +1,9 @@
 // A server that uses a copy of a file may still have one of its own, whose edits would then have no effect.
 import { statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import * as v from 'valibot';
 import { stateFile } from '../../lib/fs/state-file.ts';
+import { converted, recordOf, strings } from '../../lib/validate.ts';
 import { unlessErrno } from '../data-dir/files.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
 import { readSettingFile } from '../data-dir/setting-files.ts';
@@ -15,12 +17,7 @@ type Sources = Readonly<Record<string, readonly string[]>>;
 const MAX_SOURCES = 8;
 
 const sourcesFile = stateFile<Sources, { readonly sources: Sources }>({
-  schema: {
-    decode(fields) {
-      const sources = fields.object('sources');
-      return Object.fromEntries(sources.keys().map((name) => [name, sources.strings(name)]));
-    },
-  },
+  schema: { content: converted(v.object({ sources: recordOf(strings) }), ({ sources }) => sources) },
   version: 1,
   durability: 'unsynced',
   onDamage: 'discard',

@@ -1,8 +1,10 @@
 // A cluster's container and volume.
+
+import * as v from 'valibot';
 import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
 import { messageOf } from '../../lib/errors/message-of.ts';
-import { Fields } from '../../lib/json-fields.ts';
 import { jsonParse } from '../../lib/json-parse.ts';
+import { anyMapping, recordOf, validate } from '../../lib/validate.ts';
 import { type DriverRecord, writeDriverRecord } from '../data-dir/driver-record.ts';
 import { COVERED_DIR } from '../data-dir/driver-shares.ts';
 import { pathsToCarryOver } from './carry-over.ts';
@@ -49,19 +51,28 @@ export interface Container {
   readonly mounts: readonly string[];
 }
 
+const labelled = v.nullish(v.object({ Labels: recordOf(v.unknown()) }), { Labels: {} });
+
+const containerSchema = v.object({
+  Id: v.string(),
+  Image: v.string(),
+  State: v.object({ Status: v.string() }),
+  Config: v.object({ Labels: v.object(v.entriesFromList([IMAGE_LABEL, SPEC_LABEL, PORTS_LABEL], v.string())) }),
+  Mounts: v.array(v.object({ Destination: v.string() })),
+});
+
 /** Undefined if there is none. Throws if the name belongs to something without this cluster's label. */
 async function inspect({ engine, record }: DriverCluster, kind: 'container' | 'volume', name: string) {
   const text = await engine.run([kind, 'inspect', name]).catch((error: unknown) => {
     if (!/no such (container|volume|object)/i.test(messageOf(error))) throw error;
   });
   if (!text) return undefined;
-  const fields = new Fields([jsonParse(text)].flat()[0]);
-  const labels = (kind === 'container' ? fields.object('Config') : fields).object('Labels');
-  if (!labels.has(CLUSTER_LABEL) || labels.string(CLUSTER_LABEL) !== record.id)
+  const found = validate(anyMapping, [jsonParse(text)].flat()[0]);
+  if (validate(labelled, kind === 'container' ? found.Config : found).Labels[CLUSTER_LABEL] !== record.id)
     throw new ConfigurationError(
       `The ${engine.name} ${kind} ${name} was not created for this cluster. Give the cluster another name with --name. Removing the ${kind} would erase its data.`,
     );
-  return { fields, labels };
+  return found;
 }
 
 export async function findContainer(
@@ -70,15 +81,16 @@ export async function findContainer(
 ): Promise<Container | undefined> {
   const found = await inspect(cluster, 'container', name);
   if (!found) return undefined;
-  const { fields, labels } = found;
+  const fields = validate(containerSchema, found);
+  const labels = fields.Config.Labels;
   return {
-    id: fields.string('Id'),
-    status: fields.object('State').string('Status'),
-    image: { name: labels.string(IMAGE_LABEL), id: fields.string('Image') },
-    digest: labels.string(SPEC_LABEL),
-    ports: labels.string(PORTS_LABEL).split(' ').map(parsePublish),
+    id: fields.Id,
+    status: fields.State.Status,
+    image: { name: labels[IMAGE_LABEL], id: fields.Image },
+    digest: labels[SPEC_LABEL],
+    ports: labels[PORTS_LABEL].split(' ').map(parsePublish),
     // Podman does not list the tmpfs at a project directory's own path.
-    mounts: fields.objects('Mounts').map((mount) => uncovered(mount.string('Destination'))),
+    mounts: fields.Mounts.map((mount) => uncovered(mount.Destination)),
   };
 }
 

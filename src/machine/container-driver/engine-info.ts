@@ -1,5 +1,6 @@
-import { Fields } from '../../lib/json-fields.ts';
+import * as v from 'valibot';
 import { isOlderThan, minimumVersions } from '../../lib/process/program-versions.ts';
+import { isTrue, listOf, validate } from '../../lib/validate.ts';
 
 /** What decides whether, and how, an engine can run a node. */
 export interface EngineInfo {
@@ -13,33 +14,49 @@ export interface EngineInfo {
   readonly missingControllers: readonly string[];
 }
 
+const podmanInfo = v.object({
+  version: v.object({ Version: v.string() }),
+  host: v.object({
+    os: v.string(),
+    security: v.nullish(v.object({ rootless: isTrue }), { rootless: false }),
+    cgroupVersion: v.string(),
+    cgroupControllers: listOf(v.string()),
+  }),
+});
+
+const dockerInfo = v.object({
+  ServerVersion: v.string(),
+  OSType: v.string(),
+  SecurityOptions: listOf(v.string()),
+  CgroupVersion: v.optional(v.string(), '1'),
+  CPUShares: isTrue,
+  MemoryLimit: isTrue,
+});
+
 /** Reads the JSON of `docker info` or `podman info`. Docker's client exits with 0 even without a daemon. */
 export function parseEngineInfo(json: unknown): EngineInfo {
-  const info = new Fields(json);
-  const list = (fields: Fields, key: string) => (fields.has(key) && !fields.isNull(key) ? fields.strings(key) : []);
-  const [failure] = list(info, 'ServerErrors');
+  const answer = validate(v.looseObject({ ServerErrors: listOf(v.string()) }), json);
+  const [failure] = answer.ServerErrors;
   if (failure) throw new Error(failure);
-  if (info.has('host')) {
-    const host = info.object('host');
+  if (answer.host) {
+    const { host, version } = validate(podmanInfo, json);
     return {
       isPodman: true,
-      version: info.object('version').string('Version'),
-      os: host.string('os'),
-      rootless: host.object('security').isTrue('rootless'),
-      cgroupVersion: host.string('cgroupVersion') === 'v1' ? 1 : 2,
-      missingControllers: ['cpu', 'memory'].filter((name) => !list(host, 'cgroupControllers').includes(name)),
+      version: version.Version,
+      os: host.os,
+      rootless: host.security.rootless,
+      cgroupVersion: host.cgroupVersion === 'v1' ? 1 : 2,
+      missingControllers: ['cpu', 'memory'].filter((name) => !host.cgroupControllers.includes(name)),
     };
   }
+  const info = validate(dockerInfo, json);
   return {
     isPodman: false,
-    version: info.string('ServerVersion'),
-    os: info.string('OSType'),
-    rootless: list(info, 'SecurityOptions').includes('name=rootless'),
-    cgroupVersion: info.has('CgroupVersion') ? Number(info.string('CgroupVersion')) : 1,
-    missingControllers: [
-      ...(info.isTrue('CPUShares') ? [] : ['cpu']),
-      ...(info.isTrue('MemoryLimit') ? [] : ['memory']),
-    ],
+    version: info.ServerVersion,
+    os: info.OSType,
+    rootless: info.SecurityOptions.includes('name=rootless'),
+    cgroupVersion: Number(info.CgroupVersion),
+    missingControllers: [...(info.CPUShares ? [] : ['cpu']), ...(info.MemoryLimit ? [] : ['memory'])],
   };
 }
 

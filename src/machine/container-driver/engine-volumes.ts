@@ -1,8 +1,9 @@
 // Reads the volumes that Docker Compose has left in the engine. It changes none of them.
 import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process';
 import { PassThrough, type Readable } from 'node:stream';
-import { Fields } from '../../lib/json-fields.ts';
+import * as v from 'valibot';
 import { jsonParse } from '../../lib/json-parse.ts';
+import { recordOf, validate } from '../../lib/validate.ts';
 import { CREATE_TAR } from '../../node/volumes/exports.ts';
 import { type DriverCluster, findContainer } from './container.ts';
 import { Engine } from './engine.ts';
@@ -31,12 +32,14 @@ async function readInContainer(cluster: DriverCluster, volume: string): Promise<
   return cluster.engine.spawn(['run', ...flags, `--volume=${volume}:/volume:ro`, image, ...tarArgs('/volume')], PIPED);
 }
 
+const volumeSchema = v.object({ Driver: v.string(), Options: recordOf(v.unknown()), Mountpoint: v.string() });
+
 async function readAsRoot(engine: Engine, volume: string): Promise<ChildProcess> {
-  const fields = new Fields([jsonParse(await engine.run(['volume', 'inspect', '--', volume]))].flat()[0]);
+  const fields = validate(volumeSchema, [jsonParse(await engine.run(['volume', 'inspect', '--', volume]))].flat()[0]);
   // Its directory is empty unless a container has it mounted.
-  if (fields.string('Driver') !== 'local' || fields.object('Options').keys().length > 0)
+  if (fields.Driver !== 'local' || Object.keys(fields.Options).length > 0)
     throw new Error(`the volume ${volume} is not a plain directory: copy its files with "skiff compose cp"`);
-  return spawn('tar', tarArgs(fields.string('Mountpoint')), PIPED);
+  return spawn('tar', tarArgs(fields.Mountpoint), PIPED);
 }
 
 /** Those of the cluster's engine, or Docker's for a native cluster. */

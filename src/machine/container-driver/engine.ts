@@ -6,7 +6,6 @@ import type { Readable } from 'node:stream';
 import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
 import { isErrno } from '../../lib/errors/errno.ts';
 import { messageOf } from '../../lib/errors/message-of.ts';
-import { Fields } from '../../lib/json-fields.ts';
 import { jsonParse } from '../../lib/json-parse.ts';
 import { runProgram } from '../../lib/process/run.ts';
 import { hasSysResourceCapability } from '../../node/container-runtime/util/sys-resource.ts';
@@ -128,9 +127,9 @@ export class Engine {
   }
 
   /** Undefined if the engine does not have it. */
-  async inspectImage(reference: string): Promise<Fields | undefined> {
+  async inspectImage(reference: string): Promise<unknown> {
     const text = await this.#inspectImage(reference);
-    return text === undefined ? undefined : new Fields([jsonParse(text)].flat()[0]);
+    return text === undefined ? undefined : [jsonParse(text)].flat()[0];
   }
 
   #inspectImage(reference: string, ...flags: string[]): Promise<string | undefined> {

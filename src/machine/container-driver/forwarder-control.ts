@@ -5,11 +5,11 @@ import { rmSync } from 'node:fs';
 import { request } from 'node:http';
 import { join, parse } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import * as v from 'valibot';
 import { readBody } from '../../lib/async/read-body.ts';
 import { messageOf } from '../../lib/errors/message-of.ts';
 import { stateFile } from '../../lib/fs/state-file.ts';
-import { Fields } from '../../lib/json-fields.ts';
-import { jsonParse } from '../../lib/json-parse.ts';
+import { strings, validateJson } from '../../lib/validate.ts';
 import { readDriverRecord } from '../data-dir/driver-record.ts';
 import { skiffCommandLine } from '../supervisor/launch-record.ts';
 import type { ForwarderStatus } from './port-listeners.ts';
@@ -22,7 +22,7 @@ const MAX_ANSWER_BYTES = 1 << 20;
 export const forwarderFile = (dataDir: string): string => join(dataDir, 'skiff-forwarder.json');
 
 const controlFile = stateFile({
-  schema: { decode: (fields) => ({ port: fields.number('port'), token: fields.string('token') }) },
+  schema: { content: v.object({ port: v.number(), token: v.string() }) },
   version: 1,
   durability: 'synced',
   onDamage: { remedy: 'delete it' },
@@ -42,8 +42,8 @@ async function ask(dataDir: string, method: 'GET' | 'DELETE'): Promise<Forwarder
   try {
     const call = request({ host: LOOPBACK, port: found.port, path: `/${found.token}`, method, signal, agent: false });
     const [response] = await once(call.on('error', () => {}).end(), 'response');
-    const fields = new Fields(jsonParse(String(await readBody(response, MAX_ANSWER_BYTES))));
-    return { ports: fields.strings('ports'), problems: fields.strings('problems') };
+    const answer = String(await readBody(response, MAX_ANSWER_BYTES));
+    return validateJson(v.object({ ports: strings, problems: strings }), answer);
   } catch {
     return undefined;
   }

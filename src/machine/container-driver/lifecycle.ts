@@ -1,12 +1,12 @@
 // `down`, `reset`, `status` and `list` for clusters of the container driver.
 
 import { existsSync } from 'node:fs';
+import * as v from 'valibot';
 import { nodes } from '../../kube/api/core/v1.gen.ts';
 import type { CheckResult } from '../../lib/check-result.ts';
 import { messageOf } from '../../lib/errors/message-of.ts';
-import { Fields } from '../../lib/json-fields.ts';
-import { jsonParse } from '../../lib/json-parse.ts';
 import type { Progress } from '../../lib/progress.ts';
+import { type Schema, validateJson } from '../../lib/validate.ts';
 import { skiffCommit, skiffVersion } from '../../lib/version.ts';
 import { readDriverRecord } from '../data-dir/driver-record.ts';
 import { resolveSymlinks } from '../data-dir/files.ts';
@@ -126,15 +126,15 @@ export async function status(cluster: DriverCluster): Promise<StatusReport> {
     return report('running', [
       failed('container', node.stderr.trim(), `See "${engine.name} logs ${record.container}".`),
     ]);
-  const inner = new Fields(jsonParse(node.stdout));
+  const inner = validateJson(v.object({ state: v.string(), checks: v.array(checkSchema) }), node.stdout);
   const ports = [
     ...container.ports.map(({ hostPort, protocol }) => portName(hostPort, protocol)),
     ...(forwarder?.ports ?? []),
   ];
   const listening = `ports ${ports.join(', ')}`;
-  return report(inner.string('state') === 'running' ? 'running' : 'stopped', [
+  return report(inner.state === 'running' ? 'running' : 'stopped', [
     passed('container', title),
-    ...inner.objects('checks').map(decodeCheck),
+    ...inner.checks,
     ...checkUserKubeconfigs(clusterPaths(dataDir), Date.now()),
     forwarder
       ? {
@@ -145,11 +145,10 @@ export async function status(cluster: DriverCluster): Promise<StatusReport> {
   ]);
 }
 
-function decodeCheck(fields: Fields): CheckResult {
-  const [name, message] = [fields.string('name'), fields.string('message')];
-  if (!fields.isTrue('healthy')) return failed(name, message, fields.string('remedy'));
-  return { name, healthy: true, message, ...(fields.has('warning') && { warning: fields.string('warning') }) };
-}
+const checkSchema: Schema<CheckResult> = v.variant('healthy', [
+  v.object({ name: v.string(), healthy: v.literal(true), message: v.string(), warning: v.optional(v.string()) }),
+  v.object({ name: v.string(), healthy: v.literal(false), message: v.string(), remedy: v.string() }),
+]);
 
 export function listDriverClusters(): Promise<ClusterSummary[]> {
   const rows = driverDataDirs().map(({ name, dataDir: link }) => {

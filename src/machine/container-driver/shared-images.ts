@@ -1,6 +1,8 @@
 // Gives the nodes the engine's images, as Docker Compose's containers would have them.
+
+import * as v from 'valibot';
 import { messageOf } from '../../lib/errors/message-of.ts';
-import { Fields } from '../../lib/json-fields.ts';
+import { converted, listOf, validate } from '../../lib/validate.ts';
 import { findImage, qualify } from '../host/exports.ts';
 import { imagesThrough } from './driver-nodes.ts';
 import type { Engine } from './engine.ts';
@@ -20,20 +22,31 @@ export interface ComparedImage {
   readonly problem: string | undefined;
 }
 
-const createdOf = (fields: Fields, key: string) => (fields.has(key) && Date.parse(fields.string(key))) || 0;
+const text = v.optional(v.string(), '');
+const time = v.optional(
+  converted(v.string(), (given) => Date.parse(given) || 0),
+  '',
+);
+const imageSchema = v.object({
+  Id: v.string(),
+  Created: time,
+  Os: text,
+  Architecture: text,
+  RepoDigests: listOf(v.string()),
+});
 
 /** Podman calls an image that was built or imported as NAME "localhost/NAME". */
 async function findInEngine(engine: Engine, name: string) {
   const local = engine.name === 'podman' ? /^docker\.io\/(?:library\/)?(.*)/.exec(name)?.[1] : undefined;
-  const fields = (local && (await engine.inspectImage(`localhost/${local}`))) || (await engine.inspectImage(name));
-  if (!fields) return undefined;
-  const digests = fields.has('RepoDigests') && !fields.isNull('RepoDigests') ? fields.strings('RepoDigests') : [];
-  const id = `sha256:${fields.string('Id').replace('sha256:', '')}`;
-  const remote = digests.filter((digest) => !digest.startsWith('localhost/'));
+  const found = (local && (await engine.inspectImage(`localhost/${local}`))) || (await engine.inspectImage(name));
+  if (!found) return undefined;
+  const fields = validate(imageSchema, found);
+  const id = `sha256:${fields.Id.replace('sha256:', '')}`;
+  const remote = fields.RepoDigests.filter((digest) => !digest.startsWith('localhost/'));
   return {
     id,
-    created: createdOf(fields, 'Created'),
-    platform: ['Os', 'Architecture'].map((key) => (fields.has(key) ? fields.string(key) : '')).join('/'),
+    created: fields.Created,
+    platform: `${fields.Os}/${fields.Architecture}`,
     digests: remote,
     isPublished: remote.some((digest) => !digest.endsWith(`@${id}`)),
   };
@@ -57,7 +70,7 @@ export async function compareImages(link: NodeLink, names: readonly string[]): P
     // Only another node may have pulled it.
     const configuration = id && (await link.call('imageConfiguration', id).catch(() => undefined));
     const origin = origins.find(([copy]) => copy === name)?.[1];
-    const onNodes = id ? { id, origin, created: createdOf(new Fields(configuration), 'created') } : undefined;
+    const onNodes = id ? { id, origin, ...validate(v.object({ created: time }), configuration ?? {}) } : undefined;
     const choice = chooseImage(inEngine, onNodes);
     if (choice === 'same' && !origin) await link.call('setImageOrigin', name, inEngine.id);
     const problem = platformProblem(

@@ -1,5 +1,5 @@
-import { Fields } from '../../lib/json-fields.ts';
-import { jsonParse } from '../../lib/json-parse.ts';
+import * as v from 'valibot';
+import { validateJson } from '../../lib/validate.ts';
 
 export const DRIVER_HOST_VARIABLE = 'SKIFF_DRIVER_HOST';
 /** The registry's port, if the engine publishes it. The node image's entry point then guards it with a firewall rule. */
@@ -23,13 +23,11 @@ export interface DriverHost {
 export function driverHost(env: NodeJS.ProcessEnv = process.env): DriverHost | undefined {
   const text = env[DRIVER_HOST_VARIABLE];
   if (!text) return undefined;
-  const fields = new Fields(jsonParse(text));
-  const string = (key: string) => (fields.has(key) ? fields.string(key) : '');
-  return {
-    command: string('command') || 'skiff',
-    selector: string('selector'),
-    onInputEnd: string('onInputEnd'),
-  };
+  const host = validateJson(
+    v.object(v.entriesFromList(['command', 'selector', 'onInputEnd'], v.optional(v.string(), ''))),
+    text,
+  );
+  return { ...host, command: host.command || 'skiff' };
 }
 
 /** The engine's volume for the image cache. All clusters mount it, and it outlives them. */

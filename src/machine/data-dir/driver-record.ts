@@ -1,6 +1,7 @@
 import { join } from 'node:path';
+import * as v from 'valibot';
 import { stateFile } from '../../lib/fs/state-file.ts';
-import type { Fields } from '../../lib/json-fields.ts';
+import { isTrue, oneOf, strings, trueOrAbsent } from '../../lib/validate.ts';
 
 export const engineNames = ['docker', 'podman'] as const;
 export type EngineName = (typeof engineNames)[number];
@@ -49,40 +50,33 @@ export const SYSTEM_MOUNTS_DIR = '/.system';
 
 export const driverRecordFile = (dataDir: string): string => join(dataDir, 'skiff-driver.json');
 
-function decode(fields: Fields): DriverRecord {
-  const driver = engineNames.find((name) => name === fields.string('driver'));
-  if (!driver) throw new Error(`driver must be ${engineNames.join(' or ')}`);
-  const name = (key: string) => {
-    if (!/^[a-z0-9][-.a-z0-9]*$/.test(fields.string(key)))
-      throw new Error(`${key} must consist of a-z, 0-9, "." and "-"`);
-    return fields.string(key);
-  };
-  return {
-    driver,
-    id: name('id'),
-    container: name('container'),
-    ...(fields.has('volume') && { volume: name('volume') }),
-    ...(fields.has('kindCluster') && { kindCluster: name('kindCluster') }),
-    hostname: name('hostname'),
-    ordinal: fields.number('ordinal'),
-    securePort: fields.number('securePort'),
-    ...(fields.has('registryPort') && { registryPort: fields.number('registryPort') }),
-    ...(fields.has('image') && { image: fields.string('image') }),
-    ...(fields.has('baseImage') && { baseImage: fields.string('baseImage') }),
-    mounts: fields.strings('mounts'),
-    ...(fields.has('projectDirs') && { projectDirs: fields.strings('projectDirs') }),
-    ...(fields.has('adoptsPaths') && { adoptsPaths: true }),
-    publish: fields.strings('publish'),
-    ...(fields.has('refusedPorts') && { refusedPorts: fields.strings('refusedPorts') }),
-    ...(fields.has('opensComposePorts') && { opensComposePorts: true }),
-    ...(fields.has('network') && { network: fields.string('network') }),
-    ...(fields.has('systemMounts') && { systemMounts: fields.strings('systemMounts') }),
-    hasVolume: fields.has('hasVolume'),
-  };
-}
+const name = v.pipe(v.string(), v.regex(/^[a-z0-9][-.a-z0-9]*$/, 'must consist of a-z, 0-9, "." and "-"'));
+
+const recordSchema = v.object({
+  driver: oneOf(engineNames),
+  id: name,
+  container: name,
+  volume: v.optional(name),
+  kindCluster: v.optional(name),
+  hostname: name,
+  ordinal: v.number(),
+  securePort: v.number(),
+  registryPort: v.optional(v.number()),
+  image: v.optional(v.string()),
+  baseImage: v.optional(v.string()),
+  mounts: strings,
+  projectDirs: v.optional(strings),
+  adoptsPaths: trueOrAbsent,
+  publish: strings,
+  refusedPorts: v.optional(strings),
+  opensComposePorts: trueOrAbsent,
+  network: v.optional(v.string()),
+  systemMounts: v.optional(strings),
+  hasVolume: isTrue,
+});
 
 const recordFile = stateFile<DriverRecord>({
-  schema: { decode, encode: (record) => ({ ...record, hasVolume: record.hasVolume || undefined }) },
+  schema: { content: recordSchema, encode: (record) => ({ ...record, hasVolume: record.hasVolume || undefined }) },
   version: 1,
   durability: 'synced',
   onDamage: { remedy: "correct it; the cluster's data is in the engine's volume skiff-*" },

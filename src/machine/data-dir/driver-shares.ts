@@ -1,7 +1,7 @@
 // The user's directories in the container driver's container. The host and the container must agree on these.
 
-import { Fields } from '../../lib/json-fields.ts';
-import { jsonParse } from '../../lib/json-parse.ts';
+import * as v from 'valibot';
+import { strings, validateJson } from '../../lib/validate.ts';
 
 /** Set on the container if it has project directories. */
 export const SHARES_VARIABLE = 'SKIFF_DRIVER_SHARES';
@@ -19,6 +19,5 @@ export interface DriverShares {
 }
 
 export function parseShares(text: string): DriverShares {
-  const fields = new Fields(jsonParse(text));
-  return { projectDirs: fields.strings('projectDirs'), mounts: fields.strings('mounts'), home: fields.string('home') };
+  return validateJson(v.object({ projectDirs: strings, mounts: strings, home: v.string() }), text);
 }

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
+import * as v from 'valibot';
 import { stateFile } from '../../lib/fs/state-file.ts';
-import type { Fields } from '../../lib/json-fields.ts';
+import { type Schema, strings } from '../../lib/validate.ts';
 
 export const ownershipFileName = 'skiff-ownership.json';
 
@@ -38,31 +39,29 @@ export interface OwnershipRecord {
   readonly keptVolumes?: readonly string[] | undefined;
 }
 
-function decode(fields: Fields): OwnershipRecord {
-  const clusterId = fields.string('clusterId');
-  if (!/^([0-9a-f]{6})?$/.test(clusterId)) throw new Error('clusterId must be six hex digits');
-  return {
-    dataDir: fields.string('dataDir'),
-    clusterId,
-    ...(fields.has('name') && { name: fields.string('name') }),
-    ...(fields.has('nameLink') && { nameLink: fields.string('nameLink') }),
-    ...(fields.has('keptVolumes') && { keptVolumes: fields.strings('keptVolumes') }),
-    preexisting: fields.strings('preexisting'),
-    createdParents: fields.strings('createdParents'),
-    links: fields.objects('links').map((link) => ({ name: link.string('name'), target: link.string('target') })),
-    modes: fields.objects('modes').map((entry) => ({ name: entry.string('name'), mode: entry.number('mode') })),
-    kubeconfigs: fields.objects('kubeconfigs').map((entry) => ({
-      file: entry.string('file'),
-      context: entry.string('context'),
-      caHash: entry.string('caHash'),
-      previousContext: entry.string('previousContext'),
-      created: entry.strings('created'),
-    })),
-  };
-}
+const recordSchema: Schema<OwnershipRecord> = v.object({
+  dataDir: v.string(),
+  clusterId: v.pipe(v.string(), v.regex(/^([0-9a-f]{6})?$/, 'must be six hex digits')),
+  name: v.optional(v.string()),
+  nameLink: v.optional(v.string()),
+  keptVolumes: v.optional(strings),
+  preexisting: strings,
+  createdParents: strings,
+  links: v.array(v.object({ name: v.string(), target: v.string() })),
+  modes: v.array(v.object({ name: v.string(), mode: v.number() })),
+  kubeconfigs: v.array(
+    v.object({
+      file: v.string(),
+      context: v.string(),
+      caHash: v.string(),
+      previousContext: v.string(),
+      created: strings,
+    }),
+  ),
+});
 
 const recordFile = stateFile({
-  schema: { decode },
+  schema: { content: recordSchema },
   version: 1,
   durability: 'synced',
   onDamage: { remedy: 'delete it, and Skiff recognizes its files by name' },

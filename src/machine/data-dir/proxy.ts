@@ -1,11 +1,13 @@
 // Stores a machine's proxy settings. They are apart from cluster.json, which goes into backups and diagnostics.
 import { statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import * as v from 'valibot';
 import { makeDirectorySync } from '../../lib/fs/make-directory.ts';
 import { replaceFile } from '../../lib/fs/replace-file.ts';
 import { stateFile } from '../../lib/fs/state-file.ts';
 import { useProxy } from '../../lib/net/proxy/current.ts';
 import { proxyVariablesIn } from '../../lib/net/proxy/variables.ts';
+import { converted, recordOf, validate } from '../../lib/validate.ts';
 import { furtherCas, PROXY_SETTINGS, type ProxySettings } from '../settings/proxy.ts';
 import { readIfPresent } from './files.ts';
 import { isWorkerDir } from './worker-dirs.ts';
@@ -19,14 +21,15 @@ export function proxyFiles(dataDir: string) {
   return { dir, settings: join(dir, 'settings.json'), cas: join(dir, 'ca.crt'), nodes: join(dir, 'nodes') };
 }
 
+const knownSettings = converted(v.object(v.entriesFromList(PROXY_SETTINGS, v.optional(v.unknown()))), (known) =>
+  validate(recordOf(v.string()), known),
+);
+
 const settingsFile = stateFile<ProxySettings>({
   version: 1,
   durability: 'synced',
   ifUnreadable: 'missing',
-  schema: {
-    decode: (fields) =>
-      Object.fromEntries(PROXY_SETTINGS.filter((name) => fields.has(name)).map((name) => [name, fields.string(name)])),
-  },
+  schema: { content: knownSettings },
   onDamage: { remedy: 'delete it, and run "skiff up" with the proxy variables set' },
 });
 

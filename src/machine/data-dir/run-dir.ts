@@ -1,7 +1,9 @@
 import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import * as v from 'valibot';
 import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
 import { stateFile } from '../../lib/fs/state-file.ts';
+import { strings } from '../../lib/validate.ts';
 import { CNI_CACHE_DIR } from './cni-cache.ts';
 import { removeIfEmpty, resolveSymlinks, subdirectories } from './files.ts';
 import { missingPaths } from './ownership.ts';
@@ -18,11 +20,11 @@ const ownerFile = (paths: Pick<RunPaths, 'runDir'>) => join(paths.runDir, 'owner
 
 const ownerRecord = stateFile({
   schema: {
-    decode: (fields) => ({
-      dataDir: fields.string('dataDir'),
-      preexistingCgroups: fields.strings('preexistingCgroups'),
-      createdDirs: fields.strings('createdDirs'),
-      netns: fields.has('netns') ? fields.number('netns') : undefined,
+    content: v.object({
+      dataDir: v.string(),
+      preexistingCgroups: strings,
+      createdDirs: strings,
+      netns: v.optional(v.number()),
     }),
   },
   version: 1,
@@ -61,7 +63,7 @@ export function claimRunDir(paths: RunPaths, cgroupMount = CGROUP_MOUNT): void {
 }
 
 /** The data directories that have claimed a run directory, with the inode of their network namespace. */
-export function startedDataDirs(): { readonly dataDir: string; readonly netns: number | undefined }[] {
+export function startedDataDirs(): { readonly dataDir: string; readonly netns?: number }[] {
   return subdirectories('/run')
     .filter((dir) => /^\/run\/skiff(-[0-9a-f]{6})?$/.test(dir))
     .flatMap((runDir) => {

@@ -1,9 +1,10 @@
 import { hostname } from 'node:os';
 import { join } from 'node:path';
+import * as v from 'valibot';
 import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
 import { stateFile } from '../../lib/fs/state-file.ts';
-import type { Fields } from '../../lib/json-fields.ts';
 import { addressInRange, familiesOf, familyOfRange, joinHostPort } from '../../lib/net/ip.ts';
+import { trueOrAbsent } from '../../lib/validate.ts';
 import { overlap } from '../../node/dataplane/range-conflicts.ts';
 import {
   checkClusterRanges,
@@ -122,13 +123,28 @@ export const rangeSettings = [
 
 const fileOf = (dataDir: string) => join(dataDir, 'cluster.json');
 
+const identityFields = { securePort: v.number(), nodeName: v.string(), nodeIp: v.optional(v.string()) };
+const flagList = v.optional(v.array(v.pipe(v.string(), v.includes('=', 'must be "NAME=VALUE"'))));
+const flagFields = { serverFlags: flagList, agentFlags: flagList };
+
+const settingsSchema = v.object({
+  ...identityFields,
+  formerNodeName: v.optional(v.string()),
+  serviceClusterIpRange: v.string(),
+  clusterCidr: v.string(),
+  ...flagFields,
+  nodeCidr: v.optional(v.string()),
+  keepsHostAddress: trueOrAbsent,
+  hasInheritedFlags: trueOrAbsent,
+  ordinal: v.optional(v.number()),
+  workers: v.optional(
+    v.array(v.object({ name: v.pipe(v.string(), v.check(isNodeName, 'is an invalid name')), index: v.number() })),
+  ),
+  proven: v.optional(v.partial(v.object({ ...flagFields, ...identityFields }))),
+});
+
 const settingsFile = stateFile<ClusterSettings & { readonly proven?: ChangeableSettings | undefined }>({
-  schema: {
-    decode: (fields) => ({
-      ...decodeSettings(fields),
-      ...(fields.has('proven') && { proven: decodeProven(fields.object('proven')) }),
-    }),
-  },
+  schema: { content: settingsSchema },
   version: 1,
   durability: 'synced',
   onDamage: {
@@ -156,48 +172,6 @@ export function readProvenFlags(dataDir: string): (StoredFlags & Identity) | und
 export function storeSettings(dataDir: string, settings: ClusterSettings, proven?: ChangeableSettings): void {
   const kept = proven && { serverFlags: proven.serverFlags, agentFlags: proven.agentFlags, ...identityOf(proven) };
   settingsFile.write(fileOf(dataDir), { ...settings, proven: kept });
-}
-
-const decodeIdentity = (fields: Fields): Identity => ({
-  securePort: fields.number('securePort'),
-  nodeName: fields.string('nodeName'),
-  ...(fields.has('nodeIp') && { nodeIp: fields.string('nodeIp') }),
-});
-
-const decodeProven = (fields: Fields): ChangeableSettings => ({
-  ...decodeFlags(fields),
-  ...(fields.has('nodeName') && decodeIdentity(fields)),
-});
-
-function decodeFlags(fields: Fields): StoredFlags {
-  const flags = (key: string) => {
-    const list = fields.strings(key);
-    if (!list.every((flag) => flag.includes('='))) throw new Error(`${key} must be a list of "NAME=VALUE"`);
-    return list;
-  };
-  return {
-    ...(fields.has('serverFlags') && { serverFlags: flags('serverFlags') }),
-    ...(fields.has('agentFlags') && { agentFlags: flags('agentFlags') }),
-  };
-}
-
-function decodeSettings(fields: Fields): ClusterSettings {
-  const worker = (entry: Fields) => {
-    if (!isNodeName(entry.string('name'))) throw new Error('a worker has an invalid name');
-    return { name: entry.string('name'), index: entry.number('index') };
-  };
-  return {
-    ...decodeIdentity(fields),
-    ...(fields.has('formerNodeName') && { formerNodeName: fields.string('formerNodeName') }),
-    serviceClusterIpRange: fields.string('serviceClusterIpRange'),
-    clusterCidr: fields.string('clusterCidr'),
-    ...decodeFlags(fields),
-    ...(fields.has('nodeCidr') && { nodeCidr: fields.string('nodeCidr') }),
-    ...(fields.isTrue('keepsHostAddress') && { keepsHostAddress: true }),
-    ...(fields.isTrue('hasInheritedFlags') && { hasInheritedFlags: true }),
-    ...(fields.has('ordinal') && { ordinal: fields.number('ordinal') }),
-    ...(fields.has('workers') && { workers: fields.objects('workers').map(worker) }),
-  };
 }
 
 export const stopFirst = (command: string | undefined): string =>

@@ -1,7 +1,10 @@
 // The state of a server's manifests directory, for "skiff status". It is a file, because each server has its own directory.
+
+import * as v from 'valibot';
 import type { CheckResult } from '../../lib/check-result.ts';
 import { deviceOf, inDiskTurn } from '../../lib/disk-queue.ts';
 import { stateFile } from '../../lib/fs/state-file.ts';
+import { strings } from '../../lib/validate.ts';
 import { readIfPresent } from '../data-dir/files.ts';
 
 const MAX_PROBLEMS = 20;
@@ -17,11 +20,7 @@ export interface ManifestsReport {
 const reportFile = stateFile<ManifestsReport>({
   schema: {
     layout: 'compact',
-    decode: (fields) => ({
-      dir: fields.string('dir'),
-      applied: fields.number('applied'),
-      problems: fields.strings('problems'),
-    }),
+    content: v.object({ dir: v.string(), applied: v.number(), problems: strings }),
   },
   version: 1,
   durability: 'synced',

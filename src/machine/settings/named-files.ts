@@ -1,9 +1,10 @@
 // Packs a setting's file together with the files that it names, in a form that does not depend on their paths. No I/O.
 import { dirname, resolve } from 'node:path';
+import * as v from 'valibot';
 import { isJsonObject, parseJson } from '../../kube/schema/json/json.ts';
 import { parseYamlFile } from '../../kube/schema/yaml/file.ts';
 import { decodeText } from '../../lib/fs/text-file.ts';
-import { Fields } from '../../lib/json-fields.ts';
+import { validateJson } from '../../lib/validate.ts';
 import type { FileFormat } from './model/setting.ts';
 
 /** The keys that name a file, with that file's format. No format leads back to itself, which bounds the depth. */
@@ -89,14 +90,18 @@ export function packFiles(root: string, rootFormat: FileFormat, read: (path: str
   return { content: members.length > 1 ? Buffer.from(PACKED + JSON.stringify({ members })) : files[0]?.content, files };
 }
 
+const packedSchema = v.object({
+  members: v.array(v.union([v.object({ document: v.string() }), v.object({ bytes: v.string() })])),
+});
+
 /** The contents of the files, which name each other as `pathOf` says. The first is the setting's own. */
 export function unpackFiles(content: Buffer, pathOf: (index: number) => string): Buffer[] {
   if (content.toString('latin1', 0, PACKED.length) !== PACKED) return [content];
-  const members = new Fields(parseJson(content.toString('utf8', PACKED.length))).objects('members');
+  const { members } = validateJson(packedSchema, content.toString('utf8', PACKED.length));
   const paths = new Map(members.map((_, index) => [placeholder(index), pathOf(index)]));
   return members.map((member) => {
-    if (!member.has('document')) return Buffer.from(member.string('bytes'), 'latin1');
-    const document = mapStrings(parseJson(member.string('document')), (_, text) => paths.get(text) ?? text);
+    if ('bytes' in member) return Buffer.from(member.bytes, 'latin1');
+    const document = mapStrings(parseJson(member.document), (_, text) => paths.get(text) ?? text);
     return Buffer.from(`${JSON.stringify(document, undefined, 2)}\n`);
   });
 }

@@ -1,7 +1,8 @@
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import * as v from 'valibot';
 import { stateFile } from '../../lib/fs/state-file.ts';
-import type { Fields } from '../../lib/json-fields.ts';
+import { converted, strings, validate } from '../../lib/validate.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
 import { type EtcdFlags, usesEtcd } from './open-etcd.ts';
 
@@ -27,8 +28,18 @@ export const etcdLocationFlags = (flags: EtcdFlags): string[] =>
     ([name, value]) => `--etcd-${name.slice('etcd'.length).toLowerCase()}=${value}`,
   );
 
+const etcdSchema = v.object({
+  etcdServers: strings,
+  ...v.entriesFromList(['etcdPrefix', ...fileFlags], v.optional(v.string())),
+});
+
+const recordSchema = converted(
+  v.looseObject({ driver: v.string() }),
+  (record): EtcdFlags => (record.driver === 'embedded' ? {} : validate(etcdSchema, record)),
+);
+
 const recordFile = stateFile<EtcdFlags, EtcdFlags & { readonly driver: string }>({
-  schema: { decode },
+  schema: { content: recordSchema },
   version: 1,
   durability: 'synced',
   onDamage: { remedy: 'delete it, and the next start writes it again' },
@@ -41,15 +52,6 @@ export function writeStoreRecord(dataDir: string, flags: EtcdFlags): void {
 }
 
 export const readStoreRecord = (dataDir: string): EtcdFlags | undefined => recordFile.read(join(dataDir, STORE_RECORD));
-
-function decode(fields: Fields): EtcdFlags {
-  if (fields.string('driver') === 'embedded') return {};
-  const present = ['etcdPrefix', ...fileFlags].filter((name) => fields.has(name));
-  return {
-    etcdServers: fields.strings('etcdServers'),
-    ...Object.fromEntries(present.map((name) => [name, fields.string(name)])),
-  };
-}
 
 /** Both files are written after the store and the keys exist. Skiff 0.1.0 wrote only the kubeconfig. */
 export const isInitialized = (paths: ClusterPaths): boolean =>

@@ -6,6 +6,7 @@ import { copyFile, mkdir, rename, symlink, writeFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import { basename, dirname, join, relative } from 'node:path';
 import { crc32 } from 'node:zlib';
+import * as v from 'valibot';
 import { ignoreErrno } from '../../lib/errors/errno.ts';
 import { fsyncPath, fsyncPathAsync } from '../../lib/fs/fsync.ts';
 import { makeDirectorySync } from '../../lib/fs/make-directory.ts';
@@ -35,7 +36,7 @@ export const isKeptScript = (dataDir: string, script: string): boolean =>
   dirname(dirname(dirname(script))) === resolveSymlinks(buildsDir(dataDir)) && existsSync(script);
 
 const selection = stateFile({
-  schema: { decode: (fields) => ({ script: fields.string('script') }) },
+  schema: { content: v.object({ script: v.string() }) },
   version: 1,
   durability: 'synced',
   onDamage: { remedy: 'delete it' },

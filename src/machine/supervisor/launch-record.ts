@@ -1,10 +1,11 @@
 import { hostname } from 'node:os';
 import { join } from 'node:path';
+import * as v from 'valibot';
 import { UNRECORDED_BUILD } from '../../kube/api/contracts/version-skew.ts';
 import { stateFile } from '../../lib/fs/state-file.ts';
-import type { Fields } from '../../lib/json-fields.ts';
 import { availableBytes, heapFlags } from '../../lib/memory/memory-limits.ts';
 import { findProgram } from '../../lib/process/find-program.ts';
+import { recordOf, strings } from '../../lib/validate.ts';
 import { skiffBuild } from '../../lib/version.ts';
 import type { Component } from '../settings/model/flags.ts';
 import { SettingValues, withoutArgs } from '../settings/values.ts';
@@ -42,29 +43,27 @@ export function restartArgs(component: Component, args: readonly string[], host 
 
 const fileOf = (dataDir: string, component: Component) => join(dataDir, `skiff-${component}.json`);
 
-const decodeLaunch = (fields: Fields): Launch => ({ args: fields.strings('args'), cwd: fields.string('cwd') });
+const launchFields = { args: strings, cwd: v.string() };
 
 /** Two readers share the file: one needs the arguments, and the other can do without. */
 const common = { version: 1, durability: 'synced', ifUnreadable: 'missing' } as const;
 
 const launchFile = (component: Component) =>
-  stateFile({
+  stateFile<Launch>({
     ...common,
-    schema: { decode: decodeLaunch },
+    schema: { content: v.object(launchFields) },
     onDamage: { remedy: `delete it; "skiff ${component}" writes it again` },
   });
-
-const decodeFiles = (files: Fields) => Object.fromEntries(files.keys().map((name) => [name, files.strings(name)]));
 
 const lastStartFile = stateFile<LastStart>({
   ...common,
   schema: {
-    decode: (fields) => ({
-      ...decodeLaunch(fields),
-      build: fields.has('build') ? fields.string('build') : UNRECORDED_BUILD,
-      script: fields.has('script') ? fields.string('script') : undefined,
-      ...(fields.has('proxy') && { proxy: fields.string('proxy') }),
-      ...(fields.has('files') && { files: decodeFiles(fields.object('files')) }),
+    content: v.object({
+      ...launchFields,
+      build: v.optional(v.string(), UNRECORDED_BUILD),
+      script: v.optional(v.string()),
+      proxy: v.optional(v.string()),
+      files: v.optional(recordOf(strings)),
     }),
   },
   onDamage: 'discard',

@@ -2,12 +2,14 @@
 // so it ends with the last of those pods at the latest.
 
 import { join } from 'node:path';
+import * as v from 'valibot';
 import { stateFile } from '../../lib/fs/state-file.ts';
+import { strings } from '../../lib/validate.ts';
 
 const MAX_FORMER_DOMAINS = 16;
 
 const domainsFile = stateFile<{ readonly domains: readonly string[] }>({
-  schema: { decode: (fields) => ({ domains: fields.strings('domains') }) },
+  schema: { content: v.object({ domains: strings }) },
   version: 1,
   durability: 'unsynced',
   onDamage: 'discard',

@@ -4,8 +4,10 @@
 import { readdirSync, rmSync, statSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
+import * as v from 'valibot';
 import { isErrno } from '../../lib/errors/errno.ts';
 import { stateFile } from '../../lib/fs/state-file.ts';
+import { isTrue, recordOf, strings } from '../../lib/validate.ts';
 
 export interface DnsClient {
   readonly uid: string;
@@ -21,16 +23,13 @@ const directoryOf = (runDir: string) => join(runDir, 'dns-clients');
 const clientFile = stateFile<DnsClient>({
   schema: {
     layout: 'compact',
-    decode(fields) {
-      const labels = fields.object('labels');
-      return {
-        uid: fields.string('uid'),
-        namespace: fields.string('namespace'),
-        labels: Object.fromEntries(labels.keys().map((key) => [key, labels.string(key)])),
-        addresses: fields.strings('addresses'),
-        hasAllPorts: fields.isTrue('hasAllPorts'),
-      };
-    },
+    content: v.object({
+      uid: v.string(),
+      namespace: v.string(),
+      labels: recordOf(v.string()),
+      addresses: strings,
+      hasAllPorts: isTrue,
+    }),
   },
   version: 1,
   durability: 'unsynced',

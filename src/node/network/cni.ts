@@ -2,11 +2,12 @@ import { existsSync } from 'node:fs';
 import { rename, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
+import * as v from 'valibot';
 import { isJsonObject } from '../../kube/schema/json/json.ts';
 import { ignoreErrno } from '../../lib/errors/errno.ts';
 import { stateFile } from '../../lib/fs/state-file.ts';
-import type { Fields } from '../../lib/json-fields.ts';
 import { familyOfRange } from '../../lib/net/ip.ts';
+import { anyMapping, converted, validate } from '../../lib/validate.ts';
 import { lastAddress } from '../dataplane/host-state.ts';
 import { foreignConfigIn, type OwnNetwork, readCniConfigs } from './foreign-cni.ts';
 
@@ -68,14 +69,14 @@ const WRITE_GRACE_MS = 3000;
 const isOwnPlugin = (plugin: unknown) => isJsonObject(plugin) && plugin.type === 'ptp';
 
 /** Undefined unless the file is a list with Skiff's plugin in it. */
-function decodeList(fields: Fields, json: unknown) {
-  const plugins: readonly unknown[] = fields.list('plugins');
-  return isJsonObject(json) && plugins.some(isOwnPlugin) ? { ...json, plugins } : undefined;
+function decodeList(json: Readonly<Record<string, unknown>>) {
+  const plugins: readonly unknown[] = validate(v.array(v.unknown()), json.plugins, 'plugins');
+  return plugins.some(isOwnPlugin) ? { ...json, plugins } : undefined;
 }
 
 /** The CNI specification defines its fields, so it has no version of Skiff's. */
 const listFile = stateFile({
-  schema: { decode: decodeList, versionOf: () => 1 },
+  schema: { content: converted(anyMapping, decodeList), versionOf: () => 1 },
   version: 1,
   durability: 'unsynced',
   onDamage: 'discard',

@@ -1,11 +1,11 @@
 // Opens a firewalld whose table is locked, through firewall-cmd. Only its runtime configuration is changed: a permanent
 // change needs a reload, which would discard the administrator's runtime settings.
 import { join } from 'node:path';
-import { isJsonObject } from '../../kube/schema/json/json.ts';
+import * as v from 'valibot';
 import { stateFile } from '../../lib/fs/state-file.ts';
-import type { Fields } from '../../lib/json-fields.ts';
 import type { Run } from '../../lib/process/run.ts';
 import { shellQuote } from '../../lib/shell-quote.ts';
+import { converted } from '../../lib/validate.ts';
 import { readHostState } from '../dataplane/host-state.ts';
 import { applyScript } from '../dataplane/kernel-probe.ts';
 import type { KernelNames } from '../dataplane/names.ts';
@@ -31,17 +31,13 @@ export const readZones = async (run: Run, ...flags: readonly string[]): Promise<
 /** The record of the entries that Skiff has added. */
 export const openingsFile = (stateDir: string): string => join(stateDir, 'firewalld.json');
 
-const decodeOpenings = (fields: Fields): readonly Opening[] =>
-  fields
-    .list('openings')
-    .filter(isJsonObject)
-    .flatMap(({ zone, kind: name, value }) => {
-      const kind = OPENING_KINDS.find((one) => one === name);
-      return kind && typeof zone === 'string' && typeof value === 'string' ? [{ zone, kind, value }] : [];
-    });
+const openingSchema = v.object({ zone: v.string(), kind: v.picklist(OPENING_KINDS), value: v.string() });
+const openingsSchema = converted(v.object({ openings: v.array(v.unknown()) }), ({ openings }) =>
+  openings.filter((one) => v.is(openingSchema, one)),
+);
 
 const ownOpenings = stateFile<readonly Opening[]>({
-  schema: { decode: decodeOpenings, encode: (openings) => ({ openings }) },
+  schema: { content: openingsSchema, encode: (openings) => ({ openings }) },
   version: 1,
   durability: 'unsynced',
   onDamage: 'discard',

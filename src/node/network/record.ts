@@ -1,9 +1,10 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import * as v from 'valibot';
 import { stateFile } from '../../lib/fs/state-file.ts';
-import type { Fields } from '../../lib/json-fields.ts';
 import { familyOfRange } from '../../lib/net/ip.ts';
+import { converted, listOf, strings } from '../../lib/validate.ts';
 
 /** The part of a cluster's paths that the network uses. */
 export interface NetworkPaths {
@@ -37,26 +38,28 @@ const encode = (record: NetworkRecord) => ({
   bootId: bootId(),
 });
 
-function decode(fields: Fields): NetworkRecord | undefined {
-  const rangesOf = (key: string) => (fields.has(key) ? fields.string(key).split(',').filter(familyOfRange) : []);
-  const record = {
-    clusterCIDRs: rangesOf('clusterCIDR'),
-    serviceCIDRs: rangesOf('serviceCIDR'),
-    podCIDRs: rangesOf('podCIDR'),
-    disabled: fields.has('disabled') ? fields.strings('disabled') : [],
-    ...(fields.has('readyPeers') && {
-      readyPeers: fields
-        .objects('readyPeers')
-        .map((peer) => ({ name: peer.string('name'), podCIDRs: peer.strings('podCIDRs') })),
-    }),
-  };
-  const isValid =
-    fields.string('bootId') === bootId() && record.clusterCIDRs.length > 0 && record.serviceCIDRs.length > 0;
-  return isValid ? record : undefined;
-}
+const ranges = v.optional(
+  converted(v.string(), (list) => list.split(',').filter(familyOfRange)),
+  '',
+);
+
+const recordSchema = converted(
+  v.object({
+    bootId: v.string(),
+    clusterCIDR: ranges,
+    serviceCIDR: ranges,
+    podCIDR: ranges,
+    disabled: listOf(v.string()),
+    readyPeers: v.optional(v.array(v.object({ name: v.string(), podCIDRs: strings }))),
+  }),
+  ({ bootId: boot, clusterCIDR, serviceCIDR, podCIDR, ...rest }): NetworkRecord | undefined =>
+    boot === bootId() && clusterCIDR.length > 0 && serviceCIDR.length > 0
+      ? { clusterCIDRs: clusterCIDR, serviceCIDRs: serviceCIDR, podCIDRs: podCIDR, ...rest }
+      : undefined,
+);
 
 const recordFile = stateFile({
-  schema: { decode, encode },
+  schema: { content: recordSchema, encode },
   version: 1,
   durability: 'unsynced',
   onDamage: 'discard',

@@ -2,11 +2,11 @@ import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ignoreErrno } from '../../lib/errors/errno.ts';
 import { stateFile } from '../../lib/fs/state-file.ts';
-import type { Fields } from '../../lib/json-fields.ts';
+import { anyMapping, converted } from '../../lib/validate.ts';
 
-function decode(_: Fields, json: unknown): Map<string, string> {
+function decode(json: object): Map<string, string> {
   const saved = new Map<string, string>();
-  for (const [name, value] of Object.entries(json ?? {})) {
+  for (const [name, value] of Object.entries(json)) {
     // Validate the saved names, because they determine what is written under /proc/sys.
     if (/^net(\/\w[\w.-]*)+$/.test(name) && typeof value === 'string') saved.set(name, value);
   }
@@ -14,7 +14,7 @@ function decode(_: Fields, json: unknown): Map<string, string> {
 }
 
 const savedFile = stateFile<Map<string, string>, Record<string, string>>({
-  schema: { decode },
+  schema: { content: converted(anyMapping, decode) },
   version: 1,
   durability: 'unsynced',
   onDamage: 'discard',

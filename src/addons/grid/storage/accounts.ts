@@ -1,8 +1,9 @@
 import { hash, randomBytes, randomUUID } from 'node:crypto';
 import { join } from 'node:path';
-import { isJsonObject } from '../../../kube/schema/json/json.ts';
+import * as v from 'valibot';
 import { formatTime } from '../../../kube/schema/scalars/time.ts';
 import { stateFile } from '../../../lib/fs/state-file.ts';
+import { converted } from '../../../lib/validate.ts';
 import type { Score } from '../api/batch.ts';
 
 /** Its scores cover only deleted batches. Those of existing batches are in their journals. */
@@ -25,22 +26,21 @@ export const addScores = (a: Score, b: Score = NO_SCORE): Score => ({
   timeouts: a.timeouts + b.timeouts,
 });
 
-const isRecord = (value: unknown): value is AccountRecord =>
-  isJsonObject(value) &&
-  [value.name, value.uid, value.creationTimestamp, value.keyHash].every((field) => typeof field === 'string') &&
-  typeof (value.keyChangedAt ?? 0) === 'number' &&
-  Object.keys(NO_SCORE).every((field) => typeof value[field] === 'number');
+const accountSchema = v.looseObject({
+  name: v.string(),
+  uid: v.string(),
+  creationTimestamp: v.string(),
+  keyHash: v.string(),
+  keyChangedAt: v.optional(v.number()),
+  ...v.entriesFromList(['credit', 'invalid', 'errors', 'timeouts'], v.number()),
+});
 
 const accountsFile = stateFile<readonly AccountRecord[]>({
   schema: {
     layout: 'compact',
     // Earlier releases require the format.
     encode: (accounts) => ({ format: 1, accounts }),
-    decode(fields) {
-      const accounts = fields.list('accounts');
-      if (!accounts.every(isRecord)) throw new Error('an account is invalid');
-      return accounts;
-    },
+    content: converted(v.object({ accounts: v.array(accountSchema) }), ({ accounts }) => accounts),
   },
   version: 1,
   durability: 'synced',

@@ -1,6 +1,7 @@
 import { generateKeyPair, randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import * as v from 'valibot';
 import { stateFile } from '../../../lib/fs/state-file.ts';
 import { RELEASE_TIME } from '../../../lib/wall-clock.ts';
 import { createCertificate, generateKey, privateKeyPem } from '../../../lib/x509/x509.ts';
@@ -22,11 +23,11 @@ const keysFile = stateFile<Keys>({
     layout: 'compact',
     // Earlier releases require the format.
     encode: (keys) => ({ format: 1, ...keys }),
-    decode: (fields) => ({
-      codeSigningKey: fields.string('codeSigningKey'),
-      tokenSecret: fields.string('tokenSecret'),
-      caCertificate: fields.string('caCertificate'),
-      caKey: fields.string('caKey'),
+    content: v.object({
+      codeSigningKey: v.string(),
+      tokenSecret: v.string(),
+      caCertificate: v.string(),
+      caKey: v.string(),
     }),
   },
   version: 1,

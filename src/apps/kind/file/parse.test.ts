@@ -28,7 +28,7 @@ nodes:
   });
 
   it.each([
-    ['nodes:\n- extraPortMapping: []', 'unknown field nodes[0].extraPortMapping; the fields there are role,'],
+    ['nodes:\n- extraPortMapping: []', 'nodes[0] has the unknown field "extraPortMapping"; its fields are role,'],
     ['nodes:\n- role: master', 'nodes[0].role must be one of control-plane, worker, not "master"'],
     ['nodes:\n- role: worker', 'must have at least one control-plane node'],
     ['nodes: {role: worker}', 'nodes must be a list'],

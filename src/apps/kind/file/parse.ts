@@ -1,79 +1,99 @@
+import * as v from 'valibot';
 import { parseAllDocuments } from 'yaml';
 import { isJsonObject } from '../../../kube/schema/json/json.ts';
 import { hasSeveralDocuments, parseYamlText } from '../../../kube/schema/yaml/file.ts';
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
-import type { JsonPatch, KindConfig, Mount, Networking, NodeConfig, Patches, PortMapping } from './config.ts';
-import { boolean, type Field, listOf, mapOf, oneOf, port, struct, text } from './mapping.ts';
+import { converted, listOf, recordOf, type Schema, section, unlessEmpty, validate } from '../../../lib/validate.ts';
+import type { JsonPatch, KindConfig, Mount, Networking, NodeConfig, PortMapping } from './config.ts';
 
 const API_VERSION = 'kind.x-k8s.io/v1alpha4';
 
-const mount = struct<Mount>((field) => ({
-  hostPath: field('hostPath', text),
-  containerPath: field('containerPath', text),
-  readOnly: field('readOnly', boolean),
-  selinuxRelabel: field('selinuxRelabel', boolean),
-  propagation: field('propagation', oneOf('None', 'HostToContainer', 'Bidirectional')),
-}));
+// Scalars are still text, so that the label 1.10 does not become 1.1.
+const text = v.nullish(v.string('must be text'), '');
 
-const portMapping = struct<PortMapping>((field) => ({
-  containerPort: field('containerPort', port),
-  hostPort: field('hostPort', port),
-  listenAddress: field('listenAddress', text),
-  protocol: field('protocol', (value, path) => oneOf('TCP', 'UDP', 'SCTP')(text(value, path).toUpperCase(), path)),
-}));
+const matching = (pattern: RegExp, message: string) => v.pipe(v.string(message), v.regex(pattern, message));
 
-const jsonPatch = struct<JsonPatch>((field) => ({
-  group: field('group', text),
-  version: field('version', text),
-  kind: field('kind', text),
-  patch: field('patch', text),
-}));
+/** go-yaml also takes YAML 1.1's words where it expects a boolean. */
+const boolean = v.nullish(
+  converted(matching(/^(true|y|yes|on|false|no?|off)$/i, 'must be true or false'), (word) => /^(t|y|on)/i.test(word)),
+  'false',
+);
 
-const patches = (field: Field): Patches => ({
-  kubeadmConfigPatches: field('kubeadmConfigPatches', listOf(text)),
-  kubeadmConfigPatchesJSON6902: field('kubeadmConfigPatchesJSON6902', listOf(jsonPatch)),
+const PORT = 'must be a port from 1 to 65535, or 0 for a free one';
+const port = v.nullish(v.pipe(converted(matching(/^(-1|0|[1-9]\d*)$/, PORT), Number), v.maxValue(65_535, PORT)), '0');
+
+/** The first choice is the default. */
+const choice = <const T extends string>(...choices: readonly T[]): Schema<T> =>
+  v.pipe(
+    converted(text, (given): unknown => given || choices[0]),
+    v.picklist(choices, ({ received }) => `must be one of ${choices.filter(Boolean).join(', ')}, not ${received}`),
+  );
+
+const mount: Schema<Mount> = section({
+  hostPath: text,
+  containerPath: text,
+  readOnly: boolean,
+  selinuxRelabel: boolean,
+  propagation: choice('None', 'HostToContainer', 'Bidirectional'),
 });
 
-const node = struct<NodeConfig>((field) => ({
-  role: field('role', oneOf('control-plane', 'worker')),
-  image: field('image', text),
-  labels: field('labels', mapOf(text)),
-  extraMounts: field('extraMounts', listOf(mount)),
-  extraPortMappings: field('extraPortMappings', listOf(portMapping)),
-  ...patches(field),
-}));
+const portMapping: Schema<PortMapping> = section({
+  containerPort: port,
+  hostPort: port,
+  listenAddress: text,
+  protocol: v.pipe(
+    converted(text, (name): unknown => name.toUpperCase()),
+    choice('TCP', 'UDP', 'SCTP'),
+  ),
+});
 
-const networking = struct<Networking>((field) => ({
-  ipFamily: field('ipFamily', oneOf('ipv4', 'ipv6', 'dual')),
-  apiServerPort: field('apiServerPort', port),
-  apiServerAddress: field('apiServerAddress', text),
-  podSubnet: field('podSubnet', text),
-  serviceSubnet: field('serviceSubnet', text),
-  disableDefaultCNI: field('disableDefaultCNI', boolean),
-  kubeProxyMode: field('kubeProxyMode', oneOf('', 'iptables', 'ipvs', 'nftables', 'none')),
-  dnsSearch: field('dnsSearch', (value, path) => (value ? listOf(text)(value, path) : undefined)),
-}));
+const patches = {
+  kubeadmConfigPatches: listOf(text),
+  kubeadmConfigPatchesJSON6902: listOf<JsonPatch>(section({ group: text, version: text, kind: text, patch: text })),
+};
 
-const cluster = struct<Omit<KindConfig, 'hasFurtherDocuments'>>((field) => {
-  field('kind', text);
-  field('apiVersion', text);
-  const given = field('nodes', listOf(node));
-  const nodes = given.length > 0 ? given : [node(undefined, '')];
+const node: Schema<NodeConfig> = section({
+  role: choice('control-plane', 'worker'),
+  image: text,
+  labels: recordOf(text),
+  extraMounts: listOf(mount),
+  extraPortMappings: listOf(portMapping),
+  ...patches,
+});
+
+const networking: Schema<Networking> = section({
+  ipFamily: choice('ipv4', 'ipv6', 'dual'),
+  apiServerPort: port,
+  apiServerAddress: text,
+  podSubnet: text,
+  serviceSubnet: text,
+  disableDefaultCNI: boolean,
+  kubeProxyMode: choice('', 'iptables', 'ipvs', 'nftables', 'none'),
+  dnsSearch: unlessEmpty(v.array(text)),
+});
+
+const cluster = section({
+  kind: text,
+  apiVersion: text,
+  name: text,
+  nodes: listOf(node),
+  networking,
+  featureGates: recordOf(boolean),
+  runtimeConfig: recordOf(text),
+  containerdConfigPatches: listOf(text),
+  containerdConfigPatchesJSON6902: listOf(text),
+  ...patches,
+});
+
+function readCluster(document: unknown, hasFurtherDocuments: boolean): KindConfig {
+  const { kind: _kind, apiVersion: _version, ...config } = validate(cluster, document);
+  const nodes = config.nodes.length > 0 ? config.nodes : [validate(node, {})];
   if (!nodes.some(({ role }) => role === 'control-plane')) throw new Error('must have at least one control-plane node');
-  return {
-    name: field('name', text),
-    nodes,
-    networking: field('networking', networking),
-    featureGates: field('featureGates', mapOf(boolean)),
-    runtimeConfig: field('runtimeConfig', mapOf(text)),
-    containerdConfigPatches: field('containerdConfigPatches', listOf(text)),
-    containerdConfigPatchesJSON6902: field('containerdConfigPatchesJSON6902', listOf(text)),
-    ...patches(field),
-  };
-});
+  return { ...config, nodes, hasFurtherDocuments };
+}
 
-export const defaultConfig: KindConfig = { ...cluster(undefined, ''), hasFurtherDocuments: false };
+export const defaultConfig: KindConfig = readCluster({}, false);
 
 /** Throws a one-line ConfigurationError that begins with `source`. */
 export function parseConfig(content: string, source: string): KindConfig {
@@ -89,7 +109,7 @@ export function parseConfig(content: string, source: string): KindConfig {
     const document: unknown = first?.toJS();
     if (!isJsonObject(document) || document.apiVersion !== API_VERSION || document.kind !== 'Cluster')
       throw new Error(`it must have "kind: Cluster" and "apiVersion: ${API_VERSION}"`);
-    return { ...cluster(document, ''), hasFurtherDocuments: hasSeveralDocuments(content) };
+    return readCluster(document, hasSeveralDocuments(content));
   } catch (error) {
     throw new ConfigurationError(`${source}: ${messageOf(error)}`);
   }

@@ -2,10 +2,12 @@
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import * as v from 'valibot';
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
 import { isErrno } from '../../../lib/errors/errno.ts';
 import { removeTree } from '../../../lib/fs/remove-tree.ts';
 import { stateFile } from '../../../lib/fs/state-file.ts';
+import { strings } from '../../../lib/validate.ts';
 import { isClusterName } from '../../../machine/data-dir/cluster-name.ts';
 import {
   readIfPresent,
@@ -53,7 +55,7 @@ export function kindCluster(name: string, root = clustersDir()): KindCluster {
 }
 
 const recordFile = stateFile<ClusterRecord>({
-  schema: { decode: (fields) => ({ nodes: fields.strings('nodes'), apiAddress: fields.string('apiAddress') }) },
+  schema: { content: v.object({ nodes: strings, apiAddress: v.string() }) },
   version: 1,
   durability: 'synced',
   onDamage: { remedy: 'rewrite it as {"nodes": ["NAME-control-plane"], "apiAddress": "127.0.0.1"}' },

@@ -1,3 +1,4 @@
+import * as v from 'valibot';
 import type { Pod } from '../../../kube/api/core/v1.gen.ts';
 import { ConfigError } from '../../../kube/component-base/config-file/read.ts';
 import { readWebhookKubeconfig, type WebhookKubeconfig } from '../../../kube/component-base/webhook/kubeconfig.ts';
@@ -5,6 +6,7 @@ import { isJsonObject } from '../../../kube/schema/json/json.ts';
 import type { Clock } from '../../../lib/async/clock.ts';
 import { ExpiringMap } from '../../../lib/collections/expiring-map.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
+import { section, validate } from '../../../lib/validate.ts';
 import type { PluginConfigurations } from '../admission/plugin-configuration.ts';
 import { admissionForbidden, mutableOf, objectOf } from '../admission/readers.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
@@ -25,7 +27,11 @@ export interface ImagePolicySettings {
   readonly defaultAllow: boolean;
 }
 
-const fields: ReadonlySet<string> = new Set(['kubeConfigFile', 'allowTTL', 'denyTTL', 'retryBackoff', 'defaultAllow']);
+const policySchema = section({
+  kubeConfigFile: v.pipe(v.string(), v.nonEmpty('is missing')),
+  ...v.entriesFromList(['allowTTL', 'denyTTL', 'retryBackoff'], v.nullish(v.number(), 0)),
+  defaultAllow: v.optional(v.boolean(), false),
+});
 
 interface Decoded extends Omit<ImagePolicySettings, 'kubeconfig'> {
   readonly file: string;
@@ -40,14 +46,10 @@ export function readImagePolicy(configurations: PluginConfigurations): ImagePoli
 }
 
 function decode(value: unknown): Decoded {
-  const policy = isJsonObject(value) ? value.imagePolicy : undefined;
-  if (!isJsonObject(policy)) throw new ConfigError('imagePolicy is missing');
-  const unknown = Object.keys(policy).find((key) => !fields.has(key));
-  if (unknown !== undefined) throw new ConfigError(`unknown field "imagePolicy.${unknown}"`);
-  const { kubeConfigFile, defaultAllow = false } = policy;
-  if (typeof kubeConfigFile !== 'string' || kubeConfigFile === '')
-    throw new ConfigError('imagePolicy.kubeConfigFile: Required value');
-  if (typeof defaultAllow !== 'boolean') throw new ConfigError('imagePolicy.defaultAllow must be a boolean');
+  const { kubeConfigFile, defaultAllow, ...policy } = validate(
+    v.object({ imagePolicy: policySchema }),
+    value,
+  ).imagePolicy;
   const minutes = 60_000;
   return {
     file: kubeConfigFile,
@@ -60,17 +62,17 @@ function decode(value: unknown): Decoded {
 
 /** Returns milliseconds. 0 selects the default and -1 disables. */
 function duration(
-  value: unknown,
+  value: number,
   field: string,
   unit: number,
   { least, most, usual }: { readonly least: number; readonly most: number; readonly usual: number },
 ): number {
-  if (value === undefined || value === null || value === 0) return usual;
+  if (value === 0) return usual;
   if (value === -1) return 0;
-  const ms = typeof value === 'number' ? value * unit : Number.NaN;
+  const ms = value * unit;
   if (!(ms >= least && ms <= most))
     throw new ConfigError(
-      `imagePolicy.${field}: valid value is between ${least / unit} and ${most / unit}, got ${String(value)}`,
+      `imagePolicy.${field}: valid value is between ${least / unit} and ${most / unit}, got ${value}`,
     );
   return ms;
 }

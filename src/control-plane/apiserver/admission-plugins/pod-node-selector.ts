@@ -1,9 +1,10 @@
+import * as v from 'valibot';
 import type { Namespace, Pod } from '../../../kube/api/core/v1.gen.ts';
 import { errors } from '../../../kube/api/machinery/errors.ts';
 import { labelValueProblems, qualifiedNameProblems } from '../../../kube/api/machinery/names.ts';
 import { ConfigError } from '../../../kube/component-base/config-file/read.ts';
 import { aggregate, fieldErrors, Path } from '../../../kube/schema/errors/field-error.ts';
-import { isJsonObject } from '../../../kube/schema/json/json.ts';
+import { recordOf, section, validate } from '../../../lib/validate.ts';
 import { type AdmissionReaders, admissionForbidden, mutableOf, objectOf } from '../admission/readers.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../interfaces/admission.ts';
 
@@ -15,18 +16,11 @@ export type NodeSelectors = Readonly<Record<string, string>>;
 
 /** Decodes `podNodeSelectorPluginConfig: {...}`, which has no kind. */
 export function decodeNodeSelectors(value: unknown): NodeSelectors {
-  if (!isJsonObject(value)) throw new ConfigError('the file must contain a YAML mapping');
-  const unknown = Object.keys(value).find((key) => key !== 'podNodeSelectorPluginConfig');
-  if (unknown !== undefined) throw new ConfigError(`unknown field "${unknown}"`);
-  const selectors = value.podNodeSelectorPluginConfig ?? {};
-  if (!isJsonObject(selectors)) throw new ConfigError('podNodeSelectorPluginConfig must be a mapping');
-  const decoded: Record<string, string> = {};
-  for (const [name, selector] of Object.entries(selectors)) {
-    if (typeof selector !== 'string') throw new ConfigError(`podNodeSelectorPluginConfig.${name} is not a string`);
+  const schema = v.unwrap(section({ podNodeSelectorPluginConfig: recordOf(v.string()) }));
+  const selectors = validate(schema, value).podNodeSelectorPluginConfig;
+  for (const [name, selector] of Object.entries(selectors))
     selectorLabels(selector, (why) => new ConfigError(`podNodeSelectorPluginConfig.${name}: ${why}`));
-    decoded[name] = selector;
-  }
-  return decoded;
+  return selectors;
 }
 
 /** Parses "a=b,c=d". `problem` builds the error for invalid text. */

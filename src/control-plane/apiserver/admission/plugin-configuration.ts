@@ -6,6 +6,7 @@ import { parseYamlFile } from '../../../kube/schema/yaml/file.ts';
 import { YamlError } from '../../../kube/schema/yaml/parse.ts';
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
 import { readTextFile } from '../../../lib/fs/text-file.ts';
+import { InvalidField } from '../../../lib/validate.ts';
 
 const flag = '--admission-control-config-file';
 
@@ -110,7 +111,7 @@ function attempt<T>(path: string, read: () => T, plugin = ''): T {
   try {
     return read();
   } catch (error) {
-    if (!(error instanceof ConfigError)) throw error;
+    if (!(error instanceof ConfigError || error instanceof InvalidField)) throw error;
     throw new ConfigurationError(`${flag}: ${path}: ${plugin && `${plugin}: `}${error.message}`);
   }
 }

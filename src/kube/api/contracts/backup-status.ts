@@ -1,6 +1,5 @@
-// The health of every backup schedule. It is in the cluster, so that it outlives the server that wrote it.
-import { Fields } from '../../../lib/json-fields.ts';
-import { jsonParse } from '../../../lib/json-parse.ts';
+import * as v from 'valibot';
+import { strings, trueOrAbsent, validateJson } from '../../../lib/validate.ts';
 import { humanDuration } from '../../schema/scalars/duration.ts';
 import type { ConfigMap } from '../core/v1.gen.ts';
 
@@ -61,36 +60,31 @@ export function backupStatusesIn(map: ConfigMap | undefined): Map<string, Backup
   return new Map(Object.entries(map?.data ?? {}).map(([name, text]) => [name, parseStatus(text) ?? damaged]));
 }
 
-function timeIn(fields: Fields, key: string): string {
-  if (Number.isNaN(Date.parse(fields.string(key)))) throw new Error(`${key} must be a time`);
-  return fields.string(key);
-}
+const time = v.pipe(
+  v.string(),
+  v.check((text) => !Number.isNaN(Date.parse(text))),
+);
 
-const attemptsIn = (fields: Fields): Attempts => ({
-  ...(fields.has('lastSuccess') && { lastSuccess: timeIn(fields, 'lastSuccess') }),
-  ...(fields.has('lastAttempt') && { lastAttempt: timeIn(fields, 'lastAttempt') }),
-  ...(fields.has('failure') && { failure: fields.string('failure') }),
+const attempts = { lastSuccess: v.optional(time), lastAttempt: v.optional(time), failure: v.optional(v.string()) };
+
+const statusSchema = v.object({
+  target: v.string(),
+  maxAgeSeconds: v.number(),
+  since: time,
+  ...attempts,
+  scheduled: v.optional(v.object(attempts)),
+  isEnded: trueOrAbsent,
+  unprotected: v.optional(v.object({ count: v.number(), names: strings })),
+  warnings: v.optional(strings),
+  lastVerified: v.optional(time),
+  verifyingSince: v.optional(time),
+  verifiedUpTo: v.optional(v.string()),
+  damaged: v.optional(strings),
 });
 
 function parseStatus(text: string): BackupStatus | undefined {
   try {
-    const fields = new Fields(jsonParse(text));
-    const time = (key: string) => timeIn(fields, key);
-    const unprotected = fields.has('unprotected') && fields.object('unprotected');
-    return {
-      target: fields.string('target'),
-      maxAgeSeconds: fields.number('maxAgeSeconds'),
-      since: time('since'),
-      ...attemptsIn(fields),
-      ...(fields.has('scheduled') && { scheduled: attemptsIn(fields.object('scheduled')) }),
-      ...(fields.has('isEnded') && { isEnded: true }),
-      ...(unprotected && { unprotected: { count: unprotected.number('count'), names: unprotected.strings('names') } }),
-      ...(fields.has('warnings') && { warnings: fields.strings('warnings') }),
-      ...(fields.has('lastVerified') && { lastVerified: time('lastVerified') }),
-      ...(fields.has('verifyingSince') && { verifyingSince: time('verifyingSince') }),
-      ...(fields.has('verifiedUpTo') && { verifiedUpTo: fields.string('verifiedUpTo') }),
-      ...(fields.has('damaged') && { damaged: fields.strings('damaged') }),
-    };
+    return validateJson(statusSchema, text);
   } catch {
     return undefined;
   }

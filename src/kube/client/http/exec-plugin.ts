@@ -2,11 +2,13 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync } from 'node:fs';
 import { addAbortSignal } from 'node:stream';
+import * as v from 'valibot';
 import type { Clock } from '../../../lib/async/clock.ts';
 import { readBody } from '../../../lib/async/read-body.ts';
 import { isErrno } from '../../../lib/errors/errno.ts';
 import { jsonParse } from '../../../lib/json-parse.ts';
 import { openOutputPipe } from '../../../lib/process/output-pipe.ts';
+import { anyMapping, listOf } from '../../../lib/validate.ts';
 import { isJsonObject } from '../../schema/json/json.ts';
 import type { KubeconfigSection } from './kubeconfig.ts';
 
@@ -49,10 +51,11 @@ function readPlugin({ document, title, fields: { exec } }: KubeconfigSection): (
   const [command, apiVersion] = [document.string(exec, 'command'), document.string(exec, 'apiVersion')];
   if (!command || !apiVersion) throw invalid('needs a command and an apiVersion');
   if (exec.interactiveMode === 'Always') throw invalid('plugins that need a terminal are not supported');
-  const [args, variables] = [exec.args ?? [], exec.env ?? []];
-  if (!Array.isArray(args) || !args.every((arg) => typeof arg === 'string')) throw invalid('args must be strings');
-  if (!Array.isArray(variables) || !variables.every(isJsonObject))
-    throw invalid('env must be a list of name and value');
+  const { args, env: variables } = document.field(
+    { exec },
+    'exec',
+    v.object({ args: listOf(v.string()), env: listOf(anyMapping) }),
+  );
   return async () => {
     const env = { ...process.env };
     for (const variable of variables) env[String(variable.name)] = document.string(variable, 'value') ?? '';

@@ -1,8 +1,10 @@
 import { resolve } from 'node:path';
+import * as v from 'valibot';
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import { decodeText, readTextFile } from '../../../lib/fs/text-file.ts';
 import { parseProxyUrl } from '../../../lib/net/proxy/variables.ts';
+import { type Schema, unlessEmpty, validate } from '../../../lib/validate.ts';
 import { isJsonObject, type JsonObject } from '../../schema/json/json.ts';
 import { quote } from '../../schema/messages/quote.ts';
 import { parseYamlFile } from '../../schema/yaml/file.ts';
@@ -34,17 +36,18 @@ export class KubeconfigDocument {
     return new ConfigurationError(`${this.source}: ${cause}`);
   }
 
-  /** Undefined for an absent or empty field. */
-  string(from: JsonObject, key: string): string | undefined {
-    const value = from[key] ?? '';
-    if (typeof value !== 'string') throw this.error(`${key} must be a string: put its value in quotes`);
-    return value || undefined;
+  /** Fields are checked when they are used, so that a fault in one context does not disable the others. */
+  field<T>(from: JsonObject, key: string, schema: Schema<T>): T {
+    try {
+      return validate(schema, from[key], key);
+    } catch (error) {
+      throw this.error(messageOf(error));
+    }
   }
 
-  strings(from: JsonObject, key: string): string[] {
-    const value = from[key] ?? [];
-    if (Array.isArray(value) && value.every((item) => typeof item === 'string')) return value;
-    throw this.error(`${key} must be a list of strings`);
+  /** Undefined for an absent or empty field. */
+  string(from: JsonObject, key: string): string | undefined {
+    return this.field(from, key, unlessEmpty(v.string('must be a string: put its value in quotes')));
   }
 
   proxyUrl(cluster: JsonObject): string | undefined {

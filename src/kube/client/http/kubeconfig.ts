@@ -1,6 +1,8 @@
 import { dirname, resolve } from 'node:path';
+import * as v from 'valibot';
 import { readBounded } from '../../../lib/fs/text-file.ts';
-import { isJsonObject, type JsonObject } from '../../schema/json/json.ts';
+import { listOf, recordOf } from '../../../lib/validate.ts';
+import type { JsonObject } from '../../schema/json/json.ts';
 import type { ClientConfig, Impersonation } from './config.ts';
 import { KubeconfigDocument } from './kubeconfig-document.ts';
 
@@ -69,11 +71,10 @@ export function refuseFields({ document, title, fields }: KubeconfigSection, nam
 
 function impersonationOf({ document, title, fields }: KubeconfigSection): Impersonation | undefined {
   const [user, uid] = [document.string(fields, 'as'), document.string(fields, 'as-uid')];
-  const [groups, given] = [document.strings(fields, 'as-groups'), fields['as-user-extra'] ?? {}];
-  if (!isJsonObject(given)) throw document.error(`${title}: as-user-extra must be a mapping`);
-  const extra = Object.keys(given).map((key) => [key, document.strings(given, key)]);
-  if (user) return { user, uid, groups, extra: Object.fromEntries(extra) };
-  if (uid || groups.length + extra.length > 0)
+  const groups = document.field(fields, 'as-groups', listOf(v.string()));
+  const extra = document.field(fields, 'as-user-extra', recordOf(listOf(v.string())));
+  if (user) return { user, uid, groups, extra };
+  if (uid || groups.length + Object.keys(extra).length > 0)
     throw document.error(`${title} has as-uid, as-groups or as-user-extra: name the user to impersonate in "as"`);
   return undefined;
 }

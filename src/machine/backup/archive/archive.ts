@@ -7,7 +7,8 @@ import { PassThrough, Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip, createGzip } from 'node:zlib';
 import { extract, type Header, type Pack, pack } from 'tar-stream';
-import { Fields } from '../../../lib/json-fields.ts';
+import * as v from 'valibot';
+import { recordOf, validate } from '../../../lib/validate.ts';
 
 const DIGEST_ENTRY = 'sha256';
 const PADDING_BYTES = 2 ** 16;
@@ -139,20 +140,21 @@ function toTar({ name, target, type, size, mode, uid, gid, mtime }: EntryHeader)
   };
 }
 
+const paxSchema = recordOf(v.string());
+
 function fromTar(header: Header): EntryHeader {
   const type = ENTRY_TYPES.find((known) => known === header.type);
   if (!type) throw new Error(`entry ${JSON.stringify(header.name)} has the unsupported type ${header.type}`);
-  const fields = new Fields(header.pax);
-  const pax = (key: string) => (fields.has(key) ? fields.string(key) : undefined);
+  const pax = validate(paxSchema, header.pax);
   return {
-    name: pax('SKIFF.path') ?? Buffer.from(header.name).toString('latin1'),
-    target: pax('SKIFF.linkpath') ?? Buffer.from(header.linkname ?? '').toString('latin1'),
+    name: pax['SKIFF.path'] ?? Buffer.from(header.name).toString('latin1'),
+    target: pax['SKIFF.linkpath'] ?? Buffer.from(header.linkname ?? '').toString('latin1'),
     type,
     size: header.size,
     mode: header.mode,
-    uid: Number(pax('uid') ?? header.uid),
-    gid: Number(pax('gid') ?? header.gid),
-    mtime: Number(pax('mtime') ?? header.mtime.getTime() / 1000),
+    uid: Number(pax.uid ?? header.uid),
+    gid: Number(pax.gid ?? header.gid),
+    mtime: Number(pax.mtime ?? header.mtime.getTime() / 1000),
   };
 }
 

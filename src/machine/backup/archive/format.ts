@@ -1,11 +1,12 @@
 // The entries of a backup, in order: manifest.json, settings, pki/*, store/NNNNNN, the files of add-ons, data/**, volumes.json.
 // A partial backup of formats 1 to 3 ends with a second manifest.json, which adds `Gaps`.
 
+import * as v from 'valibot';
 import type { SnapshotRecord } from '../../../control-plane/store/snapshot.ts';
 import { isJsonObject, type JsonObject } from '../../../kube/schema/json/json.ts';
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
-import { Fields } from '../../../lib/json-fields.ts';
 import { jsonParse } from '../../../lib/json-parse.ts';
+import { converted, isTrue, strings, validateJson } from '../../../lib/validate.ts';
 import { type AddonArea, addonAreas, VOLUMES_FORMAT } from './addon-files.ts';
 
 /** The lowest format that has the files of these add-ons. Without any it is 1, which every release reads. */
@@ -45,19 +46,22 @@ export interface Manifest {
   readonly hasList?: boolean;
 }
 
+const manifestSchema = v.object({
+  skiffBackupFormat: v.number(),
+  skiffVersion: v.string(),
+  createdAt: converted(v.string(), (time) => new Date(time).toISOString()),
+  revision: v.pipe(v.number(), v.safeInteger(), v.minValue(0)),
+  hasList: isTrue,
+});
+
 export function decodeManifest(text: string): Manifest {
-  const fields = new Fields(jsonParse(text));
-  const skiffBackupFormat = fields.number('skiffBackupFormat');
+  const { skiffBackupFormat } = validateJson(v.object({ skiffBackupFormat: v.number() }), text);
   if (!Number.isInteger(skiffBackupFormat) || skiffBackupFormat < 1 || skiffBackupFormat > BACKUP_FORMAT) {
     throw new ConfigurationError(
       `the backup has format ${skiffBackupFormat} and this version of Skiff reads up to format ${BACKUP_FORMAT}: upgrade Skiff`,
     );
   }
-  const createdAt = new Date(fields.string('createdAt')).toISOString();
-  const revision = fields.number('revision');
-  if (!Number.isSafeInteger(revision) || revision < 0) throw new Error('its revision is invalid');
-  const hasList = fields.isTrue('hasList');
-  return { skiffBackupFormat, skiffVersion: fields.string('skiffVersion'), createdAt, revision, hasList };
+  return validateJson(manifestSchema, text);
 }
 
 export interface Gaps {
@@ -67,10 +71,7 @@ export interface Gaps {
   readonly truncated: readonly string[];
 }
 
-export function decodeGaps(text: string): Gaps {
-  const fields = new Fields(jsonParse(text));
-  return { gaps: fields.strings('gaps'), truncated: fields.strings('truncated') };
-}
+export const decodeGaps = (text: string): Gaps => validateJson(v.object({ gaps: strings, truncated: strings }), text);
 
 /** Each record is the lengths of key and value (32 bits, big endian), then the key, then the value. */
 export function encodeRecords(records: readonly SnapshotRecord[]): Buffer {

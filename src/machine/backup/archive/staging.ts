@@ -1,5 +1,6 @@
 import { existsSync, lstatSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
+import * as v from 'valibot';
 import { isErrno } from '../../../lib/errors/errno.ts';
 import { fsyncPath } from '../../../lib/fs/fsync.ts';
 import { makeDirectorySync } from '../../../lib/fs/make-directory.ts';
@@ -37,11 +38,7 @@ export const findKept = (dataDir: string, label: string, area: Area, name: strin
     .find(exists);
 
 const journalFile = stateFile({
-  schema: {
-    decode: (fields) => ({
-      moves: fields.objects('moves').map((move) => ({ from: move.string('from'), to: move.string('to') })),
-    }),
-  },
+  schema: { content: v.object({ moves: v.array(v.object({ from: v.string(), to: v.string() })) }) },
   version: 1,
   durability: 'synced',
   onDamage: { remedy: 'delete it and run "skiff restore" again' },

@@ -1,22 +1,28 @@
 // The records of a backup as API objects.
+
+import * as v from 'valibot';
 import { loadStoredDecoder } from '../../../control-plane/apiserver/exports.ts';
 import { aesGcm } from '../../../kube/component-base/ciphers.ts';
 import type { JsonObject } from '../../../kube/schema/json/json.ts';
-import { Fields } from '../../../lib/json-fields.ts';
-import { jsonParse } from '../../../lib/json-parse.ts';
+import { validateJson } from '../../../lib/validate.ts';
 import { claimKey, type Selection, selectedClaims, selectedNamespaces } from '../model/request.ts';
 import type { BackupContents, BackupReader } from './reader.ts';
 import { storedObject, VOLUME_PREFIX } from './stored-volumes.ts';
 
 const OBJECT_KEY = /^\/registry\/(?!(events|ranges|peerserverleases|health)(\/|$))/;
 
+const provider = v.object({
+  aesgcm: v.optional(v.object({ keys: v.array(v.object({ name: v.string(), secret: v.string() })) })),
+});
+const encryptionSchema = v.object({ resources: v.array(v.object({ providers: v.array(provider) })) });
+
 /** The keys of `--secrets-encryption`, by the prefix of their values. */
 function ownCiphers({ files }: BackupContents) {
   const text = files.get('pki/secrets-encryption.json');
-  const first = text ? new Fields(jsonParse(text)).objects('resources')[0]?.objects('providers')[0] : undefined;
-  return (first?.has('aesgcm') ? first.object('aesgcm').objects('keys') : []).map((key) => ({
-    prefix: `k8s:enc:aesgcm:v1:${key.string('name')}:`,
-    cipher: aesGcm(Buffer.from(key.string('secret'), 'base64')),
+  const first = text ? validateJson(encryptionSchema, text).resources[0]?.providers[0] : undefined;
+  return (first?.aesgcm?.keys ?? []).map((key) => ({
+    prefix: `k8s:enc:aesgcm:v1:${key.name}:`,
+    cipher: aesGcm(Buffer.from(key.secret, 'base64')),
   }));
 }
 

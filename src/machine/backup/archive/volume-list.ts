@@ -1,6 +1,5 @@
-// The last entry of a file with volumes. No I/O.
-import { Fields } from '../../../lib/json-fields.ts';
-import { jsonParse } from '../../../lib/json-parse.ts';
+import * as v from 'valibot';
+import { isTrue, strings, validateJson } from '../../../lib/validate.ts';
 import { isVolumeName } from '../../../node/volumes/exports.ts';
 import type { VolumeCopy, VolumePlace } from '../model/backup.ts';
 import type { Range } from './archive.ts';
@@ -31,28 +30,30 @@ export interface VolumeList {
 
 export const emptyList = (): VolumeList => ({ volumes: [], leftOut: [], gaps: [], inconsistencies: [], warnings: [] });
 
-function placeIn(fields: Fields): VolumePlace {
-  const directory = fields.string('directory');
-  if (!isVolumeName(directory)) throw new Error(`${JSON.stringify(directory)} is not the name of a volume`);
-  return { directory, claim: fields.string('claim'), node: fields.string('node'), isLocal: fields.isTrue('isLocal') };
-}
+const place = {
+  directory: v.pipe(v.string(), v.check(isVolumeName, 'is not the name of a volume')),
+  claim: v.string(),
+  node: v.string(),
+  isLocal: isTrue,
+};
 
-const partIn = (one: Fields) => ({ prefix: one.string('prefix'), start: one.number('start'), end: one.number('end') });
+const part = v.object({ prefix: v.string(), start: v.number(), end: v.number() });
 
-export function decodeList(text: string): VolumeList {
-  const fields = new Fields(jsonParse(text));
-  return {
-    volumes: fields.objects('volumes').map((one) => ({
-      ...placeIn(one),
-      takenAt: one.string('takenAt'),
-      bytes: one.number('bytes'),
-      isConsistent: one.isTrue('isConsistent'),
-      data: partIn(one.object('data')),
-      changes: one.has('changes') ? partIn(one.object('changes')) : undefined,
-    })),
-    leftOut: fields.objects('leftOut').map(placeIn),
-    gaps: fields.strings('gaps'),
-    inconsistencies: fields.strings('inconsistencies'),
-    warnings: fields.strings('warnings'),
-  };
-}
+const listSchema = v.object({
+  volumes: v.array(
+    v.object({
+      ...place,
+      takenAt: v.string(),
+      bytes: v.number(),
+      isConsistent: isTrue,
+      data: part,
+      changes: v.optional(part),
+    }),
+  ),
+  leftOut: v.array(v.object(place)),
+  gaps: strings,
+  inconsistencies: strings,
+  warnings: strings,
+});
+
+export const decodeList = (text: string): VolumeList => validateJson(listSchema, text);

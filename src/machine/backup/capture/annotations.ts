@@ -2,8 +2,7 @@
 import type { Pod } from '../../../kube/api/core/v1.gen.ts';
 import type { KubeObject } from '../../../kube/api/machinery/resource.ts';
 import { parseDuration } from '../../../kube/schema/scalars/duration.ts';
-import { Fields } from '../../../lib/json-fields.ts';
-import { jsonParse } from '../../../lib/json-parse.ts';
+import { strings, validateJson } from '../../../lib/validate.ts';
 
 export const BACKUP_ANNOTATION = 'skiff.dev/backup';
 export const PAUSE_ANNOTATION = 'skiff.dev/backup-pause';
@@ -54,8 +53,7 @@ function commandIn({ metadata }: Pod, when: 'before' | 'after'): string[] | unde
   try {
     // `[ "$A" = b ]` is a shell command.
     const isList = /^\[\s*("(\\.|[^"\\])*"\s*(,|\]$)|\]$)/.test(text);
-    const command = isList ? jsonParse(text) : ['/bin/sh', '-c', text];
-    const words = new Fields({ command }).strings('command');
+    const words = isList ? validateJson(strings, text) : ['/bin/sh', '-c', text];
     if (text !== '' && words[0]) return words;
   } catch {
     // Reported below.

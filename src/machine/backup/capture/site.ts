@@ -1,7 +1,9 @@
 // The node's steps of a capture. See src/node/volumes/capture.
+
+import * as v from 'valibot';
 import { loadKubeconfig } from '../../../kube/client/http/kubeconfig.ts';
 import { isErrno } from '../../../lib/errors/errno.ts';
-import { Fields } from '../../../lib/json-fields.ts';
+import { converted, strings, validate } from '../../../lib/validate.ts';
 import {
   beginCapture,
   type CaptureRequest,
@@ -15,8 +17,7 @@ import type { Site } from './destination.ts';
 
 const MAX_TEXT_LENGTH = 500;
 
-export const textIn = (answer: Fields, key: string): string | undefined =>
-  answer.has(key) ? answer.string(key).slice(0, MAX_TEXT_LENGTH) : undefined;
+export const agentMessage = v.optional(converted(v.string(), (text) => text.slice(0, MAX_TEXT_LENGTH)));
 
 export const agentOf = (context: BaseContext, node: string): NodeVolumes =>
   new NodeVolumes({ ...context, config: loadKubeconfig(context.paths.adminKubeconfig) }, node);
@@ -51,6 +52,6 @@ export async function beginAt(site: Site, names: readonly string[]): Promise<voi
 
 export async function finishAt(site: Site, request: CaptureRequest): Promise<CaptureResult> {
   if (!('agent' in site)) return finishCapture(site, request);
-  const answer = new Fields(await site.agent.capture('finish', { ...request, workspace: site.workspace }));
-  return { captured: answer.strings('captured'), problem: textIn(answer, 'problem') };
+  const answer = await site.agent.capture('finish', { ...request, workspace: site.workspace });
+  return validate(v.object({ captured: strings, problem: agentMessage }), answer);
 }

@@ -1,10 +1,10 @@
 import { existsSync, rmSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
+import * as v from 'valibot';
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
 import { replaceFile } from '../../../lib/fs/replace-file.ts';
 import { NewerStateError } from '../../../lib/fs/state-file.ts';
-import { Fields } from '../../../lib/json-fields.ts';
-import { jsonParse } from '../../../lib/json-parse.ts';
+import { listOf, validateJson } from '../../../lib/validate.ts';
 import { copiesDir, withAbsoluteFiles, withRestoredFiles } from '../../cluster-settings/exports.ts';
 import { commandFor } from '../../data-dir/invocation.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
@@ -126,18 +126,16 @@ export const machinesOf = (paths: ClusterPaths, files: ReadonlyMap<string, strin
   target: isOneOfSeveral(paths, files) ? nodesIn((name) => read(join(paths.dataDir, name))) : undefined,
 });
 
+const nodeNames = v.object({ nodeName: v.optional(v.string()), workers: listOf(v.object({ name: v.string() })) });
+
 /** The nodes that a machine's settings name, the first node first. Undefined if no server has run there. */
 function nodesIn(textOf: (file: string) => string | undefined): string[] | undefined {
-  const fieldsOf = (file: string) => new Fields(jsonParse(textOf(file) ?? '{}'));
+  const argsOf = (file: string) => validateJson(v.object({ args: listOf(v.string()) }), textOf(file) ?? '{}').args;
   try {
-    const settings = fieldsOf('cluster.json');
-    const workers = settings.has('workers') ? settings.objects('workers') : [];
-    if (settings.has('nodeName')) return [settings.string('nodeName'), ...workers.map((one) => one.string('name'))];
+    const { nodeName, workers } = validateJson(nodeNames, textOf('cluster.json') ?? '{}');
+    if (nodeName !== undefined) return [nodeName, ...workers.map(({ name }) => name)];
     if (textOf('skiff-server.json') === undefined) return undefined;
-    const launches = ['skiff-server.json', 'skiff-agent.json'].map(fieldsOf).filter((one) => one.has('args'));
-    return SettingValues.fromArgs(launches.flatMap((one) => one.strings('args')))
-      .all('node-name')
-      .slice(-1);
+    return SettingValues.fromArgs(['skiff-server.json', 'skiff-agent.json'].flatMap(argsOf)).all('node-name').slice(-1);
   } catch {
     return []; // `stageFiles` reports damaged settings
   }

@@ -1,8 +1,9 @@
 // A backup exists once its catalogue does: the last snapshot of a run, whose tags name all its other snapshots.
 // So one `restic snapshots` lists everything, and a run that was killed leaves only unused data. No I/O.
+
+import * as v from 'valibot';
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
-import { Fields } from '../../../lib/json-fields.ts';
-import { jsonParse } from '../../../lib/json-parse.ts';
+import { converted, listOf, type Schema, validate, validateJson } from '../../../lib/validate.ts';
 import type { LoadRequest } from '../../../node/volumes/exports.ts';
 import type { VolumeCopy, VolumePlace } from '../model/backup.ts';
 
@@ -105,23 +106,21 @@ export const loadRequestFor = ({ snapshot, changes, directory, bytes, holes }: V
   holes,
 });
 
-function snapshotOf(fields: Fields): ResticSnapshot {
-  const tags = fields.has('tags') && !fields.isNull('tags') ? fields.strings('tags') : [];
-  return { id: fields.string('id'), time: Date.parse(fields.string('time')), tags };
-}
+const snapshotList = listOf(
+  v.object({ id: v.string(), time: converted(v.string(), Date.parse), tags: listOf(v.string()) }),
+);
 
 /** From `restic snapshots --json`. */
-export const parseSnapshots = (output: string): ResticSnapshot[] =>
-  new Fields({ all: jsonParse(output) ?? [] }).objects('all').map(snapshotOf);
+export const parseSnapshots = (output: string): ResticSnapshot[] => validateJson(snapshotList, output);
 
 /** This encoding has no commas, at which restic splits tags. */
 const encode = (kind: string, fields: Readonly<Record<string, string | number | boolean | undefined>>) =>
   `${kind}:${new URLSearchParams(Object.entries(fields).flatMap(([name, value]): [string, string][] => (value === undefined ? [] : [[name, String(value)]])))}`;
 
-const decode = (kind: string, tags: readonly string[]) =>
+const decode = <T>(kind: string, schema: Schema<T>, tags: readonly string[]) =>
   tags
     .filter((tag) => tag.startsWith(`${kind}:`))
-    .map((tag) => new Fields(Object.fromEntries(new URLSearchParams(tag.slice(kind.length + 1)))));
+    .map((tag) => validate(schema, Object.fromEntries(new URLSearchParams(tag.slice(kind.length + 1))), kind));
 
 export function tagsOf({ volumes, leftOut, ...backup }: Contents): string[] {
   const entries = [
@@ -139,41 +138,44 @@ export const catalogsIn = (snapshots: readonly ResticSnapshot[]): Catalog[] =>
     .toSorted((a, b) => b.time - a.time)
     .map(catalogOf);
 
-const placeOf = (fields: Fields): VolumePlace => ({
-  directory: fields.string('directory'),
-  claim: fields.string('claim'),
-  node: fields.string('node'),
-  isLocal: fields.string('isLocal') === 'true',
+const number = converted(v.string(), Number);
+const boolean = converted(v.string(), (text) => text === 'true');
+const placeTag = v.object({ directory: v.string(), claim: v.string(), node: v.string(), isLocal: boolean });
+
+const backupTag = v.object({
+  cluster: v.string(),
+  restore: v.optional(v.string()),
+  isManual: v.optional(converted(v.string(), () => true as const)),
+  startedAt: v.string(),
+  generation: v.optional(number),
+  archive: v.string(),
+  objects: v.string(),
+  gaps: number,
+});
+
+const volumeTag = v.object({
+  ...placeTag.entries,
+  snapshot: v.string(),
+  changes: v.optional(v.string()),
+  generation: v.optional(number),
+  draft: v.optional(v.string()),
+  holes: v.optional(number),
+  takenAt: v.string(),
+  bytes: number,
+  isConsistent: boolean,
 });
 
 function catalogOf({ id, tags }: ResticSnapshot): Catalog {
-  const [backup] = decode('backup', tags);
+  const [backup] = decode('backup', v.looseObject({ format: v.string() }), tags);
   // Also keeps an older Skiff from pruning data that it does not know to be in use.
-  if (!backup || !FORMATS.includes(backup.string('format')))
+  if (!backup || !FORMATS.includes(backup.format))
     throw new ConfigurationError(`the backup ${shortId(id)} has a format that this Skiff does not know: upgrade Skiff`);
   return {
     id,
     isExpired: tags.includes(EXPIRED_TAG),
-    cluster: backup.string('cluster'),
-    ...(backup.has('restore') && { restore: backup.string('restore') }),
-    ...(backup.has('isManual') && { isManual: true }),
-    startedAt: backup.string('startedAt'),
-    ...(backup.has('generation') && { generation: Number(backup.string('generation')) }),
-    archive: backup.string('archive'),
-    objects: backup.string('objects'),
-    gaps: Number(backup.string('gaps')),
-    volumes: decode('volume', tags).map((fields) => ({
-      ...placeOf(fields),
-      snapshot: fields.string('snapshot'),
-      ...(fields.has('changes') && { changes: fields.string('changes') }),
-      ...(fields.has('generation') && { generation: Number(fields.string('generation')) }),
-      ...(fields.has('draft') && { draft: fields.string('draft') }),
-      ...(fields.has('holes') && { holes: Number(fields.string('holes')) }),
-      takenAt: fields.string('takenAt'),
-      bytes: Number(fields.string('bytes')),
-      isConsistent: fields.string('isConsistent') === 'true',
-    })),
-    leftOut: decode('left-out', tags).map(placeOf),
+    ...validate(backupTag, backup),
+    volumes: decode('volume', volumeTag, tags),
+    leftOut: decode('left-out', placeTag, tags),
   };
 }
 

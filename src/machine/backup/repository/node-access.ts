@@ -1,6 +1,8 @@
 // Works where a volume is: in this process for this machine's nodes, and else through the node's agent.
+
+import * as v from 'valibot';
 import type { JsonObject } from '../../../kube/schema/json/json.ts';
-import { Fields } from '../../../lib/json-fields.ts';
+import { isTrue, validate } from '../../../lib/validate.ts';
 import {
   isSnapshotId,
   NodeVolumes,
@@ -10,7 +12,7 @@ import {
   saveVolume,
 } from '../../../node/volumes/exports.ts';
 import type { Part, Site } from '../capture/destination.ts';
-import { textIn } from '../capture/site.ts';
+import { agentMessage } from '../capture/site.ts';
 import { withOwnVolumes } from '../model/context.ts';
 import { loadRequestFor, repositoryOf, type VolumeEntry } from './catalog.ts';
 import type { ClusterContext } from './context.ts';
@@ -25,12 +27,17 @@ async function onNode(
 ) {
   const { target } = context;
   const { password } = await target.volume(repository);
-  const answer = await target.serve(repository, (storage, stalled) => {
+  return target.serve(repository, (storage, stalled) => {
     const signal = AbortSignal.any([stalled, ...(context.signal ? [context.signal] : [])]);
     return new NodeVolumes({ ...context, signal }, node).runRestic(operation, name, { ...request, password }, storage);
   });
-  return new Fields(answer);
 }
+
+const saveResult = v.object({
+  saved: v.object({ snapshot: v.string(), bytes: v.number(), addedBytes: v.number(), holes: v.optional(v.number()) }),
+  hasChanged: isTrue,
+  warning: agentMessage,
+});
 
 export async function saveAt(
   context: ClusterContext,
@@ -46,19 +53,9 @@ export async function saveAt(
   }
   // An agent of an earlier release requires `pods` and `pauseMs`, and syncs the volume first if it has a pod.
   const request = part === 'captured' ? { workspace } : { live: workspace, pods: [''], pauseMs: 0 };
-  const answer = await onNode(context, site.agent.node, name, repository, 'backup', request);
-  const saved = answer.object('saved');
-  if (!isSnapshotId(saved.string('snapshot'))) throw new Error(`node ${site.agent.node} named no snapshot`);
-  return {
-    saved: {
-      snapshot: saved.string('snapshot'),
-      bytes: saved.number('bytes'),
-      addedBytes: saved.number('addedBytes'),
-      holes: saved.has('holes') ? saved.number('holes') : undefined,
-    },
-    hasChanged: answer.isTrue('hasChanged'),
-    warning: textIn(answer, 'warning'),
-  };
+  const answer = validate(saveResult, await onNode(context, site.agent.node, name, repository, 'backup', request));
+  if (!isSnapshotId(answer.saved.snapshot)) throw new Error(`node ${site.agent.node} named no snapshot`);
+  return answer;
 }
 
 /** Stages the data as `name` in a workspace of the node. */

@@ -3,9 +3,9 @@
 // written, that may be any process. So the decision is made here.
 import { readFile } from 'node:fs/promises';
 import { hostname } from 'node:os';
+import * as v from 'valibot';
 import { messageOf } from '../../../lib/errors/message-of.ts';
-import { Fields } from '../../../lib/json-fields.ts';
-import { jsonParse } from '../../../lib/json-parse.ts';
+import { validateJson } from '../../../lib/validate.ts';
 import { type Repository, type ResticOptions, runRestic } from '../../../node/volumes/exports.ts';
 
 /** As in restic, which renews a lock every five minutes. */
@@ -20,11 +20,13 @@ interface RepairOptions extends ResticOptions {
   readonly deadHost?: string;
 }
 
-async function isStale(lock: Fields, { clock, deadHost }: RepairOptions): Promise<boolean> {
-  if (lock.string('hostname') === deadHost && deadHost !== hostname()) return true;
-  if (Math.abs(clock.now() - Date.parse(lock.string('time'))) > STALE_MS) return true;
-  if (lock.string('hostname') !== hostname() || process.platform !== 'linux') return false;
-  const state = await readFile(`/proc/${lock.number('pid')}/stat`, 'utf8').catch(() => ''); // it has exited
+const lockSchema = v.object({ hostname: v.string(), time: v.string(), pid: v.number() });
+
+async function isStale(lock: v.InferOutput<typeof lockSchema>, { clock, deadHost }: RepairOptions): Promise<boolean> {
+  if (lock.hostname === deadHost && deadHost !== hostname()) return true;
+  if (Math.abs(clock.now() - Date.parse(lock.time)) > STALE_MS) return true;
+  if (lock.hostname !== hostname() || process.platform !== 'linux') return false;
+  const state = await readFile(`/proc/${lock.pid}/stat`, 'utf8').catch(() => ''); // it has exited
   return !/^\d+ \(restic\) [^Z]/.test(state);
 }
 
@@ -46,7 +48,7 @@ async function unlock(repository: Repository, options: RepairOptions, error: unk
   const ids = (await run('list', 'locks')).split('\n').filter(Boolean);
   if (ids.length > MAX_LOCKS) throw error;
   for (const id of ids) {
-    if (await isStale(new Fields(jsonParse(await run('cat', 'lock', id))), options)) continue;
+    if (await isStale(validateJson(lockSchema, await run('cat', 'lock', id)), options)) continue;
     throw new Error('another restic has locked the repository; if it has died, its lock expires after 30 minutes');
   }
   await run('unlock', '--remove-all');

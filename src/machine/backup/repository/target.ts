@@ -3,13 +3,13 @@ import { spawn } from 'node:child_process';
 import { createHmac } from 'node:crypto';
 import { once } from 'node:events';
 import type { Readable, Writable } from 'node:stream';
+import * as v from 'valibot';
 import type { Clock } from '../../../lib/async/clock.ts';
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
-import { Fields } from '../../../lib/json-fields.ts';
-import { jsonParse } from '../../../lib/json-parse.ts';
 import { proxyEnv } from '../../../lib/net/proxy/current.ts';
 import { systemEnv } from '../../../lib/process/run.ts';
+import { validateJson } from '../../../lib/validate.ts';
 import {
   isGeneratedName,
   type Repository,
@@ -55,7 +55,9 @@ export class Target {
    */
   async volume(name: string): Promise<Repository> {
     if (name === CLUSTER_REPOSITORY) return this.cluster;
-    this.#masterKey ??= this.read(['cat', 'masterkey']).then((text) => new Fields(jsonParse(text)).string('encrypt'));
+    this.#masterKey ??= this.read(['cat', 'masterkey']).then(
+      (text) => validateJson(v.object({ encrypt: v.string() }), text).encrypt,
+    );
     const password = createHmac('sha256', await this.#masterKey).update(`skiff volume ${name}`);
     return this.#repository(/^cluster\.\d+$/.test(name) ? name : volumePath(name), password.digest('hex'));
   }

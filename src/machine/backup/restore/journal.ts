@@ -1,11 +1,12 @@
 // The cluster's record of its last restore: what it replaced, and whether it has finished.
+
+import * as v from 'valibot';
 import { persistentvolumes, secrets } from '../../../kube/api/core/v1.gen.ts';
 import { HOLD_FOR_RESTORE, holdOf } from '../../../kube/api/helpers/local-volumes.ts';
 import { unlessNotFound } from '../../../kube/api/machinery/errors.ts';
 import type { KubeObject } from '../../../kube/api/machinery/resource.ts';
 import type { Client } from '../../../kube/client/client.ts';
-import { Fields } from '../../../lib/json-fields.ts';
-import { jsonParse } from '../../../lib/json-parse.ts';
+import { isTrue, listOf, strings, validateJson } from '../../../lib/validate.ts';
 import { withRepositoryLock } from '../model/lock.ts';
 import type { RestoreRequest } from '../model/request.ts';
 import { type ApiObject, groupOf, nameOf } from '../objects/objects.ts';
@@ -43,29 +44,24 @@ export const undoable = ({ at, replaced, isUndo, isFinished, earlier }: Entry): 
   ...earlier,
 ];
 
+const batches = v.array(v.object({ namespace: v.string(), names: strings, digest: v.string() }));
+
+const entrySchema = v.object({
+  at: v.string(),
+  command: v.string(),
+  backup: v.string(),
+  isUndo: isTrue,
+  isFinished: isTrue,
+  created: v.string(),
+  replaced: batches,
+  replacedByUndo: batches,
+  earlier: listOf(v.object({ at: v.string(), replaced: batches })),
+});
+
 export async function readEntry(client: Client): Promise<Entry | undefined> {
   const secret = await client.resource(secrets).get(SYSTEM, NAME).catch(unlessNotFound);
   if (!secret?.data?.entry) return undefined;
-  const fields = new Fields(jsonParse(Buffer.from(secret.data.entry, 'base64').toString()));
-  const batchOf = (one: Fields) => ({
-    namespace: one.string('namespace'),
-    names: one.strings('names'),
-    digest: one.string('digest'),
-  });
-  return {
-    at: fields.string('at'),
-    command: fields.string('command'),
-    backup: fields.string('backup'),
-    isUndo: fields.isTrue('isUndo'),
-    isFinished: fields.isTrue('isFinished'),
-    created: fields.string('created'),
-    replaced: fields.objects('replaced').map(batchOf),
-    replacedByUndo: fields.objects('replacedByUndo').map(batchOf),
-    earlier: (fields.has('earlier') ? fields.objects('earlier') : []).map((one) => ({
-      at: one.string('at'),
-      replaced: one.objects('replaced').map(batchOf),
-    })),
-  };
+  return validateJson(entrySchema, Buffer.from(secret.data.entry, 'base64').toString());
 }
 
 const keyOf = (object: KubeObject) => `${groupOf(object)} ${nameOf(object)}`;

@@ -1,11 +1,11 @@
 // Keeps replaced objects in Secrets, which every server can read and the store encrypts.
 import { createHash, randomUUID } from 'node:crypto';
 import { gunzipSync, gzipSync } from 'node:zlib';
+import * as v from 'valibot';
 import { resourcequotas, secrets } from '../../../kube/api/core/v1.gen.ts';
 import { unlessNotFound } from '../../../kube/api/machinery/errors.ts';
 import type { Client } from '../../../kube/client/client.ts';
-import { Fields } from '../../../lib/json-fields.ts';
-import { jsonParse } from '../../../lib/json-parse.ts';
+import { validateJson } from '../../../lib/validate.ts';
 import { UNDO_SECRET_TYPE } from '../objects/leave-out.ts';
 import { type ApiObject, asApiObject, groupKindOf } from '../objects/objects.ts';
 
@@ -60,7 +60,7 @@ export async function loadObjects(client: Client, batch: Batch): Promise<ApiObje
   }
   const bytes = Buffer.concat(parts);
   if (digestOf(bytes) !== batch.digest) return undefined;
-  return new Fields(jsonParse(gunzipSync(bytes).toString())).list('items').map(asApiObject);
+  return validateJson(v.object({ items: v.array(v.unknown()) }), gunzipSync(bytes).toString()).items.map(asApiObject);
 }
 
 export async function deleteOtherBatches(client: Client, kept: readonly Batch[]): Promise<void> {

@@ -1,8 +1,9 @@
 // What a saved cluster has in place of a backup's settings and keys. No I/O.
+
+import * as v from 'valibot';
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
-import { Fields } from '../../../lib/json-fields.ts';
-import { jsonParse } from '../../../lib/json-parse.ts';
-import { decodeSavedImage, type SavedImage } from '../../../node/container-runtime/images/saved-format.ts';
+import { strings, validateJson } from '../../../lib/validate.ts';
+import { type SavedImage, savedImageSchema } from '../../../node/container-runtime/images/saved-format.ts';
 import { isNodeName } from '../../data-dir/worker-settings.ts';
 
 export const SAVED_FORMAT = 1;
@@ -33,26 +34,28 @@ export interface Description extends Ranges {
   readonly kubeletConfig?: string;
 }
 
+const nodeSchema = v.object({
+  name: v.string(),
+  index: v.number(),
+  images: v.array(savedImageSchema),
+  pulls: v.string(),
+});
+
+const descriptionSchema = v.object({
+  nodes: v.array(nodeSchema),
+  clusterCidr: v.string(),
+  serviceClusterIpRange: v.string(),
+  serverFlags: strings,
+  agentFlags: strings,
+  omitted: strings,
+  kubeletConfig: v.optional(v.string()),
+});
+
 export function decodeDescription(text: string): Description {
-  const fields = new Fields(jsonParse(text));
-  const format = fields.number('format');
+  const { format } = validateJson(v.object({ format: v.number() }), text);
   if (format !== SAVED_FORMAT)
     throw new ConfigurationError(`the saved cluster has format ${format}, which this Skiff cannot read: upgrade Skiff`);
-  const nodes = fields.objects('nodes').map((node) => ({
-    name: node.string('name'),
-    index: node.number('index'),
-    images: node.objects('images').map(decodeSavedImage),
-    pulls: node.string('pulls'),
-  }));
+  const { nodes, ...rest } = validateJson(descriptionSchema, text);
   if (nodes.length === 0 || !nodes.every(({ name }) => isNodeName(name))) throw new Error('its nodes are invalid');
-  return {
-    format,
-    nodes,
-    clusterCidr: fields.string('clusterCidr'),
-    serviceClusterIpRange: fields.string('serviceClusterIpRange'),
-    serverFlags: fields.strings('serverFlags'),
-    agentFlags: fields.strings('agentFlags'),
-    omitted: fields.strings('omitted'),
-    ...(fields.has('kubeletConfig') && { kubeletConfig: fields.string('kubeletConfig') }),
-  };
+  return { format, nodes, ...rest };
 }

@@ -4,12 +4,14 @@ import { existsSync } from 'node:fs';
 import { readdir, rm, rmdir, stat, statfs } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { basename, dirname, join } from 'node:path';
+import * as v from 'valibot';
 import type { Snapshot } from '../../../control-plane/store/snapshot.ts';
 import { formatTime } from '../../../kube/schema/scalars/time.ts';
 import { ignoreErrno } from '../../../lib/errors/errno.ts';
 import { makeDirectory } from '../../../lib/fs/make-directory.ts';
 import { stateFile } from '../../../lib/fs/state-file.ts';
 import { silentProgress } from '../../../lib/progress.ts';
+import { isTrue, trueOrAbsent } from '../../../lib/validate.ts';
 import { read } from '../../pki/key-pairs.ts';
 import { originalServiceAccountKey } from '../../pki/service-account-key.ts';
 import { backup } from '../archive/backup.ts';
@@ -38,16 +40,13 @@ const summaryFile = stateFile<Summary>({
   durability: 'synced',
   onDamage: 'discard',
   schema: {
-    decode: (fields) => ({
-      ...(fields.has('restore') && { restore: fields.string('restore') }),
-      ...(fields.has('isManual') && { isManual: true }),
-      gaps: fields.number('gaps'),
-      volumes: fields.objects('volumes').map((volume) => ({
-        directory: volume.string('directory'),
-        takenAt: volume.string('takenAt'),
-        bytes: volume.number('bytes'),
-        isConsistent: volume.isTrue('isConsistent'),
-      })),
+    content: v.object({
+      restore: v.optional(v.string()),
+      isManual: trueOrAbsent,
+      gaps: v.number(),
+      volumes: v.array(
+        v.object({ directory: v.string(), takenAt: v.string(), bytes: v.number(), isConsistent: isTrue }),
+      ),
     }),
   },
 });

@@ -1,7 +1,8 @@
 // How a server asks another machine to restart or upgrade, and how that answers: annotations of the machine's Node.
+
+import * as v from 'valibot';
 import type { Node } from '../../../kube/api/core/v1.gen.ts';
-import { Fields } from '../../../lib/json-fields.ts';
-import { jsonParse } from '../../../lib/json-parse.ts';
+import { converted, oneOf, type Schema, trueOrAbsent, validateJson } from '../../../lib/validate.ts';
 
 export const STATUS_ANNOTATION = 'skiff.dev/machine-status';
 export const REQUEST_ANNOTATION = 'skiff.dev/machine-request';
@@ -31,39 +32,29 @@ export interface MachineStatus {
 }
 
 /** A value that cannot be read counts as none. */
-function decode<T>({ metadata }: Node, annotation: string, read: (fields: Fields) => T): T | undefined {
+function decode<T>({ metadata }: Node, annotation: string, schema: Schema<T>): T | undefined {
   try {
-    return read(new Fields(jsonParse(metadata.annotations?.[annotation] ?? '')));
+    return validateJson(schema, metadata.annotations?.[annotation] ?? '');
   } catch {
     return undefined;
   }
 }
 
 /** The values end up on a command line. */
-function word(fields: Fields, key: string): string {
-  if (!/^\w[\w.+-]{0,99}$/.test(fields.string(key))) throw new Error(`${key} is invalid`);
-  return fields.string(key);
-}
+const word = v.pipe(v.string(), v.regex(/^\w[\w.+-]{0,99}$/));
 
 export const requestOf = (node: Node): MachineRequest | undefined =>
-  decode(node, REQUEST_ANNOTATION, (fields) => ({
-    id: word(fields, 'id'),
-    ...(fields.has('build') && { build: word(fields, 'build') }),
-    ...(fields.isTrue('etcd') && { etcd: true }),
-  }));
+  decode(node, REQUEST_ANNOTATION, v.object({ id: word, build: v.optional(word), etcd: trueOrAbsent }));
 
 const MAX_ERROR_LENGTH = 2000;
 
 /** Another machine's text is shown on an administrator's terminal. */
 export const printable = (text: string): string => text.replace(/[^\P{Cc}\n]/gu, ' ').slice(0, MAX_ERROR_LENGTH);
 
-export const decodeOutcome = (fields: Fields): Outcome => ({
-  id: word(fields, 'id'),
-  ...(fields.has('error') && { error: printable(fields.string('error')) }),
+export const outcomeSchema: Schema<Outcome> = v.object({
+  id: word,
+  error: v.optional(converted(v.string(), printable)),
 });
 
 export const statusOf = (node: Node): MachineStatus | undefined =>
-  decode(node, STATUS_ANNOTATION, (fields) => {
-    const role = roles.find((name) => name === fields.string('role'));
-    return role && { role, ...(fields.has('outcome') && { outcome: decodeOutcome(fields.object('outcome')) }) };
-  });
+  decode(node, STATUS_ANNOTATION, v.object({ role: oneOf(roles), outcome: v.optional(outcomeSchema) }));

@@ -2,10 +2,10 @@
 import { join } from 'node:path';
 import { stateFile } from '../../../lib/fs/state-file.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
-import { decodeOutcome, type Outcome } from './annotations.ts';
+import { type Outcome, outcomeSchema } from './annotations.ts';
 
 const file = stateFile<Outcome>({
-  schema: { decode: decodeOutcome },
+  schema: { content: outcomeSchema },
   version: 1,
   durability: 'unsynced',
   onDamage: 'discard',

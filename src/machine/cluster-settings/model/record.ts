@@ -1,10 +1,10 @@
 // The cluster's settings, as the store has them.
 
-import { Fields } from '../../../lib/json-fields.ts';
-import { jsonParse } from '../../../lib/json-parse.ts';
+import * as v from 'valibot';
+import { isTrue, validateJson } from '../../../lib/validate.ts';
 import type { ChangedSetting } from '../../settings/changes.ts';
 import { changedSettings } from '../../settings/changes.ts';
-import { byName, digestOf, type Entry, fingerprint, type Value } from './entries.ts';
+import { byName, digestOf, type Entry, fingerprint } from './entries.ts';
 
 /** A value that one server has in place of the cluster's, since it joined or was upgraded. */
 export interface Exception extends Entry {
@@ -63,34 +63,24 @@ export const filesOf = ({ settings, exceptions, fallback }: SettingsRecord): str
 
 export const encodeRecord = (record: SettingsRecord): Buffer => Buffer.from(JSON.stringify(record));
 
-export function decodeRecord(bytes: Buffer): SettingsRecord {
-  const fields = new Fields(jsonParse(bytes.toString()));
-  const [fallback, undone] = [fields.object('fallback'), fields.object('undone')];
-  return {
-    ...decodeConfiguration(fields),
-    isManaged: fields.isTrue('isManaged'),
-    ...(fields.has('fallback') && { fallback: { ...decodeConfiguration(fallback), until: fallback.number('until') } }),
-    ...(fields.has('undone') && {
-      undone: { revision: undone.string('revision'), server: undone.string('server'), error: undone.string('error') },
-    }),
-    ...(fields.has('agentsPending') && { agentsPending: fields.string('agentsPending') }),
-  };
-}
-
-const decodeConfiguration = (fields: Fields): Configuration => ({
-  settings: fields.objects('settings').map(decodeEntry),
-  exceptions: fields.objects('exceptions').map((one) => ({ server: one.string('server'), ...decodeEntry(one) })),
+/** It becomes part of a file's name. */
+const digestSchema = v.pipe(v.string(), v.regex(/^[0-9a-f]{32}$/, 'is an invalid digest'));
+const entrySchema = v.object({
+  name: v.string(),
+  values: v.array(v.object({ text: v.string(), digest: v.optional(digestSchema) })),
 });
 
-const decodeEntry = (fields: Fields): Entry => ({
-  name: fields.string('name'),
-  values: fields.objects('values').map(decodeValue),
+const configurationFields = {
+  settings: v.array(entrySchema),
+  exceptions: v.array(v.object({ server: v.string(), ...entrySchema.entries })),
+};
+
+const recordSchema = v.object({
+  ...configurationFields,
+  isManaged: isTrue,
+  fallback: v.optional(v.object({ ...configurationFields, until: v.number() })),
+  undone: v.optional(v.object({ revision: v.string(), server: v.string(), error: v.string() })),
+  agentsPending: v.optional(v.string()),
 });
 
-function decodeValue(fields: Fields): Value {
-  const text = fields.string('text');
-  if (!fields.has('digest')) return { text };
-  // It becomes part of a file's name.
-  if (!/^[0-9a-f]{32}$/.test(fields.string('digest'))) throw new Error('a file has an invalid digest');
-  return { text, digest: fields.string('digest') };
-}
+export const decodeRecord = (bytes: Buffer): SettingsRecord => validateJson(recordSchema, bytes.toString());

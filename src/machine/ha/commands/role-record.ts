@@ -1,7 +1,9 @@
 // DATA_DIR/role-change.json exists while a machine changes its role, so that the next `skiff up` can finish that.
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
+import * as v from 'valibot';
 import { stateFile } from '../../../lib/fs/state-file.ts';
+import { oneOf } from '../../../lib/validate.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
 
 /**
@@ -12,13 +14,7 @@ const stages = ['promoting', 'serving', 'demoting', 'clearing'] as const;
 type Stage = (typeof stages)[number];
 
 const recordFile = stateFile<{ readonly stage: Stage }>({
-  schema: {
-    decode(fields) {
-      const stage = stages.find((one) => one === fields.string('stage'));
-      if (!stage) throw new Error('stage is unknown');
-      return { stage };
-    },
-  },
+  schema: { content: v.object({ stage: oneOf(stages) }) },
   version: 1,
   durability: 'synced',
   onDamage: { remedy: 'delete it, and run the join command again' },

@@ -1,6 +1,8 @@
 // What a server token passes on about a supervised etcd. This file loads no gRPC code.
 
+import * as v from 'valibot';
 import { stateFile } from '../../../lib/fs/state-file.ts';
+import { strings } from '../../../lib/validate.ts';
 import type { KeyPair } from '../../../lib/x509/x509.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
 import { writeEtcdCa } from './certificates.ts';
@@ -14,7 +16,7 @@ export interface Invitation {
 }
 
 const invitationFile = stateFile<Invitation>({
-  schema: { decode: (fields) => ({ peers: fields.strings('peers'), flags: fields.strings('flags') }) },
+  schema: { content: v.object({ peers: strings, flags: strings }) },
   version: 1,
   durability: 'synced',
   onDamage: { remedy: 'run the join command again' },

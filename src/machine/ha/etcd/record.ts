@@ -2,9 +2,10 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
+import * as v from 'valibot';
 import { stateFile } from '../../../lib/fs/state-file.ts';
-import type { Fields } from '../../../lib/json-fields.ts';
 import { joinHostPort } from '../../../lib/net/ip.ts';
+import { oneOf, type Schema, strings } from '../../../lib/validate.ts';
 import { type ClusterPaths, MEMBER_RECORD } from '../../data-dir/paths.ts';
 import type { EtcdFlags } from '../../state-checks/open-etcd.ts';
 
@@ -60,25 +61,22 @@ export function memberFiles({ dataDir }: DataDir) {
   };
 }
 
-function decode(fields: Fields): MemberRecord {
-  const state = (['joining', 'member', 'removed'] as const).find((one) => one === fields.string('state'));
-  if (!state) throw new Error('state is unknown');
-  return {
-    name: fields.string('name'),
-    address: fields.string('address'),
-    port: fields.number('port'),
-    program: fields.string('program'),
-    flags: fields.strings('flags'),
-    state,
-    id: fields.string('id'),
-    clusterId: fields.string('clusterId'),
-    peers: fields.strings('peers'),
-    formerAddress: fields.has('formerAddress') ? fields.string('formerAddress') : undefined,
-  };
-}
+const recordSchema: Schema<MemberRecord> = v.object({
+  name: v.string(),
+  address: v.string(),
+  port: v.number(),
+  program: v.string(),
+  flags: strings,
+  state: oneOf(['joining', 'member', 'removed']),
+  id: v.string(),
+  clusterId: v.string(),
+  peers: strings,
+  // Always a key, so that clearing it again is not a change.
+  formerAddress: v.optional(v.string(), () => undefined),
+});
 
 const recordFile = stateFile({
-  schema: { decode },
+  schema: { content: recordSchema },
   version: 1,
   durability: 'synced',
   onDamage: { remedy: 'delete it, and run the join command of another server here' },

@@ -1,8 +1,8 @@
+import * as v from 'valibot';
 import type { CheckResult } from '../../../lib/check-result.ts';
-import { Fields } from '../../../lib/json-fields.ts';
-import { jsonParse } from '../../../lib/json-parse.ts';
 import { findProgram } from '../../../lib/process/find-program.ts';
 import { runProgram } from '../../../lib/process/run.ts';
+import { validateJson } from '../../../lib/validate.ts';
 import { commandFor } from '../../data-dir/invocation.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
 import { skiffCommandLine } from '../../supervisor/launch-record.ts';
@@ -26,6 +26,10 @@ export async function checkWorkers(cluster: ClusterPaths, nodes: readonly Worker
   return results;
 }
 
+const reportSchema = v.object({
+  checks: v.array(v.object({ name: v.string(), message: v.string(), remedy: v.optional(v.string()) })),
+});
+
 async function checkWorker(cluster: ClusterPaths, node: WorkerNode): Promise<CheckResult[]> {
   const title = `node ${node.name}`;
   const command = (verb: string) => commandFor(cluster, `node ${verb} ${node.name}`);
@@ -33,14 +37,11 @@ async function checkWorker(cluster: ClusterPaths, node: WorkerNode): Promise<Che
     return [failed(title, 'stopped', `Start it: ${command('start')}`)];
   if (isPartitioned(node)) return [failed(title, 'partitioned', `Reconnect it: ${command('heal')}`)];
   try {
-    const failures = new Fields(jsonParse(await statusOn(node)))
-      .objects('checks')
-      .filter((check) => check.has('remedy'));
-    if (failures.length === 0) return [passed(title, 'ready; its runtime, pod network and DNS work')];
-    return failures.map((check) => {
-      const subject = check.string('name') === title ? '' : `${check.string('name')}: `;
-      return failed(title, `${subject}${check.string('message')}`, check.string('remedy'));
-    });
+    const { checks } = validateJson(reportSchema, await statusOn(node));
+    const failures = checks.flatMap(({ name, message, remedy }) =>
+      remedy === undefined ? [] : failed(title, name === title ? message : `${name}: ${message}`, remedy),
+    );
+    return failures.length > 0 ? failures : [passed(title, 'ready; its runtime, pod network and DNS work')];
   } catch {
     return [
       failed(title, 'its checks did not finish', `See its log: ${commandFor(cluster, `logs --node ${node.name}`)}`),

@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { chmodSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
+import * as v from 'valibot';
 import { makeDirectorySync } from '../../../lib/fs/make-directory.ts';
 import { isWithin } from '../../../lib/fs/mount-table.ts';
 import { stateFile } from '../../../lib/fs/state-file.ts';
@@ -19,7 +20,7 @@ const rootOf = (dataDir: string) => join(dataDir, 'project-paths');
 const dirOf = (dataDir: string, namespace: string) => join(rootOf(dataDir), namespace);
 
 const grantFile = stateFile({
-  schema: { decode: (fields) => ({ path: fields.string('path'), target: fields.string('target') }) },
+  schema: { content: v.object({ path: v.string(), target: v.string() }) },
   version: 1,
   durability: 'synced',
   onDamage: { remedy: 'remove it, and run "skiff compose up" again' },
@@ -27,7 +28,7 @@ const grantFile = stateFile({
 });
 
 const ownerFile = stateFile({
-  schema: { decode: (fields) => ({ uid: fields.string('uid') }) },
+  schema: { content: v.object({ uid: v.string() }) },
   version: 1,
   durability: 'synced',
   onDamage: { remedy: 'remove it, and run "skiff compose up" again' },

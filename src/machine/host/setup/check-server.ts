@@ -1,7 +1,7 @@
 // Finds what is wrong with a running server's new settings, as far as that is possible without stopping it.
 import { existsSync } from 'node:fs';
+import * as v from 'valibot';
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
-import { Fields } from '../../../lib/json-fields.ts';
 import { findMinor, type Minor, minorVersion } from '../../../lib/kubernetes-version.ts';
 import { runProgram } from '../../../lib/process/run.ts';
 import { editedFiles, goneFiles } from '../../cluster-settings/exports.ts';
@@ -18,8 +18,8 @@ const REFUSED = [1, 2];
 
 /** Undefined if the server does not answer. */
 export async function servedMinor({ adminKubeconfig }: ClusterPaths): Promise<Minor | undefined> {
-  const info = new Fields(await withClient(adminKubeconfig, (client) => client.raw('/version')).catch(() => undefined));
-  return info.has('minor') ? findMinor(`1.${info.string('minor')}`) : undefined;
+  const info = await withClient(adminKubeconfig, (client) => client.raw('/version')).catch(() => undefined);
+  return v.is(v.object({ minor: v.string() }), info) ? findMinor(`1.${info.minor}`) : undefined;
 }
 
 /** Throws a ConfigurationError. */

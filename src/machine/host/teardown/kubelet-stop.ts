@@ -2,15 +2,23 @@
 
 import { setMaxListeners } from 'node:events';
 import { type IncomingMessage, request } from 'node:http';
+import * as v from 'valibot';
 import { untilAborted } from '../../../lib/async/until-aborted.ts';
-import { Fields } from '../../../lib/json-fields.ts';
-import { jsonParse } from '../../../lib/json-parse.ts';
+import { isTrue, validateJson } from '../../../lib/validate.ts';
 import type { PausedPods } from '../../../node/kubelet/exports.ts';
 
 const MAX_LINE_BYTES = 4 << 20;
 
 /** The kubelet tried to stop the pod, and failed. Any other error means that the kubelet is gone. */
 export class PodStopError extends Error {}
+
+const podSchema = v.object({
+  key: v.string(),
+  name: v.string(),
+  stage: v.number(),
+  graceSeconds: v.number(),
+  hasEarlyHooks: isTrue,
+});
 
 /** Rejects if no kubelet answers in time: it is dead or frozen, or of a release without this socket. */
 export async function pauseKubelet(socket: string, timeout: AbortSignal): Promise<PausedPods> {
@@ -24,16 +32,14 @@ export async function pauseKubelet(socket: string, timeout: AbortSignal): Promis
         .end();
     });
   try {
-    const listed = new Fields(jsonParse(await untilAborted(post('/pause'), timeout))).objects('pods');
-    const action = (name: 'hooks' | 'stop', pod: Fields) => async (seconds: number) => {
-      await post(`/${name}?pod=${pod.string('key')}&seconds=${seconds}`);
+    const listed = validateJson(v.object({ pods: v.array(podSchema) }), await untilAborted(post('/pause'), timeout));
+    const action = (name: 'hooks' | 'stop', key: string) => async (seconds: number) => {
+      await post(`/${name}?pod=${key}&seconds=${seconds}`);
     };
-    const pods = listed.map((pod) => ({
-      name: pod.string('name'),
-      stage: pod.number('stage'),
-      graceSeconds: pod.number('graceSeconds'),
-      ...(pod.isTrue('hasEarlyHooks') && { runHooks: action('hooks', pod) }),
-      stop: action('stop', pod),
+    const pods = listed.pods.map(({ key, hasEarlyHooks, ...pod }) => ({
+      ...pod,
+      ...(hasEarlyHooks && { runHooks: action('hooks', key) }),
+      stop: action('stop', key),
     }));
     return { pods, resume: () => closing.abort() };
   } catch (error) {

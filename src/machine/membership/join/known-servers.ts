@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import * as v from 'valibot';
 import { type EndpointSlice, endpointslices } from '../../../kube/api/discovery/v1.gen.ts';
 import type { InformerFactory } from '../../../kube/client/informer.ts';
 import { stateFile } from '../../../lib/fs/state-file.ts';
@@ -13,10 +14,7 @@ const isServerUrl = (text: unknown): text is string =>
 const serversFile = stateFile<readonly string[]>({
   schema: {
     layout: 'line',
-    decode(_, json) {
-      if (!Array.isArray(json) || !json.every(isServerUrl)) throw new Error('not a list of https URLs');
-      return json;
-    },
+    content: v.array(v.custom<string>(isServerUrl, 'must be an https URL')),
   },
   version: 1,
   durability: 'synced',

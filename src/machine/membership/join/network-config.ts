@@ -1,6 +1,7 @@
 // The network settings that all nodes must share. Servers publish them, and agents take them over.
 
 import { join } from 'node:path';
+import * as v from 'valibot';
 import { PORT_GRANTS } from '../../../kube/api/contracts/port-grants.ts';
 import { configmaps } from '../../../kube/api/core/v1.gen.ts';
 import { isNotFound, isReason } from '../../../kube/api/machinery/errors.ts';
@@ -153,14 +154,7 @@ export function mergeNetworkConfig(flags: Partial<NetworkConfig>, published: Dat
 const savedFile = ({ agentDir }: Pick<ClusterPaths, 'agentDir'>) => join(agentDir, 'network-config.json');
 
 const savedConfig = stateFile<Data, NetworkConfig>({
-  schema: {
-    decode: (fields) =>
-      Object.fromEntries(
-        Object.keys(networkFlags)
-          .filter((flag) => fields.has(flag))
-          .map((flag) => [flag, fields.string(flag)]),
-      ),
-  },
+  schema: { content: v.object(v.entriesFromList(Object.keys(networkFlags), v.optional(v.string()))) },
   version: 1,
   durability: 'synced',
   onDamage: { remedy: 'delete it' },

@@ -1,8 +1,9 @@
+import * as v from 'valibot';
 import { type ConfigTypes, configKind } from '../../../kube/component-base/config-file/kinds.ts';
 import { decodeConfigValue } from '../../../kube/component-base/config-file/read.ts';
 import type { StateSchema } from '../../../lib/fs/state-file.ts';
-import type { Fields } from '../../../lib/json-fields.ts';
 import { jsonParse } from '../../../lib/json-parse.ts';
+import { converted, validate } from '../../../lib/validate.ts';
 
 const apiVersion = 'internal.skiff.io/v1';
 
@@ -22,9 +23,11 @@ export function recordFormat<T extends object>(kind: string, types: ConfigTypes)
   return {
     encode: (record) => Buffer.from(JSON.stringify(encode(record))),
     decode: (bytes) => decode(jsonParse(bytes.toString())),
-    schema: { layout: 'line', encode, decode: (_, json) => decode(json), versionOf },
+    schema: { layout: 'line', encode, content: converted(v.unknown(), decode), versionOf },
   };
 }
 
-const versionOf = (fields: Fields): number =>
-  Number(/^internal\.skiff\.io\/v(\d+)$/.exec(fields.string('apiVersion'))?.[1] ?? 1);
+const versionOf = (json: unknown): number =>
+  Number(
+    /^internal\.skiff\.io\/v(\d+)$/.exec(validate(v.object({ apiVersion: v.string() }), json).apiVersion)?.[1] ?? 1,
+  );

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
+import * as v from 'valibot';
 import type { WorkItem, WorkRecord } from '../../../kube/client/work-guard.ts';
-import { Fields } from '../../../lib/json-fields.ts';
-import { jsonParse } from '../../../lib/json-parse.ts';
 import type { Logger } from '../../../lib/log.ts';
+import { listOf, validateJson } from '../../../lib/validate.ts';
 import { unlessErrno } from '../../data-dir/files.ts';
 import { FixedFile } from './fixed-file.ts';
 
@@ -48,16 +48,19 @@ export function encodeItem({ worker, key, object, template }: WorkItem): string 
   return fits ? text : JSON.stringify({ worker, key: recordedKeys(key)[1] });
 }
 
+const itemSchema = v.object({
+  worker: v.string(),
+  key: v.string(),
+  template: v.optional(v.string()),
+  object: listOf(v.string()),
+});
+
 /** Throws if the text is damaged. */
 export function decodeItem(text: string): WorkItem {
-  const fields = new Fields(jsonParse(text));
-  const [group = '', version = '', resource = '', kind = '', scope, key] = fields.has('object')
-    ? fields.strings('object')
-    : [];
+  const { object, ...item } = validateJson(itemSchema, text);
+  const [group = '', version = '', resource = '', kind = '', scope, key] = object;
   return {
-    worker: fields.string('worker'),
-    key: fields.string('key'),
-    ...(fields.has('template') && { template: fields.string('template') }),
+    ...item,
     ...(key !== undefined && { object: { type: { group, version, resource, kind, namespaced: scope !== '' }, key } }),
   };
 }

@@ -1,4 +1,6 @@
+import * as v from 'valibot';
 import { stateFile } from '../../../lib/fs/state-file.ts';
+import { converted } from '../../../lib/validate.ts';
 import { MAX_SUSPECTS, type Suspect } from './blame.ts';
 import { decodeItem, encodeItem } from './marker.ts';
 
@@ -22,20 +24,19 @@ export const encodeQuarantine = ({ hangs, suspects }: QuarantineState): string =
     })),
   });
 
+const suspectSchema = converted(
+  v.object({
+    item: converted(v.string(), decodeItem),
+    strikes: v.number(),
+    state: v.string(),
+    fingerprint: v.optional(v.string()),
+  }),
+  ({ state, ...suspect }) => ({ ...suspect, isConfirmed: state === 'confirmed', isSkipped: state !== 'released' }),
+);
+
 /** Only read this way: it is overwritten in place, so that it can be written on a full disk. */
 const quarantineFile = stateFile<QuarantineState>({
-  schema: {
-    decode: (fields) => ({
-      hangs: fields.number('hangs'),
-      suspects: fields.objects('suspects').map((suspect) => ({
-        item: decodeItem(suspect.string('item')),
-        strikes: suspect.number('strikes'),
-        isConfirmed: suspect.string('state') === 'confirmed',
-        isSkipped: suspect.string('state') !== 'released',
-        ...(suspect.has('fingerprint') && { fingerprint: suspect.string('fingerprint') }),
-      })),
-    }),
-  },
+  schema: { content: v.object({ hangs: v.number(), suspects: v.array(suspectSchema) }) },
   version: 1,
   durability: 'unsynced',
   onDamage: 'discard',

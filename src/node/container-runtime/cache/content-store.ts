@@ -2,10 +2,10 @@ import { randomUUID } from 'node:crypto';
 import { readFile, stat } from 'node:fs/promises';
 import { Readable, type Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
+import * as v from 'valibot';
 import { ignoreErrno } from '../../../lib/errors/errno.ts';
-import { Fields } from '../../../lib/json-fields.ts';
-import { jsonParse } from '../../../lib/json-parse.ts';
 import { loadProto } from '../../../lib/proto.ts';
+import { listOf, validateJson } from '../../../lib/validate.ts';
 import { contentPath, isSha256 } from '../containerd/content-path.ts';
 import type { ImageStore } from '../containerd/image-store.ts';
 import { leasesOf } from '../containerd/orphaned-snapshots.ts';
@@ -32,6 +32,13 @@ export interface Blob {
   readonly digest: string;
   readonly size: number;
 }
+
+const blobSchema = v.nullish(v.object({ digest: v.optional(v.string()) }));
+const manifestSchema = v.object({
+  manifests: listOf(v.object({ digest: v.string() })),
+  config: blobSchema,
+  layers: listOf(blobSchema),
+});
 
 /** The blobs of Skiff's own containerd. */
 export class ContentStore {
@@ -62,11 +69,9 @@ export class ContentStore {
       if (!stats) continue;
       blobs.push({ digest, size: stats.size });
       if (!hasChildren || stats.size > MAX_MANIFEST_BYTES) continue;
-      const fields = new Fields(jsonParse(await readFile(this.fileOf(digest), 'utf8')));
-      const list = (key: string) => (fields.has(key) && !fields.isNull(key) ? fields.objects(key) : []);
-      for (const child of list('manifests')) isManifest.set(child.string('digest'), true);
-      for (const child of [fields.object('config'), ...list('layers')])
-        if (child.has('digest')) isManifest.set(child.string('digest'), false);
+      const { manifests, config, layers } = validateJson(manifestSchema, await readFile(this.fileOf(digest), 'utf8'));
+      for (const child of manifests) isManifest.set(child.digest, true);
+      for (const child of [config, ...layers]) if (child?.digest) isManifest.set(child.digest, false);
     }
     return blobs;
   }

@@ -3,10 +3,11 @@ import { constants, createReadStream, createWriteStream, existsSync } from 'node
 import { copyFile, lstat, mkdir, readdir, rename, rm, statfs, utimes } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
+import * as v from 'valibot';
 import type { Clock } from '../../../lib/async/clock.ts';
 import { ignoreErrno } from '../../../lib/errors/errno.ts';
 import { stateFile } from '../../../lib/fs/state-file.ts';
-import type { Fields } from '../../../lib/json-fields.ts';
+import { converted, type Schema } from '../../../lib/validate.ts';
 import { budgetOf, type CachedBlob, type Disk, type Entry, entriesWithin, sizeOf, type UsedEntry } from './eviction.ts';
 import type { Vault } from './vault.ts';
 
@@ -18,21 +19,16 @@ const ENTRY_NAME = /^[0-9a-f]{64}\.json$/;
 /** With the suffix, a copy in progress. */
 const BLOB_NAME = /^([0-9a-f]{64})(\.[-0-9a-f]{36})?$/;
 
-function decodeBlob(fields: Fields): CachedBlob {
-  const blob = { digest: fields.string('digest'), size: fields.number('size'), file: fields.string('file') };
-  if (!/^sha256:[0-9a-f]{64}$/.test(blob.digest) || !/^[0-9a-f]{64}$/.test(blob.file) || !(blob.size >= 0))
-    throw new Error('invalid blob');
-  return blob;
-}
+const blobSchema: Schema<CachedBlob> = v.object({
+  digest: v.pipe(v.string(), v.regex(/^sha256:[0-9a-f]{64}$/)),
+  size: v.pipe(v.number(), v.minValue(0)),
+  file: v.pipe(v.string(), v.regex(/^[0-9a-f]{64}$/)),
+});
 
 const entryFile = stateFile<Entry>({
   schema: {
     layout: 'compact',
-    decode: (fields) => ({
-      image: fields.string('image'),
-      vault: fields.string('vault'),
-      blobs: fields.objects('blobs').map(decodeBlob),
-    }),
+    content: v.object({ image: v.string(), vault: v.string(), blobs: v.array(blobSchema) }),
   },
   version: 1,
   durability: 'unsynced',
@@ -40,7 +36,7 @@ const entryFile = stateFile<Entry>({
 });
 
 const settingsFile = stateFile<{ readonly limitBytes: number }>({
-  schema: { decode: (fields) => ({ limitBytes: Math.max(0, fields.number('limitBytes')) }) },
+  schema: { content: v.object({ limitBytes: converted(v.number(), (bytes) => Math.max(0, bytes)) }) },
   version: 1,
   durability: 'synced',
   // The default would turn on a cache that was turned off.

@@ -2,10 +2,10 @@
 import { randomUUID } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { text } from 'node:stream/consumers';
+import * as v from 'valibot';
 import type { Clock } from '../../../lib/async/clock.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
-import { Fields } from '../../../lib/json-fields.ts';
-import { jsonParse } from '../../../lib/json-parse.ts';
+import { validateJson } from '../../../lib/validate.ts';
 import { contentPath } from '../containerd/content-path.ts';
 import type { ImageStore } from '../containerd/image-store.ts';
 import type { Leases } from '../containerd/orphaned-snapshots.ts';
@@ -37,8 +37,8 @@ export class EmulatedImages {
   }
 
   async isEmulated({ id }: Image): Promise<boolean> {
-    const configuration = new Fields(jsonParse(await this.#read(id)));
-    return configuration.has('architecture') && configuration.string('architecture') === this.#options.architecture;
+    const { architecture } = validateJson(v.object({ architecture: v.optional(v.string()) }), await this.#read(id));
+    return architecture !== undefined && architecture === this.#options.architecture;
   }
 
   /** The name of the emulated variant of an image that the node has, if its index lists one. */

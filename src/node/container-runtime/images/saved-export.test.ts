@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import { Fields } from '../../../lib/json-fields.ts';
 import { LOADED_LABEL } from './loaded.ts';
 import { planImages } from './saved-export.ts';
 
@@ -15,7 +14,7 @@ const record = (name: string, digest: string, labels = {}) => ({
 });
 const contentOf = (blobs: Record<string, object>) => ({
   has: (digest: string) => digest in blobs,
-  json: (digest: string) => new Fields(blobs[digest]),
+  json: (digest: string) => blobs[digest],
 });
 
 /** The pulled image has the loaded one's base layer in another compression, so containerd did not fetch it. */

@@ -3,14 +3,15 @@
 
 import { hash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
+import * as v from 'valibot';
 import { pauseImage } from '../../../kube/api/contracts/pause-image.ts';
-import { Fields } from '../../../lib/json-fields.ts';
 import { jsonParse } from '../../../lib/json-parse.ts';
+import { listOf, validate } from '../../../lib/validate.ts';
 import { contentPath } from '../containerd/content-path.ts';
 import type { ImageRecord } from '../containerd/image-store.ts';
 import type { Image as CriImage } from '../cri/types.ts';
 import { LOADED_LABEL, namesOf, STAGING_REPOSITORY } from './loaded.ts';
-import { type Descriptor, decodeDescriptor, type SavedImage } from './saved-format.ts';
+import { type Descriptor, descriptorSchema, type SavedImage } from './saved-format.ts';
 
 type Image = Pick<CriImage, 'id' | 'repoTags' | 'repoDigests'>;
 
@@ -19,12 +20,12 @@ const MAX_DEPTH = 3;
 
 export interface Content {
   has(digest: string): boolean;
-  json(digest: string): Fields;
+  json(digest: string): unknown;
 }
 
 export const contentIn = (containerdDir: string): Content => ({
   has: (digest) => existsSync(contentPath(containerdDir, digest)),
-  json: (digest) => new Fields(jsonParse(readFileSync(contentPath(containerdDir, digest), 'utf8'))),
+  json: (digest) => jsonParse(readFileSync(contentPath(containerdDir, digest), 'utf8')),
 });
 
 export interface ImagePlan {
@@ -35,26 +36,29 @@ export interface ImagePlan {
   readonly incomplete: readonly string[];
 }
 
+const descriptors = v.array(descriptorSchema);
+const indexSchema = v.looseObject({ manifests: v.optional(descriptors) });
+const configurationSchema = v.object({ rootfs: v.nullish(v.object({ diff_ids: listOf(v.string()) })) });
+
 /** The manifests below `target` that the node has. */
 function manifestsOf(content: Content, target: Descriptor, depth = MAX_DEPTH): Descriptor[] {
   if (depth === 0 || !content.has(target.digest)) return [];
-  const fields = content.json(target.digest);
-  if (!fields.has('manifests')) return fields.has('config') ? [target] : [];
-  return fields.objects('manifests').flatMap((one) => manifestsOf(content, decodeDescriptor(one), depth - 1));
+  const { manifests, config } = validate(indexSchema, content.json(target.digest));
+  if (!manifests) return config ? [target] : [];
+  return manifests.flatMap((one) => manifestsOf(content, one, depth - 1));
 }
 
 /** The image's manifests, with their layers. Its ID is the digest of its configuration. */
 function variantsOf(content: Content, { id }: Image, records: readonly ImageRecord[]) {
   if (!content.has(id)) return [];
-  const rootfs = content.json(id).object('rootfs');
-  const diffIds = rootfs.has('diff_ids') && !rootfs.isNull('diff_ids') ? rootfs.strings('diff_ids') : [];
+  const diffIds = validate(configurationSchema, content.json(id)).rootfs?.diff_ids ?? [];
   return records
     .flatMap(({ target }) => manifestsOf(content, { ...target, size: Number(target.size) }))
     .flatMap((manifest) => {
-      const fields = content.json(manifest.digest);
-      if (fields.object('config').string('digest') !== id) return [];
-      const layers = diffIds.length > 0 ? fields.objects('layers').map(decodeDescriptor) : [];
-      return { manifest, config: decodeDescriptor(fields.object('config')), layers, diffIds };
+      const fields = validate(v.looseObject({ config: descriptorSchema }), content.json(manifest.digest));
+      if (fields.config.digest !== id) return [];
+      const layers = diffIds.length > 0 ? validate(descriptors, fields.layers, 'layers') : [];
+      return { manifest, config: fields.config, layers, diffIds };
     });
 }
 

@@ -1,6 +1,7 @@
 // The images of a saved cluster: their list, and the directory in which they wait for a node's first start.
 import { join } from 'node:path';
-import type { Fields } from '../../../lib/json-fields.ts';
+import * as v from 'valibot';
+import { type Schema, strings } from '../../../lib/validate.ts';
 
 export interface Descriptor {
   readonly mediaType: string;
@@ -25,17 +26,17 @@ export const IMAGE_LIST = 'images.json';
 /** In the kubelet's directory: which credentials pulled each image. It is saved with the images. */
 export const PULL_RECORDS_FILE = 'image-pulls.json';
 
-export const decodeDescriptor = (fields: Fields): Descriptor => ({
-  mediaType: fields.string('mediaType'),
-  digest: fields.string('digest'),
-  size: fields.number('size'),
+export const descriptorSchema: Schema<Descriptor> = v.object({
+  mediaType: v.string(),
+  digest: v.string(),
+  size: v.number(),
 });
 
-export const decodeSavedImage = (fields: Fields): SavedImage => ({
-  names: fields.strings('names'),
-  loaded: fields.strings('loaded'),
-  manifest: decodeDescriptor(fields.object('manifest')),
-  blobs: fields.strings('blobs'),
+export const savedImageSchema: Schema<SavedImage> = v.object({
+  names: strings,
+  loaded: strings,
+  manifest: descriptorSchema,
+  blobs: strings,
 });
 
 export const digestsOf = ({ manifest, blobs }: SavedImage): string[] => [...new Set([manifest.digest, ...blobs])];

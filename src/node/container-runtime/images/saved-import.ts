@@ -5,25 +5,25 @@ import { readFile, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { pack } from 'tar-stream';
+import * as v from 'valibot';
 import { inParallel } from '../../../lib/async/in-parallel.ts';
 import { ignoreErrno } from '../../../lib/errors/errno.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
-import { Fields } from '../../../lib/json-fields.ts';
-import { jsonParse } from '../../../lib/json-parse.ts';
+import { validateJson } from '../../../lib/validate.ts';
 import { blobName } from '../containerd/content-path.ts';
 import { ctrImport } from './ctr-import.ts';
 import { flushImages } from './flush.ts';
 import type { ImageClients } from './inventory.ts';
 import { untilCriSynced } from './load.ts';
 import { LOADED_LABEL } from './loaded.ts';
-import { decodeSavedImage, digestsOf, IMAGE_LIST, type SavedImage, savedImagesDir } from './saved-format.ts';
+import { digestsOf, IMAGE_LIST, type SavedImage, savedImageSchema, savedImagesDir } from './saved-format.ts';
 
 const PARALLEL_IMPORTS = 4;
 
 export async function importSavedImages({ cri, store }: ImageClients, dataDir: string): Promise<void> {
   const dir = savedImagesDir(dataDir);
   const list = await readFile(join(dir, IMAGE_LIST), 'utf8').catch(ignoreErrno('ENOENT'));
-  const images = list === undefined ? [] : new Fields(jsonParse(list)).objects('images').map(decodeSavedImage);
+  const images = list === undefined ? [] : validateJson(v.object({ images: v.array(savedImageSchema) }), list).images;
   const importOne = async (image: SavedImage) => {
     const { names, loaded, manifest } = image;
     await ctrImport({ socket: cri.endpoint, dataDir }, () => layoutOf(dir, image), ['--all-platforms']).catch(

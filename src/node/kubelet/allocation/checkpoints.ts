@@ -1,12 +1,13 @@
 import { mkdirSync, rmSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { ResourceRequirements } from '../../../kube/api/core/v1.gen.ts';
+import * as v from 'valibot';
 import { stateFile } from '../../../lib/fs/state-file.ts';
 import type { Logger } from '../../../lib/log.ts';
+import { converted, mapOf, recordOf, type Schema } from '../../../lib/validate.ts';
 import type { ReportCorruption } from '../util/corrupted-checkpoint.ts';
 import type { Allocation } from './allocation.ts';
-import { type Amounts, noAmounts } from './amounts.ts';
+import type { Amounts } from './amounts.ts';
 
 /** The resources applied to a pod's containers in the runtime, and to the pod's cgroup. */
 export interface Actuated {
@@ -19,9 +20,23 @@ export interface Checkpoint {
   readonly actuated: Actuated;
 }
 
+const quantities = v.optional(recordOf(converted(v.unknown(), String)));
+const requirements = v.object({ limits: quantities, requests: quantities });
+const amount = v.nullish(v.pipe(v.number(), v.integer(), v.minValue(0)), 0);
+const amounts = v.object({ cpuRequest: amount, cpuLimit: amount, memoryRequest: amount, memoryLimit: amount });
+const ofPod = <T>(item: Schema<T>) =>
+  converted(v.object({ containers: mapOf(item), pod: v.optional(item) }), ({ containers, pod }) => ({
+    containers,
+    pod,
+  }));
+
 /** Every pod start writes it, and no container outlives a power failure, so it is not synced. */
-const checkpointFile = stateFile({
-  schema: { layout: 'compact', encode, decode: (_, json) => decode(json) },
+const checkpointFile = stateFile<Checkpoint>({
+  schema: {
+    layout: 'compact',
+    encode,
+    content: v.object({ allocated: ofPod(requirements), actuated: ofPod(amounts) }),
+  },
   version: 1,
   durability: 'unsynced',
   onDamage: 'discard',
@@ -76,52 +91,5 @@ function encode({ allocated, actuated }: Checkpoint): object {
   return {
     allocated: { containers: Object.fromEntries(allocated.containers), pod: allocated.pod },
     actuated: { containers: Object.fromEntries(actuated.containers), pod: actuated.pod },
-  };
-}
-
-function decode(value: unknown): Checkpoint {
-  const { allocated, actuated } = record(value);
-  const granted = record(allocated);
-  const done = record(actuated);
-  return {
-    allocated: {
-      containers: mapOf(granted.containers, requirements),
-      pod: granted.pod === undefined ? undefined : requirements(granted.pod),
-    },
-    actuated: {
-      containers: mapOf(done.containers, amounts),
-      pod: done.pod === undefined ? undefined : amounts(done.pod),
-    },
-  };
-}
-
-function record(value: unknown): Readonly<Record<string, unknown>> {
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) throw new Error('not an object');
-  return value as Readonly<Record<string, unknown>>; // checked above
-}
-
-const mapOf = <T>(value: unknown, read: (value: unknown) => T): Map<string, T> =>
-  new Map(Object.entries(record(value)).map(([name, entry]) => [name, read(entry)]));
-
-function requirements(value: unknown): ResourceRequirements {
-  const { requests, limits } = record(value);
-  return {
-    ...(limits !== undefined && { limits: Object.fromEntries(mapOf(limits, String)) }),
-    ...(requests !== undefined && { requests: Object.fromEntries(mapOf(requests, String)) }),
-  };
-}
-
-function amounts(value: unknown): Amounts {
-  const read = record(value);
-  const of = (name: keyof Amounts): number => {
-    const amount = Number(read[name] ?? noAmounts[name]);
-    if (!Number.isInteger(amount) || amount < 0) throw new Error(`${name} is not a valid amount`);
-    return amount;
-  };
-  return {
-    cpuRequest: of('cpuRequest'),
-    cpuLimit: of('cpuLimit'),
-    memoryRequest: of('memoryRequest'),
-    memoryLimit: of('memoryLimit'),
   };
 }

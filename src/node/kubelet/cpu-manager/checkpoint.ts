@@ -1,7 +1,8 @@
 import { rmSync } from 'node:fs';
 import { crc32 } from 'node:zlib';
-import { isJsonObject } from '../../../kube/schema/json/json.ts';
+import * as v from 'valibot';
 import { type Loaded, stateFile } from '../../../lib/fs/state-file.ts';
+import { anyMapping, converted, mapOf, validate } from '../../../lib/validate.ts';
 import { formatCpuSet, parseCpuSet } from '../config/cpu-set.ts';
 import type { Assignment } from './assignment.ts';
 
@@ -18,7 +19,7 @@ const checksumOf = (entries: unknown) => crc32(JSON.stringify(entries));
 
 /** The file has the fields of Kubernetes' cpu_manager_state, which tools read. The checksum is Skiff's own. */
 const checkpointFile = stateFile({
-  schema: { layout: 'compact', encode, decode: (_, json) => decode(json) },
+  schema: { layout: 'compact', encode, content: converted(anyMapping, decode) },
   version: 1,
   durability: 'synced',
   onDamage: 'discard',
@@ -37,10 +38,7 @@ function encode({ assignments, defaultCpuSet }: { assignments: Assignments; defa
   return { policyName: 'static', defaultCpuSet, entries, checksum: checksumOf(entries) };
 }
 
-function decode(state: unknown): Assignments {
-  if (!isJsonObject(state) || !isJsonObject(state.entries) || state.checksum !== checksumOf(state.entries))
-    throw new Error('checksum mismatch');
-  const ofPod = (containers: unknown): Assignment =>
-    new Map(Object.entries(containers ?? {}).map(([name, cpus]) => [name, parseCpuSet(String(cpus))]));
-  return new Map(Object.entries(state.entries).map(([uid, containers]) => [uid, ofPod(containers)]));
+function decode({ entries, checksum }: Readonly<Record<string, unknown>>): Assignments {
+  if (!entries || checksum !== checksumOf(entries)) throw new Error('checksum mismatch');
+  return validate(mapOf(mapOf(converted(v.string(), parseCpuSet))), entries, 'entries');
 }

@@ -1,7 +1,8 @@
 import { createHash } from 'node:crypto';
-import { isJsonObject } from '../../../kube/schema/json/json.ts';
+import * as v from 'valibot';
 import { stateFile } from '../../../lib/fs/state-file.ts';
 import type { Logger } from '../../../lib/log.ts';
+import { converted, listOf, mapOf } from '../../../lib/validate.ts';
 import type { ImageStore } from '../../container-runtime/containerd/image-store.ts';
 import type { CriClient } from '../../container-runtime/cri/client.ts';
 import type { Image } from '../../container-runtime/cri/types.ts';
@@ -34,8 +35,16 @@ const ALL_REPOSITORIES = '*';
 /** Per image. A pod whose grant was dropped authenticates again. */
 const MAX_GRANTS = 200;
 
-const recordsFile = stateFile({
-  schema: { layout: 'compact', encode, decode: (_, json) => decode(json) },
+const recordsFile = stateFile<State>({
+  schema: {
+    layout: 'compact',
+    encode,
+    content: v.object({
+      grants: mapOf(listOf(v.string())),
+      intents: listOf(v.string()),
+      added: converted(listOf(v.string()), (ids) => new Set(ids)),
+    }),
+  },
   version: 1,
   durability: 'synced',
   onDamage: 'discard',
@@ -163,11 +172,4 @@ const grantsOf = ({ ownerUid, auth }: Credential): string[] => [
 
 function encode({ grants, intents, added }: State): object {
   return { grants: Object.fromEntries(grants), intents, added: [...added] };
-}
-
-function decode(value: unknown): State {
-  const strings = (list: unknown) => (Array.isArray(list) ? list.map(String) : []);
-  if (!isJsonObject(value) || !isJsonObject(value.grants)) throw new Error('grants must be an object');
-  const grants = new Map(Object.entries(value.grants).map(([id, list]) => [id, strings(list)]));
-  return { grants, intents: strings(value.intents), added: new Set(strings(value.added)) };
 }

@@ -2,13 +2,14 @@
 
 import { appendFile, lstat, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
+import * as v from 'valibot';
 import { isImageName } from '../../../kube/api/helpers/sized-volumes.ts';
 import type { Clock } from '../../../lib/async/clock.ts';
 import { ignoreErrno } from '../../../lib/errors/errno.ts';
 import { mountsBelow } from '../../../lib/fs/mount-table.ts';
-import { Fields } from '../../../lib/json-fields.ts';
 import { jsonParse } from '../../../lib/json-parse.ts';
 import { runStorageTool } from '../../../lib/process/storage-tool.ts';
+import { validateJson } from '../../../lib/validate.ts';
 import { readCaptured, readListIn } from '../capture/capture.ts';
 import { TIMESTAMP_TICK_MS } from '../images/consistent-read.ts';
 import { requireImage, SLOW_TOOL } from '../images/image.ts';
@@ -49,10 +50,14 @@ export interface VolumeWork {
   readonly signal?: AbortSignal;
 }
 
+const summarySchema = v.object({ snapshot_id: v.string(), total_bytes_processed: v.number(), data_added: v.number() });
+
 function summaryIn(output: string): Saved {
-  const fields = new Fields(jsonParse(output.split('\n').findLast((line) => line.includes('"summary"')) ?? '{}'));
-  const [bytes, addedBytes] = [fields.number('total_bytes_processed'), fields.number('data_added')];
-  return { snapshot: fields.string('snapshot_id'), bytes, addedBytes };
+  const summary = validateJson(
+    summarySchema,
+    output.split('\n').findLast((line) => line.includes('"summary"')) ?? '{}',
+  );
+  return { snapshot: summary.snapshot_id, bytes: summary.total_bytes_processed, addedBytes: summary.data_added };
 }
 
 export async function saveStream(

@@ -5,7 +5,6 @@ import { Readable } from 'node:stream';
 import type { WebSocket } from 'ws';
 import { isJsonObject, type JsonObject } from '../../../kube/schema/json/json.ts';
 import { realClock } from '../../../lib/async/clock.ts';
-import { Fields } from '../../../lib/json-fields.ts';
 import { jsonParse } from '../../../lib/json-parse.ts';
 import { reportRelayed } from '../../../lib/memory/process-memory.ts';
 import { zeroMask } from '../../../lib/net/websocket-mask.ts';
@@ -55,9 +54,9 @@ export class Channel {
   }
 
   /** The first message of an operation. It is not in the URL, because those are logged. */
-  async request(): Promise<Fields> {
+  async request(): Promise<unknown> {
     const first = await this.next();
-    return new Fields(Buffer.isBuffer(first) ? undefined : first.result);
+    return Buffer.isBuffer(first) ? undefined : first.result;
   }
 
   /** The peer's data, up to its `result`. */

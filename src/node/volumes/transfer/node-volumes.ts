@@ -1,6 +1,7 @@
 import { Readable, type Writable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
+import * as v from 'valibot';
 import { WebSocket } from 'ws';
 import type { ClientConfig } from '../../../kube/client/http/config.ts';
 import { serverAgent } from '../../../kube/client/http/http1.ts';
@@ -8,8 +9,8 @@ import { identityHeaders } from '../../../kube/client/http/identity.ts';
 import { isJsonObject, type JsonObject } from '../../../kube/schema/json/json.ts';
 import type { Clock } from '../../../lib/async/clock.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
-import { Fields } from '../../../lib/json-fields.ts';
 import { jsonParse } from '../../../lib/json-parse.ts';
+import { strings, validate } from '../../../lib/validate.ts';
 import { ALL_VOLUMES } from '../images/volume-directory.ts';
 import { Channel, HEARTBEAT_MS, socketOptions } from './channel.ts';
 import type { VolumeDetails } from './inspect.ts';
@@ -81,7 +82,7 @@ export class NodeVolumes {
   /** The names in the node's directory. Undefined for an agent of an earlier release. */
   async list(): Promise<string[] | undefined> {
     const answer = await this.#result('list', ALL_VOLUMES).catch(unlessUnknown);
-    return answer && new Fields(answer).strings('names');
+    return answer && validate(v.object({ names: strings }), answer).names;
   }
 
   /** Whether both nodes keep their volumes in the same directory. */

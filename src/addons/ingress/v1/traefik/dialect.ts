@@ -19,7 +19,7 @@ import { TraefikObjects } from '../classes/traefik-resources.ts';
 import { ENTRY_POINTS, listOf, readEntryPoints } from './entry-points.ts';
 import { MiddlewareChain } from './middlewares.ts';
 import { readServiceOptions } from './service-options.ts';
-import { HeldBack, Refusal } from './spec-reader.ts';
+import { HeldBack, Refusal } from './spec.ts';
 import { findTlsOption, readTlsOption } from './tls-option.ts';
 
 const ROUTER = `${TRAEFIK_PREFIX}router.`;

@@ -1,5 +1,5 @@
 import type { ServedClass } from '../classes/served-class.ts';
-import { Refusal } from './spec-reader.ts';
+import { Refusal } from './spec.ts';
 
 /** The names of the HTTP and the HTTPS port in Traefik's Helm chart. */
 export const ENTRY_POINTS: readonly string[] = ['web', 'websecure'];

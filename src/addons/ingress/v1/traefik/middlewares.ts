@@ -1,4 +1,6 @@
 import { hash } from 'node:crypto';
+import * as v from 'valibot';
+import { fieldOf } from '../../../../kube/schema/json/fields.ts';
 import type { Replacement } from '../../model/compat-filters.ts';
 import { secretText } from '../../model/key-pair.ts';
 import type { Filter, PasswordEntry } from '../../model/model.ts';
@@ -12,7 +14,21 @@ import type { TraefikObject, TraefikObjects } from '../classes/traefik-resources
 import { headerFilters } from './headers.ts';
 import { inFlightLimit, rateLimit } from './limits.ts';
 import { firstMatchReplacement, groupsOf, matchesOnce } from './replacement.ts';
-import { Refusal, SpecReader } from './spec-reader.ts';
+import {
+  count,
+  flag,
+  list,
+  object,
+  type Read,
+  Refusal,
+  readSpec,
+  refuse,
+  required,
+  setFields,
+  skipped,
+  text,
+  texts,
+} from './spec.ts';
 import { differenceAfterErrors, errorPages, forwardAuth } from './subrequests.ts';
 
 /** Per Ingress, with those of chains. */
@@ -66,22 +82,21 @@ export class MiddlewareChain {
   /** Returns the members of a chain. */
   #read(middleware: TraefikObject, warn: (what: string) => void): string[] {
     const { namespace = '' } = middleware.metadata;
-    const root = new SpecReader(middleware.spec, 'spec');
-    const [kind, second] = root.keys;
-    const spec = kind && root.object(kind);
-    if (!spec || second) throw new Refusal('spec must have exactly one field');
+    const [[kind, given] = [], [second] = []] = Object.entries(readSpec(setFields, middleware.spec, 'spec'));
+    if (!kind || second) throw new Refusal('spec must have exactly one field');
+    const options = readSpec(setFields, given, `spec.${kind}`);
+    const unknown: string[] = [];
+    const read: Read = (entries) => readSpec(v.object(entries), options, `spec.${kind}`, unknown);
     if (kind === 'chain') {
-      const members = spec.objects('middlewares').map((member) => {
-        const [name, from = namespace] = [member.required('name'), member.text('namespace')];
-        return name.includes('@') ? name : `${from}/${name}@kubernetescrd`;
-      });
-      const [unknown] = spec.unread;
-      if (unknown) throw new Refusal(`${unknown} is not supported`);
-      return members;
+      const { middlewares } = read({ middlewares: list(object({ name: required, namespace: text })) });
+      if (unknown[0]) throw new Refusal(`${unknown[0]} is not supported`);
+      return middlewares.map(({ name, namespace: from = namespace }) =>
+        name.includes('@') ? name : `${from}/${name}@kubernetescrd`,
+      );
     }
-    const filters = this.#filtersOf(kind, spec, middleware, warn);
-    if (!filters && !OPTIONAL_KINDS.includes(kind)) root.refuse(kind, 'is not supported');
-    for (const field of filters ? spec.unread.slice(0, 10) : [`spec.${kind}`]) {
+    const filters = this.#filtersOf(kind, read, middleware, warn);
+    if (!filters && !OPTIONAL_KINDS.includes(kind)) refuse(kind, 'is not supported');
+    for (const field of filters ? unknown.slice(0, 10) : [`spec.${kind}`]) {
       if (GUARD_KINDS.includes(kind)) throw new Refusal(`${field} is not supported`);
       warn(`${field} is not supported, and is ignored`);
     }
@@ -99,25 +114,21 @@ export class MiddlewareChain {
     return this.filters.findLast((filter) => filter.type === 'ReplacePath')?.mayEmpty ?? false;
   }
 
-  #filtersOf(
-    kind: string,
-    spec: SpecReader,
-    middleware: TraefikObject,
-    warn: (what: string) => void,
-  ): Filter[] | undefined {
+  #filtersOf(kind: string, read: Read, middleware: TraefikObject, warn: (what: string) => void): Filter[] | undefined {
     const { namespace = '' } = middleware.metadata;
     const checked = (regex: string) => {
       const problem = this.#budget.problem(regex);
-      return problem ? spec.refuse('regex', `is invalid: ${problem}`) : regex;
+      return problem ? refuse(`${kind}.regex`, `is invalid: ${problem}`) : regex;
     };
-    const replacement = () => {
-      const regex = checked(spec.required('regex').trim());
+    const regexFields = { regex: required, replacement: text };
+    const replacement = (spec: { regex: string; replacement?: string }) => {
+      const regex = checked(spec.regex.trim());
       if (!matchesOnce(regex)) warn('only the first match of its regex is replaced; begin the regex with ^');
-      return firstMatchReplacement(regex, spec.text('replacement')?.trim() ?? '');
+      return firstMatchReplacement(regex, spec.replacement?.trim() ?? '');
     };
     switch (kind) {
       case 'addPrefix': {
-        const prefix = plain(spec.required('prefix'));
+        const prefix = plain(read({ prefix: required }).prefix);
         return [
           {
             type: 'ReplacePath',
@@ -128,43 +139,47 @@ export class MiddlewareChain {
         ];
       }
       case 'replacePath':
-        return replacePath({ pattern: '.*', value: plain(spec.required('path')) });
+        return replacePath({ pattern: '.*', value: plain(read({ path: required }).path) });
       case 'replacePathRegex': {
-        const found = replacement();
+        const found = replacement(read(regexFields));
         if (this.#mayBeEmpty() && ['', '/'].some((path) => matchesRegex(found.pattern, path)))
           warn('where an earlier Middleware strips the whole path, its regex gets "/", not an empty path');
         return replacePath(found);
       }
-      case 'stripPrefix':
-        return stripPrefix(spec.texts('prefixes').map(quoteRegex), spec.flag('forceSlash'));
+      case 'stripPrefix': {
+        const { prefixes, forceSlash } = read({ prefixes: texts, forceSlash: flag });
+        return stripPrefix(prefixes.map(quoteRegex), forceSlash);
+      }
       case 'stripPrefixRegex':
-        return stripPrefix(spec.texts('regex').map(checked), false);
-      case 'redirectRegex':
-        return [{ type: 'RedirectRegex', ...replacement(), ...redirectCodes(spec) }];
+        return stripPrefix(read({ regex: texts }).regex.map(checked), false);
+      case 'redirectRegex': {
+        const spec = read({ ...regexFields, permanent: flag });
+        return [{ type: 'RedirectRegex', ...replacement(spec), ...redirectCodes(spec) }];
+      }
       case 'redirectScheme':
-        return [redirectScheme(spec, this.#context.settings)];
+        return [redirectScheme(read, this.#context.settings)];
       case 'ipAllowList':
       case 'ipWhiteList':
-        return [allowList(spec)];
+        return [allowList(kind, read)];
       case 'basicAuth':
-        return basicAuth(spec, namespace, this.#context.references);
+        return basicAuth(read, namespace, this.#context.references);
       case 'forwardAuth':
-        return [forwardAuth(spec, namespace, this.#context.references, warn)];
+        return [forwardAuth(read, namespace, this.#context.references, warn)];
       case 'errors':
-        return [errorPages(spec, namespace, this.#context.references, () => this.#context.heldBack(middleware))];
+        return [errorPages(read, namespace, this.#context.references, () => this.#context.heldBack(middleware))];
       case 'rateLimit':
-        return rateLimit(spec);
+        return rateLimit(read);
       case 'inFlightReq':
-        return inFlightLimit(spec);
+        return inFlightLimit(read, fieldOf(middleware.spec, kind));
       case 'headers': {
-        const { filters, httpsFilters } = headerFilters(spec, namespace !== this.#context.namespace, warn);
+        const { filters, httpsFilters } = headerFilters(read, namespace !== this.#context.namespace, warn);
         this.httpsFilters.push(...httpsFilters);
         return filters;
       }
       case 'buffering': {
         // Bodies are streamed, so none is kept in memory.
-        spec.skip('memRequestBodyBytes', 'memResponseBodyBytes');
-        const bytes = spec.count('maxRequestBodyBytes');
+        const inMemory = { memRequestBodyBytes: skipped, memResponseBodyBytes: skipped };
+        const bytes = read({ ...inMemory, maxRequestBodyBytes: count }).maxRequestBodyBytes;
         if (!bytes) return [];
         // The proxy counts a body once, so the smaller limit takes the place of the earlier one.
         const index = this.filters.findIndex(({ type }) => type === 'BodyLimit');
@@ -174,11 +189,13 @@ export class MiddlewareChain {
         return [];
       }
       case 'compress': {
-        if (spec.texts('encodings').some((encoding) => encoding !== 'gzip')) warn('only the encoding gzip is used');
+        if (read({ encodings: texts }).encodings.some((encoding) => encoding !== 'gzip'))
+          warn('only the encoding gzip is used');
         return this.filters.some(({ type }) => type === 'Compress') ? [] : [{ type: 'Compress' }];
       }
       case 'retry':
         // Skiff retries failed connections and idempotent requests anyway, on another endpoint and without a pause.
+        read({});
         return [];
       default:
         return undefined;
@@ -201,15 +218,15 @@ function stripPrefix(patterns: readonly string[], forceSlash: boolean): Filter[]
   return [{ type: 'ReplacePath', pattern: `(${any})(.*)`, value: `$${rest}`, header, mayEmpty: !forceSlash }];
 }
 
-const redirectCodes = (spec: SpecReader) =>
-  spec.flag('permanent') ? { status: 301, otherStatus: 308 } : { status: 302, otherStatus: 307 };
+const redirectCodes = (spec: { permanent: boolean }) =>
+  spec.permanent ? { status: 301, otherStatus: 308 } : { status: 302, otherStatus: 307 };
 
-function redirectScheme(spec: SpecReader, { httpPort, httpsPort }: Settings): Filter {
-  const scheme = spec.required('scheme');
-  if (scheme !== 'http' && scheme !== 'https') spec.refuse('scheme', 'must be http or https');
+function redirectScheme(read: Read, { httpPort, httpsPort }: Settings): Filter {
+  const { scheme, ...spec } = read({ scheme: required, port: text, permanent: flag });
+  if (scheme !== 'http' && scheme !== 'https') refuse('redirectScheme.scheme', 'must be http or https');
   const [usual, own = usual] = scheme === 'http' ? [80, httpPort] : [443, httpsPort];
-  const port = spec.text('port') ?? String(own);
-  if (!/^\d{1,5}$/.test(port)) spec.refuse('port', 'must be a number');
+  const port = spec.port ?? String(own);
+  if (!/^\d{1,5}$/.test(port)) refuse('redirectScheme.port', 'must be a number');
   const other = scheme === 'http' ? 'https' : 'http';
   return {
     type: 'RedirectRegex',
@@ -219,14 +236,14 @@ function redirectScheme(spec: SpecReader, { httpPort, httpsPort }: Settings): Fi
   };
 }
 
-function allowList(spec: SpecReader): Filter {
-  const cidrs = spec.texts('sourceRange').map((cidr) => cidr.trim());
-  return cidrs.length > 0 ? { type: 'AllowSources', cidrs } : spec.refuse('sourceRange', 'is empty');
+function allowList(kind: string, read: Read): Filter {
+  const cidrs = read({ sourceRange: texts }).sourceRange.map((cidr) => cidr.trim());
+  return cidrs.length > 0 ? { type: 'AllowSources', cidrs } : refuse(`${kind}.sourceRange`, 'is empty');
 }
 
-function basicAuth(spec: SpecReader, namespace: string, references: References): Filter[] {
-  const name = spec.required('secret');
-  const secret = references.secret(namespace, name) ?? spec.refuse('secret', `names a Secret that does not exist`);
+function basicAuth(read: Read, namespace: string, references: References): Filter[] {
+  const { secret: name, ...spec } = read({ secret: required, realm: text, removeHeader: flag });
+  const secret = references.secret(namespace, name) ?? refuse('basicAuth.secret', `names a Secret that does not exist`);
   const keys = Object.keys(secret.data ?? {});
   const key = keys.length === 1 ? keys[0] : 'users';
   const password = secretText(secret, 'password');
@@ -234,7 +251,7 @@ function basicAuth(spec: SpecReader, namespace: string, references: References):
     secret.type === 'kubernetes.io/basic-auth' && password
       ? [{ name: secretText(secret, 'username'), hash: `{SHA}${hash('sha1', password, 'base64')}` }]
       : parseHtpasswd(secretText(secret, key ?? ''));
-  if (users.length === 0) spec.refuse('secret', 'must name a Secret with one key, which holds htpasswd lines');
-  const filter: Filter = { type: 'BasicAuth', realm: spec.text('realm') ?? 'traefik', users };
-  return spec.flag('removeHeader') ? [filter, { type: 'RequestHeaders', remove: ['authorization'] }] : [filter];
+  if (users.length === 0) refuse('basicAuth.secret', 'must name a Secret with one key, which holds htpasswd lines');
+  const filter: Filter = { type: 'BasicAuth', realm: spec.realm ?? 'traefik', users };
+  return spec.removeHeader ? [filter, { type: 'RequestHeaders', remove: ['authorization'] }] : [filter];
 }

@@ -1,5 +1,5 @@
 import type { Replacement } from '../../model/compat-filters.ts';
-import { Refusal } from './spec-reader.ts';
+import { Refusal } from './spec.ts';
 
 /** HAProxy has nine groups, and two hold the text around the match. */
 const MAX_GROUPS = 7;

@@ -1,40 +1,53 @@
 // The Middlewares "forwardAuth" and "errors".
+
+import * as v from 'valibot';
 import { findPort } from '../../model/endpoints.ts';
 import type { BackendTls, ErrorPages, Filter, RequestVariable, Template } from '../../model/model.ts';
 import { restricts } from '../../model/restrictions.ts';
 import type { References } from '../../model/source.ts';
 import { isLimit } from '../../model/validate.ts';
 import { readAuthUrl } from '../features/auth-url.ts';
-import { HeldBack, type SpecReader } from './spec-reader.ts';
+import { count, flag, HeldBack, map, object, type Read, refuse, required, skipped, text, texts } from './spec.ts';
 import { caOf } from './tls-option.ts';
 
 export function forwardAuth(
-  spec: SpecReader,
+  read: Read,
   namespace: string,
   references: References,
   warn: (what: string) => void,
 ): Filter {
-  const { value: server, error } = readAuthUrl(spec.required('address'), namespace, references);
-  if (!server) return spec.refuse('address', `is invalid: ${error}`);
+  const spec = read({
+    address: required,
+    tls: v.optional(object({ caSecret: text, insecureSkipVerify: flag })),
+    authRequestHeaders: texts,
+    authResponseHeaders: texts,
+    addAuthCookiesToResponse: texts,
+    authSigninURL: text,
+    preserveRequestMethod: flag,
+    headerField: text,
+    maxResponseBodySize: text,
+    // The proxy has already replaced the forwarded headers of clients that it does not trust.
+    trustForwardHeader: skipped,
+    // Location is always passed on as it is, and maxBodySize is for forwardBody, which is refused.
+    preserveLocationHeader: skipped,
+    maxBodySize: skipped,
+  });
+  const { value: server, error } = readAuthUrl(spec.address, namespace, references);
+  if (!server) return refuse('forwardAuth.address', `is invalid: ${error}`);
   if (server.warning) warn(`spec.forwardAuth.address: ${server.warning}`);
-  const options = spec.object('tls');
-  const caSecret = options?.text('caSecret');
-  const trust: BackendTls['trust'] = options?.flag('insecureSkipVerify')
+  const { caSecret, insecureSkipVerify } = spec.tls ?? {};
+  const trust: BackendTls['trust'] = insecureSkipVerify
     ? undefined
-    : options && caSecret
-      ? { caPem: caOf(options, 'caSecret', references.secret(namespace, caSecret)) }
+    : caSecret
+      ? { caPem: caOf('forwardAuth.tls.caSecret', references.secret(namespace, caSecret)) }
       : 'system';
   if (server.tls && trust && !server.tls.serverName)
-    spec.refuse('address', 'needs a DNS name to verify the certificate for');
-  // The proxy has already replaced the forwarded headers of clients that it does not trust.
-  spec.skip('trustForwardHeader');
-  // Location is always passed on as it is, and maxBodySize is for forwardBody, which is refused.
-  spec.skip('preserveLocationHeader', 'maxBodySize');
-  // Neither restricts access, so they must not close the route as other unread fields do.
-  for (const key of ['headerField', 'maxResponseBodySize'])
-    if (spec.text(key)) warn(`spec.forwardAuth.${key} is not supported, and is ignored`);
-  const [only, cookies] = [spec.texts('authRequestHeaders'), spec.texts('addAuthCookiesToResponse')];
-  const signIn = spec.text('authSigninURL');
+    refuse('forwardAuth.address', 'needs a DNS name to verify the certificate for');
+  // Neither restricts access, so they must not close the route as unknown fields do.
+  for (const key of ['headerField', 'maxResponseBodySize'] as const)
+    if (spec[key]) warn(`spec.forwardAuth.${key} is not supported, and is ignored`);
+  const [only, cookies] = [spec.authRequestHeaders, spec.addAuthCookiesToResponse];
+  const signIn = spec.authSigninURL;
   return {
     type: 'ForwardAuth',
     request: {
@@ -43,7 +56,7 @@ export function forwardAuth(
           ? { ...server.destination, isVerified: true }
           : server.destination,
       tls: server.tls && { ...server.tls, trust },
-      method: spec.flag('preserveRequestMethod') ? [{ variable: 'method' }] : undefined,
+      method: spec.preserveRequestMethod ? [{ variable: 'method' }] : undefined,
       uri: [server.path],
       headers: [
         { name: 'host', value: server.host },
@@ -52,7 +65,7 @@ export function forwardAuth(
       ],
       onlyHeaders: only.length > 0 ? only : undefined,
     },
-    responseHeaders: [...new Set(spec.texts('authResponseHeaders').map((name) => name.toLowerCase()))],
+    responseHeaders: [...new Set(spec.authResponseHeaders.map((name) => name.toLowerCase()))],
     cookies: cookies.length > 0 ? { names: cookies, always: true } : undefined,
     relayDenial: true,
     signIn: signIn ? [signIn] : undefined,
@@ -72,26 +85,23 @@ function parseRange(text: string): readonly [from: number, to: number] {
 
 /** `heldBack` tells why a query with {url} must not be served yet. */
 export function errorPages(
-  spec: SpecReader,
+  read: Read,
   own: string,
   references: References,
   heldBack: () => string | undefined,
 ): Filter {
-  const statuses = spec
-    .texts('status')
-    .flatMap((text) => text.split(','))
-    .map(parseRange);
-  const rewrites = spec.object('statusRewrites');
-  const statusRewrites = rewrites?.keys.map((range) => [...parseRange(range), rewrites.count(range) ?? 0] as const);
-  const wanted = spec.object('service') ?? spec.refuse('service', 'is missing');
-  const [name, given] = [wanted.required('name'), wanted.required('port')];
-  const namespace = wanted.text('namespace') ?? own;
-  if (namespace !== own) wanted.refuse('namespace', "must be the Middleware's");
-  if ((wanted.text('kind') ?? 'Service') !== 'Service') wanted.refuse('kind', 'must be Service');
+  const service = object({ name: required, port: required, namespace: text, kind: text });
+  const spec = read({ status: texts, statusRewrites: map(count), service, query: text });
+  const statuses = spec.status.flatMap((ranges) => ranges.split(',')).map(parseRange);
+  const statusRewrites =
+    spec.statusRewrites && [...spec.statusRewrites].map(([range, to = 0]) => [...parseRange(range), to] as const);
+  const { name, port: given, namespace = own, kind = 'Service' } = spec.service;
+  if (namespace !== own) refuse('errors.service.namespace', "must be the Middleware's");
+  if (kind !== 'Service') refuse('errors.service.kind', 'must be Service');
   const port = Number(given) || given;
   if (!findPort(references.service(namespace, name), port, 'TCP'))
-    wanted.refuse('name', `names no Service with the port ${port}`);
-  const query = spec.text('query')?.replace(/^\/?/, '/') ?? '/';
+    refuse('errors.service.name', `names no Service with the port ${port}`);
+  const query = spec.query?.replace(/^\/?/, '/') ?? '/';
   const reason = query.includes('{url}') && heldBack();
   if (reason) throw new HeldBack(reason);
   const uri: Template = query.split(/(\{\w+\})/).map((part) => {

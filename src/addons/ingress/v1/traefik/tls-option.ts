@@ -1,3 +1,4 @@
+import * as v from 'valibot';
 import type { Secret } from '../../../../kube/api/core/v1.gen.ts';
 import { fieldOf } from '../../../../kube/schema/json/fields.ts';
 import { readCaBundle, secretText } from '../../model/key-pair.ts';
@@ -5,7 +6,7 @@ import type { References } from '../../model/source.ts';
 import type { Warning } from '../annotations/annotation-reader.ts';
 import type { TraefikObject, TraefikObjects } from '../classes/traefik-resources.ts';
 import type { ClientCertificateFilter } from '../features/tls.ts';
-import { Refusal, SpecReader } from './spec-reader.ts';
+import { object, Refusal, readSpec, refuse, skipped, text, texts } from './spec.ts';
 
 const MAX_SECRETS = 10;
 const MODES = new Map([
@@ -13,10 +14,18 @@ const MODES = new Map([
   ['VerifyClientCertIfGiven', 'optional'],
 ] as const);
 
-export function caOf(spec: SpecReader, key: string, secret: Secret | undefined): string {
-  if (!secret) return spec.refuse(key, 'names a Secret that does not exist');
+const authSchema = object({ secretNames: texts, clientAuthType: text });
+/** preferServerCipherSuites is deprecated, and without effect in Traefik. */
+const optionSchema = object({
+  clientAuth: v.optional(authSchema),
+  minVersion: text,
+  preferServerCipherSuites: skipped,
+});
+
+export function caOf(path: string, secret: Secret | undefined): string {
+  if (!secret) return refuse(path, 'names a Secret that does not exist');
   const { value, error } = readCaBundle(secretText(secret, 'tls.ca') || secretText(secret, 'ca.crt'));
-  return value ?? spec.refuse(key, `names a Secret without a valid tls.ca or ca.crt: ${error}`);
+  return value ?? refuse(path, `names a Secret without a valid tls.ca or ca.crt: ${error}`);
 }
 
 /** A tenant's "default" must not apply to other namespaces, as it would in Traefik. Throws Refusal. */
@@ -48,13 +57,17 @@ export function readTlsOption(
 ): ClientCertificateFilter | undefined {
   const title = `TLSOption ${namespace}/${name}`;
   try {
-    const spec = new SpecReader(value ?? {}, 'spec');
-    const auth = spec.object('clientAuth');
+    const unknown: string[] = [];
+    const { clientAuth: auth, minVersion: minimum = 'VersionTLS12' } = readSpec(
+      optionSchema,
+      value ?? {},
+      'spec',
+      unknown,
+    );
+    const restriction = unknown.find((field) => field.startsWith('spec.clientAuth.'));
+    if (auth && restriction) throw new Refusal(`${restriction} is not supported`);
     const filter = auth && clientCertificate(auth, (secret) => references.secret(namespace, secret));
-    const minimum = spec.text('minVersion') ?? 'VersionTLS12';
-    // Deprecated, and without effect in Traefik.
-    spec.skip('preferServerCipherSuites');
-    for (const field of [...(minimum === 'VersionTLS12' ? [] : ['spec.minVersion']), ...spec.unread.slice(0, 10)])
+    for (const field of [...(minimum === 'VersionTLS12' ? [] : ['spec.minVersion']), ...unknown.slice(0, 10)])
       warnings.push({
         reason: 'UnsupportedTLSOption',
         message: `${title}: ${field} is not supported, and is ignored.`,
@@ -66,22 +79,20 @@ export function readTlsOption(
 }
 
 function clientCertificate(
-  auth: SpecReader,
+  auth: v.InferOutput<typeof authSchema>,
   secretOf: (name: string) => Secret | undefined,
 ): ClientCertificateFilter | undefined {
-  const names = auth.texts('secretNames');
-  const type = auth.text('clientAuthType') ?? (names.length > 0 ? 'RequireAndVerifyClientCert' : 'NoClientCert');
-  const [unknown] = auth.unread;
-  if (unknown) throw new Refusal(`${unknown} is not supported`);
+  const names = auth.secretNames;
+  const type = auth.clientAuthType ?? (names.length > 0 ? 'RequireAndVerifyClientCert' : 'NoClientCert');
   // Without passTLSClientCert, nothing sees a certificate that is only requested.
   if (type === 'NoClientCert' || type === 'RequestClientCert') return undefined;
   const [, mode] =
-    [...MODES].find(([known]) => known === type) ?? auth.refuse('clientAuthType', `${type} is not supported`);
+    [...MODES].find(([known]) => known === type) ?? refuse('clientAuth.clientAuthType', `${type} is not supported`);
   if (names.length === 0 || names.length > MAX_SECRETS)
-    auth.refuse('secretNames', `must have 1 to ${MAX_SECRETS} Secrets`);
+    refuse('clientAuth.secretNames', `must have 1 to ${MAX_SECRETS} Secrets`);
   return {
     type: 'ClientCertificate',
     mode,
-    caPem: names.map((name) => caOf(auth, 'secretNames', secretOf(name))).join(''),
+    caPem: names.map((name) => caOf('clientAuth.secretNames', secretOf(name))).join(''),
   };
 }

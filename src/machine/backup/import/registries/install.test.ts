@@ -61,7 +61,7 @@ test("replaces its own files, and never the user's", () => {
 
 test.each([
   ['', 'is empty'],
-  ['mirrors: { docker.io: { endpoints: [a] } }', 'mirrors."docker.io" has the unknown key endpoints'],
+  ['mirrors: { docker.io: { endpoints: [a] } }', 'mirrors."docker.io" has the unknown field "endpoints"'],
   ['mirrors: { docker.io: { endpoint: a } }', 'endpoint must be a list'],
   ['mirrors: { docker.io: { endpoint: ["https://me:hunter2@a"] } }', 'must not contain credentials'],
   [
@@ -70,7 +70,7 @@ test.each([
   ],
   ['mirrors: { "*": { endpoint: [a] } }', 'needs containerd 1.7'],
   ['configs: { a: { auth: { username: me, password: 0123 } } }', 'auth.password must be text'],
-  ['configs: { a: { auth: { username: me, password:hunter2 } } }', 'has an unknown key'],
+  ['configs: { a: { auth: { username: me, password:hunter2 } } }', 'has the unknown field "password..."'],
   ['configs: { a: { tls: { cert_file: a.pem } } }', 'needs both cert_file and key_file'],
   ['configs: { a: { tls: { ca_file: absent.pem } } }', 'absent.pem does not exist'],
   ['mirrors: {}\n---\nconfigs: {}', 'several YAML documents'],

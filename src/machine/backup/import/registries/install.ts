@@ -5,6 +5,7 @@ import { hasSeveralDocuments, readYamlFile } from '../../../../kube/schema/yaml/
 import { ConfigurationError } from '../../../../lib/errors/configuration-error.ts';
 import { replaceFile } from '../../../../lib/fs/replace-file.ts';
 import { readBounded, readTextFile } from '../../../../lib/fs/text-file.ts';
+import { InvalidField } from '../../../../lib/validate.ts';
 import type { Version } from '../../../../node/container-runtime/containerd/programs.ts';
 import { removeIfEmpty } from '../../../data-dir/files.ts';
 import { containerdFiles, DROP_IN, HEADER } from './containerd-files.ts';
@@ -42,7 +43,8 @@ export function importRegistries({ file, dir, version, dryRun }: RegistryImport)
     if (Buffer.byteLength(files.get(DROP_IN) ?? '') > MAX_DROP_IN_BYTES)
       throw new ConfigurationError('its logins take more than 64 KiB');
   } catch (error) {
-    throw error instanceof ConfigurationError ? new ConfigurationError(`${file}: ${error.message}`) : error;
+    const isInvalid = error instanceof ConfigurationError || error instanceof InvalidField;
+    throw isInvalid ? new ConfigurationError(`${file}: ${error.message}`) : error;
   }
   const isOurs = (path: string) => readBounded(join(dir, path)).startsWith(HEADER);
   const taken = [...files.keys()].find((path) => existsSync(join(dir, path)) && !isOurs(path));

@@ -1,6 +1,6 @@
-// k3s' registries.yaml: https://docs.k3s.io/installation/private-registry
-import { isJsonObject, type JsonObject } from '../../../../kube/schema/json/json.ts';
+import * as v from 'valibot';
 import { ConfigurationError } from '../../../../lib/errors/configuration-error.ts';
+import { listOf, recordOf, section, unlessEmpty, validate } from '../../../../lib/validate.ts';
 import { parseRegistry } from '../../../../node/container-runtime/containerd/registry-flags.ts';
 
 /** Stands for every registry without an entry of its own. */
@@ -32,24 +32,27 @@ const problem = (path: string, text: string) => new ConfigurationError(`${path} 
 /** A mistyped key may hold a login. */
 const isShowable = (key: string): boolean => /^[\w.*:/-]{1,60}$/.test(key) && !/:\D/.test(key);
 
-function mapAt(value: unknown, path: string, known?: readonly string[]): JsonObject {
-  if (value === null || value === undefined) return {};
-  if (!isJsonObject(value)) throw problem(path || 'the file', 'must be a mapping of keys to values');
-  const unknown = known && Object.keys(value).find((key) => !known.includes(key));
-  if (unknown === undefined) return value;
-  const shown = isShowable(unknown) ? `the unknown key ${unknown}` : 'an unknown key';
-  throw problem(path || 'the file', `has ${shown}; its keys are ${known?.join(', ')}`);
-}
+const text = unlessEmpty(v.string('must be text: put it in quotes'));
+const fileSchema = section({ mirrors: recordOf(v.unknown()), configs: recordOf(v.unknown()) });
 
-function textAt(value: unknown, path: string): string | undefined {
-  if (value === null || value === undefined || value === '') return undefined;
-  if (typeof value !== 'string') throw problem(path, 'must be text: put it in quotes');
-  return value;
-}
+const mirrorSchema = section({
+  endpoint: listOf(text, 'must be a list: put each URL on a line that starts with "- "'),
+  rewrite: recordOf(text),
+});
 
-function byRegistry<T>(value: unknown, section: string, read: (value: unknown, path: string) => T): Map<string, T> {
+const configSchema = section({
+  auth: section({ username: text, password: text, auth: text, identity_token: text }),
+  tls: section({
+    ca_file: text,
+    cert_file: text,
+    key_file: text,
+    insecure_skip_verify: v.nullish(v.boolean('must be true or false, without quotes'), false),
+  }),
+});
+
+function byRegistry<T>(value: object, section: string, read: (value: unknown, path: string) => T): Map<string, T> {
   const entries = new Map<string, T>();
-  for (const [key, entry] of Object.entries(mapAt(value, section))) {
+  for (const [key, entry] of Object.entries(value)) {
     const registry =
       key === ANY ? ANY : parseRegistry(key, isShowable(key) ? `${section}."${key}"` : `a key of ${section}`);
     if (entries.has(registry)) throw problem(section, `names ${registry} twice: merge the entries`);
@@ -59,7 +62,7 @@ function byRegistry<T>(value: unknown, section: string, read: (value: unknown, p
 }
 
 export function parseRegistries(document: unknown): Registries {
-  const { mirrors, configs } = mapAt(document, '', ['mirrors', 'configs']);
+  const { mirrors, configs } = validate(fileSchema, document);
   return {
     mirrors: byRegistry(mirrors, 'mirrors', parseMirrors),
     configs: byRegistry(configs, 'configs', parseConfig),
@@ -67,16 +70,13 @@ export function parseRegistries(document: unknown): Registries {
 }
 
 function parseMirrors(value: unknown, path: string): Mirror[] {
-  const { endpoint, rewrite } = mapAt(value, path, ['endpoint', 'rewrite']);
-  const endpoints = endpoint ?? [];
-  if (!Array.isArray(endpoints))
-    throw problem(`${path}.endpoint`, 'must be a list: put each URL on a line that starts with "- "');
-  const prefix = prefixOf(mapAt(rewrite, `${path}.rewrite`), `${path}.rewrite`);
+  const { endpoint: endpoints, rewrite } = validate(mirrorSchema, value, path);
+  const prefix = prefixOf(rewrite, `${path}.rewrite`);
   if (prefix && endpoints.length === 0)
     throw problem(`${path}.rewrite`, 'applies only to endpoints, and there is none');
   return endpoints.map((one, index) => {
     const where = `${path}.endpoint[${index}]`;
-    const text = textAt(one, where)?.trim() ?? '';
+    const text = one?.trim() ?? '';
     const url = URL.parse(text.includes('://') ? text : `${defaultScheme(text.split('/')[0] ?? '')}://${text}`);
     if (!url || !/^https?:$/.test(url.protocol) || url.search || url.hash || /[\s,]/.test(text))
       throw problem(where, 'must be one http:// or https:// URL');
@@ -96,9 +96,9 @@ export const defaultScheme = (host: string): string =>
   /^(localhost|127(\.\d+){3}|\[::1\]):(?!443$)\d+$/.test(host) ? 'http' : 'https';
 
 /** Only k3s' fork of containerd rewrites names. A prefix for all of them is the same as a longer path of the API. */
-function prefixOf(rewrites: JsonObject, path: string): string {
+function prefixOf(rewrites: Readonly<Record<string, string | undefined>>, path: string): string {
   const rules = Object.entries(rewrites).map(([pattern, replacement]) => {
-    const prefix = /^((?:[a-z0-9][a-z0-9._-]*\/)+)\$(?:1|\{1\})$/.exec(textAt(replacement, path) ?? '')?.[1];
+    const prefix = /^((?:[a-z0-9][a-z0-9._-]*\/)+)\$(?:1|\{1\})$/.exec(replacement ?? '')?.[1];
     if (prefix && /^\^?\(\^?\.[*+]\$?\)\$?$/.test(pattern)) return `/${prefix.slice(0, -1)}`;
     const supported =
       'only a prefix for every name works, such as "^(.*)$": "PREFIX/$1". Use that, or write the new names in the pods';
@@ -112,23 +112,15 @@ function prefixOf(rewrites: JsonObject, path: string): string {
 }
 
 function parseConfig(value: unknown, path: string): HostConfig {
-  const entry = mapAt(value, path, ['auth', 'tls']);
-  const given = mapAt(entry.auth, `${path}.auth`, ['username', 'password', 'auth', 'identity_token']);
+  const { auth: given, tls } = validate(configSchema, value, path);
   const auth: Record<string, string> = {};
-  for (const [key, one] of Object.entries(given)) {
-    const text = textAt(one, `${path}.auth.${key}`);
-    if (text) auth[key.replace('_', '')] = text;
-  }
+  for (const [key, one] of Object.entries(given)) if (one) auth[key.replace('_', '')] = one;
   if (auth.password && !auth.username) throw problem(`${path}.auth`, 'has a password and no username');
   if (auth.auth && !Buffer.from(auth.auth, 'base64').includes(':'))
     throw problem(`${path}.auth.auth`, 'must be USER:PASSWORD in base64');
   if (path.endsWith(`"${ANY}"`) && Object.keys(auth).length > 0)
     throw problem(`${path}.auth`, 'is not supported: name each registry');
-  const tls = mapAt(entry.tls, `${path}.tls`, ['ca_file', 'cert_file', 'key_file', 'insecure_skip_verify']);
-  const [ca, cert, key] = ['ca_file', 'cert_file', 'key_file'].map((name) => textAt(tls[name], `${path}.tls.${name}`));
+  const { ca_file: ca, cert_file: cert, key_file: key, insecure_skip_verify: skipVerify } = tls;
   if (!cert !== !key) throw problem(`${path}.tls`, 'needs both cert_file and key_file, or neither');
-  const skipVerify = tls.insecure_skip_verify ?? false;
-  if (typeof skipVerify !== 'boolean')
-    throw problem(`${path}.tls.insecure_skip_verify`, 'must be true or false, without quotes');
   return { auth, ca, client: cert && key ? [cert, key] : undefined, skipVerify };
 }

@@ -1,6 +1,17 @@
 /** Parses CDI spec files. https://github.com/cncf-tags/container-device-interface/blob/main/SPEC.md */
-import { isJsonObject, type JsonObject } from '../../../../kube/schema/json/json.ts';
+
+import * as v from 'valibot';
+import type { JsonObject } from '../../../../kube/schema/json/json.ts';
 import { parseYamlFile } from '../../../../kube/schema/yaml/file.ts';
+import {
+  anyMapping,
+  converted,
+  listOf,
+  type Schema,
+  section,
+  unlessEmpty,
+  validate,
+} from '../../../../lib/validate.ts';
 
 export interface DeviceNode {
   readonly path: string;
@@ -38,97 +49,47 @@ export interface CdiSpec {
   readonly devices: ReadonlyMap<string, CdiEdits>;
 }
 
+const text = v.message(v.pipe(v.string(), v.nonEmpty()), 'must be a non-empty string');
+const integer = v.message(v.pipe(v.number(), v.safeInteger(), v.minValue(0)), 'must be a non-negative integer');
+const annotations = v.optional(v.unknown());
+
+const deviceNode = section({
+  path: text,
+  ...v.entriesFromList(['hostPath', 'type', 'permissions'], unlessEmpty(text)),
+  ...v.entriesFromList(['major', 'minor', 'fileMode', 'uid', 'gid'], unlessEmpty(integer)),
+});
+
+const knownEdits = {
+  env: listOf(v.message(v.pipe(v.string(), v.regex(/^[^=]+=/)), 'must be NAME=VALUE')),
+  deviceNodes: listOf(deviceNode),
+  mounts: listOf(section({ hostPath: text, containerPath: text, type: unlessEmpty(text), options: listOf(text) })),
+  additionalGids: listOf(integer),
+};
+
+const isSet = (field: unknown) => field !== null && !(Array.isArray(field) && field.length === 0);
+
+const containerEdits: Schema<CdiEdits> = v.pipe(
+  converted(v.nullish(anyMapping, {}), (given): unknown => {
+    const others = Object.entries(given).filter(([key, field]) => !Object.hasOwn(knownEdits, key) && isSet(field));
+    return { ...given, others: Object.fromEntries(others) };
+  }),
+  v.object({ ...knownEdits, others: anyMapping }),
+);
+
+/** An unquoted index such as `name: 0` is a number in YAML. */
+const device = section({
+  name: v.union([v.number(), text], 'must be a non-empty string'),
+  annotations,
+  containerEdits,
+});
+const specSchema = section({ cdiVersion: text, kind: text, annotations, devices: listOf(device), containerEdits });
+
 /** Throws an Error that names the field. */
 export function parseSpec(source: string): CdiSpec {
   const { value, repeated } = parseYamlFile(source);
   if (repeated.length > 0) throw new Error(repeated.join(', '));
-  const spec = object(value, 'the spec', ['cdiVersion', 'kind', 'annotations', 'devices', 'containerEdits']);
-  const kind = text(spec.kind, 'kind');
-  const devices = list(spec.devices, 'devices', (item, at): [string, CdiEdits] => {
-    const device = object(item, at, ['name', 'annotations', 'containerEdits']);
-    // An unquoted index such as `name: 0` is a number in YAML.
-    const name = typeof device.name === 'number' ? String(device.name) : text(device.name, `${at}.name`);
-    return [`${kind}=${name}`, edits(device.containerEdits, `${at}.containerEdits`)];
-  });
-  const byName = new Map(devices);
-  if (byName.size < devices.length) throw new Error('devices has two entries with the same name');
-  const common = edits(spec.containerEdits, 'containerEdits');
-  return { version: text(spec.cdiVersion, 'cdiVersion'), common, devices: byName };
-}
-
-function edits(value: unknown, at: string): CdiEdits {
-  const { env, deviceNodes, mounts, additionalGids, ...others } = object(value ?? {}, at);
-  const isSet = (field: unknown) => field !== null && !(Array.isArray(field) && field.length === 0);
-  return {
-    env: list(env, `${at}.env`, variable),
-    deviceNodes: list(deviceNodes, `${at}.deviceNodes`, deviceNode),
-    mounts: list(mounts, `${at}.mounts`, mount),
-    additionalGids: list(additionalGids, `${at}.additionalGids`, integer),
-    others: Object.fromEntries(Object.entries(others).filter(([, field]) => isSet(field))),
-  };
-}
-
-function variable(value: unknown, at: string): string {
-  if (typeof value === 'string' && value.indexOf('=') > 0) return value;
-  throw new Error(`${at} must be NAME=VALUE`);
-}
-
-function deviceNode(value: unknown, at: string): DeviceNode {
-  const fields = ['path', 'hostPath', 'type', 'major', 'minor', 'fileMode', 'permissions', 'uid', 'gid'];
-  const node = object(value, at, fields);
-  const field = <T>(name: string, read: Reader<T>) => optional(node[name], `${at}.${name}`, read);
-  return {
-    path: text(node.path, `${at}.path`),
-    hostPath: field('hostPath', text),
-    type: field('type', text),
-    major: field('major', integer),
-    minor: field('minor', integer),
-    fileMode: field('fileMode', integer),
-    permissions: field('permissions', text),
-    uid: field('uid', integer),
-    gid: field('gid', integer),
-  };
-}
-
-function mount(value: unknown, at: string): CdiMount {
-  const { hostPath, containerPath, type, options } = object(value, at, [
-    'hostPath',
-    'containerPath',
-    'type',
-    'options',
-  ]);
-  return {
-    hostPath: text(hostPath, `${at}.hostPath`),
-    containerPath: text(containerPath, `${at}.containerPath`),
-    type: optional(type, `${at}.type`, text),
-    options: list(options, `${at}.options`, text),
-  };
-}
-
-type Reader<T> = (value: unknown, at: string) => T;
-
-const optional = <T>(value: unknown, at: string, read: Reader<T>): T | undefined =>
-  value === undefined || value === null || value === '' ? undefined : read(value, at);
-
-function object(value: unknown, at: string, fields?: readonly string[]): JsonObject {
-  if (!isJsonObject(value)) throw new Error(`${at} must be an object`);
-  const unknown = fields && Object.keys(value).find((key) => !fields.includes(key));
-  if (unknown !== undefined) throw new Error(`${at} has the unknown field ${JSON.stringify(unknown)}`);
-  return value;
-}
-
-function list<T>(value: unknown, at: string, read: Reader<T>): T[] {
-  if (value === undefined || value === null) return [];
-  if (!Array.isArray(value)) throw new Error(`${at} must be a list`);
-  return value.map((item, i) => read(item, `${at}[${i}]`));
-}
-
-function text(value: unknown, at: string): string {
-  if (typeof value === 'string' && value !== '') return value;
-  throw new Error(`${at} must be a non-empty string`);
-}
-
-function integer(value: unknown, at: string): number {
-  if (typeof value === 'number' && Number.isSafeInteger(value) && value >= 0) return value;
-  throw new Error(`${at} must be a non-negative integer`);
+  const spec = validate(specSchema, value);
+  const devices = new Map(spec.devices.map((one) => [`${spec.kind}=${one.name}`, one.containerEdits]));
+  if (devices.size < spec.devices.length) throw new Error('devices has two entries with the same name');
+  return { version: spec.cdiVersion, common: spec.containerEdits, devices };
 }

@@ -1,10 +1,10 @@
 import { existsSync, mkdirSync } from 'node:fs';
 import { readdir, rm } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
-import { isJsonObject } from '../../../../kube/schema/json/json.ts';
+import * as v from 'valibot';
 import { ignoreErrno } from '../../../../lib/errors/errno.ts';
 import { stateFile } from '../../../../lib/fs/state-file.ts';
-import type { Fields } from '../../../../lib/json-fields.ts';
+import { oneOf, type Schema } from '../../../../lib/validate.ts';
 import type { ReportCorruption } from '../../util/corrupted-checkpoint.ts';
 import type { CsiPaths } from './paths.ts';
 
@@ -24,8 +24,15 @@ export interface VolumeRecord {
   readonly podNamespace?: string;
 }
 
+const recordSchema: Schema<VolumeRecord> = v.looseObject({
+  ...v.entriesFromList(['specVolID', 'volumeHandle', 'driverName', 'attachmentID'], v.string()),
+  nodeName: v.fallback(v.string(), ''),
+  volumeLifecycleMode: oneOf(['Persistent', 'Ephemeral']),
+  volumeMode: oneOf(['Filesystem', 'Block']),
+});
+
 const plainFile = stateFile({
-  schema: { layout: 'compact', decode },
+  schema: { layout: 'compact', content: recordSchema },
   version: 1,
   durability: 'synced',
   onDamage: 'discard',
@@ -104,17 +111,6 @@ function writeBoth(path: string, record: VolumeRecord): void {
   copyFile.write(copyOf(path), record);
   plainFile.write(path, record);
 }
-
-function decode(_: Fields, json: unknown): VolumeRecord {
-  if (!isRecord(json)) throw new Error('not a volume record');
-  return json;
-}
-
-const isRecord = (value: unknown): value is VolumeRecord =>
-  isJsonObject(value) &&
-  ['specVolID', 'volumeHandle', 'driverName', 'attachmentID'].every((field) => typeof value[field] === 'string') &&
-  (value.volumeMode === 'Filesystem' || value.volumeMode === 'Block') &&
-  (value.volumeLifecycleMode === 'Persistent' || value.volumeLifecycleMode === 'Ephemeral');
 
 const entries = async (dir: string): Promise<string[]> =>
   (await readdir(dir).catch(ignoreErrno('ENOENT', 'ENOTDIR'))) ?? [];
