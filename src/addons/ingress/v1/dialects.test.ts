@@ -242,7 +242,7 @@ describe('the class for Traefik', () => {
     [{ forwardAuth: { address: 'http://127.0.0.1:10250' } }, 'is a loopback'],
     [{ forwardAuth: { address: 'http://auth', authResponseHeadersRegex: '^X-' } }, 'authResponseHeadersRegex is not'],
     [{ compress: {}, addPrefix: { prefix: '/a' } }, 'exactly one field'],
-    ['text', 'spec must be an object'],
+    ['text', 'spec must be a mapping'],
   ])('the Middleware %j of another namespace fails closed', (spec, message) => {
     const web = traefik('web', { annotations: router({ middlewares: 'other-m@kubernetescrd' }) });
     const all = spec === undefined ? [web] : [web, traefikObject('m', spec, 'other')];
