@@ -1,12 +1,12 @@
 import { once } from 'node:events';
 import { connect, type TLSSocket } from 'node:tls';
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { FakeClock } from '../../../../lib/async/clock.ts';
 import { TestServer, testCertificate } from '../server.testing.ts';
 
 let server: TestServer;
 beforeAll(async () => {
-  server = await TestServer.start({ limits: { headersTimeoutMs: 200 } });
+  server = await TestServer.start();
 });
 afterAll(() => server.stop());
 
@@ -63,7 +63,14 @@ test.each([
   socket.destroy();
 });
 
+/** The server waits a second for the rest of a body, and a busy machine can take longer to send it. */
+function stopTimers(): void {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  onTestFinished(() => void vi.useRealTimers());
+}
+
 test('after an early response, the client can finish its body and read the response', async () => {
+  stopTimers();
   const { socket, until } = await open();
   socket.write(head('POST', '/nope', json, 'transfer-encoding: chunked'));
   // Write more than the kernel buffers hold before reading anything.
@@ -76,7 +83,20 @@ test('after an early response, the client can finish its body and read the respo
   socket.destroy();
 });
 
+test('after an early response, a body that takes more than a second is cut off', async () => {
+  stopTimers();
+  const { socket, until } = await open();
+  socket.write(head('POST', '/nope', json, 'transfer-encoding: chunked'));
+  await until('404 page not found');
+  vi.advanceTimersByTime(999);
+  await server.http1('GET', '/version');
+  expect(socket.readableEnded).toBe(false);
+  vi.advanceTimersByTime(1);
+  await once(socket, 'end');
+});
+
 test('a short unread body does not close the connection', async () => {
+  stopTimers();
   const { socket, until } = await open();
   socket.write(head('POST', '/nope', json, 'content-length: 4'));
   await until('404 page not found');
@@ -104,7 +124,9 @@ test('accepts an absolute-form target and rejects one that is not a path', async
 });
 
 test('an incomplete request gets no response', async () => {
-  const { socket } = await open();
+  const hasty = await TestServer.start({ limits: { headersTimeoutMs: 200 } });
+  onTestFinished(() => hasty.stop());
+  const { socket } = await open(hasty);
   let heard = '';
   socket.on('data', (text: string) => {
     heard += text;
