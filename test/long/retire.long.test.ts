@@ -1,4 +1,5 @@
 // `skiff node retire`, on machines in namespaces.
+
 import { readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
@@ -6,6 +7,7 @@ import { eventually } from '../support/eventually.ts';
 import { Lan, type Machine } from '../support/hosts/machines.ts';
 import { whyNoContainers, whyNoKubectl, whyNoProgram } from '../support/hosts/requirements.ts';
 import { busyboxImage } from '../support/hosts/workloads/busybox-image.ts';
+import { statefulSet } from '../support/hosts/workloads/stateful.ts';
 
 const skip = whyNoContainers() ?? whyNoKubectl() ?? whyNoProgram('etcd');
 const patience = { withinMs: 90_000 };
@@ -35,21 +37,6 @@ async function watch(from: Machine, server: Machine, credentials: string, path: 
   return () => curl.exitCode !== null;
 }
 
-const database = `
-apiVersion: apps/v1
-kind: StatefulSet
-metadata: {name: db}
-spec:
-  selector: {matchLabels: {app: db}}
-  template:
-    metadata: {labels: {app: db}}
-    spec:
-      terminationGracePeriodSeconds: 1
-      containers: [{name: db, image: "busybox:1.36", command: [sleep, "9999"], volumeMounts: [{name: data, mountPath: /data}]}]
-  volumeClaimTemplates:
-    - metadata: {name: data}
-      spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Mi}}}`;
-
 test.skipIf(skip)(
   'a retired agent gives up its pods and volumes, and stays out while its name is used again',
   async () => {
@@ -58,7 +45,7 @@ test.skipIf(skip)(
     await a.sh(`skiff up; skiff image load ${image}; kubectl cordon a`);
     await old.join(a, 'agent');
     await old.sh(`skiff image load ${image}; cp /var/lib/skiff/agent/pki/kubelet-client-current.pem node.pem`);
-    await a.sh(`echo '${database}' | kubectl apply -f -; kubectl rollout status sts/db --timeout=90s
+    await a.sh(`echo '${statefulSet}' | kubectl apply -f -; kubectl rollout status sts/db --timeout=90s
     kubectl exec db-0 -- sh -c 'echo kept >/data/file'; kubectl uncordon a
     kubectl create pdb db --selector app=db --min-available 1`);
     const asNode = () => old.sh(`${CODE} -k --cert node.pem https://${a.address}:6443/api/v1/nodes/pi`);
