@@ -1,8 +1,10 @@
 // The parts of make test-release.
+
 import { globSync } from 'node:fs';
 import { basename, matchesGlob } from 'node:path';
 import { projects } from '../vitest.config.ts';
 import { commandOf, harnesses } from './test-harnesses.ts';
+import { gate, needingInputs } from './test-release-gate.ts';
 import { root } from './test-run.ts';
 
 export interface Part {
@@ -52,17 +54,29 @@ function allParts(seed: string, peer: string): Part[] {
   ];
 }
 
-/** Each argument is a part, a suite such as `long`, or a pattern such as `long:compose*`. None selects all. Throws on bad input. */
+const GATE = Object.values(gate).flat();
+
+/** Shard N of M of the parts outside the gate that need no input. Neighbours, which are often alike in length, get different shards. */
+function shardOf(all: readonly Part[], arg: string): Part[] {
+  const [, shard, count] = /^nightly:(\d+)\/(\d+)$/.exec(arg) ?? [];
+  return all
+    .filter(({ name }) => !GATE.includes(name) && !needingInputs.includes(name))
+    .filter((_, i) => i % Number(count) === Number(shard) - 1);
+}
+
+/** Each argument is a part, a suite such as `long`, a pattern such as `long:compose*`, or `nightly:N/M`. None selects the gate. Throws on bad input. */
 export function releaseParts(args: readonly string[], seed: string, peer: string): Part[] {
   if (!/^[1-9]\d{0,8}$/.test(seed)) throw new Error(`SEED must be a whole number from 1 to 999999999, not "${seed}".`);
   const all = allParts(seed, peer);
-  const selected = args.flatMap((arg) => {
-    const matches = all.filter(({ name }) => matchesGlob(name, arg) || name.startsWith(`${arg}:`));
+  const selected = (args.length > 0 ? args : GATE).flatMap((arg) => {
+    const matches = arg.startsWith('nightly:')
+      ? shardOf(all, arg)
+      : all.filter(({ name }) => matchesGlob(name, arg) || name.startsWith(`${arg}:`));
     if (matches.length > 0) return matches;
     const names = [...new Set(all.map(({ name }) => name.replace(/:.*/, '')))].join(', ');
     throw new Error(
-      `No part matches "${arg}". The parts are ${names}. A file of long or vm is named as in long:compose.`,
+      `No part matches "${arg}". The parts are ${names}. A file of long or vm is named as in long:compose, and a shard as in nightly:1/16.`,
     );
   });
-  return args.length > 0 ? [...new Set(selected)] : all;
+  return [...new Set(selected)];
 }

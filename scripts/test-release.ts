@@ -40,7 +40,7 @@ async function runPart({ name, command: [program, ...args] }: Part, source: stri
 async function main(): Promise<number> {
   const { values, positionals } = parseArgs({
     allowPositionals: true,
-    options: { jobs: { type: 'string', default: '1' }, keep: { type: 'boolean' }, list: { type: 'boolean' } },
+    options: { jobs: { type: 'string', default: '2' }, keep: { type: 'boolean' }, list: { type: 'boolean' } },
   });
   if (!/^[1-9]\d?$/.test(values.jobs))
     throw new Error(`JOBS must be a whole number from 1 to 99, not "${values.jobs}".`);

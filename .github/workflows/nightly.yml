@@ -13,25 +13,20 @@ permissions:
   contents: read
 
 jobs:
-  seeded:
+  gate:
+    uses: ./.github/workflows/parts.yml
+    with:
+      seed: ${{ inputs.seed }}
+
+  shard:
     strategy:
       fail-fast: false
       matrix:
-        part: [unit, integration, fuzz, growth, durability, simulator, kills, etcd-faults, node-faults, node-stress]
-    runs-on: ubuntu-24.04
-    timeout-minutes: 180
-    steps:
-      - uses: actions/checkout@v5
-        with:
-          fetch-depth: 0
-          persist-credentials: false
-      - uses: actions/setup-node@v5
-        with:
-          node-version: 24
-      - run: sudo env "PATH=$PATH" ${SEED:+"SEED=$SEED"} make test-release "PARTS=$PART"
-        env:
-          PART: ${{ matrix.part }}
-          SEED: ${{ inputs.seed }}
+        shard: [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16]
+    uses: ./.github/workflows/parts.yml
+    with:
+      parts: nightly:${{ matrix.shard }}/${{ strategy.job-total }}
+      seed: ${{ inputs.seed }}
 
   coverage:
     runs-on: ubuntu-24.04
