@@ -134,7 +134,9 @@ resources: [{resources: [secrets], providers: [{aescbc: {keys: [{name: one, secr
   });
 
   it("rewrites the kubeconfig's key in the form that Java clients load", () => {
-    expect(loadKubeconfig(oldKubeconfig).key).toContain('BEGIN PRIVATE KEY');
+    expect(loadKubeconfig(oldKubeconfig).key).toContain(
+      release.storeFormat < 4 ? 'BEGIN PRIVATE KEY' : 'BEGIN EC PRIVATE KEY',
+    );
     expect(loadKubeconfig(join(cluster.dataDir, 'admin.kubeconfig')).key).toContain('BEGIN EC PRIVATE KEY');
   });
 

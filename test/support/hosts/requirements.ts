@@ -60,6 +60,7 @@ export const releases = [
   { commit: 'dfa2ba8', version: '0.1.0', storeFormat: 1 },
   { commit: '3200725a', version: '0.1.0', storeFormat: 2 },
   { commit: '5854a4e4', version: '0.2.0', storeFormat: 3 },
+  { commit: '91f44bfe', version: '0.3.0', storeFormat: 4 },
 ] as const;
 
 export function whyNoRelease(): string | undefined {

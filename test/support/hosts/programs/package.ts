@@ -1,9 +1,22 @@
 import { execFile } from 'node:child_process';
-import { cpSync, mkdirSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { rename } from 'node:fs/promises';
 import { delimiter, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import packageJson from '../../../../package.json' with { type: 'json' };
+import { ignoreErrno } from '../../../../src/lib/errors/errno.ts';
 import { needs } from '../../needs.ts';
+import { toolPath } from '../requirements.ts';
 
 const run = promisify(execFile);
 const root = join(import.meta.dirname, '../../../..');
@@ -71,11 +84,39 @@ export async function installTarball(tarball: string, project: string): Promise<
   return join(project, 'node_modules', '.bin', 'skiff');
 }
 
+/** The packages that a release's lock file names. They are installed once, into .tools. */
+async function librariesOf(commit: string, checkout: string): Promise<string> {
+  const id = (await run('git', ['rev-parse', commit], { cwd: root })).stdout.slice(0, 12);
+  const dir = toolPath(`release-${id}`);
+  if (existsSync(dir)) return join(dir, 'node_modules');
+  mkdirSync(dirname(dir), { recursive: true });
+  const staging = mkdtempSync(`${dir}.`);
+  try {
+    // Tests also run a release as another user.
+    chmodSync(staging, 0o755);
+    for (const name of ['package.json', 'package-lock.json']) cpSync(join(checkout, name), join(staging, name));
+    // From links to today's packages, npm replaces only those that differ. It would write its own files in place.
+    await run(
+      'sh',
+      ['-c', 'mkdir "$1" && cp -al node_modules/* node_modules/.bin "$1"', 'sh', join(staging, 'node_modules')],
+      { cwd: root },
+    );
+    await npm(staging, 'install', '--no-save', '--include=dev', '--ignore-scripts', '--prefer-offline');
+    if (!existsSync(join(staging, 'node_modules/.bin/node')))
+      await npm(staging, 'rebuild', 'node', '--ignore-scripts=false');
+    // Another test may have been first.
+    await rename(staging, dir).catch(ignoreErrno('ENOTEMPTY'));
+  } finally {
+    rmSync(staging, { recursive: true, force: true });
+  }
+  return join(dir, 'node_modules');
+}
+
 /** Checks a release out into `dir` and returns the path of its command, which builds on first use. */
 export async function checkOutRelease(commit: string, dir: string): Promise<string> {
   needs('whyNoRelease()');
   mkdirSync(dir, { recursive: true });
   await run('sh', ['-c', 'git archive "$1" | tar -x -C "$2"', 'sh', commit, dir], { cwd: root });
-  symlinkSync(join(root, 'node_modules'), join(dir, 'node_modules'));
+  symlinkSync(await librariesOf(commit, dir), join(dir, 'node_modules'));
   return join(dir, 'skiff');
 }
