@@ -5,13 +5,10 @@ import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { BASE_IMAGE, EngineHost } from '../support/hosts/engine-host.ts';
 import { assembleBaseImage } from '../support/hosts/programs/base-image.ts';
-import { podmanDir, whyNoContainers, whyNoKubectl, whyNoPodman } from '../support/hosts/requirements.ts';
+import { podmanDir, unmet, whyNoContainers, whyNoKubectl, whyNoPodman } from '../support/hosts/requirements.ts';
 import { busyboxImage } from '../support/hosts/workloads/busybox-image.ts';
 
-const reason = whyNoContainers() ?? whyNoKubectl() ?? whyNoPodman();
-if (reason) console.log(`the test of the container driver is skipped: ${reason}`);
-
-test.skipIf(reason)(
+test.skipIf(unmet(whyNoContainers(), whyNoKubectl(), whyNoPodman()))(
   'builds the node image, serves on localhost, and removes itself',
   { timeout: 600_000 },
   async () => {
