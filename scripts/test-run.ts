@@ -1,6 +1,8 @@
 // Runs test suites and adds up their results.
-import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join, relative } from 'node:path';
 import { REASONS_VARIABLE } from '../test/support/needs.ts';
@@ -12,7 +14,7 @@ export const root = join(import.meta.dirname, '..');
 export const pathWithTools = (): string => [join(root, '.tools', 'bin'), process.env.PATH].join(delimiter);
 
 /** How many of its slowest files each suite names. */
-const SLOWEST_FILES = 15;
+const SLOWEST_FILES = 3;
 
 interface VitestReport {
   readonly testResults: readonly {
@@ -35,7 +37,11 @@ export class TestRun {
   readonly #skips: Skip[] = [];
   readonly #reasonsFile = join(this.scratch, 'reasons');
 
-  constructor() {
+  readonly #isQuiet: boolean;
+
+  /** A quiet run keeps its programs' output in `scratch`, and prints only that of a failed one. */
+  constructor({ isQuiet = false } = {}) {
+    this.#isQuiet = isQuiet;
     process.env.PATH = pathWithTools();
     process.on('exit', () => rmSync(this.scratch, { recursive: true, force: true }));
   }
@@ -60,28 +66,49 @@ export class TestRun {
     this.count('build', spawnSync(join(root, 'skiff'), ['version'], { cwd: root, stdio: 'inherit' }).status === 0);
   }
 
+  /** Runs a program, and returns its output if it failed. */
+  async failureOf(name: string, program: string, args: readonly string[]): Promise<string | undefined> {
+    const file = join(this.scratch, `${name}.log`);
+    const log = openSync(file, 'w');
+    const env = {
+      ...process.env,
+      [REASONS_VARIABLE]: this.#reasonsFile,
+      // Each process that runs the source would otherwise strip the types from thousands of files.
+      NODE_COMPILE_CACHE: join(this.scratch, 'compile-cache'),
+    };
+    const child = spawn(program, args, { cwd: root, env, stdio: this.#isQuiet ? ['ignore', log, log] : 'inherit' });
+    const [status] = await once(child, 'exit').finally(() => closeSync(log));
+    if (status === 0) return undefined;
+    const output = readFileSync(file, 'utf8');
+    process.stdout.write(output);
+    return output;
+  }
+
   /** `extra` has Vitest's flags, and filters that select files by a part of their path. */
-  vitest(projects: readonly string[], extra: readonly string[] = []): void {
-    const file = join(this.scratch, 'report.json');
-    rmSync(file, { force: true });
+  async vitest(projects: readonly string[], extra: readonly string[] = []): Promise<void> {
+    const name = projects.join('+');
+    const file = join(this.scratch, `${name}.json`);
     const reporters = ['--reporter=dot', '--reporter=json', `--outputFile.json=${file}`];
     const args = [
       'node_modules/vitest/vitest.mjs',
       'run',
-      ...projects.map((name) => `--project=${name}`),
+      ...projects.map((project) => `--project=${project}`),
       ...reporters,
       ...extra,
     ];
-    const env = { ...process.env, [REASONS_VARIABLE]: this.#reasonsFile };
-    const { status } = spawnSync(process.execPath, args, { cwd: root, env, stdio: 'inherit' });
+    const started = performance.now();
+    const failure = await this.failureOf(name, process.execPath, args);
+    console.log(
+      `${failure === undefined ? 'ok' : 'FAILED'}: ${name}, ${Math.round((performance.now() - started) / 1000)} s`,
+    );
     const failedBefore = this.#failures.length;
     try {
       this.#add(JSON.parse(readFileSync(file, 'utf8')));
     } catch {
-      console.error(`${projects.join(', ')}: vitest left no report`);
+      this.#failures.push(`${name}: vitest left no report`);
     }
-    if (status !== 0 && this.#failures.length === failedBefore)
-      this.#failures.push(`${projects.join(', ')}: an error outside any test`);
+    if (failure !== undefined && this.#failures.length === failedBefore)
+      this.#failures.push(`${name}: an error outside any test\n${failure.slice(-2000)}`);
   }
 
   #add({ testResults }: VitestReport): void {
@@ -89,7 +116,7 @@ export class TestRun {
       .map(({ name, startTime, endTime }) => ({ name, seconds: Math.round((endTime - startTime) / 1000) }))
       .sort((a, b) => b.seconds - a.seconds)
       .slice(0, SLOWEST_FILES);
-    console.log(`slowest: ${slowest.map(({ name, seconds }) => `${relative(root, name)} ${seconds} s`).join(', ')}`);
+    console.log(`  slowest: ${slowest.map(({ name, seconds }) => `${relative(root, name)} ${seconds} s`).join(', ')}`);
     const unmet = readFileSync(this.#reasonsFile, { encoding: 'utf8', flag: 'a+' }).split('\n');
     for (const { name, message, assertionResults } of testResults) {
       const reasons = unmet.flatMap((line) => (line.startsWith(`${name}\t`) ? line.slice(name.length + 1) : []));

@@ -20,3 +20,8 @@ test('a fixture fails in a file that has not checked its need', () => {
   whyNoProgram('sh');
   expect(fixture).not.toThrow();
 });
+
+test('names three files for a reason, and counts the others', () => {
+  const skips = [...'abcde'].map((file) => ({ file, title: '', reasons: ['not root'] }));
+  expect(describeSkips(skips)).toEqual(['skipped 5: not root', '  a', '  b', '  c', '  and 2 more']);
+});

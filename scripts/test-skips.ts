@@ -5,11 +5,18 @@ export interface Skip {
   readonly reasons: readonly string[];
 }
 
-/** Each reason once, with the files that it concerns. A test that gave no reason is named. */
+const NAMED_FILES = 3;
+
+/** Each reason once, with some of the files that it concerns. A test that gave no reason is named. */
 export function describeSkips(skips: readonly Skip[]): string[] {
   const byReason = Map.groupBy(skips, ({ reasons }) => reasons.join('; '));
-  return [...byReason].flatMap(([reason, group]) => [
-    `skipped ${group.length}: ${reason || "this machine does not meet the test's own condition"}`,
-    ...new Set(group.map(({ file, title }) => (reason ? `  ${file}` : `  ${file} > ${title}`))),
-  ]);
+  return [...byReason].flatMap(([reason, group]) => {
+    const names = [...new Set(group.map(({ file, title }) => (reason ? `  ${file}` : `  ${file} > ${title}`)))];
+    const more = reason ? names.splice(NAMED_FILES).length : 0;
+    return [
+      `skipped ${group.length}: ${reason || "this machine does not meet the test's own condition"}`,
+      ...names,
+      ...(more > 0 ? [`  and ${more} more`] : []),
+    ];
+  });
 }
