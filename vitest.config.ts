@@ -1,7 +1,6 @@
 import { basename } from 'node:path';
 import { defineConfig, type TestProjectInlineConfiguration, type TestUserConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
-import { narrowEntryFilesInTests } from './scripts/entry-files.ts';
 
 type Options = NonNullable<TestProjectInlineConfiguration['test']>;
 
@@ -93,7 +92,6 @@ class SlowFirst extends BaseSequencer {
 
 const test: TestUserConfig = {
   projects: Object.entries(projects).map(([name, options]) => ({
-    plugins: [narrowEntryFilesInTests],
     test: { name, ...options },
   })),
   // The others need root or reference data, so they run only with --project.

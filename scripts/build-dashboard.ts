@@ -2,7 +2,7 @@ import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build, type Metafile, type Plugin } from 'esbuild';
-import { addons } from '../src/addons/catalog.ts';
+import { addonClis } from '../src/addons/cli-catalog.ts';
 
 const ui = join(import.meta.dirname, '../src/apps/dashboard/ui');
 
@@ -12,7 +12,7 @@ const addonUis: Plugin = {
   setup({ onResolve, onLoad }) {
     onResolve({ filter: /^skiff:addon-uis$/ }, ({ path }) => ({ path, namespace: 'addon-uis' }));
     onLoad({ filter: /.*/, namespace: 'addon-uis' }, () => {
-      const files = addons.flatMap(({ cli }) => (cli?.dashboard ? fileURLToPath(cli.dashboard.ui) : []));
+      const files = addonClis.flatMap(({ cli }) => (cli.dashboard ? fileURLToPath(cli.dashboard.ui) : []));
       const imports = files.map((file, i) => `import { ui as ui${i} } from ${JSON.stringify(file)};`);
       const list = `export const addonUis = [${files.map((_, i) => `ui${i}`).join()}];`;
       return { contents: [...imports, list].join('\n'), resolveDir: ui };
@@ -35,6 +35,7 @@ export async function buildDashboard(outdir: string): Promise<Metafile> {
     loader: { '.svg': 'copy' },
     target: ['chrome126', 'firefox131', 'safari18.4'],
     minify: true,
+    sourcemap: 'external',
     legalComments: 'none',
     metafile: true,
     write: false,

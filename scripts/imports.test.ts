@@ -76,7 +76,7 @@ test.each([
   expect(check({ [`${folder}/a.ts`]: source, [`${folder}/a.test.ts`]: source })).toEqual(
     others.map(
       (file) =>
-        `src/${folder}/a.ts: only src/addons/catalog.ts may be imported from outside src/addons (src/addons/${file})`,
+        `src/${folder}/a.ts: only src/addons/catalog.ts and src/addons/cli-catalog.ts may be imported from outside src/addons (src/addons/${file})`,
     ),
   );
 });
@@ -105,7 +105,7 @@ test.each([
   "const proxy = await import('../node/proxy/exports.ts');",
   "import * as proxy from '../node/proxy/exports.ts';",
   "export * from '../node/proxy/exports.ts';",
-])('refuses %j, for which the bundle would have an empty entry file', (source) => {
+])('refuses %j, which would load a whole component', (source) => {
   expect(check({ 'daemons/a.ts': source })).toEqual([expect.stringContaining('not the whole module')]);
 });
 

@@ -3,7 +3,8 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { basename, dirname, join, normalize, relative } from 'node:path';
 import { allowed, entryFiles, layers, sharedLibraries } from './architecture.ts';
 
-const CATALOG = 'src/addons/catalog.ts';
+const CLI_CATALOG = 'src/addons/cli-catalog.ts';
+const CATALOGS = ['src/addons/catalog.ts', CLI_CATALOG];
 
 /** Paths are relative to the project's root. */
 interface Import {
@@ -61,7 +62,7 @@ function forbidden({ file, target, isWhole }: Import): string | undefined {
   if (target.endsWith('.testing.ts') && !file.endsWith('.testing.ts')) {
     return `${file}: only tests may import a test helper (${target})`;
   }
-  // entry-files.ts keeps only what is imported by name, so the bundle would get an empty module.
+  // The importer would load all of the component.
   if (isWhole && entryFiles.has(target)) {
     return `${file}: import names from ${target}, not the whole module; to load code on demand, export a loadNAME function there`;
   }
@@ -69,16 +70,17 @@ function forbidden({ file, target, isWhole }: Import): string | undefined {
   if (layerOf(to) > layerOf(from)) {
     return `${file}: src/${from} may not import the higher src/${to} (${target}); move what both need into a lower folder, or have the caller pass it in`;
   }
-  if (to.startsWith('addons') && to !== 'addons/manager' && target !== CATALOG && !from.startsWith('addons')) {
-    return `${file}: only ${CATALOG} may be imported from outside src/addons (${target})`;
+  if (to.startsWith('addons') && to !== 'addons/manager' && !CATALOGS.includes(target) && !from.startsWith('addons')) {
+    return `${file}: only ${CATALOGS.join(' and ')} may be imported from outside src/addons (${target})`;
   }
   if (from === to || from === `${to}/ui`) return undefined;
   if (!(allowed[ruleOf(from)]?.includes(ruleOf(to)) ?? true))
     return `${file}: src/${from} may not import src/${to} (${target}); move what both need into a library such as src/kube/api/contracts, or allow the import in scripts/architecture.ts`;
-  const entry = ruleOf(to) === 'addons/*' ? 'addon.ts' : 'exports.ts';
+  const addonEntry = file === CLI_CATALOG ? 'cli.ts' : 'addon.ts';
+  const entry = ruleOf(to) === 'addons/*' ? addonEntry : 'exports.ts';
   // The Gateway API is a second add-on in the ingress folder.
-  const isEntry = entryFiles.has(target) || (entry === 'addon.ts' && basename(target) === entry);
-  if (isEntry || target === CATALOG || sharedLibraries.includes(to)) return undefined;
+  const isEntry = entryFiles.has(target) || (entry === addonEntry && basename(target) === entry);
+  if (isEntry || CATALOGS.includes(target) || sharedLibraries.includes(to)) return undefined;
   return `${file}: import from src/${to}/${entry}, and export there what you need of ${target}`;
 }
 

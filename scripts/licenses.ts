@@ -11,10 +11,14 @@ const embedded: Readonly<Record<string, readonly string[]>> = {
   koffi: ['vendor/node-addon-api/LICENSE.md', 'vendor/node-api-headers/LICENSE'],
 };
 
+/** The directories of the npm packages that `inputs` belong to. */
+export const packageDirectories = (inputs: readonly string[]): string[] => [
+  ...new Set(inputs.flatMap((file) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(file.replaceAll('\\', '/')) ?? [])),
+];
+
 /** The licence and notice files of the npm packages that `inputs` belong to. Throws if a package has no licence text. */
 export function thirdPartyNotices(inputs: readonly string[]): string {
-  const directories = new Set(inputs.flatMap((file) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(file) ?? []));
-  const notices = [...new Set([...directories].map(noticeOf))].sort();
+  const notices = [...new Set(packageDirectories(inputs).map(noticeOf))].sort();
   return ['The files in this directory include the following packages.\n', ...notices].join(`\n${'='.repeat(80)}\n`);
 }
 
@@ -27,7 +31,7 @@ function noticeOf(directory: string): string {
   const licenses = files.filter((file) => /^(?:licen[cs]e|copying)/i.test(file));
   // Its package.json is all that it says about its licence.
   if (name === 'weak-lru-cache') return `${name} ${version}\n\nBy ${author}, under the ${license} licence.\n`;
-  if (licenses.length === 0) throw new Error(`${name} has no licence file: mark it as external in scripts/build.ts`);
+  if (licenses.length === 0) throw new Error(`${name} has no licence file, so it cannot be bundled`);
   const texts = [...licenses, ...files.filter((file) => /^notice/i.test(file)), ...(embedded[name] ?? [])].map(read);
   return `${name} ${version}\n\n${texts.join('\n\n')}\n`;
 }

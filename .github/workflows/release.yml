@@ -12,8 +12,11 @@ jobs:
   test:
     uses: ./.github/workflows/test.yml
 
+  audit:
+    uses: ./.github/workflows/audit.yml
+
   build:
-    needs: test
+    needs: [test, audit]
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     steps:

@@ -4,6 +4,7 @@ import { hash } from 'node:crypto';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, delimiter, join, resolve } from 'node:path';
+import { buildSbom, buildSourceMaps } from './companions.ts';
 import { architectures, buildDebianPackage, buildLinuxArchive, stageLinuxTree } from './linux.ts';
 import { buildNpmTarball, stagePackage } from './npm-package.ts';
 
@@ -16,7 +17,7 @@ mkdirSync(out, { recursive: true });
 const work = mkdtempSync(join(tmpdir(), 'skiff-release-'));
 try {
   const packageDir = stagePackage(work);
-  const files = [buildNpmTarball(packageDir, out)];
+  const files = [buildNpmTarball(packageDir, out), buildSourceMaps(work, out), buildSbom(out)];
   for (const architecture of architectures) {
     const tree = stageLinuxTree(packageDir, architecture, work);
     files.push(buildLinuxArchive(tree, out), buildDebianPackage(tree, architecture, out));

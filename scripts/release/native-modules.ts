@@ -4,6 +4,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { build, type Plugin } from 'esbuild';
 import { thirdPartyNotices } from '../licenses.ts';
+import { sbomOf } from '../sbom.ts';
 import { fetchPackage, lockedVersion } from './fetch-package.ts';
 import { stripElf } from './strip-elf.ts';
 
@@ -54,6 +55,7 @@ export async function addNativeModules(modules: string, cpus: readonly string[],
       // msgpackr-extract only speeds up an encoding that Skiff does not use.
       external: ['@koromix/*', 'msgpackr-extract', 'bun:ffi'],
       plugins: [explainMissingAddon],
+      sourcemap: 'external',
       minifyWhitespace: true,
       lineLimit: 200,
       legalComments: 'none',
@@ -64,6 +66,7 @@ export async function addNativeModules(modules: string, cpus: readonly string[],
     write(`${name}/package.json`, JSON.stringify({ name, version: lockedVersion(name), main }));
   }
   write('THIRD-PARTY-NOTICES.txt', thirdPartyNotices(inputs));
+  write('sbom.cdx.json', sbomOf(inputs));
 
   for (const cpu of cpus) {
     const dirs = nativeDirs(cpu);

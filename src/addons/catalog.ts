@@ -12,7 +12,7 @@ import { snapshots } from './snapshots/addon.ts';
 
 export { joinFederation } from './federation/addon.ts';
 
-/** Every add-on of the package. Code outside this folder imports no other file of it. */
+/** Every add-on of the package. Code outside this folder imports only this file and cli-catalog.ts. */
 export const addons: readonly Addon[] = [
   dns,
   federation,

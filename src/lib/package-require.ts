@@ -2,6 +2,9 @@ import { existsSync } from 'node:fs';
 import { createRequire, isBuiltin } from 'node:module';
 import { fileURLToPath } from 'node:url';
 
+/** These load native modules, and so are not bundled. The package has them in dist/node_modules, and a checkout beside dist. */
+export const NATIVE_PACKAGES: readonly string[] = ['lmdb', 'koffi'];
+
 export type PackageRequire = (name: string) => ReturnType<NodeJS.Require>;
 
 /**

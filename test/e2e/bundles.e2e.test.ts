@@ -1,46 +1,74 @@
-import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { execFileSync, spawnSync } from 'node:child_process';
+import { existsSync, globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { SourceMap } from 'node:module';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { build } from 'esbuild';
 import { expect, onTestFinished, test } from 'vitest';
+import { openPack } from '../../src/apps/cli/pack.ts';
+import { getOrCreate } from '../../src/lib/collections/get-or-create.ts';
+import { scratchDir } from '../../src/machine/data-dir/files.testing.ts';
+import { dist, readMap, sourcesOf } from './source-maps.ts';
 
-const dist = join(import.meta.dirname, '../../dist');
+const pack = openPack(join(dist, 'skiff.pack'));
+const packMap = readMap('skiff.pack.map');
+const inCommand = sourcesOf(packMap);
+const inLibraries = globSync('*.mjs.map', { cwd: dist }).flatMap((file) => sourcesOf(readMap(file)));
+const matching = (sources: readonly string[], pattern: RegExp) => sources.filter((source) => pattern.test(source));
 
-/** The bundles whose source maps list a matching file. */
-const bundlesWith = (pattern: RegExp) =>
-  readdirSync(dist)
-    .filter((file) => file.endsWith('.map'))
-    .filter((file) =>
-      JSON.parse(readFileSync(join(dist, file), 'utf8')).sources.some((source: string) => pattern.test(source)),
-    )
-    .map((file) => file.replace('.map', ''));
+/** The sources that are loaded with these files of src, before any import(). */
+function loadedWith(...files: string[]): string[] {
+  const sourcesIn = (name: string) => sourcesOf(packMap, new Set([(pack.read(name)?.line ?? -1) + 1]));
+  const names = new Set(pack.names().filter((name) => files.some((f) => sourcesIn(name).includes(`../src/${f}`))));
+  for (const name of names)
+    for (const [, other = ''] of String(pack.read(name)?.bytes).matchAll(/^(?:\w+ [\w$]+ = )?require\("(\.\/.+?)"\)/gm))
+      names.add(other);
+  return [...names].flatMap(sourcesIn);
+}
 
-test("only the skiff command's bundle has the commands of add-ons", () => {
-  expect(bundlesWith(/src\/addons\/.*\/command\.ts$/)).toEqual(['program.js']);
+const addonCommands = /src\/addons\/.*\/command\.ts$/;
+const addonLeaders = /federation\/hub\/hub\.ts$|queues\/controllers\/start\.ts$|grid\/start\.ts$/;
+const apiServer = /apiserver\/server-core\.ts$/;
+
+test.each([
+  ['the server', ['apps/cli/server-program.ts', 'daemons/server/run.ts'], [addonCommands, addonLeaders]],
+  ['the agent', ['apps/cli/agent-program.ts', 'daemons/agent/run.ts'], [addonCommands, addonLeaders, apiServer]],
+  ['a command', ['apps/cli/program.ts'], [addonLeaders, apiServer, /@grpc/]],
+  ['kubectl', ['apps/cli/kubectl-program.ts', 'apps/cli/kubectl/find.ts'], [/cli\/commands\/(?!kubectl)|kube\/api\//]],
+])('%s starts without the code of the others', (_, files, unused) => {
+  const loaded = loadedWith(...files);
+  expect(loaded).toEqual(expect.arrayContaining([...files, 'lib/errors/is-error.ts'].map((file) => `../src/${file}`)));
+  for (const pattern of unused) {
+    expect(matching(inCommand, pattern)).not.toEqual([]);
+    expect(matching(loaded, pattern)).toEqual([]);
+  }
 });
 
-test('the leaders of add-ons are in exactly the bundles that can start them', () => {
-  const starters = ['agent.js', 'program.js', 'server.js'].filter((name) =>
-    readFileSync(join(dist, name), 'utf8').includes('startAddonController'),
-  );
-  expect(starters).toEqual(['server.js']);
-  for (const leader of [/federation\/hub\/hub\.ts$/, /queues\/controllers\/start\.ts$/, /grid\/start\.ts$/])
-    expect(bundlesWith(leader).filter((name) => name.endsWith('.js'))).toEqual(starters);
+test('no module is in two chunks of the command', () => {
+  expect(new Set(inCommand).size).toBe(inCommand.length);
 });
 
-test.each(['agent.js', 'kubectl.js', 'program.js', 'server.js'])('%s is ASCII, which V8 stores in one byte', (name) => {
-  // esbuild escapes strings, but not regular expressions.
-  expect(readFileSync(join(dist, name), 'utf8').match(/\P{ASCII}.{0,40}/gu)).toBeNull();
+test("the libraries have no add-on's commands, and nothing has the example add-on", () => {
+  expect(matching(inLibraries, addonCommands)).toEqual([]);
+  expect(matching([...inCommand, ...inLibraries], /src\/addons\/example\//)).toEqual([]);
 });
 
-test("kubectl's bundle has no other command and no API types", () => {
-  expect(bundlesWith(/cli\/commands\/kubectl\.ts$/)).toEqual(['kubectl.js', 'program.js']);
-  expect(bundlesWith(/cli\/commands\/(?!kubectl)|kube\/api\//)).not.toContain('kubectl.js');
+test("the command's chunks are ASCII, which V8 stores in one byte", () => {
+  expect(readFileSync(pack.file, 'utf8').match(/\P{ASCII}.{0,40}/gu)).toBeNull();
 });
 
-test('no bundle has the example add-on', () => {
-  expect(bundlesWith(/src\/addons\/example\//)).toEqual([]);
+test("the command's stack trace has real names, and its source map finds the line", () => {
+  const dir = scratchDir();
+  const args = [join(dist, 'skiff.mjs'), 'addon', 'list', '--data-dir', dir];
+  const { stderr } = spawnSync(process.execPath, args, { env: { HOME: dir, SKIFF_DEBUG: '1' }, encoding: 'utf8' });
+  const frame = /at (?:Object\.)?noClusterError \(.*skiff\.pack:(\d+):(\d+)\)/;
+  expect(stderr).toMatch(frame);
+  const [, line, column] = frame.exec(stderr) ?? [];
+  const origin = new SourceMap(packMap).findOrigin(Number(line), Number(column));
+  if (!('fileName' in origin)) throw new Error('the position is not in the map');
+  const source = readFileSync(join(dist, origin.fileName), 'utf8');
+  expect(source).toContain('noClusterError');
+  expect(source.split('\n')[origin.lineNumber - 1]?.slice(origin.columnNumber - 1)).toMatch(/^new \w*Error\(/);
 });
 
 const run = (cwd: string, program: string) =>
@@ -57,6 +85,32 @@ test("skiff/testing loads no undici, and shares skiff/client's classes", () => {
   expect(run(dist, program)).toBe('true false\n');
 });
 
+test("a library's stack trace has the names of the source, also for private methods", () => {
+  const program = `
+    import { configmaps, startCluster } from './testing.mjs';
+    Error.stackTraceLimit = 100;
+    const cluster = await startCluster();
+    const { freeze } = Object;
+    Object.freeze = (value) => (console.log(new Error().stack), freeze(value));
+    await cluster.client.resource(configmaps).create('default', { metadata: { name: 'a' } });
+    Object.freeze = freeze;
+    await cluster.stop();`;
+  const frames = [
+    ...run(dist, program).matchAll(/at (?:async )?(?:\S+\.)?(#?\w+)\S* \(file:.*\/(.+\.mjs):(\d+):(\d+)\)/g),
+  ];
+  expect(frames.map(([, name]) => name)).toContainEqual(expect.stringMatching(/^#[a-z]\w{3,}/));
+  const maps = new Map<string, SourceMap>();
+  for (const [, name, file, line, column] of frames) {
+    const origin = getOrCreate(maps, `${file}.map`, (map) => new SourceMap(readMap(map))).findOrigin(
+      Number(line),
+      Number(column),
+    );
+    expect('fileName' in origin && readFileSync(join(dist, origin.fileName), 'utf8')).toMatch(
+      new RegExp(`\\W${name}\\W`),
+    );
+  }
+});
+
 /** The files that `program` loads, and their sources. */
 function loadedBy(program: string): { files: string[]; sources: string[] } {
   const recording = `
@@ -66,7 +120,9 @@ function loadedBy(program: string): { files: string[]; sources: string[] } {
     ${program};
     console.log(JSON.stringify(files));`;
   const files: string[] = JSON.parse(run(dist, recording));
-  return { files, sources: files.flatMap((url) => JSON.parse(readFileSync(new URL(`${url}.map`), 'utf8')).sources) };
+  // The bundler's helpers have no source.
+  const maps = files.map((url) => `${basename(url)}.map`).filter((map) => existsSync(join(dist, map)));
+  return { files, sources: maps.flatMap((map) => sourcesOf(readMap(map))) };
 }
 
 test('a test cluster loads few files, and the HTTPS server only when it needs it', () => {

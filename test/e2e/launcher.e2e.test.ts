@@ -3,23 +3,24 @@ import { copyFileSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import { wrapChunk } from '../../src/apps/cli/chunk-loader.ts';
+import { encodePack } from '../../src/apps/cli/pack.ts';
 
 /** A server whose heap tuner changes a V8 flag right after the start. */
-const busyServer = `(function (require) {
+const busyServer = `
   const writes = require('node:diagnostics_channel').channel('skiff:writes');
-  return {
+  module.exports = {
     async run() {
       writes.subscribe(() => require('node:v8').setFlagsFromString('--invocation-count-for-turbofan=60000'));
       setImmediate(() => writes.publish(false));
     },
-  };
-})`;
+  };`;
 
 test('the code cache of a server that is busy from its start is reused', () => {
   const dir = mkdtempSync(join(tmpdir(), 'skiff-launcher-'));
   onTestFinished(() => rmSync(dir, { recursive: true }));
   copyFileSync(join(import.meta.dirname, '../../dist/skiff.mjs'), join(dir, 'skiff.mjs'));
-  writeFileSync(join(dir, 'server.js'), busyServer);
+  writeFileSync(join(dir, 'skiff.pack'), encodePack(new Map([['./main-program.js', wrapChunk(busyServer)]])));
   const caches = join(dir, `skiff-code-${process.getuid?.()}`);
   const cacheAfterRun = () => {
     execFileSync(process.execPath, [join(dir, 'skiff.mjs'), 'server'], { env: { TMPDIR: dir } });

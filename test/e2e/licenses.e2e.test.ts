@@ -3,21 +3,30 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { thirdPartyNotices } from '../../scripts/licenses.ts';
+import { dist, readMap, sourcesOf } from './source-maps.ts';
 
-const dist = join(import.meta.dirname, '../../dist');
 const read = (file: string) => readFileSync(join(dist, file), 'utf8');
 
-test('the build ships a notice for every package in its source maps', () => {
+test('the build ships a notice and an SBOM entry for every package in its source maps', () => {
   const sources = readdirSync(dist, { recursive: true, encoding: 'utf8' })
-    .filter((file) => file.endsWith('.map'))
-    .flatMap((file): string[] => JSON.parse(read(file)).sources)
-    // The source map of @js-sdsl/ordered-map points to its build directory, which is not a package.
-    .map((file) => file.replace('@js-sdsl/.build-data/', '@js-sdsl/ordered-map/'));
+    // The native packages have lists of their own, and the dashboard's libraries have maps that point outside them.
+    .filter((file) => file.endsWith('.map') && !/^(node_modules|dashboard)/.test(file))
+    .flatMap((file) => sourcesOf(readMap(file)));
   const bundled = new Set(sources.flatMap((file) => /.*node_modules\/((?:@.+?\/)?.+?)\//.exec(file)?.[1] ?? []));
   const notices = read('THIRD-PARTY-NOTICES.txt');
   expect(bundled).toContain('@grpc/grpc-js');
   expect([...bundled].filter((name) => !notices.includes(`=\n${name} `))).toEqual([]);
   expect(notices).toContain(read('../node_modules/ws/LICENSE').trim());
+  const { components }: { components: { name: string }[] } = JSON.parse(read('sbom.cdx.json'));
+  expect(components.map(({ name }) => name)).toEqual(expect.arrayContaining([...bundled]));
+  const { version } = JSON.parse(read('../node_modules/@grpc/grpc-js/package.json'));
+  expect(components).toContainEqual({
+    type: 'library',
+    name: '@grpc/grpc-js',
+    version,
+    purl: `pkg:npm/%40grpc/grpc-js@${version}`,
+    licenses: [{ expression: 'Apache-2.0' }],
+  });
 });
 
 test('a nested package needs its own licence file, and its NOTICE is included', () => {

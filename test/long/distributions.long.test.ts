@@ -43,7 +43,7 @@ describe.skipIf(skip)('the release files', { timeout: TIMEOUT_MS }, () => {
 
   it('match their checksums', () => {
     const output = execFileSync('sha256sum', ['--check', 'SHA256SUMS'], { cwd: dir, encoding: 'utf8' });
-    expect(output.match(/: OK$/gm)).toHaveLength(5);
+    expect(output.match(/: OK$/gm)).toHaveLength(7);
   });
 
   it('Debian 12: the GitHub action installs the Debian package for a user with sudo', async () => {

@@ -19,6 +19,9 @@ function addToCatalog(source: string): void {
   const file = join(source, 'src/addons/catalog.ts');
   const listed = readFileSync(file, 'utf8').replace('Addon[] = [', '$&example, ');
   writeFileSync(file, `import { example } from './example/addon.ts';\n${listed}`);
+  const cliFile = join(source, 'src/addons/cli-catalog.ts');
+  const clis = readFileSync(cliFile, 'utf8').replace('byAddon = {', '$& example,');
+  writeFileSync(cliFile, `import { cli as example } from './example/cli.ts';\n${clis}`);
 }
 
 test.skipIf(reason !== undefined)(
@@ -32,11 +35,6 @@ test.skipIf(reason !== undefined)(
     execFileSync(process.execPath, ['scripts/build.ts'], { cwd: source });
     cluster.command = join(source, 'dist/skiff.mjs');
     const output = (...args: string[]) => cluster.skiff(...args).then(({ stdout, stderr }) => stdout + stderr);
-    const bundlesWith = (text: string) =>
-      ['server', 'agent', 'program'].filter((name) =>
-        readFileSync(join(source, `dist/${name}.js`), 'utf8').includes(text),
-      );
-    expect(bundlesWith('Whom to greet')).toEqual(['program']);
     expect(await output('--help')).toMatch(/Add-ons:\n +greet /);
 
     await cluster.up();

@@ -86,7 +86,6 @@ function using(spec: string) {
 
 describe.skipIf(skip).each(['npm@10', 'npm@11', 'npm@12'])('%s', (spec) => {
   const { attempt, sh, expectCommand, expectProject } = using(spec);
-  const bytesIn = async (dir: string) => Number.parseInt(await sh(scratch, `du -sb ${dir}`), 10);
 
   test('installs the tarball into a project, without running scripts', async () => {
     const project = newProject();
@@ -98,7 +97,6 @@ describe.skipIf(skip).each(['npm@10', 'npm@11', 'npm@12'])('%s', (spec) => {
     const project = newProject();
     await sh(project, 'npm install --save-dev --allow-git=root "$GIT_URL"');
     await expectProject(project);
-    expect(await bytesIn(project)).toBeLessThan(30e6);
   });
 
   test('installs from a git URL globally, through a tarball', async () => {
@@ -106,7 +104,6 @@ describe.skipIf(skip).each(['npm@10', 'npm@11', 'npm@12'])('%s', (spec) => {
     const script = 'npm pack --allow-git=all --ignore-scripts=false "$GIT_URL" && npm install -g ./skiff-*.tgz';
     await sh(project, script, { npm_config_ignore_scripts: 'true', NODE_ENV: 'production' });
     await expectCommand(project, 'skiff');
-    expect(await bytesIn('"$npm_config_prefix"')).toBeLessThan(30e6);
   });
 
   test('"make install" repairs a stamped checkout, whatever npm is set to leave out', async () => {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { minorAfter, VERSION_IN_BUNDLE, VERSIONED_BUNDLES } from '../support/hosts/upgrade-hosts.ts';
+import { minorAfter, versionInPack } from '../support/hosts/upgrade-hosts.ts';
 import { BUSYBOX_ARCHIVE, busyboxPod, GuestCluster, idle } from './guest-cluster.ts';
 import { expectNoLossInPowerCut, stopWriteback } from './power-cut.ts';
 
@@ -68,9 +68,7 @@ test('up with a newer build restarts the units, but not containers, containerd o
   const before = await container();
   const pids = await cluster.sh("pgrep -x 'containerd|etcd|httpd'");
   await cluster.sh(`mount -o remount,rw /opt/skiff; cd $(dirname $(realpath /usr/local/bin/skiff))
-    for bundle in ${VERSIONED_BUNDLES.join(' ')}; do
-      sed -Ei 's/${VERSION_IN_BUNDLE.source}/name:"skiff",version:"${next}"/' $bundle.js
-    done
+    sed -i 's/${versionInPack()}/${versionInPack(next)}/' skiff.pack
     mount -o remount,ro /opt/skiff`);
   expect(await cluster.sh('skiff up')).toMatch(new RegExp(`Skiff ${next}\\S* runs in place of`));
   expect(await versions()).toEqual([next, next]);

@@ -1,7 +1,6 @@
 import { DNS_DAEMON_SET } from '../../kube/api/contracts/dns-pods.ts';
 import { DNS_STATUS_CONFIG_MAP } from '../../kube/api/contracts/dns-status.ts';
 import type { Addon } from '../../kube/component-base/addon.ts';
-import { cli } from './cli.ts';
 import { CUSTOM_CONFIG_MAP, DNS_CONFIG_MAP, FOREIGN_CONFIG_MAPS } from './config-map.ts';
 
 const onConfigMaps = (verbs: string[], ...resourceNames: string[]) => ({
@@ -20,7 +19,6 @@ export const dns: Addon = {
   name: 'dns',
   description: 'Cluster DNS, served on every node',
   enabledByDefault: true,
-  cli,
   controlPlane: {
     permissions: {
       cluster: [

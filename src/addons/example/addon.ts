@@ -1,12 +1,10 @@
 import type { Addon } from '../../kube/component-base/addon.ts';
 import { GROUP } from './api/greeting.ts';
-import { cli } from './cli.ts';
 
 export const example: Addon = {
   name: 'example',
   description: 'Answer Greetings',
   enabledByDefault: false,
-  cli,
   controlPlane: {
     permissions: {
       cluster: [

@@ -3,7 +3,6 @@ import type { Addon } from '../../kube/component-base/addon.ts';
 import { roleInstallRules } from '../../kube/component-base/role-install-rules.ts';
 import { ADMISSION_POLICIES, GROUP, KINDS_CONFIG_MAP, POLICY_GROUP } from './api/names.ts';
 import { userRoles } from './api/roles.ts';
-import { cli } from './cli.ts';
 import type { JoinOptions } from './commands/join.ts';
 
 const apply = ['create', 'patch'];
@@ -17,7 +16,6 @@ export const federation: Addon = {
   enabledByDefault: false,
   // MutatingAdmissionPolicy.
   since: 36,
-  cli,
   controlPlane: {
     permissions: {
       cluster: [

@@ -2,7 +2,6 @@ import type { Addon } from '../../kube/component-base/addon.ts';
 import { roleInstallRules } from '../../kube/component-base/role-install-rules.ts';
 import { GRID_FILE, GROUP, IDLE_PRIORITY, SETTINGS_CONFIG_MAP, TLS_SECRET } from './api/names.ts';
 import { userRoles } from './api/roles.ts';
-import { cli } from './cli.ts';
 
 const apply = ['create', 'patch'];
 const read = ['get', 'list', 'watch'];
@@ -11,7 +10,6 @@ export const grid: Addon = {
   name: 'grid',
   description: "Run batches on volunteers' machines with the BOINC client",
   enabledByDefault: false,
-  cli,
   data: {
     directory: 'grid',
     files: GRID_FILE,

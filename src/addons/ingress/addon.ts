@@ -1,6 +1,5 @@
 import type { Addon } from '../../kube/component-base/addon.ts';
 import { minimumVersions } from '../../lib/process/program-versions.ts';
-import { cli } from './cli.ts';
 import { sources } from './sources.ts';
 
 const watch = ['list', 'watch'];
@@ -14,7 +13,6 @@ export const ingress: Addon = {
   name: 'ingress',
   description: 'Ingress and Gateway API controller, with HAProxy on every node',
   enabledByDefault: true,
-  cli,
   controlPlane: {
     permissions: {
       cluster: [

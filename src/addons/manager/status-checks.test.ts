@@ -1,15 +1,14 @@
 import { assert, expect, onTestFinished, test } from 'vitest';
 import { memoryControlPlane } from '../../../test/support/memory-control-plane.ts';
-import type { Addon } from '../../kube/component-base/addon.ts';
 import { realClock } from '../../lib/async/clock.ts';
 import { listAddons } from './commands.ts';
 import { checkAddons } from './status-checks.ts';
 
-const addon = (name: string, enabledByDefault: boolean, check: () => Promise<string>): Addon => ({
+const addon = (name: string, enabledByDefault: boolean, check: () => Promise<string>) => ({
   name,
   description: '',
   enabledByDefault,
-  cli: { checkStatus: async () => [{ name, healthy: true, message: await check() }] },
+  cli: { checkStatus: async () => [{ name, healthy: true, message: await check() } as const] },
 });
 
 test('runs the checks of enabled add-ons, and reports one that throws under its own name', async () => {

@@ -1,7 +1,6 @@
 import type { Addon } from '../../kube/component-base/addon.ts';
 import { roleInstallRules } from '../../kube/component-base/role-install-rules.ts';
 import { ADDON, GROUP, KUEUE_ONLY_CRD, OWN_GROUP, POLICIES, RESOURCES, USER_ROLES } from './api/names.ts';
-import { cli } from './cli.ts';
 
 const read = ['list', 'watch'];
 const apply = ['create', 'patch'];
@@ -17,7 +16,6 @@ export const queues: Addon = {
     await (await import('./install/install.ts')).refuseBesideKueue(client);
     return [];
   },
-  cli,
   controlPlane: {
     permissions: {
       cluster: [

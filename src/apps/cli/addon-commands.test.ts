@@ -1,13 +1,11 @@
 import { Command } from 'commander';
 import { expect, test } from 'vitest';
-import type { Addon } from '../../kube/component-base/addon.ts';
 import { addAddonCommands } from './addon-commands.ts';
 
 function add(path: string, action = () => {}): Command {
   const program = new Command().addCommand(new Command('explain'));
   const commands = [{ path, route: 'host', define: (command: Command) => command.action(action) }] as const;
-  const addon: Addon = { name: 'test', description: '', enabledByDefault: false, cli: { commands } };
-  addAddonCommands(program, [addon]);
+  addAddonCommands(program, [{ name: 'test', cli: { commands } }]);
   return program;
 }
 

@@ -1,7 +1,6 @@
 import { Command } from 'commander';
 import { loadAddonCommands } from '../../addons/manager/exports.ts';
-import type { Addon } from '../../kube/component-base/addon.ts';
-import type { CommandHost } from '../../kube/component-base/addon-cli.ts';
+import type { CommandHost, NamedAddonCli } from '../../kube/component-base/addon-cli.ts';
 import { realClock } from '../../lib/async/clock.ts';
 import { loadRouteDiagnosis } from '../../troubleshoot/causes/exports.ts';
 import { clusterConfig, withCluster } from './commands/admin-kubeconfig.ts';
@@ -25,9 +24,9 @@ const hostFor = (addon: string): CommandHost => ({
 });
 
 /** Adds the add-ons' commands. Those that extend a command need it to be there already. */
-export function addAddonCommands(program: Command, addons: readonly Addon[]): void {
+export function addAddonCommands(program: Command, addons: readonly NamedAddonCli[]): void {
   for (const { name, cli } of addons) {
-    for (const { path, define } of cli?.commands ?? []) {
+    for (const { path, define } of cli.commands ?? []) {
       const words = path.split(' ');
       const command = new Command(words.pop());
       const parent = words.reduce<Command | undefined>(

@@ -1,4 +1,4 @@
-// The entry point of dist/agent.js, which leaves out the code of all other commands.
+// The program with only `skiff agent`.
 import { agentCommand } from './commands/agent.ts';
 import { programWith } from './program-with.ts';
 import { runProgram } from './run-program.ts';

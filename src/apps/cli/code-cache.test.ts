@@ -1,76 +1,68 @@
-import { chmodSync, mkdtempSync, readdirSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, readdirSync, readFileSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
-import { compileCached, loadCached } from './code-cache.ts';
+import { expect, test } from 'vitest';
+import { scratchDir } from '../../machine/data-dir/files.testing.ts';
+import { openCodeCache } from './code-cache.ts';
 
 /** A program that has run once. */
 function saved() {
-  const root = mkdtempSync(join(tmpdir(), 'skiff-code-test-'));
-  onTestFinished(() => rmSync(root, { recursive: true }));
-  const [program, directory] = [join(root, 'program.js'), join(root, 'cache')];
-  writeFileSync(program, '(() => 1)()');
-  const compile = (use = 'server') => compileCached(program, directory, use);
-  compile().save?.();
-  return { program, directory, compile, cache: join(directory, readdirSync(directory)[0] ?? '') };
+  const directory = join(scratchDir(), 'cache');
+  function run({ use = 'server', build = 'one', chunk = 'a', source = '(() => 1)()' } = {}) {
+    const cache = openCodeCache(directory, use, build);
+    const script = cache.compile(chunk, Buffer.from(source));
+    const result: unknown = script.runInThisContext();
+    cache.save();
+    return { result, isCached: script.cachedDataRejected === false };
+  }
+  run();
+  return { directory, run, file: join(directory, readdirSync(directory)[0] ?? '') };
 }
 
-test('the next start with the same use loads the cache', () => {
-  const { compile } = saved();
-  expect(compile().script.cachedDataRejected).toBe(false);
-  expect(compile().script.runInThisContext()).toBe(1);
-  expect(compile().save).toBeUndefined();
-  expect(compile('agent').save).toBeDefined();
+test('the next start with the same use and build loads the cache, and does not write it', () => {
+  const { run, file } = saved();
+  utimesSync(file, 1, 1);
+  expect([run({ use: 'agent' }).isCached, run({ build: 'two' }).isCached]).toEqual([false, false]);
+  expect(run()).toEqual({ result: 1, isCached: true });
+  expect(statSync(file).mtimeMs).toBe(1000);
 });
 
-test('a library gets its module and require, and is cached', () => {
-  const { program, directory } = saved();
-  writeFileSync(program, 'module.exports = require("other") + 1; // no line end');
-  const load = () => loadCached(program, (name) => name.length, directory, 'compose');
-  load().save?.();
-  expect(load()).toEqual({ exports: 6, save: undefined });
+test("another command's chunks are added", () => {
+  const { run } = saved();
+  expect(['b', 'a', 'b'].map((chunk) => run({ chunk }).isCached)).toEqual([false, true, true]);
 });
 
-test('a copy of the program uses the same cache', () => {
-  const { program, directory } = saved();
-  writeFileSync(`${program}.copy`, readFileSync(program));
-  expect(compileCached(`${program}.copy`, directory, 'server').script.cachedDataRejected).toBe(false);
-});
-
-test('a changed program of the same length does not use the old cache', () => {
-  const { compile, program } = saved();
-  writeFileSync(program, '(() => 2)()');
-  utimesSync(program, 1, 1);
-  expect(compile().script.runInThisContext()).toBe(2);
+test('a changed chunk of the same length does not use the old cache', () => {
+  expect(saved().run({ source: '(() => 2)()' })).toEqual({ result: 2, isCached: false });
 });
 
 test.each([
-  ['damaged', (bytes: Buffer) => bytes.fill(7, 60, 70)],
-  ['cut short', (bytes: Buffer) => bytes.subarray(0, 2)],
+  ['damaged', (bytes: Buffer) => bytes.fill(7, 100, 110)],
+  ['damaged in its index', (bytes: Buffer) => bytes.fill(7, 20, 22)],
+  ['cut short', (bytes: Buffer) => bytes.subarray(0, -2)],
+  ['empty', () => ''],
 ])('a cache that is %s is replaced', (_, spoil) => {
-  const { compile, cache } = saved();
-  writeFileSync(cache, spoil(readFileSync(cache)));
-  expect(compile().script.cachedDataRejected).toBeUndefined();
-  compile().save?.();
-  expect(compile().script.cachedDataRejected).toBe(false);
+  const { run, file } = saved();
+  writeFileSync(file, spoil(readFileSync(file)));
+  expect([run().isCached, run().isCached]).toEqual([false, true]);
 });
 
 test('a directory that others can write to is neither read nor written', () => {
-  const { compile, directory } = saved();
+  const { run, directory } = saved();
   chmodSync(directory, 0o777);
-  expect(compile().script.cachedDataRejected).toBeUndefined();
-  expect(compile().save).toBeUndefined();
+  expect(run().isCached).toBe(false);
+  run({ use: 'agent' });
+  expect(readdirSync(directory)).toHaveLength(1);
 });
 
 test('only the 32 newest caches are kept, and no other file is removed', () => {
-  const { compile, directory, cache } = saved();
+  const { run, directory, file } = saved();
   const stale = Array.from({ length: 40 }, (_, i) => `server-${i}`);
   for (const [i, name] of ['notes.txt', ...stale].entries()) {
     writeFileSync(join(directory, name), '');
     utimesSync(join(directory, name), i + 1, i + 1);
   }
-  compile('agent').save?.();
+  run({ use: 'agent' });
   const left = readdirSync(directory).map((name) => join(directory, name));
   expect(left).toHaveLength(33);
-  expect(left).toEqual(expect.arrayContaining([cache, join(directory, 'notes.txt'), join(directory, 'server-10')]));
+  expect(left).toEqual(expect.arrayContaining([file, join(directory, 'notes.txt'), join(directory, 'server-10')]));
 });

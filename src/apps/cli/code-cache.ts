@@ -1,51 +1,65 @@
-import { readFileSync } from 'node:fs';
-import { Module } from 'node:module';
-import { dirname, join } from 'node:path';
-import { Script } from 'node:vm';
+import { join } from 'node:path';
+import { Script, type ScriptOptions } from 'node:vm';
 import { crc32 } from 'node:zlib';
-import { isPrivate, readCodeCache, writeCodeCache } from '../../lib/fs/code-cache-files.ts';
-import type { PackageRequire } from '../../lib/package-require.ts';
+import { isPrivate, writeCodeCache } from '../../lib/fs/code-cache-files.ts';
+import { encodePack, openPack } from './pack.ts';
 
-export interface CachedScript {
-  readonly script: Script;
-  /** Saves the script's code cache for the next start. Undefined if this start used a cache. */
-  readonly save: (() => void) | undefined;
+const CHECKSUM_BYTES = 4;
+
+export interface CodeCache {
+  readonly compile: (name: string, source: Buffer, options?: ScriptOptions) => Script;
+  /** Adds the scripts that were compiled without the cache. Only the first call has an effect. */
+  readonly save: () => void;
 }
 
 /**
- * Compiles a file with the V8 code cache that an earlier run saved in `directory`. Node's own compile cache is taken
- * before the program runs, so it lacks the thousands of functions called at startup. Each `use` has its own cache. An
- * unreadable, untrusted or unwritable cache only costs time.
+ * The V8 code that earlier runs of `build` saved in `directory`. Node's own compile cache is taken before a module runs,
+ * so it lacks the thousands of functions called at startup. Each `use` has its own cache, since it calls other functions.
  */
-export function compileCached(
-  filename: string,
-  directory: string,
-  use: string,
-  wrap = (text: string) => text,
-): CachedScript {
-  const bytes = readFileSync(filename);
-  const source = wrap(bytes.toString());
-  if (!isPrivate(directory)) return { script: new Script(source, { filename }), save: undefined };
-  // By content, because each data directory has its own copy of the program.
-  const key = crc32([process.version, ...process.execArgv].join(), crc32(bytes));
-  const file = join(directory, `${use}-${key.toString(16)}`);
-  // V8 checks only the source's length, and would run a corrupt cache.
-  const checksum = (code: Buffer) => crc32(code, key);
-  const cachedData = readCodeCache(file, checksum);
-  const script = new Script(source, { filename, cachedData });
-  const isCached = cachedData && !script.cachedDataRejected;
-  return { script, save: isCached ? undefined : () => writeCodeCache(file, script.createCachedData(), checksum) };
+export function openCodeCache(directory: string, use: string, build: string): CodeCache {
+  const file = join(directory, `${use}-${crc32([build, process.version, ...process.execArgv].join()).toString(16)}`);
+  let canSave = isPrivate(directory);
+  const saved = canSave ? attempt(() => openPack(file)) : undefined;
+  const savedEntry = (name: string) => attempt(() => saved?.read(name)?.bytes);
+  const missed = new Map<string, { script: Script; sourceSum: number }>();
+  return {
+    compile(name, source, options) {
+      const sourceSum = crc32(source);
+      const cachedData = verified(savedEntry(name), sourceSum);
+      const script = new Script(source.toString(), { ...options, cachedData });
+      if (canSave && (!cachedData || script.cachedDataRejected)) missed.set(name, { script, sourceSum });
+      return script;
+    },
+    save() {
+      canSave = false;
+      if (missed.size === 0) return;
+      const entries = new Map(saved?.names().map((name) => [name, savedEntry(name) ?? Buffer.alloc(0)]));
+      for (const [name, { script, sourceSum }] of missed)
+        entries.set(name, withChecksum(script.createCachedData(), sourceSum));
+      missed.clear();
+      attempt(() => writeCodeCache(file, encodePack(entries)));
+    },
+  };
 }
 
-/** Runs a bundled CommonJS library as `require` would, but with a code cache. */
-export function loadCached(
-  filename: string,
-  require: PackageRequire,
-  directory: string,
-  use: string,
-): Pick<CachedScript, 'save'> & { readonly exports: unknown } {
-  const { script, save } = compileCached(filename, directory, use, Module.wrap);
-  const module = { exports: {} };
-  script.runInThisContext()(module.exports, require, module, filename, dirname(filename));
-  return { exports: module.exports, save };
+/** V8 checks only the source's length, and would run a corrupt cache. */
+function withChecksum(code: Buffer, sourceSum: number): Buffer {
+  const entry = Buffer.concat([code], code.length + CHECKSUM_BYTES);
+  entry.writeUInt32LE(crc32(code, sourceSum), code.length);
+  return entry;
+}
+
+function verified(entry: Buffer | undefined, sourceSum: number): Buffer | undefined {
+  if (!entry || entry.length <= CHECKSUM_BYTES) return undefined;
+  const code = entry.subarray(0, -CHECKSUM_BYTES);
+  return entry.readUInt32LE(code.length) === crc32(code, sourceSum) ? code : undefined;
+}
+
+/** An unreadable or unwritable cache only costs time. */
+function attempt<T>(action: () => T): T | undefined {
+  try {
+    return action();
+  } catch {
+    return undefined;
+  }
 }

@@ -1,4 +1,4 @@
-// The entry point of dist/kubectl.js. Loading the other commands would take longer than kubectl does.
+// The program with only `skiff kubectl`. Loading the other commands would take longer than kubectl does.
 import { Command } from 'commander';
 import { kubectlCommand } from './commands/kubectl.ts';
 import { configure, runProgram } from './run-program.ts';

@@ -1,9 +1,22 @@
-// The entry point of dist/program.js.
 import { runProgram } from './run-program.ts';
 
-/** Compose's commands run many times a day, so they do not load and declare all the others first. */
+/** The commands that run longest or most often do not load and declare all the others first. */
 export async function run(argv: readonly string[]): Promise<void> {
-  if (argv[2] === 'kind') return (await import('./kind/program.ts')).runKind(argv.slice(3));
-  const { createProgram } = await (argv[2] === 'compose' ? import('./compose-program.ts') : import('./program.ts'));
-  await runProgram(createProgram, argv);
+  switch (argv[2]) {
+    case 'server':
+    case 'envtest':
+    case 'test':
+    case 'plan':
+      return (await import('./server-program.ts')).run(argv);
+    case 'agent':
+      return (await import('./agent-program.ts')).run(argv);
+    case 'kubectl':
+      return (await import('./kubectl-program.ts')).run(argv);
+    case 'kind':
+      return (await import('./kind/program.ts')).runKind(argv.slice(3));
+    case 'compose':
+      return runProgram((await import('./compose-program.ts')).createProgram, argv);
+    default:
+      return runProgram((await import('./program.ts')).createProgram, argv);
+  }
 }

@@ -1,5 +1,5 @@
 import { Command } from 'commander';
-import { addons } from '../../addons/catalog.ts';
+import { addonClis } from '../../addons/cli-catalog.ts';
 import { addAddonCommands } from './addon-commands.ts';
 import { backupCommand, backupsCommand } from './backup/command.ts';
 import { restoreCommand } from './backup/restore.ts';
@@ -106,7 +106,7 @@ First steps:
   for (const [heading, commands] of Object.entries(groups)) {
     program.commandsGroup(heading);
     for (const command of commands) program.addCommand(command);
-    if (heading === ADDON_GROUP) addAddonCommands(program, addons);
+    if (heading === ADDON_GROUP) addAddonCommands(program, addonClis);
   }
   program.addCommand(backupsCommand(), { hidden: true });
   program.addCommand(driverCommand(), { hidden: true });

@@ -1,4 +1,4 @@
-// The entry point of dist/server.js, which has only the commands that run an API server.
+// The program with only the commands that run an API server.
 
 import { goneFiles, withCopiesOfGoneFiles } from '../../machine/cluster-settings/exports.ts';
 import { clusterPaths } from '../../machine/data-dir/paths.ts';

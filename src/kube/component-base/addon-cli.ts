@@ -109,3 +109,9 @@ export interface AddonRouteCall {
   diagnoseRoute(question: RouteQuestion): Promise<RouteDiagnosis>;
   readonly clock: Clock;
 }
+
+export interface NamedAddonCli {
+  /** The add-on's name. */
+  readonly name: string;
+  readonly cli: AddonCli;
+}

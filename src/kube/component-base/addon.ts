@@ -6,7 +6,6 @@ import type { PolicyRule } from '../api/rbac/v1.gen.ts';
 import type { Client } from '../client/client.ts';
 import type { ClientConfig } from '../client/http/config.ts';
 import type { InformerFactory } from '../client/informer.ts';
-import type { AddonCli } from './addon-cli.ts';
 import type { AddonEndpoint } from './addon-endpoint.ts';
 import type { Running } from './component.ts';
 import type { ServeGroup } from './computed-groups.ts';
@@ -25,8 +24,6 @@ export interface Addon {
   readonly since?: Minor;
   /** Runs in `skiff addon enable` with the user's credentials, for what the add-on may not create. Returns lines to print. */
   install?(client: Client, options: InstallOptions): Promise<string[]>;
-  /** From `cli.ts` beside `addon.ts`. The build leaves that file out of every bundle but the `skiff` command's. */
-  readonly cli?: AddonCli;
   readonly data?: AddonData;
   /** Acts as the user `system:skiff:addon:NAME`. */
   readonly controlPlane?: {

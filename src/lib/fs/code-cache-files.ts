@@ -1,10 +1,9 @@
-import { lstatSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { lstatSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { makeDirectorySync } from './make-directory.ts';
 import { replaceFile } from './replace-file.ts';
 
-const CHECKSUM_BYTES = 4;
 /** Each build and Node version adds files of a few megabytes. */
 const MAX_FILES = 32;
 
@@ -21,25 +20,9 @@ export function isPrivate(directory: string): boolean {
   }
 }
 
-export function readCodeCache(file: string, checksum: (code: Buffer) => number): Buffer | undefined {
-  try {
-    const bytes = readFileSync(file);
-    const code = bytes.subarray(0, -CHECKSUM_BYTES);
-    return bytes.readUInt32LE(code.length) === checksum(code) ? code : undefined;
-  } catch {
-    return undefined;
-  }
-}
-
-export function writeCodeCache(file: string, code: Buffer, checksum: (code: Buffer) => number): void {
-  const bytes = Buffer.concat([code], code.length + CHECKSUM_BYTES);
-  bytes.writeUInt32LE(checksum(code), code.length);
-  try {
-    replaceFile(file, bytes, { durability: 'unsynced' });
-    removeOldest(dirname(file));
-  } catch {
-    // The next start compiles again.
-  }
+export function writeCodeCache(file: string, bytes: Buffer): void {
+  replaceFile(file, bytes, { durability: 'unsynced' });
+  removeOldest(dirname(file));
 }
 
 function removeOldest(directory: string): void {

@@ -3,7 +3,7 @@ import { shellQuote } from '../shell-quote.ts';
 
 /**
  * The code of the shell script `name` beside the module `caller`, without "#!", comment lines and empty lines. Call it
- * only in a module named shell-scripts.ts, which the build replaces with its values (scripts/inline-shell-scripts.ts).
+ * only in a module named shell-scripts.ts, which the build replaces with its values (scripts/bundle/inline-shell-scripts.ts).
  * Scripts run with `sh -c`, because a shell reads a file piece by piece, and an upgrade replaces the package's files.
  */
 export const shellScript = (name: string, caller: string): string =>

@@ -19,7 +19,7 @@ import { copyIn } from './engine-streams.ts';
 const FAILURE_LINES = 15;
 const MAX_LINE = 500;
 
-/** In the bundle, this URL is that of dist/skiff.mjs. */
+/** In the bundle, this URL is that of dist/skiff.pack. */
 const distDir = () => dirname(fileURLToPath(import.meta.url));
 
 function imageFiles(): string[] {

@@ -1,4 +1,4 @@
-import { addons } from '../../addons/catalog.ts';
+import { addonClis } from '../../addons/cli-catalog.ts';
 import { checkAddons } from '../../addons/manager/exports.ts';
 import { leases } from '../../kube/api/coordination/v1.gen.ts';
 import { nodes, persistentvolumes, pods } from '../../kube/api/core/v1.gen.ts';
@@ -157,7 +157,7 @@ async function checkApi(installation: Installation, checkWorkloads: WorkloadChec
       .map((other) => checkNodeStatus(other));
     const metrics = isServer ? String(await client.raw('/metrics')) : '';
     const volumes = isServer ? (await client.resource(persistentvolumes).list('', { metadataOnly: true })).items : [];
-    const addonChecks = isServer ? await checkAddons(client, addons) : [];
+    const addonChecks = isServer ? await checkAddons(client, addonClis) : [];
     return [
       await checkBuild(client, installation),
       ...checkMemory(metrics),

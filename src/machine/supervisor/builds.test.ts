@@ -10,7 +10,7 @@ function setUp() {
   writeFiles(root, ['data/builds/mine/notes']);
   const script = join(root, 'package/dist/skiff.mjs');
   const install = (text: string) => {
-    const files = ['skiff.mjs', 'program.js', 'server.js', 'agent.js', 'agent.js.map', 'node_modules/ws/index.js'];
+    const files = ['skiff.mjs', 'skiff.pack', 'skiff.pack.map', 'node_modules/lmdb/index.js'];
     writeFiles(dirname(script), files, text);
     chmodSync(script, 0o755);
   };
@@ -25,10 +25,10 @@ test('a copy keeps its files when the installed ones are overwritten', async () 
   expect(await keepBuild(dataDir, first)).toBe(first);
   install('two');
   const second = await keepBuild(dataDir, script);
-  const library = (kept: string) => readFileSync(join(dirname(kept), 'node_modules/ws/index.js'), 'utf8');
+  const library = (kept: string) => readFileSync(join(dirname(kept), 'node_modules/lmdb/index.js'), 'utf8');
   expect([first, second].map(library)).toEqual(['one', 'two']);
   expect([first, script].map((one) => isKeptScript(dataDir, one))).toEqual([true, false]);
-  expect(readdirSync(dirname(first))).not.toContain('agent.js.map');
+  expect(readdirSync(dirname(first))).not.toContain('skiff.pack.map');
 });
 
 test('unchanged files find their copy without a checksum, and an overwrite of the same size does not', async () => {
@@ -48,7 +48,7 @@ test('unchanged files find their copy without a checksum, and an overwrite of th
 test('a copy that has lost a bundle is made again', async () => {
   const { dataDir, script, install } = setUp();
   install('one');
-  const bundle = join(dirname(await keepBuild(dataDir, script)), 'server.js');
+  const bundle = join(dirname(await keepBuild(dataDir, script)), 'skiff.pack');
   rmSync(bundle);
   await keepBuild(dataDir, script);
   expect(existsSync(bundle)).toBe(true);

@@ -12,15 +12,14 @@ import { fsyncPath, fsyncPathAsync } from '../../lib/fs/fsync.ts';
 import { makeDirectorySync } from '../../lib/fs/make-directory.ts';
 import { removeTree } from '../../lib/fs/remove-tree.ts';
 import { stateFile } from '../../lib/fs/state-file.ts';
+import { NATIVE_PACKAGES } from '../../lib/package-require.ts';
 import { skiffBuild } from '../../lib/version.ts';
 import { readIfPresent, resolveSymlinks, subdirectories } from '../data-dir/files.ts';
 import { INSTALLED_AT } from '../data-dir/invocation.ts';
 import { BUILD_DIR } from '../data-dir/layout.ts';
 
 const LAUNCHER = 'skiff.mjs';
-const BUNDLES = [LAUNCHER, 'program.js', 'server.js', 'agent.js'];
-/** A checkout has these in its own node_modules, not in dist. */
-const NATIVE_PACKAGES = ['lmdb', 'koffi'];
+const BUNDLES = [LAUNCHER, 'skiff.pack'];
 /** A copy takes about 25 MB. It must not be what fills a small disk. */
 const MIN_FREE_BYTES = 256 * 2 ** 20;
 /** In a copy: the installed files that it was last found to match. */
@@ -102,7 +101,7 @@ async function copyBuild(script: string, target: string): Promise<void> {
   const copies = files.map((file) => join(target, 'dist', file));
   const dirs = [target, ...new Set(copies.map((file) => dirname(file)))];
   for (const dir of dirs) await mkdir(dir, { recursive: true });
-  // Not hard links: a rebuild, or cp, overwrites the installed files in place.
+  // Not hard links: cp overwrites the installed files in place.
   await inBatches(files, (file) => copyFile(join(dist, file), join(target, 'dist', file), constants.COPYFILE_FICLONE));
   await writeFile(join(target, INSTALLED_AT), script);
   for (const name of NATIVE_PACKAGES) {

@@ -23,8 +23,6 @@ import { checkOptions } from './check-options.ts';
 import { serviceAccountClient, testClient } from './clients.ts';
 import { deleteNamespace } from './delete-namespace.ts';
 import type { TestCluster, TestClusterOptions } from './test-cluster.ts';
-// The built package needs it in a chunk that is loaded before the first import().
-import './import-queue.ts';
 import { waitFor, waitForIn } from './wait-for.ts';
 
 const SERVICE_RANGE = '10.96.0.0/16';

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { addons } from '../../addons/catalog.ts';
+import { addonClis } from '../../addons/cli-catalog.ts';
 import {
   mutatingwebhookconfigurations,
   validatingwebhookconfigurations,
@@ -34,7 +34,7 @@ import { messageOf } from '../../lib/errors/message-of.ts';
 import type { KnownValues } from './redact.ts';
 import { type Included, redactObject } from './redact-object.ts';
 
-const addonTypes = addons.flatMap(({ cli }) => cli?.diagnostics ?? []);
+const addonTypes = addonClis.flatMap(({ cli }) => cli.diagnostics ?? []);
 
 /** Other custom resources are left out: nothing says which of their fields are secret. */
 const types: readonly ResourceType[] = [

@@ -1,15 +1,9 @@
-import { readdirSync, readFileSync } from 'node:fs';
-import { resolve } from 'node:path';
-import 'skiff/testing';
+import { startCluster } from 'skiff/testing';
 
-// As when several clusters with add-ons start together.
-test('all that the package loads on demand can be imported at once', async () => {
-  const dist = resolve('node_modules/skiff/dist');
-  const onDemand = readdirSync(dist)
-    .filter((file) => file.startsWith('chunk-'))
-    .map((file) => resolve(dist, file))
-    .filter((file) => readFileSync(file, 'utf8').includes('inTurn(()'));
-  expect(onDemand.length).toBeGreaterThan(20);
-  for (const module of await Promise.all(onDemand.map((file) => import(file))))
-    expect(Object.keys(module)).not.toEqual([]);
+// Each loads other chunks on demand, and these share dependencies.
+test('clusters with add-ons start together', async () => {
+  const names = ['federation', 'gateway', 'grid', 'ingress', 'queues', 'snapshots'];
+  const starts = await Promise.allSettled(names.map((name) => startCluster({ addons: [name], https: true })));
+  await Promise.all(starts.map(({ value }) => value?.stop()));
+  expect(starts.filter(({ status }) => status === 'rejected')).toEqual([]);
 });

@@ -15,14 +15,14 @@ import type { TrafficReport } from './workloads/upgrade-traffic.ts';
 export interface Build {
   /** A checkout's `skiff`. Default: this one's. */
   readonly command?: string;
-  /** Replaces the version in the bundles. */
+  /** Replaces the version in this checkout's build. */
   readonly version?: string;
   /** This component throws when it starts. */
   readonly broken?: 'server' | 'agent';
 }
 
-export const VERSIONED_BUNDLES = ['program', 'server', 'agent'];
-export const VERSION_IN_BUNDLE = /name:\s*"skiff",\s*version:\s*"[^"]+"/;
+/** A replacement must have the same length, since the pack's index has offsets. */
+export const versionInPack = (version = skiffVersion): string => `const skiffVersion = "${version}"`;
 
 export function minorAfter(steps: number): string {
   const [major, minor] = skiffVersion.split('.');
@@ -37,15 +37,18 @@ export function install(host: PrivateHost, { command = checkoutCommand, version,
   rmSync(dir, { recursive: true, force: true });
   cpSync(join(dirname(command), 'dist'), join(dir, 'dist'), { recursive: true, filter: (f) => !f.endsWith('.map') });
   symlinkSync(join(dirname(command), 'node_modules'), join(dir, 'node_modules'));
-  const edit = (bundle: string, pattern: RegExp, replacement: string) => {
-    const file = join(dir, 'dist', `${bundle}.js`);
+  const edit = (name: string, pattern: string, replacement: string) => {
+    const file = join(dir, 'dist', name);
     const source = readFileSync(file, 'utf8');
-    if (!pattern.test(source)) throw new Error(`${pattern} is not in ${file}`);
+    if (!source.includes(pattern)) throw new Error(`${pattern} is not in ${file}`);
     writeFileSync(file, source.replace(pattern, replacement));
   };
-  for (const bundle of version ? VERSIONED_BUNDLES : [])
-    edit(bundle, VERSION_IN_BUNDLE, `name:"skiff",version:"${version}"`);
-  if (broken) edit(broken, /"use strict";/, '$& if (!process.argv.includes("--help")) throw new Error("planted");');
+  if (version) {
+    expect(version).toHaveLength(skiffVersion.length);
+    edit('skiff.pack', versionInPack(), versionInPack(version));
+  }
+  const isStart = `process.argv[2] === "${broken}" && !process.argv.includes("--help")`;
+  if (broken) edit('skiff.mjs', '\n', `\nif (${isStart}) throw new Error("planted");\n`);
   rmSync(join(host.dir, 'bin/skiff'));
   symlinkSync(join(dir, 'dist/skiff.mjs'), join(host.dir, 'bin/skiff'));
 }

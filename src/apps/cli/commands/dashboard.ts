@@ -28,7 +28,7 @@ async function runDashboard(flags: DashboardFlags, command: Command): Promise<vo
     port,
     kubeconfig,
     context,
-    // In the bundle, this URL is that of dist/skiff.mjs.
+    // In the bundle, this URL is that of dist/skiff.pack.
     assets: fileURLToPath(new URL('dashboard', import.meta.url)),
     clock: realClock,
     onLogin() {

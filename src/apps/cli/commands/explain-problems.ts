@@ -1,6 +1,6 @@
 // The forms of `skiff explain` that print a diagnosis.
 
-import { addons } from '../../../addons/catalog.ts';
+import { addonClis } from '../../../addons/cli-catalog.ts';
 import { namespaces, pods } from '../../../kube/api/core/v1.gen.ts';
 import { isReason, unlessNotFound } from '../../../kube/api/machinery/errors.ts';
 import { refOf } from '../../../kube/api/machinery/object-ref.ts';
@@ -105,8 +105,8 @@ export async function printPod(name: string, flags: PodFlags): Promise<void> {
     const diagnosis = await diagnose(client, { namespace, object, kubectlFlags: target.kubectlFlags }, flags);
     if (flags.output === 'json') return console.log(JSON.stringify(diagnosis, null, 2));
     let isHeld = false;
-    for (const { cli } of addons) {
-      const text = await cli?.explainPod?.(client, namespace, name);
+    for (const { cli } of addonClis) {
+      const text = await cli.explainPod?.(client, namespace, name);
       if (text !== undefined) console.log(`${text}\n`);
       isHeld ||= text !== undefined;
     }

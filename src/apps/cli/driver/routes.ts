@@ -1,4 +1,4 @@
-import { addons } from '../../../addons/catalog.ts';
+import { addonClis } from '../../../addons/cli-catalog.ts';
 import type { DriverRoute } from '../../../kube/component-base/addon-cli.ts';
 import { FOLLOW_COMMAND } from '../../../machine/data-dir/invocation.ts';
 
@@ -9,7 +9,7 @@ const separately = { refusal: 'Give it a directory of its own with --data-dir' }
 
 /** A key covers its subcommands; the longest one applies. */
 const routes: Readonly<Record<string, Route>> = {
-  ...Object.fromEntries(addons.flatMap(({ cli }) => cli?.commands ?? []).map(({ path, route }) => [path, route])),
+  ...Object.fromEntries(addonClis.flatMap(({ cli }) => cli.commands ?? []).map(({ path, route }) => [path, route])),
   up: 'own',
   down: 'own',
   reset: 'own',

@@ -133,7 +133,7 @@ let re2js: typeof import('re2js') | undefined;
 
 function compile(pattern: string, keepsNames = false): RE2JS | CelError {
   if (expandsBeyond(pattern, MAX_ELEMENTS)) return new CelError('error parsing regexp: expression too large');
-  // Loaded on first use and kept out of the bundle, which every process reads whole.
+  // Loaded on first use, which cannot wait for an import(). The build copies it to dist/node_modules.
   const library: typeof import('re2js') = re2js ?? packageRequire(import.meta.url)('re2js');
   re2js = library;
   try {

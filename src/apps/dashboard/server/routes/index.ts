@@ -1,4 +1,4 @@
-import { addons } from '../../../../addons/catalog.ts';
+import { addonClis } from '../../../../addons/cli-catalog.ts';
 import { diagnoseRoute } from '../../../../troubleshoot/causes/exports.ts';
 import { stringField } from '../http/messages.ts';
 import { certificate } from './certificate.ts';
@@ -11,8 +11,8 @@ import { applyManifests, editManifest, readManifest, readObject } from './manife
 import { packageRoutes } from './packages.ts';
 import type { Route } from './route.ts';
 
-const addonRoutes = addons
-  .flatMap(({ cli }) => Object.entries(cli?.dashboard?.routes ?? {}))
+const addonRoutes = addonClis
+  .flatMap(({ cli }) => Object.entries(cli.dashboard?.routes ?? {}))
   .map(([name, route]): [string, Route] => [
     name,
     ({ cluster, body, signal }) =>

@@ -1,4 +1,4 @@
-import packageJson from '../package.json' with { type: 'json' };
+import packageJson from '../../package.json' with { type: 'json' };
 
 /**
  * A statement for the top of a bundle that runs `fail` on an unsupported Node, with the variable `message` set. It
