@@ -52,7 +52,7 @@ export const projects: Readonly<Record<string, Options>> = {
   // Comparisons with output recorded from Kubernetes.
   reference: { ...inProcess, include: ['{src,test}/**/*.reference.test.ts'], exclude: [] },
   // These mostly wait. Each cluster has its own network namespace, control groups and containerd.
-  e2e: { ...withProcesses(1, 180_000), ...sharedModules, include: ['test/e2e/**/*.e2e.test.ts'], maxWorkers: 3 },
+  e2e: { ...withProcesses(1, 180_000), ...sharedModules, include: ['test/e2e/**/*.e2e.test.ts'], maxWorkers: 4 },
   long: {
     ...withProcesses(2, 1_200_000),
     include: ['test/long/**/*.long.test.ts', ...longSuites],

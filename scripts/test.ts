@@ -8,20 +8,20 @@ import { type Selection, selectTests } from './test-selection.ts';
 const isWhole = process.argv.length === 2;
 const run = new TestRun({ isQuiet: isWhole });
 
+/** They run at the lowest priority, so that they use the time in which tests wait. */
 async function staticChecks(): Promise<void> {
-  const failure = await run.failureOf('checks', 'nice', ['-n5', process.execPath, 'scripts/check.ts']);
+  const failure = await run.failureOf('checks', 'nice', ['-n19', process.execPath, 'scripts/check.ts']);
   run.count('static checks', failure === undefined, failure);
 }
 
 async function runEverything(): Promise<void> {
   run.build();
   console.log(`The checks and tests take some minutes. Their logs are in ${run.scratch} meanwhile.`);
-  // Together, because the end-to-end tests mostly wait.
-  await Promise.all([
-    staticChecks(),
-    run.vitest(['unit', 'integration', ...(hasReferenceData() ? ['reference'] : [])]),
-    run.vitest(['e2e']),
-  ]);
+  const checked = staticChecks();
+  // In turn, because on two cores the end-to-end tests starve the in-process tests that run in real time.
+  await run.vitest(['unit', 'integration', ...(hasReferenceData() ? ['reference'] : [])]);
+  await run.vitest(['e2e']);
+  await checked;
   // Tests skip without their tools, which in the project's CI would hide them for good.
   if (process.env.NO_SKIPS) run.forbidSkips();
   if (!hasReferenceData())
