@@ -16,10 +16,13 @@ function work(ms: number): void {
 }
 
 test('a flood in one level does not starve the others', async () => {
+  // A slice grows with the time that other work takes, and so with the machine's load.
+  let now = 1000;
+  using _ = vi.spyOn(performance, 'now').mockImplementation(() => now);
   const starts = new StartQueue(realClock, new TimeSlices().admission);
   const [many, few] = [level('many', 100), level('few', 100)];
   expect(starts.free).toBe(true);
-  work(1);
+  now += 1;
   // The turn's slice is used up, so new requests wait.
   expect(starts.free).toBe(false);
   const order: string[] = [];
@@ -28,7 +31,7 @@ test('a flood in one level does not starve the others', async () => {
     order.push(of.name);
     await Promise.resolve();
     // Work after an await also counts for the request.
-    work(0.6);
+    now += 0.6;
   };
   const flood = Array.from({ length: 20 }, () => ask(many));
   await new Promise((resolve) => setImmediate(resolve));
