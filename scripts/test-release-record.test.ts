@@ -48,5 +48,5 @@ test('results are read back, and a damaged line is named', () => {
   recordResult(file, { ...result, failed: 1 });
   expect(readResults(file)).toEqual([result, { ...result, failed: 1 }]);
   appendFileSync(file, '{"part":"kills"}\n');
-  expect(() => readResults(file)).toThrow(/Line 3 of .* is damaged \(source must be a string\)/);
+  expect(() => readResults(file)).toThrow(/Line 3 of .* is damaged \(source is missing\)/);
 });

@@ -44,7 +44,7 @@ const ALLOWED: readonly (readonly [file: string, text: string, reason: string])[
     '"skiff down" on every server',
     'is for other machines, and keeps the data',
   ],
-  ['machine/ha/etcd/recover.ts', '"skiff down" there', 'is for another machine, and keeps the data'],
+  ['machine/ha/etcd/quorum.ts', '"skiff down" there', 'is for another machine, and keeps the data'],
   ['machine/host/checks/wireguard-checks.ts', 'On each, run', 'is for other machines, and keeps the data'],
   ['machine/host/retire/report.ts', 'token delete', 'takes away only the right to join, and a new token restores that'],
   ['addons/federation/hub/policies.ts', '"kubectl replace" it', 'names a verb; there is nothing to paste'],

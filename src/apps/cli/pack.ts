@@ -1,7 +1,9 @@
 // A pack is one file with named entries, which are read one at a time. Its first line has a checksum, the length of
 // the index and the index. The entries follow unchanged.
+
 import { openSync, readSync } from 'node:fs';
 import { crc32 } from 'node:zlib';
+import { jsonParse } from '../../lib/json-parse.ts';
 
 const FIELD_BYTES = 8;
 const HEADER_BYTES = 2 * FIELD_BYTES;
@@ -44,7 +46,7 @@ export function openPack(file: string): Pack {
   const header = readHeader();
   if (!/^[0-9a-f]+$/.test(header)) throw damaged();
   const indexBytes = Number.parseInt(header.slice(FIELD_BYTES), 16);
-  const places: Record<string, Place> = JSON.parse(readAt(HEADER_BYTES, indexBytes).toString());
+  const places: Record<string, Place> = jsonParse(readAt(HEADER_BYTES, indexBytes).toString());
   return {
     file,
     checksum: header.slice(0, FIELD_BYTES),

@@ -27,12 +27,12 @@ export const addScores = (a: Score, b: Score = NO_SCORE): Score => ({
 });
 
 const accountSchema = v.looseObject({
+  ...v.entriesFromList(['credit', 'invalid', 'errors', 'timeouts'], v.number()),
   name: v.string(),
   uid: v.string(),
   creationTimestamp: v.string(),
   keyHash: v.string(),
   keyChangedAt: v.optional(v.number()),
-  ...v.entriesFromList(['credit', 'invalid', 'errors', 'timeouts'], v.number()),
 });
 
 const accountsFile = stateFile<readonly AccountRecord[]>({
