@@ -9,7 +9,7 @@ import { start } from '../../src/machine/container-driver/start.ts';
 import { planCluster, up } from '../../src/machine/container-driver/up.ts';
 import type { EngineName } from '../../src/machine/data-dir/driver-record.ts';
 import { readDriverRecord } from '../../src/machine/data-dir/driver-record.ts';
-import { FakeHost } from './fake-host.ts';
+import { type FakeChild, FakeHost } from './fake-host.ts';
 
 type Answer = string | Buffer | Error;
 interface Created {
@@ -27,7 +27,7 @@ export function fakeEngine(driver: EngineName = 'docker', version = '27.0.0') {
   const host = new FakeHost();
   const { paths, progress, log } = host;
   const [containers, volumes] = [new Set<Created>(), new Map<string, readonly string[]>()];
-  const answers: [RegExp, Answer][] = [];
+  const answers: [RegExp, Answer | ((child: FakeChild, line: string) => string | Promise<string>)][] = [];
   let count = 0;
   const find = (key = '') => [...containers].find(({ name, id }) => key === name || key === id);
   const stock: [RegExp, Answer][] = [
@@ -87,20 +87,20 @@ export function fakeEngine(driver: EngineName = 'docker', version = '27.0.0') {
     ]);
   }
 
-  host.install(driver, (args) => {
+  host.install(driver, (args, _, child) => {
     const line = args.join(' ');
     const shown = args.filter((arg) => !arg.startsWith('--') || /^--(name|force|timeout|pod|from)\b/.test(arg));
     if (!READS.test(line)) log.add(`> ${shown.map((arg) => (arg.includes('\n') ? 'SCRIPT' : arg)).join(' ')}`);
     const answer = [...answers, ...stock].find(([pattern]) => pattern.test(line))?.[1] ?? run(args);
     if (isError(answer)) throw answer;
-    return answer;
+    return typeof answer === 'function' ? answer(child, line) : answer;
   });
   host.install(basename(process.execPath), (_, __, child) => {
     log.add('> forward');
     return String(child.emit('message', 'ready'));
   });
   const { dataDir } = paths;
-  const told = async (work: Promise<unknown>) =>
+  const told = async (work: Promise<unknown> = Promise.resolve()) =>
     (await log.of(work.then((code) => typeof code === 'number' && code !== 0 && log.add(`Exit ${code}`)))).replace(
       /skiff-[0-9a-f]{6}/g,
       'NAME',
