@@ -32,6 +32,9 @@ test("an agent's flags are added, replaced and removed", () => {
 
 test.each([
   [{ serverFlags: ['tls-san=x'] }, '--tls-san is a flag of a server'],
+  [{ workerNames: 'w' }, '--worker-names is a flag of a server'],
+  [{ securePort: 1 }, '--secure-port is a flag of a server'],
+  [{ nodeCidr: '10.200.0.0/24' }, '--node-cidr is a flag of a server'],
   [{ nodes: 2 }, '--nodes is a flag of a server'],
   [{ nodeName: 'My_PC' }, '--node-name'],
 ])('an agent refuses %j', (asked, message) => expect(() => agentArgs([], asked)).toThrow(message));

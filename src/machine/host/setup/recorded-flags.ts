@@ -35,6 +35,7 @@ export function agentArgs(previous: readonly string[], asked: RequestedSettings)
     ...serverFlags.map(flagName),
     ...(asked.securePort === undefined ? [] : ['secure-port']),
     ...(asked.nodes === undefined ? [] : ['nodes']),
+    ...(asked.workerNames === undefined ? [] : ['worker-names']),
     ...(asked.nodeCidr === undefined ? [] : ['node-cidr']),
   ];
   if (ofServer)
