@@ -58,3 +58,13 @@ it.each(['--token abc.def', '--token=abc.def', '--token-file /run/token', '--cer
     expect(restartArgs('agent', args, 'Box')).toEqual(['--node-ip', '10.0.0.2', '--node-name', 'box']);
   },
 );
+
+it.each(['/usr/bin/skiff', 'dist/skiff.mjs', 'src/apps/cli/main.ts'])(
+  'recognizes a component that runs from %s',
+  (script) => {
+    expect(parseComponentCommand(['node', '--flag', script, 'server', '-x'])).toEqual({
+      component: 'server',
+      args: ['-x'],
+    });
+  },
+);

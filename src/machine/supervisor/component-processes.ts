@@ -19,7 +19,7 @@ const inaccessible = ['ENOENT', 'ENOTDIR', 'ESRCH', 'EACCES', 'EPERM'];
 export function parseComponentCommand(argv: readonly string[]): { component: Component; args: string[] } | undefined {
   if (!basename(argv[0] ?? '').startsWith('node')) return undefined;
   const script = argv.findIndex((arg, i) => i > 0 && !arg.startsWith('-'));
-  if (!/(^|\/)(skiff|skiff\.mjs|src\/cli\/main\.ts)$/.test(argv[script] ?? '')) return undefined;
+  if (!/(^|\/)(skiff|skiff\.mjs|src\/(apps\/)?cli\/main\.ts)$/.test(argv[script] ?? '')) return undefined;
   const component = components.find((name) => name === argv[script + 1]);
   return component && { component, args: argv.slice(script + 2) };
 }
