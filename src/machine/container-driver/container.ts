@@ -94,6 +94,14 @@ export async function findContainer(
   };
 }
 
+export const isActive = (container: Container | undefined): boolean =>
+  container?.status === 'running' || container?.status === 'paused';
+
+/** An engine runs no command in a paused container. */
+export async function unpause({ engine }: DriverCluster, container: Container | undefined): Promise<void> {
+  if (container?.status === 'paused') await engine.run(['unpause', container.id]);
+}
+
 const uncovered = (path: string) => (isWithin(path, COVERED_DIR) ? path.slice(COVERED_DIR.length) : path);
 
 export const hasVolume = async (cluster: DriverCluster): Promise<boolean> =>

@@ -28,7 +28,9 @@ import {
   type DriverCluster,
   driverCluster,
   findContainer,
+  isActive,
   removeContainerAndVolume,
+  unpause,
 } from './container.ts';
 import { volumeName } from './container-spec.ts';
 import { execInNode } from './exec.ts';
@@ -45,8 +47,8 @@ import { holdVolumes, releaseVolumes } from './volume-holder.ts';
 /** The stopped container is kept, so that the next start need not create one. */
 export async function down(cluster: DriverCluster, request: StopRequest, progress: Progress): Promise<number> {
   const container = await findContainer(cluster);
-  if (container?.status === 'paused') await cluster.engine.run(['unpause', container.id]);
-  if (container && ['running', 'paused'].includes(container.status)) {
+  await unpause(cluster, container);
+  if (container && isActive(container)) {
     await removeWorkerContainers(cluster);
     const code = await stopNode(cluster, container.id, request, progress);
     if (code !== 0 && !request.force) {
@@ -74,7 +76,9 @@ export async function reset(
   if (!confirmed && !(await confirmReset(`the ${engine.name} volume ${volumeName(record)}`)))
     return progress.say('Nothing was changed.');
   const container = timeoutSeconds === undefined ? undefined : await findContainer(cluster);
-  if (container?.status === 'running') await stopNode(cluster, container.id, { force: true, timeoutSeconds }, progress);
+  await unpause(cluster, container);
+  if (container && isActive(container))
+    await stopNode(cluster, container.id, { force: true, timeoutSeconds }, progress);
   const paths = clusterPaths(dataDir);
   const image = async () => (await ensureNodeImage(engine, record, progress)).id;
   await copyFromVolume(cluster, `${systemDataDir}/backups`, paths.backups, image);

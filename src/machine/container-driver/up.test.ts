@@ -1,16 +1,20 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { fakeEngine } from '../../../test/support/fake-engine.ts';
 import { serveCluster } from '../../../test/support/served-cluster.ts';
+import { testAuthority } from '../../../test/support/x509-testing.ts';
 import type { EngineName } from '../data-dir/driver-record.ts';
 import { writeDriverRecord } from '../data-dir/driver-record.ts';
 import { clusterPaths } from '../data-dir/paths.ts';
 import { findContainer } from './container.ts';
 import { execInNode } from './exec.ts';
+import { readForwarderFile, writeForwarderFile } from './forwarder-control.ts';
+import { reset } from './lifecycle.ts';
 import { loginItem } from './login-item.ts';
 import { prepareProxy, proxyForNode } from './proxy.ts';
-import { preview, withContainer } from './up.ts';
+import type { DriverFlags } from './settings.ts';
+import { preview, up, withContainer } from './up.ts';
 import { volumeTarget } from './volume-target.ts';
 
 async function setUp(driver?: EngineName) {
@@ -106,4 +110,51 @@ test('a proxy on loopback is kept from a node image that cannot reach it', async
     http_proxy: 'http://proxy.invalid:1',
     HTTPS_PROXY: '',
   });
+});
+
+test('up hands a saved cluster and the proxy to the node, and says what is shared', async () => {
+  const { host, request, told, answers, container, cluster, paths, progress } = await setUp();
+  const run = (flags: DriverFlags, ...args: string[]) =>
+    told(up({ ...request(flags), from: import.meta.filename }, () => args));
+  host.write('/srv/a/ca', testAuthority('company').cert);
+  host.hide('/srv');
+  Object.assign(process.env, { NO_PROXY: 'one', SSL_CERT_FILE: '/srv/a/ca', SKIFF_HELM_MIRROR: 'm' });
+  answers.push([
+    /skiff-node up.* --from=/,
+    ({ options: { env } }) => String(host.log.add(`${env?.no_proxy} ${env?.NODE_EXTRA_CA_CERTS}`)),
+  ]);
+  expect(await run({ mounts: undefined, publish: ['8080:80', '443/udp'] })).toMatch(
+    /cp - NAME:\/var\/cache\/skiff\n.*\none \S+extra-ca.crt\n.*Ingress: http:\/\/localhost:8080 and https:\/\/localhost\.\nCompose and builds can use.*Try:/s,
+  );
+  expect(container().args).toContain('--env=SKIFF_HELM_MIRROR');
+  process.env.NO_PROXY = 'two';
+  expect(await run({ mounts: undefined }, '--declared=apply')).toMatch(/\none .*--mount\)\.$/s);
+  container().status = 'exited';
+  answers.push([/holder-of=\w+$/, 'h1']);
+  writeForwarderFile(paths.dataDir, 1, 'old');
+  expect(await run({ mounts: ['/srv/a'] })).toMatch(/rm --force h1.*\ntwo .*read-write: \/srv\/a\..*Try:/s);
+  container().status = 'exited';
+  rmSync(join(host.dir, 'srv/a'), { recursive: true });
+  writeDriverRecord(paths.dataDir, { ...cluster().record, adoptsPaths: true });
+  answers.push([/driver adopt/, new Error('failed')]);
+  expect(await run({ mounts: undefined })).toMatch(/Warning: \/srv\/a is gone.*Exit 1$/s);
+  expect([cluster().record, readForwarderFile(paths.dataDir)]).toMatchObject([
+    { mounts: [], adoptsPaths: true },
+    undefined,
+  ]);
+  await reset(cluster(), { confirmed: true, timeoutSeconds: undefined }, progress);
+  expect([paths.dataDir, join(host.dir, '.kube')].filter(existsSync)).toEqual([]);
+});
+
+test('a paused cluster is not taken for a stopped one', async () => {
+  const { start, request, container, told, cluster, progress } = fakeEngine();
+  await start();
+  container().status = 'paused';
+  expect(await told(withContainer(request(), async () => {}))).toBe('> unpause c1');
+  container().status = 'paused';
+  expect([await volumeTarget(cluster(), progress), await told()]).toEqual([{ container: 'c1' }, '> unpause c1']);
+  container().status = 'paused';
+  expect(await told(reset(cluster(), { confirmed: true, timeoutSeconds: 9 }, progress))).toMatch(
+    /^> unpause c1\n.* down --force --timeout=9/,
+  );
 });

@@ -9,7 +9,7 @@ import { findOwnership } from '../data-dir/ownership.ts';
 import { clusterPaths, defaultDataDir } from '../data-dir/paths.ts';
 import { addUserContext, isAddonOff, loadHostPreflight, nextSteps, trackRenewals } from '../host/exports.ts';
 import { withClient } from '../pki/connect.ts';
-import { type Container, type DriverCluster, driverCluster, findContainer } from './container.ts';
+import { type Container, type DriverCluster, driverCluster, findContainer, isActive, unpause } from './container.ts';
 import { Engine } from './engine.ts';
 import { type EngineInfo, engineProblem } from './engine-info.ts';
 import { execInNode, runningTarget, withCopyInNode } from './exec.ts';
@@ -68,9 +68,6 @@ async function usableEngine(driver: EngineName, known: EngineInfo | undefined): 
   return info;
 }
 
-const isActive = (container: Container | undefined) =>
-  container?.status === 'running' || container?.status === 'paused';
-
 /** Starts the container, and the native `skiff up` in it with `nodeArgs`. Returns the exit code. */
 export async function up(
   request: DriverRequest,
@@ -84,7 +81,7 @@ export async function up(
   // The container that they may come from is about to be replaced.
   if (plan.stored) storeProxy();
   const started = !isActive(plan.container);
-  if (plan.container?.status === 'paused') await plan.cluster.engine.run(['unpause', plan.container.id]);
+  await unpause(plan.cluster, plan.container);
   const cluster = started ? await start(request, plan) : plan.cluster;
   const args = nodeArgs(cluster);
   if (plan.stored) await restoreNodeFiles(cluster);
@@ -134,6 +131,7 @@ export async function withContainer<T>(
   work: (cluster: DriverCluster, variables?: NodeJS.ProcessEnv) => Promise<T>,
 ): Promise<T> {
   const plan = await planCluster(request);
+  await unpause(plan.cluster, plan.container);
   if (isActive(plan.container)) return work(plan.cluster);
   const storeProxy = await prepareProxy(plan.cluster, plan.container, plan.stored ? {} : process.env, request.progress);
   const cluster = await start(request, plan);

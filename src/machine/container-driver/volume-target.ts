@@ -1,5 +1,5 @@
 import type { Progress } from '../../lib/progress.ts';
-import { type DriverCluster, ensureVolume, findContainer } from './container.ts';
+import { type DriverCluster, ensureVolume, findContainer, isActive, unpause } from './container.ts';
 import type { Target } from './exec.ts';
 import { ensureNodeImage } from './node-image.ts';
 
@@ -10,7 +10,9 @@ export async function volumeTarget(
   prepare = async (): Promise<unknown> => ensureVolume(cluster),
 ): Promise<Target> {
   const container = await findContainer(cluster);
-  if (container?.status === 'running') return { container: container.id };
+  // A second container would take a paused cluster for a stopped one.
+  await unpause(cluster, container);
+  if (container && isActive(container)) return { container: container.id };
   const image = container?.image ?? (await ensureNodeImage(cluster.engine, cluster.record, progress));
   await prepare();
   return { image: image.id };
