@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { exampleRecord } from '../../../test/support/driver-record.ts';
 import { defaultRegistryAddress } from '../data-dir/driver-host.ts';
 import { type ContainerSpec, containerArgs } from './container-spec.ts';
-import { loopbackPort } from './ports.ts';
+import { loopbackPort, parsePublish } from './ports.ts';
 
 const spec: ContainerSpec = {
   record: exampleRecord,
@@ -62,4 +62,57 @@ describe('containerArgs', () => {
     expect(new Set(changes.map((change) => containerArgs({ ...spec, ...change }).digest)).size).toBe(changes.length);
     expect(containerArgs({ ...spec }).digest).toBe(containerArgs(spec).digest);
   });
+});
+
+it('gives a kind cluster on Podman its labels, API port and shares', () => {
+  const record = {
+    ...exampleRecord,
+    kindCluster: 'k',
+    network: 'kind:k-control-plane',
+    securePort: 6444,
+    systemMounts: ['/etc/x'],
+  };
+  const ports = ['6444', '6444/udp', '81'].map(parsePublish);
+  const { args } = containerArgs({
+    ...spec,
+    record,
+    ports,
+    isPodman: true,
+    network: { name: 'kind', id: '' },
+    projectDirs: { dirs: ['/srv'], home: '/home' },
+  });
+  expect(args.slice(3, -2)).toMatchInlineSnapshot(`
+    [
+      "--hostname=skiff",
+      "--privileged",
+      "--cgroupns=private",
+      "--pids-limit=-1",
+      "--restart=unless-stopped",
+      "--stop-timeout=660",
+      "--tmpfs=/run:exec,suid,dev,mode=755",
+      "--volume=skiff-abc123:/var/lib/skiff:suid,exec,dev",
+      "--volume=skiff.image-cache:/var/lib/skiff.image-cache",
+      "--volume=skiff-abc123_containerd:/etc/containerd",
+      "--volume=skiff-abc123_cas:/usr/local/share/ca-certificates",
+      "--network=kind",
+      "--network-alias=k-control-plane",
+      "--http-proxy=false",
+      "--systemd=false",
+      "--mount=type=bind,source=/srv,target=/.host/srv",
+      "--mount=type=tmpfs,target=/srv",
+      "--env=SKIFF_DRIVER_SHARES={"projectDirs":["/srv"],"mounts":["/home/dev"],"home":"/home"}",
+      "--mount=type=bind,source=/home/dev,target=/home/dev",
+      "--mount=type=bind,source=/etc/x,target=/.system/etc/x",
+      "--publish=127.0.0.1:6444:6443/tcp",
+      "--publish=127.0.0.1:6444:6444/udp",
+      "--publish=127.0.0.1:81:81/tcp",
+      "--label=io.x-k8s.kind.cluster=k",
+      "--label=io.x-k8s.kind.role=control-plane",
+      "--env=SKIFF_DRIVER_KIND_PORT=6444",
+      "--env=SKIFF_DRIVER_HOST={}",
+    ]
+  `);
+  expect(containerArgs({ ...spec, projectDirs: { dirs: [], home: '/home' } }).args.join()).not.toMatch(
+    /kind|SHARES|network|systemd|REGISTRY/i,
+  );
 });

@@ -37,3 +37,33 @@ it('pulls one image at a time', async () => {
   await crictl(['pull', 'a', 'b'], cri).next();
   expect(cri.pullImage.mock.calls).toEqual([['a', undefined]]);
 });
+
+it('prints tables and JSON, and removes only an image that exists', async () => {
+  const image = { id: `sha256:${'1'.repeat(20)}`, repoTags: ['r:5000/a:1'], repoDigests: ['b@x'], size: '1500000' };
+  cri.listImages.mockResolvedValueOnce([image, { ...image, repoTags: [] }]).mockResolvedValueOnce([image]);
+  expect([...(await run('img')), ...(await run('images --no-trunc')), ...(await run('ps'))]).toMatchInlineSnapshot(`
+    [
+      "IMAGE               TAG                 IMAGE ID            SIZE",
+      "r:5000/a            1                   1111111111111       1.5MB",
+      "b                   <none>              1111111111111       1.5MB",
+      "IMAGE               TAG                 IMAGE ID                      SIZE",
+      "r:5000/a            1                   sha256:11111111111111111111   1.5MB",
+      "CONTAINER           STATE               NAME                POD",
+      "1                   Running             web",
+    ]
+  `);
+  expect(JSON.parse((await run('ps -o json')).join())).toMatchObject({ containers: [{ id: '1' }] });
+  for (const [command, cause] of Object.entries({
+    'rmi a': 'no such image a',
+    rmi: 'needs an image',
+    'ps a': 'takes no argument',
+    exec: 'has only images',
+  }))
+    await expect(run(command)).rejects.toThrow(cause);
+  cri.imageStatus.mockResolvedValue(image);
+  expect([JSON.parse((await run('inspecti b')).join()), await run('rmi a'), cri.removeImage.mock.calls]).toEqual([
+    { status: image },
+    ['Deleted: a'],
+    [['a']],
+  ]);
+});

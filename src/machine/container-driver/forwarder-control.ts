@@ -1,11 +1,12 @@
 // Starts, asks and stops the forwarder. It has a loopback port for that, so no process is ever signalled by its ID.
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { rmSync } from 'node:fs';
 import { request } from 'node:http';
 import { join, parse } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import * as v from 'valibot';
+import { pollClock } from '../../lib/async/poll-clock.ts';
 import { readBody } from '../../lib/async/read-body.ts';
 import { messageOf } from '../../lib/errors/message-of.ts';
 import { stateFile } from '../../lib/fs/state-file.ts';
@@ -62,7 +63,7 @@ export async function resumeForwarder(dataDir: string): Promise<void> {
   while (token && readForwarderFile(dataDir)?.token === token && !(await forwarderStatus(dataDir))) {
     const port = readDriverRecord(dataDir)?.securePort;
     if (port && (await accepts(port))) await startForwarder(dataDir).catch((error) => console.error(messageOf(error)));
-    await sleep(RESUME_POLL_MS);
+    await pollClock.sleep(RESUME_POLL_MS);
   }
 }
 

@@ -98,6 +98,8 @@ export async function runForwarder(cluster: DriverCluster, clock: Clock, onReady
     await sync();
   }
   if (stopping) await stopped.promise;
+  control.close();
+  for (const informer of informers) informer.stop();
 }
 
 async function followNameServers({ engine, record }: DriverCluster, clock: Clock): Promise<never> {

@@ -1,13 +1,23 @@
-import { existsSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { expect, test } from 'vitest';
 import { fakeEngine } from '../../../test/support/fake-engine.ts';
 import { checkLine } from '../../../test/support/transcript.ts';
+import { FakeClock } from '../../lib/async/clock.ts';
 import { packFiles } from '../../lib/fs/tar-tree.ts';
-import { listTree } from '../data-dir/files.testing.ts';
+import { listTree, writeFiles } from '../data-dir/files.testing.ts';
+import { defaultDataDir } from '../data-dir/paths.ts';
 import { failed, passed } from '../host/checks/checks.ts';
-import { down, reset, status } from './lifecycle.ts';
+import { listClusters } from '../host/list.ts';
+import { forwarderFile, writeForwarderFile } from './forwarder-control.ts';
+import { freeOrdinal, newRecord } from './host-dir.ts';
+import { down, listDriverClusters, reset, status } from './lifecycle.ts';
+import { addLoginItem, loginItem } from './login-item.ts';
+import { portReservations } from './reserved-ports.ts';
+import { start } from './start.ts';
 import type { StopRequest } from './stop-node.ts';
+import { planCluster } from './up.ts';
 import { holdVolumes } from './volume-holder.ts';
 
 const SAVE = '> exec c1 sh -ec SCRIPT /var/lib/skiff/node-files.tar';
@@ -116,4 +126,47 @@ test("status has the node's checks, or why there are none", async () => {
   expect(await report()).toMatch(/^stopped false\nFAIL container: NAME is exited in docker/);
   answers[0] = [/inspect/, new Error('no daemon')];
   expect(await report()).toMatch(/^stopped false\nFAIL container: .*no daemon/);
+});
+
+test.each(['down', 'reset'])('%s ends what runs beside the container', async (command) => {
+  const { start, answers, told, cluster, progress, paths } = fakeEngine();
+  await start({ network: 'kind:k-control-plane' });
+  const { file, link = file } = loginItem(cluster().record.id);
+  for (const _ of [1, 2]) addLoginItem(cluster());
+  expect(readFileSync(link, 'utf8')).toContain('resume');
+  writeForwarderFile(paths.dataDir, 1, 'token');
+  answers.push([/worker-of=\w+$/, 'w1'], [/holder-of=\w+$/, 'h1']);
+  expect(await told((command === 'down' ? down : reset)(cluster(), { ...CONFIRMED, force: false }, progress))).toMatch(
+    /> rm --force w1.*> container rm --force h1/s,
+  );
+  expect([file, link, forwarderFile(paths.dataDir)].filter(existsSync)).toEqual([]);
+});
+
+test('a named cluster keeps its name and ports until it is reset', async () => {
+  const { host, request, cluster, container, answers, paths, progress, told } = fakeEngine();
+  const create = async (dataDir: string) => {
+    const named = { ...request(), name: 'shop', dataDir };
+    await start(named, await planCluster(named));
+  };
+  await create(paths.dataDir);
+  const other = join(host.dir, 'other');
+  expect([await told(create(other)), existsSync(other)]).toEqual([expect.stringMatching(/Error: .*shop/), false]);
+  writeFiles(other, ['admin.kubeconfig']);
+  expect(await told(create(other))).toContain('would overwrite /other/admin.kubeconfig');
+  expect([await listDriverClusters(), await listClusters()]).toEqual([
+    [{ name: 'shop', dataDir: paths.dataDir, state: 'running', driver: 'docker', server: 'https://127.0.0.1:6444' }],
+    [],
+  ]);
+  container().status = 'exited';
+  expect([await listDriverClusters(), await freeOrdinal(true), await newRecord('docker', 'default')]).toMatchObject([
+    [{ state: 'stopped' }],
+    { securePort: 6445 },
+    { hostname: 'skiff', ordinal: 0 },
+  ]);
+  expect([...(await portReservations(cluster().engine, new FakeClock())()).keys()]).toEqual(['6444', '18081', '18444']);
+  answers.push([/inspect/, new Error('no daemon')]);
+  expect(await listDriverClusters()).toMatchObject([{ state: 'unknown' }]);
+  answers.pop();
+  await reset(cluster(), CONFIRMED, progress);
+  expect(readdirSync(dirname(defaultDataDir))).toEqual([]);
 });

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { FakeHost } from '../../../test/support/fake-host.ts';
 import {
   chooseOrdinal,
   formatPort,
@@ -7,6 +8,8 @@ import {
   parsePublish,
   planPorts,
   possiblePorts,
+  probePort,
+  reserveOrdinal,
 } from './ports.ts';
 
 const probe = (states: Readonly<Record<number, PortState>>) => async (port: number) => states[port] ?? 'free';
@@ -112,4 +115,21 @@ describe('a host port that --publish takes', () => {
 
 it('skips an ordinal that another command has reserved', async () => {
   expect(await chooseOrdinal(true, [], probe({}), async (ordinal) => ordinal !== 1)).toBe(2);
+});
+
+it('tells a free port from a taken and a privileged one, and reserves only a free ordinal', async () => {
+  const { listenErrors } = new FakeHost();
+  listenErrors.set('127.0.0.1:1', 'EACCES').set('127.0.0.1:2', 'EINVAL').set('127.0.0.1:6533', 'EADDRINUSE');
+  expect(await Promise.all([1, 2, 3, 6533].map(probePort))).toEqual(['privileged', 'taken', 'free', 'taken']);
+  expect([await reserveOrdinal(90), await reserveOrdinal(90), await reserveOrdinal(91)]).toEqual([false, false, true]);
+  listenErrors.set('127.0.0.1:6534', 'EADDRINUSE');
+  expect(await reserveOrdinal(91)).toBe(true);
+});
+
+it('probes only the TCP ports on loopback, and lets other addresses share a number', async () => {
+  const publish = ['192.0.2.1:65535:1', '192.0.2.2:65535:2', '[::]:65535:3', '65535/udp'];
+  expect(
+    (await planPorts({ securePort: 1, ordinal: 0, publish, named: true, rootless: false }, probe({ 65535: 'taken' })))
+      .ports,
+  ).toHaveLength(7);
 });

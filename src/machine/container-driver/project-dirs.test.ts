@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { exampleRecord } from '../../../test/support/driver-record.ts';
-import { hiddenDirs, withProjectDirs } from './project-dirs.ts';
+import { hiddenDirs, sharedPath, withProjectDirs } from './project-dirs.ts';
 
 const HOME = '/home/dev';
 
@@ -24,4 +24,12 @@ it('shares as before with an image that cannot hide, until the image is replaced
   const shared = withProjectDirs({ ...exampleRecord, mounts: [], projectDirs: [HOME] }, HOME, false);
   expect(shared).toMatchObject({ mounts: [HOME], projectDirs: undefined });
   expect(withProjectDirs(shared, HOME, true)).toMatchObject({ mounts: [], projectDirs: [HOME] });
+});
+
+it('says how to share a file that the container cannot read', () => {
+  const path = (file: string) => () =>
+    sharedPath({ dataDir: '/none', record: { ...exampleRecord, projectDirs: ['/project'] } }, file);
+  expect(path('/project/key')()).toBe('/project/key');
+  expect(path('/other/key')).toThrow(/up --mount \/home\/dev --mount \/other /);
+  expect(path('/usr')).toThrow('/usr cannot be shared');
 });
