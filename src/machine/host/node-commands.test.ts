@@ -1,16 +1,35 @@
-import { mkdtempSync, realpathSync, rmSync } from 'node:fs';
+import { mkdtempSync, readlinkSync, realpathSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { FakeHost } from '../../../test/support/fake-host.ts';
+import { nodeMachine } from '../../../test/support/fake-node.ts';
 import { runningMachine } from '../../../test/support/running-machine.ts';
+import { volumeNamed } from '../../../test/support/served-cluster.ts';
+import { nodes } from '../../kube/api/core/v1.gen.ts';
+import { clusterrolebindings } from '../../kube/api/rbac/v1.gen.ts';
 import { claimName } from '../data-dir/cluster-name.ts';
 import { claimDataDir } from '../data-dir/ownership.ts';
 import { clusterPaths } from '../data-dir/paths.ts';
 import { claimRunDir } from '../data-dir/run-dir.ts';
+import { readSettings } from '../data-dir/settings.ts';
+import { workerDirNames } from '../data-dir/worker-dirs.ts';
 import { writeLaunch } from '../supervisor/launch-record.ts';
+import { hasUnit, writeUnit } from '../supervisor/systemd.ts';
 import { listClusters } from './list.ts';
-import { addNodes, healNodes, listNodes, partitionNodes, removeNodes, startNodes, stopNodes } from './node-commands.ts';
+import {
+  addNodes,
+  execOnNode,
+  healNodes,
+  listNodes,
+  partitionNodes,
+  provisionNode,
+  removeNodes,
+  startNodes,
+  stopNodes,
+} from './node-commands.ts';
+import { isAttached } from './nodes/network.ts';
+import { workerNode } from './nodes/topology.ts';
 
 test('an agent is sent to a server, and not told to create a cluster', async () => {
   const dataDir = realpathSync(mkdtempSync(join(tmpdir(), 'skiff-nodes-')));
@@ -53,4 +72,76 @@ test('lists the nodes and the cluster, and refuses a taken name and a user', asy
   expect(await told(addNodes({ dataDir, progress }, ['x', 'w']))).toBe('Error: Node w exists already.');
   host.actAs(1000);
   expect(await told(healNodes({ dataDir, progress }, []))).toContain('needs root');
+});
+
+test('a node is added, entered, stopped and removed, and its volumes stay', async () => {
+  const { host, paths, options, start, told, register, ran, addVolume, names, failing, answers } = await nodeMachine();
+  const { dataDir } = paths;
+  await start();
+  await register('a-2');
+  await writeUnit(paths, 'agent', { args: [], cwd: '/' });
+  expect(await told(addNodes(options, []))).toMatchInlineSnapshot(`
+    "Restarting Skiff with a network for further nodes. Containers keep running.
+    > stop agent
+    > stop server
+    > start server
+    > start agent
+    > start agent"
+  `);
+  const node = workerNode(paths, 'a-2', 2, []);
+  expect(
+    ran(/^unshare --net=|hostname sh a-2|link add skiff\w+|saddr 10.200\S+|route replace default.*/).sort(),
+  ).toMatchInlineSnapshot(`
+    [
+      "hostname sh a-2",
+      "link add skiffIDn2",
+      "link add skiffbrID",
+      "route replace default via 10.200.0.1",
+      "saddr 10.200.0.0/24",
+      "unshare --net=",
+    ]
+  `);
+  expect([
+    hasUnit(node.paths, 'agent'),
+    readlinkSync(join(node.paths.dataDir, 'volumes')),
+    await names(clusterrolebindings),
+  ]).toEqual([true, '../../volumes', expect.arrayContaining([expect.any(String)])]);
+  for (const name of ['a', 'a-2']) await execOnNode(dataDir, name, ['id']);
+  expect(ran(/^\w+ -+\w+(?=.* id$)/)).toEqual(['sh -c', 'nsenter --net']);
+  answers.push([
+    /^ip .*address show/,
+    JSON.stringify([{ ifname: node.veth, flags: ['UP'], mtu: 1500, master: 'other' }]),
+  ]);
+  await partitionNodes(options, ['a-2']);
+  await told(healNodes(options, ['a-2']));
+  expect(ran(/\w*master/)).toEqual(['nomaster', 'master']);
+  rmSync(join(node.paths.runDir, 'agent.pid'));
+  expect([await told(startNodes(options, ['a-2'])), ran(/^unshare/)]).toEqual(['> stop agent\n> start agent', []]);
+  expect([await told(stopNodes(options, ['a-2'])), ran(/link del .*/)]).toEqual([
+    '> stop agent',
+    ['link del skiffIDn2'],
+  ]);
+  expect(await told(execOnNode(dataDir, 'a-2', ['id']))).toContain('Node a-2 is stopped');
+  failing.push(/node-name=x/);
+  expect(await told(addNodes(options, ['x']))).toMatch(/^> start agent\nError: .*logs agent --node x$/);
+  await provisionNode(dataDir, 'a-2');
+  expect(isAttached(node)).toBe(true);
+  for (const [i, name] of ['a', 'a-2'].entries()) await addVolume(volumeNamed(i), `v${i}`, name);
+  host.write(join(paths.localVolumes, volumeNamed(1), 'rows'));
+  expect([await told(removeNodes(options, ['x'])), readSettings(dataDir)?.workers]).toEqual([
+    '',
+    [{ name: 'a-2', index: 2 }],
+  ]);
+  expect(await told(removeNodes(options, ['a-2']))).toMatchInlineSnapshot(`
+    "Kept the volumes of a-2:
+      /data/volumes/pvc-11111111-0000-0000-0000-000000000000: the volume default/v1, 1Mi
+    Pods get them back with: skiff node add a-2"
+  `);
+  expect([
+    await names(nodes),
+    readSettings(dataDir)?.workers,
+    workerDirNames(dataDir),
+    hasUnit(node.paths, 'agent'),
+    isAttached(node),
+  ]).toEqual([['a'], undefined, [], false, false]);
 });

@@ -1,6 +1,8 @@
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { FakeHost } from '../../../test/support/fake-host.ts';
+import { FakeHost, replace } from '../../../test/support/fake-host.ts';
+import { nodeMachine } from '../../../test/support/fake-node.ts';
 import { runningMachine } from '../../../test/support/running-machine.ts';
 import { checkLine } from '../../../test/support/transcript.ts';
 import {
@@ -9,12 +11,17 @@ import {
   REPOSITORY_SCHEDULE,
   SERVER_GONE,
 } from '../../kube/api/contracts/backup-status.ts';
+import { leases } from '../../kube/api/coordination/v1.gen.ts';
 import { formatTime } from '../../kube/schema/scalars/time.ts';
+import { dropInErrorFile } from '../../node/container-runtime/containerd/containerd.ts';
+import { CriClient } from '../../node/container-runtime/cri/client.ts';
 import { writeFiles } from '../data-dir/files.testing.ts';
+import { stopComponent } from '../supervisor/supervision.ts';
 import { checkBackups } from './checks/backup-check.ts';
 import { checkCertificates } from './checks/certificate-checks.ts';
 import { passed } from './checks/checks.ts';
 import { status } from './status.ts';
+import { recordExternalRuntime } from './teardown/external-runtime.ts';
 import { markUndone, upgradeLog } from './upgrade/resume.ts';
 
 /** Without the checks that read this machine. */
@@ -85,4 +92,47 @@ test.each([
     0,
   );
   expect(check?.healthy && (check.warning ?? '')).toMatch(remedy);
+});
+
+test("reports a running node's runtime and mounts, and only its own part on an agent", async () => {
+  const { host, paths, start, addPod, addNode, client } = await nodeMachine();
+  await start();
+  await addNode('b');
+  for (const name of ['a', 'b']) await addPod(name, name);
+  expect(await report(host)).toMatch(
+    /ok runtime: ready at \/run\/skiff\/containerd.*\nok address ranges.*\n(.*\n){3}ok state/,
+  );
+  host.write(paths.kubeletKubeconfig, readFileSync(paths.adminKubeconfig, 'utf8'));
+  for (const name of ['cluster.json', 'skiff-server.json', 'admin.kubeconfig', 'cni/state/network.json'])
+    rmSync(join(paths.dataDir, name));
+  await host.log.of(stopComponent(paths, 'server'));
+  const conditions = [
+    { type: 'Other', status: false },
+    { type: 'RuntimeReady', status: true },
+    { type: 'NetworkReady', status: false, message: 'no CNI' },
+  ];
+  replace(CriClient.prototype, 'status', async () => conditions);
+  host.write(dropInErrorFile(paths.containerd.runDir), 'bad drop-in');
+  host.write('/proc/self/mountinfo', '1 0 8:1 / / rw - ext4 /dev/a rw');
+  writeFiles(host.dir, ['var/lib/db/x', 'data/host-paths/first-node/db/x']);
+  await client.resource(leases).delete('kube-node-lease', 'a');
+  expect((await report(host)).replace(/ \(.*/g, '')).toMatchInlineSnapshot(`
+    "running false
+    ok agent: running
+    ok control plane: ready at https://127.0.0.1:PORT
+    ok version: BUILD
+    FAIL node a: not registered
+    ok pods: 0 running of 1
+    FAIL runtime: containerd keeps its previous configuration
+    FAIL runtime: NetworkReady is false: no CNI
+    FAIL pod network: the agent has not set up the pod network, or is of an older release
+    ok mounts: / is a private mount: pods that use mountPropagation on it, such as node-exporter, cannot start
+    ok host paths: pods on a get /data/host-paths/first-node/db as /var/lib/db, not the host's directory"
+  `);
+  recordExternalRuntime(paths, '/run/other');
+  replace(CriClient.prototype, 'status', () => Promise.reject(new Error('down')));
+  host.write(paths.kubeletKubeconfig, readFileSync(paths.kubeletKubeconfig, 'utf8').replace('127.0.0.1', '127.0.0.2'));
+  expect(await report(host)).toMatch(
+    /Run "skiff status" on the server.*\nFAIL runtime: no answer from \/run\/other: down \(See the container runtime's log/,
+  );
 });

@@ -1,5 +1,5 @@
 import { messageOf } from '../../lib/errors/message-of.ts';
-import { type Progress, silentProgress } from '../../lib/progress.ts';
+import { type Progress, withoutSteps } from '../../lib/progress.ts';
 import { skiffBuild } from '../../lib/version.ts';
 import { isSystemdRunning } from '../../node/dataplane/systemd.ts';
 import { namesOf } from '../settings/changes.ts';
@@ -78,12 +78,11 @@ export async function startOrUpgrade(
       const lines = [messageOf(error), encryptionHint(), manualWayBack(attempt, stopped)];
       throw new Error(lines.filter(Boolean).join('\n'));
     });
-  // The steps of a restart are not shown twice.
-  const withoutSteps: Progress = { ...silentProgress, say: (text) => progress.say(text) };
   const work = async () => {
     if (running.length > 0) await restart(attempt, { all: processes, running, before }, start, flags);
     const startsMore = processes.some((one) => one.mode === 'stopped' && !running.includes(one));
-    return start(installation.components, running.length > 0 && !startsMore ? withoutSteps : progress);
+    // The steps of a restart are not shown twice.
+    return start(installation.components, running.length > 0 && !startsMore ? withoutSteps(progress) : progress);
   };
   const started = await (running.length > 0 && !options.isResumed
     ? resumedIfKilled(paths, script, flags, work)

@@ -1,6 +1,7 @@
 import { spawn, spawnSync } from 'node:child_process';
 import { closeSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { pollClock } from '../../lib/async/poll-clock.ts';
 import { isErrno } from '../../lib/errors/errno.ts';
 import { makeDirectorySync } from '../../lib/fs/make-directory.ts';
 import { replaceFile } from '../../lib/fs/replace-file.ts';
@@ -121,21 +122,21 @@ export async function startSupervised(options: {
 
 /** Stops a supervisor and its command, also one that is orphaned, and deletes their pid files. */
 export async function stopSupervised(pidFile: string, graceMs: number): Promise<void> {
-  const deadline = Date.now() + graceMs;
+  const deadline = pollClock.now() + graceMs;
   for (const file of [pidFile, commandRecord(pidFile)]) {
     const record = readRecord(file);
-    if (record) await stopProcess(record, deadline - Date.now());
+    if (record) await stopProcess(record, deadline - pollClock.now());
     rmSync(file, { force: true });
   }
 }
 
 /** SIGTERM, then SIGKILL after `graceMs`. */
 export async function stopProcess(record: ProcessRecord, graceMs: number): Promise<void> {
-  const deadline = Date.now() + graceMs;
+  const deadline = pollClock.now() + graceMs;
   signal(record, 'SIGTERM');
-  while (isRunning(record) && Date.now() < deadline) await new Promise((r) => setTimeout(r, 20));
+  while (isRunning(record) && pollClock.now() < deadline) await pollClock.sleep(20);
   signal(record, 'SIGKILL');
-  while (isRunning(record)) await new Promise((r) => setTimeout(r, 20));
+  while (isRunning(record)) await pollClock.sleep(20);
 }
 
 function signal(record: ProcessRecord, name: NodeJS.Signals): void {

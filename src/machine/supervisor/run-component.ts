@@ -41,6 +41,10 @@ export async function runComponent(
   });
   startMemoryReclaimer(memory, realClock);
   startHeapTuner(memory);
+  stopOnSignals(component, log, stopMs);
+}
+
+export function stopOnSignals(component: Running, log: Logger, stopMs: number): void {
   let stopping = false;
   for (const signal of ['SIGTERM', 'SIGINT'] as const) {
     process.on(signal, () => {

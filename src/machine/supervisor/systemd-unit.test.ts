@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import { unmet, whyNoProgram } from '../../../test/support/hosts/requirements.ts';
 import { scratchDir } from '../data-dir/files.testing.ts';
 import { components } from '../settings/model/flags.ts';
-import { renderUnit, unitName } from './systemd-unit.ts';
+import { renderUnit, type UnitSpec, unitName } from './systemd-unit.ts';
 
 const dataDir = `/srv/my "data" 100%h $HOME's é`;
 const spec = { instance: 'skiff', dataDir, cwd: dataDir, searchPath: '/opt/my tools:/usr/bin' };
@@ -37,4 +37,18 @@ it('refuses a line break, which would begin another directive', () => {
   expect(() => renderUnit({ ...spec, component: 'server', command: ['/node', 'a\nUser=x'] })).toThrow(
     'control characters',
   );
+});
+
+it('gives each component its own order, privileges and environment', () => {
+  const lines = (more: Partial<UnitSpec>) =>
+    renderUnit({ ...spec, cwd: '/', component: 'server', command: ['/node'], ...more }).match(
+      /^(After|Working|Delegate|NoNew|Environment=SKIFF|ExecStartPre).*/gm,
+    );
+  expect(lines({})).toEqual(['After=network-online.target', 'NoNewPrivileges=yes']);
+  expect(lines({ component: 'agent', disabledTunings: 'all', imageCache: '/c' })).toEqual([
+    'After=network-online.target skiff-server.service',
+    'Environment=SKIFF_DISABLE_TUNING=all',
+    'Environment=SKIFF_IMAGE_CACHE=/c',
+    'Delegate=yes',
+  ]);
 });

@@ -17,8 +17,6 @@ export interface UnitSpec {
   readonly startPre?: readonly string[];
   /** The unit to start after. Default for an agent: its server's. */
   readonly after?: string;
-  /** The server starts an etcd member, which must outlive it also where systemd gives that no scope of its own. */
-  readonly startsEtcd?: boolean;
 }
 
 export const unitName = (instance: string, component: Component): string => `${instance}-${component}.service`;
@@ -73,7 +71,7 @@ export function renderUnit(spec: UnitSpec): string {
     // containerd, its shims and HAProxy must outlive a restart of the agent, and etcd one of the server.
     'KillMode=process',
     ...(isAgent ? ['Delegate=yes', 'TasksMax=infinity'] : ['NoNewPrivileges=yes']),
-    ...(spec.startsEtcd ? ['KillMode=process'] : []),
+
     '',
     '[Install]',
     'WantedBy=multi-user.target',

@@ -1,4 +1,4 @@
-import { chmodSync, existsSync, lstatSync, rmSync } from 'node:fs';
+import { chmodSync, lstatSync, rmSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
 import { replaceFile } from '../../lib/fs/replace-file.ts';
@@ -6,7 +6,7 @@ import { findProgram, SYSTEM_PATHS } from '../../lib/process/find-program.ts';
 import { run } from '../../lib/process/run.ts';
 import { isSystemdRunning } from '../../node/dataplane/systemd.ts';
 import { readIfPresent } from '../data-dir/files.ts';
-import { type ClusterPaths, MEMBER_RECORD } from '../data-dir/paths.ts';
+import type { ClusterPaths } from '../data-dir/paths.ts';
 import { type Component, components } from '../settings/model/flags.ts';
 import { commandLine, type Launch, skiffCommandLine } from './launch-record.ts';
 import { requiredPrograms } from './packages.ts';
@@ -40,7 +40,6 @@ export function unitText(paths: ClusterPaths, component: Component, launch: Laun
     startPre: skiffCommandLine(launch.worker.provisionArgs, launch.script),
     after: launch.worker.after,
   };
-  const startsEtcd = component === 'server' && existsSync(join(dataDir, MEMBER_RECORD));
   const disabledTunings = process.env.SKIFF_DISABLE_TUNING;
   return renderUnit({
     instance,
@@ -51,7 +50,6 @@ export function unitText(paths: ClusterPaths, component: Component, launch: Laun
     searchPath,
     disabledTunings,
     imageCache: process.env.SKIFF_IMAGE_CACHE,
-    startsEtcd,
     ...worker,
   });
 }

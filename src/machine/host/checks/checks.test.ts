@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
-import { checkDisk, checkNodeStatus, checkProcess, summarizeNodes } from './checks.ts';
+import { checkLine } from '../../../../test/support/transcript.ts';
+import { checkDisk, checkNodeStatus, checkProcess, failed, formatStatus, passed, summarizeNodes } from './checks.ts';
 
 const disk = { bsize: 2 ** 30, blocks: 100, bavail: 50, files: 100, ffree: 50 };
 
@@ -36,4 +37,35 @@ it('does not trust the Ready condition of a node without heartbeats', () => {
 it('summarizes many nodes without hiding a failure', () => {
   const checks = Array.from({ length: 50 }, (_, i) => checkNodeStatus(node(i === 49 ? 'Unknown' : 'True')));
   expect(summarizeNodes(checks)).toMatchObject([{ healthy: false, message: '49 of 50 ready' }, { name: 'node a' }]);
+});
+
+it.each([
+  [{ mode: 'orphaned', suspended: false }, 'its supervisor is gone'],
+  [{ mode: 'supervisor', suspended: true }, 'kill -CONT 7'],
+] as const)('fails for a process with %j', (facts, said) => {
+  expect(
+    checkLine(checkProcess('agent', { ...facts, pid: 7, lastMessage: '', commands: { start: '', logs: '' } })),
+  ).toMatch(new RegExp(`^FAIL.*${said}`));
+});
+
+it('passes at each limit', () => {
+  const ready = (length: number) => summarizeNodes(Array.from({ length }, () => checkNodeStatus(node('True'), 25_000)));
+  expect([ready(10).length, ready(11)]).toEqual([10, [passed('nodes', '11 of 11 ready')]]);
+  expect(checkDisk('/d', { ...disk, bavail: 5, ffree: 5 }, false).healthy).toBe(true);
+});
+
+it('shows pressure without failing', () => {
+  const conditions = Object.entries({ Ready: 'True', DiskPressure: 'True', PIDPressure: 'False' }).map(
+    ([type, status]) => ({ type, status }),
+  );
+  expect(
+    formatStatus({
+      checks: [checkNodeStatus({ ...node(''), status: { conditions } }), failed('b', 'bad', 'one\ntwo')],
+    }),
+  ).toMatchInlineSnapshot(`
+    "✓ node a         ready; DiskPressure: new pods may be rejected
+    ✗ b              bad
+                     one
+                     two"
+  `);
 });

@@ -1,9 +1,11 @@
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { fakeEtcd } from '../../../../test/support/fake-etcd.ts';
+import { fakeNode } from '../../../../test/support/fake-node.ts';
 import type { HostState } from '../../../node/dataplane/host-state.ts';
 import { writeFiles } from '../../data-dir/files.testing.ts';
 import { componentState } from '../../supervisor/supervision.ts';
-import { connectionsTo } from './firewall-check.ts';
+import { checkFirewall, connectionsTo, findClosedPorts } from './firewall-check.ts';
 import type { ServedPort } from './served-ports.ts';
 import { readServedPorts } from './served-ports.ts';
 
@@ -63,4 +65,49 @@ test("finds the cluster's own ports among the listening sockets", async () => {
     { use: 'etcd', protocol: 'tcp', port: 2480, address: '10.0.0.1', clients: ['127.0.0.2'] },
     { use: 'ingress', protocol: 'tcp', port: 80, clients: [] },
   ]);
+});
+
+test('warns root of the ports that a table of their family closes', async () => {
+  const { host, paths, answers } = fakeNode();
+  await host.start('server');
+  const { pid } = await componentState(paths, 'server');
+  const check = async (family: string, policy: string, ports = 1) => {
+    answers.splice(
+      0,
+      Infinity,
+      [
+        /nft .*list (chains|table)/,
+        `table ${family} own {\n\tchain in { # handle 1\n\t\ttype filter hook input priority filter; policy ${policy};\n\t}\n}\n`,
+      ],
+      [/list set ip /, 'elements = { 192.0.2.2 }'],
+      [/address show/, '[{"ifname":"eth0","flags":[],"addr_info":[{"local":"192.0.2.1","prefixlen":24}]}]'],
+      [/-4 route/, '[{"dst":"default","dev":"eth0"}]'],
+      [
+        /^ss/,
+        ports
+          ? Array.from({ length: ports }, (_, i) => `LISTEN 0 1 *:${6443 + i} *:* pid=${pid}`).join('\n')
+          : new Error('broken'),
+      ],
+    );
+    return (await checkFirewall(paths)).map(({ message }) => message);
+  };
+  expect([await check('ip', 'accept'), await findClosedPorts(paths)]).toEqual([[], []]);
+  expect(await check('ip6', 'drop')).toEqual(["no rule found that closes the cluster's ports"]);
+  expect(await check('ip', 'drop', 0)).toEqual(['not checked: ss: broken']);
+  expect((await check('ip', 'drop', 5)).join()).not.toContain('more');
+  expect((await check('ip', 'drop', 6)).slice(8)).toEqual([
+    expect.stringMatching(/32$/),
+    expect.stringMatching(/; 2 more are closed$/),
+  ]);
+  host.write(join(paths.agentDir, 'network-config.json'), '{"pod-routing":"wireguard"}');
+  expect(await check('inet', 'drop')).toMatchInlineSnapshot(`
+    [
+      "nftables table inet own closes TCP 6443 (server) to 192.0.2.2/32",
+      "nftables table inet own closes TCP 6443 (server) to 192.0.2.0/24",
+      "nftables table inet own closes UDP 51871 (WireGuard) to 192.0.2.2/32",
+    ]
+  `);
+  expect(await findClosedPorts(paths)).toHaveLength(3);
+  host.actAs(1000);
+  expect(await check('ip', 'drop')).toEqual([]);
 });

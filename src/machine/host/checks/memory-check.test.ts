@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { memoryMetrics } from '../../../kube/component-base/memory-report.ts';
 import { checkMemory } from './memory-check.ts';
 
 const metrics = (level: number) => `skiff_memory_pressure ${level}
@@ -13,4 +14,13 @@ test('memory pressure is a warning, and refused growth a failure', () => {
     { name: 'memory', healthy: true, message: 'the server uses 65 of 100 MiB of heap', warning: remedy },
   ]);
   expect(checkMemory(metrics(2))).toMatchObject([{ healthy: false, remedy }]);
+});
+
+test.each([
+  [1, 'most is stored in'],
+  [2, 'first in'],
+])('level %i names what takes the most', (level, words) => {
+  expect(
+    checkMemory(`${metrics(level)}${memoryMetrics.stored}{kind="secrets",namespace="shop"} 9999999\n`)[0]?.message,
+  ).toMatch(new RegExp(`${words} .*shop`));
 });

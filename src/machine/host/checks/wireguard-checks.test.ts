@@ -1,5 +1,12 @@
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { clearTextWarning, encryptionChecks } from './wireguard-checks.ts';
+import { replace } from '../../../../test/support/fake-host.ts';
+import { fakeNode } from '../../../../test/support/fake-node.ts';
+import { checkLine } from '../../../../test/support/transcript.ts';
+import { kernelNames } from '../../../node/dataplane/names.ts';
+import { WireGuardDevice } from '../../../node/network/wireguard/device.ts';
+import { wireguardNames } from '../../../node/network/wireguard/names.ts';
+import { checkWireGuard, clearTextWarning, encryptionChecks } from './wireguard-checks.ts';
 
 const KEY = 'jvuThwPrGQQjNdaqUU81hn2dsrRoXUyAf3bpBxx+/1o=';
 
@@ -37,4 +44,23 @@ test.each([
   expect(encryptionChecks([node('a'), node('b', { [key]: value })], '7')).toMatchObject([
     { healthy: false, message: `node b ${message}` },
   ]);
+});
+
+test('the interface must be up on its port, behind its rules', async () => {
+  const { host, paths, answers } = fakeNode();
+  host.write(join(paths.agentDir, 'network-config.json'), '{"pod-routing":"wireguard","wireguard-port":"7"}');
+  const state = { port: 7, peers: new Map() };
+  replace(WireGuardDevice.prototype, 'read', async () => ({ state }));
+  const link = { name: wireguardNames(kernelNames(paths.clusterId)).link, mtu: 1420, kind: 'wireguard', addresses: [] };
+  const check = async (up = true) =>
+    (await checkWireGuard(paths, { links: [{ ...link, up }], routes: [] })).map(checkLine).join();
+  expect(await check()).toMatch(/^FAIL.*clear-text packets are not dropped/);
+  answers.push([
+    /ruleset/,
+    `table inet ${wireguardNames(kernelNames(paths.clusterId)).table} {\n\tchain drop-inbound {\n\t\tdrop\n\t}\n}\n`,
+  ]);
+  expect(await check()).toBe(`ok wireguard: ${link.name} (kernel), UDP port 7, MTU 1420; handshakes with 0 of 0 peers`);
+  expect(await check(false)).toMatch(/^FAIL.*is not up on UDP port 7/);
+  state.port = 8;
+  expect(await check()).toMatch(/^FAIL.*is not up on UDP port 7/);
 });

@@ -97,3 +97,22 @@ it.each([
 ])('decides whether the ip monitor event %s needs a sync', (line, expected) => {
   expect(concernsNodeNetwork(line, network)).toBe(expected);
 });
+
+it("brings a new node's links up, and drops its route to the host's former address", () => {
+  const routes = [
+    { destination: 'default', gateway: '10.9.0.1' },
+    ...['192.0.2.1', '192.0.2.2'].map((destination) => ({ destination, gateway: undefined, protocol: '154' })),
+  ];
+  expect(
+    planNodeLinks({ links: [], routes }, { ...network, firstNodeIps: ['192.0.2.2', 'fd00::2'] }, 3, 1400),
+  ).toMatchInlineSnapshot(`
+    [
+      "link set lo up",
+      "link set eth0 up",
+      "link set eth0 mtu 1400",
+      "address replace 10.200.0.3/24 dev eth0",
+      "route replace default via 10.200.0.1",
+      "route del 192.0.2.1",
+    ]
+  `);
+});

@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { addons } from '../../../addons/catalog.ts';
 import { realClock } from '../../../lib/async/clock.ts';
+import { pollClock } from '../../../lib/async/poll-clock.ts';
 import { untilAborted } from '../../../lib/async/until-aborted.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import { unmountBelow } from '../../../lib/fs/mount.ts';
@@ -123,7 +123,7 @@ async function stopContainers(paths: ClusterPaths): Promise<void> {
 
 /** Returns the cgroups that could not be removed. */
 async function emptyCgroups(paths: ClusterPaths): Promise<string[]> {
-  const deadline = performance.now() + KILL_TIMEOUT_MS;
+  const deadline = pollClock.now() + KILL_TIMEOUT_MS;
   for (;;) {
     // Without a run directory this cluster has not started since the boot, so the processes are not its own.
     const started = existsSync(paths.runDir);
@@ -133,7 +133,7 @@ async function emptyCgroups(paths: ClusterPaths): Promise<string[]> {
     }
     const busy = removeCgroups(paths);
     if (!started) return [];
-    if (busy.length === 0 || performance.now() > deadline) return busy;
-    await sleep(50);
+    if (busy.length === 0 || pollClock.now() > deadline) return busy;
+    await pollClock.sleep(50);
   }
 }

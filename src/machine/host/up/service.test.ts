@@ -1,11 +1,13 @@
-import { readFileSync, rmSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { fakeNode, nodeMachine } from '../../../../test/support/fake-node.ts';
 import { runningMachine } from '../../../../test/support/running-machine.ts';
 import { writeFiles } from '../../data-dir/files.testing.ts';
 import { componentState } from '../../supervisor/supervision.ts';
-import { unitFile, writeUnit } from '../../supervisor/systemd.ts';
-import { uninstallService } from './service.ts';
+import { hasUnit, unitFile, writeUnit } from '../../supervisor/systemd.ts';
+import { workerNode } from '../nodes/topology.ts';
+import { installService, uninstallService } from './service.ts';
 
 test("units are written over no other file, and their removal hands the processes to Skiff's supervisor", async () => {
   const { host, paths, progress, start, told } = await runningMachine();
@@ -48,4 +50,45 @@ test("units are written over no other file, and their removal hands the processe
     > start agent
     The cluster keeps running until the next reboot. To stop it: skiff down"
   `);
+});
+
+test('without a running systemd, the units of all nodes wait for the next boot', async () => {
+  const { host, paths, progress, told, ran } = fakeNode();
+  const options = { dataDir: paths.dataDir, progress, settings: { nodes: 2 } };
+  host.write(unitFile(paths, 'agent'));
+  expect([await told(installService(options)), hasUnit(paths, 'server')]).toEqual([
+    expect.stringContaining('was not written for /data'),
+    false,
+  ]);
+  for (const path of [unitFile(paths, 'agent'), paths.runDir]) rmSync(path, { recursive: true });
+  expect(await told(installService(options))).toMatch(
+    /^(Installed and enabled.*\n){3}systemd is not running.*\nBefore that, create the cluster: skiff up$/,
+  );
+  expect([ran(/(?<=^systemctl )\S+/), existsSync(paths.runDir)]).toEqual([['enable', 'enable', 'enable'], false]);
+  const unit = unitFile(workerNode(paths, 'a-2', 2, []).paths, 'agent');
+  expect(readFileSync(unit, 'utf8')).toMatch(
+    new RegExp(
+      `After=\\S+ ${paths.instance}-agent.*ExecStartPre=.* node provision a-2 .*PATH=${host.dir}/bin:/usr`,
+      's',
+    ),
+  );
+  expect(statSync(unit).mode & 0o777).toBe(0o644);
+  expect(await told(uninstallService(options))).toMatch(/^(Removed.*\n?){3}$/);
+  rmSync(join(host.dir, 'bin/systemctl'));
+  expect(await told(installService(options))).toContain('systemctl was not found');
+});
+
+test('systemd takes over running processes', async () => {
+  const { host, options, told, start, answers, paths } = await nodeMachine();
+  await start();
+  writeFiles(host.dir, ['run/systemd/system/x', 'proc/1/comm']);
+  answers.push([
+    /^systemctl start/,
+    (_, line) =>
+      String(answers.push([new RegExp(`show .*${line.slice(-14)}`), 'ActiveState=active\nMainPID=20000000'])),
+  ]);
+  expect(await told(installService({ ...options, settings: {} }))).toContain(
+    '> stop server\n> stop agent\nThe cluster is ready',
+  );
+  expect((await componentState(paths, 'agent')).mode).toBe('systemd');
 });

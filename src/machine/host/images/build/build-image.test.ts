@@ -1,7 +1,9 @@
-import { writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
 import { expect, test, vi } from 'vitest';
-import { FakeHost } from '../../../../../test/support/fake-host.ts';
+import { FakeHost, replace } from '../../../../../test/support/fake-host.ts';
+import { packFiles } from '../../../../lib/fs/tar-tree.ts';
 import { writeFiles } from '../../../data-dir/files.testing.ts';
 import type { Credentials } from '../docker-credentials.ts';
 import type { ClusterImage, ClusterImages } from '../images.ts';
@@ -35,7 +37,7 @@ function setUp() {
     const line = args
       .filter((arg) => !/^--(iidfile|ulimit|mount|\w*root|registries-conf|quiet)|\/bin\//.test(arg))
       .join(' ');
-    if (/version|^info/.test(line)) return 'buildx version 1.40.0';
+    if (/version|\binfo /.test(line)) return 'buildx version 1.40.0';
     if (/^(image inspect|context)/.test(line)) return '1';
     for (const arg of args) if (arg.startsWith('--iidfile=')) writeFileSync(arg.slice(10), 'sha256:new');
     host.log.add(
@@ -135,4 +137,78 @@ test.each([
   ['app', { dockerfile: 'Other' }, '/app/Other does not exist'],
 ])('refuses to build %s with %j', async (name, request, error) => {
   expect(await setUp().build(request, undefined, name)).toContain(error);
+});
+
+test('an old buildah works around what it can, and a failure names what it lacks', async () => {
+  const { host, build, present, images } = setUp();
+  replace(console, 'error', host.log.add);
+  host.install('buildah', () => 'buildah version 1.23.0');
+  process.env.SKIFF_BUILDER = 'kaniko';
+  expect(await build({})).toContain('SKIFF_BUILDER is "kaniko"');
+  process.env.SKIFF_BUILDER = 'buildah';
+  present.push(loaded('own', 'sha256:own'));
+  images.save = async (name, file) => host.write(file, name);
+  host.install('unshare', (args) => {
+    const file = /(?:--file=|docker-archive:)(\S+)/.exec(args.join(' '))?.[1];
+    if (file) host.log.add(readFileSync(file, 'utf8'));
+    return file?.endsWith('.tar') ? '' : Promise.reject(new Error(''));
+  });
+  expect(
+    await build({ pull: true, dockerfileInline: 'FROM remote\nFROM own\nCOPY --link a b' }),
+  ).toMatchInlineSnapshot(`
+    "Note: COPY --link needs buildah 1.41, so with buildah 1.23.0 it copies without that flag.
+    Warning: cannot pull docker.io/library/remote:latest, so a cached copy may be used
+    docker.io/library/own:latest
+    FROM remote
+    FROM own
+    COPY a b
+    Error: cannot build app: buildah ended with code 1; see its output above"
+  `);
+  expect(await build({ dockerfileInline: 'FROM a\nRUN <<E\nx\nE' })).toMatch(
+    /^FROM a.*Error: cannot build app.*is too old for/s,
+  );
+  expect(readdirSync(host.dir).join()).not.toContain('skiff-build');
+});
+
+test("passes the request's options, and loads an image that one node lacks", async () => {
+  const { host, build, present } = setUp();
+  replace(console, 'error', host.log.add);
+  for (const name of ['.containerignore', '.dockerignore']) writeFiles(host.dir, [`app/${name}`], name);
+  present.push(
+    { ...loaded('app', 'sha256:new'), nodes: ['a'] },
+    { ...loaded('own', 'x'), loaded: false, nodes: ['w'] },
+  );
+  const options = {
+    platform: 'linux/arm64',
+    ssh: ['k=/key'],
+    extraHosts: [{ host: 'h', ip: '::1' }],
+    shmSize: 9,
+    labels: new Map([['a', 'b']]),
+  };
+  expect((await build({ builder: 'podman', ...options })).replace(/--tmpdir\S+ /g, '')).toMatchInlineSnapshot(`
+    "Warning: /app/.dockerignore does not apply, since this builder prefers .containerignore: make them the same
+    --events-backend=none --cgroup-manager=cgroupfs --runtime=runc build --layers --format=docker --network=host --tag=docker.io/library/app:latest --file=/app/Dockerfile --ignorefile=ignore --pull=missing --platform=linux/arm64 --ssh=k=/key --add-host=h:::1 --shm-size=9 --label=a=b /app
+    --events-backend=none --cgroup-manager=cgroupfs --runtime=runc push new docker-archive:image.tar:docker.io/library/app:latest
+    > load docker.io/library/app:latest"
+  `);
+});
+
+test("Docker borrows a base image that it lacks, and gets logins beside the user's", async () => {
+  const { host, build, present, images } = setUp();
+  present.push(loaded('own', 'sha256:own'));
+  images.save = async (_, file) =>
+    writeFileSync(file, await buffer(packFiles({ 'manifest.json': Buffer.from('[{"RepoTags":["own"]}]') })));
+  writeFiles(host.dir, ['.docker/config.json', '.docker/contexts'], '{"auths":{"mine":{}},"credsStore":"desktop"}');
+  host.install('docker', (args, _, { options: { env } }) => {
+    if (args[0] === 'load')
+      host.log.add(String(readFileSync(args[2]?.slice(8) ?? '', 'utf8').match(/RepoTags":\["[\w/]+/)));
+    if (args[1] !== 'build') return args[0] === 'buildx' ? 'buildx' : '';
+    host.log.add(`${readdirSync(`${env?.DOCKER_CONFIG}`)} ${readFileSync(`${env?.DOCKER_CONFIG}/config.json`)}`);
+    throw new Error('');
+  });
+  expect(await build({ builder: 'docker' }, LOGINS)).toMatchInlineSnapshot(`
+    "RepoTags":["localhost/skiff/build
+    config.json,contexts {"auths":{"mine":{},"registry.invalid":{"auth":"x"}},"credsStore":"desktop","credHelpers":{"registry.invalid":""}}
+    Error: cannot build app: docker ended with code 1; see its output above"
+  `);
 });
