@@ -30,3 +30,14 @@ it('reports a jump when asked before its timer fires, and not again', async () =
   expect(onJump).toHaveBeenCalledOnce();
   expect(clock.pending).toBe(1);
 });
+
+it('reports a stall too, and tells it from a step of the date', () => {
+  let [date, monotonic] = [0, 0];
+  const onJump = vi.fn();
+  const watch = watchClockJumps({ now: () => date, after: () => ({ stop() {} }) }, onJump, () => monotonic);
+  [date, monotonic] = [60_000, 60_000];
+  watch.check?.();
+  [date, monotonic] = [120_000, 62_000];
+  watch.check?.();
+  expect(onJump.mock.calls).toEqual([[{ at: 0, ms: 60_000, isStall: true }], [{ at: 60_000, ms: 60_000 }]]);
+});
