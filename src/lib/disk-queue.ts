@@ -3,6 +3,7 @@ import { statSync, write } from 'node:fs';
 import { dirname } from 'node:path';
 import { promisify } from 'node:util';
 import { KeyedLock } from './async/keyed-lock.ts';
+import { ownBytes } from './memory/own-copy.ts';
 
 const turns = new KeyedLock();
 
@@ -47,8 +48,7 @@ export class AppendQueue {
       const chunks: Uint8Array[] = [];
       this.#next = { chunks, done: Promise.resolve().then(() => inDiskTurn(this.#device, () => this.#flush(chunks))) };
     }
-    // A copy, because a small Buffer keeps its whole pool alive.
-    this.#next.chunks.push(new Uint8Array(bytes));
+    this.#next.chunks.push(ownBytes(bytes));
     return this.#next.done;
   }
 

@@ -1,6 +1,8 @@
-import type { Clock } from '../../lib/async/clock.ts';
+import type { Clock, Timer } from '../../lib/async/clock.ts';
 import type { AnswerShape } from './protocol/wire.ts';
 import { MAX_CACHE_SECONDS } from './rules/server-block.ts';
+import { ownBytes } from '../../lib/memory/own-copy.ts';
+import { LruMap } from '../../lib/collections/lru-map.ts';
 
 export interface CachedAnswer {
   readonly message: Buffer;
@@ -12,61 +14,58 @@ interface Entry extends CachedAnswer {
   readonly expiresAt: number;
 }
 
-/** LRU cache of upstream responses, kept for their TTL and bounded in entries and bytes. */
+const MAX_BYTES = 4 << 20;
+/** The objects of one entry, and the allocation behind its message. */
+const ENTRY_BYTES = 900;
+/** An element of `ttlOffsets`, with the array's spare room. */
+const RECORD_BYTES = 12;
+
+/** LRU cache of upstream responses, kept for their TTL and bounded in the memory that they keep alive. */
 export class AnswerCache {
   readonly #clock: Clock;
-  readonly #mostEntries: number;
-  readonly #mostBytes: number;
-  /** In the order of last use. */
-  readonly #entries = new Map<string, Entry>();
-  #bytes = 0;
+  readonly #entries = new LruMap<string, Entry>(Number.POSITIVE_INFINITY, undefined, MAX_BYTES);
+  /** Runs while there are entries. */
+  #sweep: Timer | undefined;
 
-  constructor(clock: Clock, limits: { entries: number; bytes: number } = { entries: 10_000, bytes: 4 << 20 }) {
+  constructor(clock: Clock) {
     this.#clock = clock;
-    this.#mostEntries = limits.entries;
-    this.#mostBytes = limits.bytes;
-  }
-
-  get size(): number {
-    return this.#entries.size;
   }
 
   /** The caller subtracts `ageSeconds` from the TTLs. */
   get(key: string): (CachedAnswer & { readonly ageSeconds: number }) | undefined {
     const entry = this.#entries.get(key);
-    if (!entry) return undefined;
     const now = this.#clock.now();
-    this.#remove(key, entry);
-    if (now >= entry.expiresAt) return undefined;
-    this.#add(key, entry);
+    if (!entry || !isFresh(entry, now)) return undefined;
     return { ...entry, ageSeconds: Math.floor((now - entry.storedAt) / 1000) };
   }
 
-  set(key: string, answer: CachedAnswer, maxSeconds = MAX_CACHE_SECONDS): void {
-    const known = this.#entries.get(key);
-    if (known) this.#remove(key, known);
-    const seconds = Math.min(answer.shape.ttl, maxSeconds);
-    if (seconds <= 0 || answer.message.length > this.#mostBytes) return;
+  set(key: string, { message, shape }: CachedAnswer, maxSeconds = MAX_CACHE_SECONDS): void {
+    this.#entries.delete(key);
+    const seconds = Math.min(shape.ttl, maxSeconds);
+    if (seconds <= 0) return;
     const now = this.#clock.now();
-    this.#add(key, { ...answer, storedAt: now, expiresAt: now + seconds * 1000 });
-    for (const [oldest, entry] of this.#entries) {
-      if (this.#entries.size <= this.#mostEntries && this.#bytes <= this.#mostBytes) break;
-      this.#remove(oldest, entry);
-    }
+    const entry = { message: ownBytes(message), shape, storedAt: now, expiresAt: now + seconds * 1000 };
+    this.#entries.set(key, entry, ENTRY_BYTES + key.length + message.length + RECORD_BYTES * shape.ttlOffsets.length);
+    this.#sweepLater();
   }
 
   clear(): void {
     this.#entries.clear();
-    this.#bytes = 0;
+    this.#sweep?.stop();
+    this.#sweep = undefined;
   }
 
-  #add(key: string, entry: Entry): void {
-    this.#entries.set(key, entry);
-    this.#bytes += entry.message.length;
-  }
-
-  #remove(key: string, entry: Entry): void {
-    this.#entries.delete(key);
-    this.#bytes -= entry.message.length;
+  #sweepLater(): void {
+    this.#sweep ??= this.#clock.after(MAX_CACHE_SECONDS * 1000, () => {
+      this.#sweep = undefined;
+      const now = this.#clock.now();
+      for (const [key, entry] of this.#entries.entries()) {
+        if (isFresh(entry, now)) this.#sweepLater();
+        else this.#entries.delete(key);
+      }
+    });
   }
 }
+
+/** After a step back of the clock, the age of an entry is unknown. */
+const isFresh = ({ storedAt, expiresAt }: Entry, now: number): boolean => storedAt <= now && now < expiresAt;

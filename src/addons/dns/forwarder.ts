@@ -98,6 +98,7 @@ export class Forwarder {
 
   stop(): void {
     this.#abort.abort();
+    this.#cache.clear();
   }
 
   async #ask(query: Query): Promise<CachedAnswer> {
@@ -136,7 +137,7 @@ export class Forwarder {
     const message = encodeQuery(id, query);
     const accept = (answer: Buffer): CachedAnswer | undefined => {
       const shape = readAnswer(answer, id, query.question);
-      return shape && { message: Buffer.from(answer), shape };
+      return shape && { message: answer, shape };
     };
     try {
       const answer = await this.#udp(upstream, message, accept, signal);

@@ -1,4 +1,5 @@
 import type { HistoryMarker } from '../../kube/api/history/v1.gen.ts';
+import { ownText } from '../../lib/memory/own-copy.ts';
 
 export interface Marker extends Omit<HistoryMarker, 'time'> {
   /** Milliseconds since the epoch. */
@@ -12,9 +13,8 @@ const MAX_TEXT_LENGTH = 300;
 /** An estimate of the heap that an object and its strings' headers take. */
 const OVERHEAD_BYTES = 200;
 
-/** A copy, because a substring would keep the whole text in memory. */
 const truncate = (text: string): string =>
-  text.length <= MAX_TEXT_LENGTH ? text : Buffer.from(`${text.slice(0, MAX_TEXT_LENGTH - 1)}…`).toString();
+  text.length <= MAX_TEXT_LENGTH ? text : ownText(`${text.slice(0, MAX_TEXT_LENGTH - 1)}…`.toWellFormed());
 
 const sizeOf = ({ reason, message, kind, name, workload = '' }: Marker): number =>
   OVERHEAD_BYTES + 2 * (reason.length + message.length + kind.length + name.length + workload.length);

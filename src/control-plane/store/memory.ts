@@ -22,6 +22,7 @@ import {
   type WatchSink,
 } from './store.ts';
 import { Watchers } from './watchers.ts';
+import { ownBytes } from '../../lib/memory/own-copy.ts';
 
 const EMPTY = Buffer.alloc(0);
 const MAX_HISTORY_CHANGES = 8192;
@@ -55,7 +56,7 @@ class Written implements KeyValue {
     this.modRevision = revision;
     this.version = (previous?.version ?? 0) + 1;
     this.decoded = put.decoded;
-    this.#put = put;
+    this.#put = put.decoded === undefined ? { ...put, value: ownBytes(put.value) } : put;
   }
 
   get value(): Buffer {

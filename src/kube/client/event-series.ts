@@ -3,6 +3,7 @@ import { LruMap } from '../../lib/collections/lru-map.ts';
 import type { Event } from '../api/core/v1.gen.ts';
 import type { Draft } from '../api/machinery/resource.ts';
 import type { CorrelatedEvent } from './event-correlator.ts';
+import { ownText } from '../../lib/memory/own-copy.ts';
 
 const RECORDS = 4096;
 /** From the third occurrence on, count updates are batched for this long. */
@@ -52,5 +53,5 @@ export function truncateNote(message: string): string {
   if (Buffer.byteLength(message) <= MAX_NOTE_BYTES) return message;
   const more = ' ...';
   const { read } = new TextEncoder().encodeInto(message, new Uint8Array(MAX_NOTE_BYTES - more.length));
-  return message.slice(0, read) + more;
+  return ownText(message.slice(0, read) + more);
 }

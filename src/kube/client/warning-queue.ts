@@ -85,12 +85,9 @@ export class WarningQueue {
     // A summary comes back here if its write is retried.
     const count = Number(event.metadata?.annotations?.[COMBINED_WARNINGS] ?? 1);
     if (summary) summary.count += count;
-    // A copy, because a slice of a string would keep the whole message alive.
-    else this.#summaries.set(key, { event: { ...event, message: copyOf(truncateNote(event.message ?? '')) }, count });
+    else this.#summaries.set(key, { event: { ...event, message: truncateNote(event.message ?? '') }, count });
   }
 }
-
-const copyOf = (text: string): string => Buffer.from(text).toString();
 
 /** `known`, because the first warning may be a repetition. An Event that does not exist is created. */
 function eventOf({ event, count }: Summary): CorrelatedEvent {

@@ -1,6 +1,7 @@
 import { Duplex } from 'node:stream';
 import { reportRelayed } from '../../lib/memory/process-memory.ts';
 import { MAX_FRAME_BYTES, WINDOW_BYTES } from './limits.ts';
+import { ownBytes } from '../../lib/memory/own-copy.ts';
 
 /** The first byte of a message. A 32-bit stream ID and the payload follow. */
 export const FRAME = {
@@ -51,7 +52,7 @@ export class TunnelStream extends Duplex {
       this.#received += payload.length;
       if (this.#received > WINDOW_BYTES) throw new Error('data beyond the window');
       // A small slice would keep its whole network buffer alive.
-      this.push(payload.length < MAX_FRAME_BYTES / 4 ? Buffer.from(payload) : payload);
+      this.push(payload.length < MAX_FRAME_BYTES / 4 ? ownBytes(payload) : payload);
     } else throw new Error(`unknown frame type ${type}`);
   }
 

@@ -10,6 +10,7 @@ import type { BatchRun } from '../project/batch-run.ts';
 import { type Caller, isSameSecret, type Project } from '../project/project.ts';
 import { outputTooLarge } from './task-errors.ts';
 import { GUARDED_PROGRAM, guardScript, wrapperScript } from './wrapper.ts';
+import { ownBytes } from '../../../lib/memory/own-copy.ts';
 
 const NAME = /^([0-9a-f-]{36})_([a-z]+)_([0-9a-f]{1,32})(?:_(\d{1,4}))?(?:_(\d{1,2}))?(?:\.[a-z]{3})?$/;
 /** Windows decides by these how to run a file. */
@@ -49,7 +50,7 @@ export const wrapperOf = (run: BatchRun): Wrapper =>
         : wrapperScript(args, { executables, limit, diskBytes: run.scratchBytes, outputs }),
     );
     const md5 = hash('md5', bytes);
-    return { name: `${run.uid}_wrapper_${md5}`, bytes, size: bytes.length, md5 };
+    return { name: `${run.uid}_wrapper_${md5}`, bytes: ownBytes(bytes), size: bytes.length, md5 };
   });
 
 export interface HostFile {

@@ -1,5 +1,6 @@
 import { Parser } from 'htmlparser2';
 import { elementPath } from './element-path.ts';
+import { ownText } from '../../../lib/memory/own-copy.ts';
 
 const MAX_DEPTH = 16;
 /** Limit on one element's text. The end is kept, since a program's error message is there. */
@@ -30,7 +31,7 @@ export class ElementReader {
           if (text.length > MAX_TEXT) text = text.slice(-MAX_TEXT);
         },
         onclosetag() {
-          onElement(open.pop() ?? '', text.trim());
+          onElement(open.pop() ?? '', ownText(text.trim()));
           text = '';
         },
       },

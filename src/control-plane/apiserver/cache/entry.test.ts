@@ -93,3 +93,10 @@ test("a ControllerRevision's data is escaped as Go escapes it", () => {
   const revision = { ...object(), kind: 'ControllerRevision', data: { command: 'a && b' } };
   expect(Entry.forWrite('/a', revision).value.toString()).toContain('"a \\u0026\\u0026 b"');
 });
+
+test('cached JSON keeps only its own bytes alive', () => {
+  const entry = Entry.forWrite('/a', object());
+  entry.commit(7);
+  for (const { json } of [entry, entry.at(8), Entry.unstored('/a', 7, object())])
+    expect(json.buffer.byteLength).toBe(json.length);
+});

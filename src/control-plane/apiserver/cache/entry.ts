@@ -13,6 +13,7 @@ import { parseStored, parseWritten } from './parse-stored.ts';
 import { changedSections, objectJson } from './stored-text.ts';
 import type { Template } from './template.ts';
 import type { Packed } from './templates.ts';
+import { ownBytes } from '../../../lib/memory/own-copy.ts';
 
 const VERSION = '"resourceVersion":"';
 /** Holds serialized values until the store has them. */
@@ -126,7 +127,7 @@ export class Entry implements Stored {
       revision,
       object,
       get json() {
-        json ??= Buffer.from(objectJson(object));
+        json ??= ownBytes(Buffer.from(objectJson(object)));
         return json;
       },
     };
@@ -245,7 +246,7 @@ export class Entry implements Stored {
 
   /** The stored value: the JSON without the resourceVersion. */
   get value(): Buffer {
-    if (this.#revision > 0) return this.#withVersion('');
+    if (this.#revision > 0) return Buffer.concat(this.#withVersion(''));
     this.#value ??= this.#serialize();
     return this.#value;
   }
@@ -255,7 +256,7 @@ export class Entry implements Stored {
     if (this.#template) return this.#expand(this.#template);
     if (this.#revision === 0) throw new Error(`${this.key} is not committed`);
     if (!this.#origin) return this.#splice(this.#serialize());
-    this.#json = this.#origin.#withVersion(versionText(this.#revision));
+    this.#json = ownBytes(...this.#origin.#withVersion(versionText(this.#revision)));
     this.#size = this.#json.length;
     this.#at = this.#origin.#at;
     return this.#json;
@@ -268,11 +269,11 @@ export class Entry implements Stored {
     return json.subarray(metadataStart(json), this.#metadataEnd);
   }
 
-  #withVersion(text: string): Buffer {
+  #withVersion(text: string): Buffer[] {
     const { json } = this;
     const start = this.#at - VERSION.length;
     const rest = json.subarray(start + versionText(this.#revision).length);
-    return Buffer.concat([json.subarray(0, start), Buffer.from(text), rest]);
+    return [json.subarray(0, start), Buffer.from(text), rest];
   }
 
   get #parsed(): KubeObject | undefined {

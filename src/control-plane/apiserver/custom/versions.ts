@@ -5,6 +5,7 @@ import { deepEqual } from '../../../kube/schema/json/equal.ts';
 import { Entry } from '../cache/entry.ts';
 import type { Versions } from '../conversion/versions.ts';
 import type { CustomKind, ServedResource, Stored } from '../interfaces/core.ts';
+import { ownBytes } from '../../../lib/memory/own-copy.ts';
 
 /** Converts objects through a CRD's webhook. Rejects with an error for the client. */
 export type ConvertObjects = (
@@ -36,7 +37,7 @@ export class CustomVersions implements Versions {
     this.#served = served;
     this.storage = served.custom.storage();
     this.#apiVersion = apiVersionOf(served);
-    this.#head = Buffer.from(`{"apiVersion":${JSON.stringify(this.#apiVersion)},`);
+    this.#head = ownBytes(Buffer.from(`{"apiVersion":${JSON.stringify(this.#apiVersion)},`));
     if (served.custom.conversion.strategy === 'Webhook') {
       this.#convert = convert;
       this.prepare = (stored) => this.#prepare(stored);

@@ -113,13 +113,15 @@ const MANY_INITIAL_EVENTS = 256;
 
 /** The queue's item for an initial event, whose object is in the cache. */
 const QUEUED_EVENT_BYTES = 80;
+const NO_FRAME = Buffer.alloc(0);
 
 class LastFrame {
   readonly #resource: ServedResource;
   readonly #rep: Representation;
   #type: WatchEventType | undefined;
   #stored: Stored | undefined;
-  #frame: Buffer = Buffer.alloc(0);
+  #frame: Buffer = NO_FRAME;
+  #release: NodeJS.Immediate | undefined;
   /** Watches that start at different times share the large frames of their initial events, and a crowd shares all. */
   readonly #added = new WeakMap<Stored, WeakRef<Buffer>>();
   /** The number of watches that are sending many initial events. */
@@ -139,9 +141,18 @@ class LastFrame {
       if (type === 'ADDED' && !shared && isWorthSharing) this.#added.set(stored, new WeakRef(this.#frame));
       this.#stored = stored;
       this.#type = type;
+      this.#release ??= setImmediate(this.#releasePooled);
     }
     return this.#frame;
   }
+
+  /** A small frame would keep a block of Node's pool alive for each quiet resource. */
+  readonly #releasePooled = (): void => {
+    this.#release = undefined;
+    if (this.#frame.length === this.#frame.buffer.byteLength) return;
+    this.#frame = NO_FRAME;
+    this.#stored = undefined;
+  };
 }
 
 /** The initial-events-end bookmark is useless without its annotation. */

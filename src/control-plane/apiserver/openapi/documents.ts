@@ -13,6 +13,7 @@ import { type GroupVersionKind, gvk, type Json } from './json.ts';
 import { merged, type SwaggerPart } from './merge.ts';
 import { Paths } from './paths.ts';
 import { type AddPaths, everyVersion, plainPaths } from './plain-paths.ts';
+import { ownBytes } from '../../../lib/memory/own-copy.ts';
 
 /** The built-in types and their descriptions. */
 interface Types {
@@ -285,7 +286,7 @@ function* encodeJson(value: Json): Generator<void, Buffer> {
     }
     members.push(`${JSON.stringify(name)}:{${inner.join(',')}}`);
   }
-  return Buffer.from(`{${members.join(',')}}`);
+  return ownBytes(Buffer.from(`{${members.join(',')}}`));
 }
 
 /** Encodes an existing document as JSON. */

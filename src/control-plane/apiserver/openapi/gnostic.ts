@@ -13,6 +13,7 @@ import {
   wrapped,
 } from './gnostic-wire.ts';
 import type { Json } from './json.ts';
+import { ownBytes } from '../../../lib/memory/own-copy.ts';
 
 /**
  * Encodes OpenAPI v2 in protobuf for kubectl, as openapi.v2.Document of https://github.com/google/gnostic-models. The
@@ -129,5 +130,5 @@ export function* encodeGnostic(value: Json): Generator<void, Buffer> {
     if (!field) throw new TypeError(`no field for ${JSON.stringify(name)}`);
     field[1](writer, field[0], content);
   }
-  return Buffer.from(writer.finish());
+  return ownBytes(writer.finish());
 }

@@ -2,6 +2,7 @@ import { isJsonNumber } from '../../../kube/schema/json/int64.ts';
 import { ProtoWriter } from '../../../kube/schema/protobuf/protobuf-wire.ts';
 import { any, each, entries, entry, flag, message, named, text, type Write, wrapped } from './gnostic-wire.ts';
 import type { Json } from './json.ts';
+import { ownBytes } from '../../../lib/memory/own-copy.ts';
 
 /**
  * Encodes OpenAPI v3 in protobuf for client-go, as openapi.v3.Document of https://github.com/google/gnostic-models. The
@@ -114,5 +115,5 @@ export function* encodeGnostic3(value: Json): Generator<void, Buffer> {
   writer.message(4, endOfPaths);
   info(writer, 2, value.info);
   text(writer, 1, value.openapi);
-  return Buffer.from(writer.finish());
+  return ownBytes(writer.finish());
 }

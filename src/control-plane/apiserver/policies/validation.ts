@@ -10,6 +10,7 @@ import type { CompiledValidatingPolicy, CompiledValidation } from './compile.ts'
 import { conditionsMatch } from './conditions.ts';
 import type { RequestAuthorizer } from './request-authorizer.ts';
 import { toMatchedVersion } from './views.ts';
+import { ownText } from '../../../lib/memory/own-copy.ts';
 
 const MAX_MESSAGE_BYTES = 5 * 1024;
 const MAX_ANNOTATION = 10 * 1024;
@@ -166,7 +167,7 @@ async function annotationsFor(
     if ('error' in outcome) failures.push(outcome.error);
     else if (typeof outcome.value === 'string') {
       const value = trim(outcome.value);
-      if (value !== '') made.push([key, value.slice(0, MAX_ANNOTATION)]);
+      if (value !== '') made.push([key, ownText(value.slice(0, MAX_ANNOTATION))]);
     }
   }
   return { failures, annotations: made };

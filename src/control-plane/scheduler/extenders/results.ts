@@ -4,6 +4,7 @@
  * an Error for a malformed response or one whose Error field is set.
  */
 import { isJsonObject } from '../../../kube/schema/json/json.ts';
+import { ownText } from '../../../lib/memory/own-copy.ts';
 
 /** Messages are truncated because they end up in pod conditions. */
 const MAX_MESSAGE_LENGTH = 1024;
@@ -80,6 +81,6 @@ const entries = reader('an object', [], (value) => (isJsonObject(value) ? Object
 const list = reader<readonly unknown[]>('a list', [], (value) => (Array.isArray(value) ? value : undefined));
 const text = reader('a string', '', (value) => {
   if (typeof value !== 'string') return undefined;
-  return value.length > MAX_MESSAGE_LENGTH ? `${value.slice(0, MAX_MESSAGE_LENGTH)} ...` : value;
+  return value.length > MAX_MESSAGE_LENGTH ? ownText(`${value.slice(0, MAX_MESSAGE_LENGTH)} ...`) : value;
 });
 const integer = reader('an integer', 0, (value) => (Number.isSafeInteger(value) ? Number(value) : undefined));

@@ -2,6 +2,7 @@ import type { Change, KeyValue } from '../store.ts';
 import type { Keyspace } from './keyspace.ts';
 import type { EtcdEvent, EtcdKeyValue } from './proto.ts';
 import type { RevisionOffsets } from './revision-offsets.ts';
+import { ownBytes } from '../../../lib/memory/own-copy.ts';
 
 /** Turns etcd's messages into the store's keys and revisions. */
 export class EtcdCodec {
@@ -18,12 +19,9 @@ export class EtcdCodec {
   }
 
   keyValue(kv: EtcdKeyValue): KeyValue {
-    // A slice would keep the whole response in memory for as long as this value is cached.
-    const value = Buffer.allocUnsafeSlow(kv.value.length);
-    kv.value.copy(value);
     return {
       key: this.keys.fromEtcd(kv.key) ?? '',
-      value,
+      value: ownBytes(kv.value),
       createRevision: this.revision(kv.createRevision),
       modRevision: this.revision(kv.modRevision),
       version: Number(kv.version),

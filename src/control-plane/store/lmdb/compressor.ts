@@ -1,5 +1,6 @@
 import { LruMap } from '../../../lib/collections/lru-map.ts';
 import { DeltaEncoder, MAX_BASE_BYTES, MAX_VALUE_BYTES } from './delta.ts';
+import { ownBytes } from '../../../lib/memory/own-copy.ts';
 
 const MIN_VALUE_BYTES = 200;
 const MAX_RESOURCES = 64;
@@ -97,7 +98,7 @@ function withSample(old: Base | undefined, value: Buffer): Base {
     if (end > MAX_BASE_BYTES) break;
     ends.push(end);
   }
-  const bytes = Buffer.concat(candidates.slice(0, ends.length));
+  const bytes = ownBytes(...candidates.slice(0, ends.length));
   const samples = ends.map((end, i) => bytes.subarray(ends[i - 1] ?? 0, end));
   return { bytes, samples, encoder: new DeltaEncoder(bytes), id: 0 };
 }

@@ -3,6 +3,7 @@ import { StoreDamagedError } from './checksum.ts';
 import { applyDelta } from './delta.ts';
 import { baseKey, baseOf, decodeHeader, deltaStart, valueStart } from './records.ts';
 import type { ReadOptions, Table } from './table.ts';
+import { ownBytes } from '../../../lib/memory/own-copy.ts';
 
 const CACHED_BASES = 4096;
 const CACHED_BYTES = 16 * 2 ** 20;
@@ -34,7 +35,7 @@ export class Values {
 
   #load(id: number, read: ReadOptions): Buffer | undefined {
     const row = this.#meta.get(baseKey(id), read);
-    const base = row && copyOf(row, 0);
+    const base = row && ownBytes(row.subarray(0, row.length));
     if (base) this.#bases.set(id, base, base.length);
     return base;
   }

@@ -6,6 +6,7 @@
 import { jsonParse } from '../../../lib/json-parse.ts';
 import { deepFreeze } from './freeze.ts';
 import { isJsonObject, type JsonObject } from './json.ts';
+import { ownText } from '../../../lib/memory/own-copy.ts';
 
 const SOURCE = Symbol('FieldsV1 source');
 
@@ -71,8 +72,7 @@ export class FieldsSource {
   }
 
   #useFrame(frame: Frame): void {
-    // A slice would keep the whole text alive, so it is copied.
-    this.#own = jsonParse(JSON.stringify(this.#own.slice(frame.head.length, this.#own.length - frame.tail.length)));
+    this.#own = ownText(this.#own.slice(frame.head.length, this.#own.length - frame.tail.length));
     this.#frame = frame;
   }
 }

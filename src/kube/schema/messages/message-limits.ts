@@ -1,3 +1,5 @@
+import { ownText } from '../../../lib/memory/own-copy.ts';
+
 /** Limits on errors and warnings, so that a response is never much larger or more expensive than its request. */
 
 /** Maximum number of warnings, unknown fields or conflicts in one response. */
@@ -10,4 +12,4 @@ export const MAX_MESSAGE = 256 * 1024;
 export const TRUNCATED = '...(truncated)';
 
 export const truncate = (text: string, max: number): string =>
-  text.length <= max ? text : text.slice(0, max).toWellFormed() + TRUNCATED;
+  text.length <= max ? text : ownText(text.slice(0, max).toWellFormed() + TRUNCATED);

@@ -11,6 +11,7 @@ import { layoutOf } from './protobuf-layout.ts';
 import { readMessage } from './protobuf-read.ts';
 import { ProtobufError, ProtoReader, ProtoWriter } from './protobuf-wire.ts';
 import { writeMessage } from './protobuf-write.ts';
+import { ownBytes } from '../../../lib/memory/own-copy.ts';
 
 export { ProtobufError } from './protobuf-wire.ts';
 
@@ -40,9 +41,7 @@ export function encoded(write: (writer: ProtoWriter) => void): Buffer {
   scratch = undefined;
   write(writer);
   const view = writer.finish();
-  // Avoid Node's buffer pool: a cached result would keep the whole pooled slab alive.
-  const bytes = Buffer.allocUnsafeSlow(view.length);
-  bytes.set(view);
+  const bytes = ownBytes(view);
   writer.reset();
   if (view.buffer.byteLength === SCRATCH_BYTES) scratch = writer;
   return bytes;

@@ -14,6 +14,7 @@ import { errorAt } from './error.ts';
 import { type EventStream, MAX_YAML_DEPTH } from './events.ts';
 import { keyName, resolvePlain, resolveTagged, type Scalar } from './resolve.ts';
 import { scalarText } from './scalar-text.ts';
+import { ownText } from '../../../lib/memory/own-copy.ts';
 
 export interface ParsedYaml {
   readonly value: unknown;
@@ -87,7 +88,7 @@ export class ValueBuilder {
   }
 
   #scalar(event: ScalarEvent): Scalar {
-    const text = scalarText(this.#stream.source, event);
+    const text = ownText(scalarText(this.#stream.source, event));
     if (event.tagStart < 0) return event.style === SCALAR_STYLE.PLAIN ? resolvePlain(text) : text;
     const type = this.#tagType(event);
     const value = resolveTagged(type, text);

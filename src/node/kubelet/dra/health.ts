@@ -1,6 +1,7 @@
 import type { ResourceHealth } from '../../../kube/api/core/v1.gen.ts';
 import type { Clock, Timer } from '../../../lib/async/clock.ts';
 import type { HealthReport } from './schema.ts';
+import { ownText } from '../../../lib/memory/own-copy.ts';
 
 const DEFAULT_TIMEOUT_SECONDS = 30;
 const MAX_TIMEOUT_SECONDS = 86_400;
@@ -58,5 +59,5 @@ export class DeviceHealth {
 function truncate(message: string): string {
   if (Buffer.byteLength(message) <= MAX_MESSAGE_BYTES) return message;
   const { read } = new TextEncoder().encodeInto(message, new Uint8Array(MAX_MESSAGE_BYTES - 3));
-  return `${message.slice(0, read)}...`;
+  return ownText(`${message.slice(0, read)}...`);
 }

@@ -1,6 +1,7 @@
 import { type FileHandle, open } from 'node:fs/promises';
 import { quote } from '../../../kube/schema/messages/quote.ts';
 import { LogFollower, type LogSource } from './log-follower.ts';
+import { ownBytes } from '../../../lib/memory/own-copy.ts';
 
 export interface LogOptions {
   readonly follow: boolean;
@@ -125,7 +126,7 @@ class LineFilter {
       rest = rest.subarray(end + 1);
     }
     if (rest.length > MAX_LINE_BYTES) throw new Error('log line is too long');
-    this.#rest = Buffer.from(rest);
+    this.#rest = ownBytes(rest);
     return out.length > 1 ? [Buffer.concat(out)] : out;
   }
 

@@ -37,6 +37,7 @@ import { HeaderBlock } from './request-headers.ts';
 import { ResetRateLimiter } from './reset-rate-limiter.ts';
 import { Sender } from './sender.ts';
 import { Http2Stream } from './stream.ts';
+import { ownBytes } from '../../../../lib/memory/own-copy.ts';
 
 /** The receive window shared by all streams of a connection. */
 const CONNECTION_WINDOW = 4 * 1024 * 1024;
@@ -298,13 +299,13 @@ export class Http2Connection {
     }
     const endStream = (flags & flag.endStream) !== 0;
     if (flags & flag.endHeaders) this.#open(id, block, endStream, valid);
-    else this.#block = { stream: id, parts: [Buffer.from(block)], bytes: block.length, endStream, valid };
+    else this.#block = { stream: id, parts: [ownBytes(block)], bytes: block.length, endStream, valid };
   }
 
   #continuation(flags: number, payload: Buffer): void {
     const block = this.#block;
     if (!block) throw new ConnectionError(errorCode.protocol, 'unexpected CONTINUATION frame');
-    block.parts.push(Buffer.from(payload));
+    block.parts.push(ownBytes(payload));
     block.bytes += payload.length;
     if (block.bytes > this.#limits.headerBytes || block.parts.length > MAX_CONTINUATIONS)
       throw new ConnectionError(errorCode.enhanceYourCalm, 'header block too large');

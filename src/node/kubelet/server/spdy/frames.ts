@@ -1,4 +1,5 @@
 import { constants, deflateRawSync } from 'node:zlib';
+import { ownBytes } from '../../../../lib/memory/own-copy.ts';
 
 /**
  * SPDY/3.1 as Kubernetes' streams use it. Its peers (Go's spdystream, in containerd and in clients) ignore flow-control
@@ -139,7 +140,6 @@ export class FrameParser {
       rest = rest.subarray(8 + length);
       this.#handler.control(first & 0xffff, flags, payload);
     }
-    // Copy, so that a few bytes do not retain the whole chunk.
-    this.#pending = rest.length ? Buffer.from(rest) : rest;
+    this.#pending = ownBytes(rest);
   }
 }
