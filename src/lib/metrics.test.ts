@@ -32,8 +32,16 @@ test('histogram buckets are cumulative', () => {
   ]);
 });
 
-test('series are bounded', () => {
-  const values = new Values('gauge', 'g', 'G.');
-  for (let i = 0; i < 20_000; i++) values.set(`i="${i}"`, i);
-  expect(lines(values).length).toBe(10_002);
+test('series beyond the limit are added up in one that says so', () => {
+  const values = new Values('counter', 'c', 'C.');
+  for (let i = 0; i < 10_005; i++) values.add(`i="${i}"`);
+  expect(lines(values).slice(10_001)).toEqual(['c{i="9999"} 1', 'c{overflow="true"} 5']);
+});
+
+test('series of deleted things go, also if nobody scrapes', () => {
+  const kept = 'a",name="\\n\n';
+  const values = new Values('counter', 'c', 'C.', ({ name }) => name === kept);
+  for (const name of [kept, ...Array(100).keys()]) values.add(labelText({ name }));
+  expect(values.of('name="0"').value).toBe(0);
+  expect(lines(values).slice(2)).toEqual([`c{${labelText({ name: kept })}} 1`]);
 });

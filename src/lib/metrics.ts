@@ -1,11 +1,18 @@
 /** Metrics in the Prometheus text format: https://prometheus.io/docs/instrumenting/exposition_formats/ */
 
+import { getOrCreate } from './collections/get-or-create.ts';
+
 export const METRICS_TYPE = 'text/plain; version=0.0.4; charset=utf-8';
 
 export type Labels = Readonly<Record<string, string | number>>;
 
-/** Maximum label sets per family. Further series are dropped. */
+/** Maximum label sets per family. Further ones share the series `OVERFLOW`, so sums stay right and the limit shows. */
 const MAX_SERIES = 10_000;
+const OVERFLOW = 'overflow="true"';
+const MIN_SWEEP_INTERVAL = 64;
+
+/** Whether what a series describes still exists. */
+export type Exists = (labels: Readonly<Record<string, string | undefined>>) => boolean;
 
 export interface Family {
   render(lines: string[]): void;
@@ -25,6 +32,59 @@ export function labelText(labels: Labels): string {
     .join(',');
 }
 
+function parseLabels(text: string): Record<string, string> {
+  const labels: Record<string, string> = {};
+  for (const [, name = '', value = ''] of text.matchAll(/(\w+)="((?:[^"\\]|\\.)*)"/g))
+    labels[name] = value.replace(/\\(.)/g, (_, c) => (c === 'n' ? '\n' : c));
+  return labels;
+}
+
+/**
+ * A family's series by their label text. Those of deleted things go at each scrape, and as new ones arrive. Asking then,
+ * instead of being told of a deletion, also catches what late requests record.
+ */
+export class SeriesMap<T> {
+  readonly #series = new Map<string, T>();
+  readonly #create: (labels: string) => T;
+  readonly #exists: Exists | undefined;
+  #untilSweep = MIN_SWEEP_INTERVAL;
+
+  constructor(create: (labels: string) => T, exists?: Exists) {
+    this.#create = create;
+    this.#exists = exists;
+  }
+
+  /** Gets or creates a series. A caller may keep it for as long as the thing that it describes exists. */
+  of(labels: string): T {
+    const found = this.#series.get(labels);
+    if (found) return found;
+    if (--this.#untilSweep <= 0) this.#sweep();
+    const key = this.#series.size < MAX_SERIES ? labels : OVERFLOW;
+    return getOrCreate(this.#series, key, () => this.#create(key));
+  }
+
+  delete(labels: string): void {
+    this.#series.delete(labels);
+  }
+
+  /** For gauges that are recomputed on each scrape. */
+  clear(): void {
+    this.#series.clear();
+  }
+
+  current(): ReadonlyMap<string, T> {
+    this.#sweep();
+    return this.#series;
+  }
+
+  #sweep(): void {
+    if (!this.#exists) return;
+    for (const labels of this.#series.keys())
+      if (labels !== OVERFLOW && !this.#exists(parseLabels(labels))) this.#series.delete(labels);
+    this.#untilSweep = Math.max(MIN_SWEEP_INTERVAL, this.#series.size / 4);
+  }
+}
+
 export const sample = (name: string, labels: string, value: number): string =>
   labels === '' ? `${name} ${value}` : `${name}{${labels}} ${value}`;
 
@@ -38,13 +98,13 @@ export interface Cell {
 }
 
 /** A counter or gauge family. */
-export class Values implements Family {
+export class Values extends SeriesMap<Cell> implements Family {
   readonly #name: string;
   readonly #type: 'counter' | 'gauge';
   readonly #help: string;
-  readonly #values = new Map<string, Cell>();
 
-  constructor(type: 'counter' | 'gauge', name: string, help: string) {
+  constructor(type: 'counter' | 'gauge', name: string, help: string, exists?: Exists) {
+    super(() => ({ value: 0 }), exists);
     this.#type = type;
     this.#name = name;
     this.#help = help;
@@ -59,28 +119,11 @@ export class Values implements Family {
     this.of(labels).value = value;
   }
 
-  /** Gets or creates a series. Above the series limit, returns a cell that is not exported. */
-  of(labels: string): Cell {
-    const found = this.#values.get(labels);
-    if (found) return found;
-    const cell = { value: 0 };
-    if (this.#values.size < MAX_SERIES) this.#values.set(labels, cell);
-    return cell;
-  }
-
-  delete(labels: string): void {
-    this.#values.delete(labels);
-  }
-
-  /** For gauges that are recomputed on each scrape. */
-  clear(): void {
-    this.#values.clear();
-  }
-
   render(lines: string[]): void {
-    if (this.#values.size === 0) return;
+    const series = this.current();
+    if (series.size === 0) return;
     header(lines, this.#name, this.#type, this.#help);
-    for (const [labels, { value }] of this.#values) lines.push(sample(this.#name, labels, value));
+    for (const [labels, { value }] of series) lines.push(sample(this.#name, labels, value));
   }
 }
 
@@ -120,35 +163,25 @@ export class Distribution {
   }
 }
 
-export class Histogram implements Family {
+export class Histogram extends SeriesMap<Distribution> implements Family {
   readonly #name: string;
   readonly #help: string;
-  readonly #bounds: readonly number[];
-  readonly #values = new Map<string, Distribution>();
 
-  constructor(name: string, help: string, bounds: readonly number[]) {
+  constructor(name: string, help: string, bounds: readonly number[], exists?: Exists) {
+    super(() => new Distribution(bounds), exists);
     this.#name = name;
     this.#help = help;
-    this.#bounds = bounds;
   }
 
   observe(labels: string, value: number): void {
     this.of(labels).observe(value);
   }
 
-  /** Gets or creates a series. Above the series limit, returns one that is not exported. */
-  of(labels: string): Distribution {
-    const found = this.#values.get(labels);
-    if (found) return found;
-    const made = new Distribution(this.#bounds);
-    if (this.#values.size < MAX_SERIES) this.#values.set(labels, made);
-    return made;
-  }
-
   render(lines: string[]): void {
-    if (this.#values.size === 0) return;
+    const series = this.current();
+    if (series.size === 0) return;
     header(lines, this.#name, 'histogram', this.#help);
-    for (const [labels, values] of this.#values) values.render(lines, this.#name, labels);
+    for (const [labels, values] of series) values.render(lines, this.#name, labels);
   }
 }
 
@@ -162,7 +195,24 @@ export const exponential = (start: number, factor: number, count: number): reado
 /** A process's metric families by name. Requesting an existing name returns that family, so components can share it. */
 export class Registry implements Family {
   readonly #families = new Map<string, Values | Histogram>();
+  readonly #children = new Set<Registry>();
   readonly #others: Family[] = [];
+  readonly #exists: Exists | undefined;
+
+  constructor(exists?: Exists) {
+    this.#exists = exists;
+  }
+
+  /** For families that describe things that users delete, or that end together. It shares no family with this one. */
+  child(exists?: Exists): Registry {
+    const child = new Registry(exists);
+    this.#children.add(child);
+    return child;
+  }
+
+  remove(child: Registry): void {
+    this.#children.delete(child);
+  }
 
   counter(name: string, help: string): Values {
     return this.#values('counter', name, help);
@@ -175,7 +225,7 @@ export class Registry implements Family {
   histogram(name: string, help: string, bounds: readonly number[]): Histogram {
     const found = this.#families.get(name);
     if (found instanceof Histogram) return found;
-    const made = new Histogram(name, help, bounds);
+    const made = new Histogram(name, help, bounds, this.#exists);
     this.#families.set(name, made);
     return made;
   }
@@ -188,13 +238,14 @@ export class Registry implements Family {
   #values(type: 'counter' | 'gauge', name: string, help: string): Values {
     const found = this.#families.get(name);
     if (found instanceof Values) return found;
-    const made = new Values(type, name, help);
+    const made = new Values(type, name, help, this.#exists);
     this.#families.set(name, made);
     return made;
   }
 
   render(lines: string[]): void {
     for (const family of this.#families.values()) family.render(lines);
+    for (const child of this.#children) child.render(lines);
     for (const family of this.#others) family.render(lines);
   }
 }

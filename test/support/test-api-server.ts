@@ -38,7 +38,7 @@ export interface TestApiServerOptions {
   readonly tokens?: string;
   /** Further settings that normally come from flags. */
   readonly settings?: Partial<
-    Pick<ControlPlaneOptions, 'admission' | 'authentication' | 'authorization' | 'features' | 'serviceClusterIpRange'>
+    Pick<ControlPlaneOptions, 'admission' | 'authentication' | 'authorization' | 'features' | 'serviceClusterIpRange' | 'registry' | 'seats'>
   >;
   readonly auditor?: Auditor;
   readonly store?: MemoryStore;
@@ -65,6 +65,8 @@ export async function startApiServer({
         ? () => ({ name: 'admin', groups: ['system:masters', 'system:authenticated'] })
         : plane.authenticate,
     authorizer: plane.authorizer,
+    registry: settings?.registry,
+    fairness: plane.fairness,
     auditor,
     tls: testCertificate(),
     log: silent,

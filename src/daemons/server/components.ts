@@ -187,6 +187,19 @@ function singleton(
   });
 }
 
+/** Exports a component's metrics only while it runs. A server may lead many times, and would repeat the series of each. */
+const withMetrics = (registry: Registry | undefined, start: (metrics?: Registry) => Running) => (): Running => {
+  if (!registry) return start();
+  const metrics = registry.child();
+  const running = start(metrics);
+  return {
+    stop() {
+      registry.remove(metrics);
+      return running.stop();
+    },
+  };
+};
+
 function controllerManager(context: Context): Running {
   const { plane, informers, clock, recorder, registry, features } = context;
   const name = 'kube-controller-manager';
@@ -197,25 +210,25 @@ function controllerManager(context: Context): Running {
     log: context.log.child({ component: 'controllers' }),
     recorder,
     features,
-    queueMetrics: registry && new QueueMetrics(registry),
-    metrics: registry,
     extensions: extensionResources(plane.aggregator),
     memberPods: plane.memberPods,
     // Other servers must have seen a namespace's deletion before it is emptied.
     ...(!context.shared && { namespaceGraceMs: 0 }),
     ...context.controllers,
   };
-  return singleton(context, name, () => {
-    const running = [startControllers(controllerContext, context.controllers.only), addonController(context)];
+  const start = withMetrics(registry, (metrics) => {
+    const metered = { metrics, queueMetrics: metrics && new QueueMetrics(metrics), ...controllerContext };
+    const running = [startControllers(metered, context.controllers.only), addonController(context)];
     return { stop: async () => void (await Promise.all(running.map((one) => one?.stop()))) };
   });
+  return singleton(context, name, start);
 }
 
 async function scheduler(context: Context): Promise<Running | undefined> {
   if (!context.scheduler) return undefined;
   const { plane, informers, clock, recorder, random, registry, features } = context;
   const { configuration, liveness } = context.scheduler;
-  const start = () =>
+  const start = withMetrics(registry, (metrics) =>
     startScheduler({
       client: plane.client('kube-scheduler'),
       informers,
@@ -225,10 +238,10 @@ async function scheduler(context: Context): Promise<Running | undefined> {
       random,
       configuration,
       liveness,
-      metrics: registry,
+      metrics,
       gates: features.gates,
       hasTaintRules: features.serves('resource.k8s.io', 'v1', 'devicetaintrules'),
-    });
+    }));
   if (context.shared && configuration?.leaderElection.leaderElect === false)
     warnAboutIgnoredFields(['leaderElection.leaderElect (servers that share a store need the Lease)'], context.log);
   // Report an invalid profile now, not when this server becomes the leader.

@@ -2,7 +2,7 @@ import { configmaps } from '../../../kube/api/core/v1.gen.ts';
 import { unlessNotFound } from '../../../kube/api/machinery/errors.ts';
 import type { KubeObject, ResourceType } from '../../../kube/api/machinery/resource.ts';
 import type { Client } from '../../../kube/client/client.ts';
-import type { Informer } from '../../../kube/client/informer.ts';
+import { Informer } from '../../../kube/client/informer.ts';
 import type { AddonContext } from '../../../kube/component-base/addon.ts';
 import { type CatalogEntry, ResourceCatalog } from '../../../kube/component-base/resource-catalog.ts';
 import { KeyedLock } from '../../../lib/async/keyed-lock.ts';
@@ -104,7 +104,10 @@ export class Templates {
       this.#watches.delete(kind);
       // The cache of a kind that is no longer served is stale.
       if (!type) continue;
-      const informer = this.#context.informers.informer(type);
+      const { client, informers, clock, log } = this.#context;
+      // A shared informer would keep asking for a custom resource after its definition is gone.
+      const own = type.custom ? new Informer(client.resource(type), {}, { clock, log }) : undefined;
+      const informer = own ?? informers.informer(type);
       const notify = (object: KubeObject) => {
         const { namespace, name, uid } = object.metadata;
         const key = templateKey(type, namespace, name);
@@ -112,10 +115,13 @@ export class Templates {
         if (cascade) this.#cascades.set(key, { uid, cascade });
         this.#listener.onChange(key);
       };
-      this.#watches.set(kind, {
-        informer,
-        remove: informer.addHandler({ onAdd: notify, onUpdate: (_, object) => notify(object), onDelete: notify }),
-      });
+      const removeHandler = informer.addHandler({ onAdd: notify, onUpdate: (_, object) => notify(object), onDelete: notify });
+      const remove = () => {
+        removeHandler();
+        own?.stop();
+      };
+      this.#watches.set(kind, { informer, remove });
+      own?.start();
       informer.hasSynced.then(
         () => this.#listener.onKindReady(type, keysOf(informer)),
         () => {},

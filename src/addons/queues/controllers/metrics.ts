@@ -1,5 +1,4 @@
 import { timeToMs } from '../../../kube/schema/scalars/time.ts';
-import { memoized } from '../../../lib/collections/lookup.ts';
 import { defaultBounds, exponential, type Family, type Labels, labelText, Registry } from '../../../lib/metrics.ts';
 import type { Admitter } from '../admission/admitter.ts';
 import type { Queue } from '../admission/queue.ts';
@@ -11,30 +10,28 @@ import { unitsOf } from '../model/amounts.ts';
 
 const WAIT_BOUNDS = [1, ...exponential(2.5, 2, 13)];
 
-/** A registry cannot drop a family, and a server may lead more than once. */
-const slotIn = memoized((registry: Registry) => {
-  const slot: { family?: Family } = {};
-  registry.add({ render: (lines) => slot.family?.render(lines) });
-  return slot;
-});
 
 const labelsOf = (labels: Labels) => labelText({ ...labels, replica_role: 'leader' });
 
 /** Exported only while this server leads, so that sums over servers count nothing twice. */
 export class QueueMetrics implements Family {
-  readonly #slot: { family?: Family };
-  readonly #events = new Registry();
+  readonly #parent: Registry;
+  readonly #events: Registry;
   #admitter: Admitter | undefined;
   #pending: ReadonlyMap<string, number> = new Map();
   #unadmittedIn: (queue: string) => number = () => 0;
 
-  constructor(registry: Registry | undefined) {
-    this.#slot = registry ? slotIn(registry) : {};
-    this.#slot.family = this;
+  constructor(parent: Registry | undefined, hasQueue: (name: string) => boolean) {
+    this.#parent = parent ?? new Registry();
+    this.#events = this.#parent.child((labels) => {
+      const queue = labels.cluster_queue ?? labels.preempting_cluster_queue;
+      return !queue || hasQueue(queue);
+    });
+    this.#events.add(this);
   }
 
   stop(): void {
-    if (this.#slot.family === this) this.#slot.family = undefined;
+    this.#parent.remove(this.#events);
   }
 
   /** `pending`: by ClusterQueue, including workloads that are not in line. `unadmittedIn` counts those that wait for admission checks. */
@@ -89,7 +86,6 @@ export class QueueMetrics implements Family {
   }
 
   render(lines: string[]): void {
-    this.#events.render(lines);
     const gauges = new Registry();
     const set: SetGauge = (name, help, labels, value) => gauges.gauge(name, help).set(labelsOf(labels), value);
     for (const [name, queue] of this.#admitter?.queues ?? [])

@@ -20,7 +20,8 @@ export function startQueues(addon: AddonContext & Pick<ServerServices, 'metrics'
     await Promise.all([...Object.values(informers), crdInformer(addon)].map(({ hasSynced }) => hasSynced));
     const recorder = manager.add('recorder', createEventRecorder({ client, component: FIELD_MANAGER, clock, log }));
     const setup = setupFrom((type) => factory.informer(type).store);
-    const metrics = manager.add('metrics', new QueueMetrics(addon.metrics));
+    const hasQueue = (name: string) => setup.clusterqueues.get('', name) !== undefined;
+    const metrics = manager.add('metrics', new QueueMetrics(addon.metrics, hasQueue));
     const arrivals = manager.add('arrivals', new Arrivals(clock));
     const context = { client, clock, log, informers, setup, arrivals, metrics, recorder, manager };
     startStatusController(context, new AdmissionController(context));

@@ -96,7 +96,10 @@ export class Encryption {
     const keys = new KeyResources(resources);
     return (key) => {
       const served = keys.of(key);
-      return served ? this.of(served.group, served.data.resource) : identity;
+      if (served) return this.of(served.group, served.data.resource);
+      // History and late writes of a custom resource outlast its definition.
+      const [, group, resource] = /^\/registry\/([^/.]+\.[^/]+)\/([^/]+)\//.exec(key) ?? [];
+      return group && resource ? this.of(group, resource) : identity;
     };
   }
 

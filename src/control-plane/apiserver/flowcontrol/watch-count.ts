@@ -16,6 +16,10 @@ class Watches {
     else this.#narrow.delete(key);
   }
 
+  get isEmpty(): boolean {
+    return this.all === 0 && this.#narrow.size === 0;
+  }
+
   /** The number of watches that may receive a change of the object. */
   concernedBy(namespace: string, name: string): number {
     let count = this.all;
@@ -40,7 +44,11 @@ export class WatchCount {
     const watches = byGroup.get(group) ?? new Watches();
     byGroup.set(group, watches);
     watches.add(namespace, name, 1);
-    return () => watches.add(namespace, name, -1);
+    return () => {
+      watches.add(namespace, name, -1);
+      if (watches.isEmpty) byGroup.delete(group);
+      if (byGroup.size === 0) this.#byResource.delete(resource);
+    };
   }
 
   concernedBy({ group, resource, namespace, name }: RequestInfo): number {

@@ -2,6 +2,7 @@ import { Distribution, exponential, type Family, Histogram, header, sample, Valu
 import type { ServedResource } from '../interfaces/core.ts';
 import type { Request } from './request/request.ts';
 import { isLongRunning } from './transport/request-info.ts';
+import { type Exists, SeriesMap } from '../../../lib/metrics.ts';
 
 /** kube-apiserver's buckets, in seconds. */
 const bounds = [0.005, 0.025, 0.05, 0.1, 0.2, 0.4, 0.6, 0.8, 1, 1.25, 1.5, 2, 3, 4, 5, 6, 8, 10, 15, 20, 30, 45, 60];
@@ -11,12 +12,12 @@ const answerBounds = exponential(1000, 10, 7);
 const bodyBounds = Array.from({ length: 31 }, (_, i) => 50_000 + 100_000 * i);
 const readOnly: ReadonlySet<string> = new Set(['get', 'list', 'watch', 'options', 'head']);
 
-/** Maximum number of label sets. Label values are bounded, but their combinations multiply. */
-const MAX_SERIES = 10_000;
 
 /** The metrics of requests that share all labels except the code. */
 class Series {
-  readonly labels: RequestLabels;
+  /** The labels without `dry_run`, which only two families have. */
+  readonly shortLabels: string;
+  readonly isDryRun: boolean;
   readonly byCode = new Map<number, number>();
   readonly seconds = new Distribution(bounds);
   readonly sliSeconds = new Distribution(sliBounds);
@@ -25,8 +26,9 @@ class Series {
   /** Request body sizes. */
   bodies: Distribution | undefined;
 
-  constructor(labels: RequestLabels) {
-    this.labels = labels;
+  constructor(labels: string) {
+    this.shortLabels = labels.replace(/dry_run="\w*",/, '');
+    this.isDryRun = /dry_run="\w/.test(labels);
   }
 }
 
@@ -46,34 +48,18 @@ interface RequestLabels {
  * resource and a numeric index, and rendered only on scrape.
  */
 export class RequestMetrics implements Family {
-  readonly #series = new Map<string, Series>();
+  readonly #series: SeriesMap<Series>;
   /** By resource and subresource, then indexed by `placeOf`. */
   readonly #byResource = new WeakMap<ServedResource, Map<string, (Series | undefined)[]>>();
-  readonly #answers = new Histogram(
-    'apiserver_response_sizes',
-    '[STABLE] Response sizes of read requests in bytes.',
-    answerBounds,
-  );
-  readonly #bodies = new Histogram(
-    'apiserver_request_body_size_bytes',
-    '[ALPHA] Request body sizes in bytes, by resource and verb.',
-    bodyBounds,
-  );
+  readonly #answers: Histogram;
+  readonly #bodies: Histogram;
   readonly #deprecated = new Values(
     'gauge',
     'apiserver_requested_deprecated_apis',
     '[STABLE] 1 for each deprecated API that has been requested.',
   );
-  readonly #longRunning = new Values(
-    'gauge',
-    'apiserver_longrunning_requests',
-    '[STABLE] Active long-running requests, such as watches.',
-  );
-  readonly #rejected = new Values(
-    'counter',
-    'apiserver_request_terminations_total',
-    '[ALPHA] Requests terminated by the server to protect itself.',
-  );
+  readonly #longRunning: Values;
+  readonly #rejected: Values;
   readonly #handshakes = new Values(
     'counter',
     'apiserver_tls_handshake_errors_total',
@@ -82,7 +68,24 @@ export class RequestMetrics implements Family {
   #readOnly = 0;
   #mutating = 0;
 
-  constructor() {
+  constructor(isServed: Exists) {
+    this.#series = new SeriesMap((labels) => new Series(labels), isServed);
+    this.#answers = new Histogram(
+    'apiserver_response_sizes',
+    '[STABLE] Response sizes of read requests in bytes.',
+    answerBounds, isServed);
+    this.#bodies = new Histogram(
+    'apiserver_request_body_size_bytes',
+    '[ALPHA] Request body sizes in bytes, by resource and verb.',
+    bodyBounds, isServed);
+    this.#longRunning = new Values(
+    'gauge',
+    'apiserver_longrunning_requests',
+    '[STABLE] Active long-running requests, such as watches.', isServed);
+    this.#rejected = new Values(
+    'counter',
+    'apiserver_request_terminations_total',
+    '[ALPHA] Requests terminated by the server to protect itself.', isServed);
     this.#handshakes.set('', 0);
   }
 
@@ -91,9 +94,8 @@ export class RequestMetrics implements Family {
     const { info, exchange, timing } = request;
     const long = isLongRunning(info);
     const reads = readOnly.has(info.verb);
-    const series = (request.known && served && this.#known(request, served)) || this.#named(labelsOf(request));
-    const { component, rest } = series.labels;
-    const running = long ? this.#longRunning.of(`component="${component}",${rest}`) : undefined;
+    const series = (request.known && served && this.#known(request, served)) || this.#series.of(full(labelsOf(request)));
+    const running = long ? this.#longRunning.of(series.shortLabels) : undefined;
     if (running) running.value++;
     else if (reads) this.#readOnly++;
     else this.#mutating++;
@@ -107,7 +109,7 @@ export class RequestMetrics implements Family {
       series.seconds.observe(seconds);
       series.sliSeconds.observe(seconds - timing.excludedSeconds);
       if (info.verb === 'get' || info.verb === 'list') {
-        series.answers ??= this.#answers.of(`component="${component}",${rest}`);
+        series.answers ??= this.#answers.of(series.shortLabels);
         series.answers.observe(exchange.sent);
       } else if (request.known) {
         series.bodies ??= this.#bodies.of(
@@ -144,7 +146,7 @@ export class RequestMetrics implements Family {
     }
     let series = places[place];
     if (!series) {
-      series = this.#named(labelsOf(request));
+      series = this.#series.of(full(labelsOf(request)));
       places[place] = series;
       const { group, version, resource } = request.info;
       if (group === '' && deprecated.has(resource)) {
@@ -157,32 +159,22 @@ export class RequestMetrics implements Family {
     return series;
   }
 
-  /** Beyond MAX_SERIES, returns a series that is not exported. */
-  #named(labels: RequestLabels): Series {
-    const key = labels.dryRun === '' ? labels.rest : labels.dryRun + labels.rest;
-    const found = this.#series.get(key);
-    if (found) return found;
-    const series = new Series(labels);
-    if (this.#series.size < MAX_SERIES) this.#series.set(key, series);
-    return series;
-  }
-
   render(lines: string[]): void {
-    const all = [...this.#series.values()];
+    const all = [...this.#series.current()];
     header(
       lines,
       'apiserver_request_total',
       'counter',
       '[STABLE] Completed requests by verb, resource and status code.',
     );
-    for (const { labels, byCode } of all) {
+    for (const [labels, { byCode }] of all) {
       for (const [code, count] of byCode)
-        lines.push(sample('apiserver_request_total', `code="${code}",${full(labels)}`, count));
+        lines.push(sample('apiserver_request_total', `code="${code}",${labels}`, count));
     }
-    const measured = all.filter(({ seconds }) => seconds.count > 0);
+    const measured = all.filter(([, { seconds }]) => seconds.count > 0);
     const duration = 'apiserver_request_duration_seconds';
     header(lines, duration, 'histogram', '[STABLE] Request latency in seconds, excluding long-running requests.');
-    for (const { labels, seconds } of measured) seconds.render(lines, duration, full(labels));
+    for (const [labels, { seconds }] of measured) seconds.render(lines, duration, labels);
     const sli = 'apiserver_request_sli_duration_seconds';
     header(
       lines,
@@ -190,8 +182,8 @@ export class RequestMetrics implements Family {
       'histogram',
       '[ALPHA] Request latency in seconds, without APF queue wait and admission webhooks.',
     );
-    for (const { labels, sliSeconds } of measured) {
-      if (labels.dryRun === '') sliSeconds.render(lines, sli, `component="${labels.component}",${labels.rest}`);
+    for (const [, { shortLabels, isDryRun, sliSeconds }] of measured) {
+      if (!isDryRun) sliSeconds.render(lines, sli, shortLabels);
     }
     for (const family of [this.#answers, this.#bodies, this.#deprecated, this.#longRunning, this.#rejected])
       family.render(lines);

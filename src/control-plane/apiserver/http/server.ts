@@ -34,6 +34,7 @@ import { createHttp1Server } from './transport/http1.ts';
 import { createTlsListener } from './transport/tls-listener.ts';
 import { versionInfo } from './version.ts';
 import { WatchFrames } from './watch.ts';
+import { whileServed } from '../metrics/served.ts';
 
 export interface HttpServerOptions {
   readonly core: ApiCore;
@@ -94,7 +95,8 @@ const KEEP_ALIVE_MS = 60_000;
 export function createHttpServer(options: HttpServerOptions): HttpServer {
   const limits: Limits = { ...defaultLimits, ...options.limits };
   const { core, log } = options;
-  const metrics = new RequestMetrics();
+  const isServed = whileServed(core.resources);
+  const metrics = new RequestMetrics(isServed);
   const registry = options.registry ?? new Registry();
   const health = new HealthMetrics(registry);
   const paths = new PathRouter();
@@ -138,7 +140,7 @@ export function createHttpServer(options: HttpServerOptions): HttpServer {
     impersonation: new Impersonation(options.authorizer, registry, core.resources.model.minor),
     clock: options.clock ?? realClock,
     limits,
-    frames: new WatchFrames(registry),
+    frames: new WatchFrames(registry.child(isServed)),
     endless,
     metrics,
     monotonicNow: options.monotonicNow ?? (() => performance.now()),

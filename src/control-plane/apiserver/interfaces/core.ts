@@ -80,6 +80,8 @@ export interface ResourceTable {
   readonly model: Model;
   /** Undefined if the resource is not served. */
   find(group: string, version: string, resource: string): ServedResource | undefined;
+  /** Whether any version is served. */
+  has(group: string, resource: string): boolean;
   all(): Iterable<ServedResource>;
   /** Changes when a resource is added or removed. Invalidates cached discovery and OpenAPI. */
   readonly generation: number;

@@ -8,8 +8,10 @@ const availability = (service: APIService | undefined) => findCondition(service?
 export class ApiServiceMetrics {
   readonly #unavailable: Values;
   readonly #outages: Values;
+  readonly #names = new Set<string>();
 
-  constructor(registry: Registry) {
+  constructor(parent: Registry) {
+    const registry = parent.child(({ name = '' }) => this.#names.has(name));
     const name = 'aggregator_unavailable_apiservice';
     this.#unavailable = registry.gauge(name, '[ALPHA] 1 while the APIService is unavailable.');
     this.#outages = registry.counter(`${name}_total`, '[ALPHA] Times that the APIService became unavailable.');
@@ -20,6 +22,7 @@ export class ApiServiceMetrics {
     const now = availability(service);
     // Not checked yet.
     if (!now) return;
+    this.#names.add(name);
     const isUnavailable = now.status !== 'True';
     this.#unavailable.set(labelText({ name }), Number(isUnavailable));
     if (isUnavailable && availability(before)?.status === 'True')
@@ -27,6 +30,6 @@ export class ApiServiceMetrics {
   }
 
   deleted(name: string): void {
-    this.#unavailable.delete(labelText({ name }));
+    this.#names.delete(name);
   }
 }

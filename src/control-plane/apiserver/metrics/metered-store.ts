@@ -10,6 +10,8 @@ import type { KeyValue, Operation, RangeOptions, RangeResult, Store, TxnResult }
 import { StoreView } from '../../store/store-view.ts';
 import { KeyResources } from '../resources/key-resources.ts';
 import type { Resources } from '../resources/resource-table.ts';
+import { whileServed } from './served.ts';
+import type { ServedResource } from '../interfaces/core.ts';
 
 /** kube-apiserver's buckets, in seconds. */
 const bounds = [0.005, 0.025, 0.05, 0.1, 0.2, 0.4, 0.6, 0.8, 1, 1.25, 1.5, 2, 3, 4, 5, 6, 8, 10, 15, 20, 30, 45, 60];
@@ -31,11 +33,11 @@ export class MeteredStore extends StoreView {
   readonly #requests: Values;
   readonly #errors: Values;
   readonly #seconds: Histogram;
-  /** By resource prefix. */
-  readonly #measures = new Map<string, Measures>();
+  readonly #measures = new WeakMap<ServedResource, Measures>();
 
-  constructor(store: Store, resources: Resources, registry: Registry) {
+  constructor(store: Store, resources: Resources, parent: Registry) {
     super(store);
+    const registry = parent.child(whileServed(resources));
     this.#keys = new KeyResources(resources);
     this.#requests = registry.counter('etcd_requests_total', '[ALPHA] Storage requests.');
     this.#errors = registry.counter('etcd_request_errors_total', '[ALPHA] Failed storage requests.');
@@ -94,10 +96,10 @@ export class MeteredStore extends StoreView {
   #measuresOf(key: string): Measures | undefined {
     const served = this.#keys.of(key);
     if (!served) return undefined;
-    const found = this.#measures.get(served.prefix);
+    const found = this.#measures.get(served);
     if (found) return found;
     const measures: Measures = { group: served.group, resource: served.data.resource };
-    this.#measures.set(served.prefix, measures);
+    this.#measures.set(served, measures);
     return measures;
   }
 }

@@ -3,18 +3,23 @@ import type { Resources } from './resource-table.ts';
 
 const ROOT = '/registry/'.length;
 
-/** Maps store keys to resources. Only resource prefixes are cached, so the cache is bounded. */
+/** Maps store keys to resources. Only the prefixes of served resources are cached. */
 export class KeyResources {
   readonly #resources: Resources;
   /** By prefix. False if the prefix has another segment ("/registry/services/specs/"). */
   readonly #byPrefix = new Map<string, ServedResource | false>();
+  #generation = 0;
 
   constructor(resources: Resources) {
     this.#resources = resources;
   }
 
-  /** Any version with the key's prefix. It may have been replaced since by one with the same names. */
+  /** Any version with the key's prefix. */
   of(key: string): ServedResource | undefined {
+    if (this.#generation !== this.#resources.generation) {
+      this.#generation = this.#resources.generation;
+      this.#byPrefix.clear();
+    }
     const first = key.indexOf('/', ROOT) + 1;
     const short = key.slice(0, first);
     const found = this.#byPrefix.get(short);

@@ -49,6 +49,10 @@ export class Resources implements ResourceTable {
     return undefined;
   }
 
+  has(group: string, resource: string): boolean {
+    return this.#byName.get(resource)?.some((served) => served.group === group) ?? false;
+  }
+
   all(): Iterable<ServedResource> {
     return this.#all.values();
   }

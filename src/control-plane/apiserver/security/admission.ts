@@ -46,7 +46,7 @@ export function setUpAdmission(options: SecurityOptions, parts: AdmissionParts):
     return client;
   };
   const webhookClient = newClient();
-  const webhookMetrics = new WebhookMetrics();
+  const webhookMetrics = new WebhookMetrics(() => loopback.objects);
 
   function plugins(objects: ObjectReader): readonly AdmissionPlugin[] {
     const policyOptions = (): PolicyOptions => ({

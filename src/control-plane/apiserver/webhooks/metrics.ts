@@ -1,33 +1,46 @@
 import { ApiError } from '../../../kube/api/machinery/errors.ts';
-import { Histogram, labelText, Values } from '../../../lib/metrics.ts';
+import { labelText, Registry } from '../../../lib/metrics.ts';
 import type { AdmissionOperation } from '../interfaces/admission.ts';
 import { WebhookCallFailed } from './caller.ts';
+import type { ObjectReader } from '../cache/object-reader.ts';
+import type { KubeObject } from '../../../kube/api/machinery/resource.ts';
 
 /** From 5 ms up to the range of the maximum webhook timeout. */
 const bounds = [0.005, 0.025, 0.1, 0.5, 1, 2.5, 10, 25];
 /** Higher codes are clamped, to bound the label's cardinality. */
 const MAX_CODE = 600;
 
+type Configuration = KubeObject & { readonly webhooks?: readonly { readonly name: string }[] };
+
 export type WebhookType = 'admit' | 'validating';
 
 /** kube-apiserver's admission webhook metrics. */
 export class WebhookMetrics {
-  readonly #seconds = new Histogram(
+  readonly #objects: () => ObjectReader | undefined;
+  readonly #registry = new Registry(({ name, type }) => this.#isConfigured(name, type === 'admit' ? 'mutating' : 'validating'));
+  readonly #seconds = this.#registry.histogram(
     'apiserver_admission_webhook_admission_duration_seconds',
     '[STABLE] Latency of admission webhooks in seconds.',
     bounds,
   );
-  readonly #requests = new Values('counter', 'apiserver_admission_webhook_request_total', '[ALPHA] Webhooks asked.');
-  readonly #rejections = new Values(
-    'counter',
+  readonly #requests = this.#registry.counter( 'apiserver_admission_webhook_request_total', '[ALPHA] Webhooks asked.');
+  readonly #rejections = this.#registry.counter(
     'apiserver_admission_webhook_rejection_count',
     '[ALPHA] Requests rejected by an admission webhook or by a failed call to one.',
   );
-  readonly #failOpen = new Values(
-    'counter',
+  readonly #failOpen = this.#registry.counter(
     'apiserver_admission_webhook_fail_open_count',
     '[ALPHA] Requests admitted despite a failed webhook call (failurePolicy Ignore).',
   );
+
+  constructor(objects: () => ObjectReader | undefined) {
+    this.#objects = objects;
+  }
+
+  #isConfigured(name: string | undefined, kind: 'mutating' | 'validating'): boolean {
+    const all: readonly Configuration[] = this.#objects()?.list('admissionregistration.k8s.io', 'v1', `${kind}webhookconfigurations`, '') ?? [];
+    return all.some(({ webhooks }) => webhooks?.some((webhook) => webhook.name === name));
+  }
 
   /** Records a webhook's response or failure. `ignored` means that it failed open. */
   observe(
@@ -49,7 +62,7 @@ export class WebhookMetrics {
   }
 
   render(lines: string[]): void {
-    for (const family of [this.#seconds, this.#requests, this.#rejections, this.#failOpen]) family.render(lines);
+    this.#registry.render(lines);
   }
 }
 

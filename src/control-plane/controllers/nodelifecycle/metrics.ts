@@ -6,7 +6,8 @@ export class NodeMetrics {
   readonly #evictions: Values;
 
   constructor(registry: Registry, zones: Zones) {
-    this.#evictions = registry.counter(
+    const ofZones = registry.child(({ zone }) => [...zones.list()].some(({ name }) => name === zone));
+    this.#evictions = ofZones.counter(
       'node_collector_evictions_total',
       '[STABLE] Number of node evictions since the controller started.',
     );

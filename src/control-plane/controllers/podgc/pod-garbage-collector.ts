@@ -1,4 +1,4 @@
-import { type Node, nodes, type Pod, pods } from '../../../kube/api/core/v1.gen.ts';
+import { type Node, namespaces, nodes, type Pod, pods } from '../../../kube/api/core/v1.gen.ts';
 import { hasOutOfServiceTaint, isNodeReady } from '../../../kube/api/helpers/node-conditions.ts';
 import { isPodTerminal } from '../../../kube/api/helpers/pod-status.ts';
 import { isNotFound } from '../../../kube/api/machinery/errors.ts';
@@ -43,7 +43,9 @@ export function startPodGarbageCollector(
   const { client, clock } = context;
   const allNodes = context.informers.informer(nodes);
   const allPods = indexByNode(context.informers.informer(pods));
-  const count = (name: string, help: string) => context.metrics?.counter(`pod_gc_collector_${name}`, `[ALPHA] ${help}`);
+  const allNamespaces = context.metrics && context.informers.informer(namespaces);
+  const metrics = context.metrics?.child(({ namespace = '' }) => allNamespaces?.store.get('', namespace) !== undefined);
+  const count = (name: string, help: string) => metrics?.counter(`pod_gc_collector_${name}`, `[ALPHA] ${help}`);
   const deletions = count('force_delete_pods_total', 'Number of force-deleted pods, by reason.');
   const failures = count('force_delete_pod_errors_total', 'Those that could not be.');
   const uptime = new Uptime(clock);
