@@ -1,5 +1,14 @@
 import { hash } from 'node:crypto';
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import {
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
 import { createServer, type RequestListener } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -32,7 +41,7 @@ async function setUp(listener = publish) {
     return join(home, name);
   };
   const cached = () => readdirSync(join(home, '.cache/skiff/kubectl/v1.36.0-linux-amd64'));
-  return { server, host, requests, find, install, cached };
+  return { home, server, host, requests, find, install, cached };
 }
 
 const reports = (version: string) => `echo '{"clientVersion": {"gitVersion": "${version}"}}'`;
@@ -57,6 +66,19 @@ test('downloads the release once', async () => {
   expect(await find()).toBe(file);
   expect(requests).toEqual(['/v1.36.0/bin/linux/amd64/kubectl.sha256', '/v1.36.0/bin/linux/amd64/kubectl']);
   expect(cached()).toEqual(['kubectl']);
+});
+
+test('keeps the last three downloads, and files that are not downloads', async () => {
+  const { home, find, install } = await setUp();
+  const cache = '.cache/skiff/kubectl';
+  mkdirSync(join(home, cache), { recursive: true });
+  const version = (minor: number) => `v1.${minor}.0-linux-amd64`;
+  for (const [i, name] of ['mine', ...[32, 33, 34, 35].map(version)].entries())
+    utimesSync(join(install(join(cache, name), ''), 'kubectl'), i, i);
+  writeFileSync(join(home, cache, version(33), 'notes'), '');
+  await find();
+  expect(readdirSync(join(home, cache))).toEqual(['mine', ...[33, 34, 35, 36].map(version)]);
+  expect(readdirSync(join(home, cache, version(33)))).toEqual(['notes']);
 });
 
 test('follows redirects', async () => {

@@ -1,7 +1,8 @@
 import { hash } from 'node:crypto';
-import { existsSync } from 'node:fs';
+import { existsSync, lstatSync, readdirSync, rmdirSync, unlinkSync } from 'node:fs';
 import * as http from 'node:http';
 import * as https from 'node:https';
+import { basename, dirname, join } from 'node:path';
 import { readBody } from '../../async/read-body.ts';
 import { messageOf } from '../../errors/message-of.ts';
 import { replaceFile } from '../../fs/replace-file.ts';
@@ -9,6 +10,8 @@ import { proxyAgent } from './agent.ts';
 import { proxyVariables } from './current.ts';
 import { proxyFor } from './variables.ts';
 
+/** Projects on one machine may use different releases of Skiff. */
+const KEPT_VERSIONS = 3;
 const MAX_PROGRAM_BYTES = 256 << 20;
 const MAX_CHECKSUM_BYTES = 1024;
 const MAX_REDIRECTS = 5;
@@ -41,13 +44,31 @@ export async function downloadVerified(
   return content;
 }
 
-/** `file` appears complete or not at all. */
+/** `file` is CACHE/VERSION-OS-ARCH/NAME, and appears complete or not at all. The oldest downloads beside it are removed. */
 export function saveProgram(file: string, program: Buffer): void {
   try {
     replaceFile(file, program, { mode: 0o755 });
   } catch (error) {
     // Windows cannot replace the file while a concurrent command, which was faster, runs it.
     if (!existsSync(file)) throw error;
+  }
+  removeOldVersions(file);
+}
+
+function removeOldVersions(newest: string): void {
+  const cache = dirname(dirname(newest));
+  try {
+    const others = readdirSync(cache, { withFileTypes: true })
+      .filter((entry) => entry.isDirectory() && /^v\d+\.\d+\.\d+-\w+-\w+$/.test(entry.name))
+      .map(({ name }) => join(cache, name, basename(newest)))
+      .filter((file) => file !== newest && existsSync(file))
+      .sort((a, b) => lstatSync(b).mtimeMs - lstatSync(a).mtimeMs);
+    for (const file of others.slice(KEPT_VERSIONS - 1)) {
+      unlinkSync(file);
+      if (readdirSync(dirname(file)).length === 0) rmdirSync(dirname(file));
+    }
+  } catch {
+    // Windows cannot remove a running program. The next download tries again.
   }
 }
 
