@@ -1,5 +1,6 @@
 import { createSocket } from 'node:dgram';
 import { connect, isIPv6 } from 'node:net';
+import { addAbortSignal } from 'node:stream';
 import type { Upstream } from '../../lib/net/resolv-conf.ts';
 
 /**
@@ -40,7 +41,8 @@ export const exchangeUdp: Exchange = (upstream, message, accept, signal) =>
 
 export const exchangeTcp: Exchange = (upstream, message, accept, signal) =>
   new Promise((resolve, reject) => {
-    const socket = connect({ host: upstream.address, port: upstream.port, signal });
+    // Not connect's `signal`, whose listener stays. Node never frees a signal of `AbortSignal.any` that has a listener.
+    const socket = addAbortSignal(signal, connect({ host: upstream.address, port: upstream.port }));
     const frame = Buffer.alloc(2);
     frame.writeUInt16BE(message.length);
     let received = Buffer.alloc(0);
