@@ -21,7 +21,7 @@ import { messageOf } from '../../../lib/errors/message-of.ts';
 import { clusterId } from '../api/cluster-id.ts';
 import { HUB_NAMESPACE } from '../api/names.ts';
 import { serviceCrds } from '../api/services.ts';
-import { accessName, issueToken, revokeOtherTokens, SERVICE_ACCOUNT } from '../members/credentials.ts';
+import { accessName, issueToken, ROOT_CA, revokeOtherTokens, SERVICE_ACCOUNT } from '../members/credentials.ts';
 import { otherHubs, replaceHub } from './replace-hub.ts';
 
 export interface JoinOptions extends MemberOptions {
@@ -129,6 +129,7 @@ async function grantAccess(member: Client, hubId: string, clusterRole: string): 
   const subjects = [{ kind: 'ServiceAccount', namespace: name, name: SERVICE_ACCOUNT }];
   const rules = [
     { apiGroups: [''], resources: ['secrets'], verbs: ['create', 'list', 'delete'] },
+    { apiGroups: [''], resources: ['configmaps'], resourceNames: [ROOT_CA], verbs: ['get'] },
     { apiGroups: [''], resources: ['serviceaccounts/token'], verbs: ['create'] },
     { apiGroups: [''], resources: ['namespaces', 'serviceaccounts'], verbs: ['delete'] },
   ];

@@ -115,7 +115,11 @@ export class Templates {
         if (cascade) this.#cascades.set(key, { uid, cascade });
         this.#listener.onChange(key);
       };
-      const removeHandler = informer.addHandler({ onAdd: notify, onUpdate: (_, object) => notify(object), onDelete: notify });
+      const removeHandler = informer.addHandler({
+        onAdd: notify,
+        onUpdate: (_, object) => notify(object),
+        onDelete: notify,
+      });
       const remove = () => {
         removeHandler();
         own?.stop();

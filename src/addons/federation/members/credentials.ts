@@ -1,5 +1,5 @@
 import type { TokenRequest } from '../../../kube/api/authentication/v1.gen.ts';
-import { type Secret, secrets, serviceaccounts } from '../../../kube/api/core/v1.gen.ts';
+import { configmaps, type Secret, secrets, serviceaccounts } from '../../../kube/api/core/v1.gen.ts';
 import { unlessNotFound } from '../../../kube/api/machinery/errors.ts';
 import type { Draft } from '../../../kube/api/machinery/resource.ts';
 import type { Client } from '../../../kube/client/client.ts';
@@ -18,6 +18,8 @@ const ANCHOR_ANNOTATION = `${GROUP}/anchor`;
 const LIFETIME_SECONDS = 30 * 24 * 3600;
 const RENEW_MS = 24 * 3600 * 1000;
 
+/** The ConfigMap in which a cluster publishes its CAs. */
+export const ROOT_CA = 'kube-root-ca.crt';
 export const SERVICE_ACCOUNT = 'hub';
 /** The namespace in a member that holds the hub's ServiceAccount, and the name of its ClusterRoleBinding. */
 export const accessName = (hubId: string): string => `skiff-hub-${hubId.slice(0, 8)}`;
@@ -98,4 +100,13 @@ export async function revokeOtherTokens(member: Client, hubId: string, stored: S
   for (const { metadata } of items)
     if (metadata.generateName === 'token-' && metadata.name !== stored.metadata.annotations?.[ANCHOR_ANNOTATION])
       await api.delete(accessName(hubId), metadata.name).catch(unlessNotFound);
+}
+
+/** The member's CAs, if they differ from the hub's copy. Without a copy, the system's CAs apply and nothing is pinned. */
+export async function changedCa(member: Client, hubId: string, stored: Secret): Promise<string | undefined> {
+  const copy = field(stored, 'ca.crt');
+  if (!copy) return undefined;
+  const published = await member.resource(configmaps).get(accessName(hubId), ROOT_CA).catch(unlessNotFound);
+  const ca = published?.data?.['ca.crt'];
+  return ca?.trim() === copy.trim() ? undefined : ca;
 }

@@ -1,6 +1,7 @@
 import { type Secret, secrets } from '../../../kube/api/core/v1.gen.ts';
 import { isReason } from '../../../kube/api/machinery/errors.ts';
 import type { Client } from '../../../kube/client/client.ts';
+import type { ClientConfig } from '../../../kube/client/http/config.ts';
 import { createHttpClient } from '../../../kube/client/http/http-client.ts';
 import type { AddonContext } from '../../../kube/component-base/addon.ts';
 import type { Running } from '../../../kube/component-base/component.ts';
@@ -12,12 +13,14 @@ import { Applier, type Wanted } from './applier.ts';
 import { Autoscalers } from './autoscalers.ts';
 import { Capacity } from './capacity.ts';
 import { Copies } from './copies.ts';
-import { endpointOf, isDueForRotation, issueToken, revokeOtherTokens, tokenOf } from './credentials.ts';
+import { changedCa, endpointOf, isDueForRotation, issueToken, revokeOtherTokens, tokenOf } from './credentials.ts';
 import { MemberNamespaces, type MetadataOf } from './namespaces.ts';
 
 const PROBE_INTERVAL_MS = 2_000;
 export const PROBE_TIMEOUT_MS = 3_000;
 const ROTATION_RETRY_MS = 60_000;
+/** Both CAs are valid only during a rotation, which may be short. */
+const CA_INTERVAL_MS = 60_000;
 
 export interface Probe {
   readonly startedAt: number;
@@ -62,6 +65,10 @@ export class Member implements Running {
   #secret: Secret;
   #reachable = false;
   #rotateAfter = 0;
+  #caCheckedAt = Number.NEGATIVE_INFINITY;
+  #caProblem: string | undefined;
+  /** The client follows its `ca`. */
+  readonly #config: ClientConfig & { ca?: string };
 
   constructor(options: MemberOptions) {
     const { name, hubId, clock, wanted, onProgress, connect = createHttpClient } = options;
@@ -69,8 +76,8 @@ export class Member implements Running {
     this.name = name;
     this.#options = { ...options, log };
     this.#secret = options.secret;
-    const config = { ...endpointOf(options.secret), token: () => tokenOf(this.#secret) };
-    const client = connect({ config, userAgent: 'skiff-federation', clock });
+    this.#config = { ...endpointOf(options.secret), token: () => tokenOf(this.#secret) };
+    const client = connect({ config: this.#config, userAgent: 'skiff-federation', clock });
     this.client = client;
     this.capacity = new Capacity(client, { clock, log });
     const namespaces = new MemberNamespaces(client, hubId, options.namespaceMetadata, { clock, log });
@@ -120,11 +127,12 @@ export class Member implements Running {
 
   /** Takes a newer token. Returns false if the Secret points elsewhere, which needs a new connection. */
   useSecret(secret: Secret): boolean {
-    if (!deepEqual(endpointOf(secret), endpointOf(this.#secret))) return false;
     const isStale =
       secret.metadata.uid === this.#secret.metadata.uid &&
       Number(secret.metadata.resourceVersion) < Number(this.#secret.metadata.resourceVersion);
-    if (!isStale) this.#secret = secret;
+    if (isStale) return true;
+    if (!deepEqual(endpointOf(secret), { ...endpointOf(this.#secret), ca: this.#config.ca })) return false;
+    this.#secret = secret;
     return true;
   }
 
@@ -154,6 +162,12 @@ export class Member implements Running {
         this.#rotateAfter = clock.now() + ROTATION_RETRY_MS;
         void this.#rotateToken().catch((error: unknown) =>
           log.warn({ error: messageOf(error) }, 'token rotation failed'),
+        );
+      } else if (this.#reachable && Math.abs(clock.now() - this.#caCheckedAt) >= CA_INTERVAL_MS) {
+        this.#caCheckedAt = clock.now();
+        void this.#refreshCa().then(
+          () => this.#reportCa(undefined),
+          (error: unknown) => this.#reportCa(error),
         );
       }
       await clock.sleep(PROBE_INTERVAL_MS, signal);
@@ -186,6 +200,37 @@ export class Member implements Running {
     this.#reachable = !problem;
     onProbe({ startedAt, problem });
     if (recovered) this.resync();
+  }
+
+  async #refreshCa(): Promise<void> {
+    const { hub, hubId, clock, log, connect = createHttpClient } = this.#options;
+    const ca = await changedCa(this.client, hubId, this.#secret);
+    if (!ca) return;
+    // A gateway in front of the member has another CA than the one that the member publishes. The trial has no token.
+    const trial = connect({ config: { ...endpointOf(this.#secret), ca }, userAgent: 'skiff-federation', clock });
+    try {
+      await trial.raw('/version', this.#stopped.signal);
+    } catch (error) {
+      if (!isReason(error, 'Unauthorized') && !isReason(error, 'Forbidden')) throw error;
+    } finally {
+      await trial.close();
+    }
+    this.#config.ca = ca;
+    const { namespace = '', name, resourceVersion } = this.#secret.metadata;
+    const body = { metadata: { resourceVersion }, data: { 'ca.crt': Buffer.from(ca).toString('base64') } };
+    this.useSecret(await hub.resource(secrets).patch(namespace, name, { type: 'merge', body }));
+    log.info("the copy of the member's CA was updated");
+  }
+
+  /** Logs a lasting problem once. */
+  #reportCa(cause: unknown): void {
+    const error = cause === undefined ? undefined : messageOf(cause);
+    if (error && error !== this.#caProblem && !this.#stopped.signal.aborted)
+      this.#options.log.warn(
+        { error },
+        `cannot follow the member's CA; run "skiff federation join" again when it changes`,
+      );
+    this.#caProblem = error;
   }
 
   async #rotateToken(): Promise<void> {

@@ -30,11 +30,10 @@ export async function clusterConfig(flags: ClusterFlags): Promise<ClusterConfig>
   const { loadContext } = await import('../flags/context-cluster.ts');
   const config = loadContext(hasContext(flags) ? flags : { kubeconfig: await requireAdminKubeconfig(flags.dataDir) });
   // This machine's own server needs no proxy, whichever address it has.
-  return {
-    ...config,
+  return Object.assign(config, {
     ...(!hasContext(flags) && { proxyUrl: undefined }),
     namespace: flags.namespace ?? config.namespace ?? 'default',
-  };
+  });
 }
 
 /** Runs `work` with a short-lived client for the cluster that the flags select. */

@@ -19,21 +19,23 @@ let certificate: { cert: string; key: string } | undefined;
 
 /** A self-signed certificate for 127.0.0.1, generated once per run. */
 export function testCertificate(): { cert: string; key: string } {
-  if (!certificate) {
-    const { publicKey, privateKey } = generateKey();
-    const cert = createCertificate({
-      subject: { commonName: 'test', organizations: [] },
-      publicKey,
-      signingKey: privateKey,
-      notBefore: Date.now() - 3_600_000,
-      notAfter: Date.now() + 3_600_000,
-      isCa: true,
-      usages: ['digital signature', 'cert sign'],
-      names: { ips: ['127.0.0.1'] },
-    });
-    certificate = { cert, key: privateKeyPem(privateKey) };
-  }
+  certificate ??= newTestCertificate();
   return certificate;
+}
+
+export function newTestCertificate(commonName = 'test'): { cert: string; key: string } {
+  const { publicKey, privateKey } = generateKey();
+  const cert = createCertificate({
+    subject: { commonName, organizations: [] },
+    publicKey,
+    signingKey: privateKey,
+    notBefore: Date.now() - 3_600_000,
+    notAfter: Date.now() + 3_600_000,
+    isCa: true,
+    usages: ['digital signature', 'cert sign'],
+    names: { ips: ['127.0.0.1'] },
+  });
+  return { cert, key: privateKeyPem(privateKey) };
 }
 
 export const admin: UserInfo = { name: 'admin', groups: ['system:masters', 'system:authenticated'] };

@@ -2,6 +2,7 @@ import { resolve } from 'node:path';
 import { type ConnectionOptions, createSecureContext } from 'node:tls';
 import { isExtended } from '../../../kube/api/validation/resources.ts';
 import { checkQualifiedName, type FieldErrorList } from '../../../kube/api/validation/values.ts';
+import { followPemFiles } from '../../../kube/client/http/pem-files.ts';
 import { ConfigError } from '../../../kube/component-base/config-file/read.ts';
 import { fieldErrors, Path } from '../../../kube/schema/errors/field-error.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
@@ -102,8 +103,9 @@ function readTls(
   const has = (part: 'cert' | 'key') => Boolean(tlsConfig[`${part}Data`] || tlsConfig[`${part}File`]);
   if (has('cert') !== has('key'))
     ignored.push(`${path}.${has('cert') ? 'cert' : 'key'}* (it needs both a cert and a key)`);
-  const ca = pem('ca');
-  const [cert, key] = has('cert') && has('key') ? [pem('cert'), pem('key')] : [];
+  const hasPair = has('cert') && has('key');
+  const pems = followPemFiles(() => ({ ca: pem('ca'), ...(hasPair && { cert: pem('cert'), key: pem('key') }) }));
+  const { ca, cert, key } = pems;
   const { insecure, serverName } = tlsConfig;
   if (ca !== undefined && insecure)
     throw new ConfigError(`${path}: specifying a root certificates file with the insecure flag is not allowed`);
@@ -116,5 +118,5 @@ function readTls(
   }
   // As in kube-scheduler, enableHTTPS without a CA turns verification off.
   const rejectUnauthorized = !insecure && !(enableHTTPS && !ca);
-  return { ca, cert, key, rejectUnauthorized, ...(serverName && { servername: serverName }) };
+  return Object.assign(pems, { rejectUnauthorized, ...(serverName && { servername: serverName }) });
 }

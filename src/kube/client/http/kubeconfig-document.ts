@@ -9,9 +9,7 @@ import { isJsonObject, type JsonObject } from '../../schema/json/json.ts';
 import { quote } from '../../schema/messages/quote.ts';
 import { parseYamlFile } from '../../schema/yaml/file.ts';
 import { YamlError } from '../../schema/yaml/parse.ts';
-
-/** Token files are rotated in place, so they are read again after this long. */
-const TOKEN_AGE_MS = 60_000;
+import { REREAD_MS } from './pem-files.ts';
 
 /** A parsed kubeconfig, for API clients and webhooks alike. Methods throw a ConfigurationError that quotes no secret. */
 export class KubeconfigDocument {
@@ -108,7 +106,7 @@ export function rereadToken(read: () => string): () => string {
   let token = '';
   let readAt = Number.NEGATIVE_INFINITY;
   return () => {
-    if (performance.now() - readAt > TOKEN_AGE_MS) {
+    if (performance.now() - readAt > REREAD_MS) {
       token = read().trim();
       readAt = performance.now();
     }

@@ -5,6 +5,7 @@ import { listOf, recordOf } from '../../../lib/validate.ts';
 import type { JsonObject } from '../../schema/json/json.ts';
 import type { ClientConfig, Impersonation } from './config.ts';
 import { KubeconfigDocument } from './kubeconfig-document.ts';
+import { followPemFiles } from './pem-files.ts';
 
 /** A user's kubeconfig may embed the certificates of thousands of clusters. */
 export const MAX_KUBECONFIG_BYTES = 64 * 1024 * 1024;
@@ -82,24 +83,23 @@ function impersonationOf({ document, title, fields }: KubeconfigSection): Impers
 export function clientConfigOf({ context, cluster, user }: SelectedContext): ClientConfig {
   const server = cluster.document.string(cluster.fields, 'server');
   if (!server) throw cluster.document.error(`${cluster.title} has no server`);
-  const ca = cluster.document.pem(cluster.fields, 'certificate-authority');
-  const cert = user.document.pem(user.fields, 'client-certificate');
-  const key = user.document.pem(user.fields, 'client-key');
+  const pems = followPemFiles(() => ({
+    ca: cluster.document.pem(cluster.fields, 'certificate-authority') || undefined,
+    cert: user.document.pem(user.fields, 'client-certificate') || undefined,
+    key: user.document.pem(user.fields, 'client-key') || undefined,
+  }));
   const token = user.document.tokenFile(user.fields) ?? user.document.string(user.fields, 'token');
   const serverName = cluster.document.string(cluster.fields, 'tls-server-name');
   const [username, password] = ['username', 'password'].map((name) => user.document.string(user.fields, name));
   const [proxyUrl, impersonate] = [cluster.document.proxyUrl(cluster.fields), impersonationOf(user)];
-  return {
+  return Object.assign(pems, {
     server: server.replace(/\/+$/, ''),
     namespace: context.document.string(context.fields, 'namespace') ?? 'default',
-    ...(ca && { ca }),
-    ...(cert && { cert }),
-    ...(key && { key }),
     ...(token && { token }),
     ...(username && { username, password }),
     ...(impersonate && { impersonate }),
     ...(proxyUrl && { proxyUrl }),
     ...(serverName && { serverName }),
     ...(cluster.fields['insecure-skip-tls-verify'] === true && { insecureSkipTlsVerify: true }),
-  };
+  });
 }

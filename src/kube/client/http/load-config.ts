@@ -12,6 +12,7 @@ import { execPluginTokens } from './exec-plugin.ts';
 import { clientConfigOf, MAX_KUBECONFIG_BYTES, selectContext } from './kubeconfig.ts';
 import { KubeconfigDocument, rereadToken } from './kubeconfig-document.ts';
 import { oidcTokens } from './oidc-provider.ts';
+import { followPemFiles } from './pem-files.ts';
 
 const SERVICE_ACCOUNT_DIR = '/var/run/secrets/kubernetes.io/serviceaccount';
 
@@ -37,16 +38,16 @@ export function loadConfig({ kubeconfig, context, env = process.env }: LoadConfi
   const selected = selectContext(readDocuments(kubeconfig, env, 'run inside a pod'), context);
   const config = withProxyOf(env, clientConfigOf(selected));
   if (selected.user.fields['auth-provider'] && config.token === undefined)
-    return { ...config, token: oidcTokens(selected, env, realClock) };
+    return Object.assign(config, { token: oidcTokens(selected, env, realClock) });
   const hasStaticCredentials = config.token !== undefined || config.cert !== undefined;
   if (!selected.user.fields.exec || hasStaticCredentials) return config;
-  return { ...config, token: execPluginTokens(selected.user, realClock) };
+  return Object.assign(config, { token: execPluginTokens(selected.user, realClock) });
 }
 
 function withProxyOf(env: Variables, config: ClientConfig): ClientConfig {
   const url = config.proxyUrl ? null : URL.parse(config.server);
   const proxy = url && proxyFor(url, env);
-  return proxy ? { ...config, proxyUrl: proxy.href } : config;
+  return proxy ? Object.assign(config, { proxyUrl: proxy.href }) : config;
 }
 
 /** The contexts of the kubeconfig files that `loadConfig` reads. */
@@ -77,7 +78,7 @@ function readDocuments(
   return [first, ...others];
 }
 
-/** The configuration of a process in a pod, from its service account. The token is reread as the kubelet rotates it. */
+/** The configuration of a process in a pod, from its service account. The token and the CA are reread as they rotate. */
 export function inClusterConfig(env: LoadConfigOptions['env'] = process.env, dir = SERVICE_ACCOUNT_DIR): ClientConfig {
   const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port } = env;
   if (!host || !port) {
@@ -86,10 +87,10 @@ export function inClusterConfig(env: LoadConfigOptions['env'] = process.env, dir
     );
   }
   const read = (name: string) => readTextFile(join(dir, name), 'service account (see automountServiceAccountToken)');
-  return {
+  const pems = followPemFiles(() => ({ ca: read('ca.crt') }));
+  return Object.assign(pems, {
     server: `https://${joinHostPort(host, port)}`,
-    ca: read('ca.crt'),
     namespace: read('namespace').trim(),
     token: rereadToken(() => read('token')),
-  };
+  });
 }

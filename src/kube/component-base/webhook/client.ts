@@ -79,7 +79,7 @@ export class WebhookClient {
     let where = client.options;
     try {
       if (target.service) where = { ...where, ...(await this.#resolve(target.service)) };
-      where = { ...where, path: `${where.path}${query}`, agent: client.agent, signal };
+      where = { ...where, ...certificateOf(client.user), path: `${where.path}${query}`, agent: client.agent, signal };
       const authorization = client.user?.authorization?.();
       if (authorization !== undefined) where.headers = { ...where.headers, authorization };
       const answer = await postRequest(where, bytes, options.maxBytes ?? MAX_BYTES);
@@ -136,7 +136,7 @@ function newClient(
     const user = credentials?.(`${servername}:${port}`);
     return {
       address: `https://${servername}:${port}${path}`,
-      options: { ...common, ...certificateOf(user), servername, path, headers },
+      options: { ...common, servername, path, headers },
       agent,
       user,
     };
@@ -150,7 +150,7 @@ function newClient(
     address: `${protocol}//${host}${path}`,
     options: {
       ...common,
-      ...certificateOf(user),
+
       host: bare,
       port: port === '' ? 443 : Number(port),
       path,

@@ -1,6 +1,7 @@
 import { dirname, resolve } from 'node:path';
 import { readTextFile } from '../../../lib/fs/text-file.ts';
 import { KubeconfigDocument } from '../../client/http/kubeconfig-document.ts';
+import { followPemFiles } from '../../client/http/pem-files.ts';
 import { isJsonObject, type JsonObject } from '../../schema/json/json.ts';
 
 /** The credentials that the API server presents to a webhook. */
@@ -37,17 +38,14 @@ export function readWebhookKubeconfig(path: string, flag: string): WebhookKubeco
   const server = config.string(cluster, 'server');
   if (server === undefined || !URL.canParse(server))
     throw config.error(`cluster "${config.string(context, 'cluster')}" has no server`);
-  const ca = config.pem(cluster, 'certificate-authority');
   const serverName = config.string(cluster, 'tls-server-name');
   const proxyUrl = config.proxyUrl(cluster);
-  return {
+  return Object.assign(userOf(config, config.string(context, 'user'), cluster), {
     server,
     ...(proxyUrl && { proxyUrl }),
-    ...(ca !== undefined && { ca }),
     ...(serverName !== undefined && { serverName }),
     ...(cluster['insecure-skip-tls-verify'] === true && { insecureSkipTlsVerify: true }),
-    ...userOf(config, config.string(context, 'user')),
-  };
+  });
 }
 
 /**
@@ -73,21 +71,22 @@ export function readKubeconfigUsers(
 const open = (path: string, flag: string) =>
   new KubeconfigDocument(readTextFile(path, flag), `${flag}: ${path}`, dirname(resolve(path)));
 
-function userOf(config: KubeconfigDocument, name: string | undefined): KubeconfigUser {
-  if (name === undefined) return {};
-  const user = config.entry('user', name);
+/** With the CA of `cluster`. */
+function userOf(config: KubeconfigDocument, name: string | undefined, cluster: JsonObject = {}): KubeconfigUser {
+  const user = name === undefined ? {} : config.entry('user', name);
   for (const method of ['exec', 'auth-provider']) {
     if (user[method])
       throw config.error(`user "${name}" authenticates with "${method}", which is not supported for webhooks`);
   }
-  const [cert, key] = [config.pem(user, 'client-certificate'), config.pem(user, 'client-key')];
-  if ((cert === undefined) !== (key === undefined))
+  const pems = followPemFiles(() => ({
+    ca: config.pem(cluster, 'certificate-authority'),
+    cert: config.pem(user, 'client-certificate'),
+    key: config.pem(user, 'client-key'),
+  }));
+  if ((pems.cert === undefined) !== (pems.key === undefined))
     throw config.error(`user "${name}" must have both a client certificate and a client key, or neither`);
   const authorization = authorizationOf(config, user);
-  return {
-    ...(cert !== undefined && key !== undefined && { cert, key }),
-    ...(authorization && { authorization }),
-  };
+  return Object.assign(pems, { ...(authorization && { authorization }) });
 }
 
 function authorizationOf(config: KubeconfigDocument, user: JsonObject): (() => string) | undefined {

@@ -59,8 +59,6 @@ export class RemoteWebhook {
       ...(protocol === 'http:' && { protocol }),
       allowPartialTrustChain: true,
       ...(servername !== undefined && { servername }),
-      ...(config.ca !== undefined && { ca: config.ca }),
-      ...(config.cert !== undefined && { cert: config.cert, key: config.key }),
       ...(config.insecureSkipTlsVerify && { rejectUnauthorized: false }),
     };
   }
@@ -109,7 +107,8 @@ export class RemoteWebhook {
     let answer: HttpResponse;
     try {
       const headers = authorization === undefined ? {} : { authorization };
-      answer = await postRequest({ ...this.#where, headers, signal }, bytes, MAX_BYTES);
+      const { ca, cert, key } = this.#config;
+      answer = await postRequest({ ...this.#where, ca, cert, key, headers, signal }, bytes, MAX_BYTES);
     } catch (error) {
       observe('<error>');
       if (error instanceof WebhookCallError) return { error, again: false };
