@@ -38,7 +38,10 @@ export interface TestApiServerOptions {
   readonly tokens?: string;
   /** Further settings that normally come from flags. */
   readonly settings?: Partial<
-    Pick<ControlPlaneOptions, 'admission' | 'authentication' | 'authorization' | 'features' | 'serviceClusterIpRange' | 'registry' | 'seats'>
+    Pick<
+      ControlPlaneOptions,
+      'admission' | 'authentication' | 'authorization' | 'features' | 'serviceClusterIpRange' | 'registry' | 'seats'
+    >
   >;
   readonly auditor?: Auditor;
   readonly store?: MemoryStore;

@@ -1,8 +1,8 @@
 import type { Clock, Timer } from '../../lib/async/clock.ts';
+import { LruMap } from '../../lib/collections/lru-map.ts';
+import { ownBytes } from '../../lib/memory/own-bytes.ts';
 import type { AnswerShape } from './protocol/wire.ts';
 import { MAX_CACHE_SECONDS } from './rules/server-block.ts';
-import { ownBytes } from '../../lib/memory/own-copy.ts';
-import { LruMap } from '../../lib/collections/lru-map.ts';
 
 export interface CachedAnswer {
   readonly message: Buffer;

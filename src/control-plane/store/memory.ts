@@ -2,6 +2,7 @@ import { type Clock, realClock, type Timer } from '../../lib/async/clock.ts';
 import { SizedQueue } from '../../lib/collections/sized-queue.ts';
 import { SortedMap } from '../../lib/collections/sorted-map.ts';
 import type { Logger } from '../../lib/log.ts';
+import { ownBytes } from '../../lib/memory/own-bytes.ts';
 import { silent } from '../../lib/silent-log.ts';
 import { compareKeys } from './keys.ts';
 import { checkOperations } from './operations.ts';
@@ -22,7 +23,6 @@ import {
   type WatchSink,
 } from './store.ts';
 import { Watchers } from './watchers.ts';
-import { ownBytes } from '../../lib/memory/own-copy.ts';
 
 const EMPTY = Buffer.alloc(0);
 const MAX_HISTORY_CHANGES = 8192;

@@ -241,7 +241,8 @@ async function scheduler(context: Context): Promise<Running | undefined> {
       metrics,
       gates: features.gates,
       hasTaintRules: features.serves('resource.k8s.io', 'v1', 'devicetaintrules'),
-    }));
+    }),
+  );
   if (context.shared && configuration?.leaderElection.leaderElect === false)
     warnAboutIgnoredFields(['leaderElection.leaderElect (servers that share a store need the Lease)'], context.log);
   // Report an invalid profile now, not when this server becomes the leader.

@@ -1,9 +1,9 @@
 import type { Clock } from '../../lib/async/clock.ts';
 import { LruMap } from '../../lib/collections/lru-map.ts';
+import { ownText } from '../../lib/memory/own-text.ts';
 import type { Event } from '../api/core/v1.gen.ts';
 import type { Draft } from '../api/machinery/resource.ts';
 import type { CorrelatedEvent } from './event-correlator.ts';
-import { ownText } from '../../lib/memory/own-copy.ts';
 
 const RECORDS = 4096;
 /** From the third occurrence on, count updates are batched for this long. */

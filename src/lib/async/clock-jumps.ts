@@ -36,7 +36,11 @@ export const JUMP_TOLERANCE_MS = 5_000;
  * Calls `onJump` when the wall clock diverges from timers: after a suspend, a pause or a clock step. Timers set for a
  * wall-clock time (token refresh, pod deadlines) are then wrong.
  */
-export function watchClockJumps(clock: TimeSource, onJump: (jump: Jump) => void, monotonicNow = () => performance.now()): JumpWatch {
+export function watchClockJumps(
+  clock: TimeSource,
+  onJump: (jump: Jump) => void,
+  monotonicNow = () => performance.now(),
+): JumpWatch {
   let armedAt = clock.now();
   let offset = armedAt - monotonicNow();
   let timer = clock.after(INTERVAL, tick);

@@ -1,7 +1,7 @@
 import { Duplex } from 'node:stream';
+import { ownBytes } from '../../lib/memory/own-bytes.ts';
 import { reportRelayed } from '../../lib/memory/process-memory.ts';
 import { MAX_FRAME_BYTES, WINDOW_BYTES } from './limits.ts';
-import { ownBytes } from '../../lib/memory/own-copy.ts';
 
 /** The first byte of a message. A 32-bit stream ID and the payload follow. */
 export const FRAME = {

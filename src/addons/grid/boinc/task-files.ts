@@ -1,6 +1,7 @@
 // The names under which hosts know tasks and files. They hold only a batch's UID and numbers.
 import { hash } from 'node:crypto';
 import { getOrCreate } from '../../../lib/collections/get-or-create.ts';
+import { ownBytes } from '../../../lib/memory/own-bytes.ts';
 import { splitAppFileName } from '../api/endpoints.ts';
 import { hasShell } from '../api/platforms.ts';
 import { inputNames, slotPath } from '../api/task-layout.ts';
@@ -10,7 +11,6 @@ import type { BatchRun } from '../project/batch-run.ts';
 import { type Caller, isSameSecret, type Project } from '../project/project.ts';
 import { outputTooLarge } from './task-errors.ts';
 import { GUARDED_PROGRAM, guardScript, wrapperScript } from './wrapper.ts';
-import { ownBytes } from '../../../lib/memory/own-copy.ts';
 
 const NAME = /^([0-9a-f-]{36})_([a-z]+)_([0-9a-f]{1,32})(?:_(\d{1,4}))?(?:_(\d{1,2}))?(?:\.[a-z]{3})?$/;
 /** Windows decides by these how to run a file. */

@@ -1,6 +1,6 @@
 import { Parser } from 'htmlparser2';
+import { ownText } from '../../../lib/memory/own-text.ts';
 import { elementPath } from './element-path.ts';
-import { ownText } from '../../../lib/memory/own-copy.ts';
 
 const MAX_DEPTH = 16;
 /** Limit on one element's text. The end is kept, since a program's error message is there. */

@@ -10,7 +10,6 @@ import { unitsOf } from '../model/amounts.ts';
 
 const WAIT_BOUNDS = [1, ...exponential(2.5, 2, 13)];
 
-
 const labelsOf = (labels: Labels) => labelText({ ...labels, replica_role: 'leader' });
 
 /** Exported only while this server leads, so that sums over servers count nothing twice. */

@@ -145,6 +145,14 @@ describe('Secret values', () => {
   const write = (store: EncryptedStore) => store.txn([{ type: 'put', key: at, value: Buffer.from(plain) }]);
   const onDisk = async () => (await disk.get(at))?.value.toString('latin1') ?? '';
 
+  test('of a custom resource stay encrypted and readable without its definition', async () => {
+    const store = over(await load(text(entry(['things.example.com'], { aescbc: keyed(1) }))));
+    const thing = '/registry/example.com/things/a';
+    await store.txn([{ type: 'put', key: thing, value: Buffer.from(plain) }]);
+    expect((await disk.get(thing))?.value.toString()).toMatch(/^k8s:enc:/);
+    expect((await store.get(thing))?.value.toString()).toBe(plain);
+  });
+
   test('are encrypted on disk, readable with old keys, and stale until rewritten', async () => {
     const old = over(await load(text(entry(['secrets'], { aescbc: keyed(1) }))));
     await write(old);

@@ -1,7 +1,7 @@
 import type { FlowSchema, PriorityLevelConfiguration } from '../../../kube/api/flowcontrol/v1.gen.ts';
 import type { UserInfo } from '../../../kube/component-base/authentication/user.ts';
 import type { Clock, Timer } from '../../../lib/async/clock.ts';
-import { Registry } from '../../../lib/metrics.ts';
+import type { Registry } from '../../../lib/metrics.ts';
 import type { Exchange } from '../http/transport/exchange.ts';
 import type { RequestInfo } from '../http/transport/request-info.ts';
 import { mandatoryLevels, mandatorySchemas } from '../validation/cluster/flowcontrol-mandatory.ts';
@@ -65,8 +65,12 @@ export class Fairness {
 
   constructor(options: FairnessOptions) {
     this.#options = options;
-    this.#metrics = new FairnessMetrics((options.registry ?? new Registry()).child(({ flow_schema: schema, priority_level: level }) =>
- (!level || this.#levels.has(level)) && (!schema || this.#schemas.some(({ name }) => name === schema))));
+    this.#metrics = new FairnessMetrics(
+      options.registry?.child(
+        ({ flow_schema: schema, priority_level: level }) =>
+          (!level || this.#levels.has(level)) && (!schema || this.#schemas.some(({ name }) => name === schema)),
+      ),
+    );
     this.starts = new StartQueue();
     this.configure([], []);
     this.#adjustLater();

@@ -12,7 +12,7 @@ const watchers = [0, 1, 10, 100, 1000, 10_000];
 export class FairnessMetrics {
   readonly #registry: Registry;
 
-  constructor(registry: Registry) {
+  constructor(registry = new Registry()) {
     this.#registry = registry;
   }
 

@@ -1,8 +1,17 @@
-import { Distribution, exponential, type Family, Histogram, header, sample, Values } from '../../../lib/metrics.ts';
+import {
+  Distribution,
+  type Exists,
+  exponential,
+  type Family,
+  Histogram,
+  header,
+  SeriesMap,
+  sample,
+  Values,
+} from '../../../lib/metrics.ts';
 import type { ServedResource } from '../interfaces/core.ts';
 import type { Request } from './request/request.ts';
 import { isLongRunning } from './transport/request-info.ts';
-import { type Exists, SeriesMap } from '../../../lib/metrics.ts';
 
 /** kube-apiserver's buckets, in seconds. */
 const bounds = [0.005, 0.025, 0.05, 0.1, 0.2, 0.4, 0.6, 0.8, 1, 1.25, 1.5, 2, 3, 4, 5, 6, 8, 10, 15, 20, 30, 45, 60];
@@ -11,7 +20,6 @@ const sliBounds = bounds.filter((bound) => bound >= 0.05);
 const answerBounds = exponential(1000, 10, 7);
 const bodyBounds = Array.from({ length: 31 }, (_, i) => 50_000 + 100_000 * i);
 const readOnly: ReadonlySet<string> = new Set(['get', 'list', 'watch', 'options', 'head']);
-
 
 /** The metrics of requests that share all labels except the code. */
 class Series {
@@ -71,21 +79,29 @@ export class RequestMetrics implements Family {
   constructor(isServed: Exists) {
     this.#series = new SeriesMap((labels) => new Series(labels), isServed);
     this.#answers = new Histogram(
-    'apiserver_response_sizes',
-    '[STABLE] Response sizes of read requests in bytes.',
-    answerBounds, isServed);
+      'apiserver_response_sizes',
+      '[STABLE] Response sizes of read requests in bytes.',
+      answerBounds,
+      isServed,
+    );
     this.#bodies = new Histogram(
-    'apiserver_request_body_size_bytes',
-    '[ALPHA] Request body sizes in bytes, by resource and verb.',
-    bodyBounds, isServed);
+      'apiserver_request_body_size_bytes',
+      '[ALPHA] Request body sizes in bytes, by resource and verb.',
+      bodyBounds,
+      isServed,
+    );
     this.#longRunning = new Values(
-    'gauge',
-    'apiserver_longrunning_requests',
-    '[STABLE] Active long-running requests, such as watches.', isServed);
+      'gauge',
+      'apiserver_longrunning_requests',
+      '[STABLE] Active long-running requests, such as watches.',
+      isServed,
+    );
     this.#rejected = new Values(
-    'counter',
-    'apiserver_request_terminations_total',
-    '[ALPHA] Requests terminated by the server to protect itself.', isServed);
+      'counter',
+      'apiserver_request_terminations_total',
+      '[ALPHA] Requests terminated by the server to protect itself.',
+      isServed,
+    );
     this.#handshakes.set('', 0);
   }
 
@@ -94,7 +110,8 @@ export class RequestMetrics implements Family {
     const { info, exchange, timing } = request;
     const long = isLongRunning(info);
     const reads = readOnly.has(info.verb);
-    const series = (request.known && served && this.#known(request, served)) || this.#series.of(full(labelsOf(request)));
+    const series =
+      (request.known && served && this.#known(request, served)) || this.#series.of(full(labelsOf(request)));
     const running = long ? this.#longRunning.of(series.shortLabels) : undefined;
     if (running) running.value++;
     else if (reads) this.#readOnly++;

@@ -19,6 +19,7 @@ import { InFlightMemory } from '../in-flight/budget.ts';
 import { unauthenticated } from '../in-flight/tenant.ts';
 import type { Authorizer } from '../interfaces/authorizer.ts';
 import type { ApiCore } from '../interfaces/core.ts';
+import { whileServed } from '../metrics/served.ts';
 import { Discovery } from './discovery.ts';
 import { checkRouteAccepts, plainJson, withPretty } from './encoding/negotiate.ts';
 import { type HealthCheck, HealthMetrics, installHealth } from './health.ts';
@@ -34,7 +35,6 @@ import { createHttp1Server } from './transport/http1.ts';
 import { createTlsListener } from './transport/tls-listener.ts';
 import { versionInfo } from './version.ts';
 import { WatchFrames } from './watch.ts';
-import { whileServed } from '../metrics/served.ts';
 
 export interface HttpServerOptions {
   readonly core: ApiCore;

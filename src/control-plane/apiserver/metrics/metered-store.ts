@@ -8,10 +8,10 @@ import {
 } from '../../../lib/metrics.ts';
 import type { KeyValue, Operation, RangeOptions, RangeResult, Store, TxnResult } from '../../store/store.ts';
 import { StoreView } from '../../store/store-view.ts';
+import type { ServedResource } from '../interfaces/core.ts';
 import { KeyResources } from '../resources/key-resources.ts';
 import type { Resources } from '../resources/resource-table.ts';
 import { whileServed } from './served.ts';
-import type { ServedResource } from '../interfaces/core.ts';
 
 /** kube-apiserver's buckets, in seconds. */
 const bounds = [0.005, 0.025, 0.05, 0.1, 0.2, 0.4, 0.6, 0.8, 1, 1.25, 1.5, 2, 3, 4, 5, 6, 8, 10, 15, 20, 30, 45, 60];

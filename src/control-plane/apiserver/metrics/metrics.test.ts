@@ -128,7 +128,7 @@ test("in-process requests are counted with HTTP's methods and codes", async () =
   ]);
 });
 
-test('an APIService counts an outage when it ceases to be available, and has no gauge after its deletion', () => {
+test('an APIService counts an outage when it ceases to be available, and has no series after its deletion', () => {
   const registry = new Registry();
   const metrics = new ApiServiceMetrics(registry);
   const samples = () => metricsText(registry).match(/^aggregator.*/gm);
@@ -147,5 +147,5 @@ test('an APIService counts an outage when it ceases to be available, and has no 
   const outages = 'aggregator_unavailable_apiservice_total{name="v1.a",reason="Why"} 1';
   expect(samples()).toEqual(['aggregator_unavailable_apiservice{name="v1.a"} 1', outages]);
   metrics.deleted('v1.a');
-  expect(samples()).toEqual([outages]);
+  expect(samples()).toBeNull();
 });

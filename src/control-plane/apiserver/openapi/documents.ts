@@ -5,6 +5,7 @@ import { model } from '../../../kube/api/model.ts';
 import type { Model } from '../../../kube/schema/resolve.ts';
 import { runSteps } from '../../../lib/async/time-slices.ts';
 import { minorVersion } from '../../../lib/kubernetes-version.ts';
+import { ownBytes } from '../../../lib/memory/own-bytes.ts';
 import type { ResourceTable, ServedResource } from '../interfaces/core.ts';
 import { Definitions, definitionName } from './definitions.ts';
 import { encodeGnostic } from './gnostic.ts';
@@ -13,7 +14,6 @@ import { type GroupVersionKind, gvk, type Json } from './json.ts';
 import { merged, type SwaggerPart } from './merge.ts';
 import { Paths } from './paths.ts';
 import { type AddPaths, everyVersion, plainPaths } from './plain-paths.ts';
-import { ownBytes } from '../../../lib/memory/own-copy.ts';
 
 /** The built-in types and their descriptions. */
 interface Types {

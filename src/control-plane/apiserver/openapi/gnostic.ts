@@ -1,4 +1,5 @@
 import { ProtoWriter } from '../../../kube/schema/protobuf/protobuf-wire.ts';
+import { ownBytes } from '../../../lib/memory/own-bytes.ts';
 import {
   any,
   each,
@@ -13,7 +14,6 @@ import {
   wrapped,
 } from './gnostic-wire.ts';
 import type { Json } from './json.ts';
-import { ownBytes } from '../../../lib/memory/own-copy.ts';
 
 /**
  * Encodes OpenAPI v2 in protobuf for kubectl, as openapi.v2.Document of https://github.com/google/gnostic-models. The

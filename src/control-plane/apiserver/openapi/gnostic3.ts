@@ -1,8 +1,8 @@
 import { isJsonNumber } from '../../../kube/schema/json/int64.ts';
 import { ProtoWriter } from '../../../kube/schema/protobuf/protobuf-wire.ts';
+import { ownBytes } from '../../../lib/memory/own-bytes.ts';
 import { any, each, entries, entry, flag, message, named, text, type Write, wrapped } from './gnostic-wire.ts';
 import type { Json } from './json.ts';
-import { ownBytes } from '../../../lib/memory/own-copy.ts';
 
 /**
  * Encodes OpenAPI v3 in protobuf for client-go, as openapi.v3.Document of https://github.com/google/gnostic-models. The

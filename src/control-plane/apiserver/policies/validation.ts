@@ -1,6 +1,7 @@
 /** Evaluates one policy for one request and parameter. */
 import type { Namespace } from '../../../kube/api/core/v1.gen.ts';
 import type { KubeObject } from '../../../kube/api/machinery/resource.ts';
+import { ownText } from '../../../lib/memory/own-text.ts';
 import type { ConvertObjects } from '../custom/versions.ts';
 import { trim } from '../validation/admission/match-conditions.ts';
 import { Activation, CONDITIONS_BUDGET, COST_BUDGET, type Inputs, type Outcome, OutOfBudget } from './activation.ts';
@@ -10,7 +11,6 @@ import type { CompiledValidatingPolicy, CompiledValidation } from './compile.ts'
 import { conditionsMatch } from './conditions.ts';
 import type { RequestAuthorizer } from './request-authorizer.ts';
 import { toMatchedVersion } from './views.ts';
-import { ownText } from '../../../lib/memory/own-copy.ts';
 
 const MAX_MESSAGE_BYTES = 5 * 1024;
 const MAX_ANNOTATION = 10 * 1024;

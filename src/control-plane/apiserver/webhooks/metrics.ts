@@ -1,9 +1,9 @@
 import { ApiError } from '../../../kube/api/machinery/errors.ts';
+import type { KubeObject } from '../../../kube/api/machinery/resource.ts';
 import { labelText, Registry } from '../../../lib/metrics.ts';
+import type { ObjectReader } from '../cache/object-reader.ts';
 import type { AdmissionOperation } from '../interfaces/admission.ts';
 import { WebhookCallFailed } from './caller.ts';
-import type { ObjectReader } from '../cache/object-reader.ts';
-import type { KubeObject } from '../../../kube/api/machinery/resource.ts';
 
 /** From 5 ms up to the range of the maximum webhook timeout. */
 const bounds = [0.005, 0.025, 0.1, 0.5, 1, 2.5, 10, 25];
@@ -17,13 +17,15 @@ export type WebhookType = 'admit' | 'validating';
 /** kube-apiserver's admission webhook metrics. */
 export class WebhookMetrics {
   readonly #objects: () => ObjectReader | undefined;
-  readonly #registry = new Registry(({ name, type }) => this.#isConfigured(name, type === 'admit' ? 'mutating' : 'validating'));
+  readonly #registry = new Registry(({ name, type }) =>
+    this.#isConfigured(name, type === 'admit' ? 'mutating' : 'validating'),
+  );
   readonly #seconds = this.#registry.histogram(
     'apiserver_admission_webhook_admission_duration_seconds',
     '[STABLE] Latency of admission webhooks in seconds.',
     bounds,
   );
-  readonly #requests = this.#registry.counter( 'apiserver_admission_webhook_request_total', '[ALPHA] Webhooks asked.');
+  readonly #requests = this.#registry.counter('apiserver_admission_webhook_request_total', '[ALPHA] Webhooks asked.');
   readonly #rejections = this.#registry.counter(
     'apiserver_admission_webhook_rejection_count',
     '[ALPHA] Requests rejected by an admission webhook or by a failed call to one.',
@@ -38,7 +40,8 @@ export class WebhookMetrics {
   }
 
   #isConfigured(name: string | undefined, kind: 'mutating' | 'validating'): boolean {
-    const all: readonly Configuration[] = this.#objects()?.list('admissionregistration.k8s.io', 'v1', `${kind}webhookconfigurations`, '') ?? [];
+    const all: readonly Configuration[] =
+      this.#objects()?.list('admissionregistration.k8s.io', 'v1', `${kind}webhookconfigurations`, '') ?? [];
     return all.some(({ webhooks }) => webhooks?.some((webhook) => webhook.name === name));
   }
 

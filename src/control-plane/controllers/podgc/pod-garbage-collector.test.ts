@@ -2,13 +2,16 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { NAMESPACE, type TestCluster, testCluster } from '../../../../test/support/controller-cluster.ts';
 import { FaultyClient } from '../../../../test/support/faulty-client.ts';
 import { podDraft } from '../../../../test/support/pods.ts';
-import { nodes, type Pod, type PodStatus, pods } from '../../../kube/api/core/v1.gen.ts';
+import { namespaces, nodes, type Pod, type PodStatus, pods } from '../../../kube/api/core/v1.gen.ts';
 import type { Draft } from '../../../kube/api/machinery/resource.ts';
+import { metricsText, Registry } from '../../../lib/metrics.ts';
 import { startPodGarbageCollector } from './pod-garbage-collector.ts';
 
 let cluster: TestCluster;
+let metrics: Registry;
 beforeEach(async () => {
-  cluster = await testCluster((context) => startPodGarbageCollector(context, 2));
+  metrics = new Registry();
+  cluster = await testCluster((context) => startPodGarbageCollector({ ...context, metrics }, 2));
 });
 afterEach(() => cluster.stop());
 
@@ -126,4 +129,17 @@ test('a pod whose deletion is refused does not hold up the others', async () => 
   for (const name of ['a', 'b']) await cluster.create(pods, pod(name, 'gone'));
   await cluster.advance(40_000);
   expect(await names()).toEqual(['a']);
+});
+
+test('counts deletions for as long as their namespace exists', async () => {
+  const api = cluster.client.resource(namespaces);
+  await api.create('', { metadata: { name: 'gone' } });
+  await cluster.client.resource(pods).create('gone', pod('p', 'n'));
+  await cluster.quiet();
+  await cluster.advance(40_000);
+  expect(metricsText(metrics)).toContain('{namespace="gone",reason="orphaned"} 1');
+  await api.delete('', 'gone');
+  await api.updateSubresource('', 'gone', 'finalize', { ...(await api.get('', 'gone')), spec: { finalizers: [] } });
+  await cluster.quiet();
+  expect(metricsText(metrics)).toBe('');
 });

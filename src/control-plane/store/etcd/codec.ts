@@ -1,8 +1,8 @@
+import { ownBytes } from '../../../lib/memory/own-bytes.ts';
 import type { Change, KeyValue } from '../store.ts';
 import type { Keyspace } from './keyspace.ts';
 import type { EtcdEvent, EtcdKeyValue } from './proto.ts';
 import type { RevisionOffsets } from './revision-offsets.ts';
-import { ownBytes } from '../../../lib/memory/own-copy.ts';
 
 /** Turns etcd's messages into the store's keys and revisions. */
 export class EtcdCodec {

@@ -1,6 +1,6 @@
 import { LruMap } from '../../../lib/collections/lru-map.ts';
+import { ownBytes } from '../../../lib/memory/own-bytes.ts';
 import { DeltaEncoder, MAX_BASE_BYTES, MAX_VALUE_BYTES } from './delta.ts';
-import { ownBytes } from '../../../lib/memory/own-copy.ts';
 
 const MIN_VALUE_BYTES = 200;
 const MAX_RESOURCES = 64;

@@ -1,9 +1,9 @@
 import { LruMap } from '../../../lib/collections/lru-map.ts';
+import { ownBytes } from '../../../lib/memory/own-bytes.ts';
 import { StoreDamagedError } from './checksum.ts';
 import { applyDelta } from './delta.ts';
 import { baseKey, baseOf, decodeHeader, deltaStart, valueStart } from './records.ts';
 import type { ReadOptions, Table } from './table.ts';
-import { ownBytes } from '../../../lib/memory/own-copy.ts';
 
 const CACHED_BASES = 4096;
 const CACHED_BYTES = 16 * 2 ** 20;

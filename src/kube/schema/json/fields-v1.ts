@@ -4,9 +4,9 @@
  */
 
 import { jsonParse } from '../../../lib/json-parse.ts';
+import { ownText } from '../../../lib/memory/own-text.ts';
 import { deepFreeze } from './freeze.ts';
 import { isJsonObject, type JsonObject } from './json.ts';
-import { ownText } from '../../../lib/memory/own-copy.ts';
 
 const SOURCE = Symbol('FieldsV1 source');
 

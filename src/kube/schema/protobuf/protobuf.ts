@@ -4,6 +4,7 @@
  * https://kubernetes.io/docs/reference/using-api/api-concepts/#protobuf-encoding
  */
 
+import { ownBytes } from '../../../lib/memory/own-bytes.ts';
 import type { JsonObject } from '../json/json.ts';
 import { MAX_VALUES } from '../json/json-limits.ts';
 import type { ObjectSchema } from '../model.ts';
@@ -11,7 +12,6 @@ import { layoutOf } from './protobuf-layout.ts';
 import { readMessage } from './protobuf-read.ts';
 import { ProtobufError, ProtoReader, ProtoWriter } from './protobuf-wire.ts';
 import { writeMessage } from './protobuf-write.ts';
-import { ownBytes } from '../../../lib/memory/own-copy.ts';
 
 export { ProtobufError } from './protobuf-wire.ts';
 

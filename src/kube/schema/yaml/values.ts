@@ -6,6 +6,7 @@ import {
   SCALAR_STYLE,
   type ScalarEvent,
 } from 'js-yaml';
+import { ownText } from '../../../lib/memory/own-text.ts';
 import { fromBigInt } from '../json/int64.ts';
 import { isJsonObject, type JsonObject, setOwn } from '../json/json.ts';
 import { MAX_REPORTED } from '../messages/message-limits.ts';
@@ -14,7 +15,6 @@ import { errorAt } from './error.ts';
 import { type EventStream, MAX_YAML_DEPTH } from './events.ts';
 import { keyName, resolvePlain, resolveTagged, type Scalar } from './resolve.ts';
 import { scalarText } from './scalar-text.ts';
-import { ownText } from '../../../lib/memory/own-copy.ts';
 
 export interface ParsedYaml {
   readonly value: unknown;

@@ -1,7 +1,7 @@
 import type { ResourceHealth } from '../../../kube/api/core/v1.gen.ts';
 import type { Clock, Timer } from '../../../lib/async/clock.ts';
+import { ownText } from '../../../lib/memory/own-text.ts';
 import type { HealthReport } from './schema.ts';
-import { ownText } from '../../../lib/memory/own-copy.ts';
 
 const DEFAULT_TIMEOUT_SECONDS = 30;
 const MAX_TIMEOUT_SECONDS = 86_400;

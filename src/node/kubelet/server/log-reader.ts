@@ -1,7 +1,7 @@
 import { type FileHandle, open } from 'node:fs/promises';
 import { quote } from '../../../kube/schema/messages/quote.ts';
+import { ownBytes } from '../../../lib/memory/own-bytes.ts';
 import { LogFollower, type LogSource } from './log-follower.ts';
-import { ownBytes } from '../../../lib/memory/own-copy.ts';
 
 export interface LogOptions {
   readonly follow: boolean;

@@ -4,6 +4,7 @@ import type { Limits } from '../../../../kube/component-base/http/limits.ts';
 import { afterMicrotasks } from '../../../../lib/async/event-loop.ts';
 import { timeSlices } from '../../../../lib/async/time-slices.ts';
 import type { Claim } from '../../../../lib/memory/memory-budget.ts';
+import { ownBytes } from '../../../../lib/memory/own-bytes.ts';
 import { UNCOUNTED_BYTES } from '../../in-flight/costs.ts';
 import type { Exchange } from '../transport/exchange.ts';
 import { uploadPace } from '../transport/upload-pace.ts';
@@ -37,7 +38,6 @@ import { HeaderBlock } from './request-headers.ts';
 import { ResetRateLimiter } from './reset-rate-limiter.ts';
 import { Sender } from './sender.ts';
 import { Http2Stream } from './stream.ts';
-import { ownBytes } from '../../../../lib/memory/own-copy.ts';
 
 /** The receive window shared by all streams of a connection. */
 const CONNECTION_WINDOW = 4 * 1024 * 1024;
