@@ -3,7 +3,7 @@ import { statSync, write } from 'node:fs';
 import { dirname } from 'node:path';
 import { promisify } from 'node:util';
 import { KeyedLock } from './async/keyed-lock.ts';
-import { ownBytes } from './memory/own-bytes.ts';
+import { ownBytes } from './own-bytes.ts';
 
 const turns = new KeyedLock();
 

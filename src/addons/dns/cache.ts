@@ -1,6 +1,6 @@
 import type { Clock, Timer } from '../../lib/async/clock.ts';
 import { LruMap } from '../../lib/collections/lru-map.ts';
-import { ownBytes } from '../../lib/memory/own-bytes.ts';
+import { ownBytes } from '../../lib/own-bytes.ts';
 import type { AnswerShape } from './protocol/wire.ts';
 import { MAX_CACHE_SECONDS } from './rules/server-block.ts';
 

@@ -1,5 +1,5 @@
 import type { HistoryMarker } from '../../kube/api/history/v1.gen.ts';
-import { ownText } from '../../lib/memory/own-text.ts';
+import { ownText } from '../../lib/own-text.ts';
 
 export interface Marker extends Omit<HistoryMarker, 'time'> {
   /** Milliseconds since the epoch. */

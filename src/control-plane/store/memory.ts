@@ -2,7 +2,7 @@ import { type Clock, realClock, type Timer } from '../../lib/async/clock.ts';
 import { SizedQueue } from '../../lib/collections/sized-queue.ts';
 import { SortedMap } from '../../lib/collections/sorted-map.ts';
 import type { Logger } from '../../lib/log.ts';
-import { ownBytes } from '../../lib/memory/own-bytes.ts';
+import { ownBytes } from '../../lib/own-bytes.ts';
 import { silent } from '../../lib/silent-log.ts';
 import { compareKeys } from './keys.ts';
 import { checkOperations } from './operations.ts';

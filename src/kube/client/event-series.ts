@@ -1,6 +1,6 @@
 import type { Clock } from '../../lib/async/clock.ts';
 import { LruMap } from '../../lib/collections/lru-map.ts';
-import { ownText } from '../../lib/memory/own-text.ts';
+import { ownText } from '../../lib/own-text.ts';
 import type { Event } from '../api/core/v1.gen.ts';
 import type { Draft } from '../api/machinery/resource.ts';
 import type { CorrelatedEvent } from './event-correlator.ts';

@@ -1,6 +1,6 @@
 import { Duplex } from 'node:stream';
-import { ownBytes } from '../../lib/memory/own-bytes.ts';
 import { reportRelayed } from '../../lib/memory/process-memory.ts';
+import { ownBytes } from '../../lib/own-bytes.ts';
 import { MAX_FRAME_BYTES, WINDOW_BYTES } from './limits.ts';
 
 /** The first byte of a message. A 32-bit stream ID and the payload follow. */

@@ -1,7 +1,7 @@
 // The names under which hosts know tasks and files. They hold only a batch's UID and numbers.
 import { hash } from 'node:crypto';
 import { getOrCreate } from '../../../lib/collections/get-or-create.ts';
-import { ownBytes } from '../../../lib/memory/own-bytes.ts';
+import { ownBytes } from '../../../lib/own-bytes.ts';
 import { splitAppFileName } from '../api/endpoints.ts';
 import { hasShell } from '../api/platforms.ts';
 import { inputNames, slotPath } from '../api/task-layout.ts';

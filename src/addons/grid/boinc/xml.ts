@@ -1,5 +1,5 @@
 import { Parser } from 'htmlparser2';
-import { ownText } from '../../../lib/memory/own-text.ts';
+import { ownText } from '../../../lib/own-text.ts';
 import { elementPath } from './element-path.ts';
 
 const MAX_DEPTH = 16;

@@ -4,7 +4,7 @@ import { deepFreeze } from '../../../kube/schema/json/freeze.ts';
 import { jsonGrowth, jsonSize } from '../../../kube/schema/json/json-size.ts';
 import { reuseEqual } from '../../../kube/schema/json/reuse-equal.ts';
 import { Slab } from '../../../lib/collections/slab.ts';
-import { ownBytes } from '../../../lib/memory/own-bytes.ts';
+import { ownBytes } from '../../../lib/own-bytes.ts';
 import type { KeyValue, PutOperation } from '../../store/store.ts';
 import type { Stored } from '../interfaces/core.ts';
 import { canonicalMetadata } from '../metadata/object-meta.ts';

@@ -2,7 +2,7 @@ import { errors } from '../../../kube/api/machinery/errors.ts';
 import { apiVersionOf, type KubeObject, type Mutable, parseApiVersion } from '../../../kube/api/machinery/resource.ts';
 import { untypedForm } from '../../../kube/schema/decode/stored-form.ts';
 import { deepEqual } from '../../../kube/schema/json/equal.ts';
-import { ownBytes } from '../../../lib/memory/own-bytes.ts';
+import { ownBytes } from '../../../lib/own-bytes.ts';
 import { Entry } from '../cache/entry.ts';
 import type { Versions } from '../conversion/versions.ts';
 import type { CustomKind, ServedResource, Stored } from '../interfaces/core.ts';

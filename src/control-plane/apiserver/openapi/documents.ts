@@ -5,7 +5,7 @@ import { model } from '../../../kube/api/model.ts';
 import type { Model } from '../../../kube/schema/resolve.ts';
 import { runSteps } from '../../../lib/async/time-slices.ts';
 import { minorVersion } from '../../../lib/kubernetes-version.ts';
-import { ownBytes } from '../../../lib/memory/own-bytes.ts';
+import { ownBytes } from '../../../lib/own-bytes.ts';
 import type { ResourceTable, ServedResource } from '../interfaces/core.ts';
 import { Definitions, definitionName } from './definitions.ts';
 import { encodeGnostic } from './gnostic.ts';

@@ -1,5 +1,5 @@
 import { ProtoWriter } from '../../../kube/schema/protobuf/protobuf-wire.ts';
-import { ownBytes } from '../../../lib/memory/own-bytes.ts';
+import { ownBytes } from '../../../lib/own-bytes.ts';
 import {
   any,
   each,

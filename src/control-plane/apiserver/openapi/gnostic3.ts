@@ -1,6 +1,6 @@
 import { isJsonNumber } from '../../../kube/schema/json/int64.ts';
 import { ProtoWriter } from '../../../kube/schema/protobuf/protobuf-wire.ts';
-import { ownBytes } from '../../../lib/memory/own-bytes.ts';
+import { ownBytes } from '../../../lib/own-bytes.ts';
 import { any, each, entries, entry, flag, message, named, text, type Write, wrapped } from './gnostic-wire.ts';
 import type { Json } from './json.ts';
 

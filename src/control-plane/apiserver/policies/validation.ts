@@ -1,7 +1,7 @@
 /** Evaluates one policy for one request and parameter. */
 import type { Namespace } from '../../../kube/api/core/v1.gen.ts';
 import type { KubeObject } from '../../../kube/api/machinery/resource.ts';
-import { ownText } from '../../../lib/memory/own-text.ts';
+import { ownText } from '../../../lib/own-text.ts';
 import type { ConvertObjects } from '../custom/versions.ts';
 import { trim } from '../validation/admission/match-conditions.ts';
 import { Activation, CONDITIONS_BUDGET, COST_BUDGET, type Inputs, type Outcome, OutOfBudget } from './activation.ts';

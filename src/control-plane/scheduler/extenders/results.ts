@@ -4,7 +4,7 @@
  * an Error for a malformed response or one whose Error field is set.
  */
 import { isJsonObject } from '../../../kube/schema/json/json.ts';
-import { ownText } from '../../../lib/memory/own-text.ts';
+import { ownText } from '../../../lib/own-text.ts';
 
 /** Messages are truncated because they end up in pod conditions. */
 const MAX_MESSAGE_LENGTH = 1024;

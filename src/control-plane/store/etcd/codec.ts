@@ -1,4 +1,4 @@
-import { ownBytes } from '../../../lib/memory/own-bytes.ts';
+import { ownBytes } from '../../../lib/own-bytes.ts';
 import type { Change, KeyValue } from '../store.ts';
 import type { Keyspace } from './keyspace.ts';
 import type { EtcdEvent, EtcdKeyValue } from './proto.ts';

@@ -1,5 +1,5 @@
 import { LruMap } from '../../../lib/collections/lru-map.ts';
-import { ownBytes } from '../../../lib/memory/own-bytes.ts';
+import { ownBytes } from '../../../lib/own-bytes.ts';
 import { DeltaEncoder, MAX_BASE_BYTES, MAX_VALUE_BYTES } from './delta.ts';
 
 const MIN_VALUE_BYTES = 200;

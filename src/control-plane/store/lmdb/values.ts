@@ -1,5 +1,5 @@
 import { LruMap } from '../../../lib/collections/lru-map.ts';
-import { ownBytes } from '../../../lib/memory/own-bytes.ts';
+import { ownBytes } from '../../../lib/own-bytes.ts';
 import { StoreDamagedError } from './checksum.ts';
 import { applyDelta } from './delta.ts';
 import { baseKey, baseOf, decodeHeader, deltaStart, valueStart } from './records.ts';

@@ -4,7 +4,7 @@
  */
 
 import { jsonParse } from '../../../lib/json-parse.ts';
-import { ownText } from '../../../lib/memory/own-text.ts';
+import { ownText } from '../../../lib/own-text.ts';
 import { deepFreeze } from './freeze.ts';
 import { isJsonObject, type JsonObject } from './json.ts';
 

@@ -1,4 +1,4 @@
-import { ownText } from '../../../lib/memory/own-text.ts';
+import { ownText } from '../../../lib/own-text.ts';
 
 /** Limits on errors and warnings, so that a response is never much larger or more expensive than its request. */
 

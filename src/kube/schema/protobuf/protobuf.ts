@@ -4,7 +4,7 @@
  * https://kubernetes.io/docs/reference/using-api/api-concepts/#protobuf-encoding
  */
 
-import { ownBytes } from '../../../lib/memory/own-bytes.ts';
+import { ownBytes } from '../../../lib/own-bytes.ts';
 import type { JsonObject } from '../json/json.ts';
 import { MAX_VALUES } from '../json/json-limits.ts';
 import type { ObjectSchema } from '../model.ts';

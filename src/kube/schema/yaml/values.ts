@@ -6,7 +6,7 @@ import {
   SCALAR_STYLE,
   type ScalarEvent,
 } from 'js-yaml';
-import { ownText } from '../../../lib/memory/own-text.ts';
+import { ownText } from '../../../lib/own-text.ts';
 import { fromBigInt } from '../json/int64.ts';
 import { isJsonObject, type JsonObject, setOwn } from '../json/json.ts';
 import { MAX_REPORTED } from '../messages/message-limits.ts';

@@ -1,6 +1,6 @@
 import type { ResourceHealth } from '../../../kube/api/core/v1.gen.ts';
 import type { Clock, Timer } from '../../../lib/async/clock.ts';
-import { ownText } from '../../../lib/memory/own-text.ts';
+import { ownText } from '../../../lib/own-text.ts';
 import type { HealthReport } from './schema.ts';
 
 const DEFAULT_TIMEOUT_SECONDS = 30;

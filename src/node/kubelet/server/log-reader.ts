@@ -1,6 +1,6 @@
 import { type FileHandle, open } from 'node:fs/promises';
 import { quote } from '../../../kube/schema/messages/quote.ts';
-import { ownBytes } from '../../../lib/memory/own-bytes.ts';
+import { ownBytes } from '../../../lib/own-bytes.ts';
 import { LogFollower, type LogSource } from './log-follower.ts';
 
 export interface LogOptions {

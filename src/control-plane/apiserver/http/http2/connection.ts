@@ -4,7 +4,7 @@ import type { Limits } from '../../../../kube/component-base/http/limits.ts';
 import { afterMicrotasks } from '../../../../lib/async/event-loop.ts';
 import { timeSlices } from '../../../../lib/async/time-slices.ts';
 import type { Claim } from '../../../../lib/memory/memory-budget.ts';
-import { ownBytes } from '../../../../lib/memory/own-bytes.ts';
+import { ownBytes } from '../../../../lib/own-bytes.ts';
 import { UNCOUNTED_BYTES } from '../../in-flight/costs.ts';
 import type { Exchange } from '../transport/exchange.ts';
 import { uploadPace } from '../transport/upload-pace.ts';

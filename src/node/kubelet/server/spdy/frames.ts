@@ -1,5 +1,5 @@
 import { constants, deflateRawSync } from 'node:zlib';
-import { ownBytes } from '../../../../lib/memory/own-bytes.ts';
+import { ownBytes } from '../../../../lib/own-bytes.ts';
 
 /**
  * SPDY/3.1 as Kubernetes' streams use it. Its peers (Go's spdystream, in containerd and in clients) ignore flow-control

@@ -1,4 +1,4 @@
-import { jsonParse } from '../json-parse.ts';
+import { jsonParse } from './json-parse.ts';
 
 /** V8 copies shorter substrings, and makes longer ones views. */
 const MIN_VIEW_LENGTH = 13;
