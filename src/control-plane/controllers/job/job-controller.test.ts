@@ -249,6 +249,13 @@ test('a deleted pod counts as failed and is replaced', async () => {
   expect(await active()).toHaveLength(1);
 });
 
+test("a pod gets its template's finalizers as they are, even a repeated one", async () => {
+  const finalizers = ['example.com/a', 'example.com/a'];
+  const { metadata, spec } = work().spec?.template ?? {};
+  await cluster.create(jobs, work({ template: { metadata: { ...metadata, finalizers }, spec } }));
+  expect((await active())[0]?.metadata.finalizers).toEqual([...finalizers, 'batch.kubernetes.io/job-tracking']);
+});
+
 test('deleting a Job removes the tracking finalizer from its pods', async () => {
   await cluster.create(jobs, work());
   const [pod] = await active();

@@ -59,7 +59,8 @@ export interface IndexedPod {
 
 export function newJobPod(job: Job, indexed?: IndexedPod): Draft<Pod> {
   const pod = podFromTemplate(job.spec.template, job);
-  const finalizers = [...new Set([...(job.spec.template.metadata.finalizers ?? []), TRACKING_FINALIZER])];
+  const given = job.spec.template.metadata.finalizers ?? [];
+  const finalizers = given.includes(TRACKING_FINALIZER) ? given : [...given, TRACKING_FINALIZER];
   if (!indexed) return { ...pod, metadata: { ...pod.metadata, finalizers } };
   const { index, failures } = indexed;
   const { spec } = job.spec.template;
