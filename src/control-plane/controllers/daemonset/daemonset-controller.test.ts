@@ -237,6 +237,15 @@ test('a revision in the form of an earlier version is taken over without a resta
   expect(await cluster.list(controllerrevisions)).toHaveLength(1);
 });
 
+test('a deleted revision comes back with the hash that Kubernetes gave its pods', async () => {
+  const metadata = { name: 'agent-old', labels: { app: 'agent', [REVISION_LABEL]: 'old' } };
+  await cluster.create(controllerrevisions, { metadata, revision: 1, data: { spec: { template: template('v1') } } });
+  await cluster.create(daemonsets, agent());
+  await cluster.client.resource(controllerrevisions).delete(NAMESPACE, metadata.name);
+  await cluster.quiet();
+  expect(await cluster.list(controllerrevisions)).toMatchObject([{ metadata }]);
+});
+
 test('a deleted current revision is created again, and an orphaned one adopted', async () => {
   const { uid } = (await cluster.create(daemonsets, agent())).metadata;
   const api = cluster.client.resource(controllerrevisions);

@@ -18,7 +18,9 @@ import {
   matchesTemplate,
   nextRevision,
   REVISION_LABEL,
+  reusableHash,
 } from '../shared/revisions.ts';
+import { hasCurrentGeneration } from './placement.ts';
 
 export interface History {
   readonly current: ControllerRevision;
@@ -46,7 +48,11 @@ export async function syncHistory(
   const old = all.filter((revision) => !same.includes(revision));
   const number = nextRevision(old);
   const [first, ...others] = same.sort((a, b) => byRevision(b, a));
-  if (!first) return { current: await createRevision(client, daemonsets, set, number, REVISION_LABEL, minor), old };
+  if (!first) {
+    const updated = daemonPods.find((pod) => hasCurrentGeneration(set, pod));
+    const hash = reusableHash(revisions, set, updated?.metadata.labels?.[REVISION_LABEL]);
+    return { current: await createRevision(client, daemonsets, set, number, REVISION_LABEL, minor, hash), old };
+  }
   if (others.length > 0) await merge(client, first, others, daemonPods);
   if (compareInt64(first.revision, number) >= 0) return { current: first, old };
   return { current: await client.resource(controllerrevisions).update({ ...first, revision: number }), old };

@@ -97,10 +97,13 @@ export function newDaemonPod(set: DaemonSet, node: string, hash: string): Draft<
 
 /**
  * Whether the pod has the current template, whose revision has this hash. A pod of the current template generation has
- * it too, whichever release computed its hash. An adopted pod's generation is that of another DaemonSet.
+ * it too, whichever release computed its hash.
  */
-export function isUpToDate({ metadata: set }: DaemonSet, { metadata: pod }: Pod, hash: string): boolean {
-  if (pod.labels?.[REVISION_LABEL] === hash) return true;
+export const isUpToDate = (set: DaemonSet, pod: Pod, hash: string): boolean =>
+  pod.metadata.labels?.[REVISION_LABEL] === hash || hasCurrentGeneration(set, pod);
+
+/** An adopted pod's generation is that of another DaemonSet. */
+export function hasCurrentGeneration({ metadata: set }: DaemonSet, { metadata: pod }: Pod): boolean {
   const generation = set.annotations?.[GENERATION_ANNOTATION];
   const isOwn = pod.creationTimestamp >= set.creationTimestamp;
   return isOwn && generation !== undefined && pod.labels?.[GENERATION_LABEL] === generation;

@@ -8,6 +8,7 @@ import type { KubeObject, Mutable, ResourceType } from '../../../kube/api/machin
 import type { LabelSelector } from '../../../kube/api/meta/v1.gen.ts';
 import { modelOf } from '../../../kube/api/model.ts';
 import type { Client } from '../../../kube/client/client.ts';
+import type { Informer } from '../../../kube/client/informer.ts';
 import { DecodeError, decodeKind } from '../../../kube/schema/decode/decode.ts';
 import { deepEqual } from '../../../kube/schema/json/equal.ts';
 import { compareInt64, int64, maxInt64, toBigInt } from '../../../kube/schema/json/int64.ts';
@@ -64,6 +65,19 @@ export function templateOf(revision: ControllerRevision, minor: Minor): PodTempl
 }
 
 /**
+ * The hash that the current template has had, if it can name a revision again. Kubernetes computes other hashes, so
+ * its pods would look outdated beside a replacement for a deleted revision.
+ */
+export function reusableHash(
+  revisions: Informer<ControllerRevision>,
+  { metadata }: Versioned,
+  hash = '',
+): string | undefined {
+  const isFree = !revisions.store.get(metadata.namespace ?? '', `${metadata.name}-${hash}`);
+  return isFree && /^[a-z0-9]{1,10}$/.test(hash) ? hash : undefined;
+}
+
+/**
  * Creates the ControllerRevision of the owner's current template, with its hash under `hashLabel`. On a hash collision
  * it increments the owner's collisionCount, so that the next sync uses another name, and throws.
  */
@@ -74,9 +88,9 @@ export async function createRevision<T extends Versioned>(
   revision: number,
   hashLabel: string,
   minor: Minor,
+  hash = templateHash(owner.spec.template, owner.status.collisionCount),
 ): Promise<ControllerRevision> {
   const { namespace = '', name: ownerName, uid, annotations } = owner.metadata;
-  const hash = templateHash(owner.spec.template, owner.status.collisionCount);
   const name = `${ownerName}-${hash}`;
   const labels = { ...owner.spec.template.metadata.labels, [hashLabel]: hash };
   requireSelected(owner, labels);

@@ -11,7 +11,14 @@ import { claimOwnedObjects } from '../../../kube/client/controller-ref.ts';
 import type { Informer } from '../../../kube/client/informer.ts';
 import { compareInt64 } from '../../../kube/schema/json/int64.ts';
 import type { Minor } from '../../../lib/kubernetes-version.ts';
-import { byRevision, createRevision, deleteRevision, matchesTemplate, nextRevision } from '../shared/revisions.ts';
+import {
+  byRevision,
+  createRevision,
+  deleteRevision,
+  matchesTemplate,
+  nextRevision,
+  reusableHash,
+} from '../shared/revisions.ts';
 import { revisionOf } from './identity.ts';
 
 const HASH_LABEL = 'controller.kubernetes.io/hash';
@@ -34,20 +41,33 @@ export async function syncRevisions(
   const known = await claimOwnedObjects({ client, objects: revisions, owner: set, owners: statefulsets, selector });
   known.sort(byRevision);
   const same = known.findLast((revision) => matchesTemplate(revision, set, minor));
-  const update = await latest(client, set, known, same, minor);
+  const update = same
+    ? await latest(client, known, same)
+    : await createRevision(
+        client,
+        statefulsets,
+        set,
+        nextRevision(known),
+        HASH_LABEL,
+        minor,
+        reusableHash(revisions, set, observedHash(set)),
+      );
   const current = known.find(({ metadata }) => metadata.name === set.status.currentRevision) ?? update;
   return { current, update, all: known };
 }
 
+/** The hash of the current template, if the status is about that template. */
+const observedHash = ({ metadata, status }: StatefulSet): string | undefined =>
+  status.observedGeneration === metadata.generation
+    ? status.updateRevision?.slice(metadata.name.length + 1)
+    : undefined;
+
 async function latest(
   client: Client,
-  set: StatefulSet,
   known: readonly ControllerRevision[],
-  same: ControllerRevision | undefined,
-  minor: Minor,
+  same: ControllerRevision,
 ): Promise<ControllerRevision> {
   const revision = nextRevision(known);
-  if (!same) return createRevision(client, statefulsets, set, revision, HASH_LABEL, minor);
   const isLast = known.every((other) => other === same || compareInt64(other.revision, same.revision) < 0);
   return isLast ? same : client.resource(controllerrevisions).update({ ...same, revision });
 }

@@ -369,6 +369,26 @@ test('a revision in the form of an earlier version is taken over without a resta
   expect(await cluster.list(controllerrevisions)).toHaveLength(1);
 });
 
+test("a deleted revision comes back under Kubernetes' name without a restart, but not for another template", async () => {
+  const metadata = { name: 'web-old', labels: { app: 'web' } };
+  await cluster.create(controllerrevisions, {
+    metadata,
+    revision: 1,
+    data: { spec: { template: web(1).spec?.template } },
+  });
+  await cluster.create(statefulsets, web(1));
+  await cluster.ready();
+  const remove = () => cluster.client.resource(controllerrevisions).delete(NAMESPACE, metadata.name);
+  await remove();
+  await cluster.quiet();
+  await change({ revisionHistoryLimit: 5 });
+  expect(await state()).toEqual(['web-0:one']);
+  expect(await cluster.list(controllerrevisions)).toMatchObject([{ metadata }]);
+  await remove();
+  await useImage('two');
+  expect(await state()).toEqual(['web-0:one-']);
+});
+
 test.for([{}, { spec: { template: { spec: 'text' } } }])(
   'an adopted revision with the data %j is history',
   async (data) => {
