@@ -4,7 +4,7 @@ import { jobs } from '../../src/kube/api/batch/v1.gen.ts';
 import { namespaces, nodes, type PodSpec, pods, services } from '../../src/kube/api/core/v1.gen.ts';
 import type { Draft } from '../../src/kube/api/machinery/resource.ts';
 import { ingresses } from '../../src/kube/api/networking/v1.gen.ts';
-import { deviceclasses, resourceclaims } from '../../src/kube/api/resource/v1.gen.ts';
+import { deviceclasses, resourceclaims, resourceslices } from '../../src/kube/api/resource/v1.gen.ts';
 import { csidrivers } from '../../src/kube/api/storage/v1.gen.ts';
 import { messageOf } from '../../src/lib/errors/message-of.ts';
 import { type Client, startCluster, type TestCluster } from '../../src/testing/cluster/index.ts';
@@ -228,4 +228,19 @@ test("the latest Pod Security version is the cluster's", async () => {
     expect.stringContaining('violates PodSecurity "baseline:latest": procMount'),
     { kind: 'Pod' },
   ]);
+});
+
+test('an empty list of shared counters is dropped with its gate', async () => {
+  const spec = {
+    driver: 'a',
+    nodeName: 'a',
+    pool: { name: 'a', resourceSliceCount: 1 },
+    devices: [{ name: 'a' }],
+    sharedCounters: [],
+  };
+  expect(
+    await inBoth((client) =>
+      client.resource(resourceslices).create('', { metadata: { name: 'a' }, spec }, { dryRun: true }),
+    ),
+  ).toMatchObject([{ kind: 'ResourceSlice' }, expect.stringContaining('only one of `sharedCounters` or `devices`')]);
 });

@@ -1,13 +1,16 @@
 /** Where validation in 1.34 and 1.35 differs from the other rules, which describe 1.36. */
+
 import type { Job } from '../../../kube/api/batch/v1.gen.ts';
 import type { Pod, PodTemplateSpec, Service } from '../../../kube/api/core/v1.gen.ts';
 import type { VersionAndGates } from '../../../kube/api/feature-gates.ts';
 import { hasPodResources } from '../../../kube/api/helpers/pod-qos.ts';
 import { dns1035LabelProblems, dns1123LabelProblems } from '../../../kube/api/machinery/names.ts';
 import type { Ingress } from '../../../kube/api/networking/v1.gen.ts';
+import type { ResourceSlice } from '../../../kube/api/resource/v1.gen.ts';
 import { IMMUTABLE } from '../../../kube/api/validation/constraints.ts';
 import { type FieldError, fieldErrors, Path } from '../../../kube/schema/errors/field-error.ts';
 import { deepEqual } from '../../../kube/schema/json/equal.ts';
+import type { Minor } from '../../../lib/kubernetes-version.ts';
 import { masked } from '../metadata/names.ts';
 
 type Errors = readonly FieldError[];
@@ -118,3 +121,9 @@ export const withLateNominations = (found: Errors, { minor }: VersionAndGates): 
   minor > 34
     ? found
     : found.filter(({ field, body }) => field !== 'status.nominatedNodeName' || !body.startsWith('Forbidden'));
+
+/** Before 1.36, `sharedCounters` is dropped, so an empty list does not conflict with `devices`. */
+export const withoutDroppedCounters = (found: Errors, { spec }: ResourceSlice, minor: Minor): Errors =>
+  minor >= 36 || spec.sharedCounters
+    ? found
+    : found.filter(({ body }) => !body.includes('only one of `sharedCounters`'));

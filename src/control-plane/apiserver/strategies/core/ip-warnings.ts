@@ -52,9 +52,10 @@ export function* warnOfEach(
   values: readonly string[] | undefined,
   path: Path,
   found: string[],
+  minor = baselineMinor,
 ): Steps<void> {
   for (const [i, value] of (values ?? []).entries()) {
-    warn(value, path.index(i), found);
+    warn(value, path.index(i), found, minor);
     yield;
   }
 }

@@ -4,6 +4,7 @@ import type { Mutable } from '../../../../kube/api/machinery/resource.ts';
 import { Path } from '../../../../kube/schema/errors/field-error.ts';
 import { deepEqual } from '../../../../kube/schema/json/equal.ts';
 import type { Steps } from '../../../../lib/async/steps.ts';
+import type { Minor } from '../../../../lib/kubernetes-version.ts';
 import { validateEndpointSlice, validateEndpointSliceUpdate } from '../../validation/networking/endpoints.ts';
 import { warnOfEach, warnOfIp } from '../core/ip-warnings.ts';
 import { age, UNSET } from '../shared/cells.ts';
@@ -36,14 +37,14 @@ function dropTopology(slice: Mutable<EndpointSlice>, old: EndpointSlice | undefi
 const MANAGED_BY = 'endpointslice.kubernetes.io/managed-by';
 const controllers = ['endpointslice-controller.k8s.io', 'endpointslicemirroring-controller.k8s.io'];
 
-function* warnings(slice: EndpointSlice, old: EndpointSlice | undefined): Steps<string[]> {
+function* warnings(slice: EndpointSlice, old: EndpointSlice | undefined, minor?: Minor): Steps<string[]> {
   const found: string[] = [];
   const manager = slice.metadata.labels?.[MANAGED_BY] ?? '';
   if (!old && slice.addressType === 'FQDN') found.push('spec.addressType: FQDN endpoints are deprecated');
-  if (slice.addressType === 'FQDN' || controllers.includes(manager)) return found;
+  if (controllers.includes(manager)) return found;
   for (const [i, { addresses }] of (slice.endpoints ?? []).entries()) {
     const at = Path.of('endpoints').index(i).child('addresses');
-    yield* warnOfEach(warnOfIp, addresses, at, found);
+    yield* warnOfEach(warnOfIp, addresses, at, found, minor);
   }
   return found;
 }

@@ -24,7 +24,7 @@ import {
   validateResourceClaimUpdate,
 } from '../../validation/devices/resource-claims.ts';
 import { validateResourceSlice } from '../../validation/devices/resource-slices.ts';
-import { withoutDistinctAttribute } from '../../validation/earlier-versions.ts';
+import { withoutDistinctAttribute, withoutDroppedCounters } from '../../validation/earlier-versions.ts';
 import { age, nameAndAge } from '../shared/cells.ts';
 import { define } from '../shared/define.ts';
 import { countsChanges, keepStatus, updateOnlyStatus } from '../shared/spec-and-status.ts';
@@ -141,7 +141,7 @@ const sliceFields = ({ spec }: ResourceSlice) => ({
 });
 
 function sliceErrors(slice: ResourceSlice, old: ResourceSlice | undefined, minor: Minor) {
-  const found = validateResourceSlice(slice, old);
+  const found = withoutDroppedCounters(validateResourceSlice(slice, old), slice, minor);
   // The first pass limits the number of devices and names.
   return found.length === 0 && minor >= 38 ? strictSlice(slice, old) : found;
 }
