@@ -15,6 +15,7 @@ export interface Verdict {
 }
 
 const SIDES = ['peer', 'skiff'] as const;
+type Side = (typeof SIDES)[number];
 const NEXT_MESSAGE = / \| (?=\w+ value|Forbidden|Too \w+|Not found|Internal error)/;
 
 /** Two errors with the same `id` differ at most in their wording. */
@@ -29,6 +30,12 @@ function errorsOf(facts: Facts) {
   });
 }
 
+/** One field, or a field and its parent. */
+function isSamePlace(a: string, b: string): boolean {
+  const parentOf = (field: string) => field.replace(/(\.\w+|\[[^[]*\])$/, '');
+  return a === b || parentOf(a) === b || a === parentOf(b);
+}
+
 /** Returns the facts that follow from known errors, and adds the rules for these to `used`. */
 function explainErrors(
   context: Context,
@@ -41,16 +48,19 @@ function explainErrors(
   const lone = { peer: only(context.peer, context.skiff), skiff: only(context.skiff, context.peer) };
   const all = [...lone.peer, ...lone.skiff];
   const left = new Set(all);
+  const code = context.skiff.get('code');
   for (const rule of rules) {
-    const isMet = SIDES.every(
-      (side) => !rule[side] || errorsOf(context[side]).some(({ text }) => rule[side]?.test(text)),
+    const namedBy = (side: Side) => errorsOf(context[side]).filter(({ text }) => rule[side]?.test(text));
+    if (SIDES.some((side) => rule[side] && namedBy(side).length === 0)) continue;
+    const isPaired = rule.peer && rule.skiff && code === context.peer.get('code');
+    const hasCounterpart = (field: string) =>
+      SIDES.every((side) => namedBy(side).some((other) => isSamePlace(field, other.field)));
+    const named = SIDES.map((side) =>
+      lone[side].filter(({ text, field }) => rule[side]?.test(text) && (!isPaired || hasCounterpart(field))),
     );
-    if (!isMet) continue;
-    const named = SIDES.map((side) => lone[side].filter(({ text }) => rule[side]?.test(text)));
     if (rule.refusesEarly) named.push(lone.peer);
     for (const error of named.flat()) if (left.delete(error)) used.add(rule);
   }
-  const code = context.skiff.get('code');
   if (code === context.peer.get('code')) {
     const settled = all.filter(({ field }) => !left.values().some((error) => error.field === field));
     return settled.flatMap(({ field }) => [`error${field}`, `message${field}`]);

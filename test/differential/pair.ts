@@ -36,7 +36,8 @@ export class Pair {
   async send(request: Request): Promise<Exchange> {
     this.#hasObject ||= isStoredWrite(request);
     const [peer, skiff] = await Promise.all([this.#sessions[0].send(request), this.#sessions[1].send(request)]);
-    const [stored, isReordered] = [this.#stored, this.#isReordered];
+    const stored = this.#stored;
+    const isReordered = this.#isReordered || (!!stored && !deepEqual(managersOf(stored), managersOf(skiff)));
     const isObject = skiff.code < 300 && valueAt(skiff.body, ['kind']) === this.#kind.template.kind;
     if (isObject && (request.method === 'GET' || isStoredWrite(request))) {
       this.#stored = skiff;

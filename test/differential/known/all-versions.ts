@@ -11,6 +11,7 @@ import {
   keepsSpec,
   owned,
   PRESENT,
+  peerChanges,
   REORDERED,
   RESOURCE_VERSION,
   SAME_VERSION,
@@ -62,21 +63,21 @@ export const inAllVersions: readonly Known[] = [
     facts: [[RESOURCE_VERSION, '"new"', SAME_VERSION]],
   },
   {
-    reason:
-      "Field managers are sorted by the second of their write, so an update with the peer's order can be a change.",
-    request: /^PUT .*"managedFields"/,
+    reason: 'Field managers are sorted by the second of their write, so their order alone can be a change.',
+    request: /^PUT .*"managedFields"|apply-patch/,
     when: (context) => context.before.get(REORDERED) === 'true' && isUnchanged(context),
     facts: [[RESOURCE_VERSION, SAME_VERSION, '"new"']],
   },
   {
     reason: 'A resize may not add resource claims to a container. Kubernetes overlooks them.',
     request: /\/resize.*claims["/]/,
+    when: peerChanges(/^object spec\..*\.resources\.claims/),
     skiff: /^422 spec: Forbidden: only cpu and memory resources/,
   },
   {
     reason: 'The time 0001-01-01T00:00:00Z counts as unset everywhere. In Go, that depends on the field.',
     request: /"0001-01-01T00:00:00/,
-    peer: /^422 (\S*[tT]ime\w*: Invalid value: null|spec\.template: .*Timestamp":null.*field is immutable)/,
+    peer: /^422 (\S*[tT]ime\w*: Invalid value: null|\S*metadata\.(creation|deletion)Timestamp: Forbidden: cannot be set|spec\.template: .*Timestamp":null.*field is immutable)/,
     facts: [
       [
         /^object metadata\.generation$/,
@@ -87,6 +88,11 @@ export const inAllVersions: readonly Known[] = [
       [/^object status\.lastPhaseTransitionTime$/, 'null', asBefore],
       [/^object (status|spec|\S*metadata)$/, undefined, '{}'],
       sameManagers(/.*([tT]ime|Timestamp|At|Since)$/),
+      [
+        /^managedFields \S+ [\w.]*Time$/,
+        PRESENT,
+        ({ skiff, peer }, fact) => (skiff.has(fact.replace(/.* \./, 'object ')) ? peer.get(fact) : undefined),
+      ],
     ],
   },
   {

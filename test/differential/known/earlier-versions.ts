@@ -1,6 +1,17 @@
 /** Where Skiff's 1.34 and 1.35 behave as a later Kubernetes does. */
 
-import { type Context, changed, type Known, keepsSpec, owned, PRESENT, sameGeneration, sameManagers } from './rule.ts';
+import { deepEqual } from '../../../src/kube/schema/json/equal.ts';
+import { valueAt } from '../json-paths.ts';
+import {
+  type Context,
+  type Known,
+  keepsSpec,
+  owned,
+  PRESENT,
+  peerChanges,
+  sameGeneration,
+  sameManagers,
+} from './rule.ts';
 
 /** Whether the fact shows a struct that had members and has lost them, and that a field manager still owns. */
 function isEmptied(key: string, { skiff, before }: Context): boolean {
@@ -14,6 +25,17 @@ function isEmptied(key: string, { skiff, before }: Context): boolean {
       .keys()
       .some((owned) => /^managedFields/.test(owned) && `${owned.replace(/\.k:\{.*?\}/g, '[]')}.`.includes(`${field}.`))
   );
+}
+
+/** Whether each CSINode driver that the peer's errors quote has its stored ID and topology keys. */
+function keepsDrivers({ peer, before }: Context): boolean {
+  const stored = [...before].flatMap(([key, name]) => {
+    const driver = /^(object spec\.drivers\[\d+\])\.name$/.exec(key)?.[1];
+    const keys = [...before].flatMap(([fact, value]) => (fact.startsWith(`${driver}.topologyKeys[`) ? value : []));
+    return driver ? `"Name":${name},"NodeID":${before.get(`${driver}.nodeID`)},"TopologyKeys":[${keys}]` : [];
+  });
+  const quoted = peer.get('message spec.drivers')?.match(/"Name":.*?(?=,"Allocatable")/g) ?? [];
+  return quoted.length > 0 && quoted.every((driver) => stored.includes(driver.replace(/null$/, '[]')));
 }
 
 export const inEarlierVersions: readonly Known[] = [
@@ -57,19 +79,15 @@ export const inEarlierVersions: readonly Known[] = [
   {
     reason: 'A resize may add only CPU and memory. Kubernetes 1.34 overlooks others in a list that was absent.',
     removed: 35,
-    request: /\/resize.*(ephemeral-storage|hugepages-|\.\w+(\/|~1))/,
+    request: /\/resize.*(limits|requests)(\/(?!cpu"|memory")|[^{]{1,12}\{([^}]*,)?"(?!cpu"|memory"))/,
+    when: peerChanges(/^object spec\..*\.resources\.(limits|requests)\.(?!cpu$|memory$)/),
     skiff: /^422 spec: Forbidden: only cpu and memory resources/,
   },
   {
     reason: 'The allocatable count of a CSINode can change, as from 1.35.',
     removed: 35,
     request: /\/csinodes/,
-    when: (context) =>
-      changed(context).every(
-        (key) =>
-          !/^object spec\.drivers\[\d+\]\.(?!allocatable)/.test(key) ||
-          !context.before.has(key.replace(/\].*/, '].name')),
-      ),
+    when: keepsDrivers,
     peer: /^422 spec\.drivers: .*field is immutable/,
   },
   {
@@ -195,5 +213,72 @@ export const inEarlierVersions: readonly Known[] = [
         undefined,
       ],
     ],
+  },
+  {
+    reason: "A Job's startTime is immutable and not required, as in 1.36.",
+    removed: 36,
+    request: /\/jobs\/\w+\/status/,
+    peer: /^422 status\.startTime: Required value: startTime cannot be removed/,
+    skiff: /^422 status\.startTime: Invalid value: .*field is immutable for unsuspended job/,
+  },
+  {
+    reason: "A device's attribute without a value is invalid and not required, as in 1.36.",
+    removed: 36,
+    request: /\/resourceslices/,
+    peer: /^422 .*\]: Required value: exactly one value must be specified/,
+    skiff: /^422 .*\]: Invalid value: "": exactly one value must be specified/,
+  },
+  {
+    reason: "An invalid name of a device's attribute or capacity is reported at the map, as in 1.36.",
+    removed: 36,
+    request: /\/resourceslices/,
+    peer: /^422 \S*\.(attributes|capacity)\[.*\]: (Too long|Invalid value: ".*": a (valid C identifier|lowercase RFC))/s,
+    skiff: /^422 \S*\.(attributes|capacity): (Too long|Invalid value: ".*": a (valid C identifier|lowercase RFC))/s,
+  },
+  {
+    reason:
+      "The names in a VolumeAttachment's spec are also validated when an update tries to change them, as in 1.36.",
+    removed: 36,
+    request: /^(PUT|PATCH) \S*\/volumeattachments\//,
+    when: ({ peer }) => peer.get('error spec') === 'Invalid',
+    skiff:
+      /^422 spec\.(attacher|source\.persistentVolumeName): (Too long|Invalid value: .*(a lowercase RFC|must be no more than))/,
+  },
+  {
+    reason: 'A required struct that an apply has emptied lacks its fields, as in 1.36, and is not missing itself.',
+    removed: 36,
+    request: /apply-patch.*":\{\}/,
+    when: ({ request, peer, skiff }) =>
+      peer
+        .entries()
+        .every(
+          ([key, types]) =>
+            !key.startsWith('error ') ||
+            types === skiff.get(key) ||
+            deepEqual(valueAt(request.body, key.slice('error '.length).match(/\w+/g) ?? []), {}),
+        ),
+    peer: /^422 \S+: Required value/,
+    skiff: /^422 \S+: Required value/,
+  },
+  {
+    reason: 'A valueFrom that an apply has emptied is invalid, as in 1.36. Earlier versions remove it.',
+    removed: 36,
+    request: /apply-patch/,
+    when: ({ skiff, before }) =>
+      skiff
+        .keys()
+        .every(
+          (key) =>
+            !/^error .*\.valueFrom$/.test(key) ||
+            before.keys().some((old) => old.startsWith(`${key.replace('error', 'object')}.`)),
+        ),
+    skiff: /^422 \S*\.valueFrom: Invalid value: "": must specify one of/,
+  },
+  {
+    reason: 'Kubernetes 1.34 also keeps the gated fields of an allocation if the claim has a distinctAttribute.',
+    removed: 35,
+    request: /\/resourceclaims\/\w+\/status/,
+    when: ({ peer }) => peer.keys().some((key) => key.endsWith('.distinctAttribute')),
+    facts: [[/^object status\.\S*\.(shareID$|consumedCapacity\.)/, PRESENT, undefined]],
   },
 ];

@@ -17,11 +17,21 @@ function edited(facts: Facts, changes: Recording['expected']): Facts {
 
 const otherError = { 'error other': 'Invalid', 'message other': 'Invalid value' };
 
-function* nearMisses({ peer, skiff }: Context, rule: Known): Generator<readonly [string, Partial<Context>]> {
+function* nearMisses(
+  { request, peer, skiff, before }: Context,
+  rule: Known,
+): Generator<readonly [string, Partial<Context>]> {
   yield ['another request', { request: { method: 'GET', path: '/api/v1/secrets' } }];
   yield ['another code', { skiff: edited(skiff, { code: skiff.has('reason') ? '503' : '202' }) }];
   if (skiff.has('reason')) yield ["another error of Skiff's", { skiff: edited(skiff, otherError) }];
   if (peer.has('reason')) yield ["another error of the peer's", { peer: edited(peer, otherError) }];
+  if (before.has(REORDERED)) yield ['managers in one order', { before: edited(before, { [REORDERED]: null }) }];
+  if (request.path.endsWith('/resize')) yield ['a pod that had the field already', { before: peer }];
+  if (rule.skiff && peer.get('code') === '422' && skiff.keys().some((key) => key.includes('[')))
+    yield [
+      'an error at another item',
+      { skiff: new Map(skiff.entries().map(([key, value]) => [key.replace('[', '[9'), value])) },
+    ];
   const isAccepted = !skiff.has('reason') && !peer.has('reason');
   for (const key of new Set([...peer.keys(), ...skiff.keys(), 'object other'])) {
     const isOwnError = rule.skiff && key.startsWith('message') && skiff.has(key) && skiff.get(key) !== peer.get(key);
@@ -38,7 +48,8 @@ test.for(known)('$reason', async (rule) => {
   const { facts: skiff, before } = await servers[minor].play(example);
   const peer = edited(example.expected.code === skiff.get('code') ? skiff : new Map(), example.expected);
   // Whether the peer has its managers in another order depends on the second of each write.
-  const context = { request, peer, skiff, before: before.size > 0 ? edited(before, { [REORDERED]: 'true' }) : before };
+  const order = { [REORDERED]: rule.reason.startsWith('Field managers are sorted') ? 'true' : null };
+  const context = { request, peer, skiff, before: edited(before, order) };
   const { reasons, difference } = judge(context, minor);
   expect(difference?.isWording ? undefined : difference).toBeUndefined();
   expect(reasons).toContain(rule.reason);

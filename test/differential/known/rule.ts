@@ -10,7 +10,7 @@ export interface Context {
   readonly before: Facts;
 }
 
-/** A fact of `before`: "true" if the two servers order the object's field managers differently. */
+/** A fact of `before`: "true" if the two servers order the object's field managers differently, or Skiff has just reordered them. */
 export const REORDERED = 'reordered managers';
 
 /** Undefined means that the fact is absent. */
@@ -27,7 +27,8 @@ export interface Known extends Lifetime {
   readonly facts?: readonly KnownFact[];
   /**
    * The errors that only this side reports, as "CODE FIELD: MESSAGE", or "CODE: MESSAGE". If a rule names none for
-   * a side, that side must report the other side's remaining errors, or succeed if none remains.
+   * a side, that side must report the other side's remaining errors, or succeed if none remains. If it names some for
+   * both, each needs its counterpart at the same field.
    */
   readonly peer?: RegExp;
   readonly skiff?: RegExp;
@@ -41,10 +42,17 @@ export const asBefore: Expected = ({ before }, fact) => before.get(fact);
 /** The value of a fact that says that a manager owns a field. */
 export const owned: Expected = ({ skiff }) => skiff.get('object apiVersion')?.slice(1, -1);
 
-export const changed = ({ before, skiff }: Context): string[] =>
+const changed = ({ before, skiff }: Context): string[] =>
   [...before.keys(), ...skiff.keys()].filter((key) => key !== REORDERED && before.get(key) !== skiff.get(key));
 export const keeps = (facts: RegExp) => (context: Context) => !changed(context).some((key) => facts.test(key));
 export const keepsSpec = keeps(/^object (?!metadata\.)/);
+
+/** The peer has changed one of these facts, or has refused the request for another reason. */
+export const peerChanges =
+  (facts: RegExp) =>
+  ({ peer, before }: Context) =>
+    peer.has('reason') ||
+    [...peer.keys(), ...before.keys()].some((key) => facts.test(key) && peer.get(key) !== before.get(key));
 
 export const RESOURCE_VERSION = /^object metadata\.resourceVersion$/;
 export const SAME_VERSION = `"${CURRENT_VERSION}"`;
