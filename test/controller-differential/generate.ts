@@ -36,7 +36,7 @@ const scenarios = [
   corner,
 ];
 
-export async function generate(minor: Minor, first: number, count: number): Promise<Sequence[]> {
+export async function generate(minor: Minor, first: number, count: number, wanted: RegExp): Promise<Sequence[]> {
   await using skiff = await startSkiff(minor, 0);
   // Pods need the default ServiceAccount.
   await skiff.settle(() => 0);
@@ -44,8 +44,9 @@ export async function generate(minor: Minor, first: number, count: number): Prom
   for (let seed = first; seed < first + count; seed++) {
     const chance = new Chance(seed);
     const scenario = scenarios[seed % scenarios.length] ?? deployment;
+    if (!wanted.test(scenario.name)) continue;
     const script = new Script(chance, new Templates(skiff.client, minor, chance));
-    await scenario(script);
+    await scenario(script, Math.floor(seed / scenarios.length));
     const { rounds } = script;
     const handovers = [...rounds.keys()].filter((i) => i > 1 && isCompared(rounds, i));
     // A revision that Skiff created again would have another hash than the peer's pods.

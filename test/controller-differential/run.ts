@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { Command, InvalidArgumentError } from 'commander';
 import { parseMinor } from '../../src/lib/kubernetes-version.ts';
 import { replay, type Verdict } from './compare.ts';
+import { rules } from './differences.ts';
 import { generate } from './generate.ts';
 import { type Cluster, playAll } from './lockstep.ts';
 import { startPeer } from './peer.ts';
@@ -55,7 +56,7 @@ async function compareWithPeer(directory: string): Promise<Verdict[]> {
   const minor = parseMinor(/\d+\.\d+/.exec(reported)?.[0] ?? reported, '--peer');
   const first = options.seed ?? randomInt(1, 1e9);
   console.log(`seeds ${first} to ${first + options.sequences - 1}`);
-  const sequences = (await generate(minor, first, options.sequences)).filter(isWanted);
+  const sequences = await generate(minor, first, options.sequences, new RegExp(options.scenarios));
   const verdicts = new Map<number, readonly Verdict[]>();
   const differing = () => sequences.filter(({ seed }) => verdicts.get(seed)?.some(differs));
 
@@ -110,6 +111,8 @@ function summarize(verdicts: readonly Verdict[], recordings: readonly Recording[
   console.log();
   const reasons = verdicts.flatMap(({ known }) => [...known]);
   for (const [reason, times] of Map.groupBy(reasons, String)) console.log(`known, ${times.length} ×: ${reason}`);
+  const unused = Object.entries(rules).flatMap(([name, { reason }]) => (reasons.includes(reason) ? [] : name));
+  console.log(`rules that were not needed: ${unused.join(', ') || 'none'}`);
   const rounds = verdicts.reduce((sum, { compared }) => sum + compared, 0);
   const takeovers = verdicts.length - recordings.length;
   console.log(

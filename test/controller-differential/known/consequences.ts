@@ -1,6 +1,7 @@
 /** What must follow when a rule expects other pods than the peer's: the counts, endpoints and budget of those pods. */
 
 import { stableStringify } from '../../../src/kube/api/helpers/template-hash.ts';
+import { isJsonObject } from '../../../src/kube/schema/json/json.ts';
 import { scaledValue } from '../../../src/kube/schema/scalars/int-or-string.ts';
 import { valueAt, withValue } from '../../differential/json-paths.ts';
 import { SHARED_NODE } from '../steps.ts';
@@ -49,9 +50,18 @@ export const counts = (key: string, fields: Record<string, number>): Expectation
     ...when(n === 0, lacks(key, ['status', field])),
   ]);
 
+/** Controllers and admission add fields and list items to a template. */
+function includes(whole: unknown, part: unknown): boolean {
+  if (Array.isArray(part))
+    return Array.isArray(whole) && part.every((item) => whole.some((one) => includes(one, item)));
+  return isJsonObject(part)
+    ? Object.keys(part).every((key) => includes(valueAt(whole, [key]), part[key]))
+    : whole === part;
+}
+
 /**
  * For a rule that has checked how many pods Skiff runs. Apart from its deletion, each must be one that the peer has or
- * that Skiff had, or be new and have its owner's image. `rename` turns the peer's hashes into Skiff's.
+ * that Skiff had, or be new and have its owner's template. `rename` turns the peer's hashes into Skiff's.
  */
 export function otherPods(context: Context, rename = (json: string) => json): Expectation[] {
   const { peer, skiff, before } = context;
@@ -60,8 +70,7 @@ export function otherPods(context: Context, rename = (json: string) => json): Ex
   const seen = [peer, before].flatMap((side) => ofKind(side, 'Pod').map((pod) => rename(textOf(side, pod))));
   const isNew = (pod: string) =>
     at(skiff, pod, 'status.phase') === 'Pending' &&
-    at(skiff, pod, 'spec.containers.0.image') ===
-      at(skiff, String(ownerOf(skiff, pod)).replace(/~.*/, ''), 'spec.template.spec.containers.0.image');
+    includes(at(skiff, pod), at(skiff, String(ownerOf(skiff, pod)).replace(/~.*/, ''), 'spec.template'));
   const pods = ofKind(skiff, 'Pod');
   const ofSkiff = (test: (pod: string) => boolean) => pods.filter(test).length;
   const serving = (side: Outcome) => ofKind(side, 'Pod').filter((pod) => isActive(side, pod) && isReady(side, pod));

@@ -7,6 +7,7 @@ import { budgetOfPods, isOnDeletedNode, sorted } from './consequences.ts';
 import {
   at,
   count,
+  deletes,
   type Expectation,
   has,
   hasEnded,
@@ -28,6 +29,7 @@ import {
 
 const SET = 'StatefulSet/web';
 const CRON = 'CronJob/web';
+const HEADLESS = ['metadata', 'labels', 'service.kubernetes.io/headless'];
 const OWNERS = 'metadata.ownerReferences';
 
 const claimsOf = (side: Outcome) => ofKind(side, 'PersistentVolumeClaim').filter((key) => key.includes('/data-web-'));
@@ -37,9 +39,30 @@ const isParallel = (side: Outcome) => at(side, SET, 'spec.podManagementPolicy') 
 const isInForeground = (side: Outcome, key: string) =>
   isTerminating(side, key) && itemsAt(side, key, 'metadata.finalizers').includes('foregroundDeletion');
 
+const hasFinished = ({ events }: Outcome, job: string) =>
+  events.some((event) => event.startsWith(`${job} `) && / (Completed|\w+Exceeded) /.test(event));
+
 function isInRange(side: Outcome, claim: string): boolean {
   const index = Number(claim.split('-').at(-1)) - count(side, SET, 'spec.ordinals.start');
   return index >= 0 && index < count(side, SET, 'spec.replicas');
+}
+
+/** The changes to a workload's status when all its pods are terminating. */
+function withoutPods(before: Outcome, key: string): Record<string, unknown> {
+  const none = (...fields: string[]) => Object.fromEntries(fields.map((field) => [`status.${field}`, undefined]));
+  if (key === CRON) return {};
+  if (key.startsWith('Job/'))
+    return {
+      ...none('active'),
+      'status.ready': 0,
+      'status.terminating': podsOf(before, key).filter((pod) => !hasEnded(before, pod)).length,
+    };
+  return {
+    ...none('replicas', 'readyReplicas', 'availableReplicas', 'updatedReplicas', 'fullyLabeledReplicas'),
+    ...(key.startsWith('ReplicaSet/')
+      ? { 'status.replicas': 0 }
+      : { 'status.unavailableReplicas': at(before, key, 'spec.replicas') || undefined }),
+  };
 }
 
 type Goes = (item: unknown, index: number, all: unknown[]) => boolean;
@@ -91,12 +114,16 @@ export const deliberate = {
         itemsAt(before, key, 'spec.template.metadata.finalizers').includes('foregroundDeletion') &&
         podsOf(before, key).some((pod) => isTerminating(before, pod) && !isInForeground(before, pod));
       const blocking = [...ofKind(before, 'ReplicaSet'), ...ofKind(before, 'Job')].filter(hasReleasedPod);
-      const waiting = { 'metadata.finalizers': ['foregroundDeletion'], 'metadata.deletionTimestamp': '$TIME' };
+      const waiting = {
+        'metadata.finalizers': ['foregroundDeletion'],
+        'metadata.deletionTimestamp': '$TIME',
+        'metadata.deletionGracePeriodSeconds': 0,
+      };
       const gone = [...blocking, 'Deployment/web', CRON].filter((key) => at(before, key) && !at(peer, key));
       return when(
         blocking.length > 0 && steps.some((step) => step.do === 'delete' && step.policy === 'Foreground'),
         ...blocking.map((key) => has(key, `${OWNERS}.0.blockOwnerDeletion`, true)),
-        ...gone.flatMap((key) => stays(context, key, waiting)),
+        ...gone.map((key) => stays(context, key, { ...waiting, ...withoutPods(before, key) })),
       );
     },
     follows: budgetOfPods,
@@ -231,8 +258,9 @@ export const deliberate = {
     expects: ({ peer }) =>
       [...ofKind(peer, 'Endpoints'), ...ofKind(peer, 'EndpointSlice')].flatMap((key) =>
         when(
-          at(peer, 'Service/web', 'spec.clusterIP') === '$IP',
-          lacks(key, ['metadata', 'labels', 'service.kubernetes.io/headless']),
+          at(peer, 'Service/web', 'spec.clusterIP') === '$IP' && at(peer, key, HEADLESS) === '',
+          lacks(key, HEADLESS),
+          lacks(key, TRIGGER_TIME),
         ),
       ),
   },
@@ -273,13 +301,11 @@ export const deliberate = {
   },
   prunedJob: {
     reason: 'A CronJob reports a Job that its history limit deletes at once as finished, and not as missing.',
-    expects: ({ peer, before }) =>
+    expects: ({ peer, before, steps }) =>
       when(
-        ofKind(before, 'Job').some(
-          (job) =>
-            !at(peer, job) &&
-            peer.events.some((event) => event.startsWith(`${job} `) && / (Completed|\w+Exceeded) /.test(event)),
-        ) && at(peer, CRON, 'spec.failedJobsHistoryLimit') !== undefined,
+        ofKind(before, 'Job').some((job) => !at(peer, job) && hasFinished(peer, job) && !hasFinished(before, job)) &&
+          at(peer, CRON) &&
+          !deletes(steps, 'Job'),
         reports(`${CRON} Normal SawCompletedJob from cronjob-controller`),
         omits(`${CRON} Normal MissingJob from cronjob-controller`),
       ),

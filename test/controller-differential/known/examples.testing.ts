@@ -2,6 +2,7 @@
 
 import type { rules } from '../differences.ts';
 import type { Round } from '../steps.ts';
+import { failureTarget } from './races.ts';
 import { BUDGET, TRIGGER_TIME } from './rule.ts';
 
 /** By an object's key or a part of an outcome, and then by path. A path with spaces is split at those. */
@@ -46,6 +47,8 @@ const losesEndpoint = {
   peer: { [SLICE]: { endpoints: [endpoint(POD, 'a'), endpoint('Pod/b', 'shared')] } },
   skiff: { [SLICE]: { endpoints: [endpoint('Pod/b', 'shared')] } },
 };
+const completed = `${JOB} Normal Completed from job-controller`;
+const timed = { [TRIGGER_TIME.join(' ')]: '$TIME' };
 const reserved = { 'spec.claimRef.name': 'data-web-0' };
 
 export const examples: Record<keyof typeof rules, Example> = {
@@ -120,10 +123,11 @@ export const examples: Record<keyof typeof rules, Example> = {
     miss: { 'Job/own': ownedBy(`${CRON}~2`) },
   },
   prunedJob: {
-    all: { [CRON]: { 'spec.failedJobsHistoryLimit': 0 }, ...event(`${JOB} Normal Completed from job-controller`) },
+    all: { [CRON]: {} },
     before: { [JOB]: {} },
-    skiff: { events: { 1: `${CRON} Normal SawCompletedJob from cronjob-controller` } },
-    miss: { [JOB]: {} },
+    peer: event(completed),
+    skiff: { events: { 0: completed, 1: `${CRON} Normal SawCompletedJob from cronjob-controller` } },
+    miss: event(completed),
   },
   scaledDown: {
     all: {
@@ -148,7 +152,16 @@ export const examples: Record<keyof typeof rules, Example> = {
   pausedWithoutHistory: {
     all: { [DEPLOYMENT]: { 'spec.paused': true, 'spec.revisionHistoryLimit': 0, [SIZE]: 1 } },
     before: { [OLD]: { [SIZE]: 0 } },
-    skiff: { [OLD]: { [SIZE]: 1 } },
+    skiff: {
+      [OLD]: {
+        [SIZE]: 1,
+        status: { replicas: 1, fullyLabeledReplicas: 1 },
+        'metadata.annotations': {
+          'deployment.kubernetes.io/desired-replicas': '1',
+          'deployment.kubernetes.io/max-replicas': '1',
+        },
+      },
+    },
     miss: { [DEPLOYMENT]: { [SIZE]: 2 } },
   },
   oldRevision: {
@@ -173,8 +186,28 @@ export const examples: Record<keyof typeof rules, Example> = {
   },
   triggerTime: {
     all: { [SLICE]: {} },
-    skiff: { [SLICE]: { [TRIGGER_TIME.join(' ')]: '$TIME' } },
+    skiff: { [SLICE]: timed },
+    steps: [{ do: 'start' }],
     miss: { [SLICE]: { [OWNERS]: [{ kind: 'Endpoints' }] } },
+  },
+  keptTriggerTime: {
+    before: { 'EndpointSlice/earlier': { 'metadata.uid': SLICE } },
+    skiff: { [SLICE]: {} },
+    peer: { [SLICE]: timed },
+    miss: { 'EndpointSlice/earlier': { ports: [] } },
+  },
+  replacedPod: {
+    all: { [SLICE]: {} },
+    before: { [SLICE]: { ports: [] }, [POD]: { 'status.podIP': '$IP' } },
+    peer: { [SLICE]: timed },
+    steps: [{ do: 'report', target: { kind: 'Pod', nth: 0 }, state: 0 }],
+    miss: { [POD]: { 'status.podIP': '$IP' } },
+  },
+  failedByDeletion: {
+    all: { [JOB]: terminating },
+    before: { [JOB]: condition(failureTarget) },
+    skiff: { [JOB]: { 'status.conditions': [{ ...failureTarget, type: 'Failed' }, failureTarget] } },
+    miss: { [POD]: ownedBy(JOB) },
   },
   budgetEvents: {
     all: { [POD]: ownedBy(OLD) },

@@ -1,6 +1,8 @@
 /** Where Kubernetes differs from itself between two runs. A rare race needs no rule, since a rerun does not repeat it. */
 
-import { valueAt } from '../../differential/json-paths.ts';
+import { deepEqual } from '../../../src/kube/schema/json/equal.ts';
+import { valueAt, withValue } from '../../differential/json-paths.ts';
+import type { Step } from '../steps.ts';
 import type { Outcome } from '../view.ts';
 import { otherPods } from './consequences.ts';
 import {
@@ -30,7 +32,7 @@ import {
 const DAEMONS = 'DaemonSet/web';
 const HASH = 'metadata.labels.controller-revision-hash';
 const OWNERS = 'metadata.ownerReferences';
-const failureTarget = {
+export const failureTarget = {
   type: 'FailureTarget',
   status: 'True',
   reason: 'BackoffLimitExceeded',
@@ -39,17 +41,44 @@ const failureTarget = {
   lastTransitionTime: '$TIME',
 };
 
+const endpointsOf = (side: Outcome) => [...ofKind(side, 'Endpoints'), ...ofKind(side, 'EndpointSlice')];
+const hasNoTriggerTime = (step: Step) => ['stop', 'evict', 'resync'].includes(step.do) || deletes([step], 'Pod');
+
 export const races = {
   triggerTime: {
     reason: "The peer's write of endpoints loses its trigger time if it is retried or repeated.",
-    expects: ({ peer }) =>
-      [...ofKind(peer, 'Endpoints'), ...ofKind(peer, 'EndpointSlice')].flatMap((key) =>
+    expects: ({ peer, steps }) =>
+      endpointsOf(peer).flatMap((key) =>
         // A mirrored slice never has one.
         when(
-          !at(peer, key, TRIGGER_TIME) && at(peer, key, `${OWNERS}.0.kind`) !== 'Endpoints',
+          !at(peer, key, TRIGGER_TIME) &&
+            at(peer, key, `${OWNERS}.0.kind`) !== 'Endpoints' &&
+            !steps.every(hasNoTriggerTime),
           has(key, TRIGGER_TIME, '$TIME'),
         ),
       ),
+  },
+  keptTriggerTime: {
+    reason: 'Unchanged endpoints keep their trigger time. Kubernetes 1.34 writes a slice without ports at every sync.',
+    expects({ peer, before }) {
+      const untimed = (side: Outcome, key: string) => withValue(at(side, key), TRIGGER_TIME, undefined);
+      // A slice's key depends on its place among the others.
+      return endpointsOf(peer).flatMap((key) =>
+        endpointsOf(before)
+          .filter((old) => deepEqual(untimed(before, old), untimed(peer, key)))
+          .map((old) => has(key, TRIGGER_TIME, at(before, old, TRIGGER_TIME))),
+      );
+    },
+  },
+  replacedPod: {
+    reason: "Endpoints get no trigger time from a pod's end if its workload deletes the pod before they are written.",
+    expects({ peer, before, steps }) {
+      const running = (side: Outcome) => ofKind(side, 'Pod').filter((pod) => at(side, pod, 'status.podIP')).length;
+      return when(
+        steps.some((step) => step.do === 'report') && running(peer) < running(before),
+        ...endpointsOf(peer).map((key) => lacks(key, TRIGGER_TIME)),
+      );
+    },
   },
   budgetEvents: {
     reason: 'A budget reports pods between two owners, or their absence, only if it is reconciled in that moment.',
@@ -81,7 +110,7 @@ export const races = {
       return when(
         [peer, skiff].every((side) => String(at(side, BUDGET, message)).startsWith('found no controllers')),
         ...owned.map((pod) => has(BUDGET, message, `found no controllers for pod "${at(peer, pod, 'metadata.name')}"`)),
-        ...upTo('status.currentHealthy'),
+        ...upTo('status.currentHealthy', ofKind(peer, 'Pod').filter((pod) => isReady(peer, pod)).length),
         ...upTo('status.desiredHealthy', sizes),
         ...upTo('status.expectedPods', sizes),
       );
@@ -107,6 +136,28 @@ export const races = {
           ),
         );
       }),
+  },
+  failedByDeletion: {
+    reason: 'A terminating Job that has counted its deleted pod as failed then fails when the pod has ended.',
+    diverges: true,
+    expects({ peer, before }) {
+      const failed = ofKind(peer, 'Job').filter(
+        (job) =>
+          isTerminating(before, job) &&
+          !at(peer, job, 'status.conditions') &&
+          deepEqual(at(before, job, 'status.conditions'), [failureTarget]) &&
+          podsOf(peer, job).every((pod) => hasEnded(peer, pod)),
+      );
+      const active = itemsAt(peer, 'CronJob/web', 'status.active').filter(
+        (one) => !failed.includes(`Job/${valueAt(one, ['name'])}`),
+      );
+      return failed.flatMap((job) => [
+        has(job, 'status.conditions', [{ ...failureTarget, type: 'Failed' }, failureTarget]),
+        reports(`${job} Warning BackoffLimitExceeded from job-controller`),
+        has('CronJob/web', 'status.active', active.length > 0 ? active : undefined),
+        reports('CronJob/web Normal SawCompletedJob from cronjob-controller'),
+      ]);
+    },
   },
   missingJob: {
     reason: 'A terminating CronJob may see its last Job go before it goes itself.',

@@ -34,6 +34,8 @@ const total = (side: Outcome, of: (set: string) => number) =>
 const isPaused = (side: Outcome) => at(side, DEPLOYMENT, 'spec.paused') === true;
 const minAvailable = (side: Outcome, size = sizeOf(side, DEPLOYMENT)) =>
   size - amountOf(at(side, DEPLOYMENT, 'spec.strategy.rollingUpdate.maxUnavailable'), size, false);
+const maxPods = (side: Outcome, size = sizeOf(side, DEPLOYMENT)) =>
+  size + amountOf(at(side, DEPLOYMENT, 'spec.strategy.rollingUpdate.maxSurge'), size);
 const hashOf = (name: unknown) => /#\w+/.exec(String(name))?.[0] ?? '#none';
 const revisionOf = (side: Outcome, pod: string) => hashOf(at(side, pod, 'metadata.labels.controller-revision-hash'));
 const newestFirst = (side: Outcome) =>
@@ -50,14 +52,13 @@ export const rollouts = {
         total(side, (set) => Math.min(sizeOf(side, set), availablePods(before, set).length));
       const wanted = Math.min(kept(before), minAvailable(peer));
       const size = sizeOf(peer, DEPLOYMENT);
-      const most = size + amountOf(at(peer, DEPLOYMENT, 'spec.strategy.rollingUpdate.maxSurge'), size);
       const all = total(skiff, (set) => sizeOf(skiff, set));
       return when(
         size < sizeOf(before, DEPLOYMENT) &&
           kept(peer) < wanted &&
           kept(skiff) === wanted &&
           all >= size &&
-          all <= most,
+          all <= maxPods(peer),
         ...ofKind(skiff, 'ReplicaSet').map((set) => has(set, 'spec.replicas', sizeOf(skiff, set))),
       );
     },
@@ -83,12 +84,22 @@ export const rollouts = {
     diverges: true,
     expects(context) {
       const { peer, before } = context;
+      const size = sizeOf(peer, DEPLOYMENT);
       const [set = ''] = ofKind(before, 'ReplicaSet');
       return when(
         isPaused(peer) &&
           at(peer, DEPLOYMENT, 'spec.revisionHistoryLimit') === 0 &&
           ofKind(peer, 'ReplicaSet').length === 0,
-        ...stays(context, set, { 'spec.replicas': sizeOf(peer, DEPLOYMENT) }),
+        stays(context, set, {
+          'spec.replicas': size,
+          'status.replicas': size,
+          'status.fullyLabeledReplicas': size,
+          'metadata.annotations': {
+            ...Object(at(before, set, 'metadata.annotations')),
+            'deployment.kubernetes.io/desired-replicas': String(size),
+            'deployment.kubernetes.io/max-replicas': String(maxPods(peer)),
+          },
+        }),
       );
     },
     follows: otherSizes,
@@ -101,8 +112,8 @@ export const rollouts = {
       const [kept, dropped] = twinRevisions(context);
       const [newest = '', previous] = newestFirst(peer);
       const number = count(peer, previous === kept ? kept : newest, 'revision');
-      const reused = at(peer, kept) ? [has(kept, 'revision', number)] : stays(context, kept, { revision: number });
-      return when(dropped, lacks(dropped), ...reused);
+      const reused = at(peer, kept) ? has(kept, 'revision', number) : stays(context, kept, { revision: number });
+      return when(dropped, lacks(dropped), reused);
     },
     follows(context) {
       const { peer, skiff, before } = context;
@@ -134,7 +145,7 @@ export const rollouts = {
       );
       const updated = Math.max(0, count(peer, DAEMONS, 'status.updatedNumberScheduled') - mistaken.length);
       return when(
-        uidOf(peer, DAEMONS) === `${DAEMONS}~2`,
+        uidOf(peer, DAEMONS) === `${DAEMONS}~2` || mistaken.every((pod) => !at(peer, pod, 'metadata.generateName')),
         has(DAEMONS, 'status.updatedNumberScheduled', updated || undefined),
       );
     },
@@ -219,12 +230,15 @@ function daemonsRollOut(context: Context): Expectation[] {
   const updated = (side: Outcome) => live(side).filter((pod) => isUpdated(side, pod)).length;
   const serving = (side: Outcome) => live(side, availablePods(side, DAEMONS)).length;
   const broken = live(peer).length - serving(peer);
+  // A surge deletes an outdated pod at once on a node that is to get no new one.
+  const misscheduled = count(peer, DAEMONS, 'status.numberMisscheduled');
   const isAsAllowed =
     limit('maxSurge') > 0
-      ? serving(skiff) === serving(peer) &&
+      ? serving(skiff) === serving(peer) - misscheduled &&
         updated(skiff) === Math.min(nodes, updated(peer) + broken + limit('maxSurge'))
-      : live(skiff).length <= nodes &&
-        serving(skiff) === Math.min(serving(peer), Math.max(updated(peer), nodes - limit('maxUnavailable')));
+      : live(skiff).length <= nodes + misscheduled &&
+        serving(skiff) ===
+          Math.min(serving(peer), Math.max(updated(peer), nodes + misscheduled - limit('maxUnavailable')));
   const event = (reason: string) => reports(`${DAEMONS} Normal ${reason} from daemonset-controller`);
   return when(
     isAsAllowed,

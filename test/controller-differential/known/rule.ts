@@ -1,6 +1,5 @@
 /** What a rule for a known difference is given and returns, and the conditions that the rules share. */
 
-import { deepEqual } from '../../../src/kube/schema/json/equal.ts';
 import { type JsonPath, valueAt, withValue } from '../../differential/json-paths.ts';
 import type { Round } from '../steps.ts';
 import type { Outcome } from '../view.ts';
@@ -78,20 +77,11 @@ export const isReady = (outcome: Outcome, pod: string): boolean =>
 export const deletes = (steps: Round, kind: string): boolean =>
   steps.some((step) => step.do === 'delete' && step.target.kind === kind);
 
-/** An object that the peer has deleted, and that Skiff keeps with its UID, its spec and these changes. */
-export function stays({ skiff, before }: Context, key: string, changes: Record<string, unknown>): Expectation[] {
+/** An object that the peer has deleted, and that Skiff keeps with exactly these changes. */
+export function stays({ before }: Context, key: string, changes: Record<string, unknown>): Expectation {
   const expected = Object.entries(changes).reduce(
     (all, [path, value]) => withValue(all, split(path), value),
     at(before, key),
   );
-  const paths = [
-    'metadata.uid',
-    'metadata.labels',
-    'metadata.ownerReferences',
-    'spec',
-    'data',
-    ...Object.keys(changes),
-  ];
-  const isKept = paths.every((path) => deepEqual(at(skiff, key, path), valueAt(expected, split(path))));
-  return [has(key, '', isKept ? at(skiff, key) : expected)];
+  return has(key, '', expected);
 }

@@ -39,14 +39,18 @@ test.for(Object.entries(rules))('the rule %s excuses its example, and no near mi
     ...differencesOf(peer, skiff).flatMap(({ subject, path }) =>
       subject === 'events' || path.length === 0
         ? []
-        : [9, []].map((wrong) => ({ [subject]: { [path.join(' ')]: subject === 'extremes' ? 9 : wrong } })),
+        : [9, [], null].map((wrong) => ({ [subject]: { [path.join(' ')]: subject === 'extremes' ? 9 : wrong } })),
     ),
-    ...[...Object.keys({ ...peer.objects, ...skiff.objects }), 'Pod/other'].map((key) => ({
-      [key]: { 'spec.other': 1 },
-    })),
+    ...[...Object.keys({ ...peer.objects, ...skiff.objects }), 'Pod/other'].flatMap((key) =>
+      ['metadata', 'spec', 'status'].map((part) => ({ [key]: { [`${part}.other`]: 1 } })),
+    ),
     { events: { 9: 'Job/web Warning Other from job-controller' } },
     { responses: { 0: 403 } },
     { extremes: { podsCreated: 9 } },
   ];
   for (const fault of faults) expect(verdictOf(example, {}, fault).unexplained, JSON.stringify(fault)).not.toEqual([]);
+});
+
+test("a trigger time is not excused on a write that follows a pod's end", () => {
+  expect(verdictOf({ ...examples.triggerTime, steps: [{ do: 'stop' }] }).unexplained).toHaveLength(1);
 });

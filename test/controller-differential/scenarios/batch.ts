@@ -1,4 +1,5 @@
 import type { JsonObject } from '../../../src/kube/schema/json/json.ts';
+import type { Step, Target } from '../steps.ts';
 import { merged } from '../templates.ts';
 import { create, type Move, patch, type Script } from './script.ts';
 import { podTemplate, Workload } from './workload.ts';
@@ -81,14 +82,21 @@ export async function job(script: Script): Promise<void> {
   web.end();
 }
 
+/** Not in the current month, whose later days would not be due yet. */
+export const yearly = (day: number): string => `30 2 ${day} ${new Date().getUTCMonth() === 0 ? 7 : 1} *`;
+
+export const overdue = (target: Target): Step => ({
+  do: 'status',
+  target,
+  body: { lastScheduleTime: `$AGO(${YEAR_SECONDS})` },
+});
+
 /** Its schedule is a day of each year. Moving that day forward makes another run overdue. */
 export async function cronJob(script: Script): Promise<void> {
   const template = merged(await podTemplate(script), { spec: { restartPolicy: 'Never' } });
-  // In the current month, the later days would not be due yet.
-  const month = new Date().getUTCMonth() === 0 ? 7 : 1;
   let day = 1;
   const web = new Workload(script, 'CronJob', {
-    schedule: `30 2 ${day} ${month} *`,
+    schedule: yearly(day),
     jobTemplate: await script.templates.job({ template, backoffLimit: 0 }),
     concurrencyPolicy: script.pick('Allow', 'Forbid', 'Replace'),
     ...script.sometimes(2, { timeZone: script.pick('Europe/Berlin', 'Asia/Kolkata', 'UTC') }),
@@ -98,9 +106,9 @@ export async function cronJob(script: Script): Promise<void> {
     }),
   });
   web.create();
-  script.add({ do: 'status', target: web.target, body: { lastScheduleTime: `$AGO(${YEAR_SECONDS})` } });
+  script.add(overdue(web.target));
   const run = () => {
-    web.change({ schedule: `30 2 ${++day} ${month} *` });
+    web.change({ schedule: yearly(++day) });
     script.add({ do: 'nudge', kind: 'CronJob' });
   };
   // As `kubectl create job --from` does.
