@@ -40,7 +40,7 @@ function belongsTo(object: ApiObject, namespaces: readonly string[]): boolean {
 
 function* referencesOf(object: ApiObject): Generator<string> {
   yield `kind ${groupKindOf(object)}`;
-  if (object.metadata.namespace) yield `Namespace ${object.metadata.namespace}`;
+
   if (groupKindOf(object) === CRD) return;
   // An operator fails without the CRDs that it watches, even if no object has their kind.
   if (groupOf(object) === 'rbac.authorization.k8s.io')
@@ -77,17 +77,17 @@ export function clusterObjectsFor(
   );
   if (namespaces === 'all') return { needed: candidates, withheld: [] };
   const own = onlyClaims ? [] : candidates.filter((one) => one.kind !== 'Namespace' && belongsTo(one, namespaces));
-  const needed = new Set(isCopy ? [] : own);
-  const wanted = new Set(namespaces.map((name) => `Namespace ${name}`));
-  // A tenant can name any object in a spec, and must not bring rights, storage or webhooks that way.
+  const chosen = candidates.filter(({ kind, metadata }) => kind === 'Namespace' && namespaces.includes(metadata.name));
+  const needed = new Set([...(isCopy ? [] : own), ...chosen]);
+  const wanted = new Set<string>();
+  // A tenant can name any object in a spec, and must not bring namespaces, rights, storage or webhooks that way.
   const nameable = candidates.filter(
-    (one) => !['ClusterRoleBinding', 'PersistentVolume'].includes(one.kind) && !isGatekeeper(one),
+    (one) => !['Namespace', 'ClusterRoleBinding', 'PersistentVolume'].includes(one.kind) && !isGatekeeper(one),
   );
   for (let added = [...selected, ...needed]; added.length > 0; ) {
     for (const object of added) for (const reference of referencesOf(object)) wanted.add(reference);
     added = nameable.filter((one) => !needed.has(one) && namesOf(one).some((name) => wanted.has(name)));
-    // An object may name other namespaces, which are not part of the selection.
-    added = added.filter(({ kind, metadata }) => kind !== 'Namespace' || namespaces.includes(metadata.name));
+
     for (const object of added) needed.add(object);
   }
   return { needed: [...needed], withheld: own.filter((one) => !needed.has(one)) };
