@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { scratchDirectory } from '../../../test/support/backup-fixture.ts';
 import { testCluster } from '../../../test/support/controller-cluster.ts';
+import { hurriedClock as clock } from '../../../test/support/hurried-clock.ts';
 import { serveNodeVolumes } from '../../../test/support/node-volumes.ts';
 import { nodes, persistentvolumes, pods } from '../../kube/api/core/v1.gen.ts';
 import { PROVISIONER } from '../../kube/api/helpers/local-path-orders.ts';
@@ -13,7 +14,6 @@ import {
   holdOf,
   waitOf,
 } from '../../kube/api/helpers/local-volumes.ts';
-import { realClock as clock } from '../../lib/async/clock.ts';
 import { silent as log } from '../../lib/log.ts';
 import { startVolumeDelivery } from './deliver.ts';
 import { NodeVolumes } from './transfer/node-volumes.ts';
@@ -78,8 +78,9 @@ describe.runIf(process.platform === 'linux')('a volume that a restore has unpack
     );
     await expect.poll(() => isPending(0)).toBe(false);
     await expect.poll(() => hold(2)).toBeUndefined();
+    await expect.poll(() => wait(0)).toContain('kubectl taint node down node.kubernetes.io/out-of-service:NoExecute');
     expect(await hold(0)).toBe(HOLD_FOR_REPLICAS);
-    expect(await wait(0)).toContain('kubectl taint node down node.kubernetes.io/out-of-service:NoExecute');
+
     const taints = [{ key: 'node.kubernetes.io/out-of-service', effect: 'NoExecute' }];
     await client.resource(nodes).patch('', 'down', { type: 'merge', body: { spec: { taints } } });
     await expect.poll(() => hold(0)).toBeUndefined();

@@ -2,6 +2,7 @@ import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { testCluster } from '../../../test/support/controller-cluster.ts';
+import { hurriedClock as clock } from '../../../test/support/hurried-clock.ts';
 import { serveNodeVolumes } from '../../../test/support/node-volumes.ts';
 import { nodes, persistentvolumes, pods } from '../../kube/api/core/v1.gen.ts';
 import {
@@ -11,7 +12,6 @@ import {
   nodeTerm,
 } from '../../kube/api/helpers/local-volumes.ts';
 import { CAPACITY_ANNOTATION, SIZED_DRIVER } from '../../kube/api/helpers/sized-volumes.ts';
-import { realClock as clock } from '../../lib/async/clock.ts';
 import type { Progress } from '../../lib/progress.ts';
 import { describeVolumes, moveVolumes } from './commands.ts';
 import type { MoveContext } from './move.ts';

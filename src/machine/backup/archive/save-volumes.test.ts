@@ -14,11 +14,14 @@ import type { DecryptionKeys } from './age-keys.ts';
 import { BackupReader } from './reader.ts';
 import { backupOfFile } from './source.ts';
 
+/** Several of age's chunks. */
+const VOLUME_BYTES = 200_000;
+
 async function withVolumes(...names: string[]) {
   const dir = await TestDataDir.create();
   for (const name of names) {
     mkdirSync(dir.path(`volumes/${name}`), { recursive: true });
-    writeFileSync(dir.path(`volumes/${name}/data`), randomBytes(2 ** 20));
+    writeFileSync(dir.path(`volumes/${name}/data`), randomBytes(VOLUME_BYTES));
   }
   return dir;
 }
@@ -61,7 +64,7 @@ describe.runIf(process.platform === 'linux')('a file with volumes', () => {
     await using reader = await BackupReader.open(file, undefined, keys);
     await writeFile(`${file}.plain`, reader.plaintext('salvage'));
     expect(await load(`${file}.plain`)).toEqual(['a:data', 'c:data']);
-    for (const bytes of [damagedAt(1000), damagedAt(whole.length - 200), whole.subarray(0, 2 ** 21)])
+    for (const bytes of [damagedAt(1000), damagedAt(whole.length - 200), whole.subarray(0, 2 * VOLUME_BYTES)])
       await expect(loadChanged(bytes)).rejects.toThrow('is damaged or not a Skiff backup');
   });
 
@@ -80,6 +83,7 @@ describe.runIf(process.platform === 'linux')('a file with volumes', () => {
 
   test('has what changed while a volume was read', async () => {
     const dir = await withVolumes('a');
+    writeFileSync(dir.path('volumes/a/data'), Buffer.alloc(2 ** 20, 1));
     const change = () => {
       rmSync(dir.path('volumes/a/data'), { force: true });
       writeFileSync(dir.path('volumes/a/new'), '');
@@ -95,12 +99,13 @@ describe.runIf(process.platform === 'linux')('a file with volumes', () => {
       step: (_, work) => dir.backup({ file, volumes: true }).then(() => work(() => {})),
       say() {},
     };
-    await dir.backup({ file, volumes: true, maxBytes: 2 ** 20, progress });
+    await dir.backup({ file, volumes: true, maxBytes: VOLUME_BYTES, progress });
     expect([await load(file), await load(`${file}.before-partial`)]).toEqual([['a:data'], ['a:data', 'b:data']]);
   });
 
   test('has gaps beyond its byte budget', async () => {
     const dir = await withVolumes('a', 'b');
+    writeFileSync(dir.path('volumes/a/data'), randomBytes(2 ** 20));
     expect(await load(await dir.backup({ volumes: true, maxBytes: 2 ** 20 }))).toEqual(['a:data']);
     expect(dir.output.join()).toContain('volumes/b: there is room for a backup of only 1Mi');
   });

@@ -3,9 +3,11 @@ import { join } from 'node:path';
 import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import { expect, test } from 'vitest';
 import { interruptAt, manyValues, scratchDirectory, TestDataDir } from '../../../../test/support/backup-fixture.ts';
+import { KEPT_SUFFIX, PENDING_ID_FILE } from '../../../node/volumes/images/volume-directory.ts';
 import { claimDataDir } from '../../data-dir/ownership.ts';
 import { defaultSettings, readSettings, storeSettings } from '../../data-dir/settings.ts';
-import { LAST_RESTORE_KEY } from '../../state-checks/keys.ts';
+import { LAST_RESTORE_KEY, PENDING_VOLUMES_KEY } from '../../state-checks/keys.ts';
+import { recordDelivery } from './last-restore.ts';
 
 /** Each volume has a file with the node's name. */
 async function cluster(nodeName: string, volumes: string[], ...serverFlags: string[]) {
@@ -19,7 +21,15 @@ async function cluster(nodeName: string, volumes: string[], ...serverFlags: stri
   return dir;
 }
 
-const otherBackup = async () => (await cluster('other', ['both', 'added'])).backup({ volumes: true });
+let otherBytes: Buffer | undefined;
+
+async function otherBackup() {
+  otherBytes ??= readFileSync(await (await cluster('other', ['both', 'added'])).backup({ volumes: true }));
+  const file = join(scratchDirectory(), 'other.tar.gz');
+  writeFileSync(file, otherBytes);
+  return file;
+}
+
 const texts = (dir: TestDataDir, pattern: string) =>
   globSync(dir.path(pattern)).map((path) => readFileSync(path, 'utf8'));
 const stateOf = async (dir: TestDataDir) => [
@@ -93,4 +103,20 @@ test('a dry run prints the plan, and creates nothing', async () => {
   await dir.restore(await otherBackup(), { dryRun: true });
   expect(dir.output).toContain(`These volumes are restored in ${dir.paths.localVolumes}: added, both.`);
   expect(existsSync(dir.paths.dataDir)).toBe(false);
+});
+
+test('an undo has the nodes bring back what deliveries replaced, and needs the replaced cluster', async () => {
+  const [dir, file] = [new TestDataDir(), await (await TestDataDir.create()).backup()];
+  await dir.restore(file);
+  await expect(dir.undo()).rejects.toThrow('replaced no cluster');
+  expect(dir.output.join()).not.toContain('--undo');
+  await dir.restore(file);
+  expect(dir.output.join()).toMatch(/delete them when the cluster works\.,Until then, this brings them back/);
+  recordDelivery(dir.paths, 'far', 'b', 'id');
+  await dir.undo();
+  expect(texts(dir, `volumes/.pending/far${KEPT_SUFFIX}`)).toEqual(['id']);
+  expect(texts(dir, `volumes/.pending/${PENDING_ID_FILE}`)).toEqual([(await dir.values())[PENDING_VOLUMES_KEY]]);
+  await dir.restore(file);
+  rmSync(dir.path('rollback'), { recursive: true });
+  await expect(dir.undo()).rejects.toThrow('cluster.tar.gz was deleted');
 });

@@ -1,4 +1,5 @@
 // With the real restic and rclone, and a node that is reached as through the API server.
+
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,6 +11,7 @@ import { serveNodeVolumes } from '../../../../test/support/node-volumes.ts';
 import { realClock as clock } from '../../../lib/async/clock.ts';
 import { NodeVolumes, runRestic, saveStream } from '../../../node/volumes/exports.ts';
 import { parseLocation } from '../../settings/server/backup-values.ts';
+import { createWithQuickKey } from './quick-keys.testing.ts';
 import { Target } from './target.ts';
 
 const [NAME = '', COPY = ''] = ['1', '2'].map((digit) => `pvc-${digit.repeat(8)}-1111-1111-1111-111111111111`);
@@ -22,16 +24,18 @@ test.skipIf(unmet(whyNoNamespaces(), whyNoProgram('restic', 'rclone')))(
       { location: parseLocation(dir), password: 'p', credentials: {}, caFile: undefined },
       { clock },
     );
+    await createWithQuickKey(target.cluster);
+    // restic's refusal to create it again is no failure.
     await target.create(target.cluster);
     const repository = await target.volume(NAME);
     const { password } = repository;
-    await target.create(repository);
+    await createWithQuickKey(repository);
     const { server, directories } = await serveNodeVolumes('a');
     const path = directories[0]?.path ?? '';
     const sh = (name: string, script: string) =>
       execFileSync('sh', ['-ec', script], { cwd: join(path, name), encoding: 'utf8' });
     mkdirSync(join(path, NAME));
-    sh(NAME, 'head -c 3000000 /dev/urandom >a; ln a b; ln -s /etc c; chown 7:8 . a; chmod 2750 . a');
+    sh(NAME, 'head -c 600000 /dev/urandom >a; ln a b; ln -s /etc c; chown 7:8 . a; chmod 2750 . a');
     const node = new NodeVolumes({ config: { server }, clock }, 'a');
     const call = (operation: 'backup' | 'restore', name: string, request: object) =>
       target.serve(NAME, (storage) => node.runRestic(operation, name, { ...request, password }, storage));

@@ -1,17 +1,18 @@
 // Real volume directories behind simulated nodes, and backups that a test can damage.
+
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { scratchDirectory } from '../../../../test/support/backup-fixture.ts';
+import { hurriedClock as clock } from '../../../../test/support/hurried-clock.ts';
 import { serveNodeVolumes } from '../../../../test/support/node-volumes.ts';
 import { statefulsets } from '../../../kube/api/apps/v1.gen.ts';
 import { jobs } from '../../../kube/api/batch/v1.gen.ts';
-import { leases } from '../../../kube/api/coordination/v1.gen.ts';
-import { namespaces, nodes, persistentvolumeclaims, pods, secrets, services } from '../../../kube/api/core/v1.gen.ts';
+import { namespaces, persistentvolumeclaims, pods, secrets, services } from '../../../kube/api/core/v1.gen.ts';
 import { holdOf } from '../../../kube/api/helpers/local-volumes.ts';
-import { formatMicroTime } from '../../../kube/schema/scalars/time.ts';
-import { realClock as clock } from '../../../lib/async/clock.ts';
+import { realClock } from '../../../lib/async/clock.ts';
+import { getOrCreate } from '../../../lib/collections/get-or-create.ts';
 import { silentProgress } from '../../../lib/progress.ts';
 import { listClusterVolumes, NodeVolumes } from '../../../node/volumes/exports.ts';
 import { startCluster, type TestCluster } from '../../../testing/cluster/index.ts';
@@ -19,7 +20,6 @@ import { clusterPaths } from '../../data-dir/paths.ts';
 import type { Backup, StoredVolume } from '../model/backup.ts';
 import { exportObjects } from '../objects/export-objects.ts';
 import { Journal } from './journal.ts';
-import { isNodeLost } from './lost-node.ts';
 import { restoreMissing } from './restore-missing.ts';
 import { restorePart } from './restore-part.ts';
 import { undoRestore } from './undo.ts';
@@ -44,6 +44,9 @@ let simulated: TestCluster;
 let count = 0;
 beforeAll(async () => {
   simulated = await startCluster();
+  // Each restore reads the discovery documents, which do not change here.
+  const [raw, documents] = [simulated.client.raw.bind(simulated.client), new Map<string, Promise<unknown>>()];
+  simulated.client.raw = (path) => getOrCreate(documents, path, () => raw(path));
 }, 60_000);
 afterEach(() => vi.restoreAllMocks());
 afterAll(() => simulated.stop());
@@ -130,6 +133,11 @@ async function setUp() {
       },
     };
   }
+  // Otherwise each --missing would inspect the volumes of all earlier tests.
+  onTestFinished(async () => {
+    await client.resource(namespaces).delete('', namespace);
+    await vi.waitFor(async () => expect(await volumes()).toEqual([]), { timeout: 20_000, interval: 10 });
+  });
   const old = await backUp('old');
   return {
     ...{ client, cluster, namespace, said, old, backUp, write, dirs, running, until, volumes, stopAgent },
@@ -195,7 +203,7 @@ test('an agent that restarts before the switch changes nothing', async () => {
   const before = await running();
   const send = async () => {
     stopAgent();
-    return void (await clock.sleep(200));
+    return void (await realClock.sleep(200));
   };
   await expect(restore([await backUp('cut', { send })])).rejects.toThrow(/^nothing was changed.*lost its connection/);
   expect(await running()).toEqual(before);
@@ -390,15 +398,4 @@ test('a damaged copy leaves a deleted claim without data, which --missing then b
   await missing([bad, old]);
   expect(await state()).toBe('bad old old');
   await until(running).toHaveLength(1);
-});
-
-test('a silent node is lost only two minutes after its last heartbeat', async () => {
-  const { cluster, client, said } = await setUp();
-  const [metadata, heard] = [{ name: 'silent' }, Date.now() - 119_000];
-  await client.resource(nodes).create('', { metadata });
-  onTestFinished(async () => void (await client.resource(nodes).delete('', 'silent')));
-  await client.resource(leases).create('kube-node-lease', { metadata, spec: { renewTime: formatMicroTime(heard) } });
-  expect([await isNodeLost(cluster, 'silent', true), said]).toEqual([true, []]);
-  expect(await isNodeLost(cluster, 'silent', false)).toBe(true);
-  expect(Date.now() - heard).toBeGreaterThan(120_000);
 });

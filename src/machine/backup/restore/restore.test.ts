@@ -1,5 +1,6 @@
 import { gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { hurriedClock } from '../../../../test/support/hurried-clock.ts';
 import { serveNodeVolumes } from '../../../../test/support/node-volumes.ts';
 import { deployments, statefulsets } from '../../../kube/api/apps/v1.gen.ts';
 import { cronjobs, jobs } from '../../../kube/api/batch/v1.gen.ts';
@@ -119,7 +120,7 @@ async function restore(
     },
     selection: { namespaces: ['shop'] },
     say: () => {},
-    clock: realClock,
+    clock: hurriedClock,
     signal,
     ...request,
   };

@@ -7,9 +7,9 @@ import { describe, expect, test, vi } from 'vitest';
 import { scratchDirectory } from '../../../../test/support/backup-fixture.ts';
 import { unmet, whyNoNamespaces, whyNoProgram } from '../../../../test/support/hosts/requirements.ts';
 import { realClock as clock } from '../../../lib/async/clock.ts';
+import { createWithQuickKey } from '../../../machine/backup/repository/quick-keys.testing.ts';
 import { VolumeDirectory } from '../images/volume-directory.ts';
 import { loadVolume } from '../restic/load.ts';
-import { runRestic } from '../restic/run.ts';
 import { saveVolume } from '../restic/save.ts';
 import { digestTree } from '../transfer/tree-digest.ts';
 import { packTree, unpackTree } from '../transfer/tree-stream.ts';
@@ -25,7 +25,7 @@ async function begin(more = '') {
   for (const name of request.names) mkdirSync(volumes.pathOf(name));
   const change = (script: string) => sh(volumes.pathOf(DATA), script);
   change(`mkdir a b quiet; echo 1 >a/f; echo 2 >b/f; echo 3 >row; echo 4 >quiet/f; ln quiet/f twin; ln -s /etc link
-    head -c 1000000 /dev/urandom >large; echo 5 >"$(printf 'quiet/-x \n\\377')"; mkfifo pipe; touch -d 2020-01-01 quiet row`);
+    head -c 200000 /dev/urandom >large; echo 5 >"$(printf 'quiet/-x \n\\377')"; mkfifo pipe; touch -d 2020-01-01 quiet row`);
   change(more);
   const work = { volumes, clock, workspace: scratchDirectory() };
   await beginCapture(work, request.names);
@@ -76,16 +76,16 @@ describe.skipIf(unmet(whyNoNamespaces()))('a capture', () => {
     { timeout: 120_000 },
     async () => {
       const { volumes, work, change } = await begin('truncate -s 20M holes; echo end >>holes');
-      const repository = { password: 'x', access: { RESTIC_REPOSITORY: scratchDirectory() } };
+      const repository = { password: 'x', access: { RESTIC_REPOSITORY: join(scratchDirectory(), 'repo') } };
       const [volume, target] = [{ ...work, name: DATA, repository }, scratchDirectory()];
-      await runRestic(repository, ['init'], work);
+      await createWithQuickKey(repository);
       change('mv a away');
       const { saved } = await saveVolume(volume, 'live');
       change('mv away a; touch a/new');
       await finishCapture(work, request);
       const { saved: changes } = await saveVolume(volume, 'captured');
       expect(changes.bytes).toBeLessThan(100_000);
-      expect(saved.bytes).toBeLessThan(1_100_000);
+      expect(saved.bytes).toBeLessThan(300_000);
       await loadVolume(volume, { ...saved, changes: changes.snapshot, source: DATA }, target);
       expect(await digestTree(join(target, DATA))).toBe(await digestTree(volumes.pathOf(DATA)));
       expect(statSync(join(target, DATA, 'holes')).blocks).toBeLessThan(2048);
