@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { storedPod } from '../../../../test/support/pods.ts';
 import type { Pod } from '../../../kube/api/core/v1.gen.ts';
 import { ExecError } from '../../../kube/client/http/exec.ts';
 import { FakeClock } from '../../../lib/async/clock.ts';
@@ -101,4 +102,14 @@ test("says that Velero's hooks are not run", async () => {
   const metadata = { ...podWith('').metadata, annotations: { 'pre.hook.backup.velero.io/command': 'fsfreeze' } };
   await hooks.before([{ ...podWith(''), metadata }]);
   expect([ran, warnings]).toEqual([[], [expect.stringContaining("Velero's hooks are not run")]]);
+});
+
+test('a pod without commands is passed over, and a failed after-hook is one warning', async () => {
+  const { hooks, warnings } = recording();
+  await hooks.before([
+    storedPod('plain'),
+    podWith('lock', { 'skiff.dev/backup-after': 'false', 'pre.hook.backup.velero.io/command': 'x' }),
+  ]);
+  for (const _ of [1, 2]) await hooks.after();
+  expect(warnings).toEqual(['pod n/p: its command skiff.dev/backup-after exited with code 1']);
 });

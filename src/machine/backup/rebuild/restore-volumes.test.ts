@@ -1,16 +1,26 @@
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { dirname } from 'node:path';
+import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { Readable } from 'node:stream';
 import { expect, test } from 'vitest';
 import { TestDataDir } from '../../../../test/support/backup-fixture.ts';
+import { FakeHost } from '../../../../test/support/fake-host.ts';
+import { memoryCluster, volumeNamed } from '../../../../test/support/served-cluster.ts';
 import { setAsideIfOutdated } from '../../../daemons/server/volume-delivery.ts';
 import { NODE_ANNOTATION, PROVISIONER } from '../../../kube/api/helpers/local-path-orders.ts';
 import { HOLD_FOR_RESTORE } from '../../../kube/api/helpers/local-volumes.ts';
+import { realClock } from '../../../lib/async/clock.ts';
+import { listClusterVolumes } from '../../../node/volumes/cluster-volumes.ts';
 import type { ClusterVolume } from '../../../node/volumes/exports.ts';
+import { listTree, writeFiles } from '../../data-dir/files.testing.ts';
 import { claimDataDir } from '../../data-dir/ownership.ts';
 import { defaultSettings, readSettings, storeSettings } from '../../data-dir/settings.ts';
 import { memberFiles } from '../../ha/etcd/record.ts';
+import { Staging } from '../archive/staging.ts';
+import type { StoredVolume } from '../model/backup.ts';
+import { entryOf } from '../repository/catalog.testing.ts';
+import { planVolumes } from './restore-volumes.ts';
 import { placeVolume, type StoredVolumes, withinRoom } from './volume-placement.ts';
 
 const VOLUME = 'pvc-00000000-0000-0000-0000-000000000001';
@@ -125,4 +135,67 @@ test("a node's volumes wait here together or not at all, and this machine's own 
   expect(places(150)).toEqual(['sent', 'here', 'sent', 'sent']);
   expect(places(100)).toEqual(['later', 'here', 'sent', 'later']);
   expect(() => places(49)).toThrow('/v has no room');
+});
+
+test('the plan names the fate of each volume', async () => {
+  const { paths, progress, log } = new FakeHost();
+  const { client, addVolume } = await memoryCluster();
+  for (const i of [1, 2, 3]) await addVolume(volumeNamed(i), `claim${i}`, 'a');
+  const stored = {
+    volumes: new Map((await listClusterVolumes(client)).map((one) => [one.directory, one])),
+    paths: ['/srv/own', '/v/old', `/v/${volumeNamed(2)}`],
+    nodes: new Set<string>(),
+    hasUnreadable: false,
+  };
+  const copy = (directory: string, more = {}): StoredVolume => ({
+    ...entryOf(directory, { takenAt: '2026', ...more }),
+    async send() {},
+    isDamaged: async () => false,
+    load: async (_, scratch) => writeFiles(scratch, [`${directory}/file`]),
+  });
+  const volumes = [
+    copy(volumeNamed(1), { claim: 'default/claim1' }),
+    copy('old', { claim: 'n/old', takenAt: '2025' }),
+    copy('torn', { isConsistent: false }),
+    copy('far', { isLocal: false, takenAt: '2025' }),
+    copy('huge', { isLocal: false, node: 'big', bytes: 2 ** 60 }),
+  ];
+  const leftOut = [entryOf(volumeNamed(3)), entryOf('remote', { isLocal: false }), entryOf('present')];
+  writeFiles(paths.localVolumes, ['present/file']);
+  const backup = {
+    name: 'b',
+    startedAt: '2026',
+    gaps: 1,
+    volumes,
+    leftOut,
+    notes: async () => [],
+    objects: () => Readable.from([]),
+  };
+  const plan = await planVolumes(
+    { paths, progress, clock: realClock },
+    backup,
+    { stored, machines: { source: [], target: undefined } },
+    'FILE',
+  );
+  const short = (text: string) => text.replace(/pvc-(\d)[\d-]+/g, '$1');
+  for (const line of plan.lines) log.add(short(line).replace(/\. .*/s, ''));
+  expect(await log.of()).toMatchInlineSnapshot(`
+    "These volumes are restored in /data/volumes: default/claim1, n/old, torn.
+    Once it runs, the server sends their volumes to n, and restarts the pods that use them
+    Warning: /data/volumes has no room for the volumes of big, so their pods wait
+    Warning: the copy of n/old is from 2025, before this backup.
+    Warning: the copy of torn may be inconsistent: it is not of one instant.
+    The volume 3 opted out of backups, and is empty.
+    The volume remote on node n opted out of backups, and is not restored.
+    The volume present on node n opted out of backups, and is not restored.
+    Warning: the volume default/claim2 stays closed, because the backup lacks it, and as a replica it could undo the restore
+    A PersistentVolume has no data in the backup; it still uses /srv/own on its node."
+  `);
+  expect([plan.outcome.sent, Object.keys(plan.outcome.missing)]).toEqual([['far'], ['huge']]);
+  const staging = new Staging(paths.dataDir, 'label');
+  expect([await plan.stage(staging), short(listTree(staging.directory('volumes')).join(' '))]).toEqual([
+    [],
+    '.pending .pending/far .pending/far/file old old/file 1 1/file 3 torn torn/file',
+  ]);
+  expect(statSync(join(staging.directory('volumes'), volumeNamed(3))).mode & 0o777).toBe(0o777);
 });

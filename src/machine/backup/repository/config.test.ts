@@ -56,3 +56,28 @@ test('names the flags for a repository that has moved or has a new password, and
     '--backup-ca-file=',
   ]);
 });
+
+test.each([
+  ...['PasswordFile', 'CredentialsFile', 'CaFile', 'Schedule'].map((name): [object, string] => [
+    { [`backup${name}`]: 'x' },
+    'need --backup-repository',
+  ]),
+  ...['CredentialsFile', 'CaFile'].map((name): [object, string] => [
+    { backupRepository: '/b', backupPasswordFile: 'x', [`backup${name}`]: 'x' },
+    'are for S3',
+  ]),
+  [{ backupRepository: 's3://bucket', backupPasswordFile: 'x' }, 'S3 needs --backup-credentials-file'],
+  [
+    {
+      backupRepository: 's3://bucket',
+      backupPasswordFile: 'x',
+      backupCredentialsFile: 'x',
+      backupCaFile: import.meta.filename,
+    },
+    'has no certificate',
+  ],
+])('refuses the flags %j', (flags, error) => expect(() => readRepositoryConfig(flags)).toThrow(error));
+
+test.each(['region', 'AWS_DEFAULT_REGION'])('%s reaches both restic and rclone', (name) => {
+  expect(read(`${plain}${name}=r`)?.credentials).toMatchObject({ AWS_REGION: 'r', AWS_DEFAULT_REGION: 'r' });
+});

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { CLIENT_KEY_ANNOTATION } from '../../../kube/component-base/authentication/node-recovery-token.ts';
 import { addressTranslator, rangeMoves } from './addresses.ts';
 import { CopyRecords } from './copy-records.ts';
 
@@ -60,4 +61,48 @@ test('a Service is named as changed if its manifest states the address', () => {
     }).copy.readdressed;
   expect(named({ 'f:ports': {} })).toEqual([]);
   expect(named({ 'f:clusterIP': {} })).toEqual(['/registry/services/specs/default/a']);
+});
+
+test("a copy has none of the state of the original's processes", () => {
+  const copy = new CopyRecords({
+    translateAddresses: String,
+    moves: [],
+    uids: { from: 'old-uid', to: 'new-uid' },
+    nodes: new Set(['a']),
+  });
+  const convert = (key: string, value: object) =>
+    JSON.parse(String(copy.convert({ key, value: Buffer.from(JSON.stringify(value)) }).value));
+  expect(['/skiff/x', '/registry/x/x'].map((key) => convert(key, { uid: 'old-uid' }).uid)).toEqual([
+    'old-uid',
+    'new-uid',
+  ]);
+  const object = {
+    metadata: { annotations: { [CLIENT_KEY_ANNOTATION]: 'k' } },
+    spec: { holderIdentity: 'x' },
+    status: { addresses: [] },
+  };
+  expect(['minions', 'leases', 'services/specs'].map((kind) => convert(`/registry/${kind}/x`, object))).toEqual([
+    { ...object, metadata: { annotations: {} }, status: {} },
+    { ...object, spec: { holderIdentity: '' } },
+    { ...object, status: { addresses: [], loadBalancer: {} } },
+  ]);
+  const conditions = ['PodScheduled', 'Gate', 'Ready'].map((type) => ({ type, status: 'True' }));
+  const pod = (name: string, nodeName: string, status: object, imagePullPolicy = 'Always') => ({
+    metadata: { namespace: 'n', name },
+    status,
+    spec: {
+      nodeName,
+      readinessGates: [{ conditionType: 'Gate' }],
+      containers: [{ imagePullPolicy }, { imagePullPolicy: 'Never' }],
+    },
+  });
+  const kept = [
+    pod('simulated', 'b', { conditions }),
+    pod('done', 'a', { phase: 'Succeeded' }),
+    pod('new', 'a', { phase: 'Pending' }, 'Never'),
+  ];
+  expect(
+    [pod('web', 'a', { phase: 'Running', conditions }), ...kept].map((one) => convert('/registry/pods/n/x', one)),
+  ).toEqual([pod('web', 'a', { phase: 'Pending', conditions: conditions.slice(0, 2) }, 'IfNotPresent'), ...kept]);
+  expect([...copy.readyPods]).toEqual(['n/web']);
 });

@@ -1,6 +1,9 @@
 import { expect, test } from 'vitest';
+import { storedPod } from '../../../../test/support/pods.ts';
+import { memoryCluster } from '../../../../test/support/served-cluster.ts';
 import type { Pod } from '../../../kube/api/core/v1.gen.ts';
-import { podsOfMovedTags } from './notes.ts';
+import { persistentvolumes } from '../../../kube/api/core/v1.gen.ts';
+import { podsOfMovedTags, sharedPaths, unfinishedPods } from './notes.ts';
 
 const image = {
   names: ['docker.io/library/app:latest', 'docker.io/library/app@sha256:new'],
@@ -33,4 +36,35 @@ test.each([
     status: { containerStatuses: [status] },
   };
   expect(podsOfMovedTags([pod], [{ name: 'node', images: [image] }])).toEqual(named);
+});
+
+test('copies share the paths that active pods can write to, except local volumes', async () => {
+  const pod = (path: string, readOnly = false, phase: 'Running' | 'Failed' = 'Running') =>
+    storedPod(
+      'p',
+      {
+        containers: [{ name: 'c', resources: {}, volumeMounts: [{ name: 'v', mountPath: '/v', readOnly }] }],
+        volumes: [
+          { name: 'v', hostPath: { path } },
+          { name: 'unused', hostPath: { path: '/unused' } },
+        ],
+      },
+      {},
+      { phase },
+    );
+  const { client, addVolume } = await memoryCluster();
+  await addVolume('own', 'a', 'a');
+  await addVolume('other', 'b', 'a', { spec: { local: { path: '/volumes-2' } } });
+  const { items } = await client.resource(persistentvolumes).list('');
+  expect(
+    sharedPaths([pod('/a'), pod('/a'), pod('/b', true), pod('/c', false, 'Failed')], items, '/volumes', []),
+  ).toEqual(['/a', '/volumes-2']);
+});
+
+test.each([
+  ['Never', 'Running', 1],
+  ['Always', 'Running', 0],
+  ['Never', 'Pending', 0],
+] as const)('a pod that restarts %s and is %s counts as %i unfinished', (restartPolicy, phase, count) => {
+  expect(unfinishedPods([storedPod('p', { restartPolicy }, {}, { phase })])).toHaveLength(count);
 });

@@ -40,3 +40,13 @@ test('a backup is overdue only after the longest gap of its schedule', () => {
   expect(maxAgeSeconds(daily, 0) / 3600).toBe(36);
   expect(maxAgeSeconds(parseBackupSchedule('TZ=UTC 0 3 * * 1-5'), 0) / 3600).toBe(84);
 });
+
+test.each([
+  ['1T03:10', undefined, undefined, '2T03:00'],
+  ['1T03:10', undefined, 'full', '1T12:05'],
+  ['1T11:00', 'full', undefined, '1T12:05'],
+])('after a scheduled run at %s (%s) and a manual one (%s), the next is at %s', (time, failure, manual, due) => {
+  expect(
+    next('1T12:00', { scheduled: { lastAttempt: at(time), failure }, lastAttempt: at('1T12:00'), failure: manual }),
+  ).toBe(due);
+});

@@ -1,0 +1,15 @@
+import { expect, test } from 'vitest';
+import { defaultSettings } from '../../data-dir/settings.ts';
+import { decodeDescription } from './description.ts';
+import { savedFlags } from './settings.ts';
+
+test.each([
+  [2, ['a'], 'upgrade Skiff'],
+  [1, [], 'nodes are invalid'],
+  [1, ['a', '../b'], 'nodes are invalid'],
+])('refuses format %i with the nodes %j', (format, names, error) => {
+  const nodes = names.map((name, index) => ({ name, index, images: [], pulls: '' }));
+  expect(() => decodeDescription(JSON.stringify({ ...defaultSettings, ...savedFlags({}), format, nodes }))).toThrow(
+    error,
+  );
+});
