@@ -1,10 +1,19 @@
-import { readdirSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync, readdirSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
+import { FakeHost, replace } from '../../../test/support/fake-host.ts';
+import { replaceFile } from '../../lib/fs/replace-file.ts';
 import { scratchDir, writeFiles } from '../data-dir/files.testing.ts';
 import { clusterPaths } from '../data-dir/paths.ts';
+import { SettingValues } from '../settings/values.ts';
+import { writeLaunch } from '../supervisor/launch-record.ts';
+import { supervisorOf } from '../supervisor/supervision.ts';
 import { changedParts, lostPart, partsOf } from './content.ts';
-import { copiesDir, copyName, pruneCopies } from './files.ts';
+import { editedFiles } from './edited-files.ts';
+import { copiesDir, copyName, pruneCopies, snapshotFiles, startedCopy, withAbsoluteFiles } from './files.ts';
+import { goneFiles, withCopiesOfGoneFiles } from './gone-files.ts';
+import { startedEntries, storedEntries } from './local.ts';
+import { digestOf } from './model/entries.ts';
 
 const name = 'admission-control-config-file';
 
@@ -32,4 +41,69 @@ test('a missing file counts as lost only if nothing was edited, so that no edit 
   expect(state()).toEqual([[named], named]);
   writeFileSync(root, 'plugins: [{path: b.yaml}, {name: new}]');
   expect(state()).toEqual([[root, named], undefined]);
+});
+
+/** A server that has started with the file "tokens". */
+async function startWithFile(isSupervised = true) {
+  const host = new FakeHost();
+  const { paths } = host.setUp();
+  await host.start('server');
+  if (isSupervised) replace(process, 'ppid', supervisorOf(paths, 'server'));
+  const file = join(host.dir, 'tokens');
+  const launch = { args: ['--token-auth-file=tokens', '--request-timeout=1h'], cwd: host.dir };
+  const start = () =>
+    writeLaunch(paths.dataDir, 'server', { ...launch, files: snapshotFiles(paths, 'server', launch) });
+  writeFileSync(file, 'old');
+  start();
+  const values = withAbsoluteFiles('server', launch);
+  const digests = () =>
+    [startedEntries, storedEntries].map((entries) => entries(paths, values.flags)[1]?.values[0]?.digest);
+  return { paths, file, start, values, digests, copy: startedCopy(paths, 'token-auth-file', digestOf('old')) };
+}
+
+test.each([true, false])(
+  'an edit is found, and can be undone if Skiff supervises the server (%s)',
+  async (isSupervised) => {
+    const { paths, file, values, copy, digests } = await startWithFile(isSupervised);
+    expect([values.flags, editedFiles(paths, 'server', values), goneFiles(paths, values)]).toEqual([
+      [`token-auth-file=${file}`, 'request-timeout=1h'],
+      [],
+      [],
+    ]);
+    for (const path of [file, `${file}.2`]) writeFileSync(path, 'new');
+    expect(editedFiles(paths, 'server', values, { samePathsOnly: true })).toEqual([
+      { name: 'token-auth-file', paths: [file], previous: [`token-auth-file=${isSupervised ? copy : file}`] },
+    ]);
+    expect(digests()).toEqual(['old', 'new'].map(digestOf));
+    const moved = new SettingValues([`token-auth-file=${file}.2`]);
+    expect([false, true].map((samePathsOnly) => editedFiles(paths, 'server', moved, { samePathsOnly }).length)).toEqual(
+      [1, 0],
+    );
+  },
+);
+
+test('a server goes on with its copy of a deleted file, also after further starts', async () => {
+  const { paths, file, values, copy, start, digests } = await startWithFile();
+  rmSync(file);
+  start();
+  expect(withCopiesOfGoneFiles(values.args, goneFiles(paths, values))).toEqual([
+    `--token-auth-file=${copy}`,
+    '--request-timeout=1h',
+  ]);
+  expect([editedFiles(paths, 'server', values), digests(), dirname(copy)]).toEqual([
+    [],
+    ['old', 'old'].map(digestOf),
+    copiesDir(paths),
+  ]);
+  expect(goneFiles(paths, new SettingValues([`token-auth-file=${file}.typo`]))).toEqual([]);
+  rmSync(copy);
+  expect(goneFiles(paths, values)).toEqual([]);
+});
+
+test("the copy of a machine's own file stays only while a flag or the last start names it", async () => {
+  const { paths } = await startWithFile();
+  const copies = ['old', 'named', 'unused'].map((text) => startedCopy(paths, 'kubelet-config', digestOf(text)));
+  for (const copy of copies) replaceFile(copy, '');
+  pruneCopies(paths, [`kubelet-config=${copies[1]}`]);
+  expect(copies.map((copy) => existsSync(copy))).toEqual([true, true, false]);
 });

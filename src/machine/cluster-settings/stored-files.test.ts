@@ -1,16 +1,21 @@
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { MemoryStore } from '../../control-plane/store/memory.ts';
 import { FakeClock } from '../../lib/async/clock.ts';
 import { generateKey, privateKeyPem } from '../../lib/x509/x509.ts';
 import { clusterPaths } from '../data-dir/paths.ts';
+import { read } from '../pki/key-pairs.ts';
 import { SettingValues } from '../settings/values.ts';
 import { digestOfFile } from './content.ts';
+import { describeFileProblems } from './describe.ts';
+import { copiesDir, startedCopy } from './files.ts';
 import { FILES_PREFIX } from './keys.ts';
-import { entriesOf } from './model/entries.ts';
+import { digestOf, entriesOf } from './model/entries.ts';
+import { withRestoredFiles } from './restore.ts';
 import { deleteUnusedFiles, flagsFor, storeFiles } from './stored-files.ts';
+import { updateRecord } from './stored-record.ts';
 
 async function setUp(content: string) {
   const paths = clusterPaths(mkdtempSync(join(tmpdir(), 'skiff-settings-')));
@@ -60,4 +65,43 @@ test('a file above the limit must be on each server', async () => {
   expect(await take()).toBe(file);
   rmSync(file);
   await expect(take()).rejects.toThrow('Copy it to the same path on this server');
+});
+
+test.each([
+  ['secret', false, 0],
+  ['edited', true, 1],
+  [undefined, true, 0],
+])('a restore over the file %s takes a copy: %s', async (text, isCopied, warnings) => {
+  const { paths, file, entries, store } = await setUp('secret');
+  await updateRecord(store, () => ({ settings: entries, exceptions: [], isManaged: true }));
+  const records = new Map((await store.range('/', '0')).items.map(({ key, value }) => [key, value]));
+  if (text) writeFileSync(file, text);
+  else rmSync(file);
+  const [note, frontProxyKey] = [vi.fn(), readFileSync(join(paths.certificates, 'front-proxy-ca.key'), 'utf8')];
+  const flags = withRestoredFiles(
+    new SettingValues([`token-auth-file=${file}`, 'v=2']),
+    { records, frontProxyKey },
+    { paths, server: 'a', staged: () => copiesDir(paths), note },
+  );
+  const used = isCopied ? startedCopy(paths, 'token-auth-file', digestOf('secret')) : file;
+  expect([flags, read(used), read(file), note.mock.calls.length]).toEqual([
+    [`token-auth-file=${used}`, 'v=2'],
+    'secret',
+    text,
+    warnings,
+  ]);
+});
+
+test.each([
+  [2 ** 20, 1],
+  [2 ** 20 + 1, 0],
+])('a file of %i bytes is stored once, or else warned of', async (bytes, count) => {
+  const { paths, file, stored, store, entries } = await setUp('x'.repeat(bytes));
+  const revision = await store.revision();
+  await storeFiles(store, paths, entries);
+  const problems = describeFileProblems(
+    paths,
+    new SettingValues([`token-auth-file=${file}`, `audit-policy-file=${file}.gone`, `request-timeout=${file}`]),
+  );
+  expect([(await stored()).length, problems.length, await store.revision()]).toEqual([count, 1 - count, revision]);
 });

@@ -3,6 +3,7 @@ import { chmodSync, cpSync, existsSync, mkdirSync, readFileSync, rmSync, statSyn
 import { join, relative } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { scratchDirectory } from '../../../test/support/backup-fixture.ts';
 import { scratchMount } from '../../../test/support/hosts/mount-testing.ts';
 import { unmet, whyNoNamespaces } from '../../../test/support/hosts/requirements.ts';
 import { mount } from '../../lib/fs/mount.ts';
@@ -243,4 +244,13 @@ describe('run directory', () => {
       `${paths.dataDir} is running under the same name`,
     );
   });
+});
+
+it.each([
+  ['skiff-driver.json', 'server', 'runs in a container'],
+  ['skiff-server.json', 'agent', 'is simulated'],
+] as const)("refuses another driver's directory, with %s", (file, writer, error) => {
+  const dir = scratchDirectory();
+  writeFiles(dir, [file], '"--simulated-nodes');
+  expect(() => claimDataDir(clusterPaths(dir), writer)).toThrow(error);
 });

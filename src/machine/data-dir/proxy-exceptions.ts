@@ -12,6 +12,7 @@ import { exemptFromProxy, exemptNodes, proxyVariables } from '../../lib/net/prox
 import { SettingValues } from '../settings/values.ts';
 import { readIfPresent } from './files.ts';
 import { machineDirOf, proxyFiles, readProxySettings } from './proxy.ts';
+import type { ClusterSettings } from './settings.ts';
 import { allFlags, rangeSettings, readSettings } from './settings.ts';
 
 /** Linux allows a variable 128 KiB. */
@@ -20,16 +21,23 @@ const MAX_NODE_ADDRESSES = 2000;
 /** Exempts the cluster's names and ranges, and its machines. `given` are the flags of a server or an agent. */
 export function exemptCluster(dataDir: string, given = new SettingValues()): void {
   if (!proxyVariables().NO_PROXY) return;
-  const settings = readSettings(machineDirOf(dataDir));
+  exemptFromProxy(...clusterExceptions(readSettings(machineDirOf(dataDir)), given, localAddresses()));
+  exemptNodes(readIfPresent(proxyFiles(dataDir).nodes)?.match(/\S+/g) ?? []);
+}
+
+export function clusterExceptions(
+  settings: ClusterSettings | undefined,
+  given: SettingValues,
+  local: readonly string[],
+): string[] {
   const values = new SettingValues([...(settings ? (allFlags(settings).serverFlags ?? []) : []), ...given.flags]);
   const ranges = [
     ...rangeSettings.map(({ key, flag }) => values.get(flag) ?? settings?.[key]),
     settings?.nodeCidr,
   ].flatMap((list) => list?.split(',') ?? []);
-  const addresses = localAddresses().filter((address) => !isHostLocal(address) && !rangesContain(ranges, address));
+  const addresses = local.filter((address) => !isHostLocal(address) && !rangesContain(ranges, address));
   const external = [...values.items('external-address'), ...values.items('node-external-ip')];
-  exemptFromProxy('.svc', `.${values.get('cluster-domain') ?? 'cluster.local'}`, ...ranges, ...addresses, ...external);
-  exemptNodes(readIfPresent(proxyFiles(dataDir).nodes)?.match(/\S+/g) ?? []);
+  return ['.svc', `.${values.get('cluster-domain') ?? 'cluster.local'}`, ...ranges, ...addresses, ...external];
 }
 
 /** Exempts the nodes' addresses as they change, and records them for commands and for the next start. */

@@ -1,3 +1,4 @@
+import { X509Certificate } from 'node:crypto';
 import fs, { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
@@ -169,4 +170,16 @@ test('a watcher that fails is closed, and does not end the process', () => {
   const close = vi.spyOn(watcher, 'close');
   watcher.emit('error', new Error('ENOSPC'));
   expect(close).toHaveBeenCalledOnce();
+});
+
+test('follows new names and each change of its directory, until it stops', async () => {
+  keeper.setNames({ hostnames: ['new'], ips: [] });
+  expect(new X509Certificate(keeper.current.serving.cert).checkHost('new')).toBe('new');
+  for (const _ of [1, 2]) {
+    const before = keeper.current.admin.cert;
+    rmSync(join(dir, 'admin.crt'));
+    await expect.poll(() => fake.advance(50).then(() => keeper.current.admin.cert)).not.toBe(before);
+  }
+  keeper.stop();
+  expect(fake.pending).toBe(0);
 });

@@ -16,7 +16,8 @@ import { FakeClock } from '../../lib/async/clock.ts';
 import { createCertificate, generateKey, loadCa, privateKeyPem } from '../../lib/x509/x509.ts';
 import { finishRotation, requestRotation } from './ca.ts';
 import { ensureCertificates } from './certificates.ts';
-import { writePair } from './key-pairs.ts';
+import { splitPem, writePair } from './key-pairs.ts';
+import { readSerialPrefix, storeSerialPrefixes } from './serial-prefixes.ts';
 
 const day = 86_400_000;
 const names = { hostnames: ['box'], ips: ['10.96.0.1', 'fd00::7'], node: { name: 'box', ips: ['192.0.2.7'] } };
@@ -153,4 +154,37 @@ test('the kubelet client is in no group, also after an upgrade from system:maste
   writePair(dir, 'apiserver-kubelet-client', { cert, key: privateKeyPem(privateKey) });
   const { kubeletClient } = ensureCertificates(dir, names);
   expect(new X509Certificate(kubeletClient.cert).subject).toBe('CN=kube-apiserver-kubelet-client');
+});
+
+test("a node with a retired node's name gets certificates with the new serial prefix", () => {
+  const first = ensureCertificates(dir, names);
+  const retired = [
+    { name: 'box-2', serialPrefix: '1'.repeat(16) },
+    { name: 'other' },
+    { name: 'box', serialPrefix: '2'.repeat(16) },
+  ];
+  expect([[], retired, retired].map((all) => storeSerialPrefixes(dir, all))).toEqual([false, true, false]);
+  const { node, admin } = ensureCertificates(dir, names);
+  for (const pair of [node?.client, node?.serving])
+    expect(new X509Certificate(pair?.cert ?? '').serialNumber).toMatch(/^2{16}/);
+  expect([admin, readSerialPrefix(dir, 'other')]).toEqual([first.admin, undefined]);
+});
+
+test('the server presents the chains of at most four finished rotations, until one ends without them', () => {
+  ensureCertificates(dir, names);
+  const lengths = [true, true, true, true, true, false].map((keepChain) => {
+    requestRotation(dir, 'ca');
+    ensureCertificates(dir, names);
+    finishRotation(dir, 'ca', { keepChain });
+    return splitPem(ensureCertificates(dir, names).serving.cert).length;
+  });
+  expect(lengths).toEqual([2, 3, 4, 5, 5, 1]);
+});
+
+test('a previous CA that has expired is neither trusted nor presented', () => {
+  ensureCertificates(dir, names);
+  requestRotation(dir, 'ca');
+  ensureCertificates(dir, names);
+  const { ca, caBundle, serving } = ensureCertificates(dir, names, { now: () => Date.now() + 4000 * day });
+  expect([caBundle, splitPem(serving.cert).length]).toEqual([ca.cert, 1]);
 });

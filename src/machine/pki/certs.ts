@@ -1,6 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { pollClock } from '../../lib/async/poll-clock.ts';
 import { matchesLayout, scanDataDir } from '../data-dir/layout.ts';
 import { noClusterError } from '../data-dir/no-cluster.ts';
 import { clusterPaths } from '../data-dir/paths.ts';
@@ -179,9 +180,7 @@ export function isCaRotating(dataDir: string, name: CaName = 'ca'): boolean {
 const exists = (path: string): boolean => statSync(path, { throwIfNoEntry: false }) !== undefined;
 
 async function eventually(isDone: () => boolean): Promise<RotationOutcome> {
-  for (let waited = 0; waited < SERVER_TIMEOUT_MS; waited += POLL_INTERVAL_MS) {
-    if (isDone()) return 'done';
-    await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
-  }
-  return 'at-next-start';
+  for (const end = pollClock.now() + SERVER_TIMEOUT_MS; !isDone(); await pollClock.sleep(POLL_INTERVAL_MS))
+    if (pollClock.now() >= end) return 'at-next-start';
+  return 'done';
 }

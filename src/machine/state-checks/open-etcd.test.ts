@@ -7,7 +7,7 @@ import { Etcd } from '../../../test/support/test-etcd.ts';
 import { testAuthority } from '../../../test/support/x509-testing.ts';
 import { realClock } from '../../lib/async/clock.ts';
 import { silent } from '../../lib/log.ts';
-import { openEtcd } from './open-etcd.ts';
+import { etcdOptions, openEtcd, usesEtcd } from './open-etcd.ts';
 
 test.skipIf(unmet(whyNoProgram('etcd')))(
   'connects with TLS files that were saved as UTF-16, with a BOM or with CR',
@@ -44,3 +44,15 @@ test.skipIf(unmet(whyNoProgram('etcd')))(
     expect(await store.txn([{ type: 'put', key: '/registry/a', value: Buffer.from('a') }])).toMatchObject({ ok: true });
   },
 );
+
+test.each([
+  [{ etcdServers: ['a'] }, 'is not a URL'],
+  [{ etcdServers: ['a:2379'] }, 'is not a URL'],
+  [{ etcdPrefix: '/' }, 'is not a key prefix'],
+  [{ etcdPrefix: '/a/../b' }, 'is not a key prefix'],
+  [{ etcdKeyfile: 'k' }, 'must be set together'],
+  [{ etcdCafile: '/nonexistent/ca' }, '--etcd-cafile'],
+  [{ etcdPrefix: '/a' }, 'needs --etcd-servers'],
+])('refuses %j', (flags, error) => {
+  expect(() => [etcdOptions(flags, { clock: realClock, log: silent }), usesEtcd(flags)]).toThrow(error);
+});

@@ -3,7 +3,7 @@ import { fakeEtcd } from '../../../../test/support/fake-etcd.ts';
 import { listTree } from '../../data-dir/files.testing.ts';
 import { stopEtcd } from '../etcd/process.ts';
 import { readMember } from '../etcd/record.ts';
-import { formatMembers, listMembers, recover } from './etcd-commands.ts';
+import { defragmentAll, formatMembers, listMembers, recover, remove } from './etcd-commands.ts';
 
 test('lists each role and state', async () => {
   const { paths, etcd } = await fakeEtcd('a b* c- d?');
@@ -54,4 +54,13 @@ test('a recovery that fails has worked on a copy, and starts what it stopped', a
     Error: etcd cannot continue from this member's data (panic: bad page): use another server, or restore a backup. Nothing was changed."
   `);
   expect([files(), readMember(paths)?.peers.length]).toEqual([['etcd-member/data/member/wal/0'], 2]);
+});
+
+test('a removal names what is left to do, and a defragmentation ends with the sizes', async () => {
+  const { paths, progress, told, host } = await fakeEtcd('a b');
+  expect(await told(remove(paths.dataDir, 'b', progress))).toMatch(
+    /^> a: remove b\nRemoved b. etcd has 1 member.*\nIts Node stays.*\n.*skiff node retire b$/,
+  );
+  expect(await told(defragmentAll(paths.dataDir, progress))).toMatch(/^> a: defragment\nNAME/);
+  await expect(listMembers(host.dir)).rejects.toThrow('No cluster in');
 });

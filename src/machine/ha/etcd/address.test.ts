@@ -1,5 +1,9 @@
+import { syncBuiltinESMExports } from 'node:module';
+import os from 'node:os';
 import { expect, test } from 'vitest';
-import { nextAddresses } from './address.ts';
+import { FakeHost, replace } from '../../../../test/support/fake-host.ts';
+import { defaultSettings } from '../../data-dir/settings.ts';
+import { memberAddress, nextAddresses } from './address.ts';
 
 const [lan, wifi, other] = ['192.168.1.10', '10.9.0.2', '10.9.0.3'];
 
@@ -13,4 +17,12 @@ test('a member returns to its address when the link is up again', () => {
 
 test('a configured address replaces the former one', () => {
   expect(nextAddresses({ address: wifi, formerAddress: lan }, other, true, [lan, other])).toEqual({ address: other });
+});
+
+test('a member keeps an address that the host has, and also without a network', () => {
+  new FakeHost();
+  replace(os, 'networkInterfaces', () => ({}));
+  syncBuiltinESMExports();
+  expect(memberAddress(defaultSettings, '192.0.2.7')).toBe('192.0.2.7');
+  expect(() => memberAddress(defaultSettings)).toThrow('no address for etcd');
 });

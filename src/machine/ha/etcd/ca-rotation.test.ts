@@ -1,11 +1,13 @@
+import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { fakeEtcd } from '../../../../test/support/fake-etcd.ts';
+import { replace } from '../../../../test/support/fake-host.ts';
 import { silent } from '../../../lib/silent-log.ts';
 import { readIfPresent } from '../../data-dir/files.ts';
 import { splitPem } from '../../pki/key-pairs.ts';
 import { awaitEtcdCaRotation, followCaRotation, rotateEtcdCa } from './ca-rotation.ts';
-import { readEtcdCa } from './certificates.ts';
+import { generateEtcdCa, readEtcdCa } from './certificates.ts';
 import { memberFiles } from './record.ts';
 import { requireQuorum } from './survey.ts';
 
@@ -43,4 +45,41 @@ test('no rotation begins while a member is down', async () => {
     expect.stringContaining('c is down'),
     0,
   ]);
+});
+
+/** The test plays the other member, which is at `stage` of whichever rotation is on record. */
+async function withOther(stage: string) {
+  const made = await fakeEtcd('a b');
+  const { host, etcd, session } = made;
+  const other = { stage };
+  host.onWait = async () => {
+    const { serialNumber } = new X509Certificate(etcd.keys.get('skiff_ca_rotation') ?? '');
+    etcd.keys.set('skiff_ca_rotation/stage/2', `${serialNumber} ${other.stage}`);
+    etcd.keys.delete('skiff_ca_rotation/key/2');
+    const { members, via } = await requireQuorum(session);
+    await followCaRotation(session, via, members, silent);
+  };
+  return { ...made, other };
+}
+
+test.each([
+  ['repeated', rotateEtcdCa, 2],
+  ['resumed', awaitEtcdCaRotation, 1],
+])(
+  'a rotation sends its key again to a member that lacks it, and completes when it is %s',
+  async (_, finish, restarts) => {
+    const { session, told, etcd, other, paths } = await withOther('pending');
+    expect(await told(rotateEtcdCa(session, () => {}))).toMatch(/^Error: The rotation of etcd's CA waits for b,/);
+    expect([etcd.keys.has('skiff_ca_rotation/key/2'), splitPem(readEtcdCa(paths).cert).length]).toEqual([true, 2]);
+    other.stage = 'restarted';
+    expect(await told(finish(session, () => {}))).toBe(Array(restarts).fill('> stop etcd\n> start etcd').join('\n'));
+  },
+);
+
+test('a rotation of another CA is ignored, and of two commands only one begins', async () => {
+  const { session, told, etcd } = await fakeEtcd('a');
+  etcd.keys.set('skiff_ca_rotation', generateEtcdCa('other').cert.repeat(2));
+  expect(await told(awaitEtcdCaRotation(session, expect.unreachable))).toBe('');
+  replace(session.admin, 'putIfUnchanged', async () => false);
+  expect(await told(rotateEtcdCa(session, () => {}))).toContain('Another command is rotating');
 });

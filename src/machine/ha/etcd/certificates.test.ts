@@ -3,7 +3,9 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { createEtcdCa, ensureMemberCertificate } from './certificates.ts';
+import { fakeEtcd } from '../../../../test/support/fake-etcd.ts';
+import { readIfPresent } from '../../data-dir/files.ts';
+import { createEtcdCa, ensureMemberCertificate, listEtcdCertificates } from './certificates.ts';
 import { memberFiles } from './record.ts';
 
 const DAY = 86_400_000;
@@ -49,4 +51,20 @@ test('a new cluster keeps an intact CA, and replaces one whose key is lost', () 
   rmSync(files.caKey);
   createEtcdCa(paths);
   expect(ensure().verify(new X509Certificate(readFileSync(files.ca)).publicKey)).toBe(true);
+});
+
+test("`skiff certs` lists a member's certificates, and renews its own", async () => {
+  const { paths, host } = await fakeEtcd('a');
+  const renewed = listEtcdCertificates(paths).map(({ name, path, renew }) => {
+    const before = readIfPresent(path);
+    renew();
+    return [name, readIfPresent(path) !== before];
+  });
+  expect([renewed, listEtcdCertificates({ dataDir: host.dir })]).toEqual([
+    [
+      ['etcd-ca', false],
+      ['etcd-member', true],
+    ],
+    [],
+  ]);
 });

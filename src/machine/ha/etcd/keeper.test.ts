@@ -1,12 +1,17 @@
 import { expect, test, vi } from 'vitest';
 import { fakeEtcd } from '../../../../test/support/fake-etcd.ts';
+import { replace } from '../../../../test/support/fake-host.ts';
 import { realClock } from '../../../lib/async/clock.ts';
-import { warningsTo } from '../../../lib/log.ts';
+import { silent, warningsTo } from '../../../lib/log.ts';
+import { writeFiles } from '../../data-dir/files.testing.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
+import { defaultSettings } from '../../data-dir/settings.ts';
+import { readEtcdCa } from './certificates.ts';
+import { storeInvitation } from './invitation.ts';
 import type { KeeperFlags } from './keeper.ts';
 import { EtcdKeeper } from './keeper.ts';
 import { purgeEtcdHistory } from './purge.ts';
-import { readMember } from './record.ts';
+import { memberFiles, memberPorts, readMember } from './record.ts';
 import { REPLACES_KEY } from './survey.ts';
 
 const FLAGS = { advertiseAddress: '127.0.0.1', clusterCidr: '10.244.0.0/16' };
@@ -68,4 +73,29 @@ test.each([
         .then(host.log.add),
     ),
   ).toEqual(done);
+});
+
+test('an invited server joins by itself, and takes its vote only when no command holds the lock', async () => {
+  const { paths, told, host, session, etcd } = await fakeEtcd('b* c');
+  storeInvitation(paths, readEtcdCa(paths), session.member);
+  const keeper = await EtcdKeeper.start(
+    paths,
+    { ...defaultSettings, nodeName: 'a', advertiseAddress: '127.0.0.1' },
+    silent,
+  );
+  writeFiles(memberFiles(paths).data, ['member/wal/0']);
+  host.install('flock', () => Promise.reject(new Error('held')));
+  const rounds = [() => host.install('flock', () => ''), () => etcd.members.splice(1, 1), () => keeper.stop()];
+  replace(realClock, 'sleep', async () => {
+    host.log.add('> wait');
+    rounds.shift()?.();
+  });
+  expect(await told(keeper.run())).toBe(
+    '> b: add https://127.0.0.1:2480\n> start etcd\n> wait\n> b: promote a\n> wait\n> wait',
+  );
+  expect([keeper.storeFlags.etcdPeers?.(), await keeper.isLeader(), memberPorts(paths)]).toEqual([
+    ['https://127.0.0.1:2479', 'https://127.0.0.2:2479'],
+    false,
+    [2479, 2480],
+  ]);
 });

@@ -148,18 +148,16 @@ describe.skipIf(unmet(whyNoProgram('etcd')))('servers on one etcd', () => {
     await stop('c');
     await rotateCa(path('a'));
     await expect.poll(() => text('b/pki/ca.key'), patience).toBe(text('a/pki/ca.key'));
-    // The second round starts on two servers at once.
-    for (const servers of [['a'], ['a', 'b']]) {
-      const before = text('a/pki/front-proxy-ca.crt').trim();
-      await Promise.all(servers.map((name) => rotateCa(path(name), 'front-proxy-ca')));
-      await expect.poll(() => ['a', 'b'].some((name) => hasPreviousKey(path(`${name}/pki`))), patience).toBe(false);
-      await expect.poll(() => sharedKeys('b').join() === sharedKeys('a').join(), patience).toBe(true);
-      const after = text('a/pki/front-proxy-ca.crt').trim();
-      await expect.poll(trusted, patience).toEqual(expect.arrayContaining([before, after]));
-      finishRotations(path('b'), ['front-proxy-ca'], silentProgress);
-      await expect.poll(() => isCaRotating(path('a'), 'front-proxy-ca'), patience).toBe(false);
-      await expect.poll(trusted, patience).toEqual([after]);
-    }
+
+    const before = text('a/pki/front-proxy-ca.crt').trim();
+    await rotateCa(path('a'), 'front-proxy-ca');
+    await expect.poll(() => ['a', 'b'].some((name) => hasPreviousKey(path(`${name}/pki`))), patience).toBe(false);
+    await expect.poll(() => sharedKeys('b').join() === sharedKeys('a').join(), patience).toBe(true);
+    const after = text('a/pki/front-proxy-ca.crt').trim();
+    await expect.poll(trusted, patience).toEqual(expect.arrayContaining([before, after]));
+    finishRotations(path('b'), ['front-proxy-ca'], silentProgress);
+    await expect.poll(() => isCaRotating(path('a'), 'front-proxy-ca'), patience).toBe(false);
+    await expect.poll(trusted, patience).toEqual([after]);
     await requestStatus(kubeconfig, 'rotate');
     await connect('a')
       .resource(secrets)

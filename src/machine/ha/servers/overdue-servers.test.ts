@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { MemoryStore } from '../../../control-plane/store/memory.ts';
 import { FakeClock } from '../../../lib/async/clock.ts';
 import { removeOverdueServers } from './overdue-servers.ts';
@@ -19,4 +19,22 @@ test('the keys of a server that misses a renewal are deleted, and those of the o
   expect((await store.range('/', '0')).items.map(({ key }) => key)).toEqual(keysOf('fd00::2'));
   expect(gone).toBe(1);
   running.stop();
+});
+
+test.each([
+  [300, 0],
+  [301, 1],
+])('after a check that takes %i ms, %i servers get another second', async (ms, left) => {
+  const clock = new FakeClock();
+  const store = new MemoryStore({ clock });
+  const { stop } = removeOverdueServers({ store, clock, overdueMs: 6000, onGone() {} });
+  const renew = () => store.txn([{ type: 'put', key: '/skiff/servers/a:1', value: Buffer.from('x') }]);
+  const countAfter = (ms: number) => clock.advance(ms).then(async () => (await store.range('/', '0')).count);
+  await renew();
+  vi.spyOn(store, 'revision').mockImplementationOnce(() => clock.sleep(ms).then(() => 0));
+  expect([await countAfter(7000), await countAfter(400)]).toEqual([left, 0]);
+  await renew();
+  stop();
+  await renew();
+  expect(await countAfter(7000)).toBe(1);
 });

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { FakeHost } from '../../../../test/support/fake-host.ts';
 import { realClock } from '../../../lib/async/clock.ts';
-import { kernelLink } from './kernel.ts';
+import { hasHostAddress, kernelLink } from './kernel.ts';
 
 test('the address is probed and held on the interface of its subnet', async () => {
   const host = new FakeHost();
@@ -22,4 +22,12 @@ test('the address is probed and held on the interface of its subnet', async () =
     -4 address replace 192.0.2.9/32 dev eth0 noprefixroute valid_lft 9 preferred_lft 0 metric 6443000
     -4 address del 192.0.2.9/32 dev eth0"
   `);
+});
+
+test.each([
+  ['10.0.0.1/31', '10.0.0.0', true],
+  ['fd00::1/120', 'fd00::ff', true],
+  ['fd00::1/120', 'fd00::', false],
+])('%s has the host address %s: %s', (subnet, address, has) => {
+  expect(hasHostAddress(subnet, address)).toBe(has);
 });

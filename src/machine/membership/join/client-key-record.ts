@@ -12,7 +12,6 @@ import {
 import type { Clock, Timer } from '../../../lib/async/clock.ts';
 import { replaceFile } from '../../../lib/fs/replace-file.ts';
 import type { KeyPair } from '../../../lib/x509/x509.ts';
-import type { CertificateManager } from '../../../node/kubelet/exports.ts';
 import { unlessErrno } from '../../data-dir/files.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
 import { matches, read } from '../../pki/key-pairs.ts';
@@ -44,7 +43,7 @@ export function readRecordedKey(paths: ClusterPaths): KeyPair | undefined {
 
 export function recordClientKey(
   client: Client,
-  manager: CertificateManager,
+  manager: { readonly current: KeyPair | undefined; onChange(listener: () => void): void },
   { paths, nodeName, clock }: { readonly paths: ClusterPaths; readonly nodeName: string; readonly clock: Clock },
 ): Timer {
   let timer: Timer | undefined;

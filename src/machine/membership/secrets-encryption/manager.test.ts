@@ -2,17 +2,23 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import { scratchDirectory } from '../../../../test/support/backup-fixture.ts';
+import { serveCluster } from '../../../../test/support/served-cluster.ts';
 import { Encryption } from '../../../control-plane/apiserver/encryption/encryption.ts';
 import type { EncryptionFlags } from '../../../control-plane/apiserver/encryption/flags.ts';
 import { MemoryStore } from '../../../control-plane/store/memory.ts';
 import type { Operation, Store } from '../../../control-plane/store/store.ts';
 import { StoreView } from '../../../control-plane/store/store-view.ts';
+import { loadKubeconfig } from '../../../kube/client/http/kubeconfig.ts';
 import { FakeClock } from '../../../lib/async/clock.ts';
 import { silent as log } from '../../../lib/log.ts';
 import { seededRandom } from '../../../lib/seeded-random.ts';
 import { generateKey, privateKeyPem } from '../../../lib/x509/x509.ts';
+import { clusterPaths } from '../../data-dir/paths.ts';
+import { requestAsAdmin } from '../../pki/admin-client.ts';
+import { requestStatus, SECRETS_ENCRYPTION_PATH, secretsEncryptionHandler } from './api.ts';
 import { requestEnable } from './enable-request.ts';
-import { STATE_KEY } from './key-state.ts';
+import { STATE_KEY, stateFormat } from './key-state.ts';
 import { SecretsEncryption } from './manager.ts';
 import { keyNameOf, SECRETS } from './secrets-store.ts';
 
@@ -211,4 +217,47 @@ test('a Secret that cannot be rewritten is named, and the old key stays', async 
   await raw.txn([{ type: 'delete', key: `${SECRETS}ns/bad` }]);
   await settle();
   expect([(await a.status()).reencrypting, await texts(a.store)]).toEqual([false, original]);
+});
+
+test('the API changes the keys only for a POST with a known action', async () => {
+  const [{ start }, paths] = [await cluster(), clusterPaths(scratchDirectory())];
+  await serveCluster(paths, { [SECRETS_ENCRYPTION_PATH]: secretsEncryptionHandler(await start('a')) });
+  const ask = (method: string, action: string) =>
+    requestAsAdmin(loadKubeconfig(paths.adminKubeconfig), {
+      method,
+      path: `${SECRETS_ENCRYPTION_PATH}?action=${action}`,
+    });
+  await expect(ask('POST', 'stop')).rejects.toThrow('action must be one of');
+  await expect(ask('PUT', 'enable')).rejects.toMatchObject({ code: 405 });
+  expect(await ask('GET', 'enable')).toEqual({ mode: 'disabled', reencrypting: false });
+  const { activeKey } = await requestStatus(paths.adminKubeconfig, 'enable');
+  expect(await ask('POST', 'enable')).toMatchObject({ activeKey, keyCreatedAt: '2026-01-01T00:00:00.000Z' });
+});
+
+test('a server that has stopped, or has keys of its own, neither follows nor changes the keys', async () => {
+  const { start } = await cluster();
+  await (await start('b')).stop();
+  const b = await start('b', { encryptionProviderConfig: 'file' });
+  expect(await b.status()).toEqual({ mode: 'external', reencrypting: false });
+  for (const action of ['enable', 'disable'] as const) await expect(b[action]()).rejects.toThrow('in that file');
+  await expect((await start('a', {}, ['b'])).enable()).rejects.toMatchObject({ code: 400 });
+});
+
+test('unfinished rotations have at most 16 keys, of which four stay readable afterwards', async () => {
+  const { raw, start, settle, file } = await cluster();
+  const a = await start('a', on);
+  await a.stop();
+  for (let keys = 1; keys < 16; keys++) await a.rotate();
+  await expect(a.rotate()).rejects.toThrow('have not finished');
+  const b = await start('b');
+  await settle();
+  expect(await b.status()).toMatchObject({ reencrypting: false, clearTextInHistory: true });
+  expect(stateFormat.decode((await raw.get(STATE_KEY))?.value ?? '').keys?.map(({ retired }) => retired)).toEqual([
+    undefined,
+    true,
+    true,
+    true,
+    true,
+  ]);
+  expect(readFileSync(file('b', 'secrets-encryption.json'), 'utf8').match(/"secret"/g)).toHaveLength(1);
 });

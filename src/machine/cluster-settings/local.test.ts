@@ -1,0 +1,32 @@
+import { expect, test } from 'vitest';
+import { scratchDirectory } from '../../../test/support/backup-fixture.ts';
+import { clusterPaths } from '../data-dir/paths.ts';
+import { defaultSettings } from '../data-dir/settings.ts';
+import { inheritedFlagsFile, writeFlagsFile } from '../membership/join/shared-flags.ts';
+import { agreeOnInherited, readAgreement, withInheritedFlags } from './local.ts';
+import { fingerprint } from './model/entries.ts';
+
+test('a joined server stores the inherited flags once, and follows the cluster except for its own values', () => {
+  const paths = clusterPaths(scratchDirectory());
+  const own = { ...defaultSettings, nodeName: 'a', serverFlags: ['request-timeout=2h'] };
+  expect(withInheritedFlags(paths, own)).toBe(own);
+  const flags = [
+    { name: 'secure-port', value: '1' },
+    { name: 'anonymous-auth' },
+    { name: 'token-auth-file', value: 't', isFile: true },
+    { name: 'request-timeout', value: '1h' },
+  ];
+  writeFlagsFile(inheritedFlagsFile(paths), { server: 'x', flags });
+  const migrated = withInheritedFlags(paths, own);
+  expect(migrated.serverFlags).toEqual([
+    'anonymous-auth=true',
+    `token-auth-file=${paths.dataDir}/join/t`,
+    'request-timeout=2h',
+  ]);
+  expect(withInheritedFlags(paths, migrated)).toBe(migrated);
+  agreeOnInherited(paths, migrated);
+  expect(readAgreement(paths)).toMatchObject({
+    'anonymous-auth': [fingerprint([{ text: 'true' }])],
+    'request-timeout': [],
+  });
+});

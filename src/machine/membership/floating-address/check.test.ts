@@ -1,0 +1,33 @@
+import { expect, test } from 'vitest';
+import { FakeHost } from '../../../../test/support/fake-host.ts';
+import { serveCluster } from '../../../../test/support/served-cluster.ts';
+import { checkLine } from '../../../../test/support/transcript.ts';
+import { leases } from '../../../kube/api/coordination/v1.gen.ts';
+import { endpoints } from '../../../kube/api/core/v1.gen.ts';
+import { recordFloatingServer } from '../../data-dir/floating-server.ts';
+import { checkFloatingAddress, floatingAddressWarning } from './check.ts';
+import { floatingLeaseName } from './flag.ts';
+
+test('the check names the holder, and warns only while the address does not answer', async () => {
+  const { paths, log } = new FakeHost();
+  const { client, add, port } = await serveCluster(paths);
+  async function report() {
+    for (const check of await checkFloatingAddress(client, paths)) log.add(checkLine(check));
+    return [await log.of(), (await floatingAddressWarning(paths))?.slice(0, 8)];
+  }
+  expect(await report()).toEqual(['', undefined]);
+  await add(endpoints, 'kubernetes', { subsets: [{ addresses: [{ ip: '192.0.2.2' }], ports: [{ port }] }] });
+  await add(leases, floatingLeaseName('127.0.0.1'), {
+    metadata: { namespace: 'kube-system' },
+    spec: { holderIdentity: 'b' },
+  });
+  recordFloatingServer(paths, `https://127.0.0.1:${port}`);
+  expect(await report()).toEqual(['ok floating address: https://127.0.0.1:PORT, held by b', undefined]);
+  recordFloatingServer(paths, 'https://127.0.0.1:1');
+  expect(await report()).toEqual([
+    expect.stringMatching(/^FAIL .*:1 is not ready.*The log of the server b/),
+    'Warning:',
+  ]);
+  recordFloatingServer(paths, undefined);
+  expect(await report()).toEqual(['', undefined]);
+});

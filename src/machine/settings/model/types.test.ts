@@ -1,0 +1,38 @@
+import { expect, test } from 'vitest';
+import { UsageError } from '../../../kube/component-base/cli/usage-error.ts';
+import { mapFlagPaths } from '../table.ts';
+import { externalIPs, file, limit, list, number, repeated, whole } from './types.ts';
+
+test.each([
+  [limit, '0', 0],
+  [limit, '2', 2],
+  [whole, '-1', -1],
+  [number, '0.5', 0.5],
+  [externalIPs, '192.0.2.1,2001:db8::1', '192.0.2.1,2001:db8::1'],
+  [repeated(whole), '1', [1]],
+  [repeated(file), 'a,b', ['a,b']],
+  [list, 'a,,b', ['a', 'b']],
+])('parses case %#', (type, text, value) => {
+  expect(type.parse?.(text)).toEqual(value);
+});
+
+test.each([
+  ['-1', limit],
+  ['1.5', whole],
+  [' ', number],
+  ['x', number],
+  ['x', externalIPs],
+  ['127.0.0.1', externalIPs],
+  ['192.0.2.1,192.0.2.2', externalIPs],
+])('refuses %j', (text, type) => {
+  expect(() => type.parse?.(text)).toThrow(UsageError);
+});
+
+test('only the paths in a value are mapped', () => {
+  const kept = ['audit-log-path=-', 'token-auth-file=', 'node-name=a'];
+  expect(
+    [...kept, 'token-auth-file=a', 'tls-sni-cert-key=a,b:c'].map((flag) =>
+      mapFlagPaths('server', flag, (path) => `/${path}`),
+    ),
+  ).toEqual([...kept, 'token-auth-file=/a', 'tls-sni-cert-key=/a,/b:c']);
+});
