@@ -1,11 +1,18 @@
 import { appendFileSync, readFileSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { text } from 'node:stream/consumers';
 import fc from 'fast-check';
-import { expect, it } from 'vitest';
+import { expect, it, test } from 'vitest';
+import { FakeHost } from '../../../../test/support/fake-host.ts';
 import { FakeClock } from '../../../lib/async/clock.ts';
+import { messageOf } from '../../../lib/errors/message-of.ts';
 import { listTree, scratchDir, writeFiles } from '../../data-dir/files.testing.ts';
-import { keepRotating, MAX_LOG_BYTES, rotateIfLarge } from '../../data-dir/log-files.ts';
+import { keepRotating, logFile, MAX_LOG_BYTES, rotateIfLarge } from '../../data-dir/log-files.ts';
+import { writeLaunch } from '../../supervisor/launch-record.ts';
+import { workersOf } from '../nodes/topology.ts';
 import { failureMessage, fileSize, LogReader } from './log-reader.ts';
+import { readLogs } from './logs.ts';
 
 const drain = (reader: LogReader) => Buffer.concat([...reader.read()]).toString();
 
@@ -71,3 +78,38 @@ it.each([
   [['exited with status 139, restarting', ''], 'exited with status 139, restarting'],
   [[''], 'it logged nothing'],
 ])('finds the cause of a failure in %j', (lines, message) => expect(failureMessage(lines)).toBe(message));
+
+test('selects logs by component and node, labels several, and follows them', async () => {
+  const host = new FakeHost();
+  const { paths } = host;
+  const { dataDir } = paths;
+  const read = (named: string[], node?: string) =>
+    text(Readable.from(readLogs(named, { dataDir, node }))).catch(messageOf);
+  expect(await read([])).toMatch(/^No cluster/);
+  const workers = workersOf(
+    paths,
+    host.setUp({
+      workers: [
+        { name: 'w', index: 2 },
+        { name: 'x', index: 3 },
+      ],
+    }).settings,
+  );
+  expect(await read([])).toMatch(/^No log of server/);
+  host.write(logFile(paths, 'server'), 's\n');
+  for (const node of [{ name: 'a', paths }, ...workers]) host.write(logFile(node.paths, 'agent'), `${node.name}\n`);
+  expect([await read([]), await read([], 'a'), await read(['agent'], 'w'), await read(['server'])]).toEqual([
+    '[server] s\n[agent] a\n[w/agent] w\n[x/agent] x\n',
+    '[agent] a\n',
+    'w\n',
+    's\n',
+  ]);
+  expect(await read(['agent', 'containerd'])).toMatch(/^No log of containerd in/);
+  expect(await read([], 'y')).toContain('The nodes are: a, w, x.');
+  for (const name of ['server', 'etcd']) expect(await read([name], 'a')).toContain('belongs to no node');
+  host.onWait = () => host.write(logFile(paths, 'server'), 's\nmore\n');
+  const followed = readLogs(['server'], { dataDir, follow: true, tail: 0 });
+  expect(String((await followed.next()).value)).toBe('more\n');
+  writeLaunch(dataDir, 'server', { args: ['--simulated-nodes=1'], cwd: '/' });
+  expect(await read([], 'a')).toContain('Simulated nodes write');
+});

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { pollClock } from '../../../lib/async/poll-clock.ts';
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
 import { componentLogs, logFile } from '../../data-dir/log-files.ts';
 import { noClusterError } from '../../data-dir/no-cluster.ts';
@@ -54,6 +54,8 @@ export async function* readLogs(named: readonly string[], options: LogsOptions):
   if (!installation) throw noClusterError(paths);
   if (options.node !== undefined && named.includes('server'))
     throw new ConfigurationError('The server belongs to no node: omit --node.');
+  if (options.node !== undefined && named.includes('etcd'))
+    throw new ConfigurationError('etcd belongs to no node: omit --node.');
   const sources = named.length > 0 ? named : componentLogs;
   const isMissing = (source: string) =>
     !selectLogs(installation, [source], options.node).some(({ file }) => existsSync(file));
@@ -70,6 +72,6 @@ export async function* readLogs(named: readonly string[], options: LogsOptions):
         yield logs.length === 1 ? chunk : chunk.toString().replace(/([^\n]+)\n?/g, `[${label}] $1\n`);
     }
     if (!options.follow) return;
-    await sleep(FOLLOW_INTERVAL_MS);
+    await pollClock.sleep(FOLLOW_INTERVAL_MS);
   }
 }
