@@ -1,7 +1,9 @@
-import { setTimeout } from 'node:timers/promises';
+import { type Clock, realClock } from './clock.ts';
+import { keepAlive } from './keep-alive.ts';
 
-/** For a command that polls. Unlike `realClock`, it ignores steps of the date, and its sleep keeps the process alive. */
-export const pollClock = {
-  now: (): number => performance.now(),
-  sleep: (ms: number): Promise<void> => setTimeout(ms),
+/** The Clock for a command's deadlines. It ignores steps of the date, and its sleep keeps the process alive. */
+export const pollClock: Clock = {
+  now: () => performance.timeOrigin + performance.now(),
+  after: (ms, run) => realClock.after(ms, run),
+  sleep: (ms, signal) => keepAlive(realClock.sleep(ms, signal)),
 };

@@ -1,7 +1,8 @@
 // Shows how the other machines take a change. They do not depend on it: the command may be interrupted.
+
 import type { Store } from '../../../control-plane/store/store.ts';
 import { type Node, nodes } from '../../../kube/api/core/v1.gen.ts';
-import { realClock as clock } from '../../../lib/async/clock.ts';
+import { pollClock } from '../../../lib/async/poll-clock.ts';
 import type { Progress } from '../../../lib/progress.ts';
 import {
   inTime,
@@ -42,13 +43,13 @@ export async function awaitRollout(installation: Installation, rollout: Rollout,
 
 /** `look` returns the machines that it still waits for. */
 async function untilNone(look: () => Promise<readonly string[]>, detail: (text: string) => void, hint: string) {
-  let [last, deadline] = ['', clock.now() + PATIENCE_MS];
-  for (; clock.now() < deadline; await clock.sleep(POLL_MS)) {
+  let [last, deadline] = ['', pollClock.now() + PATIENCE_MS];
+  for (; pollClock.now() < deadline; await pollClock.sleep(POLL_MS)) {
     // A restart can interrupt a request.
     const waiting = await inTime(look()).catch(() => undefined);
     if (waiting?.length === 0) return;
     if (!waiting || waiting.join() === last) continue;
-    [last, deadline] = [waiting.join(), clock.now() + PATIENCE_MS];
+    [last, deadline] = [waiting.join(), pollClock.now() + PATIENCE_MS];
     detail(`waiting for ${listed(waiting)}`);
   }
   throw new Error(`Not every machine has the change after ${PATIENCE_MS / 60_000} minutes. ${hint}`);

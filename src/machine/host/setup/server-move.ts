@@ -6,6 +6,7 @@ import { type Node, nodes } from '../../../kube/api/core/v1.gen.ts';
 import { endpointslices } from '../../../kube/api/discovery/v1.gen.ts';
 import type { Client } from '../../../kube/client/client.ts';
 import { realClock as clock } from '../../../lib/async/clock.ts';
+import { pollClock } from '../../../lib/async/poll-clock.ts';
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import { localAddresses } from '../../../lib/net/local-addresses.ts';
@@ -156,7 +157,7 @@ export async function announceMove(
     const body = { metadata: { annotations: { [SERVERS_ANNOTATION]: [urlOf(before), urlOf(next)].join() } } };
     await client.resource(endpointslices).patch('default', 'kubernetes', { type: 'merge', body });
     // No agent confirms it. Its watch must deliver the event before the server stops.
-    await clock.sleep(1000);
+    await pollClock.sleep(1000);
     // Nodes that have lost the old address cannot hear of the new one.
     return localAddresses().includes(addressOf(before)) ? following : [];
   };
@@ -172,11 +173,11 @@ export async function requireFollowed(paths: ClusterPaths, names: readonly strin
     return new Map(items.map(({ metadata, spec }) => [metadata.name, spec.renewTime]));
   };
   const first = await renewals();
-  for (const deadline = clock.now() + FOLLOW_SECONDS * 1000; ; await clock.sleep(POLL_MS)) {
+  for (const deadline = pollClock.now() + FOLLOW_SECONDS * 1000; ; await pollClock.sleep(POLL_MS)) {
     const now = await renewals();
     const lost = names.find((name) => now.has(name) && now.get(name) === first.get(name));
     if (!lost) return;
-    if (clock.now() > deadline)
+    if (pollClock.now() > deadline)
       throw new Error(
         `Node ${lost} has not reached the server's new address or port in ${FOLLOW_SECONDS} s: check its routes and the firewalls.`,
       );

@@ -2,6 +2,7 @@
 
 import type { Store } from '../../../control-plane/store/store.ts';
 import { realClock as clock } from '../../../lib/async/clock.ts';
+import { pollClock } from '../../../lib/async/poll-clock.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import {
   afterFailure,
@@ -70,7 +71,11 @@ export const takeTurn: Step = {
     const store = await connect(run).catch(() => undefined);
     if (!store || !settings || (await componentState(paths, 'server')).mode === 'stopped') return;
     let announced: string | undefined;
-    for (const deadline = clock.now() + TURN_PATIENCE_MS; clock.now() < deadline; await clock.sleep(TURN_POLL_MS)) {
+    for (
+      const deadline = pollClock.now() + TURN_PATIENCE_MS;
+      pollClock.now() < deadline;
+      await pollClock.sleep(TURN_POLL_MS)
+    ) {
       const turn = await inTime(tryTurn(store, settings.nodeName, clock)).catch(() => undefined);
       if (typeof turn !== 'string') {
         // It expires in any case.

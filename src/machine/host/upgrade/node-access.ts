@@ -1,7 +1,8 @@
 // A server can be ready for its administrator and still lock every node out.
+
 import { nodes } from '../../../kube/api/core/v1.gen.ts';
 import { unlessNotFound } from '../../../kube/api/machinery/errors.ts';
-import { realClock } from '../../../lib/async/clock.ts';
+import { pollClock } from '../../../lib/async/poll-clock.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import { withClient } from '../../pki/connect.ts';
 import { type Installation, nodeIdentity } from '../../supervisor/installation.ts';
@@ -20,10 +21,10 @@ export async function nodeAccessFailure(installation: Installation): Promise<str
 }
 
 export async function requireNodeAccess(installation: Installation): Promise<void> {
-  for (const deadline = realClock.now() + PATIENCE_MS; ; await realClock.sleep(500)) {
+  for (const deadline = pollClock.now() + PATIENCE_MS; ; await pollClock.sleep(500)) {
     const failure = await nodeAccessFailure(installation);
     if (failure === undefined) return;
-    if (realClock.now() > deadline)
+    if (pollClock.now() > deadline)
       throw new Error(`The control plane no longer serves this machine's node: ${failure}`);
   }
 }
