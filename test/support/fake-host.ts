@@ -92,7 +92,7 @@ function redirectSystemPaths(root: string, hidden: readonly string[]): void {
     const target = readlinkSync(path);
     return target === redirect(target.slice(root.length)) ? target.slice(root.length) : target;
   });
-  for (const dir of ['run', 'proc', 'opt', 'etc/systemd/system', 'bin', dirname(defaultDataDir)])
+  for (const dir of ['run', 'proc', 'opt', 'var/lib', 'etc/systemd/system', 'bin', dirname(defaultDataDir)])
     fs.mkdirSync(join(root, dir), { recursive: true });
 }
 
@@ -277,16 +277,23 @@ export class FakeHost {
       stdout.end(exitCode === 0 ? output : '');
       stderr.end(exitCode === 0 ? '' : output);
       setImmediate(() => {
-        for (const event of ['exit', 'close']) Object.assign(child, { exitCode }).emit(event, exitCode, null);
+        Object.assign(child, { exitCode });
+        for (const event of ['exit', 'close']) child.emit(event, exitCode, null);
       });
+    };
+    const kill = () => {
+      exit(143);
+      return true;
     };
     const streams = { stdin, stdout, stderr, stdio: [stdin, stdout, stderr] };
     const child = Object.assign(new EventEmitter(), streams, {
       pid,
       options,
+      exitCode: null,
+      signalCode: null,
       ref() {},
       unref() {},
-      kill: () => exit(143),
+      kill,
     });
     const run = async () => {
       // After the program has had the chance to read its input.

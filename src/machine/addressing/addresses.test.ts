@@ -1,6 +1,16 @@
+import { syncBuiltinESMExports } from 'node:module';
+import os from 'node:os';
 import { expect, test } from 'vitest';
+import { FakeHost, replace } from '../../../test/support/fake-host.ts';
 import { FakeClock } from '../../lib/async/clock.ts';
-import { chooseAddress, followHostAddress, stableIPv6Addresses, withoutVirtualIPs } from './addresses.ts';
+import {
+  chooseAddress,
+  followHostAddress,
+  offlineAddress,
+  readHostAddress,
+  stableIPv6Addresses,
+  withoutVirtualIPs,
+} from './addresses.ts';
 
 const on = (name: string, address: string) => ({ name, address, tunnel: name.startsWith('tun') });
 const [wifi, wired, vpn] = [on('wlan0', '192.0.2.1'), on('eth0', '192.0.2.2'), on('tun0', '10.8.0.2')];
@@ -43,4 +53,28 @@ test("a floating address is never the node's own, and a cloud's lone /32 is", ()
     withoutVirtualIPs(cidrs.map((cidr) => ({ cidr, address: cidr.replace(/\/.*/, '') }))).map(({ cidr }) => cidr);
   expect(of('10.0.0.9/32', '10.0.0.1/24')).toEqual(['10.0.0.1/24']);
   expect(of('203.0.113.7/32', '10.0.0.1/24')).toEqual(['203.0.113.7/32', '10.0.0.1/24']);
+});
+
+test('each family takes a stable address on the interface of its default route', () => {
+  const host = new FakeHost();
+  const addresses = (n: number) => [
+    { family: 'IPv4', address: `192.0.2.${n}` },
+    { family: 'IPv6', address: 'fd00::f' },
+    { family: 'IPv6', address: `fd00::${n}` },
+  ];
+  replace(os, 'networkInterfaces', () => ({ a: addresses(1), b: addresses(2), c: addresses(3) }));
+  syncBuiltinESMExports();
+  host.write('/proc/net/route', 'b\t00000000\t1\t3\t0\t0\t0\t00000000\t0');
+  host.write('/proc/net/ipv6_route', `${'0'.repeat(32)} 00 0 c`);
+  host.write('/proc/net/if_inet6', [1, 2, 3].map((n) => `${'fd'.padEnd(31, '0')}${n} 02 40 00 80 x`).join('\n'));
+  expect([readHostAddress('IPv4'), readHostAddress('IPv6'), offlineAddress('10.244.0.0/16,fd00::/56')]).toEqual([
+    '192.0.2.2',
+    'fd00::3',
+    '10.244.0.1',
+  ]);
+  expect(
+    (['IPv4', 'IPv6'] as const).map(
+      (family) => followHostAddress({ family, clock: new FakeClock(), read: () => undefined }).current,
+    ),
+  ).toEqual(['127.0.0.1', '::1']);
 });

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { parseBindAddress } from './bind-address.ts';
 import {
   checkClusterRanges,
+  checkRange,
   defaultRanges,
   parseExternalIPs,
   parseNodeIPs,
@@ -64,4 +65,13 @@ test.each([
 ])('refuses the external IP %s in the %s range', (value, name) => {
   const ranges = { clusterCidr: DUAL, serviceClusterIpRange: '10.96.0.0/16' };
   expect(() => parseExternalIPs(value, ranges)).toThrow(`is in the ${name} range`);
+});
+
+test('accepts the values at each limit', () => {
+  expect(['', '127.0.0.1:65535'].map((given) => parseBindAddress(given, 'flag', 1)?.port)).toEqual([undefined, 65_535]);
+  for (const range of ['10.0.0.0/28', 'fd00::/64', 'fd00::/124'])
+    expect(() => checkRange(range, 'service-cluster-ip-range')).not.toThrow();
+  expect(readLoadBalancerAddresses('none', [])).toBe('none');
+  for (const range of ['10.0.0.9-10.0.1.0', '10.0.1.255-10.0.2.9'])
+    expect(() => readLoadBalancerAddresses(range, ['10.0.1.0/24'])).toThrow('shares addresses');
 });

@@ -1,5 +1,10 @@
 import { expect, test } from 'vitest';
-import { defaultNetworkFlags, formatNetworkSettings, parseNetworkSettings } from './network-settings.ts';
+import {
+  defaultNetworkFlags,
+  formatNetworkSettings,
+  isNetworkComponent,
+  parseNetworkSettings,
+} from './network-settings.ts';
 
 test('agents read what the server publishes, without the add-ons', () => {
   const settings = parseNetworkSettings({ disable: 'dns,proxy', 'pod-routing': 'vxlan', 'vxlan-port': '8472' });
@@ -22,4 +27,16 @@ test.each([
   [{ 'vxlan-port': '4789 drop' }, 'from 1 to 65535'],
 ])('refuses %j', (flags, message) => {
   expect(() => parseNetworkSettings(flags)).toThrow(message);
+});
+
+test('accepts the values at each limit', () => {
+  for (const [port, mtu] of [
+    [1, 576],
+    [65_535, 65_000],
+  ])
+    expect(parseNetworkSettings({ 'vxlan-port': `${port}`, 'pod-mtu': `${mtu}` })).toMatchObject({
+      vxlanPort: port,
+      podMtu: mtu,
+    });
+  expect(['proxy', 'dns'].map(isNetworkComponent)).toEqual([true, false]);
 });

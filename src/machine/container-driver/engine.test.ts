@@ -2,6 +2,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
+import { FakeHost } from '../../../test/support/fake-host.ts';
+import { type EngineName, engineNames } from '../data-dir/driver-record.ts';
 import { Engine } from './engine.ts';
 
 it('gives up on an inspect that hangs after a minute, but lets a save go on', async () => {
@@ -29,4 +31,23 @@ echo saved`;
   vi.runOnlyPendingTimers();
   expect(await save).toContain('no answer');
   expect(await stream).toContain('"docker cp" failed: no answer');
+});
+
+it('gives its limits only to a local Podman as root, if that may not raise them', async () => {
+  const host = new FakeHost();
+  for (const name of engineNames) host.install(name, (args) => args.join(' '));
+  const hasLimits = async (name: EngineName, verb = 'run') => (await new Engine(name).run([verb])).includes('--ulimit');
+  host.write('/proc/self/status', 'CapEff:\t1ffffffffff');
+  expect(await hasLimits('podman')).toBe(false);
+  host.write('/proc/self/status', 'CapEff:\t0');
+  expect([await hasLimits('podman'), await hasLimits('podman', 'ps'), await hasLimits('docker')]).toEqual([
+    true,
+    false,
+    false,
+  ]);
+  host.actAs(1000);
+  expect(await hasLimits('podman')).toBe(false);
+  host.actAs(0);
+  process.env.CONTAINER_HOST = 'ssh://remote.invalid';
+  expect(await hasLimits('podman')).toBe(false);
 });

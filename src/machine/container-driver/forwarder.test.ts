@@ -107,8 +107,11 @@ test('after a reboot, the forwarder starts once the API port answers, unless the
   writeForwarderFile(paths.dataDir, 1, 'old');
   host.onWait = vi
     .fn(() => writeForwarderFile(paths.dataDir, 1, 'new'))
-    .mockImplementationOnce(() => void host.listenErrors.set('127.0.0.1:6443', 'EADDRINUSE'));
-  expect(await told(resumeForwarder(paths.dataDir))).toBe('> forward');
+    .mockImplementationOnce(() => {
+      host.log.add('API server is back');
+      host.listenErrors.set('127.0.0.1:6443', 'EADDRINUSE');
+    });
+  expect(await told(resumeForwarder(paths.dataDir))).toBe('API server is back\n> forward');
   host.install(basename(process.execPath), (_, __, child) => String(child.emit('message', 'no kubeconfig')));
   expect(await told(startForwarder(paths.dataDir))).toMatch(/^Error: .*: no kubeconfig$/);
 });

@@ -5,13 +5,14 @@ import { PassThrough } from 'node:stream';
 import { buffer, text } from 'node:stream/consumers';
 import { setImmediate } from 'node:timers/promises';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { FakeHost, replace } from '../../../test/support/fake-host.ts';
 import { freePort } from '../../../test/support/free-port.ts';
 import { makeService } from '../../../test/support/proxy-fixtures.ts';
 import { makePod } from '../../control-plane/scheduler/fixtures.testing.ts';
 import type { Pod, Service } from '../../kube/api/core/v1.gen.ts';
 import { FakeClock } from '../../lib/async/clock.ts';
 import { FLOW_IDLE_MS, MAX_FLOW_STREAMS, MAX_FLOWS } from '../../lib/net/datagrams.ts';
-import { localhostPorts } from './localhost-ports.ts';
+import { localhostPorts, MAX_PORTS } from './localhost-ports.ts';
 import { type ListenerOptions, PortListeners } from './port-listeners.ts';
 import { loopbackPort } from './ports.ts';
 import { portReservations } from './reserved-ports.ts';
@@ -202,4 +203,26 @@ it("carries connections over a pair of pipes, to the node's own address only, un
   expect((await buffer(stream)).equals(data)).toBe(true);
   await expect(buffer(tunnel.open(`127.0.0.2 ${port}`))).rejects.toThrow('invalid port');
   await close();
+});
+
+it('listens where a port asks, up to the limit, and off Linux not beside a wildcard', async () => {
+  const host = new FakeHost();
+  const listeners = listenersWith();
+  replace(process, 'platform', 'darwin');
+  host.listenErrors.set('127.0.0.1:1', 'EADDRINUSE').set('127.0.0.1:2', 'EACCES').set('::1:3', 'EINVAL');
+  const wanted = [
+    { ...wants(1), listenOn: '0.0.0.0' },
+    wants(2),
+    { ...wants(3, 'UDP'), listenOn: '::1' },
+    { ...wants(4), listenOn: '0.0.0.0' },
+  ];
+  expect((await listeners.sync(wanted)).problems).toEqual(
+    [/another program/, /on it; run "up --publish 2"/, /: EINVAL/].map((cause) => expect.stringMatching(cause)),
+  );
+  expect(host.listeners.has('undefined:4')).toBe(true);
+  replace(process, 'platform', 'linux');
+  const { ports, problems } = await listeners.sync(
+    Array.from({ length: 2 * MAX_PORTS + 1 }, (_, i) => wants(1000 + i)),
+  );
+  expect([ports.length, problems.length]).toEqual([MAX_PORTS, MAX_PORTS]);
 });

@@ -163,6 +163,7 @@ test('a named cluster keeps its name and ports until it is reset', async () => {
     { securePort: 6445 },
     { hostname: 'skiff', ordinal: 0 },
   ]);
+  answers.push([/inspect --format/, new Error('needs a container')]);
   expect([...(await portReservations(cluster().engine, new FakeClock())()).keys()]).toEqual(['6444', '18081', '18444']);
   answers.push([/inspect/, new Error('no daemon')]);
   expect(await listDriverClusters()).toMatchObject([{ state: 'unknown' }]);

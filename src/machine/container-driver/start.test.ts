@@ -117,3 +117,10 @@ test.each<[DriverFlags, [RegExp, string | Error][], RegExp]>([
   answers.push(...given);
   expect(await start(flags)).toMatch(done);
 });
+
+test('an existing cluster is refused an old engine, without the advice for a new one', async () => {
+  const { start, answers } = fakeEngine();
+  await start();
+  answers.push([/^info/, '{"ServerVersion":"19.0.0","OSType":"linux"}']);
+  expect(await start()).toBe('Error: docker 19.0.0 is too old: upgrade it to 20.10 or later.');
+});

@@ -6,11 +6,13 @@ import { serveCluster } from '../../../test/support/served-cluster.ts';
 import { testAuthority } from '../../../test/support/x509-testing.ts';
 import type { EngineName } from '../data-dir/driver-record.ts';
 import { writeDriverRecord } from '../data-dir/driver-record.ts';
-import { clusterPaths } from '../data-dir/paths.ts';
+import { resolveSymlinks } from '../data-dir/files.ts';
+import { clusterPaths, defaultDataDir } from '../data-dir/paths.ts';
+import { readProxySettings } from '../data-dir/proxy.ts';
 import { findContainer } from './container.ts';
 import { execInNode } from './exec.ts';
 import { readForwarderFile, writeForwarderFile } from './forwarder-control.ts';
-import { reset } from './lifecycle.ts';
+import { listDriverClusters, reset } from './lifecycle.ts';
 import { loginItem } from './login-item.ts';
 import { prepareProxy, proxyForNode } from './proxy.ts';
 import type { DriverFlags } from './settings.ts';
@@ -157,4 +159,28 @@ test('a paused cluster is not taken for a stopped one', async () => {
   expect(await told(reset(cluster(), { confirmed: true, timeoutSeconds: 9 }, progress))).toMatch(
     /^> unpause c1\n.* down --force --timeout=9/,
   );
+});
+
+test('a command takes the proxy from its environment only for a new cluster, and leaves the volumes held', async () => {
+  const { request, told, paths } = fakeEngine('podman');
+  for (const value of ['first', 'later']) {
+    process.env.NO_PROXY = value;
+    expect(await withContainer(request(), async (_, variables) => variables?.NO_PROXY)).toBe('first');
+    expect([await told(), readProxySettings(paths.dataDir)]).toEqual([
+      expect.stringContaining('> pod create'),
+      { NO_PROXY: 'first' },
+    ]);
+  }
+});
+
+test('the default cluster has the context "skiff", and runs without a login item', async () => {
+  const { host, request, told, containers } = await setUp();
+  host.write(join(host.dir, '.config'));
+  const run = () => told(up({ ...request(), dataDir: resolveSymlinks(defaultDataDir) }, () => []));
+  expect(await run()).toMatch(/context "skiff" .*Warning: after a reboot/s);
+  expect(await listDriverClusters()).toMatchObject([{ nodes: 0, context: 'skiff' }]);
+  for (const one of containers) one.status = 'exited';
+  expect(await listDriverClusters()).toMatchObject([{ nodes: undefined }]);
+  process.env.KUBECONFIG = host.dir;
+  expect(await run()).toContain('Error: The cluster is running, but the kubeconfig cannot be updated');
 });

@@ -11,7 +11,7 @@ import { clusterrolebindings } from '../../kube/api/rbac/v1.gen.ts';
 import { claimName } from '../data-dir/cluster-name.ts';
 import { claimDataDir } from '../data-dir/ownership.ts';
 import { clusterPaths } from '../data-dir/paths.ts';
-import { claimRunDir } from '../data-dir/run-dir.ts';
+import { claimRunDir, startedDataDirs } from '../data-dir/run-dir.ts';
 import { readSettings } from '../data-dir/settings.ts';
 import { workerDirNames } from '../data-dir/worker-dirs.ts';
 import { writeLaunch } from '../supervisor/launch-record.ts';
@@ -125,7 +125,10 @@ test('a node is added, entered, stopped and removed, and its volumes stay', asyn
   failing.push(/node-name=x/);
   expect(await told(addNodes(options, ['x']))).toMatch(/^> start agent\nError: .*logs agent --node x$/);
   await provisionNode(dataDir, 'a-2');
-  expect(isAttached(node)).toBe(true);
+  expect([isAttached(node), startedDataDirs().map((one) => one.dataDir)]).toEqual([
+    true,
+    expect.arrayContaining([node.paths.dataDir]),
+  ]);
   for (const [i, name] of ['a', 'a-2'].entries()) await addVolume(volumeNamed(i), `v${i}`, name);
   host.write(join(paths.localVolumes, volumeNamed(1), 'rows'));
   expect([await told(removeNodes(options, ['x'])), readSettings(dataDir)?.workers]).toEqual([

@@ -12,10 +12,14 @@ import {
   SERVER_GONE,
 } from '../../kube/api/contracts/backup-status.ts';
 import { leases } from '../../kube/api/coordination/v1.gen.ts';
+import { configmaps } from '../../kube/api/core/v1.gen.ts';
+import { HOLD_ANNOTATION, HOLD_FOR_RESTORE } from '../../kube/api/helpers/local-volumes.ts';
 import { formatTime } from '../../kube/schema/scalars/time.ts';
 import { dropInErrorFile } from '../../node/container-runtime/containerd/containerd.ts';
 import { CriClient } from '../../node/container-runtime/cri/client.ts';
 import { writeFiles } from '../data-dir/files.testing.ts';
+import { writeReport } from '../manifests/report.ts';
+import { encodeQuarantine } from '../supervisor/crash-guard/quarantine-file.ts';
 import { stopComponent } from '../supervisor/supervision.ts';
 import { checkBackups } from './checks/backup-check.ts';
 import { checkCertificates } from './checks/certificate-checks.ts';
@@ -95,13 +99,29 @@ test.each([
 });
 
 test("reports a running node's runtime and mounts, and only its own part on an agent", async () => {
-  const { host, paths, start, addPod, addNode, client } = await nodeMachine();
+  const { host, paths, start, answers, add, addVolume, addPod, addNode, client } = await nodeMachine();
   await start();
   await addNode('b');
   for (const name of ['a', 'b']) await addPod(name, name);
-  expect(await report(host)).toMatch(
-    /ok runtime: ready at \/run\/skiff\/containerd.*\nok address ranges.*\n(.*\n){3}ok state/,
+  await writeReport(paths.manifestsReport, { dir: '/m', applied: 2, problems: [] });
+  host.write(
+    paths.quarantine,
+    encodeQuarantine({
+      hangs: 0,
+      suspects: [{ item: { worker: 'w', key: 'k' }, strikes: 2, isSkipped: true, isConfirmed: false }],
+    }),
   );
+  await add(configmaps, 'skiff-network', {
+    metadata: { namespace: 'kube-system' },
+    data: { 'pod-routing': 'wireguard' },
+  });
+  await addVolume('held', 'held', 'a', { metadata: { annotations: { [HOLD_ANNOTATION]: HOLD_FOR_RESTORE } } });
+  answers.push([/nft list chains/, new Error('denied')]);
+  const { checks } = await status(paths.dataDir, async () => passed('workloads', ''));
+  expect(checks.map(({ name, healthy }) => (healthy ? name : `FAIL ${name}`)).join(', ')).toMatchInlineSnapshot(
+    `"server, agent, control plane, version, node a, node b, FAIL encryption, FAIL encryption, pods, workloads, restore, runtime, address ranges, forwarding, services, dns, firewall, state, manifests, FAIL quarantine, disk, clock"`,
+  );
+  await client.resource(configmaps).delete('kube-system', 'skiff-network');
   host.write(paths.kubeletKubeconfig, readFileSync(paths.adminKubeconfig, 'utf8'));
   for (const name of ['cluster.json', 'skiff-server.json', 'admin.kubeconfig', 'cni/state/network.json'])
     rmSync(join(paths.dataDir, name));

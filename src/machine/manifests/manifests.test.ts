@@ -1,15 +1,20 @@
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, expect, test, vi } from 'vitest';
+import { memoryCluster } from '../../../test/support/served-cluster.ts';
+import { ADDON_SETTINGS } from '../../addons/manager/exports.ts';
+import { HELM_GROUP } from '../../kube/api/contracts/helm-charts.ts';
 import { configmaps, events, namespaces } from '../../kube/api/core/v1.gen.ts';
 import { InformerFactory } from '../../kube/client/informer.ts';
 import { createEventRecorder } from '../../kube/client/recorder.ts';
-import { realClock as clock } from '../../lib/async/clock.ts';
+import { realClock as clock, FakeClock } from '../../lib/async/clock.ts';
 import { silent as log } from '../../lib/log.ts';
 import { startCluster, type TestCluster } from '../../testing/cluster/index.ts';
+import { applyManifests } from './apply.ts';
 import { Deployer, type DeployerOptions } from './deployer.ts';
 import { checkManifests } from './report.ts';
+import { parseManifests } from './sources.ts';
 import { startManifests } from './start.ts';
 
 let cluster: TestCluster;
@@ -170,4 +175,47 @@ test('a long file is parsed and located in a worker thread, with the same result
   write('wrong.yaml', `${padding}${configMap('wrong')}colour: red\n`);
   expect(await sync()).toEqual([expect.stringMatching(/^wrong\.yaml:2006: ConfigMap wrong: .*colour/)]);
   expect(await dataOf('long')).toBe('one');
+});
+
+test('an unchanged file is not applied again, nor its problem announced again', async () => {
+  const event = vi.fn();
+  deployer = new Deployer({ ...options, recorder: { ...options.recorder, event } });
+  write('a.yaml', configMap('once'));
+  expect([await deployer.sync(deployer.scan()), report()]).toEqual([false, [expect.stringMatching(/^1 file applied/)]]);
+  await cluster.client.resource(configmaps).delete('default', 'once');
+  write('b.yaml', 'a: [');
+  await sync();
+  expect([await deployer.sync(deployer.scan()), event.mock.calls.length]).toEqual([true, 1]);
+  deployer.stop();
+  write('a.yaml', configMap('once', 'changed'));
+  await sync();
+  expect(await dataOf('once')).toBeUndefined();
+});
+
+test('a HelmChart does not turn on an add-on that the user has disabled', async () => {
+  const { client, add } = await memoryCluster();
+  await add(configmaps, ADDON_SETTINGS, { metadata: { namespace: 'kube-system' }, data: { helm: 'disabled' } });
+  const chart = parseManifests(`apiVersion: ${HELM_GROUP}/v1\nkind: HelmChart\nmetadata: {name: a}`, 'a');
+  await expect(applyManifests({ client, clock, catalog: { byKind: () => configmaps } }, chart)).rejects.toThrow(
+    'the add-on is disabled',
+  );
+});
+
+test('a problem is retried soon and then more slowly, and an optional directory that is gone has no report', async () => {
+  const fake = new FakeClock();
+  const after = vi.spyOn(fake, 'after');
+  const next = async (ms: number) => {
+    await fake.advance(ms);
+    await expect.poll(() => fake.pending).toBe(1);
+    return after.mock.lastCall?.[0];
+  };
+  mkdirSync(dirname(options.dir));
+  const running = startManifests({ ...options, clock: fake, required: true });
+  expect([await next(0), await next(1000), report().length]).toEqual([1000, 2000, 1]);
+  await running.stop();
+  expect(fake.pending).toBe(0);
+  const optional = startManifests({ ...options, clock: fake, required: false });
+  await fake.advance(0);
+  await optional.stop();
+  expect(report()).toEqual([]);
 });

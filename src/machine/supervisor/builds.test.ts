@@ -2,6 +2,7 @@ import { chmodSync, existsSync, readdirSync, readFileSync, renameSync, rmSync } 
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
+import { fakeNode } from '../../../test/support/fake-node.ts';
 import { scratchDir, writeFiles } from '../data-dir/files.testing.ts';
 import { isKeptScript, keepBuild, ownScript, pruneBuilds, selectedScript, selectScript } from './builds.ts';
 
@@ -65,4 +66,16 @@ test("pruning keeps the named builds and the user's files, and a deleted build i
   await pruneBuilds(dataDir, [second]);
   expect([first, second, join(dataDir, 'builds/mine/notes')].map(existsSync)).toEqual([false, true, true]);
   expect(selectedScript(dataDir)).toBe(ownScript());
+});
+
+test('a full disk gets no copy, and a copy that cannot run is not used', async () => {
+  const { dataDir, script, install } = setUp();
+  const { disk } = fakeNode();
+  install('one');
+  disk.bavail = 0;
+  expect([await keepBuild(dataDir, script), readdirSync(join(dataDir, 'builds'))]).toEqual([script, ['mine']]);
+  disk.bavail = 0.25;
+  const kept = await keepBuild(dataDir, script);
+  chmodSync(kept, 0o644);
+  expect([isKeptScript(dataDir, kept), await keepBuild(dataDir, script)]).toEqual([true, script]);
 });

@@ -1,10 +1,13 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { FakeHost } from '../../../../test/support/fake-host.ts';
 import { readHostState } from '../../../node/dataplane/host-state.ts';
 import { usedRanges } from '../../../node/dataplane/range-conflicts.ts';
 import { scratchDir } from '../../data-dir/files.testing.ts';
 import { clusterPaths } from '../../data-dir/paths.ts';
+import { markWorkerDir } from '../../data-dir/worker-dirs.ts';
+import { workerNode } from '../nodes/topology.ts';
 import {
   foreignNetworkProblem,
   handOverFlags,
@@ -54,4 +57,19 @@ test.each([
   const host = await readHostState(async (_, args) => JSON.stringify(args.includes('-4') ? [route] : []));
   const [conflict = expect.unreachable()] = usedRanges(host, 'skiff0');
   expect(rangeConflictRemedy(clusterPaths(scratchDir()), '10.244.0.0/16', conflict)).toContain(remedy);
+});
+
+test("a worker's remedy runs in its namespace, with the flags of its cluster", async () => {
+  const host = new FakeHost();
+  const { paths } = workerNode(host.setUp({ serverFlags: ['disable=dns'] }).paths, 'w', 2, []);
+  host.write(join(paths.cniConfDir, '05-other.conflist'), '{"name":"other","plugins":[{"type":"other"}]}');
+  host.write('/proc/self/net/dev', 'cni0: 1');
+  markWorkerDir(paths.dataDir);
+  expect(foreignNetworkProblem(paths)?.remedy).toMatch(
+    /up --recreate-pods --disable dns,.*node exec w .*-- ip link delete cni0/,
+  );
+  expect(rangeConflictRemedy(paths, '', { cidr: '', usedBy: '', link: 'cni0' })).toContain('-- ip link delete cni0');
+  expect(rangeConflictRemedy(paths, 'fd00::/56', { cidr: '', usedBy: '', kubeRouter: true })).toContain(
+    '-- ip -6 route flush',
+  );
 });

@@ -20,3 +20,17 @@ test.each([
 ])('the probe results %j', (errors, healthy, message) => {
   expect(judgePeers(peers, errors, facts)).toMatchObject([{ healthy, message }]);
 });
+
+test.each([
+  [5, ''],
+  [6, ' and 1 more'],
+])('names five of %i peers', (length, more) => {
+  const many = Array.from({ length }, (_, i) => ({ name: `${i}`, cidr: '', host: '', port: 1 }));
+  expect(
+    judgePeers(
+      many,
+      many.map(() => ''),
+      { ...facts, clusterCIDR: 'fd00::/56' },
+    )[0]?.message,
+  ).toBe(`pods reach the pod network of 0, 1, 2, 3, 4${more} directly over IPv6`);
+});

@@ -4,8 +4,11 @@ import { FakeHost } from '../../../../test/support/fake-host.ts';
 import { serveCluster } from '../../../../test/support/served-cluster.ts';
 import { shareStore } from '../../../../test/support/shared-settings.ts';
 import { claimDataDir } from '../../data-dir/ownership.ts';
+import { storeProxySettings } from '../../data-dir/proxy.ts';
 import { writeLaunch } from '../../supervisor/launch-record.ts';
+import { requireServer } from '../rollout/upgrade-machines.ts';
 import { requirePodsKept } from '../setup/live-change.ts';
+import { optionalFlags, requireInstallation } from './current.ts';
 import { configFile } from './file.ts';
 import type { Declared } from './plan.ts';
 import { planConfig } from './plan.ts';
@@ -151,4 +154,17 @@ test("the view and the plan compare with the cluster's record", async () => {
     tls-min-version: the default -> VersionTLS13 on all servers
     tls-min-version: VersionTLS12 -> VersionTLS13 on b"
   `);
+});
+
+test("a simulated cluster's settings are those that the user chose, and the view has its proxy", async () => {
+  const { paths } = new FakeHost();
+  claimDataDir(paths, 'server');
+  writeLaunch(paths.dataDir, 'server', { args: ['--simulated-nodes=1', '--secure-port=1', '--tls-san=a'], cwd: '/' });
+  storeProxySettings(paths.dataDir, {}, { NO_PROXY: 'a' });
+  expect(optionalFlags(requireInstallation(paths.dataDir))).toEqual({ serverFlags: ['tls-san=a'], agentFlags: [] });
+  expect((await viewConfig(paths.dataDir)).settings.filter(({ values }) => values[0] === 'a')).toMatchObject([
+    { name: 'tls-san', origin: 'command line' },
+    { name: 'NO_PROXY', origin: 'machine' },
+  ]);
+  expect(() => requireServer(paths.dataDir)).toThrow('skiff up');
 });

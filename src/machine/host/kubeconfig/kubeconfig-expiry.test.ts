@@ -22,13 +22,17 @@ test("status warns before the user's kubeconfig expires, and up renews it in pla
     expect(context).toBe(paths.instance);
     return renewals();
   };
-  expect([up(0), up(1), checkUserKubeconfigs(paths, day(300))]).toEqual([[], [], []]);
+  expect([up(0), up(1), checkUserKubeconfigs(paths, day(305))]).toEqual([[], [], []]);
   expect(checkUserKubeconfigs(paths, day(330))).toMatchObject([
     { healthy: true, message: expect.stringContaining('expires in 35 days'), warning: expect.stringMatching(/ up\b/) },
   ]);
-  expect(checkUserKubeconfigs(paths, day(366))).toMatchObject([
+  expect(checkUserKubeconfigs(paths, day(365))).toMatchObject([
     { healthy: false, message: expect.stringContaining('expired on 2028-01-01') },
   ]);
   expect(up(4000)).toEqual([`Renewed the certificate in ${file}: it is valid until 2038-12-14.`]);
   expect(checkUserKubeconfigs(paths, day(4000))).toEqual([]);
+  expect(checkUserKubeconfigs(paths, day(-30_000))[0]?.message).toContain('is not valid until');
+  const rotated = ensureCertificates(scratchDir(), { hostnames: [], ips: [] });
+  writeLocalKubeconfigs(paths, rotated, { port: 6443, nodeName: undefined });
+  expect(checkUserKubeconfigs(paths, day(4000))[0]?.message).toContain('is from a CA that was rotated');
 });

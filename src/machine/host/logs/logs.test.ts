@@ -11,7 +11,7 @@ import { listTree, scratchDir, writeFiles } from '../../data-dir/files.testing.t
 import { keepRotating, logFile, MAX_LOG_BYTES, rotateIfLarge } from '../../data-dir/log-files.ts';
 import { writeLaunch } from '../../supervisor/launch-record.ts';
 import { workersOf } from '../nodes/topology.ts';
-import { failureMessage, fileSize, LogReader } from './log-reader.ts';
+import { failureMessage, fileSize, LogReader, recentLines } from './log-reader.ts';
 import { readLogs } from './logs.ts';
 
 const drain = (reader: LogReader) => Buffer.concat([...reader.read()]).toString();
@@ -112,4 +112,16 @@ test('selects logs by component and node, labels several, and follows them', asy
   expect(String((await followed.next()).value)).toBe('more\n');
   writeLaunch(dataDir, 'server', { args: ['--simulated-nodes=1'], cwd: '/' });
   expect(await read([], 'a')).toContain('Simulated nodes write');
+});
+
+test.each([
+  ['{"msg":"a","err":{"message":"b\\n c"}}', 'a: b c'],
+  ['{"msg":"a: b","err":{"message":"b"}}', 'a: b'],
+  ['{"msg":"a"}', 'a'],
+])('the failure in %s is %j', (line, cause) => expect(failureMessage([line, ''])).toBe(cause));
+
+test("a start's lines leave out earlier ones, unless the log was rotated", () => {
+  const file = join(scratchDir(), 'log');
+  writeFileSync(file, 'a\nb');
+  expect([2, 3, 4].map((since) => recentLines(file, since))).toEqual([['b'], [''], ['a', 'b']]);
 });

@@ -24,6 +24,7 @@ test('relays DNS queries, and answers SERVFAIL when the resolver is gone', async
     });
   };
   const relay = await start(listener);
+  expect(() => listener.emit('error', new Error('one datagram'))).not.toThrow();
   child.exitCode = 1;
   await expect(start()).rejects.toThrow('cannot open sockets in netns (exit code 1)');
   const query = '000701000001000000000000';

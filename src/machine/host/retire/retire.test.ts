@@ -1,4 +1,4 @@
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { fakeEtcd } from '../../../../test/support/fake-etcd.ts';
 import { FakeHost } from '../../../../test/support/fake-host.ts';
 import { serveCluster, volumeNamed } from '../../../../test/support/served-cluster.ts';
@@ -14,8 +14,8 @@ import { CREDENTIALS_PATH, credentialsHandler, trustedKeysOf } from '../../membe
 import { Retirements } from '../../membership/retirement/retirements.ts';
 import { SECRETS_ENCRYPTION_PATH } from '../../membership/secrets-encryption/api.ts';
 import { CertificateRenewer } from '../../pki/certificate-renewer.ts';
-import type { RetireFlags } from './plan.ts';
-import { readmitNode, retireMachine } from './retire.ts';
+import { checkRetirements } from '../checks/retirement-check.ts';
+import { type RetireOptions, readmitNode, retireMachine } from './retire.ts';
 import type { KeyRotationOptions } from './service-account-key.ts';
 import { rotateServiceAccountKey } from './service-account-key.ts';
 
@@ -32,7 +32,7 @@ async function setUp(host = new FakeHost()) {
   const clock = new FakeClock();
   const retirements = new Retirements({ store: new MemoryStore({ clock }), clock, log: silent, apply() {} });
   await retirements.start();
-  const [secretFlags, encryption]: [string[], { mode: string; activeKey: string }] = [
+  const [secretFlags, encryption]: [string[], { mode: string; activeKey: string; reencrypting?: boolean }] = [
     [],
     { mode: 'enabled', activeKey: 'key' },
   ];
@@ -64,7 +64,7 @@ async function setUp(host = new FakeHost()) {
     trustedKeys,
     secretFlags,
     encryption,
-    retire: (name: string, flags: Partial<RetireFlags> = {}) =>
+    retire: (name: string, flags: Partial<RetireOptions> = {}) =>
       log.of(retireMachine(name, { dataDir, timeout: 1000, drain: true, ...flags }, progress)),
     readmit: (name: string) => log.of(readmitNode(dataDir, name, progress)),
     rotate: (flags: Partial<KeyRotationOptions> = {}) =>
@@ -157,6 +157,9 @@ test("a server's keys are replaced once, and refused only when no node depends o
     If you run etcd yourself, first revoke its access there: the new keys pass through etcd.
     Confirm that with --yes. With --keep-previous-keys, the old keys also work until you run the command again."
   `);
+  encryption.reencrypting = true;
+  expect(await retire('b', { keepPreviousKeys: true })).toContain('all Secrets to be encrypted again');
+  encryption.reencrypting = false;
   expect(await retire('b', { keepPreviousKeys: true })).toMatch(
     /^What remains for you.*b is still an administrator.*retire b --yes$/s,
   );
@@ -193,7 +196,7 @@ test('a server leaves etcd before any key is replaced, unless the quorum needs i
 });
 
 test('a rotation of the service account key is finished only when no token needs the previous key', async () => {
-  const { addNode, rotate, trustedKeys, secretFlags } = await setUp();
+  const { client, add, addNode, rotate, retire, trustedKeys, secretFlags } = await setUp();
   expect(await rotate({ finish: true })).toBe('Error: No rotation of the service account key is in progress.');
   await addNode('off', 'Unknown', KUBELET);
   const old = trustedKeys()[2];
@@ -204,7 +207,16 @@ test('a rotation of the service account key is finished only when no token needs
     Once those are replaced, run: skiff certs rotate --service-account-key --finish"
   `);
   const during = trustedKeys();
-  await rotate();
+  for (const [name, kid] of Object.entries({ old, new: during[2] }))
+    await add(secrets, name, {
+      type: 'kubernetes.io/service-account-token',
+      metadata: { annotations: { 'kubernetes.io/service-account.name': 'a' } },
+      stringData: { token: btoa(JSON.stringify({ kid })) },
+    });
+  expect((await rotate()).match(/the Secret \S+/g)).toEqual(['the Secret default/old']);
+  await client.resource(secrets).delete('default', 'old');
+  await addNode('b', 'True', SERVER);
+  expect(await retire('b')).toContain('A rotation of the service account key is in progress');
   expect(await rotate({ finish: true })).toMatch(/^Error: These still have tokens of the previous key:\n {2}node off/);
   expect([trustedKeys(), during[3]]).toEqual([during, old]);
   expect([await rotate({ finish: true, force: true }), trustedKeys()]).toEqual([
@@ -213,4 +225,36 @@ test('a rotation of the service account key is finished only when no token needs
   ]);
   secretFlags.push('service-account-signing-key-file');
   expect(await rotate()).toContain('replace that file instead');
+});
+
+test('status fails while the retirement of a machine is unfinished', async () => {
+  const { host, retirements } = await setUp();
+  const serialPrefix = '4000000000000000';
+  const all = [
+    { name: 'closed' },
+    { name: 'done', serialPrefix },
+    { name: 'keys', serialPrefix, hasClusterKeys: true },
+    { name: 'w', machine: 'closed' },
+  ];
+  for (const one of all) await retirements.put({ ...one, machine: one.machine ?? one.name });
+  expect((await checkRetirements(host.paths)).map(({ message }) => message)).toEqual([
+    'that of closed is unfinished',
+    'that of keys is unfinished, and its keys still make it an administrator',
+  ]);
+});
+
+test('a volume that appears during the drain, or does not move, keeps the machine', async () => {
+  const { host, client, addNode, addPod, addVolume, retire, retirements } = await setUp();
+  await addNode('b');
+  await addPod('slow', 'b');
+  host.onWait = vi.fn().mockImplementationOnce(async () => {
+    await addVolume(volumeNamed(1), 'data', 'b');
+    await client.resource(pods).delete('default', 'slow', { gracePeriodSeconds: 0 });
+  });
+  expect(await retire('b', { force: true, timeout: 60_000 })).toMatch(/^Error: The machine got new volumes/);
+  expect([await retire('b', { moveVolumesTo: 'a' }), retirements.all]).toEqual([
+    expect.stringContaining('The node stays cordoned'),
+    [],
+  ]);
+  expect(await retire('deleted', { yes: true })).toMatch(/^deleted is retired.*$/);
 });

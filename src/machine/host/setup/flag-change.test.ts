@@ -1,20 +1,26 @@
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import { FakeHost } from '../../../../test/support/fake-host.ts';
 import { claimDataDir } from '../../data-dir/ownership.ts';
 import { clusterPaths } from '../../data-dir/paths.ts';
 import {
   allFlags,
   type ClusterSettings,
+  componentArgs,
   defaultSettings,
+  identityOf,
   type RequestedSettings,
   readProvenFlags,
   readSettings,
   resolveSettings,
   storeSettings,
 } from '../../data-dir/settings.ts';
-import { withSettings } from '../../supervisor/installation.ts';
+import type { Component } from '../../settings/model/flags.ts';
+import { launchOf, withSettings } from '../../supervisor/installation.ts';
+import { writeLaunch } from '../../supervisor/launch-record.ts';
+import { unitFile, writeUnit } from '../../supervisor/systemd.ts';
 import { flagsToProve, pendingChange, undoFlags } from './flag-change.ts';
 import { whyNewPods } from './live-change.ts';
 
@@ -47,4 +53,30 @@ test('a new name needs new pods, and the other name is remembered in both direct
   expect(() => resolveSettings(readSettings(dataDir), { nodeName: 'c' }, { running: true })).toThrow('not finished');
   await undoFlags(installation, ['server', 'agent']);
   expect(readSettings(dataDir)).toMatchObject({ nodeName: 'a', formerNodeName: 'b' });
+});
+
+test("a failed agent takes back only its own flags, also in its unit, and the server's stay untried", async () => {
+  const host = new FakeHost();
+  const { paths } = host;
+  const kept = { securePort: 7443, serverFlags: ['tls-san=x'] };
+  const installation = host.setUp({ ...kept, agentFlags: ['max-pods=9'] });
+  await writeUnit(paths, 'agent', launchOf(installation, 'agent'));
+  expect(await undoFlags(installation, ['agent'])).toBe(false);
+  storeSettings(paths.dataDir, installation.settings, previous);
+  expect([await undoFlags(installation, ['agent']), await undoFlags(installation, ['agent'])]).toEqual([true, false]);
+  const stored = { ...previous, ...kept };
+  expect([readSettings(paths.dataDir), readFileSync(unitFile(paths, 'agent'), 'utf8')]).toEqual([
+    stored,
+    expect.not.stringContaining('max-pods'),
+  ]);
+  const afterStartOf = (one: Component) => {
+    writeLaunch(paths.dataDir, one, { args: componentArgs(stored, one), cwd: '/' });
+    return flagsToProve(paths, stored, stored);
+  };
+  expect([afterStartOf('server'), afterStartOf('agent')]).toEqual([identityOf(previous), undefined]);
+  host.setUp(kept);
+  expect([await undoFlags({ ...installation, previous: undefined }, ['server']), readSettings(paths.dataDir)]).toEqual([
+    true,
+    { ...previous, securePort: 7443 },
+  ]);
 });

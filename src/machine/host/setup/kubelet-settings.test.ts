@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { hostHasSeLinux } from '../../../node/kubelet/util/selinux.ts';
 import { defaultSettings } from '../../data-dir/settings.ts';
-import { checkKubeletSettings } from './kubelet-settings.ts';
+import { checkKubeletSettings, kubeletFieldsNeedingNewPods } from './kubelet-settings.ts';
 
 const external = 'container-runtime-endpoint=/run/containerd/containerd.sock';
 const check = (agentFlags: string[]) => () => checkKubeletSettings({ ...defaultSettings, nodeName: 'a', agentFlags });
@@ -23,4 +23,18 @@ test('an external runtime and registry flags are each accepted alone', () => {
 test('--selinux is accepted only on a host with SELinux', () => {
   if (hostHasSeLinux()) expect(check(['selinux=true'])()).toEqual([]);
   else expect(check(['selinux=true'])).toThrow('SELinux is not enabled on this host');
+});
+
+test("a node's own flags are checked with the others", () => {
+  expect(check(['node-flag=a:cpu-manager-policy=static'])).toThrow(/reserv/i);
+  expect(check(['node-flag=a:max-pods=9', 'node-flag=b:max-pods=9'])()).toEqual([expect.stringContaining('names b,')]);
+});
+
+test('a kubelet file that is gone does not block the change that removes it', () => {
+  expect(
+    kubeletFieldsNeedingNewPods({ agentFlags: ['kubelet-config=/nonexistent'] }, { agentFlags: [external] }),
+  ).toEqual([]);
+  expect(kubeletFieldsNeedingNewPods({}, { agentFlags: [external] })).toMatchObject([
+    { field: 'containerRuntimeEndpoint' },
+  ]);
 });

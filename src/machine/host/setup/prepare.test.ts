@@ -4,6 +4,7 @@ import { expect, test, vi } from 'vitest';
 import { fakeNode } from '../../../../test/support/fake-node.ts';
 import { serveCluster } from '../../../../test/support/served-cluster.ts';
 import { endpointslices } from '../../../kube/api/discovery/v1.gen.ts';
+import { readAgreement } from '../../cluster-settings/local.ts';
 import { writeFiles } from '../../data-dir/files.testing.ts';
 import { claimDataDir } from '../../data-dir/ownership.ts';
 import { readProxySettings } from '../../data-dir/proxy.ts';
@@ -15,6 +16,7 @@ import {
   readSettings,
 } from '../../data-dir/settings.ts';
 import { markWorkerDir } from '../../data-dir/worker-dirs.ts';
+import { inheritedFlagsFile, writeFlagsFile } from '../../membership/join/shared-flags.ts';
 import type { Component } from '../../settings/model/flags.ts';
 import { writeLaunch } from '../../supervisor/launch-record.ts';
 import { stopComponent } from '../../supervisor/supervision.ts';
@@ -71,6 +73,7 @@ test('a new cluster gets the ports and ranges that the host and its other cluste
     { ordinal: 3, securePort: 7000 },
     undefined,
   ]);
+  expect([await prepare({ nodeIp: 'auto' }, other('c')), prepared().settings?.nodeCidr]).toEqual(['', undefined]);
   expect(findOtherClusters(paths).map(({ name, started }) => [name, started])).toEqual([
     ['c', true],
     ['b', false],
@@ -263,4 +266,22 @@ test('a standalone server stays one as a service, and else gets a node and keeps
     keepsHostAddress: true,
     serverFlags: ['audit-policy-file=/srv/a', 'tls-san=new'],
   });
+});
+
+test.each(['up', 'server'])('a server of "skiff %s" stores the flags that it has inherited', async (command) => {
+  const { host, paths, prepare, ranAlone } = setUp();
+  if (command === 'up') host.setUp();
+  else ranAlone('server');
+  writeFlagsFile(inheritedFlagsFile(paths), {
+    server: 'https://b:6443',
+    flags: [
+      { name: 'request-timeout', value: '1h' },
+      { name: 'secure-port', value: '7443' },
+    ],
+  });
+  expect([await prepare(), readSettings(paths.dataDir)]).toMatchObject([
+    '',
+    { serverFlags: ['request-timeout=1h'], hasInheritedFlags: true },
+  ]);
+  expect(readAgreement(paths) !== undefined).toBe(command === 'up');
 });

@@ -1,9 +1,11 @@
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { realClock } from '../../../lib/async/clock.ts';
+import { pollClock } from '../../../lib/async/poll-clock.ts';
 import { replaceFile } from '../../../lib/fs/replace-file.ts';
 import type { Logger } from '../../../lib/log.ts';
 import { socketPath } from '../../../node/container-runtime/containerd/external.ts';
+import type { CriClient } from '../../../node/container-runtime/cri/client.ts';
 import { connectRuntime, drainRuntime, podLogDir, type RuntimePod } from '../../../node/kubelet/exports.ts';
 import { hasExternalPodNetwork } from '../../../node/network/exports.ts';
 import { readIfPresent } from '../../data-dir/files.ts';
@@ -28,20 +30,23 @@ export const externalRuntimeSocket = (paths: ClusterPaths): string | undefined =
 export const isOwnPod = (paths: ClusterPaths, pod: RuntimePod): boolean =>
   existsSync(podLogDir(paths.podLogs, { metadata: pod }));
 
+type Connect = (...args: Parameters<typeof connectRuntime>) => Promise<{ readonly cri: CriClient; close(): void }>;
+
 /** Stops and removes this node's pods in an external runtime, and no others. */
-export async function drainExternalRuntime(paths: ClusterPaths, graceSeconds: number, log: Logger): Promise<void> {
+export async function drainExternalRuntime(
+  paths: ClusterPaths,
+  graceSeconds: number,
+  log: Logger,
+  connect: Connect = connectRuntime,
+): Promise<void> {
   const socket = externalRuntimeSocket(paths);
   if (!socket || !existsSync(socket)) return;
   const isOwnNetwork = existsSync(paths.cniConfDir) && !(await hasExternalPodNetwork(paths.cniStateDir));
-  const runtime = await connectRuntime(
-    { socket, ...(isOwnNetwork && { cniConfDir: paths.cniConfDir }) },
-    realClock,
-    log,
-  );
+  const runtime = await connect({ socket, ...(isOwnNetwork && { cniConfDir: paths.cniConfDir }) }, realClock, log);
   try {
     // The runtime needs the CNI configuration again, to release the pods' addresses.
     const hasNetwork = async () => (await runtime.cri.status()).some((c) => c.type === 'NetworkReady' && c.status);
-    for (let i = 0; isOwnNetwork && i < NETWORK_POLLS && !(await hasNetwork()); i++) await realClock.sleep(POLL_MS);
+    for (let i = 0; isOwnNetwork && i < NETWORK_POLLS && !(await hasNetwork()); i++) await pollClock.sleep(POLL_MS);
     await drainRuntime(runtime.cri, realClock, graceSeconds, log, {
       isOwn: (pod) => isOwnPod(paths, pod),
       podsDir: podsDir(paths),

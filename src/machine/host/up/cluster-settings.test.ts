@@ -1,19 +1,22 @@
 import { rmSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { FakeHost } from '../../../../test/support/fake-host.ts';
+import { FakeHost, replace } from '../../../../test/support/fake-host.ts';
+import { runningMachine } from '../../../../test/support/running-machine.ts';
 import { recordWith, shareStore } from '../../../../test/support/shared-settings.ts';
+import { prefixEnd } from '../../../control-plane/store/store.ts';
 import { copiesDir } from '../../cluster-settings/files.ts';
-import { TURN_KEY } from '../../cluster-settings/keys.ts';
+import { FILES_PREFIX, TURN_KEY } from '../../cluster-settings/keys.ts';
 import { readAgreement, writeAgreement } from '../../cluster-settings/local.ts';
 import { agreementOn } from '../../cluster-settings/model/merge.ts';
 import { revisionOf } from '../../cluster-settings/model/record.ts';
 import { readRecord } from '../../cluster-settings/stored-record.ts';
 import { readTurn } from '../../cluster-settings/turn.ts';
-import { readSettings } from '../../data-dir/settings.ts';
+import { readProvenFlags, readSettings } from '../../data-dir/settings.ts';
 import { stopComponent } from '../../supervisor/supervision.ts';
 import { shareSettings, takeClusterSettings, takeTurn } from './cluster-settings.ts';
 import { applySteps, runOf } from './step.testing.ts';
 import type { Run } from './step.ts';
+import { runSteps } from './up.ts';
 
 const [OLD, NEW] = [['request-timeout=1h'], ['request-timeout=2h']];
 
@@ -34,7 +37,8 @@ test.each([
   [OLD, NEW, {}, NEW, false, "Taking --request-timeout from the cluster's settings."],
   [OLD, NEW, { isDeclared: true }, OLD, true, ''],
 ])('a server with %j in a cluster with %j, and %j', async (own, cluster, more, result, changed, said) => {
-  const { host, run, store, ownReport } = await setUp(own, cluster, more);
+  const { host, run, store, ownReport, put } = await setUp(own, cluster, more);
+  await put(`${FILES_PREFIX}unused`, '');
   expect(await host.log.of(applySteps(run, takeTurn, takeClusterSettings, shareSettings))).toBe(said);
   const [{ settings }, revision] = [recordWith(result), revisionOf(recordWith(result))];
   expect([
@@ -47,6 +51,7 @@ test.each([
     changed ? { revision, restartsAgents: false } : undefined,
     [],
   ]);
+  expect((await store.range(FILES_PREFIX, prefixEnd(FILES_PREFIX))).items).toHaveLength(changed ? 0 : 1);
   expect([await ownReport(), await readTurn(store)]).toEqual([{ server: 'a', revision }, undefined]);
 });
 
@@ -92,4 +97,41 @@ test.each([
     exceptions,
     exceptions,
   ]);
+});
+
+test.each([
+  [NEW, undefined],
+  [['disable=proxy'], true],
+])('the only server with the new flags %j has its agents restart: %s', async (serverFlags, restartsAgents) => {
+  const host = new FakeHost();
+  const { previous } = host.setUp();
+  const run = runOf({ ...host.setUp({ serverFlags }), previous }, host.progress);
+  await applySteps(run, shareSettings);
+  expect(run.done.rollout?.restartsAgents).toBe(restartsAgents);
+});
+
+test('a server that lacks a change reports no revision, and takes it in the background', async () => {
+  const { host, run, ownReport, store } = await setUp(OLD, NEW, { isBackground: true });
+  await applySteps(run, shareSettings);
+  expect([(await ownReport())?.revision, run.done.rollout?.revision, run.done.changed]).toEqual([
+    '',
+    revisionOf(recordWith(NEW)),
+    false,
+  ]);
+  await host.log.of(applySteps(run, takeClusterSettings));
+  expect([run.upgrade, readProvenFlags(host.paths.dataDir)?.serverFlags]).toEqual([{ ignoreEdits: ['agent'] }, OLD]);
+  replace(store, 'txn', () => Promise.reject(new Error('no quorum')));
+  expect(await host.log.of(applySteps(run, takeTurn, shareSettings))).toMatch(/^Warning: cannot compare .*no quorum/);
+});
+
+test("a stopped server that cannot start with the cluster's change starts without it", async () => {
+  const { host, paths, progress, installation, failing, told } = await runningMachine({ serverFlags: OLD });
+  const { setRecord, ownReport } = shareStore(host);
+  await setRecord(NEW);
+  writeAgreement(paths, agreementOn(recordWith(OLD).settings));
+  failing.push(/2h/);
+  expect(await told(runSteps(installation, { dataDir: paths.dataDir, progress, settings: {} }))).toMatch(
+    /Starting with the previous settings.\n> start server\n> start agent\nError: /,
+  );
+  expect((await ownReport())?.error).toContain('failed to start');
 });

@@ -1,3 +1,5 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { NAMESPACE, testCluster } from '../../../../test/support/controller-cluster.ts';
 import { podDraft } from '../../../../test/support/pods.ts';
@@ -6,8 +8,11 @@ import { Informer } from '../../../kube/client/informer.ts';
 import { createEventRecorder } from '../../../kube/client/recorder.ts';
 import { installWorkGuard, type WorkItem } from '../../../kube/client/work-guard.ts';
 import { silent as log } from '../../../lib/log.ts';
+import { scratchDir } from '../../data-dir/files.testing.ts';
 import type { Suspect } from './blame.ts';
+import { checkQuarantine } from './check.ts';
 import { Quarantine } from './quarantine.ts';
+import { encodeQuarantine, readQuarantine } from './quarantine-file.ts';
 
 const itemOf = (name: string, worker = 'w'): WorkItem => {
   const key = `${NAMESPACE}/${name}`;
@@ -137,4 +142,31 @@ test('event handlers get an add event when an object leaves quarantine', async (
   expect(seen.filter((event) => event === 'add')).toHaveLength(1);
   expect(seen[0]).toBe('add');
   expect(begin).toHaveBeenCalled();
+});
+
+test('the file keeps the state of each suspect', () => {
+  const file = join(scratchDir(), 'quarantine');
+  const suspects = [0, 1, 2].map((strikes) => ({
+    item: { worker: 'w', key: 'k' },
+    strikes,
+    isSkipped: strikes > 0,
+    isConfirmed: strikes > 1,
+  }));
+  writeFileSync(file, encodeQuarantine({ hangs: 1, suspects }));
+  expect([readQuarantine(file), checkQuarantine(file).length]).toEqual([{ hangs: 1, suspects }, 2]);
+});
+
+test.each(['before', 'after'])('an edit %s the stop releases nothing', async (when) => {
+  const { cluster, quarantine, label, skips } = await setUp({ isConfirmed: false });
+  if (when === 'before') await label();
+  quarantine.stop();
+  await label();
+  await cluster.advance(400_000);
+  expect(skips()).toBe(true);
+});
+
+test('a released suspect is forgotten after an hour, without an event', async () => {
+  const { cluster, saved } = await setUp({ isSkipped: false });
+  await cluster.advance(3_600_000);
+  expect([saved(), await cluster.events()]).toEqual([[], []]);
 });

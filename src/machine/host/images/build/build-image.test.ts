@@ -1,3 +1,4 @@
+import { EventEmitter } from 'node:events';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
@@ -10,6 +11,7 @@ import type { ClusterImage, ClusterImages } from '../images.ts';
 import { buildImage, buildWith } from './build-image.ts';
 import type { BuildRequest } from './job.ts';
 import { podmanBuilder } from './podman.ts';
+import { runBuilder } from './process.ts';
 
 const loaded = (name: string, id: string): ClusterImage => ({
   id,
@@ -211,4 +213,21 @@ test("Docker borrows a base image that it lacks, and gets logins beside the user
     config.json,contexts {"auths":{"mine":{},"registry.invalid":{"auth":"x"}},"credsStore":"desktop","credHelpers":{"registry.invalid":""}}
     Error: cannot build app: docker ended with code 1; see its output above"
   `);
+});
+
+test("a builder's output is shown, or kept for its failure, and an interrupt reaches it", async () => {
+  const host = new FakeHost();
+  const signals = new EventEmitter();
+  for (const name of ['on', 'off'] as const) replace(process, name, signals[name].bind(signals));
+  replace(process.stderr, 'write', (tail: Buffer) => host.log.add(`${tail}`));
+  const run = (options = {}) => host.log.of(runBuilder('b', ['b'], { env: {}, ...options }));
+  host.install('b', (_, __, { options }) => Promise.reject(new Error(`${options.stdio?.[1]}`)));
+  for (const [options, output] of [
+    [{}, 2],
+    [{ usesStdout: true }, 1],
+    [{ quiet: true }, 'pipe'],
+  ] as const)
+    expect(await run(options)).toBe(`${output}\nError: b ended with code 1; see its output above`);
+  host.install('b', () => new Promise(() => signals.emit('SIGINT')));
+  expect([await run(), signals.eventNames()]).toEqual(['Error: the build was interrupted', []]);
 });

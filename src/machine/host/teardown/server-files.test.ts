@@ -1,0 +1,16 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { FakeHost } from '../../../../test/support/fake-host.ts';
+import { writeFiles } from '../../data-dir/files.testing.ts';
+import { removeServerFiles } from './server-files.ts';
+
+test("a server's files go, and the node's, the backups and the user's stay", async () => {
+  const host = new FakeHost();
+  const { ownership, paths } = host.setUp();
+  const kept = ['agent/kubelet.kubeconfig', 'backups/a', 'logs/server.log', 'pki/mine'];
+  const all = [...kept, 'admin.kubeconfig', 'pki/ca.key', 'db/data.mdb', 'skiff-server.json'];
+  writeFiles(paths.dataDir, all);
+  await removeServerFiles(ownership);
+  expect([...all, 'cluster.json'].filter((name) => existsSync(join(paths.dataDir, name)))).toEqual(kept);
+});
