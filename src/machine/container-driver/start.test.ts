@@ -101,6 +101,7 @@ test.each<[DriverFlags, [RegExp, string | Error][], RegExp]>([
     ],
     /has the MTU/,
   ],
+  [{}, [[/project-dirs"/, '']], /^> volume create/],
   [{}, [[/size=0/, new Error('no quotas')]], /^(> volume create NAME\n){2}> create/],
   [
     { mounts: undefined },

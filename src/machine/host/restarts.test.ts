@@ -1,16 +1,18 @@
-import { readFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { nodeMachine, ONE_WORKER } from '../../../test/support/fake-node.ts';
 import { runningMachine } from '../../../test/support/running-machine.ts';
 import { machine } from '../../../test/support/shared-settings.ts';
 import { AGENT_VERSION_ANNOTATION } from '../../kube/api/contracts/node-agent.ts';
 import { UNRECORDED_BUILD } from '../../kube/api/contracts/version-skew.ts';
 import { nodes } from '../../kube/api/core/v1.gen.ts';
+import { ComponentManager } from '../../kube/component-base/component.ts';
 import { writeFiles } from '../data-dir/files.testing.ts';
 import { ownScript } from '../supervisor/builds.ts';
 import { writeLaunch } from '../supervisor/launch-record.ts';
 import { recordProcess } from '../supervisor/process.ts';
+import { componentState } from '../supervisor/supervision.ts';
 import { goBack } from './go-back.ts';
 import { workersOf } from './nodes/topology.ts';
 import { Restarts } from './restarts.ts';
@@ -60,7 +62,7 @@ test('a restart waits for its record, and ends a crash loop but not a slow start
   expect(await fail(reversible, true)).toMatch(/^> stop crash loop\nThe store has a new format.* decrypt /);
 });
 
-test('a worker starts after a slow first node, and a partitioned one is not waited for', async () => {
+test('a restarted agent must register and serve DNS again, unless it is partitioned', async () => {
   const { host, paths, progress, start, told, installation, client } = await nodeMachine(ONE_WORKER);
   await start();
   const workers = workersOf(paths, installation.settings).map((node) => ({
@@ -83,6 +85,21 @@ test('a worker starts after a slow first node, and a partitioned one is not wait
   await withRestarts((restarts) => restarts.goBack([{ ...first, build: UNRECORDED_BUILD }]));
   expect((await api.get('', 'a')).metadata.annotations ?? {}).toEqual({});
   process.env.SKIFF_START_TIMEOUT = '1';
+  const serveDns = (pid = 0) => {
+    writeFiles(`/proc/${pid}`, ['net/udp', 'net/tcp'], '0: 00000000:0035 0 0A 0 0 0 0 0 7');
+    mkdirSync(`/proc/${pid}/fd`);
+    symlinkSync('socket:[7]', `/proc/${pid}/fd/3`);
+    return pid;
+  };
+  const stopped = vi.spyOn(ComponentManager.prototype, 'stop');
+  onTestFinished(() => stopped.mockRestore());
+  const restartWithDns = () =>
+    withRestarts((restarts) => restarts.agents([{ ...first, pid: serveDns(host.addProcess([])) }]));
+  expect(await restartWithDns()).toContain('Error: The node agent serves no DNS');
+  expect(stopped).toHaveBeenCalled();
+  host.onWait = async () => serveDns((await componentState(paths, 'agent')).pid);
+  expect(await restartWithDns()).toMatch(/> start agent$/);
+  host.onWait = () => {};
   for (const name of ['a', 'w']) await api.delete('', name);
   expect(await withRestarts((restarts) => restarts.agents([worker]))).toMatch(/has not registered.*--node w$/);
   expect(

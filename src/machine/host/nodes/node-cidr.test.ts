@@ -7,6 +7,7 @@ const used = (...cidrs: string[]) => cidrs.map((cidr) => ({ cidr, usedBy: cidr }
 
 test.each([
   ['10.244.0.0/16', ['10.200.0.7/32'], '10.200.1.0/24'],
+  ['fd00:1::/56', ['fd00:10:200::/64'], 'fd00:10:200:1::/64'],
   ['10.200.0.0/16', [], '172.19.0.0/24'],
   ['fd00:1::/56,10.244.0.0/16', [], 'fd00:10:200::/64,10.200.0.0/24'],
 ])('beside pods in %s and %j, the nodes get %s', (clusterCidr, cidrs, picked) => {

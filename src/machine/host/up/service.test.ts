@@ -74,6 +74,9 @@ test('without a running systemd, the units of all nodes wait for the next boot',
   );
   expect(statSync(unit).mode & 0o777).toBe(0o644);
   expect(await told(uninstallService(options))).toMatch(/^(Removed.*\n?){3}$/);
+  await writeUnit(paths, 'server', { args: [], cwd: '/' });
+  rmSync(paths.dataDir, { recursive: true });
+  expect(await told(uninstallService(options))).toMatch(/^Removed \S+$/);
   rmSync(join(host.dir, 'bin/systemctl'));
   expect(await told(installService(options))).toContain('systemctl was not found');
 });

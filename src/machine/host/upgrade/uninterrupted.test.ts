@@ -14,3 +14,11 @@ test('the first interrupt only asks for patience, and no handler stays', async (
   ]);
   expect([handled, say.mock.calls.length, signals.eventNames()]).toEqual([[true, false, ['SIGTERM', 'SIGHUP']], 1, []]);
 });
+
+test('a terminal that is gone does not end the work', async () => {
+  const [signals, terminal] = [new EventEmitter(), new EventEmitter()];
+  for (const name of ['on', 'once', 'off'] as const) replace(process, name, signals[name].bind(signals));
+  for (const stream of [process.stdout, process.stderr]) replace(stream, 'removeAllListeners', () => terminal);
+  await uninterrupted(silentProgress, async () => signals.emit('SIGHUP'));
+  expect(terminal.listenerCount('error')).toBe(2);
+});

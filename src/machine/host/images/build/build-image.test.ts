@@ -1,5 +1,5 @@
 import { EventEmitter } from 'node:events';
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { expect, test, vi } from 'vitest';
@@ -39,6 +39,11 @@ function setUp() {
     const line = args
       .filter((arg) => !/^--(iidfile|ulimit|mount|\w*root|registries-conf|quiet)|\/bin\//.test(arg))
       .join(' ');
+    // A builder fails for a file that was not written, and others must not read a secret.
+    for (const file of args.join(' ').match(/(?<=(?:--authfile|--ignorefile|--registries-conf|,src)=)\S+/g) ?? []) {
+      const { mode } = statSync(file);
+      if (/(auth\.json|secret-\d)$/.test(file)) expect(mode & 0o777).toBe(0o600);
+    }
     if (/version|\binfo /.test(line)) return 'buildx version 1.40.0';
     if (/^(image inspect|context)/.test(line)) return '1';
     for (const arg of args) if (arg.startsWith('--iidfile=')) writeFileSync(arg.slice(10), 'sha256:new');
