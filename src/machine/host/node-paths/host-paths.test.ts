@@ -1,11 +1,11 @@
 import { existsSync, mkdirSync, readdirSync, statSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { fakeNodePaths } from '../../../../test/support/fake-node-paths.ts';
 import type { ContainerMount } from '../../../node/kubelet/volumes/types.ts';
 import { writeFiles } from '../../data-dir/files.testing.ts';
 import { markerOf } from '../../data-dir/mount-points.ts';
 import { systemDataDir } from '../../data-dir/paths.ts';
-import { fakeNodePaths } from './node.testing.ts';
 import { kubeletDirOf, type NodeKind } from './standard-paths.ts';
 
 const OWN_LIB = '/var/lib/b/host-paths/first-node';

@@ -1,12 +1,12 @@
 import { existsSync, readdirSync, readFileSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { fakeNodePaths } from '../../../../test/support/fake-node-paths.ts';
 import { writeFiles } from '../../data-dir/files.testing.ts';
 import { isPublished } from '../../data-dir/mount-points.ts';
 import { claimRunDir } from '../../data-dir/run-dir.ts';
 import { markOf } from './namespace.ts';
 import { PRIVATE } from './namespace-plan.ts';
-import { fakeNodePaths } from './node.testing.ts';
 import { prepareNamespace, removeNodePaths } from './node-mounts.ts';
 import { withdrawPublished } from './published.ts';
 

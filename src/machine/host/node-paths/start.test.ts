@@ -11,13 +11,13 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { fakeNodePaths } from '../../../../test/support/fake-node-paths.ts';
 import { readyMarkOf } from '../../../node/container-runtime/containerd/processes.ts';
 import { writeFiles } from '../../data-dir/files.testing.ts';
 import { markerOf, PUBLISHED_DIR } from '../../data-dir/mount-points.ts';
 import { isPluginCopy } from '../../data-dir/plugin-copies.ts';
 import { runtimeDirs } from '../teardown/runtime-dirs.ts';
 import { cniExecDir } from './cni-plugins.ts';
-import { fakeNodePaths } from './node.testing.ts';
 import { privateDirsOf } from './node-mounts.ts';
 import { recordCreation } from './private-dirs.ts';
 import { SHIM_SOCKETS, standardPaths } from './standard-paths.ts';

@@ -3,16 +3,16 @@
 import fs, { mkdirSync, symlinkSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { onTestFinished } from 'vitest';
-import { type FakeHost, replace } from '../../../../test/support/fake-host.ts';
-import { fakeNode } from '../../../../test/support/fake-node.ts';
-import { ComponentManager } from '../../../kube/component-base/component.ts';
-import { FakeClock } from '../../../lib/async/clock.ts';
-import { silent } from '../../../lib/silent-log.ts';
-import type { HostPathUse } from '../../../node/kubelet/volumes/host-path.ts';
-import { clusterPaths, systemDataDir } from '../../data-dir/paths.ts';
-import { MOUNT_STEPS } from './shell-scripts.ts';
-import type { NodeKind } from './standard-paths.ts';
-import { startNodePaths } from './start.ts';
+import { ComponentManager } from '../../src/kube/component-base/component.ts';
+import { FakeClock } from '../../src/lib/async/clock.ts';
+import { silent } from '../../src/lib/silent-log.ts';
+import { clusterPaths, systemDataDir } from '../../src/machine/data-dir/paths.ts';
+import { MOUNT_STEPS } from '../../src/machine/host/node-paths/shell-scripts.ts';
+import type { NodeKind } from '../../src/machine/host/node-paths/standard-paths.ts';
+import { startNodePaths } from '../../src/machine/host/node-paths/start.ts';
+import type { HostPathUse } from '../../src/node/kubelet/volumes/host-path.ts';
+import { type FakeHost, replace } from './fake-host.ts';
+import { fakeNode } from './fake-node.ts';
 
 const ROOT = '1 0 8:1 / / rw shared:1 - ext4 /dev/a rw';
 
