@@ -64,6 +64,9 @@ describe.runIf(process.platform === 'linux')('a file with volumes', () => {
     await using reader = await BackupReader.open(file, undefined, keys);
     await writeFile(`${file}.plain`, reader.plaintext('salvage'));
     expect(await load(`${file}.plain`)).toEqual(['a:data', 'c:data']);
+    await expect(dir.restore(`${file}.plain`, { verifyOnly: true })).rejects.toThrow('the copy of b is damaged');
+    await dir.restore(`${file}.plain`, { dryRun: true });
+    expect(dir.output.join()).toContain('Warning: the copy of b is damaged and is left out');
     for (const bytes of [damagedAt(1000), damagedAt(whole.length - 200), whole.subarray(0, 2 * VOLUME_BYTES)])
       await expect(loadChanged(bytes)).rejects.toThrow('is damaged or not a Skiff backup');
   });

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
+import { replace } from '../../../../test/support/fake-host.ts';
 import { volumeNamed } from '../../../../test/support/served-cluster.ts';
-import { persistentvolumes } from '../../../kube/api/core/v1.gen.ts';
+import { configmaps, persistentvolumes } from '../../../kube/api/core/v1.gen.ts';
 import { HOLD_ANNOTATION, HOLD_FOR_RESTORE, holdOf } from '../../../kube/api/helpers/local-volumes.ts';
 import { volumeAnnotations } from '../../../kube/api/helpers/persistent-volumes.ts';
 import { ApiError, errors } from '../../../kube/api/machinery/errors.ts';
@@ -166,4 +167,23 @@ test('an undo brings back a namespace, also if the restore replaced nothing in i
   expect(await level()).toBe('privileged');
   await undoRestore(running, {});
   expect(await level()).toBe('restricted');
+});
+
+test.each([
+  [1, 2, /^$/],
+  [99, 5, /Error: not restored:\n {2}ConfigMap default\/a: .*busy/],
+])('an object that is refused %i times is tried for two minutes', async (failures, tries, said) => {
+  const { client, restore } = await clusterWith({});
+  const prototype = Object.getPrototypeOf(client.resource(configmaps));
+  const { create } = prototype;
+  let count = 0;
+  replace(prototype, 'create', function (this: unknown, ...args: unknown[]) {
+    const isRefused =
+      fieldOf(args[1], 'metadata', 'name') === 'a' && !fieldOf(args[2], 'dryRun') && ++count <= failures;
+    return isRefused ? Promise.reject(errors.serviceUnavailable('busy')) : create.apply(this, args);
+  });
+  expect([afterPlan(await restore({ 'ConfigMap a': '' })).join('\n'), count]).toEqual([
+    expect.stringMatching(said),
+    tries,
+  ]);
 });

@@ -1,15 +1,23 @@
-import { readdirSync, writeFileSync } from 'node:fs';
+import childProcess from 'node:child_process';
+import { EventEmitter } from 'node:events';
+import { existsSync, readdirSync, writeFileSync } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { join } from 'node:path';
+import { PassThrough } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 import { expect, onTestFinished, test } from 'vitest';
 import { manyValues, scratchDirectory, TestDataDir } from '../../../../test/support/backup-fixture.ts';
+import { FakeHost, replace } from '../../../../test/support/fake-host.ts';
 import { rangeSnapshot } from '../../../control-plane/store/snapshot.ts';
 import { realClock } from '../../../lib/async/clock.ts';
+import { messageOf } from '../../../lib/errors/message-of.ts';
 import { silentProgress } from '../../../lib/progress.ts';
+import { clusterPaths } from '../../data-dir/paths.ts';
 import { writeLaunch } from '../../supervisor/launch-record.ts';
 import { CommandRunner } from './command-runner.ts';
 import { Directory } from './directory.ts';
 import { runBackup } from './run-backup.ts';
+import { runScheduled } from './scheduled-command.ts';
 
 const HOUR = 3_600_000;
 
@@ -68,11 +76,54 @@ test("the command writes the server's snapshot to a file that restores, without 
 });
 
 test('a directory that cannot be written is refused only while it is new', async () => {
-  actAsSkiff();
+  fakeCommand();
   const source = await TestDataDir.create();
   const flags = { backupInterval: HOUR, backupDir: source.path('pki/ca.crt/below') };
   await expect(source.values(flags)).rejects.toThrow(/ENOTDIR.*choose another --backup-dir/);
   writeLaunch(source.paths.dataDir, 'server', { args: ['--backup-dir', 'ca.crt/below'], cwd: source.path('pki') });
   expect(await source.values(flags)).toEqual(await source.values());
   await expect(source.values({ backupRetention: 3 })).rejects.toThrow('need --backup-interval');
+});
+
+/** The command runs in this process. */
+function fakeCommand() {
+  const { progress } = new FakeHost();
+  replace(childProcess, 'spawn', (_: string, args: readonly string[]) => {
+    const stderr = new PassThrough();
+    const sendTo = (peer: () => EventEmitter) => (message: unknown) =>
+      !!setImmediate(() => peer().emit('message', message));
+    const server = Object.assign(new EventEmitter(), { send: sendTo(() => child) });
+    const child: EventEmitter = Object.assign(new EventEmitter(), {
+      send: sendTo(() => server),
+      stderr,
+      kill: () => child.emit('close'),
+      unref() {},
+    });
+    const paths = clusterPaths(args.at(-2)?.split('=')[1] ?? expect.unreachable());
+    void runScheduled({ paths, progress, clock: realClock }, server)
+      .catch((error: unknown) => stderr.write(`${messageOf(error)}\n`))
+      .then(() => setImmediate(() => child.emit('close')));
+    return child;
+  });
+  syncBuiltinESMExports();
+}
+
+test('a probe leaves nothing, and a command that may skip finds a recent file', async () => {
+  const source = await TestDataDir.create();
+  const { paths } = source;
+  fakeCommand();
+  await source.run(async (store) => {
+    const runner = new CommandRunner({ paths, clock: realClock, snapshot: () => rangeSnapshot(store) });
+    expect([await runner.run({ probe: source.path('a/b') }), existsSync(source.path('a'))]).toEqual([{}, false]);
+    const job = { directory: { backupInterval: HOUR }, maySkip: true };
+    expect(await runner.run(job)).toMatchObject({ result: { failure: undefined } });
+    expect(await runner.run(job)).toEqual({ foundAt: expect.any(Number) });
+    await expect(runner.run({})).rejects.toThrow('no server with a backup repository');
+    const broken = new CommandRunner({
+      paths,
+      clock: realClock,
+      snapshot: () => Promise.reject(new Error('no quorum')),
+    });
+    expect((await broken.run({ ...job, maySkip: false })).result?.failure).toContain('no quorum');
+  });
 });

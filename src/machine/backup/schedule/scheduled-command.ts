@@ -1,5 +1,5 @@
 // The command's end of command-runner.ts.
-import { once } from 'node:events';
+import { type EventEmitter, once } from 'node:events';
 import { utimes } from 'node:fs/promises';
 import type { Snapshot } from '../../../control-plane/store/snapshot.ts';
 import type { BaseContext } from '../model/context.ts';
@@ -12,18 +12,21 @@ import { runBackup } from './run-backup.ts';
 
 const BEAT_MS = 5000;
 
-/** A failure means that the server is gone, which ends the command. */
-const send = (request: Request) => process.send?.(request, undefined, undefined, () => {});
+/** The IPC channel to the server. */
+type Server = EventEmitter & Pick<NodeJS.Process, 'send' | 'channel'>;
 
-async function ask(request: Request, signal: AbortSignal): Promise<Reply> {
-  send(request);
-  const [reply = {}]: Reply[] = await once(process, 'message', { signal });
+/** A failure means that the server is gone, which ends the command. */
+const send = (server: Server, request: Request) => server.send?.(request, undefined, undefined, () => {});
+
+async function ask(server: Server, request: Request, signal: AbortSignal): Promise<Reply> {
+  send(server, request);
+  const [reply = {}]: Reply[] = await once(server, 'message', { signal });
   if (reply.error !== undefined) throw new Error(reply.error);
   return reply;
 }
 
-async function borrowSnapshot(signal: AbortSignal): Promise<Snapshot> {
-  const { revision = 0 } = await ask({ type: 'open' }, signal);
+async function borrowSnapshot(server: Server, signal: AbortSignal): Promise<Snapshot> {
+  const { revision = 0 } = await ask(server, { type: 'open' }, signal);
   let isReading = false;
   return {
     revision,
@@ -32,50 +35,54 @@ async function borrowSnapshot(signal: AbortSignal): Promise<Snapshot> {
       isReading = true;
       try {
         for (
-          let reply = await ask({ type: 'seek', prefix }, signal);
+          let reply = await ask(server, { type: 'seek', prefix }, signal);
           reply.records;
-          reply = await ask({ type: 'next' }, signal)
+          reply = await ask(server, { type: 'next' }, signal)
         )
           yield* reply.records;
       } finally {
         isReading = false;
       }
     },
-    close: async () => void (await ask({ type: 'close' }, signal)),
+    close: async () => void (await ask(server, { type: 'close' }, signal)),
   };
 }
 
 /** `skiff backup create --if-due`. */
-export async function runScheduled(base: BaseContext): Promise<void> {
+export async function runScheduled(base: BaseContext, server: Server = process): Promise<void> {
   const ended = new AbortController();
   const signal = AbortSignal.any([ended.signal, ...(base.signal ? [base.signal] : [])]);
   // A server of 0.3.0 opens no channel.
-  if (!process.send) return void (await runJob({ ...base, signal }, {}));
-  process.once('disconnect', () => ended.abort(new Error('the server has ended')));
+  if (!server.send) return void (await runJob(server, { ...base, signal }, {}));
+  server.once('disconnect', () => ended.abort(new Error('the server has ended')));
   try {
-    const { job = {} } = await ask({ type: 'job' }, signal);
-    if (!job.probe) void showLife({ ...base, signal }, job);
-    await ask({ type: 'done', outcome: await runJob({ ...base, signal }, job) }, signal);
+    const { job = {} } = await ask(server, { type: 'job' }, signal);
+    if (!job.probe) void showLife(server, { ...base, signal }, job);
+    await ask(server, { type: 'done', outcome: await runJob(server, { ...base, signal }, job) }, signal);
   } finally {
     ended.abort();
-    process.channel?.unref();
+    server.channel?.unref();
   }
 }
 
 /** Falls silent while the directory's disk does not answer. Each restic is watched by itself. */
-async function showLife({ paths, clock, signal }: Required<BaseContext>, { directory }: Job): Promise<void> {
+async function showLife(
+  server: Server,
+  { paths, clock, signal }: Required<BaseContext>,
+  { directory }: Job,
+): Promise<void> {
   while (!signal.aborted) {
     // An error is an answer too.
     if (directory) await utimes(directoryPlan(directory, paths).target, new Date(), new Date()).catch(() => {});
-    send({ type: 'alive' });
+    send(server, { type: 'alive' });
     await clock.sleep(BEAT_MS, signal);
   }
 }
 
-async function runJob(base: Required<BaseContext>, job: Job): Promise<Outcome> {
+async function runJob(server: Server, base: Required<BaseContext>, job: Job): Promise<Outcome> {
   if (job.probe) return probeDirectory(job.probe).then(() => ({}));
   if (!job.directory) return runBackup(base, repositoryDestination(openTarget(base)), false).then(() => ({}));
-  const directory = new Directory(base, job.directory, () => borrowSnapshot(base.signal));
+  const directory = new Directory(base, job.directory, () => borrowSnapshot(server, base.signal));
   const foundAt = job.maySkip ? await directory.recentBackup() : undefined;
   return foundAt ? { foundAt } : { result: await runBackup(base, directory, false) };
 }

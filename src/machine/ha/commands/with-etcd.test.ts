@@ -3,6 +3,10 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { fakeEtcd } from '../../../../test/support/fake-etcd.ts';
 import type { FakeHost } from '../../../../test/support/fake-host.ts';
+import { serveCluster } from '../../../../test/support/served-cluster.ts';
+import { ADDON_NAMESPACE, ADDON_STATUS } from '../../../addons/manager/state.ts';
+import { configmaps } from '../../../kube/api/core/v1.gen.ts';
+import { addonAreas } from '../../backup/archive/addon-files.ts';
 import { writeFiles } from '../../data-dir/files.testing.ts';
 import { componentArgs } from '../../data-dir/settings.ts';
 import { writeStoreRecord } from '../../state-checks/store-record.ts';
@@ -12,6 +16,8 @@ import { storeInvitation } from '../etcd/invitation.ts';
 import { stopEtcd } from '../etcd/process.ts';
 import { memberFiles, readMember } from '../etcd/record.ts';
 import { REPLACES_KEY } from '../etcd/survey.ts';
+import { publishMemberName } from './change-member.ts';
+import { createStore } from './convert.ts';
 import type { MachineRequest } from './request.ts';
 import { withEtcd } from './with-etcd.ts';
 
@@ -122,4 +128,30 @@ test('the first member is recorded only once it runs, and names the cluster that
     { id: '1', clusterId: '7', port: 2479 },
     [[REPLACES_KEY, '6']],
   ]);
+});
+
+test('a conversion that fails starts the server again on its embedded store', async () => {
+  const { host, paths, progress, installation, settings, told } = await fakeEtcd('a-');
+  rmSync(memberFiles(paths).record);
+  writeFiles(paths.database, ['data.mdb']);
+  const { add, client } = await serveCluster(paths);
+  const convert = () => told(createStore(installation, settings, progress));
+  const unchanged = 'The cluster stays in its embedded store, unchanged.\nError';
+  expect(await convert()).toContain(`> start etcd\n> stop etcd\n${unchanged}`);
+  await host.start('server');
+  const { addon, directory } = addonAreas.find((one) => one.needsEmbeddedStore) ?? expect.unreachable();
+  writeFiles(paths.dataDir, [`${directory}/file`]);
+  await add(configmaps, ADDON_STATUS, {
+    metadata: { namespace: ADDON_NAMESPACE },
+    data: { [addon]: '{"enabled":true}' },
+  });
+  expect(await convert()).toMatch(/^Error: The \w+ add-on does not run on etcd/);
+  await client.resource(configmaps).delete(ADDON_NAMESPACE, ADDON_STATUS);
+  expect(await convert()).toContain(`> start etcd\n> stop server\n> stop etcd\n> start server\n${unchanged}`);
+  expect(readMember(paths)).toBeUndefined();
+});
+
+test('a renamed member restarts to publish its name', async () => {
+  const { session, progress, told } = await fakeEtcd('a b* c', { name: 'new' });
+  expect(await told(publishMemberName(session, progress))).toBe('> stop etcd\n> start etcd');
 });

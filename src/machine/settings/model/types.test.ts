@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { UsageError } from '../../../kube/component-base/cli/usage-error.ts';
-import { mapFlagPaths } from '../table.ts';
+import { findSetting, mapFlagPaths } from '../table.ts';
+import { MAX_ORDINAL } from './ordinal.ts';
 import { externalIPs, file, limit, list, number, repeated, whole } from './types.ts';
 
 test.each([
@@ -35,4 +36,30 @@ test('only the paths in a value are mapped', () => {
       mapFlagPaths('server', flag, (path) => `/${path}`),
     ),
   ).toEqual([...kept, 'token-auth-file=/a', 'tls-sni-cert-key=/a,/b:c']);
+});
+
+test.each([
+  ['agent', 'localhost-priority', String(MAX_ORDINAL), MAX_ORDINAL, [String(MAX_ORDINAL + 1), '-1']],
+  ['agent', 'registry-ca', 'a.example=/ca', ['a.example=/ca'], ['/ca']],
+  ['agent', 'host-path-alias', '/a=/b:ro', ['/a=/b:ro'], ['/a']],
+  ['server', 'backup-recipient', `age1${'q'.repeat(58)}`, [`age1${'q'.repeat(58)}`], ['age1q']],
+  ['server', 'backup-keep', 'last=1', 'last=1', ['often']],
+] as const)("the %s's --%s checks its value", (component, name, text, value, wrong) => {
+  const { parse } = findSetting(component, name)?.type ?? {};
+  expect(parse?.(text)).toEqual(value);
+  for (const one of wrong) expect(() => parse?.(one)).toThrow();
+});
+
+test('only the paths in a flag are mapped', () => {
+  expect([
+    mapFlagPaths('agent', 'registry-ca=a.example=/ca', () => 'PATH'),
+    ...['/repo', 's3:https://a.example/b', ''].map((place) =>
+      mapFlagPaths('server', `backup-repository=${place}`, () => 'PATH'),
+    ),
+  ]).toEqual([
+    'registry-ca=a.example=PATH',
+    'backup-repository=PATH',
+    'backup-repository=s3:https://a.example/b',
+    'backup-repository=',
+  ]);
 });
