@@ -1,13 +1,17 @@
+import { rmSync } from 'node:fs';
 import { Readable } from 'node:stream';
 import { expect, test } from 'vitest';
 import { scratchDirectory, TestDataDir } from '../../../../test/support/backup-fixture.ts';
+import { memoryCluster, volumeNamed } from '../../../../test/support/served-cluster.ts';
 import { realClock } from '../../../lib/async/clock.ts';
+import { writeFiles } from '../../data-dir/files.testing.ts';
 import { clusterPaths } from '../../data-dir/paths.ts';
 import { defaultSettings, storeSettings } from '../../data-dir/settings.ts';
 import { inheritedFlagsFile, writeFlagsFile } from '../../membership/join/shared-flags.ts';
 import { writeLaunch } from '../../supervisor/launch-record.ts';
 import { explainFailure, openStoreSnapshot } from './backup.ts';
-import { SAVED_ENTRY } from './format.ts';
+import { SAVED_ENTRY, settingsIn } from './format.ts';
+import { BackupReader } from './reader.ts';
 import { readClusterFiles, writeBackup } from './writer.ts';
 
 test.each([
@@ -56,4 +60,46 @@ test('a joined server saves the flags that it inherited, below its own', async (
     ['request-timeout=1h', 'event-ttl=3h'],
     ['--event-ttl=2h'],
   ]);
+});
+
+test('without a server, a backup says what it skips and what it cannot know', async () => {
+  const dir = await TestDataDir.create({
+    '/registry/persistentvolumes/a': 'k8s:enc:aescbc:v1:mine:x',
+    '/registry/minions/far': '{"metadata":{"name":"far"}}',
+  });
+  rmSync(dir.paths.adminKubeconfig);
+  writeFiles(dir.paths.localVolumes, ['file']);
+  await dir.backup({ volumes: true });
+  expect(dir.output.join()).toMatch(/file is not a directory and was skipped.*only a running server can list/s);
+});
+
+test('settings that have not been tried are not saved', async () => {
+  const { paths } = await TestDataDir.create();
+  const proven = { ...defaultSettings, nodeName: 'a', serverFlags: ['event-ttl=1h'] };
+  storeSettings(paths.dataDir, { ...proven, nodeName: 'b', serverFlags: [] }, proven);
+  const saved = settingsIn(readClusterFiles(paths));
+  expect([saved, saved?.proven]).toMatchObject([proven, undefined]);
+});
+
+test("this machine's directory stands in for a node that does not answer, and skipped hooks are named", async () => {
+  const { store, addNode, addPod, addVolume } = await memoryCluster();
+  await addNode('far');
+  await addVolume(volumeNamed(1), 'data', 'far');
+  const spec = { volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }] };
+  await addPod('plain', 'far', { spec, status: { phase: 'Running' } });
+  await addPod('db', 'far', {
+    spec,
+    status: { phase: 'Running' },
+    metadata: { annotations: { 'skiff.dev/backup-before': 'sync' } },
+  });
+  const { items } = await store.range('/registry/', '/registry0');
+  const dir = await TestDataDir.create(Object.fromEntries(items.map(({ key, value }) => [key, String(value)])));
+  rmSync(dir.paths.adminKubeconfig);
+  writeFiles(dir.paths.localVolumes, [`${volumeNamed(1)}/file`]);
+  await using reader = await BackupReader.open(await dir.backup({ volumes: true }));
+  expect(await reader.verify()).toMatchObject({
+    volumes: [{ directory: volumeNamed(1), isLocal: true }],
+    gaps: [expect.stringContaining('default/data')],
+    warnings: ['pod default/db: its backup commands need a working API server, and were skipped'],
+  });
 });

@@ -44,7 +44,7 @@ test.each([
 ])('the data of a claim with %s has its time, without and with --stop-source', async (_, objects, times) => {
   const { plan } = await setUp(objects);
   const plans = [await plan(), await plan({ stopSource: true })];
-  for (const text of plans) expect(text).toContain('default/data on node a');
+  for (const text of plans) expect(text).toMatch(/default\/data on node a.*No other differences/s);
   expect(plans.map((text) => /as of (.*)/.exec(text)?.[1])).toEqual(times);
 });
 

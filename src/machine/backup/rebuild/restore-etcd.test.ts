@@ -1,13 +1,21 @@
-import { readdirSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { interruptAt, manyValues, TestDataDir } from '../../../../test/support/backup-fixture.ts';
 import { eventually } from '../../../../test/support/eventually.ts';
+import { replace } from '../../../../test/support/fake-host.ts';
 import { unmet, whyNoProgram } from '../../../../test/support/hosts/requirements.ts';
 import { Etcd } from '../../../../test/support/test-etcd.ts';
+import { EtcdClient } from '../../../control-plane/store/etcd/client.ts';
 import { CompactedError } from '../../../control-plane/store/store.ts';
 import { type Clock, realClock } from '../../../lib/async/clock.ts';
+import { silent } from '../../../lib/log.ts';
+import { createEtcdCa, ensureMemberCertificate } from '../../ha/etcd/certificates.ts';
+import { readMember } from '../../ha/etcd/record.ts';
 import { inheritedFlagsFile, writeFlagsFile } from '../../membership/join/shared-flags.ts';
+import { etcdOptions } from '../../state-checks/open-etcd.ts';
+import { readStoreRecord } from '../../state-checks/store-record.ts';
 import { readLaunch, writeLaunch } from '../../supervisor/launch-record.ts';
+import { hasEmbeddedStore, moveIntoEtcd } from './move-into-etcd.ts';
 
 describe.skipIf(unmet(whyNoProgram('etcd')))('backup and restore with etcd', () => {
   let etcd: Etcd;
@@ -44,6 +52,41 @@ describe.skipIf(unmet(whyNoProgram('etcd')))('backup and restore with etcd', () 
     await dir.undo();
     expect(await dir.values(flags)).toEqual(values);
     expect(args()).toContain('--etcd-prefix=/move');
+  });
+
+  test('a conversion backs up the embedded store, and switches to the member', async () => {
+    const dir = await TestDataDir.create(manyValues(3));
+    const { paths } = dir;
+    const member = {
+      name: 'a',
+      address: '127.0.0.1',
+      port: etcd.port,
+      program: '',
+      flags: [],
+      state: 'member',
+      id: '1',
+      clusterId: '7',
+      peers: [],
+    } as const;
+    createEtcdCa(paths);
+    ensureMemberCertificate(paths, member.address, Date.now());
+    // The test's etcd has no TLS.
+    const [connect, plain] = [
+      EtcdClient.connect.bind(EtcdClient),
+      etcdOptions({ etcdServers: [etcd.url] }, { clock: realClock, log: silent }),
+    ];
+    replace(EtcdClient, 'connect', () => connect(plain));
+    const file = await moveIntoEtcd(paths, member, () => {});
+    expect(await etcd.ctl('get', '--prefix', '--keys-only', '/registry/configmaps')).toMatch(/10-0.*10-1.*10-2/s);
+    expect([existsSync(file), hasEmbeddedStore(paths), existsSync(dir.path('rollback/staging'))]).toEqual([
+      true,
+      false,
+      false,
+    ]);
+    expect([readMember(paths), readStoreRecord(paths.dataDir)?.etcdServers]).toEqual([
+      member,
+      [`https://127.0.0.1:${etcd.port}`],
+    ]);
   });
 
   test('a joined server restores into its etcd without flags', async () => {

@@ -1,9 +1,12 @@
 import { expect, test, vi } from 'vitest';
-import { replace } from '../../../../test/support/fake-host.ts';
+import { FakeHost, replace } from '../../../../test/support/fake-host.ts';
 import { memoryCluster, volumeNamed } from '../../../../test/support/served-cluster.ts';
+import { FakeClock } from '../../../lib/async/clock.ts';
 import { NodeVolumes } from '../../../node/volumes/transfer/node-volumes.ts';
+import { parseLocation } from '../../settings/server/backup-values.ts';
 import { restoreOn, saveAt } from './node-access.ts';
 import { fakeTarget } from './restic.testing.ts';
+import { Target } from './target.ts';
 
 const [NAME, SNAPSHOT] = [volumeNamed(1), 'a'.repeat(64)];
 
@@ -50,4 +53,33 @@ test.each([undefined, 'later'])('an agent restores the data, and then the change
   expect(requests()).toEqual(
     (changes ? [first, { ...first, changes }] : [first]).map((one) => ['restore', 'copy', one]),
   );
+});
+
+test.each([
+  ['s3.invalid', 'Other', 'https://s3.invalid'],
+  ['s3.amazonaws.com', 'AWS', undefined],
+])('rclone gets one repository on %s, and its credentials in the environment', async (place, provider, endpoint) => {
+  const host = new FakeHost();
+  const started = Promise.withResolvers<[readonly string[], NodeJS.ProcessEnv | undefined]>();
+  host.install('rclone', () => '');
+  host.install('setpriv', (args, _, { options }) => new Promise(() => started.resolve([args.slice(-2), options.env])));
+  const clock = new FakeClock();
+  const target = new Target(
+    {
+      location: parseLocation(`s3:https://${place}/bucket`),
+      password: 'p',
+      credentials: { AWS_SECRET_ACCESS_KEY: 'k' },
+      caFile: '/ca',
+    },
+    { clock },
+  );
+  const [args, env = {}] = await target.serve(NAME, () => started.promise);
+  expect(args).toEqual(['--ca-cert=/ca', `:s3:bucket/volumes/${NAME}`]);
+  expect([env.RCLONE_S3_PROVIDER, env.RCLONE_S3_ENDPOINT, env.RCLONE_S3_SECRET_ACCESS_KEY, clock.pending]).toEqual([
+    provider,
+    endpoint,
+    'k',
+    0,
+  ]);
+  await expect(target.serve('../cluster', async () => {})).rejects.toThrow('is not the name of a volume');
 });

@@ -68,3 +68,13 @@ test.each([
 ] as const)('a pod that restarts %s and is %s counts as %i unfinished', (restartPolicy, phase, count) => {
   expect(unfinishedPods([storedPod('p', { restartPolicy }, {}, { phase })])).toHaveLength(count);
 });
+
+test('a shared path follows its longest alias, unless that is read-only', () => {
+  const paths = ['/a/x', '/a/b/x', '/ro/x'];
+  const pod = storedPod('p', {
+    containers: [{ name: 'c', resources: {}, volumeMounts: paths.map((name) => ({ name, mountPath: name })) }],
+    volumes: paths.map((path) => ({ name: path, hostPath: { path } })),
+  });
+  const flags = ['/a/b=/inner', '/a=/outer', '/ro=/other:ro'].map((alias) => `host-path-alias=${alias}`);
+  expect(sharedPaths([pod], [], '/volumes', flags).sort()).toEqual(['/inner/x', '/outer/x']);
+});

@@ -1,6 +1,7 @@
-import { readdirSync, readFileSync, rmSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { fakeEtcd } from '../../../../test/support/fake-etcd.ts';
+import { FakeHost } from '../../../../test/support/fake-host.ts';
 import { runningMachine } from '../../../../test/support/running-machine.ts';
 import { CONTROL_PLANE_LABEL } from '../../../kube/api/contracts/control-plane-label.ts';
 import { nodes } from '../../../kube/api/core/v1.gen.ts';
@@ -10,7 +11,7 @@ import { replaceFile } from '../../../lib/fs/replace-file.ts';
 import { writeFiles } from '../../data-dir/files.testing.ts';
 import type { MemberRecord } from '../etcd/record.ts';
 import { hasMemberData, readMember, updateMember } from '../etcd/record.ts';
-import { checkDemotion, demote } from './demote.ts';
+import { checkDemotion, demote, reportLeftovers } from './demote.ts';
 import { undoPromotion } from './promote.ts';
 import type { JoinRequest } from './request.ts';
 import { recordRoleChange, roleChangeOf } from './role-record.ts';
@@ -101,5 +102,25 @@ test('a promotion is undone only while the member has no vote, and the agent has
     true,
     undefined,
     false,
+  ]);
+});
+
+test('a server stays one if it has no node, or the embedded store', async () => {
+  const { paths, installation, options, request } = await setUp('a b');
+  await expect(checkDemotion({ ...installation, settings: undefined }, options, request)).rejects.toThrow(
+    'has no node yet',
+  );
+  writeFiles(paths.database, ['data.mdb']);
+  await expect(checkDemotion(installation, options, request)).rejects.toThrow(/only server.*up --ha/);
+});
+
+test("names each directory that keeps the user's files", async () => {
+  const { paths, progress, log } = new FakeHost();
+  for (const dir of [paths.certificates, paths.manifests, paths.registry]) writeFiles(dir, ['file']);
+  mkdirSync(paths.backups);
+  expect((await log.of(reportLeftovers(paths, progress))).match(/(?<=^Kept the )\w+/gm)).toEqual([
+    'files',
+    'manifests',
+    'images',
   ]);
 });

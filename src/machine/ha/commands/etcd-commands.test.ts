@@ -1,8 +1,14 @@
-import { expect, test } from 'vitest';
+import { join } from 'node:path';
+import { expect, test, vi } from 'vitest';
 import { fakeEtcd } from '../../../../test/support/fake-etcd.ts';
-import { listTree } from '../../data-dir/files.testing.ts';
+import { replace } from '../../../../test/support/fake-host.ts';
+import { runningMachine } from '../../../../test/support/running-machine.ts';
+import { EtcdAdmin } from '../../../control-plane/store/etcd/admin.ts';
+import { EtcdClient } from '../../../control-plane/store/etcd/client.ts';
+import { listTree, writeFiles } from '../../data-dir/files.testing.ts';
 import { stopEtcd } from '../etcd/process.ts';
-import { readMember } from '../etcd/record.ts';
+import { readMember, updateMember } from '../etcd/record.ts';
+import { withStoppedMember } from '../etcd/recover.ts';
 import { defragmentAll, formatMembers, listMembers, recover, remove } from './etcd-commands.ts';
 
 test('lists each role and state', async () => {
@@ -63,4 +69,58 @@ test('a removal names what is left to do, and a defragmentation ends with the si
   );
   expect(await told(defragmentAll(paths.dataDir, progress))).toMatch(/^> a: defragment\nNAME/);
   await expect(listMembers(host.dir)).rejects.toThrow('No cluster in');
+});
+
+/** The etcd on the copy leaves a file there, and keeps `remaining` members. */
+async function setUpRecovery(remaining: number) {
+  const made = await fakeEtcd('a b- c-');
+  const { host, etcd } = made;
+  const machine = await runningMachine({ nodeIp: '127.0.0.1' }, host);
+  await machine.start();
+  host.install('setpriv', (args) => {
+    writeFiles(args.find((arg) => arg.startsWith('--data-dir='))?.split('=')[1] ?? expect.unreachable(), ['rewritten']);
+    etcd.members.length = remaining;
+    return new Promise(() => {});
+  });
+  for (const [name, answer] of [
+    ['revision', 5],
+    ['members', etcd],
+  ] as const) {
+    const ofMember = EtcdAdmin.prototype[name];
+    replace(EtcdAdmin.prototype, name, async (url: string) => (url.endsWith(':2479') ? ofMember(url) : answer));
+  }
+  const txn = vi.fn(async () => ({ succeeded: true }));
+  replace(EtcdClient, 'connect', async () => ({
+    range: async () => ({ header: { revision: '5' }, kvs: [] }),
+    txn,
+    close() {},
+  }));
+  return { ...made, txn, rewritten: () => listTree(host.paths.dataDir).filter((name) => name.endsWith('rewritten')) };
+}
+
+test('a recovery raises the revision in a copy, and switches to it', async () => {
+  const { paths, progress, told, txn, rewritten } = await setUpRecovery(1);
+  expect(await told(recover(paths.dataDir, true, progress))).toMatchInlineSnapshot(`
+    "> stop server
+    > stop etcd
+    > start etcd
+    > start server
+    a is the only member now. etcd's previous data is kept in /data/rollback/etcd-TIME.
+    To add servers: skiff token create --role server"
+  `);
+  expect([rewritten(), readMember(paths)?.peers, txn.mock.calls.length]).toEqual([
+    ['etcd-member/data/rewritten'],
+    [],
+    1,
+  ]);
+});
+
+test('a copy that still has other members is not used, nor one that was only read', async () => {
+  const { paths, progress, told, rewritten } = await setUpRecovery(2);
+  expect(await told(recover(paths.dataDir, true, progress))).toMatch(/still lists 2 members. Nothing was changed.$/);
+  const copy = join(paths.dataDir, 'copy');
+  const read = () => withStoppedMember(paths, copy, async () => listTree(copy));
+  expect([await read(), rewritten()]).toEqual([expect.arrayContaining(['member/wal/0', 'rewritten']), []]);
+  updateMember(paths, { state: 'joining' });
+  await expect(read()).rejects.toThrow('no complete copy');
 });

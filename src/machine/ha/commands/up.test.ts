@@ -21,7 +21,7 @@ import { DAY_MS } from '../../pki/validity.ts';
 import { writeStoreRecord } from '../../state-checks/store-record.ts';
 import { findInstallation } from '../../supervisor/installation.ts';
 import { readLaunch, restartArgs, writeLaunch } from '../../supervisor/launch-record.ts';
-import { componentState } from '../../supervisor/supervision.ts';
+import { componentState, stopComponent } from '../../supervisor/supervision.ts';
 import { createServerToken } from '../servers/server-token.ts';
 import type { JoinRequest } from './request.ts';
 import { recordRoleChange, roleChangeOf } from './role-record.ts';
@@ -135,7 +135,8 @@ test('a failed promotion is undone until the server runs, and finished by the ne
   const { up, paths, roles, faults } = await setUp();
   await up('agent');
   faults.stops = (name) => name === 'server';
-  expect(await up('server')).toMatch(/This machine stays an agent.$/);
+  await stopComponent(paths, 'agent');
+  expect(await up('server')).toMatch(/^> stop agent; > start agent; > start server.*This machine stays an agent.$/s);
   expect([roles(), existsSync(paths.certificates)]).toEqual([AGENT, false]);
   faults.stops = () => !hasJoined(paths);
   expect(await up('server')).toMatch(/To finish the change of role: skiff up$/);

@@ -2,16 +2,19 @@ import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { fakeEtcd } from '../../../../test/support/fake-etcd.ts';
-import type { FakeHost } from '../../../../test/support/fake-host.ts';
+import { FakeHost } from '../../../../test/support/fake-host.ts';
+import { fakeNode } from '../../../../test/support/fake-node.ts';
 import { serveCluster } from '../../../../test/support/served-cluster.ts';
 import { ADDON_NAMESPACE, ADDON_STATUS } from '../../../addons/manager/state.ts';
 import { configmaps } from '../../../kube/api/core/v1.gen.ts';
+import { fieldOf } from '../../../kube/schema/json/fields.ts';
 import { addonAreas } from '../../backup/archive/addon-files.ts';
 import { writeFiles } from '../../data-dir/files.testing.ts';
 import { componentArgs } from '../../data-dir/settings.ts';
 import { writeStoreRecord } from '../../state-checks/store-record.ts';
 import { writeLaunch } from '../../supervisor/launch-record.ts';
 import { readEtcdCa } from '../etcd/certificates.ts';
+import { parseEtcdFlag } from '../etcd/flags.ts';
 import { storeInvitation } from '../etcd/invitation.ts';
 import { stopEtcd } from '../etcd/process.ts';
 import { memberFiles, readMember } from '../etcd/record.ts';
@@ -19,6 +22,7 @@ import { REPLACES_KEY } from '../etcd/survey.ts';
 import { publishMemberName } from './change-member.ts';
 import { createStore } from './convert.ts';
 import type { MachineRequest } from './request.ts';
+import { upMachine } from './up.ts';
 import { withEtcd } from './with-etcd.ts';
 
 const PLAIN = { ha: false, join: undefined, etcdPort: undefined, etcdFlags: [], upgradeEtcd: false, service: false };
@@ -154,4 +158,38 @@ test('a conversion that fails starts the server again on its embedded store', as
 test('a renamed member restarts to publish its name', async () => {
   const { session, progress, told } = await fakeEtcd('a b* c', { name: 'new' });
   expect(await told(publishMemberName(session, progress))).toBe('> stop etcd\n> start etcd');
+});
+
+test.each([
+  [{}, undefined, undefined],
+  [{ nodes: 2 }, undefined, '192.0.2.1'],
+  [{ nodeCidr: '10.200.0.0/24' }, undefined, '192.0.2.1'],
+  [{}, 'second', '192.0.2.1'],
+  [{ nodes: 2, nodeIp: '192.0.2.9' }, undefined, '192.0.2.9'],
+])('a new cluster with %j and the name %s gets the node address %s', async (settings, name, address) => {
+  const {
+    host,
+    paths: { dataDir },
+    progress,
+  } = fakeNode();
+  host.install('etcd', () => 'etcd Version: 3.5.26');
+  const nodeIp = async () =>
+    (await withEtcd({ dataDir, progress, settings, name }, { ...PLAIN, ha: true })).settings.nodeIp;
+  expect(await nodeIp()).toBe(address);
+  host.setUp();
+  expect(await nodeIp()).toBe(fieldOf(settings, 'nodeIp'));
+});
+
+test.each([
+  [{ ha: true }, 'remove the flag etcd-servers'],
+  [{ etcdPort: 3000 }, 'add --ha'],
+  [{ etcdFlags: [parseEtcdFlag('--x=1')] }, 'add --ha'],
+  [{ service: true }, 'systemd'],
+])('a user with their own etcd is refused %j', async (request, message) => {
+  const host = new FakeHost();
+  const [{ dataDir }, { progress }] = [host.paths, host];
+  host.actAs(1000);
+  const settings = { serverFlags: ['etcd-servers=http://etcd.invalid'] };
+  await expect(upMachine({ dataDir, progress, settings }, { ...PLAIN, ...request })).rejects.toThrow(message);
+  expect(existsSync(dataDir)).toBe(false);
 });

@@ -99,3 +99,9 @@ test('an invited server joins by itself, and takes its vote only when no command
     [2479, 2480],
   ]);
 });
+
+test('a full member is defragmented before its server starts', async () => {
+  const { paths, etcd, told } = await fakeEtcd('a');
+  etcd.errors.push('memberID:1 alarm:NOSPACE');
+  expect(await told(EtcdKeeper.start(paths, FLAGS, silent))).toContain('> a: defragment');
+});
