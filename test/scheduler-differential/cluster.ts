@@ -59,10 +59,9 @@ export abstract class Cluster {
     for (const claim of this.mirror.list(persistentvolumeclaims)) {
       const [owner] = claim.metadata.ownerReferences ?? [];
       if (owner?.uid !== pod.metadata.uid) continue;
-      const ownerReferences = [{ ...owner, uid: this.mirror.get(pods, key)?.metadata.uid }];
       decisions.push(
         ...(await this.settleAfter(
-          patch('adopt', persistentvolumeclaims, keyOf(claim), { metadata: { ownerReferences } }),
+          patch('adopt', persistentvolumeclaims, keyOf(claim), { metadata: { ownerReferences: [owner] } }),
         )),
       );
     }

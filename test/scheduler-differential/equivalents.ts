@@ -4,6 +4,7 @@
  */
 
 import { labelValueProblems } from '../../src/kube/api/machinery/names.ts';
+import { splitKey } from '../../src/kube/client/store.ts';
 import { isJsonObject } from '../../src/kube/schema/json/json.ts';
 import { quantityUnits } from '../../src/kube/schema/scalars/quantity.ts';
 import { childKeys, valueAt } from '../differential/json-paths.ts';
@@ -12,11 +13,16 @@ import type { Step } from './steps.ts';
 /** More than any node has, and within 64 bits in millicores. */
 const HUGE = '64Ti';
 
+/** The name of an ephemeral volume whose claim is always bound. */
+export const BOUND_EPHEMERAL = 'zoned';
+/** A claim whose volume has the same zone labels. A pod may not name the claim of its own ephemeral volume. */
+export const twinClaimOf = (pod: string): string => `${pod}-twin-${BOUND_EPHEMERAL}`;
+
 interface Equivalent {
   readonly reason: string;
   /** The names of the pod's fields that it replaces, at any depth. */
   readonly fields: readonly string[];
-  replace(value: unknown): unknown;
+  replace(value: unknown, pod: string): unknown;
 }
 
 const itemsOf = (list: unknown): unknown[] => (Array.isArray(list) ? list : []);
@@ -64,13 +70,23 @@ export const equivalents = {
           : volume,
       ),
   },
+  ephemeralZone: {
+    reason: "kube-scheduler heeds a volume's zone labels only if the pod lists its claim by name",
+    fields: ['volumes'],
+    replace: (volumes, pod) =>
+      itemsOf(volumes).flatMap((volume) =>
+        valueAt(volume, ['name']) === BOUND_EPHEMERAL
+          ? [volume, { name: 'by-name', persistentVolumeClaim: { claimName: twinClaimOf(pod) } }]
+          : [volume],
+      ),
+  },
 } satisfies Record<string, Equivalent>;
 
 export function equivalentOf(step: Step): Step {
   if (step.kind !== 'Pod' || !step.create) return step;
-  const replace = (field: string, value: unknown) => {
-    const rule = Object.values(equivalents).find(({ fields }) => fields.includes(field));
-    return rule && (isJsonObject(value) || Array.isArray(value)) ? rule.replace(value) : value;
-  };
+  const replace = (field: string, value: unknown) =>
+    Object.values<Equivalent>(equivalents)
+      .filter(({ fields }) => fields.includes(field) && (isJsonObject(value) || Array.isArray(value)))
+      .reduce((current, rule) => rule.replace(current, splitKey(step.key).name), value);
   return { ...step, create: JSON.parse(JSON.stringify(step.create), replace) };
 }

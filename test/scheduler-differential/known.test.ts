@@ -77,6 +77,7 @@ test.for(Object.entries(known))('the rule %s excuses its difference, and no near
 });
 
 const volume = (name: string, claimName: string) => ({ name, persistentVolumeClaim: { claimName } });
+const ephemeral = (name: string) => ({ name, ephemeral: {} });
 const greaterThan = (value: string) => ({ preference: { matchExpressions: [{ operator: 'Gt', values: [value] }] } });
 
 /** Each value also has a near miss, which must reach the peer unchanged. */
@@ -92,6 +93,10 @@ const replacements: Record<keyof typeof equivalents, readonly [given: object, se
   claimListedTwice: [
     [volume('a', 'x'), volume('b', 'y'), volume('c', 'x')],
     [volume('a', 'x'), volume('b', 'y'), { name: 'c', emptyDir: {} }],
+  ],
+  ephemeralZone: [
+    [ephemeral('a'), ephemeral('zoned')],
+    [ephemeral('a'), ephemeral('zoned'), volume('by-name', 'p-twin-zoned')],
   ],
 };
 

@@ -78,7 +78,7 @@ export class Mirror {
         : resource.patch(
             namespace,
             name,
-            { type: subresource ? 'strategic' : 'merge', body: patch ?? {} },
+            { type: subresource ? 'strategic' : 'merge', body: this.#withOwners(patch ?? {}, namespace) },
             { subresource },
           ));
       return seen(() => version() >= Number(metadata.resourceVersion));
@@ -95,10 +95,14 @@ export class Mirror {
   }
 
   #complete(object: Draft<KubeObject>, namespace: string, name: string): Draft<KubeObject> {
+    return this.#withOwners({ ...object, metadata: { ...object.metadata, name } }, namespace);
+  }
+
+  #withOwners(object: Draft<KubeObject>, namespace: string): Draft<KubeObject> {
     const ownerReferences = object.metadata?.ownerReferences?.map((owner) => ({
       ...owner,
       uid: this.get(typeOf(owner.kind ?? ''), `${namespace}/${owner.name}`)?.metadata.uid ?? 'gone',
     }));
-    return { ...object, metadata: { ...object.metadata, name, ownerReferences } };
+    return ownerReferences ? { ...object, metadata: { ...object.metadata, ownerReferences } } : object;
   }
 }

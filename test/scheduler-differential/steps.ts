@@ -40,7 +40,7 @@ export function typeOf(kind: string): ResourceType {
 export interface Write {
   readonly kind: string;
   readonly key: string;
-  /** Owner references get their UIDs from the cluster. */
+  /** Owner references get their UIDs from the cluster, also in a patch. */
   readonly create?: Draft<KubeObject>;
   /** A JSON merge patch, or a strategic one for a subresource. */
   readonly patch?: object;

@@ -8,7 +8,7 @@ import { changeDevices, deviceClaimsOf, setUpDevices } from './devices.ts';
 import { changeNodes, createNode, heartbeats } from './nodes.ts';
 import { changeBoundPod, changePendingPod, podTemplate, startPod } from './pods.ts';
 import { type IsValid, withRandomFields } from './random-fields.ts';
-import { changeStorage, setUpStorage, volumesOf } from './storage.ts';
+import { adoptEphemeral, boundEphemeral, changeStorage, setUpStorage, volumesOf } from './storage.ts';
 import { changeOwners, createBudget, relabelNamespace } from './workloads.ts';
 import { type Steps, World } from './world.ts';
 
@@ -52,7 +52,12 @@ function* setUp(world: World): Steps {
   if (world.has('devices')) yield* setUpDevices(world);
 }
 
-const hasHostPorts = (spec: object = {}): boolean => /"host(Port|Network)":/.test(JSON.stringify(spec));
+const hostPortsOf = ({ containers = [], initContainers = [], hostNetwork }: Draft<Pod['spec']> = {}): string[] =>
+  [...containers, ...initContainers]
+    .flatMap(({ ports = [] }) => ports)
+    .flatMap(({ hostIP, protocol, hostPort, containerPort }) =>
+      hostPort || hostNetwork ? `${hostIP || '0.0.0.0'} ${protocol || 'TCP'} ${hostPort || containerPort}` : [],
+    );
 
 function* createPod(
   world: World,
@@ -60,10 +65,15 @@ function* createPod(
   { metadata: { namespace = '', ...metadata } = {}, spec }: Draft<Pod>,
 ): Steps {
   const volumes = yield* volumesOf(world, namespace);
+  const hasBoundEphemeral = world.has('volumes') && world.chance.oneIn(12);
+  if (hasBoundEphemeral) volumes.push(yield* boundEphemeral(world, namespace, name));
   const resourceClaims = yield* deviceClaimsOf(world, namespace);
-  // kube-scheduler frees a host port when the first of two pods leaves that were bound with it.
+  // kube-scheduler frees a host port when the first of two pods leaves that were bound with it at one address.
   const hasFreePorts = ({ metadata: { name: node } }: Node) =>
-    !hasHostPorts(spec) || !world.mirror.list(pods).some((pod) => pod.spec.nodeName === node && hasHostPorts(pod.spec));
+    world.mirror
+      .list(pods, (pod) => pod.spec.nodeName === node)
+      .flatMap((pod) => hostPortsOf(pod.spec))
+      .every((port) => !hostPortsOf(spec).includes(port));
   // A pod that bypasses the scheduler may overcommit its node.
   const node =
     world.chance.oneIn(25) && !spec?.schedulingGates ? world.any(world.mirror.list(nodes, hasFreePorts)) : undefined;
@@ -74,6 +84,7 @@ function* createPod(
   };
   const step = create(pods, `${namespace}/${name}`, { metadata, spec: { ...spec, ...more } });
   yield node ? { ...step, title: 'create bound Pod' } : step;
+  if (hasBoundEphemeral) yield adoptEphemeral(namespace, name);
 }
 
 /** Starts the pods that each step has bound, if start times matter, and usually ends the victims of a preemption. */

@@ -17,6 +17,7 @@ import {
   volumeattachments,
 } from '../../../src/kube/api/storage/v1.gen.ts';
 import { keyOf } from '../../../src/kube/client/store.ts';
+import { BOUND_EPHEMERAL, twinClaimOf } from '../equivalents.ts';
 import { create, patch, remove, type Step } from '../steps.ts';
 import { HOSTNAME, ZONE, zones } from './placement.ts';
 import { type Steps, some, type World } from './world.ts';
@@ -77,7 +78,7 @@ function volumeOf(world: World, name: string, isEphemeral = false): Draft<Persis
   ]);
   const zone = { [chance.pick([ZONE, 'failure-domain.beta.kubernetes.io/zone'])]: some(chance, zones, 2).join('__') };
   return {
-    // kube-scheduler ignores the zone labels of an ephemeral volume, and Skiff does not.
+    // kube-scheduler ignores the zone labels of an ephemeral volume, so only `boundEphemeral` has them.
     metadata: { labels: { ...(chance.oneIn(4) && !isEphemeral && zone), ...(chance.oneIn(2) && { fast: 'yes' }) } },
     spec: {
       storageClassName: chance.pick(['local', 'local', 'local', 'dynamic']),
@@ -180,6 +181,30 @@ export function* volumesOf(world: World, namespace: string): Generator<Step, Dra
   return volumes;
 }
 
+const ownedByPod = (name: string) => ({
+  ownerReferences: [{ apiVersion: 'v1', kind: pods.kind, name, controller: true }],
+});
+
+/** An ephemeral volume with zone labels, and the twin that its equivalent needs. Neither changes later. */
+export function* boundEphemeral(world: World, namespace: string, pod: string): Generator<Step, Draft<Volume>> {
+  const spec = { ...claimSpecOf(world), accessModes: ['ReadWriteOnce' as const] };
+  const labels = { [ZONE]: some(world.chance, zones, 2).join('__') };
+  const volume = { accessModes: spec.accessModes, capacity: { storage: '4Gi' }, hostPath: { path: '/data' } };
+  for (const name of [`${pod}-${BOUND_EPHEMERAL}`, twinClaimOf(pod)]) {
+    yield create(persistentvolumes, name, { metadata: { labels }, spec: { ...volume, claimRef: { namespace, name } } });
+    yield create(persistentvolumeclaims, `${namespace}/${name}`, {
+      metadata: { annotations: bound },
+      spec: { ...spec, volumeName: name },
+    });
+  }
+  return { name: BOUND_EPHEMERAL, ephemeral: { volumeClaimTemplate: { spec } } };
+}
+
+export const adoptEphemeral = (namespace: string, pod: string): Step =>
+  patch('claim adopted', persistentvolumeclaims, `${namespace}/${pod}-${BOUND_EPHEMERAL}`, {
+    metadata: ownedByPod(pod),
+  });
+
 /** Creates a claim that a pending pod lacks, or completes its binding. */
 function* supplyClaim(world: World): Steps {
   const { mirror } = world;
@@ -191,8 +216,7 @@ function* supplyClaim(world: World): Steps {
       const claimName = volume.ephemeral ? `${name}-${volume.name}` : volume.persistentVolumeClaim?.claimName;
       if (!claimName) continue;
       const claim = mirror.get(persistentvolumeclaims, `${namespace}/${claimName}`);
-      const ownerReferences = [{ apiVersion: 'v1', kind: pods.kind, name, controller: true }];
-      if (!claim) return yield* createClaim(world, namespace, claimName, volume.ephemeral && { ownerReferences });
+      if (!claim) return yield* createClaim(world, namespace, claimName, volume.ephemeral && ownedByPod(name));
       const { volumeName } = claim.spec;
       if (volumeName && !mirror.get(persistentvolumes, volumeName)) {
         const made = volumeOf(world, volumeName, volume.ephemeral !== undefined);
@@ -237,7 +261,7 @@ export function* changeStorage(world: World): Steps {
       source: { persistentVolumeName: volume.metadata.name },
     };
     yield create(volumeattachments, `t${world.serial()}`, { spec });
-  } else if (change < 12 && volume)
+  } else if (change < 12 && volume && !keyOf(volume).endsWith(BOUND_EPHEMERAL))
     yield patch('volume labels', persistentvolumes, keyOf(volume), { metadata: { labels: null } });
   else yield* removeUnused(world);
 }
@@ -255,7 +279,7 @@ function* removeUnused(world: World): Steps {
   const removals = world.chance.pick([
     attachments.map((one) => remove(volumeattachments, keyOf(one))),
     claims
-      .filter(({ metadata }) => !used.includes(metadata.name))
+      .filter(({ metadata }) => !used.includes(metadata.name) && !metadata.name.endsWith(BOUND_EPHEMERAL))
       .map((one) => remove(persistentvolumeclaims, keyOf(one))),
     mirror
       .list(persistentvolumes, (one) => !kept.includes(keyOf(one)))
