@@ -62,6 +62,15 @@ const newestGeneration = derived(/^status\.(\S+\.)?observedGeneration$/, (_, { p
   String(pod.metadata.generation),
 );
 
+/** Skiff's request has the new memory limit, and otherwise the values that the container was created with. */
+const resizeRequest = derived(/^UpdateContainerResources /, (_, context, fact) => {
+  const { limits } = containerOf(fact, context)?.resources ?? {};
+  if (fact.endsWith('.memoryLimitInBytes')) return String(quantityUnits(limits?.memory));
+  return context.skiff[
+    fact.replace('UpdateContainerResources', 'CreateContainer').replace('.linux.', '.config.linux.resources.')
+  ];
+});
+
 /** After one of these the pods are in different states. The rest of that step is compared, but no later step. */
 export const diverging: readonly KnownDifference[] = [
   {
@@ -151,7 +160,7 @@ export const diverging: readonly KnownDifference[] = [
     when: ({ peer }) => fits(peer['status.conditions[PodResizeInProgress].message'], /: missing .* memory usage$/),
     matches: either(
       onlyPeer(/^status\.conditions\[PodResizeInProgress\]|^event Warning ResizeError /),
-      is(/^UpdateContainerResources /, undefined, ANY),
+      resizeRequest,
       derived(
         /^status\.\S+\.resources\.limits\.memory$/,
         (_, context, fact) => containerOf(fact, context)?.resources?.limits?.memory,

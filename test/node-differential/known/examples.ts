@@ -241,7 +241,12 @@ export const examples: readonly (readonly [string, string | Example, ...(string 
   ],
   [
     'of the grace period',
-    { facts: ['StopContainer a#0 = 4 => 3'], a: { lifecycle: { preStop: {} } } },
+    {
+      facts: ['StopContainer a#0 = 4 => 3'],
+      a: { lifecycle: { preStop: {} } },
+      spec: { terminationGracePeriodSeconds: 4 },
+    },
+    'StopContainer a#0 = 4 => 5',
     { a: {} },
     'StopContainer a#0 = 4 => 0',
   ],
@@ -379,13 +384,27 @@ export const examples: readonly (readonly [string, string | Example, ...(string 
     'runAsGroup',
     { facts: [`-${NO_SANDBOX} x is specified without user`, 'status.podIP = => POD_IP'] },
     'RunPodSandbox sandbox#0.hostname = a => b',
+    `${A}.state.waiting.reason = ContainerCreating => Other`,
   ],
   [
     'refused for a variable',
     { facts: waitsFor("couldn't use key a in Secret ns/binary: a variable cannot hold binary data") },
     anotherContainer,
   ],
-  ['envFrom skips', { facts: startsDespite('string field contains invalid UTF-8') }, anotherContainer],
+  [
+    'envFrom skips',
+    {
+      facts: [
+        ...startsDespite('string field contains invalid UTF-8'),
+        'status.phase = Pending => Running',
+        'logs.a = waiting => stayin',
+      ],
+    },
+    anotherContainer,
+    'status.phase = Pending => Failed',
+    'status.conditions[Ready].status = False => True',
+    `${A}.restartCount = 0 => 3`,
+  ],
   [
     'projected source',
     {
@@ -429,6 +448,7 @@ export const examples: readonly (readonly [string, string | Example, ...(string 
     {
       facts: [
         'status.conditions[PodResizeInProgress].message = x: missing pod memory usage =>',
+        'UpdateContainerResources a#0.linux.memoryLimitInBytes = => 1048576',
         'cgroup.memory.max = max => 1048576',
       ],
       a: { resources: memory },

@@ -1,7 +1,7 @@
 /** The facts that follow when a pod gets further on one side than on the other. */
 
 import { allContainers } from '../../../src/kube/api/helpers/pod-containers.ts';
-import { type Context, either, is, type Matches, nameIn, type Side, statusOf } from './rules.ts';
+import { type Context, either, has, is, LOG_START, type Matches, nameIn, type Side, statusOf } from './rules.ts';
 
 const other = (side: Side): Side => (side === 'peer' ? 'skiff' : 'peer');
 const OF_INSTANCE = /^(inside|\w+Container\w*|ExecSync) ([\w-]+#\d+)/;
@@ -47,8 +47,25 @@ export function failingWith(message: RegExp, side: Side, context: Context): stri
 /** The phase and conditions of a pod that has a container which does not run. */
 const HELD_POD =
   /^status\.(phase=(Pending|Running|Failed)|conditions\[(Initialized|\w*Ready)\]\.(status=False|reason=(ContainersNot\w+|PodFailed)|message=(containers with .*)?))$/;
-const ANY_POD =
-  /^(Pending|Running|Succeeded|Failed|True|False|ContainersNot\w+|Pod(Failed|Completed)|ReadinessGatesNotReady|containers with .*|.*readiness gate .*|)$/;
+const POD_REASON =
+  /^(ContainersNot\w+|Pod(Failed|Completed)|ReadinessGatesNotReady|containers with .*|.*readiness gate .*|)$/;
+
+/** Whether Skiff's phase or condition agrees with the statuses of its containers. */
+function followsFromContainers(fact: string, value: string, { pod, skiff }: Context): boolean {
+  const all = (field: string, expected: string) =>
+    pod.spec.containers.every(({ name }) => statusOf(`logs.${name}`, skiff, field) === expected);
+  if (fact === 'status.phase') {
+    const phases: Record<string, boolean> = {
+      Pending: has(skiff, /\.state\.waiting\./),
+      Running: has(skiff, /\.(state\.(running|crashLoop)|lastState)\./),
+      Succeeded: all('state.terminated.exitCode', '0'),
+      Failed: has(skiff, /\.state\.terminated\.exitCode=[^0]|^status\.reason=DeadlineExceeded/),
+    };
+    return phases[value] === true;
+  }
+  if (!fact.endsWith('.status')) return POD_REASON.test(value);
+  return value === 'False' || (value === 'True' && (fact.includes('Initialized') || all('ready', 'true')));
+}
 
 function held(side: Side, namesOf: (context: Context) => readonly string[]): Matches {
   return (difference, context) => {
@@ -62,7 +79,7 @@ function held(side: Side, namesOf: (context: Context) => readonly string[]): Mat
         .filter((one) => one && !isHeld(one.replace('#0', '')))
         .join();
     if (fact === 'order of starts') return others(difference.peer) === others(skiff);
-    if (HELD_POD.test(`${fact}=${own[fact] ?? ''}`)) return ANY_POD.test(skiff);
+    if (HELD_POD.test(`${fact}=${own[fact] ?? ''}`)) return followsFromContainers(fact, skiff, context);
     // A pod that has ended has lost its sandbox.
     const isEnded = (one: Side) => /Succeeded|Failed/.test(context[one]['status.phase'] ?? '');
     if (
@@ -77,11 +94,23 @@ function held(side: Side, namesOf: (context: Context) => readonly string[]): Mat
       return [context.peer, context.skiff].some((facts) => !facts[`${call} ${instance}.called`]);
     if (call) return !own[fact];
     if (fact.startsWith('event ')) return !own[fact] || /^event Warning (Failed|BackOff) /.test(fact);
-    if (fact.startsWith('logs.')) return side === 'peer' || /^$|is waiting to start: \w+$/.test(skiff);
+    if (fact.startsWith('logs.'))
+      return (
+        /^$|is waiting to start: \w+$/.test(skiff) ||
+        (side === 'peer' && (LOG_START.test(skiff) || skiff.endsWith(' is terminated')))
+      );
+    if (fact.endsWith('.restartCount') && side === 'peer')
+      return (
+        skiff === '0' || `CreateContainer ${nameIn(fact)}#${skiff.replace('several', '1')}.called` in context.skiff
+      );
     if (/\]\.(ready|started|state\.running\.startedAt)$/.test(fact)) return !own[fact] && /^(true|TIME|)$/.test(skiff);
     if (side === 'skiff' && skiff)
       return /\]\.(restartCount=0|state\.waiting\.(reason=(CreateContainerConfigError|ContainerCreating|PodInitializing)|message=.*))$/.test(
         `${fact}=${skiff}`,
+      );
+    if (fact.endsWith('.waiting.reason'))
+      return /^(PodInitializing|CreateContainer(Config)?Error|ErrImage(Never)?Pull|ImagePullBackOff|InvalidImageName|)$/.test(
+        skiff,
       );
     return /\]\.(state|lastState|restartCount|imageID|containerID|resources|allocatedResources|user)\b/.test(fact);
   };

@@ -52,9 +52,18 @@ export const timing: readonly KnownDifference[] = [
   {
     reason: 'A hook, or the wait for other containers, takes more or less of the grace period',
     matches: ({ fact, peer, skiff }, context) => {
-      const container = /^StopContainer \S+$/.test(fact) && containerOf(fact, context);
+      const container = /^StopContainer \S+$/.test(fact) ? containerOf(fact, context) : undefined;
       const waits = container && (isSidecar(container) || container.lifecycle?.preStop);
-      return !!waits && Number(skiff) >= 2 && Math.abs(Number(peer) - Number(skiff)) <= 10;
+      const { spec } = context.pod;
+      const periods = [spec, container?.livenessProbe, container?.startupProbe].map(
+        (one) => one?.terminationGracePeriodSeconds ?? 0,
+      );
+      const longest = Math.max(
+        2,
+        ...periods,
+        ...context.steps.map((step) => (step.do === 'delete' && step.gracePeriodSeconds) || 0),
+      );
+      return !!waits && Number(skiff) >= 2 && Number(skiff) <= longest && Math.abs(Number(peer) - Number(skiff)) <= 10;
     },
   },
   {
