@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Event } from '../../src/kube/api/core/v1.gen.ts';
 import type { KubeObject } from '../../src/kube/api/machinery/resource.ts';
+import { findProgram } from '../../src/lib/process/find-program.ts';
 import { childKeys, valueAt } from '../differential/json-paths.ts';
 import { eventually } from '../support/eventually.ts';
 import { PrivateHost } from '../support/hosts/private-host.ts';
@@ -19,16 +20,50 @@ const settings = {
 };
 const LABELS = '--node-labels disk=ssd';
 
-/** What differs between any two nodes, or between two versions. */
-const individual =
-  /^\.metadata\.(resourceVersion|creationTimestamp|managedFields|generation)|^\.spec\.podCIDR|\.uid$|Time$|timeAdded$|kubeletVersion$|^\.status\.declaredFeatures/;
-/** The built-in CSI driver, the server's role, and what Skiff detects where containerd 1 reports nothing. */
-const skiffOnly = /skiff\.dev\/|\/nodeid$|\/control-plane$|^\.status\.(runtimeHandlers|features)/;
-
-/** Kubernetes' kubelet may send the first before it has a certificate. Skiff has no need to warn of cgroup v1. */
-const oneSided: unknown[] = ['Starting', 'CgroupV1'];
-
 type View = Record<string, unknown>;
+
+/** What differs between any two nodes. A value becomes "OWN" only if it has this form. */
+const individual: readonly (readonly [path: RegExp, value: RegExp])[] = [
+  [/^\.metadata\.resourceVersion$/, /^\d+$/],
+  [/(Time|Timestamp|timeAdded)$/, /^20\d\d-\d\d-\d\dT[\d:.]+Z$/],
+  [/\/agent-version$/, /^\d+\.\d+\.\d+\+\S+$/],
+  [/\/sized-capacity$/, /^[1-9]\d+$/],
+  [/\.uid$/, /^[\da-f-]{36}$/],
+  [/^\.spec\.podCIDR/, /^10\.244\.\d+\.0\/24$/],
+];
+
+/** The built-in CSI driver, the server's role, fields of 1.36, and what Skiff detects where containerd 1 reports nothing. */
+const skiffOnly = flatten({
+  metadata: {
+    labels: { 'node-role.kubernetes.io/control-plane': '' },
+    annotations: {
+      'csi.volume.kubernetes.io/nodeid': '{"sized.skiff.dev":"host"}',
+      'skiff.dev/agent-version': 'OWN',
+      'skiff.dev/machine-status': '{"role":"server"}',
+      'skiff.dev/node-labels': 'disk',
+      'skiff.dev/sized-capacity': 'OWN',
+    },
+  },
+  status: {
+    declaredFeatures: [
+      'ExtendWebSocketsToKubelet',
+      'InPlacePodLevelResourcesVerticalScaling',
+      'InPlacePodVerticalScalingInitContainers',
+      'RestartAllContainersOnContainerExits',
+    ],
+    features: { supplementalGroupsPolicy: false },
+    runtimeHandlers: ['', ...(findProgram('crun') ? ['crun'] : []), 'runc'].map((name) => ({
+      name,
+      features: { recursiveReadOnlyMounts: name !== 'crun', userNamespaces: false },
+    })),
+  },
+});
+
+/** The fields that always differ on Debian 12, as [Skiff's, Kubernetes']. */
+const known = {
+  ...Object.fromEntries(Object.entries(skiffOnly).map(([path, value]) => [path, [value, undefined]])),
+  '.status.nodeInfo.kubeletVersion': ['v1.36.0', expect.stringMatching(/^v1\.34\./)],
+};
 
 function flatten(value: unknown, path = '', found: View = {}): View {
   if (typeof value !== 'object' || value === null) return Object.assign(found, { [path]: value });
@@ -51,8 +86,10 @@ describe.skipIf(reason)("The Node, beside Kubernetes' own", () => {
     const { items } = await get(`${what} ${NODES.join(' ')}`);
     return items.map((item: KubeObject) => {
       const own = new RegExp(`^(${item.metadata.name}|192\\.168\\.77\\.\\d)$`);
-      const fields = Object.entries(flatten(item)).filter(([path]) => !individual.test(path) && !skiffOnly.test(path));
-      return Object.fromEntries(fields.map(([path, value]) => [path, own.test(String(value)) ? 'OWN' : value]));
+      const isOwn = (path: string, value: string) =>
+        own.test(value) || individual.some(([field, form]) => field.test(path) && form.test(value));
+      const fields = Object.entries(flatten(item));
+      return Object.fromEntries(fields.map(([path, value]) => [path, isOwn(path, String(value)) ? 'OWN' : value]));
     });
   }
 
@@ -68,7 +105,8 @@ describe.skipIf(reason)("The Node, beside Kubernetes' own", () => {
     return Object.fromEntries(paths.map((path) => [path, [own[path], theirs[path]]]));
   }
 
-  const expectDifferences = (expected: object) => expect.poll(differences, { timeout: 20_000 }).toEqual(expected);
+  const expectDifferences = (expected: object) =>
+    expect.poll(differences, { timeout: 60_000 }).toEqual({ ...known, ...expected });
 
   async function restartBoth() {
     await upstream.stopKubelet();
@@ -107,13 +145,15 @@ describe.skipIf(reason)("The Node, beside Kubernetes' own", () => {
       async () => {
         const events: Event[] = (await get('events --field-selector involvedObject.kind=Node,source=kubelet')).items;
         const [own, theirs] = NODES.map((node) => {
-          const ofNode = events.filter(
-            ({ involvedObject, reason }) => involvedObject.name === node && !oneSided.includes(reason),
-          );
+          const ofNode = events.filter(({ involvedObject }) => involvedObject.name === node);
           return new Set(
             ofNode.map(({ type, reason, message }) => `${type} ${reason} ${message?.replace(node, 'OWN')}`),
           );
         });
+        // Kubernetes' kubelet may send this before it has a certificate.
+        theirs?.add('Normal Starting Starting kubelet.');
+        // Skiff has no need to warn of cgroup v1.
+        theirs?.delete('Warning CgroupV1 cgroup v1 support is in maintenance mode, please migrate to cgroup v2');
         expect(own).toEqual(theirs);
         expect(own).toContainEqual(expect.stringMatching(/^Warning Rebooted/));
       },
