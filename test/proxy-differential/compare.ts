@@ -29,6 +29,11 @@ const FIRST: Effort = { timeoutMs: 100, missChance: 1e-3 };
 const REPEAT: Effort = { ...FIRST, missChance: 1e-7 };
 const REPEAT_AFTER_MS = [0, 1500, 4000, 12_000];
 
+const hasShortAffinity = ({ state }: Round): boolean =>
+  state.cases.some(
+    ({ service }) => service?.spec?.sessionAffinityConfig?.clientIP?.timeoutSeconds === SHORT_AFFINITY_SECONDS,
+  );
+
 /** With a `peer`, its outcomes take the place of the recorded ones. */
 export async function play(
   skiff: Side,
@@ -92,7 +97,8 @@ export async function play(
     await compare(probes.filter(({ kind, id }) => kind === 'return' && !apart.has(id)));
     const arrivals = probes.filter(({ kind }) => kind === 'arrive');
     await compare(arrivals, true);
-    affinityEnds = performance.now() + 1000 * SHORT_AFFINITY_SECONDS + 200;
+    if (rounds.slice(round, round + 2).some(hasShortAffinity))
+      affinityEnds = performance.now() + 1000 * SHORT_AFFINITY_SECONDS + 200;
     apart = new Set(arrivals.filter(differs).map(({ id }) => id));
     await compare(probes.filter(({ kind }) => kind !== 'return' && kind !== 'arrive'));
     outcomes.push(probes.map((probe) => theirs.get(probe) ?? []));
