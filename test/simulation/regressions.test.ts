@@ -235,6 +235,29 @@ test('a preempted Job keeps its quota while it has a pod that the cache does not
     { addons: () => [queuesAddon] },
   ));
 
+test('the Job that was admitted last is preempted, although the admission of another was stored later', () =>
+  simulate(
+    async (cluster) => {
+      const { client } = cluster;
+      await wait(cluster, 3);
+      await client.resource(workloadpriorityclasses).create('', { metadata: { name: 'high' }, value: 1 });
+      const preemption = { withinClusterQueue: 'LowerPriority' } as const;
+      const team = await new Team(client, NAMESPACE).setUp({ cpu: '2' }, { preemption });
+      await wait(cluster, 1);
+      const delay = (write: string) => (/^update workloads\/status .*job-first/.test(write) ? 'refused' : undefined);
+      for (const process of cluster.controllers) process.writeFaults.add(delay);
+      for (const name of ['first', 'second']) await team.submit(name, { cpu: '1' });
+      await wait(cluster, 2);
+      expect(await team.running()).toEqual(['second']);
+      for (const process of cluster.controllers) process.writeFaults.delete(delay);
+      await wait(cluster, 15);
+      await team.submit('high', { cpu: '1' }, { labels: { [PRIORITY_LABEL]: 'high' } });
+      await wait(cluster, 10);
+      expect(await team.running()).toEqual(['first', 'high']);
+    },
+    { addons: () => [queuesAddon] },
+  ));
+
 test('a template gets the policy that was created just before it, although the cache has only a weaker one', () =>
   simulate(
     async (cluster) => {

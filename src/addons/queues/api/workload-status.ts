@@ -90,6 +90,8 @@ function withConditions(workload: Workload, now: number, ...changes: readonly Ch
 const NOT_READY = 'Not all pods are ready or have succeeded';
 
 export interface Reservation {
+  /** Preemption takes the latest reservation first, so a delayed write must not make this one look newer. */
+  readonly decidedAt: number;
   readonly admission: Admission;
   readonly cohorts?: readonly string[];
   /** The names of the admission checks that it must pass. */
@@ -101,7 +103,7 @@ export interface Reservation {
 /** Gives it quota, and admits it unless it has checks to pass. What they said of an earlier reservation does not count. */
 export function reserved(
   workload: Workload,
-  { admission, cohorts, checks, awaitPods = false }: Reservation,
+  { decidedAt, admission, cohorts, checks, awaitPods = false }: Reservation,
   now: number,
 ): Workload {
   const past = (['Evicted', 'Preempted'] as const).flatMap((type): Change[] => {
@@ -124,7 +126,7 @@ export function reserved(
       ...workload,
       status: { ...workload.status, conditions, admission, cohorts, admissionChecks, podTrial: undefined },
     },
-    now,
+    decidedAt,
     ['QuotaReserved', 'True', { reason: 'QuotaReserved', message }],
     ...past,
   );

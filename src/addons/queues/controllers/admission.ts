@@ -250,7 +250,7 @@ export class AdmissionController {
       freesEnough: (key, victims) => this.#freesEnough(key, victims),
       admitOne: settingsOf(this.#setup).waitForPodsReady?.blockAdmission,
     });
-    for (const decision of decisions) this.#carryOut(decision);
+    for (const decision of decisions) this.#carryOut(decision, started);
     const now = clock.now();
     if (isDue)
       this.#context.metrics.attempted(
@@ -288,7 +288,7 @@ export class AdmissionController {
     return new NodeRoom(this.#setup, view, (key) => this.#admitter.isEvicted(key));
   }
 
-  #carryOut(decision: Decision): void {
+  #carryOut(decision: Decision, decidedAt: number): void {
     const stored = this.#stored(decision.key);
     if (!stored) return;
     if (decision.type === 'admit') {
@@ -296,7 +296,7 @@ export class AdmissionController {
       const admission = admissionOf(decision.queue, decision.podSets);
       const checks = checksFor(admission, this.#setup);
       this.#intents.add(stored, {
-        reservation: { admission, checks, cohorts: this.#cohortsOf(decision.key), awaitPods },
+        reservation: { decidedAt, admission, checks, cohorts: this.#cohortsOf(decision.key), awaitPods },
       });
       if (awaitPods && checks.length === 0) this.#unready.add(decision.key);
     } else if (decision.type === 'try') {
