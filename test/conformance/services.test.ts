@@ -4,12 +4,13 @@ import { type Endpoints, endpoints, pods, type Service, services } from '../../s
 import { type EndpointSlice, endpointslices } from '../../src/kube/api/discovery/v1.gen.ts';
 import type { Draft } from '../../src/kube/api/machinery/resource.ts';
 import { ipaddresses, servicecidrs } from '../../src/kube/api/networking/v1.gen.ts';
-import { startCluster, type TestCluster } from '../../src/testing/cluster/index.ts';
+import type { TestCluster } from '../../src/testing/cluster/index.ts';
+import { startBriskCluster } from '../support/brisk-clock.ts';
 import { checkLifecycle, untilGone } from '../support/lifecycle.ts';
 
 let cluster: TestCluster;
 beforeAll(async () => {
-  cluster = await startCluster({ nodes: 2 });
+  cluster = await startBriskCluster({ nodes: 2 });
 });
 afterAll(() => cluster.stop());
 

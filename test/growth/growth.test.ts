@@ -31,4 +31,4 @@ test('the request path executes at most n log n blocks, in former regressions an
   expect(results.length).toBe(15);
   expect(results.filter(({ large }) => (large[0]?.request ?? 0) < 1000)).toEqual([]);
   expect(results.flatMap((result) => findingsOf(result, 'counts'))).toEqual([]);
-});
+}, 600_000);

@@ -20,8 +20,11 @@ const withValidator = (script: string, spec: Partial<BatchSpec> = {}) =>
   ]);
 type Grid = Awaited<ReturnType<typeof withValidator>>;
 
+/** The script would wait five seconds before it asks again. The validators that it starts do not see this function. */
+const SHORT_PAUSES = 'sleep() { command sleep 0.3; }; ';
+
 const runValidator = ({ root, url, project, run }: Grid, timeout = 60, env = {}) =>
-  runPodScript(root, VALIDATOR_SCRIPT, project.validatorToken(run.uid), {
+  runPodScript(root, SHORT_PAUSES + VALIDATOR_SCRIPT, project.validatorToken(run.uid), {
     GRID_URL: url,
     GRID_TIMEOUT: `${timeout}`,
     ...env,
@@ -75,7 +78,7 @@ describe.skipIf(unmet(whyNoProgram('curl')))("the validator's script", () => {
     async (fault, message) => {
       const grid = await withValidator(`if grep -q one "$3"; then ${fault}; fi; echo valid`);
       await grid.invite('ada').work((input) => input);
-      void runValidator(grid, 2);
+      void runValidator(grid, fault.includes('sleep') ? 2 : 60);
       await expect.poll(() => grid.results(), { timeout: 20_000 }).toEqual({ b: 'two' });
       const status = await grid.status();
       expect(status.message).toContain(`failed on the output of ada for "a": ${message}`);

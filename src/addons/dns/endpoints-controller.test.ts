@@ -1,4 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest';
+import { BriskClock } from '../../../test/support/brisk-clock.ts';
 import { memoryControlPlane } from '../../../test/support/memory-control-plane.ts';
 import { daemonsets } from '../../kube/api/apps/v1.gen.ts';
 import { DNS_POD_LABELS } from '../../kube/api/contracts/dns-pods.ts';
@@ -10,11 +11,16 @@ import { dns } from './addon.ts';
 const patiently = { timeout: 20_000 };
 
 test('without its own policy engine, DNS moves to ready pods once there is a policy, and back when none is left', async () => {
-  const cluster = await memoryControlPlane({
-    available: [dns],
-    disabled: ['network-policy'],
-    serviceClusterIpRange: '10.96.0.0/16',
-  });
+  const clock = new BriskClock();
+  onTestFinished(() => clock.stop());
+  const cluster = await memoryControlPlane(
+    {
+      available: [dns],
+      disabled: ['network-policy'],
+      serviceClusterIpRange: '10.96.0.0/16',
+    },
+    clock,
+  );
   onTestFinished(() => cluster.stop());
   const { client } = cluster;
   const listed = async () =>
