@@ -1,20 +1,22 @@
 import { expect, onTestFinished, test } from 'vitest';
+import { OPEN_LABEL } from '../../src/addons/federation/api/names.ts';
 import { startHub } from '../../src/addons/federation/hub/hub.ts';
 import { PROBE_TIMEOUT_MS } from '../../src/addons/federation/members/member.ts';
 import { deployments } from '../../src/kube/api/apps/v1.gen.ts';
+import { namespaces } from '../../src/kube/api/core/v1.gen.ts';
 import { errors } from '../../src/kube/api/machinery/errors.ts';
 import type { Client } from '../../src/kube/client/client.ts';
 import { createHttpClient } from '../../src/kube/client/http/http-client.ts';
 import { InformerFactory } from '../../src/kube/client/informer.ts';
-import { realClock as clock } from '../../src/lib/async/clock.ts';
 import { silent as log } from '../../src/lib/log.ts';
-import { startCluster } from '../../src/testing/cluster/index.ts';
-import { intercept } from '../../src/testing/fault-simulator/intercept.ts';
+import { type Call, intercept } from '../../src/testing/fault-simulator/intercept.ts';
+import { startBriskCluster } from '../support/brisk-clock.ts';
 import { createPolicy, find, placementOf, startMember, workload } from '../support/federation.ts';
 
-/** A hub and a member, whose lists of each resource first wait for `before`. */
-async function federation(before: (resource: string) => Promise<void>) {
-  const hub = await startCluster({ nodes: 0 });
+/** A hub and a member, to which each request first waits for `before`. */
+async function federation(before: (resource: string, call: Call) => Promise<void>) {
+  const hub = await startBriskCluster({ nodes: 0 });
+  const { clock } = hub;
   const informers = new InformerFactory(hub.client, { clock, log });
   informers.start();
   const connect: typeof createHttpClient = (options): Client => {
@@ -26,7 +28,7 @@ async function federation(before: (resource: string) => Promise<void>) {
       resource: (type) =>
         intercept(type, {
           async request(call, send) {
-            if (call.verb === 'list') await before(type.resource);
+            await before(type.resource, call);
             return send(client.resource(type));
           },
           watch: (...watch) => client.resource(type).watch(...watch),
@@ -41,7 +43,12 @@ async function federation(before: (resource: string) => Promise<void>) {
     for (const cluster of [hub, member]) await cluster.stop();
   });
   const status = async () => JSON.stringify((await placementOf(hub, deployments, 'default', 'web'))?.status);
-  return { hub, status, replicas: async () => (await find(member, deployments, 'default', 'web'))?.spec.replicas };
+  return {
+    hub,
+    member,
+    status,
+    replicas: async () => (await find(member, deployments, 'default', 'web'))?.spec.replicas,
+  };
 }
 
 test("placing by capacity waits for a member's slow list of pods, and reports one that fails", async () => {
@@ -52,7 +59,7 @@ test("placing by capacity waits for a member's slow list of pods, and reports on
   const replicaScheduling = { weightPreference: { dynamicWeight: 'AvailableReplicas' } } as const;
   await createPolicy(hub.client, 'default', { placement: { replicaScheduling } });
   await hub.client.resource(deployments).create('default', workload('web', 1));
-  await clock.sleep(PROBE_TIMEOUT_MS + 500);
+  await hub.clock.sleep(PROBE_TIMEOUT_MS + 500);
   expect(await replicas()).toBeUndefined();
   listed.reject(errors.serviceUnavailable('too slow'));
   await expect.poll(replicas).toBe(1);
@@ -73,4 +80,25 @@ test('a copy is not updated while the autoscalers of its member are unknown', as
   expect(await replicas()).toBe(0);
   fails = false;
   await expect.poll(replicas).toBe(1);
+});
+
+test('a field that leaves the template while its adoption meets conflicts leaves the member too', async () => {
+  let conflicts = true;
+  const { hub, member, status } = await federation(async (resource, { isConditional }) => {
+    if (!conflicts || resource !== 'deployments' || !isConditional) return;
+    throw errors.conflict(deployments, 'web', 'its status has changed');
+  });
+  const body = { metadata: { labels: { [OPEN_LABEL]: 'true' } } };
+  await member.client.resource(namespaces).patch('', 'default', { type: 'merge', body });
+  await createPolicy(hub.client, 'default', { conflictResolution: 'Overwrite' });
+  for (const { client } of [member, hub])
+    await client.resource(deployments).create('default', workload('web', 0, { hostname: 'old' }));
+  await expect.poll(status).toContain('its status has changed');
+  const spec = { template: { spec: { hostname: null, subdomain: 'new' } } };
+  await hub.client.resource(deployments).patch('default', 'web', { type: 'merge', body: { spec } });
+  await hub.clock.sleep(500);
+  conflicts = false;
+  const podSpec = async () => (await find(member, deployments, 'default', 'web'))?.spec.template.spec;
+  await expect.poll(podSpec).toMatchObject({ subdomain: 'new' });
+  expect(await podSpec()).not.toHaveProperty('hostname');
 });

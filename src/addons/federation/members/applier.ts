@@ -26,7 +26,7 @@ import { type Copies, type Copy, copyOf } from './copies.ts';
 import { suspendRecord, withAutoscaledReplicas, withQueueFields } from './member-fields.ts';
 import type { MemberNamespaces } from './namespaces.ts';
 import { type Removal, removalStep } from './removal.ts';
-import { dataProblem, finishTakeover, takeOver, takeoverProblem } from './takeover.ts';
+import { dataProblem, finishTakeover, resumeTakeover, takeOver, takeoverProblem } from './takeover.ts';
 
 /** "unknown": the hub has yet to decide, or knows nothing of the key. A copy is then left alone. */
 export type Wanted = Rendered | Removal | 'unknown';
@@ -170,6 +170,7 @@ export class Applier implements Running {
     const write = async () => {
       if (copy && runsOnce(kindKey(type)) && copy.templateUid !== templateUid)
         throw new Error(`the member has another ${type.kind} of this name; see "skiff federation copies"`);
+      if (copy?.adopting) await resumeTakeover(api, await api.get(namespace, name));
       let manifest = kindKey(type) === '/Namespace' ? await namespaces.tighten(name, target.manifest) : target.manifest;
       if (copy && (autoscaled || copy.queued)) {
         // The cache may lag behind the member's controller, whose change would then be reverted.

@@ -6,6 +6,7 @@ import type { Informer, InformerDependencies } from '../../../kube/client/inform
 import type { JsonObject } from '../../../kube/schema/json/json.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import {
+  ADOPTING_ANNOTATION,
   HUB_LABEL,
   kindKey,
   PRESERVE_ANNOTATION,
@@ -43,6 +44,8 @@ export interface Copy {
   /** A queue in the member decides when it runs. */
   readonly queued: boolean;
   readonly deleting: boolean;
+  /** Its earlier managers may still share the template's fields. */
+  readonly adopting: boolean;
 }
 
 export function copyOf(type: ResourceType, object: KubeObject, hubId: string): Copy {
@@ -70,6 +73,7 @@ export function copyOf(type: ResourceType, object: KubeObject, hubId: string): C
     templateGeneration: Number(annotations[TEMPLATE_GENERATION_ANNOTATION] ?? 0),
     queued: isQueued({ ...object, kind: type.kind }),
     deleting: metadata.deletionTimestamp !== undefined,
+    adopting: ADOPTING_ANNOTATION in annotations,
   };
 }
 

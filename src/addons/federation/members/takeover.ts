@@ -77,15 +77,31 @@ export function withoutFields(fields: JsonObject, other: JsonObject): JsonObject
  * field that is later removed from the template would stay in the member.
  */
 export async function finishTakeover(api: ResourceClient<KubeObject>, applied: KubeObject): Promise<KubeObject> {
-  const { namespace = '', name, resourceVersion, annotations, managedFields: entries = [] } = applied.metadata;
-  if (!annotations?.[ADOPTING_ANNOTATION]) return applied;
-  const own = entries.find(({ manager, operation }) => manager === FIELD_MANAGER && operation === 'Apply');
+  return isAdopting(applied) ? takeFields(api, applied, { [ADOPTING_ANNOTATION]: null }) : applied;
+}
+
+/**
+ * Call before an apply. If `finishTakeover` failed after an earlier one, this takes that apply's fields, which the
+ * template may have lost since.
+ */
+export async function resumeTakeover(api: ResourceClient<KubeObject>, object: KubeObject): Promise<void> {
+  if (isAdopting(object) && ownEntry(object)) await takeFields(api, object, {});
+}
+
+const isAdopting = ({ metadata }: KubeObject) => Boolean(metadata.annotations?.[ADOPTING_ANNOTATION]);
+
+const ownEntry = ({ metadata }: KubeObject) =>
+  metadata.managedFields?.find(({ manager, operation }) => manager === FIELD_MANAGER && operation === 'Apply');
+
+function takeFields(api: ResourceClient<KubeObject>, object: KubeObject, annotations: JsonObject): Promise<KubeObject> {
+  const { namespace = '', name, resourceVersion, managedFields: entries = [] } = object.metadata;
+  const own = ownEntry(object);
   const managedFields = entries.flatMap((entry) => {
     // The member's administrator keeps the labels of a namespace, which include its minimum Pod Security level.
     if (entry === own || entry.subresource || kindKey(api.type) === '/Namespace') return entry;
     const fieldsV1 = withoutFields(objectAt(entry, 'fieldsV1') ?? {}, objectAt(own, 'fieldsV1') ?? {});
     return Object.keys(fieldsV1).length > 0 ? { ...entry, fieldsV1 } : [];
   });
-  const metadata = { resourceVersion, managedFields, annotations: { [ADOPTING_ANNOTATION]: null } };
+  const metadata = { resourceVersion, managedFields, annotations };
   return api.patch(namespace, name, { type: 'merge', body: { metadata } });
 }
