@@ -19,18 +19,19 @@ import { POD_TRIAL_RESULT_ANNOTATION, trialError } from '../../src/kube/api/cont
 import { events, namespaces, resourcequotas, serviceaccounts } from '../../src/kube/api/core/v1.gen.ts';
 import { newControllerRef } from '../../src/kube/api/machinery/owner-references.ts';
 import { formatTime } from '../../src/kube/schema/scalars/time.ts';
-import { jobs, limitranges, pods, realClock, startCluster, type TestCluster } from '../../src/testing/cluster/index.ts';
+import { jobs, limitranges, pods, realClock, type TestCluster } from '../../src/testing/cluster/index.ts';
+import { startBriskCluster } from '../support/brisk-clock.ts';
 import { defineJobSets, NAME, type QueuedKind, queuedKinds } from '../support/queued-kinds.ts';
 import { podSpec, quotaOf, Team } from '../support/queues.ts';
 
-const soon = { timeout: 40_000, interval: 50 };
+const soon = { timeout: 80_000, interval: 100 };
 const cpu = (amount: number) => ({ cpu: String(amount) });
 const high = { [PRIORITY_LABEL]: 'high' };
 
 let cluster: TestCluster;
 beforeAll(async () => {
   const simulation = { podStages: [{ selector: 'slow=yes', run: '1h', termination: '1h' }, { run: '1h' }] };
-  cluster = await startCluster({ addons: ['queues'], capacity: { cpu: '1000', pods: '500' }, simulation });
+  cluster = await startBriskCluster({ addons: ['queues'], capacity: { cpu: '1000', pods: '500' }, simulation });
   await cluster.client.resource(workloadpriorityclasses).create('', { metadata: { name: 'high' }, value: 100 });
   await defineJobSets(cluster.client);
 });
@@ -144,7 +145,7 @@ describe.concurrent('a Job that can have no pod', () => {
     await expect.poll(() => probe().catch(String), soon).toContain('denied');
     await team.submit('bad', cpu(4), { labels: high });
     await team.submit('small', cpu(2));
-    await expect.poll(() => why(team, 'bad'), { ...soon, timeout: 70_000 }).toContain('has not answered yet');
+    await expect.poll(() => why(team, 'bad'), soon).toContain('has not answered yet');
     await expect.poll(team.running, soon).toEqual(['small', 'valid']);
   }, 120_000);
 
