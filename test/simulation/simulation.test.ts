@@ -1,4 +1,5 @@
 import { execFile } from 'node:child_process';
+import { flushCompileCache } from 'node:module';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
 import { runSeed } from '../../src/testing/fault-simulator/run.ts';
@@ -15,9 +16,15 @@ test.for([1, 2, 3, 4, 5, 6])('seed %i violates no invariant', async (seed) => {
 test('a seed gives the same trace in a fresh process as after other seeds', async () => {
   const seed = 26;
   let trace = '';
-  const other = run(process.execPath, [`${import.meta.dirname}/run.ts`, '--replay', String(seed)], {
-    maxBuffer: 2 ** 26,
-  });
+  // With the same flags, the other process can use what this one has compiled.
+  flushCompileCache();
+  const other = run(
+    process.execPath,
+    [...process.execArgv, `${import.meta.dirname}/run.ts`, '--replay', String(seed)],
+    {
+      maxBuffer: 2 ** 26,
+    },
+  );
   await runSeed(skiffScenario, {
     seed,
     trace(line) {
