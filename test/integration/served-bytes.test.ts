@@ -11,7 +11,7 @@ import type { KubeObject, ResourceType } from '../../src/kube/api/machinery/reso
 import { roles } from '../../src/kube/api/rbac/v1.gen.ts';
 import { ProtoReader } from '../../src/kube/schema/protobuf/protobuf-wire.ts';
 import { testControlPlane } from '../support/memory-control-plane.ts';
-import { testSeed } from '../support/seed.ts';
+import { caseCount, testSeed } from '../support/seed.ts';
 
 const PROTOBUF = 'application/vnd.kubernetes.protobuf';
 const JSON_TYPE = 'application/json';
@@ -190,7 +190,7 @@ test.each<[string, Store]>([
     });
     await fc.assert(
       property.afterEach(() => resource.deleteCollection('default')),
-      { seed: testSeed(20260101), numRuns: 25 },
+      { seed: testSeed(20260101), numRuns: caseCount(8, 25) },
     );
   }
 });

@@ -3,11 +3,11 @@ import { expect, test } from 'vitest';
 import { isAhead, Quotas, Rules, type Work } from '../../../../test/support/queue-rules.ts';
 import { Simulation } from '../../../../test/support/queue-simulation.ts';
 import { Dice, flatWorld, treeWorld, type World } from '../../../../test/support/queue-worlds.ts';
-import { testSeeds } from '../../../../test/support/seed.ts';
+import { caseCount, testSeeds } from '../../../../test/support/seed.ts';
 import type { Decision, NodeConfig, QueueConfig, Usage, Waiting } from './types.ts';
 
 // A sample of 40 says too little about the rate of cycles, unless it is always the same.
-const SEEDS = Number(process.env.QUEUE_SEEDS ?? (process.env.SEED ? 2000 : 40));
+const SEEDS = Number(process.env.QUEUE_SEEDS ?? caseCount(40, 2000));
 const TIMEOUT_MS = 3000 * SEEDS;
 
 const workOf = (entry: Waiting, usage: readonly Usage[] = [], admittedAt?: number): Work => ({

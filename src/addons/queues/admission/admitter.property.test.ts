@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { cohort, queue, Simulation } from '../../../../test/support/queue-simulation.ts';
-import { testSeeds } from '../../../../test/support/seed.ts';
+import { caseCount, testSeeds } from '../../../../test/support/seed.ts';
 import { seededRandom } from '../../../lib/seeded-random.ts';
 import type { NodeConfig, QueueConfig } from './types.ts';
 
-const SEEDS = Number(process.env.QUEUE_SEEDS ?? 150);
+const SEEDS = Number(process.env.QUEUE_SEEDS ?? caseCount(50, 150));
 const RESOURCES = ['cpu', 'gpu'];
 
 /** A random tree with random policies, and a source of random requests. */

@@ -2,7 +2,7 @@
 
 import { expect, test } from 'vitest';
 import { NAMESPACE, testCluster } from '../../../../test/support/controller-cluster.ts';
-import { testSeeds } from '../../../../test/support/seed.ts';
+import { caseCount, testSeeds } from '../../../../test/support/seed.ts';
 import { type Node, type Pod, persistentvolumeclaims, persistentvolumes } from '../../../kube/api/core/v1.gen.ts';
 import { deviceclasses, resourceclaims, resourceslices } from '../../../kube/api/resource/v1.gen.ts';
 import { csidrivers, csinodes, csistoragecapacities, storageclasses } from '../../../kube/api/storage/v1.gen.ts';
@@ -209,7 +209,7 @@ async function compare(seed: number, clusters: number, seen: Set<string | number
 
 test('feasible nodes and scores match the reference for pods with volumes and devices', async () => {
   const seen = new Set<string | number>();
-  for (const seed of testSeeds(20)) await compare(seed, 100, seen);
+  for (const seed of testSeeds(caseCount(6, 20))) await compare(seed, 100, seen);
   const each = ['DynamicResources', 'NodeVolumeLimits', 'VolumeBinding', 'VolumeRestrictions', 'VolumeZone'];
   expect([...seen]).toEqual(expect.arrayContaining([...each, 200, 174, 150]));
 });

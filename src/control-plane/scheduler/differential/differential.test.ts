@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { testSeed } from '../../../../test/support/seed.ts';
+import { caseCount, testSeed } from '../../../../test/support/seed.ts';
 import type { Node, Pod } from '../../../kube/api/core/v1.gen.ts';
 import { labelSet } from '../../../kube/api/machinery/labels.ts';
 import { atOnce } from '../../../lib/async/steps.ts';
@@ -21,7 +21,7 @@ import { ReferenceAffinity } from './reference-affinity.testing.ts';
 import * as plain from './reference-node-rules.testing.ts';
 import { ReferenceSpread } from './reference-spread.testing.ts';
 
-const CLUSTERS = 2100;
+const CLUSTERS = caseCount(450, 2100);
 const STEPS = 4;
 
 /** The result for one node: the sorted plugins that reject it, or else each plugin's nonzero weighted score. */
@@ -124,15 +124,12 @@ function compare(seed: number): Judgement[] {
   return all;
 }
 
-test.each([0, 1, 2])(
-  'feasible nodes, per-plugin scores and the chosen node match the reference implementation (part %i)',
-  (part) => {
-    const judgements = Array.from({ length: CLUSTERS / 3 }, (_, i) => compare(testSeed(0) + 3 * i + part)).flat();
-    // The random clusters must exercise all eight filters and seven scorers.
-    const opinions = judgements.flatMap((one) =>
-      Array.isArray(one) ? one.map((plugin) => `${plugin} refuses`) : Object.keys(one),
-    );
-    const often = [...Map.groupBy(opinions, String).values()].filter(({ length }) => length > 100);
-    expect(often).toHaveLength(15);
-  },
-);
+test('feasible nodes, per-plugin scores and the chosen node match the reference implementation', () => {
+  const judgements = Array.from({ length: CLUSTERS }, (_, i) => compare(testSeed(0) + i)).flat();
+  // The random clusters must exercise all eight filters and seven scorers.
+  const opinions = judgements.flatMap((one) =>
+    Array.isArray(one) ? one.map((plugin) => `${plugin} refuses`) : Object.keys(one),
+  );
+  const often = [...Map.groupBy(opinions, String).values()].filter(({ length }) => length > 100);
+  expect(often).toHaveLength(15);
+});

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { testSeeds } from '../../../../test/support/seed.ts';
+import { caseCount, testSeeds } from '../../../../test/support/seed.ts';
 import { RandomCluster } from '../random-cluster.testing.ts';
 import { interPodAffinity } from './inter-pod-affinity.ts';
 import { podTopologySpread } from './pod-topology-spread.ts';
@@ -9,7 +9,7 @@ it.each([
   ['PodTopologySpread', podTopologySpread],
 ])('the queueing hint of %s covers every pod change that makes a node feasible', (_, make) => {
   const seen = { true: 0, false: 0 };
-  for (const seed of testSeeds(200)) {
+  for (const seed of testSeeds(caseCount(50, 200))) {
     const cluster = new RandomCluster(seed);
     const plugin = make({ counts: cluster.cache.counts, selectors: { of: () => undefined } });
     const waiting = Array.from({ length: 5 }, () => cluster.newPod());

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { testSeeds } from '../../../../test/support/seed.ts';
+import { caseCount, testSeeds } from '../../../../test/support/seed.ts';
 import { ReferenceAffinity } from '../differential/reference-affinity.testing.ts';
 import { RandomCluster } from '../random-cluster.testing.ts';
 import { interPodAffinity } from './inter-pod-affinity.ts';
 
 describe('InterPodAffinity against the reference implementation', () => {
-  it.each(testSeeds(50))('gives the same results on random clusters (seed %i)', (seed) => {
+  it.each(testSeeds(caseCount(12, 50)))('gives the same results on random clusters (seed %i)', (seed) => {
     for (let i = 0; i < 20; i++) {
       const cluster = new RandomCluster(1000 * seed + i);
       const hardPodAffinityWeight = cluster.one([0, 1, 1, 50]);

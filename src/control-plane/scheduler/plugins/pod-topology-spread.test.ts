@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { testSeeds } from '../../../../test/support/seed.ts';
+import { caseCount, testSeeds } from '../../../../test/support/seed.ts';
 import type { Pod } from '../../../kube/api/core/v1.gen.ts';
 import { labelSet } from '../../../kube/api/machinery/labels.ts';
 import { hostname, ReferenceSpread } from '../differential/reference-spread.testing.ts';
@@ -7,7 +7,7 @@ import { RandomCluster } from '../random-cluster.testing.ts';
 import { podTopologySpread } from './pod-topology-spread.ts';
 
 describe('PodTopologySpread against the reference implementation', () => {
-  it.each(testSeeds(50))('gives the same results on random clusters (seed %i)', (seed) => {
+  it.each(testSeeds(caseCount(12, 50)))('gives the same results on random clusters (seed %i)', (seed) => {
     for (let i = 0; i < 20; i++) {
       const cluster = new RandomCluster(1000 * seed + i);
       const defaultConstraints = cluster.maybe(0.3, () => [

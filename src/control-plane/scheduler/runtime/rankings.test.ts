@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { testSeeds } from '../../../../test/support/seed.ts';
+import { caseCount, testSeeds } from '../../../../test/support/seed.ts';
 import type { Pod } from '../../../kube/api/core/v1.gen.ts';
 import { labelSet } from '../../../kube/api/machinery/labels.ts';
 import { atOnce } from '../../../lib/async/steps.ts';
@@ -29,7 +29,7 @@ function bestOf(cache: Cache, pod: Pod, profile: CompiledProfile) {
   return new Set(feasible.filter((_, i) => totals[i] === best).map(({ name }) => name));
 }
 
-it.each(testSeeds(60))('matches scoring every node on random clusters (seed %i)', (seed) => {
+it.each(testSeeds(caseCount(12, 60)))('matches scoring every node on random clusters (seed %i)', (seed) => {
   const random = seededRandom(seed);
   const upTo = (n: number) => Math.floor(random() * n);
   const cache = new Cache();
@@ -79,7 +79,7 @@ it.each(testSeeds(60))('matches scoring every node on random clusters (seed %i)'
   }
 });
 
-it.each(testSeeds(50))('matches scoring every node with inter-pod constraints (seed %i)', (seed) => {
+it.each(testSeeds(caseCount(15, 50)))('matches scoring every node with inter-pod constraints (seed %i)', (seed) => {
   let [quick, all] = [0, 0];
   for (let i = 0; i < 5; i++) {
     const cluster = new RandomCluster(1000 * seed + i);

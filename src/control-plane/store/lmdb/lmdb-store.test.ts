@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { caseCount } from '../../../../test/support/seed.ts';
 import { FakeClock, realClock, settle } from '../../../lib/async/clock.ts';
 import { silent } from '../../../lib/log.ts';
 import { random, storeConformance } from '../conformance.testing.ts';
@@ -246,7 +247,7 @@ describe('LmdbStore', () => {
     const path = directory();
     const below = random(11);
     let highest = 0;
-    for (let round = 1; round <= 20; round++) {
+    for (let round = 1; round <= caseCount(6, 20); round++) {
       const child = crashWriter(path, round);
       const lines: string[] = [];
       // Kill after a number of acknowledgements, so that machine speed does not matter.
