@@ -4,8 +4,10 @@ import { deepEqual } from '../../../src/kube/schema/json/equal.ts';
 import { valueAt, withValue } from '../../differential/json-paths.ts';
 import type { Outcome } from '../view.ts';
 import { budgetOfPods, isOnDeletedNode, sorted } from './consequences.ts';
+import { minAvailable } from './rollouts.ts';
 import {
   at,
+  conditionOf,
   count,
   deletes,
   type Expectation,
@@ -47,6 +49,18 @@ function isInRange(side: Outcome, claim: string): boolean {
   return index >= 0 && index < count(side, SET, 'spec.replicas');
 }
 
+function unavailable(before: Outcome, deployment: string): Record<string, unknown> {
+  const condition = conditionOf(before, deployment, 'Available');
+  return {
+    'status.unavailableReplicas': at(before, deployment, 'spec.replicas') || undefined,
+    ...(minAvailable(before) > 0 && {
+      [`${condition}.status`]: 'False',
+      [`${condition}.reason`]: 'MinimumReplicasUnavailable',
+      [`${condition}.message`]: 'Deployment does not have minimum availability.',
+    }),
+  };
+}
+
 /** The changes to a workload's status when all its pods are terminating. */
 function withoutPods(before: Outcome, key: string): Record<string, unknown> {
   const none = (...fields: string[]) => Object.fromEntries(fields.map((field) => [`status.${field}`, undefined]));
@@ -59,9 +73,7 @@ function withoutPods(before: Outcome, key: string): Record<string, unknown> {
     };
   return {
     ...none('replicas', 'readyReplicas', 'availableReplicas', 'updatedReplicas', 'fullyLabeledReplicas'),
-    ...(key.startsWith('ReplicaSet/')
-      ? { 'status.replicas': 0 }
-      : { 'status.unavailableReplicas': at(before, key, 'spec.replicas') || undefined }),
+    ...(key.startsWith('ReplicaSet/') ? { 'status.replicas': 0 } : unavailable(before, key)),
   };
 }
 

@@ -32,7 +32,7 @@ const sizeOf = (side: Outcome, key: string) => count(side, key, 'spec.replicas')
 const total = (side: Outcome, of: (set: string) => number) =>
   ofKind(side, 'ReplicaSet').reduce((sum, set) => sum + of(set), 0);
 const isPaused = (side: Outcome) => at(side, DEPLOYMENT, 'spec.paused') === true;
-const minAvailable = (side: Outcome, size = sizeOf(side, DEPLOYMENT)) =>
+export const minAvailable = (side: Outcome, size = sizeOf(side, DEPLOYMENT)): number =>
   size - amountOf(at(side, DEPLOYMENT, 'spec.strategy.rollingUpdate.maxUnavailable'), size, false);
 const maxPods = (side: Outcome, size = sizeOf(side, DEPLOYMENT)) =>
   size + amountOf(at(side, DEPLOYMENT, 'spec.strategy.rollingUpdate.maxSurge'), size);
