@@ -47,10 +47,10 @@ const OPEN_NETWORK: Network = {
 };
 
 /** The real HAProxy, without a cluster. */
-export function startTestProxy(onExit = () => {}) {
+export function startTestProxy() {
   const dir = mkdtempSync(join(tmpdir(), 'skiff-haproxy-'));
   const accessLogFile = join(dir, 'access.log');
-  const create = () => new Haproxy({ dir, accessLogFile, clock: realClock, log: silent, onExit });
+  const create = () => new Haproxy({ dir, accessLogFile, clock: realClock, log: silent, restart() {}, onFailure() {} });
   const proxy = {
     dir,
     accessLogFile,
@@ -63,9 +63,11 @@ export function startTestProxy(onExit = () => {}) {
     },
     /** Forgets all state, as a restart of the agent does. */
     restartAgent() {
+      proxy.haproxy.detach();
       proxy.haproxy = create();
     },
     stop() {
+      proxy.haproxy.detach();
       killProxy(dir);
       rmSync(dir, { recursive: true, force: true });
     },

@@ -1,6 +1,7 @@
 import { addons } from '../../addons/catalog.ts';
 import { followAddons, nodeParts } from '../../addons/manager/exports.ts';
 import { agentNodes } from '../../kube/client/agent-nodes.ts';
+import { createEventRecorder } from '../../kube/client/recorder.ts';
 import { ComponentManager, type Running } from '../../kube/component-base/component.ts';
 import { dnsServiceIP } from '../../kube/component-base/service-addresses.ts';
 import type { Logger } from '../../lib/log.ts';
@@ -9,7 +10,7 @@ import { checkRange } from '../../machine/addressing/ip-range.ts';
 import { followRequests } from '../../machine/cluster-settings/exports.ts';
 import { followNodeAddresses } from '../../machine/data-dir/proxy-exceptions.ts';
 import { checkNode } from '../../machine/host/exports.ts';
-import { loadKubeletConfig, loadProviders } from '../../node/kubelet/exports.ts';
+import { loadKubeletConfig, loadProviders, nodeReference } from '../../node/kubelet/exports.ts';
 import { addonFiles } from './addon-files.ts';
 import { connectAgent } from './context.ts';
 import { startNodeKubelet } from './node-kubelet.ts';
@@ -52,6 +53,10 @@ export async function startAgent(options: AgentFlags & { readonly log: Logger })
       policy?.setDnsServiceIPs(server ? [dnsServiceIP(serviceClusterIpRange)] : []);
       return network.setDnsServer(server);
     };
+    const recorder = manager.add(
+      'add-on events',
+      createEventRecorder({ ...context, component: 'skiff-agent', host: nodeName, random: Math.random }),
+    );
     const parts = nodeParts(addons, {
       ...addonFiles(context),
       nodeName,
@@ -61,6 +66,7 @@ export async function startAgent(options: AgentFlags & { readonly log: Logger })
       resolvConf,
       metrics,
       setDnsServer,
+      warn: (reason, message) => recorder.event(nodeReference(nodeName), 'Warning', reason, message),
       reservePorts: network.reservePorts,
     });
     addonsReady.resolve(manager.add('addons', followAddons({ ...context, addons, parts })).ready);

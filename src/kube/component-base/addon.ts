@@ -179,6 +179,8 @@ export interface NodeServices {
   readonly clusterId: string;
   /** Returns the path of an add-on's log, which the agent rotates from then on. */
   readonly logFile: (addon: string) => string;
+  /** Records a Warning event of the Node. */
+  readonly warn?: (reason: string, message: string) => void;
   /** Routes the node's cluster DNS traffic to `server`, or stops doing so. */
   readonly setDnsServer: (server: NodeDnsServer | undefined) => Promise<void>;
   /** Keeps Services and pods off the ports that a proxy listens on. Replaces the earlier reservations, and answers each request. */

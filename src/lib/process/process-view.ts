@@ -39,13 +39,32 @@ export function variablesOf(pid: number): Record<string, string> {
 /** The unit of times in /proc, on every architecture that Node runs on. */
 const TICK_MS = 10;
 
+/** From the third field, the state, on. The name before it may contain anything. */
+function statFields(dir: string): string[] {
+  const stat = unlessInaccessible(() => readFileSync(`${dir}/stat`, 'utf8'));
+  return stat ? stat.slice(stat.lastIndexOf(')') + 2).split(' ') : [];
+}
+
+export interface ThreadActivity {
+  /** A letter of proc_pid_stat(5) for each thread. Empty if the process is gone. */
+  readonly states: string;
+  /** The user and system time of all threads so far. */
+  readonly cpuMs: number;
+}
+
+export function activityOf(pid: number): ThreadActivity {
+  const threads = unlessInaccessible(() => readdirSync(`/proc/${pid}/task`)) ?? [];
+  const [user = 0, system = 0] = statFields(`/proc/${pid}`).slice(11, 13).map(Number);
+  const states = threads.map((thread) => statFields(`/proc/${pid}/task/${thread}`)[0] ?? '').join('');
+  return { states, cpuMs: (user + system) * TICK_MS };
+}
+
 /** The state is a letter of proc_pid_stat(5). `startedAt` is in milliseconds since the boot. */
 export function statusOf(
   pid: number,
 ): { state: string; parent: number; group: number; session: number; startedAt: number } | undefined {
-  const stat = unlessInaccessible(() => readFileSync(`/proc/${pid}/stat`, 'utf8'));
-  if (!stat) return undefined;
-  const [state = '', parent, group, session, ...rest] = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+  const [state, parent, group, session, ...rest] = statFields(`/proc/${pid}`);
+  if (!state) return undefined;
   const startedAt = Number(rest[15]) * TICK_MS;
   return { state, parent: Number(parent), group: Number(group), session: Number(session), startedAt };
 }

@@ -157,3 +157,15 @@ test('instances that never started do not displace the one with the writable lay
   await collector.collectContainers();
   expect(cri.removeContainer.mock.calls.flat()).toEqual(['2', '4']);
 });
+
+test("reopens a running container's deleted log", async () => {
+  const dir = scratch();
+  writeFileSync(join(dir, 'kept'), '');
+  const of = (id: string, state: 'running' | 'exited') =>
+    instance(container(id), state, { id, logPath: join(dir, id) });
+  const pod = runtime([of('kept', 'running'), of('deleted', 'running'), of('ended', 'exited')]);
+  const { collector, cri } = setUp({}, { cache: { pods: () => [pod], refresh: vi.fn() } });
+  cri.reopenContainerLog.mockResolvedValue(undefined);
+  await collector.rotateLogs();
+  expect(cri.reopenContainerLog.mock.calls).toEqual([['deleted']]);
+});

@@ -196,14 +196,17 @@ export class GarbageCollector {
     return ((percent - config.imageGCLowThresholdPercent) * disk.blocks * disk.bsize) / 100;
   }
 
-  /** Renames oversized logs and has the runtime reopen them. */
+  /** Renames oversized logs, and has the runtime reopen those and deleted ones. */
   async rotateLogs(): Promise<void> {
-    const { cache, config } = this.#options;
+    const { cache, config, cri } = this.#options;
     const maxBytes = quantityUnits(config.containerLogMaxSize);
     for (const { id, state, logPath, logLimit = '' } of cache.pods().flatMap((pod) => pod.containers)) {
       const [bytes, files] = logLimit.split(':').map(Number);
       const maxFiles = Math.min(files || Number.POSITIVE_INFINITY, config.containerLogMaxFiles);
-      if (state === 'running' && logPath && sizeOf(logPath) >= Math.min(bytes || maxBytes, maxBytes))
+      if (state !== 'running' || !logPath) continue;
+      const size = sizeOf(logPath);
+      if (size === undefined) await cri.reopenContainerLog(id).catch(this.#warn('reopen a deleted log', { logPath }));
+      else if (size >= Math.min(bytes || maxBytes, maxBytes))
         await this.#rotate(id, logPath, maxFiles).catch(this.#warn('rotate a log', { logPath }));
     }
   }
@@ -244,10 +247,10 @@ function isUsed(
   return used.has(image.id) || image.repoDigests.some((digest) => used.has(digest));
 }
 
-/** Synchronous: the inode of an open log is cached, and the thread pool would cost ten times the call. */
-function sizeOf(file: string): number {
+/** Undefined if it is missing. Synchronous: the inode of an open log is cached, and the thread pool would cost ten times the call. */
+function sizeOf(file: string): number | undefined {
   try {
-    return statSync(file).size;
+    return statSync(file, { throwIfNoEntry: false })?.size;
   } catch {
     return 0;
   }

@@ -58,7 +58,7 @@ export class Haproxy {
   #live: LiveState | undefined;
   #ports: ReadonlySet<number> = new Set();
 
-  constructor(options: ProcessOptions & { readonly log: Logger }) {
+  constructor(options: ProcessOptions) {
     this.#process = new HaproxyProcess(options);
     this.#log = options.log;
     this.#subrequests = new SubrequestRouter(options.clock);
@@ -103,6 +103,11 @@ export class Haproxy {
     this.#subrequests.served(plan);
     this.#ports = new Set(sockets.map(({ port }) => port));
     return { sockets: sockets.map(({ key }) => key), problems: [...problems, ...plan.problems] };
+  }
+
+  /** HAProxy keeps serving, without supervision. */
+  detach(): void {
+    this.#process.detach();
   }
 
   /** Counters by route and Service, in Prometheus' text format. */

@@ -12,17 +12,21 @@ import {
 } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
-import type { Clock } from '../../../lib/async/clock.ts';
+import { ignoreErrno } from '../../../lib/errors/errno.ts';
 import { findProgram } from '../../../lib/process/find-program.ts';
+import { statusOf } from '../../../lib/process/process-view.ts';
 import { runProgram, systemEnv } from '../../../lib/process/run.ts';
+import { describeExit, type Program, Supervisor, type SupervisorOptions } from '../../../lib/process/supervisor.ts';
+import { unlessErrno } from '../../../machine/data-dir/files.ts';
 import { ingressUser } from '../../../node/dataplane/ingress-user.ts';
 import { LOG_FLAGS, LOG_TRIGGER, openAccessLog, restoreAppend } from './access-log.ts';
 import { CONFIG_FILE, type ProcessSettings } from './config.ts';
 import { type Dialect, inDialect, readDialect } from './old-versions.ts';
-import { configDirOf, proxyProcesses, signalProxy } from './processes.ts';
+import { configDirOf, proxyProcesses, runsFrom, signalProxy } from './processes.ts';
 import { ask } from './runtime-api.ts';
 
 const START_TIMEOUT_MS = 60_000;
+const SERVING = 'Stopping: 0';
 const MAX_THREADS = 8;
 /** Old processes stay until their connections end. Beyond this many, the oldest is stopped. */
 const MAX_OLD_PROCESSES = 64;
@@ -36,14 +40,15 @@ const MAX_FILE_BLOCKS = 128 << 11;
 const MAX_OPEN_FILES = 65_536;
 const LAUNCHER = `trap '' XFSZ; ulimit -f ${MAX_FILE_BLOCKS}; [ "$(ulimit -Hn)" -le ${MAX_OPEN_FILES} ] || ulimit -n ${MAX_OPEN_FILES}; exec "$@"`;
 
-export interface ProcessOptions {
+export interface ProcessOptions extends SupervisorOptions {
   /** Holds sockets and the configuration; only its owner may enter it. Its path must be short. */
   readonly dir: string;
   readonly accessLogFile: string;
-  readonly clock: Clock;
-  /** Called when the current process exits unexpectedly. */
-  onExit(): void;
+  /** Asks for the configuration to be applied again, because the process that served it has ended. */
+  restart(): void;
 }
+
+const startOf = (pid: number) => statusOf(pid)?.startedAt ?? 0;
 
 function program(): string {
   const path = findProgram('haproxy');
@@ -60,6 +65,9 @@ export class HaproxyProcess {
   readonly #options: ProcessOptions;
   /** Oldest first; the last is the current one if `#current` is set. */
   #pids: number[];
+  /** The one that should serve, which an earlier agent may have started. */
+  #supervised: number | undefined;
+  readonly #supervisor: Supervisor;
   #replacedAt = 0;
   #program: { readonly changed: number; readonly dialect: Dialect } | undefined;
   #current: { readonly pid: number | undefined; readonly socket: string } | undefined;
@@ -67,11 +75,26 @@ export class HaproxyProcess {
   constructor(options: ProcessOptions) {
     this.#options = options;
     mkdirSync(options.dir, { recursive: true, mode: 0o700 });
-    mkdirSync(join(options.dir, 'jail'), { recursive: true });
-    chmodSync(join(options.dir, 'jail'), 0o711);
     const user = ingressUser();
     this.settings = { user, threads: Math.min(availableParallelism(), MAX_THREADS), jail: user ? '' : '../jail' };
-    this.#pids = proxyProcesses(options.dir);
+    this.#pids = proxyProcesses(options.dir).sort((a, b) => startOf(a) - startOf(b));
+    this.#supervised = this.#pids.at(-1);
+    const program: Program = {
+      name: 'HAProxy',
+      isWanted: () => this.#supervised !== undefined,
+      find: () => this.#pids.find((pid) => pid === this.#supervised && runsFrom(options.dir, pid)),
+      probe: async () => ask(this.socket ?? this.#socketOf(this.#generations()[0] ?? 0), 'show info'),
+      start: () => {
+        this.#supervised = undefined;
+        options.restart();
+      },
+    };
+    this.#supervisor = new Supervisor(program, options);
+  }
+
+  /** Ends the supervision. The processes keep serving. */
+  detach(): void {
+    this.#supervisor.stop();
   }
 
   /** The admin socket of the process that this object started, while it runs. */
@@ -89,11 +112,15 @@ export class HaproxyProcess {
       .finally(() => rmSync(cwd, { recursive: true, force: true }));
   }
 
-  /** The newest admin socket that answers. After a restart of the agent it belongs to a process of the previous one. */
+  /**
+   * The newest admin socket that answers. After a restart of the agent it belongs to a process of the previous one.
+   * Rejects while a process is silent: it holds the ports until it answers or the supervisor kills it.
+   */
   async findRunning(): Promise<string | undefined> {
     for (const generation of this.#generations()) {
       const socket = this.#socketOf(generation);
-      if (await this.#answers(socket)) return socket;
+      const info = await ask(socket, 'show info').catch(ignoreErrno('ECONNREFUSED', 'ECONNRESET', 'ENOENT', 'EPIPE'));
+      if (info?.includes(SERVING)) return socket;
     }
     return undefined;
   }
@@ -122,13 +149,13 @@ export class HaproxyProcess {
     closeSync(errorFd);
     child.unref();
     let ended = false;
-    const onEnd = () => {
+    const onEnd = (cause: string) => {
       ended = true;
       if (this.#current?.pid !== child.pid) return;
       this.#current = undefined;
-      this.#options.onExit();
+      this.#supervisor.exited(cause);
     };
-    child.on('error', onEnd).on('exit', onEnd);
+    child.on('error', ({ message }) => onEnd(message)).on('exit', (code, signal) => onEnd(describeExit(code, signal)));
     const deadline = clock.now() + START_TIMEOUT_MS;
     while (!(await this.#answers(socket)) || ended) {
       if (ended || clock.now() > deadline) {
@@ -141,6 +168,7 @@ export class HaproxyProcess {
     this.#drain();
     this.#replacedAt = clock.now();
     this.#current = { pid: child.pid, socket };
+    this.#supervised = child.pid;
     if (child.pid !== undefined) this.#pids.push(child.pid);
     // The process serves by now, so a failure must not fail the reload.
     if (hasLog) await restoreAppend(accessFd, socket).catch(() => {});
@@ -153,11 +181,15 @@ export class HaproxyProcess {
   retire(): void {
     this.#drain();
     this.#current = undefined;
+    this.#supervised = undefined;
     for (const old of this.#generations()) rmSync(this.#socketOf(old), { force: true });
     rmSync(configDirOf(this.#options.dir), { recursive: true, force: true });
   }
 
   async #writeFiles(dir: string, files: ReadonlyMap<string, string>): Promise<void> {
+    const jail = join(this.#options.dir, 'jail');
+    mkdirSync(jail, { recursive: true, mode: 0o700 });
+    chmodSync(jail, 0o711);
     const path = program();
     // The package may be upgraded while the agent runs.
     const changed = statSync(path).ctimeMs;
@@ -178,7 +210,7 @@ export class HaproxyProcess {
 
   #answers(socket: string): Promise<boolean> {
     return ask(socket, 'show info').then(
-      (info) => info.includes('Stopping: 0'),
+      (info) => info.includes(SERVING),
       () => false,
     );
   }
@@ -189,7 +221,8 @@ export class HaproxyProcess {
 
   /** Newest first. */
   #generations(): number[] {
-    const numbers = readdirSync(this.#options.dir).flatMap((name) => /^admin-(\d+)\.sock$/.exec(name)?.[1] ?? []);
+    const names = unlessErrno(['ENOENT'], () => readdirSync(this.#options.dir)) ?? [];
+    const numbers = names.flatMap((name) => /^admin-(\d+)\.sock$/.exec(name)?.[1] ?? []);
     return numbers.map(Number).sort((a, b) => b - a);
   }
 }

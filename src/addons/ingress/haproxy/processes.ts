@@ -5,7 +5,7 @@ import { allProcesses, commandLineOf, worksBelow } from '../../../lib/process/pr
 export const configDirOf = (dir: string): string => join(dir, 'config');
 
 /** HAProxy works in its configuration directory, and after chroot in the jail beside it. */
-const runsFrom = (dir: string, pid: number): boolean =>
+export const runsFrom = (dir: string, pid: number): boolean =>
   commandLineOf(pid)
     .join('\0')
     .includes(`haproxy\0-db\0-f\0${configDirOf(dir)}/`) && worksBelow(pid, dir);

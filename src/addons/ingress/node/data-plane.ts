@@ -36,16 +36,13 @@ export function startDataPlane(
   const loop = startLoop(context, 'ingress-proxy', reconcile);
   const translator = new Translator({ ...context, changed: loop.trigger }, definitions);
   const endpoints = new EndpointCache({ ...context, changed: loop.trigger }, translator.services);
-  const onExit = () => {
-    log.warn('HAProxy exited, restarting it');
-    loop.trigger();
-  };
   const haproxy = new Haproxy({
     dir: proxyDirOf(context),
     accessLogFile: context.logFile(),
     clock,
     log,
-    onExit,
+    restart: () => loop.trigger(),
+    onFailure: (cause) => context.warn?.('IngressProxyExited', `HAProxy has stopped (${cause}) and is being restarted`),
   });
   const network = new NodeNetwork({
     clock,
@@ -124,6 +121,7 @@ export function startDataPlane(
   return {
     trigger: loop.trigger,
     async stop() {
+      haproxy.detach();
       await loop.stop();
       metrics.listen(undefined);
       endpoints.stop();

@@ -1,9 +1,6 @@
-import { type ChildProcess, spawn } from 'node:child_process';
-import { closeSync, existsSync, type FSWatcher, openSync, readlinkSync, watch, writeFileSync } from 'node:fs';
-import { chmod, readFile, readlink, rm, writeFile } from 'node:fs/promises';
-import { type ClientHttp2Session, connect as connectHttp2 } from 'node:http2';
-import { connect } from 'node:net';
-import { basename, join } from 'node:path';
+import { existsSync } from 'node:fs';
+import { readFile, readlink, rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pauseImage } from '../../../kube/api/contracts/pause-image.ts';
 import type { Clock, Timer } from '../../../lib/async/clock.ts';
@@ -15,20 +12,21 @@ import { makeDirectory } from '../../../lib/fs/make-directory.ts';
 import { replaceFileAsync } from '../../../lib/fs/replace-file.ts';
 import type { Logger } from '../../../lib/log.ts';
 import { hasCurrentProxy, proxyEnv } from '../../../lib/net/proxy/current.ts';
-import { allowCoreDumps } from '../../../lib/process/core-dumps.ts';
-import { searchPath } from '../../../lib/process/find-program.ts';
 import { killAll } from '../../../lib/process/kill-all.ts';
-import { variablesOf } from '../../../lib/process/process-view.ts';
+import { commandLineOf, variablesOf } from '../../../lib/process/process-view.ts';
+import { type Program, Supervisor } from '../../../lib/process/supervisor.ts';
+import { unlessErrno } from '../../../machine/data-dir/files.ts';
+import { CriClient } from '../cri/client.ts';
+import { isUnanswered } from '../util/rpc-error.ts';
 import { hasSysResourceCapability } from '../util/sys-resource.ts';
 import { containerdConfig } from './config.ts';
-import { releaseReserve } from './disk-reserve.ts';
 import { type DropIn, handlerNames, mergeDropIns, readDropIns, verifyDropIns } from './drop-ins.ts';
 import { installedHandlers, type RuntimeHandler } from './handlers.ts';
+import { isListening, launchContainerd } from './launch.ts';
 import { leakedShims, recordedContainerd } from './processes.ts';
 import { requireProgram, versionOf } from './programs.ts';
 import { setUpRegistries } from './registries.ts';
 import type { RegistryFlags } from './registry-flags.ts';
-import { moveToScope } from './scope.ts';
 import { chooseSnapshotter } from './snapshotter.ts';
 import { isSameToml } from './toml-entries.ts';
 
@@ -80,27 +78,20 @@ export interface Containerd {
   stop(): Promise<void>;
 }
 
-const START_TIMEOUT = 30_000;
-const INITIAL_BACKOFF_MS = 500;
-const MAX_BACKOFF_MS = 30_000;
-/** The restart backoff resets after this much uptime. */
-const STABLE = 60_000;
-const RECONNECT_MS = 1_000;
-const DROP_IN_POLL_MS = 2_000;
+const POLL_MS = 2_000;
 
 /**
  * Starts the installed containerd with its own directories, or adopts one that an earlier agent left running with the
- * same configuration and proxy, and restarts it with backoff. Rejects if containerd or runc is missing, or it fails to start.
+ * same configuration and proxy, and supervises it. Rejects if containerd or runc is missing, or it fails to start.
  */
 export async function startContainerd(options: ContainerdOptions): Promise<Containerd> {
-  const supervisor = new Supervisor(options);
-  await supervisor.start();
-  supervisor.watchSocket();
-  supervisor.watchDropIns();
-  return supervisor;
+  const containerd = new ManagedContainerd(options);
+  await containerd.start();
+  containerd.supervise();
+  return containerd;
 }
 
-class Supervisor implements Containerd {
+class ManagedContainerd implements Containerd {
   readonly socket: string;
   readonly #options: ContainerdOptions;
   readonly #program: string;
@@ -108,8 +99,8 @@ class Supervisor implements Containerd {
   readonly #handlers: Readonly<Record<string, RuntimeHandler>>;
   readonly #pidFile: string;
   #pid = 0;
-  #socketWatcher: FSWatcher | undefined;
-  #idleSession: ClientHttp2Session | undefined;
+  #supervisor: Supervisor | undefined;
+  readonly #cri: CriClient;
   #watched = true;
   #exitListener: ((how: string) => void) | undefined;
   #restartListener: (() => void) | undefined;
@@ -118,12 +109,9 @@ class Supervisor implements Containerd {
   #merged = '';
   /** The drop-ins that were last applied or refused, as JSON. */
   #seenDropIns = '';
-  #dropInPoll: Timer | undefined;
-  #isReconfiguring = false;
+  #poll: Timer | undefined;
   /** That of the running process. */
   #proxyEnv = proxyEnv();
-  #startedAt = 0;
-  #backoff = INITIAL_BACKOFF_MS;
 
   constructor(options: ContainerdOptions) {
     this.#options = options;
@@ -133,6 +121,7 @@ class Supervisor implements Containerd {
     this.#handlers = installedHandlers();
     this.#pidFile = join(options.runDir, 'containerd.pid');
     this.#config = join(options.dataDir, 'config.toml');
+    this.#cri = new CriClient(this.socket);
   }
 
   get netnsDir(): string {
@@ -145,11 +134,7 @@ class Supervisor implements Containerd {
 
   async start(): Promise<void> {
     const { dataDir, runDir, cniBinDir, cniConfDir, registries = {}, log } = this.#options;
-    for (const dir of [dataDir, runDir]) await makeDirectory(dir, 0o711);
-    // Pods may mount these before containerd has used them.
-    for (const dir of [netnsDirOf(runDir), nriDirOf(runDir)]) await makeDirectory(dir, 0o711);
-    await makeDirectory(dropInDirOf(dataDir), 0o755).catch(ignoreErrno('ENOSPC'));
-    await makeDirectory(cniConfDir, 0o755);
+    await this.#makeDirectories();
     const [version, snapshotter] = await Promise.all([versionOf(this.#program), chooseSnapshotter(dataDir, log)]);
     const metadataDir = join(dataDir, 'root', 'io.containerd.metadata.v1.bolt');
     await makeDirectory(metadataDir, 0o711);
@@ -177,22 +162,58 @@ class Supervisor implements Containerd {
     this.#merged = config;
     this.#seenDropIns = JSON.stringify(dropIns);
     await rm(dropInErrorFile(runDir), { force: true });
-    // An earlier release wrote the same settings in another order, which is no reason for a restart.
-    if (!isSameToml(config, (await readFile(this.#config, 'utf8').catch(ignoreErrno('ENOENT'))) ?? '')) {
-      // containerd reads its configuration only at start. Containers keep running.
-      await replaceFileAsync(this.#config, config, { durability: 'unsynced', beforeRename: () => this.#terminate() });
-    }
+    await this.#writeConfig();
     const pid = this.#running();
-    if (pid && hasCurrentProxy(variablesOf(pid)) && (await this.#isInNamespace(pid)) && (await answers(this.socket))) {
+    if (
+      pid &&
+      hasCurrentProxy(variablesOf(pid)) &&
+      (await this.#isInNamespace(pid)) &&
+      (await isListening(this.socket))
+    ) {
       this.#options.log.info({ pid, socket: this.socket }, 'adopted a running containerd');
       this.#pid = pid;
       this.#proxyEnv = variablesOf(pid);
-      this.#watchProcess();
       return;
     }
     // One that does not answer yet holds the database lock. One of an earlier release runs in the host's namespace.
     await this.#terminate();
     await this.#launch();
+  }
+
+  async #makeDirectories(): Promise<void> {
+    const { dataDir, runDir, cniConfDir } = this.#options;
+    // Pods may mount the last two before containerd has used them.
+    for (const dir of [dataDir, runDir, netnsDirOf(runDir), nriDirOf(runDir)]) await makeDirectory(dir, 0o711);
+    await makeDirectory(dropInDirOf(dataDir), 0o755).catch(ignoreErrno('ENOSPC'));
+    await makeDirectory(cniConfDir, 0o755);
+  }
+
+  async #writeConfig(): Promise<void> {
+    // An earlier release wrote the same settings in another order, which is no reason for a restart.
+    if (isSameToml(this.#merged, (await readFile(this.#config, 'utf8').catch(ignoreErrno('ENOENT'))) ?? '')) return;
+    // containerd reads its configuration only at start. Containers keep running.
+    await replaceFileAsync(this.#config, this.#merged, {
+      durability: 'unsynced',
+      beforeRename: () => this.#terminate(),
+    });
+  }
+
+  supervise(): void {
+    const { clock, log } = this.#options;
+    const program: Program = {
+      name: 'containerd',
+      find: () => this.#running(),
+      probe: () => this.#cri.version().catch(unlessAnswer),
+      start: async () => {
+        // Its files may have been deleted or damaged while it ran.
+        await this.#makeDirectories();
+        await this.#writeConfig();
+        await this.#launch();
+        this.#restartListener?.();
+      },
+    };
+    this.#supervisor = new Supervisor(program, { clock, log, onFailure: (cause) => this.#exitListener?.(cause) });
+    this.#watchInputs();
   }
 
   async #isInNamespace(pid: number): Promise<boolean> {
@@ -208,7 +229,7 @@ class Supervisor implements Containerd {
   }
 
   /** Restarts containerd for changed drop-ins or proxy exceptions. After an invalid drop-in it keeps running as it is. */
-  watchDropIns(): void {
+  #watchInputs(): void {
     const { dropInDirs = [], runDir, clock, log } = this.#options;
     let isBusy = false;
     let lastError = '';
@@ -231,44 +252,36 @@ class Supervisor implements Containerd {
       if (config === this.#merged || !this.#watched) return;
       await replaceFileAsync(this.#config, config, { durability: 'unsynced' });
       this.#merged = config;
-      this.#isReconfiguring = true;
-      this.restart();
+      this.#reconfigure();
     };
-    this.#dropInPoll = poll(clock, DROP_IN_POLL_MS, async () => {
+    this.#poll = poll(clock, POLL_MS, async () => {
       if (isBusy) return;
       isBusy = true;
       await apply().catch(report);
-      if (this.#watched && this.#pid && !this.#isReconfiguring && !hasCurrentProxy(this.#proxyEnv)) {
-        this.#isReconfiguring = true;
-        this.restart();
-      }
+      if (this.#watched && this.#pid) this.#checkProcess();
       isBusy = false;
     });
   }
 
-  /** containerd never recreates a deleted socket, so it is stopped and then restarted as after a crash. */
-  watchSocket(): void {
-    const { runDir, log } = this.#options;
-    const failed = (error: unknown) => log.warn({ err: error }, "cannot watch containerd's socket");
-    const check = () => {
-      if (!this.#pid || existsSync(this.socket) || this.#running() !== this.#pid) return;
-      log.warn({ socket: this.socket }, "containerd's socket is gone");
-      this.restart();
-    };
-    try {
-      this.#socketWatcher = watch(runDir, { persistent: false }, check).on('error', failed);
-    } catch (error) {
-      failed(error);
-    }
+  #checkProcess(): void {
+    // An adopted process is not a child, so nothing reports its exit.
+    if (!commandLineOf(this.#pid)[0]) this.#onExit(undefined);
+    // containerd never recreates a deleted socket.
+    else if (!existsSync(this.socket)) this.restart();
+    else if (!hasCurrentProxy(this.#proxyEnv)) this.#reconfigure();
+  }
+
+  #reconfigure(): void {
+    this.#options.log.info(
+      'restarting containerd for its changed drop-ins or proxy exceptions; containers keep running',
+    );
+    this.#supervisor?.expectExit();
+    this.restart();
   }
 
   restart(): void {
-    if (!this.#pid || this.#running() !== this.#pid) return;
-    try {
-      process.kill(this.#pid, 'SIGTERM');
-    } catch {
-      // The process has already exited.
-    }
+    const pid = this.#running();
+    if (pid) unlessErrno(['ESRCH'], () => process.kill(pid, 'SIGTERM'));
   }
 
   onExit(listener: (how: string) => void): void {
@@ -281,9 +294,9 @@ class Supervisor implements Containerd {
 
   detach(): void {
     this.#watched = false;
-    this.#dropInPoll?.stop();
-    this.#socketWatcher?.close();
-    this.#idleSession?.destroy();
+    this.#poll?.stop();
+    this.#supervisor?.stop();
+    this.#cri.close();
   }
 
   async stop(): Promise<void> {
@@ -304,110 +317,24 @@ class Supervisor implements Containerd {
     await rm(this.#pidFile, { force: true });
   }
 
-  /** The process that the pid file names, when that is a containerd with our configuration. */
   #running(): number | undefined {
-    try {
-      const pid = recordedContainerd(this.#pidFile, this.#config);
-      return pid && basename(readlinkSync(`/proc/${pid}/exe`)).startsWith('containerd') ? pid : undefined;
-    } catch {
-      return undefined;
-    }
+    return recordedContainerd(this.#pidFile, this.#config);
   }
 
   async #launch(): Promise<void> {
-    const { clock, dataDir, log } = this.#options;
-    const logFile = join(dataDir, 'containerd.log');
-    await releaseReserve(dataDir);
-    const namespace = await this.#options.mountNamespace?.();
-    const enter = namespace === undefined ? [] : [requireProgram('nsenter', 'util-linux'), `--mount=${namespace}`];
-    const [program = '', ...args] = [...enter, this.#program, '--config', this.#config, '--log-level', 'warn'];
-    const out = openSync(logFile, 'a', 0o600);
+    const files = { program: this.#program, config: this.#config, socket: this.socket, pidFile: this.#pidFile };
     this.#proxyEnv = proxyEnv();
-    let child: ChildProcess;
-    try {
-      child = spawn(program, args, {
-        detached: true, // its own session, so that it outlives the agent and does not get its ^C
-        stdio: ['ignore', out, out],
-        env: { ...process.env, ...this.#proxyEnv, PATH: searchPath() },
-      });
-    } finally {
-      closeSync(out);
-    }
-    // Write the pid file at once, so that containerd is not orphaned if the agent stops during its start.
-    if (child.pid !== undefined) writeFileSync(this.#pidFile, String(child.pid), { mode: 0o600 });
-    // Containers inherit its limits, and may want core dumps.
-    if (child.pid !== undefined) allowCoreDumps(child.pid);
-    let ended: string | undefined;
-    child.once('error', (error) => {
-      ended = error.message;
-    });
-    child.once('exit', (code, signal) => {
-      ended = signal ? `it was killed by ${signal}` : `it exited with code ${code}`;
-      if (this.#pid && this.#pid === child.pid) this.#onExit(ended);
-    });
-    child.unref();
-    const { slice } = this.#options;
-    if (slice && child.pid !== undefined) await moveToScope(child.pid, slice, log);
-    // Waits in real time, even with a fake clock.
-    let waited = 0;
-    while (!(await answers(this.socket))) {
-      if (ended !== undefined) throw new Error(`containerd did not start: ${ended}; see ${logFile}`);
-      waited += 20;
-      if (waited > START_TIMEOUT) {
-        child.kill('SIGKILL');
-        throw new Error(`containerd did not start within ${START_TIMEOUT / 1000} s; see ${logFile}`);
-      }
-      await sleep(20);
-    }
-    await chmod(this.socket, 0o600);
-    this.#pid = child.pid as number; // it runs, so it has a pid
-    this.#startedAt = clock.now();
-    log.info({ pid: this.#pid, socket: this.socket }, 'started containerd');
-  }
-
-  /** An adopted process is not a child, so its exit is detected through an idle connection. */
-  #watchProcess(): void {
-    const session = connectHttp2('http://containerd', { createConnection: () => connect(this.socket).unref() });
-    this.#idleSession = session;
-    session.on('error', () => {}); // 'close' follows
-    session.once('close', () => {
-      if (!this.#watched) return;
-      if (!this.#running()) this.#onExit('it is gone');
-      else this.#options.clock.after(RECONNECT_MS, () => this.#watched && this.#watchProcess());
-    });
-  }
-
-  #onExit(how: string): void {
     this.#pid = 0;
-    if (!this.#watched) return;
-    const { clock, log } = this.#options;
-    const isPlanned = this.#isReconfiguring;
-    this.#isReconfiguring = false;
-    if (isPlanned || clock.now() - this.#startedAt > STABLE) this.#backoff = INITIAL_BACKOFF_MS;
-    const wait = this.#backoff;
-    this.#backoff = Math.min(2 * wait, MAX_BACKOFF_MS);
-    if (isPlanned)
-      log.info('restarting containerd for its changed drop-ins or proxy exceptions; containers keep running');
-    else {
-      log.error({ how, retryInMs: wait }, 'containerd exited, restarting it; containers keep running');
-      this.#exitListener?.(how);
-    }
-    clock.after(wait, () => {
-      if (!this.#watched) return;
-      this.#launch().then(this.#restartListener, (error: unknown) => this.#onExit(String(error)));
-    });
+    this.#pid = await launchContainerd({ ...this.#options, ...files, onExit: (cause) => this.#onExit(cause) });
+  }
+
+  #onExit(cause: string | undefined): void {
+    this.#pid = 0;
+    this.#supervisor?.exited(cause);
   }
 }
 
-/** Whether something accepts connections on a UNIX socket. */
-function answers(socket: string): Promise<boolean> {
-  return new Promise((resolve) => {
-    const connection = connect(socket);
-    const finish = (yes: boolean) => {
-      connection.destroy();
-      resolve(yes);
-    };
-    connection.once('connect', () => finish(true));
-    connection.once('error', () => finish(false));
-  });
+/** An error is a sign of life too: containerd refuses calls while it recovers its containers. */
+function unlessAnswer(error: unknown): void {
+  if (isUnanswered(error)) throw error;
 }

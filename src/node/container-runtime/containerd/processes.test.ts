@@ -32,12 +32,32 @@ test.skipIf(unmet(whyNoNamespaces())).each([true, false])(
     const root = mkdtempSync(join(tmpdir(), 'skiff-shims-'));
     onTestFinished(() => rmSync(root, { recursive: true }));
     const [socket, config, pidFile] = [join(root, 'socket'), join(root, 'config.toml'), join(root, 'pid')];
-    const command = '-a containerd-shim sh -c "read _" -address "$0/socket" --config "$0/config.toml"';
+    const command = '-a containerd-shim sh -c "read _" -address "$0/socket" --config "$0/config.toml" --log-level warn';
     const pid = await startInContainer(root, 'touch config.toml', command, { ownPids });
     await expect.poll(() => commandLineOf(pid)).toContain(socket);
     writeFileSync(config, '');
     writeFileSync(pidFile, String(pid));
     expect(runtimeProcesses(socket)).toEqual([]);
     expect(recordedContainerd(pidFile, config)).toBeUndefined();
+  },
+);
+
+test.runIf(process.platform === 'linux').for([undefined, '', 'garbage', String(process.pid)])(
+  'finds containerd, and not its other commands, with the pid file %j',
+  async (content) => {
+    const root = mkdtempSync(join(tmpdir(), 'skiff-shims-'));
+    onTestFinished(() => rmSync(root, { recursive: true }));
+    const [config, pidFile] = [join(root, 'config.toml'), join(root, 'pid')];
+    if (content !== undefined) writeFileSync(pidFile, content);
+    const start = async (...args: string[]) => {
+      const { pid = 0, stdin } = spawn('sh', ['-c', 'read _', '--config', config, ...args], { argv0: 'containerd' });
+      onTestFinished(() => void stdin.end());
+      await expect.poll(() => commandLineOf(pid)).toContain(config);
+      return pid;
+    };
+    await start('config', 'dump');
+    expect(recordedContainerd(pidFile, config)).toBeUndefined();
+    const pid = await start('--log-level', 'warn');
+    expect(recordedContainerd(pidFile, config)).toBe(pid);
   },
 );

@@ -5,6 +5,7 @@ import {
   allProcesses,
   commandLineOf,
   namesSameFile,
+  parentOf,
   sharesNamespace,
   workingDirectoryOf,
   worksBelow,
@@ -40,16 +41,24 @@ export function isInNodeNamespace(pid: number, runDir: string): boolean {
   return existsSync(`/proc/${pid}/root${readyMarkOf(runDir)}`) && namesSameFile(pid, parent, parent);
 }
 
-/** The process in containerd's pid file, if it was started with the file `config` and not only with its path. */
+/** The containerd that was started with the file `config`, and not only with its path. The pid file only saves a search. */
 export function recordedContainerd(pidFile: string, config: string): number | undefined {
-  const pid = readPid(pidFile);
-  if (!Number.isSafeInteger(pid) || pid <= 1 || !sharesNamespace(pid, 'pid')) return undefined;
-  const [given] = commandLineOf(pid).filter((_, i, args) => args[i - 1] === '--config');
-  if (given === undefined) return undefined;
+  const isOwn = (pid: number) => isContainerdOf(config, dirname(pidFile), pid);
+  return [readPid(pidFile)].find(isOwn) ?? allProcesses().find(isOwn);
+}
+
+function isContainerdOf(config: string, runDir: string, pid: number): boolean {
+  // A command such as "containerd --config FILE config dump" has no log level.
+  const args = commandLineOf(pid);
+  const isDaemon = basename(args[0] ?? '').startsWith('containerd') && args.includes('--log-level');
+  const given = args.find((_, i) => args[i - 1] === '--config');
+  if (!isDaemon || given === undefined || !sharesNamespace(pid, 'pid')) return false;
+  // Until it calls exec, a child of containerd has the same command line.
+  if (commandLineOf(parentOf(pid) ?? 0).join() === args.join()) return false;
   // Comparing paths works after the data directory is deleted; comparing files handles earlier releases' symlinks.
-  const isHere = sharesNamespace(pid, 'mnt') || isInNodeNamespace(pid, dirname(pidFile));
+  const isHere = sharesNamespace(pid, 'mnt') || isInNodeNamespace(pid, runDir);
   const hasSamePaths = given === config && isHere && namesSameFile(pid, '/', '/');
-  return hasSamePaths || namesSameFile(pid, given, config) ? pid : undefined;
+  return hasSamePaths || namesSameFile(pid, given, config);
 }
 
 function readPid(file: string): number {

@@ -3,14 +3,15 @@ import { packImage } from '../oci/image.ts';
 import type { Machine } from './elf.ts';
 import { pauseProgram } from './program.ts';
 
-/** The image of the sandbox's first process as an archive to import. The same bytes every time. */
-export function packPauseImage(machine: Machine): Promise<Buffer> {
+/** The image of the sandbox's first process as an archive to import. The same bytes every time, unless a `copy` names the layer apart. */
+export function packPauseImage(machine: Machine, copy?: string): Promise<Buffer> {
+  const mark = copy ? [{ path: copy, type: 'directory', mode: 0o755 } as const] : [];
   return packImage({
     name: pauseImage,
     architecture: machine,
     entrypoint: ['/pause'],
     user: '65535:65535',
-    files: [{ path: 'pause', type: 'file', mode: 0o755, data: pauseProgram(machine) }],
+    files: [{ path: 'pause', type: 'file', mode: 0o755, data: pauseProgram(machine) }, ...mark],
   });
 }
 

@@ -23,3 +23,7 @@ export function rpcMessage(error: unknown): string {
   if (error instanceof RpcError) return error.rpcMessage;
   return messageOf(error);
 }
+
+/** Whether a call did not reach the runtime, or got no response. */
+export const isUnanswered = (error: unknown): boolean =>
+  error instanceof RpcError && (error.code === 'Unavailable' || error.code === 'DeadlineExceeded');

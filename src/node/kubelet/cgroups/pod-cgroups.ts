@@ -184,6 +184,20 @@ export class PodCgroups {
     return children.reduce((rest, kills) => Math.max(0, rest - kills), total);
   }
 
+  /**
+   * Kills what still runs of the given containers, or of all. A runtime that has lost its files reports a running container as
+   * exited or not at all, and its successor would write to the same volumes. Rejects if a process survives.
+   */
+  async killLeftovers(pod: Pod, ids?: readonly string[]): Promise<void> {
+    for (const name of await this.#fs.list(this.path(pod))) {
+      const id = /[0-9a-f]{64}/.exec(name)?.[0];
+      if (!id || (ids && !ids.includes(id)) || !(await this.processOf(pod, id))) continue;
+      await this.#fs.remove(this.path(pod, id));
+      const pid = await this.processOf(pod, id);
+      if (pid) throw new Error(`process ${pid} of the earlier container ${id} has survived SIGKILL`);
+    }
+  }
+
   async remove(uid: string): Promise<void> {
     for (const qos of QOS_CGROUPS) await this.#driver.remove(join(this.#kubepods, qos, `pod${uid}`));
     this.#limits.delete(uid);

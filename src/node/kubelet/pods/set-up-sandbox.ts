@@ -37,9 +37,14 @@ export async function setUpSandbox(context: WorkerContext, request: SandboxReque
   return id === undefined ? undefined : { id, attempt, volumes };
 }
 
-async function setUpCgroup(context: WorkerContext, { pod, onLimits }: SandboxRequest): Promise<boolean> {
+async function setUpCgroup(context: WorkerContext, { pod, id, onLimits }: SandboxRequest): Promise<boolean> {
   const { allocation, cgroups, recorder } = context;
-  const failure = (await context.cgroupError()) ?? (await cgroups.create(pod).catch(messageOf));
+  const exited = (context.cache.get(podUid(pod))?.containers ?? []).filter(({ state }) => state === 'exited');
+  const prepare = async () => {
+    await cgroups.create(pod);
+    await cgroups.killLeftovers(pod, id === undefined ? undefined : exited.map((container) => container.id));
+  };
+  const failure = (await context.cgroupError()) ?? (await prepare().catch(messageOf));
   if (failure) {
     recorder.event(pod, 'Warning', 'FailedToCreatePodContainer', `unable to create the pod cgroup: ${failure}`);
     return false;

@@ -25,7 +25,7 @@ import { podsWithUnloadedContainers } from '../../container-runtime/containerd/u
 import { CriClient } from '../../container-runtime/cri/client.ts';
 import { type RuntimeFeatures, runtimeFeatures } from '../../container-runtime/cri/features.ts';
 import { handlersWithRro } from '../../container-runtime/cri/rro-option.ts';
-import { importPauseImage } from '../../container-runtime/images/import-pause.ts';
+import { importPauseImage, pauseImageKeeper } from '../../container-runtime/images/import-pause.ts';
 import { savedImagesDir } from '../../container-runtime/images/saved-format.ts';
 import { rpcMessage } from '../../container-runtime/util/rpc-error.ts';
 import { checkRuntimeFlags } from './check-flags.ts';
@@ -56,7 +56,7 @@ export interface RuntimeConnection {
   readonly cgroupDriver?: CgroupDriverName;
   /** Absent for an external runtime. */
   readonly recovery?: RecoveryGuard;
-  /** Imports Skiff's pause image if it is missing: no registry has it. Absent for an external runtime. */
+  /** Imports Skiff's pause image if it is missing or damaged. Absent for an external runtime. */
   readonly ensureSandboxImage?: () => Promise<void>;
   /** Lets pods in user namespaces reach their root file systems. Absent for an external runtime. */
   readonly allowUserNamespaces?: () => Promise<void>;
@@ -76,14 +76,8 @@ async function connectManaged(options: ManagedOptions, clock: Clock, log: Logger
   const { dataDir, seLinux = false } = options;
   const containerd = await startContainerd({ ...options, clock, log });
   const clients = await openClients(containerd.socket, clock);
-  let pending: Promise<void> | undefined;
-  const ensureSandboxImage = () => {
-    pending ??= importPauseImage(clients.cri, dataDir).finally(() => {
-      pending = undefined;
-    });
-    return pending;
-  };
-  await ensureSandboxImage();
+  const ensureSandboxImage = pauseImageKeeper(clients.cri, dataDir, log);
+  await importPauseImage(clients.cri, dataDir);
   if (existsSync(savedImagesDir(dataDir))) {
     const { importSavedImages } = await import('../../container-runtime/images/saved-import.ts');
     await importSavedImages({ cri: clients.cri, store: clients.imageStore }, dataDir);

@@ -1,0 +1,17 @@
+import { join } from 'node:path';
+
+/** bbolt's errors for a bad header. Below the header it has no checksums, and crashes. */
+const BAD_HEADER = /invalid database|checksum error|file size too small/;
+const CRASH_IN_BOLT = /^goroutine \d+ .*\[running\]:\n(?:.+\n){0,12}\S*\/bbolt[./]/m;
+/** These would not be mended by new data. */
+const OF_THE_MACHINE = /no space left|read-only file system|out of memory|cannot allocate memory/;
+
+/** Why containerd did not start, from how its process `ended` and what that printed. */
+export function startFailure(ended: string, output: string, dataDir: string): string {
+  const reason = /^(?:containerd|panic|fatal error): (.{1,300})/m.exec(output)?.[1];
+  const cause = reason ? `${ended} (${reason})` : ended;
+  const isDamaged = (BAD_HEADER.test(output) || CRASH_IN_BOLT.test(output)) && !OF_THE_MACHINE.test(output);
+  return isDamaged
+    ? `containerd's database in ${join(dataDir, 'root')} is damaged: ${cause}`
+    : `containerd did not start: ${cause}; see ${join(dataDir, 'containerd.log')}`;
+}
