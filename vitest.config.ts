@@ -73,13 +73,11 @@ const slow = new Set([
   'driver',
   'servers',
   'upgrade',
-  'kills',
   'installed',
   'ingress',
   'backup',
   'backup-contract',
   'certificates',
-  'streams',
 ]);
 const isSlow = ({ moduleId }: TestSpecification) => Number(slow.has(basename(moduleId, '.e2e.test.ts')));
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { loadKubeconfig } from '../../src/kube/client/http/kubeconfig.ts';
 import { eventually } from '../support/eventually.ts';
-import { checkOutRelease } from '../support/hosts/programs/package.ts';
+import { releaseCommand } from '../support/hosts/programs/package.ts';
 import { releases, whyNoContainers, whyNoKubectl, whyNoRelease } from '../support/hosts/requirements.ts';
 import { checkoutCommand, SkiffCluster } from '../support/hosts/skiff-cluster.ts';
 import { busyboxImageName } from '../support/hosts/workloads/busybox-image.ts';
@@ -63,7 +63,7 @@ describe.skipIf(reason !== undefined).each(releases)('a data directory of store 
 
   beforeAll(async () => {
     cluster = await SkiffCluster.create('upgrade');
-    cluster.command = await checkOutRelease(release.commit, join(cluster.home, 'release'));
+    cluster.command = await releaseCommand(release.commit);
     const encryption = join(cluster.home, 'encryption.yaml');
     writeFileSync(
       encryption,

@@ -1,9 +1,6 @@
-import { rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { PrivateHost } from '../support/hosts/private-host.ts';
-import { checkOutRelease } from '../support/hosts/programs/package.ts';
+import { releaseCommand } from '../support/hosts/programs/package.ts';
 import { whyNoContainers, whyNoKubectl, whyNoRelease } from '../support/hosts/requirements.ts';
 import { install, minorAfter, slowResolver, startClient } from '../support/hosts/upgrade-hosts.ts';
 import { installBridge } from '../support/hosts/workloads/bridge-network.ts';
@@ -64,21 +61,18 @@ afterEach(async ({ task }) => {
 });
 
 describe.skipIf(reason !== undefined)('with another pod network', () => {
-  const releaseDir = join(tmpdir(), `skiff-release-${process.pid}`);
-
   beforeAll(async () => {
     host = await PrivateHost.create();
     await host.sh('mount -t tmpfs tmpfs /opt; rm -rf /etc/cni');
     host.spawn(slowResolver);
     await installBridge(host);
-    install(host, { command: await checkOutRelease('5854a4e4', releaseDir) });
+    install(host, { command: await releaseCommand('5854a4e4') });
     await host.sh('skiff up --disable pod-network,network-policy');
     await host.sh('kubectl label namespace kube-system pod-security.kubernetes.io/enforce=restricted');
     await startPods(podManifest('client'), podManifest('outside', {}, { dnsPolicy: 'Default' }));
   }, 300_000);
   afterAll(async () => {
     await host?.remove();
-    rmSync(releaseDir, { recursive: true, force: true });
   });
 
   test('an upgrade from commit 5854a4e4 moves DNS to port 53 of a restricted pod, and loses no query', async () => {

@@ -9,7 +9,7 @@ import type { MemberReport } from '../../src/machine/ha/commands/etcd-commands.t
 import { eventually } from '../support/eventually.ts';
 import { Lan, type Machine } from '../support/hosts/machines.ts';
 import { cachedDebianPackages } from '../support/hosts/programs/containerd-packages.ts';
-import { checkOutRelease } from '../support/hosts/programs/package.ts';
+import { releaseCommand } from '../support/hosts/programs/package.ts';
 import { whyNoContainers, whyNoKubectl, whyNoRelease } from '../support/hosts/requirements.ts';
 import { continuity, expectNoLoss, install, startWeb, underTraffic } from '../support/hosts/upgrade-hosts.ts';
 import { busyboxImage } from '../support/hosts/workloads/busybox-image.ts';
@@ -130,7 +130,7 @@ describe.skipIf(skip)('etcd versions', () => {
 
   test('the members of release 0.2.0 stay at 3.5.16 when 3.6 is installed, running or stopped', async () => {
     [a, b, c] = [await lan.add('a'), await lan.add('b'), await lan.add('c')];
-    const command = await checkOutRelease('5854a4e4', mkdtempSync(join(dir, 'release-')));
+    const command = await releaseCommand('5854a4e4');
     for (const machine of [a, b, c]) {
       install(machine, { command });
       await installEtcd(machine, v3516);

@@ -1,12 +1,10 @@
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import type { Invitation } from '../../src/addons/grid/api/endpoints.ts';
 import { eventually } from '../support/eventually.ts';
 import { readFiles, writeFiles } from '../support/grid-fixture.ts';
-import { checkOutRelease } from '../support/hosts/programs/package.ts';
+import { releaseCommand } from '../support/hosts/programs/package.ts';
 import { whyNoContainers, whyNoKubectl, whyNoProgram, whyNoRelease } from '../support/hosts/requirements.ts';
 import { gridServer, SKIFF } from './grid-server.ts';
 
@@ -18,9 +16,7 @@ const poll = <T>(read: () => T | Promise<T>) => expect.poll(read, { timeout: 150
 test.skipIf(reason !== undefined)(
   'a batch of release 0.2.0 goes on in this build and back in the release, and its backup is named as restored',
   async () => {
-    const checkout = mkdtempSync(join(tmpdir(), 'skiff-release-'));
-    onTestFinished(() => rmSync(checkout, { recursive: true }));
-    const release = await checkOutRelease('5854a4e4', checkout);
+    const release = await releaseCommand('5854a4e4');
     const { at, skiff, status, startClient, whileStopped } = await gridServer('grid-release', release);
     const script = `#!/bin/sh\nread name\nuntil [ -e ${at('go')}/$name ]; do sleep 1; done\necho $name done\n`;
     writeFiles(at('.'), { gated: script, 'inputs/a': 'a\n', 'inputs/b': 'b\n', 'inputs/c': 'c\n', 'go/a': '' });

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { Lan, type Machine } from '../support/hosts/machines.ts';
 import { unpackDebianPackage } from '../support/hosts/programs/containerd-packages.ts';
-import { checkOutRelease } from '../support/hosts/programs/package.ts';
+import { releaseCommand } from '../support/hosts/programs/package.ts';
 import { whyNoContainers, whyNoKubectl, whyNoRelease } from '../support/hosts/requirements.ts';
 import {
   continuity,
@@ -45,7 +45,7 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl() ?? whyNoRelease())(
     beforeAll(async () => {
       dir = mkdtempSync(join(tmpdir(), 'skiff-live-'));
       const etcd = join(unpackDebianPackage('etcd-server', 'sid', join(dir, 'etcd')), 'etcd');
-      const command = await checkOutRelease('5854a4e4', join(dir, 'release'));
+      const command = await releaseCommand('5854a4e4');
       lan = await Lan.create();
       [a, b, c, d] = [await lan.add('a'), await lan.add('b'), await lan.add('c'), await lan.add('d')];
       servers = [a, b, c];

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { PrivateHost } from '../support/hosts/private-host.ts';
 import { unpackDebianPackage } from '../support/hosts/programs/containerd-packages.ts';
-import { checkOutRelease } from '../support/hosts/programs/package.ts';
+import { releaseCommand } from '../support/hosts/programs/package.ts';
 import { whyNoContainers, whyNoKubectl, whyNoProgram, whyNoRelease } from '../support/hosts/requirements.ts';
 import { continuity } from '../support/hosts/upgrade-hosts.ts';
 import { copyBusybox } from '../support/hosts/workloads/multi-node.ts';
@@ -52,7 +52,7 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl() ?? whyNoProgram('apt-get'))(
     });
 
     test.skipIf(whyNoRelease())('keep the pods and data of commit 5854a4e4, through an upgrade and back', async () => {
-      const old = await checkOutRelease('5854a4e4', join(host.dir, 'release'));
+      const old = await releaseCommand('5854a4e4');
       const claims = ['standard', 'sized'];
       await host.sh(`${old} up --nodes 2; ${old} image load busybox.tar`);
       await runPods(

@@ -1,9 +1,7 @@
-// Direct routes or VXLAN between two dual-stack machines, whose switch filters as a cloud's subnet does.
-import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { Lan, type Machine } from '../support/hosts/machines.ts';
-import { checkOutRelease } from '../support/hosts/programs/package.ts';
+import { releaseCommand } from '../support/hosts/programs/package.ts';
 import { whyNoContainers, whyNoKubectl, whyNoRelease } from '../support/hosts/requirements.ts';
 import { install } from '../support/hosts/upgrade-hosts.ts';
 import { copyBusybox } from '../support/hosts/workloads/multi-node.ts';
@@ -60,7 +58,7 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl() ?? whyNoRelease())('pod traf
   beforeAll(async () => {
     lan = await Lan.create();
     [a, b] = [await lan.add('a'), await lan.add('b')];
-    const command = await checkOutRelease('91f44bfe', join(lan.gateway.dir, 'release'));
+    const command = await releaseCommand('91f44bfe');
     for (const [i, machine] of [a, b].entries()) {
       install(machine, { command });
       await machine.sh(`ip address add fd00:1::1${i}/64 dev lan nodad; sysctl -qw net.ipv4.conf.all.rp_filter=2`);

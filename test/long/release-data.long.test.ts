@@ -1,9 +1,7 @@
-// What release 0.2.0 added to a data directory: a compressed store, a supervised etcd, sized volumes and snapshots.
-import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { eventually } from '../support/eventually.ts';
 import { PrivateHost } from '../support/hosts/private-host.ts';
-import { checkOutRelease } from '../support/hosts/programs/package.ts';
+import { releaseCommand } from '../support/hosts/programs/package.ts';
 import { whyNoContainers, whyNoKubectl, whyNoProgram, whyNoRelease } from '../support/hosts/requirements.ts';
 import { install } from '../support/hosts/upgrade-hosts.ts';
 import { copyBusybox } from '../support/hosts/workloads/multi-node.ts';
@@ -35,7 +33,7 @@ describe.skipIf(reason !== undefined)('data of release 0.2.0', () => {
       host.sh(`kubectl get configmap/large secret/password pvc/standard pvc/sized volumesnapshot/saved \\
         -o jsonpath='{range .items[*]}{.metadata.uid} {.data} {.spec}{end}' | sha256sum`);
 
-    install(host, { command: await checkOutRelease('5854a4e4', join(host.dir, 'release')) });
+    install(host, { command: await releaseCommand('5854a4e4') });
     await copyBusybox(host);
     await host.sh(`skiff up --secrets-encryption ${flags}; skiff image load busybox.tar; skiff addon enable snapshots
       seq 20000 >numbers; kubectl create configmap large --from-file numbers

@@ -1,11 +1,7 @@
-// An agent becomes a server and a server an agent, while their pods serve.
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { eventually } from '../support/eventually.ts';
 import { Lan, type Machine } from '../support/hosts/machines.ts';
-import { checkOutRelease } from '../support/hosts/programs/package.ts';
+import { releaseCommand } from '../support/hosts/programs/package.ts';
 import { whyNoContainers, whyNoKubectl, whyNoProgram, whyNoRelease } from '../support/hosts/requirements.ts';
 import { continuity, expectNoLoss, install, startWeb, underTraffic } from '../support/hosts/upgrade-hosts.ts';
 import { busyboxImage } from '../support/hosts/workloads/busybox-image.ts';
@@ -149,10 +145,8 @@ describe.skipIf(skip)('a change of role', () => {
     await expectOnlyAgent(b);
   });
 
-  test.skipIf(whyNoRelease())('promotes an agent of release 0.2.0', async ({ onTestFinished }) => {
-    const dir = mkdtempSync(join(tmpdir(), 'skiff-release-'));
-    onTestFinished(() => rmSync(dir, { recursive: true }));
-    const command = await checkOutRelease('5854a4e4', dir);
+  test.skipIf(whyNoRelease())('promotes an agent of release 0.2.0', async () => {
+    const command = await releaseCommand('5854a4e4');
     for (const machine of [a, b]) install(machine, { command });
     await a.sh('skiff up --ha');
     await b.join(a, 'agent');

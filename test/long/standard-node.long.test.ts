@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { PrivateHost } from '../support/hosts/private-host.ts';
 import { unpackContainerd } from '../support/hosts/programs/containerd-packages.ts';
-import { checkOutRelease } from '../support/hosts/programs/package.ts';
+import { releaseCommand } from '../support/hosts/programs/package.ts';
 import { releases, whyNoContainers, whyNoKubectl, whyNoProgram, whyNoRelease } from '../support/hosts/requirements.ts';
 import { copyBusybox } from '../support/hosts/workloads/multi-node.ts';
 import { echoPod, echoService, list } from '../support/hosts/workloads/network-pods.ts';
@@ -171,7 +171,7 @@ runtime_type = "io.containerd.runc.v2"`);
   test.skipIf(whyNoRelease()).each(releases)(
     'pods of release $commit keep running, and get log links',
     async ({ commit }) => {
-      const old = await checkOutRelease(commit, join(host.dir, 'release'));
+      const old = await releaseCommand(commit);
       await host.sh(`${old} up; ${old} image load busybox.tar`);
       await expect.poll(() => runPod(host, echoPod('a', 'host')), patiently).toContain('condition met');
       const before = await containerId('a');

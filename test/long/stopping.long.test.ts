@@ -1,10 +1,10 @@
 // How `down` and the commands for nodes stop pods.
 import { once } from 'node:events';
 import { rmSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { dirname } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { PrivateHost } from '../support/hosts/private-host.ts';
-import { checkOutRelease } from '../support/hosts/programs/package.ts';
+import { releaseCommand } from '../support/hosts/programs/package.ts';
 import { whyNoContainers, whyNoKubectl } from '../support/hosts/requirements.ts';
 import { busyboxImage } from '../support/hosts/workloads/busybox-image.ts';
 import { postgresImage, postgresImageName } from '../support/hosts/workloads/postgres-image.ts';
@@ -220,7 +220,7 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('stopping pods', () => {
   });
 
   test('a cluster that runs an earlier release', async () => {
-    const old = await checkOutRelease('5854a4e4', join(host.dir, 'release'));
+    const old = await releaseCommand('5854a4e4');
     const hook = preStop(`sleep 3; nc kubernetes 443 </dev/null && ${note('api')}`);
     const caller = notingPod('caller', { containers: [shell('main', untilSigterm(':'), hook)] });
     await host.sh(`skiff reset --yes; ${old} up; ${old} image load ${busybox}\n${runAll(savingPod('db', 7), caller)}`);

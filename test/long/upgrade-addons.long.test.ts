@@ -1,10 +1,8 @@
-// A cluster that uses all that its release has is upgraded under traffic, and then restored from the release's backup.
-import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { addons } from '../../src/addons/catalog.ts';
 import { eventually } from '../support/eventually.ts';
 import { PrivateHost } from '../support/hosts/private-host.ts';
-import { checkOutRelease } from '../support/hosts/programs/package.ts';
+import { releaseCommand } from '../support/hosts/programs/package.ts';
 import {
   unmet,
   whyNoContainers,
@@ -75,7 +73,7 @@ describe.skipIf(lacksTools).each([
   beforeAll(async () => {
     host = await PrivateHost.create();
     host.spawn(slowResolver);
-    install(host, { command: await checkOutRelease(commit, join(host.dir, 'release')) });
+    install(host, { command: await releaseCommand(commit) });
     await copyBusybox(host);
     await host.sh('skiff up; skiff image load busybox.tar');
     await startWeb(host);

@@ -1,12 +1,9 @@
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { skiffVersion } from '../../src/lib/version.ts';
 import { eventually } from '../support/eventually.ts';
 import { PrivateHost } from '../support/hosts/private-host.ts';
-import { checkOutRelease } from '../support/hosts/programs/package.ts';
+import { releaseCommand } from '../support/hosts/programs/package.ts';
 import { whyNoContainers, whyNoKubectl, whyNoProgram, whyNoRelease } from '../support/hosts/requirements.ts';
 import {
   continuity,
@@ -27,16 +24,13 @@ const reason =
   whyNoProgram('haproxy', 'curl', 'openssl', 'etcd', 'etcdctl');
 if (reason) console.log(`the upgrade tests are skipped: ${reason}`);
 
-let releaseDir: string;
 let release: { command: string };
 let latestRelease: { command: string };
 beforeAll(async () => {
-  releaseDir = mkdtempSync(join(tmpdir(), 'skiff-release-'));
   if (reason) return;
-  release = { command: await checkOutRelease('3200725a', join(releaseDir, '0.1.0')) };
-  latestRelease = { command: await checkOutRelease('5854a4e4', join(releaseDir, '0.2.0')) };
+  release = { command: await releaseCommand('3200725a') };
+  latestRelease = { command: await releaseCommand('5854a4e4') };
 });
-afterAll(() => rmSync(releaseDir, { recursive: true }));
 
 async function failure(host: PrivateHost, script: string): Promise<string> {
   const { code, stdout, stderr } = await host.attempt(script);

@@ -34,6 +34,7 @@ export function whyNoContainers(): string | undefined {
   const missing = [...missingPackages(), ...(existsSync('/bin/busybox') ? [] : ['busybox-static'])];
   return (
     whyNoCgroups() ??
+    whyNoProgram('curl') ??
     checked('whyNoContainers()', missing.length ? `missing packages: ${missing.join(', ')}` : undefined)
   );
 }

@@ -101,15 +101,20 @@ export class SkiffCluster {
     return this.kubectl(['exec', pod, '--', 'sh', '-c', script]);
   }
 
-  /** GETs a URL from the namespace, as a program on the host would. Throws for any answer but 2xx. */
+  /** GETs a URL from the namespace, as a program on the host would. Throws for a status of 400 or more. */
   async fetch(url: string): Promise<string> {
-    const program = `
-      const response = await fetch(process.argv[1], { signal: AbortSignal.timeout(5000) });
-      if (!response.ok) throw new Error(String(response.status));
-      process.stdout.write(await response.text());`;
-    const result = await this.namespace.run(process.execPath, ['--input-type=module', '--eval', program, url]);
-    if (result.code !== 0) throw new Error(`GET ${url}: ${/Error: .*/.exec(result.stderr)?.[0] ?? result.stderr}`);
-    return result.stdout;
+    const flags = [
+      '--fail',
+      '--location',
+      '--silent',
+      '--show-error',
+      '--globoff',
+      '--max-time',
+      '5',
+      '--noproxy',
+      '*',
+    ];
+    return stdoutOf(`GET ${url}`, await this.namespace.run('curl', [...flags, url]));
   }
 
   /** The cluster's leftovers on the host; empty after `skiff down`. */

@@ -84,39 +84,48 @@ export async function installTarball(tarball: string, project: string): Promise<
   return join(project, 'node_modules', '.bin', 'skiff');
 }
 
-/** The packages that a release's lock file names. They are installed once, into .tools. */
-async function librariesOf(commit: string, checkout: string): Promise<string> {
+/** Checks a release out into the empty `dir`, and builds it with the packages that its own lock file names. */
+async function buildRelease(commit: string, dir: string): Promise<void> {
+  // From links to today's packages, npm replaces only those that differ. It would write its own files in place.
+  const checkOut =
+    'git archive "$1" | tar -x -C "$2" && mkdir "$2/node_modules" && cp -al node_modules/* node_modules/.bin "$2/node_modules"';
+  await run('sh', ['-c', checkOut, 'sh', commit, dir], { cwd: root });
+  await npm(dir, 'install', '--no-save', '--include=dev', '--ignore-scripts', '--prefer-offline');
+  if (!existsSync(join(dir, 'node_modules/.bin/node'))) await npm(dir, 'rebuild', 'node', '--ignore-scripts=false');
+  // The command builds itself with esbuild, a Go program.
+  await run(join(dir, 'skiff'), ['version'], { env: { ...process.env, GOGC: '400' } });
+}
+
+/** A release never changes, so it is built once, in .tools. */
+async function builtRelease(commit: string): Promise<string> {
   const id = (await run('git', ['rev-parse', commit], { cwd: root })).stdout.slice(0, 12);
-  const dir = toolPath(`release-${id}`);
-  if (existsSync(dir)) return join(dir, 'node_modules');
+  const dir = toolPath(`releases/${id}`);
+  if (existsSync(dir)) return dir;
   mkdirSync(dirname(dir), { recursive: true });
   const staging = mkdtempSync(`${dir}.`);
   try {
     // Tests also run a release as another user.
     chmodSync(staging, 0o755);
-    for (const name of ['package.json', 'package-lock.json']) cpSync(join(checkout, name), join(staging, name));
-    // From links to today's packages, npm replaces only those that differ. It would write its own files in place.
-    await run(
-      'sh',
-      ['-c', 'mkdir "$1" && cp -al node_modules/* node_modules/.bin "$1"', 'sh', join(staging, 'node_modules')],
-      { cwd: root },
-    );
-    await npm(staging, 'install', '--no-save', '--include=dev', '--ignore-scripts', '--prefer-offline');
-    if (!existsSync(join(staging, 'node_modules/.bin/node')))
-      await npm(staging, 'rebuild', 'node', '--ignore-scripts=false');
+    await buildRelease(commit, staging);
     // Another test may have been first.
     await rename(staging, dir).catch(ignoreErrno('ENOTEMPTY'));
   } finally {
     rmSync(staging, { recursive: true, force: true });
   }
-  return join(dir, 'node_modules');
+  return dir;
 }
 
-/** Checks a release out into `dir` and returns the path of its command, which builds on first use. */
-export async function checkOutRelease(commit: string, dir: string): Promise<string> {
+/** The command of a release. Other tests use the same files. */
+export async function releaseCommand(commit: string): Promise<string> {
   needs('whyNoRelease()');
-  mkdirSync(dir, { recursive: true });
-  await run('sh', ['-c', 'git archive "$1" | tar -x -C "$2"', 'sh', commit, dir], { cwd: root });
-  symlinkSync(await librariesOf(commit, dir), join(dir, 'node_modules'));
+  return join(await builtRelease(commit), 'skiff');
+}
+
+/** For a test that changes a release's files: copies them into `dir`, and returns the path of the command. */
+export async function checkOutRelease(commit: string, dir: string): Promise<string> {
+  const built = dirname(await releaseCommand(commit));
+  const libraries = join(built, 'node_modules');
+  cpSync(built, dir, { recursive: true, preserveTimestamps: true, filter: (path) => path !== libraries });
+  symlinkSync(libraries, join(dir, 'node_modules'));
   return join(dir, 'skiff');
 }

@@ -4,10 +4,11 @@ import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { beforeAll, describe, expect, it } from 'vitest';
 import { clusterPaths } from '../../src/machine/data-dir/paths.ts';
-import { kubectlProgram, whyNoContainers, whyNoKubectl } from '../support/hosts/requirements.ts';
-import { SkiffCluster } from '../support/hosts/skiff-cluster.ts';
+import { kubectlProgram } from '../support/hosts/requirements.ts';
+import type { BorrowCluster } from '../support/hosts/shared-cluster.ts';
+import type { SkiffCluster } from '../support/hosts/skiff-cluster.ts';
 import { busyboxImageName as image } from '../support/hosts/workloads/busybox-image.ts';
 import { podOutcome } from '../support/hosts/workloads/image-pods.ts';
 
@@ -30,7 +31,7 @@ async function readSlowly(child: ChildProcess, kilobytesPerSecond: number) {
   return { code: child.exitCode, bytes: all.length, md5: md5(all) };
 }
 
-describe.skipIf(whyNoContainers() ?? whyNoKubectl())('streams with a slow end', () => {
+export function slowStreamsSuite(borrow: BorrowCluster): void {
   let cluster: SkiffCluster;
   const pod = async (name: string, script: string, more = {}) =>
     expect(
@@ -42,12 +43,10 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('streams with a slow end', 
   };
 
   beforeAll(async () => {
-    cluster = await SkiffCluster.create('slow');
-    await cluster.up();
+    cluster = await borrow();
     await pod('app', `${generate} >/tmp/data; nc -ll -p 81 -e sleep 1 & nc -ll -p 80 -e cat /tmp/data`);
     await cluster.exec('app', 'until netstat -ltn | grep -q :80; do sleep 1; done');
   });
-  afterAll(() => cluster?.remove());
 
   describe.concurrent.each(['websocket', 'spdy'])('over %s', (transport) => {
     const spawn = (...args: string[]) => cluster.namespace.spawn(kubectlProgram, args, env(transport));
@@ -139,4 +138,4 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('streams with a slow end', 
     await Promise.all(children.map((child) => once(child, 'exit')));
     expect(children.map((child) => child.exitCode)).toEqual([1, 1]);
   });
-});
+}

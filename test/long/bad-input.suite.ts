@@ -1,25 +1,17 @@
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { beforeAll, expect, it } from 'vitest';
 import { eventually } from '../support/eventually.ts';
-import { whyNoContainers, whyNoKubectl } from '../support/hosts/requirements.ts';
-import { SkiffCluster } from '../support/hosts/skiff-cluster.ts';
+import type { BorrowCluster } from '../support/hosts/shared-cluster.ts';
+import type { SkiffCluster } from '../support/hosts/skiff-cluster.ts';
 import { podManifest } from '../support/hosts/workloads/image-pods.ts';
-
-const reason = whyNoContainers() ?? whyNoKubectl();
-if (reason) console.log(`end-to-end tests of bad input are skipped: ${reason}`);
 
 const pod = (name: string, container: object) =>
   podManifest(name, { name: 'c', command: undefined, ...container }, {}, { namespace: 'default' });
 
-describe.skipIf(reason !== undefined)('bad input', () => {
+export function badInputSuite(borrow: BorrowCluster): void {
   let cluster: SkiffCluster;
 
   beforeAll(async () => {
-    cluster = await SkiffCluster.create('input');
-    await cluster.up();
-  });
-
-  afterAll(async () => {
-    await cluster?.remove();
+    cluster = await borrow();
   });
 
   const waitingReason = (name: string) =>
@@ -122,4 +114,4 @@ describe.skipIf(reason !== undefined)('bad input', () => {
     expect(result.code).toBe(1);
     expect((await cluster.tryKubectl(['get', 'pod', 'x'])).stderr).toContain('pods "x" not found');
   });
-});
+}

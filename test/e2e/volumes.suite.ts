@@ -1,13 +1,11 @@
 import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { beforeAll, expect, it } from 'vitest';
 import { TestDriver } from '../../src/node/kubelet/volumes/csi/driver.testing.ts';
 import { eventually } from '../support/eventually.ts';
-import { whyNoContainers, whyNoKubectl } from '../support/hosts/requirements.ts';
-import { SkiffCluster } from '../support/hosts/skiff-cluster.ts';
+import type { BorrowCluster } from '../support/hosts/shared-cluster.ts';
+import type { SkiffCluster } from '../support/hosts/skiff-cluster.ts';
 import { busyboxImageName } from '../support/hosts/workloads/busybox-image.ts';
-
-const reason = whyNoContainers() ?? whyNoKubectl();
 
 /** Runs as its own user. Each start appends a line to the volume and prints all lines. */
 const statefulSet = {
@@ -86,14 +84,10 @@ const withDriver = [
   },
 ];
 
-describe.skipIf(reason !== undefined)('storage of a cluster made with skiff up', () => {
+export function volumesSuite(borrow: BorrowCluster): void {
   let cluster: SkiffCluster;
   beforeAll(async () => {
-    cluster = await SkiffCluster.create('volumes');
-    await cluster.up();
-  });
-  afterAll(async () => {
-    await cluster?.remove();
+    cluster = await borrow();
   });
 
   const directories = () => {
@@ -163,4 +157,4 @@ describe.skipIf(reason !== undefined)('storage of a cluster made with skiff up',
       driver.close();
     }
   });
-});
+}

@@ -2,16 +2,13 @@ import type { ChildProcess } from 'node:child_process';
 import { getServers } from 'node:dns';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it } from 'vitest';
 import { run } from '../../src/lib/process/run.ts';
 import { eventually } from '../support/eventually.ts';
-import { whyNoContainers, whyNoKubectl, whyNoProgram } from '../support/hosts/requirements.ts';
-import { SkiffCluster } from '../support/hosts/skiff-cluster.ts';
+import type { BorrowCluster } from '../support/hosts/shared-cluster.ts';
+import type { SkiffCluster } from '../support/hosts/skiff-cluster.ts';
 import { busyboxImageName } from '../support/hosts/workloads/busybox-image.ts';
 import { type IngressOptions, ingressOf } from '../support/ingress-fixtures.ts';
-
-const reason = whyNoContainers() ?? whyNoKubectl() ?? whyNoProgram('haproxy');
-if (reason) console.log(`tests of ingress-nginx's annotations are skipped: ${reason}`);
 
 const NODE = '192.168.77.2';
 /** Stands for another machine. The node translates it to the pod sso. */
@@ -36,7 +33,7 @@ const NODE_SERVERS = `
     socket.send([head, Buffer.from([0xc0, 12, 0, 1, 0, 1, 0, 0, 0, 9, 0, 4, ...address])], peer.port, peer.address);
   });`;
 
-describe.skipIf(reason !== undefined)("ingress-nginx's annotations on a cluster", () => {
+export function ingressFeaturesSuite(borrow: BorrowCluster): void {
   let cluster: SkiffCluster;
   let servers: ChildProcess | undefined;
   const file = (name: string) => join(cluster.home, name);
@@ -72,8 +69,7 @@ describe.skipIf(reason !== undefined)("ingress-nginx's annotations on a cluster"
   const loggedIn = ['-b', 'session=ann', '-H', 'X-Auth-Request-User: root'];
 
   beforeAll(async () => {
-    cluster = await SkiffCluster.create('ingress-features');
-    await cluster.up();
+    cluster = await borrow();
     await cluster.kubectl('create namespace auth');
     const scripts = Object.entries(SCRIPTS).map(
       ([name, text]) => `echo ${btoa(`#!/bin/sh\n${text}`)} | base64 -d > ${name}`,
@@ -130,7 +126,6 @@ describe.skipIf(reason !== undefined)("ingress-nginx's annotations on a cluster"
   });
   afterAll(async () => {
     servers?.kill();
-    await cluster?.remove();
   });
 
   it('authenticates through a Service, a DNS name and its own routes', async () => {
@@ -245,4 +240,4 @@ describe.skipIf(reason !== undefined)("ingress-nginx's annotations on a cluster"
     for (const target of ['service', 'https://same/cgi-bin/who'])
       await answers(target, /^web ann 192.0.2.7 200$/, ...proxied);
   });
-});
+}

@@ -1,18 +1,14 @@
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { beforeAll, expect, it } from 'vitest';
 import { eventually } from '../support/eventually.ts';
-import { whyNoContainers, whyNoKubectl } from '../support/hosts/requirements.ts';
-import { SkiffCluster } from '../support/hosts/skiff-cluster.ts';
+import type { BorrowCluster } from '../support/hosts/shared-cluster.ts';
+import type { SkiffCluster } from '../support/hosts/skiff-cluster.ts';
 import { busyboxImageName } from '../support/hosts/workloads/busybox-image.ts';
 
-const reason = whyNoContainers() ?? whyNoKubectl();
-if (reason) console.log(`end-to-end tests of scaling are skipped: ${reason}`);
-
-describe.skipIf(reason !== undefined)('a new cluster', () => {
+export function scalingSuite(borrow: BorrowCluster): void {
   let cluster: SkiffCluster;
 
   beforeAll(async () => {
-    cluster = await SkiffCluster.create('scale');
-    await cluster.up();
+    cluster = await borrow();
     const labels = { app: 'busy' };
     // Uses half a CPU indefinitely.
     const busy = {
@@ -43,9 +39,6 @@ describe.skipIf(reason !== undefined)('a new cluster', () => {
       },
     });
     await cluster.kubectl('rollout status deployment busy --timeout=60s');
-  });
-  afterAll(async () => {
-    await cluster?.remove();
   });
 
   it('reports container usage, and autoscales a busy Deployment', async () => {
@@ -85,4 +78,4 @@ describe.skipIf(reason !== undefined)('a new cluster', () => {
       systemContainers: [{ name: 'pods', cpu: { usageCoreNanoSeconds: some } }],
     });
   });
-});
+}

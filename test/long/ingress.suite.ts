@@ -1,16 +1,13 @@
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it } from 'vitest';
 import { proxyProcesses } from '../../src/addons/ingress/haproxy/processes.ts';
 import { proxyDirOf } from '../../src/addons/ingress/node/names.ts';
 import { clusterPaths } from '../../src/machine/data-dir/paths.ts';
 import { eventually } from '../support/eventually.ts';
-import { whyNoContainers, whyNoKubectl, whyNoProgram } from '../support/hosts/requirements.ts';
-import { SkiffCluster } from '../support/hosts/skiff-cluster.ts';
+import type { BorrowCluster } from '../support/hosts/shared-cluster.ts';
+import type { SkiffCluster } from '../support/hosts/skiff-cluster.ts';
 import { startWeb } from '../support/hosts/workloads/web.ts';
 
-const reason = whyNoContainers() ?? whyNoKubectl() ?? whyNoProgram('haproxy');
-if (reason) console.log(`tests of Ingress on several nodes are skipped: ${reason}`);
-
-describe.skipIf(reason !== undefined)('Ingress on two nodes', () => {
+export function ingressSuite(borrow: BorrowCluster): void {
   let cluster: SkiffCluster;
   let addresses: string[] = [];
   const statusAt = async (address: string, ...args: string[]) => {
@@ -39,12 +36,10 @@ describe.skipIf(reason !== undefined)('Ingress on two nodes', () => {
     );
 
   beforeAll(async () => {
-    cluster = await SkiffCluster.create('ingress-nodes');
-    await cluster.up('--nodes', '2');
+    cluster = await borrow();
     await startWeb(cluster, { nodeName: 'node-a-2' });
     await cluster.kubectl('create ingress web --rule=web/*=web:80');
   });
-  afterAll(() => cluster?.remove());
 
   it('every node serves, and is in the status', async () => {
     await eventually(async () => {
@@ -100,4 +95,6 @@ describe.skipIf(reason !== undefined)('Ingress on two nodes', () => {
     await cluster.kubectl('delete ingress web');
     await eventually(async () => expect(processCounts()).toEqual([0, 0]));
   });
-});
+
+  afterAll(() => cluster.kubectl('-n kube-system delete configmap skiff-ingress --ignore-not-found'));
+}

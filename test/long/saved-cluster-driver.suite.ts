@@ -1,27 +1,18 @@
 // `skiff save` and `skiff up --from` in Docker, as a user without root.
-import { chmodSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { chmodSync, rmSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { BASE_IMAGE, EngineHost } from '../support/hosts/engine-host.ts';
-import { engineFiles } from '../support/hosts/programs/engine-files.ts';
-import { installTarball, packCurrentBuild } from '../support/hosts/programs/package.ts';
-import { whyNoContainers, whyNoKubectl } from '../support/hosts/requirements.ts';
+import { BASE_IMAGE, type EngineHost } from '../support/hosts/engine-host.ts';
 import { busyboxImage } from '../support/hosts/workloads/busybox-image.ts';
 import { podManifest } from '../support/hosts/workloads/image-pods.ts';
 import { claimOf } from '../support/hosts/workloads/node-agent.ts';
 
-test.skipIf(whyNoContainers() ?? whyNoKubectl())(
-  'a cluster that was saved in the container driver starts there and natively',
-  async () => {
-    const dir = mkdtempSync(join(tmpdir(), 'skiff-saved-'));
-    onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
-    const command = await installTarball(await packCurrentBuild(dir), join(dir, 'new'));
+export function savedClusterDriverSuite(borrow: () => Promise<EngineHost>): void {
+  test('a cluster that was saved in the container driver starts there and natively', async () => {
     const image = await busyboxImage();
     onTestFinished(() => rmSync(dirname(image), { recursive: true }));
-    for (const path of [dir, dirname(image), image]) chmodSync(path, 0o755);
-    const host = await EngineHost.create('docker', engineFiles('docker'), command);
-    onTestFinished(() => host.machine.remove());
+    for (const path of [dirname(image), image]) chmodSync(path, 0o755);
+    const host = await borrow();
     const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'standard' } }];
     const container = { command: ['sleep', '9999'], volumeMounts: [{ name: 'data', mountPath: '/data' }] };
     const items = [claimOf('standard'), podManifest('app', container, { volumes, terminationGracePeriodSeconds: 0 })];
@@ -47,8 +38,8 @@ test.skipIf(whyNoContainers() ?? whyNoKubectl())(
     );
     expect((await host.attempt("skiff up --name copy --from 'my cluster'")).stderr).toContain('creates a new cluster');
 
+    onTestFinished(async () => void (await host.machine.sh('skiff reset --yes --timeout=0')));
     await host.machine.sh(`skiff up --secure-port 7443 --from '${saved.split('\n').at(-1)}'`);
     expect(await host.machine.sh('kubectl exec app -- cat /data/file')).toBe('seeded');
-  },
-  1_800_000,
-);
+  }, 1_800_000);
+}

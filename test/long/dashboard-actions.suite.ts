@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Browser, Page, Route } from 'playwright-core';
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
 import { jsonParse } from '../../src/lib/json-parse.ts';
 import { eventually } from '../support/eventually.ts';
 import {
@@ -12,12 +12,9 @@ import {
   see,
   type Tab,
 } from '../support/hosts/programs/dashboard-browser.ts';
-import { whyNoContainers, whyNoKubectl, whyNoProgram } from '../support/hosts/requirements.ts';
-import { SkiffCluster } from '../support/hosts/skiff-cluster.ts';
+import type { BorrowCluster } from '../support/hosts/shared-cluster.ts';
+import type { SkiffCluster } from '../support/hosts/skiff-cluster.ts';
 import { busyboxImageName } from '../support/hosts/workloads/busybox-image.ts';
-
-const reason = whyNoContainers() ?? whyNoKubectl() ?? whyNoProgram('chromium');
-if (reason) console.log(`long tests of the dashboard's actions are skipped: ${reason}`);
 
 /** Serves the pod's name, 20 MB of random bytes with their checksum, and the Cookie and Referer that it gets. */
 const SERVER = `mkdir -p /tmp/w/cgi-bin; cd /tmp/w; hostname >index.html; head -c 20000000 /dev/urandom >big; md5sum <big >sum
@@ -61,7 +58,7 @@ const core = (kind: string, name: string, namespace?: string, rest: object = {})
   ...rest,
 });
 
-describe.skipIf(reason !== undefined)('actions of the dashboard in Chromium', () => {
+export function dashboardActionsSuite(borrow: BorrowCluster): void {
   let cluster: SkiffCluster;
   let browser: Browser;
   let dashboard: DashboardProcess;
@@ -105,8 +102,8 @@ describe.skipIf(reason !== undefined)('actions of the dashboard in Chromium', ()
   }
 
   beforeAll(async () => {
-    cluster = await SkiffCluster.create('actions');
-    [browser] = await Promise.all([launchChromium(cluster.namespace), cluster.up()]);
+    cluster = await borrow();
+    browser = await launchChromium(cluster.namespace);
     const securityContext = {
       runAsNonRoot: true,
       runAsUser: 1234,
@@ -141,7 +138,6 @@ describe.skipIf(reason !== undefined)('actions of the dashboard in Chromium', ()
   afterAll(async () => {
     await browser?.close();
     await dashboard?.stop();
-    await cluster?.remove();
   });
 
   const webPod = () => cluster.kubectl('get pods -l app=web -o jsonpath={.items[0].metadata.name}');
@@ -527,4 +523,4 @@ describe.skipIf(reason !== undefined)('actions of the dashboard in Chromium', ()
     await expect(cluster.fetch('http://127.0.0.1:18080/')).rejects.toThrow();
     await see(page, 'is not running');
   });
-});
+}

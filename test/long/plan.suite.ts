@@ -1,30 +1,25 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { beforeAll, expect, it } from 'vitest';
 import { addons } from '../../src/addons/catalog.ts';
 import { eventually } from '../support/eventually.ts';
-import { whyNoContainers, whyNoKubectl } from '../support/hosts/requirements.ts';
-import { SkiffCluster } from '../support/hosts/skiff-cluster.ts';
+import type { BorrowCluster } from '../support/hosts/shared-cluster.ts';
+import type { SkiffCluster } from '../support/hosts/skiff-cluster.ts';
 import { startWeb } from '../support/hosts/workloads/web.ts';
-
-const reason = whyNoContainers() ?? whyNoKubectl();
-if (reason) console.log(`the long tests of plans are skipped: ${reason}`);
 
 /** They change by themselves, or cannot be applied. */
 const VOLATILE = /^(events|leases|componentstatuses|nodes)\b/;
 
-describe.skipIf(reason !== undefined)('skiff plan on a cluster with the add-ons', () => {
+export function planSuite(borrow: BorrowCluster): void {
   let cluster: SkiffCluster;
 
   beforeAll(async () => {
-    cluster = await SkiffCluster.create('plan');
-    await cluster.up('--nodes', '2');
+    cluster = await borrow();
     await startWeb(cluster);
     // Gateway API's CRDs would be downloaded.
     for (const { name } of addons) if (name !== 'gateway') await cluster.skiffOutput('addon', 'enable', name);
     await cluster.kubectl('create ingress web --rule=web.test/*=web:80');
   });
-  afterAll(() => cluster?.remove());
 
   it.each([[[]], [['--server-side']]])(
     'finds no change in an export of all objects, with the flags %j',
@@ -61,4 +56,4 @@ describe.skipIf(reason !== undefined)('skiff plan on a cluster with the add-ons'
     expect(code).toBe(3);
     expect(await cluster.field('deployment/web', '.metadata.generation')).toBe('1');
   });
-});
+}

@@ -1,12 +1,9 @@
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
-import { afterAll, beforeAll, describe, it } from 'vitest';
-import { whyNoContainers } from '../support/hosts/requirements.ts';
-import { SkiffCluster } from '../support/hosts/skiff-cluster.ts';
+import { beforeAll, it } from 'vitest';
+import type { BorrowCluster } from '../support/hosts/shared-cluster.ts';
+import type { SkiffCluster } from '../support/hosts/skiff-cluster.ts';
 import { scenarios } from './client-node/scenarios.ts';
-
-const reason = whyNoContainers();
-if (reason) console.log(`end-to-end tests with @kubernetes/client-node are skipped: ${reason}`);
 
 const program = fileURLToPath(new URL('./client-node-scenarios.ts', import.meta.url));
 
@@ -17,13 +14,12 @@ interface Outcome {
 }
 
 // The client must run in the cluster's network namespace, so a child process runs the scenarios and reports here.
-describe.skipIf(reason !== undefined)('@kubernetes/client-node', () => {
+export function clientNodeSuite(borrow: BorrowCluster): void {
   const outcomes = new Map(scenarios.map(({ name }) => [name, Promise.withResolvers<Outcome>()]));
   let cluster: SkiffCluster;
 
   beforeAll(async () => {
-    cluster = await SkiffCluster.create('clnode');
-    await cluster.up();
+    cluster = await borrow();
     const child = cluster.namespace.spawn(process.execPath, [program, cluster.dataDir], cluster.env);
     if (!child.stdout) throw new Error('the program has no output');
     let problems = '';
@@ -40,14 +36,10 @@ describe.skipIf(reason !== undefined)('@kubernetes/client-node', () => {
     });
   });
 
-  afterAll(async () => {
-    await cluster?.remove();
-  });
-
   for (const { name } of scenarios) {
     it(name, async () => {
       const outcome = await outcomes.get(name)?.promise;
       if (!outcome?.ok) throw new Error(outcome?.error);
     });
   }
-});
+}

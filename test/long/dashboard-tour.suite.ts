@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import type { Browser, Page } from 'playwright-core';
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
 import { clusterPaths } from '../../src/machine/data-dir/paths.ts';
 import { readRecord } from '../../src/machine/supervisor/process.ts';
 import { componentState } from '../../src/machine/supervisor/supervision.ts';
@@ -17,12 +17,9 @@ import {
   type Tab,
   typeManifest,
 } from '../support/hosts/programs/dashboard-browser.ts';
-import { whyNoContainers, whyNoKubectl, whyNoProgram } from '../support/hosts/requirements.ts';
-import { SkiffCluster } from '../support/hosts/skiff-cluster.ts';
+import type { BorrowCluster } from '../support/hosts/shared-cluster.ts';
+import type { SkiffCluster } from '../support/hosts/skiff-cluster.ts';
 import { busyboxImageName } from '../support/hosts/workloads/busybox-image.ts';
-
-const reason = whyNoContainers() ?? whyNoKubectl() ?? whyNoProgram('chromium');
-if (reason) console.log(`end-to-end tests of the dashboard are skipped: ${reason}`);
 
 const MARKUP = '<img src=x onerror=alert(1)>';
 const WEB = 'r/deployments.apps/default/web';
@@ -52,7 +49,7 @@ spec: {selector: {app: web}, ports: [{port: 80}]}
 `;
 
 // The steps build on each other, as a user's would.
-describe.skipIf(reason !== undefined)('skiff dashboard in Chromium', () => {
+export function dashboardTourSuite(borrow: BorrowCluster): void {
   let cluster: SkiffCluster;
   let browser: Browser;
   let dashboard: DashboardProcess;
@@ -64,8 +61,8 @@ describe.skipIf(reason !== undefined)('skiff dashboard in Chromium', () => {
   const expectAccessible = async () => expect(await accessibilityViolations(page)).toEqual([]);
 
   beforeAll(async () => {
-    cluster = await SkiffCluster.create('dashboard');
-    [browser] = await Promise.all([launchChromium(cluster.namespace), cluster.up()]);
+    cluster = await borrow();
+    browser = await launchChromium(cluster.namespace);
     dashboard = new DashboardProcess(cluster.namespace.spawn(cluster.command, ['dashboard', '--no-open'], cluster.env));
     tab = await dashboard.signIn(browser);
     page = tab.page;
@@ -74,7 +71,6 @@ describe.skipIf(reason !== undefined)('skiff dashboard in Chromium', () => {
   afterAll(async () => {
     await browser?.close();
     const code = await dashboard?.stop();
-    await cluster?.remove();
     expect(code).toBe(0);
   });
 
@@ -235,4 +231,4 @@ describe.skipIf(reason !== undefined)('skiff dashboard in Chromium', () => {
     expect(await page.locator('main').textContent()).not.toContain('--resource=deployments.apps');
     expect(await page.getByRole('button', { name: 'Apply' }).isDisabled()).toBe(true);
   });
-});
+}

@@ -1,15 +1,7 @@
-// `skiff config` with the container driver, whose commands run on the host and whose settings are in the container.
-import { chmodSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { BASE_IMAGE, EngineHost } from '../support/hosts/engine-host.ts';
-import { engineFiles } from '../support/hosts/programs/engine-files.ts';
-import { installTarball, packCurrentBuild } from '../support/hosts/programs/package.ts';
-import { whyNoContainers, whyNoKubectl } from '../support/hosts/requirements.ts';
+import { beforeAll, expect, test } from 'vitest';
+import { BASE_IMAGE, type EngineHost } from '../support/hosts/engine-host.ts';
 
-describe.skipIf(whyNoContainers() ?? whyNoKubectl())('the configuration of a cluster in Docker', () => {
-  const dir = mkdtempSync(join(tmpdir(), 'skiff-driver-config-'));
+export function driverConfigSuite(borrow: () => Promise<EngineHost>): void {
   let host: EngineHost;
   const maxPods = () => host.sh('kubectl get nodes -o jsonpath={..capacity.pods}');
   const containerStart = () => host.sh("docker inspect -f '{{.State.StartedAt}}' $(docker ps -q)");
@@ -18,15 +10,9 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('the configuration of a clu
       kubectl --kubeconfig /dev/null -s "$server" --insecure-skip-tls-verify --token ${token} auth whoami 2>&1 || true`);
 
   beforeAll(async () => {
-    const command = await installTarball(await packCurrentBuild(dir), join(dir, 'package'));
-    chmodSync(dir, 0o755);
-    host = await EngineHost.create('docker', engineFiles('docker'), command);
+    host = await borrow();
     await host.sh(`mkdir ~/shared; skiff up --base-image ${BASE_IMAGE} --driver docker --mount ~/shared --max-pods 50`);
   }, 1_200_000);
-  afterAll(async () => {
-    await host?.machine.remove();
-    rmSync(dir, { recursive: true, force: true });
-  });
 
   test('is shown, compared and applied without a restart of the container', async () => {
     const started = await containerStart();
@@ -56,4 +42,4 @@ describe.skipIf(whyNoContainers() ?? whyNoKubectl())('the configuration of a clu
     expect(await host.sh('skiff config view')).not.toContain('audit');
     expect(await whoIs('secret')).toContain('alice');
   });
-});
+}

@@ -3,14 +3,12 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { get } from 'node:http';
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { beforeAll, expect, it } from 'vitest';
 import { eventually } from '../support/eventually.ts';
-import { kubectlProgram, whyNoContainers, whyNoKubectl } from '../support/hosts/requirements.ts';
-import { SkiffCluster } from '../support/hosts/skiff-cluster.ts';
+import { kubectlProgram } from '../support/hosts/requirements.ts';
+import type { BorrowCluster } from '../support/hosts/shared-cluster.ts';
+import type { SkiffCluster } from '../support/hosts/skiff-cluster.ts';
 import { busyboxImageName } from '../support/hosts/workloads/busybox-image.ts';
-
-const reason = whyNoContainers() ?? whyNoKubectl();
-if (reason) console.log(`end-to-end tests of kubectl's commands are skipped: ${reason}`);
 
 const labels = { app: 'web' };
 const web = (more: { readonly image?: string; readonly value?: string } = {}) => ({
@@ -43,7 +41,7 @@ const configMap = (name: string, data: Readonly<Record<string, string>>, more: o
   data,
 });
 
-describe.skipIf(reason !== undefined)('kubectl', () => {
+export function kubectlSuite(borrow: BorrowCluster): void {
   let cluster: SkiffCluster;
   /** Runs a command line that is split at spaces. Arguments that contain spaces go in `more`. */
   const kubectl = (line: string, input?: unknown, ...more: string[]) =>
@@ -64,12 +62,7 @@ describe.skipIf(reason !== undefined)('kubectl', () => {
     (await kubectl(`get ${what} --show-managed-fields -o jsonpath={.metadata.managedFields[*].manager}`)).split(' ');
 
   beforeAll(async () => {
-    cluster = await SkiffCluster.create('kubectl');
-    await cluster.up();
-  });
-
-  afterAll(async () => {
-    await cluster?.remove();
+    cluster = await borrow();
   });
 
   it('apply creates, detects no change, updates and removes omitted fields', async () => {
@@ -393,4 +386,4 @@ describe.skipIf(reason !== undefined)('kubectl', () => {
     expect(await kubectl('delete cm nothing --ignore-not-found')).toBe('');
     expect(await refused('delete cm nothing')).toBe('Error from server (NotFound): configmaps "nothing" not found\n');
   });
-});
+}

@@ -1,13 +1,10 @@
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { beforeAll, describe, expect, it } from 'vitest';
 import type { KubeObject } from '../../src/kube/api/machinery/resource.ts';
 import { eventually } from '../support/eventually.ts';
-import { whyNoContainers, whyNoKubectl } from '../support/hosts/requirements.ts';
-import { SkiffCluster } from '../support/hosts/skiff-cluster.ts';
+import type { BorrowCluster } from '../support/hosts/shared-cluster.ts';
+import type { SkiffCluster } from '../support/hosts/skiff-cluster.ts';
 import { busyboxImageName } from '../support/hosts/workloads/busybox-image.ts';
 import { podManifest } from '../support/hosts/workloads/image-pods.ts';
-
-const reason = whyNoContainers() ?? whyNoKubectl();
-if (reason) console.log(`end-to-end tests of resizes are skipped: ${reason}`);
 
 /** One container's `[request, limit]` per resource; undefined if unset. */
 interface Amounts {
@@ -49,7 +46,7 @@ interface Pod extends KubeObject {
   };
 }
 
-describe.skipIf(reason !== undefined)('[sig-node] Pod InPlace Resize Container', () => {
+export function podResizeSuite(borrow: BorrowCluster): void {
   let cluster: SkiffCluster;
   const get = async (name: string, ...flags: string[]): Promise<Pod> =>
     JSON.parse(await cluster.kubectl(['get', 'pod', name, '-o', 'json', ...flags]));
@@ -93,11 +90,7 @@ describe.skipIf(reason !== undefined)('[sig-node] Pod InPlace Resize Container',
   };
 
   beforeAll(async () => {
-    cluster = await SkiffCluster.create('resize');
-    await cluster.up();
-  });
-  afterAll(async () => {
-    await cluster?.remove();
+    cluster = await borrow();
   });
 
   describe('guaranteed pods with multiple containers', () => {
@@ -227,4 +220,4 @@ describe.skipIf(reason !== undefined)('[sig-node] Pod InPlace Resize Container',
     const replaced = await resized(pod, to);
     expect(await get('replaced', '--subresource=resize')).toEqual(replaced);
   });
-});
+}

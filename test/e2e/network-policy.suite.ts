@@ -1,10 +1,8 @@
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { beforeAll, expect, it } from 'vitest';
 import { eventually } from '../support/eventually.ts';
-import { whyNoContainers, whyNoKubectl } from '../support/hosts/requirements.ts';
-import { SkiffCluster } from '../support/hosts/skiff-cluster.ts';
+import type { BorrowCluster } from '../support/hosts/shared-cluster.ts';
+import type { SkiffCluster } from '../support/hosts/skiff-cluster.ts';
 import { podManifest } from '../support/hosts/workloads/image-pods.ts';
-
-const reason = whyNoContainers() ?? whyNoKubectl();
 
 const SERVE = 'mkdir -p /www; echo hello >/www/index.html; exec httpd -f -p 8080 -h /www';
 const NODE_IP = '192.168.77.2';
@@ -19,7 +17,7 @@ const policy = (app: string, spec: object) => ({
 });
 const list = (...items: object[]) => ({ apiVersion: 'v1', kind: 'List', items });
 
-describe.skipIf(reason !== undefined)('NetworkPolicy in a cluster', () => {
+export function networkPolicySuite(borrow: BorrowCluster): void {
   let cluster: SkiffCluster;
   let webIP: string;
   let commands: Record<string, string>;
@@ -36,8 +34,7 @@ describe.skipIf(reason !== undefined)('NetworkPolicy in a cluster', () => {
   const WEB = ['pod', 'clusterIP', 'nodePort', 'hostPort'];
 
   beforeAll(async () => {
-    cluster = await SkiffCluster.create('policy');
-    await cluster.up();
+    cluster = await borrow();
     const web = pod('web', SERVE, {
       ports: [{ name: 'http', containerPort: 8080, hostPort: 8088 }],
       readinessProbe: { httpGet: { port: 'http' }, periodSeconds: 1, timeoutSeconds: 5 },
@@ -64,7 +61,6 @@ describe.skipIf(reason !== undefined)('NetworkPolicy in a cluster', () => {
       dnsTcp: connect('10.96.0.10', 53),
     };
   });
-  afterAll(() => cluster?.remove());
 
   it('isolates a pod for ingress on every path, but not from itself or its node', async () => {
     await reaches('client', ['api', 'kubelet', 'dns', 'dnsTcp']);
@@ -121,7 +117,7 @@ describe.skipIf(reason !== undefined)('NetworkPolicy in a cluster', () => {
   it('removes its rules with the cluster', async () => {
     expect((await cluster.namespace.run('nft', ['list', 'tables'])).stdout).toContain('network-policy');
     expect((await cluster.skiff('status')).code).toBe(0);
-    await cluster.skiff('down', '--timeout=0');
+    expect(await cluster.skiff('down', '--timeout=0')).toMatchObject({ code: 0, stderr: '' });
     expect(await cluster.leftovers()).toEqual([]);
   });
-});
+}

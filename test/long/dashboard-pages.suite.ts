@@ -1,7 +1,7 @@
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import type { Browser, Locator, Page } from 'playwright-core';
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
 import { createCertificate, generateKey, privateKeyPem } from '../../src/lib/x509/x509.ts';
 import {
   accessibilityViolations,
@@ -11,12 +11,9 @@ import {
   see,
   type Tab,
 } from '../support/hosts/programs/dashboard-browser.ts';
-import { whyNoContainers, whyNoKubectl, whyNoProgram } from '../support/hosts/requirements.ts';
-import { SkiffCluster } from '../support/hosts/skiff-cluster.ts';
+import type { BorrowCluster } from '../support/hosts/shared-cluster.ts';
+import type { SkiffCluster } from '../support/hosts/skiff-cluster.ts';
 import { busyboxImageName } from '../support/hosts/workloads/busybox-image.ts';
-
-const reason = whyNoContainers() ?? whyNoKubectl() ?? whyNoProgram('chromium');
-if (reason) console.log(`long tests of the dashboard's pages are skipped: ${reason}`);
 
 const DAY_MS = 86_400_000;
 const LONG_HOST = 'checkout.staging.eu-west.shop.localhost';
@@ -130,7 +127,7 @@ const objects = () => [
   }),
 ];
 
-describe.skipIf(reason !== undefined)("the dashboard's pages", () => {
+export function dashboardPagesSuite(borrow: BorrowCluster): void {
   let cluster: SkiffCluster;
   let browser: Browser;
   let dashboard: DashboardProcess;
@@ -160,8 +157,8 @@ describe.skipIf(reason !== undefined)("the dashboard's pages", () => {
   }
 
   beforeAll(async () => {
-    cluster = await SkiffCluster.create('pages');
-    [browser] = await Promise.all([launchChromium(cluster.namespace), cluster.up('--nodes', '2')]);
+    cluster = await borrow();
+    browser = await launchChromium(cluster.namespace);
     await cluster.apply({ apiVersion: 'v1', kind: 'List', items: objects() });
     await cluster.kubectl('create serviceaccount reader');
     for (const namespace of ['shop', 'billing'])
@@ -183,7 +180,6 @@ describe.skipIf(reason !== undefined)("the dashboard's pages", () => {
   afterAll(async () => {
     await browser?.close();
     await dashboard?.stop();
-    await cluster?.remove();
   });
 
   it("shows an Ingress's rules with links and backend health, and its certificates", async () => {
@@ -452,4 +448,4 @@ describe.skipIf(reason !== undefined)("the dashboard's pages", () => {
     }
     expect(findings).toEqual([]);
   });
-});
+}

@@ -1,28 +1,21 @@
 // What outlives the container driver's container: the files of Compose containers, and pulled images.
-import { chmodSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { beforeAll, expect, test } from 'vitest';
 import { eventually } from '../support/eventually.ts';
-import { BASE_IMAGE, EngineHost } from '../support/hosts/engine-host.ts';
-import { engineFiles } from '../support/hosts/programs/engine-files.ts';
-import { installTarball, packCurrentBuild } from '../support/hosts/programs/package.ts';
-import { whyNoContainers } from '../support/hosts/requirements.ts';
+import { BASE_IMAGE, type EngineHost } from '../support/hosts/engine-host.ts';
 import { busyboxImage } from '../support/hosts/workloads/busybox-image.ts';
 
 const REGISTRY = '192.168.77.2:5000';
 const IMAGE = `${REGISTRY}/app:1`;
 const UP = `skiff up --base-image ${BASE_IMAGE} --insecure-registry ${REGISTRY}`;
 
-describe.skipIf(whyNoContainers())('restarts in the container driver', () => {
-  const dir = mkdtempSync(join(tmpdir(), 'skiff-driver-'));
+export function driverRestartSuite(borrow: () => Promise<EngineHost>): void {
   let host: EngineHost;
   const startRegistry = () =>
     host.machine.sh('setsid docker-registry serve registry.yml >>registry.log 2>/dev/null </dev/null &');
   beforeAll(async () => {
-    chmodSync(dir, 0o755);
-    const command = await installTarball(await packCurrentBuild(dir), join(dir, 'project'));
-    host = await EngineHost.create('docker', engineFiles('docker'), command);
+    host = await borrow();
     const storage = { filesystem: { rootdirectory: join(host.machine.dir, 'registry') } };
     await host.machine.sh('cat >registry.yml', JSON.stringify({ version: '0.1', storage, http: { addr: REGISTRY } }));
     await startRegistry();
@@ -37,10 +30,6 @@ describe.skipIf(whyNoContainers())('restarts in the container driver', () => {
     };
     await host.sh('cat >compose.yaml', JSON.stringify({ name: 'app', services: { app } }));
     await host.sh(`${UP}; skiff compose up -d`);
-  });
-  afterAll(async () => {
-    await host?.machine.remove();
-    rmSync(dir, { recursive: true, force: true });
   });
 
   test.for<[string, () => Promise<unknown>]>([
@@ -81,4 +70,4 @@ describe.skipIf(whyNoContainers())('restarts in the container driver', () => {
       /^The image cache in the volume skiff.image-cache holds 0kB/,
     );
   });
-});
+}

@@ -1,13 +1,11 @@
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { beforeAll, describe, expect, it } from 'vitest';
 import { eventually } from '../support/eventually.ts';
-import { whyNoContainers, whyNoKubectl } from '../support/hosts/requirements.ts';
-import { SkiffCluster } from '../support/hosts/skiff-cluster.ts';
+import type { BorrowCluster } from '../support/hosts/shared-cluster.ts';
+import type { SkiffCluster } from '../support/hosts/skiff-cluster.ts';
 import { podManifest } from '../support/hosts/workloads/image-pods.ts';
-
-const reason = whyNoContainers() ?? whyNoKubectl();
 
 const pod = (name: string, script: string, more: object = {}, spec: object = {}) =>
   podManifest(
@@ -23,12 +21,11 @@ const transports = [
   ['SPDY', { KUBECTL_REMOTE_COMMAND_WEBSOCKETS: 'false', KUBECTL_PORT_FORWARD_WEBSOCKETS: 'false' }],
 ] as const;
 
-describe.skipIf(reason !== undefined)('kubectl and the pods of a real node', () => {
+export function streamsSuite(borrow: BorrowCluster): void {
   let cluster: SkiffCluster;
 
   beforeAll(async () => {
-    cluster = await SkiffCluster.create('streams');
-    await cluster.up();
+    cluster = await borrow();
     const items = [
       pod('talk', 'i=0; while true; do i=$((i+1)); echo line $i; echo problem >&2; sleep 0.2; done'),
       pod('web', 'mkdir /www; echo hello > /www/index.html; exec httpd -f -p 8080 -h /www'),
@@ -37,8 +34,6 @@ describe.skipIf(reason !== undefined)('kubectl and the pods of a real node', () 
     await cluster.apply({ apiVersion: 'v1', kind: 'List', items });
     await cluster.kubectl(['wait', '--for=condition=Ready', 'pod', '--all', '--timeout=60s']);
   }, 180_000);
-
-  afterAll(() => cluster?.remove(), 120_000);
 
   describe.each(transports)('over %s', (_, flags) => {
     const run = (args: string[], input?: string | Buffer) =>
@@ -215,4 +210,4 @@ describe.skipIf(reason !== undefined)('kubectl and the pods of a real node', () 
     await eventually(async () => expect(await cluster.kubectl(['logs', 'waits'])).toBe('here\n'));
     await cluster.kubectl(['delete', 'pod', 'waits', '--grace-period=1']);
   });
-});
+}

@@ -1,13 +1,11 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { beforeAll, expect, it } from 'vitest';
 import { stdoutOf } from '../support/hosts/host.ts';
-import { helmProgram, whyNoContainers, whyNoHelm, whyNoKubectl } from '../support/hosts/requirements.ts';
-import { SkiffCluster } from '../support/hosts/skiff-cluster.ts';
+import { helmProgram } from '../support/hosts/requirements.ts';
+import type { BorrowCluster } from '../support/hosts/shared-cluster.ts';
+import type { SkiffCluster } from '../support/hosts/skiff-cluster.ts';
 import { busyboxImageName } from '../support/hosts/workloads/busybox-image.ts';
-
-const reason = whyNoContainers() ?? whyNoKubectl() ?? whyNoHelm();
-if (reason) console.log(`end-to-end tests of Helm are skipped: ${reason}`);
 
 const hook = (name: string, when: string, weight: number, script: string) => `
 apiVersion: v1
@@ -57,7 +55,7 @@ spec:
     .join('---'),
 };
 
-describe.skipIf(reason !== undefined)('helm', () => {
+export function helmSuite(borrow: BorrowCluster): void {
   let cluster: SkiffCluster;
   let directory: string;
   const tryHelm = (line: string) => cluster.namespace.run(helmProgram, line.split(' '), { env: cluster.env });
@@ -65,18 +63,13 @@ describe.skipIf(reason !== undefined)('helm', () => {
   const replicas = () => cluster.kubectl(['get', 'deploy', 'r', '-o', 'jsonpath={.status.readyReplicas}']);
 
   beforeAll(async () => {
-    cluster = await SkiffCluster.create('helm');
+    cluster = await borrow();
     directory = join(cluster.home, 'chart');
     for (const [name, text] of Object.entries(chart)) {
       const path = join(directory, name);
       mkdirSync(dirname(path), { recursive: true });
       writeFileSync(path, text);
     }
-    await cluster.up();
-  });
-
-  afterAll(async () => {
-    await cluster?.remove();
   });
 
   it('install creates CRDs first, then hooks by weight, then the rest', async () => {
@@ -118,4 +111,4 @@ describe.skipIf(reason !== undefined)('helm', () => {
     expect(await cluster.kubectl(['get', 'deploy,things', '-o', 'name'])).toBe('');
     expect(await cluster.kubectl(['get', 'crd', '-o', 'name'])).toContain('things.helm.example.com');
   });
-});
+}
