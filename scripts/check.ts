@@ -22,9 +22,8 @@ const checks: Readonly<Record<string, () => boolean>> = {
   types: () => typeCheck('.', 'source'),
   // A project of its own, so that only the UI has DOM types.
   'dashboard UI types': () => typeCheck('src/apps/dashboard/ui', 'ui'),
-  lint: () => run('biome', 'check', '--error-on-warnings', '.'),
-  // Not in biome.json: the rule infers types across the project, which would slow down linting a single file.
-  'floating promises': () => run('biome', 'lint', '--diagnostic-level=error', '--config-path=biome.promises.json', '.'),
+  // The rule on floating promises is not in biome.json: it infers types across the project, which would slow down linting one file.
+  lint: () => run('biome', 'check', '--error-on-warnings', '--config-path=biome.promises.json', '.'),
   'unused code': () => run('knip', '--no-progress', '--no-config-hints'),
   'generated types': () => run('node', 'scripts/generate-types.ts', '--check'),
   'public API and command reference': () => run('node', 'scripts/generate-reports.ts', '--check'),
