@@ -35,8 +35,8 @@ export class CertificateRenewer {
     const { clock, dir, names } = options;
     this.#current = ensureCertificates(dir, names, clock, { log: options.log });
     this.#timer = clock.after(INTERVAL, () => this.#scheduleCheck());
-    this.#jumps = clock.onJump?.(() => {
-      options.log.warn({ now: new Date(clock.now()).toISOString() }, 'the system clock jumped');
+    this.#jumps = clock.onJump?.((jump) => {
+      if (!jump?.isStall) options.log.warn({ now: new Date(clock.now()).toISOString() }, 'the system clock jumped');
       this.check();
     });
     try {

@@ -2,6 +2,7 @@ import type { Client } from '../../kube/client/client.ts';
 import type { ClientConfig } from '../../kube/client/http/config.ts';
 import { createHttpClient, type HttpClientOptions } from '../../kube/client/http/http-client.ts';
 import { loadKubeconfig } from '../../kube/client/http/kubeconfig.ts';
+import { followPemFiles } from '../../kube/client/http/pem-files.ts';
 import { realClock } from '../../lib/async/clock.ts';
 import { untilAborted } from '../../lib/async/until-aborted.ts';
 import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
@@ -12,6 +13,18 @@ export type Kubeconfig = string | ClientConfig;
 
 type ConnectOptions = Pick<HttpClientOptions, 'skipManagedFields'>;
 
+/** The server renews the certificates inside its kubeconfigs, and a scheduler or a forwarder may run for years. */
+function followKubeconfig(file: string): ClientConfig {
+  const { ca, cert, key, ...rest } = loadKubeconfig(file);
+  const pems = followPemFiles(() => {
+    const current = loadKubeconfig(file);
+    // Another current context has the credentials of another cluster.
+    if (current.server !== rest.server) throw new Error(`${file} now names another server`);
+    return { ...current };
+  });
+  return Object.assign(pems, rest);
+}
+
 /** A client with the server and the credentials of a kubeconfig. */
 export function connect(
   kubeconfig: Kubeconfig,
@@ -19,7 +32,7 @@ export function connect(
   fallbackServers?: () => readonly string[],
   options?: ConnectOptions,
 ): Client {
-  const config = typeof kubeconfig === 'string' ? loadKubeconfig(kubeconfig) : kubeconfig;
+  const config = typeof kubeconfig === 'string' ? followKubeconfig(kubeconfig) : kubeconfig;
   return createHttpClient({ ...options, config, userAgent, clock: realClock, fallbackServers });
 }
 

@@ -7,7 +7,8 @@ import type { ClusterPaths } from '../../../data-dir/paths.ts';
 import { type Credentials, findCredentials, registriesOf } from '../docker-credentials.ts';
 import type { ClusterImage, ClusterImages } from '../images.ts';
 import { findImage, IMAGE_CONTEXT, qualify } from '../lookup.ts';
-import { buildahBuilder, buildahVersion } from './buildah.ts';
+import { buildahBuilder, buildahVersion, buildCacheDir } from './buildah.ts';
+import { withCacheLimit } from './cache-limit.ts';
 import { dockerBuilder, dockerProblem } from './docker.ts';
 import type { Feature } from './dockerfile.ts';
 import { type Builder, type BuilderName, type BuildPlan, type BuildRequest, builderNames } from './job.ts';
@@ -143,7 +144,9 @@ async function builderFor(
     if (workaround && !request.quiet)
       console.error(`Note: ${name} needs buildah ${buildah}, so with ${titleOf(choice)} ${effect}.`);
   }
-  return { builder: buildahBuilder(paths, choice.name, choice.version, choice.lacking), shortfall: choice.shortfall };
+  const build = buildahBuilder(paths, choice.name, choice.version, choice.lacking);
+  const builder: Builder = (job, use) => withCacheLimit(buildCacheDir(paths), () => build(job, use));
+  return { builder, shortfall: choice.shortfall };
 }
 
 /** Undefined for a remote context or an inline Dockerfile. */

@@ -24,7 +24,7 @@ const SYSTEM_REGISTRIES = '/etc/containers/registries.conf';
 /** The runtime that pods use. buildah prefers crun, which refuses hosts with both cgroup versions. */
 const RUNTIME = '--runtime=runc';
 
-const buildCacheDir = ({ containerd }: ClusterPaths): string => join(containerd.dir, 'build-cache');
+export const buildCacheDir = ({ containerd }: ClusterPaths): string => join(containerd.dir, 'build-cache');
 
 /** By default, buildah would replace a loaded base image with a registry's newer one. */
 export function pullFlag(version: string, pull: boolean): string {
