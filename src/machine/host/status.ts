@@ -33,7 +33,7 @@ import {
   valuesOf,
 } from '../supervisor/installation.ts';
 import { isSuspended } from '../supervisor/process.ts';
-import { type ComponentState, componentState } from '../supervisor/supervision.ts';
+import { type ComponentState, componentState, removedNodeOf } from '../supervisor/supervision.ts';
 import { checkBackups } from './checks/backup-check.ts';
 import { checkBuild } from './checks/build-check.ts';
 import { checkCertificates } from './checks/certificate-checks.ts';
@@ -135,6 +135,7 @@ function checkComponent(installation: Installation, component: Component, state:
   return checkProcess(component, {
     ...state,
     suspended: state.pid !== undefined && isSuspended(state.pid),
+    removedNode: removedNodeOf(paths, component, state.pid),
     lastMessage: failureMessage(recentLines(logFile(paths, component)).slice(-3)),
     commands: { start: startCommand(installation), logs: commandFor(paths, `logs ${component}`) },
   });

@@ -7,6 +7,7 @@ import type { Component } from '../settings/model/flags.ts';
 import { keepBuild, pruneBuilds, selectScript } from '../supervisor/builds.ts';
 import type { Installation } from '../supervisor/installation.ts';
 import { writeLaunch } from '../supervisor/launch-record.ts';
+import { componentState, removedNodeOf } from '../supervisor/supervision.ts';
 import { hasUnit } from '../supervisor/systemd.ts';
 import { dataPathFailure, waitForDataPath } from './data-path.ts';
 import { type Attempt, goBack, manualWayBack, NEEDS_IDENTITY } from './go-back.ts';
@@ -60,8 +61,15 @@ export async function startOrUpgrade(
   // As after a killed command. Such a process needs the way back as much as a running one.
   const isBetweenStarts = ({ isReconfigured, isOutdated, last, worker }: SkiffProcess) =>
     isReconfigured && !isOutdated && last && !installation.wasDown && (!worker || isAttached(worker));
+  const stranded = new Set<SkiffProcess>();
+  for (const one of processes.filter(({ mode }) => mode === 'supervisor' || mode === 'systemd'))
+    if (removedNodeOf(one.paths, one.component, (await componentState(one.paths, one.component)).pid))
+      stranded.add(one);
+  if (stranded.size > 0) progress.say(`Restarting Skiff, because its Node.js was removed. ${fateOfPods(options)}`);
   const running = processes.filter((one) =>
-    one.mode === 'stopped' ? isBetweenStarts(one) : one.isOutdated || one.isReconfigured || moves(one) || reloads(one),
+    one.mode === 'stopped'
+      ? isBetweenStarts(one)
+      : one.isOutdated || one.isReconfigured || moves(one) || reloads(one) || stranded.has(one),
   );
   const from = [...new Set(outdated.map(({ build }) => build))].join(' and ');
   const backup = outdated.length > 0 ? await prepare(installation, processes, from, options) : undefined;

@@ -5,9 +5,17 @@ import { pollClock } from '../../lib/async/poll-clock.ts';
 import { isErrno } from '../../lib/errors/errno.ts';
 import { makeDirectorySync } from '../../lib/fs/make-directory.ts';
 import { replaceFile } from '../../lib/fs/replace-file.ts';
+import {
+  allProcesses,
+  commandLineOf,
+  namesSameFile,
+  sharesNamespace,
+  statusOf,
+} from '../../lib/process/process-view.ts';
 import { readIfPresent } from '../data-dir/files.ts';
 import { RESTART_LOOP } from './shell-scripts.ts';
 
+const SUPERVISOR_NAME = 'skiff-supervisor';
 const BOOT_ID_FILE = '/proc/sys/kernel/random/boot_id';
 
 /**
@@ -85,6 +93,18 @@ const commandRecord = (pidFile: string) => `${pidFile}.command`;
 /** The process that a supervisor started last, if it still runs. */
 export const supervisedCommand = (pidFile: string): ProcessRecord | undefined => readRecord(commandRecord(pidFile));
 
+/** The supervisor that was started with `pidFile`, also if that file is lost. */
+export function findSupervisor(pidFile: string): ProcessRecord | undefined {
+  const isOwn = (pid: number) => {
+    const [name, record] = commandLineOf(pid).slice(3);
+    if (name !== SUPERVISOR_NAME || record !== commandRecord(pidFile)) return false;
+    // Its subshells have the same command line, and in a container the same path names another file.
+    const isHere = sharesNamespace(pid, 'pid') && sharesNamespace(pid, 'mnt') && namesSameFile(pid, '/', '/');
+    return isHere && statusOf(pid)?.session === pid;
+  };
+  return readRecord(pidFile) ?? allProcesses().filter(isOwn).map(recordOf)[0];
+}
+
 /** Starts a command under a background supervisor, whose pid goes to `pidFile`. Output is appended to `logFile`. */
 export async function startSupervised(options: {
   readonly command: readonly string[];
@@ -99,7 +119,7 @@ export async function startSupervised(options: {
   const log = openSync(options.logFile, 'a', 0o600);
   try {
     const command = [commandRecord(options.pidFile), ...options.command];
-    const child = spawn('/bin/sh', ['-c', RESTART_LOOP, 'skiff-supervisor', ...command], {
+    const child = spawn('/bin/sh', ['-c', RESTART_LOOP, SUPERVISOR_NAME, ...command], {
       cwd: options.cwd,
       env: options.env,
       detached: true,
@@ -124,7 +144,7 @@ export async function startSupervised(options: {
 export async function stopSupervised(pidFile: string, graceMs: number): Promise<void> {
   const deadline = pollClock.now() + graceMs;
   for (const file of [pidFile, commandRecord(pidFile)]) {
-    const record = readRecord(file);
+    const record = file === pidFile ? findSupervisor(file) : readRecord(file);
     if (record) await stopProcess(record, deadline - pollClock.now());
     rmSync(file, { force: true });
   }

@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
-import { join } from 'node:path';
+import { isAbsolute, join } from 'node:path';
+import { commandLineOf } from '../../lib/process/process-view.ts';
 import { isSystemdRunning, systemdManagesCgroups, TransientUnits } from '../../node/dataplane/systemd.ts';
 import { logFile } from '../data-dir/log-files.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
@@ -7,7 +8,14 @@ import { isSimulatedCluster } from '../data-dir/simulated.ts';
 import type { Component } from '../settings/model/flags.ts';
 import { componentProcesses } from './component-processes.ts';
 import { commandLine, type Launch } from './launch-record.ts';
-import { readRecord, startSupervised, stopProcess, stopSupervised, supervisedCommand } from './process.ts';
+import {
+  findSupervisor,
+  readRecord,
+  startSupervised,
+  stopProcess,
+  stopSupervised,
+  supervisedCommand,
+} from './process.ts';
 import { hasUnit, systemctl, writeUnit } from './systemd.ts';
 import { unitName } from './systemd-unit.ts';
 
@@ -27,7 +35,7 @@ const pidFile = ({ dataDir, runDir, instance }: ClusterPaths, component: Compone
 
 /** The pid of the restart loop that runs a component. */
 export const supervisorOf = (paths: ClusterPaths, component: Component): number | undefined =>
-  readRecord(pidFile(paths, component))?.pid;
+  findSupervisor(pidFile(paths, component))?.pid;
 
 const usesSystemd = (paths: ClusterPaths, component: Component) => isSystemdRunning() && hasUnit(paths, component);
 
@@ -43,9 +51,17 @@ export async function componentState(paths: ClusterPaths, component: Component):
   const file = pidFile(paths, component);
   const supervised = supervisedCommand(file)?.pid;
   if (readRecord(file)) return { mode: 'supervisor', pid: supervised };
+  if (findSupervisor(file)) return { mode: 'supervisor', pid: supervised ?? processesOf(paths, component)[0]?.pid };
   if (supervised) return { mode: 'orphaned', pid: supervised };
   const pid = processesOf(paths, component)[0]?.pid;
   return { mode: pid ? 'foreground' : 'stopped', pid };
+}
+
+/** The Node.js with which a component would restart, if a version manager has removed it. */
+export function removedNodeOf(paths: ClusterPaths, component: Component, pid: number | undefined): string | undefined {
+  const args = commandLineOf(supervisorOf(paths, component) ?? pid ?? 0);
+  const node = args[args.findIndex((arg) => /^--max-\w+-space-size=/.test(arg)) - 1];
+  return node && isAbsolute(node) && !existsSync(node) ? node : undefined;
 }
 
 /**

@@ -25,13 +25,23 @@ export const failed = (name: string, message: string, remedy: string): CheckResu
 
 export interface ProcessFacts extends ComponentState {
   readonly suspended: boolean;
+  readonly removedNode?: string | undefined;
   readonly lastMessage: string;
   readonly commands: { readonly start: string; readonly logs: string };
 }
 
-export function checkProcess(name: string, { mode, pid, suspended, lastMessage, commands }: ProcessFacts): CheckResult {
+export function checkProcess(
+  name: string,
+  { mode, pid, suspended, removedNode, lastMessage, commands }: ProcessFacts,
+): CheckResult {
   if (mode === 'stopped')
     return failed(name, `not running; last message: ${lastMessage}`, `Start it: ${commands.start}`);
+  if (removedNode && mode !== 'foreground')
+    return failed(
+      name,
+      `cannot restart, because its Node.js is gone: ${removedNode}`,
+      `Give it this one: ${commands.start}`,
+    );
   if (pid === undefined)
     return failed(name, `restarting after a failure: ${lastMessage}`, `See its log: ${commands.logs}`);
   if (suspended) return failed(name, `process ${pid} is suspended`, `Resume it: kill -CONT ${pid}`);

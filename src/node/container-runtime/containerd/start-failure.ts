@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { shellQuote } from '../../../lib/shell-quote.ts';
 
 /** bbolt's errors for a bad header. Below the header it has no checksums, and crashes. */
 const BAD_HEADER = /invalid database|checksum error|file size too small/;
@@ -11,7 +12,8 @@ export function startFailure(ended: string, output: string, dataDir: string): st
   const reason = /^(?:containerd|panic|fatal error): (.{1,300})/m.exec(output)?.[1];
   const cause = reason ? `${ended} (${reason})` : ended;
   const isDamaged = (BAD_HEADER.test(output) || CRASH_IN_BOLT.test(output)) && !OF_THE_MACHINE.test(output);
-  return isDamaged
-    ? `containerd's database in ${join(dataDir, 'root')} is damaged: ${cause}`
-    : `containerd did not start: ${cause}; see ${join(dataDir, 'containerd.log')}`;
+  if (!isDamaged) return `containerd did not start: ${cause}; see ${join(dataDir, 'containerd.log')}`;
+  const root = join(dataDir, 'root');
+  const move = `mv -T ${shellQuote(root)} ${shellQuote(`${root}.damaged`)}`;
+  return `containerd's database in ${root} is damaged. Set it aside with "${move}", and start again. Objects and volumes stay, but containers lose their other files, and you must load images again. Cause: ${cause}`;
 }

@@ -1,8 +1,8 @@
 import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
+import { scratchDirectory } from '../../../../../test/support/backup-fixture.ts';
 import { withCacheLimit } from './cache-limit.ts';
-import { scratchDirectory } from './scratch.ts';
 
 test.runIf(process.platform === 'linux')('empties a cache over its limit once no other build uses it', async () => {
   const dir = scratchDirectory();
