@@ -73,7 +73,7 @@ export class TestRun {
     const env = {
       ...process.env,
       [REASONS_VARIABLE]: this.#reasonsFile,
-      // Each process that runs the source would otherwise strip the types from thousands of files.
+      // Without it, each process that runs the source strips the types again, and takes nearly twice as long to load.
       NODE_COMPILE_CACHE: join(this.scratch, 'compile-cache'),
     };
     const child = spawn(program, args, { cwd: root, env, stdio: this.#isQuiet ? ['ignore', log, log] : 'inherit' });

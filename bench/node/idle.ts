@@ -1,10 +1,11 @@
 /** A whole idle one-node cluster beside Kubernetes' own programs with the same pods. See ../README.md. */
+
 import { execFileSync } from 'node:child_process';
 import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { unlessErrno } from '../../src/machine/data-dir/files.ts';
+import { unlessErrno } from '../../src/lib/errors/errno.ts';
 import { Kubernetes, peerVersions } from '../kubernetes.ts';
 import { PROGRAM } from '../server.ts';
 import { median, printTable } from '../table.ts';

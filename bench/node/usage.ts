@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { unlessErrno } from '../../src/machine/data-dir/files.ts';
+import { unlessErrno } from '../../src/lib/errors/errno.ts';
 import { childrenOf } from '../server.ts';
 
 /** The processes and their helpers, such as `nft monitor`, but not containerd, which is shared. */

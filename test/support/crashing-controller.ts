@@ -1,5 +1,6 @@
 // A process with the crash guard and a controller whose reconcile does what a ConfigMap's "fault" says.
 // Arguments: a kubeconfig, and the directory for the guard's files. Prints each key that it has reconciled.
+import { flushCompileCache } from 'node:module';
 import { join } from 'node:path';
 import { configmaps } from '../../src/kube/api/core/v1.gen.ts';
 import { runController } from '../../src/kube/client/controller.ts';
@@ -11,6 +12,9 @@ import { WorkQueue } from '../../src/kube/client/work-queue.ts';
 import { realClock as clock } from '../../src/lib/async/clock.ts';
 import { silent as log } from '../../src/lib/log.ts';
 import { startCrashGuard } from '../../src/machine/supervisor/crash-guard/crash-guard.ts';
+
+// Node would write its cache at exit, and this process is killed.
+flushCompileCache();
 
 const [kubeconfig = '', dir = ''] = process.argv.slice(2);
 const client = createHttpClient({ config: loadKubeconfig(kubeconfig), userAgent: 'test', clock });

@@ -3,7 +3,7 @@
 import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
-import { unlessErrno } from '../../machine/data-dir/files.ts';
+import { unlessErrno } from '../../lib/errors/errno.ts';
 
 const filesIn = (dir: string) => unlessErrno(['ENOENT'], () => readdirSync(dir)) ?? [];
 

@@ -10,3 +10,13 @@ export const ignoreErrno =
   (error: unknown): undefined => {
     if (!isErrno(error, ...codes)) throw error;
   };
+
+/** The result of `action`, or undefined if it fails with one of these error codes. */
+export function unlessErrno<T>(codes: readonly string[], action: () => T): T | undefined {
+  try {
+    return action();
+  } catch (error) {
+    if (isErrno(error, ...codes)) return undefined;
+    throw error;
+  }
+}

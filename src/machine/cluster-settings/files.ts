@@ -2,7 +2,7 @@
 
 import { readdirSync, rmSync, statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import { unlessErrno } from '../data-dir/files.ts';
+import { unlessErrno } from '../../lib/errors/errno.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
 import { claimRunDir } from '../data-dir/run-dir.ts';
 import { writeSettingFile } from '../data-dir/setting-files.ts';

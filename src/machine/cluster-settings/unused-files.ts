@@ -1,10 +1,11 @@
 // A server that uses a copy of a file may still have one of its own, whose edits would then have no effect.
+
 import { statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import * as v from 'valibot';
+import { unlessErrno } from '../../lib/errors/errno.ts';
 import { stateFile } from '../../lib/fs/state-file.ts';
 import { converted, recordOf, strings } from '../../lib/validate.ts';
-import { unlessErrno } from '../data-dir/files.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
 import { readSettingFile } from '../data-dir/setting-files.ts';
 import type { SettingValues } from '../settings/values.ts';

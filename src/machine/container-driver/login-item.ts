@@ -1,10 +1,11 @@
 // After a reboot, Docker starts the cluster, and an item of the user's login session starts its forwarder.
+
 import { lstatSync, mkdirSync, symlinkSync, unlinkSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
+import { unlessErrno } from '../../lib/errors/errno.ts';
 import { messageOf } from '../../lib/errors/message-of.ts';
 import type { Progress } from '../../lib/progress.ts';
-import { unlessErrno } from '../data-dir/files.ts';
 import { skiffCommandLine } from '../supervisor/launch-record.ts';
 import { commandText } from '../supervisor/systemd-unit.ts';
 import type { DriverCluster } from './container.ts';

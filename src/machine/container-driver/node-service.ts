@@ -1,15 +1,17 @@
 // `skiff driver serve`: what commands on the host need from the nodes in the container.
+
 import { lookup } from 'node:dns/promises';
 import { statSync } from 'node:fs';
 import type { Pod } from '../../kube/api/core/v1.gen.ts';
 import type { Client } from '../../kube/client/client.ts';
 import { untilAborted } from '../../lib/async/until-aborted.ts';
+import { unlessErrno } from '../../lib/errors/errno.ts';
 import { HOST_NAMES, hostGatewayIn } from '../../lib/net/host-gateway.ts';
 import { run } from '../../lib/process/run.ts';
 import { ImageStore } from '../../node/container-runtime/containerd/image-store.ts';
 import { ImageInUseError } from '../../node/container-runtime/images/inventory.ts';
 import { hostMachine } from '../../node/container-runtime/pause/image.ts';
-import { readIfPresent, unlessErrno } from '../data-dir/files.ts';
+import { readIfPresent } from '../data-dir/files.ts';
 import { clusterPaths, systemDataDir } from '../data-dir/paths.ts';
 import {
   type ClusterImages,

@@ -1,10 +1,11 @@
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { unlessErrno } from '../../lib/errors/errno.ts';
 import { replaceFile } from '../../lib/fs/replace-file.ts';
 import { parentOf, sharesNamespace } from '../../lib/process/process-view.ts';
 import { slicePath, systemdManagesCgroups, TransientUnits } from '../../node/dataplane/systemd.ts';
-import { readIfPresent, removeIfEmpty, subdirectories, unlessErrno } from './files.ts';
+import { readIfPresent, removeIfEmpty, subdirectories } from './files.ts';
 import { CGROUP_MOUNT, cgroupsNamed, preexistingCgroups, type RunPaths } from './run-dir.ts';
 
 /*

@@ -1,8 +1,9 @@
 import { existsSync, lstatSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
+import { unlessErrno } from '../../lib/errors/errno.ts';
 import { makeDirectorySync } from '../../lib/fs/make-directory.ts';
-import { resolveSymlinks, unlessErrno } from './files.ts';
+import { resolveSymlinks } from './files.ts';
 import { type OwnershipRecord, readOwnership, writeOwnership } from './ownership-record.ts';
 import { defaultDataDir, systemDataDir } from './paths.ts';
 

@@ -1,6 +1,6 @@
 import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { unlessErrno } from './files.ts';
+import { unlessErrno } from '../../lib/errors/errno.ts';
 
 /** libcni's result cache. containerd has no setting for it, so all runtimes of a host share it. */
 export const CNI_CACHE_DIR = '/var/lib/cni/results';

@@ -1,16 +1,6 @@
 import { lstatSync, readdirSync, readFileSync, readlinkSync, realpathSync, rmdirSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import { isErrno } from '../../lib/errors/errno.ts';
-
-/** The result of `action`, or undefined if it fails with one of these error codes. */
-export function unlessErrno<T>(codes: readonly string[], action: () => T): T | undefined {
-  try {
-    return action();
-  } catch (error) {
-    if (isErrno(error, ...codes)) return undefined;
-    throw error;
-  }
-}
+import { unlessErrno } from '../../lib/errors/errno.ts';
 
 const unreachable = ['ENOENT', 'ENOTDIR', 'EACCES'];
 

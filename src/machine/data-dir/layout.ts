@@ -2,8 +2,9 @@ import { type Dirent, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { addons } from '../../addons/catalog.ts';
 import type { Addon } from '../../kube/component-base/addon.ts';
+import { unlessErrno } from '../../lib/errors/errno.ts';
 import type { Component } from '../settings/model/flags.ts';
-import { resolveSymlinks, unlessErrno } from './files.ts';
+import { resolveSymlinks } from './files.ts';
 
 /** Who writes to a data directory: a component, or `skiff up` itself. */
 export type Writer = Component | 'up';

@@ -1,8 +1,10 @@
 // Skiff 0.1.0 wrote no ownership record. Its data directories are recognized by their content.
+
 import { closeSync, existsSync, openSync, readSync } from 'node:fs';
 import { join } from 'node:path';
+import { unlessErrno } from '../../lib/errors/errno.ts';
 import { jsonParse } from '../../lib/json-parse.ts';
-import { readIfPresent, unlessErrno } from './files.ts';
+import { readIfPresent } from './files.ts';
 
 const DATABASE_PREFIX_BYTES = 4 << 20;
 

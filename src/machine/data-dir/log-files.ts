@@ -3,9 +3,8 @@ import { copyFile, rename, truncate } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { Clock } from '../../lib/async/clock.ts';
 import { inDiskTurn } from '../../lib/disk-queue.ts';
-import { ignoreErrno } from '../../lib/errors/errno.ts';
+import { ignoreErrno, unlessErrno } from '../../lib/errors/errno.ts';
 import { makeDirectorySync } from '../../lib/fs/make-directory.ts';
-import { unlessErrno } from './files.ts';
 import type { ClusterPaths } from './paths.ts';
 
 export const componentLogs = ['server', 'agent', 'containerd', 'etcd'] as const;

@@ -9,8 +9,9 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { unlessErrno } from '../../lib/errors/errno.ts';
 import { makeDirectorySync } from '../../lib/fs/make-directory.ts';
-import { removeIfEmpty, unlessErrno } from './files.ts';
+import { removeIfEmpty } from './files.ts';
 
 export const markerOf = (instance: string) => `.${instance}.mount-point`;
 const MARKER = /^\.skiff(-[0-9a-f]{6})?\.mount-point$/;

@@ -1,11 +1,11 @@
 import { chmodSync, existsSync, readdirSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
-import { isErrno } from '../../lib/errors/errno.ts';
+import { isErrno, unlessErrno } from '../../lib/errors/errno.ts';
 import { messageOf } from '../../lib/errors/message-of.ts';
 import { makeDirectorySync } from '../../lib/fs/make-directory.ts';
 import { driverRecordFile } from './driver-record.ts';
-import { resolveSymlinks, unlessErrno } from './files.ts';
+import { resolveSymlinks } from './files.ts';
 import { type FoundEntry, isDirectory, matchesLayout, scanDataDir, type Writer } from './layout.ts';
 import { isLegacyDataDir, legacySpelling } from './legacy-data-dir.ts';
 import { type OwnershipRecord, readOwnership, writeOwnership } from './ownership-record.ts';

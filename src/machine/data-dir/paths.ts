@@ -3,7 +3,8 @@ import { existsSync, statSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { isAbsolute, join, resolve } from 'node:path';
 import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
-import { resolveSymlinks, unlessErrno } from './files.ts';
+import { unlessErrno } from '../../lib/errors/errno.ts';
+import { resolveSymlinks } from './files.ts';
 import { legacySpelling } from './legacy-data-dir.ts';
 import { readOwnership } from './ownership-record.ts';
 

@@ -1,7 +1,8 @@
 // Skiff's copies of the host's CNI plugins. Through a link, an installer would overwrite the host's file.
+
 import { constants, lstatSync } from 'node:fs';
 import { copyFile, rm, utimes } from 'node:fs/promises';
-import { unlessErrno } from './files.ts';
+import { unlessErrno } from '../../lib/errors/errno.ts';
 
 /** The modification time of a copy, in seconds. An installer that overwrites one changes it. */
 const COPY_TIME = 4242;

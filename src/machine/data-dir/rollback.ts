@@ -1,8 +1,9 @@
 // DATA_DIR/rollback: what upgrades, restores and recoveries have replaced.
+
 import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { unlessErrno } from '../../lib/errors/errno.ts';
 import { replaceFile } from '../../lib/fs/replace-file.ts';
-import { unlessErrno } from './files.ts';
 
 export const ROLLBACK_DIR = 'rollback';
 const MARKER = '.to-encrypt';

@@ -1,10 +1,11 @@
 // Reads and writes the file of a setting together with the files that it names.
+
 import { readFileSync, statSync } from 'node:fs';
+import { unlessErrno } from '../../lib/errors/errno.ts';
 import { replaceFile } from '../../lib/fs/replace-file.ts';
 import { MAX_FILE_BYTES } from '../../lib/fs/text-file.ts';
 import { type Packed, packFiles, unpackFiles } from '../settings/named-files.ts';
 import { findSetting } from '../settings/table.ts';
-import { unlessErrno } from './files.ts';
 
 const inaccessible = ['ENOENT', 'ENOTDIR', 'EACCES', 'EPERM', 'ELOOP', 'ENAMETOOLONG'];
 

@@ -1,7 +1,9 @@
 // A cluster of the simulated driver is a server whose recorded command line has --simulated-nodes.
+
 import { join } from 'node:path';
 import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
-import { readIfPresent, unlessErrno } from './files.ts';
+import { unlessErrno } from '../../lib/errors/errno.ts';
+import { readIfPresent } from './files.ts';
 
 /** It searches the text, so that a damaged record does not hand the directory to another driver. */
 export function isSimulatedCluster(dataDir: string): boolean {

@@ -1,8 +1,9 @@
 import { existsSync, lstatSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
+import { unlessErrno } from '../../lib/errors/errno.ts';
 import { removeTree } from '../../lib/fs/remove-tree.ts';
-import { removeIfEmpty, unlessErrno } from './files.ts';
+import { removeIfEmpty } from './files.ts';
 import { ownershipFileName } from './ownership-record.ts';
 
 /** "nodes" is a common name, so only directories with this file count as Skiff's. */

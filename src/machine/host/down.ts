@@ -1,10 +1,10 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
+import { unlessErrno } from '../../lib/errors/errno.ts';
 import { removeTree } from '../../lib/fs/remove-tree.ts';
 import type { Progress } from '../../lib/progress.ts';
 import { areKernelNamesLocked } from '../../node/network/exports.ts';
-import { unlessErrno } from '../data-dir/files.ts';
 import { commandFor } from '../data-dir/invocation.ts';
 import { withLock } from '../data-dir/lock.ts';
 import { noClusterCause } from '../data-dir/no-cluster.ts';

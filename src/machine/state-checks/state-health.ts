@@ -1,9 +1,10 @@
 // A running server works from open files and keys in memory, so it does not notice when they are lost on disk.
+
 import { readdirSync, readlinkSync, statSync } from 'node:fs';
 import { dataFile } from '../../control-plane/store/lmdb/environment.ts';
 import type { CheckResult } from '../../lib/check-result.ts';
+import { unlessErrno } from '../../lib/errors/errno.ts';
 import { messageOf } from '../../lib/errors/message-of.ts';
-import { unlessErrno } from '../data-dir/files.ts';
 import { shellQuote } from '../data-dir/invocation.ts';
 import type { ClusterPaths } from '../data-dir/paths.ts';
 import { pkiReader } from '../pki/key-pairs.ts';

@@ -1,8 +1,8 @@
 import { readdirSync, readlinkSync, statSync } from 'node:fs';
 import { basename } from 'node:path';
+import { unlessErrno } from '../../lib/errors/errno.ts';
 import { allProcesses, commandLineOf, namesSameFile } from '../../lib/process/process-view.ts';
 import { DEFAULT_CLUSTER, isClusterName, namedDataDir } from '../data-dir/cluster-name.ts';
-import { unlessErrno } from '../data-dir/files.ts';
 import { systemDataDir } from '../data-dir/paths.ts';
 import { type Component, components } from '../settings/model/flags.ts';
 import { SettingValues } from '../settings/values.ts';

@@ -12,12 +12,11 @@ import {
 } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
-import { ignoreErrno } from '../../../lib/errors/errno.ts';
+import { ignoreErrno, unlessErrno } from '../../../lib/errors/errno.ts';
 import { findProgram } from '../../../lib/process/find-program.ts';
 import { statusOf } from '../../../lib/process/process-view.ts';
 import { runProgram, systemEnv } from '../../../lib/process/run.ts';
 import { describeExit, type Program, Supervisor, type SupervisorOptions } from '../../../lib/process/supervisor.ts';
-import { unlessErrno } from '../../../machine/data-dir/files.ts';
 import { ingressUser } from '../../../node/dataplane/ingress-user.ts';
 import { LOG_FLAGS, LOG_TRIGGER, openAccessLog, restoreAppend } from './access-log.ts';
 import { CONFIG_FILE, type ProcessSettings } from './config.ts';

@@ -1,21 +1,16 @@
 // The clusters of `skiff kind`. Each has its data directory inside a directory of this command, which proves whose it is.
+
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import * as v from 'valibot';
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
-import { isErrno } from '../../../lib/errors/errno.ts';
+import { isErrno, unlessErrno } from '../../../lib/errors/errno.ts';
 import { removeTree } from '../../../lib/fs/remove-tree.ts';
 import { stateFile } from '../../../lib/fs/state-file.ts';
 import { strings } from '../../../lib/validate.ts';
 import { isClusterName } from '../../../machine/data-dir/cluster-name.ts';
-import {
-  readIfPresent,
-  removeIfEmpty,
-  resolveSymlinks,
-  subdirectories,
-  unlessErrno,
-} from '../../../machine/data-dir/files.ts';
+import { readIfPresent, removeIfEmpty, resolveSymlinks, subdirectories } from '../../../machine/data-dir/files.ts';
 import { ownershipFileName } from '../../../machine/data-dir/ownership-record.ts';
 import { defaultDataDir } from '../../../machine/data-dir/paths.ts';
 

@@ -7,12 +7,12 @@ import { rangeSnapshot, type Snapshot } from '../../../control-plane/store/snaps
 import { CompactedError } from '../../../control-plane/store/store.ts';
 import type { Clock } from '../../../lib/async/clock.ts';
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
-import { isErrno } from '../../../lib/errors/errno.ts';
+import { isErrno, unlessErrno } from '../../../lib/errors/errno.ts';
 import { makeDirectorySync } from '../../../lib/fs/make-directory.ts';
 import { silent } from '../../../lib/log.ts';
 import type { Progress } from '../../../lib/progress.ts';
 import { describeUnsharedFiles } from '../../cluster-settings/exports.ts';
-import { resolveSymlinks, unlessErrno } from '../../data-dir/files.ts';
+import { resolveSymlinks } from '../../data-dir/files.ts';
 import { noClusterError } from '../../data-dir/no-cluster.ts';
 import { type ClusterPaths, clusterPaths } from '../../data-dir/paths.ts';
 import { readSettings } from '../../data-dir/settings.ts';

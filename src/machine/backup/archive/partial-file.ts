@@ -2,8 +2,8 @@ import { readdirSync, unlinkSync } from 'node:fs';
 import { type FileHandle, open, rm } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { dirname, join } from 'node:path';
+import { unlessErrno } from '../../../lib/errors/errno.ts';
 import { fsyncPath } from '../../../lib/fs/fsync.ts';
-import { unlessErrno } from '../../data-dir/files.ts';
 import { recordOf } from '../../supervisor/process.ts';
 
 /** Gives `write` a new private file beside `path`, and removes it unless it was renamed. */

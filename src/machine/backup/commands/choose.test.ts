@@ -6,12 +6,12 @@ import { gunzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { TestDataDir } from '../../../../test/support/backup-fixture.ts';
 import { replace } from '../../../../test/support/fake-host.ts';
+import { fakeTarget } from '../../../../test/support/fake-restic.ts';
 import { serveCluster, volumeNamed } from '../../../../test/support/served-cluster.ts';
 import { formatTime } from '../../../kube/schema/scalars/time.ts';
 import { withRunningCluster } from '../model/context.ts';
 import type { Contents, VolumeEntry } from '../repository/catalog.ts';
 import { tagsOf } from '../repository/catalog.ts';
-import { fakeTarget } from '../repository/restic.testing.ts';
 import { candidatesFor, listBackups, rebuild, verifyBackup } from './commands.ts';
 
 const NOW = Date.parse('2026-01-02T12:00:00Z');

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { replace } from '../../../../test/support/fake-host.ts';
+import { claimWith, clusterWith, type Objects, podSpec } from '../../../../test/support/restore-fixture.ts';
 import { Transcript } from '../../../../test/support/transcript.ts';
 import { pods } from '../../../kube/api/core/v1.gen.ts';
 import { errors } from '../../../kube/api/machinery/errors.ts';
-import { claimWith, clusterWith, type Objects, podSpec } from '../restore/restore.testing.ts';
 import { STOPPED } from '../restore/workloads.ts';
 import type { ImportRequest } from './import-cluster.ts';
 import { importCluster } from './import-cluster.ts';

@@ -1,11 +1,11 @@
 import { expect, test, vi } from 'vitest';
 import { FakeHost, replace } from '../../../../test/support/fake-host.ts';
+import { fakeTarget } from '../../../../test/support/fake-restic.ts';
 import { memoryCluster, volumeNamed } from '../../../../test/support/served-cluster.ts';
 import { FakeClock } from '../../../lib/async/clock.ts';
 import { NodeVolumes } from '../../../node/volumes/transfer/node-volumes.ts';
 import { parseLocation } from '../../settings/server/backup-values.ts';
 import { restoreOn, saveAt } from './node-access.ts';
-import { fakeTarget } from './restic.testing.ts';
 import { Target } from './target.ts';
 
 const [NAME, SNAPSHOT] = [volumeNamed(1), 'a'.repeat(64)];

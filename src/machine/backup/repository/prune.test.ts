@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
+import { fakeTarget } from '../../../../test/support/fake-restic.ts';
 import { volumeNamed } from '../../../../test/support/served-cluster.ts';
 import { backupAt, entryOf } from './catalog.testing.ts';
 import type { Contents } from './catalog.ts';
 import { clusterTag, EXPIRED_TAG, tagsOf } from './catalog.ts';
 import type { Sweep } from './prune.ts';
 import { deleteBackups } from './prune.ts';
-import { fakeTarget } from './restic.testing.ts';
 
 const VOLUME = volumeNamed(1);
 const SWEEP = { writer: { cluster: 'own' }, volumes: [] };

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
+import { fakeTarget } from '../../../../test/support/fake-restic.ts';
 import { volumeNamed } from '../../../../test/support/served-cluster.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import { backupAt, entryOf } from './catalog.testing.ts';
 import { isDamaged, readBack } from './read-back.ts';
-import { fakeTarget } from './restic.testing.ts';
 
 const entry = entryOf(volumeNamed(1), { claim: 'n/data', changes: 'cc' });
 

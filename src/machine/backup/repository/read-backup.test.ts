@@ -1,8 +1,8 @@
 import { Readable } from 'node:stream';
 import { expect, test } from 'vitest';
+import { fakeTarget } from '../../../../test/support/fake-restic.ts';
 import { backupAt } from './catalog.testing.ts';
 import { notesOf, objectsOf } from './read-backup.ts';
-import { fakeTarget } from './restic.testing.ts';
 
 test('a part is read again after a repair of the index, and unreadable notes are only a warning', async () => {
   const state = { error: 'LoadIndex', output: '{"a":1}\n{"b":2}\n' };

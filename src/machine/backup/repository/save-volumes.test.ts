@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { fakeTarget } from '../../../../test/support/fake-restic.ts';
 import { memoryCluster, volumeNamed } from '../../../../test/support/served-cluster.ts';
-import { fakeTarget } from './restic.testing.ts';
 import { saveVolumes } from './save-volumes.ts';
 
 test('a volume that cannot be read keeps its last copy, and one that appears during the backup is tried too', async () => {

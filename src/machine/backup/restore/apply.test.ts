@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { replace } from '../../../../test/support/fake-host.ts';
+import { claimWith, clusterWith, linesWith, podSpec } from '../../../../test/support/restore-fixture.ts';
 import { volumeNamed } from '../../../../test/support/served-cluster.ts';
 import { configmaps, persistentvolumes } from '../../../kube/api/core/v1.gen.ts';
 import { HOLD_ANNOTATION, HOLD_FOR_RESTORE, holdOf } from '../../../kube/api/helpers/local-volumes.ts';
@@ -7,7 +8,6 @@ import { volumeAnnotations } from '../../../kube/api/helpers/persistent-volumes.
 import { ApiError, errors } from '../../../kube/api/machinery/errors.ts';
 import { fieldOf } from '../../../kube/schema/json/fields.ts';
 import { ownedBy } from '../objects/objects.testing.ts';
-import { claimWith, clusterWith, linesWith, podSpec } from './restore.testing.ts';
 import { undoRestore } from './undo.ts';
 import { mayPass } from './write-object.ts';
 

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { scratchDirectory } from '../../../../test/support/backup-fixture.ts';
+import { claimWith, clusterWith } from '../../../../test/support/restore-fixture.ts';
 import { volumeNamed } from '../../../../test/support/served-cluster.ts';
 import { HOLD_ANNOTATION, HOLD_FOR_RESTORE } from '../../../kube/api/helpers/local-volumes.ts';
 import { listClusterVolumes } from '../../../node/volumes/cluster-volumes.ts';
@@ -8,7 +9,6 @@ import { PENDING_DIR } from '../../../node/volumes/images/volume-directory.ts';
 import { writeFiles } from '../../data-dir/files.testing.ts';
 import { clusterPaths } from '../../data-dir/paths.ts';
 import { stateOf } from './find-missing.ts';
-import { claimWith, clusterWith } from './restore.testing.ts';
 
 test('a held volume is lost, unless the server has yet to send it', async () => {
   const { running, client } = await clusterWith(

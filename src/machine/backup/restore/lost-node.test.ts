@@ -1,10 +1,10 @@
 import { expect, test, vi } from 'vitest';
+import { clusterWith, READY } from '../../../../test/support/restore-fixture.ts';
 import { leases } from '../../../kube/api/coordination/v1.gen.ts';
 import { formatMicroTime } from '../../../kube/schema/scalars/time.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import { silentProgress } from '../../../lib/progress.ts';
 import { isNodeLost } from './lost-node.ts';
-import { clusterWith, READY } from './restore.testing.ts';
 
 test.each([
   ['is gone', undefined, false, 0, true, 0],

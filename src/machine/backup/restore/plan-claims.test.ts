@@ -1,4 +1,6 @@
 import { expect, test } from 'vitest';
+import type { Objects } from '../../../../test/support/restore-fixture.ts';
+import { claimWith, clusterWith, linesWith, podSpec } from '../../../../test/support/restore-fixture.ts';
 import { volumeNamed } from '../../../../test/support/served-cluster.ts';
 import { persistentvolumeclaims, secrets } from '../../../kube/api/core/v1.gen.ts';
 import {
@@ -10,8 +12,6 @@ import {
 import { ownedBy } from '../objects/objects.testing.ts';
 import { untyped } from '../objects/objects.ts';
 import { RESTORED_FROM } from './plan-claims.ts';
-import type { Objects } from './restore.testing.ts';
-import { claimWith, clusterWith, linesWith, podSpec } from './restore.testing.ts';
 
 const DATA = claimWith();
 const WAL = claimWith('', '', 'wal', volumeNamed(2));

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
+import type { Objects } from '../../../../test/support/restore-fixture.ts';
+import { clusterWith, linesWith, podSpec } from '../../../../test/support/restore-fixture.ts';
 import { isDefaultClass } from '../../../kube/api/helpers/default-class.ts';
 import { fieldOf } from '../../../kube/schema/json/fields.ts';
 import { ownedBy } from '../objects/objects.testing.ts';
-import type { Objects } from './restore.testing.ts';
-import { clusterWith, linesWith, podSpec } from './restore.testing.ts';
 
 const ALL = { selection: { namespaces: 'all' } };
 const set = (replicas: number, more = '') => [

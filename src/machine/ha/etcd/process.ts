@@ -1,9 +1,11 @@
 // etcd runs under a restart loop of its own, so that it outlives the server process, as containerd outlives the agent.
+
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
+import { unlessErrno } from '../../../lib/errors/errno.ts';
 import { DAEMON_OOM_SCORE, setOomScore } from '../../../lib/process/oom-score.ts';
 import { commandLineOf } from '../../../lib/process/process-view.ts';
-import { readIfPresent, unlessErrno } from '../../data-dir/files.ts';
+import { readIfPresent } from '../../data-dir/files.ts';
 import { logFile } from '../../data-dir/log-files.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
 import { readRecord, startSupervised, stopSupervised, supervisedCommand } from '../../supervisor/process.ts';

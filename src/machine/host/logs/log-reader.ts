@@ -1,6 +1,6 @@
 import { closeSync, openSync, readSync, statSync } from 'node:fs';
+import { unlessErrno } from '../../../lib/errors/errno.ts';
 import { jsonParse } from '../../../lib/json-parse.ts';
-import { unlessErrno } from '../../data-dir/files.ts';
 import { withRotatedFiles } from '../../data-dir/log-files.ts';
 
 const CHUNK_BYTES = 64 << 10;

@@ -1,10 +1,12 @@
 // A node's mount namespace, in which its containerd, its shims and its CNI plugins run. The agent stays in the host's.
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, readlinkSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { KeyedLock } from '../../../lib/async/keyed-lock.ts';
+import { unlessErrno } from '../../../lib/errors/errno.ts';
 import { type Mount, readMountTable } from '../../../lib/fs/mount-table.ts';
 import { killAll } from '../../../lib/process/kill-all.ts';
 import { run, systemEnv } from '../../../lib/process/run.ts';
@@ -15,7 +17,6 @@ import {
   recordedContainerd,
   runtimeProcesses,
 } from '../../../node/container-runtime/containerd/processes.ts';
-import { unlessErrno } from '../../data-dir/files.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
 import { isRunning, readRecord, recordProcess } from '../../supervisor/process.ts';
 import { kubeletShell, plainShell } from './kubelet-shell.ts';

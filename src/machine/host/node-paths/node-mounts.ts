@@ -1,14 +1,15 @@
 // Creates a node's mount namespace, and adds the standard directories to it when a pod or a plugin first needs them.
+
 import { existsSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { isErrno } from '../../../lib/errors/errno.ts';
+import { isErrno, unlessErrno } from '../../../lib/errors/errno.ts';
 import { makeDirectorySync } from '../../../lib/fs/make-directory.ts';
 import { findMount, isWithin, mountOf, readMountTable } from '../../../lib/fs/mount-table.ts';
 import { netnsDirOf } from '../../../node/container-runtime/containerd/containerd.ts';
 import { runtimeProcesses } from '../../../node/container-runtime/containerd/processes.ts';
 import { ensureSharedMount, isInContainer, type PathAliases } from '../../../node/kubelet/exports.ts';
 import { standardCniDirs } from '../../../node/network/exports.ts';
-import { resolveSymlinks, unlessErrno } from '../../data-dir/files.ts';
+import { resolveSymlinks } from '../../data-dir/files.ts';
 import { markerOf } from '../../data-dir/mount-points.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
 import { hiddenMount } from '../project-dirs/mounts.ts';

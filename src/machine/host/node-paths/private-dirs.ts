@@ -1,11 +1,13 @@
 // The /run and /var/lib of a node that may not use the host's. What the host has in them is there as a link.
+
 import { existsSync, lstatSync, readdirSync, readlinkSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, relative } from 'node:path';
+import { unlessErrno } from '../../../lib/errors/errno.ts';
 import { makeDirectorySync } from '../../../lib/fs/make-directory.ts';
 import { isWithin } from '../../../lib/fs/mount-table.ts';
 import { searchPath } from '../../../lib/process/find-program.ts';
 import { STANDARD_ROOT } from '../../../node/kubelet/exports.ts';
-import { removeIfEmpty, resolveSymlinks, subdirectories, unlessErrno } from '../../data-dir/files.ts';
+import { removeIfEmpty, resolveSymlinks, subdirectories } from '../../data-dir/files.ts';
 import { type ClusterPaths, systemDataDir } from '../../data-dir/paths.ts';
 import { isWorkerDir } from '../../data-dir/worker-dirs.ts';
 import { HOST_ENTRY, type PrivateDir } from './namespace-plan.ts';

@@ -3,14 +3,15 @@
 // The directories are real and their entries are links. What others write there therefore never lands in Skiff's
 // directories, and `rm -rf` there removes no data. The links pass through the run directory, so after a power cut they
 // lead nowhere.
+
 import { type Dirent, type FSWatcher, readdirSync, readlinkSync, rmSync, symlinkSync, watch } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { SyncLoop, type SyncLoopContext } from '../../../kube/client/sync-loop.ts';
 import type { Running } from '../../../kube/component-base/component.ts';
+import { unlessErrno } from '../../../lib/errors/errno.ts';
 import { makeDirectorySync } from '../../../lib/fs/make-directory.ts';
 import { type PathAliases, STANDARD_LOG_DIR, STANDARD_ROOT } from '../../../node/kubelet/exports.ts';
 import { standardCniDirs } from '../../../node/network/exports.ts';
-import { unlessErrno } from '../../data-dir/files.ts';
 import { isMarker, isPublished, PUBLISHED_DIR } from '../../data-dir/mount-points.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
 import { startedDataDirs } from '../../data-dir/run-dir.ts';

@@ -1,8 +1,8 @@
 import { statfsSync, statSync, writeFileSync } from 'node:fs';
+import { unlessErrno } from '../../../lib/errors/errno.ts';
 import { makeDirectorySync } from '../../../lib/fs/make-directory.ts';
 import { unmountBelow } from '../../../lib/fs/mount.ts';
 import { type Run, run } from '../../../lib/process/run.ts';
-import { unlessErrno } from '../../data-dir/files.ts';
 import type { WorkerNode } from './topology.ts';
 
 /** statfs(2) */

@@ -1,13 +1,15 @@
 // The paths in project directories that the pods of a namespace may mount.
+
 import { createHash } from 'node:crypto';
 import { chmodSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import * as v from 'valibot';
+import { unlessErrno } from '../../../lib/errors/errno.ts';
 import { makeDirectorySync } from '../../../lib/fs/make-directory.ts';
 import { isWithin } from '../../../lib/fs/mount-table.ts';
 import { stateFile } from '../../../lib/fs/state-file.ts';
-import { resolveSymlinks, unlessErrno } from '../../data-dir/files.ts';
+import { resolveSymlinks } from '../../data-dir/files.ts';
 
 export interface Grant {
   /** As the pod names it. */

@@ -1,11 +1,11 @@
 import { realClock } from '../../../lib/async/clock.ts';
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
+import { unlessErrno } from '../../../lib/errors/errno.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import { copyLogTo, type Logger } from '../../../lib/log.ts';
 import { lockKernelNames } from '../../../node/network/exports.ts';
 import { isSupervised, snapshotFiles } from '../../cluster-settings/exports.ts';
 import { claimCgroup } from '../../data-dir/cgroups.ts';
-import { unlessErrno } from '../../data-dir/files.ts';
 import { commandFor } from '../../data-dir/invocation.ts';
 import { keepRotating, logFile, openLogCopy } from '../../data-dir/log-files.ts';
 import { claimDataDir } from '../../data-dir/ownership.ts';

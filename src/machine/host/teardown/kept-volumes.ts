@@ -4,6 +4,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { persistentvolumes } from '../../../kube/api/core/v1.gen.ts';
 import type { Client } from '../../../kube/client/client.ts';
+import { unlessErrno } from '../../../lib/errors/errno.ts';
 import {
   type ClusterVolume,
   clusterVolumesOf,
@@ -12,7 +13,6 @@ import {
   PENDING_DIR,
   titleOf,
 } from '../../../node/volumes/exports.ts';
-import { unlessErrno } from '../../data-dir/files.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
 import { withClient } from '../../pki/connect.ts';
 

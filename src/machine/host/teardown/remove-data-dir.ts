@@ -1,8 +1,9 @@
 import { chmodSync, existsSync, readdirSync, rmSync, unlinkSync } from 'node:fs';
 import { join } from 'node:path';
+import { unlessErrno } from '../../../lib/errors/errno.ts';
 import { removeTree, StillMountedError } from '../../../lib/fs/remove-tree.ts';
 import { releaseName } from '../../data-dir/cluster-name.ts';
-import { removeIfEmpty, unlessErrno } from '../../data-dir/files.ts';
+import { removeIfEmpty } from '../../data-dir/files.ts';
 import { type FoundEntry, matchesLayout } from '../../data-dir/layout.ts';
 import { isOwned, scanByRecord } from '../../data-dir/ownership.ts';
 import { type OwnershipRecord, ownershipFileName, writeOwnership } from '../../data-dir/ownership-record.ts';

@@ -10,9 +10,9 @@ import {
   publicKeyPin,
 } from '../../../kube/component-base/authentication/node-recovery-token.ts';
 import type { Clock, Timer } from '../../../lib/async/clock.ts';
+import { unlessErrno } from '../../../lib/errors/errno.ts';
 import { replaceFile } from '../../../lib/fs/replace-file.ts';
 import type { KeyPair } from '../../../lib/x509/x509.ts';
-import { unlessErrno } from '../../data-dir/files.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
 import { matches, read } from '../../pki/key-pairs.ts';
 

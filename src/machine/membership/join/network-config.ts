@@ -15,6 +15,7 @@ import { deepEqual } from '../../../kube/schema/json/equal.ts';
 import type { Clock } from '../../../lib/async/clock.ts';
 import { untilAborted } from '../../../lib/async/until-aborted.ts';
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
+import { unlessErrno } from '../../../lib/errors/errno.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import { stateFile } from '../../../lib/fs/state-file.ts';
 import type { Logger } from '../../../lib/log.ts';
@@ -25,7 +26,6 @@ import {
   type NetworkSettings,
   parseNetworkSettings,
 } from '../../addressing/network-settings.ts';
-import { unlessErrno } from '../../data-dir/files.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
 import { defaultSettings } from '../../data-dir/settings.ts';
 import { ensure } from './cluster-info.ts';

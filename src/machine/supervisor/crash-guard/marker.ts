@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
 import * as v from 'valibot';
 import type { WorkItem, WorkRecord } from '../../../kube/client/work-guard.ts';
+import { unlessErrno } from '../../../lib/errors/errno.ts';
 import type { Logger } from '../../../lib/log.ts';
 import { listOf, validateJson } from '../../../lib/validate.ts';
-import { unlessErrno } from '../../data-dir/files.ts';
 import { FixedFile } from './fixed-file.ts';
 
 // The file's first byte is the state of the process. Each further slot is a state byte and a line of JSON.

@@ -5,20 +5,24 @@ import { connect } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { unlessErrno } from '../../../lib/errors/errno.ts';
+import type { Logger } from '../../../lib/log.ts';
 import { proxyEnv } from '../../../lib/net/proxy/current.ts';
 import { allowCoreDumps } from '../../../lib/process/core-dumps.ts';
 import { searchPath } from '../../../lib/process/find-program.ts';
 import { HangDetector, SAMPLE_MS } from '../../../lib/process/hang-detector.ts';
 import { activityOf } from '../../../lib/process/process-view.ts';
 import { describeExit } from '../../../lib/process/supervisor.ts';
-import { unlessErrno } from '../../../machine/data-dir/files.ts';
-import type { ContainerdOptions } from './containerd.ts';
 import { releaseReserve } from './disk-reserve.ts';
 import { requireProgram } from './programs.ts';
 import { moveToScope } from './scope.ts';
 import { startFailure } from './start-failure.ts';
 
-interface Launch extends ContainerdOptions {
+interface Launch {
+  readonly dataDir: string;
+  readonly slice?: string;
+  readonly mountNamespace?: (() => Promise<string>) | undefined;
+  readonly log: Logger;
   readonly program: string;
   readonly config: string;
   readonly socket: string;

@@ -1,9 +1,9 @@
 import { PassThrough } from 'node:stream';
-import { FakeHost } from '../../../../test/support/fake-host.ts';
-import { fieldOf } from '../../../kube/schema/json/fields.ts';
-import { FakeClock } from '../../../lib/async/clock.ts';
-import { parseLocation } from '../../settings/server/backup-values.ts';
-import { Target } from './target.ts';
+import { fieldOf } from '../../src/kube/schema/json/fields.ts';
+import { FakeClock } from '../../src/lib/async/clock.ts';
+import { Target } from '../../src/machine/backup/repository/target.ts';
+import { parseLocation } from '../../src/machine/settings/server/backup-values.ts';
+import { FakeHost } from './fake-host.ts';
 /** A target on a FakeHost. `answer` gets a repository's path in it, and restic's arguments without the common flags. */
 export function fakeTarget(
   answer: (repository: string, command: string, warn: (line: string) => void) => string | Buffer,

@@ -1,12 +1,9 @@
 // A restore into an API server without controllers. The nodes "a" and "b" do what they are asked, and waits take no time.
 
 import { expect, vi } from 'vitest';
-import { replace } from '../../../../test/support/fake-host.ts';
-import { memoryCluster, volumeNamed } from '../../../../test/support/served-cluster.ts';
-import { Transcript } from '../../../../test/support/transcript.ts';
-import { Discovery } from '../../../control-plane/apiserver/http/discovery.ts';
-import { statefulsets } from '../../../kube/api/apps/v1.gen.ts';
-import { cronjobs, jobs } from '../../../kube/api/batch/v1.gen.ts';
+import { Discovery } from '../../src/control-plane/apiserver/http/discovery.ts';
+import { statefulsets } from '../../src/kube/api/apps/v1.gen.ts';
+import { cronjobs, jobs } from '../../src/kube/api/batch/v1.gen.ts';
 import {
   configmaps,
   namespaces,
@@ -17,21 +14,24 @@ import {
   secrets,
   serviceaccounts,
   services,
-} from '../../../kube/api/core/v1.gen.ts';
-import { PROVISIONER } from '../../../kube/api/helpers/local-path-orders.ts';
-import { clusterrolebindings, clusterroles } from '../../../kube/api/rbac/v1.gen.ts';
-import { priorityclasses } from '../../../kube/api/scheduling/v1.gen.ts';
-import { storageclasses } from '../../../kube/api/storage/v1.gen.ts';
-import { applyMergePatch } from '../../../kube/schema/patch/merge-patch.ts';
-import { FakeClock } from '../../../lib/async/clock.ts';
-import { jsonParse } from '../../../lib/json-parse.ts';
-import { NodeVolumes } from '../../../node/volumes/transfer/node-volumes.ts';
-import { clusterPaths } from '../../data-dir/paths.ts';
-import type { RestoreRequest } from '../model/request.ts';
-import { objectOf } from '../objects/objects.testing.ts';
-import { asApiObject, untyped } from '../objects/objects.ts';
-import { Journal } from './journal.ts';
-import { restoreSelection } from './restore.ts';
+} from '../../src/kube/api/core/v1.gen.ts';
+import { PROVISIONER } from '../../src/kube/api/helpers/local-path-orders.ts';
+import { clusterrolebindings, clusterroles } from '../../src/kube/api/rbac/v1.gen.ts';
+import { priorityclasses } from '../../src/kube/api/scheduling/v1.gen.ts';
+import { storageclasses } from '../../src/kube/api/storage/v1.gen.ts';
+import { applyMergePatch } from '../../src/kube/schema/patch/merge-patch.ts';
+import { FakeClock } from '../../src/lib/async/clock.ts';
+import { jsonParse } from '../../src/lib/json-parse.ts';
+import type { RestoreRequest } from '../../src/machine/backup/model/request.ts';
+import { objectOf } from '../../src/machine/backup/objects/objects.testing.ts';
+import { asApiObject, untyped } from '../../src/machine/backup/objects/objects.ts';
+import { Journal } from '../../src/machine/backup/restore/journal.ts';
+import { restoreSelection } from '../../src/machine/backup/restore/restore.ts';
+import { clusterPaths } from '../../src/machine/data-dir/paths.ts';
+import { NodeVolumes } from '../../src/node/volumes/transfer/node-volumes.ts';
+import { replace } from './fake-host.ts';
+import { memoryCluster, volumeNamed } from './served-cluster.ts';
+import { Transcript } from './transcript.ts';
 
 /** Fields in YAML by title, as for `objectOf`. Several are merged. A kind with a namespace is in "default". */
 export type Objects = Readonly<Record<string, string | readonly string[] | undefined>>;
