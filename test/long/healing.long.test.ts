@@ -83,4 +83,13 @@ describe.skipIf(unmet(whyNoContainers(), whyNoKubectl(), whyNoProgram('haproxy')
     await host.sh('sleep 3');
     expect(await writers()).toEqual([...before, expect.any(String)]);
   });
+
+  test("with the advice for containerd's damaged database, and keeps the volume", async () => {
+    const before = await writers();
+    const damage = `file=$(find ${DATA} -name meta.db); truncate -s 8192 $file; truncate -s 1M $file`;
+    const advice = /"(mv [^"]+)"/.exec(await host.refusal(`skiff down; ${damage}; skiff up`))?.[1];
+    await host.sh(`${advice}; skiff up; skiff image load busybox.tar`);
+    await expectWorking();
+    expect(await writers()).toEqual([...before, expect.any(String)]);
+  });
 });

@@ -4,6 +4,7 @@ import { request as httpsRequest } from 'node:https';
 import { connect as connectTls } from 'node:tls';
 import { afterEach, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
+import { caseCount } from '../../../../test/support/seed.ts';
 import { type TestKubelet, testKubelet } from '../../../../test/support/test-kubelet.ts';
 import { extendedCommand } from '../../../kube/api/contracts/extended-exec.ts';
 import type { FakeSession, FakeStream } from './fake-runtime.testing.ts';
@@ -417,7 +418,7 @@ describe('port-forward', () => {
 });
 
 describe('sessions', () => {
-  it('leak nothing over a hundred sessions, whichever side closes', async () => {
+  it('leak nothing over many sessions, whichever side closes', { timeout: 600_000 }, async () => {
     const connections = () =>
       process.getActiveResourcesInfo().filter((name) => /TCP|TLS/.test(name) && !/Server/.test(name)).length;
     const before = connections();
@@ -439,8 +440,9 @@ describe('sessions', () => {
       for (let i = 0; i < count; i += 20) await Promise.all(Array.from({ length: 20 }, (_, n) => one(i + n)));
       while (kubelet.runtime.sockets.size > 0) await new Promise((resolve) => setImmediate(resolve));
     };
-    await waves(100);
-    expect(opened).toBe(100);
+    const sessions = caseCount(100, 1000);
+    await waves(sessions);
+    expect(opened).toBe(sessions);
     expect(kubelet.listeners.size).toBe(0);
     await expect.poll(connections, { timeout: 120_000 }).toBeLessThanOrEqual(before);
   });
