@@ -21,6 +21,7 @@ export async function upSimulated(command: Command): Promise<number> {
     givenMachineFlag(command),
     readUpgradeEtcd(command) && 'upgrade-etcd',
     options.upgrade.recreatePods && 'recreate-pods',
+    options.upgrade.repair && 'repair',
     savedClusterFile(command) !== undefined && 'from',
   ].flatMap((flag) => flag || []);
   await (await loadSimulatedUp()).up(options, otherFlags);

@@ -15,6 +15,7 @@ const options = () => [
   ),
   new Option('--allow-downgrade', 'Start a control plane whose data a newer minor version has used'),
   recreatePodsOption(),
+  new Option('--repair', 'Set aside the damaged data that "skiff status" names; volumes stay'),
 ];
 
 export function addUpgradeFlags(command: Command): Command {
@@ -24,22 +25,23 @@ export function addUpgradeFlags(command: Command): Command {
 
 /** Each is a decision about one upgrade, so a --config file, which is used again, may not set it. */
 export function readUpgradeFlags(command: Command): UpgradeFlags {
-  const { config, skipBackup, keepUpgradeBackups, allowDowngrade, recreatePods } = command.opts<
+  const { config, skipBackup, keepUpgradeBackups, allowDowngrade, recreatePods, repair } = command.opts<
     UpgradeFlags & { config?: string }
   >();
   const names = options().map((option) => option.name());
   const stored = config && names.find((name) => readFlagFile(config, command.options).has(name));
   if (stored) throw new UsageError(`--config: ${config}: remove ${stored}, and pass --${stored} when you need it`);
-  return { skipBackup, keepUpgradeBackups, allowDowngrade, recreatePods };
+  return { skipBackup, keepUpgradeBackups, allowDowngrade, recreatePods, repair };
 }
 
 /** The same as arguments of another `skiff up`. */
 export function upgradeArgs(command: Command): string[] {
-  const { skipBackup, keepUpgradeBackups, allowDowngrade, recreatePods } = readUpgradeFlags(command);
+  const { skipBackup, keepUpgradeBackups, allowDowngrade, recreatePods, repair } = readUpgradeFlags(command);
   return [
     ...(skipBackup ? ['--skip-backup'] : []),
     ...(keepUpgradeBackups ? [`--keep-upgrade-backups=${keepUpgradeBackups}`] : []),
     ...(allowDowngrade ? ['--allow-downgrade'] : []),
     ...(recreatePods ? ['--recreate-pods'] : []),
+    ...(repair ? ['--repair'] : []),
   ];
 }

@@ -39,6 +39,7 @@ import {
   leave,
   type MemberSettings,
   memberAddress,
+  memberDamage,
   memberFiles,
   noQuorumRemedy,
   openSession,
@@ -205,6 +206,10 @@ async function ensureMember(
         if (wasRunning && previous.port !== settings.port)
           await startComponent(paths, 'server', launchOf(prepared, 'server'));
         if (previous.peers.length === 0 || !(error instanceof ConfigurationError) || !isAsBefore) throw error;
+        if (memberDamage(paths))
+          throw new ConfigurationError(
+            `${error.message}\nTo set the damaged data aside and copy that of the other members: ${commandFor(paths, 'up --repair')}`,
+          );
         throw new ConfigurationError(
           `${error.message}\nIf this member's data is damaged, remove the member ${previous.name} on another server (see "skiff help etcd"), and join this one again. ${MEMBER_REMOVAL_COST}`,
         );

@@ -4,6 +4,7 @@ import { cp } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
 import { isErrno } from '../../../lib/errors/errno.ts';
+import { readBucket } from '../../../lib/fs/bolt.ts';
 import { fsyncPath } from '../../../lib/fs/fsync.ts';
 import { makeDirectorySync } from '../../../lib/fs/make-directory.ts';
 import { removeTree } from '../../../lib/fs/remove-tree.ts';
@@ -12,7 +13,6 @@ import { readIfPresent } from '../../data-dir/files.ts';
 import { logFile, withRotatedFiles } from '../../data-dir/log-files.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
 import { markForEncryption, ROLLBACK_DIR } from '../../data-dir/rollback.ts';
-import { readBucket } from './bolt.ts';
 import { memberFiles } from './record.ts';
 import { type DataVersions, minorOf, minorsBetween } from './versions.ts';
 

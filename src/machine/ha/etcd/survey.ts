@@ -42,7 +42,8 @@ export function openSession(paths: ClusterPaths, member = readMember(paths)): Se
 }
 
 export function missingData(paths: ClusterPaths, { peers }: MemberRecord): ConfigurationError {
-  const remedy = peers.length > 0 ? REJOIN_HINT : `Restore a backup: ${commandFor(paths, 'restore FILE')}`;
+  const rejoin = existsSync(memberFiles(paths).ca) ? `To join again: ${commandFor(paths, 'up --repair')}` : REJOIN_HINT;
+  const remedy = peers.length > 0 ? rejoin : `Restore a backup: ${commandFor(paths, 'restore FILE')}`;
   return new ConfigurationError(`etcd's data in ${memberFiles(paths).data} is missing. ${remedy}`);
 }
 

@@ -11,6 +11,7 @@ import { createLogger } from '../../../lib/log.ts';
 import { killAll } from '../../../lib/process/kill-all.ts';
 import { run } from '../../../lib/process/run.ts';
 import { recordedContainerd, runtimeProcesses } from '../../../node/container-runtime/containerd/processes.ts';
+import { REPAIR_ADVICE } from '../../../node/container-runtime/containerd/start-failure.ts';
 import { CriClient } from '../../../node/container-runtime/cri/client.ts';
 import { kernelNames } from '../../../node/dataplane/names.ts';
 import { criReady, drainRuntime, restoreInhibitDelay } from '../../../node/kubelet/exports.ts';
@@ -115,7 +116,8 @@ async function stopContainers(paths: ClusterPaths): Promise<void> {
       await containerd.stop();
     }
   } catch (error) {
-    log.error(`containerd did not stop the containers, killing them: ${messageOf(error)}`);
+    // Without the advice to repair, since this may be the repair.
+    log.error(`containerd did not stop the containers, killing them: ${messageOf(error).replace(REPAIR_ADVICE, '')}`);
     const daemon = recordedContainerd(join(runDir, 'containerd.pid'), join(dir, 'config.toml'));
     if (daemon !== undefined) killAll([daemon]);
   }

@@ -12,6 +12,7 @@ import { shareSettings, takeClusterSettings, takeTurn } from './cluster-settings
 import { configureKubectl, warnOfFloatingAddress } from './kubectl.ts';
 import { awaitDataPath, noteExternalPodNetwork, noteOtherMachines, warnOfNetworkSettings } from './network.ts';
 import { runProcesses, warnOfFullDisks, warnOfOtherBuilds } from './processes.ts';
+import { repairThen } from './repair.ts';
 import { reportReadiness, reportSettings } from './report.ts';
 import { enableEncryption, requestEncryption } from './secrets-encryption.ts';
 import type { Run, Step } from './step.ts';
@@ -41,7 +42,14 @@ const steps: readonly Step[] = [
 /** Brings the machine to its settings and to this build, and waits until it is ready. Idempotent; concurrent calls are serialized. */
 export async function up(options: UpOptions): Promise<void> {
   const runs: Run[] = [];
-  await withPrepared(options, async (installation) => void runs.push(await runSteps(installation, options)));
+  const around: UpOptions['around'] = (prepared, start) => {
+    const work = () => options.around?.(prepared, start) ?? start();
+    return options.upgrade?.repair ? repairThen(prepared, options.progress, work) : work();
+  };
+  await withPrepared(
+    { ...options, around },
+    async (installation) => void runs.push(await runSteps(installation, options)),
+  );
   // Without the lock, which this server needs if it must go back.
   for (const { installation, done } of options.isBackground ? [] : runs)
     if (done.rollout) await awaitRollout(installation, done.rollout, options.progress);

@@ -13,6 +13,8 @@ export interface UpgradeFlags {
   readonly restartAgents?: boolean;
   /** Stop the pods of this machine before its agents restart, as `skiff down` does. */
   readonly recreatePods?: boolean;
+  /** First set damaged data aside. */
+  readonly repair?: boolean;
   /** Also restart the processes that have a systemd unit and run outside it. */
   readonly moveToSystemd?: boolean;
 }

@@ -13,10 +13,11 @@ import { searchPath } from '../../../lib/process/find-program.ts';
 import { HangDetector, SAMPLE_MS } from '../../../lib/process/hang-detector.ts';
 import { activityOf } from '../../../lib/process/process-view.ts';
 import { describeExit } from '../../../lib/process/supervisor.ts';
+import { lostDatabase, noteDamage } from './damage.ts';
 import { releaseReserve } from './disk-reserve.ts';
 import { requireProgram } from './programs.ts';
 import { moveToScope } from './scope.ts';
-import { startFailure } from './start-failure.ts';
+import { damageFailure, showsDamage, startFailure } from './start-failure.ts';
 
 interface Launch {
   readonly dataDir: string;
@@ -38,6 +39,8 @@ const MAX_OUTPUT_BYTES = 256 << 10;
 export async function launchContainerd(options: Launch): Promise<number> {
   const { dataDir, socket, slice, log } = options;
   const logFile = join(dataDir, 'containerd.log');
+  const lost = lostDatabase(dataDir);
+  if (lost) throw new Error(damageFailure(lost, dataDir));
   await releaseReserve(dataDir);
   const namespace = await options.mountNamespace?.();
   const enter = namespace === undefined ? [] : [requireProgram('nsenter', 'util-linux'), `--mount=${namespace}`];
@@ -74,11 +77,13 @@ export async function launchContainerd(options: Launch): Promise<number> {
     if (ended !== undefined) {
       const cause = ended;
       const output = await text(createReadStream(logFile, { start, end: start + MAX_OUTPUT_BYTES })).catch(() => '');
+      if (showsDamage(output)) noteDamage(dataDir, 'containerd cannot open its database');
       throw new Error(startFailure(cause, output, dataDir));
     }
     await sleep(POLL_MS);
   }
   onEnd = options.onExit;
+  noteDamage(dataDir, undefined);
   await chmod(socket, 0o600);
   log.info({ pid, socket }, 'started containerd');
   return pid;

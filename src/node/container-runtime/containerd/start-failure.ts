@@ -1,5 +1,4 @@
 import { join } from 'node:path';
-import { shellQuote } from '../../../lib/shell-quote.ts';
 
 /** bbolt's errors for a bad header. Below the header it has no checksums, and crashes. */
 const BAD_HEADER = /invalid database|checksum error|file size too small/;
@@ -7,13 +6,19 @@ const CRASH_IN_BOLT = /^goroutine \d+ .*\[running\]:\n(?:.+\n){0,12}\S*\/bbolt[.
 /** These would not be mended by new data. */
 const OF_THE_MACHINE = /no space left|read-only file system|out of memory|cannot allocate memory/;
 
+export const showsDamage = (output: string): boolean =>
+  (BAD_HEADER.test(output) || CRASH_IN_BOLT.test(output)) && !OF_THE_MACHINE.test(output);
+
+export const REPAIR_ADVICE =
+  '. Add --repair to "skiff up" to set it aside. Objects and volumes stay, but containers lose their other files, and you must load images again';
+
+export const damageFailure = (cause: string, dataDir: string): string =>
+  `containerd's data in ${join(dataDir, 'root')} is damaged: ${cause}${REPAIR_ADVICE}`;
+
 /** Why containerd did not start, from how its process `ended` and what that printed. */
 export function startFailure(ended: string, output: string, dataDir: string): string {
   const reason = /^(?:containerd|panic|fatal error): (.{1,300})/m.exec(output)?.[1];
   const cause = reason ? `${ended} (${reason})` : ended;
-  const isDamaged = (BAD_HEADER.test(output) || CRASH_IN_BOLT.test(output)) && !OF_THE_MACHINE.test(output);
-  if (!isDamaged) return `containerd did not start: ${cause}; see ${join(dataDir, 'containerd.log')}`;
-  const root = join(dataDir, 'root');
-  const move = `mv -T ${shellQuote(root)} ${shellQuote(`${root}.damaged`)}`;
-  return `containerd's database in ${root} is damaged. Set it aside with "${move}", and start again. Objects and volumes stay, but containers lose their other files, and you must load images again. Cause: ${cause}`;
+  if (showsDamage(output)) return damageFailure(cause, dataDir);
+  return `containerd did not start: ${cause}; see ${join(dataDir, 'containerd.log')}`;
 }
