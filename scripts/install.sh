@@ -89,7 +89,7 @@ if [ "$purpose" != npm ] && [ -n "$missing" ]; then
     log=$(mktemp)
     export DEBIAN_FRONTEND=noninteractive
     # shellcheck disable=SC2086 # a list of words on purpose
-    apt-get install -y -qq --no-install-recommends $missing >"$log" 2>&1 || {
+    apt-get install -y -qq -o DPkg::Lock::Timeout=300 --no-install-recommends $missing >"$log" 2>&1 || {
       apt-get update -qq && apt-get install -y -qq --no-install-recommends $missing
     } >"$log" 2>&1 || {
       tail -n 20 "$log" >&2

@@ -49,6 +49,7 @@ export const harnesses = {
   kills: { program: 'test/kills/run.ts', releaseArgs: (seed) => ['100', seed] },
   'etcd-faults': { program: 'test/etcd-faults/run.ts', releaseArgs: (seed) => ['--seed', seed] },
   'node-faults': { program: 'test/node-faults/run.ts', releaseArgs: (seed) => ['100', seed] },
+  damage: { program: 'test/damage/run.ts', releaseArgs: () => [] },
   'backup-incidents': { program: 'test/backups/run.ts', releaseArgs: (seed) => ['--first', seed] },
   'node-stress': { program: 'test/node-stress/run.ts', releaseArgs: (seed) => ['--seed', seed] },
 } satisfies Record<string, Harness>;

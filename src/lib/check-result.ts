@@ -1,4 +1,13 @@
 /** Outcome of one health check, as `skiff status` reports it. `warning` is the remedy for something that is no failure. */
 export type CheckResult =
   | { readonly name: string; readonly healthy: true; readonly message: string; readonly warning?: string }
-  | { readonly name: string; readonly healthy: false; readonly message: string; readonly remedy: string };
+  | FailedCheck;
+
+export interface FailedCheck {
+  readonly name: string;
+  readonly healthy: false;
+  readonly message: string;
+  readonly remedy: string;
+  /** The name of the failed check that explains this one. */
+  readonly causedBy?: string;
+}

@@ -9,6 +9,9 @@ import { leases } from '../../src/kube/api/coordination/v1.gen.ts';
 import { isError } from '../../src/lib/errors/is-error.ts';
 import { SYSTEM_PATHS } from '../../src/lib/process/find-program.ts';
 import type { ClusterSettings } from '../../src/machine/data-dir/settings.ts';
+import { AgentSocket } from '../../src/machine/host/checks/agent-socket.ts';
+import { nodeChecks } from '../../src/machine/host/checks/node-checks.ts';
+import { externalRuntimeSocket } from '../../src/machine/host/teardown/external-runtime.ts';
 import type { Component } from '../../src/machine/settings/model/flags.ts';
 import { requiredPrograms } from '../../src/machine/supervisor/packages.ts';
 import { ImageStore } from '../../src/node/container-runtime/containerd/image-store.ts';
@@ -70,6 +73,11 @@ export function fakeNode(host = new FakeHost()) {
   replace(fs, 'statfsSync', (path: string) => ({ ...disk, type: statSync(path).isFile() ? NSFS_MAGIC : 0 }));
   replace(os, 'hostname', () => 'a');
   syncBuiltinESMExports();
+  // The agent's own checks, with a sandbox that always starts.
+  const agent = { trySandbox: async () => true, checkAddons: async () => [] };
+  replace(AgentSocket.prototype, 'runChecks', (withOutside: boolean) =>
+    nodeChecks({ ...agent, paths: host.paths, externalRuntime: externalRuntimeSocket(host.paths) })(withOutside),
+  );
   const plain = (said: string) => said.replaceAll(host.dir, '').replaceAll(host.paths.clusterId, 'ID');
   return {
     host,
@@ -78,6 +86,7 @@ export function fakeNode(host = new FakeHost()) {
     answers,
     probes,
     disk,
+    agent,
     told: async (work?: unknown) => plain(await host.log.of(work)),
     /** The matching parts of the commands since the last call. */
     ran: (pattern: RegExp): string[] => plain(lines.splice(0).join('\n')).match(new RegExp(pattern, 'gm')) ?? [],

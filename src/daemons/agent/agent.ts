@@ -13,6 +13,7 @@ import { checkNode } from '../../machine/host/exports.ts';
 import { loadKubeletConfig, loadProviders, nodeReference } from '../../node/kubelet/exports.ts';
 import { addonFiles } from './addon-files.ts';
 import { connectAgent } from './context.ts';
+import { NodeHealth } from './node-health.ts';
 import { startNodeKubelet } from './node-kubelet.ts';
 import { startNodeNetwork } from './node-network.ts';
 import { startNodePolicy } from './node-policy.ts';
@@ -57,6 +58,7 @@ export async function startAgent(options: AgentFlags & { readonly log: Logger })
       'add-on events',
       createEventRecorder({ ...context, component: 'skiff-agent', host: nodeName, random: Math.random }),
     );
+    const health = new NodeHealth();
     const parts = nodeParts(addons, {
       ...addonFiles(context),
       nodeName,
@@ -67,12 +69,13 @@ export async function startAgent(options: AgentFlags & { readonly log: Logger })
       metrics,
       setDnsServer,
       warn: (reason, message) => recorder.event(nodeReference(nodeName), 'Warning', reason, message),
+      addCheck: health.addCheck,
       reservePorts: network.reservePorts,
     });
     addonsReady.resolve(manager.add('addons', followAddons({ ...context, addons, parts })).ready);
     await forwardPorts(context, manager);
     manager.add('tunnels', startNodeTunnels(context));
-    await startNodeKubelet(context, kubelet, network, policy, manager);
+    await startNodeKubelet(context, kubelet, network, policy, health, manager);
     manager.add('machine-requests', followRequests({ ...context, nodes: agentNodes(context.informers) }));
     return manager;
   });

@@ -36,6 +36,7 @@ import {
 import { loadDiagnosticsNode } from '../../troubleshoot/support-bundle/exports.ts';
 import type { AgentContext } from './context.ts';
 import { guardPodNetwork } from './foreign-network.ts';
+import type { NodeHealth } from './node-health.ts';
 import type { NodeNetwork } from './node-network.ts';
 import { sizedDriverOn, startSizedVolumes } from './sized-volumes.ts';
 
@@ -45,6 +46,7 @@ export async function startNodeKubelet(
   settings: LoadedKubeletConfig & { readonly credentialProviders: readonly Provider[] },
   network: NodeNetwork,
   networkPolicy: NetworkPolicyHooks | undefined,
+  health: NodeHealth,
   manager: ComponentManager,
 ): Promise<void> {
   const { paths, nodeName, credentials, client, proxyClient, informers, clock, log } = context;
@@ -140,13 +142,17 @@ export async function startNodeKubelet(
     resolveEnv: createEnvResolver({ client, services: serviceInformer, allocatable }),
     isPaused: (pod) => sized.pods.isPaused(pod),
     stopSocket: paths.stopSocket,
+    runChecks: health.run,
     services: () => serviceInformer.store.list(),
     ...(serving && {
       startServer: createStreamsServer({
         client,
         metrics: context.metrics,
         hostLogDir: config.enableSystemLogHandler ? '/var/log' : undefined,
-        diagnostics: () => diagnose(context, config),
+        debug: new Map([
+          ['diagnostics', () => diagnose(context, config)],
+          ['checks', () => health.run(true)],
+        ]),
         serveVolume: sized.serve,
         tls: serving.current(),
         onTlsChange: serving.onChange,
@@ -182,6 +188,7 @@ export async function startNodeKubelet(
   network.onPodLinkLost(kubelet.podLinkLost);
   network.onNodeIPsChange(kubelet.setNodeIPs);
   onAddressChange((address) => credentials.setNodeIPs?.([address]));
+  await health.start(context, kubelet.trySandbox, manager);
 }
 
 async function diagnose({ paths, containerRuntimeEndpoint }: AgentContext, config: KubeletConfig): Promise<object> {

@@ -4,6 +4,7 @@ import { NODE_LIVENESS_PATH } from '../../kube/component-base/remote-liveness.ts
 import { readBridgeAddress } from '../../machine/data-dir/bridge-address.ts';
 import { SECRETS_ENCRYPTION_PATH, secretsEncryptionHandler } from '../../machine/membership/exports.ts';
 import type { AssemblyOptions } from './assemble.ts';
+import { checkHandlers } from './check-handlers.ts';
 import type { ServerConfig } from './config.ts';
 import { followCredentials } from './credentials.ts';
 import type { ServerIdentity } from './identity.ts';
@@ -70,6 +71,7 @@ export function servingOptions({ config, storage, identity, nodes }: ServerParts
         memberPods: plane.memberPods,
         handlers: {
           ...(await followCredentials(config, identity, { plane, store: storage.store }, runtime)),
+          ...checkHandlers(storage.store, nodes.kubelets),
           [SECRETS_ENCRYPTION_PATH]: secretsEncryptionHandler(storage.secrets),
           ...(storage.shared && { [NODE_LIVENESS_PATH]: nodeLivenessHandler(nodes.tunnels.liveness) }),
         },

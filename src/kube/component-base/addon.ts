@@ -1,4 +1,5 @@
 import type { Clock } from '../../lib/async/clock.ts';
+import type { CheckResult } from '../../lib/check-result.ts';
 import type { Minor } from '../../lib/kubernetes-version.ts';
 import type { Logger } from '../../lib/log.ts';
 import type { Registry } from '../../lib/metrics.ts';
@@ -181,11 +182,16 @@ export interface NodeServices {
   readonly logFile: (addon: string) => string;
   /** Records a Warning event of the Node. */
   readonly warn?: (reason: string, message: string) => void;
+  /** Adds to the node's health checks, until the returned function is called. */
+  readonly addCheck?: (check: NodeCheck) => () => void;
   /** Routes the node's cluster DNS traffic to `server`, or stops doing so. */
   readonly setDnsServer: (server: NodeDnsServer | undefined) => Promise<void>;
   /** Keeps Services and pods off the ports that a proxy listens on. Replaces the earlier reservations, and answers each request. */
   readonly reservePorts: (requests: readonly PortRequest[]) => Promise<readonly PortAnswer[]>;
 }
+
+/** Tries what an add-on does on a node. It must have a time limit, and must not reject. */
+export type NodeCheck = () => Promise<readonly CheckResult[]>;
 
 export interface PortRequest {
   readonly protocol: 'tcp' | 'udp';

@@ -55,16 +55,16 @@ test('reports a cluster that is absent, stopped in an upgrade, and partly runnin
     await addPod(`p${i}`, 'a', { status: { phase } });
   expect(await report(host)).toMatchInlineSnapshot(`
     "running false
+    FAIL agent: not running; last message: it logged nothing (Start it: skiff up)
+    FAIL node b: not ready: no status posted (See "skiff logs agent" on that node. If it is gone for good, delete its Node. Deleting a Node deletes its pods, strands its local volumes, and lets any machine with a join token take its name.)
+    FAIL node w: stopped (Start it: skiff node start w)
     ok settings: an interrupted change failed in the background, and was undone (See /run/skiff/undone.log.)
     ok server: running (PID, supervisor)
-    FAIL agent: not running; last message: it logged nothing (Start it: skiff up)
     ok control plane: ready at https://127.0.0.1:PORT
-    ok version: BUILD
     ok node a: ready
-    FAIL node b: not ready: no status posted (See "skiff logs agent" on that node. If it is gone for good, delete its Node. Deleting a Node deletes its pods, strands its local volumes, and lets any machine with a join token take its name.)
+    ok version: BUILD
     ok pods: 2 running of 3
     ok workloads: fine
-    FAIL node w: stopped (Start it: skiff node start w)
     ok state: store and keys are in place"
   `);
   writeFileSync(paths.adminKubeconfig, readFileSync(paths.adminKubeconfig, 'utf8').replace('127.0.0.1', '127.0.0.2'));
@@ -119,7 +119,7 @@ test("reports a running node's runtime and mounts, and only its own part on an a
   answers.push([/nft list chains/, new Error('denied')]);
   const { checks } = await status(paths.dataDir, async () => passed('workloads', ''));
   expect(checks.map(({ name, healthy }) => (healthy ? name : `FAIL ${name}`)).join(', ')).toMatchInlineSnapshot(
-    `"server, agent, control plane, version, node a, node b, FAIL encryption, FAIL encryption, pods, workloads, restore, runtime, address ranges, forwarding, services, dns, firewall, state, manifests, FAIL quarantine, disk, clock"`,
+    `"FAIL encryption, FAIL encryption, FAIL quarantine, server, agent, control plane, node a, node b, version, pods, workloads, restore, runtime, sandbox, volumes, logs, address ranges, forwarding, services, dns, firewall, state, manifests, disk, clock"`,
   );
   await client.resource(configmaps).delete('kube-system', 'skiff-network');
   host.write(paths.kubeletKubeconfig, readFileSync(paths.adminKubeconfig, 'utf8'));
@@ -138,14 +138,17 @@ test("reports a running node's runtime and mounts, and only its own part on an a
   await client.resource(leases).delete('kube-node-lease', 'a');
   expect((await report(host)).replace(/ \(.*/g, '')).toMatchInlineSnapshot(`
     "running false
+    FAIL runtime: NetworkReady is false: no CNI
+    FAIL node a: not registered
+    FAIL runtime: containerd keeps its previous configuration
+    FAIL pod network: the agent has not set up the pod network, or is of an older release
     ok agent: running
     ok control plane: ready at https://127.0.0.1:PORT
     ok version: BUILD
-    FAIL node a: not registered
     ok pods: 0 running of 1
-    FAIL runtime: containerd keeps its previous configuration
-    FAIL runtime: NetworkReady is false: no CNI
-    FAIL pod network: the agent has not set up the pod network, or is of an older release
+    ok sandbox: a pod sandbox started
+    ok volumes: a file was written in /data/volumes
+    ok logs: a file was written in /data/agent/pod-logs
     ok mounts: / is a private mount: pods that use mountPropagation on it, such as node-exporter, cannot start
     ok host paths: pods on a get /data/host-paths/first-node/db as /var/lib/db, not the host's directory"
   `);

@@ -9,7 +9,7 @@ import type { Installation } from '../supervisor/installation.ts';
 import { writeLaunch } from '../supervisor/launch-record.ts';
 import { componentState, removedNodeOf } from '../supervisor/supervision.ts';
 import { hasUnit } from '../supervisor/systemd.ts';
-import { dataPathFailure, waitForDataPath } from './data-path.ts';
+import { CHECKS_STEP, watchForRegression } from './await-checks.ts';
 import { type Attempt, goBack, manualWayBack, NEEDS_IDENTITY } from './go-back.ts';
 import { isAttached } from './nodes/network.ts';
 import { workersOf } from './nodes/topology.ts';
@@ -158,8 +158,7 @@ async function restart(attempt: Attempt, { all, running, before }: Machine, star
   const server = all.find(({ component }) => component === 'server');
   const agents = running.filter(({ component }) => component === 'agent');
   if (server?.mode === 'stopped' && !running.includes(server)) await start(['server'], attempt.progress);
-  // A fault from before must not undo an upgrade, which may be its cure.
-  const hadDataPath = agents.some(({ worker }) => !worker) && !(await dataPathFailure(paths));
+  const requireWorking = agents.some(({ worker }) => !worker) && (await watchForRegression(paths));
   const hadNodeAccess = server?.isReconfigured && !(await nodeAccessFailure(before));
   const restarts = new Restarts(attempt.installation, attempt.progress);
   await uninterrupted(attempt.progress, async () => {
@@ -172,7 +171,7 @@ async function restart(attempt: Attempt, { all, running, before }: Machine, star
       if (hadNodeAccess) await requireNodeAccess(attempt.installation);
       if (agents.length > 0) await prepareRenamedNode(paths);
       await restarts.agents(agents);
-      if (hadDataPath) await attempt.progress.step('Pod network and DNS', () => waitForDataPath(paths));
+      if (requireWorking) await attempt.progress.step(CHECKS_STEP, requireWorking);
       if (followers.length > 0) await attempt.progress.step('Other nodes', () => requireFollowed(paths, followers));
       await restarts.verify();
     } catch (error) {

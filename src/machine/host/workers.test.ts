@@ -55,7 +55,7 @@ test('a worker starts in its namespaces, is partitioned and healed, and reports 
   ]);
   expect(await told(healNodes(options, []))).toBe('Node w is connected again.');
   checks.push(failed('node w', 'not ready', 'x'), failed('runtime', 'no answer', 'x'));
-  expect(await state()).toEqual(['running', 'not ready', 'runtime: no answer']);
+  expect(await state()).toEqual(['running', 'runtime: no answer']);
   expect(
     [installation, { ...installation, settings: undefined }].map((one) =>
       allWorkers(one).map(({ name, index }) => name + index),

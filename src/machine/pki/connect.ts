@@ -4,6 +4,7 @@ import { createHttpClient, type HttpClientOptions } from '../../kube/client/http
 import { loadKubeconfig } from '../../kube/client/http/kubeconfig.ts';
 import { followPemFiles } from '../../kube/client/http/pem-files.ts';
 import { realClock } from '../../lib/async/clock.ts';
+import { MAX_SLOWDOWN, patiently } from '../../lib/async/patience.ts';
 import { untilAborted } from '../../lib/async/until-aborted.ts';
 import { ConfigurationError } from '../../lib/errors/configuration-error.ts';
 import { fileProblem } from '../../lib/fs/text-file.ts';
@@ -59,3 +60,10 @@ export async function withClient<T>(
     await client.close();
   }
 }
+
+/** `withClient` for a health check, whose time limit grows with the machine's load. */
+export const withPatientClient = <T>(
+  kubeconfig: Kubeconfig,
+  work: (client: Client) => Promise<T>,
+  idleMs = 5000,
+): Promise<T> => withClient(kubeconfig, (client) => patiently(work(client), idleMs), idleMs * MAX_SLOWDOWN);

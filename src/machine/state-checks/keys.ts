@@ -25,6 +25,8 @@ export const SELECTION_UNDO = /^\/registry\/secrets\/(kube-system\/skiff-undo|[^
 export const MODEL_KEY = '/skiff/model';
 /** The cluster's Kubernetes version, such as "1.35". Absent for the baseline, unless the version was ever changed. */
 export const VERSION_KEY = '/skiff/kubernetes-version';
+/** `skiff status` has it written and deleted. */
+export const CHECK_KEY = '/skiff/write-check';
 export const SYSTEM_NAMESPACE_KEY = '/registry/namespaces/kube-system';
 
 export const hasKeys = async (store: Store, prefix: string): Promise<boolean> =>
@@ -48,7 +50,7 @@ export async function* backupRecords(snapshot: Snapshot): AsyncIterable<Snapshot
   for (const prefix of KEY_PREFIXES) {
     for await (const record of snapshot.records(prefix)) {
       if (record.key === RESTORE_MARKER) throw new Error('a restore into this etcd is running or was interrupted');
-      if (record.key === BACKUP_LEASE_KEY) continue;
+      if (record.key === BACKUP_LEASE_KEY || record.key === CHECK_KEY) continue;
       if (![...SERVER_PREFIXES, ROLLOUT_PREFIX].some((one) => record.key.startsWith(one))) yield record;
     }
   }

@@ -4,6 +4,7 @@ import type { Logger } from '../../lib/log.ts';
 import { type CriClient, ignoreNotFound } from '../container-runtime/cri/client.ts';
 import type { RuntimeContainer, RuntimePod } from './container/state.ts';
 import { RuntimeCache, type RuntimeCacheOptions } from './runtime/cache.ts';
+import { removeCheckSandboxes } from './runtime/check-sandbox.ts';
 import { keepLayers } from './runtime/kept-layers.ts';
 
 export type DrainClient = RuntimeCacheOptions['cri'] &
@@ -35,7 +36,10 @@ export async function drainRuntime(
   const startedAt = clock.now();
   for (let attempt = 0; ; attempt++) {
     const graceLeft = Math.max(0, graceSeconds - Math.floor((clock.now() - startedAt) / 1000));
-    const results = await Promise.allSettled(cache.pods().map((pod) => removePod(cri, pod, graceLeft, podsDir)));
+    const results = await Promise.allSettled([
+      ...cache.pods().map((pod) => removePod(cri, pod, graceLeft, podsDir)),
+      removeCheckSandboxes(cri),
+    ]);
     const failure = results.find((result) => result.status === 'rejected');
     if (!failure) return;
     const delay = RETRY_DELAYS_MS[attempt];

@@ -14,6 +14,7 @@ import { pidCapacity } from './node/machine.ts';
 import { createNodeManagers, type NodeManagers } from './node-managers.ts';
 import type { KubeletOptions } from './options.ts';
 import type { WorkerContext } from './pods/worker-context.ts';
+import { checkSandbox } from './runtime/check-sandbox.ts';
 import { startResolvConfSync } from './runtime/resolv-conf-sync.ts';
 import { startNodeStop } from './start-node-stop.ts';
 import { startStaticPods } from './start-static-pods.ts';
@@ -33,6 +34,8 @@ export interface Kubelet {
   setNodeIPs(nodeIPs: readonly string[]): void;
   /** The interface with this pod IP is gone: recreates the sandbox if it still runs. */
   podLinkLost(address: string): void;
+  /** Starts and removes a sandbox. Returns false if that might need a registry. Calls must not overlap. */
+  trySandbox(hostNetwork: boolean): Promise<boolean>;
   /** Stops the kubelet. Containers and containerd keep running. */
   stop(): Promise<void>;
   /** Stops and removes all pods of this node in the runtime, without updating the API. Call after `stop`. */
@@ -70,6 +73,7 @@ export function startKubelet(options: KubeletOptions): Promise<Kubelet> {
         core.workers.wakeAll();
       },
       podLinkLost: (address) => core.cache.markDisconnected(address),
+      trySandbox: (hostNetwork) => trySandbox(core, hostNetwork),
       stop: () => manager.stop(),
       drainAll: (graceSeconds) => drainAll(core, graceSeconds),
     };
@@ -134,6 +138,16 @@ function watchHost(manager: ComponentManager, core: KubeletCore, node: NodeManag
     log,
   });
   manager.add('resolv.conf sync', resolvConfSync);
+}
+
+async function trySandbox({ cri, runtime, cgroups, machine }: KubeletCore, hostNetwork: boolean): Promise<boolean> {
+  // An external runtime pulls its sandbox image for the first pod.
+  if (!runtime.containerd && (await cri.listPodSandbox()).length === 0) return false;
+  const problem = await cgroups.check(machine().milliCpu);
+  if (problem) throw new Error(problem);
+  await runtime.ensureSandboxImage?.();
+  await checkSandbox(cri, { cgroupParent: cgroups.parent, hostNetwork });
+  return true;
 }
 
 async function drainAll({ options, runtime, cgroups, clock, log }: KubeletCore, graceSeconds: number): Promise<void> {

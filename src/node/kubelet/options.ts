@@ -53,6 +53,8 @@ export interface KubeletOptions {
   };
   /** Where commands ask the kubelet to stop its pods. */
   readonly stopSocket?: string;
+  /** Runs the node's health checks, for a request on that socket. */
+  readonly runChecks?: (withOutside: boolean) => Promise<object>;
   /** The cluster's Services, which decide the order of that stop. */
   readonly services?: () => readonly Service[];
   readonly resolveEnv: ResolveEnv;

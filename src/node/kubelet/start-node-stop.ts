@@ -25,7 +25,7 @@ export async function startNodeStop(
     log,
     remove: (pod) => removePod(cri, pod, 0, podsDir),
   });
-  manager.add('stop socket', await serveStopSocket(stopSocket, () => node.pause()));
+  manager.add('stop socket', await serveStopSocket(stopSocket, () => node.pause(), options.runChecks));
   if (shutdownStages(options.config).length === 0 && hasLogind()) {
     const host = new Logind(basename(options.cgroupRoot), { clock, log });
     const shutdown = manager.add('shutdown delay', new ShutdownStop({ host, node, clock, log }));

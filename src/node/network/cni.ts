@@ -3,6 +3,7 @@ import { rename, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import * as v from 'valibot';
+import { listAt } from '../../kube/schema/json/fields.ts';
 import { isJsonObject } from '../../kube/schema/json/json.ts';
 import { ignoreErrno } from '../../lib/errors/errno.ts';
 import { stateFile } from '../../lib/fs/state-file.ts';
@@ -117,4 +118,10 @@ export async function removeCniConfig(confDir: string): Promise<void> {
   const file = join(confDir, FILE);
   const isChained = (listFile.read(file)?.plugins.length ?? 0) > 1;
   await (isChained ? rename(file, join(confDir, SAVED_FILE)) : rm(file, { force: true }));
+}
+
+/** Whether no other CNI plugin takes part in a new pod. Most of them look the pod up in the API. */
+export function hasOnlyOwnPlugin(confDir: string): boolean {
+  const [[name, read] = []] = readCniConfigs(confDir);
+  return name === undefined || (name === FILE && listAt(read?.(), 'plugins').every(isOwnPlugin));
 }

@@ -4,7 +4,14 @@ export { startBandwidthLimits } from './bandwidth.ts';
 export { type Connection, refusingChain } from './closed-ports/admission.ts';
 export { firewallName, openCommand, type Refusal } from './closed-ports/open-command.ts';
 export { watchClusterView } from './cluster-view.ts';
-export { CNI_VERSION, findForeignCniConfig, hasCniConfig, removeCniConfig, standardCniDirs } from './cni.ts';
+export {
+  CNI_VERSION,
+  findForeignCniConfig,
+  hasCniConfig,
+  hasOnlyOwnPlugin,
+  removeCniConfig,
+  standardCniDirs,
+} from './cni.ts';
 export { diagnose, type NetworkFacts } from './diagnosis.ts';
 export { acceptRuleWarnings, type FirewallTable, readFirewall } from './firewall/host-firewall.ts';
 export { Firewalld, firewalldCommand, readZones } from './firewalld.ts';
@@ -13,6 +20,7 @@ export { isOtherPodNetworkLink, readCniConfigs } from './foreign-cni.ts';
 export { FORWARDING } from './forwarding.ts';
 export { startLoadBalancerIPs } from './load-balancer-ips.ts';
 export { areKernelNamesLocked, lockKernelNames, requireKernelNamesFree } from './name-lock.ts';
+export { outsideLookupError } from './outside-lookup.ts';
 export { PathProber } from './path-probe/path-prober.ts';
 export { probeSockets } from './path-probe/sockets.ts';
 export { isInCluster } from './peers.ts';

@@ -1,24 +1,32 @@
 // Accepts connections, and runs the probes that standard input names. Exits when that closes, so it cannot leak.
+
 import { Resolver } from 'node:dns/promises';
 import { connect, createServer, isIPv6 } from 'node:net';
 import { createInterface } from 'node:readline';
 import { setTimeout } from 'node:timers/promises';
+import { slowdown } from '../../lib/async/patience.ts';
 import { isError } from '../../lib/errors/is-error.ts';
 import { messageOf } from '../../lib/errors/message-of.ts';
 import { jsonParse } from '../../lib/json-parse.ts';
+import { outsideLookupError } from './outside-lookup.ts';
 
 export interface ProbeTargets {
   /** Absent: not probed. */
   readonly service?: { readonly host: string; readonly port: number };
   readonly peers?: readonly { readonly host: string; readonly port: number }[];
   readonly dns?: { readonly server: string; readonly name: string; readonly expected: string };
+  /** The server to ask for a name on the internet. */
+  readonly outside?: string;
 }
 
 /** `pod` is the address of another process like this one. */
 export type ProbeRequest = ProbeTargets & { readonly pod: string };
 
 /** For each probe: "" if it succeeded, else the error. */
-export type ProbeErrors = Readonly<Record<'pod' | 'service' | 'dns', string>> & { readonly peers: readonly string[] };
+export type ProbeErrors = Readonly<Record<'pod' | 'service' | 'dns', string>> & {
+  readonly peers: readonly string[];
+  readonly outside?: string;
+};
 
 const PORT = 8080;
 const TIMEOUT_MS = 1000;
@@ -32,7 +40,9 @@ const open = (target: Required<ProbeTargets>['service']) =>
   });
 
 async function lookUp({ server, name, expected }: Required<ProbeTargets>['dns']): Promise<void> {
-  const resolver = new Resolver({ timeout: TIMEOUT_MS, tries: 1 });
+  // The agent answers this, and the kernel the other probes.
+  const timeout = Math.round(TIMEOUT_MS * slowdown());
+  const resolver = new Resolver({ timeout, maxTimeout: timeout, tries: 1 });
   resolver.setServers([server]);
   const [address] = await (isIPv6(expected) ? resolver.resolve6(name) : resolver.resolve4(name));
   if (address !== expected) throw new Error(`wrong answer ${address}`);
@@ -51,13 +61,14 @@ async function errorOf<Target>(probe: (target: Target) => Promise<unknown>, targ
 }
 
 async function answer(request: ProbeRequest): Promise<void> {
-  const [pod, service, dns, ...peers] = await Promise.all([
+  const [outside, pod, service, dns, ...peers] = await Promise.all([
+    request.outside && outsideLookupError(request.outside),
     errorOf(open, { host: request.pod, port: PORT }),
     errorOf(open, request.service),
     errorOf(lookUp, request.dns),
     ...(request.peers ?? []).map((peer) => errorOf(open, peer)),
   ]);
-  process.stdout.write(`${JSON.stringify({ pod, service, dns, peers } satisfies ProbeErrors)}\n`);
+  process.stdout.write(`${JSON.stringify({ pod, service, dns, peers, outside } satisfies ProbeErrors)}\n`);
 }
 
 createServer((socket) => socket.destroy()).listen(PORT, () => process.stdout.write('listening\n'));

@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { createServer, type Server } from 'node:net';
 import { createInterface } from 'node:readline';
 import { realClock } from '../../lib/async/clock.ts';
+import { slowdown } from '../../lib/async/patience.ts';
 import { jsonParse } from '../../lib/json-parse.ts';
 import { addressInRange, familyOf } from '../../lib/net/ip.ts';
 import { entryFile } from '../../lib/process/entry-file.ts';
@@ -13,7 +14,7 @@ import type { ProbeErrors, ProbeRequest, ProbeTargets } from './probe-pods-child
 
 export type { ProbeErrors, ProbeTargets };
 
-const TIME_LIMIT_MS = 30_000;
+const timeLimitMs = () => Math.round(30_000 * slowdown());
 
 /**
  * Sends real packets from a network namespace that is wired like a pod. It and its peer use the first and the last
@@ -36,7 +37,7 @@ function startProbePod(address: string) {
   const link = `veth${randomBytes(4).toString('hex')}`;
   const child = spawn('unshare', ['--net', process.execPath, entryFile('probe-pods-child', import.meta.url)], {
     env: systemEnv(),
-    timeout: TIME_LIMIT_MS,
+    timeout: timeLimitMs(),
   });
   let failure = 'the probe process exited';
   child.stderr.once('data', (chunk: Buffer) => {
@@ -89,7 +90,7 @@ function startProbePod(address: string) {
 
 /** Concurrent probes would share addresses. An abstract socket is per network namespace and dies with its process. */
 async function acquireLock(podCIDR: string): Promise<Server> {
-  const deadline = realClock.now() + TIME_LIMIT_MS;
+  const deadline = realClock.now() + timeLimitMs();
   for (;;) {
     const lock = createServer((socket) => socket.destroy()).listen(`\0skiff-probe-${podCIDR}`);
     try {

@@ -14,7 +14,7 @@ function remedyFor({ object, reason, listener }: Problem): string {
   return `Free the port, or change listener ${listener} of ${object.kind} ${object.namespace}/${object.name}.`;
 }
 
-/** The lines of `skiff status`; none while there are no routes. A faulty route is its owner's concern, not the cluster's. */
+/** The nodes' reported problems, for `skiff status`. A faulty route is its owner's concern, not the cluster's. */
 export function checkIngress(status: ConfigMap | undefined): CheckResult[] {
   const name = 'ingress';
   const reports = [...reportsIn(status)];
@@ -31,15 +31,7 @@ export function checkIngress(status: ConfigMap | undefined): CheckResult[] {
       ),
   );
   const distinct = [...new Map(failures.map((failure) => [failure.message, failure])).values()];
-  if (distinct.length > 0 || reports.length === 0) return distinct.slice(0, 10);
-  const ports = new Set(reports.flatMap(([, { sockets }]) => sockets.map((key) => key.replace(/\/.*:/, ' '))));
-  return [
-    {
-      name,
-      healthy: true,
-      message: `serving ${[...ports].slice(0, 10).join(', ')}${ports.size > 10 ? ' and more' : ''}`,
-    },
-  ];
+  return distinct.slice(0, 10);
 }
 
 export const checkStatus = async (client: Client): Promise<CheckResult[]> => checkIngress(await getStatus(client));

@@ -36,6 +36,9 @@ export const selfBackendOf = (socket: Socket): string | undefined =>
 const section = (header: string, lines: readonly string[]) =>
   `${header}\n${lines.map((line) => `  ${line}\n`).join('')}`;
 
+/** The Host of the node's health check. It is invalid, so HAProxy answers with 400 and no route sees it. */
+export const CHECK_HOST = 'skiff/check';
+
 const DICE = 'set-var(txn.dice) rand(10000),add(10000)';
 const pickBackend = (otherwise: string) =>
   `use_backend %[var(txn.route),field(2,|),concat(/,txn.dice),map_beg(targets.map,${otherwise})]`;
@@ -121,6 +124,9 @@ function httpLines(socket: Socket, conditions: readonly string[], options: Front
     // After a reload, closing idle connections at once would race with requests already sent on them.
     'option idle-close-on-response',
     ...logLines(options, HTTP_LOG),
+    ...(options.accessLog
+      ? [`http-request set-log-level silent if { req.fhdr(host) -m str ${CHECK_HOST} } { src_is_local }`]
+      : []),
     // Reject malformed request targets, whose path backends would parse differently.
     `${respond(400)} if { url_sub ${word('#')} } || !{ url_beg / } !{ url_reg ${word('^[A-Za-z]+://')} } !{ url * }`,
     // Authentication servers and redirects get a URL that is built from Host.

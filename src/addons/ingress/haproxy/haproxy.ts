@@ -105,6 +105,12 @@ export class Haproxy {
     return { sockets: sockets.map(({ key }) => key), problems: [...problems, ...plan.problems] };
   }
 
+  /** Asks the serving process. */
+  async listeningPorts(): Promise<ReadonlySet<number>> {
+    const socket = await this.#process.findRunning();
+    return socket ? portsOf(socket) : new Set();
+  }
+
   /** HAProxy keeps serving, without supervision. */
   detach(): void {
     this.#process.detach();

@@ -17,6 +17,7 @@ import { privateTableOf, proxyDirOf, udpTableOf } from './names.ts';
 import { NodeNetwork } from './network.ts';
 import { PrivatePorts } from './private-ports.ts';
 import { reserveSockets, retainedSockets } from './reserve-sockets.ts';
+import { checkServing } from './serving-check.ts';
 import { UdpProxy } from './udp.ts';
 
 /**
@@ -60,6 +61,8 @@ export function startDataPlane(
   const metrics = new MetricsEndpoint(() => haproxy.metrics(), log);
   let verifiedAt = clock.now();
   let lastFailure = '';
+  let served: readonly Socket[] = [];
+  const removeCheck = context.addCheck?.(() => checkServing(served, () => haproxy.listeningPorts()));
 
   /** A failure is reported on the listeners, and does not affect the other proxy. */
   async function attempt(sockets: readonly Socket[], apply: () => Promise<ProxyReport>): Promise<ProxyReport> {
@@ -106,6 +109,9 @@ export function startDataPlane(
       ),
       attempt(datagram, () => udp.apply(datagram, endpoints.lookup)),
     ]);
+    // After a failed reload, the previous process should go on serving.
+    if (!reports[0].problems.some(({ reason }) => reason === 'ProxyUnavailable'))
+      served = tcp.filter(({ key }) => reports[0].sockets.includes(key));
     metrics.listen(settings.metricsAddress);
     const sockets = [...reports.flatMap((report) => report.sockets), ...reserved.remote.map(({ key }) => key)];
     if (datagram.length > 0 || closed.length > 0 || sockets.length < free.sockets.length) loop.trigger(RECHECK_MS);
@@ -121,6 +127,7 @@ export function startDataPlane(
   return {
     trigger: loop.trigger,
     async stop() {
+      removeCheck?.();
       haproxy.detach();
       await loop.stop();
       metrics.listen(undefined);

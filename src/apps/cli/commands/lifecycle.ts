@@ -106,7 +106,7 @@ export function resetCommand(): Command {
 
 export function statusCommand(): Command {
   return new Command('status')
-    .description('Check processes, API, nodes, runtime, pod network, DNS and disk; exit 1 on a failure')
+    .description('Try the store, a sandbox, the network, DNS and disks; exit 1 on a failure')
     .option(...dataDirOption)
     .addOption(outputOption())
     .action(async (options: { dataDir: string; output: string }) => {

@@ -27,16 +27,20 @@ it('reports a crash loop with its cause', () => {
   });
 });
 
-const node = (status: string) => ({ metadata: { name: 'a' }, status: { conditions: [{ type: 'Ready', status }] } });
+const node = (status: string, name = 'a') => ({
+  metadata: { name },
+  status: { conditions: [{ type: 'Ready', status }] },
+});
 
 it('does not trust the Ready condition of a node without heartbeats', () => {
+  expect(checkNodeStatus(node('True'), 30_000, 20).healthy).toBe(true);
   expect(checkNodeStatus(node('True'), 9000).healthy).toBe(true);
   expect(checkNodeStatus(node('True'), 30_000)).toMatchObject({ healthy: false, message: 'no heartbeat for 30 s' });
 });
 
 it('summarizes many nodes without hiding a failure', () => {
-  const checks = Array.from({ length: 50 }, (_, i) => checkNodeStatus(node(i === 49 ? 'Unknown' : 'True')));
-  expect(summarizeNodes(checks)).toMatchObject([{ healthy: false, message: '49 of 50 ready' }, { name: 'node a' }]);
+  const checks = Array.from({ length: 50 }, (_, i) => checkNodeStatus(node(i === 49 ? 'Unknown' : 'True', `n${i}`)));
+  expect(summarizeNodes(checks)).toMatchObject([{ healthy: false, message: '49 of 50 ready' }, { name: 'node n49' }]);
 });
 
 it.each([
@@ -49,7 +53,8 @@ it.each([
 });
 
 it('passes at each limit', () => {
-  const ready = (length: number) => summarizeNodes(Array.from({ length }, () => checkNodeStatus(node('True'), 25_000)));
+  const ready = (length: number) =>
+    summarizeNodes(Array.from({ length }, (_, i) => checkNodeStatus(node('True', `n${i}`), 25_000)));
   expect([ready(10).length, ready(11)]).toEqual([10, [passed('nodes', '11 of 11 ready')]]);
   expect(checkDisk('/d', { ...disk, bavail: 5, ffree: 5 }, false).healthy).toBe(true);
 });

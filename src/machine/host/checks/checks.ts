@@ -13,6 +13,8 @@ const MIN_FREE_FRACTION = 0.05;
 /** Two missed renewals. The Ready condition follows only after the node monitor's grace period. */
 const MAX_LEASE_AGE_MS = 25_000;
 const MAX_LISTED_NODES = 10;
+const SLOW_CHECKS_MS = 5000;
+const SLOW_MACHINE = 4;
 
 export const passed = (name: string, message: string): CheckResult => ({ name, healthy: true, message });
 
@@ -74,6 +76,7 @@ export function checkDisk(
 export function checkNodeStatus(
   node: { metadata: Pick<Node['metadata'], 'name'>; status: Pick<Node['status'], 'conditions'> },
   leaseAgeMs = 0,
+  slowdown = 1,
 ): CheckResult {
   const { name } = node.metadata;
   const title = `node ${name}`;
@@ -81,7 +84,7 @@ export function checkNodeStatus(
   const ready = findCondition(conditions, 'Ready');
   const remedy = `See "skiff logs agent" on that node. If it is gone for good, delete its Node. ${NODE_DELETION_COST}`;
   if (ready?.status !== 'True') return failed(title, `not ready: ${ready?.message ?? 'no status posted'}`, remedy);
-  if (leaseAgeMs > MAX_LEASE_AGE_MS)
+  if (leaseAgeMs > MAX_LEASE_AGE_MS * slowdown)
     return failed(title, `no heartbeat for ${Math.round(leaseAgeMs / 1000)} s`, 'See "skiff logs agent".');
   const policyFailure = policyFailureOf(node.status);
   if (policyFailure)
@@ -91,11 +94,19 @@ export function checkNodeStatus(
   return passed(title, ['ready', ...pressures.map(({ type }) => `${type}: new pods may be rejected`)].join('; '));
 }
 
+/** `slowdown` is the number of tasks for each CPU. */
+export function checkLoad(slowdown: number, tookMs: number): CheckResult[] {
+  if (slowdown < SLOW_MACHINE || tookMs < SLOW_CHECKS_MS) return [];
+  const message = `this machine is slow: at least ${Math.floor(slowdown)} tasks share each CPU, and the checks took ${Math.round(tookMs / 1000)} s`;
+  return [{ name: 'load', healthy: true, message, warning: 'Find the busy processes with "top".' }];
+}
+
 /** In a large cluster: a count, and the first failures. */
 export function summarizeNodes(checks: readonly CheckResult[]): readonly CheckResult[] {
-  if (checks.length <= MAX_LISTED_NODES) return checks;
+  const countOf = (lines: readonly CheckResult[]) => new Set(lines.map(({ name }) => name)).size;
+  if (countOf(checks) <= MAX_LISTED_NODES) return checks;
   const failures = checks.filter(({ healthy }) => !healthy);
-  const count = `${checks.length - failures.length} of ${checks.length} ready`;
+  const count = `${countOf(checks) - countOf(failures)} of ${countOf(checks)} ready`;
   if (failures.length === 0) return [passed('nodes', count)];
   return [failed('nodes', count, 'List them: kubectl get nodes'), ...failures.slice(0, MAX_LISTED_NODES)];
 }
@@ -104,6 +115,7 @@ export function formatStatus({ checks }: { readonly checks: readonly CheckResult
   const line = (mark: string, name: string, text: string) => `${mark} ${name.padEnd(14)} ${text}`;
   return checks
     .flatMap((check) => {
+      if (!check.healthy && check.causedBy) return `  ✗ ${check.name.padEnd(12)} ${check.message}`;
       const [mark, remedy] = check.healthy ? [check.warning ? '!' : '✓', check.warning] : ['✗', check.remedy];
       return [
         line(mark, check.name, check.message),

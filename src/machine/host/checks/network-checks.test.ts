@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { fakeNode } from '../../../../test/support/fake-node.ts';
 import { checkLine } from '../../../../test/support/transcript.ts';
 import type { NetworkRecord } from '../../../node/network/record.ts';
-import { dataPathFailure } from '../data-path.ts';
+import { isFatal } from '../await-checks.ts';
 import { checkNetwork } from './network-checks.ts';
 
 async function setUp(record?: Partial<NetworkRecord>) {
@@ -29,11 +29,11 @@ test('probes Services and DNS in the primary family, and pods in both', async ()
   expect(ran(/(?<=^probe ).+/).sort()).toMatchInlineSnapshot(`
     [
       "{"peers":[],"pod":"fd00:1::ffff:ffff:ffff:ffff"}",
-      "{"peers":[{"name":"b","cidr":"10.244.1.0/24","host":"10.244.1.1","port":10065}],"service":{"host":"10.96.0.1","port":443},"dns":{"server":"10.96.0.10","name":"kubernetes.default.svc.cluster.local","expected":"10.96.0.1"},"pod":"10.244.0.255"}",
+      "{"peers":[{"name":"b","cidr":"10.244.1.0/24","host":"10.244.1.1","port":10065}],"service":{"host":"10.96.0.1","port":443},"dns":{"server":"10.96.0.10","name":"kubernetes.default.svc.cluster.local","expected":"10.96.0.1"},"outside":"10.96.0.10","pod":"10.244.0.255"}",
     ]
   `);
   probes.peers = ['timed out'];
-  expect([await check(), await dataPathFailure(paths)]).toEqual([
+  expect([await check(), (await checkNetwork(paths)).find(isFatal)]).toEqual([
     expect.stringContaining('FAIL between nodes'),
     undefined,
   ]);
@@ -61,7 +61,7 @@ test('names what is in the way of the pod network', async () => {
   answers[0] = [/-4 route/, '[{"dst":"10.0.0.0/8"}]'];
   expect(await check()).toMatch(/^ok address ranges.*they hide part of the route to 10.0.0.0/);
   answers[0] = [/-4 route/, '[{"dst":"10.96.0.0/16"}]'];
-  expect([await check(), await dataPathFailure(paths)]).toEqual([
+  expect([await check(), (await checkNetwork(paths)).find(isFatal)]).toEqual([
     expect.stringMatching(/^FAIL address ranges: 10.96.0.0\/16 overlaps/),
     undefined,
   ]);

@@ -13,6 +13,7 @@ import {
   type NetworkFacts,
   type NetworkPaths,
   type NetworkRecord,
+  outsideLookupError,
   probeFromPod,
   readFirewall,
   readNetworkRecord,
@@ -21,11 +22,12 @@ import {
 import type { ClusterPaths } from '../../data-dir/paths.ts';
 import { lastNetworkConfig } from '../../membership/exports.ts';
 import { foreignNetworkProblem, leftoverLinksDiagnosis, rangeConflictRemedy } from './foreign-network.ts';
+import { judgeOutside } from './outside-check.ts';
 import { judgePeers, MAX_PROBED_PEERS, peerTargets } from './peer-check.ts';
 import { checkWireGuard } from './wireguard-checks.ts';
 
 /** Checks the data path of this host's node with real packets. Needs root and no API client; never rejects. */
-export async function checkNetwork(paths: ClusterPaths, { withPeers = true } = {}): Promise<CheckResult[]> {
+export async function checkNetwork(paths: ClusterPaths, { withOutside = true } = {}): Promise<CheckResult[]> {
   const failed = (message: string, remedy: string) => [{ name: 'pod network', healthy: false, message, remedy }];
   try {
     const record = await readNetworkRecord(paths.cniStateDir);
@@ -41,8 +43,9 @@ export async function checkNetwork(paths: ClusterPaths, { withPeers = true } = {
       );
     }
     const host = await readHostState(run);
-    const probed = withPeers ? record : { ...record, readyPeers: [] };
-    const traffic = await Promise.all(record.podCIDRs.map((podCIDR) => checkTraffic(paths, probed, podCIDR, host)));
+    const traffic = await Promise.all(
+      record.podCIDRs.map((podCIDR) => checkTraffic(paths, record, podCIDR, host, withOutside)),
+    );
     return [checkRanges(paths, record, host), ...traffic.flat(), ...(await checkWireGuard(paths, host))];
   } catch (error) {
     return failed(
@@ -80,6 +83,7 @@ async function checkTraffic(
   record: NetworkRecord,
   podCIDR: string,
   host: HostState,
+  withOutside: boolean,
 ): Promise<CheckResult[]> {
   const { clusterCIDRs, serviceCIDRs, disabled } = record;
   const family = familyOfRange(podCIDR);
@@ -94,10 +98,15 @@ async function checkTraffic(
     expected: api,
   };
   const peers = peerTargets(record, clusterCIDR);
-  const { peers: peerErrors, ...errors } = await probeFromPod(podCIDR, {
+  const {
+    peers: peerErrors,
+    outside,
+    ...errors
+  } = await probeFromPod(podCIDR, {
     peers: peers.slice(0, MAX_PROBED_PEERS),
     ...(hasProxy && { service: { host: api, port: 443 } }),
     ...(hasDns && { dns }),
+    ...(hasDns && withOutside && { outside: dns.server }),
   });
   // A node that forwards nothing has a check of its own, with the right remedy.
   const betweenNodes = judgePeers(errors.pod === '' ? peers : [], peerErrors, {
@@ -125,6 +134,7 @@ async function checkTraffic(
   const skipped = (name: string): CheckResult => {
     return { name, healthy: true, message: `${hasProxy ? 'dns' : 'proxy'} is disabled; not probed` };
   };
+  const fromPod = async () => (await probeFromPod(podCIDR, { outside: dns.server })).outside ?? '';
   return Promise.all([
     result('forwarding', 'pod', 'reach each other on this node'),
     ...betweenNodes,
@@ -132,6 +142,7 @@ async function checkTraffic(
       ? result('services', 'service', `reach the kubernetes Service at ${joinHostPort(api, 443)}`)
       : skipped('services'),
     hasDns ? result('dns', 'dns', `resolve cluster names at ${dns.server}`) : skipped('dns'),
+    ...(outside === undefined || errors.dns ? [] : [judgeOutside(outside, { onHost: outsideLookupError, fromPod })]),
   ]);
 }
 

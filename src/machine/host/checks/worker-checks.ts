@@ -1,4 +1,5 @@
 import * as v from 'valibot';
+import { slowdown } from '../../../lib/async/patience.ts';
 import type { CheckResult } from '../../../lib/check-result.ts';
 import { findProgram } from '../../../lib/process/find-program.ts';
 import { runProgram } from '../../../lib/process/run.ts';
@@ -10,7 +11,9 @@ import { componentState } from '../../supervisor/supervision.ts';
 import { nsenterArgs } from '../nodes/namespaces.ts';
 import { isAttached, isPartitioned } from '../nodes/network.ts';
 import type { WorkerNode } from '../nodes/topology.ts';
-import { failed, passed } from './checks.ts';
+import { checksSchema } from './agent-socket.ts';
+import { failed } from './checks.ts';
+import { linesOfNode } from './other-nodes.ts';
 
 const TIMEOUT_MS = 60_000;
 /** Each check is a process, and sends packets from probe pods. */
@@ -26,9 +29,7 @@ export async function checkWorkers(cluster: ClusterPaths, nodes: readonly Worker
   return results;
 }
 
-const reportSchema = v.object({
-  checks: v.array(v.object({ name: v.string(), message: v.string(), remedy: v.optional(v.string()) })),
-});
+const reportSchema = v.object({ checks: checksSchema });
 
 async function checkWorker(cluster: ClusterPaths, node: WorkerNode): Promise<CheckResult[]> {
   const title = `node ${node.name}`;
@@ -37,11 +38,7 @@ async function checkWorker(cluster: ClusterPaths, node: WorkerNode): Promise<Che
     return [failed(title, 'stopped', `Start it: ${command('start')}`)];
   if (isPartitioned(node)) return [failed(title, 'partitioned', `Reconnect it: ${command('heal')}`)];
   try {
-    const { checks } = validateJson(reportSchema, await statusOn(node));
-    const failures = checks.flatMap(({ name, message, remedy }) =>
-      remedy === undefined ? [] : failed(title, name === title ? message : `${name}: ${message}`, remedy),
-    );
-    return failures.length > 0 ? failures : [passed(title, 'ready; its runtime, pod network and DNS work')];
+    return linesOfNode(node.name, validateJson(reportSchema, await statusOn(node)).checks);
   } catch {
     return [
       failed(title, 'its checks did not finish', `See its log: ${commandFor(cluster, `logs --node ${node.name}`)}`),
@@ -53,7 +50,7 @@ async function checkWorker(cluster: ClusterPaths, node: WorkerNode): Promise<Che
 function statusOn(node: WorkerNode): Promise<string> {
   const status = skiffCommandLine(['status', '--data-dir', node.paths.dataDir, '--output', 'json']);
   const args = [...nsenterArgs(node), ...status];
-  return runProgram(findProgram('nsenter') ?? 'nsenter', args, { timeoutMs: TIMEOUT_MS }).then(
+  return runProgram(findProgram('nsenter') ?? 'nsenter', args, { timeoutMs: Math.round(TIMEOUT_MS * slowdown()) }).then(
     ({ stdout }) => stdout,
     () => '',
   );

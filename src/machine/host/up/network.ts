@@ -10,7 +10,6 @@ import { withClient } from '../../pki/connect.ts';
 import { changedSettings, namesOf, needsNewPods } from '../../settings/changes.ts';
 import { SettingValues } from '../../settings/values.ts';
 import { clearTextWarning } from '../checks/wireguard-checks.ts';
-import { dataPathFailure, waitForDataPath } from '../data-path.ts';
 import { pollInterval } from '../start-deadline.ts';
 import { localNodeNames, nodeBuilds } from '../upgrade/cluster-builds.ts';
 import type { Step } from './step.ts';
@@ -19,15 +18,6 @@ import type { Step } from './step.ts';
 const FOLLOW_TIMEOUT_MS = 15_000;
 /** Includes that wait. */
 const CHECK_TIMEOUT_MS = 60_000;
-
-export const awaitDataPath: Step = {
-  isNeeded: ({ installation }) => installation.components.includes('agent'),
-  async apply({ installation: { paths }, progress, done }) {
-    if (done.started) return progress.step('Pod network and DNS', () => waitForDataPath(paths));
-    const failure = await dataPathFailure(paths);
-    if (failure) progress.say(`Warning: ${failure}`);
-  },
-};
 
 /** Each machine's pods stop only when its own administrator asks for it. */
 export const noteOtherMachines: Step = {

@@ -6,11 +6,11 @@ import type { Step } from './step.ts';
 
 export const reportReadiness: Step = {
   isNeeded: ({ isBackground }) => !isBackground,
-  apply({ installation: { settings, components }, progress, done: { started, changed, access, notes } }) {
+  apply({ installation: { settings, components }, progress, done: { started, changed, access, notes, health } }) {
     for (const note of notes) progress.say(note);
     const subject = settings ? 'cluster' : components.includes('server') ? 'control plane' : 'node';
     const state = started || changed || notes.length > 0 ? 'is ready' : 'runs already, nothing was changed';
-    progress.say(`The ${subject} ${state}${access ? `: ${access}` : ''}.`);
+    progress.say(`The ${subject} ${health ? 'runs, but is not healthy' : state}${access ? `: ${access}` : ''}.`);
   },
 };
 

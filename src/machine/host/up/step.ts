@@ -31,6 +31,8 @@ export interface Run extends Pick<UpOptions, 'isDeclared' | 'isBackground'> {
     taking?: { readonly revision: string; readonly isOnlyChange: boolean };
     /** A change that other machines have yet to take. */
     rollout?: Rollout;
+    /** Set if a health check has failed. An impaired cluster still does its work on this machine. */
+    health?: 'impaired' | 'broken';
     /** Where kubectl finds the cluster. */
     access?: string;
     /** To be said before the summary. */

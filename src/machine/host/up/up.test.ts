@@ -42,13 +42,16 @@ test('up starts a cluster, changes nothing the second time, and warns of what it
     [
       "Warning: only 1.0 GiB (1%) free in /data. Delete f",
       "Warning: pods cannot resolve cluster names at 10.9",
-      "The cluster runs already, nothing was changed: htt",
+      "The cluster runs, but is not healthy: https://127.",
       "Warning: machines run different builds: server htt",
       "Warning: these nodes have not switched to WireGuar",
       "Pods use 10.244.0.0/16, Services 10.96.0.0/16.",
+      "Error: A health check fails. See all of them: skif",
     ]
   `);
   await recordNetwork({ disabled: ['pod-network'] });
+  expect(await run()).toMatch(/The cluster runs, but is not healthy(?!.*Error)/s);
+  disk.bavail = 50;
   expect(await run({ settings: { serverFlags: ['pod-mtu=1400', 'pod-routing=wireguard'] } })).toMatch(
     /The cluster is ready.*\nThe pod network is disabled/s,
   );
@@ -73,6 +76,15 @@ test('a failed start stops only what it has started, and forgets its flags', asy
   probes.service = 'refused';
   process.env.SKIFF_START_TIMEOUT = '1';
   expect(await run()).toContain('Error: The node is running, but pods cannot reach the kubernetes Service');
+});
+
+test('up does not say "ready" if no sandbox starts', async () => {
+  const { options, told, agent } = await nodeMachine();
+  process.env.SKIFF_START_TIMEOUT = '1';
+  agent.trySandbox = () => Promise.reject(new Error('no runc'));
+  expect(await told(up({ ...options, settings: {} }))).toMatch(
+    /start agent\nError: The node is running, but pods cannot start: no runc. See the runtime's log: skiff logs containerd$/,
+  );
 });
 
 test('a restart is undone if it breaks the pod network, and is resumed after a killed command', async () => {

@@ -1,5 +1,6 @@
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import type { Progress } from '../../../lib/progress.ts';
+import { commandFor } from '../../data-dir/invocation.ts';
 import { withLock } from '../../data-dir/lock.ts';
 import { clusterPaths } from '../../data-dir/paths.ts';
 import { components } from '../../settings/model/flags.ts';
@@ -9,8 +10,9 @@ import { type Prepared, type UpOptions, withPrepared } from '../setup/prepare.ts
 import { isUpgradeUnfinished } from '../upgrade/resume.ts';
 import { startOrUpgrade } from '../upgrade.ts';
 import { shareSettings, takeClusterSettings, takeTurn } from './cluster-settings.ts';
+import { awaitHealth } from './health.ts';
 import { configureKubectl, warnOfFloatingAddress } from './kubectl.ts';
-import { awaitDataPath, noteExternalPodNetwork, noteOtherMachines, warnOfNetworkSettings } from './network.ts';
+import { noteExternalPodNetwork, noteOtherMachines, warnOfNetworkSettings } from './network.ts';
 import { runProcesses, warnOfFullDisks, warnOfOtherBuilds } from './processes.ts';
 import { repairThen } from './repair.ts';
 import { reportReadiness, reportSettings } from './report.ts';
@@ -28,7 +30,7 @@ const steps: readonly Step[] = [
   shareSettings,
   enableEncryption,
   configureKubectl,
-  awaitDataPath,
+  awaitHealth,
   reportReadiness,
   warnOfOtherBuilds,
   warnOfNetworkSettings,
@@ -51,8 +53,12 @@ export async function up(options: UpOptions): Promise<void> {
     async (installation) => void runs.push(await runSteps(installation, options)),
   );
   // Without the lock, which this server needs if it must go back.
-  for (const { installation, done } of options.isBackground ? [] : runs)
+  for (const { installation, done } of options.isBackground ? [] : runs) {
     if (done.rollout) await awaitRollout(installation, done.rollout, options.progress);
+    // Only now, so that a fault from before undoes no change.
+    if (done.health === 'broken')
+      throw new Error(`A health check fails. See all of them: ${commandFor(installation.paths, 'status')}`);
+  }
 }
 
 export async function runSteps(installation: Prepared, options: UpOptions): Promise<Run> {

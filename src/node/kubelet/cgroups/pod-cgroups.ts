@@ -73,6 +73,11 @@ export class PodCgroups {
     return this.#fs.unified;
   }
 
+  /** The path of the cgroup that contains all pods. */
+  get parent(): string {
+    return this.#driver.path(this.#kubepods);
+  }
+
   /** The path of a pod's cgroup, as the runtime takes it, or of one of its containers'. */
   path(pod: Pod, containerId = ''): string {
     const name = this.#name(pod);

@@ -46,8 +46,8 @@ export interface StreamsServerOptions extends ListenerOptions {
   readonly metrics?: Family;
   /** Served as /logs/, if set. */
   readonly hostLogDir?: string;
-  /** Served as /debug/diagnostics, if set. */
-  readonly diagnostics?: () => Promise<object>;
+  /** Served as JSON at /debug/NAME. */
+  readonly debug?: ReadonlyMap<string, () => Promise<object>>;
   /** Takes over an authorized upgrade of /volumes/, if set. The signal aborts when the server stops. */
   readonly serveVolume?: (session: {
     request: IncomingMessage;
@@ -121,9 +121,12 @@ export function createStreamsServer(options: StreamsServerOptions): StartStreams
           if (!options.hostLogDir) throw new HttpError(405, 'logs endpoint is disabled.\n');
           response.setTimeout(limits.streamIdleMs);
           return sendNodeLog({ host: options.hostLogDir, pods: backend.logDir }, pathOf(request), rest, response);
-        case 'debug':
-          if (rest.join('/') !== 'diagnostics' || !options.diagnostics) break;
-          return send('application/json', JSON.stringify(await options.diagnostics()));
+        case 'debug': {
+          const read = options.debug?.get(rest.join('/'));
+          if (!read) break;
+          response.setTimeout(limits.streamIdleMs);
+          return send('application/json', JSON.stringify(await read()));
+        }
         case 'checkpoint':
           throw new HttpError(501, 'container checkpoints are not supported by this kubelet\n');
         case 'run': {

@@ -1,3 +1,4 @@
+import { HEALTH_CONDITION } from '../../../kube/api/contracts/health-checks.ts';
 import { POD_NETWORK_CONDITION } from '../../../kube/api/contracts/pod-network.ts';
 import type { Node } from '../../../kube/api/core/v1.gen.ts';
 import { refOf } from '../../../kube/api/machinery/object-ref.ts';
@@ -41,7 +42,9 @@ export function nodeCauses(node: Node, cluster: Cluster): Cause[] {
     ];
   }
   const causes = conditionsOf(node)
-    .filter((condition) => isBadCondition(condition) && condition.type !== POD_NETWORK_CONDITION)
+    .filter(
+      (condition) => isBadCondition(condition) && ![POD_NETWORK_CONDITION, HEALTH_CONDITION].includes(condition.type),
+    )
     .map(
       (condition): Cause => ({
         reason: condition.type,
@@ -52,7 +55,7 @@ export function nodeCauses(node: Node, cluster: Cluster): Cause[] {
         fix: { text: REMEDIES.get(condition.type) ?? 'Read the log of the kubelet on that machine.' },
       }),
     );
-  causes.push(...podNetworkCauses(node));
+  causes.push(...podNetworkCauses(node), ...failedCheckCauses(node));
   return node.spec.unschedulable ? [...causes, { ...cordoned(node), severity: 'warning' }] : causes;
 }
 
@@ -68,6 +71,21 @@ export function podNetworkCauses(node: Node): Cause[] {
       subject,
       cause: `On node ${subject.name}, ${cause}.`,
       fix: { text: remedy.join('. ') },
+    },
+  ];
+}
+
+function failedCheckCauses(node: Node): Cause[] {
+  const [cause, ...remedy] = badCondition(node, HEALTH_CONDITION)?.message?.split('\n') ?? [];
+  if (cause === undefined) return [];
+  const subject = refOf(node);
+  return [
+    {
+      reason: HEALTH_CONDITION,
+      layer: 'os',
+      subject,
+      cause: `Node ${subject.name} fails the check ${cause}.`,
+      fix: { text: `On that node: ${remedy.join(' ')}` },
     },
   ];
 }

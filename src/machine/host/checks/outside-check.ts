@@ -1,0 +1,21 @@
+import type { CheckResult } from '../../../lib/check-result.ts';
+import { failed, passed } from './checks.ts';
+
+const NAME = 'upstream dns';
+const REMEDY =
+  "Check upstreamNameservers in the ConfigMap kube-system/skiff-dns, the forward lines in coredns-custom, and the agent's --resolv-conf.";
+
+/** Each lookup of a name on the internet gives "" or an error code. */
+export async function judgeOutside(
+  fromPod: string,
+  lookUp: { onHost(): Promise<string>; fromPod(): Promise<string> },
+): Promise<CheckResult> {
+  if (fromPod && (await lookUp.onHost()))
+    return passed(NAME, 'this machine is offline: neither it nor its pods resolve names on the internet');
+  // The first query may have been lost, or the network may have just returned.
+  const error = fromPod && (await lookUp.fromPod());
+  if (!error) return passed(NAME, 'pods get answers for names on the internet');
+  const message = `this machine resolves names on the internet, but its pods do not (${error})`;
+  // A refusal is somebody's policy.
+  return error === 'EREFUSED' ? { name: NAME, healthy: true, message, warning: REMEDY } : failed(NAME, message, REMEDY);
+}

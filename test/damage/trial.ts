@@ -1,0 +1,87 @@
+// Damages a cluster, and does what a user would: waits, reads `skiff status`, and pastes its advice.
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import { messageOf } from '../../src/lib/errors/message-of.ts';
+import type { Machine } from '../support/hosts/machines.ts';
+import { DataLoss } from './application.ts';
+import { complaintOf, type DamageCluster } from './cluster.ts';
+import type { Fault } from './faults.ts';
+
+const HEAL_MS = 120_000;
+const PAUSE_MS = 10_000;
+
+export interface Outcome {
+  /** Those in capitals fail the sweep. */
+  readonly verdict: 'healed' | 'repaired' | 'put back' | 'GREEN' | 'NO REMEDY' | 'DATA LOST';
+  readonly detail: string;
+}
+
+/** The commands in an advice that change something. */
+const commandsIn = (advice: string): string[] =>
+  (advice.match(/(?<=: )(skiff|kubectl|kill) [^\n]*$|(?<=")(skiff|kubectl|kill) [^"]*(?=")/gm) ?? []).filter(
+    (command) => !/^\w+ (logs|status|explain|get|reset|token)\b|[A-Z]{4,}$/.test(command),
+  );
+
+export class Trial {
+  readonly #cluster: DamageCluster;
+  readonly #machine: Machine;
+
+  constructor(cluster: DamageCluster, machine: Machine) {
+    this.#cluster = cluster;
+    this.#machine = machine;
+  }
+
+  /** Whether the application works and `status` passes within that time. */
+  async recovers(withinMs: number): Promise<boolean> {
+    for (const deadline = performance.now() + withinMs; ; await sleep(PAUSE_MS)) {
+      const isLast = performance.now() + PAUSE_MS > deadline;
+      if (!(await this.#failure()) && !(await this.#complaint())) return true;
+      if (isLast) return false;
+    }
+  }
+
+  async judge(fault: Fault): Promise<Outcome> {
+    if (await this.recovers(0)) return { verdict: 'healed', detail: '' };
+    const early = (await this.#complaint()) ?? '';
+    const isNamed = (advice: string) => fault.clues.some((clue) => advice.includes(clue));
+    // A message that names the damage need not be waited out.
+    if (!isNamed(early) && (await this.recovers(HEAL_MS - PAUSE_MS))) return { verdict: 'healed', detail: early };
+    const failure = await this.#failure();
+    if (failure && !(await complaintOf(this.#cluster.server)) && (await this.#failure()))
+      return { verdict: 'GREEN', detail: failure };
+    const advice = await this.#complaint();
+    if (!advice) return { verdict: 'healed', detail: early };
+    const commands = commandsIn(advice);
+    if (commands.length === 0 && !isNamed(advice))
+      return { verdict: 'NO REMEDY', detail: `${advice}\n${failure ?? ''}` };
+    const said = commands.length > 0 ? await this.#paste(commands) : await this.#machine.sh('bash', fault.undo);
+    if (await this.recovers(3 * HEAL_MS))
+      return { verdict: commands.length > 0 ? 'repaired' : 'put back', detail: advice };
+    return { verdict: 'NO REMEDY', detail: [advice, said, await this.#complaint(), await this.#failure()].join('\n') };
+  }
+
+  async #paste(commands: readonly string[]): Promise<string> {
+    let said = '';
+    for (const command of commands) {
+      const { stdout, stderr } = await (command.startsWith('kubectl') ? this.#cluster.server : this.#machine).attempt(
+        command,
+      );
+      said += stdout + stderr;
+    }
+    // A repair states this cost.
+    if (/image load|load\w* .*again/.test(said)) await this.#machine.attempt('skiff image load busybox.tar');
+    return said;
+  }
+
+  #failure(): Promise<string | undefined> {
+    return this.#cluster.requireWorking(this.#machine).then(
+      () => undefined,
+      (error: unknown) => (error instanceof DataLoss ? Promise.reject(error) : messageOf(error)),
+    );
+  }
+
+  async #complaint(): Promise<string | undefined> {
+    const { server } = this.#cluster;
+    return (await complaintOf(this.#machine)) ?? (this.#machine === server ? undefined : complaintOf(server));
+  }
+}
