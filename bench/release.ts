@@ -1,4 +1,5 @@
 /** `npm run bench -- release [COMMIT]`: this build beside the last release, or beside COMMIT. See README.md. */
+
 import { execFile, execFileSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -6,6 +7,7 @@ import { parseArgs, promisify } from 'node:util';
 import { checkOutRelease } from '../test/support/hosts/programs/package.ts';
 import { releases } from '../test/support/hosts/requirements.ts';
 import { converge, withFederation } from './federation-hub.ts';
+import { printIdle } from './idle.ts';
 import { type IngressCluster, withIngressCluster } from './ingress-cluster.ts';
 import { pinToFirstCore, temporaryDirectory } from './server.ts';
 import { median, printTable, ratioRow } from './table.ts';
@@ -16,7 +18,7 @@ const HUB_PAIRS = 3;
 const ROUTE_TURNS = 5;
 const ROUTES_PER_TURN = 5;
 const ROUTE_PAUSE_MS = 700;
-const PARTS = ['api', 'rollout', 'federation', 'ingress', 'start'];
+const PARTS = ['api', 'rollout', 'federation', 'ingress', 'idle', 'start'];
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -28,8 +30,10 @@ if (!commit || extra.length > 0 || !/^[1-9]\d*$/.test(values.objects) || parts.s
   console.error(`usage: npm run bench -- release [COMMIT] [--objects COUNT] [--only ${PARTS.join()}]`);
   process.exit(2);
 }
-if (parts.includes('ingress') && process.getuid?.() !== 0) {
-  console.error('The part "ingress" starts clusters. Run this as root, or name the other parts with --only.');
+if ((parts.includes('ingress') || parts.includes('idle')) && process.getuid?.() !== 0) {
+  console.error(
+    'The parts "ingress" and "idle" start clusters. Run this as root, or name the other parts with --only.',
+  );
   process.exit(2);
 }
 
@@ -118,10 +122,11 @@ try {
   }
   if (parts.includes('rollout')) await printRollouts(directory);
   if (parts.includes('federation')) await printHubs(program);
-  if (parts.includes('ingress'))
-    await withIngressCluster({ name: 'bench-own' }, (own) =>
-      withIngressCluster({ name: 'bench-old', command }, (old) => printNewRoutes(own, old)),
-    );
+  for (const [part, print] of Object.entries({ ingress: printNewRoutes, idle: printIdle }))
+    if (parts.includes(part))
+      await withIngressCluster({ name: 'bench-own' }, (own) =>
+        withIngressCluster({ name: 'bench-old', command }, (old) => print(own, old)),
+      );
   if (parts.includes('start')) run('start.ts', '--baseline', directory);
 } finally {
   rmSync(directory, { recursive: true, force: true });

@@ -17,6 +17,8 @@ export interface Fault {
 /** Both are file systems of the test machine's own, so -xdev keeps the damage from the host's files. Volumes are the user's. */
 const LIST_FILES = `find /var/lib/skiff /run/skiff /var/lib/skiff/agent/kubelet/pods/*/volumes/*projected/* -xdev \\
   \\( -path /var/lib/skiff/volumes -o -name '*~local-volume' \\) -prune -o ! -type d ! -fstype nsfs \\( -fstype ext4 -o -fstype tmpfs \\) -printf '%y %p\\n' || true`;
+/** A pod may edit these, so their content is its own. */
+const POD_WRITABLE = /etc-hosts$|\/sandboxes\//;
 const GARBAGE = '{[damaged';
 
 const kindOf = (path: string) =>
@@ -38,7 +40,7 @@ async function fileFaults(host: Host): Promise<Fault[]> {
     kinds.flatMap(([kind, lines]) => {
       // A write to a symlink would reach its target.
       const files = lines.filter((line) => verb === 'delete' || line.startsWith('f')).map((line) => line.slice(2));
-      if (files.length === 0) return [];
+      if (files.length === 0 || (verb !== 'delete' && POD_WRITABLE.test(kind))) return [];
       const each = (body: string) => `for f in ${files.map(shellQuote).join(' ')}; do ${body}; done`;
       const isDatabase = /\.m?db$/.test(kind);
       const undo = each(`if [ ! -e "$f" ]; then cp -a "saved$f" "$f"

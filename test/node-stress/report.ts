@@ -6,7 +6,7 @@ export class Report {
     console.log(`${new Date().toISOString().slice(11, 23)} ${line}`);
   }
 
-  fail(kind: 'request' | 'pod' | 'workload' | 'daemon' | 'leak' | 'memory' | 'harness', detail: string): void {
+  fail(kind: 'request' | 'pod' | 'workload' | 'daemon' | 'leak' | 'growth' | 'harness', detail: string): void {
     this.failures.set(kind, (this.failures.get(kind) ?? 0) + 1);
     this.log(`FAIL ${kind}: ${detail}`);
   }

@@ -40,7 +40,7 @@ const settings: Settings = {
   pauseMs: number('pause-ms', soak ? 30_000 : 0),
   churners: soak ? 1 : 2,
   requestIntervalMs: soak ? 1000 : 100,
-  checksMemory: soak,
+  isSoak: soak,
 };
 const obstacle = whyNoContainers() ?? whyNoKubectl() ?? whyNoCpuQuota();
 if (obstacle) refuse(obstacle);

@@ -6,6 +6,7 @@ import type { FaultRun } from '../node-faults/fault-run.ts';
 import { eventually } from '../support/eventually.ts';
 import { machineParts } from '../support/hosts/machine-parts.ts';
 import { activities, DEPLOYMENTS, NAMESPACE } from './activities.ts';
+import { startAgeing } from './ageing.ts';
 import type { limitCpu } from './cpu-quota.ts';
 import type { wrapPrograms } from './delays.ts';
 import { hostState, remainingLeaks } from './leaks.ts';
@@ -26,7 +27,7 @@ export interface Settings {
   /** The pause after each churned pod. Rollouts pause three times as long. */
   readonly pauseMs: number;
   readonly requestIntervalMs: number;
-  readonly checksMemory: boolean;
+  readonly isSoak: boolean;
 }
 
 interface Faults {
@@ -60,6 +61,7 @@ export async function stress(
   }
   for (const pod of brokenPods) await send('POST', PODS, pod);
   const traffic = startTraffic(node, clusterIP, settings.requestIntervalMs, pods, report);
+  const ageing = settings.isSoak ? await startAgeing(node, report) : undefined;
 
   const end = Date.now() + settings.minutes * 60_000;
   let streams = 0;
@@ -77,16 +79,20 @@ export async function stress(
     }
   }
   let rollouts = 0;
-  const memory = new Map(DAEMONS.map((name): [typeof name, number[]] => [name, []]));
+  const series = new Map<string, number[]>();
+  const record = (name: string, value: number) => series.set(name, [...(series.get(name) ?? []), value]);
   async function sample(): Promise<void> {
     const usage = DAEMONS.map((name) => {
       const { rssMb, anonymousMb, fds } = sampleProcess(daemons[name]);
-      memory.get(name)?.push(anonymousMb);
+      record(`${name}: anonymous MB`, anonymousMb);
+      record(`${name}: descriptors`, fds);
       return `${name} rss=${rssMb.toFixed(1)} anon=${anonymousMb.toFixed(1)} fds=${fds}`;
     });
+    const diskMb = Number.parseInt((await node.cluster.namespace.run('du', ['-sxm', node.paths.dataDir])).stdout, 10);
+    record('data directory: MB', diskMb);
     const list = await send<{ metadata: { remainingItemCount?: number } }>('GET', '/api/v1/events?limit=1');
     const events = 1 + (list?.metadata.remainingItemCount ?? 0);
-    const counts = Object.entries({ events, rollouts, ...pods.counts, ...traffic.counts });
+    const counts = Object.entries({ diskMb, events, rollouts, ...ageing?.counts, ...pods.counts, ...traffic.counts });
     const load = `${counts.map((pair) => pair.join('=')).join(' ')} throttled=${Math.round(cpu.throttled() * 100)}%`;
     report.log(`sample ${usage.join(' | ')} | ${load}`);
   }
@@ -95,6 +101,7 @@ export async function stress(
     repeat(1000, (random) => programs.shuffle(random, settings.maxDelayMs)),
     repeat(3 * settings.pauseMs, () => steps.rollOut().then(() => rollouts++)),
     ...Array.from({ length: settings.churners }, () => repeat(settings.pauseMs, steps.churn)),
+    ...(ageing?.steps ?? []).map((step) => repeat(settings.pauseMs, step)),
     repeat(Math.min(60_000, settings.minutes * 3000), sample),
     // The last draw must not slow down the steps that are still running.
     sleep(end - Date.now()).then(() => {
@@ -103,13 +110,14 @@ export async function stress(
     }),
   ]);
   await traffic.stop();
+  await ageing?.stop();
   await sample().catch((error) => report.fail('daemon', String(error)));
 
-  for (const [name, samples] of settings.checksMemory ? memory : []) {
+  for (const [name, samples] of settings.isSoak ? series : []) {
     const { quarters, level } = memoryTrend(samples);
-    const line = `${name}: median anonymous MB by quarter ${quarters.map((mb) => mb.toFixed(1)).join(', ')}`;
-    if (level) report.log(`memory is level, ${line}`);
-    else report.fail('memory', line);
+    const line = `${name}, median by quarter ${quarters.map((mb) => mb.toFixed(1)).join(', ')}`;
+    if (level) report.log(`level, ${line}`);
+    else report.fail('growth', line);
   }
   report.log(`failed probes of the client pod: ${await node.api.eventCount('client', 'Unhealthy')}`);
   const now = machineParts(node.cluster);

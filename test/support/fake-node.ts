@@ -1,5 +1,6 @@
 // What a node needs, on a FakeHost: the system's programs and files, and a container runtime.
 
+import { Resolver } from 'node:dns/promises';
 import fs, { statSync, symlinkSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import os from 'node:os';
@@ -73,6 +74,7 @@ export function fakeNode(host = new FakeHost()) {
   replace(fs, 'statfsSync', (path: string) => ({ ...disk, type: statSync(path).isFile() ? NSFS_MAGIC : 0 }));
   replace(os, 'hostname', () => 'a');
   syncBuiltinESMExports();
+  replace(Resolver.prototype, 'resolve4', async () => []);
   // The agent's own checks, with a sandbox that always starts.
   const agent = { trySandbox: async () => true, checkAddons: async () => [] };
   replace(AgentSocket.prototype, 'runChecks', (withOutside: boolean) =>

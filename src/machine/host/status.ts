@@ -6,6 +6,7 @@ import { logFile } from '../data-dir/log-files.ts';
 import { noClusterCause, noClusterRemedy } from '../data-dir/no-cluster.ts';
 import { clusterPaths } from '../data-dir/paths.ts';
 import { isSimulatedCluster } from '../data-dir/simulated.ts';
+import { isWorkerDir } from '../data-dir/worker-dirs.ts';
 import { checkMember } from '../ha/etcd/exports.ts';
 import { checkManifests } from '../manifests/exports.ts';
 import type { Component } from '../settings/model/flags.ts';
@@ -24,6 +25,7 @@ import { checkApi, type WorkloadCheck } from './checks/api-checks.ts';
 import { checkCertificates } from './checks/certificate-checks.ts';
 import { checkLoad, checkProcess, failed, passed } from './checks/checks.ts';
 import { checkClock } from './checks/clock-checks.ts';
+import { checkDamage } from './checks/damage-check.ts';
 import { checkDisks } from './checks/disk-checks.ts';
 import { checkFirewall } from './checks/firewall-check.ts';
 import { checkLocalNode, checkWithoutAgent } from './checks/local-node.ts';
@@ -82,6 +84,7 @@ export async function status(dataDir: string, checkWorkloads: WorkloadCheck): Pr
   if (components.every((component) => states[component].mode === 'stopped'))
     return report('stopped', [
       ...(await checkUpgrade(paths)),
+      ...(await checkDamage(installation)),
       failed('cluster', `The cluster in ${paths.dataDir} is stopped.`, `Start it: ${startCommand(installation)}`),
     ]);
   const nodeChecks =
@@ -109,6 +112,8 @@ export async function status(dataDir: string, checkWorkloads: WorkloadCheck): Pr
     checkRegistry(installation.settings, commandFor(paths, 'logs server')),
     checkProxy(paths),
     checkDisks(paths),
+    // A worker's cluster reports its damage.
+    isWorkerDir(paths.dataDir) ? [] : checkDamage(installation),
     checkClock(installation),
     checkCertificates(paths, Date.now()),
     checkUserKubeconfigs(paths, Date.now()),
@@ -122,8 +127,8 @@ export async function status(dataDir: string, checkWorkloads: WorkloadCheck): Pr
 async function checkNode({ paths, launches }: Installation, { pid }: ComponentState): Promise<CheckResult[]> {
   const runtime = externalRuntimeSocket(paths) ?? valuesOf({ launches }, 'agent').get('container-runtime-endpoint');
   const check = pid === undefined || isSuspended(pid) ? checkWithoutAgent : checkLocalNode;
-  // This command looks at the disks itself, since it must also do that without an agent.
-  return (await check(paths, true, runtime)).filter(({ name }) => name !== 'disk');
+  // This command runs these two itself, since it must also do that without an agent.
+  return (await check(paths, true, runtime)).filter(({ name }) => name !== 'disk' && name !== 'files');
 }
 
 function checkComponent(installation: Installation, component: Component, state: ComponentState): CheckResult {

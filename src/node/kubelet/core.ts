@@ -18,6 +18,7 @@ import { podUid } from './container/pod.ts';
 import { writablePodFiles } from './container/pod-files.ts';
 import type { RuntimePod } from './container/state.ts';
 import { mirrorOf } from './container/static-pod.ts';
+import { LayerGuard } from './images/layer-guard.ts';
 import { KubeletMetrics } from './metrics/kubelet-metrics.ts';
 import { followMachineResources, type MachineResources } from './node/machine.ts';
 import type { KubeletOptions } from './options.ts';
@@ -105,13 +106,17 @@ export async function createCore(options: KubeletOptions, manager: ComponentMana
   const { logLinksDir } = options;
   if (logLinksDir) await makeDirectory(logLinksDir, 0o755);
   const logLinks = logLinksDir ? new LogLinks({ dir: logLinksDir, logDir, log }) : undefined;
+  const layers = runtime.containerd && new LayerGuard({ cri: runtime.cri, clock, log });
   const cache: RuntimeCache = new RuntimeCache({
     primaryFamily: familyOf(options.nodeIPs[0] ?? ''),
     cri: runtime.cri,
     clock,
     log,
     onChange: (uid) => workers.wake(uid),
-    onRead: (before, after) => logLinks?.update(before, after),
+    onRead(before, after) {
+      logLinks?.update(before, after);
+      layers?.observe(before?.containers, after?.containers);
+    },
     onRelist: (startedAt) => {
       logLinks?.sync(cache.pods());
       metrics.relisted(startedAt);

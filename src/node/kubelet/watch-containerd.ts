@@ -1,6 +1,7 @@
 import type { ComponentManager } from '../../kube/component-base/component.ts';
 import { idleShims } from '../container-runtime/containerd/idle-shims.ts';
 import { LeakCollector } from '../container-runtime/containerd/leak-collector.ts';
+import { stoppedShims } from '../container-runtime/containerd/lost-containers.ts';
 import { orphanedLeases } from '../container-runtime/containerd/orphaned-leases.ts';
 import { orphanedNetns } from '../container-runtime/containerd/orphaned-netns.ts';
 import { leasesOf, orphanedSnapshots } from '../container-runtime/containerd/orphaned-snapshots.ts';
@@ -19,6 +20,7 @@ export function watchContainerd(
   const leases = leasesOf(containerd.socket);
   const searches = [
     () => idleShims(containerd.socket, runtime.cri),
+    async () => stoppedShims(containerd.socket),
     () => orphanedTasks(runtime.cri),
     () => orphanedNetns(containerd.netnsDir, runtime.cri),
     () => orphanedSnapshots(containerd.socket, leases),

@@ -16,7 +16,7 @@ export interface ProbeTargets {
   readonly peers?: readonly { readonly host: string; readonly port: number }[];
   readonly dns?: { readonly server: string; readonly name: string; readonly expected: string };
   /** The server to ask for a name on the internet. */
-  readonly outside?: string;
+  readonly outside?: { readonly server: string; readonly timeoutMs: number };
 }
 
 /** `pod` is the address of another process like this one. */
@@ -62,7 +62,7 @@ async function errorOf<Target>(probe: (target: Target) => Promise<unknown>, targ
 
 async function answer(request: ProbeRequest): Promise<void> {
   const [outside, pod, service, dns, ...peers] = await Promise.all([
-    request.outside && outsideLookupError(request.outside),
+    request.outside && outsideLookupError(request.outside.timeoutMs, request.outside.server),
     errorOf(open, { host: request.pod, port: PORT }),
     errorOf(open, request.service),
     errorOf(lookUp, request.dns),

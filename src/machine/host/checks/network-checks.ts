@@ -1,4 +1,5 @@
 import { dnsServiceIP, kubernetesServiceIP } from '../../../kube/component-base/service-addresses.ts';
+import { slowdown } from '../../../lib/async/patience.ts';
 import type { CheckResult } from '../../../lib/check-result.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import { familyOfRange, joinHostPort } from '../../../lib/net/ip.ts';
@@ -25,6 +26,11 @@ import { foreignNetworkProblem, leftoverLinksDiagnosis, rangeConflictRemedy } fr
 import { judgeOutside } from './outside-check.ts';
 import { judgePeers, MAX_PROBED_PEERS, peerTargets } from './peer-check.ts';
 import { checkWireGuard } from './wireguard-checks.ts';
+
+/** Short, because a machine whose queries are dropped waits that long each time. */
+const FIRST_LOOKUP_MS = 1000;
+/** Cluster DNS gives each of its upstreams two seconds. */
+const SECOND_LOOKUP_MS = 5000;
 
 /** Checks the data path of this host's node with real packets. Needs root and no API client; never rejects. */
 export async function checkNetwork(paths: ClusterPaths, { withOutside = true } = {}): Promise<CheckResult[]> {
@@ -97,6 +103,7 @@ async function checkTraffic(
     name: `kubernetes.default.svc.${lastNetworkConfig(paths)['cluster-domain']}`,
     expected: api,
   };
+  const onHost = hasDns && withOutside ? outsideLookupError(FIRST_LOOKUP_MS) : '';
   const peers = peerTargets(record, clusterCIDR);
   const {
     peers: peerErrors,
@@ -106,7 +113,7 @@ async function checkTraffic(
     peers: peers.slice(0, MAX_PROBED_PEERS),
     ...(hasProxy && { service: { host: api, port: 443 } }),
     ...(hasDns && { dns }),
-    ...(hasDns && withOutside && { outside: dns.server }),
+    ...(hasDns && withOutside && { outside: { server: dns.server, timeoutMs: FIRST_LOOKUP_MS } }),
   });
   // A node that forwards nothing has a check of its own, with the right remedy.
   const betweenNodes = judgePeers(errors.pod === '' ? peers : [], peerErrors, {
@@ -134,7 +141,12 @@ async function checkTraffic(
   const skipped = (name: string): CheckResult => {
     return { name, healthy: true, message: `${hasProxy ? 'dns' : 'proxy'} is disabled; not probed` };
   };
-  const fromPod = async () => (await probeFromPod(podCIDR, { outside: dns.server })).outside ?? '';
+  const fromPod = async () =>
+    (
+      await probeFromPod(podCIDR, {
+        outside: { server: dns.server, timeoutMs: Math.round(SECOND_LOOKUP_MS * slowdown()) },
+      })
+    ).outside ?? '';
   return Promise.all([
     result('forwarding', 'pod', 'reach each other on this node'),
     ...betweenNodes,
@@ -142,7 +154,7 @@ async function checkTraffic(
       ? result('services', 'service', `reach the kubernetes Service at ${joinHostPort(api, 443)}`)
       : skipped('services'),
     hasDns ? result('dns', 'dns', `resolve cluster names at ${dns.server}`) : skipped('dns'),
-    ...(outside === undefined || errors.dns ? [] : [judgeOutside(outside, { onHost: outsideLookupError, fromPod })]),
+    ...(outside === undefined || errors.dns ? [] : [judgeOutside(outside, { onHost: async () => onHost, fromPod })]),
   ]);
 }
 

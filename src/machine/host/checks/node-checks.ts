@@ -7,7 +7,11 @@ import { messageOf } from '../../../lib/errors/message-of.ts';
 import { tryWrite } from '../../../lib/fs/try-write.ts';
 import { hasExternalPodNetwork, hasOnlyOwnPlugin } from '../../../node/network/exports.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
+import { isWorkerDir } from '../../data-dir/worker-dirs.ts';
+import { findInstallation } from '../../supervisor/installation.ts';
 import { failed, passed } from './checks.ts';
+import { checkContainers } from './container-check.ts';
+import { checkDamage } from './damage-check.ts';
 import { checkDisks } from './disk-checks.ts';
 import { checkNetwork } from './network-checks.ts';
 import { checkRuntime, isRuntimeSilent, runtimeRemedy } from './runtime-check.ts';
@@ -55,10 +59,8 @@ export function nodeChecks(node: CheckedNode): (withOutside: boolean) => Promise
   const logs = writeTrial('logs', paths.podLogs, paths.logs);
   const pods = async () => {
     const runtime = await checkRuntime(paths, externalRuntime);
-    return [
-      ...runtime,
-      runtime.some(isRuntimeSilent) ? failed('sandbox', 'pods cannot start', remedy) : await sandbox(),
-    ];
+    if (runtime.some(isRuntimeSilent)) return [...runtime, failed('sandbox', 'pods cannot start', remedy)];
+    return (await Promise.all([runtime, sandbox(), externalRuntime ? [] : checkContainers(paths)])).flat();
   };
   return async (withOutside) => {
     const all = [
@@ -68,7 +70,18 @@ export function nodeChecks(node: CheckedNode): (withOutside: boolean) => Promise
       checkNetwork(paths, { withOutside }),
       node.checkAddons(),
       checkDisks(paths),
+      checkFiles(paths),
     ];
     return (await Promise.all(all)).flat();
   };
+}
+
+/** The first node answers for its machine, since a repair is a command for all of it. */
+async function checkFiles(paths: ClusterPaths): Promise<CheckResult[]> {
+  try {
+    const installation = isWorkerDir(paths.dataDir) ? undefined : findInstallation(paths);
+    return installation ? await checkDamage(installation) : [];
+  } catch (error) {
+    return [failed('files', 'cannot be checked', messageOf(error))];
+  }
 }

@@ -2,6 +2,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, s
 import { join } from 'node:path';
 import { unlessErrno } from '../../../lib/errors/errno.ts';
 import { boltDamage, readBucket } from '../../../lib/fs/bolt.ts';
+import { damagedImageOf } from '../images/layer-stamp.ts';
 
 // Damage to containerd's databases, which nothing can rebuild. `dataDir` is DATA_DIR/containerd.
 
@@ -44,6 +45,11 @@ export function runtimeDamage(dataDir: string, isRunning: boolean): string | und
     // Twice, since the first layer may be on its way.
     if (hasContent(file) && isBare() && readBucket(file, 'v1', 'snapshots').size > 0 && isBare())
       return `the layers in ${dir} are missing`;
+  }
+  const snapshots = inRoot(dataDir, 'io.containerd.snapshotter.v1.overlayfs', 'snapshots');
+  for (const name of namesIn(snapshots)) {
+    const image = /^\d+$/.test(name) && damagedImageOf(join(snapshots, name));
+    if (image) return `files of the image ${image} were changed or lost in ${join(snapshots, name)}`;
   }
   if (isRunning && !existsSync(inRoot(dataDir, META))) return `${META} is missing`;
   return lostDatabase(dataDir) ?? unlessErrno(['ENOENT'], () => readFileSync(inRoot(dataDir, NOTE), 'utf8'));

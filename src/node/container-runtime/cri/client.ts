@@ -301,8 +301,13 @@ export class CriClient {
       return (await this.#containerd<{ mounts: SnapshotMount[] }>('View', { ...asked, parent, labels })).mounts;
     } catch (error) {
       if (!(error instanceof RpcError) || error.code !== 'AlreadyExists') throw error;
-      return (await this.#containerd<{ mounts: SnapshotMount[] }>('Mounts', asked)).mounts;
+      return this.snapshotMounts(snapshotter, key);
     }
+  }
+
+  /** The key of a container's snapshot is its ID. */
+  async snapshotMounts(snapshotter: string, key: string): Promise<readonly SnapshotMount[]> {
+    return (await this.#containerd<{ mounts: SnapshotMount[] }>('Mounts', { snapshotter, key })).mounts;
   }
 
   async removeSnapshot(snapshotter: string, key: string): Promise<void> {

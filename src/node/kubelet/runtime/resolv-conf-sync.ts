@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { mkdir, readFile, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Pod } from '../../../kube/api/core/v1.gen.ts';
@@ -50,8 +51,11 @@ export function startResolvConfSync(options: ResolvConfSyncOptions): SyncLoop {
       if (!id) continue;
       const wanted = render(podDnsConfig(pod, settings, resolvers));
       next.set(id, wanted);
-      if (checked.get(id) === wanted) continue;
       const file = join(sandboxDir(containerdRoot, id), 'resolv.conf');
+      // No container of the pod would start again without it.
+      if (!existsSync(file))
+        await writeFile(file, wanted, { flag: 'wx', mode: 0o644 }).catch(ignoreErrno('ENOENT', 'EEXIST'));
+      if (checked.get(id) === wanted) continue;
       await update(file, join(podsDir, podUid(pod), RECORD), wanted, options.hasContent).catch(ignoreErrno('ENOENT'));
     }
     checked = next;

@@ -144,6 +144,15 @@ it('an image volume is read-only, at the path that the kubelet provides', async 
 });
 
 describe('a configMap volume', () => {
+  it.each([': >a', 'rm a', 'rm ..data', 'rm ..data/a'])('is written again within a minute of "%s"', async (damage) => {
+    await createConfigMap('c', { a: '1' });
+    await mount(pod([{ name: 'v', configMap: { name: 'c' } }]));
+    // File times have the resolution of the kernel's tick.
+    execFileSync('sh', ['-c', `sleep 0.02; ${damage}`], { cwd: volumeDir('configmap') });
+    await fixture.clock.advance(60_000);
+    await expect.poll(() => text('configmap', 'a')).toBe('1');
+  });
+
   it("has a file per key, with the kubelet's path and modes", async () => {
     await createConfigMap('c', { a: '1', b: '2' }, { binaryData: { x: base64('\x00\xff') } });
     const volumes = await mount(pod([{ name: 'v', configMap: { name: 'c', defaultMode: 0o640 } }]));

@@ -7,6 +7,7 @@ import type { Client } from '../../../kube/client/client.ts';
 import { deepEqual } from '../../../kube/schema/json/equal.ts';
 import type { Clock, Timer } from '../../../lib/async/clock.ts';
 import { inParallel } from '../../../lib/async/in-parallel.ts';
+import { poll } from '../../../lib/async/poll.ts';
 import { isError } from '../../../lib/errors/is-error.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import type { Logger } from '../../../lib/log.ts';
@@ -22,6 +23,7 @@ import { containerMounts } from './container-mounts.ts';
 import type { CsiVolumes } from './csi/volumes.ts';
 import { ExclusiveVolumes } from './exclusive-volumes.ts';
 import type { HostPathHooks } from './host-path.ts';
+import { lastChange } from './last-change.ts';
 import { MissingObjectError, ObjectCache } from './object-cache.ts';
 import { isClaim, mayBeCsi, needsRefresh, referencedObjects, usedVolumes } from './references.ts';
 import { type MountedVolume, mounted, VolumeSetUp } from './set-up.ts';
@@ -57,6 +59,7 @@ export interface VolumeManagerOptions {
 const INITIAL_RETRY_MS = 10_000;
 /** Shorter than the renewal window, the last fifth of the shortest token lifetime. */
 const MAX_RETRY_MS = 60_000;
+const DAMAGE_CHECK_MS = 60_000;
 const PARALLEL_REISSUES = 8;
 const TORN_DOWN = "the pod's volumes have been torn down";
 const MAX_ENV_FILE_BYTES = 1 << 20;
@@ -78,6 +81,8 @@ interface PodState {
   failures: number;
   /** The last refresh failed for a volume with a service account token. */
   hasStaleToken: boolean;
+  /** `stampOf` the pod after its volumes were last written. */
+  stamp?: string;
   timer: Timer | undefined;
   /** Aborted on teardown. */
   readonly abort: AbortController;
@@ -107,6 +112,7 @@ class NodeVolumes implements VolumeManager {
   readonly #tornDown = new Set<string>();
   readonly #exclusive: ExclusiveVolumes;
   readonly #metrics: VolumeMetrics;
+  readonly #damageCheck: Timer;
   #stopped = false;
   #onRefreshFailure: ((pod: Pod, message: string) => void) | undefined;
 
@@ -123,6 +129,9 @@ class NodeVolumes implements VolumeManager {
     this.#trustBundles = new TrustBundles(client, dependencies, onChange);
     this.#certificates = new PodCertificates(client, dependencies, onChange);
     this.#tokens = new ServiceAccountTokens(client, clock, random);
+    this.#damageCheck = poll(clock, DAMAGE_CHECK_MS, () => {
+      for (const [uid, state] of this.#pods) if (state.stamp && state.stamp !== stampOf(state)) this.#refreshSoon(uid);
+    });
     this.#csi = csi;
     this.#sized = options.sized;
     this.#localVolumesDir = options.localVolumesDir;
@@ -277,6 +286,7 @@ class NodeVolumes implements VolumeManager {
 
   async stop(): Promise<void> {
     this.#stopped = true;
+    this.#damageCheck.stop();
     this.#objects.stop();
     for (const { abort, timer } of this.#pods.values()) {
       timer?.stop();
@@ -370,6 +380,7 @@ class NodeVolumes implements VolumeManager {
   #schedule(uid: string, state: PodState): void {
     state.timer?.stop();
     state.timer = undefined;
+    state.stamp = stampOf(state);
     const now = this.#clock.now();
     const waits = [...state.mounted.values()].map(({ refreshAt }) => (refreshAt ?? Number.POSITIVE_INFINITY) - now);
     // A volume whose refresh failed is still overdue, and must wait for the backoff.
@@ -380,6 +391,14 @@ class NodeVolumes implements VolumeManager {
     state.timer = this.#clock.after(Math.max(wait, 0), () => this.#refreshSoon(uid));
   }
 }
+
+/** Changes with the files that come from API objects. */
+const stampOf = ({ pod, mounted }: PodState): string =>
+  (pod.spec.volumes ?? [])
+    .filter(needsRefresh)
+    .flatMap(({ name }) => mounted.get(name)?.path ?? [])
+    .map(lastChange)
+    .join();
 
 function isSourceDeleted(error: unknown): boolean {
   if (error instanceof AggregateError) return error.errors.every(isSourceDeleted);
