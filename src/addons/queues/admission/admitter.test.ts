@@ -430,3 +430,20 @@ test('with PreemptionOverBorrowing, a full queue preempts its own workload and d
   const flavorOf = (key: string) => cluster.running.get(key)?.usage[0]?.flavor;
   expect([flavorOf('team-0'), flavorOf('team-1')]).toEqual(['spot', 'fixed']);
 });
+
+test('a victim comes from the highest share at each level of the tree, not from the queue with the highest share', () => {
+  const cluster = new Simulation(
+    [cohort('all', {}), cohort('division', {}, { parent: 'all' }), cohort('lab', { cpu: 4 }, { parent: 'division' })],
+    [
+      queue('owner', { cpu: 4 }, { parent: 'all', ...reclaim }),
+      queue('deep', { cpu: 0 }, { parent: 'lab' }),
+      queue('shallow', { cpu: 0 }, { parent: 'division' }),
+    ],
+  );
+  // The lab borrows only one of these five.
+  cluster.submit('deep', { cpu: 1 }, { copies: 5 });
+  cluster.submit('shallow', { cpu: 1 }, { copies: 3 });
+  cluster.settle();
+  cluster.submit('owner', { cpu: 1 });
+  expect(cluster.settle()).toEqual({ owner: 1, deep: 5, shallow: 2 });
+});

@@ -4,6 +4,8 @@ import type { TreeNode } from './tree.ts';
 import type { Assignment, Config, FlavorPolicy, PodSetRequest, QueueConfig } from './types.ts';
 
 const MAX_NAMED_RESOURCES = 10;
+/** How often one selection goes back to an earlier choice. The combinations grow exponentially. */
+const MAX_RETRIES = 8;
 
 /** One way to cover the resources of one group for one pod set. */
 export interface Option extends Assignment {
@@ -68,7 +70,8 @@ export interface Selection<V> {
 
 /**
  * Picks an option from each choice in turn. `victimsFor` returns the workloads to preempt so that the charges fit, or
- * undefined if they cannot fit.
+ * undefined if they cannot fit. Preempting for one choice changes the shares, which can leave no victims for a later one.
+ * The next best option then takes its place.
  */
 export function selectFlavors<V extends { readonly holder: { readonly charges: Charges } }>(
   menu: Menu,
@@ -77,8 +80,7 @@ export function selectFlavors<V extends { readonly holder: { readonly charges: C
   victimsFor: (charges: Charges, options: readonly Option[]) => readonly V[] | undefined,
 ): Selection<V> | undefined {
   if (menu.problems.length > 0) return undefined;
-  let selection: Selection<V> = { menu, options: [], charges: new Map(), borrowing: 0, victims: [] };
-  for (const options of menu.choices) {
+  const bestOf = (options: readonly Option[], selection: Selection<V>): Selection<V> | undefined => {
     let best: { readonly selection: Selection<V>; readonly cost: number } | undefined;
     for (const option of options) {
       if (selection.options.some((other) => disagree(option, other))) continue;
@@ -103,17 +105,27 @@ export function selectFlavors<V extends { readonly holder: { readonly charges: C
         (preempts && policy.whenCanPreempt !== 'MayStopSearch');
       if (!goOn) break;
     }
-    const [only, another] = options;
-    if (best) selection = best.selection;
-    else if (!only || another || options === menu.choices.at(-1)) return undefined;
-    else if (selection.options.some((other) => disagree(only, other))) return undefined;
-    else {
-      // The search for the last choice covers this one too, and victims for the whole may exist where none do for a part.
-      const charges = node.charges(only.usage, selection.charges);
-      selection = { ...selection, options: [...selection.options, only], charges };
+    return best?.selection;
+  };
+  let retries = 0;
+  const complete = (selection: Selection<V>): Selection<V> | undefined => {
+    const options = menu.choices[selection.options.length];
+    if (!options) return selection;
+    let left = options;
+    for (let best = bestOf(left, selection); best; best = bestOf(left, selection)) {
+      const whole = complete(best);
+      if (whole || best.victims.length === 0 || left.length === 1 || retries++ >= MAX_RETRIES) return whole;
+      const failed = best.options.at(-1);
+      left = left.filter((option) => option !== failed);
     }
-  }
-  return selection;
+    const [only, another] = options;
+    if (!only || another || options === menu.choices.at(-1)) return undefined;
+    if (selection.options.some((other) => disagree(only, other))) return undefined;
+    // The search for the last choice covers this one too, and victims for the whole may exist where none do for a part.
+    const charges = node.charges(only.usage, selection.charges);
+    return complete({ ...selection, options: [...selection.options, only], charges });
+  };
+  return complete({ menu, options: [], charges: new Map(), borrowing: 0, victims: [] });
 }
 
 const disagree = (a: Option, b: Option): boolean =>

@@ -96,7 +96,7 @@ class Search {
     const { queue: own, queues } = this.#preemptor;
     if ((own.config.preemption.reclaimWithinCohort ?? 'Never') === 'Never') return undefined;
     let sides: Side[] | undefined;
-    const rivals = queues.flatMap((queue) => {
+    const borrowers = queues.flatMap((queue) => {
       if (queue === own || queue.holders.size === 0) return [];
       const branch = queue.node.path.filter((node) => !own.node.path.includes(node));
       const top = branch.at(-1) ?? queue.node;
@@ -111,17 +111,17 @@ class Search {
         sides[0]?.withinQuota ||
         (this.#reclaimsInPart && shortages.every((one) => isOwn(one) || relieved.includes(one)));
       const lent = entitled ? relieved.filter(isOwn) : [];
-      return [{ queue, top, side, relieved, lent, share: top.share(), ownShare: queue.node.share() }];
+      return [{ queue, top, side, relieved, lent }];
     });
-    rivals.sort((a, b) => b.share - a.share || b.ownShare - a.ownShare);
+    const rivals = highestShareFirst(own.node.root, borrowers);
     for (const { queue, lent } of rivals) {
       const holder = lent.length > 0 && this.#candidatesOf(queue).find((one) => usesAny(one, lent));
       if (!holder) continue;
       this.hasReclaimedInPart ||= !sides?.[0]?.withinQuota;
       return { holder, reason: 'InCohortReclamation' };
     }
-    for (const { queue, top, side, relieved, share } of rivals) {
-      if (share <= side.share) continue;
+    for (const { queue, top, side, relieved } of rivals) {
+      if (top.share() <= side.share) continue;
       const holder = this.#candidatesOf(queue).find(
         (one) => usesAny(one, relieved) && this.#mayEvictWhileBorrowing(one) && shareWithout(top, one) >= side.share,
       );
@@ -168,6 +168,17 @@ class Search {
     if (policy === undefined) return true;
     return policy === 'LowerPriority' && priority < this.#preemptor.entry.priority && priority <= maxPriorityThreshold;
   }
+}
+
+/** Goes down the tree, at each level to the highest share first, because only the shares of siblings can be compared. */
+function highestShareFirst<T extends { readonly queue: Queue }>(root: TreeNode, rivals: readonly T[]): readonly T[] {
+  if (rivals.length < 2) return rivals;
+  const below = Map.groupBy(rivals, ({ queue }) => queue.node.path.at(-1 - root.path.length));
+  return root.children
+    .filter((child) => below.has(child))
+    .map((child) => ({ child, share: child.share() }))
+    .sort((a, b) => b.share - a.share)
+    .flatMap(({ child }) => highestShareFirst(child, below.get(child) ?? []));
 }
 
 const sameSlot = (a: Account) => (b: Account) => a.flavor === b.flavor && a.resource === b.resource;
