@@ -163,7 +163,8 @@ test('so it does in trees of cohorts with several flavors, and in the flavor tha
   timeout: TIMEOUT_MS,
 }, () => {
   const count = Math.ceil(SEEDS / 4);
-  const seedsWith = compareAll(treeWorld, [...testSeeds(count, 1), 39, 219, 287, 671398, 671597, 995472124, 995472314]);
+  const pinned = [39, 219, 287, 671398, 671597, 995472124, 995472314, 995472859];
+  const seedsWith = compareAll(treeWorld, [...testSeeds(count, 1), ...pinned]);
   expect(seedsWith('preemptions')).toBeGreaterThan(count / 2);
   expect(seedsWith('choices')).toBeGreaterThan(count / 2);
   // About one history in fifteen has a cycle.

@@ -185,6 +185,11 @@ export class Pass {
       const selection = this.#search(queue, shape, () => undefined);
       // A later flavor may fit, although the policy is to preempt in an earlier one.
       const isOpen = !selection || shape.menu.choices.some(({ length }) => length > 1) || selection.menu !== shape.menu;
+      // It fits now, so its failed search is out of date.
+      if (hasFailed && selection && isOpen) {
+        sweep.failed.delete(shape.id);
+        return this.#examine(line, shape, entry) ?? selection;
+      }
       if (queue.preempts && !hasFailed && isOpen) line.isCut = true;
       return selection;
     }
