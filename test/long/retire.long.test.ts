@@ -43,7 +43,8 @@ test.skipIf(skip)(
     const { lan, image } = await setUp();
     const [a, old] = [await lan.add('a'), await lan.add('pi')];
     await a.sh(`skiff up; skiff image load ${image}; kubectl cordon a`);
-    await old.join(a, 'agent');
+    const firstJoin = (await a.sh('skiff token create')).replace('skiff agent', 'skiff up');
+    await old.sh(firstJoin);
     await old.sh(`skiff image load ${image}; cp /var/lib/skiff/agent/pki/kubelet-client-current.pem node.pem`);
     await a.sh(`echo '${statefulSet}' | kubectl apply -f -; kubectl rollout status sts/db --timeout=90s
     kubectl exec db-0 -- sh -c 'echo kept >/data/file'; kubectl uncordon a
@@ -60,7 +61,7 @@ test.skipIf(skip)(
     expect([await asNode(), hasEnded()]).toEqual(['200', false]);
 
     await a.sh('kubectl delete pdb db');
-    expect(await a.sh(command)).toMatch(/pi is retired.*skiff token delete/s);
+    expect(await a.sh(command)).toMatch(/Revoked the join tokens.*pi is retired/s);
     expect(await asNode()).toBe('401');
     await eventually(async () => expect(hasEnded()).toBe(true));
     await eventually(async () => expect(await a.sh('kubectl exec db-0 -- cat /data/file')).toBe('kept'), patience);
@@ -83,6 +84,7 @@ test.skipIf(skip)(
     await a.sh(command);
 
     await old.sh('skiff reset --yes');
+    expect(await old.refusal(firstJoin)).toContain('token is invalid or expired');
     await old.join(a, 'agent');
     await a.sh('kubectl wait --for=condition=Ready node/pi --timeout=60s');
     expect(await asNode()).toBe('401');

@@ -10,6 +10,7 @@ import { poddisruptionbudgets } from '../../../kube/api/policy/v1.gen.ts';
 import { CLIENT_KEY_ANNOTATION } from '../../../kube/component-base/authentication/node-recovery-token.ts';
 import { FakeClock, realClock } from '../../../lib/async/clock.ts';
 import { silent } from '../../../lib/silent-log.ts';
+import { joinGroup } from '../../membership/join/cluster-info.ts';
 import { CREDENTIALS_PATH, credentialsHandler, trustedKeysOf } from '../../membership/retirement/api.ts';
 import { Retirements } from '../../membership/retirement/retirements.ts';
 import { SECRETS_ENCRYPTION_PATH } from '../../membership/secrets-encryption/api.ts';
@@ -114,19 +115,21 @@ test('an agent keeps its access until its losses are accepted and its pods are g
   `);
   expect([(await client.resource(nodes).get('', 'b')).spec.unschedulable, retirements.all]).toEqual([true, []]);
 
-  for (const [id, expiration] of [
+  for (const [id, expiration, group = ''] of [
+    ['joined', '2999-01-01T00:00:00Z', joinGroup],
     ['expire', '2000-01-01T00:00:00Z'],
     ['usable', '2999-01-01T00:00:00Z'],
   ])
     await add(secrets, `bootstrap-token-${id}`, {
       metadata: { namespace: 'kube-system' },
       type: 'bootstrap.kubernetes.io/token',
-      stringData: { 'token-id': id, 'token-secret': 'x'.repeat(16), expiration },
+      stringData: { 'token-id': id, 'token-secret': 'x'.repeat(16), expiration, 'auth-extra-groups': group },
     });
   expect(await retire('b', { ...flags, drain: false })).toMatchInlineSnapshot(`
     "Their objects stay, and their data stays on the machine:
       the volume default/data on b
       the PersistentVolume pvc-22222222-0000-0000-0000-000000000000, which Skiff cannot move, on b
+    Revoked the join tokens joined. For a new one: skiff token create
     b is retired. It still has its containers, keys and data. If you can, reset it there, which erases them.
     With a join token that is still valid, the machine could join again. Delete those that it knows:
       skiff token delete usable"

@@ -8,7 +8,7 @@ import type { Progress } from '../../../lib/progress.ts';
 import { commandFor, shellQuote } from '../../data-dir/invocation.ts';
 import { clusterPaths } from '../../data-dir/paths.ts';
 import { readMember } from '../../ha/etcd/exports.ts';
-import { liftRetirement, type Retirement, readCredentialStatus } from '../../membership/exports.ts';
+import { liftRetirement, loadJoinTokens, type Retirement, readCredentialStatus } from '../../membership/exports.ts';
 import { findInstallation, nodeIdentity, valuesOf } from '../../supervisor/installation.ts';
 import { adminConfig, asAdmin, type Cluster, poll, waitForServers } from './cluster.ts';
 import { evictPods, podsOn } from './drain.ts';
@@ -153,6 +153,12 @@ To continue: ${cluster.command}`);
 /** The first node's record is stored first and completed last, so it stands for the whole machine. */
 async function revoke(cluster: Cluster, first: Retirement): Promise<void> {
   const { name: machine } = first;
+  // Nothing shows which of them the machine knows.
+  const tokens = await asAdmin(cluster, (await loadJoinTokens()).revokeJoinTokens);
+  if (tokens.length > 0)
+    cluster.progress.say(
+      `Revoked the join tokens ${tokens.join(', ')}. For a new one: ${commandFor(cluster.paths, 'token create')}`,
+    );
   await cluster.progress.step(`Revoke the credentials of ${machine}`, async (detail) => {
     await store(cluster, first);
     const workers = first.hasClusterKeys ? nodesOfMachine(await listNodes(cluster), machine) : [];

@@ -1,5 +1,7 @@
 import { randomInt } from 'node:crypto';
+import { certificatesigningrequests } from '../../../kube/api/certificates/v1.gen.ts';
 import { type Secret, secrets } from '../../../kube/api/core/v1.gen.ts';
+import { unlessNotFound } from '../../../kube/api/machinery/errors.ts';
 import type { OwnerReference } from '../../../kube/api/meta/v1.gen.ts';
 import type { Client } from '../../../kube/client/client.ts';
 import { loadKubeconfig } from '../../../kube/client/http/kubeconfig.ts';
@@ -124,6 +126,19 @@ export async function listTokens(dataDir: string): Promise<JoinToken[]> {
 }
 
 const field = ({ data = {} }: Secret, key: string): string => data[key] ?? '';
+
+/** Deletes the tokens of `skiff token create`, and the requests that were made with them. Returns their IDs. */
+export async function revokeJoinTokens(client: Client): Promise<string[]> {
+  const text = (secret: Secret, key: string) => Buffer.from(field(secret, key), 'base64').toString();
+  const { items } = await client.resource(secrets).list(namespace, { fieldSelector: `type=${type}` });
+  const own = items.filter((secret) => [joinGroup, serverJoinGroup].includes(text(secret, 'auth-extra-groups')));
+  for (const { metadata } of own) await client.resource(secrets).delete(namespace, metadata.name).catch(unlessNotFound);
+  const requests = client.resource(certificatesigningrequests);
+  for (const { metadata, spec, status } of (await requests.list('')).items)
+    if (spec.groups?.includes(joinGroup) && !status?.certificate)
+      await requests.delete('', metadata.name).catch(unlessNotFound);
+  return own.map((secret) => text(secret, 'token-id'));
+}
 
 /** Takes a token or its ID. Throws if it does not exist. */
 export async function deleteToken(dataDir: string, token: string): Promise<void> {
