@@ -37,7 +37,7 @@ function setUp(driver?: EngineName) {
   syncBuiltinESMExports();
   const build = (baseImage?: string) => {
     engine.answers.unshift([
-      /^image/,
+      /^image /,
       vi.fn().mockRejectedValueOnce(new Error('no such image')).mockResolvedValue('id'),
     ]);
     return engine.told(
@@ -68,12 +68,28 @@ test("Docker gets an archive, and the host's network first if the proxy is on lo
     [/BASE_IMAGE=b -$/, async ({ stdin }) => `noise\nStep 1: ${(await text(stdin)).includes('dist/skiff.pack')}\n`],
     [/^build/, new Error([...'abcdefghijklmnop'].join('\n'))],
   );
-  expect(await build('b')).toMatch(/^Building .*\n> build --force-rm -\n {2}Step 1: true$/);
+  expect(await build('b')).toMatch(/^Building .*\n> build --force-rm -\n {2}Step 1: true(\n> images .*)?$/);
   process.env.HTTP_PROXY = 'http://127.0.0.1:1';
   useProxy(undefined);
   expect(await build()).toMatch(
     /\n> build --force-rm -\n> build --force-rm -\nError: "docker build" failed: \n {2}b\n.*p\nCheck the connection/s,
   );
+});
+
+test('a build removes the older images that Skiff has built, as far as the engine lets it', async () => {
+  const { build, answers } = setUp();
+  const names = [...[...'abcd'].map((digit) => `0.3.0-${digit.repeat(12)}`), 'mine'].map(
+    (tag) => `localhost/skiff-node:${tag}`,
+  );
+  const tried: string[] = [];
+  const refuse = (line: string) => Promise.reject(new Error(`image ${tried.push(line)} is in use`));
+  answers.unshift(
+    [/^build/, ''],
+    [/^images/, [...names, nodeImageName(exampleRecord)].join('\n')],
+    [/^rmi/, (_, line) => refuse(line)],
+  );
+  expect(await build()).not.toContain('Error');
+  expect(tried).toEqual([`rmi ${names[2]}`, `rmi ${names[3]}`]);
 });
 
 test('Podman gets a directory, which is removed afterwards', async () => {

@@ -18,6 +18,9 @@ import { copyIn } from './engine-streams.ts';
 
 const FAILURE_LINES = 15;
 const MAX_LINE = 500;
+const REPOSITORY = 'localhost/skiff-node';
+/** Projects on one machine may use different releases. */
+const KEPT_IMAGES = 3;
 
 /** In the bundle, this URL is that of dist/skiff.pack. */
 const distDir = () => dirname(fileURLToPath(import.meta.url));
@@ -39,7 +42,7 @@ export function nodeImageName({ image, baseImage = '' }: DriverRecord): string {
   if (image) return image;
   const hash = createHash('sha256').update(baseImage);
   for (const file of imageFiles()) hash.update(readFileSync(join(distDir(), file)));
-  return `localhost/skiff-node:${skiffVersion}-${hash.digest('hex').slice(0, 12)}`;
+  return `${REPOSITORY}:${skiffVersion}-${hash.digest('hex').slice(0, 12)}`;
 }
 
 /** Builds or pulls the image if the engine does not have it. */
@@ -53,10 +56,19 @@ export async function ensureNodeImage(engine: Engine, record: DriverRecord, prog
   } else {
     progress.say(`Building ${name}. The first build downloads Debian packages, and takes a few minutes.`);
     await progress.step('Node image', (detail) => build(engine, name, record.baseImage, detail, progress));
+    await removeOldImages(engine, name);
   }
   const id = await engine.imageId(name);
   if (!id) throw new Error(`${engine.name} does not have ${name} after all: check that its builder loads images.`);
   return { name, id };
+}
+
+/** Both engines list the newest first, and refuse to remove an image that a container uses. A failure costs only space. */
+async function removeOldImages(engine: Engine, current: string): Promise<void> {
+  const listed = await engine.run(['images', '--format={{.Repository}}:{{.Tag}}', REPOSITORY]).catch(() => '');
+  const isBuilt = (name: string) => name.startsWith(`${REPOSITORY}:`) && /:\d+\.\d+\.\S+-[0-9a-f]{12}$/.test(name);
+  const others = [...new Set(listed.split(/\s+/))].filter((name) => isBuilt(name) && name !== current);
+  for (const name of others.slice(KEPT_IMAGES - 1)) await engine.run(['rmi', name]).catch(() => {});
 }
 
 /** The files that a node needs, below the directory `name`. */
