@@ -12,9 +12,9 @@ const MAX_WAITING_BYTES = 2 ** 20;
 let descriptors: readonly number[] = [2];
 let queues: readonly { readonly fd: number; readonly queue: AppendQueue }[] | undefined;
 
-/** Makes every logger of this process write to `fd` as well as to standard error. */
-export function copyLogTo(fd: number | undefined): void {
-  descriptors = fd === undefined ? [2] : [2, fd];
+/** Makes every logger of this process write to `fd` as well as to standard error, or `only` to `fd`. */
+export function copyLogTo(fd: number | undefined, { only = false } = {}): void {
+  descriptors = fd === undefined ? [2] : only ? [fd] : [2, fd];
 }
 
 /** From now on, a log line does not wait for its disk. Those that are still queued are written at exit. */

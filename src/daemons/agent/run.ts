@@ -1,13 +1,22 @@
 import { realClock } from '../../lib/async/clock.ts';
 import { checkHeapPeriodically } from '../../lib/memory/heap-tuner.ts';
-import { startInDataDir } from '../../machine/host/exports.ts';
+import { isSupervised } from '../../machine/cluster-settings/exports.ts';
+import { clusterPaths } from '../../machine/data-dir/paths.ts';
+import { nodeWarnings, readHangNote, startInDataDir } from '../../machine/host/exports.ts';
+import { HANG_SECONDS, startWatchdog } from '../../machine/supervisor/crash-guard/watchdog.ts';
 import { runComponent } from '../../machine/supervisor/run-component.ts';
 import { startAgent } from './agent.ts';
 import type { AgentFlags } from './options.ts';
 
 export async function runAgent(options: AgentFlags & { readonly logLevel: string }): Promise<void> {
   await runComponent('agent', options.logLevel, (log) =>
-    startInDataDir('agent', options.dataDir, log, () => startAgent({ ...options, log })),
+    startInDataDir('agent', options.dataDir, log, () => {
+      const paths = clusterPaths(options.dataDir);
+      const { noteFile, hangs } = readHangNote(paths, 'agent', realClock, nodeWarnings(paths, log));
+      const cpuSeconds = HANG_SECONDS * 2 ** hangs;
+      startWatchdog({ component: 'agent', cpuSeconds, noteFile, isSupervised: isSupervised(paths, 'agent'), log });
+      return startAgent({ ...options, log });
+    }),
   );
   checkHeapPeriodically(realClock);
 }

@@ -4,6 +4,7 @@ import { messageOf } from '../../lib/errors/message-of.ts';
 import type { Logger } from '../../lib/log.ts';
 import { logInBackground, silent } from '../../lib/log.ts';
 import { protectThisProcess } from '../../lib/process/oom-score.ts';
+import { Supervisor } from '../../lib/process/supervisor.ts';
 import {
   checkBackupDirectory,
   checkBackupFlags,
@@ -16,7 +17,7 @@ import { clusterPaths } from '../../machine/data-dir/paths.ts';
 import { markedLabels } from '../../machine/data-dir/rollback.ts';
 import { refuseSimulated } from '../../machine/data-dir/simulated.ts';
 import { isInvited, loadEtcdKeeper, readMember } from '../../machine/ha/etcd/exports.ts';
-import { startInDataDir } from '../../machine/host/exports.ts';
+import { nodeWarnings, startInDataDir } from '../../machine/host/exports.ts';
 import { runComponent, STOP_MS } from '../../machine/supervisor/run-component.ts';
 import type { ServerOptions } from './config.ts';
 import { readServerConfig } from './config.ts';
@@ -56,6 +57,9 @@ async function startWithEtcd(options: ServerOptions, log: Logger): Promise<Runni
   if (!readMember(paths) && !isInvited(paths)) return startServer({ ...options, log, ownsProcess: true });
   const { EtcdKeeper } = await loadEtcdKeeper();
   const keeper = await EtcdKeeper.start(paths, options, log.child({ component: 'etcd' }));
+  const onFailure = (cause: string) =>
+    nodeWarnings(paths, log)('EtcdExited', `etcd has stopped (${cause}) and is being restarted`);
+  const supervisor = new Supervisor(keeper.program, { clock: realClock, log, onFailure });
   // Joining again sets etcd's old data aside. A command that holds the lock encrypts that itself.
   if (markedLabels(paths.dataDir).length > 0 && !(await isLocked(paths.dataDir))) {
     const { encryptRollbackCopies } = await loadBackupRollbackCopies();
@@ -71,6 +75,7 @@ async function startWithEtcd(options: ServerOptions, log: Logger): Promise<Runni
   return {
     url: server.url,
     stop() {
+      supervisor.stop();
       keeper.stop();
       return server.stop();
     },

@@ -11,11 +11,12 @@ import { Registry } from '../../lib/metrics.ts';
 import { localAddresses } from '../../lib/net/local-addresses.ts';
 import { formatNetworkSettings } from '../../machine/addressing/network-settings.ts';
 import { startBackupSchedules } from '../../machine/backup/exports.ts';
+import { isSupervised } from '../../machine/cluster-settings/exports.ts';
 import { defaultRegistryAddress } from '../../machine/data-dir/driver-host.ts';
 import { followNodeAddresses } from '../../machine/data-dir/proxy-exceptions.ts';
 import { readSettings } from '../../machine/data-dir/settings.ts';
 import { Membership, type ReloadableServer, reloadWhenInvalidated } from '../../machine/ha/servers/exports.ts';
-import { announceRegistry, loadRegistryProcess } from '../../machine/host/exports.ts';
+import { announceRegistry, loadRegistryProcess, nodeWarnings, readHangNote } from '../../machine/host/exports.ts';
 import {
   explicitFlags,
   type NetworkConfig,
@@ -79,7 +80,9 @@ async function startOnce(config: ServerConfig, runtime: Runtime, ownsProcess: bo
     const address = flags.registryBindAddress ?? defaultRegistryAddress(flags.registryPort);
     const listener = { address, port: flags.registryPort };
     const context = { dir: paths.registry, clock, log: log.child({ component: 'registry' }) };
-    manager.add('registry', await startRegistryProcess({ ...listener, ...context }));
+    const onFailure = (cause: string) =>
+      nodeWarnings(paths, log)('RegistryExited', `The registry has stopped (${cause}) and is being restarted`);
+    manager.add('registry', await startRegistryProcess({ ...listener, ...context, onFailure }));
   }
   let port = flags.securePort;
   const own = () => ({ address: identity.advertise.current, port });
@@ -177,7 +180,9 @@ const processGuards = ({ paths }: ServerConfig, runtime: Runtime): Component<Con
     start(plane) {
       runtime.manager.defer('crash-marker', () => removeMarker(paths));
       const files = { ...paths, crashMarker: placeMarker(paths, readSettings(paths.dataDir) !== undefined) };
-      return startCrashGuard({ ...runtime, paths: files, client: plane.client('kube-apiserver') });
+      const { noteFile } = readHangNote(paths, 'server', runtime.clock, nodeWarnings(paths, runtime.log));
+      const watched = { noteFile, isSupervised: isSupervised(paths, 'server') };
+      return startCrashGuard({ ...runtime, ...watched, paths: files, client: plane.client('kube-apiserver') });
     },
   },
 ];

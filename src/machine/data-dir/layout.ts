@@ -22,8 +22,8 @@ export interface LayoutEntry {
 const source = (name: string | RegExp) => (typeof name === 'string' ? name.replaceAll('.', '\\.') : name.source);
 
 function entry(kind: LayoutEntry['kind'], name: string | RegExp, writer?: Writer, children: LayoutEntry[] = []) {
-  // An interrupted atomic write leaves NAME.new or NAME.PID.new.
-  const suffix = kind === 'file' ? '((\\.\\d+)?\\.new)?' : '';
+  // An interrupted atomic write leaves NAME.new or NAME.PID.new, and a repair NAME.corrupted.
+  const suffix = kind === 'file' ? '(\\.corrupted)?((\\.\\d+)?\\.new)?' : '';
   return { kind, pattern: new RegExp(`^(${source(name)})${suffix}$`), writer, children };
 }
 
@@ -82,7 +82,7 @@ const coreLayout: readonly LayoutEntry[] = [
     directory(
       'kubelet',
       'agent',
-      file(/image-pulls\.json|cpu_manager_state|(device-plugins|dra)\.checkpoint(\.corrupted)?/, 'agent'),
+      file(/image-pulls\.json|cpu_manager_state|(device-plugins|dra)\.checkpoint/, 'agent'),
       tree(/pods|plugins|plugins_registry|device-plugins|pod-resources/, 'agent'),
     ),
     tree(/pod-logs|container-logs/, 'agent'),

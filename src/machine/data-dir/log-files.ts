@@ -5,6 +5,7 @@ import type { Clock } from '../../lib/async/clock.ts';
 import { inDiskTurn } from '../../lib/disk-queue.ts';
 import { ignoreErrno, unlessErrno } from '../../lib/errors/errno.ts';
 import { makeDirectorySync } from '../../lib/fs/make-directory.ts';
+import { APPEND_FLAGS, DeletedLog } from './deleted-log.ts';
 import type { ClusterPaths } from './paths.ts';
 
 export const componentLogs = ['server', 'agent', 'containerd', 'etcd'] as const;
@@ -31,7 +32,7 @@ export function openLogCopy(file: string): number | undefined {
     // On Windows, a standard stream can be a handle that cannot be examined.
     const stderr = unlessErrno(['EBADF'], () => fstatSync(2));
     if (stderr && existing?.dev === stderr.dev && existing.ino === stderr.ino) return undefined;
-    return openSync(file, constants.O_WRONLY | constants.O_APPEND | constants.O_CREAT | constants.O_NOFOLLOW, 0o600);
+    return openSync(file, APPEND_FLAGS, 0o600);
   });
 }
 
@@ -49,9 +50,11 @@ export async function rotateIfLarge(file: string, maxBytes = MAX_LOG_BYTES): Pro
 
 /** Rotates now, which bounds the log of a crash loop, and then for as long as the process runs. Never rejects. */
 export function keepRotating(file: string, clock: Clock, onError: (error: unknown) => void): Promise<void> {
+  const deleted = new DeletedLog(file);
   let failing = false;
   const check = async () => {
     try {
+      await deleted.drain();
       await rotateIfLarge(file);
       failing = false;
     } catch (error) {

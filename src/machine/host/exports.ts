@@ -49,6 +49,8 @@ export { reset } from './reset.ts';
 export type { RetireOptions } from './retire/retire.ts';
 export { startInDataDir } from './setup/component-setup.ts';
 export { pendingChange } from './setup/flag-change.ts';
+export { readHangNote } from './setup/hang-note.ts';
+export { nodeWarnings } from './setup/node-events.ts';
 export type { Prepared, UpOptions } from './setup/prepare.ts';
 export { prepareProxy } from './setup/proxy.ts';
 export { agentArgs } from './setup/recorded-flags.ts';

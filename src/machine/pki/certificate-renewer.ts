@@ -8,6 +8,8 @@ import { type CertificateNames, type ClusterCertificates, ensureCertificates } f
 const INTERVAL = 3_600_000;
 /** Debounce for file system events, in milliseconds. */
 const PAUSE = 50;
+/** After a failed check. A deleted directory sends no event when it is restored. */
+const RETRY = 30_000;
 
 export interface CertificateRenewerOptions {
   readonly dir: string;
@@ -39,6 +41,12 @@ export class CertificateRenewer {
       if (!jump?.isStall) options.log.warn({ now: new Date(clock.now()).toISOString() }, 'the system clock jumped');
       this.check();
     });
+    this.#watch();
+  }
+
+  #watch(): void {
+    const { clock, dir } = this.#options;
+    this.#watcher?.close();
     try {
       this.#watcher = watch(dir, { persistent: false }, () => {
         this.#soon ??= clock.after(PAUSE, () => {
@@ -79,6 +87,8 @@ export class CertificateRenewer {
       for (const listener of this.#listeners) listener(found);
     } catch (error) {
       log.error({ err: error }, 'failed to check or renew certificates');
+      this.#timer.stop();
+      this.#timer = clock.after(RETRY, () => this.#scheduleCheck());
     }
   }
 
@@ -90,7 +100,8 @@ export class CertificateRenewer {
   }
 
   #scheduleCheck(): void {
-    this.check();
     this.#timer = this.#options.clock.after(INTERVAL, () => this.#scheduleCheck());
+    this.#watch();
+    this.check();
   }
 }

@@ -9,6 +9,7 @@ import {
   allProcesses,
   commandLineOf,
   namesSameFile,
+  parentOf,
   sharesNamespace,
   statusOf,
 } from '../../lib/process/process-view.ts';
@@ -105,6 +106,25 @@ export function findSupervisor(pidFile: string): ProcessRecord | undefined {
   return readRecord(pidFile) ?? allProcesses().filter(isOwn).map(recordOf)[0];
 }
 
+/** A supervisor's command, also if its record is lost. */
+export function findCommand(pidFile: string, supervisor: ProcessRecord | undefined): ProcessRecord | undefined {
+  const recorded = supervisedCommand(pidFile);
+  if (recorded || !supervisor) return recorded;
+  // Wrappers such as nsenter have replaced themselves, so only the end of the command line is the same.
+  const end = (pid: number) => commandLineOf(pid).slice(-2).join();
+  const isCommand = (pid: number) =>
+    parentOf(pid) === supervisor.pid &&
+    end(pid) === end(supervisor.pid) &&
+    !commandLineOf(pid).includes(SUPERVISOR_NAME);
+  return allProcesses().filter(isCommand).map(recordOf)[0];
+}
+
+/** Writes the pid files of a supervisor and its command, if they differ. */
+export function recordSupervised(pidFile: string, supervisor: number, command: number): void {
+  recordProcess(pidFile, supervisor);
+  recordProcess(commandRecord(pidFile), command);
+}
+
 /** Starts a command under a background supervisor, whose pid goes to `pidFile`. Output is appended to `logFile`. */
 export async function startSupervised(options: {
   readonly command: readonly string[];
@@ -143,8 +163,10 @@ export async function startSupervised(options: {
 /** Stops a supervisor and its command, also one that is orphaned, and deletes their pid files. */
 export async function stopSupervised(pidFile: string, graceMs: number): Promise<void> {
   const deadline = pollClock.now() + graceMs;
+  const supervisor = findSupervisor(pidFile);
+  const command = findCommand(pidFile, supervisor);
   for (const file of [pidFile, commandRecord(pidFile)]) {
-    const record = file === pidFile ? findSupervisor(file) : readRecord(file);
+    const record = file === pidFile ? supervisor : (readRecord(file) ?? command);
     if (record) await stopProcess(record, deadline - pollClock.now());
     rmSync(file, { force: true });
   }

@@ -44,8 +44,13 @@ export async function runComponent(
   stopOnSignals(component, log, stopMs);
 }
 
+let stopping = false;
+
+/** Whether a signal has asked this process to stop. */
+export const isStopping = (): boolean => stopping;
+
 export function stopOnSignals(component: Running, log: Logger, stopMs: number): void {
-  let stopping = false;
+  stopping = false;
   for (const signal of ['SIGTERM', 'SIGINT'] as const) {
     process.on(signal, () => {
       if (stopping) process.exit(1);

@@ -30,7 +30,7 @@ export interface ComponentState {
 }
 
 /** A simulated cluster needs no access to /run. A copy of its directory has another `instance`, and so ignores the file. */
-const pidFile = ({ dataDir, runDir, instance }: ClusterPaths, component: Component) =>
+export const pidFile = ({ dataDir, runDir, instance }: ClusterPaths, component: Component) =>
   isSimulatedCluster(dataDir) ? join(dataDir, `${instance}-${component}.pid`) : join(runDir, `${component}.pid`);
 
 /** The pid of the restart loop that runs a component. */

@@ -151,7 +151,7 @@ async function createExecutor(
     settings: options,
     resolveEnv: options.resolveEnv,
     deviceEdits: (pod, container, signal) => devices.containerEdits(pod, container, signal),
-    ensureSandboxImage: core.runtime.ensureSandboxImage,
+    prepareSandbox: core.runtime.prepareSandbox,
     isolation: (pod, handler) => podIsolation(isolation, pod, handler),
     runtimeHandler: (pod) => runtimeHandler(options.client, pod),
     hostIPs: () => core.nodeIPs,

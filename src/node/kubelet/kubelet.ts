@@ -145,7 +145,7 @@ async function trySandbox({ cri, runtime, cgroups, machine }: KubeletCore, hostN
   if (!runtime.containerd && (await cri.listPodSandbox()).length === 0) return false;
   const problem = await cgroups.check(machine().milliCpu);
   if (problem) throw new Error(problem);
-  await runtime.ensureSandboxImage?.();
+  await runtime.prepareSandbox?.();
   await checkSandbox(cri, { cgroupParent: cgroups.parent, hostNetwork });
   return true;
 }

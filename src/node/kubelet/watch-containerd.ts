@@ -2,7 +2,7 @@ import type { ComponentManager } from '../../kube/component-base/component.ts';
 import { idleShims } from '../container-runtime/containerd/idle-shims.ts';
 import { LeakCollector } from '../container-runtime/containerd/leak-collector.ts';
 import { stoppedShims } from '../container-runtime/containerd/lost-containers.ts';
-import { orphanedLeases } from '../container-runtime/containerd/orphaned-leases.ts';
+import { orphanedLeases, restoreLeases } from '../container-runtime/containerd/orphaned-leases.ts';
 import { orphanedNetns } from '../container-runtime/containerd/orphaned-netns.ts';
 import { leasesOf, orphanedSnapshots } from '../container-runtime/containerd/orphaned-snapshots.ts';
 import { orphanedTasks } from '../container-runtime/containerd/orphaned-tasks.ts';
@@ -25,6 +25,7 @@ export function watchContainerd(
     () => orphanedNetns(containerd.netnsDir, runtime.cri),
     () => orphanedSnapshots(containerd.socket, leases),
     async () => (cniConfDir ? orphanedLeases(cniConfDir, runtime.cri) : []),
+    async () => (cniConfDir ? restoreLeases(cniConfDir, runtime.cri).then(() => []) : []),
   ];
   const collector = new LeakCollector(searches, { clock, log });
   manager.add('leak collector', collector).start();

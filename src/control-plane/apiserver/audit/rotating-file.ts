@@ -6,7 +6,7 @@ import { promisify } from 'node:util';
 import { createGzip } from 'node:zlib';
 import type { Clock } from '../../../lib/async/clock.ts';
 import { AppendQueue, writeAll } from '../../../lib/disk-queue.ts';
-import { makeDirectorySync } from '../../../lib/fs/make-directory.ts';
+import { makeDirectory, makeDirectorySync } from '../../../lib/fs/make-directory.ts';
 import type { Logger } from '../../../lib/log.ts';
 
 export interface RotatingFileOptions {
@@ -59,6 +59,7 @@ export class RotatingFile {
 
   async #append(chunks: readonly Uint8Array[]): Promise<void> {
     const { maxBytes } = this.#options;
+    if (fstatSync(this.#file).nlink === 0) await this.#reopen();
     const batch: Uint8Array[] = [];
     const flush = async () => {
       const bytes = Buffer.concat(batch.splice(0));
@@ -86,11 +87,17 @@ export class RotatingFile {
     this.#rotatedAt = Math.max(clock.now(), this.#rotatedAt + 1);
     const time = new Date(this.#rotatedAt).toISOString().slice(0, -1).replaceAll(':', '-');
     await rename(path, `${stem}-${time}${extension}`);
+    await this.#reopen();
+    this.#tidySoon();
+  }
+
+  async #reopen(): Promise<void> {
+    const { path } = this.#options;
+    await makeDirectory(dirname(path), 0o700);
     const old = this.#file;
     this.#file = await promisify(open)(path, 'a', 0o600);
     this.#size = 0;
     await promisify(close)(old);
-    this.#tidySoon();
   }
 
   /** Queues a pass that compresses and removes old backups. */

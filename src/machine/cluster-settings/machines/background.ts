@@ -3,6 +3,7 @@
 import { spawn } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
 import { join } from 'node:path';
+import { parentOf } from '../../../lib/process/process-view.ts';
 import { isSystemdRunning } from '../../../node/dataplane/systemd.ts';
 import { FOLLOW_COMMAND } from '../../data-dir/invocation.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
@@ -22,13 +23,16 @@ export const backgroundLog = ({ runDir }: ClusterPaths, owner: Component): strin
 export const isRunningInBackground = (paths: ClusterPaths, owner: Component): boolean =>
   readRecord(pidFile(paths, owner)) !== undefined;
 
+/** A loop that replaces a killed one is this process's child. */
+const isOwnLoop = (pid: number | undefined) =>
+  pid !== undefined && (pid === process.ppid || parentOf(pid) === process.pid);
+
 /**
  * Whether Skiff's supervisor or unit runs this process. Skiff does not restart one that a user has started. It does not
  * ask systemd, because a start must not depend on its bus.
  */
 export const isSupervised = (paths: ClusterPaths, component: Component): boolean =>
-  supervisorOf(paths, component) === process.ppid ||
-  (process.ppid === 1 && isSystemdRunning() && hasUnit(paths, component));
+  isOwnLoop(supervisorOf(paths, component)) || (process.ppid === 1 && isSystemdRunning() && hasUnit(paths, component));
 
 export async function startInBackground(
   paths: ClusterPaths,

@@ -3,6 +3,7 @@ import { realClock as clock } from '../../../lib/async/clock.ts';
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import type { Logger } from '../../../lib/log.ts';
+import type { Program } from '../../../lib/process/supervisor.ts';
 import { isLocked } from '../../data-dir/lock.ts';
 import { keepRotating, logFile } from '../../data-dir/log-files.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
@@ -16,6 +17,7 @@ import { findEtcd } from './programs.ts';
 import { isFragmented, isFull, isHealthy, isLeader, type MemberView, nameOf } from './quorum.ts';
 import { clientUrl, DEFAULT_ETCD_PORT, isInvited, memberFiles, peerUrl, storeFlags, updateMember } from './record.ts';
 import { RemovedError, startMember } from './start.ts';
+import { etcdProgram } from './supervised.ts';
 import { openSession, type Session, survey } from './survey.ts';
 import { canStorePromotions } from './versions.ts';
 
@@ -58,6 +60,10 @@ export class EtcdKeeper {
     const status = await session.admin.status(clientUrl(session.member)).catch(() => undefined);
     if (isFull([{ status }])) await defragment(session, (_, work) => work());
     return new EtcdKeeper(session, flags, log);
+  }
+
+  get program(): Program {
+    return etcdProgram(this.#session);
   }
 
   get storeFlags(): EtcdFlags {

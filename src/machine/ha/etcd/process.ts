@@ -8,7 +8,17 @@ import { commandLineOf } from '../../../lib/process/process-view.ts';
 import { readIfPresent } from '../../data-dir/files.ts';
 import { logFile } from '../../data-dir/log-files.ts';
 import type { ClusterPaths } from '../../data-dir/paths.ts';
-import { readRecord, startSupervised, stopSupervised, supervisedCommand } from '../../supervisor/process.ts';
+import {
+  findCommand,
+  findSupervisor,
+  isSuspended,
+  type ProcessRecord,
+  readRecord,
+  recordSupervised,
+  startSupervised,
+  stopSupervised,
+  supervisedCommand,
+} from '../../supervisor/process.ts';
 import { leaveSession } from '../../supervisor/supervision.ts';
 import { ensureMemberCertificate } from './certificates.ts';
 import { adoptRunning, chooseProgram, returnToVersion } from './choose-program.ts';
@@ -23,10 +33,15 @@ const GRACE_MS = 10_000;
 const pidFile = (paths: ClusterPaths) => join(paths.runDir, 'etcd.pid');
 
 /** `supervised`: the restart loop runs. `pid`: etcd's, unless it is stopped or waits to be restarted. */
-export const etcdState = (paths: ClusterPaths): { readonly supervised: boolean; readonly pid: number | undefined } => ({
-  supervised: readRecord(pidFile(paths)) !== undefined,
-  pid: supervisedCommand(pidFile(paths))?.pid,
-});
+export function etcdState(paths: ClusterPaths): { readonly supervised: boolean; readonly pid: number | undefined } {
+  const { loop, etcd } = etcdProcesses(paths);
+  return { supervised: loop !== undefined, pid: etcd?.pid };
+}
+
+export function etcdProcesses(paths: ClusterPaths): Record<'loop' | 'etcd', ProcessRecord | undefined> {
+  const loop = findSupervisor(pidFile(paths));
+  return { loop, etcd: findCommand(pidFile(paths), loop) };
+}
 
 /** Runs the version of etcd that the data is for. Does nothing while the restart loop runs. */
 export async function startEtcd(paths: ClusterPaths, member: MemberSettings, bootstrap: Bootstrap): Promise<void> {
@@ -68,13 +83,21 @@ async function undoRestart(paths: ClusterPaths): Promise<void> {
 
 /** The restart loop of Skiff 0.2.0 would run whatever is installed next, so it is ended once that differs. */
 async function keepsRunning(paths: ClusterPaths, member: MemberSettings): Promise<boolean> {
-  const [loop, { pid }] = [readRecord(pidFile(paths)), etcdState(paths)];
+  const { loop, etcd } = etcdProcesses(paths);
+  const pid = etcd?.pid;
   if (loop && commandLineOf(loop.pid).includes(GUARD_NAME)) return true;
   if (pid === undefined) return false;
   const running = `/proc/${pid}/exe`;
   await adoptRunning(paths, running);
   const identity = (file: string) => unlessErrno(['ENOENT', 'ESRCH'], () => statSync(file).ino);
   return loop !== undefined && identity(running) === identity(member.program);
+}
+
+/** Lost pid files would cost a search each time, and a stopped loop would restart nothing. */
+export function mendLoop(paths: ClusterPaths, loop: number, etcd: number): void {
+  if (!readRecord(pidFile(paths)) || !supervisedCommand(pidFile(paths)))
+    unlessErrno(['ENOSPC'], () => recordSupervised(pidFile(paths), loop, etcd));
+  if (isSuspended(loop)) process.kill(loop, 'SIGCONT');
 }
 
 export const stopEtcd = (paths: ClusterPaths): Promise<void> => stopSupervised(pidFile(paths), GRACE_MS);

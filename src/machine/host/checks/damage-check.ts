@@ -8,7 +8,6 @@ import type { ClusterPaths } from '../../data-dir/paths.ts';
 import { memberDamage, memberFiles, readMember } from '../../ha/etcd/exports.ts';
 import type { Installation } from '../../supervisor/installation.ts';
 import { workersOf } from '../nodes/topology.ts';
-import { externalRuntimeSocket } from '../teardown/external-runtime.ts';
 
 /** Damage that cannot be mended without a cost. */
 export interface Damage {
@@ -33,7 +32,7 @@ export function findDamage({ paths: cluster, settings, components }: Installatio
   return [
     ...damage('etcd', cluster, memberFiles(cluster).data, memberDamage(cluster)),
     ...nodes
-      .filter((paths) => !externalRuntimeSocket(paths))
+      .filter((paths) => !existsSync(join(paths.agentDir, 'external-runtime')))
       .flatMap((paths) => {
         const { dir, socket } = paths.containerd;
         return damage('containerd', paths, join(dir, 'root'), runtimeDamage(dir, existsSync(socket)));

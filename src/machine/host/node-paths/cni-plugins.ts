@@ -1,8 +1,9 @@
-import { readdirSync, readlinkSync, renameSync, rmSync, statSync, symlinkSync, watch } from 'node:fs';
+import { type FSWatcher, readdirSync, readlinkSync, renameSync, rmSync, statSync, symlinkSync, watch } from 'node:fs';
 import { rename } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { SyncLoop, type SyncLoopContext } from '../../../kube/client/sync-loop.ts';
 import type { Running } from '../../../kube/component-base/component.ts';
+import { poll } from '../../../lib/async/poll.ts';
 import { unlessErrno } from '../../../lib/errors/errno.ts';
 import { makeDirectorySync } from '../../../lib/fs/make-directory.ts';
 import { isMarker, isPublished } from '../../data-dir/mount-points.ts';
@@ -11,6 +12,8 @@ import { copyPlugin, isPluginCopy } from '../../data-dir/plugin-copies.ts';
 
 /** containerd's plugin directory. It holds only links, because /run may forbid execution. */
 export const cniExecDir = ({ runDir }: Pick<ClusterPaths, 'runDir'>): string => join(runDir, 'cni-plugins');
+
+const REPAIR_INTERVAL_MS = 30_000;
 
 const namesIn = (dir: string) => unlessErrno(['ENOENT'], () => readdirSync(dir)) ?? [];
 const targetOf = (link: string) => unlessErrno(['ENOENT', 'EINVAL'], () => readlinkSync(link));
@@ -43,8 +46,9 @@ export class CniPlugins {
   async start(context: SyncLoopContext, beforeUse: () => Promise<void>): Promise<Running> {
     const { cniBinDir: binDir } = this.#paths;
     const execDir = cniExecDir(this.#paths);
-    for (const dir of [binDir, execDir]) makeDirectorySync(dir, 0o755);
+    makeDirectorySync(binDir, 0o755);
     const loop = new SyncLoop('the CNI plugins', context, async () => {
+      makeDirectorySync(execDir, 0o755);
       const programs = new Map(this.#hostPlugins);
       const installed = namesIn(binDir).filter((name) => !name.startsWith('.') && !this.#isHosts(name));
       for (const name of installed) programs.set(name, join(binDir, name));
@@ -52,24 +56,39 @@ export class CniPlugins {
       for (const [name, program] of programs) setLink(join(execDir, name), program);
       if (installed.length > 0) await beforeUse();
     });
-    // Installers look for the standard plugins. The node runs without these links, so a full disk does not matter.
-    for (const [name, program] of this.#hostPlugins)
-      unlessErrno(['EEXIST', 'ENOSPC'], () => symlinkSync(program, join(binDir, name)));
-    await loop.sync();
+    const sync = () => {
+      // Installers look for the standard plugins. The node runs without these links, so a full disk does not matter.
+      const present = namesIn(binDir);
+      for (const [name, program] of this.#hostPlugins)
+        if (!present.includes(name))
+          unlessErrno(['EEXIST', 'ENOSPC', 'ENOENT', 'EROFS', 'EDQUOT'], () =>
+            symlinkSync(program, join(binDir, name)),
+          );
+      return loop.sync();
+    };
+    await sync();
     const failed = (error: unknown) =>
-      context.log.warn({ err: error }, 'cannot watch for CNI plugins: restart the agent after installing one');
+      context.log.warn({ err: error }, 'cannot watch for CNI plugins: a new one takes up to 30 s');
+    let watcher: FSWatcher | undefined;
     try {
-      const watcher = watch(binDir, { persistent: false }, () => void loop.sync()).on('error', failed);
-      return {
-        stop() {
-          watcher.close();
-          return loop.stop();
-        },
-      };
+      watcher = watch(binDir, { persistent: false }, () => void loop.sync()).on('error', failed);
     } catch (error) {
       failed(error);
-      return loop;
     }
+    const changeTimes = () => [binDir, execDir].map((dir) => statOf(dir)?.ctimeMs).join();
+    let seen = changeTimes();
+    const timer = poll(context.clock, REPAIR_INTERVAL_MS, async () => {
+      if (seen === changeTimes()) return;
+      seen = changeTimes();
+      await sync();
+    });
+    return {
+      stop() {
+        watcher?.close();
+        timer.stop();
+        return loop.stop();
+      },
+    };
   }
 
   /** Replaces the links to the host's plugins, which lead nowhere in a pod, with current copies. Calls must not overlap. */

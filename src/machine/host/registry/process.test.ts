@@ -17,11 +17,20 @@ function setUp() {
   const clock = new FakeClock();
   replace(fs.promises, 'chown', async (path: string, uid: number) => host.log.add(`chown ${path} ${uid}`));
   syncBuiltinESMExports();
-  replace(clock, 'sleep', pollClock.sleep);
+  const sleep = clock.sleep.bind(clock);
+  replace(clock, 'sleep', (ms: number, signal?: AbortSignal) => (signal ? sleep(ms, signal) : pollClock.sleep(ms)));
   return {
     ...node,
     clock,
-    start: () => startRegistryProcess({ dir: paths.registry, address: '127.0.0.1', port: 5001, clock, log: silent }),
+    start: () =>
+      startRegistryProcess({
+        dir: paths.registry,
+        address: '127.0.0.1',
+        port: 5001,
+        clock,
+        log: silent,
+        onFailure: host.log.add,
+      }),
   };
 }
 
@@ -51,8 +60,9 @@ test('the registry runs as nobody, and is restarted until it is stopped', async 
     JSON.parse(readFileSync(join(paths.registry, 'config.yml'), 'utf8')),
   ]).toMatchObject([0o711, { http: { addr: '127.0.0.1:5001' }, storage: { delete: { enabled: true } } }]);
   expect(await told(start())).toContain('cannot listen on 127.0.0.1:5001');
-  children[0]?.emit('close');
-  await clock.advance(2000);
+  for (const child of children) Object.assign(child, { exitCode: 2 }).emit('close', 2);
+  await expect.poll(() => clock.advance(1).then(() => children.length)).toBe(2);
+  expect(await told()).toContain('it exited with code 2');
   expect([children.length, await told(running.stop()), clock.pending]).toEqual([2, 'killed', 0]);
 });
 

@@ -1,31 +1,28 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { chmod, chown, writeFile } from 'node:fs/promises';
-import { createServer } from 'node:net';
+import { connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Running } from '../../../kube/component-base/component.ts';
-import type { Clock, Timer } from '../../../lib/async/clock.ts';
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import { makeDirectory } from '../../../lib/fs/make-directory.ts';
-import type { Logger } from '../../../lib/log.ts';
 import { joinHostPort } from '../../../lib/net/ip.ts';
 import { isListening } from '../../../lib/net/listening.ts';
 import { findProgram } from '../../../lib/process/find-program.ts';
 import { unprotectChild } from '../../../lib/process/oom-score.ts';
+import { describeExit, Supervisor, type SupervisorOptions } from '../../../lib/process/supervisor.ts';
 
-export interface RegistryOptions {
+export interface RegistryOptions extends SupervisorOptions {
   /** Holds its configuration and images. */
   readonly dir: string;
   readonly address: string;
   readonly port: number;
-  readonly clock: Clock;
-  readonly log: Logger;
 }
 
 const NOBODY = 65_534;
-const RESTART_MS = 2000;
+const PROBE_TIMEOUT_MS = 5000;
 const START_TIMEOUT_MS = 30_000;
 const START_POLL_MS = 20;
 
@@ -38,21 +35,23 @@ export function registryProgram(): string {
   );
 }
 
-/** Runs the registry as a child that ends with this process, and restarts it. Resolves once it listens. */
+/** Runs the registry as a child that ends with this process, and supervises it. Resolves once it listens. */
 export async function startRegistryProcess(options: RegistryOptions): Promise<Running> {
   const { dir, address, port, clock, log } = options;
   const program = registryProgram();
   await requireFreePort(address, port);
   const isRoot = process.getuid?.() === 0;
-  await prepareDirectory(options, isRoot);
   const user = isRoot ? [`--reuid=${NOBODY}`, `--regid=${NOBODY}`, '--clear-groups'] : [];
   const args = [...user, '--no-new-privs', '--pdeathsig=KILL', '--', program, 'serve', 'config.yml'];
   let child: ChildProcess;
-  let restart: Timer | undefined;
+  let supervisor: Supervisor | undefined;
+  let hasEnded = false;
   let isStopped = false;
   let lastLine = '';
   const isAlive = () => child.pid !== undefined && child.exitCode === null && child.signalCode === null;
-  const launch = () => {
+  const launch = async () => {
+    await prepareDirectory(options, isRoot);
+    if (isStopped) return;
     // REGISTRY_* variables would override the file. Version 3 sends traces unless told not to.
     const env = { OTEL_TRACES_EXPORTER: 'none' };
     const started = spawn(findProgram('setpriv') ?? 'setpriv', args, {
@@ -71,26 +70,34 @@ export async function startRegistryProcess(options: RegistryOptions): Promise<Ru
       lastLine = error.message;
     });
     started.once('close', (code, signal) => {
-      if (isStopped) return;
-      log.error({ code, signal }, 'the registry exited, restarting it');
-      restart = clock.after(RESTART_MS, launch);
+      hasEnded = true;
+      supervisor?.exited(describeExit(code, signal));
     });
   };
   const stop = async () => {
     isStopped = true;
-    restart?.stop();
+    supervisor?.stop();
     // SIGKILL is safe: the registry moves finished uploads into place atomically, and has no other state.
     if (isAlive() && child.kill('SIGKILL')) await once(child, 'exit');
   };
-  launch();
+  await launch();
   for (let waited = 0; !(await isListening(address, port)); waited += START_POLL_MS) {
-    if (restart || waited > START_TIMEOUT_MS) {
+    if (hasEnded || waited > START_TIMEOUT_MS) {
       await stop();
       throw new ConfigurationError(`${program} did not start: ${lastLine}`);
     }
     await clock.sleep(START_POLL_MS);
   }
+  const find = () => (isAlive() ? child.pid : undefined);
+  supervisor = new Supervisor({ name: 'the registry', find, probe: () => probe(options), start: launch }, options);
   return { stop };
+}
+
+/** The kernel accepts connections for a hung process too, so it takes an answer. */
+async function probe({ address: host, port }: RegistryOptions): Promise<void> {
+  const socket = connect({ host, port }).on('error', () => {});
+  socket.write('GET / HTTP/1.0\r\n\r\n');
+  await once(socket, 'data', { signal: AbortSignal.timeout(PROBE_TIMEOUT_MS) }).finally(() => socket.destroy());
 }
 
 /** Paths are relative to the working directory, because "nobody" may not enter the data directory. */

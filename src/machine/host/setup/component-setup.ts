@@ -6,6 +6,7 @@ import { copyLogTo, type Logger } from '../../../lib/log.ts';
 import { lockKernelNames } from '../../../node/network/exports.ts';
 import { isSupervised, snapshotFiles } from '../../cluster-settings/exports.ts';
 import { claimCgroup } from '../../data-dir/cgroups.ts';
+import { isDeletedLog } from '../../data-dir/deleted-log.ts';
 import { commandFor } from '../../data-dir/invocation.ts';
 import { keepRotating, logFile, openLogCopy } from '../../data-dir/log-files.ts';
 import { claimDataDir } from '../../data-dir/ownership.ts';
@@ -21,6 +22,8 @@ import { restartArgs, writeLaunch } from '../../supervisor/launch-record.ts';
 import { recordOf } from '../../supervisor/process.ts';
 import { checkNode } from '../checks/preflight.ts';
 import { refuseDowngrade } from '../upgrade/downgrade.ts';
+import { nodeWarnings } from './node-events.ts';
+import { Upkeep } from './upkeep.ts';
 
 /** The server writes only secrets. The agent's umask reaches containerd, and through it the files in containers. */
 const umasks = { server: 0o077, agent: 0o022 } as const;
@@ -44,8 +47,10 @@ export async function startInDataDir<T>(
   const rotate = (file: string) =>
     keepRotating(file, realClock, (error) => log.warn(`cannot rotate ${file}: ${messageOf(error)}`));
   if (!preexisting.some((name) => name.startsWith(`logs/${component}.log`))) {
-    copyLogTo(openLogCopy(logFile(paths, component)));
-    await rotate(logFile(paths, component));
+    const file = logFile(paths, component);
+    // What goes to a deleted log is moved to the new one, and would be there twice.
+    copyLogTo(openLogCopy(file), { only: isDeletedLog('/proc/self/fd/2', file) });
+    await rotate(file);
   }
   if (component === 'agent') {
     claimRunDir(paths);
@@ -58,8 +63,12 @@ export async function startInDataDir<T>(
   // A supervisor has the environment of an earlier command.
   applyProxySettings(paths.dataDir, undefined, isSupervised(paths, component));
   exemptCluster(paths.dataDir, SettingValues.fromArgs(launch.args));
+  const warn = nodeWarnings(paths, log);
+  const upkeep =
+    process.platform === 'linux' ? new Upkeep({ paths, component, clock: realClock, log, warn }) : undefined;
   const running = await start();
   unlessErrno(['ENOSPC'], () => writeLaunch(paths.dataDir, component, { ...launch, files, proxy }));
+  upkeep?.keepFiles();
   return running;
 }
 

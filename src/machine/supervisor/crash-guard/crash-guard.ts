@@ -9,14 +9,9 @@ import { FixedFile } from './fixed-file.ts';
 import { Marker, readCrash } from './marker.ts';
 import { Quarantine } from './quarantine.ts';
 import { encodeQuarantine, QUARANTINE_FILE_BYTES, readQuarantine } from './quarantine-file.ts';
-import { startWatchdog } from './watchdog.ts';
+import { HANG_SECONDS, RECOVERY_MS, startWatchdog, type WatchdogOptions } from './watchdog.ts';
 
-/** CPU time for which the event loop may be blocked. */
-const HANG_SECONDS = 20;
-/** How long informer events are recorded after a crash. A server that has run this long counts as recovered. */
-const RECOVERY_MS = 600_000;
-
-export interface CrashGuardOptions {
+export interface CrashGuardOptions extends Pick<WatchdogOptions, 'noteFile' | 'isSupervised'> {
   readonly paths: { readonly crashMarker: string; readonly quarantine: string };
   readonly client: Client;
   readonly clock: Clock;
@@ -25,7 +20,8 @@ export interface CrashGuardOptions {
 }
 
 /** Guards the controllers, schedulers and informers that this process creates until `stop`. One per process. */
-export function startCrashGuard({ paths, client, clock, log, hangSeconds = HANG_SECONDS }: CrashGuardOptions): Running {
+export function startCrashGuard(options: CrashGuardOptions): Running {
+  const { paths, client, clock, log, hangSeconds = HANG_SECONDS } = options;
   const crash = readCrash(paths.crashMarker);
   const known = readQuarantine(paths.quarantine);
   let hangs = crash ? known.hangs + Number(crash.cause === 'hung') : 0;
@@ -48,8 +44,8 @@ export function startCrashGuard({ paths, client, clock, log, hangSeconds = HANG_
   const quarantine = new Quarantine(suspects, { client, recorder, clock, log, save });
   const marker = new Marker(paths.crashMarker, log);
   // The limit doubles with each hang, so that a slow start on a large cluster cannot become a crash loop.
-  const watchdog =
-    process.platform === 'linux' ? startWatchdog(paths.crashMarker, hangSeconds * 2 ** hangs, log) : undefined;
+  const watched = { ...options, markerFile: paths.crashMarker, cpuSeconds: hangSeconds * 2 ** hangs };
+  const watchdog = process.platform === 'linux' ? startWatchdog({ ...watched, component: 'server' }) : undefined;
 
   const guard = {
     recordsEvents: crash !== undefined,

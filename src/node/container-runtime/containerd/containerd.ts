@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { readFile, readlink, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -8,8 +8,9 @@ import { poll } from '../../../lib/async/poll.ts';
 import { ignoreErrno, unlessErrno } from '../../../lib/errors/errno.ts';
 import { messageOf } from '../../../lib/errors/message-of.ts';
 import { turnOffCopyOnWrite } from '../../../lib/fs/copy-on-write.ts';
+import { identityOf } from '../../../lib/fs/kept-file.ts';
 import { makeDirectory } from '../../../lib/fs/make-directory.ts';
-import { replaceFileAsync } from '../../../lib/fs/replace-file.ts';
+import { replaceFile, replaceFileAsync } from '../../../lib/fs/replace-file.ts';
 import type { Logger } from '../../../lib/log.ts';
 import { hasCurrentProxy, proxyEnv } from '../../../lib/net/proxy/current.ts';
 import { killAll } from '../../../lib/process/kill-all.ts';
@@ -24,7 +25,7 @@ import { installedHandlers, type RuntimeHandler } from './handlers.ts';
 import { isListening, launchContainerd } from './launch.ts';
 import { leakedShims, recordedContainerd } from './processes.ts';
 import { requireProgram, versionOf } from './programs.ts';
-import { setUpRegistries } from './registries.ts';
+import { refreshRegistries, setUpRegistries } from './registries.ts';
 import type { RegistryFlags } from './registry-flags.ts';
 import { chooseSnapshotter } from './snapshotter.ts';
 import { isSameToml } from './toml-entries.ts';
@@ -78,6 +79,7 @@ export interface Containerd {
 }
 
 const POLL_MS = 2_000;
+const POLLS_PER_REFRESH = 15;
 
 /**
  * Starts the installed containerd with its own directories, or adopts one that an earlier agent left running with the
@@ -109,6 +111,9 @@ class ManagedContainerd implements Containerd {
   /** The drop-ins that were last applied or refused, as JSON. */
   #seenDropIns = '';
   #poll: Timer | undefined;
+  /** Identifies the CNI directory that the process watches, also for the next agent. */
+  readonly #watchedDirFile: string;
+  #refreshError = '';
   /** That of the running process. */
   #proxyEnv = proxyEnv();
 
@@ -119,6 +124,7 @@ class ManagedContainerd implements Containerd {
     this.#program = requireProgram('containerd', 'containerd');
     this.#handlers = installedHandlers();
     this.#pidFile = join(options.runDir, 'containerd.pid');
+    this.#watchedDirFile = join(options.runDir, 'watched-dir');
     this.#config = join(options.dataDir, 'config.toml');
     this.#cri = new CriClient(this.socket);
   }
@@ -231,6 +237,7 @@ class ManagedContainerd implements Containerd {
   #watchInputs(): void {
     const { dropInDirs = [], runDir, clock, log } = this.#options;
     let isBusy = false;
+    let polls = 0;
     let lastError = '';
     const report = async (error: unknown) => {
       if (messageOf(error) === lastError) return;
@@ -258,8 +265,28 @@ class ManagedContainerd implements Containerd {
       isBusy = true;
       await apply().catch(report);
       if (this.#watched && this.#pid) this.#checkProcess();
+      if (this.#watched && this.#pid && ++polls % POLLS_PER_REFRESH === 0) this.#refreshFiles();
       isBusy = false;
     });
+  }
+
+  /** They may have been deleted or damaged. */
+  #refreshFiles(): void {
+    const { dataDir, cniConfDir, registries = {}, log } = this.#options;
+    if (!existsSync(dataDir)) return;
+    try {
+      // containerd goes on watching a deleted directory.
+      const watched = unlessErrno(['ENOENT'], () => readFileSync(this.#watchedDirFile, 'utf8'));
+      if (!watched) this.#recordWatchedDir();
+      else if (watched !== identityOf(cniConfDir)) this.restart();
+      replaceFile(this.#pidFile, String(this.#pid), { durability: 'unsynced' });
+      replaceFile(this.#config, this.#merged, { durability: 'unsynced' });
+      refreshRegistries(registries, this.#options);
+      this.#refreshError = '';
+    } catch (error) {
+      if (messageOf(error) !== this.#refreshError) log.warn(`cannot refresh containerd's files: ${messageOf(error)}`);
+      this.#refreshError = messageOf(error);
+    }
   }
 
   #checkProcess(): void {
@@ -324,7 +351,12 @@ class ManagedContainerd implements Containerd {
     const files = { program: this.#program, config: this.#config, socket: this.socket, pidFile: this.#pidFile };
     this.#proxyEnv = proxyEnv();
     this.#pid = 0;
+    this.#recordWatchedDir();
     this.#pid = await launchContainerd({ ...this.#options, ...files, onExit: (cause) => this.#onExit(cause) });
+  }
+
+  #recordWatchedDir(): void {
+    unlessErrno(['ENOSPC'], () => writeFileSync(this.#watchedDirFile, identityOf(this.#options.cniConfDir) ?? 'none'));
   }
 
   #onExit(cause: string | undefined): void {

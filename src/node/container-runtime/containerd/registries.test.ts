@@ -1,5 +1,11 @@
+import { X509Certificate } from 'node:crypto';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { rootCertificates } from 'node:tls';
 import { expect, test } from 'vitest';
-import { registryFiles } from './registries.ts';
+import { scratchDirectory } from '../../../../test/support/backup-fixture.ts';
+import { silent } from '../../../lib/log.ts';
+import { refreshRegistries, registryFiles } from './registries.ts';
 import type { RegistryFlags } from './registry-flags.ts';
 
 const files = (flags: RegistryFlags) => Object.fromEntries(registryFiles(flags, (file) => `<${file}>`));
@@ -38,4 +44,22 @@ test.each<RegistryFlags>([
   { registryCa: ['ca.pem'] },
 ])('%j is refused by flag name, without quoting a password', (flags) => {
   expect(() => files(flags)).toThrow(/^--[a-z-]+: (?!.*hunter2)/);
+});
+
+test("the copy of a registry's CA follows its source, unless that is damaged", () => {
+  const dir = scratchDirectory();
+  const refresh = (pem: string) => {
+    writeFileSync(join(dir, 'ca.pem'), pem);
+    refreshRegistries(
+      { registryCa: [`a.example=${dir}/ca.pem`] },
+      { dataDir: dir, runDir: join(dir, 'run'), log: silent },
+    );
+  };
+  for (const pem of rootCertificates.slice(0, 2)) {
+    refresh(pem);
+    expect(() => refresh('')).toThrow('has no certificate');
+    expect(readFileSync(join(dir, 'run/certs.d/flags/a.example/ca.crt'), 'utf8')).toBe(
+      String(new X509Certificate(pem)),
+    );
+  }
 });

@@ -1,10 +1,11 @@
 import { X509Certificate } from 'node:crypto';
-import { existsSync } from 'node:fs';
-import { mkdir, symlink, writeFile } from 'node:fs/promises';
+import { existsSync, lstatSync, symlinkSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { stringify } from 'smol-toml';
 import { ConfigurationError } from '../../../lib/errors/configuration-error.ts';
+import { makeDirectorySync } from '../../../lib/fs/make-directory.ts';
 import { removeTree } from '../../../lib/fs/remove-tree.ts';
+import { replaceFile } from '../../../lib/fs/replace-file.ts';
 import { readTextFile } from '../../../lib/fs/text-file.ts';
 import type { Logger } from '../../../lib/log.ts';
 import { parseMirror, parseRegistry, parseRegistryCa, type RegistryFlags } from './registry-flags.ts';
@@ -75,25 +76,34 @@ interface RegistryPlaces {
 }
 
 /** Writes the flags' certs.d tree into the run directory, and returns all certs.d directories in order of precedence. */
-export async function setUpRegistries(
-  flags: RegistryFlags,
-  { dataDir, runDir, dropInDirs = [], log }: RegistryPlaces,
-): Promise<string[]> {
+export async function setUpRegistries(flags: RegistryFlags, places: RegistryPlaces): Promise<string[]> {
+  const { dataDir, runDir, log } = places;
   const files = registryFiles(flags, readRegistryCa);
-  const base = join(runDir, 'certs.d');
-  const [generated, link, userDir] = [join(base, 'flags'), join(base, 'data-dir'), join(dataDir, 'certs.d')];
-  await removeTree(base);
-  await mkdir(generated, { recursive: true, mode: 0o700 });
-  // config_path is split at colons, which the data directory's path may contain.
-  await symlink(userDir, link);
-  // A worker also reads the cluster's directory, which is beside the cluster's drop-ins.
-  const clusterDir = dropInDirs.map((dir) => join(dirname(dir), 'certs.d')).find((dir) => dir !== userDir);
-  if (clusterDir) await symlink(clusterDir, join(base, 'cluster'));
+  await removeTree(join(runDir, 'certs.d'));
   for (const registry of new Set([...files.keys()].map((path) => dirname(path)))) {
-    await mkdir(join(generated, registry));
-    const overridden = [userDir, SYSTEM_CERTS_DIR].map((dir) => join(dir, registry)).find((dir) => existsSync(dir));
+    const overridden = [join(dataDir, 'certs.d'), SYSTEM_CERTS_DIR]
+      .map((dir) => join(dir, registry))
+      .find((dir) => existsSync(dir));
     if (overridden) log.warn({ registry, overridden }, 'registry flags take precedence over a certs.d directory');
   }
-  for (const [path, content] of files) await writeFile(join(generated, path), content);
-  return [generated, link, ...(clusterDir ? [join(base, 'cluster')] : []), SYSTEM_CERTS_DIR];
+  return refreshRegistries(flags, places);
+}
+
+/** Writes what is missing or differs, such as a renewed CA. containerd reads the tree for each pull. */
+export function refreshRegistries(
+  flags: RegistryFlags,
+  { dataDir, runDir, dropInDirs = [] }: RegistryPlaces,
+): string[] {
+  const base = join(runDir, 'certs.d');
+  const [generated, userDir] = [join(base, 'flags'), join(dataDir, 'certs.d')];
+  makeDirectorySync(generated, 0o700);
+  // config_path is split at colons, which the data directory's path may contain.
+  const links = new Map([[join(base, 'data-dir'), userDir]]);
+  // A worker also reads the cluster's directory, which is beside the cluster's drop-ins.
+  const clusterDir = dropInDirs.map((dir) => join(dirname(dir), 'certs.d')).find((dir) => dir !== userDir);
+  if (clusterDir) links.set(join(base, 'cluster'), clusterDir);
+  for (const [link, target] of links) if (!lstatSync(link, { throwIfNoEntry: false })) symlinkSync(target, link);
+  for (const [path, content] of registryFiles(flags, readRegistryCa))
+    replaceFile(join(generated, path), content, { durability: 'unsynced' });
+  return [generated, ...links.keys(), SYSTEM_CERTS_DIR];
 }

@@ -19,6 +19,7 @@ import {
   socketPath,
 } from '../../container-runtime/containerd/external.ts';
 import { ImageStore } from '../../container-runtime/containerd/image-store.ts';
+import { restoreLeases, startsOver } from '../../container-runtime/containerd/orphaned-leases.ts';
 import { RecoveryGuard } from '../../container-runtime/containerd/recovery-guard.ts';
 import { configuredSnapshotter } from '../../container-runtime/containerd/snapshotter.ts';
 import { podsWithUnloadedContainers } from '../../container-runtime/containerd/unloaded-containers.ts';
@@ -56,8 +57,8 @@ export interface RuntimeConnection {
   readonly cgroupDriver?: CgroupDriverName;
   /** Absent for an external runtime. */
   readonly recovery?: RecoveryGuard;
-  /** Imports Skiff's pause image if it is missing or damaged. Absent for an external runtime. */
-  readonly ensureSandboxImage?: () => Promise<void>;
+  /** Restores the pause image and the address leases, if they are lost. Absent for an external runtime. */
+  readonly prepareSandbox?: () => Promise<void>;
   /** Lets pods in user namespaces reach their root file systems. Absent for an external runtime. */
   readonly allowUserNamespaces?: () => Promise<void>;
   /** The runtime and its containers keep running. */
@@ -76,7 +77,14 @@ async function connectManaged(options: ManagedOptions, clock: Clock, log: Logger
   const { dataDir, seLinux = false } = options;
   const containerd = await startContainerd({ ...options, clock, log });
   const clients = await openClients(containerd.socket, clock);
-  const ensureSandboxImage = pauseImageKeeper(clients.cri, dataDir, log);
+  const keepPauseImage = pauseImageKeeper(clients.cri, dataDir, log);
+  const keepLeases = async () => {
+    if (await startsOver(options.cniConfDir)) await restoreLeases(options.cniConfDir, clients.cri);
+  };
+  const prepareSandbox = async () => {
+    await keepPauseImage();
+    await keepLeases().catch((error: unknown) => log.warn({ err: error }, "cannot check the pods' address leases"));
+  };
   await importPauseImage(clients.cri, dataDir);
   if (existsSync(savedImagesDir(dataDir))) {
     const { importSavedImages } = await import('../../container-runtime/images/saved-import.ts');
@@ -116,7 +124,7 @@ async function connectManaged(options: ManagedOptions, clock: Clock, log: Logger
     snapshotter,
     features,
     seLinux,
-    ensureSandboxImage,
+    prepareSandbox,
     allowUserNamespaces,
     close,
   };

@@ -66,7 +66,7 @@ export interface ExecutorOptions {
   readonly clock: Clock;
   readonly version?: ClusterVersion;
   readonly terminator: Terminator;
-  readonly ensureSandboxImage?: () => Promise<void>;
+  readonly prepareSandbox?: () => Promise<void>;
   readonly networkPolicy?: NetworkPolicyHooks;
   readonly podNetworkRefusal?: () => string | undefined;
   readonly setUpDockerDns: (pod: Pod, sandboxId: string, podIPs: readonly string[]) => Promise<void>;
@@ -112,7 +112,7 @@ export class Executor {
       await mkdir(config.logDirectory, { recursive: true, mode: 0o755 });
       await recordResolvConf(join(podsDir, podUid(pod)), config.dnsConfig);
       const marked = { ...config.annotations, ...(handler && { [annotations.runtimeHandler]: handler }) };
-      await this.#options.ensureSandboxImage?.();
+      await this.#options.prepareSandbox?.();
       const refusal = () => sandboxRefusal(pod, this.#options.podNetworkRefusal);
       return await createUnlessRefused(cri, refusal, () =>
         cri.runPodSandbox({ ...config, annotations: marked }, handler),
