@@ -7,8 +7,9 @@ import { NoResponseError } from '../no-response-error.ts';
 import { createHttpClient } from './http-client.ts';
 
 async function apiServer(name: string) {
-  const state = { ready: true, writes: 0, probes: 0 };
+  const state = { ready: true, writes: 0, probes: 0, needsToken: false };
   const server = http2.createServer((request, response) => {
+    if (state.needsToken && !request.headers.authorization) request.stream.session?.goaway();
     if (request.method === 'POST') state.writes++;
     if (request.url === '/readyz') state.probes++;
     if (request.url === '/readyz' && !state.ready) response.statusCode = 500;
@@ -67,6 +68,20 @@ test.each(['partitioned', 'not ready', 'killed'])('fails over from a server that
   await run(6_000);
   expect(watch).toHaveProperty('error');
   expect(await client.raw('/')).toBe('b');
+});
+
+test('a client with a token reaches servers that close anonymous connections', async () => {
+  const [a, b] = [await apiServer('a'), await apiServer('b')];
+  for (const { state } of [a, b]) state.needsToken = true;
+  const config = { server: a.url, token: 'secret' };
+  const client = createHttpClient({
+    config,
+    userAgent: 'test',
+    clock: new FakeClock(0),
+    fallbackServers: () => [b.url],
+  });
+  onTestFinished(() => client.close());
+  expect(await client.raw('/')).toBe('a');
 });
 
 test('stays connected when no server is ready', async () => {

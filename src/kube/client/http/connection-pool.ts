@@ -104,12 +104,19 @@ export class ConnectionPool {
   }
 
   #dial(servers: readonly string[], { acceptUnready }: { readonly acceptUnready: boolean }): Promise<Connection> {
-    const attempt = async (server: string, signal: AbortSignal) => {
+    const open = async (server: string, signal: AbortSignal) => {
       const fallback = server !== this.#config.server && { server, serverName: API_SERVER_NAME };
       const connection = new Connection({ ...this.#config, ...fallback });
       signal.addEventListener('abort', () => connection.destroy());
       await connection.connected;
-      if (servers.length === 1 || (await connection.ready())) return connection;
+      return connection;
+    };
+    const attempt = async (server: string, signal: AbortSignal) => {
+      let connection = await open(server, signal);
+      const isReady = servers.length === 1 || (await connection.ready());
+      // The probe has no token, and a server closes the connection after a request that is not authenticated.
+      if (!connection.acceptsRequests) connection = await open(server, signal);
+      if (isReady) return connection;
       if (acceptUnready) await this.#clock.sleep(UNREADY_DELAY_MS, signal);
       if (!acceptUnready || connection.closed) throw new Error(`${server} is not ready`);
       return connection;
@@ -137,8 +144,9 @@ export class ConnectionPool {
 
   async #checkHealth(): Promise<void> {
     const servers = this.#servers();
-    // With a choice of servers, one that answers but has lost etcd is worth leaving too.
-    const canFailOver = servers.length > 1;
+    // With a choice of servers, one that answers but has lost etcd is worth leaving too. Asking would cost a
+    // client with a token its connection.
+    const canFailOver = servers.length > 1 && !this.#config.token;
     const probes = [...this.#connections.keys()].map((connection) => new Probe(connection, canFailOver));
     const suspects = () => probes.filter((probe) => probe.failing).map(({ connection }) => connection);
     const finished = Promise.all(probes.map((probe) => probe.finished));
