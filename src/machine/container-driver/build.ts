@@ -52,8 +52,9 @@ export async function buildForDriver(link: NodeLink, name: string, request: Buil
     const [foreign] = loadedBases.keys();
     if (foreign) return `Podman does not have the cluster's image ${foreign}`;
     const version = await podmanBuildahVersion();
+    if (typeof version !== 'string') return version.problem;
     const problem = podmanProblem(version, features);
-    if (problem || !version) return problem;
+    if (problem) return problem;
     const builder = podmanBuilder(version, engine.limitFlags(), isInBuilder);
     await buildWith(images, name, request, async () => ({ builder, loadedBases, credentials: await logins() }));
     return undefined;

@@ -10,7 +10,7 @@ import type { Credentials } from '../docker-credentials.ts';
 import type { ClusterImage, ClusterImages } from '../images.ts';
 import { buildImage, buildWith } from './build-image.ts';
 import type { BuildRequest } from './job.ts';
-import { podmanBuilder } from './podman.ts';
+import { podmanBuildahVersion, podmanBuilder } from './podman.ts';
 import { runBuilder } from './process.ts';
 
 const loaded = (name: string, id: string): ClusterImage => ({
@@ -235,4 +235,19 @@ test("a builder's output is shown, or kept for its failure, and an interrupt rea
     expect(await run(options)).toBe(`${output}\nError: b ended with code 1; see its output above`);
   host.install('b', () => new Promise(() => signals.emit('SIGINT')));
   expect([await run(), signals.eventNames()]).toEqual(['Error: the build was interrupted', []]);
+});
+
+test.each(['podman', 'buildah'] as const)('a %s that fails is reported with its own message', async (builder) => {
+  const { host, build } = setUp();
+  for (const name of ['unshare', builder]) host.install(name, () => Promise.reject(new Error('no\noverlay')));
+  expect(await build({ builder })).toContain(`but ${builder} does not work (no overlay).`);
+});
+
+test("the user's Podman is missing, fails or has a version", async () => {
+  const host = new FakeHost();
+  expect(await podmanBuildahVersion()).toEqual({ problem: 'podman is not installed' });
+  host.install('podman', () => Promise.reject(new Error('cannot connect')));
+  expect(await podmanBuildahVersion()).toEqual({ problem: 'podman does not work (cannot connect)' });
+  host.install('podman', () => '1.40.0');
+  expect(await podmanBuildahVersion()).toBe('1.40.0');
 });

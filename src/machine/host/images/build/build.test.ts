@@ -30,6 +30,14 @@ test.each([
   expect(passBuildArgs(new Map([[name, 'secret']])).flags).toEqual([`--build-arg=${name}`]),
 );
 
+test("a build argument cannot choose the builder's logins, daemon, storage or libraries", () => {
+  const names = `LD_PRELOAD BUILDAH_ISOLATION BUILDX_BUILDER BUILDKIT_HOST CONTAINERS_CONF XDG_CONFIG_HOME HOME TMPDIR
+    GODEBUG SSH_AUTH_SOCK SSL_CERT_FILE SSL_CERT_DIR CONTAINER_HOST CONTAINER_CONNECTION CONTAINER_SSHKEY STORAGE_DRIVER
+    STORAGE_OPTS REGISTRY_AUTH_FILE REGISTRIES_CONFIG_PATH DOCKER_HOST DOCKER_CONFIG DOCKER_CONTEXT DOCKER_CERT_PATH
+    DOCKER_AUTH_CONFIG DOCKER_TLS_VERIFY https_proxy NO_PROXY`.split(/\s+/);
+  expect(passBuildArgs(new Map(names.map((name) => [name, 'other']))).env).toEqual({});
+});
+
 test('stages are not base images, and mounted images are', () => {
   const dockerfile = `FROM a AS Base\nFROM base\nCOPY --from=0 / /\nRUN --mount=type=bind,from=b,target=/b x\nFROM \\\n \${C:-c}\nFROM scratch`;
   expect(baseImages(dockerfile, new Map())).toEqual(['a', 'b', 'c']);
@@ -79,7 +87,7 @@ test.each(['COPY <<EOF /Dockerfile', 'ADD <<-"EOF" /a', 'RUN cat 3<<EOF', 'ONBUI
 
 function select(dockerfile: string, has: Partial<Record<BuilderName, string>>, wanted?: BuilderName) {
   return selectBuilder(featuresOf(dockerfile, { contexts: new Map([['a', 'b']]) }), wanted, {
-    buildahVersion: async (name) => has[name],
+    buildahVersion: async (name) => has[name] ?? { problem: `${name} is not installed` },
     dockerProblem: async () => (has.docker ? undefined : 'Docker is not installed'),
   });
 }

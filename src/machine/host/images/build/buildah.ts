@@ -2,6 +2,7 @@
 
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { isAbsolute, join } from 'node:path';
+import { messageOf } from '../../../../lib/errors/message-of.ts';
 import { readTextFile } from '../../../../lib/fs/text-file.ts';
 import { proxyEnv } from '../../../../lib/net/proxy/current.ts';
 import { findProgram } from '../../../../lib/process/find-program.ts';
@@ -49,15 +50,31 @@ function commandOf(name: BuildahProgram, paths: ClusterPaths, platform = ''): st
   return ['--mount', findProgram(name) ?? name, `--runroot=${runRoot}`, ...own];
 }
 
-/** The version of buildah in the program. Undefined if that is not installed, or does not work. */
-export async function buildahVersion(name: BuildahProgram, paths: ClusterPaths): Promise<string | undefined> {
-  const program = findProgram(name);
-  if (!program) return undefined;
-  const { code, stdout } = await (name === 'buildah'
-    ? runProgram(program, ['--version'])
-    : runProgram('unshare', [...commandOf(name, paths), 'info', '--format={{.Host.BuildahVersion}}']));
-  return code === 0 ? versionIn(stdout) : undefined;
+/** The version of the buildah in a program, or why the program cannot tell it. */
+export type BuildahVersion = string | { readonly problem: string };
+
+export async function askVersion(
+  name: BuildahProgram,
+  program: string,
+  args: readonly string[],
+): Promise<BuildahVersion> {
+  if (!findProgram(name)) return { problem: `${name} is not installed` };
+  const failure = (why: string) => ({ problem: `${name} does not work (${why.replace(/\s+/g, ' ')})` });
+  return runProgram(program, args).then(
+    ({ code, stdout, stderr, stopped, signal }) =>
+      code === 0
+        ? (versionIn(stdout) ?? failure('it prints no version'))
+        : failure(stopped ?? (stderr || signal || `exit code ${code}`)),
+    (error: unknown) => failure(messageOf(error)),
+  );
 }
+
+export const PODMAN_INFO = ['info', '--format={{.Host.BuildahVersion}}'];
+
+export const buildahVersion = (name: BuildahProgram, paths: ClusterPaths): Promise<BuildahVersion> =>
+  name === 'buildah'
+    ? askVersion(name, findProgram(name) ?? name, ['--version'])
+    : askVersion(name, 'unshare', [...commandOf(name, paths), ...PODMAN_INFO]);
 
 function writeRegistriesConf(paths: ClusterPaths, { scratch, bases }: BuildJob): string {
   const registries = registryFlagsOf(valuesOf(findInstallation(paths), 'agent'));

@@ -2,25 +2,20 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { proxyEnv } from '../../../../lib/net/proxy/current.ts';
-import { isOlderThan, minimumVersions, versionIn } from '../../../../lib/process/program-versions.ts';
+import { isOlderThan, minimumVersions } from '../../../../lib/process/program-versions.ts';
 import { runProgram } from '../../../../lib/process/run.ts';
 import { authsOf } from '../docker-credentials.ts';
-import { ignoreFlags, pullFlag } from './buildah.ts';
+import { askVersion, type BuildahVersion, ignoreFlags, PODMAN_INFO, pullFlag } from './buildah.ts';
 import { temporaryTag } from './docker.ts';
 import type { Feature } from './dockerfile.ts';
 import type { Builder } from './job.ts';
 import { commonFlags, pairFlags, passBuildArgs, pullRemoteBases, runBuilder } from './process.ts';
 import { buildProxy } from './proxy.ts';
 
-/** The version of the buildah in Podman. Undefined if Podman does not answer. */
-export async function podmanBuildahVersion(): Promise<string | undefined> {
-  const answer = await runProgram('podman', ['info', '--format={{.Host.BuildahVersion}}']).catch(() => undefined);
-  return answer?.code === 0 ? versionIn(answer.stdout) : undefined;
-}
+export const podmanBuildahVersion = (): Promise<BuildahVersion> => askVersion('podman', 'podman', PODMAN_INFO);
 
 /** Why Podman cannot build a Dockerfile with `features`; undefined if it can. */
-export function podmanProblem(version: string | undefined, features: readonly Feature[]): string | undefined {
-  if (version === undefined) return 'Podman is not installed, or does not answer';
+export function podmanProblem(version: string, features: readonly Feature[]): string | undefined {
   const title = `Podman's buildah ${version}`;
   if (isOlderThan(version, minimumVersions.buildah)) return `${title} is older than ${minimumVersions.buildah}`;
   const lacking = features.find(({ buildah }) => !buildah || isOlderThan(version, buildah));

@@ -1,12 +1,11 @@
 // Chooses the builder for a Dockerfile.
 import { isOlderThan, minimumVersions } from '../../../../lib/process/program-versions.ts';
-import type { BuildahProgram } from './buildah.ts';
+import type { BuildahProgram, BuildahVersion } from './buildah.ts';
 import type { Feature } from './dockerfile.ts';
 import type { BuilderName } from './job.ts';
 
 export interface Probes {
-  /** Undefined if the program is not installed. */
-  buildahVersion(name: BuildahProgram): Promise<string | undefined>;
+  buildahVersion(name: BuildahProgram): Promise<BuildahVersion>;
   /** Undefined if Docker can build. */
   dockerProblem(): Promise<string | undefined>;
 }
@@ -31,10 +30,12 @@ export async function selectBuilder(
   const candidate = async (name: BuildahProgram): Promise<BuildahChoice | undefined> => {
     if (!allows(name)) return undefined;
     const version = await probes.buildahVersion(name);
-    if (version && !isOlderThan(version, minimumVersions.buildah))
+    if (typeof version === 'string' && !isOlderThan(version, minimumVersions.buildah))
       return { name, version, lacking: features.filter(({ buildah }) => !buildah || isOlderThan(version, buildah)) };
     problems.push(
-      version ? `${titleOf({ name, version })} is older than ${minimumVersions.buildah}` : `${name} is not installed`,
+      typeof version === 'string'
+        ? `${titleOf({ name, version })} is older than ${minimumVersions.buildah}`
+        : version.problem,
     );
     return undefined;
   };
