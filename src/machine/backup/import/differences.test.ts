@@ -29,6 +29,8 @@ test('names what differs in each object, and nothing of those that are the same'
     'Service same': 'spec: { ports: [{ port: 1 }] }',
     'Service ip': 'spec: { clusterIP: 10.43.0.9, ports: [{ port: 1 }] }',
     'Service port': 'spec: { type: LoadBalancer, ports: [{ port: 1, nodePort: 30001 }] }',
+    'Service both': 'spec: { type: NodePort, clusterIP: 10.43.0.8, ports: [{ port: 1, nodePort: 30001 }] }',
+    'Service range': `spec: { type: NodePort, ports: [${[29999, 30000, 32767, 32768].map((n) => `{ name: p${n}, port: ${n}, nodePort: ${n} }`)}] }`,
     'Service bad': 'spec: { odd: 1 }',
     'HelmChart.helm.cattle.io plain': '',
     'HelmChart.helm.cattle.io static': 'spec: { chart: "%{KUBERNETES_API}%" }',
@@ -56,9 +58,12 @@ test('names what differs in each object, and nothing of those that are the same'
     Pod volumes has the ephemeral volume b, which
     Service bad loses "spec.odd", which this cluster lacks.
     Service bad will be refused: Service "bad" is
+    Service both gets another cluster IP than 10.43.0.8;
+    Service both gets other node ports.
     Service ip gets another cluster IP than 10.43.0.9;
     Service port gets its external address from Skiff's
     Service port gets other node ports.
+    Service range needs 29999, 32768 in this cluster's
     StorageClass nas needs the provisioner nas for new"
   `);
 });

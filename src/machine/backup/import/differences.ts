@@ -10,7 +10,8 @@ import type { Client } from '../../../kube/client/client.ts';
 import { fieldOf, textAt } from '../../../kube/schema/json/fields.ts';
 import { inParallel } from '../../../lib/async/in-parallel.ts';
 import { discover, type Served } from '../objects/discovery.ts';
-import { type ApiObject, groupKindOf, nameOf, objectsAt } from '../objects/objects.ts';
+import { type ApiObject, copyOf, groupKindOf, nameOf, objectsAt } from '../objects/objects.ts';
+import { dropNodePorts, SERVICE_FALLBACKS } from '../restore/portable.ts';
 import { podSpecOf } from '../restore/workloads.ts';
 
 const VOLUME_TYPES =
@@ -83,6 +84,7 @@ function* ofKind(object: ApiObject, ingressClasses: readonly string[]): Generato
     yield 'gets a directory if its data is copied, so its size is not enforced and it has no snapshots';
   if (kind === 'Service' && textAt(object, 'spec', 'type') === 'LoadBalancer')
     yield "gets its external address from Skiff's nodes";
+  if (kind === 'Service') yield* ofNodePorts(object);
   if (kind === `HelmChart.${HELM_GROUP}`)
     yield "adopts its release by an upgrade, which runs the chart's upgrade hooks";
   if (kind === `HelmChart.${HELM_GROUP}` && textAt(object, 'spec', 'chart')?.includes('%{KUBERNETES_API}%'))
@@ -93,10 +95,20 @@ function* ofKind(object: ApiObject, ingressClasses: readonly string[]): Generato
     yield `has the class ${ingressClass}, which nothing serves here; see "skiff ingress serve --help"`;
 }
 
+/** A dry run does not check the range, and the API does not tell it, so this compares with the default. */
+function* ofNodePorts(service: ApiObject): Generator<string> {
+  const outside = [
+    ...objectsAt(service, 'spec', 'ports').map(({ nodePort }) => nodePort),
+    fieldOf(service, 'spec', 'healthCheckNodePort'),
+  ].filter((port) => typeof port === 'number' && port > 0 && (port < 30000 || port > 32767));
+  if (outside.length > 0)
+    yield `needs ${outside.join(', ')} in this cluster's --service-node-port-range (by default 30000-32767), or gets other node ports`;
+}
+
 /** Lets the API server judge the object. Its namespace may not exist yet, so the dry run is in "default". */
 async function ofTrial(client: Client, type: Served, object: ApiObject): Promise<string[]> {
   const namespace = type.namespaced ? 'default' : undefined;
-  const trial = { ...object, metadata: { ...object.metadata, namespace } };
+  const trial = copyOf({ ...object, metadata: { ...object.metadata, namespace } });
   const attempt = (fieldValidation: 'Strict' | 'Ignore') =>
     client
       .resource(type)
@@ -107,11 +119,18 @@ async function ofTrial(client: Client, type: Served, object: ApiObject): Promise
       );
   const strict = await attempt('Strict');
   const unknown = strict?.message.match(/(?<=unknown field )"[^"]*"/g);
-  const error = unknown ? await attempt('Ignore') : strict;
+  let error = unknown ? await attempt('Ignore') : strict;
   const texts = unknown ? [`loses ${unknown.join(', ')}, which this cluster lacks`] : [];
-  if (!isReason(error, 'Invalid')) return texts;
-  if (object.kind === 'Service' && /spec\.(clusterIP|ipFamilies)/.test(error.message))
-    return [...texts, `gets another cluster IP than ${textAt(object, 'spec', 'clusterIP')}; its name stays`];
-  if (object.kind === 'Service' && /[nN]odePort/.test(error.message)) return [...texts, 'gets other node ports'];
-  return [...texts, `will be refused: ${error.message}`];
+  // The server names only the first allocation that fails.
+  for (const [refusal, giveUp] of groupKindOf(object) === 'Service' ? SERVICE_FALLBACKS : []) {
+    if (!isReason(error, 'Invalid') || !refusal.test(error.message)) continue;
+    texts.push(
+      giveUp === dropNodePorts
+        ? 'gets other node ports'
+        : `gets another cluster IP than ${textAt(object, 'spec', 'clusterIP')}; its name stays`,
+    );
+    giveUp(trial);
+    error = await attempt('Ignore');
+  }
+  return isReason(error, 'Invalid') ? [...texts, `will be refused: ${error.message}`] : texts;
 }

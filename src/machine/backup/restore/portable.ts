@@ -84,6 +84,12 @@ export function dropNodePorts(service: ApiObject): void {
   for (const port of objectsAt(service, 'spec', 'ports')) delete port.nodePort;
 }
 
+/** What a Service gives up if the API server's refusal matches. */
+export const SERVICE_FALLBACKS: ReadonlyMap<RegExp, (service: ApiObject) => void> = new Map([
+  [/spec\.(clusterIP|ipFamilies)/, dropClusterIPs],
+  [/[nN]odePort/, dropNodePorts],
+]);
+
 function contentOf(source: ApiObject): ApiObject {
   const object = portable(source);
   const kind = groupKindOf(object);

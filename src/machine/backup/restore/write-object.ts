@@ -6,7 +6,7 @@ import { messageOf } from '../../../lib/errors/message-of.ts';
 import type { RestoreRequest } from '../model/request.ts';
 import { type ApiObject, copyOf, groupKindOf, nameOf } from '../objects/objects.ts';
 import { isPlaceholder, type ObjectStep } from './plan-objects.ts';
-import { dropClusterIPs, dropNodePorts, hasContentOf, replacementOf } from './portable.ts';
+import { hasContentOf, replacementOf, SERVICE_FALLBACKS } from './portable.ts';
 
 export const FIELD_MANAGER = 'skiff-restore';
 const WAIT_MS = 120_000;
@@ -117,10 +117,7 @@ async function create(
   note: (text: string) => void,
 ): Promise<ApiObject> {
   const object = copyOf(wanted);
-  const fallbacks = new Map([
-    [/spec\.(clusterIP|ipFamilies)/, dropClusterIPs],
-    [/[nN]odePort/, dropNodePorts],
-  ]);
+  const fallbacks = new Map(SERVICE_FALLBACKS);
   for (;;) {
     try {
       const created = await withKnownFields(wanted, note, (options) =>
@@ -154,7 +151,7 @@ function noteNewAddresses(wanted: ApiObject, created: ApiObject, note: (text: st
 
 async function tryCreate({ client }: RestoreRequest, { wanted, type }: ObjectStep): Promise<void> {
   const trial = copyOf(wanted);
-  if (wanted.kind === 'Service') for (const giveUp of [dropClusterIPs, dropNodePorts]) giveUp(trial);
+  if (wanted.kind === 'Service') for (const giveUp of SERVICE_FALLBACKS.values()) giveUp(trial);
   await client
     .resource(type)
     .create(wanted.metadata.namespace ?? '', trial, { dryRun: true })
